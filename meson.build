@@ -5,21 +5,33 @@ project('halo', 'cpp',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: ['cpp_std=c++20', 'warning_level=3', 'werror=true', 'buildtype=debugoptimized',
-                    'b_ndebug=false'])
+                    'b_ndebug=false', 'b_pie=true', 'b_staticpic=false', 'unity=on',
+                    'unity_size=1000'])
 
-add_project_arguments('-DBOOST_ASIO_SEPARATE_COMPILATION', '-DBOOST_ASIO_NO_DEPRECATED',
-                      '-DBOOST_BEAST_SEPARATE_COMPILATION', language: 'cpp')
+cpp = meson.get_compiler('cpp')
+# The build of `./dev run` and `./dev test`, which is tuned for the time it takes to compile.
+everyday_build = get_option('buildtype') == 'debugoptimized' and get_option('b_sanitize') == 'none'
+# For code that no request runs through. -Og compiles faster than -O0 does.
+quick_to_compile = everyday_build ? ['optimization=g'] : []
+
+project_args = ['-DBOOST_ASIO_SEPARATE_COMPILATION', '-DBOOST_ASIO_NO_DEPRECATED',
+                '-DBOOST_BEAST_SEPARATE_COMPILATION']
 if get_option('mutants')
-  add_project_arguments('-DHALO_MUTANTS=1', language: 'cpp')
+  project_args += '-DHALO_MUTANTS=1'
 endif
 if get_option('buildtype') == 'debugoptimized'
   # Lines for traces of the stack; variables are what --debug is for. A fifth less to compile.
-  add_project_arguments('-g1', language: 'cpp')
+  project_args += '-g1'
 endif
-if meson.get_compiler('cpp').get_id() == 'gcc' and get_option('optimization') == '3'
+if cpp.get_id() == 'gcc'
+  # A unity build includes every source, so g++ mistakes their private types for those of a header.
+  project_args += '-Wno-subobject-linkage'
   # g++ 12 sees overlaps in std::string's operator+ that are not there (fixed in 13).
-  add_project_arguments('-Wno-restrict', language: 'cpp')
+  project_args += '-Wno-restrict'
+  # g++ collects its garbage from 1 GiB on instead of 128 MiB, which saves a tenth of the time.
+  project_args += '--param=ggc-min-heapsize=1048576'
 endif
+add_project_arguments(project_args, language: 'cpp')
 
 root_inc = include_directories('.')
 
@@ -46,18 +58,19 @@ prometheus_dep = dependency('prometheus-cpp-core', include_type: 'system')
 re2_dep = dependency('re2', include_type: 'system')
 zlib_dep = dependency('zlib', include_type: 'system')
 curl_dep = dependency('libcurl', include_type: 'system')
-gtest_dep = dependency('gtest', include_type: 'system')
-gmock_dep = dependency('gmock', include_type: 'system')
 flatc = find_program('flatc')
 python = find_program('python3')
 
+subdir('tools/precompiled')
 subdir('engine')
 subdir('migrations')
 subdir('engine/postgres')
 subdir('schemas')
 subdir('projections')
 subdir('api')
-subdir('tests')
-if get_option('benchmarks')
-  subdir('bench')
+if get_option('tests')
+  subdir('tests')
+  if get_option('benchmarks')
+    subdir('bench')
+  endif
 endif

@@ -12,14 +12,10 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/row_damage.h"
 
 namespace engine {
 namespace {
-
-absl::Status Damage(const Record& row, std::string_view what) {
-  return absl::DataLossError(
-      absl::StrFormat("stream %d position %d: %s", Raw(row.stream), Raw(row.position), what));
-}
 
 bool IsTombstone(const Record& row) {
   return (row.flags & kTombstone) != 0;

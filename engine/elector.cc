@@ -5,6 +5,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/base/status_message.h"
 
 namespace engine {
 namespace {
@@ -13,10 +14,6 @@ namespace {
 // an effect takes that was begun while the term was valid.
 Duration Safe(Duration ttl) {
   return ttl - ttl / 3;
-}
-
-std::string Text(const absl::Status& status) {
-  return {status.message().data(), status.message().size()};
 }
 
 std::string NewHolder(const Clock& clock, Random& random) {
@@ -203,7 +200,7 @@ std::shared_ptr<Term> Elector::TryOnce(const std::string& holder, Duration& paus
   pause = interval / 2 + Duration(jitter);
   if (!answer.ok()) {
     Log(Severity::kWarning, "could not campaign",
-        {{"lease", options_.lease}, {"why", Text(answer.status())}});
+        {{"lease", options_.lease}, {"why", MessageOf(answer.status())}});
     return nullptr;
   }
   Observe(*answer, sent_at);
@@ -242,7 +239,7 @@ void Elector::Serve(const std::shared_ptr<Term>& term) {
   if (!released.ok()) {
     // It expires; until then nobody leads.
     Log(Severity::kWarning, "could not give the lease up",
-        {{"lease", options_.lease}, {"why", Text(released)}});
+        {{"lease", options_.lease}, {"why", MessageOf(released)}});
   }
 }
 
@@ -267,7 +264,7 @@ bool Elector::RenewOnce(Term& term, Duration& next) {
       leases_.Renew(term.fence(), options_.ttl, Deadline::After(interval));
   if (!answer.ok()) {
     Log(Severity::kWarning, "could not renew the lease",
-        {{"lease", options_.lease}, {"why", Text(answer.status())}});
+        {{"lease", options_.lease}, {"why", MessageOf(answer.status())}});
     next = options_.clock->SinceBoot() + interval / 5;
     return true;
   }

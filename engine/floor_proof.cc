@@ -3,16 +3,9 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/guard.h"
+#include "engine/row_damage.h"
 
 namespace engine {
-namespace {
-
-absl::Status Damage(const Record& row, std::string_view what) {
-  return absl::DataLossError(
-      absl::StrFormat("stream %d position %d: %s", Raw(row.stream), Raw(row.position), what));
-}
-
-}  // namespace
 
 absl::Status FloorProof::Take(const Record& row, const StreamCursor& before) {
   if (row.position <= before.position) {

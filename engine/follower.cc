@@ -9,16 +9,9 @@
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
+#include "engine/row_damage.h"
 
 namespace engine {
-namespace {
-
-absl::Status Damage(const Record& record, std::string_view what) {
-  return absl::DataLossError(
-      absl::StrFormat("stream %d position %d: %s", Raw(record.stream), Raw(record.position), what));
-}
-
-}  // namespace
 
 Follower::Follower(std::vector<std::unique_ptr<Projection>> projections) {
   MutexLock lock(door_);

@@ -8,16 +8,12 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/row_damage.h"
 
 namespace engine {
 namespace {
 
 constexpr int kRowsAtOnce = 1000;
-
-absl::Status Damage(const Record& row, std::string_view what) {
-  return absl::DataLossError(
-      absl::StrFormat("stream %d position %d: %s", Raw(row.stream), Raw(row.position), what));
-}
 
 }  // namespace
 

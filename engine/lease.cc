@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kMaxNameBytes = 128;
 constexpr std::size_t kMaxHolderBytes = 64;
-constexpr Duration kMinTimeToLive = std::chrono::milliseconds(1);
+constexpr Duration kShortestLease = std::chrono::milliseconds(1);
 constexpr Duration kMaxTimeToLive = std::chrono::hours(24);
 constexpr std::int64_t kTickMicros = 1'000'000;
 
@@ -33,7 +33,7 @@ absl::Status CheckLease(const std::string& name, const std::string& holder) {
 }
 
 absl::Status CheckTimeToLive(Duration ttl) {
-  if (ttl < kMinTimeToLive || ttl > kMaxTimeToLive) {
+  if (ttl < kShortestLease || ttl > kMaxTimeToLive) {
     return absl::InvalidArgumentError("a lease lives for 1 ms to 1 day");
   }
   return absl::OkStatus();

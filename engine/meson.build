@@ -9,7 +9,7 @@ engine_lib = static_library('engine',
         'history_verifier.cc', 'journal.cc', 'key_value.cc', 'lease.cc', 'local_presence.cc',
         'news_page.cc', 'proof.cc', 'rebuilder.cc', 'snapshot.cc', 'snapshot_format.cc', 'view.cc'),
   include_directories: root_inc,
-  dependencies: [base_dep])
+  dependencies: [pch_dep, base_dep])
 engine_dep = declare_dependency(link_with: engine_lib, dependencies: [base_dep])
 
 subdir('memory')

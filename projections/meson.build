@@ -18,6 +18,6 @@ projections_lib = static_library('projections',
         'resources/remove.cc', 'resources/state.cc', 'resources/tenant_scope.cc',
         'saved_text.cc'),
   conditions_sources, list_sources, statuses_sources,
-  include_directories: root_inc, dependencies: [cel_dep, engine_dep, schemas_dep])
+  include_directories: root_inc, dependencies: [pch_dep, cel_dep, engine_dep, schemas_dep])
 projections_dep = declare_dependency(link_with: projections_lib, include_directories: root_inc,
   dependencies: [engine_dep, schemas_dep])

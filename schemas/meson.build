@@ -26,7 +26,7 @@ embedded_schemas = custom_target('embedded_schemas.h',
 
 schemas_lib = static_library('schemas',
   files('codec.cc', 'json.cc', 'own_level.cc'), schema_headers, embedded_schemas,
-  include_directories: root_inc, dependencies: [engine_dep, flatbuffers_dep])
+  include_directories: root_inc, dependencies: [pch_dep, engine_dep, flatbuffers_dep])
 schemas_dep = declare_dependency(link_with: schemas_lib, sources: schema_headers,
   include_directories: root_inc, dependencies: [engine_dep, flatbuffers_dep])
 

@@ -1,7 +1,10 @@
 # One test program a folder, mirroring the source tree. Suites: unit (no server), postgres (needs
 # throwaway clusters), e2e (real server processes), tidy.
 # Half the time to compile, and no test measures time.
-unoptimised = ['optimization=0']
+unoptimised = everyday_build ? quick_to_compile : ['optimization=0']
+
+gtest_dep = dependency('gtest', include_type: 'system')
+gmock_dep = dependency('gmock', include_type: 'system')
 
 support_lib = static_library('test_support',
   files('support/certificate.cc', 'support/exposition.cc', 'support/http_client.cc',
@@ -9,16 +12,16 @@ support_lib = static_library('test_support',
         'support/private_directory.cc', 'support/process.cc', 'support/sanitizers.cc'),
   override_options: unoptimised,
   include_directories: root_inc,
-  dependencies: [base_dep, crypto_dep, gtest_dep, gmock_dep])
+  dependencies: [base_dep, crypto_dep, gtest_dep, gmock_dep, test_pch_dep])
 support_dep = declare_dependency(link_with: support_lib,
-  dependencies: [base_dep, gtest_dep, gmock_dep])
+  dependencies: [base_dep, gtest_dep, gmock_dep, test_pch_dep])
 
 # Throwaway Postgres clusters and poolers, for programs of the suites postgres and e2e.
 postgres_support_lib = static_library('postgres_test_support',
   files('support/fault_proxy.cc', 'support/pgbouncer.cc', 'support/postgres.cc',
         'support/session.cc'),
   override_options: unoptimised,
-  include_directories: root_inc, dependencies: [base_dep, pq_dep])
+  include_directories: root_inc, dependencies: [support_dep, pq_dep])
 postgres_support_dep = declare_dependency(link_with: postgres_support_lib,
   dependencies: [support_dep, pq_dep])
 
@@ -26,7 +29,7 @@ postgres_support_dep = declare_dependency(link_with: postgres_support_lib,
 openapi_support_lib = static_library('openapi_test_support',
   files('support/json_schema.cc', 'support/openapi.cc'),
   override_options: unoptimised,
-  include_directories: root_inc, dependencies: [json_dep])
+  include_directories: root_inc, dependencies: [json_dep, support_dep])
 openapi_support_dep = declare_dependency(link_with: openapi_support_lib, dependencies: [json_dep])
 
 # Issuers of tokens: keys that sign, and key sets over HTTP.

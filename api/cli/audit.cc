@@ -9,6 +9,7 @@
 
 #include "api/cli/commands.h"
 #include "api/cli/print.h"
+#include "api/cli/storage.h"
 #include "engine/audit_chain.h"
 #include "engine/audit_cover.h"
 #include "engine/base/status_macros.h"
@@ -20,8 +21,6 @@ namespace {
 using engine::Deadline;
 using engine::Position;
 using engine::Record;
-
-constexpr int kRowsAtOnce = 1000;
 
 // Reads a stream forward, in pieces. Entries cover rising positions, so each row is read once.
 class ForwardReader {

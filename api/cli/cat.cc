@@ -11,6 +11,7 @@
 
 #include "api/cli/commands.h"
 #include "api/cli/print.h"
+#include "api/cli/storage.h"
 #include "engine/base/mutex.h"
 #include "engine/base/status_macros.h"
 #include "schemas/json.h"
@@ -22,8 +23,6 @@ using engine::Deadline;
 using engine::Record;
 using engine::StreamSpec;
 
-// Rows that are read at once.
-constexpr int kRowsAtOnce = 1000;
 constexpr engine::Duration kPause = std::chrono::milliseconds(500);
 
 // Where a reader is in one stream.

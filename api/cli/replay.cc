@@ -154,8 +154,8 @@ absl::Status CompareWith(const ReplayFlags& flags, const Folded& folded, engine:
   return Compare(folded, there, journal.catalogue(), flags.compare);
 }
 
-void PrintText(const Folded& folded, const engine::Catalogue& catalogue, bool print,
-               std::ostream& out) {
+void PrintReplayText(const Folded& folded, const engine::Catalogue& catalogue, bool print,
+                     std::ostream& out) {
   out << absl::StrFormat("%-24s %12s  %-16s  %s\n", "STREAM", "POSITION", "STATE DIGEST", "FOLD");
   for (const StreamView& stream : folded.streams) {
     out << absl::StrFormat("%-24s %12d  %-16s  %d\n", NameOf(catalogue, stream.stream),
@@ -170,8 +170,8 @@ void PrintText(const Folded& folded, const engine::Catalogue& catalogue, bool pr
   }
 }
 
-void PrintJson(const Folded& folded, const engine::Catalogue& catalogue, bool print,
-               std::ostream& out) {
+void PrintReplayJson(const Folded& folded, const engine::Catalogue& catalogue, bool print,
+                     std::ostream& out) {
   std::string document = absl::StrFormat("{\"tx\":%d,\"projections\":[", Raw(folded.tx));
   const char* separator = "";
   for (const StreamView& stream : folded.streams) {
@@ -196,7 +196,8 @@ absl::Status Replay(const ReplayFlags& flags, Format format, std::ostream& out) 
   ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store));
   const engine::Catalogue& catalogue = store->journal().catalogue();
   ASSIGN_OR_RETURN(const Folded folded, Fold(store->journal(), flags));
-  (format == Format::kJson ? PrintJson : PrintText)(folded, catalogue, flags.print, out);
+  (format == Format::kJson ? PrintReplayJson : PrintReplayText)(folded, catalogue, flags.print,
+                                                                out);
   if (!flags.compare.empty()) {
     RETURN_IF_ERROR(CompareWith(flags, folded, store->journal()));
     if (format == Format::kText) {

@@ -34,4 +34,7 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStoreAt(const std::string& p
 // it reads everything again. Always the same for a database, which is asked instead.
 std::string WrittenMark(const StorageFlags& flags);
 
+// Rows that are read at once.
+inline constexpr int kRowsAtOnce = 1000;
+
 }  // namespace api::cli

@@ -13,6 +13,7 @@
 
 #include "api/cli/commands.h"
 #include "api/cli/print.h"
+#include "api/cli/storage.h"
 #include "engine/base/bytes.h"
 #include "engine/base/disk.h"
 #include "engine/base/logging.h"
@@ -26,7 +27,6 @@ using engine::Deadline;
 using engine::Position;
 using engine::Record;
 
-constexpr int kRowsAtOnce = 1000;
 constexpr engine::Duration kPatience = std::chrono::seconds(60);
 
 // A row with all that its checksum is taken over, so that what was exported can be verified, and

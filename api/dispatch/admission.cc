@@ -10,10 +10,6 @@
 namespace api {
 namespace {
 
-bool Changes(const Request& request) {
-  return request.method() != Method::kGet && request.method() != Method::kHead;
-}
-
 Response RefuseCredentials(const Request& request, ProblemCode code, std::string_view detail) {
   Response response = RefuseRequest(request, code, detail);
   if (code == ProblemCode::kUnavailable) {
@@ -28,7 +24,7 @@ Response RefuseCredentials(const Request& request, ProblemCode code, std::string
 
 // Reports of statuses are what the system is for; the rest is for tenants to change.
 bool MaySystemDo(const Request& request) {
-  return !Changes(request) || request.method() == Method::kPut;
+  return !IsMutation(request) || request.method() == Method::kPut;
 }
 
 // Streams are operators' to watch, whoever else may watch some of them; of resources alone they are
@@ -47,7 +43,7 @@ std::variant<Caller, Response> Admission::JudgeOperator(const Request& request) 
     refusal.With("WWW-Authenticate", presented ? "Bearer error=\"invalid_token\"" : "Bearer");
     return refusal;
   }
-  const bool cross_origin = Changes(request) && IsCrossOrigin(request);
+  const bool cross_origin = IsMutation(request) && IsCrossOrigin(request);
   if (!GUARD("admin.same-origin", !cross_origin)) {
     return ControlError(403, "cross-origin request rejected");
   }
@@ -77,7 +73,7 @@ Admission::Verdict Admission::Authenticate(const Request& request, bool may_need
   }
   const auto* known = std::get_if<Authenticated>(&verdict);
   const bool has_name = known != nullptr && known->actor.has_value();
-  if (!GUARD("identity.named", has_name || !Changes(request))) {
+  if (!GUARD("identity.named", has_name || !IsMutation(request))) {
     return RefuseCredentials(request, ProblemCode::kUnauthenticated,
                              "nobody is named whom the change could be recorded for");
   }
@@ -105,7 +101,7 @@ Admission::Verdict Admission::Judge(Access access, const Request& request,
     return verdict;
   }
   // A page of another site, open in a browser on this machine, must not reach an open server.
-  const bool cross_origin = Changes(request) && IsCrossOrigin(request);
+  const bool cross_origin = IsMutation(request) && IsCrossOrigin(request);
   if (!GUARD("resources.same-origin", !cross_origin)) {
     return RefuseRequest(request, ProblemCode::kPermissionDenied, "Cross-origin request rejected");
   }

@@ -42,4 +42,8 @@ class Admission {
   const Authenticator& authenticator_;
 };
 
+inline bool IsMutation(const Request& request) {
+  return request.method() != Method::kGet && request.method() != Method::kHead;
+}
+
 }  // namespace api

@@ -5,17 +5,15 @@
 #include <string>
 #include <utility>
 
+#include "api/dispatch/admission.h"
 #include "api/dispatch/idempotency.h"
 #include "api/http/trace.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
-
-std::string Text(const absl::Status& status) {
-  return {status.message().data(), status.message().size()};
-}
 
 // Larger bodies are read by a worker: megabytes of JSON take the better part of a second, and for
 // that long the I/O thread would answer nobody, probes included.
@@ -165,7 +163,7 @@ Response StoreFailure(const Request& request, const absl::Status& why,
               {{"request_id", request.id()},
                {"trace_id", TraceIdOf(request)},
                {"path", request.path()},
-               {"error", Text(why)}});
+               {"error", engine::MessageOf(why)}});
   if (status < 500) {
     outcome.reset();
   }
@@ -292,7 +290,8 @@ void Dispatcher::Mutate(Access access, Method method, std::string_view pattern,
 void Dispatcher::Submit(const PrepareHandler& prepare, Call call, Responder responder) {
   absl::StatusOr<std::optional<engine::RetryKey>> key = RetryKeyOf(*call.request, call.caller);
   if (!key.ok()) {
-    responder.Answer(RefuseKey(*call.request, ProblemCode::kValidation, Text(key.status())));
+    responder.Answer(
+        RefuseKey(*call.request, ProblemCode::kValidation, engine::MessageOf(key.status())));
     return;
   }
   Prepared prepared = prepare(call);
@@ -305,17 +304,9 @@ void Dispatcher::Submit(const PrepareHandler& prepare, Call call, Responder resp
       std::get<std::unique_ptr<Mutation>>(std::move(prepared)), std::move(responder)));
 }
 
-namespace {
-
-bool Changes(const Request& request) {
-  return request.method() != Method::kGet && request.method() != Method::kHead;
-}
-
-}  // namespace
-
 void Dispatcher::RunBlocking(Call call, Responder responder,
                              std::function<void(Call, Responder)> work) {
-  const Work sort = Changes(*call.request) ? Work::kShort : Work::kLong;
+  const Work sort = IsMutation(*call.request) ? Work::kShort : Work::kLong;
   RunWork(sort, std::move(call), std::move(responder), std::move(work));
 }
 
@@ -340,7 +331,7 @@ void Dispatcher::RunWork(Work sort, Call call, Responder responder,
   if (!queued) {
     waiting->responder->Answer(
         StoreFailure(request, absl::ResourceExhaustedError("the workers' queue is full"),
-                     Changes(request) ? std::optional(Outcome::kNone) : std::nullopt));
+                     IsMutation(request) ? std::optional(Outcome::kNone) : std::nullopt));
   }
 }
 

@@ -4,6 +4,6 @@ dispatch_lib = static_library('dispatch',
         'idempotency.cc', 'look_back.cc', 'park.cc', 'past.cc', 'readiness.cc', 'recent.cc',
         'snapshots.cc', 'store.cc', 'sweeper.cc', 'ticker.cc', 'workers.cc'),
   include_directories: root_inc,
-  dependencies: [engine_dep, http_dep, identity_dep, projections_dep, schemas_dep])
+  dependencies: [pch_dep, engine_dep, http_dep, identity_dep, projections_dep, schemas_dep])
 dispatch_dep = declare_dependency(link_with: dispatch_lib, include_directories: root_inc,
   dependencies: [engine_dep, http_dep, identity_dep, projections_dep, schemas_dep])

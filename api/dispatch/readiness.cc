@@ -5,18 +5,15 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
 
-std::string Text(const absl::Status& status) {
-  return {status.message().data(), status.message().size()};
-}
-
 // A schema or a server that does not fit has a reason that an administrator can act on.
 std::string Told(const absl::Status& store) {
   if (absl::IsFailedPrecondition(store)) {
-    return Text(store);
+    return engine::MessageOf(store);
   }
   const std::string_view sentence = engine::Sentence(engine::ReasonOf(store));
   return std::string(sentence.empty() ? "the store cannot be reached" : sentence);
@@ -45,7 +42,8 @@ void Readiness::Probe() {
   if (changed && now.ok()) {
     engine::Log(engine::Severity::kInfo, "store reachable again", {});
   } else if (changed) {
-    engine::Log(engine::Severity::kWarning, "store not reachable", {{"error", Text(now)}});
+    engine::Log(engine::Severity::kWarning, "store not reachable",
+                {{"error", engine::MessageOf(now)}});
   }
 }
 
@@ -71,11 +69,11 @@ Readiness::State Readiness::Get() const {
   }
   if (const absl::Status writes = store_.heartbeat().CanWrite(options_.max_write_age);
       !GUARD("readiness.writes", writes.ok())) {
-    return {"not_ready", Text(writes)};
+    return {"not_ready", engine::MessageOf(writes)};
   }
   if (const absl::Status streams = store_.StreamHealth();
       !GUARD("readiness.streams", streams.ok())) {
-    return {"not_ready", Text(streams)};
+    return {"not_ready", engine::MessageOf(streams)};
   }
   return {"ok", ""};
 }

@@ -3,6 +3,6 @@ feed_lib = static_library('feed',
   files('backlog.cc', 'feed.cc', 'records.cc', 'routes.cc', 'watch.cc', 'watch_event.cc',
         'watch_stream.cc'),
   include_directories: root_inc,
-  dependencies: [dispatch_dep, projections_dep, resource_routes_dep])
+  dependencies: [pch_dep, dispatch_dep, projections_dep, resource_routes_dep])
 feed_dep = declare_dependency(link_with: feed_lib, include_directories: root_inc,
   dependencies: [dispatch_dep, projections_dep, resource_routes_dep])

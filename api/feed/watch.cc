@@ -21,7 +21,7 @@
 namespace api {
 namespace {
 
-constexpr char kPattern[] = "/api/v1/watch";
+constexpr char kWatchPattern[] = "/api/v1/watch";
 
 struct Wanted {
   std::vector<engine::StreamId> streams;  // Ascending, each once.
@@ -188,7 +188,7 @@ void Watch(Dispatcher& dispatcher, Feed& feed, Call parked, Responder waiting) {
 }  // namespace
 
 void AddWatchRoute(Dispatcher& dispatcher, Feed& feed) {
-  dispatcher.Handle(Access::kResources, Method::kGet, kPattern,
+  dispatcher.Handle(Access::kResources, Method::kGet, kWatchPattern,
                     [&dispatcher, &feed](Call call, Responder responder) {
                       Watch(dispatcher, feed, std::move(call), std::move(responder));
                     });

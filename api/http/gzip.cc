@@ -7,6 +7,8 @@
 
 #include <zlib.h>
 
+#include "engine/base/text.h"
+
 namespace api {
 namespace {
 
@@ -16,21 +18,13 @@ constexpr int kLevel = 1;                    // Fastest: JSON shrinks to a fifth
 constexpr int kGzipWindow = MAX_WBITS + 16;  // zlib's way to ask for a gzip frame.
 constexpr int kMemoryLevel = 8;              // zlib's default.
 
-std::string_view Trim(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(" \t");
-  if (first == std::string_view::npos) {
-    return {};
-  }
-  return text.substr(first, text.find_last_not_of(" \t") - first + 1);
-}
-
 // Whether `q=0`, `q=0.0`, ... is among the parameters: everything else is above zero.
 bool IsRefused(std::string_view parameters) {
   const std::size_t q = parameters.find("q=");
   if (q == std::string_view::npos) {
     return false;
   }
-  const std::string_view weight = Trim(parameters.substr(q + 2));
+  const std::string_view weight = engine::Trim(parameters.substr(q + 2));
   return weight.starts_with('0') && weight.find_first_of("123456789") == std::string_view::npos;
 }
 
@@ -67,7 +61,7 @@ bool AcceptsGzip(std::string_view accept_encoding) {
     accept_encoding.remove_prefix(comma == std::string_view::npos ? accept_encoding.size()
                                                                   : comma + 1);
     const std::size_t semicolon = item.find(';');
-    const std::string_view coding = Trim(item.substr(0, semicolon));
+    const std::string_view coding = engine::Trim(item.substr(0, semicolon));
     const bool wanted =
         semicolon == std::string_view::npos || !IsRefused(item.substr(semicolon + 1));
     if (IsGzip(coding)) {

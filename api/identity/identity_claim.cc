@@ -8,7 +8,9 @@
 #include <re2/re2.h>
 
 #include "api/identity/tenant_headers.h"
+#include "api/json/access.h"
 #include "engine/base/guard.h"
+#include "engine/base/text.h"
 
 namespace api {
 namespace {
@@ -20,19 +22,6 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kAliases 
     {"client_id", "clientId"},
     {"issuer", "iss"},
 }};
-
-std::string_view Trim(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  const std::size_t first = text.find_first_not_of(kBlanks);
-  return first == std::string_view::npos
-             ? std::string_view()
-             : text.substr(first, text.find_last_not_of(kBlanks) + 1 - first);
-}
-
-std::string TextIn(const JsonObject& claims, std::string_view name) {
-  const JsonValue* value = claims.if_contains(name);
-  return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
-}
 
 bool HasControl(std::string_view text) {
   return std::ranges::any_of(
@@ -108,7 +97,7 @@ std::optional<std::string> IdentityRules::Resolve(const Request& request, const 
     }
   }
   const std::string text = ClaimText(claims, claim_);
-  const std::string_view trimmed = Trim(text);
+  const std::string_view trimmed = engine::Trim(text, " \t\r\n");
   return trimmed.empty() ? std::nullopt : Checked(trimmed);
 }
 

@@ -9,13 +9,10 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
-
-std::string Text(const absl::Status& status) {
-  return {status.message().data(), status.message().size()};
-}
 
 absl::StatusOr<KeySet> ReadKeys(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
@@ -25,7 +22,8 @@ absl::StatusOr<KeySet> ReadKeys(const std::string& path) {
   const std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
   absl::StatusOr<KeySet> keys = KeySet::Parse(text);
   if (!keys.ok()) {
-    return absl::InvalidArgumentError(absl::StrFormat("%s: %s", path, Text(keys.status())));
+    return absl::InvalidArgumentError(
+        absl::StrFormat("%s: %s", path, engine::MessageOf(keys.status())));
   }
   return keys;
 }
@@ -111,7 +109,7 @@ bool KeySource::FetchOnce() {
     if (!stop_) {
       failed_.fetch_add(1, std::memory_order_relaxed);
       engine::Log(engine::Severity::kWarning, "an issuer's keys could not be fetched",
-                  {{"url", options_.fetch.url}, {"error", Text(keys.status())}});
+                  {{"url", options_.fetch.url}, {"error", engine::MessageOf(keys.status())}});
     }
     return false;
   }

@@ -13,6 +13,7 @@
 
 #include "api/identity/base64url.h"
 #include "api/identity/signatures.h"
+#include "api/json/access.h"
 #include "engine/base/guard.h"
 
 namespace api {
@@ -26,12 +27,6 @@ constexpr std::size_t kMaxKidBytes = 512;
 
 using Number = std::unique_ptr<BIGNUM, decltype(&BN_free)>;
 using Builder = std::unique_ptr<OSSL_PARAM_BLD, decltype(&OSSL_PARAM_BLD_free)>;
-
-// A member's text; empty when it is not there or no text.
-std::string TextIn(const JsonObject& object, std::string_view member) {
-  const JsonValue* value = object.if_contains(member);
-  return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
-}
 
 // An unsigned big-endian number.
 Number NumberIn(const JsonObject& jwk, std::string_view member) {

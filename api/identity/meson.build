@@ -4,7 +4,8 @@ identity_lib = static_library('identity',
         'keys.cc', 'options.cc', 'signatures.cc', 'tenant_headers.cc', 'token.cc',
         'trusted_proxies.cc'),
   include_directories: root_inc,
-  dependencies: [crypto_dep, engine_dep, http_client_dep, http_dep, json_dep, projections_dep,
+  dependencies: [pch_dep, crypto_dep, engine_dep, http_client_dep, http_dep, json_dep,
+                 projections_dep,
                  re2_dep])
 identity_dep = declare_dependency(link_with: identity_lib, include_directories: root_inc,
   dependencies: [engine_dep, http_dep, json_dep, projections_dep])

@@ -6,21 +6,12 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/guard.h"
+#include "engine/base/text.h"
 
 namespace api {
 namespace {
 
 constexpr std::size_t kMaxValueBytes = 63;
-
-std::string_view Trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) {
-    text.remove_prefix(1);
-  }
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) {
-    text.remove_suffix(1);
-  }
-  return text;
-}
 
 bool IsValue(std::string_view text) {
   return text.size() <= kMaxValueBytes && std::ranges::all_of(text, [](char c) {
@@ -44,7 +35,7 @@ std::optional<std::string_view> SingleHeader(const Request& request, std::string
     if (found.has_value()) {
       return std::nullopt;
     }
-    found = Trim(field.value);
+    found = engine::Trim(field.value);
   }
   return found.value_or(std::string_view());
 }

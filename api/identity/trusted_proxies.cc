@@ -8,21 +8,12 @@
 #include <arpa/inet.h>
 
 #include "engine/base/guard.h"
+#include "engine/base/text.h"
 
 namespace api {
 namespace {
 
 constexpr std::array<std::uint8_t, 12> kV4Prefix = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xFF, 0xFF};
-
-std::string_view Trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) {
-    text.remove_prefix(1);
-  }
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) {
-    text.remove_suffix(1);
-  }
-  return text;
-}
 
 // Without its port and brackets.
 std::string_view HostOf(std::string_view remote_address) {
@@ -80,7 +71,7 @@ absl::StatusOr<TrustedProxies> TrustedProxies::Parse(std::string_view text) {
   TrustedProxies proxies;
   while (true) {
     const std::size_t comma = text.find(',');
-    const std::string_view part = Trim(text.substr(0, comma));
+    const std::string_view part = engine::Trim(text.substr(0, comma));
     if (!ReadNetwork(part, proxies.networks_.emplace_back())) {
       return absl::InvalidArgumentError(
           absl::StrFormat("'%s' is no network such as 10.0.0.0/8", part));

@@ -67,13 +67,6 @@ void AppendArray(const JsonArray& array, std::string& out) {
   out.push_back(']');
 }
 
-template <class Integer>
-void AppendInteger(Integer number, std::string& out) {
-  std::array<char, 24> digits;
-  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr;
-  out.append(digits.data(), end);
-}
-
 // Lays `digits` (no point) out as ECMAScript does, with the decimal point after `point` digits.
 void AppendFixed(std::string_view digits, int point, std::string& out) {
   const int count = static_cast<int>(digits.size());

@@ -5,11 +5,21 @@
 
 #pragma once
 
+#include <array>
+#include <charconv>
 #include <string>
 #include <string_view>
 
 namespace api {
 
 void AppendJsonText(std::string_view text, std::string& out);
+
+// Appends the decimal digits of `number`.
+template <class Integer>
+void AppendInteger(Integer number, std::string& out) {
+  std::array<char, 24> digits;
+  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr;
+  out.append(digits.data(), end);
+}
 
 }  // namespace api

@@ -8,16 +8,6 @@
 #include "engine/base/check.h"
 
 namespace api {
-namespace {
-
-template <class Integer>
-void AppendInteger(Integer number, std::string& out) {
-  std::array<char, 24> digits;
-  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr;
-  out.append(digits.data(), end);
-}
-
-}  // namespace
 
 void JsonWriter::Separate() {
   if (needs_comma_) {

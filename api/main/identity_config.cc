@@ -11,13 +11,10 @@
 #include "api/main/values.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
-
-std::string Text(const absl::Status& status) {
-  return {status.message().data(), status.message().size()};
-}
 
 bool IsLoopback(std::string_view address) {
   const std::string host = SplitHostAndPort(address).value_or(HostAndPort{}).host;
@@ -37,7 +34,7 @@ absl::Status ReadTokens(const Settings& settings, ServeConfig& config) {
     }
     const absl::Status checked = CheckIssuers(identity.issuers);
     if (!GUARD("serve.jwt", checked.ok())) {
-      return absl::FailedPreconditionError(Text(checked));
+      return absl::FailedPreconditionError(engine::MessageOf(checked));
     }
     for (const IssuerOptions& issuer : identity.issuers) {
       if (!issuer.jwk_cert_ca_file.empty()) {
@@ -69,7 +66,7 @@ absl::Status ReadTenants(const Settings& settings, ServeConfig& config) {
   }
   const absl::Status checked = CheckTenants(tenant);
   if (!GUARD("serve.tenant", checked.ok())) {
-    return absl::FailedPreconditionError(Text(checked));
+    return absl::FailedPreconditionError(engine::MessageOf(checked));
   }
   return absl::OkStatus();
 }
@@ -91,7 +88,7 @@ absl::Status ReadProxies(const Settings& settings, ServeConfig& config) {
   if (value) {
     auto proxies = TrustedProxies::Parse(value->text);
     if (!proxies.ok()) {
-      return BadValue(*value, Text(proxies.status()));
+      return BadValue(*value, engine::MessageOf(proxies.status()));
     }
     config.server.identity.trusted_proxies = *std::move(proxies);
     return absl::OkStatus();

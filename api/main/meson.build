@@ -4,8 +4,11 @@ main_lib = static_library('main_config',
         'identity_config.cc', 'identity_yaml.cc', 'listeners.cc', 'log_config.cc',
         'serve_config.cc', 'settings.cc', 'shutdown_limit.cc', 'signals.cc',
         'tracing_config.cc', 'values.cc', 'variables.cc', 'yaml_reader.cc'),
-  include_directories: root_inc, dependencies: [engine_postgres_dep, server_dep, yaml_dep])
+  include_directories: root_inc,
+  override_options: quick_to_compile,
+  dependencies: [pch_dep, engine_postgres_dep, server_dep, yaml_dep])
 main_dep = declare_dependency(link_with: main_lib, dependencies: [engine_postgres_dep, server_dep])
 
 halo_server = executable('halo-server', files('halo_server.cc'), include_directories: root_inc,
-  dependencies: [cli11_dep, engine_postgres_dep, file_dep, main_dep, memory_dep])
+  override_options: quick_to_compile,
+  dependencies: [pch_dep, cli11_dep, engine_postgres_dep, file_dep, main_dep, memory_dep])

@@ -4,6 +4,8 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "api/json/access.h"
+
 namespace api {
 namespace {
 
@@ -23,10 +25,6 @@ constexpr std::string_view kStyle =
     "padding:.2rem .6rem .2rem 0;border-top:1px solid #eaeef2}"
     "@media(prefers-color-scheme:dark){body{background:#0d1117;color:#e6edf3}"
     "pre{background:#161b22}details,h2,td,th{border-color:#30363d}.s{color:#8b949e}}</style>";
-
-std::string_view View(const boost::json::string& text) {
-  return {text.data(), text.size()};
-}
 
 // The text of a member; "" when it is something else.
 std::string_view TextOf(const JsonObject& object, std::string_view key) {

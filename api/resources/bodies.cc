@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/json/access.h"
 #include "api/json/canonical.h"
 #include "api/json/parser.h"
 #include "api/resources/problems.h"
@@ -12,10 +13,6 @@
 
 namespace api {
 namespace {
-
-std::string_view Text(const boost::json::string& text) {
-  return {text.data(), text.size()};
-}
 
 std::optional<Problem> ParseObject(std::string_view body, JsonObject& object) {
   JsonParse parsed = ParseJson(body);
@@ -36,12 +33,6 @@ std::optional<Problem> ParseObject(std::string_view body, JsonObject& object) {
   return std::nullopt;
 }
 
-// A member that is there and not null.
-const JsonValue* Present(const JsonObject& object, std::string_view key) {
-  const JsonValue* value = object.if_contains(key);
-  return value == nullptr || value->is_null() ? nullptr : value;
-}
-
 Problem NotAnObject() {
   return FieldProblem("spec", "spec must be an object", "format");
 }
@@ -55,7 +46,7 @@ std::optional<Problem> ReadText(const JsonObject& object, std::string_view key, 
   if (!value->is_string()) {
     return FieldProblem(key, absl::StrFormat("%s must be a string", key), "format");
   }
-  text = Text(value->get_string());
+  text = View(value->get_string());
   return std::nullopt;
 }
 
@@ -120,7 +111,7 @@ std::optional<Problem> ReadLabels(const JsonObject& object, projections::Labels&
                         "the value of a label must be a string", "format"});
       continue;
     }
-    labels.emplace(std::string(key), std::string(Text(label.get_string())));
+    labels.emplace(std::string(key), std::string(View(label.get_string())));
   }
   for (projections::FieldError& error : projections::CheckLabels(labels)) {
     errors.push_back(std::move(error));
@@ -144,7 +135,7 @@ std::optional<Problem> ReadTarget(const JsonValue& value, const std::string& fie
     if (found != nullptr && !found->is_string()) {
       return FieldProblem(field, absl::StrFormat("%s: %s must be a string", field, key), "format");
     }
-    *text = found == nullptr ? "" : Text(found->get_string());
+    *text = found == nullptr ? "" : View(found->get_string());
   }
   return std::nullopt;
 }

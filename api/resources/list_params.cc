@@ -11,6 +11,7 @@
 
 #include "api/resources/list_cursor.h"
 #include "api/resources/problems.h"
+#include "engine/base/text.h"
 #include "projections/search/parser.h"
 
 namespace api {
@@ -20,23 +21,13 @@ bool IsSpace(char c) {
   return c == ' ' || c == '\t';
 }
 
-std::string_view Trim(std::string_view text) {
-  while (!text.empty() && IsSpace(text.front())) {
-    text.remove_prefix(1);
-  }
-  while (!text.empty() && IsSpace(text.back())) {
-    text.remove_suffix(1);
-  }
-  return text;
-}
-
 // Absent when blank.
 std::optional<std::string_view> Given(const Request& request, std::string_view name) {
   const std::optional<std::string_view> value = request.Query(name);
-  if (!value || Trim(*value).empty()) {
+  if (!value || engine::Trim(*value).empty()) {
     return std::nullopt;
   }
-  return Trim(*value);
+  return engine::Trim(*value);
 }
 
 std::size_t ReadNumber(const Request& request, std::string_view name, std::int64_t max,
@@ -87,13 +78,13 @@ bool IsColumnName(std::string_view name) {
 
 // One `field`, `field asc` or `field desc`.
 std::variant<Problem, projections::OrderTerm> ParseTerm(std::string_view text) {
-  const std::string_view term = Trim(text);
+  const std::string_view term = engine::Trim(text);
   std::size_t end = 0;
   while (end < term.size() && !IsSpace(term[end])) {
     ++end;
   }
   const std::string_view name = term.substr(0, end);
-  const std::string_view direction = Trim(term.substr(end));
+  const std::string_view direction = engine::Trim(term.substr(end));
   if (!IsColumnName(name) || !(direction.empty() || direction == "asc" || direction == "desc")) {
     return BadOrder(
         absl::StrFormat("invalid order format '%s': expected field, field asc or "
@@ -118,7 +109,7 @@ void AddTerm(const projections::OrderTerm& term, projections::Order& order) {
 std::variant<Problem, projections::Order> ParseOrder(const Request& request) {
   projections::Order order;
   for (std::string_view value : request.QueryAll("order")) {
-    if (Trim(value).empty()) {
+    if (engine::Trim(value).empty()) {
       continue;
     }
     while (true) {
@@ -187,10 +178,10 @@ std::optional<Problem> ReadCursor(const Request& request, ListParams& params) {
   if (Given(request, "page")) {
     return FieldProblem("page", "page and cursor exclude each other", "");
   }
-  if (Trim(*cursor).empty()) {
+  if (engine::Trim(*cursor).empty()) {
     return std::nullopt;
   }
-  params.options.after = DecodeListCursor(Trim(*cursor), params.options.order);
+  params.options.after = DecodeListCursor(engine::Trim(*cursor), params.options.order);
   if (!params.options.after) {
     return FieldProblem("cursor", "this is no cursor of a list in this order", "format");
   }

@@ -5,6 +5,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/text.h"
+
 namespace api {
 namespace {
 
@@ -39,16 +41,6 @@ ProblemCode CodeOf(projections::RefusalReason reason) {
 
 FieldError Shown(const projections::FieldError& error) {
   return {error.field, error.message, std::nullopt, error.constraint};
-}
-
-std::string_view Trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) {
-    text.remove_prefix(1);
-  }
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) {
-    text.remove_suffix(1);
-  }
-  return text;
 }
 
 // The resource's position of `"17-0"`; a position that no record has when it is something else.
@@ -105,13 +97,13 @@ std::string EntityTag(engine::Position resource, engine::Position status) {
 projections::ExpectedVersions IfMatch(const Request& request) {
   projections::ExpectedVersions versions;
   const std::optional<std::string_view> header = request.Header("If-Match");
-  if (!header || Trim(*header) == "*") {
+  if (!header || engine::Trim(*header) == "*") {
     return versions;
   }
   std::string_view rest = *header;
   while (true) {
     const std::size_t comma = rest.find(',');
-    versions.push_back(PositionOf(Trim(rest.substr(0, comma))));
+    versions.push_back(PositionOf(engine::Trim(rest.substr(0, comma))));
     if (comma == std::string_view::npos) {
       return versions;
     }

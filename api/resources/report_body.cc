@@ -9,6 +9,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/json/access.h"
 #include "api/json/canonical.h"
 #include "api/json/parser.h"
 #include "api/resources/problems.h"
@@ -25,21 +26,11 @@ using projections::ReportRequest;
 // Go's zero time, which its encoder writes for a time that was never set.
 constexpr std::string_view kZeroTime = "0001-01-01T00:00:00Z";
 
-std::string_view Text(const boost::json::string& text) {
-  return {text.data(), text.size()};
-}
-
 Problem Malformed(std::string detail) {
   Problem problem;
   problem.code = ProblemCode::kMalformed;
   problem.detail = std::move(detail);
   return problem;
-}
-
-// A member that is there and not null.
-const JsonValue* Present(const JsonObject& object, std::string_view key) {
-  const JsonValue* value = object.if_contains(key);
-  return value == nullptr || value->is_null() ? nullptr : value;
 }
 
 // `field` is the name of the member as an answer shows it; an absent one leaves `text` as it is.
@@ -52,7 +43,7 @@ std::optional<Problem> ReadText(const JsonObject& object, std::string_view key,
   if (!value->is_string()) {
     return FieldProblem(field, absl::StrFormat("%s must be a string", field), "format");
   }
-  text = Text(value->get_string());
+  text = View(value->get_string());
   return std::nullopt;
 }
 

@@ -12,6 +12,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/mutex.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "projections/resources/settle.h"
 
 namespace api {
@@ -26,10 +27,6 @@ constexpr engine::Duration kTimeout = std::chrono::seconds(30);
 
 std::string RowOf(const projections::EntityDescriptor& descriptor) {
   return "conditions/" + descriptor.kind;
-}
-
-std::string_view Text(const absl::Status& status) {
-  return {status.message().data(), status.message().size()};
 }
 
 // Commands that somebody waits for.
@@ -138,7 +135,7 @@ void Settling::Tick() {
     }
     if (const absl::Status settled = Settle(descriptor); !settled.ok()) {
       engine::Log(engine::Severity::kWarning, "conditions are not settled yet",
-                  {{"kind", descriptor.kind}, {"why", Text(settled)}});
+                  {{"kind", descriptor.kind}, {"why", engine::MessageOf(settled)}});
       return;
     }
     kinds_.insert(descriptor.kind);

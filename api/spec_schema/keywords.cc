@@ -7,15 +7,12 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/json/access.h"
 #include "api/spec_schema/values.h"
 #include "engine/base/status_macros.h"
 
 namespace api {
 namespace {
-
-std::string_view View(const JsonValue& text) {
-  return {text.get_string().data(), text.get_string().size()};
-}
 
 struct TypeName {
   std::string_view name;

@@ -4,6 +4,6 @@ spec_schema_lib = static_library('spec_schema',
         'scalar_check.cc', 'schema_index.cc', 'spec_schemas.cc', 'uri.cc', 'validator.cc',
         'validator_in_place.cc', 'validator_parts.cc', 'values.cc', 'yaml.cc'),
   include_directories: root_inc,
-  dependencies: [json_dep, projections_dep, re2_dep, yaml_dep])
+  dependencies: [pch_dep, json_dep, projections_dep, re2_dep, yaml_dep])
 spec_schema_dep = declare_dependency(link_with: spec_schema_lib,
   include_directories: root_inc, dependencies: [json_dep, projections_dep])

@@ -12,13 +12,9 @@
 namespace api {
 namespace {
 
-absl::Status Refuse(std::string_view what) {
-  return absl::InvalidArgumentError(std::string(what));
-}
-
 absl::StatusOr<JsonValue> ReadDocument(const std::string& text) {
   if (text.size() > kMaxOpenApiBytes) {
-    return Refuse(absl::StrFormat("larger than %d bytes", kMaxOpenApiBytes));
+    return absl::InvalidArgumentError(absl::StrFormat("larger than %d bytes", kMaxOpenApiBytes));
   }
   const std::size_t start = text.find_first_not_of(" \t\r\n");
   if (start == std::string::npos || text[start] != '{') {
@@ -26,7 +22,7 @@ absl::StatusOr<JsonValue> ReadDocument(const std::string& text) {
   }
   JsonParse parsed = ParseJson(text);
   if (!parsed.ok()) {
-    return Refuse(parsed.error.message);
+    return absl::InvalidArgumentError(parsed.error.message);
   }
   return *std::move(parsed.value);
 }
@@ -53,7 +49,8 @@ absl::StatusOr<SchemaDialect> DialectOf(const JsonObject& document) {
   if (version.starts_with("3.1.")) {
     return SchemaDialect::k202012;
   }
-  return Refuse("not an OpenAPI document: openapi must be a text such as \"3.0.3\" or \"3.1.0\"");
+  return absl::InvalidArgumentError(
+      "not an OpenAPI document: openapi must be a text such as \"3.0.3\" or \"3.1.0\"");
 }
 
 absl::Status CheckPaths(const JsonObject& document, SchemaDialect dialect) {
@@ -61,29 +58,32 @@ absl::Status CheckPaths(const JsonObject& document, SchemaDialect dialect) {
     for (const auto& path : *paths) {
       const std::string_view key(path.key().data(), path.key().size());
       if (!key.starts_with('/') && !key.starts_with("x-")) {
-        return Refuse(absl::StrFormat("paths: \"%s\" must start with a slash", key));
+        return absl::InvalidArgumentError(
+            absl::StrFormat("paths: \"%s\" must start with a slash", key));
       }
       if (!path.value().is_object() && key.starts_with('/')) {
-        return Refuse(absl::StrFormat("paths: \"%s\" must be an object", key));
+        return absl::InvalidArgumentError(absl::StrFormat("paths: \"%s\" must be an object", key));
       }
     }
     return absl::OkStatus();
   }
   if (document.contains("paths") || dialect == SchemaDialect::kOpenApi30) {
-    return Refuse("paths must be an object");
+    return absl::InvalidArgumentError("paths must be an object");
   }
   const bool is_enough = document.contains("components") || document.contains("webhooks");
-  return is_enough ? absl::OkStatus() : Refuse("it has neither paths, components nor webhooks");
+  return is_enough ? absl::OkStatus()
+                   : absl::InvalidArgumentError("it has neither paths, components nor webhooks");
 }
 
 absl::Status CheckComponents(const JsonObject& document) {
   const JsonObject* components = ObjectAt(document, "components");
   if (components == nullptr) {
-    return document.contains("components") ? Refuse("components must be an object")
-                                           : absl::OkStatus();
+    return document.contains("components")
+               ? absl::InvalidArgumentError("components must be an object")
+               : absl::OkStatus();
   }
   if (components->contains("schemas") && ObjectAt(*components, "schemas") == nullptr) {
-    return Refuse("components.schemas must be an object");
+    return absl::InvalidArgumentError("components.schemas must be an object");
   }
   return absl::OkStatus();
 }
@@ -91,7 +91,7 @@ absl::Status CheckComponents(const JsonObject& document) {
 absl::Status CheckInfo(const JsonObject& document) {
   const JsonObject* info = ObjectAt(document, "info");
   if (info == nullptr || TextAt(*info, "title").empty() || TextAt(*info, "version").empty()) {
-    return Refuse("info must have a title and a version, both texts");
+    return absl::InvalidArgumentError("info must have a title and a version, both texts");
   }
   return absl::OkStatus();
 }
@@ -112,7 +112,7 @@ absl::StatusOr<OpenApiDocument> OpenApiDocument::Parse(const std::string& text) 
   const auto root = std::make_shared<const JsonValue>(std::move(value));
   const JsonObject* document = root->if_object();
   if (document == nullptr) {
-    return Refuse("not an OpenAPI document: expected an object");
+    return absl::InvalidArgumentError("not an OpenAPI document: expected an object");
   }
   ASSIGN_OR_RETURN(const SchemaDialect dialect, DialectOf(*document));
   RETURN_IF_ERROR(CheckInfo(*document));

@@ -48,10 +48,6 @@ constexpr auto kCategories = std::to_array<CategoryName>({
     {"Control", "Cc"},
 });
 
-absl::Status Refuse(std::string_view what) {
-  return absl::InvalidArgumentError(std::string(what));
-}
-
 class Translator {
  public:
   explicit Translator(std::string_view in) : in_(in) {}
@@ -61,7 +57,7 @@ class Translator {
       RETURN_IF_ERROR(in_class_ ? ClassPart() : Part());
     }
     if (in_class_) {
-      return Refuse("a [ has no ]");
+      return absl::InvalidArgumentError("a [ has no ]");
     }
     return std::move(out_);
   }
@@ -117,13 +113,14 @@ class Translator {
   absl::Status Group() {
     for (const std::string_view around : {"(?=", "(?!", "(?<=", "(?<!"}) {
       if (Ahead(around)) {
-        return Refuse("look-ahead and look-behind cannot be matched in linear time");
+        return absl::InvalidArgumentError(
+            "look-ahead and look-behind cannot be matched in linear time");
       }
     }
     if (Skip("(?<")) {
       const std::size_t end = in_.find('>', at_);
       if (end == std::string_view::npos || end == at_) {
-        return Refuse("a named group has no name");
+        return absl::InvalidArgumentError("a named group has no name");
       }
       at_ = end + 1;
       out_ += "(?:";
@@ -136,7 +133,7 @@ class Translator {
   absl::Status Escape() {
     ++at_;
     if (at_ == in_.size()) {
-      return Refuse("it ends with a backslash");
+      return absl::InvalidArgumentError("it ends with a backslash");
     }
     const char c = in_[at_++];
     switch (c) {
@@ -170,11 +167,11 @@ class Translator {
 
   absl::Status PlainEscape(char c) {
     if (c == 'k' || (c >= '1' && c <= '9')) {
-      return Refuse("back references cannot be matched in linear time");
+      return absl::InvalidArgumentError("back references cannot be matched in linear time");
     }
     const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
     if (is_letter && std::string_view("dDwWnrtfvBAz").find(c) == std::string_view::npos) {
-      return Refuse(absl::StrFormat("\\%c means nothing", c));
+      return absl::InvalidArgumentError(absl::StrFormat("\\%c means nothing", c));
     }
     if (static_cast<unsigned char>(c) < 0x80) {
       out_ += '\\';
@@ -187,7 +184,7 @@ class Translator {
     const char letter = at_ < in_.size() ? in_[at_++] : '\0';
     const bool is_letter = (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z');
     if (!is_letter) {
-      return Refuse("\\c needs a letter");
+      return absl::InvalidArgumentError("\\c needs a letter");
     }
     out_ += absl::StrFormat("\\x{%X}", letter & 0x1F);
     return absl::OkStatus();
@@ -218,7 +215,7 @@ class Translator {
       at_ = std::min(at_ + 4, in_.size());
     }
     if (!value || *value > 0x10FFFF || (*value & 0xFFFFF800) == 0xD800) {
-      return Refuse("\\u and \\x need the digits of a character");
+      return absl::InvalidArgumentError("\\u and \\x need the digits of a character");
     }
     out_ += absl::StrFormat("\\x{%X}", *value);
     return absl::OkStatus();
@@ -227,7 +224,7 @@ class Translator {
   absl::Status Category(char p) {
     const std::size_t end = in_.find('}', at_);
     if (!Ahead("{") || end == std::string_view::npos) {
-      return Refuse("\\p needs a name in braces");
+      return absl::InvalidArgumentError("\\p needs a name in braces");
     }
     std::string_view name = in_.substr(at_ + 1, end - at_ - 1);
     at_ = end + 1;

@@ -5,15 +5,12 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/json/access.h"
 #include "api/json/canonical.h"
 #include "api/spec_schema/values.h"
 
 namespace api {
 namespace {
-
-std::string_view View(const JsonValue& text) {
-  return {text.get_string().data(), text.get_string().size()};
-}
 
 unsigned TypesOf(const JsonValue& value) {
   if (value.is_number()) {

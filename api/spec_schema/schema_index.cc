@@ -6,6 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/json/access.h"
 #include "api/spec_schema/uri.h"
 #include "engine/base/status_macros.h"
 
@@ -31,10 +32,6 @@ const JsonValue* TextMember(const JsonObject& schema, std::string_view key) {
   const JsonValue* value = schema.if_contains(key);
   const bool is_text = value != nullptr && value->is_string() && !value->get_string().empty();
   return is_text ? value : nullptr;
-}
-
-std::string_view View(const JsonValue& text) {
-  return {text.get_string().data(), text.get_string().size()};
 }
 
 }  // namespace

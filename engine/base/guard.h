@@ -1,9 +1,9 @@
 // GUARD(id, condition) marks a check that a promise rests on.
 //
-// In every build it is the condition itself. In a test build (meson option `mutants`, the
-// default) it is `true` when the environment variable HALO_MUTANT equals `id`: the check is taken
-// out, and the test that docs/guarantees.md names for it must fail. So "make the test fail once"
-// is one command:
+// In every build it is the condition itself. In a test build (meson option `mutants`, which
+// `./dev` sets) it is `true` when the environment variable HALO_MUTANT equals `id`: the check is
+// taken out, and the test that docs/guarantees.md names for it must fail. So "make the test fail
+// once" is one command:
 //
 //   HALO_MUTANT=journal.dense ./dev test FollowerTest
 //

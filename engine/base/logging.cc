@@ -24,7 +24,7 @@ struct SinkHolder {
   std::shared_ptr<const Sink> sink ABSL_GUARDED_BY(mutex);
 };
 
-SinkHolder& Holder() {
+SinkHolder& GlobalSink() {
   static SinkHolder holder;
   return holder;
 }
@@ -116,8 +116,8 @@ void LogFields(Severity severity, std::string_view message, std::span<const LogF
   const std::string line = FormatLogLine(severity, message, fields);
   std::shared_ptr<const Sink> sink;
   {
-    MutexLock lock(Holder().mutex);
-    sink = Holder().sink;
+    MutexLock lock(GlobalSink().mutex);
+    sink = GlobalSink().sink;
   }
   if (sink != nullptr) {
     (*sink)(severity, line);
@@ -136,8 +136,8 @@ void SetLogLevel(Severity severity) {
 
 void SetLogSink(std::function<void(Severity, std::string_view)> sink) {
   auto shared = sink ? std::make_shared<const Sink>(std::move(sink)) : nullptr;
-  MutexLock lock(Holder().mutex);
-  Holder().sink = std::move(shared);
+  MutexLock lock(GlobalSink().mutex);
+  GlobalSink().sink = std::move(shared);
 }
 
 }  // namespace engine

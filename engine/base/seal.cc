@@ -24,7 +24,7 @@ struct FreeContext {
 using Context = std::unique_ptr<EVP_CIPHER_CTX, FreeContext>;
 
 // Fetched once, as in sha256.cc. The object lives for ever.
-const EVP_CIPHER* Algorithm() {
+const EVP_CIPHER* Aes256Gcm() {
   static const EVP_CIPHER* const algorithm = EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr);
   ENGINE_CHECK(algorithm != nullptr);
   return algorithm;
@@ -41,7 +41,7 @@ unsigned char* Bytes(std::string& text) {
 Context Begin(std::string_view key, std::string_view nonce, std::string_view purpose, bool closes) {
   Context context(EVP_CIPHER_CTX_new());
   ENGINE_CHECK(context != nullptr);
-  ENGINE_CHECK(EVP_CipherInit_ex2(context.get(), Algorithm(), Bytes(key), Bytes(nonce),
+  ENGINE_CHECK(EVP_CipherInit_ex2(context.get(), Aes256Gcm(), Bytes(key), Bytes(nonce),
                                   closes ? 1 : 0, nullptr) == 1);
   int size = 0;
   ENGINE_CHECK(EVP_CipherUpdate(context.get(), nullptr, &size, Bytes(purpose),

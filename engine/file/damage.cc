@@ -13,8 +13,4 @@ absl::Status ErrorAt(const std::string& file, std::uint64_t offset, const absl::
                       absl::StrFormat("%s at byte %d: %s", file, offset, MessageOf(status)));
 }
 
-std::string MessageOf(const absl::Status& status) {
-  return {status.message().data(), status.message().size()};
-}
-
 }  // namespace engine::file

@@ -10,6 +10,8 @@
 
 #include <absl/status/status.h>
 
+#include "engine/base/status_message.h"
+
 namespace engine::file {
 
 // kDataLoss: `FILE at byte OFFSET: WHY`. Every damage in a file is told like this.
@@ -18,8 +20,5 @@ absl::Status DamageAt(const std::string& file, std::uint64_t offset, std::string
 // `status`, which is not ok and was made of the bytes alone, with file and offset before its
 // message.
 absl::Status ErrorAt(const std::string& file, std::uint64_t offset, const absl::Status& status);
-
-// The message of a status, without its code.
-std::string MessageOf(const absl::Status& status);
 
 }  // namespace engine::file

@@ -12,7 +12,7 @@
 namespace engine::file {
 namespace {
 
-constexpr char kName[] = "head";
+constexpr char kHeadFileName[] = "head";
 
 struct Slots {
   std::array<std::optional<HeadMark>, 2> marks;
@@ -27,15 +27,15 @@ struct Slots {
 
 absl::StatusOr<Slots> ReadSlots(const Directory& directory) {
   constexpr std::size_t kLimit = 1 << 16;
-  ASSIGN_OR_RETURN(const std::string bytes, directory.ReadFile(kName, kLimit));
+  ASSIGN_OR_RETURN(const std::string bytes, directory.ReadFile(kHeadFileName, kLimit));
   Slots slots;
   for (std::size_t i = 0; i < slots.marks.size(); ++i) {
     const std::size_t offset = std::min<std::size_t>(bytes.size(), kHeadSlotOffsets[i]);
     slots.marks[i] = DecodeHeadMark(std::string_view(bytes).substr(offset, kHeadSlotBytes));
   }
   if (!slots.marks[0].has_value() && !slots.marks[1].has_value()) {
-    return absl::DataLossError(
-        absl::StrFormat("%s/%s at byte 0: no head mark is intact", directory.path(), kName));
+    return absl::DataLossError(absl::StrFormat("%s/%s at byte 0: no head mark is intact",
+                                               directory.path(), kHeadFileName));
   }
   return slots;
 }
@@ -49,7 +49,7 @@ absl::StatusOr<HeadMark> ReadHeadMark(const Directory& directory) {
 
 absl::StatusOr<std::unique_ptr<HeadFile>> HeadFile::Create(const Directory& directory,
                                                            const HeadMark& mark) {
-  ASSIGN_OR_RETURN(Fd file, directory.Replace(kName, EncodeHeadMark(mark)));
+  ASSIGN_OR_RETURN(Fd file, directory.Replace(kHeadFileName, EncodeHeadMark(mark)));
   std::unique_ptr<HeadFile> head(new HeadFile(directory.disk(), std::move(file)));
   head->newest_ = mark;
   return head;
@@ -57,7 +57,7 @@ absl::StatusOr<std::unique_ptr<HeadFile>> HeadFile::Create(const Directory& dire
 
 absl::StatusOr<std::unique_ptr<HeadFile>> HeadFile::Open(const Directory& directory) {
   ASSIGN_OR_RETURN(const Slots slots, ReadSlots(directory));
-  ASSIGN_OR_RETURN(Fd file, directory.OpenFile(kName, true));
+  ASSIGN_OR_RETURN(Fd file, directory.OpenFile(kHeadFileName, true));
   std::unique_ptr<HeadFile> head(new HeadFile(directory.disk(), std::move(file)));
   head->newest_slot_ = slots.Newest();
   head->newest_ = *slots.marks[static_cast<std::size_t>(head->newest_slot_)];

@@ -4,5 +4,5 @@ file_lib = static_library('file',
         'head_file.cc', 'index.cc', 'journal.cc', 'journal_compact.cc', 'journal_read.cc',
         'names.cc', 'open.cc', 'recovery.cc', 'rewrite.cc', 'row_reader.cc', 'scan.cc', 'sealed.cc',
         'segment_log.cc', 'state.cc', 'state_file.cc', 'state_log.cc', 'state_log_file.cc'),
-  include_directories: root_inc, dependencies: [engine_dep, memory_dep])
+  include_directories: root_inc, dependencies: [pch_dep, engine_dep, memory_dep])
 file_dep = declare_dependency(link_with: file_lib, dependencies: [engine_dep, memory_dep])

@@ -12,13 +12,13 @@
 namespace engine::file {
 namespace {
 
-constexpr char kName[] = "sealed";
-constexpr FileFormat kFormat{
+constexpr char kSealedName[] = "sealed";
+constexpr FileFormat kSealedFormat{
     .magic = "HALOSEAL", .version = 1, .name = "the list of closed segments"};
 constexpr std::uint32_t kHasAnswers = 1;
 constexpr std::size_t kSegmentBytes = 56;
-constexpr std::size_t kStreamBytes = 56;
-constexpr std::size_t kMaxBytes = std::size_t{256} << 20;
+constexpr std::size_t kSealedStreamBytes = 56;
+constexpr std::size_t kSealedMaxBytes = std::size_t{256} << 20;
 
 void Append(const StreamFacts& stream, std::string& bytes) {
   AppendU32(static_cast<std::uint32_t>(stream.stream), bytes);
@@ -44,7 +44,7 @@ StreamFacts ReadStream(std::string_view bytes) {
 // Takes one segment off the front of `bytes`.
 absl::StatusOr<SegmentFacts> TakeSegment(std::string_view& bytes) {
   if (bytes.size() < kSegmentBytes) {
-    return Damaged(kFormat, "a segment is cut off");
+    return Damaged(kSealedFormat, "a segment is cut off");
   }
   SegmentFacts segment{.id = {.first = Tx{ReadU64(bytes)}, .generation = ReadU32(bytes.substr(8))},
                        .marker = ReadU64(bytes.substr(16)),
@@ -55,12 +55,12 @@ absl::StatusOr<SegmentFacts> TakeSegment(std::string_view& bytes) {
                        .streams = {}};
   const std::uint64_t streams = ReadU64(bytes.substr(48));
   bytes.remove_prefix(kSegmentBytes);
-  if (streams > bytes.size() / kStreamBytes) {
-    return Damaged(kFormat, "its number of streams is impossible");
+  if (streams > bytes.size() / kSealedStreamBytes) {
+    return Damaged(kSealedFormat, "its number of streams is impossible");
   }
   for (std::uint64_t i = 0; i < streams; ++i) {
     segment.streams.push_back(ReadStream(bytes));
-    bytes.remove_prefix(kStreamBytes);
+    bytes.remove_prefix(kSealedStreamBytes);
   }
   return segment;
 }
@@ -108,7 +108,7 @@ void GoBehind(const SegmentFacts& segment, std::vector<StreamTail>& tails) {
 }
 
 std::string EncodeSealed(std::span<const SegmentFacts> segments) {
-  std::string bytes = FileHead(kFormat, segments.size());
+  std::string bytes = FileHead(kSealedFormat, segments.size());
   for (const SegmentFacts& segment : segments) {
     AppendU64(Raw(segment.id.first), bytes);
     AppendU32(segment.id.generation, bytes);
@@ -127,11 +127,11 @@ std::string EncodeSealed(std::span<const SegmentFacts> segments) {
 }
 
 absl::StatusOr<std::vector<SegmentFacts>> DecodeSealed(std::string_view bytes) {
-  RETURN_IF_ERROR(CheckMagic(kFormat, bytes));
+  RETURN_IF_ERROR(CheckMagic(kSealedFormat, bytes));
   if (!GUARD("file.sealed-checksum", EndsWithChecksum(bytes))) {
-    return Damaged(kFormat, "its checksum is wrong");
+    return Damaged(kSealedFormat, "its checksum is wrong");
   }
-  RETURN_IF_ERROR(CheckVersion(kFormat, bytes));
+  RETURN_IF_ERROR(CheckVersion(kSealedFormat, bytes));
   std::string_view rest = FileBody(bytes);
   std::vector<SegmentFacts> segments;
   for (std::uint32_t i = 0; i < ReadU32(bytes.substr(12)); ++i) {
@@ -139,11 +139,11 @@ absl::StatusOr<std::vector<SegmentFacts>> DecodeSealed(std::string_view bytes) {
     segments.push_back(std::move(segment));
   }
   return rest.empty() ? absl::StatusOr<std::vector<SegmentFacts>>(std::move(segments))
-                      : Damaged(kFormat, "something follows its end");
+                      : Damaged(kSealedFormat, "something follows its end");
 }
 
 std::vector<SegmentFacts> ReadSealed(const Directory& directory) {
-  const absl::StatusOr<std::string> bytes = directory.ReadFile(kName, kMaxBytes);
+  const absl::StatusOr<std::string> bytes = directory.ReadFile(kSealedName, kSealedMaxBytes);
   if (absl::IsNotFound(bytes.status())) {
     return {};
   }
@@ -158,7 +158,7 @@ std::vector<SegmentFacts> ReadSealed(const Directory& directory) {
 }
 
 absl::Status WriteSealed(const Directory& directory, std::span<const SegmentFacts> segments) {
-  return directory.Replace(kName, EncodeSealed(segments)).status();
+  return directory.Replace(kSealedName, EncodeSealed(segments)).status();
 }
 
 }  // namespace engine::file

@@ -18,7 +18,7 @@ bool Overlap(const std::set<std::string>& a, const std::set<std::string>& b) {
   return std::ranges::any_of(a, [&](const std::string& name) { return b.contains(name); });
 }
 
-RowKey KeyOf(const std::string& name) {
+RowKey LeaseKey(const std::string& name) {
   return {Table::kLeases, name};
 }
 
@@ -107,7 +107,7 @@ absl::StatusOr<LeaseAnswer> RowLeases::Acquire(const std::string& name, const st
     answer = Answer(true, &next, now);
     return Verdict::Put(next);
   };
-  RETURN_IF_ERROR(rows_.Change(KeyOf(name), decide, deadline));
+  RETURN_IF_ERROR(rows_.Change(LeaseKey(name), decide, deadline));
   return answer;
 }
 
@@ -126,7 +126,7 @@ absl::StatusOr<LeaseAnswer> RowLeases::Renew(const Fence& term, Duration ttl, De
     answer = Answer(true, &next, now);
     return Verdict::Put(std::move(next));
   };
-  RETURN_IF_ERROR(rows_.Change(KeyOf(term.lease), decide, deadline));
+  RETURN_IF_ERROR(rows_.Change(LeaseKey(term.lease), decide, deadline));
   return answer;
 }
 
@@ -141,11 +141,11 @@ absl::Status RowLeases::Release(const Fence& term, Deadline deadline) {
     next.expires_at = now;
     return Verdict::Put(std::move(next));
   };
-  return rows_.Change(KeyOf(term.lease), decide, deadline);
+  return rows_.Change(LeaseKey(term.lease), decide, deadline);
 }
 
 absl::Status RowLeases::Judge(const Fence& fence) const {
-  const std::optional<Row> row = rows_.Read(KeyOf(fence.lease));
+  const std::optional<Row> row = rows_.Read(LeaseKey(fence.lease));
   if (!row.has_value()) {
     return FencedError(fence, "there is no such lease");
   }

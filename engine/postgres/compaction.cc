@@ -9,6 +9,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/compaction_check.h"
 #include "engine/postgres/nested_limits.h"
+#include "engine/postgres/params.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/server_facts.h"
 
@@ -16,14 +17,7 @@ namespace engine::postgres {
 namespace {
 
 // Compaction is never in a hurry.
-constexpr char kLockTimeout[] = "5000";
-
-std::int64_t Signed(std::uint64_t value) {
-  return static_cast<std::int64_t>(value);
-}
-std::int32_t Signed(StreamId stream) {
-  return static_cast<std::int32_t>(stream);
-}
+constexpr char kCompactionLockTimeout[] = "5000";
 
 Params StreamParam(StreamId stream) {
   Params params;
@@ -73,7 +67,7 @@ absl::StatusOr<Floor> CompactOn(Connection& connection, const Statements& statem
                                 Deadline deadline) {
   Params settings;
   const Limits limits = LimitsFor(deadline);
-  settings.Text(kLockTimeout).Text(limits.StatementText()).Text(statements.schema_path);
+  settings.Text(kCompactionLockTimeout).Text(limits.StatementText()).Text(statements.schema_path);
   Params left;
   left.Int64(limits.statement_ms);
   const RunOutcome removed = connection.Run({{statements.begin, {}},

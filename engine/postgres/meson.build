@@ -8,5 +8,5 @@ engine_postgres_lib = static_library('engine_postgres',
         'write.cc'),
   embedded_migrations,
   include_directories: root_inc,
-  dependencies: [engine_dep, pq_dep, pqxx_dep])
+  dependencies: [pch_dep, engine_dep, pq_dep, pqxx_dep])
 engine_postgres_dep = declare_dependency(link_with: engine_postgres_lib, dependencies: [engine_dep])

@@ -20,7 +20,8 @@ namespace {
 
 // The journal's table may not exist yet, so its oid cannot be the key: "halo" and "migr" in
 // ASCII, as two 32-bit numbers.
-constexpr char kLockSql[] = "select pg_catalog.pg_advisory_xact_lock(1751215215, 1835624306)";
+constexpr char kMigrationLockSql[] =
+    "select pg_catalog.pg_advisory_xact_lock(1751215215, 1835624306)";
 constexpr char kWaitForRunnersSql[] =
     "select pg_catalog.set_config('lock_timeout', $1, true),"
     " pg_catalog.set_config('statement_timeout', '0', true),"
@@ -131,7 +132,7 @@ struct Run {
 absl::Status RunAll(pqxx::transaction_base& work, const Run& run, std::vector<std::string>& names) {
   work.exec("begin isolation level read committed read write");
   Exec(work, kWaitForRunnersSql, Milliseconds(run.deadline.Remaining()));
-  work.exec(kLockSql);
+  work.exec(kMigrationLockSql);
   const Duration lock =
       GUARD("postgres.ddl-makes-way", false) ? run.limits.patience : run.limits.lock;
   Exec(work, kWaitForTablesSql, Milliseconds(lock), Milliseconds(run.limits.statement));

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "engine/base/clock.h"
+#include "engine/journal.h"
 
 namespace engine::postgres {
 
@@ -62,5 +63,14 @@ class Params {
  private:
   std::vector<std::string> values_;
 };
+
+// Postgres has no unsigned integers.
+inline std::int64_t Signed(std::uint64_t value) {
+  return static_cast<std::int64_t>(value);
+}
+
+inline std::int32_t Signed(StreamId stream) {
+  return static_cast<std::int32_t>(stream);
+}
 
 }  // namespace engine::postgres

@@ -11,7 +11,7 @@ namespace engine::postgres {
 namespace {
 
 // Nobody else writes our row; whoever sweeps it at this moment is done at once.
-constexpr Duration kLockTimeout = std::chrono::seconds(1);
+constexpr Duration kPresenceLockTimeout = std::chrono::seconds(1);
 // What goes before the steps of a transaction here: who answers, and its epoch.
 constexpr std::size_t kLifeSteps = 3;
 
@@ -92,7 +92,7 @@ absl::StatusOr<std::vector<Result>> PostgresPresence::Write(std::vector<Step> st
     all.push_back({step.statement, std::move(step.params)});
   }
   ASSIGN_OR_RETURN(std::vector<Result> results,
-                   WriteOn(*lease, statements_, std::move(all), kLockTimeout, deadline));
+                   WriteOn(*lease, statements_, std::move(all), kPresenceLockTimeout, deadline));
   const absl::StatusOr<Origin> origin = OriginOf(results[0], 0);
   absl::Status status = origin.ok() ? lives_.Judge(*origin) : origin.status();
   if (status.ok() && results[2].rows() != 1) {

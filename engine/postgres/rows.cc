@@ -10,6 +10,7 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/news_page.h"
+#include "engine/postgres/params.h"
 #include "engine/postgres/statements.h"
 
 namespace engine::postgres {
@@ -17,12 +18,6 @@ namespace {
 
 std::uint64_t Unsigned(std::int64_t value) {
   return static_cast<std::uint64_t>(value);
-}
-std::int64_t Signed(std::uint64_t value) {
-  return static_cast<std::int64_t>(value);
-}
-std::int32_t Signed(StreamId stream) {
-  return static_cast<std::int32_t>(stream);
 }
 
 Record RowAt(const Result& result, int row) {

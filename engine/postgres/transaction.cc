@@ -9,15 +9,14 @@
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/postgres/leases.h"
 #include "engine/postgres/nested_limits.h"
 #include "engine/postgres/server_facts.h"
+#include "engine/postgres/write.h"
 
 namespace engine::postgres {
 namespace {
-
-// How long the end of a dropped transaction may take before its connection is closed instead.
-constexpr Duration kRollBackTime = std::chrono::seconds(1);
 
 CommitOutcome Failed(absl::Status why) {
   return {CommitOutcome::Kind::kFailed, std::move(why)};
@@ -26,10 +25,6 @@ CommitOutcome Failed(absl::Status why) {
 CommitOutcome Unknown(std::string_view why) {
   return {CommitOutcome::Kind::kUnknown,
           absl::UnknownError(absl::StrFormat("the outcome of the commit is unknown: %s", why))};
-}
-
-std::string Text(const absl::Status& status) {
-  return std::string(status.message().data(), status.message().size());
 }
 
 }  // namespace
@@ -203,7 +198,7 @@ CommitOutcome PostgresTransaction::Judge(const RunOutcome& outcome) {
   if (!outcome.status.ok()) {
     // Only an error that left the session sound says for certain that the COMMIT did not happen:
     // a server that goes down can tell so after it wrote it.
-    return outcome.failed_cleanly ? Failed(outcome.status) : Unknown(Text(outcome.status));
+    return outcome.failed_cleanly ? Failed(outcome.status) : Unknown(MessageOf(outcome.status));
   }
   const Result& commit = outcome.results.back();
   if (!GUARD("postgres.commit-tag", commit.tag() == "COMMIT")) {

@@ -14,8 +14,6 @@
 namespace engine::postgres {
 namespace {
 
-// How long the end of a failed transaction may take before its connection is closed instead.
-constexpr Duration kRollBackTime = std::chrono::seconds(1);
 constexpr std::size_t kStepsBefore = 2;
 
 void RollBack(Connection& connection, const Statements& statements) {

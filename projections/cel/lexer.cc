@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/status_macros.h"
+#include "engine/base/text.h"
 #include "projections/cel/utf8.h"
 
 namespace projections::cel {
@@ -16,10 +17,6 @@ namespace {
 constexpr auto kSymbols = std::to_array<std::string_view>(
     {".?", "[?", "&&", "||", "==", "!=", "<=", ">=", "!", "-", "+", "*", "/",
      "%",  "?",  ":",  ",",  ".",  "(",  ")",  "[",  "]", "{", "}", "<", ">"});
-
-bool IsDigit(char c) {
-  return c >= '0' && c <= '9';
-}
 
 bool StartsName(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
@@ -65,7 +62,7 @@ class Lexer {
   absl::StatusOr<Token> Next() {
     Token token;
     token.offset = at_;
-    if (IsDigit(Peek()) || (Peek() == '.' && IsDigit(Peek(1)))) {
+    if (engine::IsDigit(Peek()) || (Peek() == '.' && engine::IsDigit(Peek(1)))) {
       token.kind = Token::Kind::kLiteral;
       ASSIGN_OR_RETURN(token.literal, Number());
       return token;
@@ -100,7 +97,7 @@ class Lexer {
     Token token;
     token.offset = at_;
     const std::size_t start = at_;
-    while (StartsName(Peek()) || IsDigit(Peek())) {
+    while (StartsName(Peek()) || engine::IsDigit(Peek())) {
       ++at_;
     }
     token.text = source_.substr(start, at_ - start);
@@ -127,22 +124,22 @@ class Lexer {
       return Whole(start, source_.substr(start + 2, at_ - start - 2), 16);
     }
     bool is_real = false;
-    while (IsDigit(Peek())) {
+    while (engine::IsDigit(Peek())) {
       ++at_;
     }
-    if (Peek() == '.' && IsDigit(Peek(1))) {
+    if (Peek() == '.' && engine::IsDigit(Peek(1))) {
       is_real = true;
       ++at_;
-      while (IsDigit(Peek())) {
+      while (engine::IsDigit(Peek())) {
         ++at_;
       }
     }
     if (Peek() == 'e' || Peek() == 'E') {
       const std::size_t sign = Peek(1) == '+' || Peek(1) == '-' ? 1 : 0;
-      if (IsDigit(Peek(1 + sign))) {
+      if (engine::IsDigit(Peek(1 + sign))) {
         is_real = true;
         at_ += 1 + sign;
-        while (IsDigit(Peek())) {
+        while (engine::IsDigit(Peek())) {
           ++at_;
         }
       }

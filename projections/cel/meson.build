@@ -4,6 +4,6 @@ cel_lib = static_library('cel',
         'grammar.cc', 'grammar_operands.cc', 'grammar_operators.cc', 'json_reader.cc',
         'json_writer.cc', 'lexer.cc', 'names.cc', 'parser.cc', 'utf8.cc', 'value.cc',
         'wrong_kind.cc'),
-  include_directories: root_inc, dependencies: [base_dep, re2_dep])
+  include_directories: root_inc, dependencies: [pch_dep, base_dep, re2_dep])
 cel_dep = declare_dependency(link_with: cel_lib, include_directories: root_inc,
   dependencies: [base_dep])

@@ -2,17 +2,10 @@
 
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
+#include "projections/resources/candidate_ranges.h"
 
 namespace projections {
 namespace {
-
-const ResourceEntry* EntryIn(const OwnerKey& key) {
-  return key.kind.age.entry;
-}
-
-const ResourceEntry* EntryIn(const TargetKey& key) {
-  return key.source();
-}
 
 // All that is equal to the probe, in order.
 template <typename Tree, typename Probe>
@@ -20,7 +13,7 @@ std::vector<const ResourceEntry*> Gather(const Tree& tree, const Probe& probe) {
   std::vector<const ResourceEntry*> entries;
   const auto behind = tree.UpperBound(probe);
   for (auto at = tree.LowerBound(probe); at != behind; ++at) {
-    entries.push_back(EntryIn(*at));
+    entries.push_back(&EntryIn(*at));
   }
   return entries;
 }

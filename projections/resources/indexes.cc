@@ -5,6 +5,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
+#include "projections/saved_text.h"
 
 namespace projections {
 namespace {
@@ -38,11 +39,6 @@ bool HasTenancy(const PairList* pairs, const Tenancy& tenancy) {
     }
   }
   return true;
-}
-
-void AppendText(std::string_view text, std::string& out) {
-  engine::AppendU32(static_cast<std::uint32_t>(text.size()), out);
-  out += text;
 }
 
 // Everything but the tenancy of a root.

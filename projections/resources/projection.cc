@@ -10,14 +10,11 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/digest_term.h"
+#include "projections/record_fields.h"
 #include "schemas/codec.h"
 
 namespace projections {
 namespace {
-
-bool IsTombstone(const engine::Record& record) {
-  return (record.flags & engine::RecordFlag::kTombstone) != 0;
-}
 
 absl::Status Wrong(const engine::Record& record, const char* what) {
   return absl::DataLossError(absl::StrFormat("resource \"%s\": %s", record.key, what));

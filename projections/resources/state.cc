@@ -1,5 +1,6 @@
 #include "projections/resources/state.h"
 
+#include "projections/record_fields.h"
 #include "schemas/codec.h"
 
 namespace projections {
@@ -15,10 +16,6 @@ constexpr std::size_t kFixedBytes = 4096;
 constexpr std::size_t kBytesPerLabel = 48;
 // The same for three strings.
 constexpr std::size_t kBytesPerReference = 64;
-
-std::string TextOf(const flatbuffers::String* text) {
-  return std::string(schemas::Text(text));
-}
 
 // An empty list is absent.
 flatbuffers::Offset<PairList> CreatePairs(Builder& builder,

@@ -5,17 +5,14 @@
 #include <system_error>
 
 #include "engine/base/check.h"
+#include "engine/base/text.h"
 
 namespace projections::search {
 namespace {
 
-bool IsDigit(char c) {
-  return c >= '0' && c <= '9';
-}
-
 // Takes the digits at the front of `text` off.
 std::string_view TakeDigits(std::string_view& text) {
-  const auto end = std::find_if_not(text.begin(), text.end(), IsDigit);
+  const auto end = std::find_if_not(text.begin(), text.end(), engine::IsDigit);
   const auto count = static_cast<std::size_t>(end - text.begin());
   const std::string_view digits = text.substr(0, count);
   text.remove_prefix(count);

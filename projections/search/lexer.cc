@@ -8,6 +8,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/status_macros.h"
+#include "engine/base/text.h"
 
 namespace projections::search {
 namespace {
@@ -20,15 +21,12 @@ constexpr std::array<std::string_view, 21> kSymbols = {"==", "!=", "<>", "<=", "
                                                        "=",  "<",  ">",  "+",  "-",  "*",  "/",
                                                        "%",  "(",  ")",  "[",  "]",  ",",  "~"};
 
-bool IsDigit(char c) {
-  return c >= '0' && c <= '9';
-}
 bool IsLetter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
 }
 // Keys of labels and specs have hyphens; there is no subtraction that they could be taken for.
 bool IsInName(char c) {
-  return IsLetter(c) || IsDigit(c) || c == '.' || c == '/' || c == '-';
+  return IsLetter(c) || engine::IsDigit(c) || c == '.' || c == '/' || c == '-';
 }
 bool IsSpace(char c) {
   return c == ' ' || c == '\t' || c == '\n' || c == '\r';
@@ -78,7 +76,7 @@ class Lexer {
     if (IsLetter(rest.front())) {
       return TakeWord();
     }
-    if (IsDigit(rest.front())) {
+    if (engine::IsDigit(rest.front())) {
       return TakeNumber();
     }
     const auto* symbol =
@@ -152,14 +150,14 @@ class Lexer {
     static constexpr std::string_view kShape = "dddd-dd-dd";
     return text.size() >= kShape.size() &&
            std::ranges::equal(text.substr(0, kShape.size()), kShape, [](char c, char shape) {
-             return shape == 'd' ? IsDigit(c) : c == shape;
+             return shape == 'd' ? engine::IsDigit(c) : c == shape;
            });
   }
 
   // Digits, fraction and exponent, each only where it is whole.
   static std::size_t NumberLength(std::string_view text) {
     const auto digits_from = [text](std::size_t at) {
-      return at < text.size() ? TakeWhile(text.substr(at), IsDigit).size() : 0;
+      return at < text.size() ? TakeWhile(text.substr(at), engine::IsDigit).size() : 0;
     };
     std::size_t length = digits_from(0);
     if (length < text.size() && text[length] == '.' && digits_from(length + 1) > 0) {

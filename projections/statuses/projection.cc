@@ -11,16 +11,13 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/digest_term.h"
+#include "projections/record_fields.h"
 #include "projections/statuses/keys.h"
 
 namespace projections {
 namespace {
 
-bool IsTombstone(const engine::Record& record) {
-  return (record.flags & engine::RecordFlag::kTombstone) != 0;
-}
-
-absl::Status Wrong(const engine::Record& record, const char* what) {
+absl::Status CorruptStatus(const engine::Record& record, const char* what) {
   return absl::DataLossError(absl::StrFormat("status \"%s\": %s", record.key, what));
 }
 
@@ -35,13 +32,13 @@ bool HaveStatuses(const Conditions& conditions) {
 template <typename Table>
 absl::Status CheckState(const engine::Record& record, const Table& table, std::string_view key) {
   if (!GUARD("statuses.key", key == record.key)) {
-    return Wrong(record, "the record is of another resource or adapter than its key");
+    return CorruptStatus(record, "the record is of another resource or adapter than its key");
   }
   if (!GUARD("statuses.condition", HaveStatuses(*table.conditions()))) {
-    return Wrong(record, "a condition has no status");
+    return CorruptStatus(record, "a condition has no status");
   }
   if (IsTombstone(record)) {
-    return Wrong(record, "a state is marked as a tombstone");
+    return CorruptStatus(record, "a state is marked as a tombstone");
   }
   return absl::OkStatus();
 }
@@ -79,7 +76,7 @@ absl::Status StatusesProjection::Skip(const engine::Record& record) const {
                          : trees_.reports.Find(
                                ReportProbe(key.substr(0, slash), key.substr(slash + 1))) != nullptr;
   if (!GUARD("statuses.skip", !known)) {
-    return Wrong(record, "a record of an unknown type takes its place");
+    return CorruptStatus(record, "a record of an unknown type takes its place");
   }
   return absl::OkStatus();
 }
@@ -109,7 +106,7 @@ absl::Status StatusesProjection::Put(const engine::Record& record,
   const std::string_view adapter = schemas::Text(report.adapter());
   RETURN_IF_ERROR(CheckState(record, report, ReportKey(id, adapter)));
   if (!GUARD("statuses.generation", report.observed_generation() > 0)) {
-    return Wrong(record, "its generation is not positive");
+    return CorruptStatus(record, "its generation is not positive");
   }
   auto added = std::make_shared<const ReportEntry>(record.payload, report, record.position,
                                                    DigestTerm(record.key, record.payload.view()));
@@ -129,7 +126,7 @@ absl::Status StatusesProjection::Remove(const engine::Record& record,
   const std::string key =
       adapter == nullptr ? std::string(id) : ReportKey(id, schemas::Text(adapter));
   if (key != record.key || !IsTombstone(record)) {
-    return Wrong(record, "the tombstone is of another key, or not marked");
+    return CorruptStatus(record, "the tombstone is of another key, or not marked");
   }
   if (adapter != nullptr) {
     if (const auto gone = trees_.reports.Erase(ReportProbe(id, schemas::Text(adapter)))) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "projections/record_fields.h"
 #include "schemas/codec.h"
 
 namespace projections {
@@ -10,10 +11,6 @@ namespace {
 
 using Builder = flatbuffers::FlatBufferBuilder;
 using schemas::ConditionStatus;
-
-std::string TextOf(const flatbuffers::String* text) {
-  return std::string(schemas::Text(text));
-}
 
 flatbuffers::Offset<flatbuffers::String> CreateText(Builder& builder, std::string_view text) {
   return text.empty() ? flatbuffers::Offset<flatbuffers::String>()

@@ -35,4 +35,8 @@ using Contents = std::map<std::string, std::string>;
 // Reads all lists to their end. Fails when an answer is not 200 or totals and items disagree.
 absl::StatusOr<Contents> ReadContents(support::HttpClient& client);
 
+inline engine::Deadline InTime() {
+  return engine::Deadline::After(std::chrono::minutes(3));
+}
+
 }  // namespace e2e

@@ -9,6 +9,7 @@
 
 #include "engine/base/thread.h"
 #include "tests/support/exposition.h"
+#include "tests/support/paths.h"
 #include "tests/support/poll.h"
 #include "tests/support/postgres.h"
 #include "tests/support/session.h"
@@ -27,7 +28,7 @@ using testing::HasSubstr;
 using testing::Not;
 using testing::StartsWith;
 
-constexpr char kClusters[] = "/api/hyperfleet/v1/clusters";
+using support::kClusters;
 
 engine::Deadline Soon() {
   return engine::Deadline::After(std::chrono::seconds(60));

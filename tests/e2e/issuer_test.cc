@@ -9,6 +9,7 @@
 #include "tests/support/halo_server.h"
 #include "tests/support/http_client.h"
 #include "tests/support/key_server.h"
+#include "tests/support/paths.h"
 #include "tests/support/poll.h"
 #include "tests/support/status_matchers.h"
 
@@ -22,7 +23,7 @@ using support::TestStore;
 using support::TokenKey;
 using testing::HasSubstr;
 
-constexpr char kClusters[] = "/api/hyperfleet/v1/clusters";
+using support::kClusters;
 
 HttpResponse Ask(const HaloServer& server, const std::string& method, const std::string& path,
                  const std::string& body, const support::HttpHeaders& headers) {

@@ -32,7 +32,7 @@ using support::HttpClient;
 using support::TestStore;
 
 constexpr int kAdapters = 32;
-constexpr int kClients = 16;
+constexpr int kStormClients = 16;
 
 int ClustersInAll() {
   const char* const given = std::getenv("HALO_STORM_CLUSTERS");
@@ -75,8 +75,9 @@ class Fleet {
 
   void MakeClusters(int count) {
     paths_.resize(static_cast<std::size_t>(count));
-    InParallel(kClients, [this](int client, Clients& clients) {
-      for (std::size_t i = static_cast<std::size_t>(client); i < paths_.size(); i += kClients) {
+    InParallel(kStormClients, [this](int client, Clients& clients) {
+      for (std::size_t i = static_cast<std::size_t>(client); i < paths_.size();
+           i += kStormClients) {
         const auto made = clients.Next().Post(
             kClusters, absl::StrFormat(R"({"kind":"Cluster","name":"c-%d","spec":{}})", i));
         ASSERT_OK(made);
@@ -99,8 +100,9 @@ class Fleet {
   }
   // All adapters about a cluster one after the other; clusters have nothing to do with each other.
   void ReportInTurn(engine::Timestamp start) {
-    InParallel(kClients, [&](int client, Clients& clients) {
-      for (std::size_t i = static_cast<std::size_t>(client); i < paths_.size(); i += kClients) {
+    InParallel(kStormClients, [&](int client, Clients& clients) {
+      for (std::size_t i = static_cast<std::size_t>(client); i < paths_.size();
+           i += kStormClients) {
         for (int adapter = 0; adapter < kAdapters; ++adapter) {
           Report(clients.Next(), static_cast<int>(i), adapter, start);
         }

@@ -24,10 +24,6 @@ using testing::HasSubstr;
 
 constexpr char kTrace[] = "0af7651916cd43dd8448eb211c80319c";
 
-engine::Deadline InTime() {
-  return engine::Deadline::After(std::chrono::minutes(1));
-}
-
 class TracingE2eTest : public testing::Test {
  protected:
   void Start(std::vector<std::string> env) {

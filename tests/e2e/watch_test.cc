@@ -33,17 +33,13 @@ using testing::Ge;
 using testing::IsEmpty;
 
 constexpr char kChannels[] = "/api/hyperfleet/v1/channels";
-constexpr int kWriters = 16;
+constexpr int kWatchedWriters = 16;
 constexpr int kChannelsEach = 5;  // Of a writer in a round.
 constexpr int kChangesEach = 3;
-constexpr std::size_t kInARound = std::size_t{kWriters} * kChannelsEach * kChangesEach;
+constexpr std::size_t kInARound = std::size_t{kWatchedWriters} * kChannelsEach * kChangesEach;
 // In all but the last the watched server goes away and comes back.
 constexpr std::size_t kRounds = 4;
 constexpr std::size_t kInAll = kRounds * kInARound;
-
-engine::Deadline InTime() {
-  return engine::Deadline::After(std::chrono::minutes(3));
-}
 
 // What somebody was told: `ID create`, `ID patch`, `ID remove`, in the order of each id.
 using Changes = std::vector<std::string>;
@@ -132,7 +128,7 @@ class WatchE2eTest : public testing::Test {
                     const std::function<void(int writer, std::size_t round)>& write) {
     for (std::size_t round = 0; round < kRounds; ++round) {
       std::vector<engine::Thread> writers;
-      for (int writer = 0; writer < kWriters; ++writer) {
+      for (int writer = 0; writer < kWatchedWriters; ++writer) {
         writers.emplace_back("writer", [&write, writer, round] { write(writer, round); });
       }
       EXPECT_TRUE(watcher.WaitForRecords(round * shown + shown / 6, InTime()));

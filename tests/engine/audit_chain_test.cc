@@ -21,12 +21,12 @@ constexpr char kZeroHash[] = "00000000000000000000000000000000000000000000000000
 
 // The expected hashes of this file were computed by other programs: openssl dgst, node:crypto and
 // Python's hashlib.
-constexpr char kFirst[] =
+constexpr char kFirstEntry[] =
     R"({"seq":1,"time":"2026-11-30T15:08:32.000125Z","actor":"ops@example.com",)"
     R"("action":"experiment.kill","target":"checkout-v2","ip":"10.0.0.7","requestId":"req-1",)"
     R"("details":{"halo.records":"killswitch:1","reason":"errors \u003e 5%"},"prev":"","hash":""})";
 constexpr char kFirstHash[] = "e990bc4abc93e553ad723f5ad362e6ab76b9dd7326972e1a10e20f20b77c5665";
-constexpr char kSecond[] =
+constexpr char kSecondEntry[] =
     R"({"seq":2,"time":"2026-11-30T15:09:00Z","actor":"system@hyperfleet.local",)"
     R"("action":"resource.create",)"
     R"("prev":"e990bc4abc93e553ad723f5ad362e6ab76b9dd7326972e1a10e20f20b77c5665","hash":""})";
@@ -50,7 +50,7 @@ AuditEntry EntryWithActor(std::string actor) {
 
 // The canonical entry with one part of it replaced.
 std::string With(std::string_view part, std::string_view replacement) {
-  std::string payload = kFirst;
+  std::string payload = kFirstEntry;
   const std::size_t at = payload.find(part);
   EXPECT_NE(at, std::string::npos) << part;
   return payload.replace(at, part.size(), replacement);
@@ -68,8 +68,8 @@ TEST(Sha256Test, AgreesWithThePublishedExamples) {
 }
 
 TEST(AuditChainTest, EntryIsGolden) {
-  EXPECT_EQ(EncodeAuditEntry(FirstEntry()), kFirst);
-  EXPECT_EQ(AuditHash(kFirst), kFirstHash);
+  EXPECT_EQ(EncodeAuditEntry(FirstEntry()), kFirstEntry);
+  EXPECT_EQ(AuditHash(kFirstEntry), kFirstHash);
 }
 
 TEST(AuditChainTest, EmptyFieldsAreLeftOut) {
@@ -77,8 +77,8 @@ TEST(AuditChainTest, EmptyFieldsAreLeftOut) {
                          .time = {1'796'051'340'000'000},
                          .what = {.actor = "system@hyperfleet.local", .action = "resource.create"},
                          .prev = kFirstHash};
-  EXPECT_EQ(EncodeAuditEntry(entry), kSecond);
-  EXPECT_EQ(AuditHash(kSecond), kSecondHash);
+  EXPECT_EQ(EncodeAuditEntry(entry), kSecondEntry);
+  EXPECT_EQ(AuditHash(kSecondEntry), kSecondHash);
 }
 
 TEST(AuditChainTest, TextIsEscapedAsGoDoes) {
@@ -120,11 +120,11 @@ TEST(AuditChainTest, DetailsAreSortedByBytesAfterReplacing) {
 }
 
 TEST(AuditChainTest, DecodeIsTheInverse) {
-  ASSERT_OK_AND_ASSIGN(const AuditEntry entry, DecodeAuditEntry(kFirst));
+  ASSERT_OK_AND_ASSIGN(const AuditEntry entry, DecodeAuditEntry(kFirstEntry));
   EXPECT_EQ(entry.seq, Position{1});
   EXPECT_EQ(entry.time, kTime);
   EXPECT_EQ(entry.what.details.at("reason"), "errors > 5%");
-  EXPECT_EQ(EncodeAuditEntry(entry), kFirst);
+  EXPECT_EQ(EncodeAuditEntry(entry), kFirstEntry);
 }
 
 TEST(AuditChainTest, ImportedSpellingsAreAccepted) {
@@ -182,7 +182,7 @@ TEST(AuditChainTest, OtherSpellingsAreRefused) {
 }
 
 TEST(AuditChainTest, PrevOfALaterEntryIsAHash) {
-  EXPECT_OK(DecodeAuditEntry(kSecond));
+  EXPECT_OK(DecodeAuditEntry(kSecondEntry));
   AuditEntry entry = FirstEntry();
   entry.seq = Position{2};
   for (const std::string& prev : {std::string(), std::string(63, 'a'), std::string(64, 'A')}) {
@@ -197,7 +197,7 @@ TEST(AuditChainTest, AcceptedBytesAreCanonical) {
   support::SeededRandom random;
   int accepted = 0;
   for (int i = 0; i < 50'000; ++i) {
-    std::string bytes = kFirst;
+    std::string bytes = kFirstEntry;
     for (std::uint64_t edits = 1 + random.Below(2); edits > 0; --edits) {
       bytes[random.Below(bytes.size())] = static_cast<char>(random.Below(256));
     }
@@ -249,7 +249,7 @@ TEST(AuditChainTest, SealedEntryCoversItsRows) {
   };
   const AuditDraft draft{.actor = "ops@example.com", .action = "resource.delete"};
   const std::string payload =
-      SealAuditEntry(draft, Position{2}, kTime, kFirst, rows, TestCatalogue());
+      SealAuditEntry(draft, Position{2}, kTime, kFirstEntry, rows, TestCatalogue());
   ASSERT_OK_AND_ASSIGN(const AuditEntry entry, DecodeAuditEntry(payload));
   EXPECT_EQ(entry.prev, kFirstHash);
   EXPECT_EQ(entry.time, kTime);

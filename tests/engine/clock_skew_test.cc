@@ -7,7 +7,7 @@
 namespace engine {
 namespace {
 
-constexpr std::int64_t kSecond = 1'000'000;
+constexpr std::int64_t kMicrosPerSecond = 1'000'000;
 
 int Warnings() {
   return static_cast<int>(std::ranges::count_if(support::LogLines(), [](const std::string& line) {
@@ -18,28 +18,28 @@ int Warnings() {
 TEST(ClockSkewTest, IsTakenFromTheMiddleOfTheRoundTrip) {
   ClockSkew skew;
   EXPECT_EQ(skew.seconds(), std::nullopt);
-  skew.Observe({100 * kSecond}, {102 * kSecond}, {106 * kSecond});
+  skew.Observe({100 * kMicrosPerSecond}, {102 * kMicrosPerSecond}, {106 * kMicrosPerSecond});
   EXPECT_EQ(skew.seconds(), 5.0);
-  skew.Observe({100 * kSecond}, {102 * kSecond}, {91 * kSecond});
+  skew.Observe({100 * kMicrosPerSecond}, {102 * kMicrosPerSecond}, {91 * kMicrosPerSecond});
   EXPECT_EQ(skew.seconds(), -10.0);
 }
 
 TEST(ClockSkewTest, WarnsOnceOverHalfAMinuteAndAgainWhenItComesBack) {
   ClockSkew skew;
-  skew.Observe({0}, {0}, {30 * kSecond});
+  skew.Observe({0}, {0}, {30 * kMicrosPerSecond});
   EXPECT_EQ(Warnings(), 0);
-  skew.Observe({0}, {0}, {31 * kSecond});
-  skew.Observe({0}, {0}, {-31 * kSecond});
+  skew.Observe({0}, {0}, {31 * kMicrosPerSecond});
+  skew.Observe({0}, {0}, {-31 * kMicrosPerSecond});
   EXPECT_EQ(Warnings(), 1);
   skew.Observe({0}, {0}, {0});
-  skew.Observe({0}, {0}, {-31 * kSecond});
+  skew.Observe({0}, {0}, {-31 * kMicrosPerSecond});
   EXPECT_EQ(Warnings(), 2);
 }
 
 TEST(ClockSkewTest, ASlowAnswerIsNoSkew) {
   ClockSkew skew;
   // It took 100 s, and the store's clock was read somewhere in there.
-  skew.Observe({0}, {100 * kSecond}, {99 * kSecond});
+  skew.Observe({0}, {100 * kMicrosPerSecond}, {99 * kMicrosPerSecond});
   EXPECT_EQ(Warnings(), 0);
 }
 

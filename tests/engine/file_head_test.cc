@@ -13,14 +13,14 @@ using testing::HasSubstr;
 
 constexpr FileFormat kFormat{.magic = "HALOTEST", .version = 7, .name = "the file"};
 
-std::string Example() {
+std::string ExampleHead() {
   std::string bytes = FileHead(kFormat, 3) + "body";
   AppendChecksum(bytes);
   return bytes;
 }
 
 TEST(FileHeadTest, WhatWasWrittenIsRead) {
-  const std::string bytes = Example();
+  const std::string bytes = ExampleHead();
   EXPECT_EQ(bytes.substr(0, kFileHeadBytes), std::string("HALOTEST\7\0\0\0\3\0\0\0", 16));
   EXPECT_OK(CheckMagic(kFormat, bytes));
   EXPECT_TRUE(EndsWithChecksum(bytes));
@@ -30,7 +30,7 @@ TEST(FileHeadTest, WhatWasWrittenIsRead) {
 }
 
 TEST(FileHeadTest, DamageAndAnotherVersionAreTold) {
-  std::string bytes = Example();
+  std::string bytes = ExampleHead();
   EXPECT_THAT(CheckMagic(kFormat, bytes.substr(0, kFileHeadBytes + kFileChecksumBytes - 1)),
               StatusIs(absl::StatusCode::kDataLoss, HasSubstr("the file is damaged")));
   bytes[8] = 8;

@@ -18,10 +18,6 @@ using testing::IsEmpty;
 
 constexpr int kWriters = 4;
 
-engine::Deadline Patience() {
-  return engine::Deadline::After(std::chrono::minutes(1));
-}
-
 class FailoverTest : public testing::Test {
  protected:
   // A primary, perhaps with a standby called `two`, and two replicas that know both.

@@ -19,13 +19,8 @@ using support::FaultProxy;
 using support::PostgresCluster;
 using support::TestStore;
 
-constexpr char kKillList[] = "/api/v1/killswitch";
 constexpr char kFlights[] = "halo_flights_total{lane=\"main\"}";
 constexpr int kReaders = 1000;
-
-engine::Deadline Patience() {
-  return engine::Deadline::After(std::chrono::minutes(2));
-}
 
 // The first server reaches the database through a proxy that holds its answers back.
 class LateFlightTest : public testing::Test {

@@ -13,10 +13,6 @@
 namespace nemesis {
 namespace {
 
-engine::Deadline Patience() {
-  return engine::Deadline::After(std::chrono::minutes(1));
-}
-
 // Between two writes of one writer that failed: the store is away.
 void Pause() {
   support::WaitFor([] { return false; }, engine::Deadline::After(std::chrono::milliseconds(20)),

@@ -78,4 +78,10 @@ class Load {
 // Names of `a` that are not in `b`.
 Names Missing(const Names& a, const Names& b);
 
+inline engine::Deadline Patience() {
+  return engine::Deadline::After(std::chrono::minutes(2));
+}
+
+inline constexpr char kKillList[] = "/api/v1/killswitch";
+
 }  // namespace nemesis

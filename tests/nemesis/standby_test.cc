@@ -21,12 +21,7 @@ using support::PostgresCluster;
 using support::TestStore;
 using testing::HasSubstr;
 
-constexpr char kKillList[] = "/api/v1/killswitch";
-constexpr int kReaders = 1000;
-
-engine::Deadline Patience() {
-  return engine::Deadline::After(std::chrono::minutes(2));
-}
+constexpr int kStandbyReaders = 1000;
 
 bool Becomes(const std::function<bool()>& condition) {
   return support::WaitFor(condition, Patience(), std::chrono::milliseconds(20));
@@ -162,14 +157,14 @@ TEST_F(SynchronousStandbyTest, AServerThatWakesUpWithItsOldPrimaryTellsNobodyWha
   ASSERT_OK(standby_->Set("synchronous_standby_names", ""));
   ASSERT_OK(standby_->Promote());
   ASSERT_TRUE(Becomes([&] { return replicas_->Kill(1, "revoked"); }));
-  Crowd crowd(replicas_->url(0), kKillList, support::HaloServer::Admin(), kReaders);
+  Crowd crowd(replicas_->url(0), kKillList, support::HaloServer::Admin(), kStandbyReaders);
   SignalAll(primary_->postmaster_pid(), SIGCONT);
   replicas_->process(0).Signal(SIGCONT);
   ToldOf("revoked", crowd.Wait(Patience()));
   primary_->Kill();
   ASSERT_TRUE(Becomes([&] { return replicas_->Killed(0).ok(); }));
-  Crowd later(replicas_->url(0), kKillList, support::HaloServer::Admin(), kReaders);
-  EXPECT_GT(ToldOf("revoked", later.Wait(Patience())), kReaders / 2);
+  Crowd later(replicas_->url(0), kKillList, support::HaloServer::Admin(), kStandbyReaders);
+  EXPECT_GT(ToldOf("revoked", later.Wait(Patience())), kStandbyReaders / 2);
 }
 
 // The standby is stopped: no commit is acknowledged, so nothing is proven, and what was read
@@ -179,12 +174,12 @@ TEST_F(SynchronousStandbyTest, AStandbyThatIsStoppedLeavesNothingProven) {
   ASSERT_TRUE(replicas_->Kill(1, "revoked"));
   SignalAll(standby_->postmaster_pid(), SIGSTOP);
   ASSERT_TRUE(Becomes([&] { return !replicas_->Killed(0).ok(); }));
-  Crowd crowd(replicas_->url(0), kKillList, support::HaloServer::Admin(), kReaders);
+  Crowd crowd(replicas_->url(0), kKillList, support::HaloServer::Admin(), kStandbyReaders);
   EXPECT_EQ(ToldOf("revoked", crowd.Wait(Patience())), 0);
   SignalAll(standby_->postmaster_pid(), SIGCONT);
   ASSERT_TRUE(replicas_->WaitUntilReady());
-  Crowd later(replicas_->url(0), kKillList, support::HaloServer::Admin(), kReaders);
-  EXPECT_GT(ToldOf("revoked", later.Wait(Patience())), kReaders / 2);
+  Crowd later(replicas_->url(0), kKillList, support::HaloServer::Admin(), kStandbyReaders);
+  EXPECT_GT(ToldOf("revoked", later.Wait(Patience())), kStandbyReaders / 2);
 }
 
 }  // namespace

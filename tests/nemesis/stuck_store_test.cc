@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/base/thread.h"
+#include "tests/nemesis/replicas.h"
 #include "tests/support/halo_server.h"
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
@@ -26,10 +27,6 @@ using testing::Not;
 constexpr char kClusters[] = "/api/hyperfleet/v1/clusters";
 constexpr char kCluster[] = R"({"kind":"Cluster","name":"stuck","spec":{}})";
 constexpr char kLock[] = "select pg_advisory_xact_lock('halo_journal'::regclass::oid::int4, 0)";
-
-engine::Deadline Patience() {
-  return engine::Deadline::After(std::chrono::minutes(1));
-}
 
 class StuckStoreTest : public testing::Test {
  protected:

@@ -22,7 +22,7 @@ using support::HaloServer;
 using support::HttpClient;
 using support::TestStore;
 
-constexpr int kKinds = 40;
+constexpr int kKindCount = 40;
 constexpr int kSpecs = 20;
 
 std::string LowerCase(std::string text) {
@@ -47,7 +47,7 @@ class SpecsTest : public testing::TestWithParam<std::string> {
     const auto ran = support::RunProcess(
         {.argv = {"node", Path("specs.mjs"),
                   absl::StrFormat(R"({"seed":%d,"openapi":"%s","kinds":%d,"specs":%d})",
-                                  random.seed() % 1'000'000'000, GetParam(), kKinds, kSpecs)}},
+                                  random.seed() % 1'000'000'000, GetParam(), kKindCount, kSpecs)}},
         engine::Deadline::After(std::chrono::minutes(5)));
     EXPECT_OK(ran);
     const api::JsonParse made = api::ParseJson(ran.ok() ? ran->out : "");
@@ -101,7 +101,7 @@ TEST_P(SpecsTest, AreTakenAsOthersTakeThem) {
         << answer->body;
     taken += fits ? 1 : 0;
   }
-  EXPECT_GT(number, kKinds * kSpecs * 9 / 10);
+  EXPECT_GT(number, kKindCount * kSpecs * 9 / 10);
   // By chance about one in seven fits.
   EXPECT_GT(taken, 0);
   EXPECT_LT(taken, number);

@@ -23,7 +23,7 @@ std::string Payload(std::uint64_t seq, std::string prev, std::string action = "e
                                    .prev = std::move(prev)});
 }
 
-engine::Record RecordAt(std::uint64_t position, std::string_view payload) {
+engine::Record AuditRecordAt(std::uint64_t position, std::string_view payload) {
   engine::Record record;
   record.stream = AuditTrail::kStream;
   record.position = Position{position};
@@ -38,7 +38,7 @@ class AuditProjectionTest : public testing::Test {
   explicit AuditProjectionTest(AuditLimits limits = {}) : projection_(limits) {}
 
   absl::Status Apply(std::uint64_t position, std::string_view payload) {
-    return projection_.Apply(RecordAt(position, payload));
+    return projection_.Apply(AuditRecordAt(position, payload));
   }
   void AppendGood(int entries) {
     for (int i = 0; i < entries; ++i) {
@@ -119,10 +119,10 @@ TEST_F(AuditProjectionTest, EveryFlippedBitIsNoticed) {
     std::string bytes = second;
     bytes[bit / 8] = static_cast<char>(bytes[bit / 8] ^ (1 << (bit % 8)));
     AuditProjection fresh;
-    ASSERT_OK(fresh.Apply(RecordAt(1, first)));
-    absl::Status applied = fresh.Apply(RecordAt(2, bytes));
+    ASSERT_OK(fresh.Apply(AuditRecordAt(1, first)));
+    absl::Status applied = fresh.Apply(AuditRecordAt(2, bytes));
     if (applied.ok()) {
-      applied = fresh.Apply(RecordAt(3, third));
+      applied = fresh.Apply(AuditRecordAt(3, third));
     }
     EXPECT_THAT(applied, StatusIs(absl::StatusCode::kDataLoss)) << bit;
   }
@@ -160,7 +160,7 @@ TEST_F(BoundedAuditTest, CountBoundsTooAndNotOnlyBytes) {
   AuditProjection projection({.recent_entries = 2, .recent_bytes = 1 << 20});
   std::string payload = Payload(1, "");
   for (std::uint64_t seq = 1; seq <= 5; ++seq) {
-    ASSERT_OK(projection.Apply(RecordAt(seq, payload)));
+    ASSERT_OK(projection.Apply(AuditRecordAt(seq, payload)));
     payload = Payload(seq + 1, engine::AuditHash(payload));
   }
   const auto image = projection.Publish();

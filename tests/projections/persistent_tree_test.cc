@@ -29,9 +29,9 @@ struct ByKey {
 
 using Tree = PersistentTree<Pair, ByKey, 4>;  // Small nodes make deep trees.
 using State = Tree::Snapshots;
-using Model = std::map<int, int>;
+using MapModel = std::map<int, int>;
 
-void ExpectEqual(const State& state, const Model& model) {
+void ExpectEqual(const State& state, const MapModel& model) {
   ASSERT_EQ(state.size(), model.size());
   auto at = state.begin();
   std::size_t rank = 0;
@@ -49,7 +49,7 @@ void ExpectEqual(const State& state, const Model& model) {
   ASSERT_TRUE(at == state.begin());
 }
 
-void ExpectSameLookUps(const State& state, const Model& model, int probe) {
+void ExpectSameLookUps(const State& state, const MapModel& model, int probe) {
   const auto lower = model.lower_bound(probe);
   const auto upper = model.upper_bound(probe);
   const auto rank = static_cast<std::size_t>(std::distance(model.begin(), lower));
@@ -82,7 +82,7 @@ class Writer {
  public:
   explicit Writer(std::uint64_t seed) : random_(seed) {}
 
-  void Write(Tree& tree, Model& model, int keys) {
+  void Write(Tree& tree, MapModel& model, int keys) {
     const int key = NextKey(keys);
     if (static_cast<int>(random_() % 100) < insert_percent_) {
       const int value = static_cast<int>(random_() % 1000);
@@ -122,8 +122,8 @@ TEST(PersistentTreeTest, AgreesWithAMapAndKeepsItsSnapshots) {
   for (int round = 0; round < 20; ++round) {
     Writer writer(seed + static_cast<std::uint64_t>(round));
     Tree tree;
-    Model model;
-    std::vector<std::pair<State, Model>> held;
+    MapModel model;
+    std::vector<std::pair<State, MapModel>> held;
     const int keys = round % 2 == 0 ? 60 : 1500;
     for (int step = 0; step < 3000; ++step) {
       if (step % 200 == 0) {
@@ -144,7 +144,7 @@ TEST(PersistentTreeTest, AgreesWithAMapAndKeepsItsSnapshots) {
 
 TEST(PersistentTreeTest, EveryRankAndEveryProbeIsFound) {
   Tree tree;
-  Model model;
+  MapModel model;
   for (int key = 1; key < 700; key += 2) {
     tree.Insert({key, key});
     model[key] = key;

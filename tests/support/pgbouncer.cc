@@ -9,14 +9,15 @@
 namespace support {
 namespace {
 
-constexpr int kPort = 6432;
-constexpr auto kPatience = std::chrono::seconds(30);
+constexpr int kPoolerPort = 6432;
+constexpr auto kPoolerPatience = std::chrono::seconds(30);
 
 std::string Configuration(const PostgresCluster& cluster, const PrivateDirectory& directory,
                           const PgBouncerOptions& options) {
   std::string text = absl::StrFormat("[databases]\n* = host=%s port=%d\n\n[pgbouncer]\n",
                                      cluster.socket_directory(), cluster.port());
-  text += absl::StrFormat("unix_socket_dir = %s\nlisten_port = %d\n", directory.path(), kPort);
+  text +=
+      absl::StrFormat("unix_socket_dir = %s\nlisten_port = %d\n", directory.path(), kPoolerPort);
   text += absl::StrFormat("auth_type = trust\nauth_file = %s/users\n", directory.path());
   text += absl::StrFormat("pool_mode = transaction\ndefault_pool_size = %d\n", options.pool_size);
   text += "max_client_conn = 200\n";
@@ -58,7 +59,7 @@ absl::Status PgBouncer::StartAgain() {
   const std::string url = Url("pgbouncer");
   const bool ready =
       WaitFor([&] { return PQping(url.c_str()) == PQPING_OK || !process_->Running(); },
-              engine::Deadline::After(kPatience), std::chrono::milliseconds(10));
+              engine::Deadline::After(kPoolerPatience), std::chrono::milliseconds(10));
   if (!ready || !process_->Running()) {
     return absl::InternalError(absl::StrFormat("PgBouncer did not start:\n%s", Log()));
   }
@@ -67,7 +68,7 @@ absl::Status PgBouncer::StartAgain() {
 
 std::string PgBouncer::Url(const std::string& database, const std::string& role) const {
   return absl::StrFormat("postgresql:///%s?host=%s&port=%d&user=%s", database, socket_directory(),
-                         kPort, role);
+                         kPoolerPort, role);
 }
 
 std::string PgBouncer::Through(const std::string& cluster_url) const {

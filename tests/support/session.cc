@@ -9,7 +9,7 @@
 namespace support {
 namespace {
 
-constexpr auto kPatience = std::chrono::seconds(20);
+constexpr auto kSessionPatience = std::chrono::seconds(20);
 
 std::string FieldOf(const PGresult* result, int field) {
   const char* const value = PQresultErrorField(result, field);
@@ -85,7 +85,7 @@ Answer Session::Finish() {
 bool Session::WaitForValue(const std::string& query) const {
   Session observer(observer_url_);
   return WaitFor([&] { return observer.Run(query).Value() == "t"; },
-                 engine::Deadline::After(kPatience));
+                 engine::Deadline::After(kSessionPatience));
 }
 
 bool Session::WaitUntilBlocked() const {

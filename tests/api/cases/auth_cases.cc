@@ -7,6 +7,7 @@
 
 #include "tests/api/cases/identity_worlds.h"
 #include "tests/api/cases/suites.h"
+#include "tests/api/cases/world.h"
 
 namespace cases {
 namespace {
@@ -16,10 +17,6 @@ using testing::HasSubstr;
 Headers With(Headers headers, std::string_view name, std::string value) {
   headers.emplace_back(name, std::move(value));
   return headers;
-}
-
-std::string ClusterBody(const std::string& name) {
-  return R"({"kind":"Cluster","name":")" + name + R"(","spec":{}})";
 }
 
 void ExpectRefused(const Answer& answer, int status, std::string_view code) {

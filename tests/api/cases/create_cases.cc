@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "tests/api/cases/suites.h"
+#include "tests/api/cases/world.h"
 
 namespace cases {
 namespace {
@@ -25,10 +26,6 @@ bool IsUuidV7(const std::string& id) {
     }
   }
   return true;
-}
-
-std::string ClusterBody(const std::string& name, const std::string& spec = "{}") {
-  return R"({"kind":"Cluster","name":")" + name + R"(","spec":)" + spec + "}";
 }
 
 TEST_P(CreateCases, AClusterIsCreated) {  // 1

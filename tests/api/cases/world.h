@@ -129,4 +129,8 @@ std::vector<std::string> Names(const api::JsonValue& list);
 // What the world's servers are told at construction of the case programs; see WorldFactory.
 std::string PrintFactory(const testing::TestParamInfo<WorldFactory>& info);
 
+inline std::string ClusterBody(const std::string& name, const std::string& spec = "{}") {
+  return R"({"kind":"Cluster","name":")" + name + R"(","spec":)" + spec + "}";
+}
+
 }  // namespace cases

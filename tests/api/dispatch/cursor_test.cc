@@ -15,7 +15,7 @@ namespace {
 using support::StatusIs;
 using testing::Optional;
 
-const std::string kKey(engine::Seal::kKeyBytes, 'k');
+const std::string kCursorKey(engine::Seal::kKeyBytes, 'k');
 
 HistoryCursor Example() {
   return {engine::Tx{9},
@@ -24,7 +24,7 @@ HistoryCursor Example() {
 }
 
 TEST(CursorTest, IsReadAsItWasShown) {
-  const CursorSeal seal(kKey);
+  const CursorSeal seal(kCursorKey);
   EXPECT_THAT(seal.Read(seal.Show(Example())), Optional(Example()));
   EXPECT_THAT(seal.Read(seal.Show({})), Optional(HistoryCursor()));
   EXPECT_EQ(CursorSeal(std::string(engine::Seal::kKeyBytes, 'K')).Read(seal.Show(Example())),
@@ -32,7 +32,7 @@ TEST(CursorTest, IsReadAsItWasShown) {
 }
 
 TEST(CursorTest, OnlyItsOwnPurposeIsACursor) {
-  const CursorSeal seal(kKey);
+  const CursorSeal seal(kCursorKey);
   EXPECT_EQ(seal.Read(seal.seal().Close("another", std::string(8, '\0'))), std::nullopt);
 }
 

@@ -9,6 +9,7 @@
 #include "projections/kill_list.h"
 #include "tests/api/dispatch/hooked_engine.h"
 #include "tests/api/dispatch/operators.h"
+#include "tests/api/dispatch/test_routes.h"
 #include "tests/support/poll.h"
 #include "tests/support/row_builder.h"
 
@@ -22,10 +23,7 @@ using dispatch_test::Slot;
 using testing::HasSubstr;
 using testing::Not;
 
-constexpr char kResource[] = "/api/hyperfleet/v1/thing";
 constexpr char kControl[] = "/api/v1/thing";
-constexpr char kProvenRoute[] = "/api/v1/acted-on";
-const HeaderField kAdmin = {"Authorization", "Bearer token"};
 
 // Kills whatever it is told to.
 class Kill final : public Mutation {

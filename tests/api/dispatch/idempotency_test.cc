@@ -94,7 +94,7 @@ TEST(RetryKeyTest, ARequestIsTheSameByBodyQueryAndIfMatch) {
   }
 }
 
-Response Example() {
+Response ExampleResponse() {
   Response response = JsonResponse(201, "{}");
   response.With("ETag", "\"17-0\"");
   return response;
@@ -104,7 +104,7 @@ TEST(AnswerTest, ComesBackAsItWas) {
   Response empty;
   empty.status = 204;
   empty.content_type.clear();
-  for (const Response& answer : {Example(), empty}) {
+  for (const Response& answer : {ExampleResponse(), empty}) {
     ASSERT_OK_AND_ASSIGN(const Response back, DecodeAnswer(EncodeAnswer(answer)));
     EXPECT_EQ(back.status, answer.status);
     EXPECT_EQ(back.content_type, answer.content_type);
@@ -118,7 +118,7 @@ TEST(AnswerTest, ComesBackAsItWas) {
 }
 
 TEST(AnswerTest, BytesThatAreNoneAreDamage) {
-  const std::string bytes = EncodeAnswer(Example());
+  const std::string bytes = EncodeAnswer(ExampleResponse());
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     EXPECT_THAT(DecodeAnswer(bytes.substr(0, size)), StatusIs(absl::StatusCode::kDataLoss));
   }
@@ -129,7 +129,7 @@ TEST(AnswerTest, BytesThatAreNoneAreDamage) {
 TEST(AnswerTest, TheExampleOfTheDocumentIsTheBytesKept) {
   std::ifstream in(std::string(HALO_SOURCE_ROOT) + "/docs/formats/answer.md");
   const std::string document{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
-  const std::string bytes = EncodeAnswer(Example());
+  const std::string bytes = EncodeAnswer(ExampleResponse());
   std::string dump;
   for (std::size_t at = 0; at < bytes.size(); at += 16) {
     dump += absl::StrFormat("%04x ", at);

@@ -8,6 +8,7 @@
 #include "schemas/killswitch_generated.h"
 #include "tests/api/dispatch/hooked_engine.h"
 #include "tests/api/dispatch/operators.h"
+#include "tests/api/dispatch/test_routes.h"
 #include "tests/support/poll.h"
 #include "tests/support/row_builder.h"
 
@@ -19,10 +20,6 @@ using dispatch_test::HookedEngine;
 using dispatch_test::Slot;
 using support::StatusIs;
 using testing::HasSubstr;
-
-constexpr char kResource[] = "/api/hyperfleet/v1/thing";
-constexpr char kProvenRoute[] = "/api/v1/acted-on";
-const HeaderField kAdmin = {"Authorization", "Bearer token"};
 
 // One server's half over a store that others may write to.
 class Replica {

@@ -5,6 +5,8 @@
 #include <gtest/gtest.h>
 #include <zlib.h>
 
+#include "tests/api/http/header_of.h"
+
 namespace api {
 namespace {
 
@@ -14,11 +16,6 @@ Request Asking(const std::string& accept_encoding) {
     parts.headers.push_back({"Accept-Encoding", accept_encoding});
   }
   return Request(std::move(parts));
-}
-
-std::string HeaderOf(const Response& response, const std::string& name) {
-  const auto field = std::ranges::find(response.headers, name, &HeaderField::name);
-  return field == response.headers.end() ? "" : field->value;
 }
 
 std::string Unpack(const std::string& packed, std::size_t size) {

@@ -11,21 +11,13 @@
 
 #include "api/http/problem.h"
 #include "api/json/parser.h"
+#include "tests/api/http/header_of.h"
 #include "tests/support/logs.h"
 
 namespace api {
 namespace {
 
 using testing::HasSubstr;
-
-std::string HeaderOf(const Response& response, std::string_view name) {
-  for (const HeaderField& field : response.headers) {
-    if (EqualsIgnoreCase(field.name, name)) {
-      return field.value;
-    }
-  }
-  return "";
-}
 
 // The text that a problem or error body has under `key`.
 std::string Member(const Response& response, std::string_view key) {

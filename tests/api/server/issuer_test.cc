@@ -10,6 +10,7 @@
 #include "tests/api/dispatch/hooked_engine.h"
 #include "tests/support/key_server.h"
 #include "tests/support/logs.h"
+#include "tests/support/paths.h"
 #include "tests/support/poll.h"
 #include "tests/support/row_builder.h"
 #include "tests/support/token_key.h"
@@ -24,7 +25,7 @@ using support::KeySetText;
 using support::TokenKey;
 using testing::HasSubstr;
 
-constexpr char kClusters[] = "/api/hyperfleet/v1/clusters";
+using support::kClusters;
 constexpr char kIssuer[] = "https://issuer.example";
 
 class IssuerTest : public testing::Test {

@@ -11,6 +11,7 @@
 #include "schemas/streams.h"
 #include "tests/api/dispatch/hooked_engine.h"
 #include "tests/support/exposition.h"
+#include "tests/support/paths.h"
 #include "tests/support/status_matchers.h"
 
 namespace api {
@@ -19,7 +20,7 @@ namespace {
 using dispatch_test::MakeRequest;
 using dispatch_test::Slot;
 
-constexpr char kClusters[] = "/api/hyperfleet/v1/clusters";
+using support::kClusters;
 constexpr char kPending[] = "hyperfleet_api_resource_pending_reconciliation";
 constexpr char kStarted[] = "hyperfleet_api_reconciliation_started_total";
 

@@ -12,6 +12,7 @@
 #include "tests/support/exposition.h"
 #include "tests/support/http_client.h"
 #include "tests/support/logs.h"
+#include "tests/support/paths.h"
 #include "tests/support/poll.h"
 #include "tests/support/row_builder.h"
 
@@ -26,7 +27,7 @@ using support::HttpResponse;
 using support::StatusIs;
 using testing::HasSubstr;
 
-constexpr char kClusters[] = "/api/hyperfleet/v1/clusters";
+using support::kClusters;
 
 std::size_t ThreadsOfThisProcess() {
   const std::filesystem::directory_iterator tasks("/proc/self/task");

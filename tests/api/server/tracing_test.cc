@@ -10,6 +10,7 @@
 #include "tests/support/collector.h"
 #include "tests/support/http_client.h"
 #include "tests/support/logs.h"
+#include "tests/support/paths.h"
 #include "tests/support/status_matchers.h"
 
 namespace api {
@@ -22,7 +23,7 @@ using testing::HasSubstr;
 using testing::Not;
 using testing::SizeIs;
 
-constexpr char kClusters[] = "/api/hyperfleet/v1/clusters";
+using support::kClusters;
 constexpr char kTrace[] = "0af7651916cd43dd8448eb211c80319c";
 constexpr char kCaller[] = "b7ad6b7169203331";
 

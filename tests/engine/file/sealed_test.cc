@@ -27,7 +27,7 @@ using testing::HasSubstr;
 
 constexpr char kName[] = "sealed";
 
-std::vector<SegmentFacts> Example() {
+std::vector<SegmentFacts> ExampleSegments() {
   SegmentFacts first{.id = {.first = Tx{1}}, .marker = 7, .bytes = 4096, .last_tx = Tx{9}};
   first.digest = FrameDigest{11};
   first.Note(kEvents, Position{1}, Tx{2}, {5}, Digest{1});
@@ -39,14 +39,15 @@ std::vector<SegmentFacts> Example() {
 }
 
 TEST(SealedListTest, WhatWasWrittenIsRead) {
-  ASSERT_OK_AND_ASSIGN(const std::vector<SegmentFacts> read, DecodeSealed(EncodeSealed(Example())));
-  EXPECT_EQ(read, Example());
+  ASSERT_OK_AND_ASSIGN(const std::vector<SegmentFacts> read,
+                       DecodeSealed(EncodeSealed(ExampleSegments())));
+  EXPECT_EQ(read, ExampleSegments());
   EXPECT_EQ(read[0].rows(), 3U);
   EXPECT_EQ(read[0].at(), Timestamp{7});
 }
 
 TEST(SealedListTest, EveryFlippedBitIsRefused) {
-  const std::string good = EncodeSealed(Example());
+  const std::string good = EncodeSealed(ExampleSegments());
   for (std::size_t bit = 0; bit < good.size() * 8; ++bit) {
     std::string bad = good;
     bad[bit / 8] = static_cast<char>(bad[bit / 8] ^ (1 << bit % 8));

@@ -37,7 +37,7 @@ std::string NewestState(const Files& files) {
 }
 
 // Fails chosen calls.
-class FaultyDisk final : public HastyDisk {
+class FaultyStateDisk final : public HastyDisk {
  public:
   std::atomic<int> fail_writes{0};
   std::atomic<bool> fail_sync{false};
@@ -106,7 +106,7 @@ class StateLogTest : public testing::Test {
   }
 
   DataDirectory data_;
-  FaultyDisk disk_;
+  FaultyStateDisk disk_;
   std::vector<absl::Status> fatal_;
 };
 

@@ -169,7 +169,7 @@ TEST(PoolHerdTest, RequestsOfAnOutageDoNotFallUponTheDatabase) {
   EXPECT_LE(options.stats->open_connections, options.max_conns);
 }
 
-std::string Kind(const Statement& statement) {
+std::string KindOfStatement(const Statement& statement) {
   const SqlKind kind = KindOfSql(statement.sql);
   return std::string(kSqlOperationNames[static_cast<std::size_t>(kind.operation)]) + " " +
          std::string(kSqlTableNames[kind.table]);
@@ -177,18 +177,18 @@ std::string Kind(const Statement& statement) {
 
 TEST(StatementsTest, EachHasItsPlaceInTheMetrics) {
   const Statements statements("public");
-  EXPECT_EQ(Kind(statements.insert), "create halo_journal");
-  EXPECT_EQ(Kind(statements.news), "query halo_journal");
-  EXPECT_EQ(Kind(statements.answers), "query halo_idempotency");
-  EXPECT_EQ(Kind(statements.keep), "create halo_idempotency");
-  EXPECT_EQ(Kind(statements.prune), "delete halo_idempotency");
-  EXPECT_EQ(Kind(statements.raise_floor), "update halo_streams");
-  EXPECT_EQ(Kind(statements.fence_lock), "query halo_leases");
-  EXPECT_EQ(Kind(statements.kv_put), "create halo_kv");
-  EXPECT_EQ(Kind(statements.kv_take), "delete halo_kv");
+  EXPECT_EQ(KindOfStatement(statements.insert), "create halo_journal");
+  EXPECT_EQ(KindOfStatement(statements.news), "query halo_journal");
+  EXPECT_EQ(KindOfStatement(statements.answers), "query halo_idempotency");
+  EXPECT_EQ(KindOfStatement(statements.keep), "create halo_idempotency");
+  EXPECT_EQ(KindOfStatement(statements.prune), "delete halo_idempotency");
+  EXPECT_EQ(KindOfStatement(statements.raise_floor), "update halo_streams");
+  EXPECT_EQ(KindOfStatement(statements.fence_lock), "query halo_leases");
+  EXPECT_EQ(KindOfStatement(statements.kv_put), "create halo_kv");
+  EXPECT_EQ(KindOfStatement(statements.kv_take), "delete halo_kv");
   for (const Statement* raw : {&statements.begin, &statements.settings, &statements.lock,
                                &statements.commit, &statements.rollback}) {
-    EXPECT_EQ(Kind(*raw), "raw ");
+    EXPECT_EQ(KindOfStatement(*raw), "raw ");
   }
 }
 

@@ -7,4 +7,5 @@ halo_server_next = executable('halo-server-next',
         'own_level.cc'),
   next_migrations,
   include_directories: [include_directories('.'), root_inc],
-  dependencies: [cli11_dep, engine_postgres_dep, file_dep, main_dep, memory_dep])
+  override_options: quick_to_compile,
+  dependencies: [pch_dep, cli11_dep, engine_postgres_dep, file_dep, main_dep, memory_dep])

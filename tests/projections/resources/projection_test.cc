@@ -151,14 +151,6 @@ TEST(ResourcesImageTest, APageFarBehindTheEndIsEmpty) {
   EXPECT_EQ(page.total, 1U);
 }
 
-std::vector<std::string> NamesIn(const ListPage& page) {
-  std::vector<std::string> names;
-  for (const ResourceEntry* entry : page.items) {
-    names.emplace_back(entry->name());
-  }
-  return names;
-}
-
 TEST(ResourcesImageTest, OtherOrdersSortByTheirColumnsThenById) {
   TestStore store;
   store.Add("Channel", "b");

@@ -11,6 +11,7 @@
 
 #include <gtest/gtest.h>
 
+#include "projections/resources/lists.h"
 #include "projections/resources/projection.h"
 #include "projections/resources/report.h"
 #include "projections/resources/rules.h"
@@ -169,6 +170,14 @@ inline RefusalReason ReasonOf(const Judgement& judgement) {
   EXPECT_TRUE(judgement.proposal.records.empty());
   EXPECT_FALSE(judgement.proposal.audit.has_value());
   return judgement.refusal.has_value() ? judgement.refusal->reason : RefusalReason{};
+}
+
+inline std::vector<std::string> NamesIn(const ListPage& page) {
+  std::vector<std::string> names;
+  for (const ResourceEntry* entry : page.items) {
+    names.emplace_back(entry->name());
+  }
+  return names;
 }
 
 }  // namespace projections

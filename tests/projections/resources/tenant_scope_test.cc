@@ -33,14 +33,6 @@ std::string AddOf(TestStore& store, const Tenancy& tenancy, const std::string& n
   return request.id;
 }
 
-std::vector<std::string> NamesIn(const ListPage& page) {
-  std::vector<std::string> names;
-  for (const ResourceEntry* entry : page.items) {
-    names.emplace_back(entry->name());
-  }
-  return names;
-}
-
 // One cluster of each tenancy, called as below.
 class TenantScopeTest : public testing::Test {
  protected:

@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "projections/registry.h"
+#include "tests/projections/statuses/reports.h"
 
 namespace projections {
 namespace {
@@ -18,8 +19,6 @@ using engine::Timestamp;
 using schemas::ConditionStatus;
 
 constexpr ConditionStatus kTrue = ConditionStatus::kTrue;
-constexpr ConditionStatus kFalse = ConditionStatus::kFalse;
-constexpr ConditionStatus kUnknown = ConditionStatus::kUnknown;
 constexpr std::int64_t kChanged = 1000;  // updated_time of the resource.
 
 const std::vector<std::string> kTwo = {"dns", "my-adapter"};

@@ -20,7 +20,7 @@ using engine::Position;
 using schemas::ConditionStatus;
 using support::StatusIs;
 
-std::shared_ptr<const StatusesImage> ImageOf(StatusesProjection& projection) {
+std::shared_ptr<const StatusesImage> PublishedStatuses(StatusesProjection& projection) {
   return std::static_pointer_cast<const StatusesImage>(projection.Publish());
 }
 
@@ -126,7 +126,7 @@ TEST(StatusesProjectionTest, TheNewestRecordOfAKeyCounts) {
   ASSERT_OK(projection.Apply(log.Reported(Report(id, "dns", 2))));
   ASSERT_OK(projection.Apply(log.Reported(Report(IdOf(2), "dns", 1))));
   ASSERT_OK(projection.Apply(log.Status(id, {Condition("A", ConditionStatus::kTrue, 2)})));
-  const auto image = ImageOf(projection);
+  const auto image = PublishedStatuses(projection);
   EXPECT_EQ(image->size(), 1U);
   EXPECT_EQ(image->reports(), 3U);
   EXPECT_EQ(image->Find(id)->FindCondition("A")->status(), ConditionStatus::kTrue);
@@ -155,7 +155,7 @@ TEST(StatusesProjectionTest, TombstonesLeaveNothing) {
   ASSERT_OK(projection.Apply(log.Gone(id, "dns")));
   ASSERT_OK(projection.Apply(log.Gone(id)));
   ASSERT_OK(projection.Apply(log.Gone(IdOf(9), "what compaction left")));
-  const auto image = ImageOf(projection);
+  const auto image = PublishedStatuses(projection);
   EXPECT_EQ(image->StateDigest(), 0U);
   EXPECT_EQ(image->size() + image->reports(), 0U);
   EXPECT_EQ(image->WithCondition("A", ConditionStatus::kFalse).size(), 0U);
@@ -175,7 +175,7 @@ TEST(StatusesProjectionTest, ARecordOfAnotherKeyIsDamage) {
               StatusIs(absl::StatusCode::kDataLoss));
   EXPECT_THAT(projection.Apply(log.Add(IdOf(1), EncodeStatus(IdOf(1), {}), true)),
               StatusIs(absl::StatusCode::kDataLoss));
-  EXPECT_EQ(ImageOf(projection)->StateDigest(), 0U);
+  EXPECT_EQ(PublishedStatuses(projection)->StateDigest(), 0U);
 }
 
 TEST(StatusesProjectionTest, AConditionWithoutStatusIsDamage) {
@@ -194,7 +194,7 @@ TEST(StatusesProjectionTest, OfTwoConditionsOfOneTypeTheFirstCounts) {
   StatusesProjection projection;
   ASSERT_OK(projection.Apply(log.Status(IdOf(1), {Condition("T", ConditionStatus::kTrue, 1),
                                                   Condition("T", ConditionStatus::kFalse, 2)})));
-  const auto image = ImageOf(projection);
+  const auto image = PublishedStatuses(projection);
   EXPECT_EQ(image->Find(IdOf(1))->FindCondition("T")->status(), ConditionStatus::kTrue);
   EXPECT_EQ(image->WithCondition("T", ConditionStatus::kTrue).size(), 1u);
   EXPECT_EQ(image->WithCondition("T", ConditionStatus::kFalse).size(), 0u);
@@ -232,7 +232,7 @@ TEST(StatusesImageTest, ConditionsAreWalkedByTheirAge) {
                    100 - static_cast<std::int64_t>(number)),
          Condition("Other", ConditionStatus::kTrue, 1)})));
   }
-  const auto image = ImageOf(projection);
+  const auto image = PublishedStatuses(projection);
   const auto ids = [&image](auto... scope) { return IdsIn(image->WithCondition(scope...)); };
   using Ids = std::vector<std::string>;
   EXPECT_EQ(ids("Reconciled", ConditionStatus::kTrue), (Ids{IdOf(3), IdOf(2), IdOf(1)}));
@@ -324,7 +324,7 @@ TEST(StatusesProjectionTest, AReplicaIsAFreshReplayAfterTenThousandMutations) {
     Mutate(random, log);
     ASSERT_OK(live.Apply(log.records().back()));
     if (random.Below(20) == 0) {
-      CheckIndex(*ImageOf(live));
+      CheckIndex(*PublishedStatuses(live));
     }
   }
   StatusesProjection fresh;  // Publishes once, so its index is built at the end.
@@ -339,12 +339,12 @@ TEST(StatusesProjectionTest, AReplicaIsAFreshReplayAfterTenThousandMutations) {
       ASSERT_OK(compacted.Apply(record));
     }
   }
-  const auto image = ImageOf(live);
+  const auto image = PublishedStatuses(live);
   EXPECT_GT(image->size(), 10U);
   for (StatusesProjection* other : {&fresh, &compacted}) {
-    EXPECT_EQ(ImageOf(*other)->StateDigest(), image->StateDigest());
-    EXPECT_EQ(Shown(*ImageOf(*other)), Shown(*image));
-    CheckIndex(*ImageOf(*other));
+    EXPECT_EQ(PublishedStatuses(*other)->StateDigest(), image->StateDigest());
+    EXPECT_EQ(Shown(*PublishedStatuses(*other)), Shown(*image));
+    CheckIndex(*PublishedStatuses(*other));
   }
 }
 
@@ -360,7 +360,7 @@ TEST(StatusesProjectionTest, ASavedStateGoesOnLikeTheOriginal) {
   };
   mutate(2000);
   std::vector<std::string> parts;
-  ASSERT_OK(ImageOf(original)->Save([&parts](std::string_view part) {
+  ASSERT_OK(PublishedStatuses(original)->Save([&parts](std::string_view part) {
     parts.emplace_back(part);
     return absl::OkStatus();
   }));
@@ -368,22 +368,22 @@ TEST(StatusesProjectionTest, ASavedStateGoesOnLikeTheOriginal) {
   for (const std::string& part : parts) {
     ASSERT_OK(loaded.Load(part));
   }
-  EXPECT_EQ(Shown(*ImageOf(loaded)), Shown(*ImageOf(original)));
+  EXPECT_EQ(Shown(*PublishedStatuses(loaded)), Shown(*PublishedStatuses(original)));
   const std::size_t saved = log.records().size();
   mutate(200);
   for (std::size_t i = saved; i < log.records().size(); ++i) {
     ASSERT_OK(loaded.Apply(log.records()[i]));
   }
-  EXPECT_EQ(ImageOf(loaded)->StateDigest(), ImageOf(original)->StateDigest());
-  EXPECT_EQ(Shown(*ImageOf(loaded)), Shown(*ImageOf(original)));
+  EXPECT_EQ(PublishedStatuses(loaded)->StateDigest(), PublishedStatuses(original)->StateDigest());
+  EXPECT_EQ(Shown(*PublishedStatuses(loaded)), Shown(*PublishedStatuses(original)));
   for (std::size_t size = 0; size < parts[0].size(); ++size) {
     StatusesProjection projection;
     EXPECT_THAT(projection.Load(parts[0].substr(0, size)), StatusIs(absl::StatusCode::kDataLoss));
   }
   loaded.Reset();
-  EXPECT_EQ(ImageOf(loaded)->StateDigest(), 0U);
-  EXPECT_EQ(ImageOf(loaded)->reports(), 0U);
-  EXPECT_EQ(ImageOf(loaded)->WithCondition("A", ConditionStatus::kTrue).size(), 0U);
+  EXPECT_EQ(PublishedStatuses(loaded)->StateDigest(), 0U);
+  EXPECT_EQ(PublishedStatuses(loaded)->reports(), 0U);
+  EXPECT_EQ(PublishedStatuses(loaded)->WithCondition("A", ConditionStatus::kTrue).size(), 0U);
 }
 
 }  // namespace

@@ -52,4 +52,8 @@ inline std::string Shown(const TestStore& store, std::string_view id, std::strin
          std::to_string(condition->observed_generation());
 }
 
+inline constexpr auto kFalse = schemas::ConditionStatus::kFalse;
+
+inline constexpr auto kUnknown = schemas::ConditionStatus::kUnknown;
+
 }  // namespace projections

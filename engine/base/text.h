@@ -1,0 +1,23 @@
+// Small operations on ASCII text. Thread-safe; never block.
+
+#pragma once
+
+#include <cstddef>
+#include <string_view>
+
+namespace engine {
+
+inline bool IsDigit(char c) {
+  return c >= '0' && c <= '9';
+}
+
+// Returns `text` without the characters of `blanks` at either end.
+inline std::string_view Trim(std::string_view text, std::string_view blanks = " \t") {
+  const std::size_t first = text.find_first_not_of(blanks);
+  if (first == std::string_view::npos) {
+    return {};
+  }
+  return text.substr(first, text.find_last_not_of(blanks) + 1 - first);
+}
+
+}  // namespace engine

@@ -1,0 +1,11 @@
+// Headers of other libraries that nearly every test program includes.
+
+#pragma once
+
+#include <fstream>
+#include <random>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tools/precompiled/product.h"
