@@ -117,6 +117,11 @@ constexpr auto kKeys = std::to_array<Setting>({
      "seen by everybody on this machine: better a "
      "file",
      kBoth},
+    {"", "", "database.host_file", "FILE", "", 0},
+    {"", "", "database.port_file", "FILE", "", 0},
+    {"", "", "database.name_file", "FILE", "", 0},
+    {"", "", "database.username_file", "FILE", "", 0},
+    {"", "", "database.password_file", "FILE", "", 0},
     {"db-ssl-mode", "", "database.ssl.mode", "MODE", "disable, require, verify-ca, verify-full",
      kBoth, Effect::kOnDatabase},
     {"db-root-cert-file", "", "database.ssl.root_cert_file", "FILE",
