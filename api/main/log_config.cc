@@ -8,6 +8,7 @@
 #include "api/main/values.h"
 #include "api/server/version.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/text.h"
 
 namespace api {
 namespace {
@@ -26,13 +27,6 @@ std::vector<std::string> PartsOf(std::string_view list) {
   return parts;
 }
 
-std::string LowerCase(std::string text) {
-  for (char& c : text) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
-  return text;
-}
-
 std::string NameOfThisMachine() {
   char name[256] = {};
   return gethostname(name, sizeof(name) - 1) == 0 ? std::string(name) : std::string();
@@ -46,7 +40,7 @@ absl::StatusOr<LogConfig> ReadLogConfig(const Settings& settings) {
   std::size_t output = 0;
   std::size_t format = 0;
   bool masks = true;
-  std::string fields = "password,secret,token,api_key,access_token,refresh_token,client_secret";
+  std::string fields(engine::kDefaultMaskedFields);
   RETURN_IF_ERROR(ReadChoice(settings, "log-level", {"debug", "info", "warn", "error"}, level));
   RETURN_IF_ERROR(ReadChoice(settings, "logging.output", {"stderr", "stdout"}, output));
   RETURN_IF_ERROR(ReadChoice(settings, "logging.format", {"json", "text"}, format));
@@ -60,7 +54,7 @@ absl::StatusOr<LogConfig> ReadLogConfig(const Settings& settings) {
   log.format.hostname = NameOfThisMachine();
   RETURN_IF_ERROR(ReadText(settings, "server.hostname", log.format.hostname));
   if (masks) {
-    log.format.masked_fields = PartsOf(LowerCase(fields));
+    log.format.masked_fields = PartsOf(engine::LowerCase(fields));
   }
   return log;
 }

@@ -153,6 +153,10 @@ void SetLogFormat(LogFormat format) {
   Holder().current.store(Holder().formats.back().get());
 }
 
+std::span<const std::string> MaskedLogFields() {
+  return Holder().current.load()->masked_fields;
+}
+
 bool ContainsWord(std::string_view name, std::span<const std::string> words) {
   return std::ranges::any_of(words, [name](const std::string& word) {
     return !std::ranges::search(name, word, {}, Lower).empty();

@@ -19,6 +19,10 @@ namespace engine {
 // Stands where a secret was.
 inline constexpr std::string_view kRedacted = "***REDACTED***";
 
+// The default of LogFormat::masked_fields in programs, separated by commas.
+inline constexpr std::string_view kDefaultMaskedFields =
+    "password,secret,token,api_key,access_token,refresh_token,client_secret";
+
 struct LogFormat {
   bool is_text = false;  // Else one JSON object a line.
   // Of every line. Empty ones are left out of JSON.
@@ -32,6 +36,9 @@ struct LogFormat {
 
 // For a main file, once: each is kept until the process ends.
 void SetLogFormat(LogFormat format);
+
+// Returns `masked_fields` of the format that was set last.
+std::span<const std::string> MaskedLogFields();
 
 // What Log writes, for fields whose number is not known beforehand.
 void LogFields(Severity severity, std::string_view message, std::span<const LogField> fields);

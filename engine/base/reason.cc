@@ -25,6 +25,8 @@ constexpr Entry kEntries[] = {
      "the store's commits wait for no synchronous standby, and this server demands that they do"},
     {Reason::kRebuilding, "rebuilding",
      "the store has another history than before, which is being read"},
+    {Reason::kLimitReached, "limit-reached",
+     "the store takes no writes: it has run out of transaction ids or reached another limit"},
 };
 
 }  // namespace

@@ -20,7 +20,8 @@ enum class Reason {
   kStandbyAway,  // A commit waits for a synchronous standby, and everybody waits for it.
   // Commits wait for no standby, though that is demanded.
   kNotSynchronous,
-  kRebuilding,  // The history is another one than before and is being read again.
+  kRebuilding,    // The history is another one than before and is being read again.
+  kLimitReached,  // The database has no transaction ids left, or reached another internal limit.
 };
 
 // `status` with the reason on it. REQUIRES: it is not ok.

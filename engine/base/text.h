@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
 
 namespace engine {
@@ -18,6 +19,13 @@ inline std::string_view Trim(std::string_view text, std::string_view blanks = " 
     return {};
   }
   return text.substr(first, text.find_last_not_of(blanks) + 1 - first);
+}
+
+inline std::string LowerCase(std::string text) {
+  for (char& c : text) {
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  }
+  return text;
 }
 
 }  // namespace engine
