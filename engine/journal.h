@@ -198,11 +198,13 @@ struct LockedState {
   News news;
   std::vector<StreamTail> tails;         // Every stream of the catalogue, ascending.
   Tx last_tx = Tx::kBeforeFirst;         // The greatest of the journal.
-  Timestamp now;                         // The store's clock, read under the lock.
+  Timestamp now;                         // Order time: `clock`, or the last row's time if later.
   std::vector<KeptAnswer> answers = {};  // Those that are kept, in no order.
   // One for each fence, in their order: Ok, or FencedError. Where it is Ok nobody else can get
   // that lease before the transaction has ended.
   std::vector<absl::Status> fences = {};
+  // The store's clock, read under the lock. If a backend leaves it empty, `now` is used instead.
+  std::optional<Timestamp> clock = {};
 };
 
 // The end of a transaction is never a bool.

@@ -142,6 +142,7 @@ absl::StatusOr<LockedState> PostgresTransaction::Read(const Question& question) 
   state.tails = ends_.tails;
   state.last_tx = ends_.last_tx;
   state.now = ends_.now;
+  state.clock = ends_.clock;
   return state;
 }
 
