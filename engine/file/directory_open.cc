@@ -55,6 +55,14 @@ absl::StatusOr<Fd> OpenDirectory(const std::string& path) {
 }
 
 absl::Status CheckFileSystem(const std::string& path, std::uint64_t type) {
+  // FUSE serves local and remote filesystems alike, and the type does not tell which.
+  constexpr std::uint64_t kFuse = 0x65735546;
+  if (type == kFuse) {
+    Log(Severity::kWarning,
+        "the data directory is on a FUSE filesystem: acknowledged writes are safe only if it "
+        "honours locks and syncs",
+        {{"path", path}});
+  }
   if (GUARD("file.local-disk", !IsNetworkFileSystem(type))) {
     return absl::OkStatus();
   }
@@ -81,6 +89,58 @@ absl::Status TightenMode(int fd, const std::string& what) {
   return absl::OkStatus();
 }
 
+// Only its owner can change the mode of a mounted volume. Our files in it are private anyway.
+absl::Status TightenDirectoryMode(int fd, const std::string& path) {
+  absl::Status status = TightenMode(fd, path);
+  struct stat info = {};
+  if (status.ok() || fstat(fd, &info) != 0 || info.st_uid == geteuid()) {
+    return status;
+  }
+  Log(Severity::kWarning,
+      "the data directory belongs to another user and stays open to others; its files are private",
+      {{"path", path}, {"mode", absl::StrFormat("%04o", info.st_mode & 07777)}});
+  return absl::OkStatus();
+}
+
+// Whether Halos' own server keeps data under this name.
+bool IsHalosFile(const std::string& name) {
+  constexpr std::string_view kNames[] = {"audit-forward",
+                                         "audit.jsonl",
+                                         "budgets.json",
+                                         "controller-state.jsonl",
+                                         "credential-revocations.jsonl",
+                                         "devices.jsonl",
+                                         "killswitch.jsonl",
+                                         "reports.jsonl",
+                                         "requests.jsonl",
+                                         "rollouts",
+                                         "scim.jsonl",
+                                         "service-tokens.jsonl",
+                                         "session-revocations.jsonl"};
+  return std::ranges::find(kNames, name) != std::end(kNames) ||
+         (name.starts_with("audit-0") && name.ends_with(".jsonl"));
+}
+
+// Halos' data directory would open as an empty store, with every kill switched off. A directory
+// that also holds a journal has been served from before, so it only gets a warning.
+absl::Status CheckLayout(int fd, const std::string& path) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesIn(fd, path));
+  const auto foreign = std::ranges::find_if(names, IsHalosFile);
+  if (GUARD("file.foreign-layout", foreign == names.end())) {
+    return absl::OkStatus();
+  }
+  const std::string message = absl::StrFormat(
+      "data directory %s holds files of Halos' own server (%s), which this server does not read; "
+      "`halo-server import`, which will convert them, is still to come",
+      path, *foreign);
+  if (std::ranges::none_of(
+          names, [](const std::string& name) { return name.starts_with(kSegmentPrefix); })) {
+    return absl::FailedPreconditionError(message + ": use another directory");
+  }
+  Log(Severity::kWarning, message, {});
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 bool IsNetworkFileSystem(std::uint64_t type) {
@@ -98,6 +158,9 @@ bool IsNetworkFileSystem(std::uint64_t type) {
       0x47504653,  // gpfs
       0x7461636F,  // ocfs2
       0x01161970,  // gfs2
+      0x19830326,  // BeeGFS
+      0x786F4256,  // VirtualBox shared folder
+      0xBACBACBC,  // VMware shared folder
   };
   return std::ranges::find(kTypes, type) != std::end(kTypes);
 }
@@ -117,7 +180,8 @@ absl::StatusOr<Directory> Directory::OpenForWriting(const std::string& path, Dis
   ASSIGN_OR_RETURN(Fd fd, OpenDirectory(path));
   Directory directory(path, disk, std::move(fd));
   RETURN_IF_ERROR(CheckFileSystem(path, disk.FileSystemType(directory.fd())));
-  RETURN_IF_ERROR(TightenMode(directory.fd(), path));
+  RETURN_IF_ERROR(CheckLayout(directory.fd(), path));
+  RETURN_IF_ERROR(TightenDirectoryMode(directory.fd(), path));
   RETURN_IF_ERROR(directory.Lock());
   RETURN_IF_ERROR(directory.RemoveLeftovers());
   RETURN_IF_ERROR(directory.TightenModes());
@@ -126,6 +190,7 @@ absl::StatusOr<Directory> Directory::OpenForWriting(const std::string& path, Dis
 
 absl::StatusOr<Directory> Directory::OpenForReading(const std::string& path) {
   ASSIGN_OR_RETURN(Fd fd, OpenDirectory(path));
+  RETURN_IF_ERROR(CheckLayout(fd.get(), path));
   return Directory(path, SystemDisk(), std::move(fd));
 }
 

@@ -33,6 +33,7 @@ namespace engine::file {
 struct Options {
   // The data directory. Made when missing, parents included; its mode is kept at 0700 and that of
   // its files at 0600. May itself be a symbolic link; nothing inside it may.
+  // A directory of another owner, such as a mounted volume, keeps its mode, with a warning.
   std::string dir;
 
   // The store's clock. Must outlive the engine.
@@ -71,7 +72,8 @@ struct Options {
 // Fails with
 //   kDataLoss            damage; the message names file and byte offset; nothing was changed
 //   kFailedPrecondition  another process holds the directory; its format is of another version;
-//                        a stream has another name than in the catalogue; a network filesystem
+//                        a stream has another name than in the catalogue; a network filesystem;
+//                        it is a data directory of Halos' own server
 //   kInvalidArgument     options out of range
 //   kUnavailable         the disk refused an operation
 //   kInternal            a sync failed

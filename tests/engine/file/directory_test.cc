@@ -147,5 +147,68 @@ TEST_F(DirectoryTest, ReadingOnlyNeedsADirectory) {
   EXPECT_TRUE(std::filesystem::is_empty(data_.path()));
 }
 
+TEST_F(DirectoryTest, AVolumeOfAnotherOwnerOpensWithAWarning) {
+  if (geteuid() != 0) {
+    GTEST_SKIP() << "only root can act as a second user";
+  }
+  constexpr uid_t kNobody = 65534;
+  std::filesystem::create_directory(data_.path());
+  ASSERT_EQ(chmod((data_.path() + "/..").c_str(), 0755), 0);
+  for (const mode_t mode : {02775U, 0777U}) {
+    ASSERT_EQ(chmod(data_.path().c_str(), mode), 0);
+    ASSERT_EQ(seteuid(kNobody), 0);
+    if (const auto engine = data_.Open()) {
+      AppendEvent(*engine, "one");
+    }
+    ASSERT_EQ(seteuid(0), 0);
+    EXPECT_EQ(ModeOf(data_.path()), mode);
+    for (const auto& [name, bytes] : data_.ReadAll()) {
+      EXPECT_EQ(ModeOf(data_.path() + "/" + name), 0600U) << name;
+      // Kubernetes does this at each mount with `fsGroup`.
+      chmod((data_.path() + "/" + name).c_str(), 0660);
+    }
+  }
+  EXPECT_THAT(support::LogLines(), testing::Contains(HasSubstr("belongs to another user")));
+}
+
+TEST_F(DirectoryTest, AHalosDataDirectoryIsRefusedAndLeftUnchanged) {
+  for (const std::string name :
+       {"killswitch.jsonl", "devices.jsonl", "budgets.json", "audit-00000000000000000001.jsonl"}) {
+    const Files files = {{name, "{}\n"}};
+    data_.WriteAll(files);
+    chmod(data_.path().c_str(), 0755);
+    const auto refused = StatusIs(absl::StatusCode::kFailedPrecondition,
+                                  testing::AllOf(HasSubstr(name), HasSubstr("halo-server import")));
+    EXPECT_THAT(file::Open(conformance::Streams(), data_.options()), refused);
+    EXPECT_THAT(OpenReadOnly(data_.path()), refused);
+    EXPECT_EQ(data_.ReadAll(), files);
+    EXPECT_EQ(ModeOf(data_.path()), 0755U);
+  }
+}
+
+TEST_F(DirectoryTest, HalosFilesBesideAJournalGetAWarning) {
+  AppendEvent(*data_.Open(), "one");
+  std::ofstream(data_.path() + "/killswitch.jsonl") << "{}\n";
+  EXPECT_NE(data_.Open(), nullptr);
+  EXPECT_THAT(support::LogLines(), testing::Contains(HasSubstr("halo-server import")));
+}
+
+TEST_F(DirectoryTest, SharedFoldersAreRefusedAndFuseGetsAWarning) {
+  struct TypedDisk : HastyDisk {
+    std::uint64_t FileSystemType(int) override { return type; }
+    std::uint64_t type = 0;
+  } disk;
+  Options options = data_.options();
+  options.disk = &disk;
+  for (const std::uint64_t type : {0x19830326U, 0x786F4256U, 0xBACBACBCU}) {
+    disk.type = type;
+    EXPECT_THAT(file::Open(conformance::Streams(), options),
+                StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("network filesystem")));
+  }
+  disk.type = 0x65735546;
+  EXPECT_OK(file::Open(conformance::Streams(), options));
+  EXPECT_THAT(support::LogLines(), testing::Contains(HasSubstr("FUSE")));
+}
+
 }  // namespace
 }  // namespace engine::file
