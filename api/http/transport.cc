@@ -114,6 +114,9 @@ void TransportCore::Post(std::function<void()> task) {
 }
 
 void TransportCore::RunTasks() {
+  if (early_) {
+    return;  // Start runs them.
+  }
   std::vector<std::function<void()>> tasks;
   {
     engine::MutexLock lock(mutex_);
@@ -231,9 +234,14 @@ absl::StatusOr<std::string> TransportCore::Listen(std::string_view host_and_port
 }
 
 void TransportCore::Accept(Listener& listener) {
+  listener.is_accepting = true;
   listener.acceptor.async_accept(listener.next, [this, &listener](const ErrorCode& error) {
-    if (draining_ || error == asio::error::operation_aborted) {
-      return;
+    listener.is_accepting = false;
+    if (!listener.acceptor.is_open()) {
+      if (!error) {
+        OnAccept(listener, std::move(listener.next));
+      }
+      return TellDrain();
     }
     if (error) {
       // Mostly too many open files: accepting at once would fail again at once.
@@ -242,13 +250,12 @@ void TransportCore::Accept(Listener& listener) {
       listener.is_waiting = true;
       return;
     }
-    OnAccept(listener);
+    OnAccept(listener, std::move(listener.next));
     Accept(listener);
   });
 }
 
-void TransportCore::OnAccept(Listener& listener) {
-  TcpSocket socket = std::move(listener.next);
+void TransportCore::OnAccept(const Listener& listener, TcpSocket socket) {
   accepted_.fetch_add(1, std::memory_order_relaxed);
   if (connections_.size() >= options_.max_connections) {
     turned_away_.fetch_add(1, std::memory_order_relaxed);
@@ -268,7 +275,7 @@ void TransportCore::OnAccept(Listener& listener) {
   connection->Start();
 }
 
-void TransportCore::Start() {
+void TransportCore::StartThread() {
   StartTick();
   for (const auto& listener : listeners_) {
     Accept(*listener);
@@ -290,6 +297,10 @@ void TransportCore::StartTick() {
 
 void TransportCore::OnTick() {
   date_ = HttpDate(clock_.Now());
+  DispatchHeld();
+  if (draining_) {
+    CloseListeners();
+  }
   const engine::Duration now = Now();
   for (const auto& connection : Connections()) {
     connection->OnTick(now);
@@ -356,38 +367,6 @@ void TransportCore::Forget(const std::shared_ptr<Connection>& connection) {
   TellDrain();
 }
 
-void TransportCore::TellDrain() {
-  if (draining_ && settled_ == connections_.size()) {
-    engine::MutexLock lock(mutex_);
-    drained_ = true;
-    drained_changed_.SignalAll();
-  }
-}
-
-void TransportCore::BeginDrain() {
-  draining_ = true;
-  for (const auto& listener : listeners_) {
-    ErrorCode ignored;
-    listener->acceptor.close(ignored);
-  }
-  for (const auto& connection : Connections()) {
-    connection->Drain();
-  }
-  TellDrain();
-}
-
-bool TransportCore::Drain(engine::Deadline deadline) {
-  ENGINE_CHECK(!OnIoThread());
-  Post([this] { BeginDrain(); });
-  engine::MutexLock lock(mutex_);
-  while (!drained_ && !stopped_) {
-    if (!drained_changed_.WaitUntil(mutex_, deadline)) {
-      return drained_;
-    }
-  }
-  return drained_;
-}
-
 void TransportCore::Stop() {
   ENGINE_CHECK(!OnIoThread());
   std::vector<std::function<void()>> tasks;
@@ -403,6 +382,7 @@ void TransportCore::Stop() {
   for (const auto& connection : connections_) {
     connection->Abort();
   }
+  held_.clear();
   connections_.clear();
   listeners_.clear();
 }
@@ -434,6 +414,10 @@ absl::StatusOr<std::string> Transport::Listen(std::string_view host_and_port, co
   return core_->Listen(host_and_port, router, std::move(tls));
 }
 
+void Transport::StartEarly(EarlyHandler handler) {
+  core_->StartEarly(std::move(handler));
+}
+
 void Transport::Start() {
   core_->Start();
 }
@@ -448,6 +432,10 @@ bool Transport::OnIoThread() const {
 
 bool Transport::WhenReadable(int descriptor, std::function<void()> task) {
   return core_->WhenReadable(descriptor, std::move(task));
+}
+
+void Transport::EndKeepAlive() {
+  core_->EndKeepAlive();
 }
 
 bool Transport::Drain(engine::Deadline deadline) {

@@ -51,7 +51,7 @@ struct TransportOptions {
   std::size_t max_unsent = std::size_t{256} << 20;              // bytes, of all connections
   engine::Duration head_timeout = std::chrono::seconds(10);     // first byte to end of head
   engine::Duration read_timeout = std::chrono::seconds(30);     // first byte to end of body
-  engine::Duration idle_timeout = std::chrono::seconds(120);    // between requests
+  engine::Duration idle_timeout = std::chrono::seconds(620);    // between requests
   engine::Duration write_timeout = std::chrono::seconds(30);    // an answer nobody reads
   engine::Duration request_timeout = std::chrono::seconds(30);  // Request::deadline from arrival
   const engine::Clock* clock = nullptr;                         // nullptr: SystemClock()
@@ -69,6 +69,12 @@ struct TransportStats {
   std::uint64_t unsent = 0;       // bytes of answers that clients have not taken, now
   std::uint64_t cut_off = 0;      // connections closed because of max_unsent
 };
+
+// Decides about a request that arrives before Transport::Start. It either answers through
+// `responder` and returns true, or returns false to have the request held. `router` is the
+// listener's. Runs on the I/O thread; must not block.
+using EarlyHandler = std::function<bool(
+    const Router& router, const std::shared_ptr<Request>& request, Responder& responder)>;
 
 class TransportCore;
 
@@ -88,7 +94,12 @@ class Transport {
   absl::StatusOr<std::string> Listen(std::string_view host_and_port, const Router& router,
                                      std::shared_ptr<const TlsContext> tls = nullptr);
 
-  // Starts the I/O thread. Call once.
+  // Accepts connections while routes are still being added, and gives their requests to `handler`.
+  // Held requests are offered to it again about twice a second; Start dispatches those that are
+  // left. REQUIRES: before Start; the routers have their families and observers.
+  void StartEarly(EarlyHandler handler);
+
+  // Starts to dispatch requests and run tasks on the I/O thread. Call once.
   void Start();
 
   // Runs `task` on the I/O thread, in order of posting; many tasks share one wake-up. Thread-safe;
@@ -100,9 +111,13 @@ class Transport {
   // REQUIRES: on the I/O thread.
   bool WhenReadable(int descriptor, std::function<void()> task);
 
-  // Stops accepting, closes idle connections, answers what is in flight with `Connection: close`
-  // and returns when nothing is left or at `deadline`. True: nothing was cut off. Blocks; not from
-  // the I/O thread.
+  // From now on every answer has `Connection: close`, which empties the connection pools of
+  // proxies without a reset. Thread-safe; never blocks.
+  void EndKeepAlive();
+
+  // Stops accepting, answers what is in flight with `Connection: close`, closes idle connections
+  // after a short grace period, and returns when nothing is left or at `deadline`. True: nothing
+  // was cut off. Blocks; not from the I/O thread.
   bool Drain(engine::Deadline deadline);
 
   // Ends the I/O thread and closes every connection. Idempotent. Blocks shortly.

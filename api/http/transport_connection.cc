@@ -86,7 +86,7 @@ void Connection::SetWait(Wait wait) {
   wait_ = wait;
   switch (wait) {
     case Wait::kIdle:
-      wait_until_ = core_.Now() + options.idle_timeout;
+      wait_until_ = core_.Now() + IdleTimeout();
       break;
     case Wait::kHandshake:
     case Wait::kHead:
@@ -117,17 +117,6 @@ void Connection::OnTick(engine::Duration now) {
     Refuse(Refusal::kTimeout, "The request came too slowly");
     Flush();
   } else {
-    Close();
-  }
-}
-
-void Connection::Drain() {
-  if (source_ != nullptr) {
-    source_->End();
-    return Pump();
-  }
-  const bool is_idle = exchange_ == nullptr && !is_writing_ && !parser_ && in_begin_ == in_end_;
-  if (is_idle && !is_settled_) {
     Close();
   }
 }
@@ -284,7 +273,7 @@ void Connection::Advance() {
     return;
   }
   if (MayParse() && !parser_) {
-    if (has_ended_ || core_.draining()) {
+    if (has_ended_) {
       return Close();
     }
     SetWait(tls_ == nullptr || is_secure_ ? Wait::kIdle : Wait::kHandshake);
@@ -340,7 +329,7 @@ void Connection::Dispatch() {
   is_answered_ = false;
   was_full_ = !GUARD("http.max_queue", !core_.IsFull());
   is_dispatching_ = true;
-  router_.Dispatch(request, Responder(exchange_), was_full_);
+  core_.Dispatch(router_, request, Responder(exchange_), was_full_);
   is_dispatching_ = false;
   if (is_answered_) {
     return FinishExchange();
@@ -402,7 +391,9 @@ void Connection::Refuse(Refusal refusal, std::string detail) {
 }
 
 void Connection::Render(const Request& request, Response response) {
-  keeps_alive_ = keeps_alive_ && !core_.draining() && response.source == nullptr;
+  has_answered_once_ = true;
+  keeps_alive_ = keeps_alive_ && GUARD("http.end-keep-alive", core_.keeps_alive()) &&
+                 response.source == nullptr;
   is_closing_ = !keeps_alive_;
   CompressFor(request, response);
   AppendAnswerHead(request, response,

@@ -57,7 +57,7 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   void OnAnswer(const Exchange& exchange, std::optional<Response> response);
   // Closes what has waited too long. Called about once a second.
   void OnTick(engine::Duration now);
-  // Closes now when idle, else after the answer in flight.
+  // Closes after a grace period when idle, else after the answer in flight.
   void Drain();
   // The transport is gone: no callback follows.
   void Abort();
@@ -95,6 +95,7 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   void CountUnsent();
   void Close();
   void SetWait(Wait wait);
+  engine::Duration IdleTimeout() const;
   // transport_tls.cc.
   bool Decrypt(std::size_t size);
   void Encrypt();
@@ -121,6 +122,7 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   bool is_dispatching_ = false;
   bool is_parked_ = false;
   bool was_full_ = false;  // Whether there was no room to park it.
+  bool has_answered_once_ = false;
   bool keeps_alive_ = true;
   bool is_http_1_0_ = false;
 

@@ -46,6 +46,7 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   // ---- For Transport; from its caller's thread.
   absl::StatusOr<std::string> Listen(std::string_view host_and_port, const Router& router,
                                      std::shared_ptr<const TlsContext> tls);
+  void StartEarly(EarlyHandler handler);
   void Start();
   bool Drain(engine::Deadline deadline);
   void Stop();
@@ -55,6 +56,7 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   bool OnIoThread() const;
   bool WhenReadable(int descriptor, std::function<void()> task);
   TransportStats stats() const;
+  void EndKeepAlive() { keeps_alive_ = false; }
 
   // ---- For connections.
   const TransportOptions& options() const { return options_; }
@@ -64,6 +66,10 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   const std::string& date() const { return date_; }
   engine::Random& random() { return *random_; }
   bool draining() const { return draining_; }
+  bool keeps_alive() const { return keeps_alive_; }
+  // As Router::Dispatch; before Start the early handler decides.
+  void Dispatch(const Router& router, const std::shared_ptr<Request>& request, Responder responder,
+                bool is_full);
   bool IsFull() const { return parked_.load(std::memory_order_relaxed) >= options_.max_queue; }
   void CountPark() { parked_.fetch_add(1, std::memory_order_relaxed); }
   void CountUnpark() { parked_.fetch_sub(1, std::memory_order_relaxed); }
@@ -85,17 +91,26 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
     const Router* router;
     std::shared_ptr<const TlsContext> tls;  // Null: in the clear.
     bool is_waiting = false;                // For the next tick, because accepting failed.
+    bool is_accepting = false;              // An asynchronous accept is outstanding.
+  };
+  struct HeldRequest {
+    const Router* router;
+    std::shared_ptr<Request> request;
+    Responder responder;
   };
   class CheapRandom;
 
+  void StartThread();
+  void DispatchHeld();
   void RunIo();
   bool LookForAnswer();
   void RunTasks();
   void Accept(Listener& listener);
-  void OnAccept(Listener& listener);
+  void OnAccept(const Listener& listener, TcpSocket socket);
   void StartTick();
   void OnTick();
   void BeginDrain();
+  void CloseListeners();
   void TellDrain();
   void CutOffTheSlowest();
   // A connection may leave the set while each of them is told something.
@@ -111,6 +126,10 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   std::size_t settled_ = 0;  // Of these, how many only wait for the peer to close.
   std::string date_;
   std::unique_ptr<engine::Random> random_;
+  EarlyHandler early_;  // Empty from Start on.
+  std::vector<HeldRequest> held_;
+  bool started_early_ = false;  // Used by the thread that calls Start.
+  std::atomic<bool> keeps_alive_{true};
   bool draining_ = false;
   std::size_t awaited_ = 0;  // Descriptors that tasks wait for.
   int vain_looks_ = 0;       // In a row.

@@ -55,7 +55,25 @@ std::size_t WireParser::FeedHead(std::string_view bytes) {
   }
   bytes.remove_prefix(skipped);
   const std::size_t size = ScanHead(bytes);
-  return size == 0 ? skipped : skipped + Put(bytes);
+  const std::size_t taken = size == 0 ? 0 : Put(bytes);
+  if (!head_is_done_) {
+    NoteRequestLine(bytes);
+  }
+  return skipped + taken;
+}
+
+// The path decides the format of a refusal, so it is needed even if the head is never parsed.
+void WireParser::NoteRequestLine(std::string_view bytes) {
+  constexpr std::size_t kMaxNotedBytes = 1024;
+  const std::string_view start = bytes.substr(0, kMaxNotedBytes);
+  const std::size_t blank = start.find(' ');
+  if (blank == std::string_view::npos || MethodFromName(start.substr(0, blank)) == Method::kOther) {
+    return;
+  }
+  const std::string_view rest = start.substr(blank + 1);
+  parts_.method = start.substr(0, blank);
+  parts_.target.assign(rest.begin(),
+                       std::ranges::find_if(rest, [](char c) { return c <= ' ' || c > '~'; }));
 }
 
 // The whole head is waited for before Beast sees it: it would unfold folded lines silently.

@@ -56,6 +56,7 @@ class WireParser final : private boost::beast::http::basic_parser<true> {
   // Finds the end of the head in `bytes`; 0 when it is not there yet or the head is refused.
   std::size_t ScanHead(std::string_view bytes);
   std::size_t FeedHead(std::string_view bytes);
+  void NoteRequestLine(std::string_view bytes);
   std::size_t Put(std::string_view bytes);
   void CheckHead();
   void Refuse(Refusal refusal, std::string detail);

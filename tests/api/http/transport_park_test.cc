@@ -273,5 +273,48 @@ TEST_F(TransportParkTest, DrainGivesUpAtItsDeadline) {
   lot_.AnswerAll(1);
 }
 
+TEST_F(TransportParkTest, EndKeepAliveClosesEachConnectionAfterItsNextAnswer) {
+  Start();
+  RawClient client = Connect();
+  client.Request("GET", "/hello");
+  EXPECT_EQ(client.Read().Header("Connection"), "");
+  transport_->EndKeepAlive();
+  client.Request("GET", "/hello");
+  ASSERT_EQ(client.Read().Header("Connection"), "close");
+  EXPECT_TRUE(client.IsClosedByPeer());
+}
+
+TEST_F(TransportParkTest, DrainAnswersARequestThatWasStillOnItsWay) {
+  static const struct : engine::Clock {
+    engine::Timestamp Now() const override { return {}; }
+    engine::Duration SinceBoot() const override { return {}; }
+  } stopped_clock;
+  Start({.clock = &stopped_clock});
+  RawClient client = Connect();
+  ASSERT_TRUE(Eventually([&] { return transport_->stats().connections == 1; }));
+  EXPECT_FALSE(transport_->Drain(engine::Deadline::After(milliseconds(300))));
+  client.Request("POST", "/api/hyperfleet/v1/echo", "", "late");
+  EXPECT_EQ(client.Read().body, "late");
+  EXPECT_TRUE(transport_->Drain(engine::Deadline::After(seconds(20))));
+}
+
+TEST_F(TransportParkTest, EarlyRequestsAndTasksWaitForTheStart) {
+  transport_ = std::make_unique<Transport>(TransportOptions{.max_queue = 1});
+  ASSERT_OK_AND_ASSIGN(address_, transport_->Listen("127.0.0.1:0", router_));
+  transport_->StartEarly([](const Router&, const auto&, Responder&) { return false; });
+  std::atomic<bool> ran = false;
+  transport_->Post([&ran] { ran = true; });
+  RawClient held = Connect();
+  held.Request("GET", "/hello");
+  ASSERT_TRUE(ParkedBecomes(1));
+  RawClient surplus = Connect();
+  surplus.Request("GET", "/hello");
+  EXPECT_EQ(surplus.Read().status, 503);
+  EXPECT_FALSE(ran);
+  transport_->Start();
+  EXPECT_EQ(held.Read().status, 200);
+  EXPECT_TRUE(ran);
+}
+
 }  // namespace
 }  // namespace api

@@ -303,5 +303,22 @@ TEST_F(TransportTest, ConnectionsAreCapped) {
   EXPECT_EQ(transport_->stats().turned_away, 1U);
 }
 
+TEST_F(TransportTest, ARefusedHeadOnAResourceRouteGetsAProblemDocument) {
+  Start();
+  const std::string start = "GET /api/hyperfleet/v1/clusters";
+  const std::string filler(40000, 'a');
+  for (const auto& [rest, status] : {std::pair<std::string, int>{" HTTP/1.1\r\nX: " + filler, 431},
+                                     {"?search=" + filler, 431},
+                                     {" HTTP/1.1\r\nX: a\r\n folded\r\n\r\n", 400},
+                                     {" HTTP/3.0\r\n\r\n", 505}}) {
+    RawClient client = Connect();
+    client.Send(start + rest);
+    const RawAnswer answer = client.Read();
+    EXPECT_EQ(answer.status, status);
+    EXPECT_EQ(answer.Header("Content-Type"), "application/problem+json");
+    EXPECT_THAT(answer.body, testing::HasSubstr(R"("instance":"/api/hyperfleet/v1/clusters")"));
+  }
+}
+
 }  // namespace
 }  // namespace api
