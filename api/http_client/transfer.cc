@@ -75,11 +75,29 @@ TransferAnswer AnswerOf(CURL* curl, std::string body) {
   curl_off_t wait = 0;
   curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
   curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &wait);
+  const char* location = nullptr;
+  curl_easy_getinfo(curl, CURLINFO_REDIRECT_URL, &location);
+  constexpr curl_off_t kMaxWaitSeconds = 1'000'000'000;  // More would overflow a Duration.
   return {static_cast<int>(status), std::move(body),
-          std::chrono::seconds(std::max<curl_off_t>(0, wait))};
+          std::chrono::seconds(std::clamp<curl_off_t>(wait, 0, kMaxWaitSeconds)),
+          location == nullptr ? "" : location};
 }
 
 }  // namespace
+
+UrlOrigin OriginOfUrl(const std::string& url) {
+  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), curl_url_cleanup);
+  if (curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK) {
+    return {};
+  }
+  const auto get = [&parsed](CURLUPart part) {
+    char* text = nullptr;
+    curl_url_get(parsed.get(), part, &text, CURLU_DEFAULT_PORT);
+    const std::unique_ptr<char, decltype(&curl_free)> owned(text, curl_free);
+    return std::string(text == nullptr ? "" : text);
+  };
+  return {get(CURLUPART_SCHEME), get(CURLUPART_HOST), get(CURLUPART_PORT)};
+}
 
 absl::StatusOr<TransferAnswer> Transfer(const TransferRequest& request,
                                         const std::atomic<bool>& stop) {

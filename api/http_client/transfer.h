@@ -43,7 +43,18 @@ struct TransferAnswer {
   std::string body = {};
   // What `Retry-After` asks for; zero: nothing.
   engine::Duration wait = {};
+  // The absolute URL that a redirect points to; empty for other answers.
+  std::string location = {};
 };
+
+// The server that Transfer would contact for a URL.
+struct UrlOrigin {
+  std::string scheme;
+  std::string host;
+  std::string port;  // The scheme's default if the URL has none.
+};
+// All parts are empty if `url` is not valid. Never blocks.
+UrlOrigin OriginOfUrl(const std::string& url);
 
 // An answer of any status is a success: what it means is the caller's to say.
 //

@@ -1,7 +1,6 @@
 #include "api/identity/key_source.h"
 
-#include <fstream>
-#include <iterator>
+#include <algorithm>
 #include <utility>
 
 #include <absl/strings/str_format.h>
@@ -10,16 +9,13 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
 
 absl::StatusOr<KeySet> ReadKeys(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file.is_open()) {
-    return absl::NotFoundError(absl::StrFormat("cannot read %s", path));
-  }
-  const std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
+  ASSIGN_OR_RETURN(const std::string text, engine::ReadTextFile(path));
   absl::StatusOr<KeySet> keys = KeySet::Parse(text);
   if (!keys.ok()) {
     return absl::InvalidArgumentError(
@@ -36,6 +32,9 @@ absl::StatusOr<std::unique_ptr<KeySource>> KeySource::Open(KeySourceOptions opti
     ASSIGN_OR_RETURN(source->from_file_, ReadKeys(source->options_.file));
     engine::MutexLock lock(source->mutex_);
     source->keys_ = std::make_shared<const KeySet>(source->from_file_);
+  }
+  if (!source->options_.fetch.token_file.empty()) {
+    RETURN_IF_ERROR(ReadBearerFile(source->options_.fetch.token_file).status());
   }
   if (!source->options_.fetch.url.empty()) {
     source->thread_ = engine::Thread("keys", [raw = source.get()] { raw->FetchUntilStopped(); });
@@ -72,16 +71,20 @@ bool KeySource::Refresh(std::function<void()> done) {
 
 void KeySource::FetchUntilStopped() {
   do {
-    const bool whole = FetchOnce();
+    engine::Duration retry_after{};
+    const bool whole = FetchOnce(retry_after);
+    const engine::Duration pause = GUARD("jwt.retry-after", retry_after <= options_.pause)
+                                       ? options_.pause
+                                       : std::min(retry_after, options_.interval);
     std::vector<std::function<void()>> waiting;
     {
       engine::MutexLock lock(mutex_);
       fetching_ = false;
       waiting.swap(waiting_);
       if (!whole || !waiting.empty()) {
-        pause_ = engine::Deadline::After(options_.pause);
+        pause_ = engine::Deadline::After(pause);
       }
-      next_ = engine::Deadline::After(whole ? options_.interval : options_.pause);
+      next_ = engine::Deadline::After(whole ? options_.interval : pause);
     }
     if (!stop_) {
       for (const auto& done : waiting) {
@@ -100,9 +103,9 @@ bool KeySource::WaitForWork() {
   return !stop_;
 }
 
-bool KeySource::FetchOnce() {
-  absl::StatusOr<KeySet> keys = [this]() -> absl::StatusOr<KeySet> {
-    ASSIGN_OR_RETURN(const std::string text, FetchText(options_.fetch, stop_));
+bool KeySource::FetchOnce(engine::Duration& retry_after) {
+  absl::StatusOr<KeySet> keys = [&]() -> absl::StatusOr<KeySet> {
+    ASSIGN_OR_RETURN(const std::string text, FetchText(options_.fetch, stop_, &retry_after));
     return KeySet::Parse(text);
   }();
   if (!keys.ok()) {

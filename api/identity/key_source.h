@@ -26,7 +26,7 @@ struct KeySourceOptions {
   FetchOptions fetch = {};  // Without a URL nothing is fetched.
   engine::Duration interval = std::chrono::hours(1);
   // After a failure, and between two fetches because of keys that nobody knows: tokens can name
-  // any key they like.
+  // any key they like. A longer `Retry-After` of the server is honoured, up to `interval`.
   engine::Duration pause = std::chrono::seconds(10);
 };
 
@@ -57,7 +57,7 @@ class KeySource {
   explicit KeySource(KeySourceOptions options) : options_(std::move(options)) {}
 
   void FetchUntilStopped();
-  bool FetchOnce();
+  bool FetchOnce(engine::Duration& retry_after);
   // Returns false when it is time to end.
   bool WaitForWork();
 

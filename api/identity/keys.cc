@@ -161,7 +161,10 @@ bool VerificationKey::Verify(SignatureAlgorithm algorithm, std::string_view mess
 
 absl::StatusOr<KeySet> KeySet::Parse(std::string_view text) {
   const JsonParse parsed = ParseJson(text);
-  const JsonObject* object = parsed.ok() ? parsed.value->if_object() : nullptr;
+  if (!parsed.ok()) {
+    return absl::InvalidArgumentError("no key set: the text is not JSON: " + parsed.error.message);
+  }
+  const JsonObject* object = parsed.value->if_object();
   const JsonValue* keys = object == nullptr ? nullptr : object->if_contains("keys");
   if (keys == nullptr || !keys->is_array()) {
     return absl::InvalidArgumentError("no key set: an object with an array `keys` is expected");

@@ -10,9 +10,10 @@ namespace support {
 
 KeyServer::KeyServer(std::string text) : text_(std::move(text)) {
   router_.Handle(api::Method::kGet, "/keys",
-                 [this](const api::RequestPtr&, api::Responder responder) {
+                 [this](const api::RequestPtr& request, api::Responder responder) {
                    engine::MutexLock lock(mutex_);
                    ++asked_;
+                   authorization_ = request->Header("Authorization").value_or("");
                    if (holding_) {
                      held_.push_back(std::move(responder));
                    } else {
@@ -32,7 +33,19 @@ KeyServer::~KeyServer() {
 }
 
 api::Response KeyServer::Answer() const {
-  return api::JsonResponse(status_, text_);
+  api::Response response = api::JsonResponse(status_, text_);
+  response.headers = headers_;
+  return response;
+}
+
+void KeyServer::AddHeader(std::string name, std::string value) {
+  engine::MutexLock lock(mutex_);
+  headers_.push_back({std::move(name), std::move(value)});
+}
+
+std::string KeyServer::authorization() const {
+  engine::MutexLock lock(mutex_);
+  return authorization_;
 }
 
 void KeyServer::Set(std::string text, int status) {

@@ -21,6 +21,10 @@ class KeyServer {
 
   std::string url() const { return "http://" + address_ + "/keys"; }
   void Set(std::string text, int status = 200);
+  // Adds a header to every later answer.
+  void AddHeader(std::string name, std::string value);
+  // The Authorization header of the last request.
+  std::string authorization() const;
   // From now on requests wait for Release.
   void Hold();
   void Release();
@@ -33,6 +37,8 @@ class KeyServer {
   mutable engine::Mutex mutex_;
   std::string text_ ABSL_GUARDED_BY(mutex_);
   int status_ ABSL_GUARDED_BY(mutex_) = 200;
+  std::vector<api::HeaderField> headers_ ABSL_GUARDED_BY(mutex_);
+  std::string authorization_ ABSL_GUARDED_BY(mutex_);
   int asked_ ABSL_GUARDED_BY(mutex_) = 0;
   bool holding_ ABSL_GUARDED_BY(mutex_) = false;
   std::vector<api::Responder> held_ ABSL_GUARDED_BY(mutex_);

@@ -143,5 +143,21 @@ TEST(KeySourceTest, AFetchUnderWayDoesNotOutlastTheSource) {
   EXPECT_FALSE(called);
 }
 
+TEST(KeySourceTest, RetryAfterDelaysEveryFetch) {
+  KeyServer server("");
+  server.Set("", 429);
+  server.AddHeader("Retry-After", "3000");
+  server.Hold();
+  KeySourceOptions options = From(server.url());
+  options.pause = engine::Duration::zero();
+  std::latch done(1);
+  ASSERT_OK_AND_ASSIGN(const auto source, KeySource::Open(options));
+  ASSERT_TRUE(source->Refresh([&done] { done.count_down(); }));
+  server.Release();
+  done.wait();
+  EXPECT_FALSE(source->Refresh([] {}));
+  EXPECT_EQ(server.asked(), 1);
+}
+
 }  // namespace
 }  // namespace api

@@ -42,6 +42,8 @@ TEST(KeySetTest, OtherTextsAreNoKeySets) {
                           R"({"keys":[{"kty":"oct"}]})"}) {
     EXPECT_THAT(KeySet::Parse(bad), StatusIs(absl::StatusCode::kInvalidArgument)) << bad;
   }
+  EXPECT_THAT(KeySet::Parse(R"({"keys":[],})"),
+              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("not JSON")));
   std::string many = R"({"keys":[{})";
   for (int i = 0; i < 256; ++i) {
     many += ",{}";
