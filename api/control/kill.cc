@@ -103,7 +103,7 @@ class KillMutation final : public Mutation {
       // The list knows toggles by their prefix, the audit by a verb of their own.
       proposal.audit->action = std::string(target_.noun) + (request_.killed ? ".kill" : ".unkill");
       proposal.audit->target = request_.name.substr(target_.prefix.size());
-      proposal.audit->ip = AddressOf(call_.request->remote_address());
+      proposal.audit->ip = call_.caller.address;
       proposal.audit->request_id = call_.request->id();
     }
     return proposal;

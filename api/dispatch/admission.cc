@@ -22,21 +22,67 @@ Response RefuseCredentials(const Request& request, ProblemCode code, std::string
   return response;
 }
 
-// Reports of statuses are what the system is for; the rest is for tenants to change.
-bool MaySystemDo(const Request& request) {
-  return !IsMutation(request) || request.method() == Method::kPut;
+bool IsStatusReport(const Request& request) {
+  return request.method() == Method::kPut ||
+         (request.method() == Method::kPost && request.route().ends_with("/statuses"));
 }
 
-// Streams are operators' to watch, whoever else may watch some of them; of resources alone they are
-// somebody's like everybody.
-bool IsForAllTenants(const Caller& caller, const Request& request, const TenantOptions& tenant) {
-  return caller.is_admin && !AnswersProblems(request) && !NamesTenant(request, tenant);
+bool CreatesResource(const Request& request) {
+  return request.method() == Method::kPost && !IsStatusReport(request) &&
+         !request.route().ends_with("/force-delete");
+}
+
+// Reports of statuses are what the system is for; the rest is for tenants to change.
+bool MaySystemDo(const Request& request) {
+  return !IsMutation(request) || IsStatusReport(request);
+}
+
+// Whether an operator who names no tenant acts on all of them. A request for resources that may
+// have come through the gateway does not: a gateway that holds an operator's token and omits a
+// header must not expose every tenant. A new resource always needs a tenant.
+bool IsForAllTenants(const Request& request, const IdentityOptions& options) {
+  if (NamesTenant(request, options.tenant)) {
+    return false;
+  }
+  const bool is_direct =
+      options.tenant.claims_enabled || !options.trusted_proxies.Trust(request.remote_address());
+  return !AnswersProblems(request) ||
+         GUARD("tenant.operator-direct", is_direct && !CreatesResource(request));
+}
+
+std::variant<RequestTenant, std::string> TenantOfCaller(const Caller& caller,
+                                                        const Request& request,
+                                                        const JsonObject& claims,
+                                                        const IdentityOptions& options) {
+  if (!options.tenant.enabled) {
+    return RequestTenant{};
+  }
+  if (GUARD("tenant.operator-only", caller.is_admin)) {
+    if (IsForAllTenants(request, options)) {
+      return RequestTenant{};
+    }
+    // An operator's headers count from every address.
+    return ResolveTenant(request, options.tenant, TrustedProxies());
+  }
+  return GUARD("tenant.claims-only", !options.tenant.claims_enabled)
+             ? ResolveTenant(request, options.tenant, options.trusted_proxies)
+             : ResolveTenantClaims(claims, options.tenant);
 }
 
 }  // namespace
 
-std::variant<Caller, Response> Admission::JudgeOperator(const Request& request) const {
-  const std::optional<std::string> name = tokens_.NameOf(request);
+void Admission::SetTokens(AdminTokens tokens) {
+  engine::MutexLock lock(mutex_);
+  tokens_ = std::move(tokens);
+}
+
+std::optional<std::string> Admission::OperatorOf(const Request& request) const {
+  engine::MutexLock lock(mutex_);
+  return tokens_.NameOf(request);
+}
+
+Admission::Verdict Admission::JudgeOperator(const Request& request) const {
+  const std::optional<std::string> name = OperatorOf(request);
   if (!GUARD("admin.required", name.has_value())) {
     const bool presented = request.Header("Authorization").has_value();
     Response refusal = ControlError(401, presented ? "invalid token" : "login required");
@@ -53,9 +99,10 @@ std::variant<Caller, Response> Admission::JudgeOperator(const Request& request) 
   return caller;
 }
 
-Admission::Verdict Admission::Authenticate(const Request& request, bool may_need_keys) const {
+Admission::Verdict Admission::Authenticate(const Request& request, bool may_need_keys,
+                                           JsonObject& claims) const {
   Caller caller;
-  if (std::optional<std::string> name = tokens_.NameOf(request)) {
+  if (std::optional<std::string> name = OperatorOf(request)) {
     caller.actor = *std::move(name);
     caller.is_admin = true;
     return caller;
@@ -71,7 +118,7 @@ Admission::Verdict Admission::Authenticate(const Request& request, bool may_need
       !GUARD("identity.required", refused == nullptr)) {
     return RefuseCredentials(request, refused->code, refused->detail);
   }
-  const auto* known = std::get_if<Authenticated>(&verdict);
+  auto* known = std::get_if<Authenticated>(&verdict);
   const bool has_name = known != nullptr && known->actor.has_value();
   if (!GUARD("identity.named", has_name || !IsMutation(request))) {
     return RefuseCredentials(request, ProblemCode::kUnauthenticated,
@@ -82,20 +129,24 @@ Admission::Verdict Admission::Authenticate(const Request& request, bool may_need
   }
   if (known != nullptr) {
     caller.until = known->until;
+    claims = std::move(known->claims);
   }
   return caller;
 }
 
 Admission::Verdict Admission::Judge(Access access, const Request& request,
                                     bool may_need_keys) const {
-  if (access == Access::kAdmin) {
-    std::variant<Caller, Response> judged = JudgeOperator(request);
-    if (auto* refusal = std::get_if<Response>(&judged)) {
-      return std::move(*refusal);
-    }
-    return std::get<Caller>(std::move(judged));
+  Verdict verdict =
+      access == Access::kAdmin ? JudgeOperator(request) : JudgeResources(request, may_need_keys);
+  if (auto* caller = std::get_if<Caller>(&verdict)) {
+    caller->address = authenticator_.options().trusted_proxies.ClientOf(request);
   }
-  Verdict verdict = Authenticate(request, may_need_keys);
+  return verdict;
+}
+
+Admission::Verdict Admission::JudgeResources(const Request& request, bool may_need_keys) const {
+  JsonObject claims;
+  Verdict verdict = Authenticate(request, may_need_keys, claims);
   auto* caller = std::get_if<Caller>(&verdict);
   if (caller == nullptr) {
     return verdict;
@@ -105,11 +156,7 @@ Admission::Verdict Admission::Judge(Access access, const Request& request,
   if (!GUARD("resources.same-origin", !cross_origin)) {
     return RefuseRequest(request, ProblemCode::kPermissionDenied, "Cross-origin request rejected");
   }
-  const IdentityOptions& options = authenticator_.options();
-  if (IsForAllTenants(*caller, request, options.tenant)) {
-    return verdict;
-  }
-  auto tenant = ResolveTenant(request, options.tenant, options.trusted_proxies);
+  auto tenant = TenantOfCaller(*caller, request, claims, authenticator_.options());
   if (auto* reason = std::get_if<std::string>(&tenant)) {
     return RefuseRequest(request, ProblemCode::kPermissionDenied, *reason);
   }

@@ -6,12 +6,14 @@
 
 #pragma once
 
+#include <utility>
 #include <variant>
 
 #include "api/dispatch/caller.h"
 #include "api/http/request.h"
 #include "api/http/response.h"
 #include "api/identity/authenticator.h"
+#include "engine/base/mutex.h"
 
 namespace api {
 
@@ -21,12 +23,15 @@ enum class Access {
   kAdmin,      // Operators. Store away: the last view, marked with X-Halo-Stale.
 };
 
-// Immutable, so thread-safe; never blocks.
+// Thread-safe; never blocks.
 class Admission {
  public:
-  // Both arguments must outlive the object.
-  Admission(const AdminTokens& tokens, const Authenticator& authenticator)
-      : tokens_(tokens), authenticator_(authenticator) {}
+  // `authenticator` must outlive the object.
+  Admission(AdminTokens tokens, const Authenticator& authenticator)
+      : tokens_(std::move(tokens)), authenticator_(authenticator) {}
+
+  // Replaces the operators' tokens for all later requests.
+  void SetTokens(AdminTokens tokens);
 
   // The caller, the refusal, or the keys without which it cannot be said. `may_need_keys`: false
   // once they have been asked for.
@@ -34,11 +39,14 @@ class Admission {
   Verdict Judge(Access access, const Request& request, bool may_need_keys) const;
 
  private:
-  std::variant<Caller, Response> JudgeOperator(const Request& request) const;
-  // Who it is, without what the headers of tenants say.
-  Verdict Authenticate(const Request& request, bool may_need_keys) const;
+  std::optional<std::string> OperatorOf(const Request& request) const;
+  Verdict JudgeOperator(const Request& request) const;
+  Verdict JudgeResources(const Request& request, bool may_need_keys) const;
+  // Who it is, without the tenant. `claims` gets Authenticated::claims.
+  Verdict Authenticate(const Request& request, bool may_need_keys, JsonObject& claims) const;
 
-  const AdminTokens& tokens_;
+  mutable engine::Mutex mutex_;
+  AdminTokens tokens_ ABSL_GUARDED_BY(mutex_);
   const Authenticator& authenticator_;
 };
 

@@ -5,21 +5,28 @@
 #include <absl/status/status.h>
 #include <absl/strings/str_format.h>
 
+#include "api/identity/bearer.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
 
 constexpr std::size_t kMaxNameBytes = 255;
-constexpr std::string_view kBearer = "Bearer ";
 
-std::string_view TrimRight(std::string_view line) {
-  while (!line.empty() && (line.back() == ' ' || line.back() == '\t' || line.back() == '\r')) {
-    line.remove_suffix(1);
+// Removes the first line from `text` and returns it trimmed. Lines end in LF, CR LF or CR.
+std::string_view TakeTokenLine(std::string_view& text) {
+  // Concatenated files have marks in the middle too.
+  if (text.starts_with(engine::kByteOrderMark)) {
+    text.remove_prefix(engine::kByteOrderMark.size());
   }
-  return line;
+  const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
+  text.remove_prefix(line.size());
+  text.remove_prefix(text.starts_with("\r\n") ? 2 : std::min<std::size_t>(1, text.size()));
+  return engine::Trim(line);
 }
 
 bool HasControl(std::string_view text) {
@@ -67,17 +74,15 @@ absl::StatusOr<AdminTokens> AdminTokens::Parse(std::string_view text) {
   AdminTokens tokens;
   int number = 0;
   while (!text.empty()) {
-    const std::size_t end = text.find('\n');
-    const std::string_view line = TrimRight(text.substr(0, end));
-    text = end == std::string_view::npos ? std::string_view() : text.substr(end + 1);
+    const std::string_view line = TakeTokenLine(text);
     ++number;
     if (line.empty() || line.front() == '#') {
       continue;
     }
     const std::size_t colon = line.find(':');
-    const std::string_view name = line.substr(0, colon);
+    const std::string_view name = engine::Trim(line.substr(0, colon));
     const std::string_view token =
-        colon == std::string_view::npos ? std::string_view() : line.substr(colon + 1);
+        colon == std::string_view::npos ? std::string_view() : engine::Trim(line.substr(colon + 1));
     RETURN_IF_ERROR(CheckLine(name, token, number));
     const auto [place, inserted] =
         tokens.names_.emplace(engine::Sha256Of(token), std::string(name));
@@ -90,11 +95,11 @@ absl::StatusOr<AdminTokens> AdminTokens::Parse(std::string_view text) {
 }
 
 std::optional<std::string> AdminTokens::NameOf(const Request& request) const {
-  const std::optional<std::string_view> header = request.Header("Authorization");
-  if (!header || !header->starts_with(kBearer)) {
+  const std::string_view token = BearerToken(request.Header("Authorization").value_or(""));
+  if (token.empty()) {
     return std::nullopt;
   }
-  const std::string hash = engine::Sha256Of(header->substr(kBearer.size()));
+  const std::string hash = engine::Sha256Of(token);
   std::optional<std::string> found;
   for (const auto& [known, name] : names_) {
     if (GUARD("admin.token", EqualInConstantTime(known, hash))) {
@@ -104,17 +109,10 @@ std::optional<std::string> AdminTokens::NameOf(const Request& request) const {
   return found;
 }
 
-std::string AddressOf(std::string_view remote_address) {
-  if (remote_address.starts_with('[')) {
-    return std::string(remote_address.substr(1, remote_address.find(']') - 1));
-  }
-  return std::string(remote_address.substr(0, remote_address.find(':')));
-}
-
 bool IsCrossOrigin(const Request& request) {
   const std::optional<std::string_view> site = request.Header("Sec-Fetch-Site");
-  if (site && *site != "same-origin" && *site != "none") {
-    return true;
+  if (site && *site != "none") {
+    return *site != "same-origin";
   }
   const std::optional<std::string_view> origin = request.Header("Origin");
   if (!origin) {

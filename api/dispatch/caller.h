@@ -29,6 +29,8 @@ struct Caller {
   // From then on the credentials are no good any more; who is answered for longer than that has to
   // look at it.
   engine::Deadline until = engine::Deadline::Infinite();
+  // The client's IP address, as the audit records it (TrustedProxies::ClientOf).
+  std::string address = {};
 };
 
 // The bearer tokens of operators. Immutable, so thread-safe; never blocks.
@@ -37,14 +39,14 @@ class AdminTokens {
   AdminTokens() = default;
 
   // One `name:token` a line; empty lines and lines that start with `#` are left out. A name may
-  // have several tokens.
+  // have several tokens. Blanks around names and tokens and byte-order marks are ignored.
   // Fails with kInvalidArgument, naming the line: no colon, an empty name or token, a control
   // character, a name over 255 bytes, a token that two names share. Never quotes a token.
   static absl::StatusOr<AdminTokens> Parse(std::string_view text);
 
   bool empty() const { return names_.empty(); }
 
-  // The name of the token in the header `Authorization: Bearer <token>` (exactly that prefix).
+  // The name of the token in the header `Authorization: Bearer <token>` (api/identity/bearer.h).
   // Empty: no such header, or a token that nobody has. Takes the same time for every token.
   std::optional<std::string> NameOf(const Request& request) const;
 
@@ -53,11 +55,9 @@ class AdminTokens {
   std::map<std::string, std::string> names_;
 };
 
-// `192.0.2.7` of `192.0.2.7:41234`, `2001:db8::1` of `[2001:db8::1]:443`.
-std::string AddressOf(std::string_view remote_address);
-
-// Whether a browser sent this from a page of another origin: an `Origin` whose host is not the
-// request's `Host`, or a `Sec-Fetch-Site` other than `same-origin` and `none`.
+// Whether a browser sent this from a page of another origin. `Sec-Fetch-Site: same-origin` says no,
+// and any other value but `none` says yes. Otherwise `Origin` is compared with `Host`, which a
+// proxy may have changed.
 bool IsCrossOrigin(const Request& request);
 
 }  // namespace api

@@ -5,29 +5,11 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/identity/bearer.h"
 #include "api/identity/tenant_headers.h"
 #include "engine/base/status_macros.h"
 
 namespace api {
-namespace {
-
-// What follows `Bearer`, whatever its case; empty when it is another scheme or nothing follows.
-std::string_view BearerToken(std::string_view value) {
-  constexpr std::string_view kScheme = "Bearer";
-  if (value.size() <= kScheme.size() ||
-      !EqualsIgnoreCase(value.substr(0, kScheme.size()), kScheme)) {
-    return {};
-  }
-  value.remove_prefix(kScheme.size());
-  const std::size_t first = value.find_first_not_of(" \t");
-  if (first == 0 || first == std::string_view::npos) {
-    return {};
-  }
-  value.remove_prefix(first);
-  return value.find_first_of(" \t") == std::string_view::npos ? value : std::string_view();
-}
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<Authenticator>> Authenticator::Make(IdentityOptions options,
                                                                    const engine::Clock& clock,
@@ -38,10 +20,11 @@ absl::StatusOr<std::unique_ptr<Authenticator>> Authenticator::Make(IdentityOptio
   }
   for (const IssuerOptions& issuer : made->options_.issuers) {
     auto identity = IdentityRules::Make(issuer);
-    auto keys =
-        KeySource::Open({.file = issuer.jwk_cert_file,
-                         .fetch = {.url = issuer.jwk_cert_url, .ca_file = issuer.jwk_cert_ca_file},
-                         .pause = key_pause});
+    auto keys = KeySource::Open({.file = issuer.jwk_cert_file,
+                                 .fetch = {.url = issuer.jwk_cert_url,
+                                           .ca_file = issuer.jwk_cert_ca_file,
+                                           .token_file = issuer.jwk_cert_token_file},
+                                 .pause = key_pause});
     const absl::Status& why = identity.ok() ? keys.status() : identity.status();
     if (!why.ok()) {
       return absl::Status(why.code(),
@@ -83,7 +66,7 @@ Authenticator::Opinion Authenticator::Judge(const Issuer& issuer, const Request&
   const SignatureVerdict signature =
       keys == nullptr ? SignatureVerdict::kUnknownKey : parsed->CheckSignature(*keys);
   if (signature != SignatureVerdict::kGood) {
-    return signature == SignatureVerdict::kBad ? Opinion::kBad
+    return signature == SignatureVerdict::kBad ? Opinion::kBadSignature
            : keys == nullptr                   ? Opinion::kNoKeys
                                                : Opinion::kUnknownKey;
   }
@@ -100,9 +83,12 @@ AuthVerdict Authenticator::Check(const Request& request, bool may_need_keys) con
     if (opinion == Opinion::kAccepted) {
       return Authenticated{
           issuer.identity.Resolve(request, *token->Claims(), options_.trusted_proxies),
-          engine::Deadline::After(GoodFor(*token->Claims(), clock_.Now()), clock_)};
+          engine::Deadline::After(GoodFor(*token->Claims(), clock_.Now()), clock_),
+          options_.tenant.claims_enabled ? *token->Claims() : JsonObject()};
     }
-    if (opinion == Opinion::kNoKeys || opinion == Opinion::kUnknownKey) {
+    // Some issuers replace a key and keep its `kid`.
+    const bool may_be_replaced = opinion == Opinion::kBadSignature && unsure == nullptr;
+    if (may_be_replaced || opinion == Opinion::kNoKeys || opinion == Opinion::kUnknownKey) {
       unsure = issuer.keys.get();
     }
     last = std::max(last, opinion);

@@ -31,6 +31,7 @@ namespace api {
 struct Authenticated {
   std::optional<std::string> actor;
   engine::Deadline until = engine::Deadline::Infinite();  // When the token has expired.
+  JsonObject claims = {};  // Of the validated token; kept only where tenants come from claims.
 };
 
 // Why nobody is: kUnauthenticated, kInvalidCredentials, kInvalidToken, or kUnavailable while an
@@ -40,7 +41,7 @@ struct Unauthenticated {
   std::string detail;
 };
 
-// The token names a key that this source may know once it has asked again.
+// The token may be signed by a key that this source will know once it has asked again.
 struct NeedsKeys {
   KeySource* source = nullptr;
 };
@@ -74,7 +75,16 @@ class Authenticator {
     std::unique_ptr<KeySource> keys;
   };
   // What one issuer says of what is in its header. Of several, the last in this order counts.
-  enum class Opinion { kAbsent, kNotBearer, kBad, kUnknownKey, kNoKeys, kExpired, kAccepted };
+  enum class Opinion {
+    kAbsent,
+    kNotBearer,
+    kBad,
+    kBadSignature,
+    kUnknownKey,
+    kNoKeys,
+    kExpired,
+    kAccepted
+  };
 
   Authenticator(IdentityOptions options, const engine::Clock& clock)
       : options_(std::move(options)), clock_(clock) {}

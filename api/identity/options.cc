@@ -8,7 +8,9 @@
 
 #include "api/http/request.h"
 #include "api/identity/fetch.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/text.h"
 
 namespace api {
 namespace {
@@ -30,14 +32,6 @@ bool IsForCredentials(std::string_view name) {
                                           "X-Forwarded-Authorization", "Proxy-Authorization"});
 }
 
-std::string Lower(std::string_view name) {
-  std::string lower(name);
-  for (char& c : lower) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
-  return lower;
-}
-
 absl::Status CheckKeys(const std::string& where, const IssuerOptions& issuer) {
   const auto refuse = [&where](std::string_view why) {
     return absl::InvalidArgumentError(absl::StrFormat("%s.%s", where, why));
@@ -50,6 +44,9 @@ absl::Status CheckKeys(const std::string& where, const IssuerOptions& issuer) {
   }
   if (!issuer.jwk_cert_ca_file.empty() && issuer.jwk_cert_url.empty()) {
     return refuse("jwk_cert_ca_file: means nothing without jwk_cert_url");
+  }
+  if (!issuer.jwk_cert_token_file.empty() && issuer.jwk_cert_url.empty()) {
+    return refuse("jwk_cert_token_file: means nothing without jwk_cert_url");
   }
   return absl::OkStatus();
 }
@@ -84,14 +81,16 @@ absl::Status CheckIssuer(const std::string& where, const IssuerOptions& issuer) 
 }
 
 absl::Status CheckDimension(const std::string& where, const TenantDimension& dimension,
-                            std::set<std::string>& headers, std::set<std::string>& keys) {
+                            bool needs_header, std::set<std::string>& headers,
+                            std::set<std::string>& keys) {
   const auto refuse = [&where](std::string_view why) {
     return absl::InvalidArgumentError(absl::StrFormat("%s.%s", where, why));
   };
-  if (!IsHeaderName(dimension.header) || IsForCredentials(dimension.header)) {
+  const bool uses_header = needs_header || !dimension.header.empty();
+  if (uses_header && (!IsHeaderName(dimension.header) || IsForCredentials(dimension.header))) {
     return refuse("header: must name a header, and not one of credentials");
   }
-  if (!headers.insert(Lower(dimension.header)).second) {
+  if (uses_header && !headers.insert(engine::LowerCase(dimension.header)).second) {
     return refuse("header: is that of another dimension or of the system");
   }
   if (dimension.key.empty() || dimension.key.size() > 63) {
@@ -99,6 +98,20 @@ absl::Status CheckDimension(const std::string& where, const TenantDimension& dim
   }
   if (!keys.insert(dimension.key).second) {
     return refuse("key: is that of another dimension");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckDistinctClaims(const std::vector<TenantDimension>& dimensions) {
+  std::set<std::string> claims = {kSystemClaim};
+  for (std::size_t i = 0; i < dimensions.size(); ++i) {
+    const std::string& claim = dimensions[i].claim_name();
+    if (!GUARD("tenant.distinct-claims", claims.insert(claim).second)) {
+      return absl::InvalidArgumentError(
+          absl::StrFormat("server.tenant.dimensions[%d].claim: %s is the claim of another "
+                          "dimension or of the system",
+                          i, claim));
+    }
   }
   return absl::OkStatus();
 }
@@ -128,20 +141,22 @@ absl::Status CheckTenants(const TenantOptions& tenant) {
   if (!tenant.enabled) {
     return absl::OkStatus();
   }
-  if (!IsHeaderName(tenant.system_header) || IsForCredentials(tenant.system_header)) {
+  const bool uses_header = !tenant.claims_enabled || !tenant.system_header.empty();
+  if (uses_header &&
+      (!IsHeaderName(tenant.system_header) || IsForCredentials(tenant.system_header))) {
     return absl::InvalidArgumentError(
         "server.tenant.system_header: must name a header, and not one of credentials");
   }
-  std::set<std::string> headers = {Lower(tenant.system_header)};
+  std::set<std::string> headers = {engine::LowerCase(tenant.system_header)};
   std::set<std::string> keys;
   for (std::size_t i = 0; i < tenant.dimensions.size(); ++i) {
     RETURN_IF_ERROR(CheckDimension(absl::StrFormat("server.tenant.dimensions[%d]", i),
-                                   tenant.dimensions[i], headers, keys));
+                                   tenant.dimensions[i], !tenant.claims_enabled, headers, keys));
   }
   if (std::ranges::none_of(tenant.dimensions, &TenantDimension::required)) {
     return absl::InvalidArgumentError("server.tenant.dimensions: at least one has to be required");
   }
-  return absl::OkStatus();
+  return tenant.claims_enabled ? CheckDistinctClaims(tenant.dimensions) : absl::OkStatus();
 }
 
 }  // namespace api

@@ -22,8 +22,9 @@ struct IssuerOptions {
   std::string header = "Authorization";  // Where its tokens are: `Bearer TOKEN`.
   std::string audience;                  // Empty: any.
   std::string identity_claim = "email";
-  std::string identity_claim_pattern;  // A regular expression; empty: any text.
-  std::string identity_header;         // Says who acts, before the claim; empty: the claim only.
+  std::string identity_claim_pattern;    // A regular expression; empty: any text.
+  std::string identity_header;           // Says who acts, before the claim; empty: the claim only.
+  std::string jwk_cert_token_file = {};  // Holds a bearer token for `jwk_cert_url`.
 };
 
 // A header that says one thing of whose a request is: `X-HyperFleet-Org: acme` is `org=acme`.
@@ -31,13 +32,20 @@ struct TenantDimension {
   std::string header;
   std::string key;
   bool required = false;
+  std::string claim = {};  // With TenantOptions::claims_enabled; empty: `key`.
+
+  const std::string& claim_name() const { return claim.empty() ? key : claim; }
 };
+
+// With TenantOptions::claims_enabled, "true" in this claim marks a system caller.
+inline constexpr char kSystemClaim[] = "hf_system";
 
 // Keys of `server.tenant`.
 struct TenantOptions {
   bool enabled = false;
   std::string system_header;  // `true` in it: the system itself asks.
   std::vector<TenantDimension> dimensions;
+  bool claims_enabled = false;  // Tenants come from the validated token, not from headers.
 };
 
 struct IdentityOptions {

@@ -5,6 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/json/access.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 
@@ -79,11 +80,42 @@ std::variant<RequestTenant, std::string> ResolveTenant(const Request& request,
     if (!value->empty()) {
       dims.emplace(dimension.key, *value);
     } else if (!GUARD("tenant.required", !dimension.required)) {
+      if (dimension.header.empty()) {
+        return absl::StrFormat("a token with the claim %s is required", dimension.claim_name());
+      }
       return absl::StrFormat("the header %s is required", dimension.header);
     }
   }
   if (dims.empty()) {
     return "no header says whose this request is";
+  }
+  return RequestTenant{projections::TenantScope::Of(std::move(dims)), false};
+}
+
+std::variant<RequestTenant, std::string> ResolveTenantClaims(const JsonObject& claims,
+                                                             const TenantOptions& options) {
+  if (EqualsIgnoreCase(TextIn(claims, kSystemClaim), "true")) {
+    return RequestTenant{projections::TenantScope::All(), true};
+  }
+  projections::Tenancy dims;
+  for (const TenantDimension& dimension : options.dimensions) {
+    const std::string& name = dimension.claim_name();
+    const JsonValue* claim = Present(claims, name);
+    const std::string value = TextIn(claims, name);
+    // Skipping an optional claim of the wrong type would widen what the caller sees.
+    if (!GUARD("tenant.claim-value", claim == nullptr || (claim->is_string() && IsValue(value)))) {
+      return absl::StrFormat(
+          "the claim %s must be a string of 1 to %d letters, digits, '.', '_' and '-'", name,
+          kMaxValueBytes);
+    }
+    if (!value.empty()) {
+      dims.emplace(dimension.key, value);
+    } else if (!GUARD("tenant.claim-required", !dimension.required)) {
+      return absl::StrFormat("the claim %s is required", name);
+    }
+  }
+  if (dims.empty()) {
+    return "no claim names a tenant";
   }
   return RequestTenant{projections::TenantScope::Of(std::move(dims)), false};
 }

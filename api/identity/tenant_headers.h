@@ -1,4 +1,4 @@
-// Whose a request is, as its headers say (docs/tenancy.md).
+// Whose a request is, as its headers or its token's claims say (docs/tenancy.md).
 //
 // Pure functions; thread-safe, never block.
 
@@ -9,6 +9,7 @@
 
 #include "api/http/request.h"
 #include "api/identity/options.h"
+#include "api/json/parser.h"
 #include "projections/resources/tenant_scope.h"
 
 namespace api {
@@ -23,6 +24,10 @@ struct RequestTenant {
 std::variant<RequestTenant, std::string> ResolveTenant(const Request& request,
                                                        const TenantOptions& options,
                                                        const TrustedProxies& trusted);
+
+// The same from the claims of a validated token. REQUIRES: `options.enabled`.
+std::variant<RequestTenant, std::string> ResolveTenantClaims(const JsonObject& claims,
+                                                             const TenantOptions& options);
 
 // Whether a header is there that could say it, whatever it says.
 bool NamesTenant(const Request& request, const TenantOptions& options);

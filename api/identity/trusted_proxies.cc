@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 #include <arpa/inet.h>
 
+#include "api/http/request.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 
@@ -21,7 +22,20 @@ std::string_view HostOf(std::string_view remote_address) {
     const std::size_t end = remote_address.find(']');
     return end == std::string_view::npos ? remote_address : remote_address.substr(1, end - 1);
   }
-  return remote_address.substr(0, remote_address.find(':'));
+  const std::size_t colon = remote_address.find(':');
+  const bool is_bare_v6 = colon != remote_address.rfind(':');
+  return is_bare_v6 ? remote_address : remote_address.substr(0, colon);
+}
+
+// Joins all `X-Forwarded-For` headers, with a comma before each.
+std::string ForwardedHops(const Request& request) {
+  std::string hops;
+  for (const HeaderField& field : request.headers()) {
+    if (EqualsIgnoreCase(field.name, "X-Forwarded-For")) {
+      hops.append(",").append(field.value);
+    }
+  }
+  return hops;
 }
 
 }  // namespace
@@ -83,17 +97,38 @@ absl::StatusOr<TrustedProxies> TrustedProxies::Parse(std::string_view text) {
   }
 }
 
-bool TrustedProxies::Trust(std::string_view remote_address) const {
-  if (networks_.empty()) {
-    return true;
-  }
+bool TrustedProxies::Contains(std::string_view host) const {
   Address address;
   bool is_v4 = false;
-  const bool inside = ReadAddress(HostOf(remote_address), address, is_v4) &&
-                      std::ranges::any_of(networks_, [&address](const Network& network) {
-                        return IsIn(network, address);
-                      });
-  return GUARD("tenant.trusted-proxy", inside);
+  return ReadAddress(host, address, is_v4) &&
+         std::ranges::any_of(networks_,
+                             [&address](const Network& network) { return IsIn(network, address); });
+}
+
+bool TrustedProxies::Trust(std::string_view remote_address) const {
+  return networks_.empty() || GUARD("tenant.trusted-proxy", Contains(HostOf(remote_address)));
+}
+
+std::string TrustedProxies::ClientOf(const Request& request) const {
+  std::string client(HostOf(request.remote_address()));
+  std::string hops = ForwardedHops(request);
+  while (!hops.empty() && GUARD("audit.trusted-hop", Contains(client))) {
+    const std::size_t comma = hops.rfind(',');
+    const std::string_view hop = HostOf(engine::Trim(std::string_view(hops).substr(comma + 1)));
+    Address address;
+    bool is_v4 = false;
+    if (!ReadAddress(hop.substr(0, hop.find('%')), address, is_v4)) {
+      break;
+    }
+    // One client has one spelling, also where a proxy maps IPv4 into IPv6.
+    is_v4 = std::equal(kV4Prefix.begin(), kV4Prefix.end(), address.begin());
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    inet_ntop(is_v4 ? AF_INET : AF_INET6, address.data() + (is_v4 ? kV4Prefix.size() : 0),
+              text.data(), text.size());
+    client = text.data();
+    hops.resize(comma);
+  }
+  return client;
 }
 
 }  // namespace api

@@ -4,12 +4,15 @@
 
 #include <array>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include <absl/status/statusor.h>
 
 namespace api {
+
+class Request;
 
 // Immutable, so thread-safe; never blocks.
 class TrustedProxies {
@@ -27,6 +30,11 @@ class TrustedProxies {
   // empty list everybody's; otherwise an address that cannot be read is not trusted.
   bool Trust(std::string_view remote_address) const;
 
+  // Returns the client's IP address without a port. Starts at the peer and walks `X-Forwarded-For`
+  // from right to left for as long as the address reached is a trusted proxy; an entry that is no
+  // address ends the walk. With an empty list the result is always the peer.
+  std::string ClientOf(const Request& request) const;
+
  private:
   // Addresses of version 4 are kept as those of version 6 that stand for them.
   using Address = std::array<std::uint8_t, 16>;
@@ -35,6 +43,7 @@ class TrustedProxies {
     int bits;
   };
   static bool ReadAddress(std::string_view text, Address& address, bool& is_v4);
+  bool Contains(std::string_view host) const;
   static bool IsIn(const Network& network, const Address& address);
   static bool ReadNetwork(std::string_view text, Network& network);
 

@@ -56,7 +56,7 @@ class ResourceMutation final : public Mutation {
     judgement_ = judge_({registry_, **image, **statuses, context.now, context.footprint});
     engine::Proposal proposal = std::move(judgement_.proposal);
     if (proposal.audit) {
-      proposal.audit->ip = AddressOf(call_.request->remote_address());
+      proposal.audit->ip = call_.caller.address;
       proposal.audit->request_id = call_.request->id();
     }
     return proposal;

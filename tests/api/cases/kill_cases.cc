@@ -120,8 +120,8 @@ TEST_P(KillCases, OnlyOperatorsMay) {
   EXPECT_EQ(Text(nobody.Json(), "error"), "login required");
   EXPECT_EQ(nobody.Header("www-authenticate"), "Bearer");
   const std::string token(kAdminToken);
-  for (const std::string& credential : {std::string("Bearer wrong"), "bearer " + token, token,
-                                        "Basic " + token, "Bearer " + token + "x"}) {
+  for (const std::string& credential :
+       {std::string("Bearer wrong"), token, "Basic " + token, "Bearer " + token + "x"}) {
     EXPECT_EQ(Call("POST", path, kReason, {{"Authorization", credential}}).status, 401)
         << credential;
   }

@@ -25,8 +25,8 @@ TEST(AdminTokensTest, TokensHaveNames) {
 
 TEST(AdminTokensTest, NothingElseIsATokenOfOurs) {
   ASSERT_OK_AND_ASSIGN(const AdminTokens tokens, AdminTokens::Parse("ann:one\n"));
-  for (const std::string credential : {"Bearer two", "Bearer ", "Bearer", "bearer one",
-                                       "Bearer  one", "one", "Bearer one ", "Basic one", ""}) {
+  for (const std::string credential : {"Bearer two", "Bearer ", "Bearer", "Bearerone", "Bearer ONE",
+                                       "one", "Bearer one x", "Basic one", ""}) {
     EXPECT_EQ(NameOf(tokens, credential), std::nullopt) << credential;
   }
   EXPECT_EQ(tokens.NameOf(*MakeRequest("GET", "/")), std::nullopt);
@@ -46,12 +46,6 @@ TEST(AdminTokensTest, BadLinesAreNamedWithoutTheirTokens) {
               StatusIs(absl::StatusCode::kInvalidArgument));
 }
 
-TEST(CallerTest, AddressesComeWithoutPorts) {
-  EXPECT_EQ(AddressOf("192.0.2.7:41234"), "192.0.2.7");
-  EXPECT_EQ(AddressOf("[2001:db8::1]:443"), "2001:db8::1");
-  EXPECT_EQ(AddressOf(""), "");
-}
-
 TEST(CallerTest, BrowsersMustComeFromTheSameOrigin) {
   const auto crosses = [](std::vector<HeaderField> headers) {
     return IsCrossOrigin(*MakeRequest("POST", "/", std::move(headers)));
@@ -65,6 +59,15 @@ TEST(CallerTest, BrowsersMustComeFromTheSameOrigin) {
   EXPECT_TRUE(crosses({{"Origin", "null"}}));
   EXPECT_TRUE(crosses({{"Sec-Fetch-Site", "cross-site"}}));
   EXPECT_TRUE(crosses({{"Origin", "https://halo.example"}, {"Sec-Fetch-Site", "same-site"}}));
+}
+
+TEST(AdminTokensTest, BlanksMarksAndLineEndsAreIgnored) {
+  ASSERT_OK_AND_ASSIGN(
+      const AdminTokens tokens,
+      AdminTokens::Parse("  # note\n ann :\tone\r\n\xEF\xBB\xBFops: two\rbob:three\r"));
+  EXPECT_EQ(NameOf(tokens, "Bearer one"), "ann");
+  EXPECT_EQ(NameOf(tokens, "Bearer two"), "ops");
+  EXPECT_EQ(NameOf(tokens, "Bearer three"), "bob");
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "api/http/request.h"
 #include "tests/support/status_matchers.h"
 
 namespace api {
@@ -43,6 +44,32 @@ TEST(TrustedProxiesTest, OtherTextsAreNoNetworks) {
                 StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("is no network")))
         << bad;
   }
+}
+
+TEST(TrustedProxiesTest, TheClientIsFoundThroughTrustedHopsOnly) {
+  ASSERT_OK_AND_ASSIGN(TrustedProxies proxies, TrustedProxies::Parse("10.0.0.0/8"));
+  const auto client = [&proxies](const std::string& peer,
+                                 std::initializer_list<const char*> headers) {
+    RequestParts parts;
+    parts.remote_address = peer;
+    for (const char* value : headers) {
+      parts.headers.push_back({"x-forwarded-for", value});
+    }
+    return proxies.ClientOf(Request(std::move(parts)));
+  };
+  EXPECT_EQ(client("", {}), "");
+  EXPECT_EQ(client("[2001:db8::1]:443", {"192.0.2.7"}), "2001:db8::1");
+  EXPECT_EQ(client("10.0.0.1:1", {}), "10.0.0.1");
+  EXPECT_EQ(client("10.0.0.1:1", {"192.0.2.66, 192.0.2.7", "10.0.0.2"}), "192.0.2.7");
+  EXPECT_EQ(client("10.0.0.1:1", {"192.0.2.66, unknown, 10.0.0.2"}), "10.0.0.2");
+  for (const char* hop : {"192.0.2.7:4711", "::ffff:192.0.2.7"}) {
+    EXPECT_EQ(client("10.0.0.1:1", {hop}), "192.0.2.7");
+  }
+  for (const char* hop : {"2001:DB8:0::7", "[2001:db8::7]:4711", "2001:db8::7%eth0"}) {
+    EXPECT_EQ(client("10.0.0.1:1", {hop}), "2001:db8::7");
+  }
+  proxies = TrustedProxies();
+  EXPECT_EQ(client("10.0.0.1:1", {"192.0.2.7"}), "10.0.0.1");
 }
 
 }  // namespace
