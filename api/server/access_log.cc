@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/http/trace.h"
+#include "api/identity/bearer.h"
 #include "api/server/request_facts.h"
 #include "engine/base/guard.h"
 #include "engine/base/log_format.h"
@@ -49,7 +50,7 @@ bool AccessLog::IsSecret(const HeaderField& field) const {
   const auto is_name = [&field](const std::string& name) {
     return EqualsIgnoreCase(name, field.name);
   };
-  return EqualsIgnoreCase(scheme, "Bearer") || EqualsIgnoreCase(scheme, "Basic") ||
+  return !BearerToken(value).empty() || EqualsIgnoreCase(scheme, "Basic") ||
          std::ranges::any_of(options_.masked_headers, is_name);
 }
 

@@ -10,7 +10,8 @@ version_lib = static_library('version', version_source, include_directories: roo
 
 server_lib = static_library('server',
   files('access_log.cc', 'async_log.cc', 'identity_metrics.cc', 'metrics.cc',
-        'process_metrics.cc', 'request_facts.cc', 'server.cc', 'service_routes.cc', 'tracing.cc'),
+        'process_metrics.cc', 'request_facts.cc', 'server.cc', 'service_routes.cc',
+        'token_file.cc', 'tracing.cc'),
   link_with: version_lib,
   include_directories: root_inc,
   dependencies: [pch_dep, control_dep, dispatch_dep, feed_dep, openapi_dep, prometheus_dep,

@@ -1,6 +1,7 @@
 #include "api/server/server.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "api/control/routes.h"
@@ -8,6 +9,7 @@
 #include "api/resources/routes.h"
 #include "api/server/identity_metrics.h"
 #include "api/server/process_metrics.h"
+#include "api/server/token_file.h"
 #include "api/server/tracing.h"
 #include "api/server/version.h"
 #include "engine/base/guard.h"
@@ -161,22 +163,33 @@ Server::~Server() {
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(engine::Engine& engine,
                                                       ServerOptions options) {
-  std::unique_ptr<Server> server(new Server(std::move(options)));
-  RETURN_IF_ERROR(server->Listen());
-  RETURN_IF_ERROR(server->Open(engine));
+  ASSIGN_OR_RETURN(std::unique_ptr<Server> server, Listen(std::move(options)));
+  RETURN_IF_ERROR(server->Serve(engine));
   return server;
 }
 
-absl::Status Server::Listen() {
+absl::StatusOr<std::unique_ptr<Server>> Server::Listen(ServerOptions options) {
+  std::unique_ptr<Server> server(new Server(std::move(options)));
+  server->SetUpRouters();
+  RETURN_IF_ERROR(server->OpenListeners());
+  return server;
+}
+
+absl::Status Server::OpenListeners() {
   ASSIGN_OR_RETURN(address_, ListenOn(transport_, options_.listen, router_, options_.tls));
   ASSIGN_OR_RETURN(metrics_address_, ListenOn(side_transport_, options_.metrics_listen,
                                               metrics_router_, options_.metrics_tls));
   ASSIGN_OR_RETURN(health_address_, ListenOn(side_transport_, options_.health_listen,
                                              health_router_, options_.health_tls));
+  const EarlyHandler startup = StartupHandler(
+      [this] { return !has_engine_ && options_.store_is_away && options_.store_is_away(); });
+  side_transport_.StartEarly(startup);
+  transport_.StartEarly(startup);
   return absl::OkStatus();
 }
 
-absl::Status Server::Open(engine::Engine& engine) {
+absl::Status Server::Serve(engine::Engine& engine) {
+  has_engine_ = true;
   StoreOptions store;
   store.heartbeat.feature_level = schemas::OwnFeatureLevel();
   store.max_queue = options_.transport.max_queue;
@@ -202,6 +215,7 @@ absl::Status Server::Open(engine::Engine& engine) {
   ASSIGN_OR_RETURN(authenticator_, Authenticator::Make(options_.identity, engine::SystemClock(),
                                                        options_.key_pause));
   admission_ = std::make_unique<Admission>(options_.admin_tokens, *authenticator_);
+  WatchTokenFile();
   const auto post = [this](std::function<void()> task) { transport_.Post(std::move(task)); };
   dispatcher_ = std::make_unique<Dispatcher>(router_, *store_, *workers_, *admission_, post);
   feed_ = std::make_unique<Feed>(*store_, *workers_, options_.registry, options_.feed);
@@ -225,30 +239,36 @@ absl::Status Server::Open(engine::Engine& engine) {
   return absl::OkStatus();
 }
 
-void Server::AddRoutes() {
+void Server::WatchTokenFile() {
+  // A pipe can be read only once.
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(options_.admin_token_file, error)) {
+    return;
+  }
+  auto poll = [this, file = TokenFileWatcher(options_.admin_token_file)]() mutable {
+    if (std::optional<AdminTokens> tokens = file.Poll()) {
+      admission_->SetTokens(*std::move(tokens));
+    }
+  };
+  token_file_ =
+      std::make_unique<Ticker>("token-file", std::chrono::milliseconds(200), std::move(poll));
+}
+
+void Server::SetUpRouters() {
   router_.AddFamily(HyperfleetFamily());
   router_.AddFamily(ControlFamily());
   router_.SetObserver([this](const Request& request, int status, double seconds) {
     metrics_.Observe(request, status, seconds);
     access_log_.Answered(request, status, seconds);
     if (options_.tracer != nullptr) {
+      const std::string client = options_.identity.trusted_proxies.ClientOf(request);
       RecordRequest(request, status, seconds, engine::SystemClock().Now(),
-                    options_.tls == nullptr ? "http" : "https", *options_.tracer);
+                    {options_.tls == nullptr ? "http" : "https", client}, *options_.tracer);
     }
   });
   router_.SetArrivalObserver([this](const Request& request) { access_log_.Arrived(request); });
-  AddHealthRoutes(router_, *readiness_, options_.backend_facts);
-  AddMetricsRoute(router_, metrics_);
-  AddApiRoutes(router_, options_.registry);
-  AddControlRoutes(*dispatcher_);
-  AddResourceRoutes(*dispatcher_, options_.registry, options_.spec_schemas, reconciliations_);
-  AddFeedRoutes(*dispatcher_, *feed_);
-  AddSideRoutes();
-}
-
-// What these listeners do not serve is answered with a problem document, as clients of the
-// resource API know it.
-void Server::AddSideRoutes() {
+  // What the other listeners do not serve is answered with a problem document, as clients of the
+  // resource API know it.
   Family everything = HyperfleetFamily();
   everything.prefix.clear();
   for (Router* side : {&metrics_router_, &health_router_}) {
@@ -256,9 +276,19 @@ void Server::AddSideRoutes() {
     side->SetObserver([this](const Request& request, int status, double seconds) {
       access_log_.Answered(request, status, seconds);
     });
-    AddHealthRoutes(*side, *readiness_, options_.backend_facts);
+  }
+}
+
+void Server::AddRoutes() {
+  for (Router* router : {&router_, &metrics_router_, &health_router_}) {
+    AddHealthRoutes(*router, [this] { return readiness_->Get(); }, options_.backend_facts);
   }
   AddMetricsRoute(metrics_router_, metrics_);
+  AddMetricsRoute(router_, metrics_);
+  AddApiRoutes(router_, options_.registry);
+  AddControlRoutes(*dispatcher_);
+  AddResourceRoutes(*dispatcher_, options_.registry, options_.spec_schemas, reconciliations_);
+  AddFeedRoutes(*dispatcher_, *feed_);
 }
 
 void Server::AddMetricSources() {
@@ -339,14 +369,17 @@ void Server::RefreshCertificates() {
   }
 }
 
-bool Server::Drain(engine::Deadline deadline) {
+bool Server::Drain(engine::Deadline deadline, std::optional<engine::Duration> grace) {
+  transport_.EndKeepAlive();
+  side_transport_.EndKeepAlive();
   readiness_->SetDraining();
   engine::Mutex mutex;
   engine::CondVar never;
   {
-    const auto grace = engine::Deadline::After(options_.drain_grace).EarlierOf(deadline);
+    const auto until =
+        engine::Deadline::After(grace.value_or(options_.drain_grace)).EarlierOf(deadline);
     engine::MutexLock lock(mutex);
-    while (never.WaitUntil(mutex, grace)) {
+    while (never.WaitUntil(mutex, until)) {
     }
   }
   const bool whole = transport_.Drain(deadline);

@@ -86,19 +86,28 @@ struct ServerOptions {
   engine::Duration reconciliation_stuck_threshold = std::chrono::minutes(10);
   // How long the main listener still takes requests after readiness went away.
   engine::Duration drain_grace = std::chrono::milliseconds(250);
+  // Changes of this file replace `admin_tokens`; empty: they never change.
+  std::string admin_token_file = {};
+  // Whether the backend has failed to reach its store; asked between Listen and Serve. Must not
+  // block.
+  std::function<bool()> store_is_away = {};
 };
 
 // Thread-safe but for Drain and destruction.
 class Server {
  public:
-  // Opens the listeners, replays the journal, and starts to serve. Blocks until then; requests
-  // that come earlier wait in the kernel.
+  // Opens the listeners, replays the journal, and starts to serve. Blocks until then; meanwhile
+  // probes are answered and other requests wait.
   //
   // Fails with kInvalidArgument or kUnavailable for a listener (the message names it), with
   // kFailedPrecondition when the audit is not the one that was expected, and as Store::Open does.
   // `engine` must outlive the server.
   static absl::StatusOr<std::unique_ptr<Server>> Start(engine::Engine& engine,
                                                        ServerOptions options);
+  // The two halves of Start, for a caller that opens the engine in between. Until Serve has
+  // succeeded, only the addresses may be used.
+  static absl::StatusOr<std::unique_ptr<Server>> Listen(ServerOptions options);
+  absl::Status Serve(engine::Engine& engine);
   // Cuts off what is in flight; see Drain.
   ~Server();
   Server(const Server&) = delete;
@@ -114,23 +123,25 @@ class Server {
   Store& store() { return *store_; }
   Readiness& readiness() { return *readiness_; }
 
-  // /readyz says `shutting_down` first; then no new connections, what is in flight is answered.
+  // /readyz says `shutting_down` and answers close their connections. After `grace` (by default
+  // ServerOptions::drain_grace) new connections are refused, and what is in flight is answered.
   // True: nothing was cut off. Blocks until done or `deadline`.
-  bool Drain(engine::Deadline deadline);
+  bool Drain(engine::Deadline deadline, std::optional<engine::Duration> grace = std::nullopt);
 
  private:
   explicit Server(ServerOptions options);
 
-  absl::Status Listen();
-  absl::Status Open(engine::Engine& engine);
+  absl::Status OpenListeners();
+  void SetUpRouters();
   void AddRoutes();
-  void AddSideRoutes();
+  void WatchTokenFile();
   void AddMetricSources();
   void AddReconciliations(Samples& samples) const;
   // Takes certificates that were replaced. Reads files.
   void RefreshCertificates();
 
   ServerOptions options_;
+  std::atomic<bool> has_engine_{false};
   const AccessLog access_log_;
   Metrics metrics_;
   Router router_;
@@ -155,6 +166,7 @@ class Server {
   std::unique_ptr<Settling> settling_;
   std::unique_ptr<Compaction> compaction_;
   std::unique_ptr<Ticker> certificates_;  // Null: nothing is served over TLS.
+  std::unique_ptr<Ticker> token_file_;    // Null: there is no file to watch.
 };
 
 }  // namespace api

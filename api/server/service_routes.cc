@@ -7,6 +7,7 @@
 #include "api/openapi/document.h"
 #include "api/openapi/routes.h"
 #include "api/server/version.h"
+#include "engine/base/text.h"
 
 namespace api {
 namespace {
@@ -35,7 +36,8 @@ Response StatusResponse(int status, std::string_view word, std::string_view reas
 
 }  // namespace
 
-void AddHealthRoutes(Router& router, const Readiness& readiness, BackendFacts facts) {
+void AddHealthRoutes(Router& router, std::function<Readiness::State()> readiness,
+                     BackendFacts facts) {
   const RouteOptions always{.never_refused = true};
   router.Handle(
       Method::kGet, "/healthz",
@@ -45,12 +47,35 @@ void AddHealthRoutes(Router& router, const Readiness& readiness, BackendFacts fa
       always);
   router.Handle(
       Method::kGet, "/readyz",
-      [&readiness, facts = std::move(facts)](const RequestPtr&, Responder responder) {
-        const Readiness::State state = readiness.Get();
+      [readiness = std::move(readiness), facts = std::move(facts)](const RequestPtr&,
+                                                                   Responder responder) {
+        const Readiness::State state = readiness();
         responder.Answer(
             StatusResponse(state.ready() ? 200 : 503, state.status, state.reason, facts));
       },
       always);
+}
+
+EarlyHandler StartupHandler(const std::function<bool()>& is_away) {
+  static constexpr char kAway[] = "the server is starting: the store cannot be reached";
+  const auto state = [is_away] {
+    return Readiness::State{"not_ready", is_away() ? kAway : "the server is starting"};
+  };
+  const auto probes = std::make_shared<Router>();
+  AddHealthRoutes(*probes, state, {});
+  return [probes, is_away](const Router& router, const std::shared_ptr<Request>& request,
+                           Responder& responder) {
+    const std::string_view name = engine::Trim(request->path(), "/");
+    if (name == "healthz" || name == "readyz") {
+      probes->Dispatch(request, std::move(responder));
+      return true;
+    }
+    if (is_away()) {
+      responder.Answer(router.Refuse(*request, Refusal::kOverloaded, kAway));
+      return true;
+    }
+    return false;
+  };
 }
 
 void AddMetricsRoute(Router& router, const Metrics& metrics) {

@@ -9,6 +9,7 @@
 
 #include "api/dispatch/readiness.h"
 #include "api/http/router.h"
+#include "api/http/transport.h"
 #include "api/server/metrics.h"
 #include "projections/registry.h"
 
@@ -22,7 +23,12 @@ using BackendFacts = std::function<std::vector<std::pair<std::string, std::strin
 
 // GET /healthz: 200 `{"status":"ok"}`, always. GET /readyz: 200 `{"status":"ok"}`, or 503 with
 // `not_ready` or `shutting_down` and a reason; `store` has the facts.
-void AddHealthRoutes(Router& router, const Readiness& readiness, BackendFacts facts);
+void AddHealthRoutes(Router& router, std::function<Readiness::State()> readiness,
+                     BackendFacts facts);
+
+// Answers requests while the server starts: /healthz with 200, /readyz with 503 and the reason.
+// Other requests wait for the start, or get 503 while `is_away` says that the store is.
+EarlyHandler StartupHandler(const std::function<bool()>& is_away);
 
 // GET /metrics.
 void AddMetricsRoute(Router& router, const Metrics& metrics);

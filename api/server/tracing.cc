@@ -13,10 +13,6 @@ namespace {
 // Longer ones may be dropped, as the standard has it.
 constexpr std::size_t kMaxTraceState = 512;
 
-std::string_view HostOf(std::string_view address) {
-  return address.substr(0, address.rfind(':'));
-}
-
 // Names that nobody knows may be anything, so they do not become names of spans.
 std::string_view MethodOf(const Request& request) {
   return request.method() == Method::kOther ? "_OTHER" : MethodName(request.method());
@@ -31,7 +27,8 @@ std::string NameOf(const Request& request) {
   return name;
 }
 
-std::vector<Attribute> AttributesOf(const Request& request, int status, std::string_view scheme) {
+std::vector<Attribute> AttributesOf(const Request& request, int status,
+                                    const RequestOrigin& origin) {
   std::vector<Attribute> attributes;
   const auto add = [&attributes](std::string name, std::string_view value) {
     if (!value.empty()) {
@@ -45,8 +42,8 @@ std::vector<Attribute> AttributesOf(const Request& request, int status, std::str
     add("error.type", std::to_string(status));
   }
   add("url.path", request.path());
-  add("url.scheme", scheme);
-  add("client.address", HostOf(request.remote_address()));
+  add("url.scheme", origin.scheme);
+  add("client.address", origin.client);
   add("user_agent.original", request.Header("User-Agent").value_or(""));
   add("hyperfleet.request_id", request.id());
   if (const std::string_view id = request.PathParameter("id"); !id.empty()) {
@@ -59,7 +56,7 @@ std::vector<Attribute> AttributesOf(const Request& request, int status, std::str
 }  // namespace
 
 void RecordRequest(const Request& request, int status, double seconds, engine::Timestamp now,
-                   std::string_view scheme, Tracer& tracer) {
+                   const RequestOrigin& origin, Tracer& tracer) {
   if (IsProbe(request)) {
     return;
   }
@@ -77,7 +74,7 @@ void RecordRequest(const Request& request, int status, double seconds, engine::T
   span.name = NameOf(request);
   span.duration = engine::Duration(std::llround(seconds * 1e9));
   span.start.micros = now.micros - std::llround(seconds * 1e6);
-  span.attributes = AttributesOf(request, status, scheme);
+  span.attributes = AttributesOf(request, status, origin);
   span.is_error = status >= 500;
   tracer.Record(std::move(span));
 }

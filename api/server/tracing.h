@@ -14,10 +14,16 @@
 
 namespace api {
 
+// How a request reached the server.
+struct RequestOrigin {
+  std::string_view scheme;  // `http` or `https`.
+  std::string_view client;  // TrustedProxies::ClientOf.
+};
+
 // Hands the span of `request`, which took `seconds` up to `now`, to `tracer` if its trace is kept.
-// `scheme`: `http` or `https`. Thread-safe; does not block.
+// Thread-safe; does not block.
 void RecordRequest(const Request& request, int status, double seconds, engine::Timestamp now,
-                   std::string_view scheme, Tracer& tracer);
+                   const RequestOrigin& origin, Tracer& tracer);
 
 // `halo_trace_...`.
 void AddTracing(const Tracer& tracer, Samples& samples);
