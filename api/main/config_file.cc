@@ -10,6 +10,8 @@
 #include "api/main/settings.h"
 #include "api/main/yaml_reader.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
@@ -62,9 +64,7 @@ absl::Status ReadSection(const std::string& prefix, const YAML::Node& section, C
   return absl::OkStatus();
 }
 
-}  // namespace
-
-absl::StatusOr<ConfigFile> ParseConfigFile(const std::string& text) {
+absl::StatusOr<ConfigFile> ParseConfigYaml(const std::string& text) {
   try {
     const std::vector<YAML::Node> documents = YAML::LoadAll(text);
     if (documents.size() > 1) {
@@ -80,6 +80,31 @@ absl::StatusOr<ConfigFile> ParseConfigFile(const std::string& text) {
     return absl::InvalidArgumentError(
         absl::StrFormat("line %d: %s", error.mark.line + 1, error.msg));
   }
+}
+
+// Text that was copied from a web page has such spaces, and YAML reads them as letters.
+std::string NoBreakSpaceHint(std::string_view text) {
+  const std::size_t at = text.find("\xC2\xA0");
+  return at == std::string_view::npos
+             ? ""
+             : absl::StrFormat(" (line %d has a no-break space)",
+                               std::ranges::count(text.substr(0, at), '\n') + 1);
+}
+
+}  // namespace
+
+absl::StatusOr<ConfigFile> ParseConfigFile(const std::string& text) {
+  // YAML allows CR alone as a line end; the parser would see one long line.
+  std::string lines = text;
+  if (lines.find('\n') == std::string::npos) {
+    std::ranges::replace(lines, '\r', '\n');
+  }
+  absl::StatusOr<ConfigFile> file = ParseConfigYaml(lines);
+  if (!file.ok()) {
+    return absl::InvalidArgumentError(engine::MessageOf(file.status()) + engine::TabHint(lines) +
+                                      NoBreakSpaceHint(lines));
+  }
+  return file;
 }
 
 }  // namespace api

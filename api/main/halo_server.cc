@@ -1,6 +1,7 @@
 // halo-server: the API server, and what brings its database up to date.
 
 #include <algorithm>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
@@ -113,7 +114,30 @@ absl::Status MigrateFirst(const ServeConfig& config) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::unique_ptr<engine::Engine>> OpenEngine(ServeConfig& config) {
+// Whether connecting has failed and no server has been accepted yet.
+bool HasOnlyFailed(const engine::postgres::Stats& stats) {
+  using engine::postgres::DbError;
+  const auto failures = stats.errors(DbError::kConnect) + stats.errors(DbError::kLost) +
+                        stats.errors(DbError::kTimeout);
+  const bool left_a_standby =
+      std::cmp_greater(stats.connects.load(), stats.open_connections.load());
+  return (failures > 0 || left_a_standby) && stats.facts().empty();
+}
+
+// Lets /metrics and /readyz show what the Postgres backend sees.
+void ShareDatabaseStats(ServeConfig& config) {
+  auto stats = std::make_shared<engine::postgres::Stats>();
+  auto migration = std::make_shared<engine::postgres::Stats>();
+  config.database.stats = stats;
+  config.direct_database.stats = migration;
+  config.server.backend_metrics = [stats](Samples& samples) { AddDatabase(*stats, samples); };
+  config.server.backend_facts = [stats] { return stats->facts(); };
+  config.server.store_is_away = [stats, migration] {
+    return HasOnlyFailed(*stats) || HasOnlyFailed(*migration);
+  };
+}
+
+absl::StatusOr<std::unique_ptr<engine::Engine>> OpenEngine(const ServeConfig& config) {
   switch (config.backend) {
     case Backend::kMemory:
       return engine::memory::Open(schemas::Streams());
@@ -126,10 +150,6 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenEngine(ServeConfig& config) 
       break;
   }
   RETURN_IF_ERROR(MigrateFirst(config));
-  auto stats = std::make_shared<engine::postgres::Stats>();
-  config.database.stats = stats;
-  config.server.backend_metrics = [stats](Samples& samples) { AddDatabase(*stats, samples); };
-  config.server.backend_facts = [stats] { return stats->facts(); };
   return engine::postgres::Open(schemas::Streams(), config.database);
 }
 
@@ -181,6 +201,15 @@ constexpr engine::Duration kCleanUpTime = std::chrono::seconds(3);
 // And what a collector of traces may take for those that are left.
 constexpr engine::Duration kFlushTime = std::chrono::seconds(5);
 
+void LogListeners(const Server& server) {
+  engine::Log(engine::Severity::kInfo, "answering probes", {{"address", server.address()}});
+  for (const std::string* other : {&server.metrics_address(), &server.health_address()}) {
+    if (!other->empty()) {
+      engine::Log(engine::Severity::kInfo, "also listening", {{"address", *other}});
+    }
+  }
+}
+
 int Serve(const Settings& settings, Signals& signals) {
   auto config = ReadServeConfig(settings);
   if (!config.ok()) {
@@ -189,32 +218,38 @@ int Serve(const Settings& settings, Signals& signals) {
   config->server.transport.max_connections =
       ConnectionLimit(config->server.transport.max_connections);
   ShutdownLimit limit;
-  const auto engine = OpenEngine(*config);
-  if (!engine.ok()) {
-    return Fail(engine.status(), kFailure);
+  if (config->backend == Backend::kPostgres) {
+    ShareDatabaseStats(*config);
   }
-  LogStart(settings, *config, **engine);
   const engine::Duration shutdown_timeout = config->shutdown_timeout;
   const char* const scheme = config->server.tls == nullptr ? "http" : "https";
   const std::shared_ptr<Tracer> tracer = StartTracer(config->tracing);
   config->server.tracer = tracer;
-  auto server = Server::Start(**engine, std::move(config->server));
+  absl::StatusOr<std::unique_ptr<engine::Engine>> engine;  // Outlives the server.
+  const auto server = Server::Listen(config->server);
   if (!server.ok()) {
     return Fail(server.status(), kFailure);
+  }
+  LogListeners(**server);
+  engine = OpenEngine(*config);
+  if (!engine.ok()) {
+    return Fail(engine.status(), kFailure);
+  }
+  LogStart(settings, *config, **engine);
+  if (const absl::Status status = (*server)->Serve(**engine); !status.ok()) {
+    return Fail(status, kFailure);
   }
   signals.Arm();
   std::printf("listening on %s://%s\n", scheme, (*server)->address().c_str());
   std::fflush(stdout);
-  for (const std::string* other : {&(*server)->metrics_address(), &(*server)->health_address()}) {
-    if (!other->empty()) {
-      engine::Log(engine::Severity::kInfo, "also listening", {{"address", *other}});
-    }
-  }
   const int number = signals.Wait();
   engine::Log(engine::Severity::kInfo, "shutting down", {{"signal", number}});
   const engine::Duration flush_time = tracer == nullptr ? engine::Duration(0) : kFlushTime;
-  limit.Start(engine::Deadline::After(shutdown_timeout + flush_time + kCleanUpTime));
-  const bool whole = (*server)->Drain(engine::Deadline::After(shutdown_timeout));
+  // Ctrl-C comes from a terminal, where no load balancer needs time to notice.
+  const engine::Duration delay =
+      number == SIGINT ? engine::Duration(0) : config->server.drain_grace;
+  limit.Start(engine::Deadline::After(delay + shutdown_timeout + flush_time + kCleanUpTime));
+  const bool whole = (*server)->Drain(engine::Deadline::After(delay + shutdown_timeout), delay);
   if (tracer != nullptr) {
     tracer->Flush(engine::Deadline::After(flush_time));
   }

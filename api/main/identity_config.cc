@@ -61,6 +61,13 @@ absl::Status ReadTenants(const Settings& settings, ServeConfig& config) {
   TenantOptions& tenant = config.server.identity.tenant;
   RETURN_IF_ERROR(ReadBool(settings, "server-tenant-enabled", tenant.enabled));
   RETURN_IF_ERROR(ReadText(settings, "server-tenant-system-header", tenant.system_header));
+  RETURN_IF_ERROR(ReadBool(settings, "server-tenant-claims-enabled", tenant.claims_enabled));
+  if (tenant.claims_enabled && !tenant.enabled) {
+    config.without_effect.push_back(settings.Find("server-tenant-claims-enabled")->source);
+  } else if (tenant.claims_enabled && !config.server.identity.jwt_enabled) {
+    return absl::FailedPreconditionError(
+        "server.tenant.claims_enabled needs server.jwt.enabled: only a validated token has claims");
+  }
   if (settings.has_file()) {
     tenant.dimensions = settings.file()->dimensions;
   }
@@ -73,7 +80,7 @@ absl::Status ReadTenants(const Settings& settings, ServeConfig& config) {
 
 // What strangers can say in headers, as long as it does not matter who sends them; empty: nothing.
 std::string_view ToldByHeaders(const IdentityOptions& identity) {
-  if (identity.tenant.enabled) {
+  if (identity.tenant.enabled && !identity.tenant.claims_enabled) {
     return "tenants are told by headers, and whoever reaches this listener can send them";
   }
   const bool names_actors =

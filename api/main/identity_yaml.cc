@@ -19,6 +19,7 @@ absl::StatusOr<IssuerOptions> ReadIssuer(const YAML::Node& node) {
       {"jwk_cert_url", &issuer.jwk_cert_url},
       {"jwk_cert_file", &issuer.jwk_cert_file},
       {"jwk_cert_ca_file", &issuer.jwk_cert_ca_file},
+      {"jwk_cert_token_file", &issuer.jwk_cert_token_file},
       {"header", &issuer.header},
       {"audience", &issuer.audience},
       {"identity_claim", &issuer.identity_claim},
@@ -47,6 +48,8 @@ absl::StatusOr<TenantDimension> ReadDimension(const YAML::Node& node) {
       ASSIGN_OR_RETURN(dimension.header, YamlText(value));
     } else if (key == "key") {
       ASSIGN_OR_RETURN(dimension.key, YamlText(value));
+    } else if (key == "claim") {
+      ASSIGN_OR_RETURN(dimension.claim, YamlText(value));
     } else if (key == "required") {
       ASSIGN_OR_RETURN(dimension.required, YamlBool(value, "required"));
     } else {

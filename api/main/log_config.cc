@@ -41,7 +41,12 @@ absl::StatusOr<LogConfig> ReadLogConfig(const Settings& settings) {
   std::size_t format = 0;
   bool masks = true;
   std::string fields(engine::kDefaultMaskedFields);
-  RETURN_IF_ERROR(ReadChoice(settings, "log-level", {"debug", "info", "warn", "error"}, level));
+  if (const auto name = settings.Find("log-level");
+      name && EqualsIgnoreCase(name->text, "warning")) {
+    level = static_cast<std::size_t>(engine::Severity::kWarning);
+  } else {
+    RETURN_IF_ERROR(ReadChoice(settings, "log-level", {"debug", "info", "warn", "error"}, level));
+  }
   RETURN_IF_ERROR(ReadChoice(settings, "logging.output", {"stderr", "stdout"}, output));
   RETURN_IF_ERROR(ReadChoice(settings, "logging.format", {"json", "text"}, format));
   RETURN_IF_ERROR(ReadBool(settings, "logging.masking.enabled", masks));

@@ -29,6 +29,16 @@ absl::Status ReadWithin(const Settings& settings, std::string_view name, engine:
   return absl::OkStatus();
 }
 
+absl::Status ReadShutdownDelay(const Settings& settings, engine::Duration& out) {
+  const auto value = settings.Find("shutdown-delay");
+  const std::optional<engine::Duration> delay = ParseDelay(value ? value->text : "5s");
+  if (!delay || *delay > std::chrono::minutes(10)) {
+    return BadValue(*value, "must be a duration from 0 to 10m, such as 5s");
+  }
+  out = *delay;
+  return absl::OkStatus();
+}
+
 absl::Status ReadTimes(const Settings& settings, ServeConfig& config) {
   using std::chrono::hours, std::chrono::seconds;
   ServerOptions& server = config.server;
@@ -39,6 +49,9 @@ absl::Status ReadTimes(const Settings& settings, ServeConfig& config) {
                              transport.read_timeout));
   RETURN_IF_ERROR(ReadWithin(settings, "server.timeouts.write", seconds(1), hours(24), "1s to 24h",
                              transport.write_timeout));
+  RETURN_IF_ERROR(ReadWithin(settings, "server.timeouts.idle", seconds(1), hours(24), "1s to 24h",
+                             transport.idle_timeout));
+  RETURN_IF_ERROR(ReadShutdownDelay(settings, server.drain_grace));
   RETURN_IF_ERROR(ReadWithin(settings, "health.shutdown_timeout", seconds(1), seconds(120),
                              "1s to 120s", config.shutdown_timeout));
   RETURN_IF_ERROR(ReadWithin(settings, "metrics-reconciliation-stuck-threshold",
@@ -94,6 +107,7 @@ absl::Status ReadAdminTokens(const Settings& settings, ServerOptions& server) {
         std::string(tokens.status().message().data(), tokens.status().message().size())));
   }
   server.admin_tokens = *std::move(tokens);
+  server.admin_token_file = path->text;
   return absl::OkStatus();
 }
 

@@ -56,5 +56,7 @@ absl::StatusOr<MigrateConfig> ReadMigrateConfig(const Settings& settings);
 
 // `5m`, `1h30m`, `250ms`, `1.5s`. Empty when it is not a positive duration.
 std::optional<engine::Duration> ParseDuration(std::string_view text);
+// As ParseDuration, but `0` and `0s` are accepted.
+std::optional<engine::Duration> ParseDelay(std::string_view text);
 
 }  // namespace api

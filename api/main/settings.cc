@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 #include <utility>
 
 #include <absl/strings/str_format.h>
@@ -12,6 +10,7 @@
 #include "api/main/variables.h"
 #include "engine/base/log_format.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
@@ -26,21 +25,23 @@ constexpr auto kFlags = std::to_array<Setting>({
     {"metrics-listen", "", "", "HOST:PORT", "a further listener for /metrics (off)", kServeCommand},
     {"health-listen", "", "", "HOST:PORT", "a further listener for /healthz and /readyz (off)",
      kServeCommand},
-    {"data-dir", "", "", "DIR", "keep everything in this directory (./halo-data)", kServeCommand},
-    {"cache-dir", "", "", "DIR", "keep snapshots for a quick start here (DATA_DIR/snapshots)",
-     kServeCommand, Effect::kOnDisk},
+    {"data-dir", "", "halo.data_dir", "DIR", "keep everything in this directory (./halo-data)",
+     kServeCommand},
+    {"cache-dir", "", "halo.cache_dir", "DIR",
+     "keep snapshots for a quick start here (DATA_DIR/snapshots)", kServeCommand, Effect::kOnDisk},
     {"retention", "", "", "STREAM=AGE,...", "how long replaced records are kept (resources=30d)",
      kServeCommand},
     {"memory", "", "", "", "keep nothing: for trying things out", kServeCommand},
-    {"database-url-file", "", "", "FILE", "keep everything in the Postgres of this URL", kBoth},
-    {"direct-database-url-file", "", "", "FILE",
-     "the way to the same database past a pooler, for leases and migrations", kBoth,
+    {"database-url-file", "", "halo.database_url_file", "FILE",
+     "keep everything in the Postgres of this URL", kBoth},
+    {"direct-database-url-file", "", "halo.direct_database_url_file", "FILE",
+     "the way to the same database past a pooler, for leases, wake-ups and migrations", kBoth,
      Effect::kOnDatabase},
     {"database-pooler", "", "", "auto|none|transaction",
      "whether a pooler is in between (auto: each connection finds out)", kBoth,
      Effect::kOnDatabase},
-    {"auto-migrate", "", "", "", "apply pending migrations before serving", kServeCommand,
-     Effect::kOnDatabase},
+    {"auto-migrate", "", "halo.auto_migrate", "", "apply pending migrations before serving",
+     kServeCommand, Effect::kOnDatabase},
     {"database-max-conns", "db-max-open-connections", "database.pool.max_connections", "N",
      "connections in all, at least 5 (16)", kServeCommand, Effect::kOnDatabase},
     {"database-max-idle-conns", "db-max-idle-connections", "database.pool.max_idle_connections",
@@ -61,6 +62,11 @@ constexpr auto kFlags = std::to_array<Setting>({
      Effect::kOnDatabase},
     {"health-db-ping-timeout", "", "health.db_ping_timeout", "DURATION",
      "a store that takes longer to answer is not ready (2s)", kServeCommand},
+    {"shutdown-delay", "", "health.shutdown_delay", "DURATION",
+     "how long to go on serving after SIGTERM, so that load balancers notice; 0 to 10m (5s)",
+     kServeCommand},
+    {"server-idle-timeout", "", "server.timeouts.idle", "DURATION",
+     "idle HTTP connections are closed after this time, at least 1s (620s)", kServeCommand},
     {"lease-ttl", "", "", "DURATION",
      "how long others wait for a leader that is gone; the same on all replicas (15s)",
      kServeCommand},
@@ -74,7 +80,8 @@ constexpr auto kFlags = std::to_array<Setting>({
     {"server-openapi-schema-path", "", "server.openapi_schema_path", "FILE",
      "the OpenAPI document with the schemas of specs (openapi/openapi.yaml, if it is there)",
      kServeCommand},
-    {"admin-token-file", "", "", "FILE", "operators' tokens, one name:token a line", kServeCommand},
+    {"admin-token-file", "", "halo.admin_token_file", "FILE",
+     "operators' tokens, one name:token a line", kServeCommand},
     {"log-level", "l", "logging.level", "debug|info|warn|error", "what is logged (info)", kBoth},
     {"grant-to", "", "", "ROLE", "give this role what a server needs", kMigrateCommand},
 });
@@ -86,10 +93,13 @@ constexpr auto kCallers = std::to_array<Setting>({
      kServeCommand},
     {"server-tenant-enabled", "", "server.tenant.enabled", "",
      "tell tenants apart by the headers of server.tenant.dimensions", kServeCommand},
+    {"server-tenant-claims-enabled", "", "server.tenant.claims_enabled", "",
+     "take tenants from the claims of the validated token, not from headers", kServeCommand},
     {"server-tenant-system-header", "", "server.tenant.system_header", "NAME",
      "the header that says `true` when the system itself asks", kServeCommand},
-    {"trusted-proxy-cidrs", "", "", "CIDR,...",
-     "headers of tenants and identities count from these networks only (from everywhere)",
+    {"trusted-proxy-cidrs", "", "halo.trusted_proxy_cidrs", "CIDR,...",
+     "trust X-Forwarded-For from these networks (none), and headers of tenants and identities from "
+     "these only (all)",
      kServeCommand},
 });
 
@@ -117,11 +127,6 @@ constexpr auto kKeys = std::to_array<Setting>({
      "seen by everybody on this machine: better a "
      "file",
      kBoth},
-    {"", "", "database.host_file", "FILE", "", 0},
-    {"", "", "database.port_file", "FILE", "", 0},
-    {"", "", "database.name_file", "FILE", "", 0},
-    {"", "", "database.username_file", "FILE", "", 0},
-    {"", "", "database.password_file", "FILE", "", 0},
     {"db-ssl-mode", "", "database.ssl.mode", "MODE", "disable, require, verify-ca, verify-full",
      kBoth, Effect::kOnDatabase},
     {"db-root-cert-file", "", "database.ssl.root_cert_file", "FILE",
@@ -166,10 +171,19 @@ constexpr auto kKeys = std::to_array<Setting>({
      "how long requests in flight are waited for at the end, 1s to 120s (20s)", kServeCommand},
 });
 
+// Files that hold the value of the key without `_file`.
+constexpr auto kFileKeys = std::to_array<Setting>({
+    {"", "", "database.host_file", "FILE", "", 0},
+    {"", "", "database.port_file", "FILE", "", 0},
+    {"", "", "database.name_file", "FILE", "", 0},
+    {"", "", "database.username_file", "FILE", "", 0},
+    {"", "", "database.password_file", "FILE", "", 0},
+});
+
 constexpr auto kSettings = [] {
-  std::array<Setting, kFlags.size() + kCallers.size() + kKeys.size()> all;
+  std::array<Setting, kFlags.size() + kCallers.size() + kKeys.size() + kFileKeys.size()> all;
   const auto keys = std::ranges::copy(kCallers, std::ranges::copy(kFlags, all.begin()).out).out;
-  std::ranges::copy(kKeys, keys);
+  std::ranges::copy(kFileKeys, std::ranges::copy(kKeys, keys).out);
   return all;
 }();
 
@@ -186,18 +200,7 @@ std::span<const Setting> AllSettings() {
 }
 
 absl::StatusOr<std::string> ReadFile(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  const bool is_open = file.is_open();
-  // Reading a directory fails here; copying nothing out of an empty file would count as failure.
-  const bool is_empty = is_open && file.peek() == std::ifstream::traits_type::eof();
-  std::ostringstream text;
-  if (!is_empty) {
-    text << file.rdbuf();
-  }
-  if (!is_open || file.bad() || text.fail()) {
-    return absl::NotFoundError(absl::StrFormat("cannot read %s", path));
-  }
-  return text.str();
+  return engine::ReadTextFile(path);
 }
 
 absl::StatusOr<Settings> Settings::Load(std::map<std::string, std::string, std::less<>> flags,
@@ -260,7 +263,8 @@ std::vector<Settings::Line> Settings::Dump() const {
   for (const Setting& setting : kSettings) {
     if (const std::optional<Value> value = Find(setting)) {
       const bool is_secret = setting.key == "database.password";
-      lines.push_back({setting.key.empty() ? setting.flag : setting.key,
+      const bool by_flag = setting.key.empty() || setting.key.starts_with("halo.");
+      lines.push_back({by_flag ? setting.flag : setting.key,
                        is_secret ? std::string(engine::kRedacted) : value->text});
     }
   }

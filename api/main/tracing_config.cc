@@ -13,6 +13,7 @@
 #include "api/server/version.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/text.h"
 
 namespace api {
 namespace {
@@ -113,17 +114,17 @@ class Variables {
 
 // Whether spans are to be exported in a way that we know.
 bool IsOurWay(Variables& variables) {
-  if (variables.Text("OTEL_SDK_DISABLED") == "true") {
+  if (EqualsIgnoreCase(variables.Text("OTEL_SDK_DISABLED"), "true")) {
     return false;
   }
-  const std::string exporter = variables.Text("OTEL_TRACES_EXPORTER");
+  const std::string exporter = engine::LowerCase(variables.Text("OTEL_TRACES_EXPORTER"));
   if (!exporter.empty() && exporter != "otlp") {
     if (exporter != "none") {
       variables.Warn("OTEL_TRACES_EXPORTER", "only otlp is there: no traces are exported");
     }
     return false;
   }
-  const std::string protocol = variables.Export("PROTOCOL");
+  const std::string protocol = engine::LowerCase(variables.Export("PROTOCOL"));
   if (!protocol.empty() && protocol != "http/json" && protocol != "http/protobuf") {
     variables.Warn("OTEL_EXPORTER_OTLP_PROTOCOL",
                    "only http/json is there, which collectors take on port 4318 as http/protobuf: "
@@ -158,7 +159,7 @@ void ReadCollector(Variables& variables, CollectorOptions& collector) {
 }
 
 void ReadTracer(Variables& variables, const std::string& service, TracerOptions& tracer) {
-  std::string sampler = variables.Text("OTEL_TRACES_SAMPLER");
+  std::string sampler = engine::LowerCase(variables.Text("OTEL_TRACES_SAMPLER"));
   const std::string ratio = variables.Text("OTEL_TRACES_SAMPLER_ARG");
   sampler = sampler.empty() ? "parentbased_traceidratio" : sampler;
   if (const std::optional<Sampler> parsed = Sampler::Parse(sampler, ratio)) {

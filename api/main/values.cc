@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <limits>
 
 #include <absl/strings/str_format.h>
 
+#include "api/http/request.h"
 #include "api/main/serve_config.h"
 
 namespace api {
@@ -56,15 +58,30 @@ absl::Status ReadDuration(const Settings& settings, std::string_view name, engin
   return absl::OkStatus();
 }
 
+std::optional<bool> ParseBool(std::string_view text) {
+  const auto is_one_of = [text](std::initializer_list<std::string_view> words) {
+    return std::ranges::any_of(
+        words, [text](std::string_view word) { return EqualsIgnoreCase(text, word); });
+  };
+  if (is_one_of({"true", "yes", "on", "t", "y", "1"})) {
+    return true;
+  }
+  if (is_one_of({"false", "no", "off", "f", "n", "0"})) {
+    return false;
+  }
+  return std::nullopt;
+}
+
 absl::Status ReadBool(const Settings& settings, std::string_view name, bool& out) {
   const auto value = settings.Find(name);
   if (!value) {
     return absl::OkStatus();
   }
-  if (value->text != "true" && value->text != "false" && value->text != "1" && value->text != "0") {
+  const std::optional<bool> parsed = ParseBool(value->text);
+  if (!parsed) {
     return BadValue(*value, "must be true or false");
   }
-  out = value->text == "true" || value->text == "1";
+  out = *parsed;
   return absl::OkStatus();
 }
 
@@ -81,7 +98,8 @@ absl::Status ReadChoice(const Settings& settings, std::string_view name,
   if (!value) {
     return absl::OkStatus();
   }
-  const auto choice = std::ranges::find(choices, value->text);
+  const auto choice = std::ranges::find_if(
+      choices, [&value](std::string_view one) { return EqualsIgnoreCase(one, value->text); });
   if (choice == choices.end()) {
     std::string list;
     for (const std::string_view one : choices) {
@@ -94,6 +112,14 @@ absl::Status ReadChoice(const Settings& settings, std::string_view name,
 }
 
 std::optional<engine::Duration> ParseDuration(std::string_view text) {
+  const std::optional<engine::Duration> duration = ParseDelay(text);
+  return duration == engine::Duration::zero() ? std::nullopt : duration;
+}
+
+std::optional<engine::Duration> ParseDelay(std::string_view text) {
+  if (text == "0") {
+    return engine::Duration::zero();
+  }
   double total = 0;
   if (text.empty()) {
     return std::nullopt;
@@ -115,7 +141,7 @@ std::optional<engine::Duration> ParseDuration(std::string_view text) {
     total += number * unit->nanoseconds;
   }
   constexpr double kMax = 9e18;  // Nanoseconds that fit.
-  if (total <= 0 || total > kMax) {
+  if (std::isnan(total) || total > kMax) {
     return std::nullopt;
   }
   return engine::Duration(static_cast<std::int64_t>(total));

@@ -24,9 +24,11 @@ constexpr std::string_view kOthersPrefix = "HALO_TEST_";
 bool IsServiceLink(std::string_view name, std::string_view value) {
   const bool is_service =
       name.ends_with("_SERVICE_HOST") || name.find("_SERVICE_PORT") != std::string_view::npos;
-  const bool is_link = value.starts_with("tcp://") || value.starts_with("udp://");
-  const bool is_part =
-      name.find("_TCP") != std::string_view::npos || name.find("_UDP") != std::string_view::npos;
+  const bool is_link =
+      value.starts_with("tcp://") || value.starts_with("udp://") || value.starts_with("sctp://");
+  const bool is_part = name.find("_TCP") != std::string_view::npos ||
+                       name.find("_UDP") != std::string_view::npos ||
+                       name.find("_SCTP") != std::string_view::npos;
   return is_service || (name.find("_PORT") != std::string_view::npos && (is_link || is_part));
 }
 
@@ -83,7 +85,7 @@ absl::Status CheckVariables(const Environment& environment) {
 
 absl::StatusOr<Environment> ReadVariableFiles(Environment environment) {
   std::erase_if(environment, [](const auto& variable) {
-    return variable.first.starts_with("HALO_") && IsServiceLink(variable.first, variable.second);
+    return IsServiceLink(variable.first, variable.second);
   });
   for (const std::string_view part : {"HOST", "PORT", "NAME", "USERNAME", "PASSWORD"}) {
     const std::string name = "HYPERFLEET_DATABASE_" + std::string(part);

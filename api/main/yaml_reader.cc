@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/main/values.h"
 #include "engine/base/status_macros.h"
 
 namespace api {
@@ -49,11 +50,11 @@ absl::StatusOr<int> YamlNumber(const YAML::Node& node) {
 }
 
 absl::StatusOr<bool> YamlBool(const YAML::Node& node, std::string_view what) {
-  bool value = false;
-  if (!node.IsScalar() || !YAML::convert<bool>::decode(node, value)) {
+  const std::optional<bool> value = node.IsScalar() ? ParseBool(node.Scalar()) : std::nullopt;
+  if (!value) {
     return AtLine(node, absl::StrFormat("%s must be true or false", what));
   }
-  return value;
+  return *value;
 }
 
 absl::StatusOr<std::vector<std::string>> YamlTexts(const YAML::Node& node) {

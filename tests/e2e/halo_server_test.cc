@@ -240,10 +240,11 @@ TEST(HaloServerTest, ItCanMigrateByItself) {
   ASSERT_OK_AND_ASSIGN(const auto directory, PrivateDirectory::Make());
   ASSERT_OK_AND_ASSIGN(const std::string database, support::SharedCluster().CreateDatabase("auto"));
   ASSERT_OK_AND_ASSIGN(const std::string url, directory->Write("url", database));
-  ASSERT_OK_AND_ASSIGN(const auto server, support::Process::Start(
-                                              {.argv = {support::Program("halo-server"), "serve",
-                                                        "--listen", "127.0.0.1:0", "--auto-migrate",
-                                                        "--database-url-file", url}}));
+  ASSERT_OK_AND_ASSIGN(
+      const auto server,
+      support::Process::Start(
+          {.argv = {support::Program("halo-server"), "serve", "--listen", "127.0.0.1:0",
+                    "--auto-migrate", "--shutdown-delay", "0", "--database-url-file", url}}));
   ASSERT_OK(server->WaitForLine("listening on http://127.0.0.1:", Soon()));
   server->Signal(SIGTERM);
   ASSERT_OK_AND_ASSIGN(const support::ExitStatus exit, server->Wait(Soon()));

@@ -87,7 +87,10 @@ absl::StatusOr<std::unique_ptr<HaloServer>> HaloServer::Start(const TestStore& s
                                    "--log-level", "warn",  "--admin-token-file", admins};
   argv.insert(argv.end(), store.flags().begin(), store.flags().end());
   argv.insert(argv.end(), more.begin(), more.end());
-  ASSIGN_OR_RETURN(server->process_, Process::Start({.argv = argv, .env = env}));
+  // Older builds, which some tests run, ignore this variable but would refuse the flag.
+  std::vector<std::string> variables = env;
+  variables.emplace_back("HYPERFLEET_HEALTH_SHUTDOWN_DELAY=0");
+  ASSIGN_OR_RETURN(server->process_, Process::Start({.argv = argv, .env = variables}));
   constexpr std::string_view kListening = "listening on ";
   ASSIGN_OR_RETURN(const std::string line,
                    server->process_->WaitForLine(kListening, StartDeadline()));

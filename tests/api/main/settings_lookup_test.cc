@@ -201,5 +201,104 @@ TEST_F(SettingsLookupTest, TimesHaveBounds) {
   EXPECT_EQ(config.shutdown_timeout, std::chrono::seconds(5));
 }
 
+TEST_F(SettingsLookupTest, KubernetesServiceLinksAreIgnored) {
+  for (const std::string service : {"HYPERFLEET_SERVER", "HYPERFLEET_METRICS", "HYPERFLEET_HEALTH",
+                                    "HYPERFLEET_DATABASE", "HALO", "HALO_DB"}) {
+    for (const auto& [scheme, name] : Flags{{"tcp", "TCP"}, {"udp", "UDP"}, {"sctp", "SCTP"}}) {
+      const std::string link = scheme + "://192.0.2.9:80";
+      const std::string port = service + "_PORT_80_" + name;
+      ASSERT_OK_AND_ASSIGN(const ServeConfig config,
+                           Serve({}, {{service + "_PORT", link},
+                                      {service + "_SERVICE_HOST", "192.0.2.9"},
+                                      {service + "_SERVICE_PORT", "80"},
+                                      {port, link},
+                                      {port + "_PORT", "80"},
+                                      {port + "_PROTO", scheme}}));
+      EXPECT_EQ(config.server.listen, "127.0.0.1:8080");
+      EXPECT_EQ(config.backend, Backend::kFile);
+    }
+  }
+}
+
+TEST_F(SettingsLookupTest, BooleansAndLevelsHaveEverySpelling) {
+  for (const auto& [yes, no] :
+       Flags{{"True", "False"}, {"TRUE", "FALSE"}, {"yes", "No"}, {"ON", "off"}, {"y", "N"}}) {
+    ASSERT_OK_AND_ASSIGN(const ServeConfig config,
+                         Serve({}, {{"HALO_MEMORY", yes}}, "server: {jwt: {enabled: " + no + "}}"));
+    EXPECT_EQ(config.backend, Backend::kMemory);
+    EXPECT_FALSE(config.server.identity.jwt_enabled);
+  }
+  for (const char* level : {"WARN", "Warn", "WARNING"}) {
+    ASSERT_OK_AND_ASSIGN(
+        const Settings settings,
+        Settings::Load({{"log-format", "TEXT"}}, {{"HYPERFLEET_LOGGING_LEVEL", level}}));
+    ASSERT_OK_AND_ASSIGN(const LogConfig log, ReadLogConfig(settings));
+    EXPECT_EQ(log.level, engine::Severity::kWarning);
+    EXPECT_TRUE(log.format.is_text);
+  }
+}
+
+TEST_F(SettingsLookupTest, ATabInYamlIsNamed) {
+  for (const char* yaml : {"server:\n\tport: 1\n", "server:\n\tjwt:\n\t\tenabled: false\n",
+                           "entities:\n\t- kind: A\n"}) {
+    EXPECT_THAT(Serve({}, {}, yaml), StatusIs(absl::StatusCode::kFailedPrecondition,
+                                              HasSubstr("line 2 is indented with a tab")));
+  }
+}
+
+TEST_F(SettingsLookupTest, IdleTimeoutAndShutdownDelaySuitLoadBalancers) {
+  ASSERT_OK_AND_ASSIGN(const ServeConfig stock, Serve({}));
+  EXPECT_EQ(stock.server.transport.idle_timeout, std::chrono::seconds(620));
+  EXPECT_EQ(stock.server.drain_grace, std::chrono::seconds(5));
+  for (const char* zero : {"0", "0s"}) {
+    ASSERT_OK_AND_ASSIGN(const ServeConfig set,
+                         Serve({{"server-idle-timeout", "1m"}, {"shutdown-delay", zero}}));
+    EXPECT_EQ(set.server.transport.idle_timeout, std::chrono::minutes(1));
+    EXPECT_EQ(set.server.drain_grace, engine::Duration::zero());
+  }
+  for (const char* wrong : {"5", "-1s", "11m", "nans"}) {
+    EXPECT_THAT(Serve({{"shutdown-delay", wrong}}), StatusIs(absl::StatusCode::kInvalidArgument));
+  }
+}
+
+TEST_F(SettingsLookupTest, TheFileCanNameTheDataDirectoryAndTheTokenFile) {
+  const std::string tokens = Write("tokens", "ops:secret\n");
+  ASSERT_OK_AND_ASSIGN(const ServeConfig config,
+                       Serve({}, {},
+                             kOpen + ("halo: {data_dir: here, trusted_proxy_cidrs: [10.0.0.0/8, "
+                                      "'::1'], admin_token_file: " +
+                                      tokens + "}")));
+  EXPECT_EQ(config.data_dir, "here");
+  EXPECT_FALSE(config.server.admin_tokens.empty());
+  EXPECT_FALSE(config.server.identity.trusted_proxies.empty());
+}
+
+TEST_F(SettingsLookupTest, TenantClaimsAreDistinctAndNeedTokens) {
+  const auto serve = [this](const std::string& claim, const std::string& jwt) {
+    return Serve({{"server-jwt-enabled", jwt}}, {},
+                 R"(server:
+  jwt: {configs: [{issuer_url: "https://issuer.example", jwk_cert_file: keys}]}
+  tenant:
+    enabled: true
+    claims_enabled: true
+    dimensions: [{key: org, required: true}, {key: project, claim: )" +
+                     claim + "}]");
+  };
+  EXPECT_OK(serve("project_id", "true"));
+  EXPECT_THAT(serve("project_id", "false"), StatusIs(absl::StatusCode::kFailedPrecondition,
+                                                     HasSubstr("needs server.jwt.enabled")));
+  for (const char* taken : {"org", "hf_system"}) {
+    EXPECT_THAT(serve(taken, "true"),
+                StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("dimensions[1].claim")));
+  }
+}
+
+TEST_F(SettingsLookupTest, CarriageReturnsEndLinesAndANoBreakSpaceIsNamed) {
+  EXPECT_OK(Serve({}, {}, "# open\rserver:\r  jwt: {enabled: false}\r"));
+  EXPECT_THAT(
+      Serve({}, {}, "server:\n  port:\u00A080\n"),
+      StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("line 2 has a no-break space")));
+}
+
 }  // namespace
 }  // namespace api

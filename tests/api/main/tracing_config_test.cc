@@ -142,5 +142,16 @@ TEST_F(TracingConfigTest, ATracerStartsOnlyWhereThereIsACollector) {
   EXPECT_NE(StartTracer(With({})), nullptr);
 }
 
+TEST_F(TracingConfigTest, KeywordsMayHaveAnyCase) {
+  for (const char* word : {"True", "TRUE"}) {
+    EXPECT_EQ(With({{"OTEL_SDK_DISABLED", word}}).collector.url, "");
+  }
+  EXPECT_THAT(With({{"OTEL_SDK_DISABLED", "False"},
+                    {"OTEL_TRACES_EXPORTER", "OTLP"},
+                    {"OTEL_TRACES_SAMPLER", "Always_On"}})
+                  .warnings,
+              testing::IsEmpty());
+}
+
 }  // namespace
 }  // namespace api
