@@ -69,7 +69,8 @@ void AddAuditRoute(Dispatcher& dispatcher) {
   dispatcher.Handle(Access::kAdmin, Method::kGet, "/api/v1/audit",
                     [&dispatcher](Call call, Responder responder) {
                       ListAudit(dispatcher, std::move(call), std::move(responder));
-                    });
+                    },
+                    {.single = {"limit", "since", "actor", "action", "freshness"}});
 }
 
 }  // namespace api

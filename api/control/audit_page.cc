@@ -7,6 +7,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/dispatch/parameters.h"
 #include "engine/audit_chain.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -211,14 +212,14 @@ absl::Status ReadEntries(const AuditQuery& query, ChainReader& reader, AuditPage
 
 absl::StatusOr<AuditQuery> ParseAuditQuery(const Request& request) {
   AuditQuery query;
-  if (const auto limit = request.Query("limit")) {
+  if (const auto limit = QueryValue(request, "limit")) {
     const auto number = ParseNumber(*limit);
     if (!number || *number < 1 || *number > kMaxLimit) {
       return absl::InvalidArgumentError("limit must be 1 to 500");
     }
     query.limit = *number;
   }
-  if (const auto since = request.Query("since")) {
+  if (const auto since = QueryValue(request, "since")) {
     const auto seq = ParseNumber(*since);
     const auto time = engine::ParseTimestamp(*since);
     if (!seq && !time) {
@@ -231,7 +232,7 @@ absl::StatusOr<AuditQuery> ParseAuditQuery(const Request& request) {
     }
   }
   const auto exact = [&request](std::string_view name) -> std::optional<std::string> {
-    const auto value = request.Query(name);
+    const auto value = QueryValue(request, name);
     return value && !value->empty() ? std::optional<std::string>(*value) : std::nullopt;
   };
   query.actor = exact("actor");

@@ -101,7 +101,8 @@ void AddStreamsRoute(Dispatcher& dispatcher) {
                     AnswerStreams(dispatcher, std::move(after_main), std::move(last), main, audit);
                   });
             });
-      });
+      },
+      {.single = {"freshness"}});
 }
 
 }  // namespace api

@@ -226,19 +226,27 @@ void Dispatcher::Admit(Access access, RequestPtr request, Responder responder,
   }
 }
 
-void Dispatcher::Handle(Access access, Method method, std::string_view pattern,
-                        CallHandler handler) {
-  router_.Handle(method, pattern,
-                 [this, access, shared = std::make_shared<const CallHandler>(std::move(handler))](
-                     RequestPtr request, Responder responder) {
-                   Admit(access, std::move(request), std::move(responder), shared, true);
-                 });
+void Dispatcher::Handle(Access access, Method method, std::string_view pattern, CallHandler handler,
+                        KnownParameters known) {
+  auto checked = std::make_shared<const CallHandler>(
+      [handler = std::move(handler), known = std::move(known)](Call call, Responder responder) {
+        Responder reporting = ReportIgnored(*call.request, known, std::move(responder));
+        if (std::optional<Response> refusal = RefuseAmbiguous(*call.request, known)) {
+          reporting.Answer(*std::move(refusal));
+          return;
+        }
+        handler(std::move(call), std::move(reporting));
+      });
+  router_.Handle(method, pattern, [this, access, checked](RequestPtr request, Responder responder) {
+    Admit(access, std::move(request), std::move(responder), checked, true);
+  });
 }
 
-void Dispatcher::Read(Access access, std::string_view pattern, ReadHandler handler) {
+void Dispatcher::Read(Access access, std::string_view pattern, ReadHandler handler,
+                      KnownParameters known) {
   auto shared = std::make_shared<const ReadHandler>(std::move(handler));
-  Handle(access, Method::kGet, pattern, [this, access, shared](Call call, Responder responder) {
-    if (call.request->Query("as_of")) {
+  const auto read = [this, access, shared](Call call, Responder responder) {
+    if (QueryValue(*call.request, "as_of")) {
       LookBack(access, shared, std::move(call), std::move(responder));
       return;
     }
@@ -247,7 +255,9 @@ void Dispatcher::Read(Access access, std::string_view pattern, ReadHandler handl
            ReadAnswer answer = (*shared)(parked, seen.view);
            FinishRead(std::move(answer), std::move(parked), std::move(seen), std::move(waiting));
          });
-  });
+  };
+  known.single.insert(known.single.end(), {"freshness", "as_of"});
+  Handle(access, Method::kGet, pattern, read, std::move(known));
 }
 
 void Dispatcher::FinishRead(ReadAnswer answer, Call call, Seen seen, Responder responder) {

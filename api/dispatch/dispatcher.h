@@ -19,6 +19,7 @@
 
 #include "api/dispatch/admission.h"
 #include "api/dispatch/caller.h"
+#include "api/dispatch/parameters.h"
 #include "api/dispatch/store.h"
 #include "api/dispatch/workers.h"
 #include "api/http/problem.h"
@@ -90,12 +91,15 @@ class Dispatcher {
 
   // A request for resources with `as_of`, by an operator, gets the state of then
   // (api/dispatch/past.h), on a worker; the handler notices no difference.
-  void Read(Access access, std::string_view pattern, ReadHandler handler);
+  // `known` lists the query parameters of the handler; `freshness` and `as_of` are added.
+  void Read(Access access, std::string_view pattern, ReadHandler handler,
+            KnownParameters known = {});
   // For what is acted on: the flight has to be proven (engine/proof.h), whatever the request says
   // of freshness. Else 503: never an older answer.
   void ReadProven(Access access, std::string_view pattern, ProvenHandler handler);
   void Mutate(Access access, Method method, std::string_view pattern, PrepareHandler prepare);
-  void Handle(Access access, Method method, std::string_view pattern, CallHandler handler);
+  void Handle(Access access, Method method, std::string_view pattern, CallHandler handler,
+              KnownParameters known = {});
 
   // Parks the call on the lane's next flight, or goes on at once where the request says
   // `freshness=cached`. `next` is not called when the flight failed and the route does not go

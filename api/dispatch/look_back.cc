@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "api/dispatch/dispatcher.h"
+#include "api/dispatch/parameters.h"
 #include "api/dispatch/past.h"
 #include "engine/base/guard.h"
 
@@ -38,7 +39,7 @@ void Dispatcher::LookBack(Access access, std::shared_ptr<const ReadHandler> hand
         RefuseRequest(request, ProblemCode::kPermissionDenied, "as_of is for operators"));
     return;
   }
-  const std::optional<PastPoint> point = ParsePastPoint(request.Query(kAsOf).value_or(""));
+  const std::optional<PastPoint> point = ParsePastPoint(QueryValue(request, kAsOf).value_or(""));
   if (!point) {
     responder.Answer(RefuseRequest(request, ProblemCode::kValidation,
                                    "as_of must be a transaction or a time (RFC 3339)", kAsOf,

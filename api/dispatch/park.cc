@@ -8,6 +8,7 @@
 
 #include "api/dispatch/cursor.h"
 #include "api/dispatch/dispatcher.h"
+#include "api/dispatch/parameters.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 
@@ -19,7 +20,7 @@ constexpr std::string_view kAtLeast = "X-Halo-At-Least";
 enum class Asked { kLatest, kCached, kNonsense };
 
 Asked FreshnessAsked(const Request& request) {
-  const std::optional<std::string_view> asked = request.Query("freshness");
+  const std::optional<std::string_view> asked = QueryValue(request, "freshness");
   if (!asked || *asked == "latest") {
     return Asked::kLatest;
   }

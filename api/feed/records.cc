@@ -11,6 +11,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/dispatch/parameters.h"
 #include "api/feed/routes.h"
 #include "api/http/problem.h"
 #include "api/json/writer.h"
@@ -36,7 +37,7 @@ struct Query {
 // False: it is there and no number of that range.
 bool ReadNumber(const Request& request, std::string_view name, std::uint64_t most,
                 std::uint64_t& number) {
-  const auto text = request.Query(name);
+  const auto text = QueryValue(request, name);
   if (!text) {
     return true;
   }
@@ -147,7 +148,8 @@ void AddRecordsRoute(Dispatcher& dispatcher) {
                             query = std::get<Query>(std::move(query))](const auto& /*gone*/) {
                       return AnswerRecords(*request, query, journal);
                     };
-                  });
+                  },
+                  {.single = {"from", "limit"}});
 }
 
 }  // namespace api

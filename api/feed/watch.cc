@@ -11,6 +11,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/dispatch/cursor.h"
+#include "api/dispatch/parameters.h"
 #include "api/feed/routes.h"
 #include "api/feed/watch_event.h"
 #include "api/feed/watch_stream.h"
@@ -44,11 +45,12 @@ std::optional<engine::StreamId> FindStream(Feed& feed, std::string_view name) {
 }
 
 std::variant<Response, std::vector<engine::StreamId>> ParseStreams(Feed& feed, const Call& call) {
-  std::string_view rest = call.request->Query("streams").value_or("resources");
+  std::vector<std::string_view> names = QueryItems(*call.request, "streams");
+  if (names.empty()) {
+    names.emplace_back("resources");
+  }
   std::vector<engine::StreamId> streams;
-  while (true) {
-    const std::size_t comma = rest.find(',');
-    const std::string_view name = rest.substr(0, comma);
+  for (const std::string_view name : names) {
     const std::optional<engine::StreamId> stream = FindStream(feed, name);
     if (!stream) {
       return ControlError(400, absl::StrFormat("there is no stream '%s' to watch", name));
@@ -59,10 +61,6 @@ std::variant<Response, std::vector<engine::StreamId>> ParseStreams(Feed& feed, c
       return refusal;
     }
     streams.push_back(*stream);
-    if (comma == std::string_view::npos) {
-      break;
-    }
-    rest.remove_prefix(comma + 1);
   }
   std::ranges::sort(streams);
   streams.erase(std::unique(streams.begin(), streams.end()), streams.end());
@@ -90,10 +88,8 @@ std::variant<Response, Wanted> ParseWatch(Feed& feed, const Call& call) {
   }
   Wanted wanted{.streams = std::get<std::vector<engine::StreamId>>(std::move(streams)), .from = {}};
   // A client that connects again still has the first address: what it saw last counts.
-  auto token = call.request->Header("Last-Event-ID");
-  if (!token || token->empty()) {
-    token = call.request->Query("cursor");
-  }
+  const std::vector<std::string_view> last = HeaderItems(*call.request, "Last-Event-ID");
+  const auto token = last.empty() ? QueryValue(*call.request, "cursor") : last.front();
   if (token) {
     const std::optional<HistoryCursor> cursor = feed.store().cursors().Read(*token);
     if (!cursor) {
@@ -191,7 +187,8 @@ void AddWatchRoute(Dispatcher& dispatcher, Feed& feed) {
   dispatcher.Handle(Access::kResources, Method::kGet, kWatchPattern,
                     [&dispatcher, &feed](Call call, Responder responder) {
                       Watch(dispatcher, feed, std::move(call), std::move(responder));
-                    });
+                    },
+                    {.single = {"cursor", "freshness"}, .lists = {"streams"}});
 }
 
 }  // namespace api

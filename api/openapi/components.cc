@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/dispatch/idempotency.h"
+#include "api/dispatch/parameters.h"
 #include "api/http/problem.h"
 #include "api/openapi/schemas.h"
 #include "api/resources/list_params.h"
@@ -152,7 +153,8 @@ JsonObject ComponentParameters() {
       {"HistoryCursor",
        Parameter("cursor", "query", "`next` of the page before this one.", TextSchema())},
       {"IfMatch",
-       Parameter("If-Match", "header", "ETags of which the resource must have one; `*` takes any.",
+       Parameter("If-Match", "header",
+                 "ETags, with or without `W/`, of which the resource must have one; `*` takes any.",
                  TextSchema())},
       {"IdempotencyKey",
        Parameter("Idempotency-Key", "header",
@@ -180,6 +182,8 @@ JsonObject ComponentHeaders() {
            header("A point in the history of the store that has all of the answer, for "
                   "`X-Halo-At-Least` and watches.",
                   false)},
+          {kIgnoredParameters,
+           header("The query parameters that had no effect, separated by commas.", false)},
           {"X-Halo-Tx", header("For operators: the transaction that the answer shows.", false)},
           {"X-Request-ID", header("What the request is known by.", true)}};
 }
@@ -187,7 +191,7 @@ JsonObject ComponentHeaders() {
 JsonObject ComponentResponses() {
   JsonObject responses;
   for (const Refused& refused : kRefused) {
-    JsonObject headers = HeadersOf({"X-Request-ID", "X-Halo-Cursor", "Vary"});
+    JsonObject headers = HeadersOf({"X-Request-ID", "X-Halo-Cursor", "Vary", kIgnoredParameters});
     if (refused.status == 401) {
       headers["WWW-Authenticate"] = Ref("headers", "WWW-Authenticate");
     }
@@ -211,7 +215,8 @@ JsonObject ComponentSecurity() {
 }
 
 JsonObject Success(std::string_view description, std::string_view schema, bool has_tag) {
-  JsonObject headers = HeadersOf({"X-Request-ID", "X-Halo-Cursor", "X-Halo-Tx"});
+  JsonObject headers =
+      HeadersOf({"X-Request-ID", "X-Halo-Cursor", "X-Halo-Tx", kIgnoredParameters});
   if (has_tag) {
     headers["ETag"] = Ref("headers", "ETag");
   }

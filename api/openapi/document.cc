@@ -122,10 +122,10 @@ Described DescribeStatuses(const ResourceOperation& operation) {
   if (operation.action == ResourceAction::kStatuses) {
     return {.verb = "listStatusesOf",
             .summary = "List what adapters reported about a " + noun,
-            .parameters = {"Page", "Size", "Freshness"},
+            .parameters = {"Page", "Size", "Freshness", "AtLeast", "AsOf"},
             .body = {},
             .responses = {{"200", Success("One page, by adapter.", "AdapterStatusList", false)}},
-            .refused = {400, 404, 503}};
+            .refused = {400, 404, 410, 503}};
   }
   return {.verb = "reportStatusOf",
           .summary = "Report about a " + noun + ", as an adapter",

@@ -6,6 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/dispatch/parameters.h"
 #include "projections/search/json_scan.h"
 
 namespace api {
@@ -44,24 +45,6 @@ void AddOnce(std::string_view name, std::vector<std::string>& names) {
   }
 }
 
-// Names with commas between them, from all parameters of that name; blank ones are left out.
-std::vector<std::string_view> NamesIn(const Request& request) {
-  std::vector<std::string_view> names;
-  for (std::string_view list : request.QueryAll("fields")) {
-    while (!list.empty()) {
-      const std::size_t comma = std::min(list.find(','), list.size());
-      std::string_view name = list.substr(0, comma);
-      list.remove_prefix(std::min(comma + 1, list.size()));
-      name.remove_prefix(std::min(name.find_first_not_of(" \t"), name.size()));
-      name.remove_suffix(name.size() - (name.find_last_not_of(" \t") + 1));
-      if (!name.empty()) {
-        names.push_back(name);
-      }
-    }
-  }
-  return names;
-}
-
 // Appends those members of an object that are in `names`; `append` writes a value.
 template <typename Append>
 void AppendMembers(std::string_view object, const std::vector<std::string>& names,
@@ -87,7 +70,7 @@ std::variant<Problem, FieldSelection> FieldSelection::Parse(const Request& reque
   bool has_all_conditions = false;
   Problem problem;
   problem.code = ProblemCode::kValidation;
-  for (const std::string_view name : NamesIn(request)) {
+  for (const std::string_view name : QueryItems(request, "fields")) {
     if (IsOneOf(name, kMembers)) {
       AddOnce(name, selection.members_);
     } else if (IsOneOf(name, kAllConditions)) {

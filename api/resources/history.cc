@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/dispatch/parameters.h"
 #include "api/json/writer.h"
 #include "api/resources/change_text.h"
 #include "api/resources/changes.h"
@@ -53,10 +54,10 @@ std::variant<Problem, Query> ParseQuery(const Call& call, RouteScope scope,
                   .parent_id = std::string(request.PathParameter("parent_id")),
                   .tenant = call.caller.tenant,
                   .above = OwnersAbove(request, scope)};
-  if (request.Query("as_of")) {
+  if (QueryValue(request, "as_of")) {
     return FieldProblem("as_of", "a history has no as_of: it shows every change", "enum");
   }
-  if (const auto limit = request.Query("limit")) {
+  if (const auto limit = QueryValue(request, "limit")) {
     const auto [end, error] =
         std::from_chars(limit->data(), limit->data() + limit->size(), query.limit);
     if (error != std::errc() || end != limit->data() + limit->size() || query.limit < 1 ||
@@ -64,7 +65,7 @@ std::variant<Problem, Query> ParseQuery(const Call& call, RouteScope scope,
       return FieldProblem("limit", "limit must be a number from 1 to 100", "format");
     }
   }
-  if (const auto cursor = request.Query("cursor")) {
+  if (const auto cursor = QueryValue(request, "cursor")) {
     const auto text = seal.Open(kPagePurpose, *cursor);
     const bool is_ours = text && text->size() >= 8 && text->substr(8) == query.target.id;
     if (!GUARD("history.page", is_ours)) {
@@ -208,7 +209,8 @@ void AddHistory(Dispatcher& dispatcher, const projections::Registry& registry,
                 query = std::get<Query>(std::move(query))](const auto& /*gone*/) {
           return HistoryReader(dispatcher, registry, *removed).Answer(*request, query, *view);
         };
-      });
+      },
+      {.single = {"limit", "cursor"}});
 }
 
 }  // namespace api

@@ -9,6 +9,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/dispatch/parameters.h"
 #include "api/resources/list_cursor.h"
 #include "api/resources/problems.h"
 #include "engine/base/text.h"
@@ -21,18 +22,9 @@ bool IsSpace(char c) {
   return c == ' ' || c == '\t';
 }
 
-// Absent when blank.
-std::optional<std::string_view> Given(const Request& request, std::string_view name) {
-  const std::optional<std::string_view> value = request.Query(name);
-  if (!value || engine::Trim(*value).empty()) {
-    return std::nullopt;
-  }
-  return engine::Trim(*value);
-}
-
 std::size_t ReadNumber(const Request& request, std::string_view name, std::int64_t max,
                        std::int64_t fallback, std::vector<projections::FieldError>& errors) {
-  const std::optional<std::string_view> text = Given(request, name);
+  const std::optional<std::string_view> text = QueryValue(request, name);
   if (!text) {
     return static_cast<std::size_t>(fallback);
   }
@@ -108,22 +100,12 @@ void AddTerm(const projections::OrderTerm& term, projections::Order& order) {
 
 std::variant<Problem, projections::Order> ParseOrder(const Request& request) {
   projections::Order order;
-  for (std::string_view value : request.QueryAll("order")) {
-    if (engine::Trim(value).empty()) {
-      continue;
+  for (const std::string_view item : QueryItems(request, "order")) {
+    auto term = ParseTerm(item);
+    if (auto* problem = std::get_if<Problem>(&term)) {
+      return std::move(*problem);
     }
-    while (true) {
-      const std::size_t comma = value.find(',');
-      auto term = ParseTerm(value.substr(0, comma));
-      if (auto* problem = std::get_if<Problem>(&term)) {
-        return std::move(*problem);
-      }
-      AddTerm(std::get<projections::OrderTerm>(term), order);
-      if (comma == std::string_view::npos) {
-        break;
-      }
-      value.remove_prefix(comma + 1);
-    }
+    AddTerm(std::get<projections::OrderTerm>(term), order);
   }
   return order.empty() ? projections::DefaultOrder() : order;
 }
@@ -131,8 +113,8 @@ std::variant<Problem, projections::Order> ParseOrder(const Request& request) {
 std::optional<Problem> ReadReferenceFilter(const Request& request,
                                            const projections::EntityDescriptor* kind,
                                            ListParams& params) {
-  const auto type = Given(request, "ref_type");
-  const auto target = Given(request, "ref_target_id");
+  const auto type = QueryValue(request, "ref_type");
+  const auto target = QueryValue(request, "ref_target_id");
   if (type.has_value() != target.has_value()) {
     return FieldProblem(type ? "reftargetid" : "reftype",
                         "ref_type and ref_target_id must be given together", "required");
@@ -153,7 +135,7 @@ std::optional<Problem> ReadReferenceFilter(const Request& request,
 }
 
 std::optional<Problem> ReadSearch(const Request& request, projections::ListOptions& options) {
-  const auto text = Given(request, "search");
+  const auto text = QueryValue(request, "search");
   if (!text) {
     return std::nullopt;
   }
@@ -170,18 +152,18 @@ std::optional<Problem> ReadSearch(const Request& request, projections::ListOptio
 
 // REQUIRES: the order has been read.
 std::optional<Problem> ReadCursor(const Request& request, ListParams& params) {
-  const auto cursor = request.Query("cursor");
-  params.wants_cursor = cursor.has_value();
+  params.wants_cursor = request.Query("cursor").has_value();
+  if (!params.wants_cursor) {
+    return std::nullopt;
+  }
+  if (QueryValue(request, "page")) {
+    return FieldProblem("page", "page and cursor exclude each other", "");
+  }
+  const auto cursor = QueryValue(request, "cursor");
   if (!cursor) {
     return std::nullopt;
   }
-  if (Given(request, "page")) {
-    return FieldProblem("page", "page and cursor exclude each other", "");
-  }
-  if (engine::Trim(*cursor).empty()) {
-    return std::nullopt;
-  }
-  params.options.after = DecodeListCursor(engine::Trim(*cursor), params.options.order);
+  params.options.after = DecodeListCursor(*cursor, params.options.order);
   if (!params.options.after) {
     return FieldProblem("cursor", "this is no cursor of a list in this order", "format");
   }

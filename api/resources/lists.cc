@@ -41,8 +41,7 @@ std::variant<Problem, projections::ListScope> ScopeOf(const Call& call, const Re
   list.tenant = call.caller.tenant;
   if (scope.kind != nullptr) {
     list.kind = scope.kind->kind;
-  } else if (const auto kind = request.Query("kind");
-             kind && kind->find_first_not_of(" \t") != std::string_view::npos) {
+  } else if (const auto kind = QueryValue(request, "kind")) {
     const projections::EntityDescriptor* known = registry.FindKind(*kind);
     if (known == nullptr) {
       return FieldProblem("kind", absl::StrFormat("unknown kind '%s'", *kind), "enum");

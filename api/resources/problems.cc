@@ -1,11 +1,12 @@
 #include "api/resources/problems.h"
 
+#include <algorithm>
 #include <charconv>
 #include <utility>
 
 #include <absl/strings/str_format.h>
 
-#include "engine/base/text.h"
+#include "api/dispatch/parameters.h"
 
 namespace api {
 namespace {
@@ -45,6 +46,10 @@ FieldError Shown(const projections::FieldError& error) {
 
 // The resource's position of `"17-0"`; a position that no record has when it is something else.
 engine::Position PositionOf(std::string_view tag) {
+  // A proxy that compresses makes tags weak. Ours name versions, not bytes, so they still hold.
+  if (tag.starts_with("W/")) {
+    tag.remove_prefix(2);
+  }
   if (tag.size() < 2 || tag.front() != '"' || tag.back() != '"') {
     return engine::Position::kBeforeFirst;
   }
@@ -95,20 +100,16 @@ std::string EntityTag(engine::Position resource, engine::Position status) {
 }
 
 projections::ExpectedVersions IfMatch(const Request& request) {
-  projections::ExpectedVersions versions;
-  const std::optional<std::string_view> header = request.Header("If-Match");
-  if (!header || engine::Trim(*header) == "*") {
-    return versions;
+  const std::vector<std::string_view> tags = HeaderItems(request, "If-Match");
+  if (tags.empty() && request.Header("If-Match")) {
+    return {engine::Position::kBeforeFirst};  // A blank header matches no version.
   }
-  std::string_view rest = *header;
-  while (true) {
-    const std::size_t comma = rest.find(',');
-    versions.push_back(PositionOf(engine::Trim(rest.substr(0, comma))));
-    if (comma == std::string_view::npos) {
-      return versions;
-    }
-    rest.remove_prefix(comma + 1);
+  if (std::ranges::all_of(tags, [](std::string_view tag) { return tag == "*"; })) {
+    return {};
   }
+  projections::ExpectedVersions versions(tags.size());
+  std::ranges::transform(tags, versions.begin(), PositionOf);
+  return versions;
 }
 
 }  // namespace api

@@ -47,6 +47,23 @@ ReadAnswer ShowOne(const Call& call, const LatestView& view, const projections::
   return response;
 }
 
+KnownParameters QueryParametersOf(const ResourceOperation& operation) {
+  if (operation.action == ResourceAction::kStatuses) {
+    return {.single = {"page", "size"}};
+  }
+  if (operation.action == ResourceAction::kShow) {
+    return {.lists = {"fields"}};
+  }
+  KnownParameters known{.single = {"page", "size", "cursor", "search"},
+                        .lists = {"order", "fields"}};
+  if (operation.scope.kind == nullptr) {
+    known.single.emplace_back("kind");
+  } else {
+    known.single.insert(known.single.end(), {"ref_type", "ref_target_id"});
+  }
+  return known;
+}
+
 }  // namespace
 
 void AddRead(Dispatcher& dispatcher, const projections::Registry& registry,
@@ -58,7 +75,8 @@ void AddRead(Dispatcher& dispatcher, const projections::Registry& registry,
       Access::kResources, operation.pattern,
       [&registry, scope = operation.scope, show](const Call& call, const LatestView& view) {
         return show(call, view, registry, scope);
-      });
+      },
+      QueryParametersOf(operation));
 }
 
 }  // namespace api

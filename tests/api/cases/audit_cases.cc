@@ -84,8 +84,8 @@ TEST_P(AuditCases, WritersOfAllServersMakeOneChain) {  // C34
 }
 
 TEST_P(AuditCases, BadQueriesAreRefused) {  // C36
-  for (const std::string query : {"limit=0", "limit=501", "limit=x", "limit=", "limit=-1",
-                                  "since=x", "since=2026-13-01T00:00:00Z", "since=-1"}) {
+  for (const std::string query : {"limit=0", "limit=501", "limit=x", "limit=-1", "since=x",
+                                  "since=2026-13-01T00:00:00Z", "since=-1"}) {
     const Answer refused = AsAdmin("GET", "/api/v1/audit?" + query);
     EXPECT_EQ(refused.status, 400) << query;
     EXPECT_THAT(refused.body, HasSubstr("\"error\""));

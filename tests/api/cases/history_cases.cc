@@ -116,7 +116,7 @@ TEST_P(HistoryCases, ABadPageIsRefused) {
   ASSERT_THAT(foreign, Not(""));
   for (const std::string& query :
        {std::string("limit=0"), std::string("limit=101"), std::string("limit=x"),
-        std::string("cursor=1"), std::string("cursor="), "cursor=" + foreign}) {
+        std::string("cursor=1"), "cursor=" + foreign}) {
     const Answer answer = Get(path + "?" + query);
     EXPECT_EQ(answer.status, 400) << query;
     EXPECT_THAT(answer.body, HasSubstr("HYPERFLEET-VAL-000"));

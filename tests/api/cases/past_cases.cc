@@ -48,7 +48,7 @@ TEST_P(PastCases, ShowsListsAsTheyWereAtATime) {
 TEST_P(PastCases, RefusesWhatCannotBe) {
   const std::string path = kBase + "/channels?as_of=";
   for (const std::string& point :
-       {std::string("x"), std::string(), std::string("-1"), std::string("2026-13-01T00:00:00Z"),
+       {std::string("x"), std::string("-1"), std::string("2026-13-01T00:00:00Z"),
         std::string("99999999"), std::string("2999-01-01T00:00:00Z")}) {
     const Answer answer = AsAdmin("GET", path + point);
     EXPECT_EQ(answer.status, 400) << point;

@@ -209,8 +209,8 @@ TEST(AuditQueryTest, BoundsAndForms) {
   const auto parse = [](const std::string& query) {
     return ParseAuditQuery(*MakeRequest("GET", "/api/v1/audit?" + query));
   };
-  for (const std::string query : {"limit=0", "limit=501", "limit=x", "limit=", "limit=1.5",
-                                  "since=", "since=x", "since=-1", "since=2026-02-30T00:00:00Z"}) {
+  for (const std::string query : {"limit=0", "limit=501", "limit=x", "limit=1.5", "since=x",
+                                  "since=-1", "since=2026-02-30T00:00:00Z"}) {
     EXPECT_THAT(parse(query), StatusIs(absl::StatusCode::kInvalidArgument)) << query;
   }
   ASSERT_OK_AND_ASSIGN(const AuditQuery all, parse(""));

@@ -97,10 +97,8 @@ TEST_F(WatchTest, RefusesWhatCannotBe) {
   const auto server = StartServer();
   const support::HttpHeaders admin = {{"Authorization", "Bearer token"}};
   EXPECT_EQ(Ask(*server, "?streams=nothing", admin).status, 400);
-  EXPECT_EQ(Ask(*server, "?streams=resources,", admin).status, 400);
   EXPECT_EQ(Ask(*server, "?streams=audit", admin).status, 400);
   EXPECT_EQ(Ask(*server, "?cursor=1", admin).status, 400);
-  EXPECT_EQ(Ask(*server, "?cursor=", admin).status, 400);
   EXPECT_EQ(Ask(*server, "?streams=killswitch").status, 401);
   EXPECT_EQ(Ask(*server, "?streams=resources,killswitch").status, 401);
   const HttpResponse error = Ask(*server, "?streams=killswitch");

@@ -306,7 +306,7 @@ TEST(ProblemsTest, EntityTagsComeBackAsVersions) {
   EXPECT_THAT(match("\"17-3\", \"18-0\""), ElementsAre(engine::Position{17}, engine::Position{18}));
   EXPECT_TRUE(match("*").empty());
   EXPECT_TRUE(IfMatch(*MakeRequest("PATCH", "/x")).empty());
-  for (const std::string odd : {"17-0", "W/\"17-0\"", "\"x\"", "\"17\"", "\"\"", ""}) {
+  for (const std::string odd : {"17-0", "W/17-0", "\"x\"", "\"17\"", "\"\"", ""}) {
     EXPECT_THAT(match(odd), ElementsAre(engine::Position::kBeforeFirst)) << odd;
   }
 }

@@ -1,0 +1,145 @@
+#include "api/dispatch/parameters.h"
+
+#include <algorithm>
+#include <cctype>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include <absl/strings/str_format.h>
+
+#include "api/http/problem.h"
+#include "engine/base/guard.h"
+#include "engine/base/text.h"
+
+namespace api {
+namespace {
+
+// Proxies refuse responses with long headers: nginx allows 4 KiB for all of them.
+constexpr std::size_t kMaxIgnoredBytes = 512;
+
+void AppendListItems(std::string_view list, std::vector<std::string_view>& items) {
+  while (!list.empty()) {
+    const std::size_t comma = std::min(list.find(','), list.size());
+    if (const std::string_view item = engine::Trim(list.substr(0, comma)); !item.empty()) {
+      items.push_back(item);
+    }
+    list.remove_prefix(std::min(comma + 1, list.size()));
+  }
+}
+
+bool HasOneValue(const Request& request, std::string_view name) {
+  const auto first = QueryValue(request, name);
+  return !first || std::ranges::all_of(request.QueryAll(name), [&first](std::string_view value) {
+    return engine::Trim(value).empty() || engine::Trim(value) == *first;
+  });
+}
+
+Response RefuseRepeated(const Request& request, std::string_view name) {
+  return RefuseRequest(request, ProblemCode::kValidation,
+                       absl::StrFormat("%s is given more than once with different values", name),
+                       name, "unique");
+}
+
+std::string EncodeParameterName(std::string_view name) {
+  std::string encoded;
+  for (const char c : name) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_plain = std::isalnum(byte) != 0 || c == '_' || c == '-' || c == '.';
+    encoded += is_plain ? std::string(1, c) : absl::StrFormat("%%%02X", byte);
+  }
+  return encoded;
+}
+
+std::string IgnoredNames(const Request& request, const KnownParameters& known) {
+  std::vector<std::string_view> named;
+  std::string header;
+  for (const QueryParameter& parameter : request.query_parameters()) {
+    const auto is_in = [&parameter](const std::vector<std::string_view>& names) {
+      return std::ranges::find(names, parameter.name) != names.end();
+    };
+    if (parameter.name.empty() || is_in(known.single) || is_in(known.lists) || is_in(named)) {
+      continue;
+    }
+    named.emplace_back(parameter.name);
+    header += header.empty() ? "" : ", ";
+    const std::string name = EncodeParameterName(parameter.name);
+    if (header.size() + name.size() > kMaxIgnoredBytes) {
+      return header + "...";
+    }
+    header += name;
+  }
+  return header;
+}
+
+class IgnoredParametersSink final : public AnswerSink {
+ public:
+  IgnoredParametersSink(std::string names, Responder next)
+      : names_(std::move(names)), next_(std::move(next)) {}
+
+  void Answer(Response response) override {
+    response.With(std::string(kIgnoredParameters), std::move(names_));
+    next_.Answer(std::move(response));
+  }
+  void Abandon() override { const Responder dropped = std::move(next_); }
+  bool Gone() const override { return next_.Gone(); }
+
+ private:
+  std::string names_;
+  Responder next_;
+};
+
+}  // namespace
+
+std::optional<std::string_view> QueryValue(const Request& request, std::string_view name) {
+  for (const QueryParameter& parameter : request.query_parameters()) {
+    if (parameter.name == name && !engine::Trim(parameter.value).empty()) {
+      return engine::Trim(parameter.value);
+    }
+  }
+  return std::nullopt;
+}
+
+std::vector<std::string_view> QueryItems(const Request& request, std::string_view name) {
+  std::vector<std::string_view> items;
+  for (const std::string_view list : request.QueryAll(name)) {
+    AppendListItems(list, items);
+  }
+  return items;
+}
+
+std::vector<std::string_view> HeaderItems(const Request& request, std::string_view name) {
+  std::vector<std::string_view> items;
+  for (const HeaderField& field : request.headers()) {
+    if (EqualsIgnoreCase(field.name, name)) {
+      AppendListItems(field.value, items);
+    }
+  }
+  return items;
+}
+
+std::optional<Response> RefuseAmbiguous(const Request& request, const KnownParameters& known) {
+  for (const std::string_view name : known.single) {
+    if (!GUARD("parameters.once", HasOneValue(request, name))) {
+      return RefuseRepeated(request, name);
+    }
+  }
+  for (const std::string_view name : {"X-Halo-At-Least", "Last-Event-ID"}) {
+    const std::vector<std::string_view> cursors = HeaderItems(request, name);
+    if (std::ranges::adjacent_find(cursors, std::not_equal_to<>()) != cursors.end()) {
+      return RefuseRepeated(request, name);
+    }
+  }
+  return std::nullopt;
+}
+
+Responder ReportIgnored(const Request& request, const KnownParameters& known, Responder responder) {
+  std::string names = IgnoredNames(request, known);
+  if (names.empty()) {
+    return responder;
+  }
+  return Responder(std::make_shared<IgnoredParametersSink>(std::move(names), std::move(responder)));
+}
+
+}  // namespace api

@@ -1,0 +1,42 @@
+// Reads query parameters and repeated headers by the same rules on every route.
+//
+// A blank value counts as absent. A parameter with two different values is refused unless it is a
+// list. An unknown parameter is accepted, and the response names it in a header.
+//
+// Thread-safe; never blocks. Returned views point into the request.
+
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "api/http/request.h"
+#include "api/http/response.h"
+
+namespace api {
+
+inline constexpr std::string_view kIgnoredParameters = "X-Halo-Ignored-Parameters";
+
+// The query parameters that a route acts on. The names must outlive the route.
+struct KnownParameters {
+  std::vector<std::string_view> single = {};
+  std::vector<std::string_view> lists = {};  // These may be repeated.
+};
+
+// Returns the trimmed value of a parameter, or nothing if it is absent or blank.
+std::optional<std::string_view> QueryValue(const Request& request, std::string_view name);
+
+// Returns the comma-separated items of all parameters of that name, trimmed, without blank ones.
+std::vector<std::string_view> QueryItems(const Request& request, std::string_view name);
+
+// Does the same for all lines of a header.
+std::vector<std::string_view> HeaderItems(const Request& request, std::string_view name);
+
+// Returns a 400 response if a single-valued parameter or a cursor header has two different values.
+std::optional<Response> RefuseAmbiguous(const Request& request, const KnownParameters& known);
+
+// Returns a responder that adds kIgnoredParameters if the request has unknown parameters.
+Responder ReportIgnored(const Request& request, const KnownParameters& known, Responder responder);
+
+}  // namespace api
