@@ -127,7 +127,7 @@ Described DescribeStatuses(const ResourceOperation& operation) {
             .responses = {{"200", Success("One page, by adapter.", "AdapterStatusList", false)}},
             .refused = {400, 404, 410, 503}};
   }
-  return {.verb = "reportStatusOf",
+  return {.verb = operation.method == Method::kPut ? "reportStatusOf" : "postStatusOf",
           .summary = "Report about a " + noun + ", as an adapter",
           .parameters = {"IfMatch", "IdempotencyKey"},
           .body = "AdapterStatusReport",

@@ -34,7 +34,7 @@ std::optional<Problem> ParseObject(std::string_view body, JsonObject& object) {
 }
 
 Problem NotAnObject() {
-  return FieldProblem("spec", "spec must be an object", "format");
+  return FieldProblem("spec", "spec field must be an object", "format");
 }
 
 // Reads a string member; an absent one is empty.
@@ -196,7 +196,7 @@ std::optional<Problem> ReadTypedCreate(const JsonObject& object, const SpecSchem
     return FieldProblem("kind", "kind is required", "required");
   }
   if (kind != create.kind->kind) {
-    return FieldProblem("kind", absl::StrFormat("kind must be %s", create.kind->kind), "enum");
+    return FieldProblem("kind", absl::StrFormat("kind must be '%s'", create.kind->kind), "enum");
   }
   if (auto problem = ReadName(object, create)) {
     return problem;

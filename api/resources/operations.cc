@@ -13,7 +13,7 @@ struct Row {
   Method method;
   std::string_view suffix;
 };
-constexpr std::array<Row, 9> kRows = {{
+constexpr std::array<Row, 10> kRows = {{
     {ResourceAction::kList, Method::kGet, ""},
     {ResourceAction::kCreate, Method::kPost, ""},
     {ResourceAction::kShow, Method::kGet, "/{id}"},
@@ -23,6 +23,7 @@ constexpr std::array<Row, 9> kRows = {{
     {ResourceAction::kHistory, Method::kGet, "/{id}/history"},
     {ResourceAction::kStatuses, Method::kGet, "/{id}/statuses"},
     {ResourceAction::kReport, Method::kPut, "/{id}/statuses"},
+    {ResourceAction::kReport, Method::kPost, "/{id}/statuses"},  // Older adapters use POST.
 }};
 
 // `/api/hyperfleet/v1/clusters/{parent_id}/nodepools`, `.../resources` without a kind.

@@ -138,12 +138,12 @@ std::optional<Problem> ReadCondition(const JsonValue& value, std::size_t index,
     }
   }
   if (condition.type.empty()) {
-    return FieldProblem(at + ".type", "the type of a condition is required", "required");
+    return FieldProblem(at + ".type", "condition type cannot be empty", "required");
   }
   if (std::ranges::find(report.conditions, condition.type, &ReportedConditionState::type) !=
       report.conditions.end()) {
     return FieldProblem(at + ".type",
-                        absl::StrFormat("there are two conditions '%s'", condition.type), "unique");
+                        absl::StrFormat("duplicate condition type '%s'", condition.type), "unique");
   }
   if (auto problem = CheckSize(at + ".reason", condition.reason, projections::kMaxReportedReason)) {
     return problem;
@@ -154,7 +154,8 @@ std::optional<Problem> ReadCondition(const JsonValue& value, std::size_t index,
   }
   condition.status = projections::FindStatus(status);
   if (condition.status == schemas::ConditionStatus::kInvalid) {
-    return FieldProblem(at + ".status", "status must be True, False or Unknown", "enum");
+    return FieldProblem(at + ".status",
+                        "invalid status value: status must be True, False or Unknown", "enum");
   }
   report.conditions.push_back(std::move(condition));
   return std::nullopt;

@@ -89,18 +89,26 @@ std::vector<FieldError> CheckName(std::string_view name, const EntityDescriptor&
 }
 
 std::vector<FieldError> CheckLabels(const Labels& labels) {
+  constexpr std::string_view kAllowed =
+      "at most 63 letters, digits, '-', '_' or '.', with a letter or digit at both ends";
   std::vector<FieldError> errors;
   for (const auto& [key, value] : labels) {
     if (!GUARD("labels.errors-told", errors.size() < kLabelErrorsTold)) {
       break;
     }
     if (!IsLabelKey(key)) {
-      errors.push_back(
-          {"labels", absl::StrFormat("label key \"%s\" is not valid", key), "pattern"});
+      errors.push_back({"labels",
+                        absl::StrFormat("label key \"%s\" is not valid: after an optional "
+                                        "lower-case DNS name and '/' it must have %s",
+                                        key, kAllowed),
+                        "pattern"});
     }
     if (!value.empty() && !IsLabelPart(value)) {
-      errors.push_back({absl::StrFormat("labels[%s]", key),
-                        absl::StrFormat("label value \"%s\" is not valid", value), "pattern"});
+      errors.push_back(
+          {absl::StrFormat("labels[%s]", key),
+           absl::StrFormat("label value \"%s\" is not valid: it must be empty or have %s", value,
+                           kAllowed),
+           "pattern"});
     }
   }
   return errors;

@@ -38,12 +38,12 @@ Refusal InvalidReport(std::string_view field, std::string detail, std::string_vi
 std::optional<Refusal> CheckTime(Timestamp observed, Timestamp now) {
   const std::int64_t ahead = observed.micros - now.micros;
   if (!GUARD("statuses.observed-ahead", ahead <= Micros(kMaxReportAhead))) {
-    return InvalidReport("observed_time", "observed_time is more than 5 minutes in the future",
-                         "max");
+    return InvalidReport("observed_time",
+                         "observed_time must not be more than 5 minutes in the future", "max");
   }
   if (!GUARD("statuses.observed-age", -ahead <= Micros(kMaxReportAge))) {
-    return InvalidReport("observed_time", "observed_time is more than 30 minutes in the past",
-                         "min");
+    return InvalidReport("observed_time",
+                         "observed_time must not be more than 30 minutes in the past", "min");
   }
   return std::nullopt;
 }

@@ -81,5 +81,37 @@ TEST_P(StatusCases, TextsOfConditionsAreBounded) {
             std::string(8192, 'x'));
 }
 
+TEST_P(StatusCases, PostReportsLikePut) {
+  const std::string cluster = NewCluster();
+  EXPECT_EQ(Call("POST", cluster + "/statuses", Report("dns", 1)).status, 201);
+  EXPECT_EQ(ShownAt(cluster, "DnsSuccessful"), "True@1");
+  EXPECT_EQ(Call("POST", cluster + "/statuses", Report("dns", 2)).status, 204);
+  const std::string nested = Text(Get(NewPool(cluster)).Json(), "href");
+  EXPECT_EQ(Call("POST", nested + "/statuses", Report("validation", 1)).status, 201);
+}
+
+TEST_P(StatusCases, DetailsHaveTheTextsThatClientsLookFor) {
+  const std::string cluster = NewCluster();
+  const auto report = [&](const std::string& body) {
+    return Text(Put(cluster, body).Json(), "detail");
+  };
+  EXPECT_THAT(report(Validation(ConditionBody("Health", "True"))),
+              HasSubstr("duplicate condition type"));
+  EXPECT_THAT(report(Validation(ConditionBody("", "True"))),
+              HasSubstr("condition type cannot be empty"));
+  EXPECT_THAT(report(Report("dns", 1, "Maybe")), HasSubstr("invalid status value"));
+  for (const char* time : {"2001-01-01T00:00:00Z", "2201-01-01T00:00:00Z"}) {
+    EXPECT_THAT(report(Report("dns", 1, "True", "", time)),
+                HasSubstr("observed_time must not be more than"));
+  }
+  const auto create = [&](const std::string& body) {
+    return Text(Call("POST", kBase + "/clusters", body).Json(), "detail");
+  };
+  EXPECT_THAT(create(R"({"kind":"Other","name":"abc","spec":{}})"),
+              HasSubstr("kind must be 'Cluster'"));
+  EXPECT_THAT(create(R"({"kind":"Cluster","name":"abc","spec":1})"),
+              HasSubstr("spec field must be an object"));
+}
+
 }  // namespace
 }  // namespace cases

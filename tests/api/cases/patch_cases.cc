@@ -82,5 +82,13 @@ TEST_P(PatchCases, WhatIsGoneIsNotFound) {  // 25
   EXPECT_EQ(Call("PATCH", path, R"({"spec":{"a":1}})").status, 404);
 }
 
+TEST_P(PatchCases, LabelErrorsSayWhatIsValid) {
+  const std::string channel = Text(MakeChannel(FreshName("lb-")), "href");
+  for (const char* body : {R"({"labels":{"a":"two words"}})", R"({"labels":{"two words":"a"}})"}) {
+    EXPECT_THAT(Call("PATCH", channel, body).body,
+                testing::HasSubstr("at most 63 letters, digits"));
+  }
+}
+
 }  // namespace
 }  // namespace cases
