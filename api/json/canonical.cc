@@ -1,17 +1,12 @@
 #include "api/json/canonical.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
-#include <cmath>
 #include <cstdint>
-#include <cstdlib>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "api/json/text.h"
-#include "engine/base/check.h"
 
 namespace api {
 namespace {
@@ -67,68 +62,7 @@ void AppendArray(const JsonArray& array, std::string& out) {
   out.push_back(']');
 }
 
-// Lays `digits` (no point) out as ECMAScript does, with the decimal point after `point` digits.
-void AppendFixed(std::string_view digits, int point, std::string& out) {
-  const int count = static_cast<int>(digits.size());
-  if (point <= 0) {
-    out += "0.";
-    out.append(static_cast<std::size_t>(-point), '0');
-    out += digits;
-  } else if (point >= count) {
-    out += digits;
-    out.append(static_cast<std::size_t>(point - count), '0');
-  } else {
-    out += digits.substr(0, static_cast<std::size_t>(point));
-    out.push_back('.');
-    out += digits.substr(static_cast<std::size_t>(point));
-  }
-}
-
-void AppendWithExponent(std::string_view digits, int exponent, std::string& out) {
-  out.push_back(digits.front());
-  if (digits.size() > 1) {
-    out.push_back('.');
-    out += digits.substr(1);
-  }
-  out += exponent < 0 ? "e-" : "e+";
-  AppendInteger(std::abs(exponent), out);
-}
-
 }  // namespace
-
-void AppendJsonNumber(double number, std::string& out) {
-  ENGINE_CHECK(std::isfinite(number));
-  if (number == 0) {
-    out.push_back('0');  // Also -0.
-    return;
-  }
-  // The shortest digits that give the same double back: [-]d[.ddd]e[+-]dd.
-  std::array<char, 32> text;
-  const auto end = std::to_chars(text.data(), text.data() + text.size(), std::abs(number),
-                                 std::chars_format::scientific)
-                       .ptr;
-  const std::string_view scientific(text.data(), static_cast<std::size_t>(end - text.data()));
-  const std::size_t mark = scientific.find('e');
-  std::string digits(1, scientific.front());
-  if (mark > 1) {
-    digits += scientific.substr(2, mark - 2);
-  }
-  int exponent = 0;  // `from_chars` knows no plus sign.
-  const std::size_t plus = scientific[mark + 1] == '+' ? 1 : 0;
-  std::from_chars(text.data() + mark + 1 + plus, end, exponent);
-  if (number < 0) {
-    out.push_back('-');
-  }
-  constexpr double kTwoTo64 = 18446744073709551616.0;
-  constexpr double kTwoTo63 = 9223372036854775808.0;
-  // Negative integers have one bit less.
-  const bool fits_integer = number < 0 ? number >= -kTwoTo63 : number < kTwoTo64;
-  if (exponent >= -6 && fits_integer) {
-    AppendFixed(digits, exponent + 1, out);
-  } else {
-    AppendWithExponent(digits, exponent, out);
-  }
-}
 
 void AppendCanonicalJson(const JsonValue& value, std::string& out) {
   switch (value.kind()) {

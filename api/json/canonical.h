@@ -14,6 +14,7 @@
 #include <string>
 
 #include "api/json/parser.h"
+#include "engine/base/json_number.h"
 
 namespace api {
 
@@ -21,7 +22,7 @@ void AppendCanonicalJson(const JsonValue& value, std::string& out);
 std::string CanonicalJson(const JsonValue& value);
 
 // A number in the form above. REQUIRES: `number` is finite.
-void AppendJsonNumber(double number, std::string& out);
+using engine::AppendJsonNumber;
 
 // Whether both have the same canonical form: key order does not matter, `1.0` equals `1`, `-0.0`
 // equals `0`, `9007199254740993` and `9007199254740992` differ.

@@ -1,6 +1,7 @@
 #include "api/json/parser.h"
 
 #include <charconv>
+#include <cmath>
 #include <cstdint>
 #include <cstdlib>
 #include <utility>
@@ -9,6 +10,7 @@
 #include <absl/strings/str_format.h>
 #include <boost/json/basic_parser_impl.hpp>
 
+#include "api/json/exact_number.h"
 #include "engine/base/guard.h"
 
 namespace api {
@@ -23,6 +25,8 @@ class Builder {  // NOLINTBEGIN(readability-identifier-naming): names given by B
   static constexpr std::size_t max_array_size = static_cast<std::size_t>(-1);
   static constexpr std::size_t max_key_size = static_cast<std::size_t>(-1);
   static constexpr std::size_t max_string_size = static_cast<std::size_t>(-1);
+
+  explicit Builder(JsonNumbers numbers) : numbers_(numbers) {}
 
   bool on_document_begin(json::error_code&) { return true; }
   bool on_document_end(json::error_code&) { return true; }
@@ -77,9 +81,6 @@ class Builder {  // NOLINTBEGIN(readability-identifier-naming): names given by B
   bool on_double(double, json::string_view part, json::error_code& error) {
     text_.append(part.data(), part.size());
     const std::string digits = std::exchange(text_, {});
-    if (!GUARD("json.integer_64_bits", digits.find_first_of(".eE") != std::string::npos)) {
-      return Fail(JsonErrorKind::kSyntax, "integer beyond 64 bits", error);
-    }
     double number = 0;
     const auto result = std::from_chars(digits.data(), digits.data() + digits.size(), number);
     if (result.ec != std::errc()) {
@@ -89,7 +90,18 @@ class Builder {  // NOLINTBEGIN(readability-identifier-naming): names given by B
         return Fail(JsonErrorKind::kSyntax, "number beyond the range of a double", error);
       }
     }
-    return Add(number, error);
+    const bool is_exact = numbers_ == JsonNumbers::kExact;
+    const std::optional<JsonValue> exact = is_exact ? ExactNumber(digits, number) : std::nullopt;
+    const bool is_double =
+        digits.find_first_of(".eE") != std::string::npos || (exact && std::abs(number) < 1e21);
+    if (!GUARD("json.integer_64_bits", is_double)) {
+      return Fail(JsonErrorKind::kSyntax, "integer beyond 64 bits", error);
+    }
+    if (!GUARD("json.exact", !is_exact || exact.has_value())) {
+      return Fail(JsonErrorKind::kSyntax,
+                  "number would lose digits (round it, or send it as a string)", error);
+    }
+    return Add(exact.value_or(number), error);
   }
   bool on_bool(bool value, json::error_code& error) { return Add(value, error); }
   bool on_null(json::error_code& error) { return Add(nullptr, error); }
@@ -157,6 +169,7 @@ class Builder {  // NOLINTBEGIN(readability-identifier-naming): names given by B
     return Add(std::move(whole), error);
   }
 
+  const JsonNumbers numbers_;
   std::vector<Level> levels_;
   std::string text_;  // Of the key, string or number that is being read.
   JsonValue document_;
@@ -195,11 +208,11 @@ std::string_view Describe(const json::error_code& error) {
 
 }  // namespace
 
-JsonParse ParseJson(std::string_view text) {
+JsonParse ParseJson(std::string_view text, JsonNumbers numbers) {
   if (text.empty()) {
     return Refuse(JsonErrorKind::kSyntax, 0, "empty document");
   }
-  json::basic_parser<Builder> parser(Options());
+  json::basic_parser<Builder> parser(Options(), numbers);
   json::error_code error;
   const std::size_t end = parser.write_some(false, text.data(), text.size(), error);
   Builder& builder = parser.handler();

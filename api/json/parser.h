@@ -47,7 +47,14 @@ struct JsonParse {
   bool ok() const { return value.has_value(); }
 };
 
+enum class JsonNumbers {
+  kNearest,  // As described above.
+  // For values that are stored and shown again: refuses a number whose value would change. Accepts
+  // doubles below 1e21 written as integers, which is how JavaScript and Go print them.
+  kExact,
+};
+
 // Takes memory of about 10 times the size of `text` at most.
-JsonParse ParseJson(std::string_view text);
+JsonParse ParseJson(std::string_view text, JsonNumbers numbers = JsonNumbers::kNearest);
 
 }  // namespace api

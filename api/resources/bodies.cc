@@ -15,7 +15,7 @@ namespace api {
 namespace {
 
 std::optional<Problem> ParseObject(std::string_view body, JsonObject& object) {
-  JsonParse parsed = ParseJson(body);
+  JsonParse parsed = ParseJson(body, JsonNumbers::kExact);
   Problem problem;
   if (!parsed.ok()) {
     problem.code = parsed.error.kind == JsonErrorKind::kNul ? ProblemCode::kValidation

@@ -259,7 +259,7 @@ std::optional<Problem> ReadMetadata(const JsonObject& object, ReportRequest& rep
 }  // namespace
 
 std::variant<Problem, ReportRequest> ParseReport(std::string_view body) {
-  const JsonParse parsed = ParseJson(body);
+  const JsonParse parsed = ParseJson(body, JsonNumbers::kExact);
   if (!parsed.ok()) {
     Problem problem = Malformed("the body cannot be read as JSON: " + parsed.error.message);
     if (parsed.error.kind == JsonErrorKind::kNul) {

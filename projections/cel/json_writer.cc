@@ -1,8 +1,8 @@
-#include <charconv>
 #include <cmath>
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/json_number.h"
 #include "engine/base/status_macros.h"
 #include "projections/cel/json.h"
 
@@ -54,9 +54,7 @@ class Writer {
     if (!std::isfinite(real)) {
       return absl::InvalidArgumentError("a number that JSON does not have");
     }
-    char text[32];
-    const auto end = std::to_chars(text, text + sizeof text, real);
-    out_.append(text, end.ptr);
+    engine::AppendJsonNumber(real, out_);
     return absl::OkStatus();
   }
 

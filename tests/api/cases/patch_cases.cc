@@ -90,5 +90,35 @@ TEST_P(PatchCases, LabelErrorsSayWhatIsValid) {
   }
 }
 
+TEST_P(PatchCases, ANumberKeepsItsValueOrIsRefused) {
+  const std::string channel = Text(MakeChannel(FreshName("nr-")), "href");
+  const auto patch = [&](const std::string& number) {
+    return Call("PATCH", channel, R"({"spec":{"n":)" + number + "}}");
+  };
+  const std::map<std::string, std::string> kept = {
+      {"9007199254740993.0", "9007199254740993"},
+      {"-9.007199254740993e15", "-9007199254740993"},
+      {"999999999999999999.0", "999999999999999999"},
+      {"18446744073709551615.0", "18446744073709551615"},
+      {"1e20", "1e+20"},
+      {"100000000000000000000", "1e+20"},
+      {"-10000000000000000000", "-1e+19"},
+      {"0.10", "0.1"},
+      {"0.30000000000000004", "0.30000000000000004"},
+      {"-0.0e5", "0"},
+      {"1e23", "1e+23"}};
+  for (const auto& [sent, shown] : kept) {
+    EXPECT_THAT(patch(sent).body, testing::HasSubstr(R"({"n":)" + shown + "}")) << sent;
+    EXPECT_EQ(patch(shown).status, 200) << shown;
+  }
+  for (const char* sent : {"123456789012345678.5", "99999999999999999.5", "0.1234567890123456789",
+                           "1e-400", "100000000000000000001", "-9223372036854775809.0"}) {
+    EXPECT_EQ(patch(sent).status, 400) << sent;
+  }
+  std::string report = Report("any", 1);
+  report.insert(1, R"("data":{"n":123456789012345678.5},)");
+  EXPECT_EQ(Call("PUT", channel + "/statuses", report).status, 400);
+}
+
 }  // namespace
 }  // namespace cases

@@ -40,5 +40,11 @@ TEST(CelJsonTest, NothingElseIsRead) {
   EXPECT_FALSE(ValueOfJson(std::string(100, '[') + std::string(100, ']')).ok());
 }
 
+TEST(CelJsonTest, NumbersAreWrittenAsInResponses) {
+  EXPECT_EQ(cel_test::Result("string(v)", "100000"), R"("100000")");
+  EXPECT_EQ(cel_test::Result("toJson(v)", "[3e6,0.0001,1e-7,1e21]"),
+            R"("[3000000,0.0001,1e-7,1e+21]")");
+}
+
 }  // namespace
 }  // namespace projections::cel
