@@ -89,6 +89,7 @@ class ResourceMutation final : public Mutation {
 
   void Committed(const engine::CommandOutcome& outcome) override {
     reconciliations_.CountStarts(judgement_.reconciliations);
+    LogFailedRules(id_, judgement_);
     if (status_ == kNoContent) {
       // A force-delete's intent was logged; this is its outcome.
       engine::Log(engine::Severity::kInfo, "force-deleted",

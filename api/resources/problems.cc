@@ -7,6 +7,8 @@
 #include <absl/strings/str_format.h>
 
 #include "api/dispatch/parameters.h"
+#include "engine/base/logging.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
@@ -32,8 +34,6 @@ ProblemCode CodeOf(projections::RefusalReason reason) {
       return ProblemCode::kStateConflict;
     case projections::RefusalReason::kInvalidSpec:
       return ProblemCode::kValidation;
-    case projections::RefusalReason::kConditionFailed:
-      return ProblemCode::kInternal;
     case projections::RefusalReason::kTooLarge:
       return ProblemCode::kPayloadTooLarge;
   }
@@ -110,6 +110,13 @@ projections::ExpectedVersions IfMatch(const Request& request) {
   projections::ExpectedVersions versions(tags.size());
   std::ranges::transform(tags, versions.begin(), PositionOf);
   return versions;
+}
+
+void LogFailedRules(std::string_view id, const projections::Judgement& judgement) {
+  for (const absl::Status& failure : judgement.failed_rules) {
+    engine::Log(engine::Severity::kWarning, "a condition rule failed; its condition is left out",
+                {{"resource_id", id}, {"error", engine::MessageOf(failure)}});
+  }
 }
 
 }  // namespace api

@@ -29,4 +29,7 @@ std::string EntityTag(engine::Position resource,
 // none of ours matches nothing.
 projections::ExpectedVersions IfMatch(const Request& request);
 
+// Logs a warning for each condition rule that failed in a change of the resource `id`.
+void LogFailedRules(std::string_view id, const projections::Judgement& judgement);
+
 }  // namespace api

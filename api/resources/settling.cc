@@ -8,6 +8,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/dispatch/caller.h"
+#include "api/resources/problems.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/mutex.h"
@@ -96,6 +97,7 @@ class SettleCommand final : public engine::Command {
     if (outcome.kind == engine::CommandOutcome::Kind::kCommitted) {
       reconciliations_.CountStarts(judgement_.reconciliations);
     }
+    LogFailedRules(id_, judgement_);
     if (judgement_.refusal) {
       engine::Log(engine::Severity::kWarning, "conditions stay as they were",
                   {{"resource_id", id_}, {"why", judgement_.refusal->detail}});
@@ -175,6 +177,7 @@ absl::Status Settling::SettleAll(const projections::EntityDescriptor& descriptor
     const projections::Judgement judged = projections::JudgeSettle(
         entry->id(), kSystemActor, {registry_, *image, *statuses, {}, unused});
     if (judged.proposal.records.empty() && !judged.refusal) {
+      LogFailedRules(entry->id(), judged);
       continue;
     }
     store_.committer().Submit(std::make_unique<SettleCommand>(std::string(entry->id()), registry_,

@@ -1,5 +1,7 @@
 #include "projections/cel/conversions.h"
 
+#include <algorithm>
+#include <array>
 #include <charconv>
 #include <string>
 #include <utility>
@@ -85,10 +87,17 @@ absl::StatusOr<Value> ToBool(const Value& value) {
   if (value.kind() == Value::Kind::kBool) {
     return value;
   }
-  if (value.kind() == Value::Kind::kText && (value.text() == "true" || value.text() == "false")) {
-    return Value(value.text() == "true");
+  if (value.kind() != Value::Kind::kText) {
+    return WrongKind("bool()", value);
   }
-  return WrongKind("bool()", value);
+  const auto is_text = [&value](const char* word) { return value.text() == word; };
+  if (std::ranges::any_of(std::array{"1", "t", "T", "true", "TRUE", "True"}, is_text)) {
+    return Value(true);
+  }
+  if (std::ranges::any_of(std::array{"0", "f", "F", "false", "FALSE", "False"}, is_text)) {
+    return Value(false);
+  }
+  return absl::InvalidArgumentError("bool() needs a string that spells true or false");
 }
 
 }  // namespace

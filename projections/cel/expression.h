@@ -72,6 +72,8 @@ enum class Function {
   kValue,
   kOr,
   kOrValue,
+  kFirst,
+  kLast,
 };
 
 enum class Fold { kAll, kExists, kExistsOne, kFilter, kMap };

@@ -162,6 +162,18 @@ absl::StatusOr<Value> OfOptional(Function function, const Arguments& arguments) 
                          : absl::InvalidArgumentError("the optional holds nothing");
 }
 
+// first() and last() return an optional, which is empty for an empty list.
+absl::StatusOr<Value> EndOfList(Function function, const Value& value) {
+  const bool is_first = function == Function::kFirst;
+  if (value.kind() != Value::Kind::kList) {
+    return WrongKind(is_first ? "first()" : "last()", value);
+  }
+  if (value.list().empty()) {
+    return Value::Nothing();
+  }
+  return Value::Something(is_first ? value.list().front() : value.list().back());
+}
+
 }  // namespace
 
 absl::StatusOr<std::shared_ptr<const re2::RE2>> CompilePattern(std::string_view pattern) {
@@ -218,6 +230,9 @@ absl::StatusOr<Value> CallFunction(Function function, const Arguments& arguments
       return ToJson(arguments[0], cost);
     case Function::kDig:
       return Dig(arguments[0], arguments[1], cost);
+    case Function::kFirst:
+    case Function::kLast:
+      return EndOfList(function, arguments[0]);
     case Function::kOptionalNone:
       return Value::Nothing();
     case Function::kOptionalOf:

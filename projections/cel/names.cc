@@ -27,6 +27,8 @@ constexpr auto kMethods = std::to_array<Named>({{"size", Function::kSize, 1},
                                                 {"endsWith", Function::kEndsWith, 2},
                                                 {"contains", Function::kContains, 2},
                                                 {"matches", Function::kMatches, 2},
+                                                {"first", Function::kFirst, 1},
+                                                {"last", Function::kLast, 1},
                                                 {"hasValue", Function::kHasValue, 1},
                                                 {"value", Function::kValue, 1},
                                                 {"or", Function::kOr, 2},
@@ -43,6 +45,7 @@ struct NamedFold {
 constexpr auto kFolds = std::to_array<NamedFold>({{"all", Fold::kAll},
                                                   {"exists", Fold::kExists},
                                                   {"exists_one", Fold::kExistsOne},
+                                                  {"existsOne", Fold::kExistsOne},
                                                   {"filter", Fold::kFilter},
                                                   {"map", Fold::kMap}});
 

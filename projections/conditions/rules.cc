@@ -7,6 +7,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/cel/evaluator.h"
 #include "projections/cel/json.h"
@@ -81,6 +82,23 @@ std::optional<bool> TruthOf(const Value& value) {
   return lower == "true"    ? std::optional(true)
          : lower == "false" ? std::optional(false)
                             : std::nullopt;
+}
+
+// Returns the values of `statuses` and `resource`.
+absl::StatusOr<std::vector<Value>> RuleVariables(
+    std::string_view resource, std::span<const schemas::AdapterReport* const> reports) {
+  std::vector<const schemas::AdapterReport*> ordered(reports.begin(), reports.end());
+  std::ranges::sort(ordered, {}, [](const schemas::AdapterReport* report) {
+    return schemas::Text(report->adapter());
+  });
+  Value::List statuses;
+  for (const schemas::AdapterReport* report : ordered) {
+    if (IsKnown(*report)) {
+      ASSIGN_OR_RETURN(statuses.emplace_back(), ReportValue(*report));
+    }
+  }
+  ASSIGN_OR_RETURN(const Value document, cel::ValueOfJson(resource));
+  return std::vector<Value>{Value(std::move(statuses)), Redacted(document)};
 }
 
 }  // namespace
@@ -171,28 +189,25 @@ absl::StatusOr<ConditionRules> ConditionRules::Compile(std::span<const Condition
   return made;
 }
 
-absl::StatusOr<std::vector<MappedCondition>> ConditionRules::Run(
-    std::string_view resource, std::span<const schemas::AdapterReport* const> reports) const {
+std::vector<MappedCondition> ConditionRules::Run(
+    std::string_view resource, std::span<const schemas::AdapterReport* const> reports,
+    std::vector<absl::Status>& failures) const {
   std::vector<MappedCondition> conditions;
   if (empty()) {
     return conditions;
   }
-  std::vector<const schemas::AdapterReport*> ordered(reports.begin(), reports.end());
-  std::ranges::sort(ordered, {}, [](const schemas::AdapterReport* report) {
-    return schemas::Text(report->adapter());
-  });
-  Value::List statuses;
-  for (const schemas::AdapterReport* report : ordered) {
-    if (IsKnown(*report)) {
-      ASSIGN_OR_RETURN(statuses.emplace_back(), ReportValue(*report));
-    }
+  const auto variables = RuleVariables(resource, reports);
+  if (!variables.ok()) {
+    failures.push_back(variables.status());
+    return conditions;
   }
-  ASSIGN_OR_RETURN(const Value document, cel::ValueOfJson(resource));
-  const std::vector<Value> variables = {Value(std::move(statuses)), Redacted(document)};
   for (const Rule& rule : *rules_) {
-    ASSIGN_OR_RETURN(std::optional<MappedCondition> mapped, rule.Map(variables));
-    if (mapped) {
-      conditions.push_back(*std::move(mapped));
+    auto mapped = rule.Map(*variables);
+    if (!GUARD("conditions.failed", mapped.ok())) {
+      failures.push_back(mapped.status());
+    }
+    if (mapped.ok() && mapped->has_value()) {
+      conditions.push_back(**std::move(mapped));
     }
   }
   return conditions;

@@ -39,10 +39,12 @@ class ConditionRules {
   // `resource` is the document of the resource, as JSON. Reports are seen in the order of their
   // adapters; one with a condition that is `Unknown` is not. The conditions are sorted by type.
   //
-  // Fails with kInvalidArgument, naming the condition and the place, when an expression has no
-  // value, or one of the wrong kind, and with kResourceExhausted when it costs too much.
-  absl::StatusOr<std::vector<MappedCondition>> Run(
-      std::string_view resource, std::span<const schemas::AdapterReport* const> reports) const;
+  // A rule that fails yields no condition and does not affect the others. It adds to `failures`,
+  // naming the condition and the place: kInvalidArgument when an expression has no value or one of
+  // the wrong kind, kResourceExhausted when it costs too much.
+  std::vector<MappedCondition> Run(std::string_view resource,
+                                   std::span<const schemas::AdapterReport* const> reports,
+                                   std::vector<absl::Status>& failures) const;
 
  private:
   struct Rule;

@@ -7,7 +7,6 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/base/guard.h"
 #include "projections/conditions/rules.h"
 #include "projections/resources/document.h"
 #include "projections/resources/drafts.h"
@@ -83,27 +82,6 @@ const schemas::ResourceStatus* StatusAfter(std::string_view id, const engine::Pr
   return status == nullptr ? nullptr : &status->table();
 }
 
-// What the kind's own rules make of the reports. A report is not stored without it, so that its
-// adapter sends it again.
-std::optional<Refusal> AddMapped(const EntityDescriptor& descriptor, const ConditionsChange& change,
-                                 const StatusEntry* status, const RuleContext& context,
-                                 AggregationInput& input) {
-  if (descriptor.condition_rules == nullptr) {
-    return std::nullopt;
-  }
-  auto mapped = descriptor.condition_rules->Run(
-      DocumentOf(change.resource, status == nullptr ? nullptr : &status->table(), context.registry),
-      change.reports);
-  if (!GUARD("conditions.failed", mapped.ok())) {
-    const auto why = mapped.status().message();
-    return Refusal{RefusalReason::kConditionFailed, std::string(why.data(), why.size()), {}};
-  }
-  if (mapped.ok()) {
-    input.mapped = *std::move(mapped);
-  }
-  return std::nullopt;
-}
-
 // From the record `first` on.
 std::size_t BytesOf(const engine::Proposal& proposal, std::size_t first = 0) {
   std::size_t bytes = 0;
@@ -150,7 +128,7 @@ void AddConsequences(const RuleContext& context, Judgement& judgement) {
   }
   std::ranges::move(more.proposal.records, std::back_inserter(proposal.records));
   judgement.reconciliations = std::move(more.reconciliations);
-  judgement.refusal = std::move(more.refusal);
+  judgement.failed_rules = std::move(more.failed_rules);
 }
 
 }  // namespace
@@ -183,7 +161,7 @@ void AddConditions(const ConditionsChange& change, const RuleContext& context,
   const std::string_view id = schemas::Text(change.resource.id());
   TrackedStatuses statuses(context.statuses, context.footprint);
   const StatusEntry* status = statuses.Find(id);
-  if (!HasConditions(*descriptor) && status == nullptr) {
+  if (!HasConditions(*descriptor) && status == nullptr && change.reports.empty()) {
     return;
   }
   const ResourceEntry* before = change.is_new ? nullptr : context.image.Find(id);
@@ -194,9 +172,11 @@ void AddConditions(const ConditionsChange& change, const RuleContext& context,
                          .has_children = change.has_children,
                          .reports = ViewsOf(change.reports),
                          .previous = Previous(*descriptor, status, before)};
-  if (std::optional<Refusal> refusal = AddMapped(*descriptor, change, status, context, input)) {
-    judgement.refusal = std::move(refusal);
-    return;
+  if (descriptor->condition_rules != nullptr) {
+    input.mapped = descriptor->condition_rules->Run(
+        DocumentOf(change.resource, status == nullptr ? nullptr : &status->table(),
+                   context.registry),
+        change.reports, judgement.failed_rules);
   }
   const ConditionStates next = Aggregate(input);
   if (next == input.previous && (status != nullptr || next.empty())) {
@@ -209,16 +189,14 @@ void AddConditions(const ConditionsChange& change, const RuleContext& context,
        .previous = status == nullptr ? engine::Position::kBeforeFirst : status->position(),
        .flags = 0,
        .payload = EncodeStatus(id, next)});
-  if (IsReconciling(next) && !IsReconciling(input.previous)) {
+  if (!descriptor->required_adapters.empty() && IsReconciling(next) &&
+      !IsReconciling(input.previous)) {
     judgement.reconciliations.push_back({descriptor->kind, input.deleting});
   }
 }
 
 Judgement Conclude(Judgement judgement, std::string_view shown, const RuleContext& context) {
   AddConsequences(context, judgement);
-  if (judgement.refusal.has_value()) {
-    return Refuse(*std::move(judgement.refusal));
-  }
   if (BytesOf(judgement.proposal) > kMaxProposalBytes) {
     return Refuse(RefusalReason::kTooLarge,
                   "this changes more than one transaction can hold: do it in parts");

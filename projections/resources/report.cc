@@ -173,8 +173,8 @@ Judgement Take(const ReportRequest& request, const ReportState& state, const Sto
                                                             engine::kMaxRecordBytes));
   }
   const schemas::AdapterReport& added = ReportIn(payload.view());
-  if (auto refusal =
-          CheckRoom(added, payload.size(), reports, context.registry.FindKind(entry.kind()))) {
+  const EntityDescriptor* kind = context.registry.FindKind(entry.kind());
+  if (auto refusal = CheckRoom(added, payload.size(), reports, kind)) {
     return Refuse(*std::move(refusal));
   }
   const ReportTables tables = TablesWith(added, reports);
@@ -193,14 +193,12 @@ Judgement Take(const ReportRequest& request, const ReportState& state, const Sto
                                           .flags = 0,
                                           .payload = std::string(payload.view())});
     const bool counts =
+        (kind != nullptr && kind->required_adapters.empty()) ||
         Said(request, kAvailable) != ConditionStatus::kUnknown ||
         (entry.is_deleting() && Said(request, kFinalized) == ConditionStatus::kTrue);
     if (counts) {
       AddConditions({.resource = entry.table(), .has_children = has_children, .reports = tables},
                     context, judgement);
-      if (judgement.refusal.has_value()) {
-        return Refuse(*std::move(judgement.refusal));
-      }
     }
   }
   if (!judgement.refusal.has_value()) {

@@ -44,7 +44,6 @@ enum class RefusalReason {
   kReferenced,         // Something that would stay refers to what would go. 409
   kNeedsReference,     // What would stay would refer to fewer resources than its kind demands. 409
   kNotDeleting,        // Force-delete of an active resource. 409
-  kConditionFailed,    // A rule of the kind's conditions has no result. 500
   kTooLarge,           // The record, or all that a cascade would write. 413
 };
 
@@ -137,6 +136,8 @@ struct Judgement {
   engine::Position unchanged_status = engine::Position::kBeforeFirst;
   // To be counted when it commits.
   std::vector<ReconciliationStart> reconciliations;
+  // Errors of condition rules, for the log. Their conditions are left out.
+  std::vector<absl::Status> failed_rules = {};
 };
 
 Judgement JudgeCreate(const CreateRequest& request, const RuleContext& context);

@@ -40,7 +40,7 @@ Judgement JudgeSettle(std::string_view id, std::string_view actor, const RuleCon
   Judgement judgement;
   AddConditions({.resource = entry->table(), .has_children = has_children, .reports = reports},
                 context, judgement);
-  return judgement.refusal ? Refuse(*std::move(judgement.refusal)) : judgement;
+  return judgement;
 }
 
 std::uint64_t ConditionsFingerprint(const EntityDescriptor& descriptor) {

@@ -115,6 +115,22 @@ void AddOfAdapters(const AggregationInput& input, ConditionStates& conditions) {
   }
 }
 
+// Pollers treat a resource without these conditions as new, so a report has to create them.
+void AddWithoutAdapters(const AggregationInput& input, ConditionStates& conditions) {
+  const auto add = [&](std::string_view type, const char* reason, std::int32_t generation) {
+    conditions.push_back(Settle({.type = std::string(type),
+                                 .status = ConditionStatus::kFalse,
+                                 .reason = reason,
+                                 .message = std::string(kNoRequiredAdapters),
+                                 .observed_generation = generation,
+                                 .updated = input.updated_time,
+                                 .changed = input.updated_time},
+                                input));
+  };
+  add(kReconciled, "ReconciledMissingAdapters", input.generation);
+  add(kLastKnownReconciled, "AdaptersMissingReports", 1);
+}
+
 }  // namespace
 }  // namespace aggregation
 
@@ -139,6 +155,8 @@ ConditionStates Aggregate(const AggregationInput& input) {
   ConditionStates conditions;
   if (!input.required_adapters.empty()) {
     aggregation::AddOfAdapters(input, conditions);
+  } else if (!input.reports.empty()) {
+    aggregation::AddWithoutAdapters(input, conditions);
   }
   std::vector<MappedCondition> mapped = input.mapped;
   std::ranges::sort(mapped, {}, &MappedCondition::type);

@@ -20,6 +20,8 @@ namespace projections {
 
 inline constexpr std::string_view kReconciled = "Reconciled";
 inline constexpr std::string_view kLastKnownReconciled = "LastKnownReconciled";
+// The message of both conditions for a kind without required adapters.
+inline constexpr std::string_view kNoRequiredAdapters = "The kind has no required adapters";
 // What every report has to say.
 inline constexpr std::string_view kAvailable = "Available";
 inline constexpr std::string_view kApplied = "Applied";
@@ -66,7 +68,7 @@ struct AggregationInput {
 
 // In the order in which they are shown: Reconciled, LastKnownReconciled, one of each required
 // adapter that says whether it is available, then the mapped ones by type. Where no adapter is
-// required there are the mapped ones only: nothing could ever make the others True.
+// required the first two appear with the first report and stay False.
 ConditionStates Aggregate(const AggregationInput& input);
 
 // The conditions of a resource about which none were ever recorded, as they follow from its record.

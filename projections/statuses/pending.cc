@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "projections/statuses/aggregate.h"
+#include "schemas/codec.h"
 
 namespace projections {
 
@@ -21,10 +22,13 @@ std::vector<PendingReconciliation> CountPending(const StatusesImage& statuses,
     if (resource == nullptr) {
       continue;
     }
+    const auto* reconciled = status->FindCondition(kReconciled);
+    if (schemas::Text(reconciled->message()) == kNoRequiredAdapters) {
+      continue;  // It waits for no adapter, so it would count as stuck for ever.
+    }
     PendingReconciliation& count = counts[{resource->kind(), resource->is_deleting()}];
     ++count.pending;
-    const std::int64_t age =
-        now.micros - status->FindCondition(kReconciled)->last_transition_time();
+    const std::int64_t age = now.micros - reconciled->last_transition_time();
     if (age > limit) {
       ++count.stuck;
       count.stuck_seconds = std::max(count.stuck_seconds, static_cast<double>(age) / 1e6);

@@ -30,20 +30,31 @@ TEST_P(StatusCases, AKindsOwnRulesMakeConditions) {  // 58
   EXPECT_EQ(Shown(shown, "PolicyValid"), "");
 }
 
-TEST_P(StatusCases, ARuleThatFailsRefusesTheReport) {  // 58
+TEST_P(StatusCases, AFailingRuleDoesNotRefuseTheReport) {  // 58
   const std::string cluster = NewCluster();
-  const std::string checked = R"({"type":"PolicyChecked","status":"True"})";
-  const Answer refused = Put(cluster, Validation(checked));
-  EXPECT_EQ(refused.status, 500) << refused.body;
-  EXPECT_EQ(Text(refused.Json(), "code"), "HYPERFLEET-INT-001");
-  EXPECT_EQ(Text(refused.Json(), "outcome"), "none");
-  EXPECT_THAT(Text(refused.Json(), "detail"), HasSubstr("PolicyValid"));
-  EXPECT_EQ(Text(Statuses(cluster), "total"), "0");
+  const std::string checked =
+      ConditionBody("PolicyChecked", "True") + "," + ConditionBody("QuotaSufficient", "True");
+  EXPECT_EQ(Put(cluster, Validation(checked)).status, 201);
+  EXPECT_EQ(ShownAt(cluster, "PolicyValid"), "");
+  EXPECT_EQ(ShownAt(cluster, "QuotaValid"), "True@1");
   EXPECT_EQ(Put(cluster, Validation(checked, R"({"policy":{"valid":"false"}})")).status, 201);
   EXPECT_EQ(ShownAt(cluster, "PolicyValid"), "False@1");
 }
 
-// A kind that requires no adapter has what its rules say, and nothing else.
+TEST_P(StatusCases, TheFirstReportGivesAKindWithoutAdaptersItsConditions) {
+  for (const char* available : {"True", "Unknown"}) {
+    const std::string channel = Text(MakeChannel(FreshName("ch-")), "href");
+    EXPECT_EQ(ShownAt(channel, "Reconciled"), "");
+    EXPECT_EQ(Put(channel, Report("any", 1, available)).status, 201);
+    EXPECT_EQ(ShownAt(channel, "Reconciled"), "False@1");
+    EXPECT_EQ(ShownAt(channel, "LastKnownReconciled"), "False@1");
+    EXPECT_EQ(Shown(Call("PATCH", channel, R"({"spec":{"a":1}})").Json(), "Reconciled"), "False@2");
+    EXPECT_EQ(Call("DELETE", channel).status, 202);
+    EXPECT_EQ(Get(channel).status, 404);
+  }
+}
+
+// A kind that requires no adapter has what its rules say too.
 TEST_P(StatusCases, RulesRunWithoutRequiredAdapters) {  // 58
   const std::string region =
       kBase + "/regions/" + Text(Make("/regions", "Region", FreshName("rg-"), "{}"), "id");
@@ -53,7 +64,7 @@ TEST_P(StatusCases, RulesRunWithoutRequiredAdapters) {  // 58
   EXPECT_EQ(Put(region, report).status, 201);
   const api::JsonValue shown = Get(region).Json();
   EXPECT_EQ(Shown(shown, "Surveyed"), "True@1");
-  EXPECT_EQ(Member(Member(shown, "status"), "conditions").get_array().size(), 1U);
+  EXPECT_EQ(Member(Member(shown, "status"), "conditions").get_array().size(), 3U);
   const Answer found = Get(kBase + "/regions?search=status.conditions.Surveyed%3D'True'");
   EXPECT_EQ(Names(found.Json()), std::vector<std::string>{Text(shown, "name")});
   EXPECT_EQ(Call("PATCH", region, R"({"spec":{"a":1}})").status, 200);

@@ -60,5 +60,21 @@ TEST(CelFunctionsTest, ToJsonHasALimit) {
   EXPECT_THAT(Result("toJson([optional.none()])"), HasSubstr("an optional is no JSON"));
 }
 
+TEST(CelFunctionsTest, BoolAcceptsEverySpelling) {
+  EXPECT_EQ(Result("['1', 't', 'true', 'TRUE', 'True'].all(s, bool(s))"), "true");
+  EXPECT_EQ(Result("['0', 'f', 'false', 'FALSE', 'False'].all(s, !bool(s))"), "true");
+  EXPECT_TRUE(Result("bool('tRUE')").starts_with("error"));
+}
+
+TEST(CelFunctionsTest, FirstLastAndExistsOneWork) {
+  EXPECT_EQ(Result("[1, 2].first()"), "some(1)");
+  EXPECT_EQ(Result("[1, 2].last().value()"), "2");
+  EXPECT_EQ(Result("[].last()"), "none");
+  EXPECT_EQ(Result("[{'a': 1}].first().?a.orValue(0)"), "1");
+  EXPECT_TRUE(Result("'ab'.first()").starts_with("error"));
+  EXPECT_EQ(Result("[1, 2].existsOne(n, n > 1)"), "true");
+  EXPECT_EQ(Result("[1, 2].existsOne(n, n > 0)"), "false");
+}
+
 }  // namespace
 }  // namespace projections::cel

@@ -69,7 +69,9 @@ Conditions RunRules(const ConditionRules& rules, const std::vector<std::string>&
   for (const std::string& report : reports) {
     tables.push_back(&ReportIn(report));
   }
-  return rules.Run(resource, tables);
+  std::vector<absl::Status> failures;
+  const auto conditions = rules.Run(resource, tables, failures);
+  return failures.empty() ? Conditions(conditions) : failures.front();
 }
 
 TEST(ConditionRulesTest, AReportBecomesACondition) {

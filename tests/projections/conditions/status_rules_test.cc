@@ -4,6 +4,7 @@
 
 #include <gmock/gmock.h>
 
+#include "projections/statuses/pending.h"
 #include "tests/projections/statuses/reports.h"
 
 namespace projections {
@@ -46,13 +47,14 @@ TEST_F(StatusRuleConditionsTest, AReportMovesThemToo) {
   EXPECT_EQ(Shown(store_, cluster_, "Mine"), "False@1");
 }
 
-TEST_F(StatusRuleConditionsTest, ARuleThatFailsRefusesTheReport) {
+TEST_F(StatusRuleConditionsTest, AFailingRuleIsReportedAndLosesItsCondition) {
+  Send(R"({"ok":true})");
   const Judgement judgement = Send("{}");
-  ASSERT_TRUE(judgement.refusal.has_value());
-  EXPECT_EQ(judgement.refusal->reason, RefusalReason::kConditionFailed);
-  EXPECT_THAT(judgement.refusal->detail, HasSubstr("condition Mine: status"));
-  EXPECT_TRUE(judgement.proposal.records.empty());
-  EXPECT_TRUE(store_.statuses()->Reports(cluster_).empty());
+  EXPECT_FALSE(judgement.refusal.has_value());
+  ASSERT_EQ(judgement.failed_rules.size(), 1U);
+  EXPECT_THAT(judgement.failed_rules[0].ToString(), HasSubstr("condition Mine: status"));
+  EXPECT_EQ(Shown(store_, cluster_, "Mine"), "");
+  EXPECT_EQ(store_.PatchSpec(cluster_, R"({"a":1})").failed_rules.size(), 1U);
 }
 
 TEST_F(StatusRuleConditionsTest, APatchRecomputesThem) {
@@ -62,7 +64,7 @@ TEST_F(StatusRuleConditionsTest, APatchRecomputesThem) {
   EXPECT_EQ(store_.statuses()->Find(cluster_)->FindCondition("Mine")->reason()->str(), "G2");
 }
 
-// A kind that requires nobody has the conditions of its rules and no others.
+// A kind that requires nobody has the conditions of its rules too.
 class LoneRulesTest : public testing::Test {
  protected:
   static Registry Lone() {
@@ -91,7 +93,7 @@ TEST_F(LoneRulesTest, RunWithReportsPatchesAndDeletions) {
   report.data = R"({"ok":true})";
   EXPECT_TRUE(store_.Do(report).reconciliations.empty());
   EXPECT_EQ(Shown(store_, channel_, "Mine"), "True@1");
-  EXPECT_EQ(Conditions(), 1U);
+  EXPECT_EQ(Conditions(), 3U);
   EXPECT_TRUE(store_.PatchSpec(channel_, R"({"a":1})").reconciliations.empty());
   EXPECT_EQ(Shown(store_, channel_, "Mine"), "True@2");
   EXPECT_FALSE(store_.Delete(channel_).refusal.has_value());
@@ -106,12 +108,13 @@ TEST_F(LoneRulesTest, AConditionGoesWhenItsRuleDoesNotApply) {
   report = Report(store_, channel_, "any", 1);
   report.conditions.push_back(Says("Other", schemas::ConditionStatus::kUnknown));
   store_.Do(report);
-  EXPECT_EQ(Conditions(), 0U);
+  EXPECT_EQ(Conditions(), 2U);
 }
 
-TEST_F(LoneRulesTest, ARuleThatFailsRefusesTheReport) {
-  const Judgement judgement = store_.Do(Report(store_, channel_, "any", 1));
-  EXPECT_EQ(ReasonOf(judgement), RefusalReason::kConditionFailed);
+TEST_F(LoneRulesTest, AKindWithoutAdaptersIsNeverPending) {
+  store_.Do(Report(store_, channel_, "any", 1));
+  EXPECT_EQ(Shown(store_, channel_, "Reconciled"), "False@1");
+  EXPECT_TRUE(CountPending(*store_.statuses(), *store_.image(), store_.now(), {}).empty());
 }
 
 }  // namespace

@@ -242,10 +242,12 @@ TEST(AggregateTest, ConditionsAreInTheirOrderAndKeepWhenTheyWereCreated) {
 }
 
 // Nothing could ever make Reconciled True.
-TEST(AggregateTest, OfNoRequiredAdapterThereAreTheMappedOnesOnly) {
+TEST(AggregateTest, WithoutAdaptersAndReportsThereAreTheMappedOnesOnly) {
   AggregationInput input =
       Input({Said("dns", 2, kTrue, 20)}, 2, {Was(kLastKnownReconciled, kFalse, 7, 5)});
   input.required_adapters = kNone;
+  EXPECT_EQ(Aggregate(input).size(), 2U);
+  input.reports.clear();
   EXPECT_EQ(Aggregate(input), ConditionStates());
   input.mapped = {{"QuotaValid", kTrue, "Enough", "plenty"}};
   const ConditionStates conditions = Aggregate(input);

@@ -240,11 +240,11 @@ TEST_F(ReportTest, OfAnUnlistedAdapterChangesNoCondition) {
   EXPECT_EQ(Adapters(cluster_).size(), 5U);
 }
 
-TEST_F(ReportTest, OfAKindWithoutAdaptersIsStoredAlone) {
+TEST_F(ReportTest, OfAKindWithoutAdaptersCreatesConditions) {
   const std::string channel = store_.Add("Channel", "stable");
   EXPECT_EQ(store_.statuses()->Find(channel), nullptr);
   EXPECT_FALSE(store_.Do(Report(store_, channel, "any", 1)).document.empty());
-  EXPECT_EQ(store_.statuses()->Find(channel), nullptr);
+  EXPECT_EQ(Shown(store_, channel, kReconciled), "False@1");
 }
 
 TEST_F(ReportTest, ThatIsTooLargeIsRefused) {

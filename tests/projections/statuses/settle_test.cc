@@ -67,11 +67,11 @@ TEST_F(SettleTest, AnAdapterThatIsRequiredNoMoreIsNotWaitedFor) {
   EXPECT_EQ(Shown(store, cluster_, kReconciled), "True@1");
 }
 
-TEST_F(SettleTest, WithoutAdaptersNoConditionIsLeft) {
+TEST_F(SettleTest, WithoutAdaptersNothingIsReconciled) {
   TestStore store(Requiring({}));
   Continue(before_, store);
   store.Settle(cluster_);
-  EXPECT_EQ(Shown(store, cluster_, kReconciled), "");
+  EXPECT_EQ(Shown(store, cluster_, kReconciled), "False@1");
   EXPECT_EQ(CountWith(store, kReconciled, schemas::ConditionStatus::kTrue), 0U);
   EXPECT_TRUE(store.Settle(cluster_).proposal.records.empty());
 }
