@@ -6,6 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/http/request.h"
 #include "api/main/yaml_reader.h"
 #include "engine/base/status_macros.h"
 
@@ -22,10 +23,10 @@ absl::Status UnknownKey(const YAML::Node& node, std::string_view where, std::str
 
 absl::StatusOr<projections::OnParentDelete> PolicyOf(const YAML::Node& node) {
   ASSIGN_OR_RETURN(const std::string text, YamlText(node));
-  if (text == "restrict") {
+  if (EqualsIgnoreCase(text, "restrict")) {
     return projections::OnParentDelete::kRestrict;
   }
-  if (text == "cascade") {
+  if (EqualsIgnoreCase(text, "cascade")) {
     return projections::OnParentDelete::kCascade;
   }
   return AtLine(node, "on_parent_delete must be restrict or cascade");
@@ -111,13 +112,6 @@ absl::Status ReadList(const YAML::Node& node, std::string_view key, const Read& 
   return absl::OkStatus();
 }
 
-absl::Status ReadFlag(const YAML::Node& node, EntityDescriptor& descriptor) {
-  if (!YAML::convert<bool>::decode(node, descriptor.require_spec_schema)) {
-    return AtLine(node, "require_spec_schema must be true or false");
-  }
-  return absl::OkStatus();
-}
-
 // One member of a descriptor.
 absl::Status ReadMember(const std::string& key, const YAML::Node& node,
                         EntityDescriptor& descriptor) {
@@ -135,9 +129,9 @@ absl::Status ReadMember(const std::string& key, const YAML::Node& node,
   } else if (key == "on_parent_delete") {
     ASSIGN_OR_RETURN(descriptor.on_parent_delete, PolicyOf(node));
   } else if (key == "required_adapters") {
-    ASSIGN_OR_RETURN(descriptor.required_adapters, YamlTexts(node));
+    RETURN_IF_ERROR(ReadList(node, key, YamlText, descriptor.required_adapters));
   } else if (key == "require_spec_schema") {
-    RETURN_IF_ERROR(ReadFlag(node, descriptor));
+    ASSIGN_OR_RETURN(descriptor.require_spec_schema, YamlBool(node, key));
   } else if (key == "references") {
     RETURN_IF_ERROR(ReadList(node, key, ReferenceOf, descriptor.references));
   } else if (key == "conditions") {

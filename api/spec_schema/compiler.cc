@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/spec_schema/keywords.h"
+#include "api/spec_schema/read_only.h"
 #include "api/spec_schema/uri.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -38,6 +39,7 @@ class Compiler {
       program.nodes[id].is_shared = users_[id] > 1;
     }
     RETURN_IF_ERROR(CheckChains(program));
+    MakeReadOnlyOptional(program);
     return program;
   }
 

@@ -209,8 +209,8 @@ absl::Status ReadScalars(const JsonObject& schema, const SchemaPlace& place,
   RETURN_IF_ERROR(ReadTypes(schema, place, node));
   if (options.dialect == SchemaDialect::kOpenApi30) {
     RETURN_IF_ERROR(ReadFlag(schema, place, "nullable", node.nullable));
-    // Without a type null is a value like any other.
-    node.nullable = node.nullable && schema.contains("type");
+    const JsonValue* read_only = schema.if_contains("readOnly");
+    node.read_only = read_only != nullptr && read_only->is_bool() && read_only->get_bool();
   }
   if (const JsonValue* allowed = schema.if_contains("enum")) {
     if (!allowed->is_array()) {

@@ -8,17 +8,21 @@
 #include "api/spec_schema/uri.h"
 #include "api/spec_schema/yaml.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
 
-absl::StatusOr<JsonValue> ReadDocument(const std::string& text) {
+absl::StatusOr<JsonValue> ReadDocument(std::string_view text) {
+  if (text.starts_with(engine::kByteOrderMark)) {
+    text.remove_prefix(engine::kByteOrderMark.size());
+  }
   if (text.size() > kMaxOpenApiBytes) {
     return absl::InvalidArgumentError(absl::StrFormat("larger than %d bytes", kMaxOpenApiBytes));
   }
   const std::size_t start = text.find_first_not_of(" \t\r\n");
   if (start == std::string::npos || text[start] != '{') {
-    return JsonOfYaml(text);
+    return JsonOfYaml(std::string(text));
   }
   JsonParse parsed = ParseJson(text);
   if (!parsed.ok()) {
@@ -46,11 +50,11 @@ absl::StatusOr<SchemaDialect> DialectOf(const JsonObject& document) {
   if (version.starts_with("3.0.")) {
     return SchemaDialect::kOpenApi30;
   }
-  if (version.starts_with("3.1.")) {
+  if (version.starts_with("3.1.") || version.starts_with("3.2.")) {
     return SchemaDialect::k202012;
   }
   return absl::InvalidArgumentError(
-      "not an OpenAPI document: openapi must be a text such as \"3.0.3\" or \"3.1.0\"");
+      "not an OpenAPI document: openapi must be a text such as \"3.0.3\", \"3.1.0\" or \"3.2.0\"");
 }
 
 absl::Status CheckPaths(const JsonObject& document, SchemaDialect dialect) {

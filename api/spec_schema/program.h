@@ -110,7 +110,8 @@ struct InPlaceRules {
 struct SchemaNode {
   bool never = false;  // The schema `false`.
   std::uint8_t types = kAnyType;
-  bool nullable = false;  // Null passes, whatever else is demanded.
+  bool nullable = false;   // Null passes, whatever else is demanded.
+  bool read_only = false;  // OpenAPI 3.0: requests need not have this property.
   std::optional<std::vector<JsonValue>> allowed;
   std::optional<JsonValue> constant;
   ScalarRules scalar;

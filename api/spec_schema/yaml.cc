@@ -1,6 +1,9 @@
 #include "api/spec_schema/yaml.h"
 
+#include <algorithm>
 #include <array>
+#include <charconv>
+#include <cstdint>
 #include <cstdlib>
 #include <string_view>
 #include <utility>
@@ -11,6 +14,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
@@ -57,9 +61,49 @@ JsonValue PlainScalar(const std::string& text) {
   return boost::json::string(text);
 }
 
+constexpr auto kTypedKeywords = std::to_array<std::string_view>(
+    {"nullable", "readOnly", "uniqueItems", "additionalProperties", "unevaluatedProperties",
+     "unevaluatedItems", "minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf",
+     "minLength", "maxLength", "minItems", "maxItems", "minContains", "maxContains",
+     "minProperties", "maxProperties"});
+
+// Reads a scalar that is meant as a boolean or a number, in any spelling of YAML 1.1 and 1.2.
+JsonValue TypedScalar(const YAML::Node& node) {
+  if (bool flag = false; YAML::convert<bool>::decode(node, flag)) {
+    return flag;
+  }
+  std::string text = node.Scalar();
+  std::erase(text, '_');
+  for (const auto& [prefix, base] : {std::pair("0x", 16), std::pair("0o", 8), std::pair("0b", 2)}) {
+    if (text.starts_with(prefix)) {
+      std::int64_t number = 0;
+      const char* const end = text.data() + text.size();
+      const auto read = std::from_chars(text.data() + 2, end, number, base);
+      if (read.ec == std::errc() && read.ptr == end) {
+        return number;
+      }
+    }
+  }
+  const JsonValue number = PlainScalar(text);
+  return number.is_number() ? number : PlainScalar(node.Scalar());
+}
+
+// `key` is that of the mapping entry whose value `node` is, if it is one.
+JsonValue ScalarValue(const YAML::Node& node, std::string_view key) {
+  const std::string& tag = node.Tag();
+  // Quoted scalars and blocks have the tag `!`.
+  const bool is_plain = tag == "?" || tag.empty();
+  if (tag.ends_with(":bool") || tag.ends_with(":int") || tag.ends_with(":float") ||
+      (is_plain && std::ranges::find(kTypedKeywords, key) != kTypedKeywords.end())) {
+    return TypedScalar(node);
+  }
+  return is_plain ? PlainScalar(node.Scalar()) : JsonValue(boost::json::string(node.Scalar()));
+}
+
 class Converter {
  public:
-  absl::StatusOr<JsonValue> Convert(const YAML::Node& node, std::size_t depth) {
+  absl::StatusOr<JsonValue> Convert(const YAML::Node& node, std::size_t depth,
+                                    std::string_view key = {}) {
     if (!GUARD("yaml.values", ++values_ <= kMaxYamlValues)) {
       return At(node, absl::StrFormat("more than %d values", kMaxYamlValues));
     }
@@ -71,12 +115,8 @@ class Converter {
         return Map(node, depth);
       case YAML::NodeType::Sequence:
         return Sequence(node, depth);
-      case YAML::NodeType::Scalar: {
-        // Quoted scalars and blocks have the tag `!`.
-        const bool is_plain = node.Tag() == "?" || node.Tag().empty();
-        return is_plain ? PlainScalar(node.Scalar())
-                        : JsonValue(boost::json::string(node.Scalar()));
-      }
+      case YAML::NodeType::Scalar:
+        return ScalarValue(node, key);
       case YAML::NodeType::Null:
       case YAML::NodeType::Undefined:
         break;
@@ -95,7 +135,7 @@ class Converter {
       if (key == "<<") {
         return At(member.first, "merge keys are not read: write the members out");
       }
-      ASSIGN_OR_RETURN(JsonValue value, Convert(member.second, depth + 1));
+      ASSIGN_OR_RETURN(JsonValue value, Convert(member.second, depth + 1, key));
       if (!object.emplace(key, std::move(value)).second) {
         return At(member.first, absl::StrFormat("%s is there twice", key));
       }
@@ -126,7 +166,7 @@ absl::StatusOr<JsonValue> JsonOfYaml(const std::string& text) {
     return Converter().Convert(documents.empty() ? YAML::Node() : documents.front(), 1);
   } catch (const YAML::Exception& error) {
     return absl::InvalidArgumentError(
-        absl::StrFormat("line %d: %s", error.mark.line + 1, error.msg));
+        absl::StrFormat("line %d: %s%s", error.mark.line + 1, error.msg, engine::TabHint(text)));
   }
 }
 

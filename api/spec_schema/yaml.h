@@ -5,6 +5,9 @@
 // a second document, nesting beyond 64, and more than 200,000 values once aliases stand for what
 // they name, so a small text cannot become a huge document.
 //
+// A schema keyword that takes a boolean or a number accepts every YAML spelling (`yes`, `off`,
+// `0x10`, `1_000`). Elsewhere those stay texts, as `enum: [on, off]` needs.
+//
 // Thread-safe; never blocks.
 
 #pragma once

@@ -131,6 +131,14 @@ cases::WorldFactory Factory(const std::string& name, cases::Callers callers) {
   return {name, [callers] { return MemoryWorld::Make(callers); }};
 }
 
+TEST(EntitiesTest, YamlSpellingsAreAccepted) {
+  ASSERT_OK_AND_ASSIGN(const auto config,
+                       api::ParseConfigFile("entities: [{kind: A, on_parent_delete: Cascade, "
+                                            "required_adapters: ~, require_spec_schema: Yes}]"));
+  EXPECT_EQ(config.entities->at(0).on_parent_delete, projections::OnParentDelete::kCascade);
+  EXPECT_TRUE(config.entities->at(0).require_spec_schema);
+}
+
 }  // namespace
 
 HALO_INSTANTIATE_CASES(Memory, Factory("memory", cases::Callers::kOpen));

@@ -84,5 +84,17 @@ TEST(OpenApiDocumentTest, Version31IsThe2020Dialect) {
   EXPECT_EQ(CheckAgainst(**spec, Json(R"({"b": 1})"), "spec").size(), 1u);
 }
 
+TEST(OpenApiDocumentTest, Version32IsReadLike31) {
+  EXPECT_EQ(Why(Document("3.2.0", "components: {}")), "ok");
+}
+
+TEST(OpenApiDocumentTest, AByteOrderMarkIsSkipped) {
+  const std::string mark = "\xEF\xBB\xBF";
+  EXPECT_EQ(Why(mark + Document("3.0.3", "paths: {}")), "ok");
+  EXPECT_EQ(Why(mark + R"({"openapi":"3.0.0","paths":{},
+                           "info":{"title":"\ud83d\ude00","version":"1"}})"),
+            "ok");
+}
+
 }  // namespace
 }  // namespace api

@@ -62,8 +62,24 @@ TEST(ValidatorTest, NullableIsOfOpenApi30Only) {
   const char* const schema = R"({"type": "string", "enum": ["a"], "nullable": true})";
   EXPECT_EQ(Verdict(schema, "null", SchemaDialect::kOpenApi30), "ok");
   EXPECT_EQ(Verdict(schema, "null"), "spec must be a string [format]\n");
-  EXPECT_EQ(Verdict(R"({"nullable": true, "enum": ["a"]})", "null", SchemaDialect::kOpenApi30),
-            "spec must be one of \"a\" [enum]\n");
+}
+
+TEST(ValidatorTest, NullableNeedsNoType) {
+  const char* const schema = R"({"nullable": true, "allOf": [{"type": "object"}]})";
+  EXPECT_EQ(Verdict(schema, "null", SchemaDialect::kOpenApi30), "ok");
+  EXPECT_NE(Verdict(schema, "1", SchemaDialect::kOpenApi30), "ok");
+}
+
+TEST(ValidatorTest, RequestsNeedNoReadOnlyProperties) {
+  for (const char* schema :
+       {R"({"required": ["id", "a"], "properties": {"id": {"readOnly": true}}})",
+        R"({"required": ["id", "a"],
+          "properties": {"id": {"$ref": "#/properties/b"}, "b": {"readOnly": true}}})",
+        R"({"allOf": [{"required": ["id", "a"]},
+                    {"properties": {"id": {"readOnly": true}, "a": {"readOnly": false}}}]})"}) {
+    EXPECT_EQ(Verdict(schema, "{}", SchemaDialect::kOpenApi30), "spec.a is required [required]\n");
+    EXPECT_EQ(Verdict(schema, R"({"a": 1})"), "spec.id is required [required]\n");
+  }
 }
 
 TEST(ValidatorTest, FormatsAreDemandedWhereAsked) {

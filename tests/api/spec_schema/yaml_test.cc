@@ -56,5 +56,17 @@ TEST(YamlTest, NestingHasAnEnd) {
   EXPECT_THAT(Read(nested(100'000)), HasSubstr("line "));
 }
 
+TEST(YamlTest, KeywordsAcceptEverySpelling) {
+  EXPECT_EQ(Read("{nullable: yes, uniqueItems: Off, enum: [on, 0x1], readOnly: 'no'}"),
+            R"({"enum":["on","0x1"],"nullable":true,"readOnly":"no","uniqueItems":false})");
+  EXPECT_EQ(Read("{maximum: 0xFF, minimum: 0o17, maxLength: 1_000, a: !!int '3'}"),
+            R"({"a":3,"maxLength":1000,"maximum":255,"minimum":15})");
+}
+
+TEST(YamlTest, ATabIsNamed) {
+  EXPECT_THAT(Read("a:\n\tb: 1\n"), HasSubstr("line 2 is indented with a tab"));
+  EXPECT_THAT(Read("a:\n  b: 1\n\tc: 2\n"), HasSubstr("line 3 is indented with a tab"));
+}
+
 }  // namespace
 }  // namespace api

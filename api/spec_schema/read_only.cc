@@ -1,0 +1,64 @@
+#include "api/spec_schema/read_only.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace api {
+namespace {
+
+// Returns `root` and the schemas that it includes through `$ref` and `allOf`.
+std::set<NodeId> IncludedSchemas(const SchemaProgram& program, NodeId root, bool with_shared) {
+  std::set<NodeId> found;
+  std::vector<NodeId> pending = {root};
+  while (!pending.empty()) {
+    const NodeId id = pending.back();
+    pending.pop_back();
+    if (id == kNoNode || (id != root && !with_shared && program.nodes[id].is_shared)) {
+      continue;
+    }
+    const auto& rules = program.nodes[id].in_place;
+    if (found.insert(id).second && rules) {
+      pending.push_back(rules->ref);
+      pending.insert(pending.end(), rules->all_of.begin(), rules->all_of.end());
+    }
+  }
+  return found;
+}
+
+std::set<std::string> ReadOnlyProperties(const SchemaProgram& program, NodeId object) {
+  const auto is_read_only = [&program](NodeId id) { return program.nodes[id].read_only; };
+  std::set<std::string> names;
+  for (const NodeId part : IncludedSchemas(program, object, true)) {
+    if (!program.nodes[part].object) {
+      continue;
+    }
+    for (const auto& [name, property] : program.nodes[part].object->properties) {
+      if (std::ranges::any_of(IncludedSchemas(program, property, true), is_read_only)) {
+        names.insert(name);
+      }
+    }
+  }
+  return names;
+}
+
+}  // namespace
+
+void MakeReadOnlyOptional(SchemaProgram& program) {
+  if (std::ranges::none_of(program.nodes, &SchemaNode::read_only)) {
+    return;
+  }
+  for (std::size_t i = 0; i < program.nodes.size(); ++i) {
+    const auto id = static_cast<NodeId>(i);
+    const std::set<std::string> names = ReadOnlyProperties(program, id);
+    // A shared schema is also used elsewhere, where the property may be writable.
+    for (const NodeId part : IncludedSchemas(program, id, false)) {
+      if (auto& rules = program.nodes[part].object) {
+        std::erase_if(rules->required, [&names](const auto& name) { return names.contains(name); });
+      }
+    }
+  }
+}
+
+}  // namespace api
