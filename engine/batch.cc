@@ -99,7 +99,7 @@ std::optional<Batch::Verdict> Batch::JudgeKey(Command& command, const LockedStat
   if (GUARD("committer.repeated", kept == state.answers.end())) {
     return std::nullopt;
   }
-  const bool same = GUARD("committer.key-reused", kept->request == key.request);
+  const bool same = GUARD("committer.key-reused", command.Repeats(*kept));
   ++(same ? repeated_ : key_reused_);
   command.Finish({.kind = same ? CommandOutcome::Kind::kRepeated : CommandOutcome::Kind::kKeyReused,
                   .tx = kept->tx,

@@ -79,6 +79,12 @@ class Command {
   // Null: it has no key. The same at every call.
   virtual const RetryKey* retry_key() const { return nullptr; }
 
+  // Whether this command repeats the request that `kept`, found under its key, answered.
+  // REQUIRES: retry_key() is not null.
+  virtual bool Repeats(const KeptAnswer& kept) const {
+    return kept.request == retry_key()->request;
+  }
+
   // The term that it acts in; null: in none. The same at every call.
   virtual const Fence* fence() const { return nullptr; }
 

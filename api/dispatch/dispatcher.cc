@@ -80,11 +80,18 @@ class ParkedMutation final : public engine::Command {
       : store_(store),
         call_(std::move(call)),
         key_(std::move(key)),
+        content_hash_(key_ ? ContentHashOf(*call_.request) : std::string()),
         mutation_(std::move(mutation)),
         responder_(std::move(responder)) {}
 
   engine::Deadline deadline() const override { return call_.request->deadline(); }
   const engine::RetryKey* retry_key() const override { return key_ ? &*key_ : nullptr; }
+
+  bool Repeats(const engine::KeptAnswer& kept) const override {
+    absl::StatusOr<Response> answer = DecodeAnswer(kept.answer);
+    const auto hash = answer.ok() ? TakeContentHash(*answer) : std::nullopt;
+    return hash ? *hash == content_hash_ : Command::Repeats(kept);
+  }
 
   engine::Proposal Decide(const engine::DecideContext& context) override {
     seen_ = context.view.tx;
@@ -94,7 +101,7 @@ class ParkedMutation final : public engine::Command {
 
   std::string AnswerToKeep(const engine::CommandOutcome& outcome) override {
     rendered_ = mutation_->Render(outcome);
-    return EncodeAnswer(*rendered_);
+    return EncodeAnswer(WithContentHash(*rendered_, content_hash_));
   }
 
   void Finish(const engine::CommandOutcome& outcome) override {
@@ -136,6 +143,7 @@ class ParkedMutation final : public engine::Command {
     if (!kept.ok()) {
       return StoreFailure(*call_.request, kept.status(), Outcome::kUnknown);
     }
+    TakeContentHash(*kept);
     kept->With("Idempotent-Replayed", "true");
     AddTx(call_.caller, outcome.tx, *kept);
     AddCursor(store_, *store_.main().Last(), *kept);
@@ -145,6 +153,7 @@ class ParkedMutation final : public engine::Command {
   Store& store_;
   const Call call_;
   const std::optional<engine::RetryKey> key_;
+  const std::string content_hash_;
   const std::unique_ptr<Mutation> mutation_;
   Responder responder_;
   std::optional<Response> rendered_;  // Before the commit, for the key.

@@ -3,6 +3,8 @@
 #include <initializer_list>
 #include <utility>
 
+#include "api/dispatch/parameters.h"
+#include "api/json/canonical.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
@@ -11,6 +13,7 @@ namespace api {
 namespace {
 
 constexpr std::string_view kHeader = "Idempotency-Key";
+constexpr std::string_view kContentHashHeader = "X-Halo-Request-Hash";
 constexpr std::uint8_t kAnswerVersion = 1;
 
 void AppendText(std::string_view text, std::string& out) {
@@ -125,6 +128,30 @@ absl::StatusOr<std::optional<engine::RetryKey>> RetryKeyOf(const Request& reques
       .key = HashOf({kind, actor, tenant, request.method_name(), PathOf(request), *key}),
       .request = HashOf({request.query(), request.Header("If-Match").value_or(std::string_view()),
                          request.body()})});
+}
+
+std::string ContentHashOf(const Request& request) {
+  std::string tags;
+  for (const std::string_view tag : HeaderItems(request, "If-Match")) {
+    AppendText(tag, tags);
+  }
+  const JsonParse json = ParseJson(request.body(), JsonNumbers::kExact);
+  const std::string body = json.ok() ? CanonicalJson(*json.value) : std::string(request.body());
+  return engine::ToHex(HashOf({request.query(), tags, body}));
+}
+
+Response WithContentHash(Response response, std::string hash) {
+  response.With(std::string(kContentHashHeader), std::move(hash));
+  return response;
+}
+
+std::optional<std::string> TakeContentHash(Response& response) {
+  if (response.headers.empty() || response.headers.back().name != kContentHashHeader) {
+    return std::nullopt;
+  }
+  std::string hash = std::move(response.headers.back().value);
+  response.headers.pop_back();
+  return hash;
 }
 
 std::string EncodeAnswer(const Response& response) {

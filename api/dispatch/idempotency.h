@@ -31,6 +31,15 @@ inline constexpr std::size_t kMaxIdempotencyKeyBytes = 255;
 absl::StatusOr<std::optional<engine::RetryKey>> RetryKeyOf(const Request& request,
                                                            const Caller& caller);
 
+// Returns a hash of the request that does not depend on how its JSON body is written.
+std::string ContentHashOf(const Request& request);
+
+// Keeps that hash among the headers of an answer. RetryKey::request stays a hash of the bytes, so
+// that older replicas recognise retries of our requests and we recognise retries of theirs.
+Response WithContentHash(Response response, std::string hash);
+// Removes the hash from a kept answer and returns it. Older answers have none.
+std::optional<std::string> TakeContentHash(Response& response);
+
 // An answer as it is kept: status, content type, headers, body.
 std::string EncodeAnswer(const Response& response);
 // Fails with kDataLoss when the bytes are no answer.

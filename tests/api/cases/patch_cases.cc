@@ -120,5 +120,16 @@ TEST_P(PatchCases, ANumberKeepsItsValueOrIsRefused) {
   EXPECT_EQ(Call("PUT", channel + "/statuses", report).status, 400);
 }
 
+TEST_P(PatchCases, ReorderedJsonIsTheSameIdempotentRequest) {
+  const std::string channel = Text(MakeChannel(FreshName("id-")), "href");
+  const Headers key = {{"Idempotency-Key", "k"}};
+  const Answer first = Call("PATCH", channel, R"({"spec":{"b":[1,2],"a":1},"labels":{}})", key);
+  const Answer again = Call("PATCH", channel, R"({"labels": {}, "spec": {"a":1,"b":[1,2]}})", key);
+  EXPECT_EQ(again.Header("idempotent-replayed"), "true");
+  EXPECT_EQ(again.Header("x-halo-request-hash"), "");
+  EXPECT_EQ(again.body, first.body);
+  EXPECT_EQ(Call("PATCH", channel, R"({"spec":{"b":[2,1],"a":1},"labels":{}})", key).status, 422);
+}
+
 }  // namespace
 }  // namespace cases

@@ -4,9 +4,12 @@
 #include <latch>
 #include <stdexcept>
 
+#include "api/dispatch/idempotency.h"
 #include "api/http/problem.h"
+#include "engine/base/bytes.h"
 #include "engine/base/reason.h"
 #include "projections/kill_list.h"
+#include "schemas/codec.h"
 #include "tests/api/dispatch/hooked_engine.h"
 #include "tests/api/dispatch/operators.h"
 #include "tests/api/dispatch/test_routes.h"
@@ -247,6 +250,30 @@ TEST_F(DispatcherTest, AnotherBodyUnderAKeyIsRefused) {
   const Response error = Ask("POST", kControl, {kAdmin, key}, "y");
   EXPECT_EQ(error.status, 422);
   EXPECT_THAT(error.body, HasSubstr(R"({"error":)"));
+}
+
+TEST_F(DispatcherTest, AnAnswerWithoutAContentHashMatchesTheSameBytes) {
+  const HeaderField header = {"Idempotency-Key", "k-1"};
+  const std::string body = R"({"b":1, "a":2})";
+  ASSERT_OK_AND_ASSIGN(
+      const auto key,
+      RetryKeyOf(*dispatch_test::MakeRequest("POST", kResource, {header}, body), {"ops", true}));
+  EXPECT_EQ(engine::ToHex(key->request),
+            "8d138990805366d37a793c7c9bb935d22c3e7277dff1f9ce2cb318b5a9176c2e");
+  {
+    ASSERT_OK_AND_ASSIGN(const auto transaction, engine_.journal().Begin(support::Soon()));
+    ASSERT_OK_AND_ASSIGN(const auto state, transaction->Read({.answers = {key->key}}));
+    const std::string payload =
+        schemas::EncodeBody(schemas::Tag{999}, "x", schemas::Skippable::kYes);
+    const auto rows =
+        support::RowBuilder(state).Add(schemas::kKillSwitchStream, "", payload).rows();
+    const std::string answer = EncodeAnswer(TextResponse(200, "kept"));
+    ASSERT_OK(
+        transaction->Append(rows, {{key->key, key->request, answer, rows[0].tx, rows[0].at}}));
+    ASSERT_OK(transaction->Commit(support::Soon()).why);
+  }
+  EXPECT_EQ(Ask("POST", kResource, {kAdmin, header}, body).body, "kept");
+  EXPECT_EQ(Ask("POST", kResource, {kAdmin, header}, "{}").status, 422);
 }
 
 TEST_F(DispatcherTest, AKeyIsItsCallersOwn) {
