@@ -194,5 +194,21 @@ TEST_F(WatchTest, IdleOnesAskTheStoreNothing) {
   EXPECT_THAT(metrics->body, HasSubstr("halo_watch_reads_total 0\n"));
 }
 
+TEST_F(WatchTest, BlanksInParametersAreDropped) {
+  const auto server = StartServer();
+  for (const char* query : {"?cursor=", "?streams=resources,+killswitch,", "?streams="}) {
+    RawClient client(server->address());
+    EXPECT_EQ(Open(client, query).status, 200) << query;
+  }
+}
+
+TEST_F(WatchTest, NoParameterIsIgnoredSilently) {
+  const auto server = StartServer();
+  RawClient misspelt(server->address());
+  EXPECT_EQ(Open(misspelt, "?stream=killswitch").Header("X-Halo-Ignored-Parameters"), "stream");
+  RawClient repeated(server->address());
+  EXPECT_EQ(Open(repeated, "?streams=resources&streams=killswitch", "").status, 401);
+}
+
 }  // namespace
 }  // namespace api
