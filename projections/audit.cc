@@ -32,6 +32,11 @@ absl::Status AuditTrail::Save(const engine::StatePartSink& sink) const {
   engine::AppendU64(total_, head);
   head += head_;
   RETURN_IF_ERROR(sink(head));
+  // Load indexes the recent entries again, so blocks of only those are not saved.
+  for (std::uint64_t first = 1; first + recent_.size() <= total_;
+       first += AuditIndex::kBlockEntries) {
+    RETURN_IF_ERROR(sink(index_->SaveBlock(first, total_)));
+  }
   for (const RecentEntry& entry : recent_) {
     std::string part;
     engine::AppendU64(engine::Raw(entry.seq), part);
@@ -41,8 +46,8 @@ absl::Status AuditTrail::Save(const engine::StatePartSink& sink) const {
   return absl::OkStatus();
 }
 
-absl::Status AuditProjection::Verify(const engine::Record& record) const {
-  const absl::StatusOr<engine::AuditEntry> entry = engine::DecodeAuditEntry(record.payload.view());
+absl::StatusOr<engine::AuditEntry> AuditProjection::Verify(const engine::Record& record) const {
+  absl::StatusOr<engine::AuditEntry> entry = engine::DecodeAuditEntry(record.payload.view());
   if (!entry.ok()) {
     const auto message = entry.status().message();
     return Broken(record, std::string_view(message.data(), message.size()));
@@ -53,13 +58,14 @@ absl::Status AuditProjection::Verify(const engine::Record& record) const {
   if (!GUARD("audit.prev", entry->prev == head_)) {
     return Broken(record, "its prev is not the hash of the entry before");
   }
-  return absl::OkStatus();
+  return entry;
 }
 
 absl::Status AuditProjection::Apply(const engine::Record& record) {
-  RETURN_IF_ERROR(Verify(record));
+  ASSIGN_OR_RETURN(const engine::AuditEntry entry, Verify(record));
   head_ = engine::AuditHash(record.payload.view());
   total_ = engine::Raw(record.position);
+  index_->Add(entry, head_);
   Remember(record.position, record.payload);
   return absl::OkStatus();
 }
@@ -82,7 +88,7 @@ absl::Status AuditProjection::Load(std::string_view part) {
     return absl::DataLossError("a part of a saved audit trail is cut off");
   }
   if (loading_) {
-    return LoadEntry(part);
+    return engine::ReadU64(part) == 0 ? index_->LoadBlock(part, total_) : LoadEntry(part);
   }
   total_ = engine::ReadU64(part);
   head_ = part.substr(sizeof(std::uint64_t));
@@ -102,6 +108,8 @@ absl::Status AuditProjection::LoadEntry(std::string_view part) {
     return absl::DataLossError(
         absl::StrFormat("the saved audit entry %d is not one of the chain", engine::Raw(seq)));
   }
+  ASSIGN_OR_RETURN(const engine::AuditEntry entry, engine::DecodeAuditEntry(payload.view()));
+  index_->Add(entry, engine::AuditHash(payload.view()));
   Remember(seq, payload);
   return absl::OkStatus();
 }
@@ -110,6 +118,7 @@ void AuditProjection::Reset() {
   total_ = 0;
   head_.clear();
   recent_.Clear();
+  index_ = std::make_shared<AuditIndex>();
   oldest_ = engine::Position::kBeforeFirst;
   recent_bytes_ = 0;
   loading_ = false;
@@ -120,6 +129,7 @@ std::shared_ptr<const engine::ProjectionImage> AuditProjection::Publish() {
   trail->total_ = total_;
   trail->head_ = head_;
   trail->recent_ = recent_.Snapshot();
+  trail->index_ = index_;
   return trail;
 }
 

@@ -2,8 +2,8 @@
 //
 // An entry that does not fit stops the stream with kDataLoss and a message that names its `seq`,
 // so everything that was folded is verified. In memory there are only the head of the chain, the
-// number of entries and the newest payloads; older ones are read from the journal. Rules of the
-// chain: docs/formats/audit.md.
+// number of entries, an index and the newest payloads; older ones are read from the journal. Rules
+// of the chain: docs/formats/audit.md.
 
 #pragma once
 
@@ -16,6 +16,7 @@
 #include "engine/audit_chain.h"
 #include "engine/projection.h"
 #include "engine/view.h"
+#include "projections/audit_index.h"
 #include "projections/persistent_tree.h"
 #include "schemas/streams.h"
 
@@ -46,6 +47,8 @@ class AuditTrail final : public engine::ProjectionImage {
   const std::string& head() const { return head_; }
   // The newest entries, oldest first, without a gap up to the head.
   const Entries& recent() const { return recent_; }
+  // Newer images share the index, so it may have entries beyond total(). Readers fill its gaps.
+  AuditIndex& index() const { return *index_; }
 
   std::uint64_t StateDigest() const override;
   absl::Status Save(const engine::StatePartSink& sink) const override;
@@ -56,6 +59,7 @@ class AuditTrail final : public engine::ProjectionImage {
   std::uint64_t total_ = 0;
   std::string head_;
   Entries recent_;
+  std::shared_ptr<AuditIndex> index_;
 };
 
 struct AuditLimits {
@@ -76,7 +80,7 @@ class AuditProjection final : public engine::Projection {
   void Reset() override;
 
  private:
-  absl::Status Verify(const engine::Record& record) const;
+  absl::StatusOr<engine::AuditEntry> Verify(const engine::Record& record) const;
   absl::Status LoadEntry(std::string_view part);
   void Remember(engine::Position seq, engine::Payload payload);
 
@@ -86,6 +90,7 @@ class AuditProjection final : public engine::Projection {
   PersistentTree<RecentEntry, RecentLess> recent_;
   engine::Position oldest_ = engine::Position::kBeforeFirst;  // Of `recent_`.
   std::size_t recent_bytes_ = 0;
+  std::shared_ptr<AuditIndex> index_ = std::make_shared<AuditIndex>();
   bool loading_ = false;  // The first part of a saved state was taken.
 };
 

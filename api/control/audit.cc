@@ -66,11 +66,12 @@ void ListAudit(Dispatcher& dispatcher, Call parked, Responder waiting) {
 }  // namespace
 
 void AddAuditRoute(Dispatcher& dispatcher) {
-  dispatcher.Handle(Access::kAdmin, Method::kGet, "/api/v1/audit",
-                    [&dispatcher](Call call, Responder responder) {
-                      ListAudit(dispatcher, std::move(call), std::move(responder));
-                    },
-                    {.single = {"limit", "since", "actor", "action", "freshness"}});
+  dispatcher.Handle(
+      Access::kAdmin, Method::kGet, "/api/v1/audit",
+      [&dispatcher](Call call, Responder responder) {
+        ListAudit(dispatcher, std::move(call), std::move(responder));
+      },
+      {.single = {"limit", "since", "until", "actor", "action", "target", "freshness"}});
 }
 
 }  // namespace api

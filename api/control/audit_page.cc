@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <map>
+#include <span>
 #include <utility>
 
 #include <absl/strings/str_format.h>
@@ -60,6 +61,12 @@ class ChainReader {
       entries.push_back({engine::Raw((*entry).seq), (*entry).payload});
     }
     return entries;
+  }
+
+  // Frees what was kept to check the links between entries of different reads.
+  void ForgetLinks() {
+    hashes_.clear();
+    prevs_.clear();
   }
 
  private:
@@ -126,86 +133,154 @@ class ChainReader {
   std::map<std::uint64_t, std::string> prevs_;
 };
 
-bool Matches(const AuditQuery& query, const Entry& entry) {
-  if (!query.actor && !query.action) {
-    return true;
-  }
-  const auto decoded = engine::DecodeAuditEntry(entry.payload.view());
-  return decoded.ok() && (!query.actor || decoded->what.actor == *query.actor) &&
-         (!query.action || decoded->what.action == *query.action);
-}
+// Fills a page, visiting the blocks of the index forwards from `since` or backwards from the end.
+class AuditSearch {
+ public:
+  AuditSearch(const AuditQuery& query, const projections::AuditTrail& trail,
+              engine::Journal& journal, engine::Deadline deadline, AuditPage& page)
+      : query_(query), trail_(trail), reader_(trail, journal, deadline), page_(page) {}
 
-// The last entry at or before `time`; 0 when there is none. Times never fall.
-absl::StatusOr<std::uint64_t> LastAt(engine::Timestamp time, std::uint64_t total,
-                                     ChainReader& reader) {
-  std::uint64_t before = 0;
-  std::uint64_t after = total + 1;
-  while (before + 1 < after) {
-    const std::uint64_t middle = before + (after - before) / 2;
-    ASSIGN_OR_RETURN(const Entries one, reader.Read(middle, middle));
-    ASSIGN_OR_RETURN(const engine::AuditEntry entry,
-                     engine::DecodeAuditEntry(one.front().payload.view()));
-    (entry.time > time ? after : before) = middle;
-  }
-  return before;
-}
-
-absl::Status ReadForward(const AuditQuery& query, std::uint64_t since, ChainReader& reader,
-                         AuditPage& page) {
-  page.next = since;
-  if (since >= page.total) {
-    return absl::OkStatus();  // Also the greatest number, which has no successor.
-  }
-  for (std::uint64_t first = since + 1; first <= page.total; first += kChunk) {
-    ASSIGN_OR_RETURN(const Entries entries,
-                     reader.Read(first, std::min(first + kChunk - 1, page.total)));
-    for (const Entry& entry : entries) {
-      if (!Matches(query, entry)) {
-        continue;
-      }
-      page.entries.push_back(entry.payload);
-      page.next = entry.seq;
-      if (page.entries.size() == query.limit) {
-        return absl::OkStatus();
+  // Adds entries in the order in which it finds them.
+  absl::Status Run() {
+    ASSIGN_OR_RETURN(std::uint64_t after, SeqOf(query_.since.value_or(std::uint64_t{0})));
+    page_.next = after;
+    ASSIGN_OR_RETURN(std::uint64_t last, SeqOf(query_.until.value_or(trail_.total())));
+    last = std::min(last, trail_.total());
+    while (after < last && Room() > 0) {
+      if (query_.since) {
+        const std::uint64_t end =
+            std::min(last, Index::BlockStart(after + 1) + Index::kBlockEntries - 1);
+        RETURN_IF_ERROR(SearchBlock(after + 1, end));
+        after = end;
+      } else {
+        RETURN_IF_ERROR(SearchBlock(Index::BlockStart(last), last));
+        last = Index::BlockStart(last) - 1;
       }
     }
+    return absl::OkStatus();
+  }
+
+ private:
+  using Index = projections::AuditIndex;
+  // Reading this many unwanted entries costs less than another query.
+  static constexpr std::uint64_t kMaxGap = 8;
+
+  std::size_t Room() const { return query_.limit - page_.entries.size(); }
+
+  absl::StatusOr<std::uint64_t> SeqOf(const AuditPoint& point) {
+    if (const auto* seq = std::get_if<std::uint64_t>(&point)) {
+      return *seq;
+    }
+    const auto time = std::get<engine::Timestamp>(point);
+    std::uint64_t before = std::min(trail_.index().SeqAt(time), trail_.total());
+    // Entries that the index lacks are from releases whose times never fell: bisect those.
+    std::uint64_t after = trail_.index().Has(before + 1) ? before + 1 : trail_.total() + 1;
+    while (before + 1 < after) {
+      const std::uint64_t middle = before + (after - before) / 2;
+      ASSIGN_OR_RETURN(const Entries one, reader_.Read(middle, middle));
+      ASSIGN_OR_RETURN(const engine::AuditEntry entry,
+                       engine::DecodeAuditEntry(one.front().payload.view()));
+      (entry.time > time ? after : before) = middle;
+    }
+    return before;
+  }
+
+  absl::Status SearchBlock(std::uint64_t first, std::uint64_t last) {
+    if (query_.empty()) {
+      const std::uint64_t more = std::min<std::uint64_t>(last - first, Room() - 1);
+      return query_.since ? Take(first, first + more) : Take(last - more, last);
+    }
+    RETURN_IF_ERROR(CompleteIndex(last));
+    std::vector<std::uint64_t> seqs = trail_.index().Candidates(query_, first, last);
+    if (!query_.since) {
+      std::ranges::reverse(seqs);
+    }
+    const auto are_near = [](std::uint64_t a, std::uint64_t b) {
+      return std::max(a, b) - std::min(a, b) <= kMaxGap;
+    };
+    for (std::span<const std::uint64_t> rest = seqs; !rest.empty() && Room() > 0;) {
+      std::size_t run = 1;
+      while (run < std::min(rest.size(), Room()) && are_near(rest[run - 1], rest[run])) {
+        ++run;
+      }
+      RETURN_IF_ERROR(Take(std::min(rest[0], rest[run - 1]), std::max(rest[0], rest[run - 1])));
+      rest = rest.subspan(run);
+    }
+    return absl::OkStatus();
+  }
+
+  // Also reads the entry after `last`, whose `prev` vouches for it, but does not return that one.
+  absl::StatusOr<Entries> ReadLinked(std::uint64_t first, std::uint64_t last) {
+    ASSIGN_OR_RETURN(Entries entries, reader_.Read(first, std::min(last + 1, trail_.total())));
+    entries.resize(last - first + 1);
+    return entries;
+  }
+
+  // Indexes the block of `last` up to it, if the snapshot that we started from had no index.
+  absl::Status CompleteIndex(std::uint64_t last) {
+    if (trail_.index().Has(last)) {
+      return absl::OkStatus();
+    }
+    reader_.ForgetLinks();
+    ASSIGN_OR_RETURN(const Entries entries, ReadLinked(Index::BlockStart(last), last));
+    for (const Entry& entry : entries) {
+      ASSIGN_OR_RETURN(const auto decoded, engine::DecodeAuditEntry(entry.payload.view()));
+      trail_.index().Add(decoded, engine::AuditHash(entry.payload.view()));
+    }
+    return absl::OkStatus();
+  }
+
+  // Adds the matching entries of a range. REQUIRES: the page has room for them.
+  absl::Status Take(std::uint64_t first, std::uint64_t last) {
+    ASSIGN_OR_RETURN(Entries entries,
+                     query_.empty() ? ReadLinked(first, last) : reader_.Read(first, last));
+    if (!query_.since) {
+      std::ranges::reverse(entries);
+    }
+    for (const Entry& entry : entries) {
+      ASSIGN_OR_RETURN(const bool matches, Matches(entry));
+      if (matches) {
+        page_.entries.push_back(entry.payload);
+        page_.next = std::max(page_.next, entry.seq);
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<bool> Matches(const Entry& entry) const {
+    if (query_.empty()) {
+      return true;
+    }
+    const std::string hash = engine::AuditHash(entry.payload.view());
+    if (!GUARD("audit.index-hash", trail_.index().HasHash(entry.seq, hash))) {
+      return absl::DataLossError(
+          absl::StrFormat("seq %d: the entry has changed since it was verified", entry.seq));
+    }
+    ASSIGN_OR_RETURN(const auto decoded, engine::DecodeAuditEntry(entry.payload.view()));
+    return query_.Matches(decoded.what);
+  }
+
+  const AuditQuery& query_;
+  const projections::AuditTrail& trail_;
+  ChainReader reader_;
+  AuditPage& page_;
+};
+
+absl::Status ReadAuditPoint(const Request& request, std::string_view name,
+                            std::optional<AuditPoint>& point) {
+  const auto text = QueryValue(request, name);
+  if (!text) {
+    return absl::OkStatus();
+  }
+  if (const auto seq = ParseNumber(*text)) {
+    point = *seq;
+  } else if (const auto time = engine::ParseTimestamp(*text)) {
+    point = *time;
+  } else {
+    return absl::InvalidArgumentError(
+        absl::StrFormat("%s must be a seq or an RFC 3339 time", name));
   }
   return absl::OkStatus();
-}
-
-absl::Status ReadNewest(const AuditQuery& query, ChainReader& reader, AuditPage& page) {
-  absl::Status read;
-  std::uint64_t last = page.total;
-  while (last > 0 && page.entries.size() < query.limit) {
-    const std::uint64_t want = query.actor || query.action ? kChunk : query.limit;
-    const std::uint64_t first = last > want ? last - want + 1 : 1;
-    auto entries = reader.Read(first, last);
-    if (!entries.ok()) {
-      read = entries.status();
-      break;
-    }
-    for (auto entry = entries->rbegin(); entry != entries->rend(); ++entry) {
-      if (page.entries.size() < query.limit && Matches(query, *entry)) {
-        page.next = std::max(page.next, entry->seq);
-        page.entries.push_back(entry->payload);
-      }
-    }
-    last = first - 1;
-  }
-  std::ranges::reverse(page.entries);
-  return read;
-}
-
-absl::Status ReadEntries(const AuditQuery& query, ChainReader& reader, AuditPage& page) {
-  if (!query.since) {
-    return ReadNewest(query, reader, page);
-  }
-  if (const auto* seq = std::get_if<std::uint64_t>(&*query.since)) {
-    return ReadForward(query, *seq, reader, page);
-  }
-  ASSIGN_OR_RETURN(const std::uint64_t since,
-                   LastAt(std::get<engine::Timestamp>(*query.since), page.total, reader));
-  return ReadForward(query, since, reader, page);
 }
 
 }  // namespace
@@ -219,24 +294,11 @@ absl::StatusOr<AuditQuery> ParseAuditQuery(const Request& request) {
     }
     query.limit = *number;
   }
-  if (const auto since = QueryValue(request, "since")) {
-    const auto seq = ParseNumber(*since);
-    const auto time = engine::ParseTimestamp(*since);
-    if (!seq && !time) {
-      return absl::InvalidArgumentError("since must be a seq or an RFC 3339 time");
-    }
-    if (seq) {
-      query.since = *seq;
-    } else {
-      query.since = *time;
-    }
-  }
-  const auto exact = [&request](std::string_view name) -> std::optional<std::string> {
-    const auto value = QueryValue(request, name);
-    return value && !value->empty() ? std::optional<std::string>(*value) : std::nullopt;
-  };
-  query.actor = exact("actor");
-  query.action = exact("action");
+  RETURN_IF_ERROR(ReadAuditPoint(request, "since", query.since));
+  RETURN_IF_ERROR(ReadAuditPoint(request, "until", query.until));
+  query.actor = QueryValue(request, "actor");
+  query.action = QueryValue(request, "action");
+  query.target = QueryValue(request, "target");
   return query;
 }
 
@@ -251,8 +313,10 @@ absl::StatusOr<AuditPage> ReadAuditPage(const AuditQuery& query, const engine::S
         absl::StrFormat("seq %d: %s", engine::Raw(engine::Next(audit.position)),
                         std::string(audit.health.message().data(), audit.health.message().size()));
   }
-  ChainReader reader(trail, journal, deadline);
-  const absl::Status read = ReadEntries(query, reader, page);
+  const absl::Status read = AuditSearch(query, trail, journal, deadline, page).Run();
+  if (!query.since) {
+    std::ranges::reverse(page.entries);
+  }
   if (!absl::IsDataLoss(read)) {
     RETURN_IF_ERROR(read);
   } else if (page.verify_error.empty() || !page.entries.empty()) {

@@ -2,7 +2,8 @@
 //
 // The newest entries are in memory, verified when they were folded. Older ones are read from the
 // journal and checked again on the way: each must be an entry, carry its own position, and be the
-// one that its successor names.
+// one that its successor names. A filter reads only the entries that the index suggests, and checks
+// them against the hashes that the index keeps.
 
 #pragma once
 
@@ -20,15 +21,17 @@
 #include "engine/base/payload.h"
 #include "engine/journal.h"
 #include "engine/view.h"
+#include "projections/audit_index.h"
 
 namespace api {
 
-struct AuditQuery {
+// A place in the chain: a `seq`, or where the chain stood at a time.
+using AuditPoint = std::variant<std::uint64_t, engine::Timestamp>;
+
+struct AuditQuery : projections::AuditFilter {
   std::size_t limit = 100;
-  // Entries after this one, or after this time. Neither: the newest.
-  std::optional<std::variant<std::uint64_t, engine::Timestamp>> since;
-  std::optional<std::string> actor;
-  std::optional<std::string> action;
+  std::optional<AuditPoint> since;  // The oldest entries after it. Absent: the newest ones.
+  std::optional<AuditPoint> until;  // No entries after it.
 };
 
 // Fails with kInvalidArgument and a text for the client.

@@ -18,7 +18,7 @@ std::vector<std::string> SingleValuedTargets(const std::string& channel) {
       {channel, {"freshness", "as_of"}},
       {channel + "/statuses", {"page", "size"}},
       {channel + "/history", {"limit", "cursor"}},
-      {"/api/v1/audit", {"limit", "since", "actor", "action", "freshness"}},
+      {"/api/v1/audit", {"limit", "since", "until", "actor", "action", "target", "freshness"}},
       {"/api/v1/streams", {"freshness"}},
       {"/api/v1/streams/resources/records", {"from", "limit"}}};
   std::vector<std::string> targets;

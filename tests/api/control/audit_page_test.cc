@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "engine/audit_chain.h"
+#include "engine/base/bytes.h"
 #include "engine/memory/memory.h"
 #include "projections/audit.h"
 #include "tests/api/dispatch/hooked_engine.h"
@@ -221,6 +222,112 @@ TEST(AuditQueryTest, BoundsAndForms) {
   EXPECT_EQ(std::get<std::uint64_t>(*some.since), 0u);
   EXPECT_EQ(some.actor, "a");
   EXPECT_FALSE(some.action.has_value());
+}
+
+TEST_F(AuditPageTest, TargetAndUntilFilter) {
+  EXPECT_THAT(Seqs(Read("target=y")), ElementsAre());
+  EXPECT_THAT(Seqs(Read("target=x&until=7&limit=2")), ElementsAre(6, 7));
+  EXPECT_THAT(Seqs(Read("since=2&until=1970-01-01T00:04:00Z")), ElementsAre(3, 4));
+  EXPECT_THAT(Seqs(Read("until=99&limit=1")), ElementsAre(20));
+  EXPECT_THAT(Seqs(Read("since=5&until=4")), ElementsAre());
+  EXPECT_FALSE(ParseAuditQuery(*MakeRequest("GET", "/api/v1/audit?until=x")).ok());
+}
+
+TEST_F(AuditPageTest, AFilterNoticesAForgedEntry) {
+  journal_.forged = 1;
+  journal_.payload = PayloadOf(1, "", "forged");
+  EXPECT_THAT(Read("actor=bob&since=0&limit=1").verify_error, HasSubstr("seq 1:"));
+}
+
+// Three blocks of the index. Entry `seq` has the target `t<seq % 1024>`.
+class LongAuditTest : public AuditPageTest {
+ protected:
+  void SetUp() override {
+    auto transaction = *journal_.Begin(support::Soon());
+    support::RowBuilder rows(*transaction->Read({}));
+    std::string prev;
+    for (std::uint64_t seq = 1; seq <= 2500; ++seq) {
+      const std::string payload = PayloadOf(seq, prev, "t" + std::to_string(seq % 1024));
+      rows.Add(schemas::kAuditStream, "", payload);
+      prev = engine::AuditHash(payload);
+    }
+    ASSERT_OK(transaction->Append(rows.rows(), {}));
+    ASSERT_OK(transaction->Commit(support::Soon()).why);
+    for (const engine::Record& row : rows.rows()) {
+      ASSERT_OK(projection_.Apply(row));
+    }
+  }
+
+  // Saves and loads the state. Older snapshots lack the parts that begin with a zero.
+  void Restart(bool with_index) {
+    const auto image = projection_.Publish();
+    projection_.Reset();
+    ASSERT_OK(image->Save([&](std::string_view part) {
+      return with_index || engine::ReadU64(part) != 0 ? projection_.Load(part) : absl::OkStatus();
+    }));
+    EXPECT_EQ(projection_.Publish()->StateDigest(), image->StateDigest());
+  }
+
+  std::vector<std::uint64_t> Find(const std::string& query) {
+    engine::StreamView view;
+    view.image = projection_.Publish();
+    journal_.reads = 0;
+    const auto parsed = ParseAuditQuery(*MakeRequest("GET", "/api/v1/audit?" + query));
+    const AuditPage page = ReadAuditPage(*parsed, view, journal_, support::Soon()).value();
+    EXPECT_EQ(page.verify_error, "");
+    return Seqs(page);
+  }
+
+  projections::AuditProjection projection_{{.recent_entries = 5}};
+};
+
+TEST_F(LongAuditTest, AFilterReadsOnlyWhatItFinds) {
+  for (int start = 0; start < 2; ++start) {
+    EXPECT_THAT(Find("action=none"), ElementsAre());
+    EXPECT_EQ(journal_.reads, 0);
+    EXPECT_THAT(Find("target=t1"), ElementsAre(1, 1025, 2049));
+    EXPECT_EQ(journal_.reads, 3);
+    EXPECT_THAT(Find("target=t0&since=0"), ElementsAre(1024, 2048));
+    EXPECT_THAT(Find("actor=ann&until=1027&limit=3"), ElementsAre(1020, 1023, 1026));
+    EXPECT_THAT(Find("since=1023&limit=2"), ElementsAre(1024, 1025));
+    EXPECT_THAT(Find("since=1970-01-02T00:00:00Z&limit=1"), ElementsAre(1441));
+    Restart(true);
+  }
+}
+
+TEST_F(LongAuditTest, ASnapshotWithoutAnIndexIsIndexedOnce) {
+  Restart(false);
+  EXPECT_THAT(Find("target=t1&since=0&limit=1"), ElementsAre(1));
+  Restart(true);
+  EXPECT_THAT(Find("since=1970-01-02T00:00:00Z&limit=1"), ElementsAre(1441));
+  EXPECT_THAT(Find("target=t1"), ElementsAre(1, 1025, 2049));
+  Restart(true);
+  EXPECT_THAT(Find("action=none"), ElementsAre());
+  EXPECT_EQ(journal_.reads, 0);
+}
+
+TEST(AuditIndexTest, OneWrongTimeDoesNotMisplaceTheOthers) {
+  for (const std::int64_t wrong : {-1000, 1000}) {
+    projections::AuditIndex index;
+    engine::AuditEntry entry;
+    for (const std::int64_t time : std::vector<std::int64_t>{10, 20, wrong, 40, 50}) {
+      entry.seq = engine::Next(entry.seq);
+      entry.time = {time};
+      index.Add(entry, "00");
+    }
+    EXPECT_EQ(index.SeqAt({15}), 1U);
+    EXPECT_EQ(index.SeqAt({45}), 4U);
+    EXPECT_EQ(index.SeqAt({2000}), 5U);
+  }
+}
+
+TEST(AuditIndexTest, ADamagedBlockIsRefused) {
+  projections::AuditIndex index;
+  const std::string head = index.SaveBlock(1, 1);
+  for (const std::string& part :
+       {head.substr(1), head + std::string(56, 'x'), index.SaveBlock(1025, 1)}) {
+    EXPECT_THAT(index.LoadBlock(part, 1), StatusIs(absl::StatusCode::kDataLoss));
+  }
 }
 
 }  // namespace

@@ -1,0 +1,171 @@
+#include "projections/audit_index.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "engine/base/bytes.h"
+#include "engine/base/checksum.h"
+
+namespace projections {
+namespace {
+
+// docs/formats/snapshot.md has the layout.
+constexpr std::size_t kIndexHeadBytes = 16;
+constexpr std::size_t kIndexEntryBytes = 28;
+
+std::uint32_t AuditValueHash(std::string_view value) {
+  return static_cast<std::uint32_t>(engine::Checksum64(value));
+}
+
+std::uint64_t AuditHashPrefix(std::string_view hash) {
+  const std::string_view digits = hash.substr(0, 16);
+  std::uint64_t prefix = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), prefix, 16);
+  return prefix;
+}
+
+}  // namespace
+
+bool AuditFilter::Matches(const engine::AuditDraft& entry) const {
+  return (!actor || entry.actor == *actor) && (!action || entry.action == *action) &&
+         (!target || entry.target == *target);
+}
+
+void AuditIndex::Add(const engine::AuditEntry& entry, std::string_view hash) {
+  const Keys keys{.time = entry.time,
+                  .hash = AuditHashPrefix(hash),
+                  .values = {AuditValueHash(entry.what.actor), AuditValueHash(entry.what.action),
+                             AuditValueHash(entry.what.target)}};
+  engine::MutexLock lock(mutex_);
+  Append(engine::Raw(entry.seq), keys);
+}
+
+void AuditIndex::Append(std::uint64_t seq, const Keys& keys) {
+  const std::uint64_t first = BlockStart(seq);
+  const auto found = seq == first ? blocks_.insert({first, Block()}).first : blocks_.find(first);
+  if (found == blocks_.end() || first + found->second.entries.size() != seq) {
+    return;
+  }
+  Block& block = found->second;
+  block.entries.reserve(kBlockEntries);
+  block.entries.push_back(keys);
+  block.earliest = seq == first ? keys.time : std::min(block.earliest, keys.time);
+  if (keys.time >= block.entries[block.latest].time) {
+    block.latest = seq - first;
+  }
+  for (const std::uint32_t value : keys.values) {
+    block.values.set(value % block.values.size()).set((value >> 16) % block.values.size());
+  }
+}
+
+const AuditIndex::Keys* AuditIndex::Find(std::uint64_t seq) const {
+  const auto found = blocks_.find(BlockStart(seq));
+  if (found == blocks_.end() || seq - found->first >= found->second.entries.size()) {
+    return nullptr;
+  }
+  return &found->second.entries[seq - found->first];
+}
+
+bool AuditIndex::Has(std::uint64_t seq) const {
+  engine::MutexLock lock(mutex_);
+  return Find(seq) != nullptr;
+}
+
+bool AuditIndex::HasHash(std::uint64_t seq, std::string_view hash) const {
+  engine::MutexLock lock(mutex_);
+  const Keys* keys = Find(seq);
+  return keys != nullptr && keys->hash == AuditHashPrefix(hash);
+}
+
+std::vector<std::uint64_t> AuditIndex::Candidates(const AuditFilter& filter, std::uint64_t first,
+                                                  std::uint64_t last) const {
+  const auto hash = [](const std::optional<std::string>& value) {
+    return value ? std::optional(AuditValueHash(*value)) : std::nullopt;
+  };
+  const std::array wanted = {hash(filter.actor), hash(filter.action), hash(filter.target)};
+  const std::uint64_t start = BlockStart(first);
+  engine::MutexLock lock(mutex_);
+  const Block& block = blocks_.at(start);
+  const std::size_t bits = block.values.size();
+  for (const std::optional<std::uint32_t>& value : wanted) {
+    if (value && !(block.values[*value % bits] && block.values[(*value >> 16) % bits])) {
+      return {};
+    }
+  }
+  const auto fits = [](std::optional<std::uint32_t> want, std::uint32_t value) {
+    return !want || *want == value;
+  };
+  std::vector<std::uint64_t> found;
+  for (std::uint64_t seq = first; seq <= last; ++seq) {
+    if (std::ranges::equal(wanted, block.entries[seq - start].values, fits)) {
+      found.push_back(seq);
+    }
+  }
+  return found;
+}
+
+std::uint64_t AuditIndex::SeqAt(engine::Timestamp time) const {
+  engine::MutexLock lock(mutex_);
+  std::uint64_t seq = 0;
+  engine::Timestamp closest;
+  for (const auto& [first, block] : blocks_) {
+    if (block.earliest > time) {
+      continue;
+    }
+    const bool is_all_earlier = block.entries[block.latest].time <= time;
+    for (std::size_t i = is_all_earlier ? block.latest : 0; i < block.entries.size(); ++i) {
+      if (const engine::Timestamp at = block.entries[i].time;
+          at <= time && (seq == 0 || at >= closest)) {
+        seq = first + i;
+        closest = at;
+      }
+    }
+  }
+  for (const Keys* next = Find(seq + 1); next != nullptr && next->time <= time;
+       next = Find(seq + 1)) {
+    ++seq;
+  }
+  return seq;
+}
+
+std::string AuditIndex::SaveBlock(std::uint64_t first, std::uint64_t total) const {
+  std::vector<Keys> entries;
+  {
+    engine::MutexLock lock(mutex_);
+    if (const auto found = blocks_.find(first); found != blocks_.end()) {
+      entries = found->second.entries;
+    }
+  }
+  std::string part;
+  engine::AppendU64(0, part);
+  engine::AppendU64(first, part);
+  for (std::size_t i = 0; i < entries.size() && first + i <= total; ++i) {
+    engine::AppendU64(static_cast<std::uint64_t>(entries[i].time.micros), part);
+    engine::AppendU64(entries[i].hash, part);
+    for (const std::uint32_t value : entries[i].values) {
+      engine::AppendU32(value, part);
+    }
+  }
+  return part;
+}
+
+absl::Status AuditIndex::LoadBlock(std::string_view part, std::uint64_t total) {
+  if (part.size() % kIndexEntryBytes != kIndexHeadBytes) {
+    return absl::DataLossError("a saved block of the audit index is cut off");
+  }
+  std::uint64_t seq = engine::ReadU64(part.substr(8));
+  if (seq % kBlockEntries != 1 || seq > total ||
+      part.size() / kIndexEntryBytes > std::min(kBlockEntries, total - seq + 1)) {
+    return absl::DataLossError("a saved block of the audit index does not fit the chain");
+  }
+  engine::MutexLock lock(mutex_);
+  for (part.remove_prefix(kIndexHeadBytes); !part.empty(); part.remove_prefix(kIndexEntryBytes)) {
+    Append(seq++, {.time = {static_cast<std::int64_t>(engine::ReadU64(part))},
+                   .hash = engine::ReadU64(part.substr(8)),
+                   .values = {engine::ReadU32(part.substr(16)), engine::ReadU32(part.substr(20)),
+                              engine::ReadU32(part.substr(24))}});
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace projections

@@ -1,0 +1,90 @@
+// AuditIndex finds audit entries by actor, action, target or time without reading the journal.
+//
+// It keeps 32 bytes per entry in blocks of 1,024, and for each block a Bloom filter and a time
+// range that let a search skip it: 34 bytes per entry in all. It only grows, so all images of one
+// history share it. It is not part of the state digest.
+//
+// Older snapshots have no index. After a start from one, blocks are incomplete until a reader adds
+// their entries from the journal.
+//
+// Thread-safe; never waits for the store.
+
+#pragma once
+
+#include <array>
+#include <bitset>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/status/status.h>
+
+#include "engine/audit_chain.h"
+#include "engine/base/mutex.h"
+
+namespace projections {
+
+// An entry matches if it has every value that is set.
+struct AuditFilter {
+  std::optional<std::string> actor = {};
+  std::optional<std::string> action = {};
+  std::optional<std::string> target = {};
+
+  bool empty() const { return !actor && !action && !target; }
+  bool Matches(const engine::AuditDraft& entry) const;
+};
+
+class AuditIndex {
+ public:
+  static constexpr std::uint64_t kBlockEntries = 1024;
+
+  // Returns the first `seq` of the block that `seq` belongs to. REQUIRES: seq > 0.
+  static std::uint64_t BlockStart(std::uint64_t seq) { return seq - (seq - 1) % kBlockEntries; }
+
+  // Adds a verified entry with its AuditHash. Does nothing unless it is the next one of its block.
+  void Add(const engine::AuditEntry& entry, std::string_view hash);
+
+  // Whether this entry is indexed. If so, the earlier ones of its block are too.
+  bool Has(std::uint64_t seq) const;
+  // Whether the entry is indexed with this AuditHash, judged by its first 64 bits.
+  bool HasHash(std::uint64_t seq, std::string_view hash) const;
+
+  // Returns the entries from `first` to `last` that may match, ascending. Hashes can collide, so
+  // check each with Matches. REQUIRES: both are in one block, and Has(last).
+  std::vector<std::uint64_t> Candidates(const AuditFilter& filter, std::uint64_t first,
+                                        std::uint64_t last) const;
+
+  // Returns the `seq` at which the chain stood at `time`, or 0. A clock can be set back, so times
+  // are not sorted: this takes the indexed entry whose time is closest to `time` without being
+  // later, and moves on until the next entry is later.
+  std::uint64_t SeqAt(engine::Timestamp time) const;
+
+  // Returns a snapshot part with the block that starts at `first`, cut off after entry `total`.
+  std::string SaveBlock(std::uint64_t first, std::uint64_t total) const;
+  // Fails with kDataLoss if SaveBlock cannot have made `part` for this `total`.
+  absl::Status LoadBlock(std::string_view part, std::uint64_t total);
+
+ private:
+  struct Keys {
+    engine::Timestamp time;
+    std::uint64_t hash = 0;
+    std::array<std::uint32_t, 3> values = {};  // Hashes of actor, action and target.
+  };
+  struct Block {
+    std::vector<Keys> entries;  // Never empty.
+    std::bitset<16384> values;  // Each half of a value's hash sets one bit.
+    engine::Timestamp earliest;
+    std::size_t latest = 0;  // The last entry that has the greatest time.
+  };
+
+  void Append(std::uint64_t seq, const Keys& keys) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  const Keys* Find(std::uint64_t seq) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  mutable engine::Mutex mutex_;
+  std::map<std::uint64_t, Block> blocks_ ABSL_GUARDED_BY(mutex_);  // By their first `seq`.
+};
+
+}  // namespace projections
