@@ -16,6 +16,10 @@ void Fail(Command& command, absl::Status why) {
   command.Finish({.kind = CommandOutcome::Kind::kFailed, .why = std::move(why)});
 }
 
+Timestamp StoreClockOf(const LockedState& state) {
+  return GUARD("committer.clock", !state.clock.has_value()) ? state.now : *state.clock;
+}
+
 }  // namespace
 
 Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const LockedState& state) {
@@ -33,7 +37,7 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
     return Verdict::kDeferred;
   }
   Footprint footprint;
-  Proposal proposal = pending.command->Decide({view, state.now, footprint});
+  Proposal proposal = pending.command->Decide({view, state.now, footprint, StoreClockOf(state)});
   // A refusal rests on the view, which is committed state, only while nothing it read was changed
   // by an earlier command of this batch.
   if (!GUARD("committer.conflict", !changed_.Touch(footprint))) {
@@ -175,7 +179,7 @@ absl::Status Batch::Seal(Proposal proposal, const LockedState& state) {
                                          rows_.end());
     RecordDraft entry;
     entry.stream = audit_stream_;
-    entry.payload = SealAuditEntry(*proposal.audit, Next(tail.position), state.now,
+    entry.payload = SealAuditEntry(*proposal.audit, Next(tail.position), StoreClockOf(state),
                                    tail.last_payload.view(), covers, catalogue_);
     RETURN_IF_ERROR(AppendRow(std::move(entry), state));
   }

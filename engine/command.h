@@ -38,8 +38,11 @@ struct Proposal {
 
 struct DecideContext {
   const View& view;      // Committed state, under the lock.
-  Timestamp now;         // Will be `at` of the records.
+  Timestamp now;         // Order time, which never falls. Will be `at` of the records.
   Footprint& footprint;  // Tell it what is read and what will be changed.
+  // The store's clock. Use it for every time that is compared with a caller's: after the clock was
+  // set back, `now` lies in the future.
+  Timestamp clock = now;
 };
 
 struct CommandOutcome {

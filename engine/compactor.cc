@@ -175,7 +175,7 @@ absl::StatusOr<CompactionReport> Compactor::Run(const std::function<bool()>& go_
       continue;
     }
     const Timestamp before{
-        state.now.micros -
+        state.clock.value_or(state.now).micros -
         std::chrono::duration_cast<std::chrono::microseconds>(retention->second).count()};
     // The last row of a stream stays above the floor.
     const Position last{Raw(tail.position) - std::min<std::uint64_t>(Raw(tail.position), 1)};

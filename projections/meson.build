@@ -11,12 +11,12 @@ conditions_sources = files('conditions/redaction.cc', 'conditions/rules.cc')
 
 projections_lib = static_library('projections',
   search_files + files('all.cc', 'audit.cc', 'audit_index.cc', 'documents.cc', 'kill_list.cc',
-        'registry.cc', 'resources/create.cc', 'resources/document.cc', 'resources/drafts.cc',
-        'resources/entry.cc', 'resources/facts.cc', 'resources/force_delete.cc',
-        'resources/image.cc', 'resources/indexes.cc', 'resources/names.cc', 'resources/order.cc',
-        'resources/patch.cc', 'resources/projection.cc', 'resources/references.cc',
-        'resources/removal.cc', 'resources/remove.cc', 'resources/state.cc',
-        'resources/tenant_scope.cc', 'saved_text.cc'),
+        'point_in_time.cc', 'registry.cc', 'resources/create.cc', 'resources/document.cc',
+        'resources/drafts.cc', 'resources/entry.cc', 'resources/facts.cc',
+        'resources/force_delete.cc', 'resources/image.cc', 'resources/indexes.cc',
+        'resources/names.cc', 'resources/order.cc', 'resources/patch.cc',
+        'resources/projection.cc', 'resources/references.cc', 'resources/removal.cc',
+        'resources/remove.cc', 'resources/state.cc', 'resources/tenant_scope.cc', 'saved_text.cc'),
   conditions_sources, list_sources, statuses_sources,
   include_directories: root_inc, dependencies: [pch_dep, cel_dep, engine_dep, schemas_dep])
 projections_dep = declare_dependency(link_with: projections_lib, include_directories: root_inc,

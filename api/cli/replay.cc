@@ -15,13 +15,14 @@
 #include "engine/follower.h"
 #include "engine/snapshot.h"
 #include "projections/all.h"
+#include "projections/audit.h"
+#include "projections/point_in_time.h"
 #include "schemas/streams.h"
 
 namespace api::cli {
 namespace {
 
 using engine::Deadline;
-using engine::Record;
 using engine::StreamView;
 using engine::Tx;
 
@@ -35,18 +36,12 @@ struct Folded {
 constexpr std::uint64_t kProgressRows = 1'000'000;
 
 absl::StatusOr<Tx> LastTxUntil(engine::Journal& journal, engine::Timestamp time) {
-  Tx last{};
-  const auto take = [&](std::span<const Record> rows) {
-    for (const Record& row : rows) {
-      if (row.at <= time) {
-        last = std::max(last, row.tx);
-      }
-    }
-    return absl::OkStatus();
-  };
-  RETURN_IF_ERROR(journal.Scan({.after = FromTheStart(journal.catalogue()), .through = {}}, take,
-                               Deadline::Infinite()));
-  return last;
+  engine::Follower audit(projections::AuditProjections());
+  RETURN_IF_ERROR(audit.Replay(journal, std::nullopt, Deadline::Infinite()));
+  const engine::ViewPtr view = audit.view();
+  const auto trail = engine::ImageIn<projections::AuditTrail>(*view);
+  return projections::LastTxAt(journal, trail.ok() ? &(*trail)->index() : nullptr, time,
+                               Deadline::Infinite());
 }
 
 absl::StatusOr<std::optional<Tx>> ParseUntil(engine::Journal& journal, const std::string& until) {

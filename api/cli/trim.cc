@@ -128,7 +128,8 @@ absl::StatusOr<Position> LastOlderThan(engine::Journal& journal, const engine::S
   }
   const auto tail = std::ranges::find(state.tails, spec.id, &engine::StreamTail::stream);
   const engine::Timestamp before{
-      state.now.micros - std::chrono::duration_cast<std::chrono::microseconds>(age).count()};
+      state.clock.value_or(state.now).micros -
+      std::chrono::duration_cast<std::chrono::microseconds>(age).count()};
   Position found = tail->floor.position;
   while (Next(found) < tail->position) {
     ASSIGN_OR_RETURN(const std::vector<Record> rows,

@@ -8,6 +8,7 @@
 #include "api/dispatch/parameters.h"
 #include "api/dispatch/past.h"
 #include "engine/base/guard.h"
+#include "projections/audit.h"
 
 namespace api {
 namespace {
@@ -49,7 +50,10 @@ void Dispatcher::LookBack(Access access, std::shared_ptr<const ReadHandler> hand
   RunBlocking(
       std::move(call), std::move(responder),
       [this, point = *point, handler = std::move(handler)](const Call& past, Responder waiting) {
-        const auto view = store_.past()->ViewAt(point, past.request->deadline());
+        const engine::ViewPtr audit = store_.audit().Last();
+        const auto trail = engine::ImageIn<projections::AuditTrail>(*audit);
+        const auto view = store_.past()->ViewAt(point, past.request->deadline(),
+                                                trail.ok() ? &(*trail)->index() : nullptr);
         if (!view.ok()) {
           waiting.Answer(RefusePast(*past.request, view.status()));
           return;

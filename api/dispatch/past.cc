@@ -9,37 +9,12 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/follower.h"
+#include "projections/point_in_time.h"
 
 namespace api {
 namespace {
 
 constexpr std::size_t kKept = 2;
-
-// The last row of a stream that is not later than `time`; empty: there is none. Rows are looked at
-// one by one: a few dozen look-ups in a stream of any length.
-absl::StatusOr<std::optional<engine::Record>> LastRowAt(engine::Journal& journal,
-                                                        const engine::StreamTail& tail,
-                                                        engine::Timestamp time,
-                                                        engine::Deadline deadline) {
-  std::optional<engine::Record> found;
-  std::uint64_t first = std::max<std::uint64_t>(engine::Raw(tail.floor.position), 1);
-  std::uint64_t behind = engine::Raw(tail.position) + 1;
-  while (first < behind) {
-    const std::uint64_t middle = first + (behind - first) / 2;
-    ASSIGN_OR_RETURN(std::vector<engine::Record> rows,
-                     journal.ReadStream(tail.stream, engine::Position{middle}, 1, deadline));
-    if (rows.empty() || rows.front().position != engine::Position{middle}) {
-      return absl::OutOfRangeError("the stream was compacted meanwhile");
-    }
-    if (rows.front().at <= time) {
-      found = std::move(rows.front());
-      first = middle + 1;
-    } else {
-      behind = middle;
-    }
-  }
-  return found;
-}
 
 }  // namespace
 
@@ -55,7 +30,8 @@ std::optional<PastPoint> ParsePastPoint(std::string_view text) {
   return std::nullopt;
 }
 
-absl::StatusOr<engine::ViewPtr> Past::ViewAt(const PastPoint& point, engine::Deadline deadline) {
+absl::StatusOr<engine::ViewPtr> Past::ViewAt(const PastPoint& point, engine::Deadline deadline,
+                                             const projections::AuditIndex* audit) {
   {
     engine::MutexLock lock(mutex_);
     if (!GUARD("past.one-at-a-time", !is_folding_)) {
@@ -64,7 +40,7 @@ absl::StatusOr<engine::ViewPtr> Past::ViewAt(const PastPoint& point, engine::Dea
     is_folding_ = true;
   }
   absl::StatusOr<engine::ViewPtr> view = nullptr;
-  if (const absl::StatusOr<engine::Tx> tx = Resolve(point, deadline); tx.ok()) {
+  if (const absl::StatusOr<engine::Tx> tx = Resolve(point, deadline, audit); tx.ok()) {
     view = Fold(*tx, deadline);
   } else {
     view = tx.status();
@@ -74,7 +50,8 @@ absl::StatusOr<engine::ViewPtr> Past::ViewAt(const PastPoint& point, engine::Dea
   return view;
 }
 
-absl::StatusOr<engine::Tx> Past::Resolve(const PastPoint& point, engine::Deadline deadline) {
+absl::StatusOr<engine::Tx> Past::Resolve(const PastPoint& point, engine::Deadline deadline,
+                                         const projections::AuditIndex* audit) {
   ASSIGN_OR_RETURN(const std::vector<engine::StreamTail> tails, journal_.Tails(deadline));
   engine::Tx last = engine::Tx::kBeforeFirst;
   engine::Timestamp newest;
@@ -92,21 +69,7 @@ absl::StatusOr<engine::Tx> Past::Resolve(const PastPoint& point, engine::Deadlin
   if (time > std::max(newest, engine::SystemClock().Now())) {
     return absl::InvalidArgumentError("that time has not come");
   }
-  return time >= newest ? absl::StatusOr<engine::Tx>(last) : LastTxAt(time, tails, deadline);
-}
-
-absl::StatusOr<engine::Tx> Past::LastTxAt(engine::Timestamp time,
-                                          const std::vector<engine::StreamTail>& tails,
-                                          engine::Deadline deadline) {
-  engine::Tx last = engine::Tx::kBeforeFirst;
-  for (const auto& projection : projections_()) {
-    const auto tail = std::ranges::find(tails, projection->stream(), &engine::StreamTail::stream);
-    ASSIGN_OR_RETURN(const auto row, LastRowAt(journal_, *tail, time, deadline));
-    if (row) {
-      last = std::max(last, row->tx);
-    }
-  }
-  return last;
+  return projections::LastTxAt(journal_, audit, time, deadline);
 }
 
 engine::ViewPtr Past::FindKept(engine::Tx tx) const {

@@ -22,6 +22,10 @@
 #include "engine/projection.h"
 #include "engine/view.h"
 
+namespace projections {
+class AuditIndex;
+}  // namespace projections
+
 namespace api {
 
 // A point of the journal: the state after that transaction, or after the last one that is not
@@ -42,7 +46,9 @@ class Past {
   // Fails with kResourceExhausted while another point is being folded, with kOutOfRange where
   // compaction has taken what was true then, with kInvalidArgument for a point that has not come
   // yet, with kDataLoss where a stream is damaged, and as Journal::Scan does.
-  absl::StatusOr<engine::ViewPtr> ViewAt(const PastPoint& point, engine::Deadline deadline);
+  // `audit` helps to place a time: see projections/point_in_time.h.
+  absl::StatusOr<engine::ViewPtr> ViewAt(const PastPoint& point, engine::Deadline deadline,
+                                         const projections::AuditIndex* audit = nullptr);
 
  private:
   struct Kept {
@@ -50,10 +56,8 @@ class Past {
     engine::ViewPtr view;
   };
 
-  absl::StatusOr<engine::Tx> Resolve(const PastPoint& point, engine::Deadline deadline);
-  absl::StatusOr<engine::Tx> LastTxAt(engine::Timestamp time,
-                                      const std::vector<engine::StreamTail>& tails,
-                                      engine::Deadline deadline);
+  absl::StatusOr<engine::Tx> Resolve(const PastPoint& point, engine::Deadline deadline,
+                                     const projections::AuditIndex* audit);
   absl::StatusOr<engine::ViewPtr> Fold(engine::Tx tx, engine::Deadline deadline);
   engine::ViewPtr FindKept(engine::Tx tx) const;
 

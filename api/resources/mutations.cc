@@ -53,7 +53,7 @@ class ResourceMutation final : public Mutation {
     if (!stopped_.ok()) {
       return {};
     }
-    judgement_ = judge_({registry_, **image, **statuses, context.now, context.footprint});
+    judgement_ = judge_({registry_, **image, **statuses, context.clock, context.footprint});
     engine::Proposal proposal = std::move(judgement_.proposal);
     if (proposal.audit) {
       proposal.audit->ip = call_.caller.address;

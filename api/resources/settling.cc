@@ -89,7 +89,7 @@ class SettleCommand final : public engine::Command {
       return {};  // A damaged stream: /readyz says so.
     }
     judgement_ = projections::JudgeSettle(
-        id_, kSystemActor, {registry_, **image, **statuses, context.now, context.footprint});
+        id_, kSystemActor, {registry_, **image, **statuses, context.clock, context.footprint});
     return std::move(judgement_.proposal);
   }
 

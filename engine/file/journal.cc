@@ -180,6 +180,7 @@ absl::StatusOr<LockedState> FileJournal::ReadLocked(const Question& question, De
   state.tails = cut.tails;
   state.last_tx = cut.end.tx;
   state.now = options_.clock->Now();
+  state.clock = state.now;
   for (const StreamTail& tail : state.tails) {
     state.now = std::max(state.now, tail.at);
   }

@@ -221,6 +221,7 @@ absl::StatusOr<Floor> MemoryJournal::Compact(const CompactionStep& step, Deadlin
 LockedState MemoryJournal::ReadLocked(const Question& question) {
   MutexLock lock(mutex_);
   LockedState state{NewsAfter(question.after), tails_, last_tx_, clock_.Now()};
+  state.clock = state.now;
   for (const StreamTail& tail : tails_) {
     state.now = std::max(state.now, tail.at);
   }

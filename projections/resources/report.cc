@@ -66,7 +66,8 @@ struct Stored {
 };
 
 // About another generation than the report should be, or older than what is stored.
-bool IsStale(const ReportRequest& request, Timestamp observed, const Stored& stored) {
+bool IsStale(const ReportRequest& request, Timestamp observed, Timestamp now,
+             const Stored& stored) {
   const std::int32_t generation = request.observed_generation;
   if (!GUARD("statuses.future-generation", generation <= stored.resource.table().generation())) {
     return true;
@@ -77,6 +78,11 @@ bool IsStale(const ReportRequest& request, Timestamp observed, const Stored& sto
   const schemas::AdapterReport& last = stored.report->table();
   if (!GUARD("statuses.older-generation", generation >= last.observed_generation())) {
     return true;
+  }
+  // A report that was stored while the clock was ahead must not block those with the right time.
+  if (!GUARD("statuses.stored-ahead",
+             last.last_report_time() - now.micros <= Micros(kMaxReportAhead))) {
+    return false;
   }
   return generation == last.observed_generation() &&
          !GUARD("statuses.older-report", observed.micros >= last.last_report_time());
@@ -226,7 +232,7 @@ Judgement JudgeReport(const ReportRequest& request, const RuleContext& context) 
   const std::vector<const ReportEntry*> reports = statuses.Reports(found.entry->id());
   const auto same = std::ranges::find(reports, request.adapter, &ReportEntry::adapter);
   const Stored stored{*found.entry, same == reports.end() ? nullptr : *same};
-  if (IsStale(request, observed, stored)) {
+  if (IsStale(request, observed, context.now, stored)) {
     return {};
   }
   if (std::optional<Refusal> refusal = CheckMandatory(request)) {

@@ -112,7 +112,7 @@ struct RuleContext {
   const Registry& registry;
   const ResourcesImage& image;
   const StatusesImage& statuses;
-  engine::Timestamp now;  // Will be the time of the records.
+  engine::Timestamp now;  // The store's clock, not the order time of the rows.
   engine::Footprint& footprint;
 };
 

@@ -194,6 +194,9 @@ TEST_P(JournalConformance, TimeDoesNotFallBehindTheLastRow) {
   transaction.reset();
   const Record next = AppendEvent("today");
   EXPECT_GE(next.at, rows.front().at);
+  ASSERT_OK_AND_ASSIGN(transaction, journal().Begin(Soon()));
+  ASSERT_OK_AND_ASSIGN(state, transaction->Read({}));
+  EXPECT_LT(state.clock.value_or(state.now), next.at) << "the clock itself is not moved";
 }
 
 TEST_P(JournalConformance, ManySmallRowsAreLimitedAsAPageIs) {

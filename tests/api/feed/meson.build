@@ -1,6 +1,6 @@
 api_feed_test = executable('api_feed_test',
-  files('../http/raw_client.cc', 'backlog_test.cc', 'records_test.cc', 'watch_event_test.cc',
-        'watch_stream_test.cc', 'watch_test.cc'),
+  files('../http/raw_client.cc', 'backlog_test.cc', 'clock_test.cc', 'records_test.cc',
+        'watch_event_test.cc', 'watch_stream_test.cc', 'watch_test.cc'),
   cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
   override_options: unoptimised,
   include_directories: root_inc,
