@@ -12,6 +12,7 @@
 #include "engine/base/check.h"
 #include "engine/base/clock.h"
 #include "engine/base/guard.h"
+#include "engine/base/log_format.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "schemas/codec.h"
@@ -59,7 +60,8 @@ std::string ShownName(std::string_view enumerator) {
 // verifier bounds the depth.
 class TableWriter {
  public:
-  TableWriter(const reflection::Schema& schema, std::string& out) : schema_(schema), out_(out) {}
+  TableWriter(const reflection::Schema& schema, const SensitiveWords& sensitive, std::string& out)
+      : schema_(schema), sensitive_(sensitive), out_(out) {}
 
   void Write(const reflection::Object& object, const flatbuffers::Table& table) {
     std::vector<const reflection::Field*> fields(object.fields()->begin(), object.fields()->end());
@@ -73,11 +75,14 @@ class TableWriter {
       separator = ',';
       engine::AppendJsonString(field->name()->string_view(), out_);
       out_.push_back(':');
+      const bool is_sensitive_label =
+          Is(object.name(), "schemas.KeyValue") && Is(field->name(), "value") &&
+          engine::ContainsWord(Text(flatbuffers::GetFieldS(table, *fields.front())), sensitive_);
       // Guards say `true` for carrying on, here: for showing what the field holds.
-      if (GUARD("schemas.secret", !IsSecret(*field))) {
+      if (GUARD("schemas.secret", !IsSecret(*field)) && !is_sensitive_label) {
         WriteField(*field, table);
       } else {
-        out_ += "\"***\"";
+        out_ += kMaskedValue;
       }
     }
     out_ += separator == '{' ? "{}" : "}";
@@ -97,7 +102,10 @@ class TableWriter {
     } else if (flatbuffers::IsScalar(type.base_type())) {
       WriteInteger(type.base_type(), type.index(), flatbuffers::GetAnyFieldI(table, field));
     } else if (type.base_type() == BaseType::String) {
-      engine::AppendJsonString(flatbuffers::GetFieldS(table, field)->string_view(), out_);
+      const std::string_view text = flatbuffers::GetFieldS(table, field)->string_view();
+      const bool is_json =
+          Is(field.name(), "spec") || Is(field.name(), "data") || Is(field.name(), "metadata");
+      engine::AppendJsonString(is_json ? MaskJson(text, sensitive_) : text, out_);
     } else if (type.base_type() == BaseType::Obj) {
       Write(*schema_.objects()->Get(static_cast<unsigned>(type.index())),
             *flatbuffers::GetFieldT(table, field));
@@ -168,6 +176,7 @@ class TableWriter {
   }
 
   const reflection::Schema& schema_;
+  const SensitiveWords& sensitive_;
   std::string& out_;
 };
 
@@ -204,15 +213,16 @@ std::string TableNameOf(Tag tag) {
 }
 
 std::string TableJson(const reflection::Schema& schema, std::string_view table_name,
-                      const flatbuffers::Table& table) {
+                      const flatbuffers::Table& table, const SensitiveWords& sensitive) {
   const reflection::Object* object = FindTable(schema, table_name);
   ENGINE_CHECK(object != nullptr);
   std::string out;
-  TableWriter(schema, out).Write(*object, table);
+  TableWriter(schema, sensitive, out).Write(*object, table);
   return out;
 }
 
-absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Payload& payload) {
+absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Payload& payload,
+                                       const SensitiveWords& sensitive) {
   if (stream == kAuditStream) {
     RETURN_IF_ERROR(engine::DecodeAuditEntry(payload.view()).status());
     return std::string(payload.view());
@@ -230,13 +240,15 @@ absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Pa
   out += ",\"record\":";
   out += TableJson(*schema, table,
                    *flatbuffers::GetRoot<flatbuffers::Table>(
-                       reinterpret_cast<const std::uint8_t*>(record.body().data())));
+                       reinterpret_cast<const std::uint8_t*>(record.body().data())),
+                   sensitive);
   out.push_back('}');
   return out;
 }
 
-absl::StatusOr<std::string> RowJson(const engine::Record& row, std::string_view stream_name) {
-  ASSIGN_OR_RETURN(const std::string record, RecordJson(row.stream, row.payload));
+absl::StatusOr<std::string> RowJson(const engine::Record& row, std::string_view stream_name,
+                                    const SensitiveWords& sensitive) {
+  ASSIGN_OR_RETURN(const std::string record, RecordJson(row.stream, row.payload, sensitive));
   std::string line = "{\"stream\":";
   engine::AppendJsonString(stream_name, line);
   line += absl::StrFormat(",\"position\":%d,\"tx\":%d,\"at\":\"%s\"", Raw(row.position),

@@ -2,6 +2,7 @@
 //
 // Made by reflection on the schemas, which are embedded in the binary, so that a new record type
 // needs no code here. Fields with the attribute `secret` are shown as "***", whatever is in them.
+// So are the labels, and the members of specs and reports, that `sensitive` names.
 //
 // Thread-safe; never blocks.
 
@@ -16,6 +17,7 @@
 
 #include "engine/journal.h"
 #include "schemas/envelope_generated.h"
+#include "schemas/mask.h"
 
 namespace reflection {
 struct Schema;
@@ -29,19 +31,21 @@ namespace schemas {
 // A record of the audit is JSON already and comes out as it is.
 //
 // Fails with kDataLoss when the payload is no valid record.
-absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Payload& payload);
+absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Payload& payload,
+                                       const SensitiveWords& sensitive = {});
 
 // A row with its record, as one line without its end:
 //   {"stream":"resources","position":7,"tx":5,"at":"...","key":"...","previous":3,"flags":0,
 //    "checksum":"...","digest":"...","record":{"type":...}}
 // `key` and `previous` of keyed rows only. Fails as RecordJson does.
-absl::StatusOr<std::string> RowJson(const engine::Record& row, std::string_view stream_name);
+absl::StatusOr<std::string> RowJson(const engine::Record& row, std::string_view stream_name,
+                                    const SensitiveWords& sensitive = {});
 
 // A table as a JSON object, its fields in the order of their numbers. Texts, tables and lists
 // that are absent are left out; bytes are shown in hexadecimal, values of enumerations by name
 // (`kKilled` as "killed"). REQUIRES: `schema` has `table_name`, and `table` is a verified one.
 std::string TableJson(const reflection::Schema& schema, std::string_view table_name,
-                      const flatbuffers::Table& table);
+                      const flatbuffers::Table& table, const SensitiveWords& sensitive = {});
 
 // The schema that has this table, as embedded in the binary; null when none has.
 const reflection::Schema* FindSchema(std::string_view table_name);

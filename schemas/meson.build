@@ -25,7 +25,7 @@ embedded_schemas = custom_target('embedded_schemas.h',
   command: [python, files('../tools/embed.py'), '@OUTPUT@', 'schemas', '@INPUT@'])
 
 schemas_lib = static_library('schemas',
-  files('codec.cc', 'json.cc', 'own_level.cc'), schema_headers, embedded_schemas,
+  files('codec.cc', 'json.cc', 'mask.cc', 'own_level.cc'), schema_headers, embedded_schemas,
   include_directories: root_inc, dependencies: [pch_dep, engine_dep, flatbuffers_dep])
 schemas_dep = declare_dependency(link_with: schemas_lib, sources: schema_headers,
   include_directories: root_inc, dependencies: [engine_dep, flatbuffers_dep])

@@ -38,6 +38,7 @@ bool IsPast(const Place& place, const CatFlags& flags) {
 // Prints what is there of one stream.
 absl::Status CatStream(engine::Journal& journal, const CatFlags& flags, Place& place,
                        std::ostream& out) {
+  const schemas::SensitiveWords sensitive = flags.mask.words();
   while (!IsPast(place, flags)) {
     ASSIGN_OR_RETURN(const std::vector<Record> rows,
                      journal.ReadStream(place.spec.id, engine::Position{place.next}, kRowsAtOnce,
@@ -51,7 +52,7 @@ absl::Status CatStream(engine::Journal& journal, const CatFlags& flags, Place& p
         return absl::OkStatus();
       }
       RETURN_IF_ERROR(CheckRow(row, place.spec.name));
-      ASSIGN_OR_RETURN(const std::string line, schemas::RowJson(row, place.spec.name));
+      ASSIGN_OR_RETURN(const std::string line, schemas::RowJson(row, place.spec.name, sensitive));
       out << line << "\n";
       place.next = Raw(row.position) + 1;
     }

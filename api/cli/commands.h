@@ -14,10 +14,22 @@
 #include <absl/status/status.h>
 
 #include "api/cli/storage.h"
+#include "engine/base/log_format.h"
+#include "schemas/mask.h"
 
 namespace api::cli {
 
 enum class Format { kText, kJson };
+
+// Which members of specs, labels and reports a command masks.
+struct MaskFlags {
+  bool show_secrets = false;
+  std::string fields{engine::kDefaultMaskedFields};
+
+  schemas::SensitiveWords words() const {
+    return schemas::ParseSensitiveWords(show_secrets ? "" : fields);
+  }
+};
 
 struct AuditVerifyFlags {
   StorageFlags store;
@@ -43,6 +55,7 @@ struct CatFlags {
   std::optional<std::uint64_t> to = {};
   bool follow = false;  // Wait for more, until all streams have passed `to`.
   bool tail = false;    // See `from`.
+  MaskFlags mask = {};
 };
 // Records as JSON lines, secrets masked. Stops at the first row that cannot be right. With `follow`
 // it looks for more every half second.
@@ -97,6 +110,7 @@ struct ReplayFlags {
   bool print = false;  // The state as JSON too.
   // A data directory, a file with a database URL, or a snapshot; empty: nothing.
   std::string compare;
+  MaskFlags mask = {};
 };
 // Folds the journal into projections and prints each one's position and state digest. With
 // `compare`, fails with kDataLoss when another source folds to something else, or when the journal

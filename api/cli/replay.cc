@@ -149,8 +149,8 @@ absl::Status CompareWith(const ReplayFlags& flags, const Folded& folded, engine:
   return Compare(folded, there, journal.catalogue(), flags.compare);
 }
 
-void PrintReplayText(const Folded& folded, const engine::Catalogue& catalogue, bool print,
-                     std::ostream& out) {
+void PrintReplayText(const Folded& folded, const engine::Catalogue& catalogue,
+                     const ReplayFlags& flags, std::ostream& out) {
   out << absl::StrFormat("%-24s %12s  %-16s  %s\n", "STREAM", "POSITION", "STATE DIGEST", "FOLD");
   for (const StreamView& stream : folded.streams) {
     out << absl::StrFormat("%-24s %12d  %-16s  %d\n", NameOf(catalogue, stream.stream),
@@ -158,15 +158,15 @@ void PrintReplayText(const Folded& folded, const engine::Catalogue& catalogue, b
                            stream.fold_version);
   }
   out << absl::StrFormat("replayed to transaction %d\n", Raw(folded.tx));
-  if (print) {
+  if (flags.print) {
     for (const StreamView& stream : folded.streams) {
-      out << StateJson(stream) << "\n";
+      out << schemas::MaskJson(StateJson(stream), flags.mask.words()) << "\n";
     }
   }
 }
 
-void PrintReplayJson(const Folded& folded, const engine::Catalogue& catalogue, bool print,
-                     std::ostream& out) {
+void PrintReplayJson(const Folded& folded, const engine::Catalogue& catalogue,
+                     const ReplayFlags& flags, std::ostream& out) {
   std::string document = absl::StrFormat("{\"tx\":%d,\"projections\":[", Raw(folded.tx));
   const char* separator = "";
   for (const StreamView& stream : folded.streams) {
@@ -176,8 +176,8 @@ void PrintReplayJson(const Folded& folded, const engine::Catalogue& catalogue, b
         separator, NameOf(catalogue, stream.stream), Raw(stream.position),
         engine::ToHex(Raw(stream.digest)), engine::ToHex(stream.image->StateDigest()),
         stream.fold_version);
-    if (print) {
-      document += ",\"state\":" + StateJson(stream);
+    if (flags.print) {
+      document += ",\"state\":" + schemas::MaskJson(StateJson(stream), flags.mask.words());
     }
     document += "}";
     separator = ",";
@@ -191,8 +191,7 @@ absl::Status Replay(const ReplayFlags& flags, Format format, std::ostream& out) 
   ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store));
   const engine::Catalogue& catalogue = store->journal().catalogue();
   ASSIGN_OR_RETURN(const Folded folded, Fold(store->journal(), flags));
-  (format == Format::kJson ? PrintReplayJson : PrintReplayText)(folded, catalogue, flags.print,
-                                                                out);
+  (format == Format::kJson ? PrintReplayJson : PrintReplayText)(folded, catalogue, flags, out);
   if (!flags.compare.empty()) {
     RETURN_IF_ERROR(CompareWith(flags, folded, store->journal()));
     if (format == Format::kText) {

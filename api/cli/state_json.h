@@ -8,7 +8,7 @@
 
 namespace api::cli {
 
-// One JSON value. Secrets are not part of any projection's printed state.
+// One JSON value, not masked: see schemas/mask.h.
 std::string StateJson(const engine::StreamView& stream);
 
 }  // namespace api::cli

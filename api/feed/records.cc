@@ -16,6 +16,7 @@
 #include "api/http/problem.h"
 #include "api/json/writer.h"
 #include "engine/base/guard.h"
+#include "engine/base/log_format.h"
 #include "engine/base/status_macros.h"
 #include "schemas/json.h"
 
@@ -32,6 +33,7 @@ struct Query {
   engine::StreamSpec stream;
   std::uint64_t from = 0;  // 0: where the history begins.
   std::uint64_t limit = kDefaultLimit;
+  schemas::SensitiveWords sensitive = {};
 };
 
 // False: it is there and no number of that range.
@@ -59,6 +61,14 @@ std::variant<Response, Query> ParseQuery(const Request& request,
   }
   if (!ReadNumber(request, "limit", kMaxLimit, query.limit)) {
     return ControlError(400, "limit must be a number from 1 to 1000");
+  }
+  const std::string_view show = QueryValue(request, "show_secrets").value_or("false");
+  if (show == "false") {
+    const auto logged = engine::MaskedLogFields();
+    query.sensitive = logged.empty() ? schemas::ParseSensitiveWords(engine::kDefaultMaskedFields)
+                                     : schemas::SensitiveWords(logged.begin(), logged.end());
+  } else if (show != "true") {
+    return ControlError(400, "show_secrets must be true or false");
   }
   return query;
 }
@@ -93,7 +103,7 @@ absl::StatusOr<Page> ReadPage(engine::Journal& journal, const Query& query,
       return absl::DataLossError(absl::StrFormat("stream %s position %d is damaged",
                                                  query.stream.name, engine::Raw(row.position)));
     }
-    ASSIGN_OR_RETURN(std::string record, schemas::RowJson(row, query.stream.name));
+    ASSIGN_OR_RETURN(std::string record, schemas::RowJson(row, query.stream.name, query.sensitive));
     bytes += record.size();
     page.records.push_back(std::move(record));
     page.next = engine::Raw(row.position) + 1;
@@ -149,7 +159,7 @@ void AddRecordsRoute(Dispatcher& dispatcher) {
                       return AnswerRecords(*request, query, journal);
                     };
                   },
-                  {.single = {"from", "limit"}});
+                  {.single = {"from", "limit", "show_secrets"}});
 }
 
 }  // namespace api

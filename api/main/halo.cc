@@ -25,6 +25,15 @@ void AddStorageFlags(CLI::App& command, api::cli::StorageFlags& flags) {
                    "allow a database on another machine without sslmode=verify-full");
 }
 
+void AddMaskFlags(CLI::App& command, api::cli::MaskFlags& flags) {
+  command.add_flag("--show-secrets", flags.show_secrets, "do not mask specs, labels and reports");
+  command
+      .add_option("--log-masking-sensitive-fields", flags.fields,
+                  "mask members whose name contains one of these words")
+      ->envname("HYPERFLEET_LOGGING_MASKING_FIELDS")
+      ->capture_default_str();
+}
+
 // Everything that is parsed into; `action` is what the chosen subcommand does.
 struct CommandLine {
   api::cli::AuditVerifyFlags audit_verify;
@@ -66,6 +75,7 @@ void AddAudit(CLI::App& app, CommandLine& line) {
 
 void AddRecordFlags(CLI::App& command, CommandLine& line, api::cli::CatFlags& flags) {
   AddStorageFlags(command, flags.store);
+  AddMaskFlags(command, flags.mask);
   command.add_option("--stream", flags.stream, "this stream only");
   command.add_option("--from", flags.from, "first position");
   command.add_option("--to", flags.to, "last position");
@@ -163,6 +173,7 @@ void AddReplay(CLI::App& app, CommandLine& line) {
   CLI::App& replay = *AddCommand(app, "replay", "fold the journal and print state digests",
                                  "halo replay --data-dir ./halo-data --stream resources --print");
   AddStorageFlags(replay, line.replay.store);
+  AddMaskFlags(replay, line.replay.mask);
   replay.add_option("--until", line.replay.until, "stop after this transaction or time");
   replay.add_option("--stream", line.replay.stream, "this stream's projection only");
   replay.add_flag("--print", line.replay.print, "print the state as JSON too");

@@ -57,5 +57,14 @@ TEST_P(RecordsCases, RefuseWhatCannotBe) {
   EXPECT_EQ(Get(path).status, 401);
 }
 
+TEST_P(RecordsCases, SensitiveMembersAreMaskedUnlessAskedFor) {
+  MakeCluster(FreshName("mask-"), R"({"password":"hunter2"})");
+  std::string path = "/api/v1/streams/resources/records";
+  path += "?from=" + Text(AsAdmin("GET", path).Json(), "head");
+  EXPECT_THAT(AsAdmin("GET", path).body, testing::HasSubstr(R"(\"password\":\"***\")"));
+  EXPECT_THAT(AsAdmin("GET", path + "&show_secrets=true").body, testing::HasSubstr("hunter2"));
+  EXPECT_EQ(AsAdmin("GET", path + "&show_secrets=maybe").status, 400);
+}
+
 }  // namespace
 }  // namespace cases

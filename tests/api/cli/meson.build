@@ -1,4 +1,5 @@
-cli_test = executable('cli_test', files('cli_test.cc', 'follow_test.cc', 'trim_test.cc'),
+cli_test = executable('cli_test', files('cli_test.cc', 'follow_test.cc', 'mask_test.cc',
+        'trim_test.cc'),
   override_options: unoptimised,
   dependencies: [engine_support_dep, cli_dep])
 test('cli', cli_test, protocol: 'gtest', suite: 'unit')
