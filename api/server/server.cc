@@ -230,6 +230,8 @@ absl::Status Server::Serve(engine::Engine& engine) {
   settling_ = std::make_unique<Settling>(*store_, options_.registry, reconciliations_);
   options_.compaction.lease_ttl = options_.lease_ttl;
   compaction_ = std::make_unique<Compaction>(engine, options_.compaction);
+  order_time_ =
+      std::make_unique<OrderTimeMonitor>(store_->main().follower(), compaction_->clock_skew());
   AddMetricSources();
   AddRoutes();
   readiness_->WaitForFirstProbe();
@@ -320,6 +322,11 @@ void Server::AddMetricSources() {
                        "Replaced records that this process removed.",
                        MetricType::kCounter,
                        static_cast<double>(compaction_->counters().removed),
+                       {}});
+    samples.push_back({"halo_order_time_ahead_seconds",
+                       "How far the newest row lies ahead of the store's clock.",
+                       MetricType::kGauge,
+                       order_time_->SecondsAhead(),
                        {}});
     // Samples of one name have to stand together.
     std::ranges::stable_sort(samples.begin() + first, samples.end(), {}, &Sample::name);

@@ -23,6 +23,7 @@
 #include "api/dispatch/caller.h"
 #include "api/dispatch/compaction.h"
 #include "api/dispatch/dispatcher.h"
+#include "api/dispatch/order_time.h"
 #include "api/dispatch/readiness.h"
 #include "api/dispatch/store.h"
 #include "api/dispatch/sweeper.h"
@@ -165,6 +166,7 @@ class Server {
   std::unique_ptr<Sweeper> sweeper_;
   std::unique_ptr<Settling> settling_;
   std::unique_ptr<Compaction> compaction_;
+  std::unique_ptr<OrderTimeMonitor> order_time_;
   std::unique_ptr<Ticker> certificates_;  // Null: nothing is served over TLS.
   std::unique_ptr<Ticker> token_file_;    // Null: there is no file to watch.
 };

@@ -150,5 +150,15 @@ TEST_P(ClockAheadTest, TheMonitorWarnsUntilTheClockHasCaughtUp) {
   EXPECT_EQ(monitor.SecondsAhead(), 0);
 }
 
+TEST_P(ClockAheadTest, AMetricShowsTheRowInTheFuture) {
+  clock_.Advance(kAhead * 10);
+  Create("far-ahead");
+  clock_.Set(engine::SystemClock().Now());
+  server_.reset();
+  ASSERT_OK_AND_ASSIGN(server_, Server::Start(*engine_, {}));
+  EXPECT_THAT(Send("GET", "/metrics").body,
+              testing::ContainsRegex("\nhalo_order_time_ahead_seconds [1-9]"));
+}
+
 }  // namespace
 }  // namespace api
