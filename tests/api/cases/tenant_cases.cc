@@ -128,6 +128,7 @@ TEST_P(TenantCases, TheSystemReportsStatusesAndChangesNothingElse) {
   const Answer put = Call("PUT", path + "/statuses", Report("dns", 1), System());
   EXPECT_EQ(put.status, 201) << put.body;
   EXPECT_EQ(Text(Call("GET", path + "/statuses", "", Org(org)).Json(), "total"), "1");
+  EXPECT_EQ(Call("POST", path + "/statuses", Report("dns", 1), System()).status, 201);
 }
 
 // Case 88.
