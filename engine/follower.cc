@@ -10,6 +10,7 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/row_damage.h"
+#include "engine/stream_name.h"
 
 namespace engine {
 
@@ -29,6 +30,11 @@ Follower::Follower(std::vector<std::unique_ptr<Projection>> projections) {
 ViewPtr Follower::view() const {
   MutexLock lock(published_mutex_);
   return published_;
+}
+
+std::string Follower::StreamName(StreamId stream) const {
+  MutexLock lock(published_mutex_);
+  return NameInCatalogue(catalogue_, stream);
 }
 
 void Follower::SetObserver(Observer observer, ViewObserver view_observer) {
@@ -145,7 +151,8 @@ bool Follower::ShowRefolded(const News& news) {
       followed.rebuilding = Rebuilding::kNo;
       followed.health = absl::OkStatus();
       Log(Severity::kInfo, "stream rebuilt",
-          {{"stream", Raw(followed.cursor.stream)}, {"position", Raw(followed.cursor.position)}});
+          {{"stream", StreamName(followed.cursor.stream)},
+           {"position", Raw(followed.cursor.position)}});
     }
   }
   return true;
@@ -327,7 +334,7 @@ void Follower::StopFollowed(Followed& followed, const absl::Status& why) {
       "stream %d is stopped after position %d: %s", Raw(cursor.stream), Raw(cursor.position),
       std::string(why.message().data(), why.message().size())));
   Log(Severity::kError, "stream stopped",
-      {{"stream", Raw(cursor.stream)},
+      {{"stream", StreamName(cursor.stream)},
        {"position", Raw(cursor.position)},
        {"reason", why.ToString()}});
 }

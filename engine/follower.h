@@ -22,6 +22,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include <absl/status/status.h>
@@ -113,6 +114,8 @@ class Follower {
 
   ViewPtr view() const;
   Cursors cursors() const { return view()->cursors(); }
+  // Returns a stream's name for the log; before the first Replay, its number.
+  std::string StreamName(StreamId stream) const;
 
   // Neither may block, nor call this object but for view() and cursors(). Empty by default.
   void SetObserver(Observer observer, ViewObserver view_observer = {});
@@ -166,6 +169,7 @@ class Follower {
   std::function<void()> on_rebuild_ ABSL_GUARDED_BY(door_);
   mutable Mutex published_mutex_;
   ViewPtr published_ ABSL_GUARDED_BY(published_mutex_);
+  Catalogue catalogue_ ABSL_GUARDED_BY(published_mutex_);
 };
 
 }  // namespace engine

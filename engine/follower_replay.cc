@@ -29,6 +29,10 @@ absl::Status Follower::Replay(Journal& journal, std::optional<Tx> through, Deadl
 // kAborted: a stream was below its floor; it was forgotten, and the scan has to begin anew.
 absl::Status Follower::ScanInto(Journal& journal, std::optional<Tx> through, Deadline deadline,
                                 const std::function<void(std::uint64_t rows)>& progress) {
+  {
+    MutexLock lock(published_mutex_);
+    catalogue_ = journal.catalogue();
+  }
   std::uint64_t rows = 0;
   const auto take = [&](std::span<const Record> batch) {
     if (cancelled_ != nullptr && cancelled_->load(std::memory_order_relaxed)) {
@@ -75,7 +79,7 @@ absl::Status Follower::MeetFloors(std::span<const StreamTail> tails) {
       continue;
     }
     Log(Severity::kWarning, "the store was compacted past what is known; reading it anew",
-        {{"stream", Raw(followed.cursor.stream)},
+        {{"stream", StreamName(followed.cursor.stream)},
          {"position", Raw(followed.cursor.position)},
          {"floor", Raw(tail->floor.position)}});
     Clear(followed);

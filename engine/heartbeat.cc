@@ -204,7 +204,7 @@ void Heartbeat::CompareWith(const Replica& replica) {
     suspicion.confirmed = true;
     Log(Severity::kError, "replica digest mismatch",
         {{"replica", replica.name},
-         {"stream", Raw(theirs.stream)},
+         {"stream", followers_.front()->StreamName(theirs.stream)},
          {"position", Raw(theirs.position)},
          {"digest", ToHex(*ours)},
          {"their_digest", ToHex(theirs.state_digest)}});

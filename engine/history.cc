@@ -9,6 +9,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/stream_name.h"
 
 namespace engine {
 namespace {
@@ -67,10 +68,10 @@ absl::StatusOr<std::optional<std::vector<Compared>>> Compare(Journal& journal,
   return compared;
 }
 
-void Tell(const Compared& stream, const Origin& origin) {
+void Tell(const Journal& journal, const Compared& stream, const Origin& origin) {
   changes.fetch_add(1, std::memory_order_relaxed);
   Log(Severity::kError, "history changed",
-      {{"stream", Raw(stream.ours.stream)},
+      {{"stream", NameInCatalogue(journal.catalogue(), stream.ours.stream)},
        {"position", Raw(stream.ours.position)},
        {"digest", ToHex(Raw(stream.ours.digest))},
        {"store_digest", stream.theirs.has_value() ? ToHex(Raw(*stream.theirs)) : "none"},
@@ -95,7 +96,7 @@ absl::Status CheckStopped(Journal& journal, Follower& follower, const View& view
       compared.theirs = rows.front().digest;
     }
     if (!GUARD("history.stopped", !compared.Differs())) {
-      Tell(compared, {});
+      Tell(journal, compared, {});
       const StreamId streams[] = {stream.stream};
       follower.Rebuild(streams, absl::UnavailableError("the history in the store is another one"));
     }
@@ -126,7 +127,7 @@ absl::Status ConfirmHistory(Journal& journal, Follower& follower, Deadline deadl
       // What was only compacted is read anew, and no cause for alarm.
       if (std::ranges::find(differing, stream.ours.stream) != differing.end() &&
           !stream.compacted) {
-        Tell(stream, origin);
+        Tell(journal, stream, origin);
       }
     }
     return absl::OkStatus();
