@@ -9,7 +9,6 @@
 namespace support {
 namespace {
 
-constexpr int kPoolerPort = 6432;
 constexpr auto kPoolerPatience = std::chrono::seconds(30);
 
 std::string Configuration(const PostgresCluster& cluster, const PrivateDirectory& directory,
@@ -17,7 +16,7 @@ std::string Configuration(const PostgresCluster& cluster, const PrivateDirectory
   std::string text = absl::StrFormat("[databases]\n* = host=%s port=%d\n\n[pgbouncer]\n",
                                      cluster.socket_directory(), cluster.port());
   text +=
-      absl::StrFormat("unix_socket_dir = %s\nlisten_port = %d\n", directory.path(), kPoolerPort);
+      absl::StrFormat("unix_socket_dir = %s\nlisten_port = %d\n", directory.path(), options.port);
   text += absl::StrFormat("auth_type = trust\nauth_file = %s/users\n", directory.path());
   text += absl::StrFormat("pool_mode = transaction\ndefault_pool_size = %d\n", options.pool_size);
   text += "max_client_conn = 200\n";
@@ -41,6 +40,7 @@ absl::StatusOr<std::unique_ptr<PgBouncer>> PgBouncer::Start(const PostgresCluste
   ASSIGN_OR_RETURN(std::string configuration,
                    directory->Write("pgbouncer.ini", Configuration(cluster, *directory, options)));
   std::unique_ptr<PgBouncer> bouncer(new PgBouncer(std::move(directory), std::move(configuration)));
+  bouncer->port_ = options.port;
   RETURN_IF_ERROR(bouncer->StartAgain());
   return bouncer;
 }
@@ -68,7 +68,7 @@ absl::Status PgBouncer::StartAgain() {
 
 std::string PgBouncer::Url(const std::string& database, const std::string& role) const {
   return absl::StrFormat("postgresql:///%s?host=%s&port=%d&user=%s", database, socket_directory(),
-                         kPoolerPort, role);
+                         port_, role);
 }
 
 std::string PgBouncer::Through(const std::string& cluster_url) const {

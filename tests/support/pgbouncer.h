@@ -25,6 +25,8 @@ struct PgBouncerOptions {
   std::vector<std::string> roles = {"postgres", "halo_app"};
   // Lines of the section [pgbouncer], on top of PgBouncer's defaults.
   std::map<std::string, std::string> settings = {};
+  // Part of the socket's name, and the TCP port if `settings` has a listen_addr.
+  int port = 6432;
 };
 
 // Thread-compatible; what is const may be called from any thread. Ends on destruction. The
@@ -52,6 +54,7 @@ class PgBouncer {
 
   std::unique_ptr<PrivateDirectory> directory_;
   std::string configuration_;  // Path of the file.
+  int port_ = 0;
   std::unique_ptr<Process> process_;
 };
 

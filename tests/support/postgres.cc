@@ -29,6 +29,9 @@ engine::Deadline Patience() {
 }
 
 absl::StatusOr<std::string> ProgramDirectory() {
+  if (const char* chosen = std::getenv("HALO_TEST_POSTGRES_BIN")) {
+    return chosen;
+  }
   int newest = 0;
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator("/usr/lib/postgresql", error)) {
@@ -168,6 +171,9 @@ absl::StatusOr<std::unique_ptr<PostgresCluster>> PostgresCluster::StartStandby(
   cluster->settings_["primary_conninfo"] = absl::StrFormat(
       "host=%s port=%d user=postgres application_name=%s", primary.socket_directory(), kPort, name);
   cluster->settings_["hot_standby"] = "on";
+  if (const auto fsync = primary.settings_.find("fsync"); fsync != primary.settings_.end()) {
+    cluster->settings_.insert(*fsync);
+  }
   RETURN_IF_ERROR(cluster->CopyFrom(primary));
   RETURN_IF_ERROR(cluster->directory_->Write("data/standby.signal", "").status());
   RETURN_IF_ERROR(cluster->StartAgain());
@@ -182,6 +188,37 @@ absl::StatusOr<std::unique_ptr<PostgresCluster>> PostgresCluster::Restore(
   RETURN_IF_ERROR(cluster->CopyFrom(source));
   RETURN_IF_ERROR(cluster->StartAgain());
   return cluster;
+}
+
+absl::Status PostgresCluster::Demote() {
+  RETURN_IF_ERROR(Stop(StopMode::kFast));
+  RETURN_IF_ERROR(directory_->Write("data/standby.signal", "").status());
+  return StartAgain();
+}
+
+absl::Status PostgresCluster::RequirePasswords() {
+  RETURN_IF_ERROR(Stop(StopMode::kFast));
+  RETURN_IF_ERROR(
+      directory_
+          ->Write("data/pg_hba.conf", "local all postgres trust\nlocal all all scram-sha-256\n")
+          .status());
+  return StartAgain();
+}
+
+absl::Status PostgresCluster::UseUpTransactionIds() {
+  // A forgotten replication slot keeps vacuum from freeing any.
+  RETURN_IF_ERROR(
+      Sql(Url("postgres"), "select pg_create_logical_replication_slot('forgotten', 'pgoutput')")
+          .status());
+  RETURN_IF_ERROR(Stop(StopMode::kFast));
+  ASSIGN_OR_RETURN(const std::string programs, ProgramDirectory());
+  // Two million before the wraparound, at the start of a page of the commit log.
+  RETURN_IF_ERROR(
+      RunToSuccess({.argv = {programs + "/pg_resetwal", "-x", "0x7FE00000", data_directory()},
+                    .working_directory = socket_directory(),
+                    .user = ServerUser()},
+                   Patience()));
+  return StartAgain();
 }
 
 absl::Status PostgresCluster::Promote() {

@@ -50,7 +50,8 @@ enum class StopMode {
 class PostgresCluster {
  public:
   // Makes a cluster from the newest installed Postgres and starts it. The first call of a process
-  // runs initdb, the others copy its result.
+  // runs initdb, the others copy its result. HALO_TEST_POSTGRES_BIN names the programs of another
+  // installation.
   static absl::StatusOr<std::unique_ptr<PostgresCluster>> Start(const ClusterOptions& options = {});
   // A streaming standby of `primary`, from a base backup; returns when it accepts (read-only)
   // connections. `name` is its application_name at the primary, for synchronous_standby_names.
@@ -78,6 +79,12 @@ class PostgresCluster {
 
   // Makes a standby a primary; returns when it accepts writes.
   absl::Status Promote();
+  // Restarts a primary as a standby that follows nobody.
+  absl::Status Demote();
+  // Restarts the server so that every role but "postgres" needs its password.
+  absl::Status RequirePasswords();
+  // Restarts the server with no transaction ids left. REQUIRES: wal_level is logical.
+  absl::Status UseUpTransactionIds();
 
   // Changes or adds a line of postgresql.conf; used from the next StartAgain or Reload on.
   absl::Status Set(const std::string& name, const std::string& value);

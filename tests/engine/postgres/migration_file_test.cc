@@ -12,13 +12,13 @@ using testing::HasSubstr;
 
 constexpr std::string_view kHeader = "-- min-binary-schema: 1\n";
 
-absl::Status Parse(std::string_view name, const std::string& text) {
+absl::Status ParseOneFile(std::string_view name, const std::string& text) {
   const MigrationSource source{name, text};
   return ParseMigrations({&source, 1}).status();
 }
 
 absl::Status ParseBody(const std::string& body) {
-  return Parse("0001_x.sql", std::string(kHeader) + body);
+  return ParseOneFile("0001_x.sql", std::string(kHeader) + body);
 }
 
 TEST(MigrationFileTest, TheEmbeddedOnesAreSound) {
@@ -39,7 +39,7 @@ TEST(MigrationFileTest, NumbersGoUpByOne) {
   const MigrationSource twice[] = {{"0001_a.sql", text}, {"0001_b.sql", text}};
   EXPECT_THAT(ParseMigrations(twice), StatusIs(absl::StatusCode::kInvalidArgument));
   for (const char* name : {"1_a.sql", "0001.sql", "0001_.sql", "0001_a.txt", "x/0001_a.sql"}) {
-    EXPECT_THAT(Parse(name, text), StatusIs(absl::StatusCode::kInvalidArgument)) << name;
+    EXPECT_THAT(ParseOneFile(name, text), StatusIs(absl::StatusCode::kInvalidArgument)) << name;
   }
 }
 
@@ -47,7 +47,7 @@ TEST(MigrationFileTest, TheLeastBinarySchemaMustBeNamed) {
   for (const char* text :
        {"create table t (a int);", "-- min-binary-schema: \n", "-- min-binary-schema: 0\n",
         "-- min-binary-schema: 2\n", " -- min-binary-schema: 1\n"}) {
-    EXPECT_THAT(Parse("0001_x.sql", text),
+    EXPECT_THAT(ParseOneFile("0001_x.sql", text),
                 StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("min-binary-schema")))
         << text;
   }
