@@ -6,12 +6,14 @@
 
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "engine/journal.h"
 #include "engine/key_value.h"
 #include "engine/lease.h"
 #include "engine/presence.h"
+#include "engine/wake_up.h"
 
 namespace engine {
 
@@ -30,6 +32,13 @@ class Engine {
   // ready, a lost store is not). Blocks at most until `deadline`. Fails with kUnavailable and the
   // reason.
   virtual absl::Status CheckReady(Deadline deadline) = 0;
+
+  // Wakes `target` when another process may have committed, until the result is destroyed. Returns
+  // null where the store has only one writing process. Never blocks. Use one subscription at a
+  // time.
+  virtual std::unique_ptr<WakeUpSubscription> SubscribeToWakeUps(const WakeUpTarget& /*target*/) {
+    return nullptr;
+  }
 
   // One word for logs and metrics: `memory`, `file`, `postgres`.
   virtual std::string backend() const = 0;

@@ -29,14 +29,36 @@ std::string Trimmed(std::string_view text) {
   return std::string(text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1));
 }
 
+constexpr std::string_view kEncodingHint =
+    "in a user name or password write @ as %40, / as %2F, ? as %3F and % as %25";
+
+// Libpq ends the credentials at the first `@` and finds none behind a `/`. It would take the rest
+// of such a password for a host, and messages would show it. A database name may contain `@`.
+bool HasUnencodedCredentials(std::string_view url) {
+  if (!url.starts_with("postgresql://") && !url.starts_with("postgres://")) {
+    return false;
+  }
+  url.remove_prefix(url.find("//") + 2);
+  if (url.find('@') < url.find('/')) {
+    url.remove_prefix(url.find('@') + 1);
+  }
+  url = url.substr(0, url.find('?'));
+  return url.find('@') < url.rfind('/');
+}
+
 // What the URL says, over what the environment and libpq say.
 absl::StatusOr<ServerParams> ParseUrl(const std::string& url) {
+  if (!GUARD("postgres.url-credentials", !HasUnencodedCredentials(url))) {
+    return absl::InvalidArgumentError(
+        absl::StrFormat("the database URL has an @ in an unexpected place; %s", kEncodingHint));
+  }
   char* error = nullptr;
   const ConninfoOptions given(PQconninfoParse(url.c_str(), &error));
   if (given == nullptr) {
     // Libpq's message can quote the URL, and with it a password: keep it out.
     PQfreemem(error);
-    return absl::InvalidArgumentError("the database URL is not a valid connection URL");
+    return absl::InvalidArgumentError(
+        absl::StrFormat("the database URL is not a valid connection URL; %s", kEncodingHint));
   }
   ServerParams params;
   const auto take = [&params](const PQconninfoOption* option) {
@@ -75,11 +97,6 @@ std::vector<std::string> SplitList(const ServerParams& params, const std::string
   }
 }
 
-std::string Get(const ServerParams& params, const std::string& name) {
-  const auto found = params.find(name);
-  return found == params.end() ? "" : found->second;
-}
-
 bool IsLoopback(const std::string& host) {
   in_addr v4{};
   if (inet_pton(AF_INET, host.c_str(), &v4) == 1) {
@@ -95,12 +112,12 @@ bool IsLoopback(const std::string& host) {
 // The address counts, not the name: `host` is only what a certificate is compared with as soon as
 // there is a `hostaddr`.
 bool IsThisMachine(const ServerParams& server) {
-  const std::string address = Get(server, "hostaddr");
-  const std::string host = Get(server, "host");
+  const std::string address = ParamOf(server, "hostaddr");
+  const std::string host = ParamOf(server, "host");
   if (!address.empty()) {
     return IsLoopback(address);
   }
-  return host.empty() || host.front() == '/' || host.front() == '@' || IsLoopback(host);
+  return IsSocketPath(host) || IsLoopback(host);
 }
 
 // An empty place in a list is not the default, as it looks, but whatever the environment says when
@@ -182,19 +199,19 @@ bool AreHarmless(const std::string& options) {
 
 // Refuses what would make `sslmode=verify-full` mean something else than it says.
 absl::Status CheckEncryption(ServerParams& server) {
-  if (!GUARD("postgres.tls", Get(server, "sslmode") == "verify-full")) {
+  if (!GUARD("postgres.tls", ParamOf(server, "sslmode") == "verify-full")) {
     return absl::InvalidArgumentError(
         absl::StrFormat("database host %s is not this machine and sslmode is not verify-full; "
                         "--database-insecure-tls allows it",
                         Describe(server)));
   }
   // With Kerberos encryption libpq does without TLS, and so without looking at a certificate.
-  if (!GUARD("postgres.tls-kerberos", Get(server, "gssencmode") != "require")) {
+  if (!GUARD("postgres.tls-kerberos", ParamOf(server, "gssencmode") != "require")) {
     return absl::InvalidArgumentError(
         "gssencmode=require takes the place of TLS; --database-insecure-tls allows it");
   }
   server["gssencmode"] = "disable";
-  const std::string least = Get(server, "ssl_min_protocol_version");
+  const std::string least = ParamOf(server, "ssl_min_protocol_version");
   if (!GUARD("postgres.tls-version", least.empty() || least == "TLSv1.2" || least == "TLSv1.3")) {
     return absl::InvalidArgumentError(
         "ssl_min_protocol_version is below TLSv1.2; --database-insecure-tls allows it");
@@ -203,10 +220,10 @@ absl::Status CheckEncryption(ServerParams& server) {
 }
 
 absl::Status CheckSession(bool many, const ServerParams& server) {
-  if (!GUARD("postgres.url-options", AreHarmless(Get(server, "options")))) {
+  if (!GUARD("postgres.url-options", AreHarmless(ParamOf(server, "options")))) {
     return absl::InvalidArgumentError("the database URL's options may set the search_path only");
   }
-  const std::string wanted = Get(server, "target_session_attrs");
+  const std::string wanted = ParamOf(server, "target_session_attrs");
   if (many && !wanted.empty() && wanted != "any" && wanted != "read-write" && wanted != "primary") {
     return absl::InvalidArgumentError(
         "target_session_attrs has to be read-write: a standby cannot be written");
@@ -215,19 +232,14 @@ absl::Status CheckSession(bool many, const ServerParams& server) {
 }
 
 // A connection that died without a word must not be waited for until the kernel gives up.
-void AddDefaults(bool many, const std::string& application_name, ServerParams& server) {
+void AddDefaults(const std::string& application_name, ServerParams& server) {
   server.emplace("keepalives_idle", "10");
   server.emplace("keepalives_interval", "3");
   server.emplace("keepalives_count", "3");
   server.emplace("tcp_user_timeout", "15000");
   server.emplace("application_name", application_name);
   server["client_encoding"] = "UTF8";
-  if (many) {
-    server.emplace("target_session_attrs", "any");
-    if (server["target_session_attrs"] == "any") {
-      server["target_session_attrs"] = "read-write";
-    }
-  }
+  server["target_session_attrs"] = "any";
 }
 
 }  // namespace
@@ -246,18 +258,27 @@ absl::StatusOr<std::vector<ServerParams>> ParseAddress(const std::string& url, b
       RETURN_IF_ERROR(CheckEncryption(server));
     }
     RETURN_IF_ERROR(CheckSession(many, server));
-    AddDefaults(many, application_name, server);
+    AddDefaults(application_name, server);
   }
   return servers;
 }
 
+std::string ParamOf(const ServerParams& params, const std::string& name) {
+  const auto found = params.find(name);
+  return found == params.end() ? "" : found->second;
+}
+
+bool IsSocketPath(const std::string& host) {
+  return host.empty() || host.front() == '/' || host.front() == '@';
+}
+
 std::string Describe(const ServerParams& server) {
-  std::string host = Get(server, "host");
+  std::string host = ParamOf(server, "host");
   if (host.empty()) {
-    host = Get(server, "hostaddr");
+    host = ParamOf(server, "hostaddr");
   }
-  return absl::StrFormat("%s:%s/%s", host.empty() ? "local socket" : host, Get(server, "port"),
-                         Get(server, "dbname"));
+  return absl::StrFormat("%s:%s/%s", host.empty() ? "local socket" : host, ParamOf(server, "port"),
+                         ParamOf(server, "dbname"));
 }
 
 }  // namespace engine::postgres

@@ -15,8 +15,8 @@ namespace engine::postgres {
 // One server: libpq's keywords and values.
 using ServerParams = std::map<std::string, std::string>;
 
-// Takes a connection URL apart: one entry a host, keepalive settings added where the URL has none
-// and, for several hosts, target_session_attrs=read-write.
+// Takes a connection URL apart: one entry a host, keepalive settings added where the URL has none.
+// target_session_attrs becomes `any`, because server_picker.h asks each server itself.
 //
 // Each server must be this machine (a unix socket, `localhost`, a loopback address) or be reached
 // with sslmode=verify-full, unless `insecure_tls`. Libpq's defaults and the environment (PGHOST,
@@ -28,6 +28,12 @@ using ServerParams = std::map<std::string, std::string>;
 // Fails with kInvalidArgument. No message contains the password.
 absl::StatusOr<std::vector<ServerParams>> ParseAddress(const std::string& url, bool insecure_tls,
                                                        const std::string& application_name);
+
+// Returns the value of a keyword; empty if there is none.
+std::string ParamOf(const ServerParams& params, const std::string& name);
+
+// Whether libpq takes this `host` for a unix socket.
+bool IsSocketPath(const std::string& host);
 
 // `host:port/database` for messages.
 std::string Describe(const ServerParams& server);

@@ -1,8 +1,6 @@
 #include "engine/postgres/connection.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <climits>
 #include <iterator>
 
 #include <absl/strings/str_format.h>
@@ -11,6 +9,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
+#include "engine/postgres/socket_wait.h"
 #include "engine/postgres/sqlstate.h"
 
 namespace engine::postgres {
@@ -20,33 +19,11 @@ struct Finish {
   void operator()(PGconn* connection) const { PQfinish(connection); }
 };
 
-int PollTimeout(Deadline deadline) {
-  if (deadline.IsInfinite()) {
-    return -1;
-  }
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline.Remaining()).count();
-  return static_cast<int>(std::min<std::int64_t>(left, INT_MAX));
-}
-
-// Whether the descriptor was ready for `events` before the deadline.
-bool PollUntil(int descriptor, short events, Deadline deadline) {
-  for (;;) {
-    pollfd entry{.fd = descriptor, .events = events, .revents = 0};
-    const int ready = poll(&entry, 1, PollTimeout(deadline));
-    if (ready > 0) {
-      return true;
-    }
-    if (ready == 0 || errno != EINTR) {
-      return false;
-    }
-  }
-}
-
 absl::Status ConnectTo(PGconn* connection, Deadline deadline) {
   PostgresPollingStatusType wants = PGRES_POLLING_WRITING;
   while (PQstatus(connection) != CONNECTION_BAD && wants != PGRES_POLLING_OK) {
     const short events = wants == PGRES_POLLING_READING ? POLLIN : POLLOUT;
-    if (!PollUntil(PQsocket(connection), events, deadline)) {
+    if (!WaitForSocket(connection, events, deadline)) {
       return absl::DeadlineExceededError("connecting to the database took too long");
     }
     wants = PQconnectPoll(connection);
@@ -164,7 +141,7 @@ absl::Status Connection::Lost(std::string_view what) {
 }
 
 absl::Status Connection::Wait(short events, Deadline deadline) {
-  if (PollUntil(PQsocket(raw_), events, deadline)) {
+  if (WaitForSocket(raw_, events, deadline)) {
     return absl::OkStatus();
   }
   Close();
@@ -175,8 +152,8 @@ absl::Status Connection::Wait(short events, Deadline deadline) {
 // A server that ends a session says why, lets go of its locks and then hangs up; it may tell of
 // changed settings at any time: read on until there is nothing left.
 bool Connection::CheckOpen() {
-  while (!closed_ && PollUntil(PQsocket(raw_), POLLIN, Deadline::After(Duration::zero()))) {
-    const bool read = PQconsumeInput(raw_) == 1;
+  while (!closed_ && WaitForSocket(raw_, POLLIN, Deadline::After(Duration::zero()))) {
+    const bool read = ConsumeInput(raw_);
     PQfreemem(PQnotifies(raw_));  // Takes what was read apart.
     if (!read || ended_ || PQstatus(raw_) != CONNECTION_OK) {
       Close();
@@ -206,7 +183,7 @@ absl::StatusOr<Result> Connection::Next(Deadline deadline) {
     }
     RETURN_IF_ERROR(Wait(unsent == 1 ? POLLIN | POLLOUT : POLLIN, deadline));
     // While much is still to be sent, the server may wait for us to read what it has to say.
-    if (PQconsumeInput(raw_) != 1) {
+    if (!ConsumeInput(raw_)) {
       break;  // PQgetResult tells what was read before the end, and then the end.
     }
     unsent = PQflush(raw_);
@@ -241,6 +218,9 @@ absl::Status Connection::Fail(const Result& result, RunOutcome& outcome) {
   }
   const bool drop = MeaningOf(result.sqlstate()).after == AfterError::kDrop ||
                     result.severity() != "ERROR" || PQstatus(raw_) == CONNECTION_BAD;
+  if (MeansUnsupported(result.sqlstate())) {
+    has_timeline_.reset();  // Behind a pooler the server can change under an open connection.
+  }
   outcome.failed_cleanly = !drop;
   if (drop) {
     Close();
@@ -290,6 +270,8 @@ void Connection::Take(const Statement& statement, absl::StatusOr<Result> result,
     outcome.status = std::move(result).status();
     NoteFailure(statement, absl::IsDeadlineExceeded(outcome.status) ? SqlFailure::kTimeout
                                                                     : SqlFailure::kConnection);
+  } else if (statement.is_optional && MeansUnsupported(result->sqlstate())) {
+    outcome.status = absl::UnimplementedError(std::string(result->message()));
   } else if (!result->ok()) {
     outcome.status = Fail(*result, outcome);
     NoteFailure(statement, FailureOf(result->sqlstate()));
@@ -390,7 +372,7 @@ absl::StatusOr<std::string_view> Connection::NextCopyRow(Deadline deadline) {
       return Lost("copying");
     }
     RETURN_IF_ERROR(Wait(POLLIN, deadline));
-    if (PQconsumeInput(raw_) != 1) {
+    if (!ConsumeInput(raw_)) {
       return Lost("copying");
     }
   }
@@ -405,6 +387,24 @@ absl::Status Connection::FinishCopy(Deadline deadline) {
     return status;
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<int>> Connection::WaitForNotifications(Deadline deadline,
+                                                                  int interrupt) {
+  std::vector<int> senders;
+  while (!closed_) {
+    while (PGnotify* notification = PQnotifies(raw_)) {
+      senders.push_back(notification->be_pid);
+      PQfreemem(notification);
+    }
+    if (!senders.empty() || !WaitForSocket(raw_, POLLIN, deadline, interrupt)) {
+      return senders;
+    }
+    if (!ConsumeInput(raw_)) {
+      break;
+    }
+  }
+  return Lost("listening");
 }
 
 absl::Status Connection::WithPqxx(const std::function<absl::Status(pqxx::nontransaction&)>& body) {
@@ -422,8 +422,8 @@ absl::Status Connection::WithPqxx(const std::function<absl::Status(pqxx::nontran
     return status;
   } catch (const pqxx::sql_error& error) {
     Close();
-    stats_->CountError(KindOf(error.sqlstate()));
-    return ErrorFor(error.sqlstate(), "the database refused", error.what());
+    stats_->CountError(KindOf(SqlStateOf(error)));
+    return ErrorFor(SqlStateOf(error), "the database refused", error.what());
   } catch (const std::exception& error) {
     Close();
     stats_->CountError(DbError::kLost);

@@ -34,6 +34,9 @@ namespace engine::postgres {
 struct Statement {
   std::string name;
   std::string sql;
+  // Some servers lack or forbid what it uses. Their refusal is kUnimplemented, does not count as an
+  // error and keeps the connection open.
+  bool is_optional = false;
 };
 
 struct Step {
@@ -80,6 +83,10 @@ class Connection {
   absl::Status StartCopy(const std::string& sql, Deadline deadline);
   absl::StatusOr<std::string_view> NextCopyRow(Deadline deadline);
 
+  // Waits for notifications and returns the process id of each sender. Returns none, and stays
+  // open, when the deadline passes or the descriptor `interrupt` becomes readable.
+  absl::StatusOr<std::vector<int>> WaitForNotifications(Deadline deadline, int interrupt);
+
   // Runs `body` with libpqxx, without a deadline, and turns what it throws into a status.
   absl::Status WithPqxx(const std::function<absl::Status(pqxx::nontransaction&)>& body);
 
@@ -101,6 +108,9 @@ class Connection {
   // Whether its commits are of use only while they wait for a standby.
   bool must_be_synchronous() const { return must_be_synchronous_; }
   void set_must_be_synchronous(bool must) { must_be_synchronous_ = must; }
+  // Whether the server tells its timeline; empty until somebody has asked.
+  std::optional<bool> has_timeline() const { return has_timeline_; }
+  void set_has_timeline(bool has) { has_timeline_ = has; }
   Duration connected_at() const { return connected_at_; }
 
  private:
@@ -130,6 +140,7 @@ class Connection {
   bool closed_ = false;
   bool pooled_ = true;
   bool must_be_synchronous_ = false;
+  std::optional<bool> has_timeline_;
   std::set<std::string, std::less<>> prepared_;
   bool ended_ = false;  // The server said goodbye while nobody asked.
   char* copy_row_ = nullptr;

@@ -4,6 +4,7 @@
 
 #include "engine/base/clock.h"
 #include "engine/postgres/connection.h"
+#include "engine/postgres/socket_wait.h"
 
 namespace engine::postgres {
 
@@ -22,7 +23,7 @@ absl::Status Connection::Start(const Step& step) {
 }
 
 std::optional<RunOutcome> Connection::Poll() {
-  if (PQconsumeInput(raw_) != 1) {
+  if (!ConsumeInput(raw_)) {
     return EndStart(Lost("no answer"));
   }
   while (PQisBusy(raw_) == 0) {

@@ -111,7 +111,8 @@ absl::StatusOr<Result> AskOn(Connection& connection, const Statements& statement
 absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::Begin(Deadline deadline) {
   const Deadline bounded = Bounded(deadline);
   ASSIGN_OR_RETURN(Pool::Lease lease, pool_.Acquire(Lane::kCommit, bounded));
-  return PostgresTransaction::Begin(catalogue_, statements_, std::move(lease), lives_, bounded);
+  return PostgresTransaction::Begin(catalogue_, statements_, std::move(lease), lives_, notifier_,
+                                    bounded);
 }
 
 absl::StatusOr<News> PostgresJournal::ReadAfter(const Cursors& after, Deadline deadline) {

@@ -6,6 +6,7 @@
 
 #include "engine/journal.h"
 #include "engine/postgres/lives.h"
+#include "engine/postgres/notifier.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/statements.h"
 
@@ -14,13 +15,14 @@ namespace engine::postgres {
 // Thread-safe; its calls block.
 class PostgresJournal final : public Journal {
  public:
-  // `statements`, `pool` and `lives` must outlive it.
+  // `statements`, `pool`, `lives` and `notifier`, which can be null, must outlive it.
   PostgresJournal(Catalogue catalogue, const Statements& statements, Pool& pool, Lives& lives,
-                  Duration request_timeout)
+                  Notifier* notifier, Duration request_timeout)
       : catalogue_(std::move(catalogue)),
         statements_(statements),
         pool_(pool),
         lives_(lives),
+        notifier_(notifier),
         request_timeout_(request_timeout) {}
 
   const Catalogue& catalogue() const override { return catalogue_; }
@@ -44,6 +46,7 @@ class PostgresJournal final : public Journal {
   const Statements& statements_;
   Pool& pool_;
   Lives& lives_;
+  Notifier* const notifier_;
   const Duration request_timeout_;
 };
 

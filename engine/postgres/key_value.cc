@@ -93,7 +93,7 @@ absl::StatusOr<std::optional<Entry>> PostgresKeyValue::Get(const std::string& ke
                    AskOn(*lease, statements_, {statements_.kv_get, KeyParams(key)}, bounded));
   if (!GUARD("postgres.key-value-standby", !result.Bool(0, kGetInRecovery))) {
     lease->Close();
-    return absl::UnavailableError("the database is a standby");
+    return WithReason(Reason::kReadOnly, absl::UnavailableError("the database is a standby"));
   }
   if (result.IsNull(0, kGetValue)) {
     return std::optional<Entry>();

@@ -59,11 +59,14 @@ absl::StatusOr<LeaseAnswer> PostgresLeases::Acquire(const std::string& name,
   RETURN_IF_ERROR(CheckTimeToLive(ttl));
   Params acquire;
   acquire.Text(name).Text(holder).Int64(Micros(ttl));
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kLease, deadline));
+  ASSIGN_OR_RETURN(const EpochStatements* epochs, statements_.EpochsFor(*lease, deadline));
   std::vector<Step> steps;
-  steps.push_back({statements_.note_epoch, {}});
-  steps.push_back({statements_.lease_acquire, std::move(acquire)});
+  steps.push_back({epochs->note, {}});
+  steps.push_back({epochs->lease_acquire, std::move(acquire)});
   steps.push_back({statements_.lease_read, NameParams(name)});
-  ASSIGN_OR_RETURN(const std::vector<Result> results, Write(std::move(steps), ttl, deadline));
+  ASSIGN_OR_RETURN(const std::vector<Result> results,
+                   WriteOn(*lease, statements_, std::move(steps), ttl / 6, deadline));
   return AnswerOf(results[1], results[2]);
 }
 

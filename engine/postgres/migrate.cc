@@ -10,6 +10,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/random.h"
+#include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/address.h"
 #include "engine/postgres/schema.h"
@@ -130,7 +131,8 @@ struct Run {
 };
 
 absl::Status RunAll(pqxx::transaction_base& work, const Run& run, std::vector<std::string>& names) {
-  work.exec("begin isolation level read committed read write");
+  work.exec("begin isolation level read committed");
+  work.exec("select " + NoTransactionTimeoutSql("true"));
   Exec(work, kWaitForRunnersSql, Milliseconds(run.deadline.Remaining()));
   work.exec(kMigrationLockSql);
   const Duration lock =
@@ -164,7 +166,7 @@ absl::StatusOr<std::vector<std::string>> MigrateTo(const std::vector<Migration>&
   }
   ASSIGN_OR_RETURN(std::vector<ServerParams> servers,
                    ParseAddress(options.url, options.insecure_tls, options.application_name));
-  const Connector connector(std::move(servers), options.pooler, options);
+  const Connector connector(std::move(servers), options.pooler, options, options.read_url);
   const Run run{migrations, grant_to, limits, Deadline::After(limits.patience)};
   for (;;) {
     ASSIGN_OR_RETURN(const std::unique_ptr<Connection> connection,
@@ -174,6 +176,9 @@ absl::StatusOr<std::vector<std::string>> MigrateTo(const std::vector<Migration>&
         connection->WithPqxx([&](pqxx::nontransaction& work) { return RunAll(work, run, names); });
     if (status.ok()) {
       return names;
+    }
+    if (ReasonOf(status) == Reason::kReadOnly) {
+      return status;  // A freeze outlasts our patience, and the operator has to hear of it.
     }
     if (!IsWorthAnotherTry(status) || run.deadline.HasPassed()) {
       return status;

@@ -3,7 +3,8 @@
 // A lane is a number of places. A commit does not wait behind flights, a flight not behind scans,
 // and neither a heartbeat or the renewal of a lease nor the readiness ping behind anything: these
 // two lanes also have a connection of their own. All others are alike. When the database is away,
-// one connect at a time is tried (reconnect.h).
+// one connect at a time is tried (reconnect.h). Wake-up notifications borrow the connection of the
+// readiness ping for one statement.
 
 #pragma once
 

@@ -13,7 +13,9 @@
 #include "engine/postgres/journal.h"
 #include "engine/postgres/key_value.h"
 #include "engine/postgres/leases.h"
+#include "engine/postgres/listener.h"
 #include "engine/postgres/migration_file.h"
+#include "engine/postgres/notifier.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/presence.h"
 #include "engine/postgres/rows.h"
@@ -23,20 +25,36 @@
 namespace engine::postgres {
 namespace {
 
+// One for each lane of the pool.
+constexpr int kLeastConnections = 5;
+// Short, because the readiness ping waits for the same connection.
+constexpr Duration kNotifyTimeout = std::chrono::milliseconds(500);
+
+// The listener's connection counts towards max_conns.
+Options PoolOptions(Options options, bool listens) {
+  options.max_conns -= listens ? 1 : 0;
+  return options;
+}
+
 class PostgresEngine final : public Engine {
  public:
-  // Leases go by `direct`.
+  // Leases go by `direct`, and so does the listener if there is one.
   PostgresEngine(Catalogue catalogue, const Options& options, Connector connector, Connector direct,
-                 const std::string& schema)
-      : connector_(std::move(connector)),
+                 const std::string& schema, bool listens)
+      : stats_(options.stats),
+        listens_(listens),
+        connector_(std::move(connector)),
         direct_(std::move(direct)),
         statements_(schema),
-        pool_(options,
+        pool_(PoolOptions(options, listens),
               [this](Lane lane, Deadline deadline) {
                 const Connector& way = lane == Lane::kLease ? direct_ : connector_;
                 return way.Connect(statements_, deadline);
               }),
-        journal_(std::move(catalogue), statements_, pool_, lives_, options.request_timeout),
+        notifier_(options.wake_ups ? std::make_unique<Notifier>([this] { return Notify(); })
+                                   : nullptr),
+        journal_(std::move(catalogue), statements_, pool_, lives_, notifier_.get(),
+                 options.request_timeout),
         key_value_(statements_, pool_, options.request_timeout),
         leases_(statements_, pool_),
         presence_(statements_, pool_, lives_) {}
@@ -57,6 +75,22 @@ class PostgresEngine final : public Engine {
                                     std::string(status.message().data(), status.message().size())));
   }
 
+  std::unique_ptr<WakeUpSubscription> SubscribeToWakeUps(const WakeUpTarget& target) override {
+    if (notifier_ == nullptr) {
+      return nullptr;
+    }
+    ListenerBackend backend;
+    if (listens_) {
+      backend.connect = [this](Deadline deadline) {
+        return direct_.Connect(statements_, deadline);
+      };
+    }
+    backend.check = std::bind_front(&PostgresEngine::CheckIsCurrent, this);
+    backend.notify = [this] { notifier_->Request(); };
+    backend.is_own = [this](int pid) { return pid == notifying_pid_; };
+    return std::make_unique<Listener>(std::move(backend), target, stats_);
+  }
+
   std::string backend() const override { return "postgres"; }
 
  private:
@@ -71,11 +105,32 @@ class PostgresEngine final : public Engine {
     return append_probe_.Check(*lease, statements_, deadline);
   }
 
+  absl::Status CheckIsCurrent(Connection& connection, Deadline deadline) {
+    ASSIGN_OR_RETURN(const Result result,
+                     AskOn(connection, statements_, {statements_.ping, {}}, deadline));
+    ASSIGN_OR_RETURN(const Origin origin, OriginOf(result, 0));
+    return lives_.Judge(origin);
+  }
+
+  absl::Status Notify() {
+    const Deadline deadline = Deadline::After(kNotifyTimeout);
+    ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kReady, deadline));
+    // Behind a pooler one server process sends the notifications of several replicas.
+    notifying_pid_ = lease->pooled() ? 0 : lease->backend_pid();
+    RETURN_IF_ERROR(lease->Run({{kNotifySql, {}}}, deadline).status);
+    ++stats_->wake_ups_sent;
+    return absl::OkStatus();
+  }
+
+  const std::shared_ptr<Stats> stats_;
+  const bool listens_;
   const Connector connector_;
   const Connector direct_;
   const Statements statements_;
   Pool pool_;
   Lives lives_;
+  std::atomic<int> notifying_pid_ = 0;
+  const std::unique_ptr<Notifier> notifier_;  // Null: wake-ups are off.
   PostgresJournal journal_;
   PostgresKeyValue key_value_;
   PostgresLeases leases_;
@@ -84,7 +139,7 @@ class PostgresEngine final : public Engine {
 };
 
 absl::Status CheckOptions(const Options& options) {
-  if (options.max_conns < 5) {
+  if (options.max_conns < kLeastConnections) {
     return absl::InvalidArgumentError("at least 5 database connections are needed");
   }
   if (options.connect_attempts < 1) {
@@ -97,10 +152,8 @@ absl::Status CheckOptions(const Options& options) {
 absl::StatusOr<std::string> PrepareSchema(Connection& connection, const Catalogue& catalogue) {
   std::string schema;
   const absl::Status status = connection.WithPqxx([&](pqxx::nontransaction& work) -> absl::Status {
-    if (work.exec("select pg_catalog.pg_is_in_recovery()")[0][0].as<bool>()) {
-      return absl::UnavailableError("the database is a standby");
-    }
-    work.exec("begin isolation level read committed read write");
+    work.exec("begin isolation level read committed");
+    work.exec("select " + NoTransactionTimeoutSql("true"));
     ASSIGN_OR_RETURN(const std::optional<std::string> found, FindSchema(work));
     if (!found.has_value()) {
       return absl::FailedPreconditionError(
@@ -180,8 +233,10 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options&
   ASSIGN_OR_RETURN(std::vector<ServerParams> direct_servers,
                    ParseAddress(has_direct ? options.direct_url : options.url, options.insecure_tls,
                                 options.application_name));
-  Connector connector(std::move(servers), options.pooler, options);
-  Connector direct(std::move(direct_servers), has_direct ? Pooler::kNone : options.pooler, options);
+  Connector connector(std::move(servers), options.pooler, options, options.read_url);
+  Connector direct = has_direct ? Connector(std::move(direct_servers), Pooler::kNone, options,
+                                            options.read_direct_url)
+                                : connector;
   ASSIGN_OR_RETURN(const std::unique_ptr<Connection> connection,
                    connector.ConnectPatiently(options));
   ASSIGN_OR_RETURN(const std::string schema, PrepareSchema(*connection, catalogue));
@@ -190,8 +245,10 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options&
   }
   Log(Severity::kInfo, "database opened",
       {{"schema", schema}, {"pooler", connection->pooled()}, {"direct", has_direct}});
+  const bool listens = options.wake_ups && options.max_conns > kLeastConnections &&
+                       (has_direct || !connection->pooled());
   return std::make_unique<PostgresEngine>(std::move(catalogue), options, std::move(connector),
-                                          std::move(direct), schema);
+                                          std::move(direct), schema, listens);
 }
 
 }  // namespace engine::postgres

@@ -9,6 +9,7 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <iterator>
 #include <memory>
 #include <string>
@@ -56,6 +57,11 @@ class Stats {
   QueryTimes queries;
   std::atomic<bool> log_statements{false};  // Each, with its time, at info level.
 
+  std::atomic<bool> is_listening{false};  // False: wake-ups come from polling.
+  std::atomic<std::uint64_t> wake_ups_sent{0};
+  std::atomic<std::uint64_t> wake_ups_received{0};  // This engine's own are included.
+  std::atomic<std::uint64_t> wake_ups_polled{0};
+
   void CountError(DbError error) { ++errors_[static_cast<std::size_t>(error)]; }
   std::uint64_t errors(DbError error) const { return errors_[static_cast<std::size_t>(error)]; }
   std::uint64_t errors() const;
@@ -70,11 +76,14 @@ class Stats {
   Facts facts_ ABSL_GUARDED_BY(mutex_);
 };
 
+// Returns a connection URL as it is now. It must be thread-safe and may read a file.
+using UrlReader = std::function<absl::StatusOr<std::string>()>;
+
 struct Options {
   // One connection URL (or libpq's `key=value` form), as read from a file: white space around it
   // does not matter. Several hosts are tried in turn until one accepts writes.
   std::string url;
-  // The way to the same database past a pooler, for leases. Empty: `url`.
+  // The way to the same database past a pooler, for leases and wake-ups. Empty: `url`.
   std::string direct_url;
   Pooler pooler = Pooler::kAuto;
   // All connections together, reserved ones included; at least 5.
@@ -100,6 +109,12 @@ struct Options {
   bool log_statements = false;
   // Optional.
   std::shared_ptr<Stats> stats;
+  // Optional. They replace `url` and `direct_url` before each connect and after a failed one, so
+  // that rotated credentials need no restart.
+  UrlReader read_url = {};
+  UrlReader read_direct_url = {};
+  // Whether this engine notifies others of its commits and can be woken by theirs.
+  bool wake_ups = true;
 };
 
 // Connects, checks that the schema is one that this binary can work with, and inserts the streams
@@ -108,7 +123,8 @@ struct Options {
 //
 // Fails with
 //   kInvalidArgument     the options or the URL
-//   kUnavailable         no database, or only a standby
+//   kUnavailable         no database, a refused login, or only a standby
+//   kPermissionDenied    the role lacks rights on our tables
 //   kFailedPrecondition  the schema is behind (run `halo-server migrate`) or ahead, a stream of the
 //                        catalogue has another number there, the server cannot keep what we
 //                        promise (server_facts.h), or `direct_url` leads to another database

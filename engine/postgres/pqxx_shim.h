@@ -50,6 +50,12 @@ inline std::unique_ptr<PqxxConnection> Adopt(PGconn* handle) {
 
 #endif
 
+// Returns the error's SQLSTATE, which 6.4 leaves out for a missing privilege.
+inline std::string SqlStateOf(const pqxx::sql_error& error) {
+  return dynamic_cast<const pqxx::insufficient_privilege*>(&error) != nullptr ? "42501"
+                                                                              : error.sqlstate();
+}
+
 // Runs `sql` with parameters.
 template <class... Args>
 pqxx::result Exec(pqxx::transaction_base& transaction, const std::string& sql, Args&&... args) {

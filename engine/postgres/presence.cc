@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/write.h"
@@ -12,8 +13,6 @@ namespace {
 
 // Nobody else writes our row; whoever sweeps it at this moment is done at once.
 constexpr Duration kPresenceLockTimeout = std::chrono::seconds(1);
-// What goes before the steps of a transaction here: who answers, and its epoch.
-constexpr std::size_t kLifeSteps = 3;
 
 // $1 replica, $2 feature level, $3..$6 streams, positions, fold versions, state digests.
 const Statement kBeatSql{
@@ -25,7 +24,7 @@ const Statement kBeatSql{
     " on conflict (replica) do update set at = excluded.at, server_start = excluded.server_start,"
     " feature_level = excluded.feature_level, streams = excluded.streams,"
     " positions = excluded.positions, fold_versions = excluded.fold_versions,"
-    " state_digests = excluded.state_digests"};
+    " state_digests = excluded.state_digests returning h.at"};
 
 // A row that somebody else removes or writes at this moment is left to them. A time that lies
 // ahead is from a server whose clock was ahead of this one's.
@@ -83,11 +82,25 @@ std::vector<Replica> ReplicasOf(const Result& rows, Timestamp& now) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<Result>> PostgresPresence::Write(std::vector<Step> steps,
-                                                            Deadline deadline, Life& life) {
+void PostgresPresence::AddRestoreCheck(const EpochStatements& epochs, std::vector<Step>& steps) {
+  MutexLock lock(mutex_);
+  if (GUARD("postgres.restore-epoch", !last_beat_.has_value())) {
+    return;
+  }
+  Params params;
+  params.Text(last_beat_->replica).Time(last_beat_->at).Int32(last_beat_->journal_oid);
+  params.Int64(static_cast<std::int64_t>(last_beat_->epoch));
+  steps.push_back({epochs.note_restore, std::move(params)});
+}
+
+absl::StatusOr<PostgresPresence::Written> PostgresPresence::Write(std::vector<Step> steps,
+                                                                  Deadline deadline) {
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kLease, deadline));
-  std::vector<Step> all = {
-      {statements_.ping, {}}, {statements_.note_epoch, {}}, {statements_.epoch, {}}};
+  ASSIGN_OR_RETURN(const EpochStatements* epochs, statements_.EpochsFor(*lease, deadline));
+  std::vector<Step> all = {{statements_.ping, {}}, {epochs->note, {}}};
+  AddRestoreCheck(*epochs, all);
+  const std::size_t epoch_step = all.size();
+  all.push_back({epochs->read, {}});
   for (Step& step : steps) {
     all.push_back({step.statement, std::move(step.params)});
   }
@@ -95,22 +108,22 @@ absl::StatusOr<std::vector<Result>> PostgresPresence::Write(std::vector<Step> st
                    WriteOn(*lease, statements_, std::move(all), kPresenceLockTimeout, deadline));
   const absl::StatusOr<Origin> origin = OriginOf(results[0], 0);
   absl::Status status = origin.ok() ? lives_.Judge(*origin) : origin.status();
-  if (status.ok() && results[2].rows() != 1) {
+  if (status.ok() && results[epoch_step].rows() != 1) {
     status = absl::UnavailableError("the life of the database has no epoch");
   }
   if (!status.ok()) {
     lease->Close();
     return status;
   }
-  life = {*origin, static_cast<std::uint64_t>(results[2].Int64(0, 0))};
-  results.erase(results.begin(), results.begin() + kLifeSteps);
-  return results;
+  const Life life = {*origin, static_cast<std::uint64_t>(results[epoch_step].Int64(0, 0))};
+  const std::int32_t journal_oid = results[0].Int32(0, kJournalOid);
+  results.erase(results.begin(), results.end() - std::ssize(steps));
+  return Written{life, journal_oid, std::move(results)};
 }
 
 absl::StatusOr<Life> PostgresPresence::NoteLife(Deadline deadline) {
-  Life life;
-  RETURN_IF_ERROR(Write({}, deadline, life).status());
-  return life;
+  ASSIGN_OR_RETURN(const Written written, Write({}, deadline));
+  return written.life;
 }
 
 absl::StatusOr<Pulse> PostgresPresence::Beat(const Replica& self, Deadline deadline) {
@@ -118,10 +131,14 @@ absl::StatusOr<Pulse> PostgresPresence::Beat(const Replica& self, Deadline deadl
   steps.push_back({kBeatSql, BeatParams(self)});
   steps.push_back({kSweepSql, {}});
   steps.push_back({kReadSql, {}});
+  ASSIGN_OR_RETURN(const Written written, Write(std::move(steps), deadline));
   Pulse pulse;
-  ASSIGN_OR_RETURN(const std::vector<Result> results,
-                   Write(std::move(steps), deadline, pulse.life));
-  pulse.replicas = ReplicasOf(results[2], pulse.now);
+  pulse.life = written.life;
+  pulse.replicas = ReplicasOf(written.results[2], pulse.now);
+  if (const Result& beat = written.results[0]; beat.rows() == 1) {
+    MutexLock lock(mutex_);
+    last_beat_ = LastBeat{self.name, beat.Time(0, 0), written.journal_oid, written.life.epoch};
+  }
   return pulse;
 }
 

@@ -5,6 +5,9 @@
 
 #pragma once
 
+#include <optional>
+#include <string>
+
 #include "engine/postgres/lives.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/statements.h"
@@ -23,12 +26,28 @@ class PostgresPresence final : public Presence {
   absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) override;
 
  private:
-  // Runs `steps` in a transaction of its own, after the life was noted; their results.
-  absl::StatusOr<std::vector<Result>> Write(std::vector<Step> steps, Deadline deadline, Life& life);
+  // The last acknowledged heartbeat. A database that no longer has it was restored.
+  struct LastBeat {
+    std::string replica;
+    Timestamp at;
+    std::int32_t journal_oid = 0;
+    std::uint64_t epoch = 0;
+  };
+  struct Written {
+    Life life;
+    std::int32_t journal_oid = 0;
+    std::vector<Result> results;  // Of the caller's steps.
+  };
+
+  // Runs `steps` in a transaction of its own, after the life was noted.
+  absl::StatusOr<Written> Write(std::vector<Step> steps, Deadline deadline);
+  void AddRestoreCheck(const EpochStatements& epochs, std::vector<Step>& steps);
 
   const Statements& statements_;
   Pool& pool_;
   Lives& lives_;
+  Mutex mutex_;
+  std::optional<LastBeat> last_beat_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace engine::postgres

@@ -28,7 +28,7 @@ const Statement kFactsSql{
     " pg_catalog.current_setting('default_transaction_read_only'),"
     " pg_catalog.current_setting('session_replication_role'),"
     " (extract(epoch from pg_catalog.current_setting('statement_timeout')::pg_catalog.interval)"
-    " * 1000)::int4"};
+    " * 1000)::int4, pg_catalog.pg_is_in_recovery()"};
 
 bool HasNames(std::string_view synchronous_standby_names) {
   return synchronous_standby_names.find_first_not_of(" \t") != std::string_view::npos;
@@ -62,6 +62,7 @@ absl::StatusOr<ServerFacts> ReadFacts(Connection& connection, Deadline deadline)
   facts.default_transaction_read_only = text(8);
   facts.session_replication_role = text(9);
   facts.statement_timeout_ms = row.Int32(0, 10);
+  facts.in_recovery = row.Bool(0, 11);
   return facts;
 }
 
@@ -84,7 +85,8 @@ absl::Status CheckFacts(const ServerFacts& facts, bool require_synchronous) {
         Reason::kNotSynchronous,
         absl::FailedPreconditionError(
             "--require-synchronous: the server's synchronous_standby_names is empty, so a failover "
-            "can lose acknowledged changes"));
+            "can lose acknowledged changes; leave the flag out where the storage replicates "
+            "itself, as on Aurora, because Postgres cannot show that"));
   }
   if (facts.fsync != "on" || facts.full_page_writes != "on") {
     return absl::FailedPreconditionError(

@@ -30,6 +30,7 @@ struct ServerFacts {
   std::string default_transaction_read_only;
   std::string session_replication_role;
   int statement_timeout_ms = 0;
+  bool in_recovery = false;
 
   bool has_synchronous_standby() const;
 };

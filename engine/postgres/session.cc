@@ -7,6 +7,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/mutex.h"
+#include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/migration_file.h"
 #include "engine/postgres/nested_limits.h"
@@ -16,13 +17,14 @@
 namespace engine::postgres {
 namespace {
 
-// One attempt to connect at start may take this long.
-constexpr Duration kAttempt = std::chrono::seconds(5);
-
-absl::Status InFrom(const absl::Status& status, const ServerParams& server) {
-  return absl::Status(status.code(), absl::StrFormat("%s: %s", Describe(server),
-                                                     std::string(status.message().data(),
-                                                                 status.message().size())));
+// Ends the statement of a dead client soon. Some platforms and providers refuse the setting.
+absl::Status EnableClientCheck(Connection& connection, Deadline deadline) {
+  const Statement enable{
+      .name = "",
+      .sql = "select pg_catalog.set_config('client_connection_check_interval', '500ms', false)",
+      .is_optional = !GUARD("postgres.client-check-optional", false)};
+  const absl::Status status = connection.Run({{enable, {}}}, deadline).status;
+  return absl::IsUnimplemented(status) ? absl::OkStatus() : status;
 }
 
 absl::Status CheckSchema(Connection& connection, const Statements& statements, Deadline deadline) {
@@ -55,25 +57,21 @@ void Pause(Duration time) {
   }
 }
 
-// Each server gets an equal share of what time is left.
-absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectToAny(Deadline deadline) const {
-  absl::Status last = absl::UnavailableError("no database server is configured");
-  for (std::size_t i = 0; i < servers_.size(); ++i) {
-    const Duration share = deadline.Remaining() / static_cast<Duration::rep>(servers_.size() - i);
-    absl::StatusOr<std::unique_ptr<Connection>> connection = Connection::Connect(
-        servers_[i], deadline.EarlierOf(Deadline::After(std::min<Duration>(share, kAttempt))),
-        stats_);
-    if (connection.ok()) {
-      return connection;
-    }
-    last = InFrom(connection.status(), servers_[i]);
+absl::StatusOr<PickedServer> Connector::ConnectToAny(Deadline deadline) const {
+  const std::vector<ServerParams> hosts = url_->Read();
+  absl::StatusOr<PickedServer> picked = picker_->Pick(hosts, deadline);
+  if (picked.ok() || deadline.HasPassed()) {
+    return picked;
   }
-  return last;
+  // The credentials may have been rotated during the attempt.
+  const std::vector<ServerParams> newer = url_->Read();
+  return newer == hosts ? std::move(picked) : picker_->Pick(newer, deadline);
 }
 
 absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectBare(Deadline deadline) const {
-  ASSIGN_OR_RETURN(std::unique_ptr<Connection> connection, ConnectToAny(deadline));
-  ASSIGN_OR_RETURN(const ServerFacts facts, ReadFacts(*connection, deadline));
+  ASSIGN_OR_RETURN(PickedServer picked, ConnectToAny(deadline));
+  std::unique_ptr<Connection> connection = std::move(picked.connection);
+  const ServerFacts& facts = picked.facts;
   connection->set_pooled(IsPooled(*connection, facts, pooler_));
   connection->set_must_be_synchronous(require_synchronous_);
   const ShownFacts shown = Show(facts);
@@ -96,6 +94,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::Connect(const Statements&
   Params params;
   params.Text(statements.schema_path).Text(limits.LockText()).Text(limits.StatementText());
   RETURN_IF_ERROR(connection->Run({{statements.session, std::move(params)}}, deadline).status);
+  RETURN_IF_ERROR(EnableClientCheck(*connection, deadline));
   // What inserts is prepared by who inserts: a table that somebody keeps others from changing, to
   // make an index perhaps, can still be read.
   std::vector<const Statement*> prepared = {
@@ -112,8 +111,8 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::Connect(const Statements&
 absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectPatiently(
     const Options& options) const {
   for (int attempt = 1;; ++attempt) {
-    absl::StatusOr<std::unique_ptr<Connection>> connection =
-        ConnectBare(Deadline::After(kAttempt * static_cast<Duration::rep>(servers_.size())));
+    absl::StatusOr<std::unique_ptr<Connection>> connection = ConnectBare(
+        Deadline::After(kConnectAttempt * static_cast<Duration::rep>(url_->Read().size())));
     const absl::StatusCode code = connection.status().code();
     if (connection.ok() ||
         (code != absl::StatusCode::kUnavailable && code != absl::StatusCode::kDeadlineExceeded)) {
@@ -126,8 +125,9 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectPatiently(
                         options.connect_attempts),
         {{"attempt", attempt}, {"of", options.connect_attempts}, {"error", why}});
     if (attempt >= options.connect_attempts) {
-      return absl::UnavailableError(
-          absl::StrFormat("database not reachable after %d attempts: %s", attempt, why));
+      return WithReasonOf(connection.status(),
+                          absl::UnavailableError(absl::StrFormat(
+                              "database not reachable after %d attempts: %s", attempt, why)));
     }
     Pause(options.connect_interval);
   }

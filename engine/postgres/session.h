@@ -12,7 +12,9 @@
 #include "engine/base/deadline.h"
 #include "engine/postgres/address.h"
 #include "engine/postgres/connection.h"
+#include "engine/postgres/server_picker.h"
 #include "engine/postgres/statements.h"
+#include "engine/postgres/url_source.h"
 
 namespace engine::postgres {
 
@@ -23,8 +25,11 @@ void Pause(Duration time);
 class Connector {
  public:
   // Of `options`: how its sessions are to be, and where they are counted. REQUIRES: options.stats.
-  Connector(std::vector<ServerParams> servers, Pooler pooler, const Options& options)
-      : servers_(std::move(servers)),
+  // `read_url` is as in Options. Copies share what they learn about the URL and its servers.
+  Connector(std::vector<ServerParams> servers, Pooler pooler, const Options& options,
+            UrlReader read_url = {})
+      : url_(std::make_shared<UrlSource>(std::move(servers), std::move(read_url), options)),
+        picker_(std::make_shared<ServerPicker>(options.stats)),
         pooler_(pooler),
         request_timeout_(options.request_timeout),
         require_synchronous_(options.require_synchronous),
@@ -42,9 +47,10 @@ class Connector {
   absl::StatusOr<std::unique_ptr<Connection>> ConnectPatiently(const Options& options) const;
 
  private:
-  absl::StatusOr<std::unique_ptr<Connection>> ConnectToAny(Deadline deadline) const;
+  absl::StatusOr<PickedServer> ConnectToAny(Deadline deadline) const;
 
-  const std::vector<ServerParams> servers_;
+  const std::shared_ptr<UrlSource> url_;
+  const std::shared_ptr<ServerPicker> picker_;
   const Pooler pooler_;
   const Duration request_timeout_;
   const bool require_synchronous_;

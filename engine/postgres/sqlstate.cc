@@ -1,5 +1,7 @@
 #include "engine/postgres/sqlstate.h"
 
+#include <algorithm>
+
 #include <absl/strings/str_format.h>
 
 #include "engine/base/reason.h"
@@ -35,6 +37,9 @@ constexpr Entry kEntries[] = {
     {"23", {StatusCode::kInvalidArgument, AfterError::kKeep}},
     {"23505", {StatusCode::kAborted, AfterError::kKeep}},  // Another writer has the position.
     {"54", {StatusCode::kInvalidArgument, AfterError::kKeep}},
+    // Sizes are checked before anything is sent, so this limit is the server's own: in practice it
+    // has no transaction ids left.
+    {"54000", {StatusCode::kUnavailable, AfterError::kKeep}},
     // Transactions.
     // A session in another state than we think is of no use.
     {"25", {StatusCode::kInternal, AfterError::kDrop}},
@@ -59,6 +64,9 @@ constexpr Entry kEntries[] = {
 Reason ReasonFor(std::string_view sqlstate) {
   if (sqlstate == "53100") {
     return Reason::kDiskFull;
+  }
+  if (sqlstate == "54000") {
+    return Reason::kLimitReached;
   }
   if (sqlstate == "55P03") {
     return Reason::kLockBusy;
@@ -86,13 +94,28 @@ ErrorMeaning MeaningOf(std::string_view sqlstate) {
   return best;
 }
 
+bool MeansUnsupported(std::string_view sqlstate) {
+  // Not supported, invalid value, no privilege, unknown setting, unknown function, prerequisite
+  // missing, setting cannot be changed.
+  constexpr std::string_view kStates[] = {"0A000", "22023", "42501", "42704",
+                                          "42883", "55000", "55P02"};
+  return std::ranges::count(kStates, sqlstate) != 0;
+}
+
 absl::Status ErrorFor(std::string_view sqlstate, std::string_view what, std::string_view message) {
   while (message.ends_with('\n')) {
     message.remove_suffix(1);
   }
-  const std::string text = sqlstate.empty()
-                               ? absl::StrFormat("%s: %s", what, message)
-                               : absl::StrFormat("%s: %s (SQLSTATE %s)", what, message, sqlstate);
+  std::string text = sqlstate.empty()
+                         ? absl::StrFormat("%s: %s", what, message)
+                         : absl::StrFormat("%s: %s (SQLSTATE %s)", what, message, sqlstate);
+  if (ReasonFor(sqlstate) == Reason::kForbidden) {
+    text +=
+        "; if rights were lost, as in a restore, run `halo-server migrate --grant-to ROLE` as the "
+        "owner of the tables";
+  } else if (ReasonFor(sqlstate) == Reason::kReadOnly) {
+    text += "; the store takes no writes";
+  }
   return WithReason(ReasonFor(sqlstate), absl::Status(MeaningOf(sqlstate).code, text));
 }
 

@@ -26,18 +26,17 @@ constexpr std::string_view kPinsSql =
     "pg_catalog.set_config('row_security', 'off', @LOCAL@),"
     "pg_catalog.set_config('client_min_messages', 'warning', @LOCAL@)";
 
-// A dead client's statement ends soon instead of when it has finished. Timeouts of the role or
-// the database are not meant for us; ours are set where they belong.
+// Timeouts of the role or the database are not meant for us; ours are set where they belong.
 constexpr std::string_view kSessionSql =
     "select pg_catalog.set_config('search_path', $1, false),"
-    "pg_catalog.set_config('client_connection_check_interval', '500ms', false),"
     "pg_catalog.set_config('lock_timeout', $2, false),"
     "pg_catalog.set_config('statement_timeout', $3, false),"
     "pg_catalog.set_config('idle_session_timeout', '0', false), @PINS@";
 
 // The isolation is stated, because a database can have another default and a snapshot taken
-// before the lock would make us number our rows from old ones.
-constexpr std::string_view kBeginSql = "begin isolation level read committed read write";
+// before the lock would make us number our rows from old ones. The access mode is not stated:
+// providers freeze a database with default_transaction_read_only.
+constexpr std::string_view kBeginSql = "begin isolation level read committed";
 constexpr std::string_view kBeginReadSql = "begin isolation level read committed read only";
 constexpr std::string_view kScanBeginSql = "begin isolation level repeatable read read only";
 
@@ -50,6 +49,7 @@ constexpr std::string_view kTransactionPinsSql =
 // The first column is for CheckStillSynchronous.
 constexpr std::string_view kSettingsSql =
     "select pg_catalog.current_setting('synchronous_standby_names'),"
+    "pg_catalog.current_setting('transaction_read_only'),"
     "pg_catalog.set_config('lock_timeout', $1, true),"
     "pg_catalog.set_config('statement_timeout', $2, true),"
     "pg_catalog.set_config('search_path', $3, true),"
@@ -173,11 +173,12 @@ constexpr std::string_view kPingSql =
 // The life of the server that answers: this cluster, on this history of its log, since this start.
 // (The control file shows a new timeline only after the next checkpoint.)
 constexpr std::string_view kLifeSql =
-    "(select c.system_identifier,"
-    " ('x' || pg_catalog.substr(pg_catalog.pg_walfile_name("
-    "pg_catalog.pg_current_wal_insert_lsn()), 1, 8))::bit(32)::int4 as timeline,"
+    "(select c.system_identifier, @TIMELINE@ as timeline,"
     " pg_catalog.pg_postmaster_start_time() as server_start"
     " from pg_catalog.pg_control_system() c)";
+constexpr std::string_view kTimelineSql =
+    "('x' || pg_catalog.substr(pg_catalog.pg_walfile_name("
+    "pg_catalog.pg_current_wal_insert_lsn()), 1, 8))::bit(32)::int4";
 
 // A new life gets a greater epoch than all before it. Those that were lost with a failover or a
 // restore cannot be seen; they are passed all the same, because an epoch is not less than the
@@ -191,9 +192,28 @@ constexpr std::string_view kNoteEpochSql =
     "  = (l.system_identifier, l.timeline, l.server_start))"
     " on conflict do nothing";
 
+// The newest row of this incarnation. A restore changes no column of the table's unique key, so its
+// row gets a server_start one microsecond after the previous row's.
 constexpr std::string_view kEpochSql =
-    "select h.epoch from @SCHEMA@.halo_epoch h join @LIFE@ l"
-    " using (system_identifier, timeline, server_start)";
+    "select h.epoch, h.system_identifier, h.timeline, h.server_start"
+    " from @SCHEMA@.halo_epoch h join @LIFE@ l using (system_identifier, timeline)"
+    " where h.server_start between l.server_start and l.server_start + interval '10 milliseconds'"
+    " order by h.epoch desc limit 1";
+
+// The database was restored if the journal is another table, or if an acknowledged heartbeat is
+// gone that is too recent to have been swept. Only the first replica that notices adds a row: the
+// others find an epoch above the one they knew.
+constexpr std::string_view kNoteRestoreSql =
+    "insert into @SCHEMA@.halo_epoch (epoch, system_identifier, timeline, server_start)"
+    " select greatest((select max(h.epoch) from @SCHEMA@.halo_epoch h) + 1, $4::int8 + 1,"
+    "  @SECONDS@), e.system_identifier, e.timeline, e.server_start + interval '1 microsecond'"
+    " from (@EPOCH@) e,"
+    "  (select $2::timestamptz as at) beat"
+    " where e.epoch <= $4::int8"
+    " and (pg_catalog.to_regclass('@JOURNAL@')::pg_catalog.oid::int4 <> $3::int4"
+    "  or coalesce((select b.at < beat.at from @SCHEMA@.halo_heartbeat b"
+    "   where b.replica = $1::text), beat.at > @NOW@ - interval '1 minute'))"
+    " on conflict do nothing";
 
 // Both as NextToken (engine/lease.h) says. Whoever has the row locked is waited for before the
 // row is judged.
@@ -340,10 +360,25 @@ std::string Kv(std::string_view sql) {
 }
 
 std::string WithPins(std::string_view sql, std::string_view local) {
-  return Replace(sql, "@PINS@", Replace(kPinsSql, "@LOCAL@", local));
+  return Replace(sql, "@PINS@",
+                 Replace(kPinsSql, "@LOCAL@", local) + "," + NoTransactionTimeoutSql(local));
+}
+
+EpochStatements EpochsWith(std::string_view timeline, const std::string& quoted_schema) {
+  const auto make = [&](std::string_view sql) {
+    return Statement{"", Replace(ForSchema(Lease(sql), quoted_schema), "@TIMELINE@", timeline)};
+  };
+  return {make(kNoteEpochSql), make(kNoteRestoreSql), make(kEpochSql), make(kLeaseAcquireSql)};
 }
 
 }  // namespace
+
+std::string NoTransactionTimeoutSql(std::string_view local) {
+  constexpr std::string_view kSql =
+      "case when pg_catalog.current_setting('transaction_timeout', true) <> '0'"
+      " then pg_catalog.set_config('transaction_timeout', '0', @LOCAL@) end";
+  return GUARD("postgres.transaction-timeout", false) ? "0" : Replace(kSql, "@LOCAL@", local);
+}
 
 Statements::Statements(const std::string& schema_name)
     : schema(schema_name),
@@ -379,11 +414,24 @@ Statements::Statements(const std::string& schema_name)
   SetKeyValue(quoted);
 }
 
+absl::StatusOr<const EpochStatements*> Statements::EpochsFor(Connection& connection,
+                                                             Deadline deadline) const {
+  if (!connection.has_timeline().has_value()) {
+    const Statement probe{
+        .name = "", .sql = "select " + std::string(kTimelineSql), .is_optional = true};
+    const absl::Status status = connection.Run({{probe, {}}}, deadline).status;
+    if (!status.ok() && !absl::IsUnimplemented(status)) {
+      return status;
+    }
+    connection.set_has_timeline(GUARD("postgres.timeline-optional", status.ok()));
+  }
+  return *connection.has_timeline() ? &epochs : &epochs_without_timeline;
+}
+
 void Statements::SetLeases(const std::string& quoted) {
   const auto lease = [&](std::string_view sql) { return ForSchema(Lease(sql), quoted); };
-  note_epoch = {"", lease(kNoteEpochSql)};
-  epoch = {"", lease(kEpochSql)};
-  lease_acquire = {"", lease(kLeaseAcquireSql)};
+  epochs = EpochsWith(kTimelineSql, quoted);
+  epochs_without_timeline = EpochsWith("0", quoted);
   lease_renew = {"", lease(kLeaseRenewSql)};
   lease_release = {"", lease(kLeaseReleaseSql)};
   lease_read = {"", lease(kLeaseReadSql)};
@@ -393,8 +441,7 @@ void Statements::SetLeases(const std::string& quoted) {
     fence_lock.sql = Replace(fence_lock.sql, "no key update", "key share");
   }
   if (GUARD("postgres.lease-clock-set-back", false)) {
-    lease_acquire.sql =
-        ForSchema(Replace(Lease(kLeaseAcquireSql), "l.expires_at <=", "now() <="), quoted);
+    epochs.lease_acquire.sql = Replace(epochs.lease_acquire.sql, "l.expires_at <=", "now() <=");
   }
 }
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "engine/postgres/connection.h"
 
@@ -54,9 +55,35 @@ enum TailColumn {
   kTailInRecovery,
 };
 
+// Of `settings`: "on" on a standby and in a frozen database.
+inline constexpr int kSettingsReadOnly = 1;
+
+// Returns an expression that switches transaction_timeout off on servers that have it (from 17 on).
+// `local` is "true" for the transaction, "false" for the session.
+std::string NoTransactionTimeoutSql(std::string_view local);
+
+inline const Statement kListenSql{"", "listen halo_journal"};
+inline const Statement kNotifySql{"", "notify halo_journal"};
+
+// The statements that identify the server's current incarnation.
+struct EpochStatements {
+  // Gives the incarnation a row in halo_epoch if it has none.
+  Statement note;
+  // Adds a further row if the database was restored since a heartbeat. That heartbeat's $1 replica,
+  // $2 time, $3 journal oid, $4 epoch. Runs after `note`.
+  Statement note_restore;
+  // Returns the epoch. It is a separate statement, because another replica may just have noted it.
+  Statement read;
+  Statement lease_acquire;  // $1 name, $2 holder, $3 microseconds to live; after `note`.
+};
+
 struct Statements {
   // `schema_name` is as it is in the catalogue, not quoted.
   explicit Statements(const std::string& schema_name);
+
+  // Returns the variant that the connection's server can run. The first call for a connection asks
+  // the server, and blocks until the deadline at most.
+  absl::StatusOr<const EpochStatements*> EpochsFor(Connection& connection, Deadline deadline) const;
 
   std::string schema;       // As given.
   std::string schema_path;  // For search_path: the quoted schema, temporary tables last.
@@ -90,12 +117,9 @@ struct Statements {
   Statement rollback;
   Statement ping;  // Server start, journal's oid, in recovery.
 
-  // The present life of the server: noted in halo_epoch if it is not there yet; then, as a
-  // statement of its own (somebody else may just have noted it), its epoch.
-  Statement note_epoch;
-  Statement epoch;
+  EpochStatements epochs;
+  EpochStatements epochs_without_timeline;  // For servers that refuse the WAL functions.
 
-  Statement lease_acquire;  // $1 name, $2 holder, $3 microseconds to live; after note_epoch.
   Statement lease_renew;    // $1 name, $2 holder, $3 token, $4 microseconds to live.
   Statement lease_release;  // $1 name, $2 holder, $3 token.
   Statement lease_read;     // $1 name: token, expiry, the time.

@@ -31,9 +31,9 @@ CommitOutcome Unknown(std::string_view why) {
 
 absl::StatusOr<std::unique_ptr<Transaction>> PostgresTransaction::Begin(
     const Catalogue& catalogue, const Statements& statements, Pool::Lease lease, Lives& lives,
-    Deadline deadline) {
+    Notifier* notifier, Deadline deadline) {
   std::unique_ptr<PostgresTransaction> transaction(
-      new PostgresTransaction(catalogue, statements, std::move(lease), lives, deadline));
+      new PostgresTransaction(catalogue, statements, std::move(lease), lives, notifier, deadline));
   RETURN_IF_ERROR(transaction->TakeLock());
   return transaction;
 }
@@ -55,6 +55,13 @@ absl::Status PostgresTransaction::TakeLock() {
     lease_->CountTimeout();
   }
   RETURN_IF_ERROR(outcome.status);
+  if (!GUARD("postgres.read-only", outcome.results[1].Bytes(0, kSettingsReadOnly) == "off")) {
+    lease_->Close();  // The next connection looks for a server that takes writes.
+    return WithReason(
+        Reason::kReadOnly,
+        absl::UnavailableError(
+            "the store takes no writes: it is a standby, or default_transaction_read_only is on"));
+  }
   RETURN_IF_ERROR(CheckStillSynchronous(*lease_, outcome.results[1]));
   locked_oid_ = static_cast<std::uint32_t>(outcome.results[2].Int64(0, 0));
   return absl::OkStatus();
@@ -190,6 +197,8 @@ CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
       outcome.why = absl::DeadlineExceededError("the deadline passed before the commit");
     }
     RollBack();
+  } else if (notifier_ != nullptr && !GUARD("postgres.notify", rows_.empty())) {
+    notifier_->Request();  // An unknown outcome may be a commit too.
   }
   open_ = false;
   return outcome;

@@ -13,6 +13,7 @@
 
 #include "engine/journal.h"
 #include "engine/postgres/lives.h"
+#include "engine/postgres/notifier.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/statements.h"
@@ -26,7 +27,7 @@ class PostgresTransaction final : public Transaction {
   static absl::StatusOr<std::unique_ptr<Transaction>> Begin(const Catalogue& catalogue,
                                                             const Statements& statements,
                                                             Pool::Lease lease, Lives& lives,
-                                                            Deadline deadline);
+                                                            Notifier* notifier, Deadline deadline);
   ~PostgresTransaction() override;
 
   absl::StatusOr<LockedState> Read(const Question& question) override;
@@ -35,11 +36,12 @@ class PostgresTransaction final : public Transaction {
 
  private:
   PostgresTransaction(const Catalogue& catalogue, const Statements& statements, Pool::Lease lease,
-                      Lives& lives, Deadline deadline)
+                      Lives& lives, Notifier* notifier, Deadline deadline)
       : catalogue_(catalogue),
         statements_(statements),
         lease_(std::move(lease)),
         lives_(lives),
+        notifier_(notifier),
         deadline_(deadline) {}
 
   absl::Status TakeLock();
@@ -54,6 +56,7 @@ class PostgresTransaction final : public Transaction {
   const Statements& statements_;
   Pool::Lease lease_;
   Lives& lives_;
+  Notifier* const notifier_;  // Null: commits wake nobody.
   const Deadline deadline_;
   std::uint32_t locked_oid_ = 0;
   bool open_ = false;   // The server has a transaction that must be ended.

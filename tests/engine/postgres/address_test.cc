@@ -134,7 +134,7 @@ TEST(AddressTest, SeveralHostsAreSplitAndOneThatWritesIsWanted) {
   ASSERT_EQ(servers.size(), 2U);
   EXPECT_EQ(servers[0].at("host"), "a.example");
   EXPECT_EQ(servers[1].at("port"), "2");
-  EXPECT_EQ(servers[1].at("target_session_attrs"), "read-write");
+  EXPECT_EQ(servers[1].at("target_session_attrs"), "any") << "each server is asked by a query";
   EXPECT_EQ(Describe(servers[1]), "b.example:2/halo");
   ASSERT_OK_AND_ASSIGN(const auto one, Parse("postgresql://localhost/halo"));
   EXPECT_FALSE(one[0].contains("target_session_attrs") &&
@@ -153,6 +153,25 @@ TEST(AddressTest, NonsenseIsRefusedWithoutTellingThePassword) {
                           "postgresql://u:secret@a,b/d?hostaddr=127.0.0.1&port=1,2,3"}) {
     EXPECT_THAT(Parse(url), StatusIs(absl::StatusCode::kInvalidArgument, Not(HasSubstr("secret"))))
         << url;
+  }
+}
+
+TEST(AddressTest, AnUnencodedPasswordIsExplainedAndNotShown) {
+  for (const char* url :
+       {"postgresql://u:p@secret@localhost/d", "postgres://u:p@secret@localhost",
+        "postgresql://u:secret@@localhost/d", "postgresql://u:p@x/secret@localhost/d",
+        "postgresql://u:p/secret@localhost/d",
+        "postgresql://u@corp:secret@localhost/d?sslmode=verify-full",
+        "postgresql://u:100%secret@localhost/d"}) {
+    EXPECT_THAT(Parse(url), StatusIs(absl::StatusCode::kInvalidArgument,
+                                     testing::AllOf(HasSubstr("@ as %40"), Not(HasSubstr("secret")),
+                                                    Not(HasSubstr("insecure")))))
+        << url;
+  }
+  for (const char* url :
+       {"postgresql://u:p%40ss@localhost/d", "postgresql://u:p@localhost/d@x",
+        "postgresql://localhost/d?user=u@corp&passfile=/a/b", "host=localhost password=p@s@/s"}) {
+    EXPECT_OK(Parse(url)) << url;
   }
 }
 

@@ -119,7 +119,7 @@ void MakeHostile(const std::string& url) {
         "datestyle = 'SQL, DMY'", "bytea_output = escape", "enable_indexscan = off",
         "plan_cache_mode = force_custom_plan", "lock_timeout = '1ms'", "extra_float_digits = -15",
         "row_security = off", "standard_conforming_strings = off", "client_encoding = 'SQL_ASCII'",
-        "default_transaction_deferrable = on", "default_transaction_read_only = on"}) {
+        "default_transaction_deferrable = on"}) {
     Must(support::Sql(url, "alter database " + database + " set " + setting).status());
   }
 }
@@ -127,10 +127,7 @@ void MakeHostile(const std::string& url) {
 Database Hostile() {
   const Database rows_only = RowsOnly();
   MakeHostile(rows_only.admin_url);
-  return {rows_only.admin_url +
-              "&options=-csearch_path%3Dpublic%20-cdefault_transaction_read_only"
-              "%3Doff",
-          rows_only.url};
+  return {rows_only.admin_url + "&options=-csearch_path%3Dpublic", rows_only.url};
 }
 
 Database HostilePooled() {

@@ -145,7 +145,6 @@ TEST_P(HostileTest, AWaitingWriterSeesWhatTheHolderCommitted) {
 constexpr HostileSetting kHostile[] = {
     {"default_transaction_isolation", "'repeatable read'"},
     {"default_transaction_isolation", "'serializable'"},
-    {"default_transaction_read_only", "on"},
     {"default_transaction_deferrable", "on"},
     {"synchronous_commit", "off"},
     {"statement_timeout", "'1s'"},

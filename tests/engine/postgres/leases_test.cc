@@ -232,8 +232,8 @@ TEST_F(PostgresLeasesTest, ConcurrentNotesOfOneLifeMakeOneRow) {
     threads.emplace_back("note", [&] {
       const std::unique_ptr<Connection> connection = Connect();
       const RunOutcome outcome = connection->Run({{statements_.begin, {}},
-                                                  {statements_.note_epoch, {}},
-                                                  {statements_.epoch, {}},
+                                                  {statements_.epochs.note, {}},
+                                                  {statements_.epochs.read, {}},
                                                   {statements_.commit, {}}},
                                                  Soon());
       EXPECT_OK(outcome.status);

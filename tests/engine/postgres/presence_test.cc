@@ -52,6 +52,27 @@ TEST_F(PresenceTest, ALifeIsNotedOnce) {
   EXPECT_EQ(Value("select epoch from halo_epoch"), std::to_string(life.epoch));
 }
 
+TEST_F(PresenceTest, RestoredRowsRaiseTheEpochOnceForAllReplicas) {
+  ASSERT_OK_AND_ASSIGN(const auto other, Open(conformance::Streams(), OptionsFor(url())));
+  ASSERT_OK(Beat("a"));
+  Run("create table epochs as table halo_epoch; create table beats as table halo_heartbeat");
+  for (int restore = 0; restore < 2; ++restore) {
+    ASSERT_OK_AND_ASSIGN(const Pulse before, Beat("a"));
+    ASSERT_OK(other->presence().Beat({"b", {}, 1, {}}, Soon()));
+    Run("truncate halo_epoch, halo_heartbeat; insert into halo_epoch table epochs;"
+        "insert into halo_heartbeat table beats");
+    ASSERT_OK_AND_ASSIGN(const Pulse after, Beat("a"));
+    EXPECT_GT(after.life.epoch, before.life.epoch);
+    ASSERT_OK_AND_ASSIGN(const Life seen, other->presence().NoteLife(Soon()));
+    EXPECT_EQ(seen, after.life);
+    EXPECT_EQ(Value("select count(*) from halo_epoch"), "2");
+    ASSERT_OK_AND_ASSIGN(const LeaseAnswer lease,
+                         engine().leases().Acquire("l" + std::to_string(restore), "a",
+                                                   std::chrono::seconds(30), Soon()));
+    EXPECT_EQ(lease.token >> kTokenEpochBits, after.life.epoch);
+  }
+}
+
 TEST_F(PresenceTest, ABeatIsAsDurableAsAnAppendWhateverTheRoleSays) {
   Run("alter database " + Value("select current_database()") + " set synchronous_commit = off");
   Run("create function note() returns trigger language plpgsql as $$ begin"

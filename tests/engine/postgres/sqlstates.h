@@ -22,6 +22,7 @@ inline constexpr SqlStateGroup kSqlStates[] = {
      "08000 08003 08006 08001 08004 08007 08P01 0A000 25006 25P03 26000 28000 28P01 3D000 "
      "3F000 40003 42703 42P01 42P05 53000 53200 53300 53400 57000 57P01 57P02 57P03 57P04 "
      "57P05 58000 58030 58P01 58P02 25P04 "},
+    {absl::StatusCode::kUnavailable, AfterError::kKeep, "54000 "},
     {absl::StatusCode::kAborted, AfterError::kKeep, "23505 40000 40002 40001 40P01 72000 "},
     {absl::StatusCode::kDeadlineExceeded, AfterError::kKeep, "22003 55P03 57014 "},
     {absl::StatusCode::kResourceExhausted, AfterError::kKeep, "53100 "},
@@ -31,7 +32,7 @@ inline constexpr SqlStateGroup kSqlStates[] = {
      "2200C 2200G 22004 22002 2200H 22026 22001 22011 22027 22024 2200F 22P01 22P02 "
      "22P03 22P04 22P05 2200L 2200M 2200N 2200S 2200T 22030 22031 22032 22033 22034 22035 "
      "22036 22037 22038 22039 2203A 2203B 2203C 2203D 2203E 2203F 2203G 23000 23001 23502 "
-     "23503 23514 23P01 54000 54001 54011 54023 "},
+     "23503 23514 23P01 54001 54011 54023 "},
     {absl::StatusCode::kPermissionDenied, AfterError::kKeep, "42501 "},
     {absl::StatusCode::kDataLoss, AfterError::kDrop, "XX001 XX002 "},
     {absl::StatusCode::kInternal, AfterError::kDrop,

@@ -1,0 +1,64 @@
+// ServerPicker finds the server that takes writes among the hosts of a URL and their addresses.
+//
+// It asks each server with a query. Libpq's target_session_attrs relies on what is reported at
+// login, and a pooler keeps reporting what it heard before a switchover.
+
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "engine/base/mutex.h"
+#include "engine/postgres/connection.h"
+#include "engine/postgres/server_facts.h"
+
+namespace engine::postgres {
+
+// Connecting to one address may take this long.
+inline constexpr Duration kConnectAttempt = std::chrono::seconds(5);
+
+// Returns the numeric addresses of a host name, at least one, or kUnavailable. Blocks without a
+// deadline.
+absl::StatusOr<std::vector<std::string>> ResolveHost(const std::string& name);
+
+struct PickedServer {
+  std::unique_ptr<Connection> connection;
+  ServerFacts facts;
+};
+
+// Thread-safe. Pick blocks until its deadline at most, except while it resolves a name.
+class ServerPicker {
+ public:
+  using Resolver = std::function<decltype(ResolveHost)>;
+
+  explicit ServerPicker(std::shared_ptr<Stats> stats, Resolver resolver = ResolveHost)
+      : stats_(std::move(stats)), resolver_(std::move(resolver)) {}
+
+  // Tries the server that took writes last, then the others in order, each with an equal share of
+  // the remaining time. It never returns a standby. If no server takes writes, it returns a frozen
+  // primary (default_transaction_read_only), which can still serve reads.
+  //
+  // Fails with the code of the last attempt and the messages of all. The reason is kReadOnly if a
+  // server answered that takes no writes.
+  absl::StatusOr<PickedServer> Pick(const std::vector<ServerParams>& hosts, Deadline deadline);
+
+ private:
+  struct Search;
+
+  absl::StatusOr<std::vector<ServerParams>> AddressesOf(const ServerParams& host) const;
+  std::optional<PickedServer> TryHost(const ServerParams& host, Deadline deadline, Search& search);
+  absl::StatusOr<PickedServer> Ask(const ServerParams& server, Deadline deadline) const;
+
+  const std::shared_ptr<Stats> stats_;
+  const Resolver resolver_;
+  Mutex mutex_;
+  std::optional<ServerParams> last_writable_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace engine::postgres

@@ -1,0 +1,36 @@
+#include "engine/postgres/url_source.h"
+
+#include <utility>
+
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/status_message.h"
+
+namespace engine::postgres {
+
+UrlSource::UrlSource(std::vector<ServerParams> hosts, UrlReader reader, const Options& options)
+    : reader_(std::move(reader)),
+      insecure_tls_(options.insecure_tls),
+      application_name_(options.application_name),
+      hosts_(std::move(hosts)) {}
+
+std::vector<ServerParams> UrlSource::Read() {
+  MutexLock lock(mutex_);
+  if (GUARD("postgres.url-reread", !reader_)) {
+    return hosts_;
+  }
+  const absl::StatusOr<std::string> url = reader_();
+  const absl::StatusOr<std::vector<ServerParams>> hosts =
+      url.ok() ? ParseAddress(*url, insecure_tls_, application_name_) : url.status();
+  if (hosts.ok() && *hosts != hosts_) {
+    hosts_ = *hosts;
+    Log(Severity::kInfo, "database URL changed", {{"server", Describe(hosts_.front())}});
+  } else if (!hosts.ok() && hosts.status() != last_read_) {
+    Log(Severity::kWarning, "database URL is not usable; the previous one stays in use",
+        {{"error", MessageOf(hosts.status())}});
+  }
+  last_read_ = hosts.status();
+  return hosts_;
+}
+
+}  // namespace engine::postgres
