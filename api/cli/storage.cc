@@ -1,31 +1,17 @@
 #include "api/cli/storage.h"
 
 #include <filesystem>
-#include <fstream>
 #include <string>
 
 #include <absl/strings/str_format.h>
 
 #include "engine/base/status_macros.h"
+#include "engine/base/text_file.h"
 #include "engine/file/file.h"
 #include "engine/postgres/postgres.h"
 #include "schemas/streams.h"
 
 namespace api::cli {
-namespace {
-
-absl::StatusOr<std::string> ReadFile(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  // The stream's own reading turns exceptions (a directory) into its state; iterators do not.
-  std::string text;
-  std::getline(file, text, '\0');
-  if (!file.is_open() || file.bad()) {
-    return absl::NotFoundError("cannot read " + path);
-  }
-  return text;
-}
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStore(const StorageFlags& flags) {
   if (flags.data_dir.empty() == flags.database_url_file.empty()) {
@@ -34,9 +20,13 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStore(const StorageFlags& fl
   if (!flags.data_dir.empty()) {
     return engine::file::OpenReadOnly(flags.data_dir);
   }
-  ASSIGN_OR_RETURN(const std::string url, ReadFile(flags.database_url_file));
+  ASSIGN_OR_RETURN(const std::string url, engine::ReadTextFile(flags.database_url_file));
   engine::postgres::Options options;
   options.url = url;
+  // A pipe can be read only once.
+  if (std::error_code error; std::filesystem::is_regular_file(flags.database_url_file, error)) {
+    options.read_url = [path = flags.database_url_file] { return engine::ReadTextFile(path); };
+  }
   options.insecure_tls = flags.insecure_tls;
   options.connect_attempts = 1;  // An operator is waiting, and can try again.
   options.application_name = "halo";

@@ -1,18 +1,35 @@
 #include "api/main/database_url.h"
 
+#include <charconv>
+#include <filesystem>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <absl/strings/str_format.h>
 
 #include "api/main/values.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
 
-constexpr std::string_view kParts[] = {"database.host", "database.port", "database.name",
-                                       "database.username", "database.password"};
+using engine::postgres::UrlReader;
+
+// A part of the URL. The key with `_file` behind it names a file that holds the value.
+struct UrlPart {
+  std::string_view key;
+  std::string_view keyword;  // Of libpq.
+  std::string_view fallback;
+};
+constexpr UrlPart kUrlParts[] = {{"database.host", "host", "localhost"},
+                                 {"database.port", "port", "5432"},
+                                 {"database.name", "dbname", "hyperfleet"},
+                                 {"database.username", "user", "hyperfleet"},
+                                 {"database.password", "password", ""}};
 
 // `'it''s'` of libpq's key=value form: quotes and backslashes are escaped with a backslash.
 std::string Quoted(std::string_view text) {
@@ -26,37 +43,106 @@ std::string Quoted(std::string_view text) {
   return quoted + "'";
 }
 
-absl::StatusOr<std::string> UrlOfParts(const Settings& settings) {
-  std::size_t dialect = 0;
-  RETURN_IF_ERROR(ReadChoice(settings, "database.dialect", {"postgres"}, dialect));
-  std::string host = "localhost";
-  std::int64_t port = 5432;
-  std::string name = "hyperfleet";
-  std::string user = "hyperfleet";
-  std::string password;
-  std::string ssl_mode = "disable";
-  std::string root_cert;
-  RETURN_IF_ERROR(ReadText(settings, "database.host", host));
-  RETURN_IF_ERROR(ReadInt(settings, "database.port", 1, 65535, port));
-  RETURN_IF_ERROR(ReadText(settings, "database.name", name));
-  RETURN_IF_ERROR(ReadText(settings, "database.username", user));
-  RETURN_IF_ERROR(ReadText(settings, "database.password", password));
-  RETURN_IF_ERROR(ReadText(settings, "database.ssl.mode", ssl_mode));
-  RETURN_IF_ERROR(ReadText(settings, "database.ssl.root_cert_file", root_cert));
-  std::string url = absl::StrFormat("host=%s port=%d dbname=%s user=%s sslmode=%s", Quoted(host),
-                                    port, Quoted(name), Quoted(user), Quoted(ssl_mode));
-  if (!password.empty()) {
-    url += " password=" + Quoted(password);
-  }
-  if (!root_cert.empty()) {
-    url += " sslrootcert=" + Quoted(root_cert);
-  }
-  return url;
+UrlReader FixedText(std::string text) {
+  return [text = std::move(text)] { return text; };
 }
 
-absl::StatusOr<engine::postgres::Options> ReadOptions(const Settings& settings, std::string url) {
+// Reads a regular file at every call, and anything else, such as a pipe, only now.
+absl::StatusOr<UrlReader> TextOfFile(const std::string& path) {
+  if (std::error_code error; std::filesystem::is_regular_file(path, error)) {
+    return UrlReader([path] { return engine::ReadTextFile(path); });
+  }
+  ASSIGN_OR_RETURN(std::string text, engine::ReadTextFile(path));
+  return FixedText(std::move(text));
+}
+
+// A value wins over a file, except that a variable wins over the configuration file.
+std::optional<Settings::Value> FileOfPart(const Settings& settings, const UrlPart& part) {
+  const auto value = settings.Find(part.key);
+  const auto file = settings.Find(std::string(part.key) + "_file");
+  return file && (!value || (value->from_file && !file->from_file)) ? file : std::nullopt;
+}
+
+// Blanks can belong to a password, so only its line ending is removed.
+std::string ValueInFile(const UrlPart& part, std::string_view text) {
+  return std::string(part.keyword == "password" ? text.substr(0, text.find_last_not_of("\r\n") + 1)
+                                                : engine::Trim(text, " \t\r\n"));
+}
+
+// An empty file counts as a setting that is not given.
+bool IsEmptyFile(const UrlPart& part, const std::string& path) {
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(path, error)) {
+    return false;
+  }
+  const absl::StatusOr<std::string> text = engine::ReadTextFile(path);
+  return text.ok() && ValueInFile(part, *text).empty();
+}
+
+// Returns `keyword=value` behind a blank, or nothing for an empty value.
+absl::StatusOr<std::string> PairOfPart(const UrlPart& part, const Settings::Value& value) {
+  if (part.keyword != "port") {
+    return value.text.empty() ? "" : absl::StrFormat(" %s=%s", part.keyword, Quoted(value.text));
+  }
+  std::uint16_t port = 0;
+  const char* last = value.text.data() + value.text.size();
+  if (std::from_chars(value.text.data(), last, port).ptr != last || port == 0) {
+    return BadValue(value, "must be 1 to 65535");
+  }
+  return absl::StrFormat(" port=%d", port);
+}
+
+absl::StatusOr<UrlReader> ReaderOfPart(const Settings& settings, const UrlPart& part) {
+  const Settings::Value plain =
+      settings.Find(part.key).value_or(Settings::Value{std::string(part.fallback), ""});
+  const std::optional<Settings::Value> file = FileOfPart(settings, part);
+  if (!file) {
+    return UrlReader([part, plain] { return PairOfPart(part, plain); });
+  }
+  ASSIGN_OR_RETURN(const UrlReader read, TextOfFile(file->text));
+  ASSIGN_OR_RETURN(const std::string at_start, read());
+  const bool was_empty = ValueInFile(part, at_start).empty();
+  return UrlReader([part, plain, file, read, was_empty]() -> absl::StatusOr<std::string> {
+    ASSIGN_OR_RETURN(const std::string text, read());
+    const std::string value = ValueInFile(part, text);
+    // A file that is being rewritten must not bring the default host or user back.
+    if (value.empty() && !was_empty) {
+      return absl::FailedPreconditionError(file->text + " is empty");
+    }
+    return PairOfPart(part, value.empty() ? plain : Settings::Value{value, file->source});
+  });
+}
+
+absl::StatusOr<UrlReader> UrlOfParts(const Settings& settings) {
+  std::size_t dialect = 0;
+  RETURN_IF_ERROR(ReadChoice(settings, "database.dialect", {"postgres"}, dialect));
+  std::vector<UrlReader> pieces;
+  for (const UrlPart& part : kUrlParts) {
+    ASSIGN_OR_RETURN(UrlReader piece, ReaderOfPart(settings, part));
+    pieces.push_back(std::move(piece));
+  }
+  std::string ssl_mode = "disable";
+  std::string root_cert;
+  RETURN_IF_ERROR(ReadText(settings, "database.ssl.mode", ssl_mode));
+  RETURN_IF_ERROR(ReadText(settings, "database.ssl.root_cert_file", root_cert));
+  pieces.insert(pieces.end() - 1, FixedText(" sslmode=" + Quoted(ssl_mode)));
+  if (!root_cert.empty()) {
+    pieces.push_back(FixedText(" sslrootcert=" + Quoted(root_cert)));
+  }
+  return UrlReader([pieces = std::move(pieces)]() -> absl::StatusOr<std::string> {
+    std::string url;
+    for (const UrlReader& piece : pieces) {
+      ASSIGN_OR_RETURN(const std::string text, piece());
+      url += text;
+    }
+    return url.substr(1);
+  });
+}
+
+absl::StatusOr<engine::postgres::Options> ReadOptions(const Settings& settings, UrlReader url) {
   engine::postgres::Options options;
-  options.url = std::move(url);
+  ASSIGN_OR_RETURN(options.url, url());
+  options.read_url = std::move(url);
   std::size_t pooler = 0;
   RETURN_IF_ERROR(ReadChoice(settings, "database-pooler", {"auto", "none", "transaction"}, pooler));
   options.pooler = static_cast<engine::postgres::Pooler>(pooler);
@@ -86,8 +172,9 @@ absl::StatusOr<engine::postgres::Options> ReadOptions(const Settings& settings, 
 
 absl::StatusOr<bool> HasDatabase(const Settings& settings) {
   const bool by_file = settings.Find("database-url-file").has_value();
-  for (const std::string_view part : kParts) {
-    const auto value = settings.Find(part);
+  for (const UrlPart& part : kUrlParts) {
+    const auto file = FileOfPart(settings, part);
+    const auto value = file && !IsEmptyFile(part, file->text) ? file : settings.Find(part.key);
     if (value && by_file) {
       return absl::FailedPreconditionError(
           absl::StrFormat("%s and --database-url-file both name a database", value->source));
@@ -100,15 +187,16 @@ absl::StatusOr<bool> HasDatabase(const Settings& settings) {
 }
 
 absl::StatusOr<engine::postgres::Options> ReadDatabase(const Settings& settings) {
-  std::string url;
+  UrlReader url;
   if (const auto path = settings.Find("database-url-file")) {
-    ASSIGN_OR_RETURN(url, ReadFile(path->text));
+    ASSIGN_OR_RETURN(url, TextOfFile(path->text));
   } else {
     ASSIGN_OR_RETURN(url, UrlOfParts(settings));
   }
   ASSIGN_OR_RETURN(engine::postgres::Options options, ReadOptions(settings, std::move(url)));
   if (const auto path = settings.Find("direct-database-url-file")) {
-    ASSIGN_OR_RETURN(options.direct_url, ReadFile(path->text));
+    ASSIGN_OR_RETURN(options.read_direct_url, TextOfFile(path->text));
+    ASSIGN_OR_RETURN(options.direct_url, options.read_direct_url());
   }
   return options;
 }
@@ -118,7 +206,7 @@ absl::StatusOr<engine::postgres::Options> ReadDirectDatabase(const Settings& set
   if (!path) {
     return ReadDatabase(settings);
   }
-  ASSIGN_OR_RETURN(std::string url, ReadFile(path->text));
+  ASSIGN_OR_RETURN(UrlReader url, TextOfFile(path->text));
   ASSIGN_OR_RETURN(engine::postgres::Options options, ReadOptions(settings, std::move(url)));
   options.pooler = engine::postgres::Pooler::kNone;
   return options;

@@ -13,6 +13,7 @@ namespace api {
 // Fails with kFailedPrecondition when both are.
 absl::StatusOr<bool> HasDatabase(const Settings& settings);
 
+// The options read the files of the URL or of its parts again before each connect.
 // REQUIRES: HasDatabase. Fails as ReadServeConfig does.
 absl::StatusOr<engine::postgres::Options> ReadDatabase(const Settings& settings);
 // The same, past a pooler where --direct-database-url-file says how.
