@@ -19,6 +19,12 @@ std::string Told(const absl::Status& store) {
   return std::string(sentence.empty() ? "the store cannot be reached" : sentence);
 }
 
+std::string Remedy(const absl::Status& store) {
+  return engine::ReasonOf(store) == engine::Reason::kForbidden
+             ? "; run `halo-server migrate --grant-to ROLE`"
+             : "";
+}
+
 }  // namespace
 
 Readiness::Readiness(Store& store, ReadinessOptions options)
@@ -65,11 +71,11 @@ Readiness::State Readiness::Get() const {
     return {"not_ready", "the store has not answered in time"};
   }
   if (!GUARD("readiness.store", store.ok())) {
-    return {"not_ready", Told(store)};
+    return {"not_ready", Told(store) + Remedy(store)};
   }
   if (const absl::Status writes = store_.heartbeat().CanWrite(options_.max_write_age);
       !GUARD("readiness.writes", writes.ok())) {
-    return {"not_ready", engine::MessageOf(writes)};
+    return {"not_ready", engine::MessageOf(writes) + Remedy(writes)};
   }
   if (const absl::Status streams = store_.StreamHealth();
       !GUARD("readiness.streams", streams.ok())) {

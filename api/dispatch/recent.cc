@@ -204,4 +204,9 @@ void Recent::Unsubscribe(std::uint64_t subscription) {
   wakes_.erase(subscription);
 }
 
+bool Recent::HasSubscribers() const {
+  engine::MutexLock lock(mutex_);
+  return !wakes_.empty();
+}
+
 }  // namespace api

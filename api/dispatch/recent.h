@@ -81,6 +81,7 @@ class Recent {
   // It may still be called once after Unsubscribe.
   std::uint64_t Subscribe(std::function<void()> wake);
   void Unsubscribe(std::uint64_t subscription);
+  bool HasSubscribers() const;
 
  private:
   struct Stream {

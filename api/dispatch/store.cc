@@ -10,6 +10,7 @@
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
 #include "engine/history.h"
+#include "engine/stream_name.h"
 #include "projections/resources/image.h"
 #include "schemas/streams.h"
 
@@ -53,11 +54,6 @@ std::unique_ptr<engine::Follower> Feeding(std::unique_ptr<engine::Follower> foll
   follower->SetObserver([&recent](const engine::Record& record) { recent.Fold(record); },
                         [&recent](const engine::ViewPtr& view) { recent.Publish(*view); });
   return follower;
-}
-
-std::string NameOf(const engine::Catalogue& catalogue, engine::StreamId stream) {
-  const auto spec = std::ranges::find(catalogue, stream, &engine::StreamSpec::id);
-  return spec == catalogue.end() ? absl::StrFormat("%d", engine::Raw(stream)) : spec->name;
 }
 
 absl::Status Replay(engine::Follower& follower, engine::Journal& journal, std::string_view what) {
@@ -118,6 +114,18 @@ void Lane::Latest(engine::Coalescer::Reader reader) {
   });
 }
 
+void Lane::Wake() {
+  if (wakes_->fetch_add(1) > 0) {
+    return;
+  }
+  Latest([this, wakes = wakes_](const absl::StatusOr<engine::ViewPtr>& view) {
+    // A later call may stand for a commit that this catch-up did not see.
+    if (wakes->exchange(0) > 1 && view.ok()) {
+      Wake();
+    }
+  });
+}
+
 engine::Duration Lane::Age() const {
   return engine::SystemClock().SinceBoot() -
          engine::Duration(fresh_at_.load(std::memory_order_relaxed));
@@ -161,6 +169,9 @@ Store::Store(engine::Engine& engine, std::unique_ptr<engine::Follower> main,
       background_("background", options.look_interval, [this] { LookAtStore(); }),
       prune_ticker_("answers-prune", options.prune_interval,
                     [&engine] { PruneAnswers(engine.journal()); }),
+      wake_ups_(
+          engine.SubscribeToWakeUps({.catch_up = [this] { main_.Wake(); },
+                                     .has_watchers = [this] { return recent_.HasSubscribers(); }})),
       snapshots_(std::move(snapshots)) {
   if (snapshots_ != nullptr) {
     snapshots_->Start(engine.journal());
@@ -196,7 +207,8 @@ absl::Status Store::StreamHealth() const {
   for (const Lane* lane : {&main_, &audit_}) {
     const engine::ViewPtr view = lane->Last();
     for (const engine::StreamView& stream : view->streams) {
-      const std::string name = NameOf(engine_.journal().catalogue(), stream.stream);
+      const std::string name =
+          engine::NameInCatalogue(engine_.journal().catalogue(), stream.stream);
       if (stream.rebuilding != engine::Rebuilding::kNo) {
         return absl::UnavailableError(absl::StrFormat(
             "stream %s is being rebuilt: the store has another history than before", name));

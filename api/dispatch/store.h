@@ -3,7 +3,8 @@
 // Two lanes, each a follower with its coalescer: the main one over all streams but the audit,
 // which requests wait for, and one over the audit alone, which nobody's request pays for. Plus
 // the committer, the heartbeat, and a background look at the store every second, which verifies
-// new audit entries and notices a changed history when nobody asks for anything.
+// new audit entries and notices a changed history when nobody asks for anything. A commit of
+// another replica wakes the main lane at once (engine/wake_up.h).
 
 #pragma once
 
@@ -45,6 +46,9 @@ class Lane {
   void Latest(engine::Coalescer::Reader reader);
   // As Latest, from the server that just acknowledged a commit of ours: see Coalescer::JoinProven.
   void Proven(engine::Coalescer::Reader reader) { coalescer_.JoinProven(std::move(reader)); }
+  // Asks for a catch-up that no request waits for. However often it is called, it takes one place
+  // in the queue of readers. A failed catch-up is not repeated.
+  void Wake();
 
   // The last view; nobody is asked.
   engine::ViewPtr Last() const { return follower_->view(); }
@@ -57,6 +61,8 @@ class Lane {
  private:
   std::unique_ptr<engine::Follower> follower_;
   std::atomic<std::int64_t> fresh_at_;  // Nanoseconds since boot.
+  // Calls of Wake that no catch-up has answered yet. A refused reader can outlive the lane.
+  const std::shared_ptr<std::atomic<int>> wakes_ = std::make_shared<std::atomic<int>>(0);
   engine::Coalescer coalescer_;
   engine::Rebuilder rebuilder_;  // Uses both.
 };
@@ -139,6 +145,7 @@ class Store {
   engine::Heartbeat heartbeat_;
   Ticker background_;
   Ticker prune_ticker_;
+  const std::unique_ptr<engine::WakeUpSubscription> wake_ups_;
   std::unique_ptr<Snapshots> snapshots_;  // Null: none. Last: it reads from the lanes at its end.
 };
 

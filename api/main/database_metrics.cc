@@ -62,6 +62,27 @@ void AddQueries(const QueryTimes& queries, Samples& samples) {
   }
 }
 
+void AddWakeUps(const Stats& stats, Samples& samples) {
+  const bool is_listening = stats.is_listening;
+  for (const bool listen : {true, false}) {
+    samples.push_back({"halo_db_wakeup_mode",
+                       "1 for the way in which this replica learns of the commits of others.",
+                       MetricType::kGauge,
+                       listen == is_listening ? 1.0 : 0.0,
+                       {{"mode", listen ? "listen" : "poll"}}});
+  }
+  const auto add = [&samples](const char* event, std::uint64_t count) {
+    samples.push_back({"halo_db_wakeups_total",
+                       "Notifications sent and received, and polls made in their place.",
+                       MetricType::kCounter,
+                       static_cast<double>(count),
+                       {{"event", event}}});
+  };
+  add("sent", stats.wake_ups_sent);
+  add("received", stats.wake_ups_received);
+  add("polled", stats.wake_ups_polled);
+}
+
 }  // namespace
 
 void AddDatabase(const Stats& stats, Samples& samples) {
@@ -88,6 +109,7 @@ void AddDatabase(const Stats& stats, Samples& samples) {
   samples.push_back({"hyperfleet_db_connections_in_use", "Connections that somebody uses.",
                      MetricType::kGauge, std::max(0.0, used), With({})});
   AddQueries(stats.queries, samples);
+  AddWakeUps(stats, samples);
   samples.push_back({"halo_db_connects_total",
                      "Connections made.",
                      MetricType::kCounter,

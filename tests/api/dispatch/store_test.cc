@@ -4,6 +4,7 @@
 
 #include "api/dispatch/readiness.h"
 #include "engine/base/reason.h"
+#include "engine/memory/memory.h"
 #include "engine/snapshot.h"
 #include "schemas/codec.h"
 #include "schemas/killswitch_generated.h"
@@ -345,6 +346,23 @@ TEST(ReadinessTest, AStoppedStreamIsNotReady) {
       [&] { return readiness.Get().reason.find("killswitch") != std::string::npos; },
       support::Soon()));
   EXPECT_EQ(readiness.Get().status, "not_ready");
+}
+
+TEST(LaneTest, WakeUpsDuringACatchUpShareOneMore) {
+  const auto store = engine::memory::Open(schemas::Streams());
+  support::HookedJournal journal(store->journal());
+  Lane lane(journal, std::make_unique<engine::Follower>(projections::MainProjections()),
+            {.max_waiters = 1});
+  journal.hooks.after_read = [&lane, wakes = 100]() mutable {
+    for (; wakes > 0; --wakes) {
+      lane.Wake();
+    }
+    return absl::OkStatus();
+  };
+  lane.Wake();
+  EXPECT_TRUE(support::WaitFor([&] { return lane.counters().flights == 2; },
+                               engine::Deadline::After(std::chrono::seconds(20))));
+  EXPECT_EQ(lane.counters().readers, 2U);
 }
 
 }  // namespace
