@@ -17,6 +17,9 @@ endforeach
 executable('http_bench', files('floors/nginx.cc', 'http.cc', '../tests/e2e/fleet.cc'),
   dependencies: [bench_dep, server_support_dep, json_dep])
 
+executable('wake_up_bench', files('wake_up.cc', '../tests/e2e/watcher.cc'),
+  dependencies: [bench_dep, server_support_dep, curl_dep])
+
 peers_lib = static_library('bench_peers',
   files('peers/cluster.cc', 'peers/connection.cc', 'peers/kinds.cc', 'peers/relational.cc',
         'peers/relational_tables.cc', 'peers/relational_writes.cc', 'peers/workloads.cc'),

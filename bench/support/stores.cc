@@ -29,7 +29,7 @@ std::string NewDatabase() {
 Workbench::Workbench(Backend backend) : follower_(NewMainFollower()), audit_(NewAuditFollower()) {
   if (backend == Backend::kPostgres) {
     url_ = NewDatabase();
-    OpenPostgres();
+    OpenPostgres(/*wake_ups=*/true);
     return;
   }
   directory_ = OrDie(support::PrivateDirectory::Make());
@@ -39,15 +39,16 @@ Workbench::Workbench(Backend backend) : follower_(NewMainFollower()), audit_(New
   store_ = OrDie(engine::file::Open(schemas::Streams(), options));
 }
 
-Workbench::Workbench(const std::string& url)
+Workbench::Workbench(const std::string& url, bool wake_ups)
     : url_(url), follower_(NewMainFollower()), audit_(NewAuditFollower()) {
   MigrateOrDie(url_);
-  OpenPostgres();
+  OpenPostgres(wake_ups);
 }
 
-void Workbench::OpenPostgres() {
+void Workbench::OpenPostgres(bool wake_ups) {
   engine::postgres::Options options;
   options.url = url_;
+  options.wake_ups = wake_ups;
   store_ = OrDie(engine::postgres::Open(schemas::Streams(), options));
 }
 

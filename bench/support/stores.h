@@ -23,7 +23,7 @@ class Workbench {
  public:
   explicit Workbench(Backend backend);
   // Over the Postgres database of the URL, which is empty and gets our tables.
-  explicit Workbench(const std::string& url);
+  explicit Workbench(const std::string& url, bool wake_ups = true);
 
   engine::Engine& store() { return *store_; }
   engine::Follower& follower() { return *follower_; }
@@ -36,7 +36,7 @@ class Workbench {
   std::unique_ptr<engine::Committer> NewCommitter();
 
  private:
-  void OpenPostgres();
+  void OpenPostgres(bool wake_ups);
 
   std::unique_ptr<support::PrivateDirectory> directory_;
   std::string url_;
