@@ -209,7 +209,7 @@ absl::StatusOr<Settings> Settings::Load(std::map<std::string, std::string, std::
   Settings settings;
   settings.flags_ = std::move(flags);
   RETURN_IF_ERROR(CheckVariables(environment));
-  ASSIGN_OR_RETURN(settings.environment_, ReadVariableFiles(std::move(environment)));
+  settings.environment_ = WithoutServiceLinks(std::move(environment));
   settings.path_ = settings.FindFile(usual_files);
   if (!settings.path_.empty()) {
     ASSIGN_OR_RETURN(const std::string text, ReadFile(settings.path_));

@@ -9,7 +9,6 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/guard.h"
-#include "engine/base/status_macros.h"
 
 namespace api {
 namespace {
@@ -83,20 +82,10 @@ absl::Status CheckVariables(const Environment& environment) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<Environment> ReadVariableFiles(Environment environment) {
+Environment WithoutServiceLinks(Environment environment) {
   std::erase_if(environment, [](const auto& variable) {
     return IsServiceLink(variable.first, variable.second);
   });
-  for (const std::string_view part : {"HOST", "PORT", "NAME", "USERNAME", "PASSWORD"}) {
-    const std::string name = "HYPERFLEET_DATABASE_" + std::string(part);
-    const auto file = environment.find(name + "_FILE");
-    if (file == environment.end() || file->second.empty() || environment.contains(name)) {
-      continue;
-    }
-    ASSIGN_OR_RETURN(std::string text, ReadFile(file->second));
-    text.erase(text.find_last_not_of(" \t\r\n") + 1);
-    environment.emplace(name, std::move(text));
-  }
   return environment;
 }
 
