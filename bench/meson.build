@@ -17,6 +17,8 @@ endforeach
 executable('http_bench', files('floors/nginx.cc', 'http.cc', '../tests/e2e/fleet.cc'),
   dependencies: [bench_dep, server_support_dep, json_dep])
 
+executable('audit_filter_bench', files('audit_filter.cc'), dependencies: [bench_dep, control_dep])
+
 executable('wake_up_bench', files('wake_up.cc', '../tests/e2e/watcher.cc'),
   dependencies: [bench_dep, server_support_dep, curl_dep])
 

@@ -26,7 +26,7 @@ using support::HaloServer;
 constexpr std::size_t kWatchedWrites = 300;
 constexpr int kWriters = 64;
 // A run has to span the slow timer, by which the other replica folds the rows without wake-ups.
-constexpr std::size_t kCommands = 80'000;
+constexpr std::size_t kCommands = 60'000;
 
 engine::Deadline Patience() {
   return engine::Deadline::After(std::chrono::seconds(30));
