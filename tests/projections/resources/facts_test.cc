@@ -14,8 +14,8 @@
 namespace projections {
 namespace {
 
-PatchRequest EmptyPatch(std::string id) {
-  return projections::EmptyPatch(std::move(id), R"({"p":1})");
+PatchRequest SpecPatch(std::string id) {
+  return Patch(std::move(id), R"({"p":1})");
 }
 DeleteRequest Deletion(std::string id) {
   return {{std::move(id), {}, {}}, {}, "carol"};
@@ -76,15 +76,15 @@ TEST_F(FootprintTest, ACascadeAndACreatedChild) {
 }
 
 TEST_F(FootprintTest, ACascadeAndAPatchOrDeleteOfAChild) {
-  ExpectConflict(store_, Deletion(cluster_), EmptyPatch(pool_));
+  ExpectConflict(store_, Deletion(cluster_), SpecPatch(pool_));
   ExpectConflict(store_, Deletion(cluster_), Deletion(pool_));
 }
 
 TEST_F(FootprintTest, ADeleteAndAPatchOrAnotherDelete) {
-  ExpectConflict(store_, Deletion(cluster_), EmptyPatch(cluster_));
+  ExpectConflict(store_, Deletion(cluster_), SpecPatch(cluster_));
   ExpectConflict(store_, Deletion(cluster_), Deletion(cluster_));
-  ExpectConflict(store_, EmptyPatch(cluster_), EmptyPatch(cluster_));
-  ExpectNoConflict(store_, Deletion(cluster_), EmptyPatch(other_));
+  ExpectConflict(store_, SpecPatch(cluster_), SpecPatch(cluster_));
+  ExpectNoConflict(store_, Deletion(cluster_), SpecPatch(other_));
 }
 
 TEST_F(FootprintTest, ARestrictAndItsChildren) {
@@ -93,7 +93,7 @@ TEST_F(FootprintTest, ARestrictAndItsChildren) {
   // The delete of the channel is refused as things are; without the version it would not be.
   EXPECT_TRUE(Conflict(store_, Deletion(version), Deletion(channel_)));
   // That a child was patched makes no difference to the refusal.
-  ExpectNoConflict(store_, Deletion(channel_), EmptyPatch(version));
+  ExpectNoConflict(store_, Deletion(channel_), SpecPatch(version));
 }
 
 TEST_F(FootprintTest, AForceDeleteAndEverythingBelowIt) {
@@ -128,7 +128,7 @@ TEST_F(FootprintTest, TheLastTwoChildrenOfAFinalizingOwner) {
 
 TEST_F(FootprintTest, AReadOfTheParentOnTheWayToAChild) {
   store_.Delete(cluster_);
-  PatchRequest nested = EmptyPatch(pool_);
+  PatchRequest nested = SpecPatch(pool_);
   nested.target = {pool_, "NodePool", cluster_};
   EXPECT_TRUE(Conflict(store_, Force(cluster_), nested));
 }
@@ -152,12 +152,12 @@ TEST_F(FootprintTest, AReferenceAndTheDeletionOfItsTarget) {
   EXPECT_TRUE(Conflict(store, PatchReferences(source, {}), Deletion(a)));
   EXPECT_TRUE(Conflict(store, Deletion(source), Deletion(a)));
   // That something else of a source was patched makes no difference to the refusal.
-  ExpectNoConflict(store, EmptyPatch(source), Deletion(a));
+  ExpectNoConflict(store, SpecPatch(source), Deletion(a));
 }
 
 TEST_F(FootprintTest, UnrelatedResourcesShareABatch) {
-  ExpectNoConflict(store_, EmptyPatch(cluster_), EmptyPatch(pool_));
-  ExpectNoConflict(store_, EmptyPatch(cluster_), Deletion(other_));
+  ExpectNoConflict(store_, SpecPatch(cluster_), SpecPatch(pool_));
+  ExpectNoConflict(store_, SpecPatch(cluster_), Deletion(other_));
   ExpectNoConflict(store_, Creation(store_, "NodePool", "np-2", cluster_),
                    Creation(store_, "NodePool", "np-3", cluster_));
 }
