@@ -23,6 +23,10 @@ if get_option('buildtype') == 'debugoptimized'
   # Lines for traces of the stack; variables are what --debug is for. A fifth less to compile.
   project_args += '-g1'
 endif
+if get_option('buildtype') == 'release'
+  project_args += ['-fstack-protector-strong', '-fstack-clash-protection']
+  add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'cpp')
+endif
 if cpp.get_id() == 'gcc'
   # A unity build includes every source, so g++ mistakes their private types for those of a header.
   project_args += '-Wno-subobject-linkage'
@@ -68,6 +72,7 @@ subdir('engine/postgres')
 subdir('schemas')
 subdir('projections')
 subdir('api')
+subdir('deploy')
 if get_option('tests')
   subdir('tests')
   if get_option('benchmarks')

@@ -1,0 +1,28 @@
+# What `meson install` adds to the programs (docs/install.md).
+doc_dir = get_option('datadir') / 'doc/halo'
+install_data('../README.md', '../LICENSE', install_dir: doc_dir)
+install_subdir('examples', install_dir: doc_dir)
+install_subdir('../docs', install_dir: doc_dir)
+
+configure_file(input: 'systemd/halo.service.in', output: 'halo.service',
+  configuration: {'BINDIR': get_option('prefix') / get_option('bindir')},
+  install_dir: 'lib/systemd/system')
+install_data('systemd/sysusers.conf', rename: 'halo.conf', install_dir: 'lib/sysusers.d')
+
+# Manual pages and completions are made from --help, so they list every flag.
+from_help = []
+foreach program : [halo_server, halo]
+  name = program.name()
+  foreach format, file : {
+    'man': [get_option('mandir') / 'man1', name + '.1'],
+    'bash': [get_option('datadir') / 'bash-completion/completions', name],
+    'zsh': [get_option('datadir') / 'zsh/site-functions', '_' + name],
+  }
+    from_help += custom_target(name + '-' + format, output: file[1], capture: true,
+      command: [python, files('../tools/from_help.py'), format, program],
+      install: true, install_dir: file[0])
+  endforeach
+endforeach
+
+alias_target('programs', halo_server, halo)
+alias_target('installable', from_help)
