@@ -9,7 +9,6 @@ that name, or else the tests whose name contains it. The last line is
 """
 
 import concurrent.futures
-import json
 import os
 import pathlib
 import re
@@ -19,6 +18,8 @@ import sys
 import tempfile
 import time
 import xml.etree.ElementTree
+
+from programs import select, suites
 
 PARALLEL = 2
 SERIAL_SUITES = {"postgres", "e2e", "nemesis", "mutation"}
@@ -47,21 +48,6 @@ class Result:
         self.skipped = 0
         self.output = ""
         self.seconds = 0.0
-
-
-def suites(test):
-    """The bare names of a test's suites; meson writes `project:suite`."""
-    return {suite.split(":")[-1] for suite in test["suite"]}
-
-
-def select(tests, pattern):
-    """Returns the programs to run and the test filter to run them with."""
-    if not pattern:
-        return tests, None
-    named = [t for t in tests if t["name"] == pattern or pattern in suites(t)]
-    if named:
-        return named, None
-    return tests, pattern if "*" in pattern else f"*{pattern}*"
 
 
 def read_report(result, report):
@@ -171,11 +157,7 @@ def show(result):
 def main():
     build = sys.argv[1]
     pattern = sys.argv[2] if len(sys.argv) > 2 else ""
-    listing = subprocess.run(
-        ["meson", "introspect", "--tests", build], check=True, capture_output=True
-    )
-    tests = [t for t in json.loads(listing.stdout) if t.get("protocol") == "gtest"]
-    chosen, test_filter = select(tests, pattern)
+    chosen, test_filter = select(build, pattern)
     serial = [t for t in chosen if suites(t) & SERIAL_SUITES]
     parallel = [t for t in chosen if t not in serial]
     signal.signal(signal.SIGINT, interrupted)

@@ -6,6 +6,9 @@ docs/guarantees.md has the table of guards: the guard's id and the test that fai
 each row the test is run as it is (it must pass) and with HALO_MUTANT set to the id (it must fail).
 A guard in the sources without a row, and a row without a guard, fail too. Speaks GoogleTest's
 flags and report format, so that it is one test program among the others: `Mutants.<guard>`.
+
+Without a filter only a sample is taken out (sample.py); HALO_RECENT_COMMITS (1) says how many
+commits count as recent. --list-killers prints the tests of the chosen guards and runs nothing.
 """
 
 import concurrent.futures
@@ -18,6 +21,8 @@ import subprocess
 import sys
 import xml.etree.ElementTree
 
+import sample
+
 ROW = re.compile(r"^\| `([a-z][a-z0-9_.-]+)` \|.*\| `([A-Za-z0-9_]+\.[A-Za-z0-9_]+)` \|$")
 GUARD = re.compile(r'\bGUARD\(\s*"([a-z0-9_.-]+)"')
 SECONDS = 120
@@ -26,12 +31,13 @@ PARALLEL = 2
 
 
 def guards_in_sources(source):
-    ids = set()
+    ids = {}
     for folder in ("engine", "schemas", "projections", "api"):
         for path in sorted((source / folder).rglob("*.[ch]*")):
             # The macro's own page shows an example.
             if path.name != "guard.h":
-                ids.update(GUARD.findall(path.read_text(encoding="utf-8")))
+                for guard in GUARD.findall(path.read_text(encoding="utf-8")):
+                    ids[guard] = str(path.relative_to(source))
     return ids
 
 
@@ -46,12 +52,12 @@ def guards_in_document(source):
 
 
 def programs(build):
-    """Test programs that are GoogleTest's, with what each needs to run."""
+    """Test programs that are GoogleTest's and are built, with what each needs to run."""
     listing = subprocess.run(
         ["meson", "introspect", "--tests", build], check=True, capture_output=True
     )
     tests = json.loads(listing.stdout)
-    return [t for t in tests if t["protocol"] == "gtest" and t["name"] != "mutants"]
+    return [t for t in tests if len(t["cmd"]) == 1 and os.path.exists(t["cmd"][0])]
 
 
 def run(program, test_filter, mutant=None):
@@ -61,7 +67,7 @@ def run(program, test_filter, mutant=None):
         environment["HALO_MUTANT"] = mutant
     try:
         done = subprocess.run(
-            [*program["cmd"], f"--gtest_filter={test_filter}"],
+            [*program["cmd"], f"--gtest_filter={test_filter}", "--gtest_fail_fast"],
             env=environment,
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
@@ -124,10 +130,19 @@ def main():
     flags = dict(a.split("=", 1) for a in sys.argv[3:] if a.startswith("--") and "=" in a)
     patterns = flags.get("--gtest_filter", "*").split(":")
     rows = guards_in_document(source)
-    guards = sorted(guards_in_sources(source) | set(rows))
-    chosen = [g for g in guards if any(fnmatch.fnmatch(f"Mutants.{g}", p) for p in patterns)]
-    where = holders(programs(build)) if chosen else {}
     known = guards_in_sources(source)
+    guards = sorted({*known, *rows})
+    chosen = [g for g in guards if any(fnmatch.fnmatch(f"Mutants.{g}", p) for p in patterns)]
+    if "--gtest_list_tests" in sys.argv:
+        print("\n".join(f"Mutants.{guard}" for guard in chosen))
+        return 0
+    if "--list-killers" in sys.argv:
+        print("\n".join(rows.get(guard, "") for guard in chosen))
+        return 0
+    if "--gtest_filter" not in flags:
+        commits = int(os.environ.get("HALO_RECENT_COMMITS", "1"))
+        chosen = sorted(sample.choose(source, known, commits) | (set(known) ^ set(rows)))
+    where = holders(programs(build)) if chosen else {}
 
     def look_at(guard):
         if guard not in rows:

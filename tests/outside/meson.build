@@ -1,9 +1,10 @@
 # Programs of others against the real server. The build has a copy of what describes their packages,
 # so that `./dev test` installs them there and none comes into the source tree.
 fs = import('fs')
+outside_files = []
 foreach name : ['.npmrc', 'answers.mjs', 'issuer.mjs', 'package.json', 'package-lock.json',
                 'redocly.yaml', 'specs.mjs']
-  fs.copyfile(name, name)
+  outside_files += fs.copyfile(name, name)
 endforeach
 
 outside_test = executable('outside_test',
@@ -14,4 +15,4 @@ outside_test = executable('outside_test',
   cpp_args: '-DHALO_OUTSIDE="' + meson.current_build_dir() + '"',
   dependencies: [server_support_dep, json_dep])
 test('outside', outside_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 120,
-  depends: [halo_server])
+  depends: [halo_server, outside_files])

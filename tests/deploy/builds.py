@@ -1,0 +1,70 @@
+"""Builds of the last commit and of a release, from clones outside the checkout."""
+
+import functools
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "halo")
+# Removed when the tests end.
+_SCRATCH = tempfile.TemporaryDirectory(prefix="halo-deploy.")
+SCRATCH = pathlib.Path(_SCRATCH.name)
+JOBS = f"-j{os.environ.get('HALO_JOBS') or os.cpu_count()}"
+
+
+def run(*command: str | pathlib.Path, cwd: pathlib.Path = SCRATCH) -> str:
+    """Returns all that the command printed; fails the test unless it succeeds."""
+    done = subprocess.run(command, cwd=cwd, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, check=False)
+    assert done.returncode == 0, f"{command} exited with {done.returncode}:\n{done.stdout[-3000:]}"
+    return done.stdout
+
+
+@functools.cache
+def clone(commit: str) -> pathlib.Path:
+    run("git", "clone", ROOT.as_uri(), commit)
+    run("git", "checkout", commit, cwd=SCRATCH / commit)
+    return SCRATCH / commit
+
+
+@functools.cache
+def installed() -> pathlib.Path:
+    """The prefix that `meson install` filled. Its build folder is gone."""
+    prefix, source = SCRATCH / "prefix", clone("HEAD")
+    run("meson", "setup", "build-release", "--buildtype=release", "-Dtests=false",
+        f"--prefix={prefix}", cwd=source)
+    run("meson", "install", "-C", "build-release", cwd=source)
+    shutil.rmtree(source / "build-release")
+    return prefix
+
+
+@functools.cache
+def package() -> pathlib.Path:
+    source = clone("HEAD")
+    built = run("./dev", "package", cwd=source).splitlines()[-1]
+    shutil.move(source / "build-release", SCRATCH / "build-release")
+    return SCRATCH / built
+
+
+def released_programs(commit: str) -> pathlib.Path:
+    """A folder with the programs of a release, which are built once per machine."""
+    kept = CACHE / "released" / commit
+    if not kept.exists():
+        source = clone(commit)
+        programs = ["api/main/halo-server", "api/cli/halo"]
+        run("meson", "setup", "build", "-Doptimization=g", "-Ddebug=false", "-Dwerror=false",
+            "-Dmutants=false", cwd=source)
+        run("ninja", JOBS, *programs, cwd=source / "build")
+        run("install", "-Dt", f"{kept}.new", *programs, cwd=source / "build")
+        os.rename(f"{kept}.new", kept)
+    return kept
+
+
+def released_package(commit: str) -> pathlib.Path:
+    """Today's packaging around the programs of a release."""
+    tree = shutil.copytree(package().with_name("installed"), SCRATCH / f"installed-{commit}")
+    shutil.copytree(released_programs(commit), tree / "usr/bin", dirs_exist_ok=True)
+    return pathlib.Path(run(clone("HEAD") / "deploy/build-deb", tree, SCRATCH).splitlines()[-1])

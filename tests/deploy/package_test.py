@@ -1,0 +1,98 @@
+"""The Debian package, in a fresh root of this machine's release."""
+
+import functools
+import platform
+import re
+import shutil
+import unittest
+
+from builds import ROOT, SCRATCH, package, released_package, run
+from serving import serving, try_readme
+
+
+@functools.cache
+def minimal_root():
+    """Only what apt needs, from this machine's mirrors."""
+    release = platform.freedesktop_os_release()
+    sources = run("apt-get", "indextargets", "--format", "deb $(REPO_URI) $(RELEASE) $(COMPONENT)",
+                  f"Origin: {release['ID'].title()}", "Identifier: Packages").splitlines()
+    run("mmdebstrap", "--variant=apt", "--skip=cleanup/apt/lists", release["VERSION_CODENAME"],
+        "minimal", *sorted(set(sources)))
+    return SCRATCH / "minimal"
+
+
+class PackageTest(unittest.TestCase):
+    def setUp(self):
+        self.root = SCRATCH / "system"
+        run("rm", "-rf", self.root)
+        run("cp", "-a", minimal_root(), self.root)
+        self.tokens = self.root / "etc/halo/admin-tokens"
+        self.enter = ["unshare", f"--mount-proc={self.root}/proc", "chroot", self.root]
+
+    def inside(self, *command):
+        return run(*self.enter, "env", "DEBIAN_FRONTEND=noninteractive", *command)
+
+    def install(self, deb):
+        """Installs what the package declares, and nothing else, before the package itself."""
+        self.inside("apt-get", "satisfy", "-y", "--no-install-recommends",
+                    run("dpkg-deb", "--field", deb, "Depends").strip())
+        shutil.copy(deb, self.root / "tmp/halo.deb")
+        self.inside("dpkg", "--refuse-downgrade", "-i", "/tmp/halo.deb")
+
+    def service(self):
+        """The unit's command, run as the unit's user."""
+        text = (self.root / "lib/systemd/system/halo.service").read_text()
+        unit = dict(re.findall(r"^(\w+)=(.*)", text, re.MULTILINE))
+        return serving(*self.enter, "setpriv", "--no-new-privs", "--init-groups",
+                       "--reuid", unit["User"], "--regid", unit["Group"],
+                       *unit["ExecStart"].split())
+
+    def test_installs_serves_and_keeps_its_data_when_purged(self):
+        self.install(package())
+        self.assertEqual(
+            self.inside("stat", "-c%U:%G %a", "/etc/halo/admin-tokens", "/var/lib/halo"),
+            "root:halo 640\nhalo:halo 700\n")
+        with self.service() as shell:
+            try_readme(shell, self.tokens)
+        self.inside("dpkg", "--purge", "halo")
+        self.assertFalse((self.root / "etc/halo").exists())
+        self.assertTrue(any((self.root / "var/lib/halo").iterdir()))
+
+    def test_unit_is_valid_enabled_and_hardened(self):
+        self.install(package())
+        self.inside("apt-get", "install", "-y", "--no-install-recommends", "systemd", "man-db")
+        self.assertEqual(self.inside("systemd-analyze", "verify", "halo.service"), "")
+        self.inside("systemctl", "is-enabled", "halo.service")
+        self.inside("systemd-analyze", "security", "--offline=true", "--threshold=20",
+                    "halo.service")
+        self.inside("install", "-Dm644", "-t", "/etc/systemd/system/halo.service.d",
+                    "/usr/share/doc/halo/examples/postgres.conf")
+        self.assertEqual(self.inside("systemd-analyze", "verify", "halo.service"), "")
+
+    def test_upgrade_from_each_release_keeps_data_token_and_settings(self):
+        releases = [path.parent.name for path in ROOT.glob("tests/released/*/expected.json")]
+        self.assertTrue(releases)
+        for release in releases:
+            self.setUp()
+            self.upgrade_from(release)
+
+    def upgrade_from(self, release):
+        self.install(released_package(release))
+        self.assertIn(release, self.inside("halo-server", "--version"))
+        settings = self.root / "etc/halo/halo.env"
+        settings.write_text("HALO_LOG_LEVEL=warn\n")
+        token = self.tokens.read_text().strip().split(":")[1]
+        curl = f"curl -fsS -H 'Authorization: Bearer {token}' 127.0.0.1:8080/api"
+        reads = f"{curl}/hyperfleet/v1/clusters; {curl}/v1/killswitch"
+        with self.service() as shell:
+            try_readme(shell, self.tokens)
+            before = shell(reads)
+
+        self.install(package())
+        self.assertNotIn(release, self.inside("halo-server", "--version"))
+        self.assertEqual(settings.read_text(), "HALO_LOG_LEVEL=warn\n")
+        with self.service() as shell:
+            self.assertEqual(shell(reads), before)
+            shell(f"{curl}/v1/experiments/new-checkout/unkill -d '{{\"reason\": \"fixed\"}}'")
+            self.assertIn('"total":3,', shell(f"{curl}/v1/audit"))
+        self.inside("halo", "audit", "verify", "--data-dir", "/var/lib/halo")

@@ -1,0 +1,101 @@
+"""Finds the test programs that a name selects, before any of them is built.
+
+usage: programs.py BUILD_DIR [NAME]    prints the ninja targets that they need
+
+NAME is a program, a suite, or a part of a test's name; `*` matches anything, `:` separates names.
+"""
+
+import fnmatch
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+from typing import Any
+
+# An item of `meson introspect --tests`.
+Program = dict[str, Any]
+
+TEST = re.compile(r"^(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)", re.MULTILINE)
+
+
+def introspect(build: str, what: str) -> Any:
+    return json.loads(pathlib.Path(build, "meson-info", f"intro-{what}.json").read_text())
+
+
+def suites(program: Program) -> set[str]:
+    """The bare names of a program's suites; meson writes `project:suite`."""
+    return {suite.split(":")[-1] for suite in program["suite"]}
+
+
+def is_script(program: Program) -> bool:
+    return any(word.endswith(".py") for word in program["cmd"])
+
+
+def sources(build: str, program: Program) -> list[str]:
+    """The texts of the sources under tests/ that are linked into a program."""
+    commands = subprocess.check_output(
+        ["ninja", "-C", build, "-t", "commands", os.path.relpath(program["cmd"][0], build)],
+        text=True)
+    units = [pathlib.Path(build, unit).read_text()
+             for unit in re.findall(r" -c (\S*tests/\S+)$", commands, re.MULTILINE)]
+    return units + [pathlib.Path(path).read_text()
+                    for unit in units for path in re.findall(r"#include ?<(.+\.cc)>", unit)]
+
+
+def script_tests(program: Program) -> list[str]:
+    return subprocess.check_output([*program["cmd"], "--gtest_list_tests"], text=True).split()
+
+
+def has_test(build: str, program: Program, pattern: str) -> bool:
+    if is_script(program):
+        return bool(fnmatch.filter(script_tests(program), pattern))
+    texts = sources(build, program)
+    names = [".".join(test) for text in texts for test in TEST.findall(text)]
+    # A parameterised test is `Prefix/Suite.Case/Parameter`; the outer parts are made at run time.
+    parts = [part for part in pattern.split("/") if "." in part] or pattern.split("/")
+    instances = [re.findall(r'(?:_SUITE_P\(\s*|")(\w+)[,"]', text)
+                 for text in texts if "INSTANTIATE_" in text]
+    return any(fnmatch.filter(found, part) for part in parts if part != "*"
+               for found in [names, *instances]) or pattern == "*"
+
+
+def select(build: str, name: str) -> tuple[list[Program], str]:
+    """The programs to run, and their --gtest_filter. The suite `deploy` runs only by its name."""
+    programs: list[Program] = introspect(build, "tests")
+    named = [program for program in programs if name in {program["name"], *suites(program)}]
+    if named:
+        return named, "*"
+    programs = [program for program in programs if "deploy" not in suites(program)]
+    if not name:
+        return programs, ""
+    if not name.startswith("Mutants"):
+        programs = [program for program in programs if program["name"] != "mutants"]
+    patterns = [part if "*" in part else f"*{part}*" for part in name.split(":")]
+    wanted = [pattern.split("-")[0] + "*" if "-" in pattern else pattern for pattern in patterns]
+    return ([program for program in programs if any(has_test(build, program, p) for p in wanted)],
+            ":".join(patterns))
+
+
+def targets(build: str, programs: list[Program]) -> list[str]:
+    """The programs themselves and those that they start."""
+    files = {target["id"]: target["filename"][0] for target in introspect(build, "targets")}
+    return sorted({os.path.relpath(files[needed], build)
+                   for program in programs for needed in program["depends"]})
+
+
+def main() -> None:
+    build, name = [*sys.argv, ""][1:3]
+    programs, test_filter = select(build, name)
+    if name and [program["name"] for program in programs] == ["mutants"]:
+        # A guard needs the program of the test that fails without it.
+        tests = subprocess.check_output(
+            [*programs[0]["cmd"], f"--gtest_filter={test_filter}", "--list-killers"], text=True)
+        programs, _ = select(build, "" if test_filter == "*" else ":".join(tests.split()))
+    for target in targets(build, programs):
+        print(target)
+
+
+if __name__ == "__main__":
+    main()

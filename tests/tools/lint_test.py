@@ -1,0 +1,59 @@
+"""The linter, run on small trees with planted findings."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+FINDING = "inline int* Nothing() {\n  return 0;\n}\n"
+
+
+@unittest.skipUnless(all(map(shutil.which, ["clang-tidy-19", "flake8", "mypy", "shellcheck"])),
+                     "./dev lint installs the linters")
+class LintTest(unittest.TestCase):
+    def setUp(self):
+        self.scratch = self.enterContext(tempfile.TemporaryDirectory())
+
+    def lint(self, files, exit_code):
+        """Lints the files in a new tree. All trees of a test share one cache."""
+        tree = pathlib.Path(tempfile.mkdtemp(dir=self.scratch))
+        configuration = {name: (ROOT / name).read_text()
+                         for name in (".clang-tidy", ".clang-format", "tests/.clang-tidy")}
+        for name, text in {"build/compile_commands.json": "[]", **configuration, **files}.items():
+            (tree / name).parent.mkdir(parents=True, exist_ok=True)
+            (tree / name).write_text(text)
+        done = subprocess.run([sys.executable, ROOT / "tools/lint/lint.py", "--build=build"],
+                              cwd=tree, env={**os.environ, "XDG_CACHE_HOME": self.scratch},
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.assertEqual(done.returncode, exit_code, done.stdout)
+        return done.stdout
+
+    def test_finding_in_a_new_file_fails_with_its_place(self):
+        for name, text, expected in [
+            ("api/new.cc", FINDING, "api/new.cc:2:.*use-nullptr"),
+            ("api/never_included.h", FINDING, "never_included.h:2:.*use-nullptr"),
+            ("tests/new_test.cc", FINDING, "new_test.cc:2:.*use-nullptr"),
+            ("api/new.cc", "int BadName;\n", "new.cc:1:.*identifier-naming"),
+            ("api/new.cc", "int  spaced;\n", "new.cc:1:.*clang-format"),
+            ("deploy/script", "#!/bin/sh\nrm $1\n", "SC2086"),
+            ("tests/new_test.py", "import os\n", "F401"),
+            ("tools/new.py", "def same(x):\n    return x\n", "no-untyped-def"),
+        ]:
+            with self.subTest(expected):
+                self.assertRegex(self.lint({"api/clean.cc": "int a;\n", name: text}, 1), expected)
+
+    def test_exempt_header_is_not_reported_through_a_new_source(self):
+        self.lint({"engine/view.h": FINDING, "engine/new.cc": '#include "engine/view.h"\n'}, 0)
+
+    def test_cache_is_shared_by_clones_and_notices_a_changed_header(self):
+        files = {"engine/view.h": "using Handle = int;\n",
+                 "api/new.cc": '#include "engine/view.h"\n\nHandle handle = 0;\n'}
+        self.assertIn("0 of them cached", self.lint(files, 0))
+        self.assertIn("1 of them cached", self.lint(files, 0))
+        files["engine/view.h"] = "using Handle = int*;\n"
+        self.lint(files, 1)
+        self.assertIn("0 of them cached", self.lint(files, 1))

@@ -1,0 +1,103 @@
+"""Runs clang-tidy in batches, and remembers by content which batches passed.
+
+Nine tenths of clang-tidy's time goes into library headers, so the files of a folder are checked as
+one unit. A batch's key covers the tool, its configuration, the flags and the bytes of everything it
+includes, but not the place of the clone: all clones share one cache.
+"""
+
+import concurrent.futures
+import functools
+import hashlib
+import json
+import pathlib
+import re
+import shlex
+import subprocess
+import tempfile
+
+TOOL = "clang-tidy-19"
+ANALYZER = "-*,clang-analyzer-*,-clang-analyzer-optin.core.EnumCastOutOfRange"
+
+Batch = list[pathlib.Path]
+
+
+@functools.cache
+def digest(path: str) -> str:
+    return hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest()
+
+
+def compiler_flags(build: pathlib.Path) -> list[str]:
+    """The macros and system folders of all targets, so that a file needs no target of its own."""
+    commands = json.loads((build / "compile_commands.json").read_text())
+    flags = {word.split("=")[0]: word for command in commands
+             for word in shlex.split(command["command"]) if word.startswith(("-D", "-isystem"))}
+    return ["-std=c++20", "-I.", f"-I{build}", *sorted(flags.values())]
+
+
+def unit_text(batch: Batch) -> str:
+    """Sources are pasted in, not included, because some checks look at the main file only."""
+    return "".join(f'#include "{path}"\n' if path.suffix == ".h" else path.read_text() + "\n"
+                   for path in batch)
+
+
+class ClangTidy:
+    def __init__(self, build: pathlib.Path, cache: pathlib.Path, analyze: bool) -> None:
+        self.flags = compiler_flags(build)
+        self.checks = [f"--checks={ANALYZER}"] if analyze else []
+        self.version = subprocess.check_output([TOOL, "--version"], text=True)
+        self.cache = cache
+        cache.mkdir(parents=True, exist_ok=True)
+
+    def passes(self, files: list[pathlib.Path], jobs: int) -> bool:
+        folders: dict[pathlib.Path, Batch] = {}
+        for path in files:
+            is_program = re.search(r"^(int main|BENCHMARK_MAIN)\(", path.read_text(), re.MULTILINE)
+            folders.setdefault(path if is_program else path.parent, []).append(path)
+        batches = list(folders.values())
+        with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+            todo = {stamp: batch for batch, stamp in zip(batches, pool.map(self.stamp, batches))
+                    if not stamp.exists()}
+            cached = len(files) - sum(len(batch) for batch in todo.values())
+            print(f"lint: {TOOL}: {len(files)} files, {cached} of them cached", flush=True)
+            for stamp, findings in zip(todo, pool.map(self.findings, todo.values())):
+                print(findings, end="", flush=True)
+                if not findings:
+                    stamp.touch()
+        return all(stamp.exists() for stamp in todo)
+
+    def config(self, batch: Batch) -> str:
+        dumped = subprocess.check_output([TOOL, *self.checks, "--dump-config", batch[0], "--"],
+                                         text=True)
+        # clang-tidy dumps options that it refuses to read.
+        return re.sub(r".*HungarianPrefix:.*\n", "", dumped)
+
+    def stamp(self, batch: Batch) -> pathlib.Path:
+        """The file that exists once the batch has passed as it is now."""
+        text = unit_text(batch)
+        # If this fails, so does clang-tidy, with a better message.
+        rule = subprocess.run(["clang++-19", *self.flags, "-M", "-xc++", "-"], input=text,
+                              capture_output=True, text=True, check=False).stdout
+        included = rule.replace("\\\n", " ").split()[1:]
+        flags = " ".join(self.flags).replace(str(pathlib.Path.cwd()), "")
+        parts = [self.version, self.config(batch), flags, text, *map(digest, [__file__, *included])]
+        return self.cache / hashlib.sha256("\0".join(parts).encode()).hexdigest()
+
+    def findings(self, batch: Batch) -> str:
+        """What clang-tidy reports in the batch's own files; empty when they are clean."""
+        own = "|".join(re.escape(str(path)) for path in batch)
+        with tempfile.NamedTemporaryFile("w", suffix=".cc") as unit:
+            unit.write(unit_text(batch))
+            unit.flush()
+            done = subprocess.run(
+                [TOOL, "--quiet", f"--config={self.config(batch)}", f"--header-filter=({own})$",
+                 "--exclude-header-filter=^$", unit.name, "--", *self.flags],
+                capture_output=True, text=True, check=False)
+        if done.returncode == 0:
+            return ""
+        if "[clang-diagnostic-error]" in done.stdout and len(batch) > 1:
+            # Files of different targets may use the same private name.
+            return self.findings(batch[::2]) + self.findings(batch[1::2])
+        places = [f"{path}:{line + 1}" for path in batch
+                  for line in range(unit_text([path]).count("\n"))]
+        report = done.stdout or f"{batch[0]}: {TOOL} exited with {done.returncode}\n{done.stderr}"
+        return re.sub(rf"{re.escape(unit.name)}:(\d+)", lambda at: places[int(at[1]) - 1], report)

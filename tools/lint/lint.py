@@ -1,0 +1,68 @@
+"""Lints every source under the current folder that exempt.txt does not list.
+
+C++ gets clang-format and clang-tidy, shell scripts get shellcheck, Python gets flake8 and mypy.
+BUILD is a configured build folder with its generated headers. Exit code 1 means a finding.
+"""
+
+import argparse
+import os
+import pathlib
+import re
+import subprocess
+import sys
+
+import clang_tidy
+
+NOT_SOURCES = re.compile(r"build.*|halo-data|\.(?!ci$).*")
+
+
+def all_files() -> list[pathlib.Path]:
+    top = list(pathlib.Path().iterdir())
+    below = [path for folder in top if folder.is_dir() and not NOT_SOURCES.fullmatch(folder.name)
+             for path in folder.rglob("*")]
+    return sorted(path for path in top + below if path.is_file())
+
+
+def is_shell(path: pathlib.Path) -> bool:
+    with path.open("rb") as file:
+        return path.suffix == ".sh" or bool(re.match(rb"#!.*\b(ba)?sh\b", file.readline(80)))
+
+
+def passes(command: list[str], files: list[pathlib.Path]) -> bool:
+    if not files:
+        return True
+    print(f"lint: {command[0]}: {len(files)} files", flush=True)
+    return subprocess.run([*command, *files], check=False).returncode == 0
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--all", action="store_true", help="include the exempt C++ sources")
+    parser.add_argument("--analyze", action="store_true", help="run clang's static analyzer")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count())
+    parser.add_argument("--build", type=pathlib.Path, required=True)
+    parser.add_argument("pattern", nargs="?", default="", help="a part of the paths to lint")
+    options = parser.parse_args()
+    files = [path for path in all_files() if options.pattern in str(path)]
+    if not files:
+        sys.exit(f"lint: no path contains {options.pattern!r}")
+    exempt = set(pathlib.Path(__file__).with_name("exempt.txt").read_text().splitlines())
+    new = [path for path in files if str(path) not in exempt]
+    cpp = [path for path in (files if options.all else new) if path.suffix in (".cc", ".h")]
+    python = [path for path in new if path.suffix == ".py"]
+    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "halo")
+    results = [
+        passes(["clang-format-19", "--dry-run", "-Werror"], cpp),
+        passes(["shellcheck"], [path for path in new if is_shell(path)]),
+        passes(["flake8", "--max-line-length=100"], python),
+        passes(["mypy", "--strict", "--no-error-summary", f"--cache-dir={cache / 'mypy'}"],
+               [path for path in python if not path.name.endswith("_test.py")]),
+        clang_tidy.ClangTidy(options.build, cache / "clang-tidy", options.analyze).passes(
+            cpp, options.jobs),
+    ]
+    print("lint: clean" if all(results) else "lint: FAILED")
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
