@@ -54,7 +54,10 @@ std::optional<JsonValue> ExactNumber(const std::string& text, double nearest) {
       return integer;
     }
   }
-  if (digits != SignificantDigits(CanonicalJson(nearest))) {
+  // C libraries print a double with 17 digits instead of the fewest that name it.
+  if (digits != SignificantDigits(CanonicalJson(nearest)) &&
+      (text.find('.') == std::string::npos ||
+       digits != SignificantDigits(absl::StrFormat("%.16e", nearest)))) {
     return std::nullopt;
   }
   return JsonValue(nearest);

@@ -9,9 +9,9 @@
 
 namespace api {
 
-// Returns an integer or a double whose canonical form has the same value as `text`, or nothing if
-// there is none. REQUIRES: `text` is a JSON number and `nearest` is the finite double nearest to
-// it.
+// Returns the 64-bit integer that `text` names, or the double that it names in its shortest form or
+// with 17 digits; otherwise nothing. REQUIRES: `text` is a JSON number and `nearest` is the finite
+// double nearest to it.
 std::optional<JsonValue> ExactNumber(const std::string& text, double nearest);
 
 }  // namespace api
