@@ -24,12 +24,12 @@ Response RefuseCredentials(const Request& request, ProblemCode code, std::string
 
 bool IsStatusReport(const Request& request) {
   return request.method() == Method::kPut ||
-         (request.method() == Method::kPost && request.route().ends_with("/statuses"));
+         (request.method() == Method::kPost && request.route().ends_with("/{id}/statuses"));
 }
 
 bool CreatesResource(const Request& request) {
   return request.method() == Method::kPost && !IsStatusReport(request) &&
-         !request.route().ends_with("/force-delete");
+         !request.route().ends_with("/{id}/force-delete");
 }
 
 // Reports of statuses are what the system is for; the rest is for tenants to change.
