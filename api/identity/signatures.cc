@@ -79,6 +79,8 @@ bool VerifySignature(evp_pkey_st* key, SignatureAlgorithm algorithm, std::string
   if (facts.key_type != "RSA") {
     der = DerOf(signature, CoordinateBytes(facts.key_type));
     signature = der;
+  } else if (!GUARD("jwt.rsa-length", std::ssize(signature) == EVP_PKEY_get_size(key))) {
+    return false;  // RFC 8017 demands the full length; OpenSSL does not check it for PSS.
   }
   const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(EVP_MD_CTX_new(),
                                                                         EVP_MD_CTX_free);
