@@ -32,6 +32,10 @@ if cpp.get_id() == 'gcc'
   project_args += '-Wno-subobject-linkage'
   # g++ 12 sees overlaps in std::string's operator+ that are not there (fixed in 13).
   project_args += '-Wno-restrict'
+  if everyday_build
+    # Below -O2 it reports std::optional and std::variant falsely.
+    project_args += '-Wno-maybe-uninitialized'
+  endif
   # g++ collects its garbage from 1 GiB on instead of 128 MiB, which saves a tenth of the time.
   project_args += '--param=ggc-min-heapsize=1048576'
 endif

@@ -8,12 +8,16 @@ gmock_dep = dependency('gmock', include_type: 'system')
 
 support_lib = static_library('test_support',
   files('support/certificate.cc', 'support/exposition.cc', 'support/http_client.cc',
-        'support/logs.cc', 'support/main.cc', 'support/pg_messages.cc', 'support/poll.cc',
+        'support/logs.cc', 'support/pg_messages.cc', 'support/poll.cc',
         'support/private_directory.cc', 'support/process.cc', 'support/sanitizers.cc'),
   override_options: unoptimised,
   include_directories: root_inc,
   dependencies: [base_dep, crypto_dep, gtest_dep, gmock_dep, test_pch_dep])
-support_dep = declare_dependency(link_with: support_lib,
+# A library of its own, so that the linker leaves it out of benchmarks, which bring their own main.
+test_main_lib = static_library('test_main', files('support/main.cc'),
+  override_options: unoptimised,
+  include_directories: root_inc, dependencies: [base_dep, gtest_dep, test_pch_dep])
+support_dep = declare_dependency(link_with: [test_main_lib, support_lib],
   dependencies: [base_dep, gtest_dep, gmock_dep, test_pch_dep])
 
 # Throwaway Postgres clusters and poolers, for programs of the suites postgres and e2e.
