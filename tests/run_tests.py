@@ -2,9 +2,8 @@
 
 usage: run_tests.py BUILD_DIR [PATTERN]
 
-Programs and their suites come from meson. Suites `postgres`, `e2e` and `nemesis` start servers
-and run one program at a time; the others two at a time. PATTERN selects the program or suite of
-that name, or else the tests whose name contains it. The last line is
+Programs and their suites come from meson; programs.py says what PATTERN selects. Two programs run
+at a time, first those that start servers, which take longest. Mutants run alone. The last line is
 `N passed, N failed[, N skipped]`; the exit code is 0 only when a test ran and none failed.
 """
 
@@ -22,7 +21,7 @@ import xml.etree.ElementTree
 from programs import select, suites
 
 PARALLEL = 2
-SERIAL_SUITES = {"postgres", "e2e", "nemesis", "mutation"}
+SERIAL_SUITES = {"mutation"}
 # Meson's limits are for a quiet machine; a shared one is slower. Nothing may hang for ever.
 TIMEOUT_FACTOR = 10
 NO_TIMEOUT_LIMIT = 3600
@@ -159,7 +158,7 @@ def main():
     pattern = sys.argv[2] if len(sys.argv) > 2 else ""
     chosen, test_filter = select(build, pattern)
     serial = [t for t in chosen if suites(t) & SERIAL_SUITES]
-    parallel = [t for t in chosen if t not in serial]
+    parallel = sorted((t for t in chosen if t not in serial), key=lambda t: t["is_parallel"])
     signal.signal(signal.SIGINT, interrupted)
     signal.signal(signal.SIGTERM, interrupted)
     results = []

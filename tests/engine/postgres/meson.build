@@ -5,7 +5,7 @@ postgres_unit_test = executable('postgres_unit_test',
   dependencies: [support_dep, engine_postgres_dep])
 test('postgres_unit', postgres_unit_test, protocol: 'gtest', suite: 'unit')
 
-# Needs throwaway servers, which are heavy: not beside other programs.
+# Needs throwaway servers.
 postgres_test = executable('postgres_test',
   files('append_probe_test.cc', 'ask_test.cc', 'cluster_test.cc', 'conformance_test.cc',
         'coordination_plan_test.cc', 'deadline_test.cc', 'fault_proxy_test.cc',
