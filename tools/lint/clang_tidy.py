@@ -1,8 +1,8 @@
 """Runs clang-tidy in batches, and remembers by content which batches passed.
 
-Nine tenths of clang-tidy's time goes into library headers, so the files of a folder are checked as
-one unit. A batch's key covers the tool, its configuration, the flags and the bytes of everything it
-includes, but not the place of the clone: all clones share one cache.
+Nine tenths of clang-tidy's time goes into library headers, so the files under a top-level folder
+are checked as one unit. A batch's key covers the tool, its configuration, the flags and the bytes
+of everything it includes, but not the place of the clone: all clones share one cache.
 """
 
 import concurrent.futures
@@ -34,6 +34,13 @@ def compiler_flags(build: pathlib.Path) -> list[str]:
     return ["-std=c++20", "-I.", f"-I{build}", *sorted(flags.values())]
 
 
+def group_of(path: pathlib.Path) -> pathlib.Path:
+    """A program stands alone. Tests reuse names more often, so their groups are a level deeper."""
+    if re.search(r"^(int main|BENCHMARK_MAIN)\(", path.read_text(), re.MULTILINE):
+        return path
+    return pathlib.Path(*path.parts[:2 if path.parts[0] == "tests" else 1])
+
+
 def unit_text(batch: Batch) -> str:
     """Sources are pasted in, not included, because some checks look at the main file only."""
     return "".join(f'#include "{path}"\n' if path.suffix == ".h" else path.read_text() + "\n"
@@ -51,8 +58,7 @@ class ClangTidy:
     def passes(self, files: list[pathlib.Path], jobs: int) -> bool:
         folders: dict[pathlib.Path, Batch] = {}
         for path in files:
-            is_program = re.search(r"^(int main|BENCHMARK_MAIN)\(", path.read_text(), re.MULTILINE)
-            folders.setdefault(path if is_program else path.parent, []).append(path)
+            folders.setdefault(group_of(path), []).append(path)
         batches = list(folders.values())
         with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
             todo = {stamp: batch for batch, stamp in zip(batches, pool.map(self.stamp, batches))
@@ -96,7 +102,8 @@ class ClangTidy:
             return ""
         if "[clang-diagnostic-error]" in done.stdout and len(batch) > 1:
             # Files of different targets may use the same private name.
-            return self.findings(batch[::2]) + self.findings(batch[1::2])
+            half = len(batch) // 2
+            return self.findings(batch[:half]) + self.findings(batch[half:])
         places = [f"{path}:{line + 1}" for path in batch
                   for line in range(unit_text([path]).count("\n"))]
         report = done.stdout or f"{batch[0]}: {TOOL} exited with {done.returncode}\n{done.stderr}"
