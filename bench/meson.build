@@ -15,6 +15,7 @@ foreach name : ['append', 'codec', 'memory', 'read', 'replay', 'search', 'strang
 endforeach
 
 executable('http_bench', files('floors/nginx.cc', 'http.cc', '../tests/e2e/fleet.cc'),
+  override_options: quick_to_compile,  # At -O1, g++ 12 warns falsely about std::string.
   dependencies: [bench_dep, server_support_dep, json_dep])
 
 executable('audit_filter_bench', files('audit_filter.cc'), dependencies: [bench_dep, control_dep])

@@ -7,7 +7,7 @@ each row the test is run as it is (it must pass) and with HALO_MUTANT set to the
 A guard in the sources without a row, and a row without a guard, fail too. Speaks GoogleTest's
 flags and report format, so that it is one test program among the others: `Mutants.<guard>`.
 
-Without a filter only a sample is taken out (sample.py); HALO_RECENT_COMMITS (1) says how many
+Without a filter only a sample is taken out (sample.py); HALO_TEST_COMMITS (1) says how many
 commits count as recent. --list-killers prints the tests of the chosen guards and runs nothing.
 """
 
@@ -140,7 +140,7 @@ def main():
         print("\n".join(rows.get(guard, "") for guard in chosen))
         return 0
     if "--gtest_filter" not in flags:
-        commits = int(os.environ.get("HALO_RECENT_COMMITS", "1"))
+        commits = int(os.environ.get("HALO_TEST_COMMITS", "1"))
         chosen = sorted(sample.choose(source, known, commits) | (set(known) ^ set(rows)))
     where = holders(programs(build)) if chosen else {}
 
