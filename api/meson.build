@@ -1,11 +1,10 @@
-# The edge: JSON, HTTP, routes and commands. Libraries that are headers only are compiled once.
+# The edge: HTTP, routes and commands. Libraries that are headers only are compiled once.
 third_party_lib = static_library('third_party',
-  files('third_party_json.cc', 'third_party_net.cc'),
+  files('third_party_net.cc'),
   include_directories: root_inc, dependencies: [boost_dep, threads_dep])
 third_party_dep = declare_dependency(link_with: third_party_lib,
   dependencies: [boost_dep, threads_dep])
 
-subdir('json')
 subdir('http')
 subdir('http_client')
 subdir('tracing')

@@ -9,6 +9,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/row_damage.h"
 #include "engine/stream_name.h"
 
@@ -227,8 +228,7 @@ void Follower::Forget(std::span<const StreamId> streams, const absl::Status& why
     empty.rebuilding = Rebuilding::kForgotten;
     empty.health = WithReason(Reason::kRebuilding,
                               absl::UnavailableError(absl::StrFormat(
-                                  "stream %d is being rebuilt: %s", Raw(stream),
-                                  std::string(why.message().data(), why.message().size()))));
+                                  "stream %d is being rebuilt: %s", Raw(stream), MessageOf(why))));
     *followed = std::move(empty);
   }
   ++rebuilds_;
@@ -330,9 +330,9 @@ void Follower::StopFollowed(Followed& followed, const absl::Status& why) {
   const StreamCursor& cursor = followed.cursor;
   followed.changed = true;
   followed.rebuilding = Rebuilding::kNo;
-  followed.health = absl::DataLossError(absl::StrFormat(
-      "stream %d is stopped after position %d: %s", Raw(cursor.stream), Raw(cursor.position),
-      std::string(why.message().data(), why.message().size())));
+  followed.health = absl::DataLossError(
+      absl::StrFormat("stream %d is stopped after position %d: %s", Raw(cursor.stream),
+                      Raw(cursor.position), MessageOf(why)));
   Log(Severity::kError, "stream stopped",
       {{"stream", StreamName(cursor.stream)},
        {"position", Raw(cursor.position)},

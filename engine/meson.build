@@ -1,4 +1,5 @@
 subdir('base')
+subdir('base/json')
 
 engine_lib = static_library('engine',
   files('answer_table.cc', 'append_check.cc', 'audit_chain.cc', 'audit_cover.cc', 'audit_text.cc',

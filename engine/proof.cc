@@ -5,6 +5,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
+#include "engine/base/status_message.h"
 
 namespace engine {
 
@@ -39,8 +40,7 @@ void Proof::Failed(const absl::Status& why) {
   }
   for (const Waiting& waiting : denied) {
     waiting.asker(WithReasonOf(
-        why, absl::UnavailableError("the store acknowledged no commit: " +
-                                    std::string(why.message().data(), why.message().size()))));
+        why, absl::UnavailableError("the store acknowledged no commit: " + MessageOf(why))));
   }
 }
 

@@ -14,7 +14,7 @@
 
 #include "engine/base/check.h"
 #include "engine/base/clock.h"
-#include "engine/base/logging.h"
+#include "engine/base/json/text.h"
 #include "schemas/codec.h"
 
 namespace projections {

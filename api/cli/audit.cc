@@ -65,7 +65,7 @@ class ChainVerifier {
     RETURN_IF_ERROR(CheckRow(row, "audit"));
     const auto entry = engine::DecodeAuditEntry(row.payload.view());
     if (!entry.ok()) {
-      return Broken(row, Text(entry.status()));
+      return Broken(row, engine::MessageOf(entry.status()));
     }
     if (Raw(row.position) != total_ + 1 || entry->seq != row.position) {
       return Broken(row, absl::StrFormat("seq %d was expected", total_ + 1));
@@ -109,7 +109,7 @@ class ChainVerifier {
     }
     const auto cover = engine::ParseCover(records->second, journal_.catalogue());
     if (!cover.ok()) {
-      return Broken(row, Text(cover.status()));
+      return Broken(row, engine::MessageOf(cover.status()));
     }
     std::vector<Record> rows;
     for (const engine::CoveredRange& range : cover->ranges) {

@@ -98,7 +98,7 @@ class Verifier {
       return Damaged(row, name, "the transaction goes back");
     }
     if (const auto decoded = schemas::RecordJson(row.stream, row.payload); !decoded.ok()) {
-      return Damaged(row, name, std::string(Text(decoded.status())));
+      return Damaged(row, name, std::string(engine::MessageOf(decoded.status())));
     }
     seen.cursor.position = row.position;
     seen.cursor.digest = row.digest;

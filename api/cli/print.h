@@ -10,6 +10,7 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include "engine/base/status_message.h"
 #include "engine/journal.h"
 
 namespace api::cli {
@@ -25,10 +26,6 @@ absl::StatusOr<engine::StreamSpec> FindStream(const engine::Catalogue& catalogue
 absl::Status CheckRange(std::uint64_t from, std::optional<std::uint64_t> to);
 
 engine::Cursors FromTheStart(const engine::Catalogue& catalogue);
-
-inline std::string_view Text(const absl::Status& status) {
-  return {status.message().data(), status.message().size()};
-}
 
 // kDataLoss, naming stream and position.
 absl::Status Damaged(const engine::Record& row, const std::string& stream, std::string_view what);

@@ -3,8 +3,9 @@
 
 #include "api/control/audit_page.h"
 #include "api/control/routes.h"
-#include "api/json/writer.h"
+#include "api/json.h"
 #include "engine/audit_chain.h"
+#include "engine/base/status_message.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -42,8 +43,7 @@ Response ShowPage(const AuditPage& page) {
 void ListAudit(Dispatcher& dispatcher, Call parked, Responder waiting) {
   auto query = ParseAuditQuery(*parked.request);
   if (!query.ok()) {
-    waiting.Answer(
-        ControlError(400, {query.status().message().data(), query.status().message().size()}));
+    waiting.Answer(ControlError(400, engine::MessageOf(query.status())));
     return;
   }
   dispatcher.Park(

@@ -12,6 +12,7 @@
 #include "engine/audit_chain.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "projections/audit.h"
 
 namespace api {
@@ -309,9 +310,8 @@ absl::StatusOr<AuditPage> ReadAuditPage(const AuditQuery& query, const engine::S
   page.total = trail.total();
   page.head = trail.head();
   if (!audit.health.ok()) {
-    page.verify_error =
-        absl::StrFormat("seq %d: %s", engine::Raw(engine::Next(audit.position)),
-                        std::string(audit.health.message().data(), audit.health.message().size()));
+    page.verify_error = absl::StrFormat("seq %d: %s", engine::Raw(engine::Next(audit.position)),
+                                        engine::MessageOf(audit.health));
   }
   const absl::Status read = AuditSearch(query, trail, journal, deadline, page).Run();
   if (!query.since) {
@@ -320,7 +320,7 @@ absl::StatusOr<AuditPage> ReadAuditPage(const AuditQuery& query, const engine::S
   if (!absl::IsDataLoss(read)) {
     RETURN_IF_ERROR(read);
   } else if (page.verify_error.empty() || !page.entries.empty()) {
-    page.verify_error = std::string(read.message().data(), read.message().size());
+    page.verify_error = engine::MessageOf(read);
   }
   return page;
 }

@@ -6,8 +6,8 @@
 #include <absl/status/status.h>
 
 #include "api/control/routes.h"
-#include "api/json/parser.h"
-#include "api/json/writer.h"
+#include "api/json.h"
+#include "engine/base/utf8.h"
 #include "projections/kill_list.h"
 
 namespace api {
@@ -43,14 +43,6 @@ bool IsName(std::string_view name) {
   return true;
 }
 
-std::size_t CountCharacters(std::string_view utf8) {
-  std::size_t count = 0;
-  for (const char c : utf8) {
-    count += (static_cast<unsigned char>(c) & 0xC0) != 0x80 ? 1 : 0;
-  }
-  return count;
-}
-
 bool IsBlank(std::string_view text) {
   return text.find_first_not_of(" \t\r\n") == std::string_view::npos;
 }
@@ -81,7 +73,7 @@ std::variant<Response, std::string> ReadReason(const Request& request, bool requ
   if (required && IsBlank(reason)) {
     return ControlError(422, "a reason is required");
   }
-  if (CountCharacters(reason) > kMaxReasonCharacters) {
+  if (engine::CountCharacters(reason) > kMaxReasonCharacters) {
     return ControlError(422, "the reason is over 500 characters");
   }
   return reason;

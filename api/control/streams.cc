@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "api/control/routes.h"
-#include "api/json/writer.h"
+#include "api/json.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "api/dispatch/parameters.h"
-#include "api/json/canonical.h"
+#include "api/json.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"

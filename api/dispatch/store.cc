@@ -9,6 +9,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/history.h"
 #include "engine/stream_name.h"
 #include "projections/resources/image.h"
@@ -85,8 +86,7 @@ void PruneAnswers(engine::Journal& journal) {
                                                             engine::Deadline::After(kPruneTimeout));
     if (!pruned.ok()) {
       engine::Log(engine::Severity::kWarning, "old answers were not pruned",
-                  {{"error", std::string(pruned.status().message().data(),
-                                         pruned.status().message().size())}});
+                  {{"error", engine::MessageOf(pruned.status())}});
       return;
     }
     if (*pruned < kBatch) {

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "engine/base/logging.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
@@ -21,7 +22,7 @@ void SweepExpired(engine::KeyValue& key_value) {
     if (!removed.ok()) {
       const absl::Status& why = removed.status();
       engine::Log(engine::Severity::kWarning, "expired key-value rows could not be removed",
-                  {{"why", std::string(why.message().data(), why.message().size())}});
+                  {{"why", engine::MessageOf(why)}});
       return;
     }
     if (*removed < kBatch) {

@@ -14,7 +14,7 @@
 #include "api/dispatch/parameters.h"
 #include "api/feed/routes.h"
 #include "api/http/problem.h"
-#include "api/json/writer.h"
+#include "api/json.h"
 #include "engine/base/guard.h"
 #include "engine/base/log_format.h"
 #include "engine/base/status_macros.h"

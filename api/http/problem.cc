@@ -4,7 +4,7 @@
 #include <cstddef>
 
 #include "api/http/trace.h"
-#include "api/json/writer.h"
+#include "api/json.h"
 #include "engine/base/clock.h"
 #include "engine/base/guard.h"
 

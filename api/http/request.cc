@@ -6,6 +6,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/base/clock.h"
+#include "engine/base/text.h"
 
 namespace api {
 namespace {
@@ -21,10 +22,6 @@ int HexDigit(char c) {
     return c - 'a' + 10;
   }
   return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
-char LowerAscii(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
 }
 
 // False when a name or value does not decode.
@@ -106,7 +103,7 @@ std::optional<std::string> PercentDecode(std::string_view text, bool plus_is_spa
 
 bool EqualsIgnoreCase(std::string_view a, std::string_view b) {
   return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(), [](char x, char y) {
-           return LowerAscii(x) == LowerAscii(y);
+           return engine::LowerAscii(x) == engine::LowerAscii(y);
          });
 }
 

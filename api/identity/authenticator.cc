@@ -8,6 +8,7 @@
 #include "api/identity/bearer.h"
 #include "api/identity/tenant_headers.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 
@@ -27,9 +28,8 @@ absl::StatusOr<std::unique_ptr<Authenticator>> Authenticator::Make(IdentityOptio
                                  .pause = key_pause});
     const absl::Status& why = identity.ok() ? keys.status() : identity.status();
     if (!why.ok()) {
-      return absl::Status(why.code(),
-                          absl::StrFormat("issuer %s: %s", issuer.issuer_url,
-                                          std::string(why.message().data(), why.message().size())));
+      return absl::Status(
+          why.code(), absl::StrFormat("issuer %s: %s", issuer.issuer_url, engine::MessageOf(why)));
     }
     made->issuers_.push_back({{issuer.issuer_url, issuer.audience},
                               issuer.header,

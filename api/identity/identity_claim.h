@@ -11,7 +11,7 @@
 
 #include "api/http/request.h"
 #include "api/identity/options.h"
-#include "api/json/parser.h"
+#include "api/json.h"
 
 namespace re2 {
 class RE2;

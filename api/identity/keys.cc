@@ -13,7 +13,7 @@
 
 #include "api/identity/base64url.h"
 #include "api/identity/signatures.h"
-#include "api/json/access.h"
+#include "api/json.h"
 #include "engine/base/guard.h"
 
 namespace api {

@@ -13,7 +13,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/json/parser.h"
+#include "api/json.h"
 
 struct evp_pkey_st;
 

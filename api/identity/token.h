@@ -16,7 +16,7 @@
 #include <absl/status/statusor.h>
 
 #include "api/identity/keys.h"
-#include "api/json/parser.h"
+#include "api/json.h"
 #include "engine/base/clock.h"
 
 namespace api {

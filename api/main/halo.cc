@@ -216,7 +216,7 @@ int Run(int argc, char** argv) {
   if (status.ok()) {
     return 0;
   }
-  std::cerr << "error: " << api::cli::Text(status) << "\n";
+  std::cerr << "error: " << engine::MessageOf(status) << "\n";
   return absl::IsInvalidArgument(status) ? 2 : 1;
 }
 

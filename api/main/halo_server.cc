@@ -23,6 +23,7 @@
 #include "api/server/server.h"
 #include "api/server/version.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/file/file.h"
 #include "engine/memory/memory.h"
 #include "engine/postgres/migrate.h"
@@ -40,8 +41,7 @@ std::string VersionText() {
 }
 
 int Fail(const absl::Status& why, int code) {
-  std::fprintf(stderr, "error: %.*s\n", static_cast<int>(why.message().size()),
-               why.message().data());
+  std::fprintf(stderr, "error: %s\n", engine::MessageOf(why).c_str());
   return code;
 }
 

@@ -12,6 +12,7 @@
 #include "api/main/values.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/compactor.h"
 #include "schemas/streams.h"
 
@@ -102,9 +103,8 @@ absl::Status ReadAdminTokens(const Settings& settings, ServerOptions& server) {
   ASSIGN_OR_RETURN(const std::string text, ReadFile(path->text));
   auto tokens = AdminTokens::Parse(text);
   if (!tokens.ok()) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "%s: %s", path->text,
-        std::string(tokens.status().message().data(), tokens.status().message().size())));
+    return absl::FailedPreconditionError(
+        absl::StrFormat("%s: %s", path->text, engine::MessageOf(tokens.status())));
   }
   server.admin_tokens = *std::move(tokens);
   server.admin_token_file = path->text;
@@ -117,8 +117,7 @@ absl::Status ReadRegistry(const Settings& settings, ServerOptions& server) {
   }
   auto registry = projections::Registry::Create(*settings.file()->entities);
   if (!registry.ok()) {
-    return absl::FailedPreconditionError(
-        std::string(registry.status().message().data(), registry.status().message().size()));
+    return absl::FailedPreconditionError(engine::MessageOf(registry.status()));
   }
   server.registry = *std::move(registry);
   return absl::OkStatus();
@@ -136,9 +135,8 @@ absl::Status ReadSpecSchemas(const Settings& settings, ServerOptions& server) {
     }
     auto schemas = SpecSchemas::WithoutDocument(server.registry);
     if (!schemas.ok()) {
-      return absl::FailedPreconditionError(absl::StrFormat(
-          "%s: set server.openapi_schema_path",
-          std::string(schemas.status().message().data(), schemas.status().message().size())));
+      return absl::FailedPreconditionError(absl::StrFormat("%s: set server.openapi_schema_path",
+                                                           engine::MessageOf(schemas.status())));
     }
     server.spec_schemas = *std::move(schemas);
     return absl::OkStatus();
@@ -146,9 +144,8 @@ absl::Status ReadSpecSchemas(const Settings& settings, ServerOptions& server) {
   ASSIGN_OR_RETURN(const std::string document, ReadFile(path));
   auto schemas = SpecSchemas::Create(document, server.registry);
   if (!schemas.ok()) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "%s: %s", path,
-        std::string(schemas.status().message().data(), schemas.status().message().size())));
+    return absl::FailedPreconditionError(
+        absl::StrFormat("%s: %s", path, engine::MessageOf(schemas.status())));
   }
   server.spec_schemas = *std::move(schemas);
   return absl::OkStatus();
@@ -158,8 +155,7 @@ absl::Status ReadRetention(const Settings& settings, ServerOptions& server) {
   const auto text = settings.Find("retention");
   auto retentions = engine::ParseRetentions(schemas::Streams(), text ? text->text : "");
   if (!retentions.ok()) {
-    return BadValue(*text, std::string(retentions.status().message().data(),
-                                       retentions.status().message().size()));
+    return BadValue(*text, engine::MessageOf(retentions.status()));
   }
   server.compaction.retentions = *std::move(retentions);
   return absl::OkStatus();

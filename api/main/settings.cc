@@ -10,6 +10,7 @@
 #include "api/main/variables.h"
 #include "engine/base/log_format.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/base/text_file.h"
 
 namespace api {
@@ -215,9 +216,8 @@ absl::StatusOr<Settings> Settings::Load(std::map<std::string, std::string, std::
     ASSIGN_OR_RETURN(const std::string text, ReadFile(settings.path_));
     auto file = ParseConfigFile(text);
     if (!file.ok()) {
-      return absl::FailedPreconditionError(absl::StrFormat(
-          "%s: %s", settings.path_,
-          std::string(file.status().message().data(), file.status().message().size())));
+      return absl::FailedPreconditionError(
+          absl::StrFormat("%s: %s", settings.path_, engine::MessageOf(file.status())));
     }
     settings.file_ = *std::move(file);
   }

@@ -4,7 +4,7 @@
 
 #include <boost/json/serialize.hpp>
 
-#include "api/json/access.h"
+#include "api/json.h"
 
 namespace api {
 namespace {
@@ -29,7 +29,7 @@ constexpr std::string_view kStyle =
 // The text of a member; "" when it is something else.
 std::string_view TextOf(const JsonObject& object, std::string_view key) {
   const JsonValue* value = object.if_contains(key);
-  return value != nullptr && value->is_string() ? View(value->get_string()) : std::string_view();
+  return value != nullptr && value->is_string() ? ViewOf(value->get_string()) : std::string_view();
 }
 
 class Page {
@@ -106,7 +106,7 @@ class Page {
     for (const auto& [path, item] : document_.at("paths").as_object()) {
       for (const auto& [method, operation] : item.as_object()) {
         const JsonObject& shown = operation.as_object();
-        if (View(shown.at("tags").as_array().front().as_string()) == tag) {
+        if (ViewOf(shown.at("tags").as_array().front().as_string()) == tag) {
           WriteOperation(method, path, shown);
         }
       }

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "api/json/parser.h"
+#include "api/json.h"
 
 namespace api {
 

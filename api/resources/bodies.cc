@@ -4,11 +4,10 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/json/access.h"
-#include "api/json/canonical.h"
-#include "api/json/parser.h"
+#include "api/json.h"
 #include "api/resources/problems.h"
 #include "api/resources/spec_check.h"
+#include "engine/base/utf8.h"
 #include "projections/resources/rules.h"
 
 namespace api {
@@ -46,7 +45,7 @@ std::optional<Problem> ReadText(const JsonObject& object, std::string_view key, 
   if (!value->is_string()) {
     return FieldProblem(key, absl::StrFormat("%s must be a string", key), "format");
   }
-  text = View(value->get_string());
+  text = ViewOf(value->get_string());
   return std::nullopt;
 }
 
@@ -111,7 +110,7 @@ std::optional<Problem> ReadLabels(const JsonObject& object, projections::Labels&
                         "the value of a label must be a string", "format"});
       continue;
     }
-    labels.emplace(std::string(key), std::string(View(label.get_string())));
+    labels.emplace(std::string(key), std::string(ViewOf(label.get_string())));
   }
   for (projections::FieldError& error : projections::CheckLabels(labels)) {
     errors.push_back(std::move(error));
@@ -135,7 +134,7 @@ std::optional<Problem> ReadTarget(const JsonValue& value, const std::string& fie
     if (found != nullptr && !found->is_string()) {
       return FieldProblem(field, absl::StrFormat("%s: %s must be a string", field, key), "format");
     }
-    *text = found == nullptr ? "" : View(found->get_string());
+    *text = found == nullptr ? "" : ViewOf(found->get_string());
   }
   return std::nullopt;
 }
@@ -312,14 +311,6 @@ std::optional<Problem> ReadPatch(const JsonObject& object,
                                               : JudgeReferences(*patch.references, *kind);
 }
 
-std::size_t CountCharacters(std::string_view utf8) {
-  std::size_t count = 0;
-  for (const char c : utf8) {
-    count += (static_cast<unsigned char>(c) & 0xC0) != 0x80 ? 1 : 0;
-  }
-  return count;
-}
-
 }  // namespace
 
 std::variant<Problem, CreateBody> ParseTypedCreate(std::string_view body,
@@ -367,7 +358,7 @@ std::variant<Problem, std::string> ParseForceDelete(std::string_view body) {
   if (reason.find_first_not_of(" \t\r\n") == std::string::npos) {
     return FieldProblem("reason", "reason is required", "required");
   }
-  if (CountCharacters(reason) > kMaxReasonCharacters) {
+  if (engine::CountCharacters(reason) > kMaxReasonCharacters) {
     return FieldProblem("reason", "reason is over 1024 characters", "max_length");
   }
   return reason;

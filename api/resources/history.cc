@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "api/dispatch/parameters.h"
-#include "api/json/writer.h"
+#include "api/json.h"
 #include "api/resources/change_text.h"
 #include "api/resources/changes.h"
 #include "api/resources/problems.h"

@@ -2,24 +2,19 @@
 
 #include <algorithm>
 
+#include "engine/base/text.h"
 #include "projections/statuses/pending.h"
 
 namespace api {
 namespace {
-
-std::string Lower(std::string text) {
-  for (char& c : text) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
-  return text;
-}
 
 void AddPending(const std::vector<projections::PendingReconciliation>& counts,
                 std::vector<Reconciliations::Sample>& samples) {
   const auto add = [&](const char* name, const char* help, auto value_of) {
     for (const projections::PendingReconciliation& count : counts) {
       if (const double value = value_of(count); value > 0) {
-        samples.push_back({name, help, false, Lower(count.kind), count.is_delete, value});
+        samples.push_back(
+            {name, help, false, engine::LowerCase(count.kind), count.is_delete, value});
       }
     }
   };
@@ -41,7 +36,7 @@ void Reconciliations::CountStarts(const std::vector<projections::ReconciliationS
   }
   engine::MutexLock lock(mutex_);
   for (const projections::ReconciliationStart& start : starts) {
-    ++started_[{Lower(start.kind), start.is_delete}];
+    ++started_[{engine::LowerCase(start.kind), start.is_delete}];
   }
 }
 

@@ -9,9 +9,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/json/access.h"
-#include "api/json/canonical.h"
-#include "api/json/parser.h"
+#include "api/json.h"
 #include "api/resources/problems.h"
 #include "engine/base/clock.h"
 #include "engine/base/guard.h"
@@ -43,7 +41,7 @@ std::optional<Problem> ReadText(const JsonObject& object, std::string_view key,
   if (!value->is_string()) {
     return FieldProblem(field, absl::StrFormat("%s must be a string", field), "format");
   }
-  text = View(value->get_string());
+  text = ViewOf(value->get_string());
   return std::nullopt;
 }
 

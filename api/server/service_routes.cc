@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "api/json/writer.h"
+#include "api/json.h"
 #include "api/openapi/document.h"
 #include "api/openapi/routes.h"
 #include "api/server/version.h"

@@ -11,6 +11,7 @@
 #include "api/spec_schema/uri.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
@@ -86,8 +87,7 @@ class Compiler {
     const auto& text = ref.get_string();
     auto target = index_.Find(index_.BaseOf(place), {text.data(), text.size()});
     if (!target.ok()) {
-      return Wrong(place, std::string_view(target.status().message().data(),
-                                           target.status().message().size()));
+      return Wrong(place, engine::MessageOf(target.status()));
     }
     rules.ref = NodeOf(*target);
     ++users_[rules.ref];

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "api/spec_schema/values.h"
+#include "engine/base/text.h"
 
 namespace api {
 namespace {
@@ -20,10 +21,6 @@ constexpr auto kFormats = std::to_array<Named>({{"date", Format::kDate},
                                                 {"int32", Format::kInt32},
                                                 {"int64", Format::kInt64}});
 
-bool IsDigit(char c) {
-  return c >= '0' && c <= '9';
-}
-
 // Takes exactly `digits` digits off the front.
 std::optional<int> TakeNumber(std::string_view& text, std::size_t digits) {
   if (text.size() < digits) {
@@ -31,7 +28,7 @@ std::optional<int> TakeNumber(std::string_view& text, std::size_t digits) {
   }
   int number = 0;
   for (const char c : text.substr(0, digits)) {
-    if (!IsDigit(c)) {
+    if (!engine::IsDigit(c)) {
       return std::nullopt;
     }
     number = number * 10 + (c - '0');
@@ -82,7 +79,7 @@ bool TakeFraction(std::string_view& text) {
     return true;
   }
   const std::size_t before = text.size();
-  while (!text.empty() && IsDigit(text.front())) {
+  while (!text.empty() && engine::IsDigit(text.front())) {
     text.remove_prefix(1);
   }
   return text.size() < before;
@@ -132,7 +129,8 @@ bool IsByte(std::string_view text) {
   }
   for (const char c : text) {
     const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    if (!is_letter && !IsDigit(c) && std::string_view("+/-_").find(c) == std::string_view::npos) {
+    if (!is_letter && !engine::IsDigit(c) &&
+        std::string_view("+/-_").find(c) == std::string_view::npos) {
       return false;
     }
   }

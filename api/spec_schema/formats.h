@@ -8,7 +8,7 @@
 
 #include <string_view>
 
-#include "api/json/parser.h"
+#include "api/json.h"
 
 namespace api {
 

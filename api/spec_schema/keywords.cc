@@ -7,7 +7,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/json/access.h"
+#include "api/json.h"
 #include "api/spec_schema/values.h"
 #include "engine/base/status_macros.h"
 
@@ -28,7 +28,7 @@ constexpr auto kTypes = std::to_array<TypeName>({{"null", kNullType},
 
 absl::Status AddType(const JsonValue& name, const SchemaPlace& place, std::uint8_t& types) {
   for (const TypeName& type : kTypes) {
-    if (name.is_string() && View(name) == type.name) {
+    if (name.is_string() && ViewOf(name) == type.name) {
       types = static_cast<std::uint8_t>(types | type.bits);
       return absl::OkStatus();
     }
@@ -129,13 +129,13 @@ absl::Status ReadTexts(const JsonObject& schema, const SchemaPlace& place,
     if (!pattern->is_string()) {
       return Wrong(place, "pattern must be a text");
     }
-    ASSIGN_OR_RETURN(rules.pattern, ReadPattern(place, View(*pattern)));
+    ASSIGN_OR_RETURN(rules.pattern, ReadPattern(place, ViewOf(*pattern)));
   }
   if (const JsonValue* format = schema.if_contains("format"); format != nullptr) {
     if (!format->is_string()) {
       return Wrong(place, "format must be a text");
     }
-    rules.format = options.formats ? FormatOf(View(*format)) : Format::kAny;
+    rules.format = options.formats ? FormatOf(ViewOf(*format)) : Format::kAny;
   }
   return absl::OkStatus();
 }
@@ -151,7 +151,7 @@ absl::StatusOr<std::vector<std::string>> TextsOf(const JsonValue& list, const Sc
     if (!text.is_string()) {
       return Wrong(place, absl::StrFormat("%s must be a list of names", key));
     }
-    texts.emplace_back(View(text));
+    texts.emplace_back(ViewOf(text));
   }
   return texts;
 }

@@ -10,6 +10,7 @@
 #include <re2/re2.h>
 
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
@@ -270,7 +271,7 @@ absl::StatusOr<Pattern> Pattern::Compile(std::string_view ecma) {
     }
     why = program->error();
   } else {
-    why = std::string(translated.status().message().data(), translated.status().message().size());
+    why = engine::MessageOf(translated.status());
   }
   return absl::InvalidArgumentError(absl::StrFormat("the pattern \"%s\": %s", ecma, why));
 }

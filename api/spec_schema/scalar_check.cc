@@ -5,9 +5,9 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/json/access.h"
-#include "api/json/canonical.h"
+#include "api/json.h"
 #include "api/spec_schema/values.h"
+#include "engine/base/utf8.h"
 
 namespace api {
 namespace {
@@ -59,11 +59,6 @@ std::string DescribeAllowed(const std::vector<JsonValue>& allowed) {
   return text + (allowed.size() > kShown ? ", ..." : "");
 }
 
-std::size_t CountCharacters(std::string_view utf8) {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      utf8, [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }));
-}
-
 std::optional<Broken> CheckNumber(const ScalarRules& rules, const JsonValue& number) {
   for (const Bound& bound : rules.minimums) {
     const auto order = CompareNumbers(number, bound.limit);
@@ -90,7 +85,7 @@ std::optional<Broken> CheckNumber(const ScalarRules& rules, const JsonValue& num
 
 std::optional<Broken> CheckText(const ScalarRules& rules, std::string_view text) {
   if (rules.min_length || rules.max_length) {
-    const std::size_t length = CountCharacters(text);
+    const std::size_t length = engine::CountCharacters(text);
     if (rules.min_length && length < *rules.min_length) {
       return Broken{absl::StrFormat("must have at least %d characters", *rules.min_length),
                     "min_length"};
@@ -128,7 +123,7 @@ std::optional<Broken> CheckScalar(const SchemaNode& node, const JsonValue& value
       return broken;
     }
   } else if (value.is_string()) {
-    if (auto broken = CheckText(node.scalar, View(value))) {
+    if (auto broken = CheckText(node.scalar, ViewOf(value))) {
       return broken;
     }
   }

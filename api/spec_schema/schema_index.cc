@@ -6,7 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/json/access.h"
+#include "api/json.h"
 #include "api/spec_schema/uri.h"
 #include "engine/base/status_macros.h"
 
@@ -94,12 +94,12 @@ absl::Status SchemaIndex::AddNames(const JsonObject& schema, std::string& base,
   }
   std::vector<std::string> names;
   if (const JsonValue* id = TextMember(schema, dialect == SchemaDialect::kDraft4 ? "id" : "$id")) {
-    UriAndFragment resolved = ResolveUri(base, View(*id));
+    UriAndFragment resolved = ResolveUri(base, ViewOf(*id));
     if (!resolved.fragment.empty()) {
       // Draft 4 names parts this way.
       names.push_back(absl::StrFormat("%s#%s", resolved.uri, resolved.fragment));
     }
-    if (View(*id).front() != '#') {
+    if (ViewOf(*id).front() != '#') {
       base = resolved.uri;
       names.push_back(base);
     }
@@ -107,7 +107,7 @@ absl::Status SchemaIndex::AddNames(const JsonObject& schema, std::string& base,
   for (const std::string_view key : {"$anchor", "$dynamicAnchor"}) {
     const JsonValue* anchor = TextMember(schema, key);
     if (anchor != nullptr && dialect == SchemaDialect::k202012) {
-      names.push_back(absl::StrFormat("%s#%s", base, View(*anchor)));
+      names.push_back(absl::StrFormat("%s#%s", base, ViewOf(*anchor)));
     }
   }
   for (std::string& name : names) {

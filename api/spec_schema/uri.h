@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/json/parser.h"
+#include "api/json.h"
 
 namespace api {
 

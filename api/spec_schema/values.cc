@@ -1,7 +1,6 @@
 #include "api/spec_schema/values.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <cstdint>
 #include <string_view>
@@ -10,10 +9,10 @@
 
 #include <absl/hash/hash.h>
 
+#include "engine/base/json/decimal.h"
+
 namespace api {
 namespace {
-
-__extension__ using Uint128 = unsigned __int128;
 
 // An integer: its sign and what is left of it.
 struct Integer {
@@ -62,43 +61,6 @@ std::weak_ordering CompareDoubles(double a, double b) {
   return a < b   ? std::weak_ordering::less
          : a > b ? std::weak_ordering::greater
                  : std::weak_ordering::equivalent;
-}
-
-// digits * 10^exponent; the sign does not matter to multiples.
-struct Decimal {
-  std::uint64_t digits = 0;
-  int exponent = 0;
-};
-
-// The shortest decimal that is read as this number is the one that was written.
-Decimal DecimalOf(const JsonValue& number) {
-  if (!number.is_double()) {
-    return {IntegerOf(number).magnitude, 0};
-  }
-  char text[64];
-  const auto end = std::to_chars(text, text + sizeof text, std::fabs(number.get_double()),
-                                 std::chars_format::scientific);
-  const std::string_view whole(text, static_cast<std::size_t>(end.ptr - text));
-  const std::size_t e = whole.find('e');
-  Decimal decimal;
-  for (const char c : whole.substr(0, e)) {
-    if (c != '.') {
-      decimal.digits = decimal.digits * 10 + static_cast<std::uint64_t>(c - '0');
-    }
-  }
-  const std::string_view exponent = whole.substr(e + (whole[e + 1] == '+' ? 2 : 1));
-  std::from_chars(exponent.data(), exponent.data() + exponent.size(), decimal.exponent);
-  decimal.exponent -= e > 2 ? static_cast<int>(e) - 2 : 0;
-  return decimal;
-}
-
-// Whether digits * 10^power is a multiple of `divisor`.
-bool PowerIsMultiple(std::uint64_t digits, int power, std::uint64_t divisor) {
-  Uint128 rest = digits % divisor;
-  for (; power > 0 && rest != 0; --power) {
-    rest = rest * 10 % divisor;
-  }
-  return rest == 0;
 }
 
 std::size_t Mix(std::size_t a, std::size_t b) {
@@ -155,17 +117,8 @@ bool IsPositive(const JsonValue& number) {
 }
 
 bool IsMultipleOf(const JsonValue& number, const JsonValue& divisor) {
-  const Decimal a = DecimalOf(number);
-  Decimal b = DecimalOf(divisor);
-  if (a.exponent >= b.exponent) {
-    return PowerIsMultiple(a.digits, a.exponent - b.exponent, b.digits);
-  }
-  // a.digits has to be a multiple of b.digits * 10^n; once that is larger, only zero is.
-  Uint128 scaled = b.digits;
-  for (int n = b.exponent - a.exponent; n > 0 && scaled <= a.digits; --n) {
-    scaled *= 10;
-  }
-  return a.digits % scaled == 0;
+  return engine::Decimal::Parse(CanonicalJson(number))
+      ->IsMultipleOf(*engine::Decimal::Parse(CanonicalJson(divisor)));
 }
 
 bool EqualValues(const JsonValue& a, const JsonValue& b) {

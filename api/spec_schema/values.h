@@ -8,7 +8,7 @@
 #include <compare>
 #include <cstddef>
 
-#include "api/json/parser.h"
+#include "api/json.h"
 
 namespace api {
 

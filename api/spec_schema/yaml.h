@@ -17,7 +17,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/json/parser.h"
+#include "api/json.h"
 
 namespace api {
 

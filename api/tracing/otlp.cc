@@ -2,8 +2,7 @@
 
 #include <charconv>
 
-#include "api/json/parser.h"
-#include "api/json/writer.h"
+#include "api/json.h"
 
 namespace api {
 namespace {

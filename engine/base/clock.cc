@@ -6,6 +6,8 @@
 
 #include <absl/time/time.h>
 
+#include "engine/base/text.h"
+
 namespace engine {
 namespace {
 
@@ -22,10 +24,6 @@ class MachineClock final : public Clock {
     return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
   }
 };
-
-bool IsDigit(char c) {
-  return c >= '0' && c <= '9';
-}
 
 // `....-..-..T..:..:..`, an optional fraction of one to nine digits, then Z or an offset. The
 // library's parser takes more than RFC 3339 does (a blank for the T, longer years).

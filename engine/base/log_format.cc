@@ -9,6 +9,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/log_line.h"
 #include "engine/base/mutex.h"
+#include "engine/base/text.h"
 
 namespace engine {
 namespace {
@@ -38,10 +39,6 @@ std::string_view Name(Severity severity) {
       return "error";
   }
   return "error";
-}
-
-char Lower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
 }
 
 char Upper(char c) {
@@ -159,7 +156,7 @@ std::span<const std::string> MaskedLogFields() {
 
 bool ContainsWord(std::string_view name, std::span<const std::string> words) {
   return std::ranges::any_of(words, [name](const std::string& word) {
-    return !std::ranges::search(name, word, {}, Lower).empty();
+    return !std::ranges::search(name, word, {}, LowerAscii).empty();
   });
 }
 

@@ -16,6 +16,8 @@
 #include <string_view>
 #include <variant>
 
+#include "engine/base/json/text.h"
+
 namespace engine {
 
 enum class Severity { kDebug, kInfo, kWarning, kError };
@@ -44,9 +46,5 @@ void SetLogLevel(Severity severity);
 // Replaces where lines go (tests, the server's asynchronous sink). The line has no newline.
 // An empty function restores standard error. REQUIRES: `sink` is thread-safe.
 void SetLogSink(std::function<void(Severity, std::string_view line)> sink);
-
-// Appends `text` to `out` as a JSON string with its quotes. Bytes that are not UTF-8 become
-// U+FFFD, so that a log line is always valid JSON.
-void AppendJsonString(std::string_view text, std::string& out);
 
 }  // namespace engine

@@ -12,6 +12,7 @@
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/postgres/address.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
@@ -183,8 +184,7 @@ absl::StatusOr<std::vector<std::string>> MigrateTo(const std::vector<Migration>&
     if (!IsWorthAnotherTry(status) || run.deadline.HasPassed()) {
       return status;
     }
-    Log(Severity::kInfo, "migrations make way, to try again soon",
-        {{"error", std::string(status.message().data(), status.message().size())}});
+    Log(Severity::kInfo, "migrations make way, to try again soon", {{"error", MessageOf(status)}});
     const auto part = SystemRandom().Below(static_cast<std::uint64_t>(kPause.count()) / 2);
     Pause(kPause / 2 + Duration(static_cast<std::int64_t>(part)));
   }

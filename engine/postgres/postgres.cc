@@ -8,6 +8,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/postgres/address.h"
 #include "engine/postgres/append_probe.h"
 #include "engine/postgres/journal.h"
@@ -71,8 +72,7 @@ class PostgresEngine final : public Engine {
     if (status.ok() || absl::IsFailedPrecondition(status)) {
       return status;
     }
-    return WithReasonOf(status, absl::UnavailableError(
-                                    std::string(status.message().data(), status.message().size())));
+    return WithReasonOf(status, absl::UnavailableError(MessageOf(status)));
   }
 
   std::unique_ptr<WakeUpSubscription> SubscribeToWakeUps(const WakeUpTarget& target) override {

@@ -9,6 +9,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/postgres/migration_file.h"
 #include "engine/postgres/nested_limits.h"
 #include "engine/postgres/schema.h"
@@ -118,8 +119,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectPatiently(
         (code != absl::StatusCode::kUnavailable && code != absl::StatusCode::kDeadlineExceeded)) {
       return connection;
     }
-    const std::string why(connection.status().message().data(),
-                          connection.status().message().size());
+    const std::string why = MessageOf(connection.status());
     Log(Severity::kWarning,
         absl::StrFormat("database not reachable, attempt %d of %d", attempt,
                         options.connect_attempts),

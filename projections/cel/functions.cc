@@ -7,6 +7,7 @@
 #include <re2/re2.h>
 
 #include "engine/base/status_macros.h"
+#include "engine/base/utf8.h"
 #include "projections/cel/conversions.h"
 #include "projections/cel/json.h"
 #include "projections/cel/wrong_kind.h"
@@ -21,8 +22,7 @@ using Arguments = std::vector<Value>;
 absl::StatusOr<Value> Size(const Value& value) {
   switch (value.kind()) {
     case Value::Kind::kText:
-      return Value(static_cast<std::int64_t>(std::ranges::count_if(
-          value.text(), [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; })));
+      return Value(static_cast<std::int64_t>(engine::CountCharacters(value.text())));
     case Value::Kind::kList:
       return Value(static_cast<std::int64_t>(value.list().size()));
     case Value::Kind::kMap:

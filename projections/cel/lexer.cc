@@ -8,7 +8,7 @@
 
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
-#include "projections/cel/utf8.h"
+#include "engine/base/utf8.h"
 
 namespace projections::cel {
 namespace {
@@ -217,7 +217,7 @@ class Lexer {
       return ErrorAt(start, "an escape that means nothing");
     }
     at_ += digits;
-    AppendUtf8(code, text);
+    engine::AppendUtf8(code, text);
     return absl::OkStatus();
   }
 

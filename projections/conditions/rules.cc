@@ -9,6 +9,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "projections/cel/evaluator.h"
 #include "projections/cel/json.h"
 #include "projections/cel/parser.h"
@@ -25,13 +26,9 @@ Value Text(std::string_view text) {
   return Value(std::string(text));
 }
 
-std::string MessageOf(const absl::Status& status) {
-  return std::string(status.message().data(), status.message().size());
-}
-
 absl::Status About(std::string_view condition, std::string_view part, const absl::Status& status) {
-  return absl::Status(status.code(),
-                      absl::StrFormat("condition %s: %s: %s", condition, part, MessageOf(status)));
+  return absl::Status(status.code(), absl::StrFormat("condition %s: %s: %s", condition, part,
+                                                     engine::MessageOf(status)));
 }
 
 absl::Status WrongResult(std::string_view condition, std::string_view part,

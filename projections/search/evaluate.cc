@@ -9,6 +9,7 @@
 #include <utility>
 #include <variant>
 
+#include "engine/base/text.h"
 #include "projections/search/json_scan.h"
 #include "projections/search/like.h"
 #include "schemas/codec.h"
@@ -52,8 +53,8 @@ bool Holds(const Test& test, const Cell& cell) {
     case Operator::kLike:
       return IsLike(std::get<std::string_view>(cell), std::get<std::string>(test.values[0]));
     case Operator::kILike:
-      return IsLike(LowerAscii(std::get<std::string_view>(cell)),
-                    LowerAscii(std::get<std::string>(test.values[0])));
+      return IsLike(engine::LowerCase(std::get<std::string_view>(cell)),
+                    engine::LowerCase(std::get<std::string>(test.values[0])));
     case Operator::kIsNull:
       break;
   }

@@ -1,5 +1,5 @@
-// Reading canonical JSON (api/json/canonical.h) in place: a search looks at one member of each of
-// many specs, so it builds no tree of any.
+// Reading canonical JSON (engine/base/json/canonical.h) in place: a search looks at one member of
+// each of many specs, so it builds no tree of any.
 //
 // Pure functions; thread-safe, never block. Slices point into the text. The text has been judged
 // when it came in: what is not JSON gives kMissing or a slice that is too short, never more.

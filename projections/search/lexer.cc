@@ -32,14 +32,6 @@ bool IsSpace(char c) {
   return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
-std::string Lower(std::string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return lower;
-}
-
 template <typename In>
 std::string_view TakeWhile(std::string_view text, const In& in) {
   const auto end = std::ranges::find_if_not(text, in);
@@ -95,7 +87,7 @@ class Lexer {
 
   Token TakeWord() {
     Token token = Take(TokenKind::kName, TakeWhile(text_.substr(at_), IsInName).size());
-    std::string lower = Lower(token.text);
+    std::string lower = engine::LowerCase(token.text);
     if (std::ranges::find(kKeywords, lower) != kKeywords.end()) {
       token.kind = TokenKind::kKeyword;
       token.text = std::move(lower);

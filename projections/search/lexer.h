@@ -11,9 +11,11 @@
 
 #include <absl/status/statusor.h>
 
-#include "projections/search/decimal.h"
+#include "engine/base/json/decimal.h"
 
 namespace projections::search {
+
+using engine::Decimal;
 
 enum class TokenKind {
   kEnd,

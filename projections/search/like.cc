@@ -4,6 +4,8 @@
 #include <cstring>
 #include <optional>
 
+#include "engine/base/utf8.h"
+
 namespace projections::search {
 namespace {
 
@@ -29,10 +31,6 @@ Segment TakeSegment(std::string_view& pattern) {
   return segment;
 }
 
-bool IsContinuation(char c) {
-  return (static_cast<unsigned char>(c) & 0xC0) == 0x80;
-}
-
 // How many bytes of `text` the segment takes at its front; empty when it does not fit there.
 std::optional<std::size_t> FitsAt(std::string_view text, const Segment& segment) {
   std::size_t at = 0;
@@ -41,7 +39,7 @@ std::optional<std::size_t> FitsAt(std::string_view text, const Segment& segment)
       return std::nullopt;
     }
     ++at;
-    while (wanted == '\0' && at < text.size() && IsContinuation(text[at])) {
+    while (wanted == '\0' && at < text.size() && engine::IsUtf8Continuation(text[at])) {
       ++at;
     }
   }
@@ -62,7 +60,7 @@ bool CutBehind(std::string_view& text, const Segment& segment) {
     return true;
   }
   for (; !text.empty(); text.remove_prefix(1)) {
-    if (IsContinuation(text.front())) {
+    if (engine::IsUtf8Continuation(text.front())) {
       continue;
     }
     if (const auto length = FitsAt(text, segment)) {
@@ -82,7 +80,7 @@ bool EndsWith(std::string_view text, const Segment& segment) {
       return false;
     }
     --at;
-    while (*wanted == '\0' && at > 0 && IsContinuation(text[at])) {
+    while (*wanted == '\0' && at > 0 && engine::IsUtf8Continuation(text[at])) {
       --at;
     }
     if (*wanted != '\0' && text[at] != *wanted) {
@@ -126,14 +124,6 @@ bool IsLike(std::string_view text, std::string_view pattern) {
       return false;
     }
   }
-}
-
-std::string LowerAscii(std::string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return lower;
 }
 
 }  // namespace projections::search

@@ -17,7 +17,4 @@ bool IsPattern(std::string_view pattern);
 // text, or where there are `_`, at worst to the product of both lengths.
 bool IsLike(std::string_view text, std::string_view pattern);
 
-// A to Z in lower case, everything else as it is.
-std::string LowerAscii(std::string_view text);
-
 }  // namespace projections::search

@@ -10,7 +10,7 @@
 
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
-#include "projections/search/decimal.h"
+#include "engine/base/json/decimal.h"
 #include "projections/search/json_scan.h"
 
 namespace projections::search {

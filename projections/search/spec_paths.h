@@ -19,7 +19,7 @@ namespace projections::search {
 
 // Whether a search can name the key of a member.
 bool IsPathKey(std::string_view key);
-// How many keys a path has at most. Documents are not deeper (api/json/parser.h).
+// How many keys a path has at most. Documents are not deeper (engine/base/json/parser.h).
 inline constexpr std::size_t kMaxPathKeys = 64;
 
 // Grows only: a number is that of its path for ever. Bounded, so that a tenant who makes up a

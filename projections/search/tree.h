@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "engine/base/clock.h"
+#include "engine/base/json/decimal.h"
 #include "projections/resources/order.h"
-#include "projections/search/decimal.h"
 
 namespace projections::search {
+
+using engine::Decimal;
 
 enum class FieldKind {
   kColumn,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "engine/base/utf8.h"
 #include "projections/record_fields.h"
 #include "schemas/codec.h"
 
@@ -146,7 +147,7 @@ std::string_view StatusName(ConditionStatus status) {
 
 std::string CutText(std::string_view text, std::size_t max_bytes) {
   std::size_t end = std::min(text.size(), max_bytes);
-  while (end > 0 && end < text.size() && (static_cast<unsigned char>(text[end]) & 0xC0) == 0x80) {
+  while (end > 0 && end < text.size() && engine::IsUtf8Continuation(text[end])) {
     --end;
   }
   return std::string(text.substr(0, end));

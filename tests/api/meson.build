@@ -1,4 +1,3 @@
-subdir('json')
 subdir('http')
 subdir('http_client')
 subdir('tracing')

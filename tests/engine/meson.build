@@ -1,4 +1,5 @@
 subdir('base')
+subdir('base/json')
 subdir('postgres')
 subdir('memory')
 

@@ -3,7 +3,7 @@ subdir('conditions')
 
 # What searches are made of needs no store.
 search_test = executable('search_test',
-  files('search/decimal_test.cc', 'search/json_scan_test.cc', 'search/lexer_test.cc',
+  files('search/json_scan_test.cc', 'search/lexer_test.cc',
         'search/like_test.cc', 'search/parser_test.cc',
         'search/spec_outline_test.cc'),
   override_options: unoptimised,

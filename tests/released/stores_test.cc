@@ -10,8 +10,7 @@
 
 #include <gtest/gtest.h>
 
-#include "api/json/canonical.h"
-#include "api/json/parser.h"
+#include "api/json.h"
 #include "tests/support/halo_server.h"
 #include "tests/support/paths.h"
 #include "tests/support/status_matchers.h"

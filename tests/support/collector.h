@@ -9,7 +9,7 @@
 
 #include "api/http/router.h"
 #include "api/http/transport.h"
-#include "api/json/parser.h"
+#include "api/json.h"
 #include "engine/base/mutex.h"
 
 namespace support {

@@ -9,7 +9,7 @@
 
 #include <regex.h>
 
-#include "api/json/canonical.h"
+#include "api/json.h"
 
 namespace support {
 namespace {

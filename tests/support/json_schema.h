@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/json/parser.h"
+#include "api/json.h"
 
 namespace support {
 

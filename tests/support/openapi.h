@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "api/json/parser.h"
+#include "api/json.h"
 #include "tests/support/json_schema.h"
 
 namespace support {

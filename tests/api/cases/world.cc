@@ -2,7 +2,7 @@
 
 #include <atomic>
 
-#include "api/json/canonical.h"
+#include "api/json.h"
 
 namespace cases {
 namespace {

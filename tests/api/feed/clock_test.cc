@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "api/dispatch/order_time.h"
-#include "api/json/parser.h"
+#include "api/json.h"
 #include "api/server/server.h"
 #include "engine/compactor.h"
 #include "engine/memory/memory.h"

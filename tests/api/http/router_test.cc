@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "api/http/problem.h"
-#include "api/json/parser.h"
+#include "api/json.h"
 #include "tests/api/http/header_of.h"
 #include "tests/support/logs.h"
 

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "api/json/canonical.h"
+#include "api/json.h"
 
 namespace api {
 namespace {

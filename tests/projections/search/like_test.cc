@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/base/text.h"
 #include "tests/support/seeded_random.h"
 
 namespace projections::search {
@@ -75,7 +76,7 @@ TEST(LikeTest, IsItsDefinition) {
 }
 
 TEST(LikeTest, OnlyAsciiIsLowered) {
-  EXPECT_EQ(LowerAscii("AzZ9-\xC3\x89"), "azz9-\xC3\x89");
+  EXPECT_EQ(engine::LowerCase("AzZ9-\xC3\x89"), "azz9-\xC3\x89");
 }
 
 }  // namespace

@@ -9,7 +9,7 @@
 
 #include <gtest/gtest.h>
 
-#include "projections/search/decimal.h"
+#include "engine/base/json/decimal.h"
 #include "projections/search/json_scan.h"
 #include "tests/projections/search/specs.h"
 

@@ -1,4 +1,4 @@
-#include "api/json/parser.h"
+#include "engine/base/json/parser.h"
 
 #include <algorithm>
 #include <array>
@@ -14,9 +14,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "api/json/canonical.h"
+#include "engine/base/json/canonical.h"
 
-namespace api {
+namespace engine {
 namespace {
 
 using testing::HasSubstr;
@@ -168,4 +168,4 @@ TEST(JsonParserTest, AgreesWithThePublicSuite) {
 }
 
 }  // namespace
-}  // namespace api
+}  // namespace engine

@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
-#include "api/json/parser.h"
+#include "engine/base/json/parser.h"
 
-namespace api {
+namespace engine {
 
 // A member's text; empty when it is not there or no text.
 inline std::string TextIn(const JsonObject& object, std::string_view member) {
@@ -22,12 +22,12 @@ inline const JsonValue* Present(const JsonObject& object, std::string_view key) 
 }
 
 // REQUIRES: `text` is a string.
-inline std::string_view View(const JsonValue& text) {
+inline std::string_view ViewOf(const JsonValue& text) {
   return {text.get_string().data(), text.get_string().size()};
 }
 
-inline std::string_view View(const boost::json::string& text) {
+inline std::string_view ViewOf(const boost::json::string& text) {
   return {text.data(), text.size()};
 }
 
-}  // namespace api
+}  // namespace engine

@@ -1,4 +1,4 @@
-#include "api/json/canonical.h"
+#include "engine/base/json/canonical.h"
 
 #include <bit>
 #include <cmath>
@@ -11,10 +11,10 @@
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
-#include "api/json/writer.h"
 #include "engine/base/bytes.h"
+#include "engine/base/json/writer.h"
 
-namespace api {
+namespace engine {
 namespace {
 
 std::string Canonical(std::string_view text) {
@@ -199,4 +199,4 @@ TEST(CanonicalJsonTest, OneChangedDigitIsNotEqual) {
 }
 
 }  // namespace
-}  // namespace api
+}  // namespace engine

@@ -10,9 +10,11 @@
 #include <string>
 #include <string_view>
 
-namespace api {
+namespace engine {
 
 void AppendJsonText(std::string_view text, std::string& out);
+// The same with every control character as `\u00xx`, as logs and resource documents have them.
+void AppendJsonString(std::string_view text, std::string& out);
 
 // Appends the decimal digits of `number`.
 template <class Integer>
@@ -22,4 +24,4 @@ void AppendInteger(Integer number, std::string& out) {
   out.append(digits.data(), end);
 }
 
-}  // namespace api
+}  // namespace engine

@@ -13,19 +13,16 @@
 
 #include <string>
 
-#include "api/json/parser.h"
-#include "engine/base/json_number.h"
+#include "engine/base/json/number.h"
+#include "engine/base/json/parser.h"
 
-namespace api {
+namespace engine {
 
 void AppendCanonicalJson(const JsonValue& value, std::string& out);
 std::string CanonicalJson(const JsonValue& value);
-
-// A number in the form above. REQUIRES: `number` is finite.
-using engine::AppendJsonNumber;
 
 // Whether both have the same canonical form: key order does not matter, `1.0` equals `1`, `-0.0`
 // equals `0`, `9007199254740993` and `9007199254740992` differ.
 bool JsonEquals(const JsonValue& a, const JsonValue& b);
 
-}  // namespace api
+}  // namespace engine

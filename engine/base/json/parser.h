@@ -17,7 +17,7 @@
 
 #include <boost/json/value.hpp>
 
-namespace api {
+namespace engine {
 
 // Objects keep the order in which their keys came.
 using JsonValue = boost::json::value;
@@ -57,4 +57,4 @@ enum class JsonNumbers {
 // Takes memory of about 10 times the size of `text` at most.
 JsonParse ParseJson(std::string_view text, JsonNumbers numbers = JsonNumbers::kNearest);
 
-}  // namespace api
+}  // namespace engine

@@ -1,13 +1,13 @@
-#include "api/json/writer.h"
+#include "engine/base/json/writer.h"
 
 #include <array>
 #include <charconv>
 
-#include "api/json/canonical.h"
-#include "api/json/text.h"
 #include "engine/base/check.h"
+#include "engine/base/json/canonical.h"
+#include "engine/base/json/text.h"
 
-namespace api {
+namespace engine {
 
 void JsonWriter::Separate() {
   if (needs_comma_) {
@@ -105,4 +105,4 @@ JsonWriter& JsonWriter::Value(const JsonValue& value) {
   return *this;
 }
 
-}  // namespace api
+}  // namespace engine

@@ -1,11 +1,11 @@
-#include "projections/search/decimal.h"
+#include "engine/base/json/decimal.h"
 
 #include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
 
-namespace projections::search {
+namespace engine {
 namespace {
 
 Decimal Number(std::string_view text) {
@@ -85,4 +85,4 @@ TEST(DecimalTest, ProductsAreExact) {
 }
 
 }  // namespace
-}  // namespace projections::search
+}  // namespace engine

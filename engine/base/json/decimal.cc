@@ -1,4 +1,4 @@
-#include "projections/search/decimal.h"
+#include "engine/base/json/decimal.h"
 
 #include <algorithm>
 #include <charconv>
@@ -7,12 +7,12 @@
 #include "engine/base/check.h"
 #include "engine/base/text.h"
 
-namespace projections::search {
+namespace engine {
 namespace {
 
 // Takes the digits at the front of `text` off.
 std::string_view TakeDigits(std::string_view& text) {
-  const auto end = std::find_if_not(text.begin(), text.end(), engine::IsDigit);
+  const auto end = std::find_if_not(text.begin(), text.end(), IsDigit);
   const auto count = static_cast<std::size_t>(end - text.begin());
   const std::string_view digits = text.substr(0, count);
   text.remove_prefix(count);
@@ -125,6 +125,24 @@ std::optional<std::int64_t> Decimal::Integer(std::int64_t min, std::int64_t max)
   return number;
 }
 
+bool Decimal::IsMultipleOf(const Decimal& divisor) const {
+  // Digits never end in 0, so a number whose last digit lies further right is no multiple.
+  const std::int64_t zeros =
+      (point_ - std::ssize(digits_)) - (divisor.point_ - std::ssize(divisor.digits_));
+  if (zeros < 0) {
+    return digits_.empty();
+  }
+  __uint128_t modulus = 0;
+  for (const char digit : divisor.digits_) {
+    modulus = modulus * 10 + static_cast<unsigned>(digit - '0');
+  }
+  __uint128_t rest = 0;
+  for (const char digit : digits_ + std::string(static_cast<std::size_t>(zeros), '0')) {
+    rest = (rest * 10 + static_cast<unsigned>(digit - '0')) % modulus;
+  }
+  return rest == 0;
+}
+
 std::string Decimal::ToText() const {
   if (digits_.empty()) {
     return "0";
@@ -154,4 +172,4 @@ std::strong_ordering operator<=>(const Decimal& a, const Decimal& b) {
   return a.negative_ ? 0 <=> sizes : sizes;
 }
 
-}  // namespace projections::search
+}  // namespace engine

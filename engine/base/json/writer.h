@@ -17,9 +17,9 @@
 #include <string>
 #include <string_view>
 
-#include "api/json/parser.h"
+#include "engine/base/json/parser.h"
 
-namespace api {
+namespace engine {
 
 class JsonWriter {
  public:
@@ -56,4 +56,4 @@ class JsonWriter {
   int depth_ = 0;
 };
 
-}  // namespace api
+}  // namespace engine

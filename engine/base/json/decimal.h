@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-namespace projections::search {
+namespace engine {
 
 class Decimal {
  public:
@@ -34,6 +34,9 @@ class Decimal {
   // An integer from `min` to `max`, or empty.
   std::optional<std::int64_t> Integer(std::int64_t min, std::int64_t max) const;
 
+  // REQUIRES: `divisor` is not 0 and has at most 37 significant digits.
+  bool IsMultipleOf(const Decimal& divisor) const;
+
   // In a form that Parse takes; equal numbers have equal texts.
   std::string ToText() const;
 
@@ -51,4 +54,4 @@ class Decimal {
   std::int64_t point_ = 0;
 };
 
-}  // namespace projections::search
+}  // namespace engine

@@ -1,4 +1,4 @@
-#include "api/json/canonical.h"
+#include "engine/base/json/canonical.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "api/json/text.h"
+#include "engine/base/json/text.h"
 
-namespace api {
+namespace engine {
 namespace {
 
 // UTF-16 order differs from byte order only where a character beyond U+FFFF (lead byte F0 to F4,
@@ -103,4 +103,4 @@ bool JsonEquals(const JsonValue& a, const JsonValue& b) {
   return CanonicalJson(a) == CanonicalJson(b);
 }
 
-}  // namespace api
+}  // namespace engine

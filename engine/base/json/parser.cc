@@ -1,4 +1,4 @@
-#include "api/json/parser.h"
+#include "engine/base/json/parser.h"
 
 #include <charconv>
 #include <cmath>
@@ -10,10 +10,10 @@
 #include <absl/strings/str_format.h>
 #include <boost/json/basic_parser_impl.hpp>
 
-#include "api/json/exact_number.h"
 #include "engine/base/guard.h"
+#include "engine/base/json/exact_number.h"
 
-namespace api {
+namespace engine {
 namespace {
 
 namespace json = boost::json;
@@ -229,4 +229,4 @@ JsonParse ParseJson(std::string_view text, JsonNumbers numbers) {
   return result;
 }
 
-}  // namespace api
+}  // namespace engine
