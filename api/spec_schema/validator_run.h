@@ -1,5 +1,4 @@
-// SchemaRun: one check of a value against a compiled schema. Included by validator.cc,
-// validator_parts.cc and validator_in_place.cc only.
+// SchemaRun: one check of a value against a compiled schema. Included by validator.cc only.
 
 #pragma once
 
@@ -54,7 +53,6 @@ class SchemaRun {
   // All rules, or up to the first that is broken where nothing is told.
   bool CheckParts(const Look& look, Evaluated* evaluated);
 
-  // validator_parts.cc
   bool CheckArray(const Look& look, const ArrayRules& rules, Evaluated* evaluated);
   bool CheckContains(const Look& look, const ArrayRules& rules, Evaluated* evaluated);
   bool CheckObject(const Look& look, const ObjectRules& rules, Evaluated* evaluated);
@@ -65,7 +63,7 @@ class SchemaRun {
   bool CheckUnevaluated(const Look& look, Evaluated& evaluated);
   bool LookAtPart(NodeId id, const JsonValue& part, const Look& look, std::string_view step);
 
-  // validator_in_place.cc: schemas for the same value.
+  // Schemas for the same value.
   bool CheckInPlace(const Look& look, const InPlaceRules& rules, Evaluated* evaluated);
   bool CheckAlternatives(const Look& look, const InPlaceRules& rules, Evaluated* evaluated);
   bool CheckCondition(const Look& look, const InPlaceRules& rules, Evaluated* evaluated);

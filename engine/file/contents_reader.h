@@ -1,10 +1,6 @@
 // ContentsReader fits one segment after another into the contents of a directory: the work behind
 // ReadContents and ReadUnread of recovery.h, which say what it judges.
 //
-//   contents_reader.cc   segments and their frames, and where they may end
-//   contents_rows.cc     the rows of a frame, their answers, and what the floors prove of them
-//   contents_sealed.cc   closed segments of which `sealed` tells
-//
 // One thread; blocks on the disk. Used once.
 
 #pragma once

@@ -12,7 +12,10 @@
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
+#include "engine/compaction_check.h"
 #include "engine/file/damage.h"
+#include "engine/file/scan.h"
+#include "engine/news_page.h"
 
 namespace engine::file {
 class FileTransaction final : public Transaction {
@@ -279,6 +282,244 @@ absl::Status FileJournal::Seal() {
     state_.SealFailed();
   }
   return status;
+}
+
+namespace {
+
+absl::Status CheckDeadline(Deadline deadline) {
+  return deadline.HasPassed() ? absl::DeadlineExceededError("reading the journal")
+                              : absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<Place>> FileJournal::Places(StreamId stream, Position from,
+                                                       Position through, std::size_t limit) const {
+  while (true) {
+    State::Places places = state_.Locate(stream, from, through, limit);
+    if (!places.rows.empty() || !places.unread.has_value()) {
+      return std::move(places.rows);
+    }
+    RETURN_IF_ERROR(ReadUnread(*places.unread));
+  }
+}
+
+// A segment that was closed before this process began, at the first question about its rows.
+absl::Status FileJournal::ReadUnread(std::uint32_t segment) const {
+  MutexLock lock(reading_);
+  const std::optional<UnreadSegment> unread = state_.Unread(segment);
+  if (!unread.has_value()) {
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Index> rows = file::ReadUnread(*directory_, catalogue(), *unread);
+  if (rows.ok()) {
+    state_.ShowRead(*unread, *std::move(rows));
+    return absl::OkStatus();
+  }
+  // One that was written anew meanwhile is found under its new name.
+  const std::optional<UnreadSegment> now = state_.Unread(segment);
+  const bool is_replaced = !now.has_value() || now->facts.id != unread->facts.id;
+  return absl::IsNotFound(rows.status()) && is_replaced ? absl::OkStatus() : rows.status();
+}
+
+StreamReader FileJournal::ReaderOf(StreamId stream, Position from, Position through,
+                                   StreamReader::Gaps gaps) const {
+  return {*directory_,
+          stream,
+          from,
+          through,
+          gaps,
+          [this, stream, through](Position first, std::size_t limit) {
+            return Places(stream, first, through, limit);
+          }};
+}
+
+absl::StatusOr<News> FileJournal::ReadAfter(const Cursors& after, Deadline deadline) {
+  absl::StatusOr<News> news = ReadDeltas(after, deadline);
+  while (absl::IsAborted(news.status())) {
+    news = ReadDeltas(after, deadline);  // A floor passed the cursor; now that is told.
+  }
+  return news;
+}
+
+absl::StatusOr<News> FileJournal::ReadDeltas(const Cursors& after, Deadline deadline) {
+  NewsPage page(after);
+  ASSIGN_OR_RETURN(std::vector<State::Delta> deltas, state_.DeltasAfter(after));
+  for (State::Delta& delta : deltas) {
+    if (delta.compacted) {
+      page.Leave(delta.after.stream);
+      continue;
+    }
+    if (delta.after.position >= delta.through) {
+      continue;
+    }
+    RETURN_IF_ERROR(CheckDeadline(deadline));
+    bool room = true;
+    for (std::size_t i = 0; i < delta.rows.size() && room; ++i) {
+      room = page.Add(std::move(delta.rows[i]));
+    }
+    if (!delta.rows.empty()) {
+      continue;
+    }
+    StreamReader reader = ReaderOf(delta.after.stream, Next(delta.after.position), delta.through,
+                                   StreamReader::Gaps::kNo);
+    while (room) {
+      ASSIGN_OR_RETURN(std::optional<Record> row, reader.Next());
+      room = row.has_value() && page.Add(*std::move(row));
+    }
+  }
+  News news = std::move(page).Finish();
+  news.origin = FileOrigin();
+  return news;
+}
+
+absl::StatusOr<std::vector<Record>> FileJournal::ReadStream(StreamId stream, Position from,
+                                                            int limit, Deadline deadline) {
+  RETURN_IF_ERROR(CheckDeadline(deadline));
+  const std::vector<StreamTail> tails = state_.Tails();
+  const auto tail = std::ranges::find(tails, stream, &StreamTail::stream);
+  if (tail == tails.end()) {
+    return absl::InvalidArgumentError(
+        absl::StrFormat("stream %d is not in the catalogue", Raw(stream)));
+  }
+  std::vector<Record> rows;
+  const Position first = std::max(from, Position{1});
+  if (first > tail->position) {
+    return rows;
+  }
+  StreamReader reader = ReaderOf(stream, first, tail->position, StreamReader::Gaps::kYes);
+  std::size_t bytes = 0;
+  while (rows.size() < static_cast<std::size_t>(limit) && bytes < kNewsPageBytes) {
+    ASSIGN_OR_RETURN(std::optional<Record> row, reader.Next());
+    if (!row.has_value()) {
+      break;
+    }
+    bytes += row->payload.size();
+    rows.push_back(*std::move(row));
+  }
+  return rows;
+}
+
+absl::StatusOr<std::vector<StreamTail>> FileJournal::Tails(Deadline deadline) {
+  RETURN_IF_ERROR(CheckDeadline(deadline));
+  return state_.Tails();
+}
+
+absl::Status FileJournal::Scan(const ScanOptions& options, const RowSink& sink, Deadline deadline) {
+  const State::Pin pin(state_);
+  const State::Cut cut = state_.Now();
+  if (options.on_tails) {
+    RETURN_IF_ERROR(options.on_tails(cut.tails));
+  }
+  // The first row that is asked for tells the segment to begin with.
+  std::optional<Tx> first;
+  for (const StreamCursor& cursor : options.after) {
+    const auto tail = std::ranges::find(cut.tails, cursor.stream, &StreamTail::stream);
+    if (tail == cut.tails.end()) {
+      return absl::InvalidArgumentError(
+          absl::StrFormat("stream %d is not in the catalogue", Raw(cursor.stream)));
+    }
+    if (cursor.position < tail->position) {
+      const std::optional<Tx> segment = state_.SegmentOf(cursor.stream, Next(cursor.position));
+      first = std::min(first.value_or(*segment), *segment);
+    }
+  }
+  if (!first.has_value()) {
+    return absl::OkStatus();
+  }
+  ScanRange range{.segments = state_.Segments(), .end = cut.end, .floors = cut.floors};
+  range.segments.erase(range.segments.begin(),
+                       std::ranges::find(range.segments, *first, &SegmentId::first));
+  return ScanSegments(*directory_, range, options, sink, deadline);
+}
+
+absl::StatusOr<Floor> FileJournal::Compact(const CompactionStep& step, Deadline deadline) {
+  if (writing_.log == nullptr) {
+    return absl::UnavailableError("the journal is open for reading only");
+  }
+  if (!compaction_.Take(deadline)) {
+    return absl::DeadlineExceededError("waiting for another compaction");
+  }
+  absl::StatusOr<Floor> floor = CompactInTurn(step);
+  if (floor.ok()) {
+    if (const absl::Status rewritten = RewriteSparsest(); absl::IsInternal(rewritten)) {
+      floor = rewritten;
+    } else if (!rewritten.ok()) {
+      // The step is done; the room that it left is gained another time.
+      Log(Severity::kWarning, "a segment could not be written anew",
+          {{"directory", directory_->path()}, {"why", MessageOf(rewritten)}});
+    }
+  }
+  compaction_.Leave();
+  if (absl::IsInternal(floor.status())) {
+    Stop(floor.status());
+    return absl::UnavailableError(MessageOf(floor.status()));
+  }
+  return floor;
+}
+
+// The step is done when the list of floors is in its place: until then the old one holds, and the
+// rows that are removed still lie where they were.
+absl::StatusOr<Floor> FileJournal::CompactInTurn(const CompactionStep& step) {
+  RETURN_IF_ERROR(Fatal());
+  const State::Cut cut = state_.Now();
+  const auto tail = std::ranges::find(cut.tails, step.stream, &StreamTail::stream);
+  RETURN_IF_ERROR(
+      CheckCompaction(catalogue(), tail == cut.tails.end() ? StreamTail() : *tail, step));
+  ASSIGN_OR_RETURN(const std::uint64_t sum, SumOf(step));
+  std::vector<Position> removed(step.remove.size());
+  std::ranges::transform(step.remove, removed.begin(), &RowKey::position);
+  const Floor floor = FloorAfter(step, removed.size(), sum);
+  Floors floors = cut.floors->Raised(step.stream, floor, removed);
+  RETURN_IF_ERROR(floors.Write(*directory_));
+  state_.Compact(step.stream, removed, std::move(floors));
+  return floor;
+}
+
+// Gives the room of dead rows back, one segment at a time. At every moment the directory holds the
+// old segment or the new one, and a list of floors that is right for both.
+absl::Status FileJournal::RewriteSparsest() {
+  const std::optional<SegmentId> old = state_.Sparsest();
+  if (!old.has_value()) {
+    return absl::OkStatus();
+  }
+  // A mark in the segment would not be found in the new one.
+  RETURN_IF_ERROR(writing_.head->Settle(state_.End()));
+  const std::shared_ptr<const Floors> floors = state_.Now().floors;
+  ASSIGN_OR_RETURN(const RewrittenSegment rewritten,
+                   RewriteSegment(*directory_, *old, *floors, *options_.random));
+  Floors left = floors->Without(rewritten.gone);
+  const bool replaced = state_.Replace(rewritten, left);
+  // Whoever still wants the old file finds it gone, and looks again.
+  const SegmentId useless = replaced ? *old : rewritten.facts.id;
+  WantMark();  // And with it `sealed`.
+  if (directory_->disk().Remove(directory_->fd(), SegmentName(useless)) != 0) {
+    return DiskError("removing " + SegmentName(useless));
+  }
+  return replaced ? left.Write(*directory_) : absl::OkStatus();
+}
+
+// Of the checksums of the rows that the step removes.
+absl::StatusOr<std::uint64_t> FileJournal::SumOf(const CompactionStep& step) const {
+  RowReader reader(*directory_);
+  std::uint64_t sum = 0;
+  std::uint64_t found = 0;
+  for (const RowKey& removed : step.remove) {
+    ASSIGN_OR_RETURN(const std::vector<Place> place,
+                     Places(step.stream, removed.position, removed.position, 1));
+    if (place.empty()) {
+      continue;
+    }
+    ASSIGN_OR_RETURN(const RowView row, reader.Read(place.front()));
+    if (row.stream == step.stream && row.position == removed.position && row.key == removed.key) {
+      ++found;
+      sum += row.checksum;
+    }
+  }
+  if (!GUARD("file.removed-rows", found == step.remove.size())) {
+    return RowsAreMissing(step, found);
+  }
+  return sum;
 }
 
 }  // namespace engine::file

@@ -4,12 +4,12 @@ migrations_lib = static_library('migrations', files('migration_file.cc'), embedd
 
 # The only folder that includes libpqxx or libpq, or holds a statement.
 engine_postgres_lib = static_library('engine_postgres',
-  files('address.cc', 'append_probe.cc', 'compaction.cc', 'connection.cc', 'connection_start.cc',
-        'journal.cc', 'key_value.cc', 'leases.cc', 'listener.cc', 'lives.cc', 'migrate.cc',
-        'nested_limits.cc', 'notifier.cc', 'params.cc', 'pool.cc', 'postgres.cc', 'presence.cc',
-        'query_times.cc', 'reconnect.cc', 'result.cc', 'rows.cc', 'scan.cc', 'schema.cc',
-        'server_facts.cc', 'server_picker.cc', 'session.cc', 'socket_wait.cc', 'sqlstate.cc',
-        'statements.cc', 'transaction.cc', 'url_source.cc', 'write.cc'),
+  files('address.cc', 'append_probe.cc', 'compaction.cc', 'connection.cc', 'journal.cc',
+        'key_value.cc', 'leases.cc', 'listener.cc', 'lives.cc', 'migrate.cc', 'nested_limits.cc',
+        'notifier.cc', 'params.cc', 'pool.cc', 'postgres.cc', 'presence.cc', 'query_times.cc',
+        'reconnect.cc', 'result.cc', 'rows.cc', 'scan.cc', 'schema.cc', 'server_facts.cc',
+        'server_picker.cc', 'session.cc', 'socket_wait.cc', 'sqlstate.cc', 'statements.cc',
+        'transaction.cc', 'url_source.cc', 'write.cc'),
   link_with: migrations_lib,
   include_directories: root_inc,
   dependencies: [pch_dep, engine_dep, pq_dep, pqxx_dep, ssl_dep])

@@ -1,8 +1,5 @@
 // Evaluation: the walk over the nodes of an expression; the work behind Evaluate of evaluator.h.
 //
-//   evaluator.cc         nodes that are evaluated once
-//   evaluation_folds.cc  the macros that walk lists and maps
-//
 // Each function returns the value of its node. Fails with kInvalidArgument, naming the byte, and
 // with kResourceExhausted at the cost limit. One thread; never blocks. Used once.
 

@@ -1,9 +1,5 @@
 // Grammar: recursive descent over the tokens of an expression; the work behind Parse of parser.h.
 //
-//   grammar.cc            tokens and nodes
-//   grammar_operators.cc  from `?:` down to the signs
-//   grammar_operands.cc   members, calls, literals, lists and maps
-//
 // What nests is counted twice: on the way down, so that the stack has an end, and in the nodes,
 // whose chains grow on the way back up.
 //

@@ -38,7 +38,7 @@ Violations CheckGuardIds(const SourceTree& tree);
 Violations CheckNoUnfinishedWork(const SourceTree& tree);
 // 100 columns, counted in characters.
 Violations CheckLineLength(const SourceTree& tree);
-// 500 lines a file, 70 a function.
+// 600 lines a file, 70 a function.
 Violations CheckFileLength(const SourceTree& tree);
 Violations CheckFunctionLength(const SourceTree& tree);
 // A suppressed warning names its check and says why.

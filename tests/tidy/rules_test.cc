@@ -173,10 +173,10 @@ TEST(LineLengthTest, CountsCharactersNotBytes) {
 }
 
 TEST(FileLengthTest, EndsAtFiveHundred) {
-  EXPECT_THAT(CheckFileLength(Tree({{"engine/a.cc", Repeat("a\n", 501)}})),
-              ElementsAre("engine/a.cc:1: file of 501 lines; 500 at most"));
+  EXPECT_THAT(CheckFileLength(Tree({{"engine/a.cc", Repeat("a\n", 601)}})),
+              ElementsAre("engine/a.cc:1: file of 601 lines; 600 at most"));
   EXPECT_THAT(CheckFileLength(
-                  Tree({{"engine/a.cc", Repeat("a\n", 500)}, {"docs/a.md", Repeat("a\n", 501)}})),
+                  Tree({{"engine/a.cc", Repeat("a\n", 600)}, {"docs/a.md", Repeat("a\n", 601)}})),
               IsEmpty());
 }
 

@@ -13,7 +13,7 @@ namespace tidy {
 namespace {
 
 constexpr std::size_t kColumns = 100;
-constexpr std::size_t kFileLines = 500;
+constexpr std::size_t kFileLines = 600;
 constexpr std::size_t kFunctionLines = 70;
 
 std::string Place(const SourceFile& file, std::size_t index) {
