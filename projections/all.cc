@@ -2,6 +2,7 @@
 
 #include "projections/audit.h"
 #include "projections/documents.h"
+#include "projections/keyed/projection.h"
 #include "projections/kill_list.h"
 #include "projections/resources/projection.h"
 #include "projections/statuses/projection.h"
@@ -13,8 +14,8 @@ std::vector<std::unique_ptr<engine::Projection>> MainProjections() {
   projections.push_back(std::make_unique<KillListProjection>());
   projections.push_back(std::make_unique<ResourcesProjection>());
   projections.push_back(std::make_unique<StatusesProjection>());
-  projections.push_back(std::make_unique<DocumentsProjection>(schemas::kControllerStateStream));
-  projections.push_back(std::make_unique<DocumentsProjection>(schemas::kDocumentsStream));
+  projections.push_back(std::make_unique<KeyedProjection<ControllerState>>());
+  projections.push_back(std::make_unique<KeyedProjection<Documents>>());
   return projections;
 }
 

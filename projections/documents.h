@@ -14,14 +14,18 @@
 #include "engine/command.h"
 #include "engine/documents.h"
 #include "engine/fenced.h"
-#include "engine/projection.h"
-#include "projections/persistent_tree.h"
+#include "projections/keyed/image.h"
+#include "schemas/document_generated.h"
 #include "schemas/streams.h"
 
 namespace projections {
 
 // Immutable.
 struct Document {
+  Document(const engine::Record& record, const schemas::Document& state);
+  // The checksum of its saved form.
+  std::uint64_t digest() const;
+
   engine::DocumentId id;
   engine::Position version = engine::kNoVersion;
   engine::Timestamp at;
@@ -29,39 +33,27 @@ struct Document {
   std::string lease;  // The term that wrote it.
   std::uint64_t token = 0;
 };
-using DocumentPtr = std::shared_ptr<const Document>;
 
-// By kind, then name.
-struct DocumentLess {
-  static auto Key(const DocumentPtr& document) {
-    return std::tie(document->id.kind, document->id.name);
-  }
-  static auto Key(const engine::DocumentId& id) { return std::tie(id.kind, id.name); }
-  template <class A, class B>
-  bool operator()(const A& a, const B& b) const {
-    return Key(a) < Key(b);
-  }
+// A document keeps its record's time, so it has a saved form of its own.
+struct DocumentTable : TableSpec<schemas::Document, Document> {
+  static std::string KeyOf(const State& state);
+  static void Save(const Document& document, std::string& part);
+};
+struct DocumentStream : KeyedStreamSpec<schemas::DocumentTombstone, DocumentTable> {
+  static constexpr std::string_view kNoun = "document";
+  static std::string KeyOf(const Tombstone& tombstone);
+  static absl::StatusOr<engine::Record> Restore(std::string_view part);
 };
 
 // The documents of one stream at one position. Immutable; thread-safe.
-class DocumentsImage : public engine::ProjectionImage {
+class DocumentsImage : public KeyedImage<DocumentStream> {
  public:
   static constexpr engine::Freshness kNeeds = engine::Freshness::kLatest;
-  using Entries = TreeSnapshot<DocumentPtr, DocumentLess>;
 
-  // Sorted by kind and name.
-  const Entries& documents() const { return documents_; }
   // Null when there is none of that name. Lives as long as the image.
-  const Document* Find(const engine::DocumentId& id) const;
-
-  std::uint64_t StateDigest() const override { return digest_; }
-  absl::Status Save(const engine::StatePartSink& sink) const override;
-
- private:
-  friend class DocumentsProjection;
-
-  Entries documents_;
-  std::uint64_t digest_ = 0;
+  const Document* Find(const engine::DocumentId& id) const {
+    return Lookup<DocumentTable>(engine::DocumentKey(id));
+  }
 };
 
 // Which stream an image is of, by type, so that a view can be asked for it.
@@ -72,29 +64,6 @@ class Documents final : public DocumentsImage {
 class ControllerState final : public DocumentsImage {
  public:
   static constexpr engine::StreamId kStream = schemas::kControllerStateStream;
-};
-
-// One thread, as any projection; never blocks.
-class DocumentsProjection final : public engine::Projection {
- public:
-  // REQUIRES: `stream` is one of the two.
-  explicit DocumentsProjection(engine::StreamId stream) : stream_(stream) {}
-
-  engine::StreamId stream() const override { return stream_; }
-  std::uint32_t fold_version() const override { return 1; }
-  absl::Status Apply(const engine::Record& record) override;
-  std::shared_ptr<const engine::ProjectionImage> Publish() override;
-  absl::Status Load(std::string_view part) override;
-  void Reset() override;
-
- private:
-  absl::Status ApplyDocument(const engine::Record& record);
-  void Put(Document document);
-  void Remove(const engine::DocumentId& id);
-
-  const engine::StreamId stream_;
-  PersistentTree<DocumentPtr, DocumentLess> documents_;
-  std::uint64_t digest_ = 0;  // Sum over the documents: independent of their order.
 };
 
 // What shall become of a document.

@@ -3,7 +3,7 @@ statuses_sources = files(
   'resources/conditions.cc', 'resources/finalize.cc', 'resources/report.cc',
   'resources/settle.cc', 'statuses/aggregate.cc',
   'statuses/document.cc', 'statuses/image.cc', 'statuses/indexes.cc', 'statuses/last_known.cc',
-  'statuses/pending.cc', 'statuses/projection.cc', 'statuses/reconciled.cc', 'statuses/state.cc')
+  'statuses/pending.cc', 'statuses/reconciled.cc', 'statuses/state.cc')
 list_sources = files('resources/candidates.cc', 'resources/lists.cc', 'resources/marks.cc')
 
 subdir('cel')
@@ -15,7 +15,7 @@ projections_lib = static_library('projections',
         'resources/drafts.cc', 'resources/entry.cc', 'resources/facts.cc',
         'resources/force_delete.cc', 'resources/image.cc', 'resources/indexes.cc',
         'resources/names.cc', 'resources/order.cc', 'resources/patch.cc',
-        'resources/projection.cc', 'resources/references.cc', 'resources/removal.cc',
+        'resources/references.cc', 'resources/removal.cc',
         'resources/remove.cc', 'resources/state.cc', 'resources/tenant_scope.cc', 'saved_text.cc'),
   conditions_sources, list_sources, statuses_sources,
   include_directories: root_inc, dependencies: [pch_dep, cel_dep, engine_dep, schemas_dep])

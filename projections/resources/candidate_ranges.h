@@ -153,7 +153,7 @@ class WithCondition final : public CandidateRange {
     }
     for (One& one : few) {
       const auto hint = IdProbe::HintOf(one.status->resource_id());
-      const OwnedEntry* owned = image_.trees().by_id.Find(HintProbe{hint});
+      const OwnedEntry* owned = image_.tree<ById>().Find(HintProbe{hint});
       one.likely = owned == nullptr ? nullptr : owned->entry.get();
       if (one.likely != nullptr) {
         FetchAll(*one.likely);

@@ -23,7 +23,7 @@ using search::Test;
 class Finder {
  public:
   Finder(const ResourcesImage& image, const StatusesImage* statuses, const ListScope& scope)
-      : image_(image), trees_(image.trees()), statuses_(statuses), scope_(scope) {}
+      : image_(image), statuses_(statuses), scope_(scope) {}
 
   Candidates Find(const ListOptions& options) {
     ConsiderScope();
@@ -50,15 +50,15 @@ class Finder {
 
   void ConsiderScope() {
     if (!scope_.owner_id.empty()) {
-      Offer({Equal(trees_.by_owner, OwnerKindProbe(scope_.owner_id, scope_.kind))},
+      Offer({Equal(image_.tree<ByOwner>(), OwnerKindProbe(scope_.owner_id, scope_.kind))},
             kAsksKind | kAsksOwner, true);
     } else if (!scope_.kind.empty()) {
-      Offer({Equal(trees_.by_kind, KindProbe{scope_.kind})}, kAsksKind, true);
+      Offer({Equal(image_.tree<ByKind>(), KindProbe{scope_.kind})}, kAsksKind, true);
     } else {
-      Offer({All(trees_.by_age)}, 0, true);
+      Offer({All(image_.tree<ByAge>())}, 0, true);
     }
     if (!scope_.ref_target_id.empty()) {
-      Offer({Equal(trees_.by_target,
+      Offer({Equal(image_.tree<ByTarget>(),
                    SourceProbe(scope_.ref_target_id, scope_.kind, scope_.ref_type))},
             kAsksKind | kAsksReference, true);
     }
@@ -70,18 +70,18 @@ class Finder {
     std::vector<RangePtr> ranges;
     const auto add = [&](std::string_view kind) {
       for (const auto& text : texts) {
-        ranges.push_back(Equal(trees_.by_mark, MarkProbe{mark_of(kind, text)}));
+        ranges.push_back(Equal(image_.tree<ByMark>(), MarkProbe{mark_of(kind, text)}));
       }
     };
     if (!scope_.kind.empty()) {
       add(scope_.kind);
     } else {
       // Kinds are few: from one to the next.
-      auto at = trees_.by_kind.begin();
-      while (at != trees_.by_kind.end()) {
+      auto at = image_.tree<ByKind>().begin();
+      while (at != image_.tree<ByKind>().end()) {
         const std::string& kind = *at->kind;
         add(kind);
-        at = trees_.by_kind.UpperBound(KindProbe{kind});
+        at = image_.tree<ByKind>().UpperBound(KindProbe{kind});
       }
     }
     Offer(std::move(ranges), covers | kAsksKind, true);
@@ -175,8 +175,9 @@ class Finder {
       std::vector<RangePtr> ranges;
       ranges.reserve(texts.size());
       for (const std::string& text : texts) {
-        ranges.push_back(column == ResourceColumn::kKind ? Equal(trees_.by_kind, KindProbe{text})
-                                                         : Equal(trees_.by_owner, IdProbe(text)));
+        ranges.push_back(column == ResourceColumn::kKind
+                             ? Equal(image_.tree<ByKind>(), KindProbe{text})
+                             : Equal(image_.tree<ByOwner>(), IdProbe(text)));
       }
       Offer(std::move(ranges), covers, column == ResourceColumn::kKind);
     }
@@ -220,7 +221,6 @@ class Finder {
   }
 
   const ResourcesImage& image_;
-  const ResourceTrees<ImageTree>& trees_;
   const StatusesImage* statuses_;
   const ListScope& scope_;
   Candidates best_;

@@ -2,13 +2,14 @@
 
 namespace projections {
 
-std::shared_ptr<const ResourceEntry> ResourceEntry::Make(
-    engine::Payload payload, const schemas::Resource& table, const std::string& kind,
-    search::SpecPaths& paths, engine::Position position, std::uint64_t digest) {
+std::shared_ptr<const ResourceEntry> ResourceEntry::Make(const engine::Record& record,
+                                                         const schemas::Resource& table,
+                                                         const std::string& kind,
+                                                         search::SpecPaths& paths) {
   const search::OutlinedSpec spec = search::OutlineOf(schemas::Text(table.spec()), paths);
   const Behind behind{search::SpecOutline::SizeBehind(spec)};
-  return std::shared_ptr<const ResourceEntry>(
-      new (behind) ResourceEntry(std::move(payload), table, kind, spec, position, digest));
+  return std::shared_ptr<const ResourceEntry>(new (behind)
+                                                  ResourceEntry(record, table, kind, spec));
 }
 
 // There are few, so all are looked at.

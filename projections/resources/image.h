@@ -11,19 +11,15 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "engine/view.h"
-#include "projections/resources/indexes.h"
-#include "projections/resources/marks.h"
+#include "projections/keyed/image.h"
 #include "projections/resources/order.h"
-#include "projections/resources/target_index.h"
+#include "projections/resources/stream.h"
 #include "projections/resources/tenant_scope.h"
-#include "projections/search/spec_paths.h"
-#include "projections/tree_snapshot.h"
 #include "schemas/streams.h"
 
 namespace projections {
@@ -62,56 +58,21 @@ struct ListPage {
   bool has_more = false;  // There is something behind the page.
 };
 
-// What the image and the projection that builds it hold.
-template <template <typename Entry, typename Less> class Tree>
-struct ResourceTrees {
-  Tree<OwnedEntry, ById> by_id;
-  Tree<AgeKey, ByAge> by_age;
-  Tree<KindKey, ByKind> by_kind;
-  Tree<OwnerKey, ByOwner> by_owner;
-  Tree<NameKey, ByName> by_name;
-  Tree<TargetKey, ByTarget> by_target;
-  Tree<MarkKey, ByMark> by_mark;
-};
-template <typename Entry, typename Less>
-using ImageTree = TreeSnapshot<Entry, Less>;
-
-// Texts of kinds, shared by their entries. Grows only; texts stay where they are.
-using KindNames = std::set<std::string, std::less<>>;
-
 // Immutable, so thread-safe; never blocks. Entries live as long as the image.
-class ResourcesImage final : public engine::ProjectionImage {
+class ResourcesImage final : public KeyedImage<ResourceStream> {
  public:
   static constexpr engine::StreamId kStream = schemas::kResourcesStream;
   static constexpr engine::Freshness kNeeds = engine::Freshness::kLatest;
 
-  ResourcesImage() = default;
-  ResourcesImage(ResourceTrees<ImageTree> trees, std::shared_ptr<const KindNames> kinds,
-                 std::shared_ptr<const search::SpecPaths> spec_paths, std::uint64_t digest,
-                 std::size_t without_tenancy)
-      : trees_(std::move(trees)),
-        kinds_(std::move(kinds)),
-        spec_paths_(std::move(spec_paths)),
-        digest_(digest),
-        without_tenancy_(without_tenancy) {}
-
-  // The sum, modulo 2^64, over all resources, active and finalizing, of
-  //   XXH3(key length u32, key, payload length u64, XXH3(payload) u64)
-  // with little-endian integers. Positions, transactions and times of rows are no part of it, so
-  // it is the same after compaction and for a copy of the journal.
-  std::uint64_t StateDigest() const override { return digest_; }
-
-  absl::Status Save(const engine::StatePartSink& sink) const override;
-
   // Active and finalizing ones together.
-  std::size_t size() const { return trees_.by_id.size(); }
+  std::size_t size() const { return tree<ById>().size(); }
 
   // How many of them are no tenant's, so that only the system sees them where tenants are told
   // apart.
-  std::size_t without_tenancy() const { return without_tenancy_; }
+  std::size_t without_tenancy() const { return counted(); }
 
   // Null when there is no such resource (any more).
-  const ResourceEntry* Find(std::string_view id) const;
+  const ResourceEntry* Find(std::string_view id) const { return Lookup<ResourceTable>(id); }
 
   // The active resource that has the name, or null.
   const ResourceEntry* FindNamed(const NameProbe& name) const;
@@ -128,10 +89,7 @@ class ResourcesImage final : public engine::ProjectionImage {
   std::vector<const ResourceEntry*> Sources(std::string_view target_id) const;
 
   // The paths of the members that its specs have.
-  const search::SpecPaths& spec_paths() const { return *spec_paths_; }
-
-  // The indexes, for what makes lists of them (projections/resources/lists.h).
-  const ResourceTrees<ImageTree>& trees() const { return trees_; }
+  const search::SpecPaths& spec_paths() const { return shared().spec_paths; }
 
   // Every resource, newest first: `for (const ResourceEntry* entry : image)`.
   class Iterator {
@@ -147,16 +105,8 @@ class ResourcesImage final : public engine::ProjectionImage {
    private:
     TreeSnapshot<AgeKey, ByAge>::Iterator at_;
   };
-  Iterator begin() const { return Iterator(trees_.by_age.begin()); }
-  Iterator end() const { return Iterator(trees_.by_age.end()); }
-
- private:
-  ResourceTrees<ImageTree> trees_;
-  std::shared_ptr<const KindNames> kinds_;
-  std::shared_ptr<const search::SpecPaths> spec_paths_ =
-      std::make_shared<const search::SpecPaths>();
-  std::uint64_t digest_ = 0;
-  std::size_t without_tenancy_ = 0;
+  Iterator begin() const { return Iterator(tree<ByAge>().begin()); }
+  Iterator end() const { return Iterator(tree<ByAge>().end()); }
 };
 
 }  // namespace projections

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "projections/keyed/spec.h"
 #include "projections/resources/entry.h"
 #include "projections/resources/state.h"
 
@@ -42,19 +43,27 @@ struct HintProbe {
 };
 
 // Owns the entry.
-struct OwnedEntry {
+template <class Entry>
+struct Owned {
   std::string_view id() const { return entry->id(); }
 
   std::uint64_t hint = 0;
-  std::shared_ptr<const ResourceEntry> entry;
+  std::shared_ptr<const Entry> entry;
 };
-struct ById {
-  bool operator()(const OwnedEntry& a, const OwnedEntry& b) const { return CompareIds(a, b) < 0; }
-  bool operator()(const OwnedEntry& a, const IdProbe& b) const { return CompareIds(a, b) < 0; }
-  bool operator()(const IdProbe& a, const OwnedEntry& b) const { return CompareIds(a, b) < 0; }
-  bool operator()(const OwnedEntry& a, const HintProbe& b) const { return a.hint < b.hint; }
-  bool operator()(const HintProbe& a, const OwnedEntry& b) const { return a.hint < b.hint; }
+// The primary order of a table whose keys are resource ids.
+template <class Entry>
+struct IdOrder {
+  using Key = Owned<Entry>;
+  static IdProbe ProbeOf(std::string_view id) { return IdProbe(id); }
+  static Key RowOf(std::string_view id, std::shared_ptr<const Entry> entry) {
+    return {IdProbe::HintOf(id), std::move(entry)};
+  }
+  bool operator()(const auto& a, const auto& b) const { return CompareIds(a, b) < 0; }
+  bool operator()(const Key& a, const HintProbe& b) const { return a.hint < b.hint; }
+  bool operator()(const HintProbe& a, const Key& b) const { return a.hint < b.hint; }
 };
+using OwnedEntry = Owned<ResourceEntry>;
+using ById = IdOrder<ResourceEntry>;
 
 // The other trees hold plain pointers to what the tree by id owns, beside the part of the key that
 // decides most comparisons: a descent that had to look into entries would miss the cache at each.
@@ -75,6 +84,10 @@ inline std::strong_ordering CompareAges(const AgeKey& a, const AgeKey& b) {
   return a.entry->id() <=> b.entry->id();
 }
 struct ByAge {
+  using Key = AgeKey;
+  static IndexKeys<Key> KeysOf(const ResourceEntry& entry, auto& /*shared*/) {
+    return {Key(&entry)};
+  }
   bool operator()(const AgeKey& a, const AgeKey& b) const { return CompareAges(a, b) < 0; }
 };
 
@@ -92,6 +105,10 @@ inline std::strong_ordering CompareKinds(const KindKey& a, const KindKey& b) {
   return a.kind == b.kind ? std::strong_ordering::equal : *a.kind <=> *b.kind;
 }
 struct ByKind {
+  using Key = KindKey;
+  static IndexKeys<Key> KeysOf(const ResourceEntry& entry, auto& /*shared*/) {
+    return {Key(&entry)};
+  }
   bool operator()(const KindKey& a, const KindKey& b) const {
     const std::strong_ordering kinds = CompareKinds(a, b);
     return (kinds != 0 ? kinds : CompareAges(a.age, b.age)) < 0;
@@ -116,6 +133,10 @@ struct OwnerKindProbe {
   KindProbe kind;
 };
 struct ByOwner {
+  using Key = OwnerKey;
+  static IndexKeys<Key> KeysOf(const ResourceEntry& entry, auto& /*shared*/) {
+    return entry.is_root() ? IndexKeys<Key>() : IndexKeys<Key>{Key(&entry)};
+  }
   bool operator()(const OwnerKey& a, const OwnerKey& b) const {
     const std::strong_ordering owners = CompareIds(a, b);
     return owners != 0 ? owners < 0 : ByKind{}(a.kind, b.kind);
@@ -157,6 +178,10 @@ struct HashedName {
   const NameProbe& name;
 };
 struct ByName {
+  using Key = NameKey;
+  static IndexKeys<Key> KeysOf(const ResourceEntry& entry, auto& /*shared*/) {
+    return entry.is_deleting() ? IndexKeys<Key>() : IndexKeys<Key>{Key(&entry)};
+  }
   bool operator()(const NameKey& a, const NameKey& b) const;
   bool operator()(const NameKey& a, const HashedName& b) const;
   bool operator()(const HashedName& a, const NameKey& b) const;

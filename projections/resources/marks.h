@@ -37,6 +37,14 @@ struct MarkProbe {
   std::uint64_t mark;
 };
 struct ByMark {
+  using Key = MarkKey;
+  static IndexKeys<Key> KeysOf(const ResourceEntry& entry, auto& /*shared*/) {
+    IndexKeys<Key> keys;
+    for (const std::uint64_t mark : MarksOf(entry)) {
+      keys.emplace_back(mark, &entry);
+    }
+    return keys;
+  }
   bool operator()(const MarkKey& a, const MarkKey& b) const {
     return a.mark != b.mark ? a.mark < b.mark : CompareAges(a.age, b.age) < 0;
   }

@@ -61,6 +61,15 @@ inline std::strong_ordering CompareTargets(const TargetKey& a, const TargetKey& 
 }
 
 struct ByTarget {
+  using Key = TargetKey;
+  static IndexKeys<Key> KeysOf(const ResourceEntry& entry, auto& /*shared*/) {
+    IndexKeys<Key> keys;
+    const auto* references = entry.table().references();
+    for (std::uint32_t i = 0; references != nullptr && i < references->size(); ++i) {
+      keys.emplace_back(&entry, i);
+    }
+    return keys;
+  }
   bool operator()(const TargetKey& a, const TargetKey& b) const { return CompareTargets(a, b) < 0; }
   bool operator()(const TargetKey& a, const IdProbe& b) const { return CompareIds(a, b) < 0; }
   bool operator()(const IdProbe& a, const TargetKey& b) const { return CompareIds(a, b) < 0; }
@@ -71,11 +80,5 @@ struct ByTarget {
     return CompareSources(b, a) > 0;
   }
 };
-
-// How many keys an entry has in this order.
-inline std::uint32_t ReferenceCount(EntryPtr entry) {
-  const auto* references = entry->table().references();
-  return references == nullptr ? 0 : references->size();
-}
 
 }  // namespace projections

@@ -5,12 +5,9 @@
 
 #pragma once
 
-#include <cstdint>
 #include <string_view>
-#include <utility>
 
-#include "engine/base/payload.h"
-#include "engine/journal.h"
+#include "projections/keyed/entry.h"
 #include "schemas/codec.h"
 #include "schemas/status_generated.h"
 
@@ -19,31 +16,15 @@ namespace projections {
 // A record of the stream `statuses` whose table is T. Immutable, so thread-safe; never blocks.
 // Texts live as long as the entry, the entry as long as the image it was found in.
 template <typename T>
-class StatusRecord {
+class StatusRecord : public KeyedEntry<T> {
  public:
-  // `table` is in `payload`.
-  StatusRecord(engine::Payload payload, const T& table, engine::Position position,
-               std::uint64_t digest)
-      : payload_(std::move(payload)),
-        table_(&table),
-        position_(position),
-        digest_(digest),
-        resource_id_(schemas::Text(table.resource_id())) {}
+  StatusRecord(const engine::Record& record, const T& table)
+      : KeyedEntry<T>(record, table), resource_id_(schemas::Text(table.resource_id())) {}
 
   std::string_view resource_id() const { return resource_id_; }
-  const T& table() const { return *table_; }
-  const engine::Payload& payload() const { return payload_; }
-
-  // Where the key's newest record is: `previous` of the next one.
-  engine::Position position() const { return position_; }
-  // What it adds to the state digest.
-  std::uint64_t digest() const { return digest_; }
+  std::string_view id() const { return resource_id_; }  // For IdOrder.
 
  private:
-  engine::Payload payload_;
-  const T* table_;
-  engine::Position position_;
-  std::uint64_t digest_;
   std::string_view resource_id_;
 };
 

@@ -1,46 +1,18 @@
 #include "projections/statuses/image.h"
 
-#include "engine/base/bytes.h"
-#include "engine/base/status_macros.h"
-
 namespace projections {
-namespace {
-
-template <typename Tree>
-absl::Status SaveTree(const Tree& tree, const engine::StatePartSink& sink) {
-  std::string part;
-  for (const auto& owned : tree) {
-    part.clear();
-    engine::AppendU64(engine::Raw(owned.entry->position()), part);
-    part += owned.entry->payload().view();
-    RETURN_IF_ERROR(sink(part));
-  }
-  return absl::OkStatus();
-}
-
-}  // namespace
-
-absl::Status StatusesImage::Save(const engine::StatePartSink& sink) const {
-  RETURN_IF_ERROR(SaveTree(trees_.statuses, sink));
-  return SaveTree(trees_.reports, sink);
-}
-
-const StatusEntry* StatusesImage::Find(std::string_view resource_id) const {
-  const OwnedStatus* found = trees_.statuses.Find(IdProbe(resource_id));
-  return found == nullptr ? nullptr : found->entry.get();
-}
 
 const ReportEntry* StatusesImage::FindReport(std::string_view resource_id,
                                              std::string_view adapter) const {
-  const OwnedReport* found = trees_.reports.Find(ReportProbe(resource_id, adapter));
+  const OwnedReport* found = tree<ByReport>().Find(ReportProbe(resource_id, adapter));
   return found == nullptr ? nullptr : found->entry.get();
 }
 
 std::vector<const ReportEntry*> StatusesImage::Reports(std::string_view resource_id) const {
   const IdProbe probe(resource_id);
   std::vector<const ReportEntry*> reports;
-  const auto behind = trees_.reports.UpperBound(probe);
-  for (auto at = trees_.reports.LowerBound(probe); at != behind; ++at) {
+  const auto behind = tree<ByReport>().UpperBound(probe);
+  for (auto at = tree<ByReport>().LowerBound(probe); at != behind; ++at) {
     reports.push_back(at->entry.get());
   }
   return reports;
@@ -49,7 +21,7 @@ std::vector<const ReportEntry*> StatusesImage::Reports(std::string_view resource
 std::vector<const StatusEntry*> StatusesImage::AllConditions() const {
   std::vector<const StatusEntry*> all;
   all.reserve(size());
-  for (const OwnedStatus& owned : trees_.statuses) {
+  for (const auto& owned : tree<ByStatusId>()) {
     all.push_back(owned.entry.get());
   }
   return all;
@@ -58,7 +30,7 @@ std::vector<const StatusEntry*> StatusesImage::AllConditions() const {
 std::vector<const ReportEntry*> StatusesImage::AllReports() const {
   std::vector<const ReportEntry*> all;
   all.reserve(reports());
-  for (const OwnedReport& owned : trees_.reports) {
+  for (const OwnedReport& owned : tree<ByReport>()) {
     all.push_back(owned.entry.get());
   }
   return all;
@@ -67,14 +39,14 @@ std::vector<const ReportEntry*> StatusesImage::AllReports() const {
 ConditionRange StatusesImage::WithCondition(std::string_view type,
                                             schemas::ConditionStatus status) const {
   const ConditionProbe probe{type, status};
-  return {trees_.conditions.LowerBound(probe), trees_.conditions.UpperBound(probe)};
+  return {tree<ByCondition>().LowerBound(probe), tree<ByCondition>().UpperBound(probe)};
 }
 
 ConditionRange StatusesImage::WithCondition(std::string_view type, schemas::ConditionStatus status,
                                             engine::Timestamp before) const {
   const ConditionProbe probe{type, status};
-  return {trees_.conditions.LowerBound(probe),
-          trees_.conditions.LowerBound(ConditionTimeProbe{probe, before.micros})};
+  return {tree<ByCondition>().LowerBound(probe),
+          tree<ByCondition>().LowerBound(ConditionTimeProbe{probe, before.micros})};
 }
 
 }  // namespace projections

@@ -11,32 +11,16 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
-#include <set>
-#include <string>
 #include <string_view>
 #include <vector>
 
 #include "engine/base/clock.h"
 #include "engine/view.h"
-#include "projections/statuses/indexes.h"
-#include "projections/tree_snapshot.h"
+#include "projections/keyed/image.h"
+#include "projections/statuses/stream.h"
 #include "schemas/streams.h"
 
 namespace projections {
-
-// What the image and the projection that builds it hold.
-template <template <typename Entry, typename Less> class Tree>
-struct StatusTrees {
-  Tree<OwnedStatus, ByStatusId> statuses;
-  Tree<OwnedReport, ByReport> reports;
-  Tree<ConditionKey, ByCondition> conditions;
-};
-template <typename Entry, typename Less>
-using StatusImageTree = TreeSnapshot<Entry, Less>;
-
-// Texts of types, shared by conditions. Grows only; texts stay where they are.
-using ConditionTypes = std::set<std::string, std::less<>>;
 
 // The resources that have some condition, the one that was updated longest ago first. Valid while
 // the image it came from lives.
@@ -80,24 +64,13 @@ class ConditionRange {
 };
 
 // Immutable, so thread-safe; never blocks. Entries live as long as the image.
-class StatusesImage final : public engine::ProjectionImage {
+class StatusesImage final : public KeyedImage<StatusStream> {
  public:
   static constexpr engine::StreamId kStream = schemas::kStatusesStream;
   static constexpr engine::Freshness kNeeds = engine::Freshness::kLatest;
 
-  StatusesImage() = default;
-  StatusesImage(StatusTrees<StatusImageTree> trees, std::shared_ptr<const ConditionTypes> types,
-                std::uint64_t digest)
-      : trees_(std::move(trees)), types_(std::move(types)), digest_(digest) {}
-
-  // The sum of DigestTerm (projections/digest_term.h) over all keys. Positions, transactions and
-  // times of rows are no part of it.
-  std::uint64_t StateDigest() const override { return digest_; }
-
-  absl::Status Save(const engine::StatePartSink& sink) const override;
-
   // The conditions of a resource. Null when none were ever written, or the resource is gone.
-  const StatusEntry* Find(std::string_view resource_id) const;
+  const StatusEntry* Find(std::string_view id) const { return Lookup<StatusTable>(id); }
 
   // Null when that adapter never reported about the resource.
   const ReportEntry* FindReport(std::string_view resource_id, std::string_view adapter) const;
@@ -116,13 +89,8 @@ class StatusesImage final : public engine::ProjectionImage {
   std::vector<const ReportEntry*> AllReports() const;
 
   // How many resources have conditions, and how many reports there are.
-  std::size_t size() const { return trees_.statuses.size(); }
-  std::size_t reports() const { return trees_.reports.size(); }
-
- private:
-  StatusTrees<StatusImageTree> trees_;
-  std::shared_ptr<const ConditionTypes> types_;
-  std::uint64_t digest_ = 0;
+  std::size_t size() const { return tree<ByStatusId>().size(); }
+  std::size_t reports() const { return tree<ByReport>().size(); }
 };
 
 }  // namespace projections

@@ -1,6 +1,9 @@
 #include "projections/statuses/indexes.h"
 
+#include <algorithm>
 #include <compare>
+
+#include "engine/base/guard.h"
 
 namespace projections {
 namespace {
@@ -40,6 +43,23 @@ bool ByCondition::operator()(const ConditionKey& a, const ConditionTimeProbe& b)
 }
 bool ByCondition::operator()(const ConditionTimeProbe& a, const ConditionKey& b) const {
   return CompareProbe(b, a) > 0;
+}
+
+// Of two conditions of one type the first counts, as for StatusEntry::FindCondition.
+IndexKeys<ConditionKey> ByCondition::KeysOf(const StatusEntry& entry, ConditionTypes& types) {
+  IndexKeys<ConditionKey> keys;
+  for (const schemas::ResourceCondition* condition : *entry.table().conditions()) {
+    const std::string_view type = schemas::Text(condition->type());
+    auto shared = types.find(type);
+    if (shared == types.end()) {
+      shared = types.emplace(type).first;
+    }
+    if (GUARD("statuses.type-once",
+              std::ranges::find(keys, &*shared, &ConditionKey::type) == keys.end())) {
+      keys.push_back({&*shared, condition->status(), condition->last_updated_time(), &entry});
+    }
+  }
+  return keys;
 }
 
 }  // namespace projections

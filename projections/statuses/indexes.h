@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -14,18 +15,7 @@
 
 namespace projections {
 
-// Owns the entry.
-struct OwnedStatus {
-  std::string_view id() const { return entry->resource_id(); }
-
-  std::uint64_t hint = 0;
-  std::shared_ptr<const StatusEntry> entry;
-};
-struct ByStatusId {
-  bool operator()(const OwnedStatus& a, const OwnedStatus& b) const { return CompareIds(a, b) < 0; }
-  bool operator()(const OwnedStatus& a, const IdProbe& b) const { return CompareIds(a, b) < 0; }
-  bool operator()(const IdProbe& a, const OwnedStatus& b) const { return CompareIds(a, b) < 0; }
-};
+using ByStatusId = IdOrder<StatusEntry>;
 
 // Owns the entry. By resource, then adapter. An IdProbe stands for all reports about a resource.
 struct OwnedReport {
@@ -54,12 +44,25 @@ bool ReportBefore(const A& a, const B& b) {
   return ids != 0 ? ids < 0 : a.adapter() < b.adapter();
 }
 struct ByReport {
+  using Key = OwnedReport;
+  static ReportProbe ProbeOf(std::string_view key) {
+    const std::size_t slash = key.find('/');
+    return slash == std::string_view::npos
+               ? ReportProbe("", "")
+               : ReportProbe(key.substr(0, slash), key.substr(slash + 1));
+  }
+  static Key RowOf(std::string_view key, std::shared_ptr<const ReportEntry> entry) {
+    return {ProbeOf(key).hint, std::move(entry)};
+  }
   bool operator()(const OwnedReport& a, const OwnedReport& b) const { return ReportBefore(a, b); }
   bool operator()(const OwnedReport& a, const ReportProbe& b) const { return ReportBefore(a, b); }
   bool operator()(const ReportProbe& a, const OwnedReport& b) const { return ReportBefore(a, b); }
   bool operator()(const OwnedReport& a, const IdProbe& b) const { return CompareIds(a, b) < 0; }
   bool operator()(const IdProbe& a, const OwnedReport& b) const { return CompareIds(a, b) < 0; }
 };
+
+// Texts of types, shared by conditions. Grows only; texts stay where they are.
+using ConditionTypes = std::set<std::string, std::less<>>;
 
 // One condition of a resource: by type, status, when it was last updated, then resource.
 struct ConditionKey {
@@ -78,6 +81,8 @@ struct ConditionTimeProbe {
   std::int64_t updated_micros;
 };
 struct ByCondition {
+  using Key = ConditionKey;
+  static IndexKeys<Key> KeysOf(const StatusEntry& entry, ConditionTypes& types);
   bool operator()(const ConditionKey& a, const ConditionKey& b) const;
   bool operator()(const ConditionKey& a, const ConditionProbe& b) const;
   bool operator()(const ConditionProbe& a, const ConditionKey& b) const;

@@ -6,6 +6,7 @@
 
 #include "engine/follower.h"
 #include "engine/memory/memory.h"
+#include "projections/keyed/projection.h"
 #include "schemas/codec.h"
 #include "schemas/document_generated.h"
 #include "tests/support/row_builder.h"
@@ -33,8 +34,8 @@ class DocumentsTest : public testing::Test {
   void SetUp() override {
     engine_ = engine::memory::Open(schemas::Streams());
     std::vector<std::unique_ptr<engine::Projection>> folds;
-    folds.push_back(std::make_unique<DocumentsProjection>(schemas::kControllerStateStream));
-    folds.push_back(std::make_unique<DocumentsProjection>(schemas::kDocumentsStream));
+    folds.push_back(std::make_unique<KeyedProjection<ControllerState>>());
+    folds.push_back(std::make_unique<KeyedProjection<Documents>>());
     follower_ = std::make_unique<engine::Follower>(std::move(folds));
     engine::CommitterOptions options;
     options.audit_stream = schemas::kAuditStream;
@@ -171,6 +172,7 @@ engine::Record RecordOf(std::uint64_t position, const std::string& key, const st
   record.stream = schemas::kDocumentsStream;
   record.position = Position{position};
   record.key = key;
+  record.flags = removed ? engine::kTombstone : 0;
   const auto bytes = body.CreateVector(std::vector<std::uint8_t>{1, 2, 3});
   record.payload = engine::Payload(
       removed ? schemas::Encode(body, schemas::CreateDocumentTombstone(body, kind, text, lease, 7))
@@ -179,7 +181,7 @@ engine::Record RecordOf(std::uint64_t position, const std::string& key, const st
 }
 
 TEST(DocumentsProjectionTest, ARecordOfAnotherKeyIsDamage) {
-  DocumentsProjection fold(schemas::kDocumentsStream);
+  KeyedProjection<Documents> fold;
   ASSERT_OK(fold.Apply(RecordOf(1, "rollout/a", "a")));
   const std::uint64_t digest = fold.Publish()->StateDigest();
   EXPECT_THAT(fold.Apply(RecordOf(2, "rollout/a", "b")), StatusIs(absl::StatusCode::kDataLoss));
@@ -189,20 +191,20 @@ TEST(DocumentsProjectionTest, ARecordOfAnotherKeyIsDamage) {
 }
 
 TEST(DocumentsProjectionTest, TheDigestIsOfTheStateAlone) {
-  DocumentsProjection long_way(schemas::kDocumentsStream);
+  KeyedProjection<Documents> long_way;
   ASSERT_OK(long_way.Apply(RecordOf(1, "rollout/a", "a")));
   ASSERT_OK(long_way.Apply(RecordOf(2, "rollout/b", "b")));
   ASSERT_OK(long_way.Apply(RecordOf(3, "rollout/a", "a")));
   ASSERT_OK(long_way.Apply(RecordOf(4, "rollout/b", "b", true)));
-  DocumentsProjection short_way(schemas::kDocumentsStream);
+  KeyedProjection<Documents> short_way;
   ASSERT_OK(short_way.Apply(RecordOf(3, "rollout/a", "a")));
   EXPECT_EQ(long_way.Publish()->StateDigest(), short_way.Publish()->StateDigest());
   EXPECT_NE(long_way.Publish()->StateDigest(),
-            DocumentsProjection(schemas::kDocumentsStream).Publish()->StateDigest());
+            KeyedProjection<Documents>().Publish()->StateDigest());
 }
 
 TEST(DocumentsProjectionTest, AStateIsSavedAndLoaded) {
-  DocumentsProjection fold(schemas::kDocumentsStream);
+  KeyedProjection<Documents> fold;
   ASSERT_OK(fold.Apply(RecordOf(1, "rollout/a", "a")));
   ASSERT_OK(fold.Apply(RecordOf(2, "rollout/b", "b")));
   std::vector<std::string> parts;
@@ -210,7 +212,7 @@ TEST(DocumentsProjectionTest, AStateIsSavedAndLoaded) {
     parts.emplace_back(part);
     return absl::OkStatus();
   }));
-  DocumentsProjection loaded(schemas::kDocumentsStream);
+  KeyedProjection<Documents> loaded;
   for (const std::string& part : parts) {
     ASSERT_OK(loaded.Load(part));
   }

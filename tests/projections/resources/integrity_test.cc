@@ -102,7 +102,7 @@ void ExpectWhole(const ResourceEntry& entry, const ResourcesImage& image,
   }
   if (entry.is_deleting()) {
     EXPECT_FALSE(kind.required_adapters.empty() && image.Children(entry.id()).empty());
-    EXPECT_EQ(ReferenceCount(&entry), 0U);
+    EXPECT_EQ(flatbuffers::VectorLength(entry.table().references()), 0U);
     EXPECT_TRUE(image.Sources(entry.id()).empty());
     return;
   }
@@ -127,7 +127,7 @@ void ExpectWhole(const ResourcesImage& image, const Registry& registry) {
   std::size_t indexed = 0;
   for (const ResourceEntry* entry : image) {
     ExpectWhole(*entry, image, registry);
-    references += ReferenceCount(entry);
+    references += flatbuffers::VectorLength(entry->table().references());
     indexed += image.Sources(entry->id()).size();
   }
   EXPECT_EQ(indexed, references);

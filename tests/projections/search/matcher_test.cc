@@ -25,10 +25,11 @@ class MatcherTest : public testing::Test {
     state.href = "/";
     state.created_by = state.updated_by = "alice";
     state.spec = spec;
-    const engine::Payload payload(EncodeResource(state));
-    const auto table = schemas::DecodeAs<schemas::Resource>(payload);
+    engine::Record record;
+    record.payload = engine::Payload(EncodeResource(state));
+    const auto table = schemas::DecodeAs<schemas::Resource>(record.payload);
     EXPECT_OK(table);
-    return ResourceEntry::Make(payload, **table, kind_, paths_, engine::Position{1}, 0);
+    return ResourceEntry::Make(record, **table, kind_, paths_);
   }
 
   bool Finds(const ResourceEntry& entry, std::string_view text) const {

@@ -1,0 +1,123 @@
+// KeyedProjection: the fold of every stream whose state is the newest record of each key.
+
+#pragma once
+
+#include <optional>
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/guard.h"
+#include "projections/keyed/image.h"
+#include "schemas/codec.h"
+
+namespace projections {
+
+template <class Image, class Tables = typename Image::Spec::Tables>
+class KeyedProjection;
+
+// One thread; never blocks. `Image` derives from KeyedImage.
+template <class Image, class... Tables>
+class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Projection {
+  using Spec = typename Image::Spec;
+
+ public:
+  engine::StreamId stream() const override { return Image::kStream; }
+  std::uint32_t fold_version() const override { return Spec::kFoldVersion; }
+
+  absl::Status Apply(const engine::Record& record) override {
+    ASSIGN_OR_RETURN(const schemas::RecordView view, schemas::Decode(record.payload));
+    if (const auto* tombstone = view.As<typename Spec::Tombstone>()) {
+      RETURN_IF_ERROR(Check<Spec>(record, *tombstone));
+      // After compaction a tombstone can be all that is left of its key.
+      (table<Tables>().Set(record.key, nullptr, *shared_), ...);
+      return absl::OkStatus();
+    }
+    if (IsState(view)) {
+      return PutState(record, view);
+    }
+    RETURN_IF_ERROR(schemas::RefuseUnlessSkippable(view));
+    // Compaction removes the key's older records, so a skipped record must not replace an entry.
+    if (!GUARD("keyed.skip", !(table<Tables>().Has(record.key) || ...))) {
+      return Corrupt(record, "a record of an unknown type takes its place");
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Load(std::string_view part) override {
+    ASSIGN_OR_RETURN(engine::Record record, Spec::Restore(part));
+    ASSIGN_OR_RETURN(const schemas::RecordView view, schemas::Decode(record.payload));
+    (RestoreKey<Tables>(view, record), ...);
+    if (IsState(view)) {
+      return PutState(record, view);
+    }
+    return Corrupt(record, "the saved entry is of another type");
+  }
+
+  std::shared_ptr<const engine::ProjectionImage> Publish() override {
+    auto image = std::make_shared<Image>();
+    image->trees_ = std::tuple_cat(table<Tables>().Publish(*shared_)...);
+    image->shared_ = shared_;
+    image->digest_ = (table<Tables>().digest() + ...);
+    image->counted_ = (table<Tables>().counted() + ...);
+    return image;
+  }
+
+  void Reset() override { tables_.emplace(); }
+
+ private:
+  template <class Table>
+  KeyedTable<Table>& table() {
+    return std::get<KeyedTable<Table>>(*tables_);
+  }
+
+  static absl::Status Corrupt(const engine::Record& record, std::string_view what) {
+    return absl::DataLossError(absl::StrFormat("%s \"%s\": %s", Spec::kNoun, record.key, what));
+  }
+
+  // `Rules` is the stream for a tombstone, and the table for a state.
+  template <class Rules>
+  static absl::Status Check(const engine::Record& record, const auto& body) {
+    if (!GUARD("keyed.key", Rules::KeyOf(body) == record.key)) {
+      return Corrupt(record,
+                     absl::StrFormat("the record is of another %s than its key", Spec::kNoun));
+    }
+    const bool is_marked = (record.flags & engine::kTombstone) != 0;
+    if (!GUARD("keyed.tombstone", (is_marked == std::is_same_v<Rules, Spec>))) {
+      return Corrupt(record,
+                     is_marked ? "a state is marked as a tombstone" : "a tombstone is not marked");
+    }
+    const char* fault = Rules::FaultOf(body);
+    return fault == nullptr ? absl::OkStatus() : Corrupt(record, fault);
+  }
+
+  static bool IsState(const schemas::RecordView& view) {
+    return ((view.tag() == schemas::kTagOf<typename Tables::State>) || ...);
+  }
+
+  absl::Status PutState(const engine::Record& record, const schemas::RecordView& view) {
+    absl::Status status;
+    (status.Update(PutInto<Tables>(record, view)), ...);
+    return status;
+  }
+
+  template <class Table>
+  absl::Status PutInto(const engine::Record& record, const schemas::RecordView& view) {
+    if (const auto* state = view.As<typename Table::State>()) {
+      RETURN_IF_ERROR(Check<Table>(record, *state));
+      table<Table>().Set(record.key, Table::Make(record, *state, *shared_), *shared_);
+    }
+    return absl::OkStatus();
+  }
+
+  template <class Table>
+  static void RestoreKey(const schemas::RecordView& view, engine::Record& record) {
+    if (const auto* state = view.As<typename Table::State>()) {
+      record.key = Table::KeyOf(*state);
+    }
+  }
+
+  std::optional<std::tuple<KeyedTable<Tables>...>> tables_{std::in_place};
+  std::shared_ptr<typename Spec::Shared> shared_ = std::make_shared<typename Spec::Shared>();
+};
+
+}  // namespace projections

@@ -1,0 +1,47 @@
+// The stream `resources`: one entry for each resource, under its id.
+
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "engine/base/guard.h"
+#include "projections/resources/indexes.h"
+#include "projections/resources/marks.h"
+#include "projections/resources/target_index.h"
+#include "projections/search/spec_paths.h"
+
+namespace projections {
+
+struct ResourceTable : TableSpec<schemas::Resource, ResourceEntry> {
+  using Orders = std::tuple<ById, ByAge, ByKind, ByOwner, ByName, ByTarget, ByMark>;
+  static std::string_view KeyOf(const State& resource) { return schemas::Text(resource.id()); }
+  static const char* FaultOf(const State& resource) {
+    return GUARD("resources.generation", resource.generation() > 0)
+               ? nullptr
+               : "its generation is not positive";
+  }
+  static std::shared_ptr<const Entry> Make(const engine::Record& record, const State& resource,
+                                           auto& shared) {
+    const std::string& kind = *shared.kinds.emplace(schemas::Text(resource.kind())).first;
+    return Entry::Make(record, resource, kind, shared.spec_paths);
+  }
+  static bool IsCounted(const Entry& entry) { return !entry.has_tenancy(); }
+};
+
+struct ResourceStream : KeyedStreamSpec<schemas::ResourceTombstone, ResourceTable> {
+  static constexpr std::string_view kNoun = "resource";
+  struct Shared {
+    std::set<std::string> kinds;
+    search::SpecPaths spec_paths;
+  };
+  static std::string_view KeyOf(const Tombstone& tombstone) {
+    return schemas::Text(tombstone.id());
+  }
+  static const char* FaultOf(const Tombstone& tombstone) {
+    return tombstone.cause() == schemas::RemovalCause::kInvalid ? "the tombstone has no cause"
+                                                                : nullptr;
+  }
+};
+
+}  // namespace projections
