@@ -5,10 +5,21 @@ third_party_lib = static_library('third_party',
 third_party_dep = declare_dependency(link_with: third_party_lib,
   dependencies: [boost_dep, threads_dep])
 
+version_template = configure_file(input: 'version.cc.in', output: 'version.cc.with_version',
+  configuration: {'VERSION': meson.project_version(), 'COMMIT': '@COMMIT@', 'TIME': '@TIME@'})
+version_commit = vcs_tag(input: version_template, output: 'version.cc.with_commit',
+  command: ['git', 'rev-parse', '--short=12', 'HEAD'], replace_string: '@COMMIT@',
+  fallback: 'unknown')
+version_source = vcs_tag(input: version_commit, output: 'version.cc',
+  command: ['git', 'log', '-1', '--format=%cI'], replace_string: '@TIME@', fallback: 'unknown')
+version_lib = static_library('version', version_source, include_directories: root_inc)
+
 subdir('http')
 subdir('http_client')
 subdir('tracing')
 subdir('identity')
+subdir('capability')
+subdir('maintenance')
 subdir('dispatch')
 subdir('control')
 subdir('spec_schema')

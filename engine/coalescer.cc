@@ -85,6 +85,11 @@ absl::StatusOr<ViewPtr> Coalescer::JoinAndWait() {
   return *landing->view;
 }
 
+Duration Coalescer::Age() const {
+  MutexLock lock(state_->mutex);
+  return SystemClock().SinceBoot() - state_->succeeded_at;
+}
+
 Coalescer::Counters Coalescer::counters() const {
   MutexLock lock(state_->mutex);
   return state_->counters;
@@ -192,6 +197,9 @@ Coalescer::Waitings Coalescer::Landed(State& state, std::uint64_t flight, bool o
   Waitings landed(std::make_move_iterator(waiting.begin()), std::make_move_iterator(later));
   waiting.erase(waiting.begin(), later);
   state.is_flying = false;
+  if (ok) {
+    state.succeeded_at = SystemClock().SinceBoot();
+  }
   ++state.counters.flights;
   state.counters.failed += ok ? 0 : 1;
   state.counters.readers += landed.size();

@@ -84,6 +84,8 @@ class Coalescer {
     std::uint64_t rows = 0;     // Fetched.
   };
   Counters counters() const;
+  // The time since a catch-up last succeeded, or since construction.
+  Duration Age() const;
 
  private:
   struct Waiting {
@@ -119,6 +121,7 @@ class Coalescer {
     Deadline pending_until ABSL_GUARDED_BY(mutex) = Deadline::Infinite();
     std::optional<Handed> handed ABSL_GUARDED_BY(mutex);
     bool is_stopping ABSL_GUARDED_BY(mutex) = false;
+    Duration succeeded_at ABSL_GUARDED_BY(mutex) = SystemClock().SinceBoot();
     Counters counters ABSL_GUARDED_BY(mutex);
   };
 

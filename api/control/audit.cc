@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "api/control/audit_page.h"
-#include "api/control/routes.h"
+#include "api/control/handlers.h"
 #include "api/json.h"
 #include "engine/audit_chain.h"
 #include "engine/base/status_message.h"
@@ -40,38 +40,20 @@ Response ShowPage(const AuditPage& page) {
   return response;
 }
 
-void ListAudit(Dispatcher& dispatcher, Call parked, Responder waiting) {
-  auto query = ParseAuditQuery(*parked.request);
-  if (!query.ok()) {
-    waiting.Answer(ControlError(400, engine::MessageOf(query.status())));
-    return;
-  }
-  dispatcher.Park(
-      Access::kAdmin, dispatcher.store().audit(), std::move(parked), std::move(waiting),
-      [&dispatcher, query = *std::move(query)](Call caught_up, const Seen& seen, Responder then) {
-        dispatcher.RunBlocking(
-            std::move(caught_up), std::move(then),
-            [&dispatcher, seen, query](const Call& call, Responder responder) {
-              const auto page =
-                  ReadAuditPage(query, *seen.view.ptr()->Find(schemas::kAuditStream),
-                                dispatcher.store().journal(), call.request->deadline());
-              Response response =
-                  page.ok() ? ShowPage(*page) : StoreFailure(*call.request, page.status());
-              dispatcher.AddSeen(call, seen, response);
-              responder.Answer(std::move(response));
-            });
-      });
-}
-
 }  // namespace
 
-void AddAuditRoute(Dispatcher& dispatcher) {
-  dispatcher.Handle(
-      Access::kAdmin, Method::kGet, "/api/v1/audit",
-      [&dispatcher](Call call, Responder responder) {
-        ListAudit(dispatcher, std::move(call), std::move(responder));
-      },
-      {.single = {"limit", "since", "until", "actor", "action", "target", "freshness"}});
+std::optional<Response> CheckAuditQuery(const Call& call) {
+  const absl::Status status = ParseAuditQuery(*call.request).status();
+  return status.ok() ? std::nullopt : std::optional(ControlError(400, engine::MessageOf(status)));
+}
+
+ReadAnswer ListAudit(Store& store, const Call& call, const LatestView& view) {
+  return [&store, view, request = call.request](const auto& /*gone*/) {
+    const auto page =
+        ReadAuditPage(*ParseAuditQuery(*request), *view.ptr()->Find(schemas::kAuditStream),
+                      store.journal(), request->deadline());
+    return page.ok() ? ShowPage(*page) : StoreFailure(*request, page.status());
+  };
 }
 
 }  // namespace api

@@ -5,8 +5,9 @@
 
 #include <absl/status/status.h>
 
-#include "api/control/routes.h"
+#include "api/control/handlers.h"
 #include "api/json.h"
+#include "engine/base/status_macros.h"
 #include "engine/base/utf8.h"
 #include "projections/kill_list.h"
 
@@ -16,15 +17,6 @@ namespace {
 constexpr std::size_t kMaxBodyBytes = 2048;
 constexpr std::size_t kMaxReasonCharacters = 500;
 constexpr std::size_t kMaxNameBytes = 63;
-
-// What of the two kinds of things is killed: they share one list, toggles under a prefix that no
-// experiment's name can have.
-struct Target {
-  std::string_view noun;    // The member of the answer.
-  std::string_view prefix;  // In the list.
-};
-constexpr Target kExperiment{"experiment", ""};
-constexpr Target kToggle{"toggle", "toggle:"};
 
 bool IsLowerOrDigit(char c) {
   return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
@@ -79,50 +71,28 @@ std::variant<Response, std::string> ReadReason(const Request& request, bool requ
   return reason;
 }
 
-class KillMutation final : public Mutation {
- public:
-  KillMutation(Call call, const Target& target, projections::KillRequest request)
-      : call_(std::move(call)), target_(target), request_(std::move(request)) {}
-
-  engine::Proposal Decide(const engine::DecideContext& context) override {
-    const auto list = engine::ImageIn<projections::KillList>(context.view);
-    stopped_ = list.status();
-    if (!list.ok()) {
-      return {};
-    }
-    engine::Proposal proposal = projections::ProposeKill(request_, **list, context.footprint);
-    if (proposal.audit) {
-      // The list knows toggles by their prefix, the audit by a verb of their own.
-      proposal.audit->action = std::string(target_.noun) + (request_.killed ? ".kill" : ".unkill");
-      proposal.audit->target = request_.name.substr(target_.prefix.size());
-      proposal.audit->ip = call_.caller.address;
-      proposal.audit->request_id = call_.request->id();
-    }
-    return proposal;
+absl::StatusOr<Decision> DecideKill(KillTarget target, const projections::KillRequest& request,
+                                    const Call& /*call*/, const engine::DecideContext& context) {
+  ASSIGN_OR_RETURN(const auto* list, engine::ImageIn<projections::KillList>(context.view));
+  Decision decision{{}, projections::ProposeKill(request, *list, context.footprint)};
+  const std::string name = request.name.substr(target.prefix.size());
+  if (auto& audit = decision.proposal.audit) {
+    // The list knows toggles by their prefix, the audit by a verb of their own.
+    audit->action = std::string(target.noun) + (request.killed ? ".kill" : ".unkill");
+    audit->target = name;
   }
+  JsonWriter json(decision.response.body);
+  json.BeginObject();
+  json.Key(target.noun).String(name);
+  json.Key("killed").Bool(request.killed);
+  json.Key("changed").Bool(!decision.proposal.records.empty());
+  json.EndObject();
+  return decision;
+}
 
-  Response Render(const engine::CommandOutcome& outcome) override {
-    if (!stopped_.ok()) {
-      return StoreFailure(*call_.request, stopped_, Outcome::kNone);
-    }
-    Response response;
-    JsonWriter json(response.body);
-    json.BeginObject();
-    json.Key(target_.noun).String(std::string_view(request_.name).substr(target_.prefix.size()));
-    json.Key("killed").Bool(request_.killed);
-    json.Key("changed").Bool(outcome.kind == engine::CommandOutcome::Kind::kCommitted);
-    json.EndObject();
-    return response;
-  }
+}  // namespace
 
- private:
-  const Call call_;
-  const Target& target_;
-  const projections::KillRequest request_;
-  absl::Status stopped_;
-};
-
-Prepared PrepareKill(const Call& call, const Target& target, bool killed) {
+Prepared PrepareKill(KillTarget target, bool killed, const Call& call) {
   const std::string_view name = call.request->PathParameter("name");
   if (!IsName(name)) {
     return ControlError(400, "the name must match ^[a-z0-9][a-z0-9._-]{0,62}$");
@@ -131,8 +101,8 @@ Prepared PrepareKill(const Call& call, const Target& target, bool killed) {
   if (auto* refusal = std::get_if<Response>(&reason)) {
     return std::move(*refusal);
   }
-  return std::make_unique<KillMutation>(
-      call, target,
+  return std::bind_front(
+      DecideKill, target,
       projections::KillRequest{.name = std::string(target.prefix) + std::string(name),
                                .killed = killed,
                                .by = call.caller.actor,
@@ -164,21 +134,6 @@ Response ShowKillList(const Call& call, const ProvenView& view) {
   json.EndArray();
   json.EndObject();
   return response;
-}
-
-}  // namespace
-
-void AddKillRoutes(Dispatcher& dispatcher) {
-  const auto add = [&dispatcher](std::string_view pattern, const Target& target, bool killed) {
-    dispatcher.Mutate(Access::kAdmin, Method::kPost, pattern, [&target, killed](const Call& call) {
-      return PrepareKill(call, target, killed);
-    });
-  };
-  add("/api/v1/experiments/{name}/kill", kExperiment, true);
-  add("/api/v1/experiments/{name}/unkill", kExperiment, false);
-  add("/api/v1/toggles/{name}/kill", kToggle, true);
-  add("/api/v1/toggles/{name}/unkill", kToggle, false);
-  dispatcher.ReadProven(Access::kAdmin, "/api/v1/killswitch", ShowKillList);
 }
 
 }  // namespace api

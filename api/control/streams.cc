@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/control/routes.h"
+#include "api/control/handlers.h"
 #include "api/json.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
@@ -66,43 +66,15 @@ Response ShowStreams(const engine::Catalogue& catalogue, const StoreHeads& heads
   return response;
 }
 
-// Both lanes have been caught up: asks the store, on a worker.
-void AnswerStreams(Dispatcher& dispatcher, Call parked, Responder waiting, const Seen& main,
-                   const Seen& audit) {
-  dispatcher.RunBlocking(
-      std::move(parked), std::move(waiting),
-      [&dispatcher, main, audit](const Call& call, Responder responder) {
-        engine::Journal& journal = dispatcher.store().journal();
-        const auto heads = AskStore(dispatcher.store().engine(), main.view.ptr()->cursors(),
-                                    call.request->deadline());
-        Response response = heads.ok() ? ShowStreams(journal.catalogue(), *heads, *main.view.ptr(),
-                                                     *audit.view.ptr())
-                                       : StoreFailure(*call.request, heads.status());
-        dispatcher.AddSeen(call, main, response);
-        responder.Answer(std::move(response));
-      });
-}
-
 }  // namespace
 
-void AddStreamsRoute(Dispatcher& dispatcher) {
-  dispatcher.Handle(
-      Access::kAdmin, Method::kGet, "/api/v1/streams",
-      [&dispatcher](Call call, Responder responder) {
-        // The audit first: what the main lane shows then, the audit cannot be behind of by more
-        // than what is being committed now.
-        dispatcher.Park(
-            Access::kAdmin, dispatcher.store().audit(), std::move(call), std::move(responder),
-            [&dispatcher](Call after_audit, const Seen& audit, Responder then) {
-              dispatcher.Park(
-                  Access::kAdmin, dispatcher.store().main(), std::move(after_audit),
-                  std::move(then),
-                  [&dispatcher, audit](Call after_main, const Seen& main, Responder last) {
-                    AnswerStreams(dispatcher, std::move(after_main), std::move(last), main, audit);
-                  });
-            });
-      },
-      {.single = {"freshness"}});
+ReadAnswer ListStreams(Store& store, const Call& call, const LatestView& view) {
+  return [&store, main = view.ptr(), audit = store.audit().Last(),
+          request = call.request](const auto& /*gone*/) {
+    const auto heads = AskStore(store.engine(), main->cursors(), request->deadline());
+    return heads.ok() ? ShowStreams(store.journal().catalogue(), *heads, *main, *audit)
+                      : StoreFailure(*request, heads.status());
+  };
 }
 
 }  // namespace api

@@ -136,8 +136,15 @@ Admission::Verdict Admission::Authenticate(const Request& request, bool may_need
 
 Admission::Verdict Admission::Judge(Access access, const Request& request,
                                     bool may_need_keys) const {
-  Verdict verdict =
-      access == Access::kAdmin ? JudgeOperator(request) : JudgeResources(request, may_need_keys);
+  Verdict verdict = Caller();
+  if (access == Access::kResources) {
+    verdict = JudgeResources(request, may_need_keys);
+  } else if (access >= Access::kSession && access <= Access::kAdmin) {
+    verdict = JudgeOperator(request);
+  } else if (!GUARD("access.closed", access == Access::kPublic)) {
+    verdict = RefuseCredentials(request, ProblemCode::kUnauthenticated,
+                                "this route needs a credential that the server does not issue");
+  }
   if (auto* caller = std::get_if<Caller>(&verdict)) {
     caller->address = authenticator_.options().trusted_proxies.ClientOf(request);
   }

@@ -9,6 +9,7 @@
 #include <utility>
 #include <variant>
 
+#include "api/dispatch/access.h"
 #include "api/dispatch/caller.h"
 #include "api/http/request.h"
 #include "api/http/response.h"
@@ -16,12 +17,6 @@
 #include "engine/base/mutex.h"
 
 namespace api {
-
-// Who may call a route, and what becomes of its reads when the store is away.
-enum class Access {
-  kResources,  // Whoever is authenticated. Store away: 503.
-  kAdmin,      // Operators. Store away: the last view, marked with X-Halo-Stale.
-};
 
 // Thread-safe; never blocks.
 class Admission {

@@ -33,6 +33,12 @@ struct Caller {
   std::string address = {};
 };
 
+// A request and who sent it.
+struct Call {
+  RequestPtr request;
+  Caller caller;
+};
+
 // The bearer tokens of operators. Immutable, so thread-safe; never blocks.
 class AdminTokens {
  public:

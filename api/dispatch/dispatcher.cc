@@ -1,356 +1,318 @@
 #include "api/dispatch/dispatcher.h"
 
-#include <cstddef>
+#include <exception>
 #include <optional>
-#include <string>
 #include <utility>
 
-#include "api/dispatch/admission.h"
 #include "api/dispatch/idempotency.h"
 #include "api/http/trace.h"
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_message.h"
+#include "projections/audit.h"
 
 namespace api {
 namespace {
 
+constexpr std::string_view kAtLeast = "X-Halo-At-Least";
+constexpr std::string_view kAsOf = "as_of";
 // Larger bodies are read by a worker: megabytes of JSON take the better part of a second, and for
 // that long the I/O thread would answer nobody, probes included.
 constexpr std::size_t kPreparedInPlace = std::size_t{128} << 10;
 
-// What a client is told; the store's own words go to the log only.
-std::string_view Sentence(const absl::Status& why, std::optional<Outcome> outcome) {
-  if (outcome == Outcome::kUnknown) {
-    return "the store did not say whether the change was made";
-  }
-  if (const std::string_view sentence = engine::Sentence(engine::ReasonOf(why));
-      !sentence.empty()) {
-    return sentence;
-  }
-  switch (why.code()) {
-    case absl::StatusCode::kResourceExhausted:
-      return "too many requests wait for the store";
-    case absl::StatusCode::kDataLoss:
-      return "the stored history of this is damaged; /readyz says where";
-    case absl::StatusCode::kInvalidArgument:
-      return "the change would be over what a record (1 MiB) or a transaction (4 MiB) can hold";
-    case absl::StatusCode::kDeadlineExceeded:
-      return "the store did not answer in time";
-    case absl::StatusCode::kUnavailable:
-    case absl::StatusCode::kAborted:
-    case absl::StatusCode::kUnknown:
-      return "the store cannot be reached";
-    default:
-      return "an internal error";
-  }
+Response RefuseHistory(const Request& request) {
+  return RefuseRequest(request, ProblemCode::kGone,
+                       "the cursor is of a history that this store does not have (any more)");
 }
 
-ProblemCode CodeOf(const absl::Status& why) {
-  // Known to be the store's trouble, and not ours, whatever its code says to the engine.
-  if (engine::ReasonOf(why) != engine::Reason::kNone) {
-    return ProblemCode::kUnavailable;
+Response RefusePast(const Request& request, const absl::Status& why) {
+  if (absl::IsOutOfRange(why)) {
+    return RefuseRequest(request, ProblemCode::kGone, "what was true then was compacted");
   }
-  switch (why.code()) {
-    case absl::StatusCode::kInvalidArgument:
-      return ProblemCode::kPayloadTooLarge;
-    case absl::StatusCode::kUnavailable:
-    case absl::StatusCode::kDeadlineExceeded:
-    case absl::StatusCode::kResourceExhausted:
-    case absl::StatusCode::kAborted:
-    case absl::StatusCode::kDataLoss:
-    case absl::StatusCode::kUnknown:
-      return ProblemCode::kUnavailable;
-    default:
-      return ProblemCode::kInternal;
+  if (absl::IsInvalidArgument(why)) {
+    return RefuseRequest(request, ProblemCode::kValidation, "as_of has not come yet", kAsOf, "max");
   }
+  return StoreFailure(request, why);
 }
 
-// The refusal of a request because of its idempotency key.
-Response RefuseKey(const Request& request, ProblemCode code, std::string_view detail) {
-  const bool is_malformed = code == ProblemCode::kValidation;
-  return RefuseRequest(request, code, detail, is_malformed ? "Idempotency-Key" : "", "format");
+// The part of a cursor that a view can be compared with.
+engine::Cursors FollowedOf(const engine::Cursors& streams, const engine::View& view) {
+  engine::Cursors followed;
+  for (const engine::StreamCursor& stream : streams) {
+    if (stream.position != engine::Position::kBeforeFirst && view.Find(stream.stream) != nullptr) {
+      followed.push_back(stream);
+    }
+  }
+  return followed;
 }
 
-// The command that carries a mutation and its caller through the committer.
-class ParkedMutation final : public engine::Command {
- public:
-  ParkedMutation(Store& store, Call call, std::optional<engine::RetryKey> key,
-                 std::unique_ptr<Mutation> mutation, Responder responder)
-      : store_(store),
-        call_(std::move(call)),
-        key_(std::move(key)),
-        content_hash_(key_ ? ContentHashOf(*call_.request) : std::string()),
-        mutation_(std::move(mutation)),
-        responder_(std::move(responder)) {}
-
-  engine::Deadline deadline() const override { return call_.request->deadline(); }
-  const engine::RetryKey* retry_key() const override { return key_ ? &*key_ : nullptr; }
-
-  bool Repeats(const engine::KeptAnswer& kept) const override {
-    absl::StatusOr<Response> answer = DecodeAnswer(kept.answer);
-    const auto hash = answer.ok() ? TakeContentHash(*answer) : std::nullopt;
-    return hash ? *hash == content_hash_ : Command::Repeats(kept);
-  }
-
-  engine::Proposal Decide(const engine::DecideContext& context) override {
-    seen_ = context.view.tx;
-    rendered_.reset();
-    return mutation_->Decide(context);
-  }
-
-  std::string AnswerToKeep(const engine::CommandOutcome& outcome) override {
-    rendered_ = mutation_->Render(outcome);
-    return EncodeAnswer(WithContentHash(*rendered_, content_hash_));
-  }
-
-  void Finish(const engine::CommandOutcome& outcome) override {
-    responder_.Answer(Answer(outcome));
-  }
-
- private:
-  Response Answer(const engine::CommandOutcome& outcome) {
-    switch (outcome.kind) {
-      case engine::CommandOutcome::Kind::kCommitted:
-      case engine::CommandOutcome::Kind::kNothing:
-        return Rendered(outcome);
-      case engine::CommandOutcome::Kind::kFailed:
-        return StoreFailure(*call_.request, outcome.why, Outcome::kNone);
-      case engine::CommandOutcome::Kind::kUnknown:
-        return StoreFailure(*call_.request, outcome.why, Outcome::kUnknown);
-      case engine::CommandOutcome::Kind::kRepeated:
-        return Repeated(outcome);
-      case engine::CommandOutcome::Kind::kKeyReused:
-        return RefuseKey(*call_.request, ProblemCode::kKeyReused,
-                         "this Idempotency-Key was used for another request");
-    }
-    return StoreFailure(*call_.request, absl::InternalError("no such outcome"), Outcome::kUnknown);
-  }
-
-  Response Rendered(const engine::CommandOutcome& outcome) {
-    const bool committed = outcome.kind == engine::CommandOutcome::Kind::kCommitted;
-    if (committed) {
-      mutation_->Committed(outcome);
-    }
-    Response response = rendered_ ? *std::move(rendered_) : mutation_->Render(outcome);
-    AddTx(call_.caller, committed ? outcome.tx : seen_, response);
-    AddCursor(store_, *store_.main().Last(), response);
-    return response;
-  }
-
-  Response Repeated(const engine::CommandOutcome& outcome) {
-    absl::StatusOr<Response> kept = DecodeAnswer(outcome.answer);
-    if (!kept.ok()) {
-      return StoreFailure(*call_.request, kept.status(), Outcome::kUnknown);
-    }
-    TakeContentHash(*kept);
-    kept->With("Idempotent-Replayed", "true");
-    AddTx(call_.caller, outcome.tx, *kept);
-    AddCursor(store_, *store_.main().Last(), *kept);
-    return *std::move(kept);
-  }
-
-  Store& store_;
-  const Call call_;
-  const std::optional<engine::RetryKey> key_;
-  const std::string content_hash_;
-  const std::unique_ptr<Mutation> mutation_;
-  Responder responder_;
-  std::optional<Response> rendered_;  // Before the commit, for the key.
-  engine::Tx seen_ = engine::Tx::kBeforeFirst;
-};
+bool TakesAsOf(const Read& read) {
+  return read.lanes == Read::Lanes::kMain && !read.is_stream;
+}
 
 }  // namespace
 
-Response StoreFailure(const Request& request, const absl::Status& why,
-                      std::optional<Outcome> outcome) {
-  const std::string_view sentence = Sentence(why, outcome);
-  const ProblemCode code = outcome == Outcome::kUnknown ? ProblemCode::kUnavailable : CodeOf(why);
-  const int status = ProblemStatus(code);
-  engine::Log(status == 500 ? engine::Severity::kError : engine::Severity::kWarning,
-              "store failed a request",
-              {{"request_id", request.id()},
-               {"trace_id", TraceIdOf(request)},
-               {"path", request.path()},
-               {"error", engine::MessageOf(why)}});
-  if (status < 500) {
-    outcome.reset();
-  }
-  Response response;
-  if (AnswersProblems(request)) {
-    Problem problem;
-    problem.code = code;
-    problem.detail = sentence;
-    problem.outcome = outcome;
-    response = ProblemResponse(request, problem);
-  } else {
-    response = ControlError(status, sentence, outcome);
-  }
-  if (status == 503) {
-    response.With("Retry-After", "1");
-  }
-  return response;
-}
+// One request on its way. One thread at a time has it.
+struct Dispatcher::Job {
+  std::shared_ptr<const Route> route;
+  Call call;
+  Responder responder;
+  bool has_fetched_keys = false;
 
-void AddTx(const Caller& caller, engine::Tx tx, Response& response) {
-  if (caller.is_admin) {
-    response.With("X-Halo-Tx", std::to_string(engine::Raw(tx)));
-  }
-}
+  // What a read asks for.
+  Lane* lane = nullptr;
+  bool wants_cached = false;
+  std::optional<HistoryCursor> at_least = {};
+  std::optional<PastPoint> as_of = {};
+  // What it has so far.
+  bool has_asked_store = false;
+  engine::ViewPtr view = {};
+  std::optional<std::chrono::seconds> stale_for = {};
+  ReadAnswer answer = LongRead();
 
-void AddCursor(Store& store, const engine::View& view, Response& response) {
-  response.With("X-Halo-Cursor", store.cursors().ShowView(view));
-}
+  const Request& request() const { return *call.request; }
+  // Null for any other action, a proven read included.
+  const Read* read() const { return std::get_if<Read>(&route->action); }
+  void Refuse(Response response) { responder.Answer(std::move(response)); }
 
-void AddStale(const Seen& seen, Response& response) {
-  if (seen.stale_seconds) {
-    response.With("X-Halo-Stale", std::to_string(*seen.stale_seconds));
-  }
-}
-
-void Dispatcher::Admit(Access access, RequestPtr request, Responder responder,
-                       std::shared_ptr<const CallHandler> handler, bool may_need_keys) const {
-  Admission::Verdict verdict = admission_.Judge(access, *request, may_need_keys);
-  if (auto* refusal = std::get_if<Response>(&verdict)) {
-    responder.Answer(std::move(*refusal));
-    return;
-  }
-  if (auto* caller = std::get_if<Caller>(&verdict)) {
-    (*handler)({std::move(request), std::move(*caller)}, std::move(responder));
-    return;
-  }
-  struct Parked {
-    RequestPtr request;
-    Responder responder;
-    std::shared_ptr<const CallHandler> handler;
-  };
-  auto parked = std::make_shared<Parked>(
-      Parked{std::move(request), std::move(responder), std::move(handler)});
-  const auto go_on = [this, access, parked] {
-    Admit(access, parked->request, std::move(parked->responder), parked->handler, false);
-  };
-  KeySource& source = *std::get<NeedsKeys>(verdict).source;
-  if (!source.Refresh([this, go_on] { post_(go_on); })) {
-    go_on();
-  }
-}
-
-void Dispatcher::Handle(Access access, Method method, std::string_view pattern, CallHandler handler,
-                        KnownParameters known) {
-  auto checked = std::make_shared<const CallHandler>(
-      [handler = std::move(handler), known = std::move(known)](Call call, Responder responder) {
-        Responder reporting = ReportIgnored(*call.request, known, std::move(responder));
-        if (std::optional<Response> refusal = RefuseAmbiguous(*call.request, known)) {
-          reporting.Answer(*std::move(refusal));
-          return;
-        }
-        handler(std::move(call), std::move(reporting));
-      });
-  router_.Handle(method, pattern, [this, access, checked](RequestPtr request, Responder responder) {
-    Admit(access, std::move(request), std::move(responder), checked, true);
-  });
-}
-
-void Dispatcher::Read(Access access, std::string_view pattern, ReadHandler handler,
-                      KnownParameters known) {
-  auto shared = std::make_shared<const ReadHandler>(std::move(handler));
-  const auto read = [this, access, shared](Call call, Responder responder) {
-    if (QueryValue(*call.request, "as_of")) {
-      LookBack(access, shared, std::move(call), std::move(responder));
-      return;
+  // Fills in what a read asks for, or returns the refusal.
+  std::optional<Response> ParseRead(Store& store) {
+    lane =
+        read() == nullptr || read()->lanes == Read::Lanes::kMain ? &store.main() : &store.audit();
+    if (read() != nullptr) {
+      if (auto refusal = read()->check ? read()->check(call) : std::nullopt) {
+        return refusal;
+      }
+      if (TakesAsOf(*read()) && QueryValue(request(), kAsOf)) {
+        return ParseAsOf(store);
+      }
+      const std::string_view freshness = QueryValue(request(), "freshness").value_or("latest");
+      wants_cached = freshness == "cached";
+      if (!wants_cached && freshness != "latest") {
+        return RefuseRequest(request(), ProblemCode::kValidation,
+                             "freshness must be latest or cached", "freshness", "enum");
+      }
     }
-    Park(access, store_.main(), std::move(call), std::move(responder),
-         [this, shared](Call parked, Seen seen, Responder waiting) {
-           ReadAnswer answer = (*shared)(parked, seen.view);
-           FinishRead(std::move(answer), std::move(parked), std::move(seen), std::move(waiting));
-         });
-  };
-  known.single.insert(known.single.end(), {"freshness", "as_of"});
-  Handle(access, Method::kGet, pattern, read, std::move(known));
+    if (const auto header = request().Header(kAtLeast)) {
+      at_least = store.cursors().Read(*header);
+      if (!at_least) {
+        return RefuseRequest(request(), ProblemCode::kValidation,
+                             "X-Halo-At-Least is no cursor of this store", kAtLeast, "format");
+      }
+    }
+    return std::nullopt;
+  }
+
+  std::optional<Response> ParseAsOf(Store& store) {
+    if (route->access != Access::kResources || store.past() == nullptr) {
+      return RefuseRequest(request(), ProblemCode::kValidation,
+                           "only resources can be shown as of an earlier time", kAsOf);
+    }
+    if (!GUARD("past.admin", call.caller.is_admin)) {
+      return RefuseRequest(request(), ProblemCode::kPermissionDenied, "as_of is for operators");
+    }
+    as_of = ParsePastPoint(*QueryValue(request(), kAsOf));
+    if (!as_of) {
+      return RefuseRequest(request(), ProblemCode::kValidation,
+                           "as_of must be a transaction or a time (RFC 3339)", kAsOf, "format");
+    }
+    return std::nullopt;
+  }
+};
+
+void Dispatcher::Add(std::vector<Route> routes) {
+  for (Route& route : routes) {
+    if (const auto* read = std::get_if<Read>(&route.action)) {
+      route.parameters.single.emplace_back("freshness");
+      if (TakesAsOf(*read)) {
+        route.parameters.single.push_back(kAsOf);
+      }
+    }
+    const auto row = std::make_shared<const Route>(std::move(route));
+    router_.Handle(row->method, row->pattern, [this, row](RequestPtr request, Responder responder) {
+      Run(std::make_shared<Job>(Job{row, {std::move(request), {}}, std::move(responder)}));
+    });
+  }
 }
 
-void Dispatcher::FinishRead(ReadAnswer answer, Call call, Seen seen, Responder responder) {
-  if (auto* later = std::get_if<LongRead>(&answer)) {
-    RunBlocking(std::move(call), std::move(responder),
-                [this, later = std::move(*later), seen = std::move(seen)](Call long_call,
-                                                                          Responder waiting) {
-                  Response response = later([&waiting] { return waiting.Gone(); });
-                  FinishRead(std::move(response), std::move(long_call), seen, std::move(waiting));
-                });
+void Dispatcher::Run(const JobPtr& job) {
+  const Route& route = *job->route;
+  const Request& request = job->request();
+  Admission::Verdict verdict = admission_.Judge(route.access, request, !job->has_fetched_keys);
+  if (auto* refusal = std::get_if<Response>(&verdict)) {
+    return job->Refuse(std::move(*refusal));
+  }
+  if (const auto* keys = std::get_if<NeedsKeys>(&verdict)) {
+    job->has_fetched_keys = true;
+    if (!keys->source->Refresh([this, job] { post_([this, job] { Run(job); }); })) {
+      Run(job);
+    }
     return;
   }
-  auto& response = std::get<Response>(answer);
-  AddSeen(call, seen, response);
-  responder.Answer(std::move(response));
+  job->call.caller = std::get<Caller>(std::move(verdict));
+
+  if (const auto* immediate = std::get_if<Immediate>(&route.action)) {
+    return job->responder.Answer(immediate->show(job->call));
+  }
+  job->responder = ReportIgnored(request, route.parameters, std::move(job->responder));
+  if (auto refusal = RefuseAmbiguous(request, route.parameters)) {
+    return job->Refuse(*std::move(refusal));
+  }
+  if (std::holds_alternative<Mutate>(route.action)) {
+    return request.body().size() <= kPreparedInPlace ? Submit(job)
+                                                     : OnWorker(job, &Dispatcher::Submit);
+  }
+  if (auto refusal = job->ParseRead(store_)) {
+    return job->Refuse(*std::move(refusal));
+  }
+  return job->as_of ? OnWorker(job, &Dispatcher::ReadAsOf) : Park(job);
 }
 
-void Dispatcher::AddSeen(const Call& call, const Seen& seen, Response& response) {
-  AddTx(call.caller, seen.view.tx(), response);
-  AddCursor(store_, *seen.view.ptr(), response);
-  AddStale(seen, response);
-}
-
-void Dispatcher::Mutate(Access access, Method method, std::string_view pattern,
-                        PrepareHandler prepare) {
-  Handle(access, method, pattern,
-         [this, shared = std::make_shared<const PrepareHandler>(std::move(prepare))](
-             Call call, Responder responder) {
-           if (call.request->body().size() <= kPreparedInPlace) {
-             Submit(*shared, std::move(call), std::move(responder));
-             return;
-           }
-           RunBlocking(std::move(call), std::move(responder),
-                       [this, shared](Call large, Responder waiting) {
-                         Submit(*shared, std::move(large), std::move(waiting));
-                       });
-         });
-}
-
-void Dispatcher::Submit(const PrepareHandler& prepare, Call call, Responder responder) {
-  absl::StatusOr<std::optional<engine::RetryKey>> key = RetryKeyOf(*call.request, call.caller);
+void Dispatcher::Submit(const JobPtr& job) {
+  auto key = RetryKeyOf(job->request(), job->call.caller);
   if (!key.ok()) {
-    responder.Answer(
-        RefuseKey(*call.request, ProblemCode::kValidation, engine::MessageOf(key.status())));
-    return;
+    return job->Refuse(RefuseRequest(job->request(), ProblemCode::kValidation,
+                                     engine::MessageOf(key.status()), "Idempotency-Key", "format"));
   }
-  Prepared prepared = prepare(call);
+  Prepared prepared = std::get<Mutate>(job->route->action).prepare(job->call);
   if (auto* refusal = std::get_if<Response>(&prepared)) {
-    responder.Answer(std::move(*refusal));
-    return;
+    return job->Refuse(std::move(*refusal));
   }
-  store_.committer().Submit(std::make_unique<ParkedMutation>(
-      store_, std::move(call), *std::move(key),
-      std::get<std::unique_ptr<Mutation>>(std::move(prepared)), std::move(responder)));
+  store_.committer().Submit(MakeCommand(store_, std::move(job->call), *std::move(key),
+                                        std::get<Mutation>(std::move(prepared)),
+                                        std::move(job->responder)));
 }
 
-void Dispatcher::RunBlocking(Call call, Responder responder,
-                             std::function<void(Call, Responder)> work) {
-  const Work sort = IsMutation(*call.request) ? Work::kShort : Work::kLong;
-  RunWork(sort, std::move(call), std::move(responder), std::move(work));
+void Dispatcher::Park(const JobPtr& job) {
+  // A cached read that comes here a second time has found the view behind its cursor.
+  job->has_asked_store = !job->wants_cached || job->view != nullptr;
+  if (!job->has_asked_store) {
+    return OnCaughtUp(job, job->lane->Last());
+  }
+  auto resume = std::bind_front(&Dispatcher::OnCaughtUp, this, job);
+  engine::Coalescer& coalescer = job->lane->coalescer();
+  return job->read() != nullptr ? coalescer.Join(std::move(resume))
+                                : coalescer.JoinProven(std::move(resume));
 }
 
-void Dispatcher::RunWork(Work sort, Call call, Responder responder,
-                         std::function<void(Call, Responder)> work) {
-  struct Waiting {
-    Call call;
-    std::optional<Responder> responder;
-    std::function<void(Call, Responder)> work;
+void Dispatcher::OnCaughtUp(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view) {
+  job->stale_for.reset();
+  if (!view.ok()) {
+    const bool is_proven = job->read() == nullptr;
+    const bool overloaded = absl::IsResourceExhausted(view.status()) &&
+                            engine::ReasonOf(view.status()) == engine::Reason::kNone;
+    if (is_proven || overloaded || job->route->access == Access::kResources) {
+      unproven_.fetch_add(is_proven ? 1 : 0, std::memory_order_relaxed);
+      return job->Refuse(StoreFailure(job->request(), view.status()));
+    }
+    stale_.fetch_add(1, std::memory_order_relaxed);
+    job->stale_for = std::chrono::duration_cast<std::chrono::seconds>(job->lane->coalescer().Age());
+  }
+  job->view = view.ok() ? *view : job->lane->Last();
+  // A handler that throws gets its own request a 500; the others of the catch-up go on.
+  try {
+    job->at_least ? CheckCursor(job) : Answer(job);
+  } catch (const std::exception& error) {
+    engine::Log(engine::Severity::kError, "handler threw",
+                {{"route", job->route->pattern},
+                 {"request_id", job->request().id()},
+                 {"trace_id", TraceIdOf(job->request())},
+                 {"what", error.what()}});
+  }
+}
+
+void Dispatcher::Answer(const JobPtr& job) {
+  const Read* read = job->read();
+  if (read == nullptr) {
+    job->answer = std::get<ProvenRead>(job->route->action).show(job->call, ProvenView(job->view));
+  } else if (read->lanes == Read::Lanes::kAuditThenMain && job->lane != &store_.main()) {
+    job->lane = &store_.main();
+    job->view = nullptr;
+    return Park(job);
+  } else {
+    job->answer = read->show(job->call, LatestView(job->view));
+  }
+  // A read with `as_of` is on a worker already.
+  const bool needs_worker = std::holds_alternative<LongRead>(job->answer) && !job->as_of;
+  return needs_worker ? OnWorker(job, &Dispatcher::Respond) : Respond(job);
+}
+
+void Dispatcher::Respond(const JobPtr& job) {
+  const auto* rest = std::get_if<LongRead>(&job->answer);
+  Response response = rest == nullptr ? std::get<Response>(std::move(job->answer))
+                                      : (*rest)([&job] { return job->responder.Gone(); });
+  if (job->read() == nullptr || !job->read()->is_stream) {
+    AddPosition(store_, job->call.caller, job->view->tx, *job->view, response);
+  }
+  if (job->stale_for) {
+    response.With("X-Halo-Stale", std::to_string(job->stale_for->count()));
+  }
+  job->responder.Answer(std::move(response));
+}
+
+// A proven read trusts only the store about a cursor, and does not wait for one.
+void Dispatcher::CheckCursor(const JobPtr& job) {
+  const bool is_proven = job->read() == nullptr;
+  switch (Compare(*job->at_least, *job->view, job->has_asked_store && !job->stale_for)) {
+    case Knowledge::kHas:
+      return Answer(job);
+    case Knowledge::kOther:
+      return job->Refuse(RefuseHistory(job->request()));
+    case Knowledge::kPassed: {
+      const auto agrees = store_.recent().Agrees(FollowedOf(job->at_least->streams, *job->view));
+      if (is_proven || !agrees) {
+        return OnWorker(job, &Dispatcher::CheckCursorInStore);
+      }
+      return *agrees ? Answer(job) : job->Refuse(RefuseHistory(job->request()));
+    }
+    case Knowledge::kBehind:
+      if (!job->has_asked_store) {
+        return Park(job);
+      }
+      if (is_proven || job->stale_for || job->request().deadline().HasPassed()) {
+        return job->Refuse(StoreFailure(
+            job->request(), absl::UnavailableError("the store is behind the client's cursor")));
+      }
+      return store_.AfterNextLook([this, job] { Park(job); });
+  }
+}
+
+// The view is past the cursor. The rows at the cursor tell whether both have one history.
+void Dispatcher::CheckCursorInStore(const JobPtr& job) {
+  const Request& request = job->request();
+  const absl::Status checked = CheckHistory(
+      store_.journal(), FollowedOf(job->at_least->streams, *job->view), request.deadline());
+  if (checked.ok()) {
+    return Answer(job);
+  }
+  const bool is_gone = absl::IsOutOfRange(checked) || absl::IsFailedPrecondition(checked);
+  job->Refuse(is_gone ? RefuseHistory(request) : StoreFailure(request, checked));
+}
+
+void Dispatcher::ReadAsOf(const JobPtr& job) {
+  const engine::ViewPtr audit = store_.audit().Last();
+  const auto trail = engine::ImageIn<projections::AuditTrail>(*audit);
+  const auto view = store_.past()->ViewAt(*job->as_of, job->request().deadline(),
+                                          trail.ok() ? &(*trail)->index() : nullptr);
+  if (!view.ok()) {
+    return job->Refuse(RefusePast(job->request(), view.status()));
+  }
+  job->view = *view;
+  Answer(job);
+}
+
+// Plain reads can be long, so they have other workers than mutations and proven reads.
+void Dispatcher::OnWorker(const JobPtr& job, void (Dispatcher::*step)(const JobPtr&)) {
+  const auto task = [this, job, step] {
+    if (!job->responder.Gone()) {
+      (this->*step)(job);
+    }
   };
-  auto waiting =
-      std::make_shared<Waiting>(Waiting{std::move(call), std::move(responder), std::move(work)});
-  const Request& request = *waiting->call.request;
-  const bool queued = workers_.Run(
-      [waiting] {
-        Responder responder = *std::move(waiting->responder);
-        if (!responder.Gone()) {
-          waiting->work(std::move(waiting->call), std::move(responder));
-        }
-      },
-      sort);
-  if (!queued) {
-    waiting->responder->Answer(
-        StoreFailure(request, absl::ResourceExhaustedError("the workers' queue is full"),
-                     IsMutation(request) ? std::optional(Outcome::kNone) : std::nullopt));
+  if (!workers_.Run(task, job->read() != nullptr ? Work::kLong : Work::kShort)) {
+    job->Refuse(
+        StoreFailure(job->request(), absl::ResourceExhaustedError("the workers' queue is full"),
+                     IsMutation(job->request()) ? std::optional(Outcome::kNone) : std::nullopt));
   }
 }
 

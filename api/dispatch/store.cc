@@ -100,35 +100,21 @@ void PruneAnswers(engine::Journal& journal) {
 Lane::Lane(engine::Journal& journal, std::unique_ptr<engine::Follower> follower,
            engine::CoalescerOptions options)
     : follower_(std::move(follower)),
-      fresh_at_(engine::SystemClock().SinceBoot().count()),
       coalescer_(journal, *follower_, std::move(options)),
-      rebuilder_(journal, *follower_,
-                 {.refolded = [this] { Latest([](const absl::StatusOr<engine::ViewPtr>&) {}); }}) {}
-
-void Lane::Latest(engine::Coalescer::Reader reader) {
-  coalescer_.Join([this, reader = std::move(reader)](const absl::StatusOr<engine::ViewPtr>& view) {
-    if (view.ok()) {
-      fresh_at_.store(engine::SystemClock().SinceBoot().count(), std::memory_order_relaxed);
-    }
-    reader(view);
-  });
-}
+      rebuilder_(journal, *follower_, {.refolded = [this] {
+                   coalescer_.Join([](const absl::StatusOr<engine::ViewPtr>&) {});
+                 }}) {}
 
 void Lane::Wake() {
   if (wakes_->fetch_add(1) > 0) {
     return;
   }
-  Latest([this, wakes = wakes_](const absl::StatusOr<engine::ViewPtr>& view) {
+  coalescer_.Join([this, wakes = wakes_](const absl::StatusOr<engine::ViewPtr>& view) {
     // A later call may stand for a commit that this catch-up did not see.
     if (wakes->exchange(0) > 1 && view.ok()) {
       Wake();
     }
   });
-}
-
-engine::Duration Lane::Age() const {
-  return engine::SystemClock().SinceBoot() -
-         engine::Duration(fresh_at_.load(std::memory_order_relaxed));
 }
 
 absl::StatusOr<std::unique_ptr<Store>> Store::Open(engine::Engine& engine, Projections main,
@@ -184,9 +170,9 @@ void Store::LookAtStore() {
   engine::CheckHeads(engine_.journal(), followers, engine::Deadline::After(std::chrono::seconds(2)))
       .IgnoreError();
   const auto nobody = [](const absl::StatusOr<engine::ViewPtr>&) {};
-  audit_.Latest(nobody);
-  if (main_.Age() >= look_interval_) {
-    main_.Latest(nobody);
+  audit_.coalescer().Join(nobody);
+  if (main_.coalescer().Age() >= look_interval_) {
+    main_.coalescer().Join(nobody);
   }
   std::vector<std::function<void()>> tasks;
   {

@@ -42,25 +42,18 @@ class Lane {
   Lane(engine::Journal& journal, std::unique_ptr<engine::Follower> follower,
        engine::CoalescerOptions options);
 
-  // Calls `reader` once, after a flight that is sent after now; or with why there is none.
-  void Latest(engine::Coalescer::Reader reader);
-  // As Latest, from the server that just acknowledged a commit of ours: see Coalescer::JoinProven.
-  void Proven(engine::Coalescer::Reader reader) { coalescer_.JoinProven(std::move(reader)); }
   // Asks for a catch-up that no request waits for. However often it is called, it takes one place
   // in the queue of readers. A failed catch-up is not repeated.
   void Wake();
 
   // The last view; nobody is asked.
   engine::ViewPtr Last() const { return follower_->view(); }
-  // How long ago a flight last landed well (or the replay ended).
-  engine::Duration Age() const;
 
   engine::Follower& follower() { return *follower_; }
-  engine::Coalescer::Counters counters() const { return coalescer_.counters(); }
+  engine::Coalescer& coalescer() { return coalescer_; }
 
  private:
   std::unique_ptr<engine::Follower> follower_;
-  std::atomic<std::int64_t> fresh_at_;  // Nanoseconds since boot.
   // Calls of Wake that no catch-up has answered yet. A refused reader can outlive the lane.
   const std::shared_ptr<std::atomic<int>> wakes_ = std::make_shared<std::atomic<int>>(0);
   engine::Coalescer coalescer_;

@@ -1,6 +1,6 @@
 # The routes that follow and read streams: watches, records.
 feed_lib = static_library('feed',
-  files('backlog.cc', 'feed.cc', 'records.cc', 'routes.cc', 'watch.cc', 'watch_event.cc',
+  files('backlog.cc', 'capability.cc', 'feed.cc', 'records.cc', 'watch.cc', 'watch_event.cc',
         'watch_stream.cc'),
   include_directories: root_inc,
   dependencies: [pch_dep, dispatch_dep, projections_dep, resource_routes_dep])

@@ -12,7 +12,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/dispatch/parameters.h"
-#include "api/feed/routes.h"
+#include "api/feed/handlers.h"
 #include "api/http/problem.h"
 #include "api/json.h"
 #include "engine/base/guard.h"
@@ -23,7 +23,6 @@
 namespace api {
 namespace {
 
-constexpr char kPattern[] = "/api/v1/streams/{name}/records";
 constexpr std::uint64_t kDefaultLimit = 100;
 constexpr std::uint64_t kMaxLimit = 1000;
 // A page ends early where its records are large.
@@ -146,20 +145,13 @@ Response AnswerRecords(const Request& request, const Query& query, engine::Journ
 
 }  // namespace
 
-void AddRecordsRoute(Dispatcher& dispatcher) {
-  dispatcher.Read(Access::kAdmin, kPattern,
-                  [&dispatcher](const Call& call, const LatestView&) -> Dispatcher::ReadAnswer {
-                    engine::Journal& journal = dispatcher.store().journal();
-                    auto query = ParseQuery(*call.request, journal.catalogue());
-                    if (auto* refusal = std::get_if<Response>(&query)) {
-                      return std::move(*refusal);
-                    }
-                    return [&journal, request = call.request,
-                            query = std::get<Query>(std::move(query))](const auto& /*gone*/) {
-                      return AnswerRecords(*request, query, journal);
-                    };
-                  },
-                  {.single = {"from", "limit", "show_secrets"}});
+ReadAnswer ListRecords(engine::Journal& journal, const Call& call, const LatestView& /*view*/) {
+  auto query = ParseQuery(*call.request, journal.catalogue());
+  if (auto* refusal = std::get_if<Response>(&query)) {
+    return std::move(*refusal);
+  }
+  return [&journal, request = call.request, query = std::get<Query>(std::move(query))](
+             const auto& /*gone*/) { return AnswerRecords(*request, query, journal); };
 }
 
 }  // namespace api

@@ -12,7 +12,7 @@
 
 #include "api/dispatch/cursor.h"
 #include "api/dispatch/parameters.h"
-#include "api/feed/routes.h"
+#include "api/feed/handlers.h"
 #include "api/feed/watch_event.h"
 #include "api/feed/watch_stream.h"
 #include "api/http/problem.h"
@@ -21,8 +21,6 @@
 
 namespace api {
 namespace {
-
-constexpr char kWatchPattern[] = "/api/v1/watch";
 
 struct Wanted {
   std::vector<engine::StreamId> streams;  // Ascending, each once.
@@ -124,11 +122,10 @@ Audience AudienceOf(const Caller& caller, Lane& lane) {
   return audience;
 }
 
-void Begin(Feed& feed, const Call& call, const HistoryCursor& from, Responder responder) {
+Response Begin(Feed& feed, const Call& call, const HistoryCursor& from) {
   Feed::PlacePtr place = feed.TakeWatch();
   if (place == nullptr) {
-    responder.Answer(StoreFailure(*call.request, absl::ResourceExhaustedError("too many watches")));
-    return;
+    return StoreFailure(*call.request, absl::ResourceExhaustedError("too many watches"));
   }
   Response response;
   response.content_type = "text/event-stream";
@@ -136,59 +133,41 @@ void Begin(Feed& feed, const Call& call, const HistoryCursor& from, Responder re
   response.With("X-Accel-Buffering", "no");  // Proxies would wait for more.
   response.source = std::make_shared<WatchStream>(feed, std::move(place), from,
                                                   AudienceOf(call.caller, feed.store().main()));
-  responder.Answer(std::move(response));
+  return response;
 }
 
 // The journal says whether it still has what follows.
-void BeginWhereItWas(Dispatcher& dispatcher, Feed& feed, Call call, const HistoryCursor& from,
-                     Responder responder) {
-  dispatcher.RunBlocking(
-      std::move(call), std::move(responder), [&feed, from](const Call& checked, Responder waiting) {
-        const absl::Status status =
-            CheckHistory(feed.store().journal(), from.streams, checked.request->deadline());
-        if (absl::IsOutOfRange(status) || absl::IsFailedPrecondition(status)) {
-          feed.counters().gone.fetch_add(1);
-          waiting.Answer(
-              ControlError(410, "the history after the cursor is gone: read anew, and watch on"));
-        } else if (!status.ok()) {
-          waiting.Answer(StoreFailure(*checked.request, status));
-        } else {
-          Begin(feed, checked, from, std::move(waiting));
-        }
-      });
-}
-
-void Watch(Dispatcher& dispatcher, Feed& feed, Call parked, Responder waiting) {
-  auto parsed = ParseWatch(feed, parked);
-  if (auto* refusal = std::get_if<Response>(&parsed)) {
-    waiting.Answer(std::move(*refusal));
-    return;
+Response Resume(Feed& feed, const Call& call, const HistoryCursor& from) {
+  const absl::Status status =
+      CheckHistory(feed.store().journal(), from.streams, call.request->deadline());
+  if (absl::IsOutOfRange(status) || absl::IsFailedPrecondition(status)) {
+    feed.counters().gone.fetch_add(1);
+    return ControlError(410, "the history after the cursor is gone: read anew, and watch on");
   }
-  dispatcher.Park(
-      Access::kResources, dispatcher.store().main(), std::move(parked), std::move(waiting),
-      [&dispatcher, &feed, wanted = std::get<Wanted>(std::move(parsed))](
-          Call call, const Seen& seen, Responder responder) {
-        const engine::View& view = *seen.view.ptr();
-        if (const absl::Status health = HealthOf(view, wanted.streams); !health.ok()) {
-          responder.Answer(StoreFailure(*call.request, health));
-        } else if (!wanted.from) {
-          Begin(feed, call, *PartOf(CursorOf(view), wanted.streams), std::move(responder));
-        } else if (feed.store().recent().Agrees(wanted.from->streams).value_or(false)) {
-          Begin(feed, call, *wanted.from, std::move(responder));
-        } else {
-          BeginWhereItWas(dispatcher, feed, std::move(call), *wanted.from, std::move(responder));
-        }
-      });
+  return status.ok() ? Begin(feed, call, from) : StoreFailure(*call.request, status);
 }
 
 }  // namespace
 
-void AddWatchRoute(Dispatcher& dispatcher, Feed& feed) {
-  dispatcher.Handle(Access::kResources, Method::kGet, kWatchPattern,
-                    [&dispatcher, &feed](Call call, Responder responder) {
-                      Watch(dispatcher, feed, std::move(call), std::move(responder));
-                    },
-                    {.single = {"cursor", "freshness"}, .lists = {"streams"}});
+std::optional<Response> CheckWatch(Feed& feed, const Call& call) {
+  const auto parsed = ParseWatch(feed, call);
+  const auto* refusal = std::get_if<Response>(&parsed);
+  return refusal == nullptr ? std::nullopt : std::optional(*refusal);
+}
+
+ReadAnswer StartWatch(Feed& feed, const Call& call, const LatestView& view) {
+  const auto wanted = std::get<Wanted>(ParseWatch(feed, call));
+  if (const absl::Status health = HealthOf(*view.ptr(), wanted.streams); !health.ok()) {
+    return StoreFailure(*call.request, health);
+  }
+  if (!wanted.from) {
+    return Begin(feed, call, *PartOf(CursorOf(*view.ptr()), wanted.streams));
+  }
+  if (feed.store().recent().Agrees(wanted.from->streams).value_or(false)) {
+    return Begin(feed, call, *wanted.from);
+  }
+  return
+      [&feed, call, from = *wanted.from](const auto& /*gone*/) { return Resume(feed, call, from); };
 }
 
 }  // namespace api

@@ -149,21 +149,24 @@ absl::StatusOr<engine::postgres::Options> ReadOptions(const Settings& settings, 
   std::int64_t max_conns = options.max_conns;
   std::int64_t max_idle = options.max_idle_conns;
   std::int64_t attempts = options.connect_attempts;
-  RETURN_IF_ERROR(ReadInt(settings, "database-max-conns", 5, 200, max_conns));
-  RETURN_IF_ERROR(ReadInt(settings, "database-max-idle-conns", 0, 200, max_idle));
-  RETURN_IF_ERROR(ReadInt(settings, "database-connect-attempts", 1, 10'000, attempts));
+  RETURN_IF_ERROR(ReadWith(settings, "database-max-conns", IntegerIn(max_conns, 5, 200)));
+  RETURN_IF_ERROR(ReadWith(settings, "database-max-idle-conns", IntegerIn(max_idle, 0, 200)));
+  RETURN_IF_ERROR(ReadWith(settings, "database-connect-attempts", IntegerIn(attempts, 1, 10'000)));
   options.max_conns = static_cast<int>(max_conns);
   options.max_idle_conns = static_cast<int>(max_idle);
   options.connect_attempts = static_cast<int>(attempts);
-  RETURN_IF_ERROR(ReadDuration(settings, "database-conn-max-lifetime", options.conn_max_lifetime));
   RETURN_IF_ERROR(
-      ReadDuration(settings, "database-conn-max-idle-time", options.conn_max_idle_time));
-  RETURN_IF_ERROR(ReadDuration(settings, "database-request-timeout", options.request_timeout));
-  RETURN_IF_ERROR(ReadDuration(settings, "database-connect-interval", options.connect_interval));
+      ReadWith(settings, "database-conn-max-lifetime", DurationIn(options.conn_max_lifetime)));
+  RETURN_IF_ERROR(
+      ReadWith(settings, "database-conn-max-idle-time", DurationIn(options.conn_max_idle_time)));
+  RETURN_IF_ERROR(
+      ReadWith(settings, "database-request-timeout", DurationIn(options.request_timeout)));
+  RETURN_IF_ERROR(
+      ReadWith(settings, "database-connect-interval", DurationIn(options.connect_interval)));
   RETURN_IF_ERROR(ReadBool(settings, "database-insecure-tls", options.insecure_tls));
   RETURN_IF_ERROR(ReadBool(settings, "database.debug", options.log_statements));
-  RETURN_IF_ERROR(
-      ReadDuration(settings, "database.pool.advisory_lock_timeout", options.migration_patience));
+  RETURN_IF_ERROR(ReadWith(settings, "database.pool.advisory_lock_timeout",
+                           DurationIn(options.migration_patience)));
   RETURN_IF_ERROR(ReadBool(settings, "require-synchronous", options.require_synchronous));
   return options;
 }

@@ -21,7 +21,7 @@
 #include "api/main/signals.h"
 #include "api/server/async_log.h"
 #include "api/server/server.h"
-#include "api/server/version.h"
+#include "api/version.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/file/file.h"
@@ -185,11 +185,11 @@ void LogStart(const Settings& settings, const ServeConfig& config, const engine:
   if (!config.warning.empty()) {
     engine::Log(engine::Severity::kWarning, config.warning, {});
   }
-  for (const std::string& schema : config.server.spec_schemas.missing()) {
+  for (const std::string& schema : config.server.of<ResourcesCapability>().spec_schemas.missing()) {
     engine::Log(engine::Severity::kWarning, "schema of specs is missing: any object will do",
                 {{"schema", schema}});
   }
-  if (config.server.admin_tokens.empty()) {
+  if (config.server.of<CredentialsCapability>().tokens.empty()) {
     engine::Log(engine::Severity::kInfo,
                 "no --admin-token-file: the routes of operators refuse everybody", {});
   }

@@ -26,7 +26,7 @@ absl::Status ReadListener(const Settings& settings, std::string_view section,
   std::string host(default_host);
   std::int64_t port = default_port;
   RETURN_IF_ERROR(ReadText(settings, host_key, host));
-  RETURN_IF_ERROR(ReadInt(settings, port_key, 0, 65535, port));
+  RETURN_IF_ERROR(ReadWith(settings, port_key, IntegerIn(port, 0, 65535)));
   const bool is_v6 = host.find(':') != std::string::npos && !host.starts_with('[');
   address = is_v6 ? absl::StrFormat("[%s]:%d", host, port) : absl::StrFormat("%s:%d", host, port);
   return absl::OkStatus();

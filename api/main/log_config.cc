@@ -6,7 +6,7 @@
 
 #include "api/main/serve_config.h"
 #include "api/main/values.h"
-#include "api/server/version.h"
+#include "api/version.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 

@@ -13,103 +13,9 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/compactor.h"
-#include "schemas/streams.h"
 
 namespace api {
 namespace {
-
-constexpr std::int64_t kMaxCount = 1'000'000;
-
-absl::Status ReadWithin(const Settings& settings, std::string_view name, engine::Duration min,
-                        engine::Duration max, std::string_view bounds, engine::Duration& out) {
-  RETURN_IF_ERROR(ReadDuration(settings, name, out));
-  if (out < min || out > max) {
-    return BadValue(*settings.Find(name), absl::StrFormat("must be %s", bounds));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status ReadShutdownDelay(const Settings& settings, engine::Duration& out) {
-  const auto value = settings.Find("shutdown-delay");
-  const std::optional<engine::Duration> delay = ParseDelay(value ? value->text : "5s");
-  if (!delay || *delay > std::chrono::minutes(10)) {
-    return BadValue(*value, "must be a duration from 0 to 10m, such as 5s");
-  }
-  out = *delay;
-  return absl::OkStatus();
-}
-
-absl::Status ReadTimes(const Settings& settings, ServeConfig& config) {
-  using std::chrono::hours, std::chrono::seconds;
-  ServerOptions& server = config.server;
-  TransportOptions& transport = server.transport;
-  RETURN_IF_ERROR(
-      ReadWithin(settings, "lease-ttl", seconds(1), hours(1), "1s to 1h", server.lease_ttl));
-  RETURN_IF_ERROR(ReadWithin(settings, "server.timeouts.read", seconds(1), hours(24), "1s to 24h",
-                             transport.read_timeout));
-  RETURN_IF_ERROR(ReadWithin(settings, "server.timeouts.write", seconds(1), hours(24), "1s to 24h",
-                             transport.write_timeout));
-  RETURN_IF_ERROR(ReadWithin(settings, "server.timeouts.idle", seconds(1), hours(24), "1s to 24h",
-                             transport.idle_timeout));
-  RETURN_IF_ERROR(ReadShutdownDelay(settings, server.drain_grace));
-  RETURN_IF_ERROR(ReadWithin(settings, "health.shutdown_timeout", seconds(1), seconds(120),
-                             "1s to 120s", config.shutdown_timeout));
-  RETURN_IF_ERROR(ReadWithin(settings, "metrics-reconciliation-stuck-threshold",
-                             engine::Duration(1), hours(24 * 365), "more than 0, at most 8760h",
-                             server.reconciliation_stuck_threshold));
-  RETURN_IF_ERROR(ReadDuration(settings, "database-request-timeout", transport.request_timeout));
-  RETURN_IF_ERROR(ReadDuration(settings, "health-db-ping-timeout", server.readiness.ping_timeout));
-  server.readiness.max_age = server.readiness.ping_timeout + std::chrono::milliseconds(500);
-  return absl::OkStatus();
-}
-
-absl::Status ReadLimits(const Settings& settings, ServeConfig& config) {
-  ServerOptions& server = config.server;
-  std::int64_t workers = server.workers;
-  auto max_queue = static_cast<std::int64_t>(server.transport.max_queue);
-  auto max_body = static_cast<std::int64_t>(server.transport.max_body);
-  RETURN_IF_ERROR(ReadInt(settings, "workers", 1, 256, workers));
-  RETURN_IF_ERROR(ReadInt(settings, "max-queue", 1, kMaxCount, max_queue));
-  RETURN_IF_ERROR(ReadInt(settings, "max-body", 1, std::int64_t{1} << 30, max_body));
-  server.workers = static_cast<int>(workers);
-  server.transport.max_queue = static_cast<std::size_t>(max_queue);
-  server.transport.max_body = static_cast<std::size_t>(max_body);
-  return ReadTimes(settings, config);
-}
-
-// The hash as tools print it; upper case is taken too.
-absl::Status ReadExpectedHead(const Settings& settings, ServerOptions& server) {
-  const auto value = settings.Find("expect-head");
-  if (!value) {
-    return absl::OkStatus();
-  }
-  std::string hash = value->text;
-  for (char& digit : hash) {
-    digit = digit >= 'A' && digit <= 'F' ? static_cast<char>(digit - 'A' + 'a') : digit;
-  }
-  if (hash.size() != 64 || hash.find_first_not_of("0123456789abcdef") != std::string::npos) {
-    return BadValue(*value, "must be the hash of an audit entry, 64 hexadecimal digits");
-  }
-  server.expect_head = std::move(hash);
-  return absl::OkStatus();
-}
-
-absl::Status ReadAdminTokens(const Settings& settings, ServerOptions& server) {
-  const auto path = settings.Find("admin-token-file");
-  if (!path) {
-    return absl::OkStatus();
-  }
-  ASSIGN_OR_RETURN(const std::string text, ReadFile(path->text));
-  auto tokens = AdminTokens::Parse(text);
-  if (!tokens.ok()) {
-    return absl::FailedPreconditionError(
-        absl::StrFormat("%s: %s", path->text, engine::MessageOf(tokens.status())));
-  }
-  server.admin_tokens = *std::move(tokens);
-  server.admin_token_file = path->text;
-  return absl::OkStatus();
-}
 
 absl::Status ReadRegistry(const Settings& settings, ServerOptions& server) {
   if (!settings.has_file() || !settings.file()->entities) {
@@ -138,7 +44,7 @@ absl::Status ReadSpecSchemas(const Settings& settings, ServerOptions& server) {
       return absl::FailedPreconditionError(absl::StrFormat("%s: set server.openapi_schema_path",
                                                            engine::MessageOf(schemas.status())));
     }
-    server.spec_schemas = *std::move(schemas);
+    server.of<ResourcesCapability>().spec_schemas = *std::move(schemas);
     return absl::OkStatus();
   }
   ASSIGN_OR_RETURN(const std::string document, ReadFile(path));
@@ -147,17 +53,7 @@ absl::Status ReadSpecSchemas(const Settings& settings, ServerOptions& server) {
     return absl::FailedPreconditionError(
         absl::StrFormat("%s: %s", path, engine::MessageOf(schemas.status())));
   }
-  server.spec_schemas = *std::move(schemas);
-  return absl::OkStatus();
-}
-
-absl::Status ReadRetention(const Settings& settings, ServerOptions& server) {
-  const auto text = settings.Find("retention");
-  auto retentions = engine::ParseRetentions(schemas::Streams(), text ? text->text : "");
-  if (!retentions.ok()) {
-    return BadValue(*text, engine::MessageOf(retentions.status()));
-  }
-  server.compaction.retentions = *std::move(retentions);
+  server.of<ResourcesCapability>().spec_schemas = *std::move(schemas);
   return absl::OkStatus();
 }
 
@@ -214,17 +110,59 @@ absl::Status ReadBackend(const Settings& settings, ServeConfig& config) {
 
 }  // namespace
 
+std::vector<Flag> ServeFlags(ServeConfig& config) {
+  ServerOptions& server = config.server;
+  TransportOptions& transport = server.transport;
+  std::vector<Flag> flags = {
+      {{"workers", "", "", "N", "threads for what must block, half of them for long reads (4)"},
+       IntegerIn(server.workers, 1, 256)},
+      {{"max-queue", "", "", "N", "requests that may wait at once; more get 503 (4096)"},
+       IntegerIn(transport.max_queue, 1, 1'000'000)},
+      {{"max-body", "", "", "BYTES", "the largest request body (8388608)"},
+       IntegerIn(transport.max_body, 1, 1 << 30)},
+      {{"server-read-timeout", "", "server.timeouts.read", "DURATION",
+        "how long a request may take to come in, at least 1s (30s)"},
+       DurationIn(transport.read_timeout, "1s", "24h")},
+      {{"server-write-timeout", "", "server.timeouts.write", "DURATION",
+        "how long a client may take nothing of its answer, at least 1s (30s)"},
+       DurationIn(transport.write_timeout, "1s", "24h")},
+      {{"server-idle-timeout", "", "server.timeouts.idle", "DURATION",
+        "idle HTTP connections are closed after this time, at least 1s (620s)"},
+       DurationIn(transport.idle_timeout, "1s", "24h")},
+      {{"database-request-timeout", "db-request-timeout", "database.pool.request_timeout",
+        "DURATION", "no call and no request takes longer (30s)"},
+       DurationIn(transport.request_timeout)},
+      {{"health-db-ping-timeout", "", "health.db_ping_timeout", "DURATION",
+        "a store that takes longer to answer is not ready (2s)"},
+       DurationIn(server.readiness.ping_timeout)},
+      {{"shutdown-delay", "", "health.shutdown_delay", "DURATION",
+        "how long to go on serving after SIGTERM, so that load balancers notice; 0 to 10m (5s)"},
+       DurationIn(server.drain_grace, "0", "10m")},
+      {{"health-shutdown-timeout", "", "health.shutdown_timeout", "DURATION",
+        "how long requests in flight are waited for at the end, 1s to 120s (20s)"},
+       DurationIn(config.shutdown_timeout, "1s", "120s")},
+  };
+  ForEachCapability(server.capabilities, [&flags](auto& capability) {
+    if constexpr (requires { capability.Flags(); }) {
+      std::ranges::copy(capability.Flags(), std::back_inserter(flags));
+    }
+  });
+  return flags;
+}
+
 absl::StatusOr<ServeConfig> ReadServeConfig(const Settings& settings) {
   ServeConfig config;
   RETURN_IF_ERROR(ReadListeners(settings, config.server));
-  RETURN_IF_ERROR(ReadLimits(settings, config));
+  config.server.drain_grace = std::chrono::seconds(5);
+  for (const Flag& flag : ServeFlags(config)) {
+    RETURN_IF_ERROR(ReadWith(settings, flag.setting.flag, flag.set));
+  }
+  config.server.readiness.max_age =
+      config.server.readiness.ping_timeout + std::chrono::milliseconds(500);
   RETURN_IF_ERROR(ReadAccessLog(settings, config.server.access_log));
   RETURN_IF_ERROR(ReadIdentity(settings, config));
-  RETURN_IF_ERROR(ReadAdminTokens(settings, config.server));
-  RETURN_IF_ERROR(ReadExpectedHead(settings, config.server));
   RETURN_IF_ERROR(ReadRegistry(settings, config.server));
   RETURN_IF_ERROR(ReadSpecSchemas(settings, config.server));
-  RETURN_IF_ERROR(ReadRetention(settings, config.server));
   RETURN_IF_ERROR(ReadBackend(settings, config));
   RETURN_IF_ERROR(ReadTracing(settings, config.tracing, config.without_effect));
   return config;

@@ -47,16 +47,14 @@ struct MigrateConfig {
   std::string grant_to;
 };
 
+// The flags of the server and of its capabilities, bound to `config`.
+std::vector<Flag> ServeFlags(ServeConfig& config);
+
 // All fail with kInvalidArgument when a flag is wrong (exit code 2), with kFailedPrecondition when
 // something else that was configured is, and with kNotFound for a file that cannot be read.
 absl::StatusOr<LogConfig> ReadLogConfig(const Settings& settings);
 absl::Status ReadAccessLog(const Settings& settings, AccessLogOptions& options);
 absl::StatusOr<ServeConfig> ReadServeConfig(const Settings& settings);
 absl::StatusOr<MigrateConfig> ReadMigrateConfig(const Settings& settings);
-
-// `5m`, `1h30m`, `250ms`, `1.5s`. Empty when it is not a positive duration.
-std::optional<engine::Duration> ParseDuration(std::string_view text);
-// As ParseDuration, but `0` and `0s` are accepted.
-std::optional<engine::Duration> ParseDelay(std::string_view text);
 
 }  // namespace api

@@ -7,6 +7,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/main/serve_config.h"
 #include "api/main/variables.h"
 #include "engine/base/log_format.h"
 #include "engine/base/status_macros.h"
@@ -21,18 +22,13 @@ constexpr unsigned kBoth = kServeCommand | kMigrateCommand;
 // What can be said on the command line.
 constexpr auto kFlags = std::to_array<Setting>({
     {"config", "", "", "FILE", "YAML configuration file", kBoth},
-    {"listen", "", "", "HOST:PORT", "where to serve (127.0.0.1:8080); port 0 picks one",
-     kServeCommand},
-    {"metrics-listen", "", "", "HOST:PORT", "a further listener for /metrics (off)", kServeCommand},
-    {"health-listen", "", "", "HOST:PORT", "a further listener for /healthz and /readyz (off)",
-     kServeCommand},
-    {"data-dir", "", "halo.data_dir", "DIR", "keep everything in this directory (./halo-data)",
-     kServeCommand},
+    {"listen", "", "", "HOST:PORT", "where to serve (127.0.0.1:8080); port 0 picks one"},
+    {"metrics-listen", "", "", "HOST:PORT", "a further listener for /metrics (off)"},
+    {"health-listen", "", "", "HOST:PORT", "a further listener for /healthz and /readyz (off)"},
+    {"data-dir", "", "halo.data_dir", "DIR", "keep everything in this directory (./halo-data)"},
     {"cache-dir", "", "halo.cache_dir", "DIR",
      "keep snapshots for a quick start here (DATA_DIR/snapshots)", kServeCommand, Effect::kOnDisk},
-    {"retention", "", "", "STREAM=AGE,...", "how long replaced records are kept (resources=30d)",
-     kServeCommand},
-    {"memory", "", "", "", "keep nothing: for trying things out", kServeCommand},
+    {"memory", "", "", "", "keep nothing: for trying things out"},
     {"database-url-file", "", "halo.database_url_file", "FILE",
      "keep everything in the Postgres of this URL", kBoth},
     {"direct-database-url-file", "", "halo.direct_database_url_file", "FILE",
@@ -51,8 +47,6 @@ constexpr auto kFlags = std::to_array<Setting>({
      "DURATION", "older connections are closed (5m)", kServeCommand, Effect::kOnDatabase},
     {"database-conn-max-idle-time", "db-conn-max-idle-time", "database.pool.conn_max_idle_time",
      "DURATION", "connections idle for longer are closed (1m)", kServeCommand, Effect::kOnDatabase},
-    {"database-request-timeout", "db-request-timeout", "database.pool.request_timeout", "DURATION",
-     "no call and no request takes longer (30s)", kServeCommand},
     {"database-connect-attempts", "db-conn-retry-attempts", "database.pool.conn_retry_attempts",
      "N", "how often to try at start (10)", kBoth, Effect::kOnDatabase},
     {"database-connect-interval", "db-conn-retry-interval", "database.pool.conn_retry_interval",
@@ -61,28 +55,8 @@ constexpr auto kFlags = std::to_array<Setting>({
      kBoth, Effect::kOnDatabase},
     {"database-insecure-tls", "", "", "", "allow other hosts without sslmode=verify-full", kBoth,
      Effect::kOnDatabase},
-    {"health-db-ping-timeout", "", "health.db_ping_timeout", "DURATION",
-     "a store that takes longer to answer is not ready (2s)", kServeCommand},
-    {"shutdown-delay", "", "health.shutdown_delay", "DURATION",
-     "how long to go on serving after SIGTERM, so that load balancers notice; 0 to 10m (5s)",
-     kServeCommand},
-    {"server-idle-timeout", "", "server.timeouts.idle", "DURATION",
-     "idle HTTP connections are closed after this time, at least 1s (620s)", kServeCommand},
-    {"lease-ttl", "", "", "DURATION",
-     "how long others wait for a leader that is gone; the same on all replicas (15s)",
-     kServeCommand},
-    {"workers", "", "", "N", "threads for what must block, half of them for long reads (4)",
-     kServeCommand},
-    {"max-queue", "", "", "N", "requests that may wait at once; more get 503 (4096)",
-     kServeCommand},
-    {"max-body", "", "", "BYTES", "the largest request body (8388608)", kServeCommand},
-    {"expect-head", "", "", "HEX", "serve only a history whose audit holds the entry of this hash",
-     kServeCommand},
     {"server-openapi-schema-path", "", "server.openapi_schema_path", "FILE",
-     "the OpenAPI document with the schemas of specs (openapi/openapi.yaml, if it is there)",
-     kServeCommand},
-    {"admin-token-file", "", "halo.admin_token_file", "FILE",
-     "operators' tokens, one name:token a line", kServeCommand},
+     "the OpenAPI document with the schemas of specs (openapi/openapi.yaml, if it is there)"},
     {"log-level", "l", "logging.level", "debug|info|warn|error", "what is logged (info)", kBoth},
     {"grant-to", "", "", "ROLE", "give this role what a server needs", kMigrateCommand},
 });
@@ -90,34 +64,26 @@ constexpr auto kFlags = std::to_array<Setting>({
 // Who may use the routes of resources.
 constexpr auto kCallers = std::to_array<Setting>({
     {"server-jwt-enabled", "", "server.jwt.enabled", "",
-     "check the tokens of server.jwt.configs (on where there is a configuration file)",
-     kServeCommand},
+     "check the tokens of server.jwt.configs (on where there is a configuration file)"},
     {"server-tenant-enabled", "", "server.tenant.enabled", "",
-     "tell tenants apart by the headers of server.tenant.dimensions", kServeCommand},
+     "tell tenants apart by the headers of server.tenant.dimensions"},
     {"server-tenant-claims-enabled", "", "server.tenant.claims_enabled", "",
-     "take tenants from the claims of the validated token, not from headers", kServeCommand},
+     "take tenants from the claims of the validated token, not from headers"},
     {"server-tenant-system-header", "", "server.tenant.system_header", "NAME",
-     "the header that says `true` when the system itself asks", kServeCommand},
+     "the header that says `true` when the system itself asks"},
     {"trusted-proxy-cidrs", "", "halo.trusted_proxy_cidrs", "CIDR,...",
      "trust X-Forwarded-For from these networks (none), and headers of tenants and identities from "
-     "these only (all)",
-     kServeCommand},
+     "these only (all)"},
 });
 
 // Keys of the file of the resource API's other servers, with their flags.
 constexpr auto kKeys = std::to_array<Setting>({
-    {"server-host", "", "server.host", "HOST", "with --server-port: --listen", kServeCommand},
-    {"server-port", "", "server.port", "PORT", "with --server-host: --listen", kServeCommand},
-    {"server-read-timeout", "", "server.timeouts.read", "DURATION",
-     "how long a request may take to come in, at least 1s (30s)", kServeCommand},
-    {"server-write-timeout", "", "server.timeouts.write", "DURATION",
-     "how long a client may take nothing of its answer, at least 1s (30s)", kServeCommand},
-    {"server-https-enabled", "", "server.tls.enabled", "BOOL", "serve TLS", kServeCommand},
-    {"server-https-cert-file", "", "server.tls.cert_file", "FILE", "certificates, PEM",
-     kServeCommand},
-    {"server-https-key-file", "", "server.tls.key_file", "FILE", "private key, PEM", kServeCommand},
-    {"server-hostname", "", "server.hostname", "NAME", "of log lines (this machine's)",
-     kServeCommand},
+    {"server-host", "", "server.host", "HOST", "with --server-port: --listen"},
+    {"server-port", "", "server.port", "PORT", "with --server-host: --listen"},
+    {"server-https-enabled", "", "server.tls.enabled", "BOOL", "serve TLS"},
+    {"server-https-cert-file", "", "server.tls.cert_file", "FILE", "certificates, PEM"},
+    {"server-https-key-file", "", "server.tls.key_file", "FILE", "private key, PEM"},
+    {"server-hostname", "", "server.hostname", "NAME", "of log lines (this machine's)"},
     {"db-dialect", "", "database.dialect", "postgres", "the only one there is", kBoth,
      Effect::kOnDatabase},
     {"db-host", "", "database.host", "HOST", "with the next ones: instead of a URL file", kBoth},
@@ -148,28 +114,18 @@ constexpr auto kKeys = std::to_array<Setting>({
     {"", "", "logging.otel.enabled", "BOOL", "", 0},
     {"", "", "tracing.enabled", "BOOL", "", 0},
     {"", "", "tracing.service_name", "NAME", "", 0},
-    {"metrics-host", "", "metrics.host", "HOST", "with --metrics-port: --metrics-listen",
-     kServeCommand},
-    {"metrics-port", "", "metrics.port", "PORT", "with --metrics-host: --metrics-listen",
-     kServeCommand},
-    {"metrics-tls-enabled", "", "metrics.tls.enabled", "BOOL", "serve TLS", kServeCommand},
-    {"metrics-tls-cert-file", "", "metrics.tls.cert_file", "FILE", "certificates, PEM",
-     kServeCommand},
-    {"metrics-tls-key-file", "", "metrics.tls.key_file", "FILE", "private key, PEM", kServeCommand},
+    {"metrics-host", "", "metrics.host", "HOST", "with --metrics-port: --metrics-listen"},
+    {"metrics-port", "", "metrics.port", "PORT", "with --metrics-host: --metrics-listen"},
+    {"metrics-tls-enabled", "", "metrics.tls.enabled", "BOOL", "serve TLS"},
+    {"metrics-tls-cert-file", "", "metrics.tls.cert_file", "FILE", "certificates, PEM"},
+    {"metrics-tls-key-file", "", "metrics.tls.key_file", "FILE", "private key, PEM"},
     {"metrics-label-metrics-inclusion-duration", "", "metrics.label_metrics_inclusion_duration",
      "DURATION", "nothing", kServeCommand, Effect::kNone},
-    {"metrics-reconciliation-stuck-threshold", "", "metrics.reconciliation_stuck_threshold",
-     "DURATION", "a resource that is unreconciled for longer counts as stuck (10m)", kServeCommand},
-    {"health-host", "", "health.host", "HOST", "with --health-port: --health-listen",
-     kServeCommand},
-    {"health-port", "", "health.port", "PORT", "with --health-host: --health-listen",
-     kServeCommand},
-    {"health-tls-enabled", "", "health.tls.enabled", "BOOL", "serve TLS", kServeCommand},
-    {"health-tls-cert-file", "", "health.tls.cert_file", "FILE", "certificates, PEM",
-     kServeCommand},
-    {"health-tls-key-file", "", "health.tls.key_file", "FILE", "private key, PEM", kServeCommand},
-    {"health-shutdown-timeout", "", "health.shutdown_timeout", "DURATION",
-     "how long requests in flight are waited for at the end, 1s to 120s (20s)", kServeCommand},
+    {"health-host", "", "health.host", "HOST", "with --health-port: --health-listen"},
+    {"health-port", "", "health.port", "PORT", "with --health-host: --health-listen"},
+    {"health-tls-enabled", "", "health.tls.enabled", "BOOL", "serve TLS"},
+    {"health-tls-cert-file", "", "health.tls.cert_file", "FILE", "certificates, PEM"},
+    {"health-tls-key-file", "", "health.tls.key_file", "FILE", "private key, PEM"},
 });
 
 // Files that hold the value of the key without `_file`.
@@ -181,13 +137,6 @@ constexpr auto kFileKeys = std::to_array<Setting>({
     {"", "", "database.password_file", "FILE", "", 0},
 });
 
-constexpr auto kSettings = [] {
-  std::array<Setting, kFlags.size() + kCallers.size() + kKeys.size() + kFileKeys.size()> all;
-  const auto keys = std::ranges::copy(kCallers, std::ranges::copy(kFlags, all.begin()).out).out;
-  std::ranges::copy(kFileKeys, std::ranges::copy(kKeys, keys).out);
-  return all;
-}();
-
 }  // namespace
 
 std::span<const std::string_view> UsualConfigFiles() {
@@ -197,7 +146,16 @@ std::span<const std::string_view> UsualConfigFiles() {
 }
 
 std::span<const Setting> AllSettings() {
-  return kSettings;
+  static const std::vector<Setting> all = [] {
+    std::vector<Setting> settings(kFlags.begin(), kFlags.end());
+    ServeConfig unused;
+    std::ranges::transform(ServeFlags(unused), std::back_inserter(settings), &Flag::setting);
+    for (const auto table : std::array<std::span<const Setting>, 3>{kCallers, kKeys, kFileKeys}) {
+      settings.insert(settings.end(), table.begin(), table.end());
+    }
+    return settings;
+  }();
+  return all;
 }
 
 absl::StatusOr<std::string> ReadFile(const std::string& path) {
@@ -247,10 +205,10 @@ std::string Settings::FindFile(std::span<const std::string_view> usual_files) co
 }
 
 std::optional<Settings::Value> Settings::Find(std::string_view flag_or_key) const {
-  const auto setting = std::ranges::find_if(kSettings, [flag_or_key](const Setting& candidate) {
+  const auto setting = std::ranges::find_if(AllSettings(), [flag_or_key](const Setting& candidate) {
     return candidate.flag == flag_or_key || candidate.key == flag_or_key;
   });
-  return setting == kSettings.end() ? std::nullopt : Find(*setting);
+  return setting == AllSettings().end() ? std::nullopt : Find(*setting);
 }
 
 std::string Settings::Variable(std::string_view name) const {
@@ -260,7 +218,7 @@ std::string Settings::Variable(std::string_view name) const {
 
 std::vector<Settings::Line> Settings::Dump() const {
   std::vector<Line> lines;
-  for (const Setting& setting : kSettings) {
+  for (const Setting& setting : AllSettings()) {
     if (const std::optional<Value> value = Find(setting)) {
       const bool is_secret = setting.key == "database.password";
       const bool by_flag = setting.key.empty() || setting.key.starts_with("halo.");
@@ -273,7 +231,7 @@ std::vector<Settings::Line> Settings::Dump() const {
 
 std::vector<Settings::Value> Settings::Given(Effect effect) const {
   std::vector<Value> given;
-  for (const Setting& setting : kSettings) {
+  for (const Setting& setting : AllSettings()) {
     if (setting.effect == effect) {
       if (std::optional<Value> value = Find(setting)) {
         given.push_back(*std::move(value));

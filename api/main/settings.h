@@ -1,7 +1,8 @@
 // Settings: what the server can be told, and where from.
 //
 // flag > environment HALO_<FLAG> > environment HYPERFLEET_<KEY> > configuration file > default.
-// One table (settings.cc) has all of them; what the texts mean is judged in serve_config.h.
+// A setting that stands alone is a Flag, of a capability or of ServeFlags. The tables of
+// settings.cc list those that are read together: listeners, database, identity and log.
 
 #pragma once
 
@@ -14,31 +15,11 @@
 
 #include <absl/status/statusor.h>
 
+#include "api/capability/flag.h"
 #include "api/identity/options.h"
 #include "projections/registry.h"
 
 namespace api {
-
-// Commands that a flag belongs to.
-enum CommandBit : unsigned { kServeCommand = 1, kMigrateCommand = 2 };
-
-enum class Effect {
-  kWorks,
-  kNone,        // Accepted for files written for other servers; a warning says it does nothing.
-  kOnDatabase,  // Works only where a database keeps the data; api/main/serve_config.cc refuses it
-                // elsewhere.
-  kOnDisk,      // Works only where something keeps the data.
-};
-
-struct Setting {
-  std::string_view flag;   // `listen`; empty: not on the command line.
-  std::string_view alias;  // Another spelling of the flag, a letter for a short one; can be empty.
-  std::string_view key;    // `server.timeouts.read`; empty: not in the file.
-  std::string_view value;  // `HOST:PORT`; empty: a switch.
-  std::string_view help;
-  unsigned commands = 0;
-  Effect effect = Effect::kWorks;
-};
 
 // Every setting, in the order of `--help`; no two flags or keys are the same.
 std::span<const Setting> AllSettings();

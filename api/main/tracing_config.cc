@@ -10,7 +10,7 @@
 
 #include "api/http/request.h"
 #include "api/main/values.h"
-#include "api/server/version.h"
+#include "api/version.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"

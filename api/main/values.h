@@ -21,9 +21,7 @@ absl::Status BadValue(const Settings::Value& value, std::string_view why);
 std::optional<bool> ParseBool(std::string_view text);
 
 // Each leaves `out` as it is when nobody set the setting, and fails as BadValue does.
-absl::Status ReadInt(const Settings& settings, std::string_view name, std::int64_t min,
-                     std::int64_t max, std::int64_t& out);
-absl::Status ReadDuration(const Settings& settings, std::string_view name, engine::Duration& out);
+absl::Status ReadWith(const Settings& settings, std::string_view name, const Flag::Setter& set);
 absl::Status ReadBool(const Settings& settings, std::string_view name, bool& out);
 absl::Status ReadText(const Settings& settings, std::string_view name, std::string& out);
 // The text is one of `choices`, in any case; `out` is its index.

@@ -1,6 +1,6 @@
 # The OpenAPI document, and the routes that show it.
 openapi_lib = static_library('openapi',
-  files('components.cc', 'document.cc', 'page.cc', 'routes.cc', 'schemas.cc'),
+  files('capability.cc', 'components.cc', 'document.cc', 'page.cc', 'schemas.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
   dependencies: [pch_dep, resource_routes_dep])

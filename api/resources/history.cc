@@ -105,12 +105,11 @@ absl::StatusOr<Response> ShowChanges(const Changes& changes, const projections::
 // Reads one history, on a worker.
 class HistoryReader {
  public:
-  HistoryReader(Dispatcher& dispatcher, const projections::Registry& registry,
-                RemovedResources& removed)
-      : journal_(dispatcher.store().journal()),
-        seal_(dispatcher.store().cursors().seal()),
-        registry_(registry),
-        removed_(removed) {}
+  explicit HistoryReader(const ResourceApi& api)
+      : journal_(api.store.journal()),
+        seal_(api.store.cursors().seal()),
+        registry_(api.registry),
+        removed_(*api.removed) {}
 
   Response Answer(const Request& request, const Query& query, const engine::View& view) {
     const auto start = StartOf(query, view, request.deadline());
@@ -195,22 +194,16 @@ class HistoryReader {
 
 }  // namespace
 
-void AddHistory(Dispatcher& dispatcher, const projections::Registry& registry,
-                const ResourceOperation& operation, std::shared_ptr<RemovedResources> removed) {
-  dispatcher.Read(
-      Access::kResources, operation.pattern,
-      [&dispatcher, &registry, scope = operation.scope, removed = std::move(removed)](
-          const Call& call, const LatestView& view) -> Dispatcher::ReadAnswer {
-        auto query = ParseQuery(call, scope, dispatcher.store().cursors().seal());
-        if (auto* problem = std::get_if<Problem>(&query)) {
-          return ProblemResponse(*call.request, *problem);
-        }
-        return [&dispatcher, &registry, removed, request = call.request, view = view.ptr(),
-                query = std::get<Query>(std::move(query))](const auto& /*gone*/) {
-          return HistoryReader(dispatcher, registry, *removed).Answer(*request, query, *view);
-        };
-      },
-      {.single = {"limit", "cursor"}});
+ReadAnswer ShowHistory(const ResourceApi& api, RouteScope scope, const Call& call,
+                       const LatestView& view) {
+  auto query = ParseQuery(call, scope, api.store.cursors().seal());
+  if (auto* problem = std::get_if<Problem>(&query)) {
+    return ProblemResponse(*call.request, *problem);
+  }
+  return [api, request = call.request, view = view.ptr(),
+          query = std::get<Query>(std::move(query))](const auto& /*gone*/) {
+    return HistoryReader(api).Answer(*request, query, *view);
+  };
 }
 
 }  // namespace api

@@ -12,7 +12,7 @@ namespace {
 // Layout, little-endian: checksum of the rest u32, version u8, then for each term of the order
 // column u8 (| 0x80: descending), absent u8, number u64, text; then the id as a text. A text is
 // its length u32 and its bytes.
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kListCursorVersion = 1;
 constexpr std::uint8_t kDescending = 0x80;
 constexpr std::size_t kChecksumBytes = 4;
 
@@ -69,7 +69,7 @@ class Reader {
 
 std::string EncodeListCursor(const projections::Order& order, const projections::ListPlace& place) {
   std::string body;
-  engine::AppendU8(kVersion, body);
+  engine::AppendU8(kListCursorVersion, body);
   for (std::size_t i = 0; i < order.size(); ++i) {
     engine::AppendU8(ByteOf(order[i]), body);
     engine::AppendU8(place.values[i].absent ? 1 : 0, body);
@@ -90,7 +90,7 @@ std::optional<projections::ListPlace> DecodeListCursor(std::string_view token,
   }
   const std::string_view body = std::string_view(*bytes).substr(kChecksumBytes);
   Reader reader(body);
-  if (engine::ReadU32(*bytes) != ChecksumOf(body) || reader.U8() != kVersion) {
+  if (engine::ReadU32(*bytes) != ChecksumOf(body) || reader.U8() != kListCursorVersion) {
     return std::nullopt;
   }
   projections::ListPlace place;

@@ -1,4 +1,4 @@
-#include "api/resources/lists.h"
+#include "projections/resources/lists.h"
 
 #include <functional>
 #include <memory>
@@ -16,7 +16,6 @@
 #include "api/resources/routes.h"
 #include "engine/base/guard.h"
 #include "projections/resources/document.h"
-#include "projections/resources/lists.h"
 #include "projections/resources/rules.h"
 #include "projections/statuses/image.h"
 
@@ -29,8 +28,6 @@ using projections::StatusesImage;
 // A list that looks at more than this is made by a worker: that takes as long as some hundred other
 // requests.
 constexpr std::size_t kLookedAtInPlace = 1000;
-
-using ReadAnswer = Dispatcher::ReadAnswer;
 
 // Whose resources a list shows, or why there is no such list.
 std::variant<Problem, projections::ListScope> ScopeOf(const Call& call, const ResourcesImage& image,
@@ -118,8 +115,9 @@ std::size_t BytesOf(const projections::ListPage& page) {
 
 }  // namespace
 
-ReadAnswer ShowList(const Call& call, const LatestView& view, const projections::Registry& registry,
-                    RouteScope scope) {
+ReadAnswer ShowList(const ResourceApi& api, RouteScope scope, const Call& call,
+                    const LatestView& view) {
+  const projections::Registry& registry = api.registry;
   auto parsed = ParseListParams(*call.request, scope.kind);
   if (auto* problem = std::get_if<Problem>(&parsed)) {
     return ProblemResponse(*call.request, *problem);

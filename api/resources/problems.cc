@@ -95,10 +95,6 @@ Problem FieldProblem(const std::vector<projections::FieldError>& errors) {
   return problem;
 }
 
-std::string EntityTag(engine::Position resource, engine::Position status) {
-  return absl::StrFormat("\"%d-%d\"", engine::Raw(resource), engine::Raw(status));
-}
-
 projections::ExpectedVersions IfMatch(const Request& request) {
   const std::vector<std::string_view> tags = HeaderItems(request, "If-Match");
   if (tags.empty() && request.Header("If-Match")) {

@@ -3,7 +3,6 @@
 #include <variant>
 
 #include "api/resources/fields.h"
-#include "api/resources/lists.h"
 #include "api/resources/problems.h"
 #include "api/resources/routes.h"
 #include "projections/resources/document.h"
@@ -12,15 +11,13 @@
 #include "projections/statuses/image.h"
 
 namespace api {
-namespace {
 
 using projections::ResourcesImage;
 using projections::StatusesImage;
 
-using ReadAnswer = Dispatcher::ReadAnswer;
-
-ReadAnswer ShowOne(const Call& call, const LatestView& view, const projections::Registry& registry,
-                   RouteScope scope) {
+ReadAnswer ShowOne(const ResourceApi& api, RouteScope scope, const Call& call,
+                   const LatestView& view) {
+  const projections::Registry& registry = api.registry;
   const auto fields = FieldSelection::Parse(*call.request);
   if (const auto* problem = std::get_if<Problem>(&fields)) {
     return ProblemResponse(*call.request, *problem);
@@ -45,38 +42,6 @@ ReadAnswer ShowOne(const Call& call, const LatestView& view, const projections::
                 EntityTag(found.entry->position(),
                           status == nullptr ? engine::Position::kBeforeFirst : status->position()));
   return response;
-}
-
-KnownParameters QueryParametersOf(const ResourceOperation& operation) {
-  if (operation.action == ResourceAction::kStatuses) {
-    return {.single = {"page", "size"}};
-  }
-  if (operation.action == ResourceAction::kShow) {
-    return {.lists = {"fields"}};
-  }
-  KnownParameters known{.single = {"page", "size", "cursor", "search"},
-                        .lists = {"order", "fields"}};
-  if (operation.scope.kind == nullptr) {
-    known.single.emplace_back("kind");
-  } else {
-    known.single.insert(known.single.end(), {"ref_type", "ref_target_id"});
-  }
-  return known;
-}
-
-}  // namespace
-
-void AddRead(Dispatcher& dispatcher, const projections::Registry& registry,
-             const ResourceOperation& operation) {
-  const auto show = operation.action == ResourceAction::kList       ? ShowList
-                    : operation.action == ResourceAction::kStatuses ? ShowStatuses
-                                                                    : ShowOne;
-  dispatcher.Read(
-      Access::kResources, operation.pattern,
-      [&registry, scope = operation.scope, show](const Call& call, const LatestView& view) {
-        return show(call, view, registry, scope);
-      },
-      QueryParametersOf(operation));
 }
 
 }  // namespace api

@@ -8,13 +8,16 @@
 namespace api {
 namespace {
 
-void AddPending(const std::vector<projections::PendingReconciliation>& counts,
-                std::vector<Reconciliations::Sample>& samples) {
+MetricLabels LabelsOfKind(std::string_view kind, bool is_delete) {
+  return WithApiLabels(
+      {{"resource_type", engine::LowerCase(kind)}, {"is_delete", is_delete ? "true" : "false"}});
+}
+
+void AddPending(const std::vector<projections::PendingReconciliation>& counts, Samples& samples) {
   const auto add = [&](const char* name, const char* help, auto value_of) {
     for (const projections::PendingReconciliation& count : counts) {
       if (const double value = value_of(count); value > 0) {
-        samples.push_back(
-            {name, help, false, engine::LowerCase(count.kind), count.is_delete, value});
+        samples.Gauge(name, help, value, LabelsOfKind(count.kind, count.is_delete));
       }
     }
   };
@@ -40,23 +43,23 @@ void Reconciliations::CountStarts(const std::vector<projections::ReconciliationS
   }
 }
 
-std::vector<Reconciliations::Sample> Reconciliations::Samples(
-    const engine::View& view, engine::Timestamp now, engine::Duration stuck_threshold) const {
-  std::vector<Sample> samples;
+void Reconciliations::AddSamples(const engine::View& view, engine::Duration stuck_threshold,
+                                 Samples& samples) const {
   {
     engine::MutexLock lock(mutex_);
     for (const auto& [key, count] : started_) {
-      samples.push_back({"hyperfleet_api_reconciliation_started_total",
-                         "Resources that became unreconciled, or were created so.", true, key.first,
-                         key.second, static_cast<double>(count)});
+      samples.Counter("hyperfleet_api_reconciliation_started_total",
+                      "Resources that became unreconciled, or were created so.", count,
+                      LabelsOfKind(key.first, key.second));
     }
   }
   const auto resources = engine::ImageIn<projections::ResourcesImage>(view);
   const auto statuses = engine::ImageIn<projections::StatusesImage>(view);
   if (resources.ok() && statuses.ok()) {
-    AddPending(projections::CountPending(**statuses, **resources, now, stuck_threshold), samples);
+    AddPending(projections::CountPending(**statuses, **resources, engine::SystemClock().Now(),
+                                         stuck_threshold),
+               samples);
   }
-  return samples;
 }
 
 }  // namespace api

@@ -10,6 +10,7 @@
 
 #include <absl/base/thread_annotations.h>
 
+#include "api/capability/samples.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "engine/view.h"
@@ -23,19 +24,11 @@ class Reconciliations {
   // Of a mutation that this process committed.
   void CountStarts(const std::vector<projections::ReconciliationStart>& starts);
 
-  struct Sample {
-    const char* name = "";
-    const char* help = "";
-    bool is_counter = false;
-    std::string resource_type;  // The kind in lower case.
-    bool is_delete = false;
-    double value = 0;
-  };
   // hyperfleet_api_reconciliation_started_total, and of `view` the gauges
   // hyperfleet_api_resource_pending_reconciliation, ..._stuck and ..._stuck_duration_seconds; those
-  // are left out where they are zero. Samples of one name stand together.
-  std::vector<Sample> Samples(const engine::View& view, engine::Timestamp now,
-                              engine::Duration stuck_threshold) const;
+  // are left out where they are zero.
+  void AddSamples(const engine::View& view, engine::Duration stuck_threshold,
+                  Samples& samples) const;
 
  private:
   mutable engine::Mutex mutex_;

@@ -1,24 +1,55 @@
 #include "api/resources/routes.h"
 
-#include <memory>
+#include <cstdlib>
 #include <string>
 
-#include "api/resources/removed.h"
-
 namespace api {
+namespace {
 
-void AddResourceRoutes(Dispatcher& dispatcher, const projections::Registry& registry,
-                       const SpecSchemas& schemas, Reconciliations& reconciliations) {
-  const auto removed = std::make_shared<RemovedResources>();
-  for (const ResourceOperation& operation : ResourceOperations(registry)) {
-    if (operation.action == ResourceAction::kHistory) {
-      AddHistory(dispatcher, registry, operation, removed);
-    } else if (operation.method == Method::kGet) {
-      AddRead(dispatcher, registry, operation);
-    } else {
-      AddMutation(dispatcher, registry, schemas, reconciliations, operation);
-    }
+Route RouteOf(const ResourceApi& api, const ResourceOperation& operation) {
+  const auto read = [&](ResourceRead* show, KnownParameters parameters) {
+    return Route(operation.method, operation.pattern, Access::kResources,
+                 Read{std::bind_front(show, api, operation.scope)}, std::move(parameters));
+  };
+  const auto mutate = [&](ResourceWrite* prepare) {
+    return Route(operation.method, operation.pattern, Access::kResources,
+                 Mutate{std::bind_front(prepare, api, operation.scope)});
+  };
+  switch (operation.action) {
+    case ResourceAction::kList:
+      if (operation.scope.kind == nullptr) {
+        return read(ShowList, {{"page", "size", "cursor", "search", "kind"}, {"order", "fields"}});
+      }
+      return read(ShowList, {{"page", "size", "cursor", "search", "ref_type", "ref_target_id"},
+                             {"order", "fields"}});
+    case ResourceAction::kShow:
+      return read(ShowOne, {.lists = {"fields"}});
+    case ResourceAction::kStatuses:
+      return read(ShowStatuses, {.single = {"page", "size"}});
+    case ResourceAction::kHistory:
+      return read(ShowHistory, {.single = {"limit", "cursor"}});
+    case ResourceAction::kCreate:
+      return mutate(PrepareCreate);
+    case ResourceAction::kPatch:
+      return mutate(PreparePatch);
+    case ResourceAction::kDelete:
+      return mutate(PrepareDelete);
+    case ResourceAction::kForceDelete:
+      return mutate(PrepareForceDelete);
+    case ResourceAction::kReport:
+      return mutate(PrepareReport);
   }
+  std::abort();
+}
+
+}  // namespace
+
+std::vector<Route> ResourceRoutes(const ResourceApi& api) {
+  std::vector<Route> routes;
+  for (const ResourceOperation& operation : ResourceOperations(api.registry)) {
+    routes.push_back(RouteOf(api, operation));
+  }
+  return routes;
 }
 
 projections::Target TargetOf(const Call& call, RouteScope scope) {

@@ -1,23 +1,31 @@
-// The routes of resources, generated from the registry: for each kind at
-// `/api/hyperfleet/v1/{plural}`, the same below its parent, and the kind-agnostic ones at
-// `/api/hyperfleet/v1/resources`. Errors are problem documents. docs/resources.md.
+// The routes of resources, one for each of ResourceOperations, and the functions behind them.
+// Errors are problem documents (docs/resources.md).
 
 #pragma once
 
 #include <memory>
+#include <vector>
 
-#include "api/dispatch/dispatcher.h"
+#include "api/dispatch/route.h"
 #include "api/resources/operations.h"
 #include "api/resources/reconciliations.h"
+#include "api/resources/removed.h"
 #include "api/spec_schema/spec_schemas.h"
-#include "projections/registry.h"
 #include "projections/resources/rules.h"
 
 namespace api {
 
-// All arguments must outlive the router's use.
-void AddResourceRoutes(Dispatcher& dispatcher, const projections::Registry& registry,
-                       const SpecSchemas& schemas, Reconciliations& reconciliations);
+// What all resource routes share. The references must outlive every request.
+struct ResourceApi {
+  Store& store;
+  const projections::Registry& registry;
+  const SpecSchemas& schemas;
+  // Shared, because a commit can end after the routes are gone.
+  std::shared_ptr<Reconciliations> reconciliations = std::make_shared<Reconciliations>();
+  std::shared_ptr<RemovedResources> removed = std::make_shared<RemovedResources>();
+};
+
+std::vector<Route> ResourceRoutes(const ResourceApi& api);
 
 // What the path of a call names.
 projections::Target TargetOf(const Call& call, RouteScope scope);
@@ -26,19 +34,12 @@ projections::Target TargetOf(const Call& call, RouteScope scope);
 // requests.
 inline constexpr std::size_t kShownInPlace = std::size_t{1} << 20;
 
-// The reports about a resource.
-Dispatcher::ReadAnswer ShowStatuses(const Call& call, const LatestView& view,
-                                    const projections::Registry& registry, RouteScope scope);
-
-class RemovedResources;
-
-// The parts: one operation that only looks, one that changes something, and one that looks back.
-void AddRead(Dispatcher& dispatcher, const projections::Registry& registry,
-             const ResourceOperation& operation);
-void AddMutation(Dispatcher& dispatcher, const projections::Registry& registry,
-                 const SpecSchemas& schemas, Reconciliations& reconciliations,
-                 const ResourceOperation& operation);
-void AddHistory(Dispatcher& dispatcher, const projections::Registry& registry,
-                const ResourceOperation& operation, std::shared_ptr<RemovedResources> removed);
+// lists.cc, reads.cc, statuses.cc, history.cc
+using ResourceRead = ReadAnswer(const ResourceApi& api, RouteScope scope, const Call& call,
+                                const LatestView& view);
+ResourceRead ShowList, ShowOne, ShowStatuses, ShowHistory;
+// mutations.cc
+using ResourceWrite = Prepared(const ResourceApi& api, RouteScope scope, const Call& call);
+ResourceWrite PrepareCreate, PreparePatch, PrepareDelete, PrepareForceDelete, PrepareReport;
 
 }  // namespace api

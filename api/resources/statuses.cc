@@ -55,8 +55,9 @@ std::size_t BytesOf(const std::vector<const ReportEntry*>& reports) {
 
 }  // namespace
 
-Dispatcher::ReadAnswer ShowStatuses(const Call& call, const LatestView& view,
-                                    const projections::Registry& registry, RouteScope scope) {
+ReadAnswer ShowStatuses(const ResourceApi& api, RouteScope scope, const Call& call,
+                        const LatestView& view) {
+  const projections::Registry& registry = api.registry;
   auto params = ParsePageParams(*call.request);
   if (auto* problem = std::get_if<Problem>(&params)) {
     return ProblemResponse(*call.request, *problem);

@@ -1,5 +1,6 @@
 #include "api/server/metrics.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <tuple>
@@ -10,7 +11,7 @@
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
-#include "api/server/version.h"
+#include "api/version.h"
 
 namespace api {
 namespace {
@@ -71,24 +72,6 @@ void AppendSamples(const Samples& samples, std::vector<prometheus::MetricFamily>
   }
 }
 
-// Samples of one name stand together, whatever the number of leases.
-void AppendLeaders(const std::vector<const engine::Elector*>& electors, Samples& samples) {
-  for (const engine::Elector* elector : electors) {
-    samples.push_back({"halo_leader",
-                       "1 while this process holds the lease.",
-                       MetricType::kGauge,
-                       elector->state().leading ? 1.0 : 0.0,
-                       {{"lease", elector->lease()}}});
-  }
-  for (const engine::Elector* elector : electors) {
-    samples.push_back({"halo_leader_changes_total",
-                       "Terms of the lease that were seen to begin, whoever's they were.",
-                       MetricType::kCounter,
-                       static_cast<double>(elector->state().changes),
-                       {{"lease", elector->lease()}}});
-  }
-}
-
 }  // namespace
 
 struct Metrics::Impl {
@@ -105,7 +88,6 @@ struct Metrics::Impl {
           .Register(registry);
   std::map<SeriesKey, Series> series;  // Of the observing thread.
   std::vector<std::function<void(Samples&)>> sources;
-  std::vector<const engine::Elector*> electors;
 
   Series& SeriesOf(const SeriesKey& key) {
     const auto known = series.find(key);
@@ -120,14 +102,11 @@ struct Metrics::Impl {
 
 Metrics::Metrics() : impl_(std::make_unique<Impl>()) {
   AddSource([](Samples& samples) {
-    samples.push_back({"hyperfleet_api_build_info",
-                       "Which build this is; always 1.",
-                       MetricType::kGauge,
-                       1,
-                       {{"component", "api"},
-                        {"version", std::string(kVersion)},
-                        {"commit", std::string(kCommit)},
-                        {"go_version", "none, c++ " __VERSION__}}});
+    samples.Gauge("hyperfleet_api_build_info", "Which build this is; always 1.", 1,
+                  {{"component", "api"},
+                   {"version", std::string(kVersion)},
+                   {"commit", std::string(kCommit)},
+                   {"go_version", "none, c++ " __VERSION__}});
   });
 }
 
@@ -135,25 +114,6 @@ Metrics::~Metrics() = default;
 
 void Metrics::AddSource(std::function<void(Samples&)> source) {
   impl_->sources.push_back(std::move(source));
-}
-
-void Metrics::AddElector(const engine::Elector& elector) {
-  if (impl_->electors.empty()) {
-    AddSource([this](Samples& samples) { AppendLeaders(impl_->electors, samples); });
-  }
-  impl_->electors.push_back(&elector);
-}
-
-void Metrics::AddClockSkew(const engine::ClockSkew& skew) {
-  AddSource([&skew](Samples& samples) {
-    if (const std::optional<double> seconds = skew.seconds()) {
-      samples.push_back({"halo_clock_skew_seconds",
-                         "How far the store's clock is ahead of this machine's.",
-                         MetricType::kGauge,
-                         *seconds,
-                         {}});
-    }
-  });
 }
 
 void Metrics::Observe(const Request& request, int status, double seconds) {
@@ -171,6 +131,7 @@ std::string Metrics::Text() const {
   for (const auto& source : impl_->sources) {
     source(samples);
   }
+  std::ranges::stable_sort(samples, {}, &Sample::name);
   AppendSamples(samples, families);
   return prometheus::TextSerializer().Serialize(families);
 }

@@ -13,10 +13,6 @@
 namespace api {
 namespace {
 
-void Add(const char* name, const char* help, MetricType type, double value, Samples& samples) {
-  samples.push_back({name, help, type, value, {}});
-}
-
 // Fields of /proc/self/stat behind the name of the program, which may hold anything; the first is
 // number 3 of proc(5).
 std::vector<std::string> StatFields() {
@@ -50,28 +46,27 @@ void AddStat(Samples& samples) {
   }
   const auto number = [&stat](std::size_t field) { return std::stod(stat[field]); };
   const auto ticks = static_cast<double>(sysconf(_SC_CLK_TCK));
-  Add("process_cpu_seconds_total", "User and system CPU time spent.", MetricType::kCounter,
-      (number(kUserTime) + number(kSystemTime)) / ticks, samples);
-  Add("process_resident_memory_bytes", "Resident memory size.", MetricType::kGauge,
-      number(kResident) * static_cast<double>(sysconf(_SC_PAGESIZE)), samples);
-  Add("process_start_time_seconds", "Start of the process since the Unix epoch.",
-      MetricType::kGauge, BootTime() + number(kStartTime) / ticks, samples);
-  Add("process_threads", "Threads of the process.", MetricType::kGauge, number(kThreads), samples);
-  Add("process_virtual_memory_bytes", "Virtual memory size.", MetricType::kGauge, number(kVirtual),
-      samples);
+  samples.Counter("process_cpu_seconds_total", "User and system CPU time spent.",
+                  (number(kUserTime) + number(kSystemTime)) / ticks);
+  samples.Gauge("process_resident_memory_bytes", "Resident memory size.",
+                number(kResident) * static_cast<double>(sysconf(_SC_PAGESIZE)));
+  samples.Gauge("process_start_time_seconds", "Start of the process since the Unix epoch.",
+                BootTime() + number(kStartTime) / ticks);
+  samples.Gauge("process_threads", "Threads of the process.", number(kThreads));
+  samples.Gauge("process_virtual_memory_bytes", "Virtual memory size.", number(kVirtual));
 }
 
 void AddFiles(Samples& samples) {
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
-    Add("process_max_fds", "How many files may be open.", MetricType::kGauge,
-        static_cast<double>(limit.rlim_cur), samples);
+    samples.Gauge("process_max_fds", "How many files may be open.",
+                  static_cast<double>(limit.rlim_cur));
   }
   std::error_code error;
   const std::filesystem::directory_iterator open("/proc/self/fd", error);
   if (!error) {
-    Add("process_open_fds", "Open files.", MetricType::kGauge,
-        static_cast<double>(std::distance(begin(open), end(open))), samples);
+    samples.Gauge("process_open_fds", "Open files.",
+                  static_cast<double>(std::distance(begin(open), end(open))));
   }
 }
 

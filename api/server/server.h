@@ -19,25 +19,13 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/dispatch/admission.h"
-#include "api/dispatch/caller.h"
-#include "api/dispatch/compaction.h"
-#include "api/dispatch/dispatcher.h"
-#include "api/dispatch/order_time.h"
 #include "api/dispatch/readiness.h"
-#include "api/dispatch/store.h"
-#include "api/dispatch/sweeper.h"
-#include "api/dispatch/workers.h"
-#include "api/feed/feed.h"
 #include "api/http/router.h"
 #include "api/http/transport.h"
-#include "api/identity/authenticator.h"
-#include "api/resources/reconciliations.h"
-#include "api/resources/settling.h"
 #include "api/server/access_log.h"
+#include "api/server/capabilities.h"
 #include "api/server/metrics.h"
 #include "api/server/service_routes.h"
-#include "api/spec_schema/spec_schemas.h"
 #include "api/tracing/tracer.h"
 #include "engine/engine.h"
 #include "projections/registry.h"
@@ -59,9 +47,6 @@ struct ServerOptions {
   TransportOptions transport = {};
   ReadinessOptions readiness = {};
   int workers = 4;
-  // Of the leases that this server campaigns for.
-  engine::Duration lease_ttl = std::chrono::seconds(15);
-  AdminTokens admin_tokens = {};
   // Whose tokens the routes of resources take, and how tenants are told apart.
   IdentityOptions identity = {};
   // Between two fetches because of keys that an issuer did not have (api/identity/key_source.h).
@@ -70,28 +55,28 @@ struct ServerOptions {
   // Gets a span for each request of the main listener; null: there are no traces.
   std::shared_ptr<Tracer> tracer = {};
   projections::Registry registry = projections::Registry::Stock();
-  // What the registry's kinds demand of specs.
-  SpecSchemas spec_schemas = {};
-  // Serve only if the audit holds an entry of this hash: 64 digits in lower case. Empty: any.
-  std::string expect_head = {};
-  FeedOptions feed = {};
   // What the backend adds to /metrics. Must not block.
   std::function<void(Samples&)> backend_metrics = {};
-  // How long streams keep replaced records; `lease_ttl` of it is the one above.
-  CompactionOptions compaction = {};
   // Where snapshots are kept; empty: there are none, and every start reads the whole journal.
   std::string snapshot_dir = {};
   // What the backend adds to /readyz: settings of the store, by name. Must not block.
   BackendFacts backend_facts = {};
-  // A resource that is not reconciled for longer is stuck, for /metrics.
-  engine::Duration reconciliation_stuck_threshold = std::chrono::minutes(10);
   // How long the main listener still takes requests after readiness went away.
   engine::Duration drain_grace = std::chrono::milliseconds(250);
-  // Changes of this file replace `admin_tokens`; empty: they never change.
-  std::string admin_token_file = {};
   // Whether the backend has failed to reach its store; asked between Listen and Serve. Must not
   // block.
   std::function<bool()> store_is_away = {};
+  // Each holds its own settings.
+  Capabilities capabilities = {};
+
+  template <class Capability>
+  Capability& of() {
+    return std::get<Capability>(capabilities);
+  }
+  template <class Capability>
+  const Capability& of() const {
+    return std::get<Capability>(capabilities);
+  }
 };
 
 // Thread-safe but for Drain and destruction.
@@ -134,10 +119,7 @@ class Server {
 
   absl::Status OpenListeners();
   void SetUpRouters();
-  void AddRoutes();
-  void WatchTokenFile();
-  void AddMetricSources();
-  void AddReconciliations(Samples& samples) const;
+  void AddProbesAndMetrics();
   // Takes certificates that were replaced. Reads files.
   void RefreshCertificates();
 
@@ -153,7 +135,6 @@ class Server {
   std::string address_;
   std::string metrics_address_;
   std::string health_address_;
-  Reconciliations reconciliations_;
   // Destroyed in the reverse order, after both transports stopped: what runs on the I/O threads
   // uses all of these. The workers end first: their tasks use the dispatcher and the store.
   std::unique_ptr<Store> store_;
@@ -161,14 +142,8 @@ class Server {
   std::unique_ptr<Admission> admission_;
   std::unique_ptr<Workers> workers_;
   std::unique_ptr<Dispatcher> dispatcher_;
-  std::unique_ptr<Feed> feed_;
   std::unique_ptr<Readiness> readiness_;
-  std::unique_ptr<Sweeper> sweeper_;
-  std::unique_ptr<Settling> settling_;
-  std::unique_ptr<Compaction> compaction_;
-  std::unique_ptr<OrderTimeMonitor> order_time_;
-  std::unique_ptr<Ticker> certificates_;  // Null: nothing is served over TLS.
-  std::unique_ptr<Ticker> token_file_;    // Null: there is no file to watch.
+  std::optional<Host> host_;
 };
 
 }  // namespace api

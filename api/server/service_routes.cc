@@ -4,9 +4,6 @@
 #include <utility>
 
 #include "api/json.h"
-#include "api/openapi/document.h"
-#include "api/openapi/routes.h"
-#include "api/server/version.h"
 #include "engine/base/text.h"
 
 namespace api {
@@ -86,22 +83,6 @@ void AddMetricsRoute(Router& router, const Metrics& metrics) {
                   responder.Answer(std::move(response));
                 },
                 {.never_refused = true});
-}
-
-void AddApiRoutes(Router& router, const projections::Registry& registry) {
-  AddOpenApiRoutes(router, registry, kVersion);
-  router.Handle(Method::kGet, kApiPath, [](const RequestPtr& request, Responder responder) {
-    Response response;
-    JsonWriter json(response.body);
-    json.BeginObject();
-    json.Key("id").String("hyperfleet");
-    json.Key("kind").String("API");
-    json.Key("href").String(request->path());
-    json.Key("version").String(kVersion);
-    json.Key("build_time").String(kBuildTime);
-    json.EndObject();
-    responder.Answer(std::move(response));
-  });
 }
 
 }  // namespace api

@@ -1,4 +1,5 @@
-// The routes that need no credentials: health, metrics and what the API is.
+// Probes and metrics. They bypass the dispatcher, because they are served on several listeners and
+// before the store is open.
 
 #pragma once
 
@@ -11,7 +12,6 @@
 #include "api/http/router.h"
 #include "api/http/transport.h"
 #include "api/server/metrics.h"
-#include "projections/registry.h"
 
 namespace api {
 
@@ -32,9 +32,5 @@ EarlyHandler StartupHandler(const std::function<bool()>& is_away);
 
 // GET /metrics.
 void AddMetricsRoute(Router& router, const Metrics& metrics);
-
-// GET /api/hyperfleet: `{id, kind, href, version, build_time}`, and the OpenAPI document of the
-// resource API (api/openapi).
-void AddApiRoutes(Router& router, const projections::Registry& registry);
 
 }  // namespace api

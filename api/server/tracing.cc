@@ -81,25 +81,15 @@ void RecordRequest(const Request& request, int status, double seconds, engine::T
 
 void AddTracing(const Tracer& tracer, Samples& samples) {
   const Tracer::Counters& counters = tracer.counters();
-  const auto add = [&samples](std::string_view name, std::string_view help, std::uint64_t value,
-                              std::string_view reason = "") {
-    samples.push_back({std::string(name),
-                       std::string(help),
-                       MetricType::kCounter,
-                       static_cast<double>(value),
-                       {}});
-    if (!reason.empty()) {
-      samples.back().labels = {{"reason", std::string(reason)}};
-    }
-  };
-  constexpr std::string_view kDropped = "halo_trace_spans_dropped_total";
-  constexpr std::string_view kDroppedHelp = "Spans that were not exported.";
-  add(kDropped, kDroppedHelp, counters.dropped_full.load(), "queue_full");
-  add(kDropped, kDroppedHelp, counters.dropped_unsent.load(), "not_taken");
-  add("halo_trace_spans_exported_total", "Spans that the collector took.",
-      counters.exported.load());
-  add("halo_trace_export_failures_total", "Tries to export spans that failed.",
-      counters.failures.load());
+  constexpr const char* kDropped = "halo_trace_spans_dropped_total";
+  constexpr const char* kDroppedHelp = "Spans that were not exported.";
+  samples.Counter(kDropped, kDroppedHelp, counters.dropped_full.load(), {{"reason", "queue_full"}});
+  samples.Counter(kDropped, kDroppedHelp, counters.dropped_unsent.load(),
+                  {{"reason", "not_taken"}});
+  samples.Counter("halo_trace_spans_exported_total", "Spans that the collector took.",
+                  counters.exported.load());
+  samples.Counter("halo_trace_export_failures_total", "Tries to export spans that failed.",
+                  counters.failures.load());
 }
 
 }  // namespace api

@@ -35,13 +35,13 @@ class MemoryWorld final : public cases::World {
     world->engine_ = engine::memory::Open(schemas::Streams());
     api::ServerOptions options;
     options.identity = cases::IdentityOf(callers, keys.value_or(""));
-    options.admin_tokens = *api::AdminTokens::Parse(cases::TokenFile());
+    options.of<api::CredentialsCapability>().tokens = *api::AdminTokens::Parse(cases::TokenFile());
     const auto config = api::ParseConfigFile(cases::ConfigFile());
     EXPECT_OK(config);
     options.registry = *projections::Registry::Create(*config->entities);
     auto schemas = api::SpecSchemas::Create(cases::SpecDocument(), options.registry);
     EXPECT_OK(schemas);
-    options.spec_schemas = *std::move(schemas);
+    options.of<api::ResourcesCapability>().spec_schemas = *std::move(schemas);
     auto server = api::Server::Start(*world->engine_, std::move(options));
     EXPECT_OK(server);
     world->server_ = *std::move(server);

@@ -29,22 +29,13 @@ using testing::Not;
 constexpr char kControl[] = "/api/v1/thing";
 
 // Kills whatever it is told to.
-class Kill final : public Mutation {
- public:
-  explicit Kill(std::string name) : name_(std::move(name)) {}
-  engine::Proposal Decide(const engine::DecideContext& context) override {
-    const auto list = engine::ImageIn<projections::KillList>(context.view);
-    return projections::ProposeKill({.name = name_, .killed = true, .by = "ops", .reason = "r"},
-                                    **list, context.footprint);
-  }
-  Response Render(const engine::CommandOutcome& outcome) override {
-    return JsonResponse(
-        200, outcome.kind == engine::CommandOutcome::Kind::kCommitted ? "changed" : "same");
-  }
-
- private:
-  const std::string name_;
-};
+Decision Kill(const Call& call, const engine::DecideContext& context) {
+  const auto list = engine::ImageIn<projections::KillList>(context.view);
+  const engine::Proposal proposal = projections::ProposeKill(
+      {.name = std::string(call.request->body()), .killed = true, .by = "ops", .reason = "r"},
+      **list, context.footprint);
+  return {JsonResponse(200, proposal.records.empty() ? "same" : "changed"), proposal};
+}
 
 class DispatcherTest : public testing::Test {
  protected:
@@ -62,17 +53,17 @@ class DispatcherTest : public testing::Test {
       if (call.request->body().empty()) {
         return JsonResponse(400, "empty");
       }
-      return std::make_unique<Kill>(std::string(call.request->body()));
+      return Mutation(Kill);
     };
     dispatcher_.emplace(router_, *store_, workers_, operators_.admission(),
                         [](const std::function<void()>& task) { task(); });
-    dispatcher_->Read(Access::kResources, kResource, read);
-    dispatcher_->Read(Access::kAdmin, kControl, read);
-    dispatcher_->ReadProven(Access::kAdmin, kProvenRoute, [](const Call&, const ProvenView&) {
-      return JsonResponse(200, "proven");
-    });
-    dispatcher_->Mutate(Access::kResources, Method::kPost, kResource, kill);
-    dispatcher_->Mutate(Access::kAdmin, Method::kPost, kControl, kill);
+    dispatcher_->Add({{Method::kGet, kResource, Access::kResources, Read{read}}});
+    dispatcher_->Add({{Method::kGet, kControl, Access::kAdmin, Read{read}}});
+    dispatcher_->Add(
+        {{Method::kGet, kProvenRoute, Access::kAdmin,
+          ProvenRead{[](const Call&, const ProvenView&) { return JsonResponse(200, "proven"); }}}});
+    dispatcher_->Add({{Method::kPost, kResource, Access::kResources, Mutate{kill}}});
+    dispatcher_->Add({{Method::kPost, kControl, Access::kAdmin, Mutate{kill}}});
   }
 
   Response Ask(const std::string& method, const std::string& target,
@@ -91,17 +82,17 @@ class DispatcherTest : public testing::Test {
 };
 
 TEST_F(DispatcherTest, ReadsRideOnAFlightOfTheirOwn) {
-  const std::uint64_t before = store_->main().counters().flights;
+  const std::uint64_t before = store_->main().coalescer().counters().flights;
   EXPECT_EQ(Ask("GET", kResource).body, kSystemActor);
-  EXPECT_EQ(store_->main().counters().flights, before + 1);
+  EXPECT_EQ(store_->main().coalescer().counters().flights, before + 1);
 }
 
 TEST_F(DispatcherTest, WhatOneReadThrowsIsItsOwn) {
   constexpr char kThrows[] = "/api/v1/throws";
-  dispatcher_->Read(Access::kAdmin, kThrows,
-                    [](const Call&, const LatestView&) -> Dispatcher::ReadAnswer {
-                      throw std::runtime_error("no memory");
-                    });
+  dispatcher_->Add({{Method::kGet, kThrows, Access::kAdmin,
+                     Read{[](const Call&, const LatestView&) -> ReadAnswer {
+                       throw std::runtime_error("no memory");
+                     }}}});
   support::ExpectErrorLogs();
   // Whichever lane's flight is held, it may still be on its way when the test is over.
   struct Held {
@@ -130,11 +121,11 @@ TEST_F(DispatcherTest, WhatOneReadThrowsIsItsOwn) {
 }
 
 TEST_F(DispatcherTest, CachedReadsAskNobody) {
-  const std::uint64_t before = store_->main().counters().flights;
+  const std::uint64_t before = store_->main().coalescer().counters().flights;
   EXPECT_EQ(Ask("GET", std::string(kResource) + "?freshness=cached").status, 200);
-  EXPECT_EQ(store_->main().counters().flights, before);
+  EXPECT_EQ(store_->main().coalescer().counters().flights, before);
   EXPECT_EQ(Ask("GET", std::string(kResource) + "?freshness=latest").status, 200);
-  EXPECT_EQ(store_->main().counters().flights, before + 1);
+  EXPECT_EQ(store_->main().coalescer().counters().flights, before + 1);
   const Response refused = Ask("GET", std::string(kResource) + "?freshness=old");
   EXPECT_EQ(refused.status, 400);
   EXPECT_THAT(refused.body, HasSubstr("HYPERFLEET-VAL-000"));
@@ -144,13 +135,13 @@ TEST_F(DispatcherTest, CachedReadsAskNobody) {
 thread_local bool dispatches = false;
 
 TEST_F(DispatcherTest, ALongReadIsDoneByAWorker) {
-  dispatcher_->Read(Access::kAdmin, "/api/v1/long",
-                    [](const Call&, const LatestView&) -> Dispatcher::ReadAnswer {
-                      EXPECT_TRUE(dispatches);
-                      return [](const auto& /*gone*/) {
-                        return JsonResponse(200, dispatches ? "here" : "elsewhere");
-                      };
-                    });
+  dispatcher_->Add({{Method::kGet, "/api/v1/long", Access::kAdmin,
+                     Read{[](const Call&, const LatestView&) -> ReadAnswer {
+                       EXPECT_TRUE(dispatches);
+                       return [](const auto& /*gone*/) {
+                         return JsonResponse(200, dispatches ? "here" : "elsewhere");
+                       };
+                     }}}});
   dispatches = true;
   const Response response = Ask("GET", "/api/v1/long?freshness=cached", {kAdmin});
   dispatches = false;
@@ -166,13 +157,13 @@ TEST_F(DispatcherTest, NobodyWorksForAClientThatHasGone) {
     bool Gone() const override { return true; }
     std::latch abandoned{1};
   };
-  dispatcher_->Read(Access::kAdmin, "/api/v1/long",
-                    [](const Call&, const LatestView&) -> Dispatcher::ReadAnswer {
-                      return [](const auto& /*gone*/) {
-                        ADD_FAILURE() << "begun";
-                        return Response();
-                      };
-                    });
+  dispatcher_->Add({{Method::kGet, "/api/v1/long", Access::kAdmin,
+                     Read{[](const Call&, const LatestView&) -> ReadAnswer {
+                       return [](const auto& /*gone*/) {
+                         ADD_FAILURE() << "begun";
+                         return Response();
+                       };
+                     }}}});
   const auto sink = std::make_shared<GoneSink>();
   router_.Dispatch(MakeRequest("GET", "/api/v1/long?freshness=cached", {kAdmin}), Responder(sink));
   sink->abandoned.wait();
@@ -395,24 +386,51 @@ TEST_F(DispatcherTest, AFullDiskIsNoOverload) {
               HasSubstr("too many requests"));
 }
 
+// A route without its access does not compile.
+static_assert(std::is_constructible_v<Route, Method, const char*, Access, Read>);
+static_assert(!std::is_constructible_v<Route, Method, const char*, Read>);
+static_assert(!std::is_aggregate_v<Route> && !std::is_default_constructible_v<Route>);
+
+TEST_F(DispatcherTest, EachAccessAdmitsOnlyItsCallers) {
+  const auto expect = [this](const std::vector<Access>& accesses, int anonymous, int as_operator) {
+    for (const Access access : accesses) {
+      const std::string path = "/api/v1/" + std::to_string(static_cast<int>(access));
+      dispatcher_->Add(
+          {{Method::kGet, path, access, Immediate{[](const Call&) { return Response(); }}}});
+      EXPECT_EQ(Ask("GET", path).status, anonymous) << path;
+      EXPECT_EQ(Ask("GET", path, {kAdmin}).status, as_operator) << path;
+    }
+  };
+  expect({Access::kPublic}, 200, 200);
+  expect({Access::kSession, Access::kRead, Access::kOperate, Access::kApprove, Access::kAudit,
+          Access::kAdmin},
+         401, 200);
+  expect({Access{}, Access::kGateway, Access::kFleetOrDevice, Access::kDevice, Access::kWorkload,
+          Access::kScim},
+         401, 401);
+}
+
 TEST_F(DispatcherTest, FullWorkersRefuse) {
   std::latch started(1);
   std::latch release(1);
-  const auto hold = [&](const Call&, Responder responder) {
-    started.count_down();
-    release.wait();
-    responder.Answer(JsonResponse(200, ""));
+  const auto slow = [&](const Call& call, const LatestView&) -> ReadAnswer {
+    return [&, holds = call.request->Query("hold").has_value()](const auto& /*gone*/) {
+      if (holds) {
+        started.count_down();
+        release.wait();
+      }
+      return JsonResponse(200, "");
+    };
   };
-  const auto quick = [](const Call&, Responder responder) {
-    responder.Answer(JsonResponse(200, ""));
-  };
+  dispatcher_->Add({{Method::kGet, "/api/v1/long", Access::kPublic, Read{slow}}});
   Slot first;
   Slot second;
   Slot third;
-  dispatcher_->RunBlocking({MakeRequest("GET", kControl), {}}, first.MakeResponder(), hold);
+  router_.Dispatch(MakeRequest("GET", "/api/v1/long?freshness=cached&hold=1"),
+                   first.MakeResponder());
   started.wait();
-  dispatcher_->RunBlocking({MakeRequest("GET", kControl), {}}, second.MakeResponder(), quick);
-  dispatcher_->RunBlocking({MakeRequest("GET", kControl), {}}, third.MakeResponder(), quick);
+  router_.Dispatch(MakeRequest("GET", "/api/v1/long?freshness=cached"), second.MakeResponder());
+  router_.Dispatch(MakeRequest("GET", "/api/v1/long?freshness=cached"), third.MakeResponder());
   EXPECT_EQ(third.Wait().status, 503);
   release.count_down();
   EXPECT_EQ(first.Wait().status, 200);
@@ -422,13 +440,10 @@ TEST_F(DispatcherTest, FullWorkersRefuse) {
 TEST_F(DispatcherTest, LargeBodiesWaitForAWorker) {
   std::latch started(1);
   std::latch release(1);
-  Slot holding;
-  dispatcher_->RunBlocking({MakeRequest("POST", kControl), {}}, holding.MakeResponder(),
-                           [&](const Call&, Responder responder) {
-                             started.count_down();
-                             release.wait();
-                             responder.Answer(JsonResponse(200, ""));
-                           });
+  workers_.Run([&] {
+    started.count_down();
+    release.wait();
+  });
   started.wait();
   EXPECT_EQ(Ask("POST", kResource, {}, "small").body, "changed");
   const std::string large(std::size_t{200} << 10, 'x');
@@ -438,7 +453,6 @@ TEST_F(DispatcherTest, LargeBodiesWaitForAWorker) {
   EXPECT_EQ(refused.status, 503);
   EXPECT_THAT(refused.body, HasSubstr(R"("outcome":"none")"));
   release.count_down();
-  EXPECT_EQ(holding.Wait().status, 200);
   EXPECT_EQ(queued.Wait().body, "changed");
 }
 

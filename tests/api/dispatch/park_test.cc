@@ -37,12 +37,14 @@ class Replica {
       return JsonResponse(
           200, std::to_string(engine::Raw(view.Find(schemas::kKillSwitchStream)->position)));
     };
-    dispatcher_->Read(
-        Access::kResources, kResource,
-        [position](const Call&, const LatestView& view) { return position(*view.ptr()); });
-    dispatcher_->ReadProven(
-        Access::kAdmin, kProvenRoute,
-        [position](const Call&, const ProvenView& view) { return position(*view.ptr()); });
+    dispatcher_->Add({{Method::kGet, kResource, Access::kResources,
+                       Read{[position](const Call&, const LatestView& view) {
+                         return position(*view.ptr());
+                       }}}});
+    dispatcher_->Add({{Method::kGet, kProvenRoute, Access::kAdmin,
+                       ProvenRead{[position](const Call&, const ProvenView& view) {
+                         return position(*view.ptr());
+                       }}}});
   }
 
   Slot Begin(const std::string& target, const std::string& at_least,
@@ -109,9 +111,9 @@ TEST_F(AtLeastTest, AViewThatHasItAsksNobody) {
   Replica replica(engine_, kNever);
   Kill();
   const std::string cursor = HeaderOf(replica.Ask(kResource, ""), "X-Halo-Cursor");
-  const std::uint64_t before = replica.store().main().counters().flights;
+  const std::uint64_t before = replica.store().main().coalescer().counters().flights;
   EXPECT_EQ(replica.Ask(kCached, cursor).body, "1");
-  EXPECT_EQ(replica.store().main().counters().flights, before);
+  EXPECT_EQ(replica.store().main().coalescer().counters().flights, before);
 }
 
 TEST_F(AtLeastTest, WhatIsNotThereYetIsWaitedFor) {

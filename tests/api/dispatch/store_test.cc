@@ -208,17 +208,19 @@ TEST(LaneTest, AgeCountsFromTheLastGoodFlight) {
   ASSERT_OK_AND_ASSIGN(const auto store, OpenStore(engine));
   const auto fly = [&] {
     std::latch landed(1);
-    store->main().Latest([&](const absl::StatusOr<engine::ViewPtr>&) { landed.count_down(); });
+    store->main().coalescer().Join(
+        [&](const absl::StatusOr<engine::ViewPtr>&) { landed.count_down(); });
     landed.wait();
   };
   // Older than a moment, without waiting for a certain time.
-  const engine::Duration before = store->main().Age();
-  ASSERT_TRUE(support::WaitFor([&] { return store->main().Age() > before; }, support::Soon()));
-  const engine::Duration old = store->main().Age();
+  const engine::Duration before = store->main().coalescer().Age();
+  ASSERT_TRUE(
+      support::WaitFor([&] { return store->main().coalescer().Age() > before; }, support::Soon()));
+  const engine::Duration old = store->main().coalescer().Age();
   const engine::Duration start = engine::SystemClock().SinceBoot();
   fly();
   const engine::Duration passed = engine::SystemClock().SinceBoot() - start;
-  EXPECT_LT(store->main().Age(), old + passed);
+  EXPECT_LT(store->main().coalescer().Age(), old + passed);
 }
 
 TEST(ReadinessTest, FromStartToEnd) {
@@ -360,9 +362,9 @@ TEST(LaneTest, WakeUpsDuringACatchUpShareOneMore) {
     return absl::OkStatus();
   };
   lane.Wake();
-  EXPECT_TRUE(support::WaitFor([&] { return lane.counters().flights == 2; },
+  EXPECT_TRUE(support::WaitFor([&] { return lane.coalescer().counters().flights == 2; },
                                engine::Deadline::After(std::chrono::seconds(20))));
-  EXPECT_EQ(lane.counters().readers, 2U);
+  EXPECT_EQ(lane.coalescer().counters().readers, 2U);
 }
 
 }  // namespace

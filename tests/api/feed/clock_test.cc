@@ -2,8 +2,8 @@
 
 #include <gmock/gmock.h>
 
-#include "api/dispatch/order_time.h"
 #include "api/json.h"
+#include "api/maintenance/order_time.h"
 #include "api/server/server.h"
 #include "engine/compactor.h"
 #include "engine/memory/memory.h"
@@ -30,7 +30,7 @@ class ClockAheadTest : public testing::TestWithParam<int> {
   void SetUp() override {
     clock_.Advance(-std::chrono::hours(GetParam()));
     ServerOptions options;
-    options.admin_tokens = *AdminTokens::Parse("ops:token");
+    options.of<CredentialsCapability>().tokens = *AdminTokens::Parse("ops:token");
     ASSERT_OK_AND_ASSIGN(server_, Server::Start(*engine_, std::move(options)));
     cluster_ = Create("before");
     start_ = Tick();

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "api/feed/routes.h"
+#include "api/feed/handlers.h"
 #include "api/http/problem.h"
 #include "engine/compactor.h"
 #include "tests/api/dispatch/operators.h"
@@ -26,7 +26,8 @@ class RecordsTest : public testing::Test {
     half_.emplace(engine_);
     dispatcher_.emplace(router_, half_->store(), workers_, operators_.admission(),
                         [](const std::function<void()>& task) { task(); });
-    AddFeedRoutes(*dispatcher_, half_->feed());
+    dispatcher_->Add({{Method::kGet, "/api/v1/streams/{name}/records", Access::kAdmin,
+                       Read{std::bind_front(ListRecords, std::ref(half_->store().journal()))}}});
   }
   Response Ask(const std::string& query) {
     Slot slot;

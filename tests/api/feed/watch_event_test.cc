@@ -91,7 +91,8 @@ TEST(WatchEventTest, WhatIsGoneIsKnownByWhatItWas) {
   };
   const auto look = [&] {
     std::atomic<bool> landed = false;
-    half.store().main().Latest([&](const absl::StatusOr<engine::ViewPtr>&) { landed = true; });
+    half.store().main().coalescer().Join(
+        [&](const absl::StatusOr<engine::ViewPtr>&) { landed = true; });
     EXPECT_TRUE(support::WaitFor([&] { return landed.load(); }, support::Soon()));
   };
   const auto recent_before = [&](std::uint64_t after) {

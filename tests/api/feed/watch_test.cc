@@ -32,9 +32,9 @@ class WatchTest : public testing::Test {
     ServerOptions options;
     options.identity = std::move(identity);
     options.listen = "127.0.0.1:0";
-    options.feed = feed;
+    options.of<FeedCapability>().options = feed;
     options.drain_grace = std::chrono::milliseconds(1);
-    options.admin_tokens = *AdminTokens::Parse("ops:token");
+    options.of<CredentialsCapability>().tokens = *AdminTokens::Parse("ops:token");
     return *Server::Start(engine_, std::move(options));
   }
   // The answer's head, where it is a stream.

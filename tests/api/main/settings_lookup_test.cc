@@ -48,7 +48,7 @@ TEST_F(SettingsLookupTest, WhatDoesNothingHereMayStandInASharedFile) {
 TEST_F(SettingsLookupTest, WhenAResourceIsStuckIsConfigured) {
   ASSERT_OK_AND_ASSIGN(const ServeConfig config,
                        Serve({}, {{"HYPERFLEET_METRICS_RECONCILIATION_STUCK_THRESHOLD", "90s"}}));
-  EXPECT_EQ(config.server.reconciliation_stuck_threshold, std::chrono::seconds(90));
+  EXPECT_EQ(config.server.of<ResourcesCapability>().stuck_threshold, std::chrono::seconds(90));
   EXPECT_THAT(Serve({{"metrics-reconciliation-stuck-threshold", "0s"}}),
               StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("stuck-threshold")));
 }
@@ -269,7 +269,7 @@ TEST_F(SettingsLookupTest, TheFileCanNameTheDataDirectoryAndTheTokenFile) {
                                       "'::1'], admin_token_file: " +
                                       tokens + "}")));
   EXPECT_EQ(config.data_dir, "here");
-  EXPECT_FALSE(config.server.admin_tokens.empty());
+  EXPECT_FALSE(config.server.of<CredentialsCapability>().tokens.empty());
   EXPECT_FALSE(config.server.identity.trusted_proxies.empty());
 }
 

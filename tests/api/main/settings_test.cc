@@ -202,14 +202,14 @@ TEST_F(SettingsTest, TlsNeedsItsFiles) {
 TEST_F(SettingsTest, AdminTokensAreRead) {
   ASSERT_OK_AND_ASSIGN(const ServeConfig config,
                        Serve({{"admin-token-file", Write("tokens", "ops:token\n")}}));
-  EXPECT_FALSE(config.server.admin_tokens.empty());
+  EXPECT_FALSE(config.server.of<CredentialsCapability>().tokens.empty());
   EXPECT_THAT(Serve({{"admin-token-file", Write("bad", "secret\n")}}),
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("line 1")));
 }
 
 TEST_F(SettingsTest, EmptyFilesCanBeRead) {
   ASSERT_OK_AND_ASSIGN(const ServeConfig config, Serve({{"admin-token-file", Write("empty", "")}}));
-  EXPECT_TRUE(config.server.admin_tokens.empty());
+  EXPECT_TRUE(config.server.of<CredentialsCapability>().tokens.empty());
   EXPECT_THAT(Serve({{"admin-token-file", "/"}}), StatusIs(absl::StatusCode::kNotFound));
   // An empty configuration file is one that does not switch authentication off.
   EXPECT_THAT(Serve({{"config", Write("empty.yaml", "")}}),
@@ -226,7 +226,7 @@ TEST_F(SettingsTest, ANameIsNoLoopbackAddress) {
 
 TEST_F(SettingsTest, AnExpectedHeadIsAHash) {
   ASSERT_OK_AND_ASSIGN(const ServeConfig config, Serve({{"expect-head", std::string(64, 'A')}}));
-  EXPECT_EQ(config.server.expect_head, std::string(64, 'a'));
+  EXPECT_EQ(config.server.of<ControlCapability>().expect_head, std::string(64, 'a'));
   for (const std::string& wrong : {std::string(63, 'a'), std::string(64, 'g'), std::string("x")}) {
     EXPECT_THAT(Serve({{"expect-head", wrong}}),
                 StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("expect-head")));
@@ -235,9 +235,10 @@ TEST_F(SettingsTest, AnExpectedHeadIsAHash) {
 
 TEST_F(SettingsTest, TheTimeToLiveOfLeasesHasBounds) {
   ASSERT_OK_AND_ASSIGN(const ServeConfig stock, Serve({}));
-  EXPECT_EQ(stock.server.lease_ttl, std::chrono::seconds(15));
+  EXPECT_EQ(stock.server.of<MaintenanceCapability>().compaction.lease_ttl,
+            std::chrono::seconds(15));
   ASSERT_OK_AND_ASSIGN(const ServeConfig set, Serve({{"lease-ttl", "6s"}}));
-  EXPECT_EQ(set.server.lease_ttl, std::chrono::seconds(6));
+  EXPECT_EQ(set.server.of<MaintenanceCapability>().compaction.lease_ttl, std::chrono::seconds(6));
   for (const char* wrong : {"0s", "500ms", "2h", "soon"}) {
     EXPECT_THAT(Serve({{"lease-ttl", wrong}}),
                 StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("lease-ttl")))
@@ -252,9 +253,10 @@ TEST_F(SettingsTest, RetentionsAreTheCataloguesUnlessToldOtherwise) {
                                        {schemas::kControllerStateStream, month},
                                        {schemas::kDocumentsStream, month},
                                        {schemas::kStatusesStream, std::chrono::hours(24)}};
-  EXPECT_EQ(stock.server.compaction.retentions, defaults);
+  EXPECT_EQ(stock.server.of<MaintenanceCapability>().compaction.retentions, defaults);
   ASSERT_OK_AND_ASSIGN(const ServeConfig never, Serve({{"retention", "resources=never"}}));
-  EXPECT_FALSE(never.server.compaction.retentions.contains(schemas::kResourcesStream));
+  EXPECT_FALSE(never.server.of<MaintenanceCapability>().compaction.retentions.contains(
+      schemas::kResourcesStream));
   for (const char* wrong : {"resources", "audit=1d", "nothing=1d", "resources=1d,resources=2d"}) {
     EXPECT_THAT(Serve({{"retention", wrong}}),
                 StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("retention")))
@@ -376,7 +378,8 @@ TEST_F(SettingsTest, AMissingSchemaThatIsRequiredRefusesToStart) {
   ASSERT_OK_AND_ASSIGN(const ServeConfig config,
                        Serve({{"server-openapi-schema-path", Write("some.yaml", head + schemas)}},
                              {}, kOpen + entities));
-  EXPECT_EQ(config.server.spec_schemas.Check("A", JsonObject()).size(), 1u);
+  EXPECT_EQ(config.server.of<ResourcesCapability>().spec_schemas.Check("A", JsonObject()).size(),
+            1u);
 }
 
 TEST_F(SettingsTest, TheDocumentOfSchemasIsReadWhereItIsNamed) {
@@ -386,14 +389,15 @@ TEST_F(SettingsTest, TheDocumentOfSchemasIsReadWhereItIsNamed) {
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("not an OpenAPI")));
   // The stock kinds require schemas of a document; without one any object will do.
   ASSERT_OK_AND_ASSIGN(const ServeConfig config, Serve({}, {}));
-  EXPECT_EQ(config.server.spec_schemas.NameFor("Cluster"), nullptr);
-  EXPECT_THAT(config.server.spec_schemas.missing(), IsEmpty());
+  EXPECT_EQ(config.server.of<ResourcesCapability>().spec_schemas.NameFor("Cluster"), nullptr);
+  EXPECT_THAT(config.server.of<ResourcesCapability>().spec_schemas.missing(), IsEmpty());
   // Of kinds that somebody wrote down it is told.
   ASSERT_OK_AND_ASSIGN(
       const ServeConfig written,
       Serve({}, {},
             std::string(kOpen) + "entities:\n- {kind: A, plural: as, spec_schema_name: ASpec}\n"));
-  EXPECT_THAT(written.server.spec_schemas.missing(), ElementsAre("ASpec"));
+  EXPECT_THAT(written.server.of<ResourcesCapability>().spec_schemas.missing(),
+              ElementsAre("ASpec"));
 }
 
 TEST_F(SettingsTest, ABadRegistryRefusesToStart) {

@@ -1,11 +1,10 @@
 // The document and the routes of a server: neither has what the other lacks.
 
-#include "api/openapi/routes.h"
-
 #include <algorithm>
 
 #include <gmock/gmock.h>
 
+#include "api/openapi/capability.h"
 #include "api/openapi/document.h"
 #include "api/server/server.h"
 #include "engine/memory/memory.h"

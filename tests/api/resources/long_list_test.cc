@@ -12,7 +12,7 @@
 
 #include <gmock/gmock.h>
 
-#include "api/control/routes.h"
+#include "api/control/handlers.h"
 #include "api/resources/routes.h"
 #include "tests/api/dispatch/hooked_engine.h"
 #include "tests/api/dispatch/operators.h"
@@ -52,8 +52,10 @@ class LongListTest : public testing::Test {
                                              projections::AuditProjections(), {}));
     dispatcher_.emplace(router_, *store_, workers_, operators_.admission(),
                         [](const std::function<void()>& task) { task(); });
-    AddResourceRoutes(*dispatcher_, registry_, schemas_, reconciliations_);
-    AddControlRoutes(*dispatcher_);
+    dispatcher_->Add(ResourceRoutes({*store_, registry_, schemas_}));
+    dispatcher_->Add({{Method::kGet, "/api/v1/killswitch", Access::kRead, ProvenRead{ShowKillList}},
+                      {Method::kPost, "/api/v1/experiments/{name}/kill", Access::kOperate,
+                       Mutate{std::bind_front(PrepareKill, kExperiment, true)}}});
     for (int i = 0; i < kResources; ++i) {
       ASSERT_EQ(Make("c" + std::to_string(i), "{\"x\":" + std::to_string(i % 2) + "}").status, 201);
     }
@@ -82,7 +84,6 @@ class LongListTest : public testing::Test {
   dispatch_test::Operators operators_;
   const projections::Registry registry_ = projections::Registry::Stock();
   SpecSchemas schemas_;
-  Reconciliations reconciliations_;
   std::unique_ptr<Store> store_;
   Workers workers_{2, 16};
   std::optional<Dispatcher> dispatcher_;

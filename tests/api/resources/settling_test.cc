@@ -47,7 +47,7 @@ class Life {
     store_ = *std::move(store);
     dispatcher_.emplace(router_, *store_, workers_, operators_.admission(),
                         [](const std::function<void()>& task) { task(); });
-    AddResourceRoutes(*dispatcher_, registry_, schemas_, reconciliations_);
+    dispatcher_->Add(ResourceRoutes({*store_, registry_, schemas_}));
   }
   // Begins to settle, and waits until it is done. How many were written.
   std::uint64_t Settle() {

@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "api/maintenance/capability.h"
 #include "api/server/access_log.h"
 #include "api/server/async_log.h"
 #include "api/server/metrics.h"
@@ -132,9 +133,11 @@ TEST(MetricsTest, LeasesAndTheClockAreShown) {
   engine::Elector second(store->leases(), {.lease = "controller"}, wait);
   engine::ClockSkew skew;
   Metrics metrics;
-  metrics.AddElector(first);
-  metrics.AddElector(second);
-  metrics.AddClockSkew(skew);
+  metrics.AddSource([&](Samples& samples) {
+    AddLeader(first, samples);
+    AddLeader(second, samples);
+    AddClockSkew(skew, samples);
+  });
   EXPECT_THAT(metrics.Text(), Not(HasSubstr("halo_clock_skew_seconds")));
   EXPECT_TRUE(support::WaitFor([&] { return first.state().leading && second.state().leading; },
                                support::Soon()));

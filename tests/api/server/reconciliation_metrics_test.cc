@@ -28,7 +28,7 @@ class ReconciliationMetricsTest : public testing::Test {
  protected:
   void Start(engine::Duration stuck_threshold) {
     ServerOptions options;
-    options.reconciliation_stuck_threshold = stuck_threshold;
+    options.of<ResourcesCapability>().stuck_threshold = stuck_threshold;
     auto server = Server::Start(*engine_, std::move(options));
     ASSERT_OK(server);
     server_ = *std::move(server);

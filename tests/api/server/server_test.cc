@@ -51,7 +51,7 @@ class ServerTest : public testing::Test {
   void Start(ServerOptions options = {}) {
     options.drain_grace = std::chrono::milliseconds(1);
     options.readiness.ping_interval = std::chrono::milliseconds(5);
-    options.admin_tokens = *AdminTokens::Parse("ops:token");
+    options.of<CredentialsCapability>().tokens = *AdminTokens::Parse("ops:token");
     options.listen = "127.0.0.1:0";
     auto server = Server::Start(engine_, std::move(options));
     ASSERT_OK(server);

@@ -1,4 +1,4 @@
-#include "api/dispatch/sweeper.h"
+#include "api/maintenance/sweeper.h"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "api/dispatch/order_time.h"
+#include "api/maintenance/order_time.h"
 
 #include "engine/base/logging.h"
 

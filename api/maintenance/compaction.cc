@@ -1,4 +1,4 @@
-#include "api/dispatch/compaction.h"
+#include "api/maintenance/compaction.h"
 
 #include "engine/base/logging.h"
 

@@ -1,0 +1,46 @@
+// Host: what the server offers to a capability.
+//
+// A capability is a struct whose members are its settings, with two functions:
+//
+//   std::vector<Flag> Flags();               // binds flags to the members; optional
+//   absl::Status Install(Host& host) const;  // adds routes, metrics and background work
+//
+// api/server/capabilities.h lists them. Install runs after the replay and before the first request.
+// The capability outlives its host.
+
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "api/capability/flag.h"
+#include "api/capability/samples.h"
+#include "api/dispatch/dispatcher.h"
+#include "projections/registry.h"
+
+namespace api {
+
+// One thread.
+struct Host {
+  Store& store;
+  Workers& workers;
+  Dispatcher& routes;
+  Admission& admission;
+  const Authenticator& authenticator;
+  const projections::Registry& registry;
+  // These run at each scrape and must not block.
+  std::vector<std::function<void(Samples&)>> metrics = {};
+  // The server destroys these last to first: after requests have ended, and before the store.
+  std::vector<std::shared_ptr<void>> parts = {};
+
+  // Makes a part, such as a Ticker, that lives until the server stops.
+  template <class Part, class... Args>
+  Part& Keep(Args&&... args) {
+    const auto part = std::make_shared<Part>(std::forward<Args>(args)...);
+    parts.push_back(part);
+    return *part;
+  }
+};
+
+}  // namespace api

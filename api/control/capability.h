@@ -1,0 +1,19 @@
+// The control plane: kills, the kill list, the audit, and the list of streams.
+
+#pragma once
+
+#include <string>
+
+#include "api/capability/host.h"
+
+namespace api {
+
+struct ControlCapability {
+  // The server starts only if the audit has an entry of this hash, in lower case. Empty: any audit.
+  std::string expect_head;
+
+  std::vector<Flag> Flags();
+  absl::Status Install(Host& host) const;
+};
+
+}  // namespace api

@@ -1,0 +1,27 @@
+// Access: what a route demands of its caller. Admission::Judge has the rule for each.
+
+#pragma once
+
+namespace api {
+
+enum class Access {
+  kPublic = 1,  // No credential. Zero is not a value, so that `{}` opens nothing.
+  kResources,   // A caller of the resource API: a token and a tenant, where they are configured.
+
+  // Halo issues none of these credentials yet, so their routes refuse every caller.
+  kGateway,
+  kFleetOrDevice,
+  kDevice,
+  kWorkload,
+  kScim,
+
+  // A person who is logged in, and the permissions that one may have. Operators have them all.
+  kSession,
+  kRead,
+  kOperate,
+  kApprove,
+  kAudit,
+  kAdmin,
+};
+
+}  // namespace api

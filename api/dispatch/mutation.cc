@@ -1,0 +1,130 @@
+#include "api/dispatch/mutation.h"
+
+#include <utility>
+
+#include <absl/strings/str_format.h>
+
+#include "api/dispatch/idempotency.h"
+
+namespace api {
+namespace {
+
+class MutationCommand final : public engine::Command {
+ public:
+  MutationCommand(Store& store, Call call, std::optional<engine::RetryKey> key, Mutation mutation,
+                  Responder responder)
+      : store_(store),
+        call_(std::move(call)),
+        key_(std::move(key)),
+        content_hash_(key_ ? ContentHashOf(*call_.request) : std::string()),
+        mutation_(std::move(mutation)),
+        responder_(std::move(responder)) {}
+
+  engine::Deadline deadline() const override { return call_.request->deadline(); }
+  const engine::RetryKey* retry_key() const override { return key_ ? &*key_ : nullptr; }
+
+  bool Repeats(const engine::KeptAnswer& kept) const override {
+    absl::StatusOr<Response> answer = DecodeAnswer(kept.answer);
+    const auto hash = answer.ok() ? TakeContentHash(*answer) : std::nullopt;
+    return hash ? *hash == content_hash_ : Command::Repeats(kept);
+  }
+
+  engine::Proposal Decide(const engine::DecideContext& context) override {
+    decided_at_ = context.view.tx;
+    absl::StatusOr<Decision> decision = mutation_(call_, context);
+    decision_ = decision.ok()
+                    ? *std::move(decision)
+                    : Decision{StoreFailure(*call_.request, decision.status(), Outcome::kNone)};
+    if (auto& audit = decision_.proposal.audit) {
+      audit->ip = call_.caller.address;
+      audit->request_id = call_.request->id();
+    }
+    return std::move(decision_.proposal);
+  }
+
+  std::string AnswerToKeep(const engine::CommandOutcome& outcome) override {
+    return EncodeAnswer(WithContentHash(Tagged(decision_.response, outcome), content_hash_));
+  }
+
+  void Finish(const engine::CommandOutcome& outcome) override {
+    using Kind = engine::CommandOutcome::Kind;
+    const Request& request = *call_.request;
+    switch (outcome.kind) {
+      case Kind::kCommitted:
+        if (decision_.committed) {
+          decision_.committed(outcome.tx);
+        }
+        return AnswerAt(outcome.tx, Tagged(std::move(decision_.response), outcome));
+      case Kind::kNothing:
+        return AnswerAt(decided_at_, Tagged(std::move(decision_.response), outcome));
+      case Kind::kRepeated:
+        return AnswerAgain(outcome);
+      case Kind::kFailed:
+        return responder_.Answer(StoreFailure(request, outcome.why, Outcome::kNone));
+      case Kind::kUnknown:
+        return responder_.Answer(StoreFailure(request, outcome.why, Outcome::kUnknown));
+      case Kind::kKeyReused:
+        return responder_.Answer(RefuseRequest(
+            request, ProblemCode::kKeyReused, "this Idempotency-Key was used for another request"));
+    }
+  }
+
+ private:
+  engine::Position PositionAfter(const engine::CommandOutcome& outcome,
+                                 Decision::Version version) const {
+    for (const engine::Record& record : outcome.records) {
+      if (record.stream == version.stream && record.key == decision_.key) {
+        return (record.flags & engine::kTombstone) != 0 ? engine::Position::kBeforeFirst
+                                                        : record.position;
+      }
+    }
+    return version.if_unchanged;
+  }
+
+  Response Tagged(Response response, const engine::CommandOutcome& outcome) const {
+    const engine::Position first = PositionAfter(outcome, decision_.versions[0]);
+    if (!decision_.key.empty() && first != engine::Position::kBeforeFirst) {
+      response.With("ETag", EntityTag(first, PositionAfter(outcome, decision_.versions[1])));
+    }
+    return response;
+  }
+
+  void AnswerAgain(const engine::CommandOutcome& outcome) {
+    absl::StatusOr<Response> kept = DecodeAnswer(outcome.answer);
+    if (!kept.ok()) {
+      return responder_.Answer(StoreFailure(*call_.request, kept.status(), Outcome::kUnknown));
+    }
+    TakeContentHash(*kept);
+    kept->With("Idempotent-Replayed", "true");
+    AnswerAt(outcome.tx, *std::move(kept));
+  }
+
+  void AnswerAt(engine::Tx tx, Response response) {
+    AddPosition(store_, call_.caller, tx, *store_.main().Last(), response);
+    responder_.Answer(std::move(response));
+  }
+
+  Store& store_;
+  const Call call_;
+  const std::optional<engine::RetryKey> key_;
+  const std::string content_hash_;
+  const Mutation mutation_;
+  Responder responder_;
+  Decision decision_;
+  engine::Tx decided_at_ = engine::Tx::kBeforeFirst;
+};
+
+}  // namespace
+
+std::unique_ptr<engine::Command> MakeCommand(Store& store, Call call,
+                                             std::optional<engine::RetryKey> key, Mutation mutation,
+                                             Responder responder) {
+  return std::make_unique<MutationCommand>(store, std::move(call), std::move(key),
+                                           std::move(mutation), std::move(responder));
+}
+
+std::string EntityTag(engine::Position resource, engine::Position status) {
+  return absl::StrFormat("\"%d-%d\"", engine::Raw(resource), engine::Raw(status));
+}
+
+}  // namespace api

@@ -1,0 +1,49 @@
+// Mutation: a function from committed state to records and a response.
+
+#pragma once
+
+#include <array>
+#include <functional>
+#include <memory>
+#include <variant>
+
+#include "api/dispatch/store_response.h"
+#include "engine/command.h"
+
+namespace api {
+
+struct Decision {
+  // Sent once the proposal has committed, or at once if the proposal is empty.
+  Response response;
+  // The audit entry gets the client's address and the request id.
+  engine::Proposal proposal = {};
+
+  // The response gets an ETag with the positions of `key` in both streams after the commit. It gets
+  // none if `key` is empty, or gone from the first stream.
+  struct Version {
+    engine::StreamId stream;
+    engine::Position if_unchanged;
+  };
+  std::string key = {};
+  std::array<Version, 2> versions = {};
+
+  // Runs after the commit, for logs and metrics. The mutation and its call still exist then.
+  std::function<void(engine::Tx)> committed = {};
+};
+
+// Runs on the committer's thread under the journal's lock, and again if its batch is retried. It
+// must not block. An error is answered as by StoreFailure.
+using Mutation = std::function<absl::StatusOr<Decision>(const Call&, const engine::DecideContext&)>;
+// A refusal, or the mutation.
+using Prepared = std::variant<Response, Mutation>;
+
+// The command that carries `mutation` through the committer and answers the client.
+std::unique_ptr<engine::Command> MakeCommand(Store& store, Call call,
+                                             std::optional<engine::RetryKey> key, Mutation mutation,
+                                             Responder responder);
+
+// `"17-0"`: the position of a resource's record, and of its status (0: none).
+std::string EntityTag(engine::Position resource,
+                      engine::Position status = engine::Position::kBeforeFirst);
+
+}  // namespace api

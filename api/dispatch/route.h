@@ -1,0 +1,79 @@
+// Route: one row of the route table. Dispatcher::Run executes it.
+//
+//   {Method::kGet, "/api/v1/killswitch", Access::kRead, ProvenRead{ShowKillList}}
+//
+// Only a LongRead may block.
+
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "api/dispatch/access.h"
+#include "api/dispatch/mutation.h"
+#include "api/dispatch/parameters.h"
+#include "engine/view.h"
+
+namespace api {
+
+using LatestView = engine::FreshView<engine::Freshness::kLatest>;
+using ProvenView = engine::FreshView<engine::Freshness::kProven>;
+
+// The rest of a read that is too slow for the I/O thread; a worker runs it. It should stop early
+// once `gone` reports that the client has left, and answer 503 after the request's deadline.
+using LongRead = std::function<Response(const std::function<bool()>& gone)>;
+using ReadAnswer = std::variant<Response, LongRead>;
+
+// Answers from a view that has every write acknowledged before the request arrived. The dispatcher
+// handles `freshness`, `as_of` and `X-Halo-At-Least`. If the store is unreachable,
+// Access::kResources gets 503, and other routes get the last view with `X-Halo-Stale`.
+struct Read {
+  enum class Lanes { kMain, kAudit, kAuditThenMain };
+
+  std::function<ReadAnswer(const Call&, const LatestView&)> show;
+  // What is caught up; `show` gets the view of the last one.
+  Lanes lanes = Lanes::kMain;
+  // Refuses a bad request before it waits for the store.
+  std::function<std::optional<Response>(const Call&)> check = {};
+  // A stream of events sets its own cursor and takes no `as_of`.
+  bool is_stream = false;
+};
+
+// A read that clients act on. Its catch-up must be proven (engine/proof.h); otherwise it gets 503.
+struct ProvenRead {
+  std::function<Response(const Call&, const ProvenView&)> show;
+};
+
+// A change. `prepare` checks everything that needs no state, on a worker if the body is large.
+struct Mutate {
+  std::function<Prepared(const Call&)> prepare;
+};
+
+// An answer that needs no store. Query parameters are not checked.
+struct Immediate {
+  std::function<Response(const Call&)> show;
+};
+
+struct Route {
+  using Action = std::variant<Read, ProvenRead, Mutate, Immediate>;
+
+  // `pattern` is as for Router::Handle.
+  Route(Method method, std::string_view pattern, Access access, Action action,
+        KnownParameters parameters = {})
+      : method(method),
+        pattern(pattern),
+        access(access),
+        action(std::move(action)),
+        parameters(std::move(parameters)) {}
+
+  Method method;
+  std::string pattern;
+  Access access;
+  Action action;
+  KnownParameters parameters;
+};
+
+}  // namespace api

@@ -1,0 +1,22 @@
+// What responses say about the store: its failures, and the position that was read.
+
+#pragma once
+
+#include <optional>
+
+#include "api/dispatch/caller.h"
+#include "api/dispatch/store.h"
+#include "api/http/problem.h"
+
+namespace api {
+
+// What a failure of the store looks like from outside: 503 SVC-001 or `{"error"}` with
+// Retry-After, 500 for a bug, 413 for a record over the journal's limits. `outcome` for mutations.
+Response StoreFailure(const Request& request, const absl::Status& why,
+                      std::optional<Outcome> outcome = std::nullopt);
+
+// Adds `X-Halo-Cursor`, which covers all of `view`, and for operators `X-Halo-Tx`.
+void AddPosition(Store& store, const Caller& caller, engine::Tx tx, const engine::View& view,
+                 Response& response);
+
+}  // namespace api

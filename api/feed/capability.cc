@@ -1,0 +1,34 @@
+#include "api/feed/capability.h"
+
+#include "api/feed/handlers.h"
+
+namespace api {
+
+absl::Status FeedCapability::Install(Host& host) const {
+  using std::bind_front, std::ref;
+  Feed& feed = host.Keep<Feed>(host.store, host.workers, host.registry, options);
+  host.routes.Add({
+      {Method::kGet, "/api/v1/watch", Access::kResources,
+       Read{.show = bind_front(StartWatch, ref(feed)),
+            .check = bind_front(CheckWatch, ref(feed)),
+            .is_stream = true},
+       KnownParameters{.single = {"cursor"}, .lists = {"streams"}}},
+      {Method::kGet, "/api/v1/streams/{name}/records", Access::kAdmin,
+       Read{bind_front(ListRecords, ref(host.store.journal()))},
+       KnownParameters{.single = {"from", "limit", "show_secrets"}}},
+  });
+  host.metrics.emplace_back([&feed](Samples& samples) {
+    const Feed::Counters& counters = feed.counters();
+    samples.Gauge("halo_watches", "Open watches.", feed.watches());
+    samples.Counter("halo_watch_events_total", "Records sent to watches.", counters.events);
+    samples.Counter("halo_watch_cut_off_total",
+                    "Watches ended because their clients were too slow.", counters.cut_off);
+    samples.Counter("halo_watch_gone_total",
+                    "Watches refused or ended because their history is gone.", counters.gone);
+    samples.Counter("halo_watch_reads_total", "Reads of the journal for watches that were behind.",
+                    counters.reads);
+  });
+  return absl::OkStatus();
+}
+
+}  // namespace api

@@ -1,0 +1,16 @@
+// Watches, and pages of the records of a stream (docs/watch.md).
+
+#pragma once
+
+#include "api/capability/host.h"
+#include "api/feed/feed.h"
+
+namespace api {
+
+struct FeedCapability {
+  FeedOptions options;
+
+  absl::Status Install(Host& host) const;
+};
+
+}  // namespace api

@@ -1,0 +1,55 @@
+#include "api/maintenance/capability.h"
+
+#include "api/maintenance/order_time.h"
+#include "api/maintenance/sweeper.h"
+
+namespace api {
+
+void AddLeader(const engine::Elector& elector, Samples& samples) {
+  const MetricLabels lease = {{"lease", elector.lease()}};
+  samples.Gauge("halo_leader", "1 while this process holds the lease.", elector.state().leading,
+                lease);
+  samples.Counter("halo_leader_changes_total", "Lease terms that this process saw begin.",
+                  elector.state().changes, lease);
+}
+
+void AddClockSkew(const engine::ClockSkew& skew, Samples& samples) {
+  if (const std::optional<double> seconds = skew.seconds()) {
+    samples.Gauge("halo_clock_skew_seconds",
+                  "How far the store's clock is ahead of this machine's.", *seconds);
+  }
+}
+
+std::vector<Flag> MaintenanceCapability::Flags() {
+  const auto set_retentions = [this](const std::string& text) -> absl::Status {
+    ASSIGN_OR_RETURN(compaction.retentions, engine::ParseRetentions(schemas::Streams(), text));
+    return absl::OkStatus();
+  };
+  return {
+      {{"retention", "", "", "STREAM=AGE,...",
+        "how long replaced records are kept (resources=30d)"},
+       set_retentions},
+      {{"lease-ttl", "", "", "DURATION",
+        "how long others wait for a leader that is gone; the same on all replicas (15s)"},
+       DurationIn(compaction.lease_ttl, "1s", "1h")},
+  };
+}
+
+absl::Status MaintenanceCapability::Install(Host& host) const {
+  host.Keep<Sweeper>(host.store.engine().key_value());
+  const auto& compactor = host.Keep<Compaction>(host.store.engine(), compaction);
+  const auto& order_time =
+      host.Keep<OrderTimeMonitor>(host.store.main().follower(), compactor.clock_skew());
+  host.metrics.emplace_back([&compactor, &order_time](Samples& samples) {
+    samples.Counter("halo_compacted_rows_total", "Replaced records that this process removed.",
+                    compactor.counters().removed);
+    samples.Gauge("halo_order_time_ahead_seconds",
+                  "How far the newest row lies ahead of the store's clock.",
+                  order_time.SecondsAhead());
+    AddLeader(compactor.elector(), samples);
+    AddClockSkew(compactor.clock_skew(), samples);
+  });
+  return absl::OkStatus();
+}
+
+}  // namespace api

@@ -1,0 +1,48 @@
+#include "api/openapi/capability.h"
+
+#include <boost/json/serialize.hpp>
+
+#include "api/openapi/document.h"
+#include "api/openapi/page.h"
+
+namespace api {
+namespace {
+
+// The page has a style of its own and needs nothing else from anywhere.
+constexpr std::string_view kPagePolicy =
+    "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; "
+    "frame-ancestors 'none'";
+
+Response ShowApi(const Call& call) {
+  Response response;
+  JsonWriter json(response.body);
+  json.BeginObject();
+  json.Key("id").String("hyperfleet");
+  json.Key("kind").String("API");
+  json.Key("href").String(call.request->path());
+  json.Key("version").String(kVersion);
+  json.Key("build_time").String(kBuildTime);
+  json.EndObject();
+  return response;
+}
+
+}  // namespace
+
+absl::Status OpenApiCapability::Install(Host& host) const {
+  const JsonObject document = OpenApiDocument(host.registry, kVersion);
+  Response json = JsonResponse(200, boost::json::serialize(document));
+  Response page = TextResponse(200, OpenApiPage(document));
+  page.content_type = "text/html; charset=utf-8";
+  page.With("Content-Security-Policy", std::string(kPagePolicy));
+  page.With("X-Content-Type-Options", "nosniff");
+  host.routes.Add({
+      {Method::kGet, kApiPath, Access::kPublic, Immediate{ShowApi}},
+      {Method::kGet, kOpenApiPath, Access::kPublic,
+       Immediate{[json](const Call&) { return json; }}},
+      {Method::kGet, kOpenApiPagePath, Access::kPublic,
+       Immediate{[page](const Call&) { return page; }}},
+  });
+  return absl::OkStatus();
+}
+
+}  // namespace api

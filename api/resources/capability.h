@@ -1,0 +1,20 @@
+// The resource API: its routes, its metrics, and the recomputation of conditions after the
+// configuration has changed.
+
+#pragma once
+
+#include "api/capability/host.h"
+#include "api/spec_schema/spec_schemas.h"
+
+namespace api {
+
+struct ResourcesCapability {
+  // What the registry's kinds demand of specs.
+  SpecSchemas spec_schemas;
+  engine::Duration stuck_threshold = std::chrono::minutes(10);
+
+  std::vector<Flag> Flags();
+  absl::Status Install(Host& host) const;
+};
+
+}  // namespace api

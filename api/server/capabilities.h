@@ -1,0 +1,25 @@
+// The capabilities of the server (api/capability/host.h). A new one is added here.
+
+#pragma once
+
+#include <tuple>
+
+#include "api/control/capability.h"
+#include "api/feed/capability.h"
+#include "api/maintenance/capability.h"
+#include "api/openapi/capability.h"
+#include "api/resources/capability.h"
+#include "api/server/credentials.h"
+
+namespace api {
+
+// They are installed in this order. Control is first, so that `--expect-head` refuses a store
+// before background work changes it.
+using Capabilities = std::tuple<ControlCapability, CredentialsCapability, ResourcesCapability,
+                                FeedCapability, OpenApiCapability, MaintenanceCapability>;
+
+void ForEachCapability(Capabilities& capabilities, auto visit) {
+  std::apply([&visit](auto&... capability) { (visit(capability), ...); }, capabilities);
+}
+
+}  // namespace api

@@ -1,0 +1,49 @@
+#include "api/server/credentials.h"
+
+#include <filesystem>
+
+#include "api/server/token_file.h"
+#include "engine/base/status_message.h"
+#include "engine/base/text_file.h"
+
+namespace api {
+
+std::vector<Flag> CredentialsCapability::Flags() {
+  const auto read_tokens = [this](const std::string& path) -> absl::Status {
+    ASSIGN_OR_RETURN(const std::string text, engine::ReadTextFile(path));
+    auto parsed = AdminTokens::Parse(text);
+    if (!parsed.ok()) {
+      return absl::FailedPreconditionError(path + ": " + engine::MessageOf(parsed.status()));
+    }
+    tokens = *std::move(parsed);
+    token_file = path;
+    return absl::OkStatus();
+  };
+  return {{{"admin-token-file", "", "halo.admin_token_file", "FILE",
+            "operators' tokens, one name:token a line"},
+           read_tokens}};
+}
+
+absl::Status CredentialsCapability::Install(Host& host) const {
+  host.admission.SetTokens(tokens);
+  // A pipe can be read only once.
+  if (std::error_code error; std::filesystem::is_regular_file(token_file, error)) {
+    auto reload = [&admission = host.admission, file = TokenFileWatcher(token_file)]() mutable {
+      if (std::optional<AdminTokens> changed = file.Poll()) {
+        admission.SetTokens(*std::move(changed));
+      }
+    };
+    host.Keep<Ticker>("token-file", std::chrono::milliseconds(200), std::move(reload));
+  }
+  if (host.authenticator.enabled()) {
+    host.metrics.emplace_back([&issuers = host.authenticator](Samples& samples) {
+      samples.Counter("halo_jwks_fetches_total", "Key sets fetched from issuers.",
+                      issuers.fetched());
+      samples.Counter("halo_jwks_fetch_failures_total", "Fetches of key sets that failed.",
+                      issuers.failed());
+    });
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace api

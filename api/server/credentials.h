@@ -1,0 +1,20 @@
+// Operators' tokens with the reloading of their file, and the metrics of token issuers.
+
+#pragma once
+
+#include <string>
+
+#include "api/capability/host.h"
+
+namespace api {
+
+struct CredentialsCapability {
+  AdminTokens tokens;
+  // Changes of this file replace `tokens`; empty: they never change.
+  std::string token_file;
+
+  std::vector<Flag> Flags();
+  absl::Status Install(Host& host) const;
+};
+
+}  // namespace api
