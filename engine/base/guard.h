@@ -2,8 +2,8 @@
 //
 // In every build it is the condition itself. In a test build (meson option `mutants`, which
 // `./dev` sets) it is `true` when the environment variable HALO_MUTANT equals `id`: the check is
-// taken out, and the test that docs/guarantees.md names for it must fail. So "make the test fail
-// once" is one command:
+// taken out, and the test that tests/mutation/guards.tsv names for it must fail. So "make the test
+// fail once" is one command:
 //
 //   HALO_MUTANT=journal.dense ./dev test FollowerTest
 //

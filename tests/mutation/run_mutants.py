@@ -2,7 +2,7 @@
 
 usage: run_mutants.py BUILD_DIR SOURCE_DIR [--gtest_filter=PATTERNS] [--gtest_output=xml:FILE]
 
-docs/guarantees.md has the table of guards: the guard's id and the test that fails without it. For
+guards.tsv has the table of guards: the guard's id and the test that fails without it. For
 each row the test is run as it is (it must pass) and with HALO_MUTANT set to the id (it must fail).
 A guard in the sources without a row, and a row without a guard, fail too. Speaks GoogleTest's
 flags and report format, so that it is one test program among the others: `Mutants.<guard>`.
@@ -23,7 +23,6 @@ import xml.etree.ElementTree
 
 import sample
 
-ROW = re.compile(r"^\| `([a-z][a-z0-9_.-]+)` \|.*\| `([A-Za-z0-9_]+\.[A-Za-z0-9_]+)` \|$")
 GUARD = re.compile(r'\bGUARD\(\s*"([a-z0-9_.-]+)"')
 SECONDS = 120
 # Most of the time a test waits for a server that it starts.
@@ -41,14 +40,9 @@ def guards_in_sources(source):
     return ids
 
 
-def guards_in_document(source):
-    rows = {}
-    text = (source / "docs/guarantees.md").read_text(encoding="utf-8")
-    for line in text.splitlines():
-        match = ROW.match(line)
-        if match:
-            rows[match.group(1)] = match.group(2)
-    return rows
+def guards_in_table(source):
+    lines = (source / "tests/mutation/guards.tsv").read_text(encoding="utf-8").splitlines()
+    return dict(line.split("\t")[:2] for line in lines[1:])
 
 
 def programs(build):
@@ -129,7 +123,7 @@ def main():
     build, source = sys.argv[1], pathlib.Path(sys.argv[2])
     flags = dict(a.split("=", 1) for a in sys.argv[3:] if a.startswith("--") and "=" in a)
     patterns = flags.get("--gtest_filter", "*").split(":")
-    rows = guards_in_document(source)
+    rows = guards_in_table(source)
     known = guards_in_sources(source)
     guards = sorted({*known, *rows})
     chosen = [g for g in guards if any(fnmatch.fnmatch(f"Mutants.{g}", p) for p in patterns)]
@@ -146,7 +140,7 @@ def main():
 
     def look_at(guard):
         if guard not in rows:
-            return "docs/guarantees.md does not name its test"
+            return "guards.tsv does not name its test"
         if guard not in known:
             return "there is no such guard in the sources"
         return judge(guard, rows[guard], where)
