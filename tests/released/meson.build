@@ -1,6 +1,10 @@
-released_test = executable('released_test', files('stores_test.cc'),
+released_program = executable('program_53b8433', files('53b8433/program.cc'),
+  override_options: unoptimised, dependencies: [engine_postgres_dep, file_dep, memory_dep])
+
+released_test = executable('released_test', files('headers_test.cc', 'stores_test.cc'),
   override_options: unoptimised,
-  cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
+  cpp_args: ['-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
+             '-DHALO_RELEASED_PROGRAM="' + released_program.full_path() + '"'],
   dependencies: [server_support_dep, json_dep])
 test('released', released_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 120,
-  depends: [halo_server, halo])
+  depends: [halo_server, halo, released_program])
