@@ -52,6 +52,12 @@ TEST(IncludeArrowsTest, PointDownOnly) {
               IsEmpty());
 }
 
+TEST(IncludeArrowsTest, PointDownInsideApi) {
+  const std::string text = "#include \"api/feed/feed.h\"\n";
+  EXPECT_THAT(CheckIncludeArrows(Tree({{"api/dispatch/a.cc", text}, {"api/server/a.cc", text}})),
+              ElementsAre(StartsWith("api/dispatch/a.cc:1:")));
+}
+
 TEST(IncludeArrowsTest, BackendsAreNamedByMainFilesOnly) {
   const std::string text = "#include \"engine/postgres/postgres.h\"\n";
   EXPECT_THAT(CheckIncludeArrows(Tree({{"api/resources/a.cc", text}})),
