@@ -43,7 +43,7 @@ void AnswerTable::Add(KeptAnswer answer) {
 
 void AnswerTable::TellOnce() {
   if (!std::exchange(told_, true)) {
-    Log(Severity::kWarning, "the answers kept for retries have reached their limit of bytes",
+    Log(Severity::kWarning, "the responses stored for retries have reached their size limit",
         {{"limit", max_bytes_}, {"kept", by_key_.size()}});
   }
 }

@@ -85,7 +85,7 @@ absl::Status Batch::CheckMayWrite(const Command& command, const Proposal& propos
     const bool fenced = spec != catalogue_.end() && spec->fenced;
     if (!GUARD("committer.fenced-stream", !fenced || command.fence() != nullptr)) {
       return absl::FailedPreconditionError(
-          absl::StrFormat("stream %s is written in a term only", spec->name));
+          absl::StrFormat("writes to stream %s require a lease", spec->name));
     }
   }
   return absl::OkStatus();

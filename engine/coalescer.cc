@@ -236,7 +236,7 @@ void Coalescer::Prove(const std::shared_ptr<const State>& state,
   };
   absl::Status refusal = landing.ok() ? landing->view->Whole() : landing.status();
   if (refusal.ok() && state->options.proof == nullptr) {
-    refusal = absl::UnavailableError("nothing proves who answered");
+    refusal = absl::UnavailableError("the store's incarnation cannot be verified");
   }
   if (!refusal.ok()) {
     return tell(refusal);

@@ -272,7 +272,7 @@ void Committer::Settle(Batch batch, const LockedState& state) {
     ++counters_.unknown;
   }
   const absl::Status unknown = absl::UnknownError("the store did not answer the commit in time");
-  Log(Severity::kWarning, "commit outcome unknown, settling", {{"rows", batch.rows().size()}});
+  Log(Severity::kWarning, "commit outcome unknown, resolving", {{"rows", batch.rows().size()}});
   while (true) {
     batch.FinishLate(unknown);
     if (batch.empty()) {
@@ -281,7 +281,7 @@ void Committer::Settle(Batch batch, const LockedState& state) {
     const Deadline deadline = batch.EarliestDeadline();
     const absl::StatusOr<bool> present = IsInJournal(batch.rows().front(), deadline);
     if (present.ok()) {
-      Log(Severity::kInfo, "commit outcome settled", {{"committed", *present}});
+      Log(Severity::kInfo, "commit outcome resolved", {{"committed", *present}});
       return *present ? Committed(batch, state)
                       : Failed(batch, absl::UnavailableError("the commit failed"));
     }

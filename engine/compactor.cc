@@ -26,7 +26,7 @@ absl::Status CheckFollows(const Record& row, Position before, Digest digest) {
     return Damage(row, absl::StrFormat("position %d was expected", Raw(Next(before))));
   }
   if (!GUARD("compactor.checksum", row.checksum == RowChecksum(row))) {
-    return Damage(row, "the checksum does not fit the row");
+    return Damage(row, "the checksum does not match the row");
   }
   if (!GUARD("compactor.digest", row.digest == ChainDigest(digest, row.checksum))) {
     return Damage(row, "the digest does not continue the rows before");
@@ -78,7 +78,7 @@ absl::Status ReadRetention(const Catalogue& catalogue, std::string_view item,
         absl::StrFormat("stream %s is never compacted: it keeps every record", name));
   }
   if (!named.insert(spec->id).second) {
-    return absl::InvalidArgumentError(absl::StrFormat("stream %s is there twice", name));
+    return absl::InvalidArgumentError(absl::StrFormat("stream %s appears twice", name));
   }
   if (age == "never") {
     retentions.erase(spec->id);
@@ -87,7 +87,7 @@ absl::Status ReadRetention(const Catalogue& catalogue, std::string_view item,
   const std::optional<Duration> parsed = ParseAge(age);
   if (!parsed.has_value()) {
     return absl::InvalidArgumentError(
-        absl::StrFormat("\"%s\" is no age like 30d, 12h, 15m, 90s or never", age));
+        absl::StrFormat("\"%s\" is not an age like 30d, 12h, 15m, 90s or never", age));
   }
   retentions[spec->id] = *parsed;
   return absl::OkStatus();

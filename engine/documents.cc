@@ -26,11 +26,13 @@ bool IsOfName(char c) {
 absl::Status CheckDocumentId(const DocumentId& id) {
   if (id.kind.empty() || id.kind.size() > kMaxDocumentKindBytes ||
       !std::ranges::all_of(id.kind, IsOfKind)) {
-    return absl::InvalidArgumentError(absl::StrFormat("\"%s\" is no kind of document", id.kind));
+    return absl::InvalidArgumentError(
+        absl::StrFormat("\"%s\" is not a valid document kind", id.kind));
   }
   if (id.name.empty() || id.name.size() > kMaxDocumentNameBytes ||
       !std::ranges::all_of(id.name, IsOfName)) {
-    return absl::InvalidArgumentError(absl::StrFormat("\"%s\" is no name of a document", id.name));
+    return absl::InvalidArgumentError(
+        absl::StrFormat("\"%s\" is not a valid document name", id.name));
   }
   return absl::OkStatus();
 }

@@ -98,7 +98,7 @@ bool Follower::Take(const News& news) {
   }
   if (const std::vector<StreamId> below = BelowFloor(news);
       !GUARD("follower.below-floor", below.empty())) {
-    Forget(below, absl::UnavailableError("it was compacted past what is known"));
+    Forget(below, absl::UnavailableError("it was compacted past this replica's position"));
   }
   bool changed = false;
   auto row = news.rows.begin();
@@ -178,7 +178,7 @@ bool Follower::Adopt(const Origin& origin, const Cursors& compared,
     if (differing.empty()) {
       return true;
     }
-    Forget(differing, absl::UnavailableError("the history in the store is another one"));
+    Forget(differing, absl::UnavailableError("the history in the store has diverged"));
     on_rebuild = on_rebuild_;
   }
   if (on_rebuild) {
@@ -349,7 +349,7 @@ absl::Status Follower::Check(const Record& record, Followed& followed) const {
                   absl::StrFormat("position %d was expected", Raw(Next(followed.cursor.position))));
   }
   if (!GUARD("follower.checksum", record.checksum == RowChecksum(record))) {
-    return Damage(record, "the checksum does not fit the row");
+    return Damage(record, "the checksum does not match the row");
   }
   if (sparse) {
     RETURN_IF_ERROR(followed.floor->Take(record, followed.cursor));
@@ -415,7 +415,7 @@ absl::Status Follower::ScanInto(Journal& journal, std::optional<Tx> through, Dea
   std::uint64_t rows = 0;
   const auto take = [&](std::span<const Record> batch) {
     if (cancelled_ != nullptr && cancelled_->load(std::memory_order_relaxed)) {
-      return absl::CancelledError("the replay is not wanted any more");
+      return absl::CancelledError("the replay was cancelled");
     }
     MutexLock lock(door_);
     for (const Record& record : batch) {
@@ -457,14 +457,14 @@ absl::Status Follower::MeetFloors(std::span<const StreamTail> tails) {
       followed.floor.emplace(tail->floor);
       continue;
     }
-    Log(Severity::kWarning, "the store was compacted past what is known; reading it anew",
+    Log(Severity::kWarning, "the store was compacted past this replica's position; replaying it",
         {{"stream", StreamName(followed.cursor.stream)},
          {"position", Raw(followed.cursor.position)},
          {"floor", Raw(tail->floor.position)}});
     Clear(followed);
     forgotten = true;
   }
-  return forgotten ? absl::AbortedError("a stream is read anew") : absl::OkStatus();
+  return forgotten ? absl::AbortedError("a stream is being replayed") : absl::OkStatus();
 }
 
 absl::Status Follower::LeaveFloors(bool to_the_end) {
@@ -477,8 +477,8 @@ absl::Status Follower::LeaveFloors(bool to_the_end) {
     if (!to_the_end) {
       Clear(followed);
       return absl::OutOfRangeError(
-          absl::StrFormat("stream %d was compacted past that transaction: what was true then "
-                          "cannot be told any more",
+          absl::StrFormat("stream %d was compacted past that transaction: its state at that point "
+                          "is no longer available",
                           Raw(followed.cursor.stream)));
     }
     StopFollowed(followed, absl::DataLossError("the row at the floor is missing"));
@@ -525,8 +525,8 @@ absl::Status Follower::Load(const SnapshotHeader& header, const ReadState& read)
     if (!GUARD("snapshot.fold-version",
                saved.fold_version == followed.projection->fold_version())) {
       return absl::FailedPreconditionError(absl::StrFormat(
-          "stream %d was folded by version %d; this program's is %d", Raw(saved.cursor.stream),
-          saved.fold_version, followed.projection->fold_version()));
+          "stream %d was saved by projection version %d; this program's is %d",
+          Raw(saved.cursor.stream), saved.fold_version, followed.projection->fold_version()));
     }
     RETURN_IF_ERROR(read(saved.cursor.stream, [&followed](std::string_view part) {
       return followed.projection->Load(part);

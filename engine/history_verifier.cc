@@ -75,7 +75,7 @@ absl::Status HistoryVerifier::Check(const Record& row) {
     return absl::OkStatus();  // Folded, and checked, since the start.
   }
   if (!GUARD("history.checksum", row.checksum == RowChecksum(row))) {
-    return Damage(row, "the checksum does not fit the row");
+    return Damage(row, "the checksum does not match the row");
   }
   if (before_.has_value() && row.digest != ChainDigest(*before_, row.checksum)) {
     return Damage(row, "the digest does not continue the rows before");

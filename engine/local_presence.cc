@@ -10,7 +10,7 @@ absl::StatusOr<Life> LocalPresence::NoteLife(Deadline /*deadline*/) {
 
 absl::StatusOr<Pulse> LocalPresence::Beat(const Replica& self, Deadline deadline) {
   if (deadline.HasPassed()) {
-    return absl::DeadlineExceededError("saying that we are alive");
+    return absl::DeadlineExceededError("sending a heartbeat");
   }
   constexpr std::int64_t kMicros =
       std::chrono::duration_cast<std::chrono::microseconds>(kPresenceTime).count();

@@ -49,7 +49,8 @@ absl::Status Proof::CheckLocked(const Origin& origin) const {
     return objection_;
   }
   if (!GUARD("proof.origin", origin_ == origin)) {
-    return absl::UnavailableError("another life of the store acknowledged our last commit");
+    return absl::UnavailableError(
+        "another incarnation of the store acknowledged this replica's last commit");
   }
   if (!GUARD("proof.bound", clock_.SinceBoot() - sent_ <= bound_)) {
     return absl::UnavailableError("the store acknowledged no commit of ours recently");

@@ -58,7 +58,7 @@ absl::Status CheckNames(const EntityDescriptor& entity) {
   }
   if (!IsSegment(entity.plural)) {
     return Wrong(entity,
-                 absl::StrFormat("plural \"%s\" is no lower-case URL segment", entity.plural));
+                 absl::StrFormat("plural \"%s\" is not a lower-case URL segment", entity.plural));
   }
   if (std::ranges::find(kReservedPlurals, entity.plural) != kReservedPlurals.end()) {
     return Wrong(entity, absl::StrFormat("plural \"%s\" is reserved", entity.plural));

@@ -86,7 +86,7 @@ absl::StatusOr<RecordView> Decode(const engine::Payload& payload) {
     return absl::DataLossError("the record is larger than any record may be");
   }
   if (!GUARD("schemas.envelope", Verify<Envelope>(bytes, EnvelopeIdentifier()))) {
-    return absl::DataLossError("the record is no valid envelope");
+    return absl::DataLossError("the record is not a valid envelope");
   }
   const Envelope* envelope = GetEnvelope(bytes.data());
   RecordView record;
@@ -106,7 +106,7 @@ absl::StatusOr<RecordView> Decode(const engine::Payload& payload) {
     return absl::DataLossError("the record's body is not aligned");
   }
   if (!GUARD("schemas.body", type->verify(record.body_))) {
-    return absl::DataLossError(absl::StrFormat("the record is no valid %s", type->name));
+    return absl::DataLossError(absl::StrFormat("the record is not a valid %s", type->name));
   }
   record.known_ = true;
   return record;

@@ -169,7 +169,7 @@ absl::Status AuditVerify(const AuditVerifyFlags& flags, Format format, std::ostr
     out << absl::StrFormat("audit verified: %d entries over %d records, head %s\n", chain.total(),
                            chain.covered(), chain.head().empty() ? "none" : chain.head());
     if (chain.compacted() > 0) {
-      out << absl::StrFormat("of %d entries the records were compacted and cannot be compared\n",
+      out << absl::StrFormat("the records of %d entries were compacted and cannot be compared\n",
                              chain.compacted());
     }
   }

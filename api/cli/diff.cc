@@ -80,7 +80,7 @@ absl::StatusOr<std::optional<Difference>> FirstDifference(const Source& a, const
   Position same = std::max(here.floor.position, there.floor.position);
   const Position end = std::min(here.position, there.position);
   if (end < same) {
-    return Difference{end, "one ends where the other is compacted: what differs cannot be told"};
+    return Difference{end, "cannot compare: one journal ends below the other's compaction floor"};
   }
   ASSIGN_OR_RETURN(const bool floor_is_same, same_at(same));
   if (!floor_is_same) {
@@ -149,7 +149,7 @@ absl::StatusOr<std::vector<Compared>> Compare(const Source& here, const Source& 
 
 absl::Status JournalDiff(const DiffFlags& flags, Format format, std::ostream& out) {
   if (flags.compare.empty()) {
-    return absl::InvalidArgumentError("--compare names no second journal");
+    return absl::InvalidArgumentError("--compare must name a second journal");
   }
   ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store));
   ASSIGN_OR_RETURN(const auto other, OpenStoreAt(flags.compare, flags.store.insecure_tls));

@@ -95,7 +95,7 @@ class Verifier {
       return Damaged(row, name, "the digest does not continue the rows before");
     }
     if (row.tx < seen.tx) {
-      return Damaged(row, name, "the transaction goes back");
+      return Damaged(row, name, "the transaction number decreases");
     }
     if (const auto decoded = schemas::RecordJson(row.stream, row.payload); !decoded.ok()) {
       return Damaged(row, name, std::string(engine::MessageOf(decoded.status())));

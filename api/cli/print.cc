@@ -45,7 +45,7 @@ absl::Status Damaged(const engine::Record& row, const std::string& stream, std::
 
 absl::Status CheckRow(const engine::Record& row, const std::string& stream) {
   if (row.checksum != engine::RowChecksum(row)) {
-    return Damaged(row, stream, "the checksum does not fit the row");
+    return Damaged(row, stream, "the checksum does not match the row");
   }
   return absl::OkStatus();
 }

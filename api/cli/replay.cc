@@ -106,8 +106,8 @@ absl::Status Compare(const Folded& here, const Folded& there, const engine::Cata
     const auto theirs = std::ranges::find(there.streams, ours.stream, &StreamView::stream);
     if (theirs == there.streams.end() ||
         theirs->image->StateDigest() != ours.image->StateDigest()) {
-      return absl::DataLossError(absl::StrFormat("%s folds to another state of stream %s", source,
-                                                 NameOf(catalogue, ours.stream)));
+      return absl::DataLossError(absl::StrFormat("%s replays to a different state of stream %s",
+                                                 source, NameOf(catalogue, ours.stream)));
     }
   }
   return absl::OkStatus();
@@ -132,8 +132,8 @@ absl::Status CompareSnapshot(engine::Journal& journal, int file, const std::stri
     if (ours.position != theirs.position || ours.digest != theirs.digest ||
         ours.image->StateDigest() != theirs.image->StateDigest()) {
       return absl::DataLossError(
-          absl::StrFormat("%s is not what the journal folds to: stream %s at transaction %d", path,
-                          NameOf(journal.catalogue(), theirs.stream), Raw(header.tx)));
+          absl::StrFormat("%s does not match the replayed journal: stream %s at transaction %d",
+                          path, NameOf(journal.catalogue(), theirs.stream), Raw(header.tx)));
     }
   }
   return absl::OkStatus();
@@ -195,7 +195,7 @@ absl::Status Replay(const ReplayFlags& flags, Format format, std::ostream& out) 
   if (!flags.compare.empty()) {
     RETURN_IF_ERROR(CompareWith(flags, folded, store->journal()));
     if (format == Format::kText) {
-      out << flags.compare << " folds to the same state\n";
+      out << flags.compare << " replays to the same state\n";
     }
   }
   return absl::OkStatus();

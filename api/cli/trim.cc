@@ -53,7 +53,7 @@ class ExportFile {
   absl::Status Open() {
     std::error_code error;
     if (std::filesystem::exists(path_, error)) {
-      return absl::FailedPreconditionError(path_.string() + " is there already");
+      return absl::FailedPreconditionError(path_.string() + " already exists");
     }
     file_ = engine::Fd(
         open(aside_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600));
@@ -175,7 +175,7 @@ absl::Status JournalTrim(const TrimFlags& flags, Format format, std::ostream& ou
   RETURN_IF_ERROR(retentions.status());
   const auto age = retentions->find(spec.id);
   if (age == retentions->end()) {
-    return absl::InvalidArgumentError("--older-than wants an age like 30d");
+    return absl::InvalidArgumentError("--older-than must be an age like 30d");
   }
   ASSIGN_OR_RETURN(const Position to, LastOlderThan(journal, spec, age->second));
   // First what will be gone is somewhere else, whole and durable.

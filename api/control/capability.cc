@@ -17,7 +17,7 @@ std::vector<Flag> ControlCapability::Flags() {
                      "must be the hash of an audit entry, 64 hexadecimal digits");
   };
   return {{{"expect-head", "", "", "HEX",
-            "serve only a history whose audit holds the entry of this hash"},
+            "refuse to start unless the audit log has an entry with this hash"},
            set_head}};
 }
 

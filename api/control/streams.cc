@@ -24,7 +24,7 @@ absl::StatusOr<StoreHeads> AskStore(engine::Engine& engine, const engine::Cursor
   ASSIGN_OR_RETURN(const engine::Life life, engine.presence().NoteLife(deadline));
   ASSIGN_OR_RETURN(const engine::News news, engine.journal().ReadAfter(cursors, deadline));
   if (life.origin != news.origin) {
-    return absl::UnavailableError("the store changed while it was asked");
+    return absl::UnavailableError("the store changed during the request");
   }
   heads.epoch = life.epoch;
   return heads;

@@ -122,7 +122,7 @@ Admission::Verdict Admission::Authenticate(const Request& request, bool may_need
   const bool has_name = known != nullptr && known->actor.has_value();
   if (!GUARD("identity.named", has_name || !IsMutation(request))) {
     return RefuseCredentials(request, ProblemCode::kUnauthenticated,
-                             "nobody is named whom the change could be recorded for");
+                             "the token names no user; writes need one");
   }
   if (has_name) {
     caller.actor = *known->actor;
@@ -170,7 +170,7 @@ Admission::Verdict Admission::JudgeResources(const Request& request, bool may_ne
   auto& resolved = std::get<RequestTenant>(tenant);
   if (!GUARD("tenant.system-writes", !resolved.is_system || MaySystemDo(request))) {
     return RefuseRequest(request, ProblemCode::kPermissionDenied,
-                         "the system itself reports statuses and changes nothing else");
+                         "a system caller may report statuses but may not change resources");
   }
   caller->tenant = std::move(resolved.scope);
   caller->is_system = resolved.is_system;

@@ -21,7 +21,7 @@ constexpr std::size_t kStreamBytes = 4 + 8 + 8;
 
 absl::StatusOr<std::string> KeyIn(const engine::Entry& entry) {
   if (entry.value.size() != engine::Seal::kKeyBytes) {
-    return absl::DataLossError("the key of cursors is damaged");
+    return absl::DataLossError("the cursor key is damaged");
   }
   return entry.value;
 }
@@ -38,7 +38,7 @@ absl::StatusOr<std::string> GetOrMakeKey(engine::KeyValue& store, engine::Deadli
     return fresh;
   }
   ASSIGN_OR_RETURN(const auto others, store.Get(kKeyRow, deadline));
-  return others ? KeyIn(*others) : absl::UnavailableError("the key of cursors went away");
+  return others ? KeyIn(*others) : absl::UnavailableError("the cursor key is missing");
 }
 
 }  // namespace
@@ -74,7 +74,7 @@ absl::Status CheckHistory(engine::Journal& journal, const engine::Cursors& curso
   for (const engine::StreamCursor& known : cursor) {
     const auto tail = std::ranges::find(tails, known.stream, &engine::StreamTail::stream);
     if (tail == tails.end()) {
-      return absl::FailedPreconditionError("the cursor is of another store");
+      return absl::FailedPreconditionError("the cursor belongs to another store");
     }
     if (!GUARD("cursor.floor", known.position >= tail->floor.position)) {
       return absl::OutOfRangeError("the history after the cursor was compacted");
@@ -87,7 +87,7 @@ absl::Status CheckHistory(engine::Journal& journal, const engine::Cursors& curso
     const bool is_same = !rows.empty() && rows.front().position == known.position &&
                          rows.front().digest == known.digest;
     if (!GUARD("cursor.history", is_same)) {
-      return absl::FailedPreconditionError("the cursor is of a history that is gone");
+      return absl::FailedPreconditionError("the cursor refers to a history that is gone");
     }
   }
   return absl::OkStatus();

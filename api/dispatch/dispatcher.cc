@@ -23,15 +23,15 @@ constexpr std::size_t kPreparedInPlace = std::size_t{128} << 10;
 
 Response RefuseHistory(const Request& request) {
   return RefuseRequest(request, ProblemCode::kGone,
-                       "the cursor is of a history that this store does not have (any more)");
+                       "the cursor refers to a history that this store does not have");
 }
 
 Response RefusePast(const Request& request, const absl::Status& why) {
   if (absl::IsOutOfRange(why)) {
-    return RefuseRequest(request, ProblemCode::kGone, "what was true then was compacted");
+    return RefuseRequest(request, ProblemCode::kGone, "the history at as_of was compacted");
   }
   if (absl::IsInvalidArgument(why)) {
-    return RefuseRequest(request, ProblemCode::kValidation, "as_of has not come yet", kAsOf, "max");
+    return RefuseRequest(request, ProblemCode::kValidation, "as_of is in the future", kAsOf, "max");
   }
   return StoreFailure(request, why);
 }
@@ -98,7 +98,7 @@ struct Dispatcher::Job {
       at_least = store.cursors().Read(*header);
       if (!at_least) {
         return RefuseRequest(request(), ProblemCode::kValidation,
-                             "X-Halo-At-Least is no cursor of this store", kAtLeast, "format");
+                             "X-Halo-At-Least is not a cursor of this store", kAtLeast, "format");
       }
     }
     return std::nullopt;
@@ -110,7 +110,8 @@ struct Dispatcher::Job {
                            "only resources can be shown as of an earlier time", kAsOf);
     }
     if (!GUARD("past.admin", call.caller.is_admin)) {
-      return RefuseRequest(request(), ProblemCode::kPermissionDenied, "as_of is for operators");
+      return RefuseRequest(request(), ProblemCode::kPermissionDenied,
+                           "as_of requires an operator token");
     }
     as_of = ParsePastPoint(*QueryValue(request(), kAsOf));
     if (!as_of) {

@@ -171,7 +171,7 @@ std::string EncodeAnswer(const Response& response) {
 absl::StatusOr<Response> DecodeAnswer(std::string_view bytes) {
   Reader reader(bytes);
   if (const std::uint8_t version = reader.U8(); reader.good() && version != kAnswerVersion) {
-    return absl::DataLossError("the kept answer is of another version");
+    return absl::DataLossError("the stored idempotent response has an unsupported version");
   }
   Response response;
   response.status = reader.U16();
@@ -183,7 +183,7 @@ absl::StatusOr<Response> DecodeAnswer(std::string_view bytes) {
   }
   response.body = reader.Text();
   if (!reader.AtEnd()) {
-    return absl::DataLossError("the kept answer is damaged");
+    return absl::DataLossError("the stored idempotent response is damaged");
   }
   return response;
 }

@@ -35,7 +35,7 @@ absl::StatusOr<engine::ViewPtr> Past::ViewAt(const PastPoint& point, engine::Dea
   {
     engine::MutexLock lock(mutex_);
     if (!GUARD("past.one-at-a-time", !is_folding_)) {
-      return absl::ResourceExhaustedError("another point of the past is being folded");
+      return absl::ResourceExhaustedError("another as_of read is replaying the journal");
     }
     is_folding_ = true;
   }
@@ -61,13 +61,13 @@ absl::StatusOr<engine::Tx> Past::Resolve(const PastPoint& point, engine::Deadlin
   }
   if (const auto* tx = std::get_if<engine::Tx>(&point)) {
     if (*tx > last) {
-      return absl::InvalidArgumentError("that transaction has not been");
+      return absl::InvalidArgumentError("that transaction does not exist yet");
     }
     return *tx;
   }
   const auto time = std::get<engine::Timestamp>(point);
   if (time > std::max(newest, engine::SystemClock().Now())) {
-    return absl::InvalidArgumentError("that time has not come");
+    return absl::InvalidArgumentError("that time is in the future");
   }
   return projections::LastTxAt(journal_, audit, time, deadline);
 }

@@ -34,7 +34,7 @@ std::unique_ptr<Snapshots> Snapshots::Open(const SnapshotOptions& options) {
   absl::StatusOr<engine::SnapshotDirectory> directory =
       engine::SnapshotDirectory::Open(options.dir);
   if (!directory.ok()) {
-    engine::Log(engine::Severity::kWarning, "going without snapshots: every start reads all rows",
+    engine::Log(engine::Severity::kWarning, "snapshots are disabled: every start reads all rows",
                 {{"why", directory.status().ToString()}});
     return nullptr;
   }
@@ -62,7 +62,7 @@ absl::Status Snapshots::Restore(std::string name, engine::Follower& follower,
       lane.unverified.push_back(stream.cursor);
     }
     engine::Log(
-        engine::Severity::kInfo, "took over a snapshot",
+        engine::Severity::kInfo, "loaded a snapshot",
         {{"lane", lane.name}, {"tx", engine::Raw(header->tx)}, {"rows_left_out", lane.saved_rows}});
   }
   lanes_.push_back(std::move(lane));

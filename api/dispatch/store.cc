@@ -85,7 +85,7 @@ void PruneAnswers(engine::Journal& journal) {
     const absl::StatusOr<int> pruned = journal.PruneAnswers(engine::kAnswerLifetime, kBatch,
                                                             engine::Deadline::After(kPruneTimeout));
     if (!pruned.ok()) {
-      engine::Log(engine::Severity::kWarning, "old answers were not pruned",
+      engine::Log(engine::Severity::kWarning, "expired idempotency keys could not be pruned",
                   {{"error", engine::MessageOf(pruned.status())}});
       return;
     }
@@ -196,8 +196,8 @@ absl::Status Store::StreamHealth() const {
       const std::string name =
           engine::NameInCatalogue(engine_.journal().catalogue(), stream.stream);
       if (stream.rebuilding != engine::Rebuilding::kNo) {
-        return absl::UnavailableError(absl::StrFormat(
-            "stream %s is being rebuilt: the store has another history than before", name));
+        return absl::UnavailableError(
+            absl::StrFormat("stream %s is being rebuilt: the store's history has changed", name));
       }
       if (!stream.health.ok()) {
         return absl::DataLossError(

@@ -11,7 +11,7 @@ namespace {
 // What a client is told; the store's own words go to the log only.
 std::string_view Sentence(const absl::Status& why, std::optional<Outcome> outcome) {
   if (outcome == Outcome::kUnknown) {
-    return "the store did not say whether the change was made";
+    return "the commit outcome is unknown: the change may have been made";
   }
   if (const std::string_view sentence = engine::Sentence(engine::ReasonOf(why));
       !sentence.empty()) {
@@ -21,9 +21,9 @@ std::string_view Sentence(const absl::Status& why, std::optional<Outcome> outcom
     case absl::StatusCode::kResourceExhausted:
       return "too many requests wait for the store";
     case absl::StatusCode::kDataLoss:
-      return "the stored history of this is damaged; /readyz says where";
+      return "the stored history is damaged; /readyz says where";
     case absl::StatusCode::kInvalidArgument:
-      return "the change would be over what a record (1 MiB) or a transaction (4 MiB) can hold";
+      return "the change exceeds the size limit of a record (1 MiB) or a transaction (4 MiB)";
     case absl::StatusCode::kDeadlineExceeded:
       return "the store did not answer in time";
     case absl::StatusCode::kUnavailable:

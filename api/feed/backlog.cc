@@ -39,7 +39,7 @@ absl::Status CheckRows(const std::vector<engine::Record>& rows, const engine::St
           "stream %d position %d is damaged", engine::Raw(row.stream), engine::Raw(row.position)));
     }
     if (row.digest != engine::ChainDigest(at.digest, row.checksum)) {
-      return absl::FailedPreconditionError("the history went another way");
+      return absl::FailedPreconditionError("the history has diverged");
     }
     at = {row.stream, row.position, row.digest};
   }

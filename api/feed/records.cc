@@ -56,7 +56,7 @@ std::variant<Response, Query> ParseQuery(const Request& request,
   }
   Query query{.stream = *spec};
   if (!ReadNumber(request, "from", ~std::uint64_t{0} >> 1, query.from)) {
-    return ControlError(400, "from must be a position, from 1 on");
+    return ControlError(400, "from must be a position of 1 or more");
   }
   if (!ReadNumber(request, "limit", kMaxLimit, query.limit)) {
     return ControlError(400, "limit must be a number from 1 to 1000");
@@ -138,7 +138,7 @@ Response AnswerRecords(const Request& request, const Query& query, engine::Journ
     return ShowPage(*page, query);
   }
   if (absl::IsOutOfRange(page.status())) {
-    return ControlError(410, "what was at this position, and next to it, was compacted");
+    return ControlError(410, "the records at and next to this position were compacted");
   }
   return StoreFailure(request, page.status());
 }

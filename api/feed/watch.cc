@@ -91,11 +91,11 @@ std::variant<Response, Wanted> ParseWatch(Feed& feed, const Call& call) {
   if (token) {
     const std::optional<HistoryCursor> cursor = feed.store().cursors().Read(*token);
     if (!cursor) {
-      return ControlError(400, "the cursor is none of this store");
+      return ControlError(400, "the cursor is not a cursor of this store");
     }
     wanted.from = PartOf(*cursor, wanted.streams);
     if (!wanted.from) {
-      return ControlError(400, "the cursor is of a watch of other streams");
+      return ControlError(400, "the cursor belongs to a watch of other streams");
     }
   }
   return wanted;
@@ -142,7 +142,8 @@ Response Resume(Feed& feed, const Call& call, const HistoryCursor& from) {
       CheckHistory(feed.store().journal(), from.streams, call.request->deadline());
   if (absl::IsOutOfRange(status) || absl::IsFailedPrecondition(status)) {
     feed.counters().gone.fetch_add(1);
-    return ControlError(410, "the history after the cursor is gone: read anew, and watch on");
+    return ControlError(
+        410, "the history after the cursor is gone: read the current state, then watch again");
   }
   return status.ok() ? Begin(feed, call, from) : StoreFailure(*call.request, status);
 }

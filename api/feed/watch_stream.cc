@@ -89,10 +89,11 @@ BodySource::Piece WatchStream::Next() {
 
 void WatchStream::Fill(engine::Duration now, std::string& out) {
   if (is_ending_) {
-    return Finish("end", "the server is going down", out);
+    return Finish("end", "the server is shutting down", out);
   }
   if (!GUARD("watch.expired", !audience_.until.HasPassed())) {
-    return Finish("expired", "the token has expired; with a new one, go on from the last id", out);
+    return Finish("expired", "the token has expired; resume from the last id with a new token",
+                  out);
   }
   TakeBacklog(now, out);
   for (int rows = 0; !has_ended_ && out.size() < kPieceBytes; ++rows) {
@@ -140,7 +141,7 @@ bool WatchStream::Follow(engine::Duration now, std::string& out) {
   const bool is_slow = is_live_ && now - asked_at_ > feed_.options().patience;
   if (!GUARD("watch.slow", !is_slow)) {
     feed_.counters().cut_off.fetch_add(1);
-    Finish("cut-off", "the client is too slow; it may go on from the last id", out);
+    Finish("cut-off", "the client is too slow; resume from the last id", out);
     return false;
   }
   ReadBacklogLater(now);
@@ -200,11 +201,11 @@ void WatchStream::TakeBacklog(engine::Duration now, std::string& out) {
     return;
   }
   const absl::Status& why = read->status();
-  engine::Log(engine::Severity::kWarning, "a watch could not read on",
+  engine::Log(engine::Severity::kWarning, "a watch could not read the journal",
               {{"reason", why.ToString()}});
   if (absl::IsOutOfRange(why) || absl::IsFailedPrecondition(why)) {
     feed_.counters().gone.fetch_add(1);
-    Finish("gone", "the history after the last id is gone: start anew", out);
+    Finish("gone", "the history after the last id is gone: read the state again", out);
   } else if (absl::IsDataLoss(why)) {
     Finish("damaged", "the stored history is damaged; /readyz says where", out);
   } else {
@@ -220,7 +221,7 @@ bool WatchStream::Advance(const engine::Record& record, std::string& out) {
                        record.digest == engine::ChainDigest(at->digest, record.checksum);
   if (!GUARD("watch.chain", follows)) {
     feed_.counters().gone.fetch_add(1);
-    Finish("gone", "the history after the last id is gone: start anew", out);
+    Finish("gone", "the history after the last id is gone: read the state again", out);
     return false;
   }
   at->position = record.position;

@@ -135,7 +135,7 @@ void WireParser::RefuseFor(const ErrorCode& error) {
   } else if (error == http::error::header_limit) {
     Refuse(Refusal::kHeadTooLarge, "The trailers are too large");
   } else if (error == http::error::bad_version) {
-    Refuse(Refusal::kVersion, "Only HTTP/1.0 and HTTP/1.1 are spoken here");
+    Refuse(Refusal::kVersion, "Only HTTP/1.0 and HTTP/1.1 are supported");
   } else {
     Refuse(Refusal::kBadRequest, "Malformed HTTP request: " + error.message());
   }
@@ -183,15 +183,15 @@ void WireParser::CheckHead() {
   }
   if (transfer_encoding_) {
     if (has_content_length_ || is_http_1_0_) {
-      return Refuse(Refusal::kBadRequest, "Transfer-Encoding is not possible here");
+      return Refuse(Refusal::kBadRequest, "Transfer-Encoding is not allowed in this request");
     }
     if (!GUARD("http.known_encoding", EqualsIgnoreCase(*transfer_encoding_, "chunked"))) {
-      return Refuse(Refusal::kUnknownEncoding, "Only the transfer encoding chunked is known");
+      return Refuse(Refusal::kUnknownEncoding, "Only the chunked transfer encoding is supported");
     }
   }
   if (expectation_ && !is_http_1_0_) {
     if (!EqualsIgnoreCase(*expectation_, "100-continue")) {
-      return Refuse(Refusal::kExpectationFailed, "Only Expect: 100-continue is known");
+      return Refuse(Refusal::kExpectationFailed, "Only Expect: 100-continue is supported");
     }
     expects_continue_ = true;
   }

@@ -175,7 +175,7 @@ absl::StatusOr<KeySet> KeySet::Parse(std::string_view text) {
   KeySet set;
   for (const JsonValue& jwk : keys->get_array()) {
     if (!jwk.is_object()) {
-      return absl::InvalidArgumentError("a key that is no object");
+      return absl::InvalidArgumentError("a key that is not an object");
     }
     if (auto key = VerificationKey::Make(jwk.get_object())) {
       set.keys_.push_back(*std::move(key));
@@ -183,7 +183,7 @@ absl::StatusOr<KeySet> KeySet::Parse(std::string_view text) {
   }
   if (set.keys_.empty()) {
     return absl::InvalidArgumentError(
-        "no key for signatures: RSA of 2048 bits or more, P-256 and P-384 are taken");
+        "no key for signatures: only RSA of 2048 bits or more, P-256 and P-384 are supported");
   }
   return set;
 }

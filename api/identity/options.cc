@@ -43,10 +43,10 @@ absl::Status CheckKeys(const std::string& where, const IssuerOptions& issuer) {
     return refuse("jwk_cert_url: must be https, or http on this machine");
   }
   if (!issuer.jwk_cert_ca_file.empty() && issuer.jwk_cert_url.empty()) {
-    return refuse("jwk_cert_ca_file: means nothing without jwk_cert_url");
+    return refuse("jwk_cert_ca_file: requires jwk_cert_url");
   }
   if (!issuer.jwk_cert_token_file.empty() && issuer.jwk_cert_url.empty()) {
-    return refuse("jwk_cert_token_file: means nothing without jwk_cert_url");
+    return refuse("jwk_cert_token_file: requires jwk_cert_url");
   }
   return absl::OkStatus();
 }
@@ -63,7 +63,7 @@ absl::Status CheckIssuer(const std::string& where, const IssuerOptions& issuer) 
   }
   RETURN_IF_ERROR(CheckKeys(where, issuer));
   if (!IsHeaderName(issuer.header) || IsCookie(issuer.header)) {
-    return refuse("header: must name a header, and not one of cookies");
+    return refuse("header: must name a header that does not carry cookies");
   }
   if (issuer.identity_claim.empty()) {
     return refuse("identity_claim: must not be empty");
@@ -72,10 +72,10 @@ absl::Status CheckIssuer(const std::string& where, const IssuerOptions& issuer) 
     return absl::OkStatus();
   }
   if (!IsHeaderName(issuer.identity_header) || IsForCredentials(issuer.identity_header)) {
-    return refuse("identity_header: must name a header, and not one of credentials");
+    return refuse("identity_header: must name a header that does not carry credentials");
   }
   if (EqualsIgnoreCase(issuer.identity_header, issuer.header)) {
-    return refuse("identity_header: must be another than header");
+    return refuse("identity_header: must differ from header");
   }
   return absl::OkStatus();
 }
@@ -88,16 +88,16 @@ absl::Status CheckDimension(const std::string& where, const TenantDimension& dim
   };
   const bool uses_header = needs_header || !dimension.header.empty();
   if (uses_header && (!IsHeaderName(dimension.header) || IsForCredentials(dimension.header))) {
-    return refuse("header: must name a header, and not one of credentials");
+    return refuse("header: must name a header that does not carry credentials");
   }
   if (uses_header && !headers.insert(engine::LowerCase(dimension.header)).second) {
-    return refuse("header: is that of another dimension or of the system");
+    return refuse("header: is already used by another dimension or as the system header");
   }
   if (dimension.key.empty() || dimension.key.size() > 63) {
     return refuse("key: must have 1 to 63 bytes");
   }
   if (!keys.insert(dimension.key).second) {
-    return refuse("key: is that of another dimension");
+    return refuse("key: is already used by another dimension");
   }
   return absl::OkStatus();
 }
@@ -128,8 +128,8 @@ bool IsHeaderName(std::string_view name) {
 absl::Status CheckIssuers(const std::vector<IssuerOptions>& issuers) {
   if (issuers.empty()) {
     return absl::InvalidArgumentError(
-        "server.jwt.configs: tokens are to be checked, and no issuer is known; name one, or set "
-        "server.jwt.enabled to false");
+        "server.jwt.configs: token validation is enabled but no issuer is configured; add one, or "
+        "set server.jwt.enabled to false");
   }
   for (std::size_t i = 0; i < issuers.size(); ++i) {
     RETURN_IF_ERROR(CheckIssuer(absl::StrFormat("server.jwt.configs[%d]", i), issuers[i]));
@@ -145,7 +145,7 @@ absl::Status CheckTenants(const TenantOptions& tenant) {
   if (uses_header &&
       (!IsHeaderName(tenant.system_header) || IsForCredentials(tenant.system_header))) {
     return absl::InvalidArgumentError(
-        "server.tenant.system_header: must name a header, and not one of credentials");
+        "server.tenant.system_header: must name a header that does not carry credentials");
   }
   std::set<std::string> headers = {engine::LowerCase(tenant.system_header)};
   std::set<std::string> keys;

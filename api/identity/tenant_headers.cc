@@ -22,7 +22,7 @@ bool IsValue(std::string_view text) {
 }
 
 std::string Doubled(std::string_view header) {
-  return absl::StrFormat("the header %s is there more than once", header);
+  return absl::StrFormat("the header %s is given more than once", header);
 }
 
 }  // namespace
@@ -58,7 +58,8 @@ std::variant<RequestTenant, std::string> ResolveTenant(const Request& request,
     return RequestTenant{};
   }
   if (!trusted.Trust(request.remote_address())) {
-    return "tenants are told by the gateway, and this request did not come through it";
+    return "tenant headers are accepted only from the gateway, and this request did not come "
+           "through it";
   }
   const auto system = SingleHeader(request, options.system_header);
   if (!GUARD("tenant.single-header", system.has_value())) {
@@ -87,7 +88,7 @@ std::variant<RequestTenant, std::string> ResolveTenant(const Request& request,
     }
   }
   if (dims.empty()) {
-    return "no header says whose this request is";
+    return "no header names a tenant";
   }
   return RequestTenant{projections::TenantScope::Of(std::move(dims)), false};
 }

@@ -75,32 +75,32 @@ absl::StatusOr<Token> Token::Parse(std::string_view text) {
   const std::size_t second = first == std::string_view::npos ? first : text.find('.', first + 1);
   if (second == std::string_view::npos || text.find('.', second + 1) != std::string_view::npos ||
       text.size() > kMaxTokenBytes) {
-    return Malformed("a token has three parts");
+    return Malformed("a token must have three parts");
   }
   const auto header = ObjectIn(text.substr(0, first));
   const JsonValue* alg = header ? header->if_contains("alg") : nullptr;
   if (alg == nullptr || !alg->is_string()) {
-    return Malformed("a token's header is an object with `alg`");
+    return Malformed("a token's header must be an object with `alg`");
   }
   // What is critical has to be understood, and nothing is.
   if (!GUARD("jwt.critical", !header->contains("crit"))) {
-    return Malformed("the token demands extensions");
+    return Malformed("the token requires unsupported extensions");
   }
   Token token;
   const auto algorithm = FindSignatureAlgorithm(std::string(alg->get_string()));
   if (!algorithm) {
-    return Malformed("a token is signed with RS256, RS384, RS512, PS256, ES256 or ES384");
+    return Malformed("a token must be signed with RS256, RS384, RS512, PS256, ES256 or ES384");
   }
   token.algorithm_ = *algorithm;
   if (const JsonValue* kid = header->if_contains("kid")) {
     if (!kid->is_string()) {
-      return Malformed("`kid` is a text");
+      return Malformed("`kid` must be a string");
     }
     token.kid_ = std::string(kid->get_string());
   }
   auto signature = DecodeBase64Url(text.substr(second + 1));
   if (!signature || !DecodeBase64Url(text.substr(first + 1, second - first - 1))) {
-    return Malformed("the parts of a token are base64url");
+    return Malformed("the parts of a token must be base64url");
   }
   token.signature_ = *std::move(signature);
   token.signed_text_ = text.substr(0, second);

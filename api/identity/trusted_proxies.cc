@@ -88,7 +88,7 @@ absl::StatusOr<TrustedProxies> TrustedProxies::Parse(std::string_view text) {
     const std::string_view part = engine::Trim(text.substr(0, comma));
     if (!ReadNetwork(part, proxies.networks_.emplace_back())) {
       return absl::InvalidArgumentError(
-          absl::StrFormat("'%s' is no network such as 10.0.0.0/8", part));
+          absl::StrFormat("'%s' is not a network such as 10.0.0.0/8", part));
     }
     if (comma == std::string_view::npos) {
       return proxies;

@@ -26,7 +26,7 @@ void AddQueries(const QueryTimes& queries, Samples& samples) {
   for (const QueryTimes::Series& series : queries.Collect()) {
     Sample sample{
         "hyperfleet_db_query_duration_seconds",
-        "How long statements took, each from the answer of the one before it.",
+        "Statement duration, measured from the result of the previous statement.",
         MetricType::kHistogram, series.sum,
         WithApiLabels(
             {{"operation",
@@ -57,7 +57,7 @@ void AddWakeUps(const Stats& stats, Samples& samples) {
   const bool is_listening = stats.is_listening;
   for (const bool listen : {true, false}) {
     samples.Gauge("halo_db_wakeup_mode",
-                  "1 for the way in which this replica learns of the commits of others.",
+                  "1 for the mode by which this replica learns of other replicas' commits.",
                   listen == is_listening ? 1.0 : 0.0, {{"mode", listen ? "listen" : "poll"}});
   }
   const auto add = [&samples](const char* event, std::uint64_t count) {
@@ -81,15 +81,15 @@ void AddDatabase(const Stats& stats, Samples& samples) {
   const auto used = static_cast<double>(stats.used_connections.load());
   const auto open = static_cast<double>(stats.open_connections.load());
   const auto add_open = [&samples](std::string_view state, double value) {
-    samples.Gauge("halo_db_open_connections", "Open connections, by whether somebody uses them.",
+    samples.Gauge("halo_db_open_connections", "Open connections, in use or idle.",
                   std::max(0.0, value), {{"state", std::string(state)}});
   };
   add_open("idle", open - used);
   add_open("used", used);
   samples.Gauge("hyperfleet_db_connections_open", "Open connections.", std::max(0.0, open),
                 WithApiLabels({}));
-  samples.Gauge("hyperfleet_db_connections_in_use", "Connections that somebody uses.",
-                std::max(0.0, used), WithApiLabels({}));
+  samples.Gauge("hyperfleet_db_connections_in_use", "Connections in use.", std::max(0.0, used),
+                WithApiLabels({}));
   AddQueries(stats.queries, samples);
   AddWakeUps(stats, samples);
   samples.Counter("halo_db_connects_total", "Connections made.", stats.connects.load());

@@ -79,7 +79,7 @@ void AddRecordFlags(CLI::App& command, CommandLine& line, api::cli::CatFlags& fl
   command.add_option("--stream", flags.stream, "this stream only");
   command.add_option("--from", flags.from, "first position");
   command.add_option("--to", flags.to, "last position");
-  command.add_flag("--follow", flags.follow, "wait for more, up to --to where that is given");
+  command.add_flag("--follow", flags.follow, "wait for new records, up to --to if given");
   command.callback([&line, &flags] {
     line.action = [&flags](Format) { return api::cli::JournalCat(flags, std::cout); };
   });
@@ -98,8 +98,9 @@ void AddJournalCat(CLI::App& journal, CommandLine& line) {
 }
 
 void AddJournalDiff(CLI::App& journal, CommandLine& line) {
-  CLI::App& diff = *AddCommand(journal, "diff", "where two journals differ first, by stream",
-                               "halo journal diff --data-dir ./halo-data --compare ./backup");
+  CLI::App& diff =
+      *AddCommand(journal, "diff", "show the first difference between two journals, by stream",
+                  "halo journal diff --data-dir ./halo-data --compare ./backup");
   AddStorageFlags(diff, line.diff.store);
   diff.add_option("--compare", line.diff.compare, "the other data directory or URL file")
       ->required();
@@ -116,7 +117,7 @@ void AddJournalExport(CLI::App& journal, CommandLine& line) {
       "halo journal export --data-dir ./halo-data --stream resources --file resources.jsonl");
   AddStorageFlags(exported, line.exported.store);
   exported.add_option("--stream", line.exported.stream, "the stream")->required();
-  exported.add_option("--file", line.exported.file, "the file, which is made")->required();
+  exported.add_option("--file", line.exported.file, "the file to create")->required();
   exported.add_option("--from", line.exported.from, "first position");
   exported.add_option("--to", line.exported.to, "last position");
   exported.callback([&line] {
@@ -132,10 +133,11 @@ void AddJournalTrim(CLI::App& journal, CommandLine& line) {
       "halo journal trim --data-dir ./halo-data --stream resources --older-than 30d --file "
       "old.jsonl");
   AddStorageFlags(trim, line.trim.store);
-  trim.add_option("--stream", line.trim.stream, "the stream; never the audit")->required();
+  trim.add_option("--stream", line.trim.stream, "the stream to trim; the audit cannot be trimmed")
+      ->required();
   trim.add_option("--older-than", line.trim.older_than, "records at least this old: 30d, 12h")
       ->required();
-  trim.add_option("--file", line.trim.file, "where they are exported to; it is made")->required();
+  trim.add_option("--file", line.trim.file, "the export file to create")->required();
   trim.callback([&line] {
     line.action = [&line](Format format) {
       return api::cli::JournalTrim(line.trim, format, std::cout);
@@ -159,8 +161,9 @@ void AddJournal(CLI::App& app, CommandLine& line) {
   AddJournalExport(journal, line);
   AddJournalTrim(journal, line);
   AddJournalDiff(journal, line);
-  CLI::App& verify = *AddCommand(journal, "verify", "check checksums, digests and density",
-                                 "halo journal verify --data-dir ./halo-data");
+  CLI::App& verify =
+      *AddCommand(journal, "verify", "check checksums and digests, and look for gaps",
+                  "halo journal verify --data-dir ./halo-data");
   AddStorageFlags(verify, line.verify.store);
   verify.callback([&line] {
     line.action = [&line](Format format) {
@@ -170,7 +173,7 @@ void AddJournal(CLI::App& app, CommandLine& line) {
 }
 
 void AddReplay(CLI::App& app, CommandLine& line) {
-  CLI::App& replay = *AddCommand(app, "replay", "fold the journal and print state digests",
+  CLI::App& replay = *AddCommand(app, "replay", "replay the journal and print state digests",
                                  "halo replay --data-dir ./halo-data --stream resources --print");
   AddStorageFlags(replay, line.replay.store);
   AddMaskFlags(replay, line.replay.mask);
@@ -188,7 +191,7 @@ void AddReplay(CLI::App& app, CommandLine& line) {
 
 int Run(int argc, char** argv) {
   CommandLine line;
-  CLI::App app("halo: look into a store", "halo");
+  CLI::App app("halo: inspect a store", "halo");
   app.set_version_flag("--version", std::string("halo ") + HALO_VERSION);
   app.require_subcommand(1);
   app.footer("example: halo journal verify --data-dir ./halo-data");

@@ -186,12 +186,12 @@ void LogStart(const Settings& settings, const ServeConfig& config, const engine:
     engine::Log(engine::Severity::kWarning, config.warning, {});
   }
   for (const std::string& schema : config.server.of<ResourcesCapability>().spec_schemas.missing()) {
-    engine::Log(engine::Severity::kWarning, "schema of specs is missing: any object will do",
+    engine::Log(engine::Severity::kWarning, "spec schema is missing: any object is accepted",
                 {{"schema", schema}});
   }
   if (config.server.of<CredentialsCapability>().tokens.empty()) {
     engine::Log(engine::Severity::kInfo,
-                "no --admin-token-file: the routes of operators refuse everybody", {});
+                "no --admin-token-file: operator routes refuse every request", {});
   }
 }
 
@@ -307,7 +307,7 @@ int Main(int argc, char** argv) {
   CLI::App* migrate = app.add_subcommand("migrate", "bring the database's schema up to date");
   migrate->footer("example: halo-server migrate --database-url-file url.txt --grant-to halo_app");
   const Flags migrate_flags(*migrate, kMigrateCommand);
-  CLI::App* version = app.add_subcommand("version", "say which version this is");
+  CLI::App* version = app.add_subcommand("version", "print the version");
   version->footer("example: halo-server version");
   try {
     app.parse(argc, argv);

@@ -47,10 +47,9 @@ absl::Status ReadTokens(const Settings& settings, ServeConfig& config) {
     return absl::OkStatus();
   }
   if (!GUARD("serve.loopback", IsLoopback(config.server.listen))) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "listening on %s without authentication has to be asked for: set server.jwt.enabled to "
-        "false",
-        config.server.listen));
+    return absl::FailedPreconditionError(
+        absl::StrFormat("to listen on %s without authentication, set server.jwt.enabled to false",
+                        config.server.listen));
   }
   config.warning =
       "resource routes are open to everybody on this machine: no authentication is configured";
@@ -81,13 +80,15 @@ absl::Status ReadTenants(const Settings& settings, ServeConfig& config) {
 // What strangers can say in headers, as long as it does not matter who sends them; empty: nothing.
 std::string_view ToldByHeaders(const IdentityOptions& identity) {
   if (identity.tenant.enabled && !identity.tenant.claims_enabled) {
-    return "tenants are told by headers, and whoever reaches this listener can send them";
+    return "tenants come from headers, and any client that reaches this listener can send them";
   }
   const bool names_actors =
       identity.jwt_enabled && std::ranges::any_of(identity.issuers, [](const IssuerOptions& one) {
         return !one.identity_header.empty();
       });
-  return names_actors ? "who acts is told by a header, and whoever has a token can send it" : "";
+  return names_actors
+             ? "the user's identity comes from a header, and any client with a token can send it"
+             : "";
 }
 
 absl::Status ReadProxies(const Settings& settings, ServeConfig& config) {

@@ -74,7 +74,7 @@ class Variables {
     std::int64_t number = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (error != std::errc() || end != text.data() + text.size() || number < min || number > max) {
-      Warn(name, absl::StrFormat("not a number from %d to %d: %d is taken", min, max, fallback));
+      Warn(name, absl::StrFormat("not a number from %d to %d: using %d", min, max, fallback));
       return fallback;
     }
     return number;
@@ -92,7 +92,7 @@ class Variables {
           Trimmed(equals == std::string_view::npos ? "" : part.substr(equals + 1)), false);
       if (equals == std::string_view::npos || !key || !value || key->empty() ||
           !IsPrintable(*key) || !IsPrintable(*value)) {
-        Warn(name, "not a list of name=value: left out in part");
+        Warn(name, "not a list of name=value: invalid entries are ignored");
         continue;
       }
       pairs.emplace_back(*key, *value);
@@ -120,15 +120,15 @@ bool IsOurWay(Variables& variables) {
   const std::string exporter = engine::LowerCase(variables.Text("OTEL_TRACES_EXPORTER"));
   if (!exporter.empty() && exporter != "otlp") {
     if (exporter != "none") {
-      variables.Warn("OTEL_TRACES_EXPORTER", "only otlp is there: no traces are exported");
+      variables.Warn("OTEL_TRACES_EXPORTER", "only otlp is supported: no traces are exported");
     }
     return false;
   }
   const std::string protocol = engine::LowerCase(variables.Export("PROTOCOL"));
   if (!protocol.empty() && protocol != "http/json" && protocol != "http/protobuf") {
     variables.Warn("OTEL_EXPORTER_OTLP_PROTOCOL",
-                   "only http/json is there, which collectors take on port 4318 as http/protobuf: "
-                   "no traces are exported");
+                   "only http/json is supported, which collectors accept on the http/protobuf port "
+                   "4318: no traces are exported");
     return false;
   }
   return true;
@@ -166,8 +166,8 @@ void ReadTracer(Variables& variables, const std::string& service, TracerOptions&
     tracer.sampler = *parsed;
   } else {
     variables.Warn("OTEL_TRACES_SAMPLER",
-                   "no such sampler, or its argument is not from 0 to 1: "
-                   "all traces are kept that callers keep");
+                   "unknown sampler, or its argument is not from 0 to 1: sampling every trace "
+                   "unless the caller opts out");
   }
   const auto number = [&variables](std::string_view name, std::int64_t max, std::int64_t fallback) {
     return variables.Number(name, variables.Text(name), 1, max, fallback);
@@ -219,7 +219,8 @@ absl::Status ReadTracing(const Settings& settings, TracingConfig& config,
 
 std::shared_ptr<Tracer> StartTracer(const TracingConfig& config) {
   for (const std::string& warning : config.warnings) {
-    engine::Log(engine::Severity::kWarning, "a variable is not followed", {{"variable", warning}});
+    engine::Log(engine::Severity::kWarning, "an environment variable is ignored",
+                {{"variable", warning}});
   }
   if (config.collector.url.empty()) {
     return nullptr;

@@ -76,7 +76,7 @@ absl::Status CheckVariables(const Environment& environment) {
       const auto closest = std::ranges::min_element(
           known, {}, [&](const std::string& other) { return Distance(name, other); });
       return absl::FailedPreconditionError(
-          absl::StrFormat("%s is no setting; did you mean %s?", name, *closest));
+          absl::StrFormat("%s is not a setting; did you mean %s?", name, *closest));
     }
   }
   return absl::OkStatus();

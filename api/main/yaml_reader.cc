@@ -24,7 +24,7 @@ absl::StatusOr<std::vector<std::pair<std::string, YAML::Node>>> YamlMembers(cons
       return AtLine(member.first, "expected a key");
     }
     if (!seen.insert(member.first.Scalar()).second) {
-      return AtLine(member.first, absl::StrFormat("%s is there twice", member.first.Scalar()));
+      return AtLine(member.first, absl::StrFormat("%s appears twice", member.first.Scalar()));
     }
     members.emplace_back(member.first.Scalar(), member.second);
   }

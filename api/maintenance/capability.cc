@@ -30,7 +30,7 @@ std::vector<Flag> MaintenanceCapability::Flags() {
         "how long replaced records are kept (resources=30d)"},
        set_retentions},
       {{"lease-ttl", "", "", "DURATION",
-        "how long others wait for a leader that is gone; the same on all replicas (15s)"},
+        "how long replicas wait before replacing a lost leader; the same on all replicas (15s)"},
        DurationIn(compaction.lease_ttl, "1s", "1h")},
   };
 }

@@ -29,7 +29,7 @@ void Compaction::RunOnce(engine::Term& term) {
       compactor_.Run([&term] { return term.valid(); }, kPatience);
   if (!report.ok()) {
     ++failed_;
-    engine::Log(engine::Severity::kWarning, "compaction broke off; it goes on later",
+    engine::Log(engine::Severity::kWarning, "compaction was interrupted and will resume later",
                 {{"why", report.status().ToString()}});
     return;
   }

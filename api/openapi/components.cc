@@ -23,17 +23,19 @@ struct Refused {
   std::string_view why;
 };
 constexpr std::array<Refused, 10> kRefused = {{
-    {400, "The request is not well-formed, or what it says cannot be."},
-    {401, "There is no token, it is not valid, or it names nobody whom a change could be of."},
+    {400, "The request is malformed or has an invalid value."},
+    {401, "The token is missing or invalid, or it names no user and the request is a write."},
     {403,
-     "It comes from a page of another site, its headers do not say whose it is, the system itself "
-     "would change something, or `as_of` is from nobody who may."},
+     "The request is cross-origin, its headers name no tenant, a system caller tries to change a "
+     "resource, or a caller who is not an operator uses `as_of`."},
     {404, "There is no such resource."},
-    {409, "The state of the resource, or of another one, forbids it."},
-    {410, "The cursor is of a history that is gone, or older than what was compacted."},
-    {412, "The resource is not as `If-Match` wants it."},
-    {413, "The body, or what would be stored of it, is too large."},
-    {422, "The `Idempotency-Key` was another request's, or a child is created without its parent."},
+    {409, "The request conflicts with the state of this resource or another one."},
+    {410, "The cursor refers to a history that is gone or was compacted."},
+    {412, "The resource does not match `If-Match`."},
+    {413, "The body or the resulting record is too large."},
+    {422,
+     "The `Idempotency-Key` was used for another request, or a child is created without its "
+     "parent."},
     {503,
      "The store cannot be reached, or too many requests wait: nothing was done, or `outcome` "
      "is `unknown`."},
@@ -54,8 +56,8 @@ JsonObject TextSchema() {
 
 std::string OrderDescription() {
   std::string text =
-      "Fields to order by, a comma between them or the parameter repeated, each with ` asc` "
-      "(the default) or ` desc` behind it. Ties are broken by id. One of: ";
+      "Fields to order by, comma-separated or as repeated parameters, each optionally followed by "
+      "` asc` (the default) or ` desc`. Ties are broken by id. One of: ";
   for (const std::string_view name : projections::ColumnNames()) {
     text += text.ends_with(": ") ? "" : ", ";
     text += name;
@@ -65,8 +67,8 @@ std::string OrderDescription() {
 
 std::string FieldsDescription() {
   std::string text =
-      "Only these members, a comma between them or the parameter repeated; `id` is always there. "
-      "Of conditions also single members: `status.conditions.reason`. One of: ";
+      "Members to return, comma-separated or as repeated parameters; `id` is always included. "
+      "Members of conditions can be selected too: `status.conditions.reason`. One of: ";
   for (const std::string_view name : FieldNames()) {
     text += text.ends_with(": ") ? "" : ", ";
     text += name;
@@ -99,12 +101,12 @@ JsonArray DocumentTags(const projections::Registry& registry) {
   const auto add = [&tags](std::string_view name, std::string_view description) {
     tags.push_back(JsonObject{{"name", name}, {"description", description}});
   };
-  add("API", "What this service is, and this document.");
+  add("API", "Service metadata and this document.");
   add("Resource", "Resources of every kind.");
   for (const projections::EntityDescriptor& kind : registry.entities()) {
     if (kind.kind != "API" && kind.kind != "Resource") {
       add(kind.kind, "Resources of the kind " + kind.kind +
-                         (kind.is_root() ? "." : ", each of a " + kind.parent_kind + "."));
+                         (kind.is_root() ? "." : ", each owned by a " + kind.parent_kind + "."));
     }
   }
   return tags;
@@ -115,55 +117,55 @@ JsonObject ComponentParameters() {
   order["schema"].as_object()["default"] = "created_time desc";
   JsonObject freshness = Parameter(
       "freshness", "query",
-      "`latest` shows what was acknowledged anywhere before the request; `cached` asks no store.",
+      "`latest` includes every write acknowledged before the request; `cached` does not query the "
+      "store.",
       {{"type", "string"}, {"enum", JsonArray{"latest", "cached"}}, {"default", "latest"}});
   JsonObject id{{"type", "string"}, {"pattern", "^[A-Za-z0-9._-]{1,128}$"}};
   return {
-      {"Page", Parameter("page", "query", "Which page, from 1 on.", Bounded(kMaxPage, 1))},
+      {"Page", Parameter("page", "query", "Page number, starting at 1.", Bounded(kMaxPage, 1))},
       {"Size",
-       Parameter("size", "query", "Items a page.", Bounded(kMaxPageSize, kDefaultPageSize))},
+       Parameter("size", "query", "Items per page.", Bounded(kMaxPageSize, kDefaultPageSize))},
       {"Order", std::move(order)},
       {"RefType", Parameter("ref_type", "query",
-                            "With `ref_target_id`: only what refers to it by a reference of this "
-                            "type.",
+                            "Only resources that have a reference of this type to `ref_target_id`.",
                             TextSchema())},
       {"RefTargetId",
        Parameter("ref_target_id", "query", "The id of the target of `ref_type`.", TextSchema())},
       {"Search", Parameter("search", "query",
-                           "Only resources that fit, in a part of the language TSL: "
-                           "`labels.team = 'x' and (generation > 3 or not name like 'dev-%')`.",
+                           "A filter in a subset of the Tree Search Language (TSL): `labels.team = "
+                           "'x' and (generation > 3 or not name like 'dev-%')`.",
                            {{"type", "string"}, {"maxLength", kMaxSearch}})},
-      {"Cursor", Parameter("cursor", "query",
-                           "Instead of `page`: blank for the first page, then the `next_cursor` of "
-                           "the page before. What does not move is shown once, whatever does.",
-                           TextSchema())},
+      {"Cursor",
+       Parameter("cursor", "query",
+                 "Instead of `page`: blank for the first page, then the previous page's "
+                 "`next_cursor`. An item whose sort key does not change appears exactly once.",
+                 TextSchema())},
       {"Fields", Parameter("fields", "query", FieldsDescription(), TextSchema())},
       {"Kind", Parameter("kind", "query", "Only resources of this kind.", TextSchema())},
       {"Freshness", std::move(freshness)},
-      {"AsOf",
-       Parameter("as_of", "query",
-                 "For operators: show what was true after this transaction (a number), or at this "
-                 "time (RFC 3339).",
-                 TextSchema())},
+      {"AsOf", Parameter("as_of", "query",
+                         "For operators: show the state after this transaction (a number), or at "
+                         "this time (RFC 3339).",
+                         TextSchema())},
       {"AtLeast",
        Parameter("X-Halo-At-Least", "header",
-                 "An `X-Halo-Cursor`: what it has, the answer has too, whatever the freshness.",
+                 "An `X-Halo-Cursor`. The response is at least as recent, whatever the freshness.",
                  TextSchema())},
-      {"HistoryLimit", Parameter("limit", "query", "How many changes at most.", Bounded(100, 20))},
+      {"HistoryLimit", Parameter("limit", "query", "Maximum number of changes.", Bounded(100, 20))},
       {"HistoryCursor",
        Parameter("cursor", "query", "`next` of the page before this one.", TextSchema())},
       {"IfMatch",
        Parameter("If-Match", "header",
-                 "ETags, with or without `W/`, of which the resource must have one; `*` takes any.",
+                 "ETags, with or without `W/`. The resource must match one; `*` matches any.",
                  TextSchema())},
       {"IdempotencyKey",
        Parameter("Idempotency-Key", "header",
-                 "Sent again with it, on any replica, the same request is done once and gets its "
-                 "first answer, for 24 hours.",
+                 "For 24 hours, a retry with the same key, on any replica, gets the first response "
+                 "and is not applied again.",
                  {{"type", "string"}, {"minLength", 1}, {"maxLength", kMaxIdempotencyKeyBytes}})},
       {"RequestId", Parameter("X-Request-ID", "header",
-                              "What the request is known by in logs, answers and the audit. Made "
-                              "up where it is absent or something else.",
+                              "Identifies the request in logs, responses and the audit. The server "
+                              "generates one if it is missing or invalid.",
                               std::move(id))},
   };
 }
@@ -176,16 +178,15 @@ JsonObject ComponentHeaders() {
   return {{"ETag",
            header("The version of the resource, for `If-Match`. Absent when it is gone.", false)},
           {"Retry-After", header("Seconds to wait.", true)},
-          {"Vary", header("What the answer depends on.", true)},
-          {"WWW-Authenticate", header("`Bearer`, and what is wrong with it.", true)},
-          {"X-Halo-Cursor",
-           header("A point in the history of the store that has all of the answer, for "
-                  "`X-Halo-At-Least` and watches.",
-                  false)},
+          {"Vary", header("The request headers that the response depends on.", true)},
+          {"WWW-Authenticate", header("`Bearer`, and why the token was refused.", true)},
+          {"X-Halo-Cursor", header("A point in the store's history that covers this response, for "
+                                   "`X-Halo-At-Least` and watches.",
+                                   false)},
           {kIgnoredParameters,
            header("The query parameters that had no effect, separated by commas.", false)},
           {"X-Halo-Tx", header("For operators: the transaction that the answer shows.", false)},
-          {"X-Request-ID", header("What the request is known by.", true)}};
+          {"X-Request-ID", header("The request id.", true)}};
 }
 
 JsonObject ComponentResponses() {

@@ -83,26 +83,26 @@ Described DescribeOne(const ResourceOperation& operation, const KindSchemas& sch
               .summary = "Replace the spec, labels or references of a " + noun,
               .parameters = {"IfMatch", "IdempotencyKey"},
               .body = schemas.patch,
-              .responses = {{"200", Success("As it is now.", schemas.resource, true)}},
+              .responses = {{"200", Success("The updated resource.", schemas.resource, true)}},
               .refused = {400, 404, 409, 412, 413, 422, 503}};
     case ResourceAction::kDelete:
-      return {
-          .verb = "delete",
-          .summary = "Ask for the deletion of a " + noun,
-          .parameters = {"IfMatch", "IdempotencyKey"},
-          .body = {},
-          .responses = {{"202", Success("It is on its way out, or gone.", schemas.resource, true)}},
-          .refused = {400, 404, 409, 412, 413, 422, 503}};
+      return {.verb = "delete",
+              .summary = "Ask for the deletion of a " + noun,
+              .parameters = {"IfMatch", "IdempotencyKey"},
+              .body = {},
+              .responses = {{"202", Success("The resource is marked for deletion, or was removed.",
+                                            schemas.resource, true)}},
+              .refused = {400, 404, 409, 412, 413, 422, 503}};
     case ResourceAction::kForceDelete:
       return {.verb = "forceDelete",
-              .summary = "Remove a " + noun + " that is on its way out, and all below it",
+              .summary = "Remove a " + noun + " that is marked for deletion, and its descendants",
               .parameters = {"IfMatch", "IdempotencyKey"},
               .body = "ForceDeleteRequest",
-              .responses = {{"204", Success("It is gone.", "", false)}},
+              .responses = {{"204", Success("The resource was removed.", "", false)}},
               .refused = {400, 404, 409, 412, 413, 422, 503}};
     case ResourceAction::kHistory:
       return {.verb = "getHistoryOf",
-              .summary = "Show who changed what of a " + noun + ", newest first, removed or not",
+              .summary = "List the changes of a " + noun + ", newest first, even after its removal",
               .parameters = {"HistoryLimit", "HistoryCursor", "Freshness", "AtLeast"},
               .body = {},
               .responses = {{"200", Success("Its changes.", "ResourceHistory", false)}},
@@ -132,8 +132,8 @@ Described DescribeStatuses(const ResourceOperation& operation) {
           .parameters = {"IfMatch", "IdempotencyKey"},
           .body = "AdapterStatusReport",
           .responses = {{"201", Success("The report as it is stored.", "AdapterStatus", false)},
-                        {"204", Success("It is older than what is known, of no generation that is "
-                                        "there, or says nothing new: it was dropped.",
+                        {"204", Success("The report was dropped: it is outdated, names a "
+                                        "generation that does not exist, or adds nothing new.",
                                         "", false)}},
           .refused = {400, 403, 404, 412, 413, 422, 503}};
 }
@@ -240,7 +240,8 @@ void AddServicePaths(UniqueNames& ids, JsonObject& paths) {
                        JsonObject response) {
     paths[path] = JsonObject{{"get", ServiceOperation(ids.Take(id), summary, std::move(response))}};
   };
-  add(kApiPath, "getApi", "Say which API this is", Success("What this is.", "ApiMetadata", false));
+  add(kApiPath, "getApi", "Show the API's metadata",
+      Success("The API's metadata.", "ApiMetadata", false));
   add(kOpenApiPath, "getOpenApi", "Show this document",
       Success("This document.", "OpenApiDocument", false));
   JsonObject page = Success("This document as a page.", "", false);

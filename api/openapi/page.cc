@@ -48,7 +48,7 @@ class Page {
     Escaped(TextOf(info, "version"));
     out_ += "</span></h1><p>";
     Escaped(TextOf(info, "description"));
-    out_ += "</p><p>The same for programs: <a href=\"openapi\">openapi</a>.</p>";
+    out_ += "</p><p>As JSON: <a href=\"openapi\">openapi</a>.</p>";
     for (const JsonValue& tag : document_.at("tags").as_array()) {
       WriteTag(TextOf(tag.as_object(), "name"));
     }

@@ -77,7 +77,7 @@ JsonObject Labels() {
 }
 
 JsonObject SpecSchema(const KindSchemas& names) {
-  return names.spec.empty() ? AnyObject("What is wanted; belongs to the kind.")
+  return names.spec.empty() ? AnyObject("The desired state. Its schema depends on the kind.")
                             : Ref("schemas", names.spec);
 }
 
@@ -103,17 +103,17 @@ JsonObject ResourceSchema(const projections::EntityDescriptor* kind, const KindS
   JsonObject generation = Integer(1, "Rises with every change of spec or labels, and on deletion.");
   generation["format"] = "int32";
   JsonObject references{{"type", "object"},
-                        {"description", "Links that own nothing, by their type."},
+                        {"description", "Non-owning references, by type."},
                         {"additionalProperties", ListOf(Ref("schemas", "ObjectReference"))}};
   JsonObject schema = ObjectOf(
       "A resource.",
       {{"id", std::move(id)},
        {"kind", KindSchema(kind)},
-       {"name", Text("As it was created.")},
+       {"name", Text("The name given at creation.")},
        {"href", Text("The path of this resource.")},
        {"spec", SpecSchema(names)},
        {"labels", Labels()},
-       {"tenancy", TextMap("Whose it is; empty when nobody's.")},
+       {"tenancy", TextMap("The tenant that owns it; empty if none does.")},
        {"generation", std::move(generation)},
        {"owner_references", Ref("schemas", "ObjectReference")},
        {"references", std::move(references)},
@@ -143,24 +143,26 @@ JsonObject SnapshotSchema(const KindSchemas& names) {
 }
 
 JsonObject ChangeSchema() {
-  JsonObject removal =
-      ObjectOf("Why the resource is gone.",
-               {{"cause", Choice({"deleted", "cascaded", "forced", "finalized"},
-                                 "By a DELETE of it or of one above it, by force, or when the last "
-                                 "thing it waited for was gone.")},
-                {"reason", Text("Of a removal by force.")}},
-               {"cause"});
-  return ObjectOf("One change of a resource.",
-                  {{"position", Integer(1, "The place of the record in the stream `resources`.")},
-                   {"tx", Integer(1, "The transaction that made it.")},
-                   {"time", Time("When.")},
-                   {"actor", Text("Who did it.")},
-                   {"action", Choice({"create", "patch", "delete", "remove"},
-                                     "`delete` asked for the deletion, `remove` ended it.")},
-                   {"generation", Integer(1, "Of the resource, from then on.")},
-                   {"resource", Ref("schemas", "ResourceSnapshot")},
-                   {"removal", std::move(removal)}},
-                  {"position", "tx", "time", "actor", "action"});
+  JsonObject removal = ObjectOf(
+      "Why the resource is gone.",
+      {{"cause",
+        Choice(
+            {"deleted", "cascaded", "forced", "finalized"},
+            "A DELETE of it or of an ancestor, a force-delete, or the end of its finalization.")},
+       {"reason", Text("The reason given for a force-delete.")}},
+      {"cause"});
+  return ObjectOf(
+      "One change of a resource.",
+      {{"position", Integer(1, "The position of the record in the stream `resources`.")},
+       {"tx", Integer(1, "The transaction that made it.")},
+       {"time", Time("When.")},
+       {"actor", Text("Who did it.")},
+       {"action", Choice({"create", "patch", "delete", "remove"},
+                         "`delete` requested the deletion, `remove` completed it.")},
+       {"generation", Integer(1, "The resource's generation after the change.")},
+       {"resource", Ref("schemas", "ResourceSnapshot")},
+       {"removal", std::move(removal)}},
+      {"position", "tx", "time", "actor", "action"});
 }
 
 JsonObject HistorySchema() {
@@ -202,7 +204,7 @@ JsonObject ListSchema(const KindSchemas& names) {
 // What a request may name as references: the types of the kind, or of any.
 JsonObject RequestedReferences(const projections::EntityDescriptor* kind) {
   const auto targets = [] { return ListOf(Ref("schemas", "ReferenceTarget")); };
-  JsonObject schema{{"type", "object"}, {"description", "Links that own nothing, by their type."}};
+  JsonObject schema{{"type", "object"}, {"description", "Non-owning references, by type."}};
   if (kind == nullptr) {
     schema["additionalProperties"] = targets();
     return schema;
@@ -223,7 +225,7 @@ JsonObject RequestedReferences(const projections::EntityDescriptor* kind) {
 }
 
 JsonObject CreateSchema(const projections::EntityDescriptor* kind, const KindSchemas& names) {
-  return ObjectOf("What a resource is made from. Further members are ignored.",
+  return ObjectOf("The resource to create. Unknown members are ignored.",
                   {{"kind", KindSchema(kind)},
                    {"name", NameSchema(kind)},
                    {"spec", SpecSchema(names)},
@@ -234,7 +236,7 @@ JsonObject CreateSchema(const projections::EntityDescriptor* kind, const KindSch
 
 JsonObject PatchSchema(const projections::EntityDescriptor* kind, const KindSchemas& names) {
   JsonObject schema =
-      ObjectOf("What replaces a part of a resource as a whole. Nothing else may be named.",
+      ObjectOf("Each member replaces that part of the resource whole. Other members are refused.",
                {{"spec", SpecSchema(names)},
                 {"labels", Labels()},
                 {"references", RequestedReferences(kind)}},
@@ -247,11 +249,11 @@ JsonObject PatchSchema(const projections::EntityDescriptor* kind, const KindSche
 JsonObject ConditionSchema() {
   JsonObject generation = Integer(0, "The generation that this is about.");
   generation["format"] = "int32";
-  return ObjectOf("One aspect of how far a resource has got.",
+  return ObjectOf("One aspect of a resource's status.",
                   {{"type", Text("Which aspect.")},
                    {"status", Choice({"True", "False"}, "Whether it holds.")},
-                   {"reason", Text("Why, in one word.")},
-                   {"message", Text("Why, for people.")},
+                   {"reason", Text("A one-word reason.")},
+                   {"message", Text("A human-readable explanation.")},
                    {"observed_generation", std::move(generation)},
                    {"created_time", Time("When the condition first appeared.")},
                    {"last_updated_time", Time("When it was last reported.")},
@@ -267,12 +269,13 @@ JsonObject GenerationSchema(std::int64_t minimum, std::string_view description) 
 }
 
 JsonObject ReportedConditionSchema() {
-  return ObjectOf("What an adapter says about one aspect.",
-                  {{"type", Text("Which aspect. Each once.")},
-                   {"status", Choice({"True", "False", "Unknown"}, "Whether it holds.")},
-                   {"reason", Text("Why, in one word.", projections::kMaxReportedReason)},
-                   {"message", Text("Why, for people.", projections::kMaxReportedMessage)}},
-                  {"type", "status"});
+  return ObjectOf(
+      "A condition that an adapter reports.",
+      {{"type", Text("The condition type, unique in a report.")},
+       {"status", Choice({"True", "False", "Unknown"}, "Whether it holds.")},
+       {"reason", Text("A one-word reason.", projections::kMaxReportedReason)},
+       {"message", Text("A human-readable explanation.", projections::kMaxReportedMessage)}},
+      {"type", "status"});
 }
 
 JsonObject AdapterConditionSchema() {
@@ -284,7 +287,7 @@ JsonObject AdapterConditionSchema() {
 
 JsonObject AdapterMetadataSchema() {
   JsonObject attempt{
-      {"type", "integer"}, {"format", "int32"}, {"description", "Which try it was."}};
+      {"type", "integer"}, {"format", "int32"}, {"description", "The attempt number."}};
   return ObjectOf("The job that the adapter ran.",
                   {{"job_name", Text("Its name.")},
                    {"job_namespace", Text("Where it ran.")},
@@ -301,7 +304,7 @@ JsonObject AdapterStatusSchema() {
       {{"adapter", Text("Who reported.")},
        {"observed_generation", GenerationSchema(1, "The generation that it is about.")},
        {"conditions", ListOf(Ref("schemas", "AdapterCondition"))},
-       {"data", AnyObject("What else the adapter said.")},
+       {"data", AnyObject("Additional data from the adapter.")},
        {"metadata", Ref("schemas", "AdapterMetadata")},
        {"created_time", Time("When it first reported.")},
        {"last_report_time", Time("When it last reported.")}},
@@ -311,16 +314,15 @@ JsonObject AdapterStatusSchema() {
 JsonObject AdapterReportSchema() {
   JsonObject adapter = Text("Who reports.");
   adapter["minLength"] = 1;
-  return ObjectOf(
-      "What an adapter found. Further members are ignored.",
-      {{"adapter", std::move(adapter)},
-       {"observed_generation", GenerationSchema(1, "The generation that it is about.")},
-       {"observed_time", Time("When it was found: at most 30 minutes ago, at most 5 minutes ahead. "
-                              "Absent: now.")},
-       {"conditions", ListOf(Ref("schemas", "ReportedCondition"))},
-       {"data", AnyObject("What else there is to say.")},
-       {"metadata", Ref("schemas", "AdapterMetadata")}},
-      {"adapter", "observed_generation", "conditions"});
+  return ObjectOf("An adapter's status report. Unknown members are ignored.",
+                  {{"adapter", std::move(adapter)},
+                   {"observed_generation", GenerationSchema(1, "The generation that it is about.")},
+                   {"observed_time", Time("When it was observed: at most 30 minutes ago, at most 5 "
+                                          "minutes ahead. Default: now.")},
+                   {"conditions", ListOf(Ref("schemas", "ReportedCondition"))},
+                   {"data", AnyObject("Additional data from the adapter.")},
+                   {"metadata", Ref("schemas", "AdapterMetadata")}},
+                  {"adapter", "observed_generation", "conditions"});
 }
 
 JsonObject ProblemSchema() {
@@ -330,13 +332,13 @@ JsonObject ProblemSchema() {
   }
   JsonObject type = Text("What kind of problem this is.");
   type["format"] = "uri";
-  JsonObject code = Text("The same, more exactly.");
+  JsonObject code = Text("The specific error code.");
   code["enum"] = std::move(codes);
   return ObjectOf(
       "Why a request was refused (RFC 9457).",
       {{"type", std::move(type)},
-       {"title", Text("The kind of problem, for people.")},
-       {"status", Integer(400, "The status of the answer.")},
+       {"title", Text("A human-readable problem title.")},
+       {"status", Integer(400, "The HTTP status code.")},
        {"detail", Text("What is wrong with this request.")},
        {"code", std::move(code)},
        {"timestamp", Time("When.")},
@@ -345,19 +347,20 @@ JsonObject ProblemSchema() {
         Text("The trace id of the request's `traceparent`, else the `X-Request-ID` of the "
              "answer; empty for an unknown path.")},
        {"errors", ListOf(Ref("schemas", "ValidationError"))},
-       {"outcome", Choice({"none", "unknown"},
-                          "Of a write that failed: nothing happened, or it may have been done.")}},
+       {"outcome",
+        Choice({"none", "unknown"},
+               "For a failed write: whether nothing changed or the commit outcome is unknown.")}},
       {"type", "title", "status", "detail", "code", "timestamp", "instance", "trace_id"});
 }
 
 JsonObject ValidationErrorSchema() {
   return ObjectOf("What is wrong with one field.",
                   {{"field", Text("Which one.")},
-                   {"message", Text("What is wrong, for people.")},
+                   {"message", Text("A human-readable error message.")},
                    {"value", Text("What was sent.")},
                    {"constraint", Choice({"required", "min", "max", "min_length", "max_length",
                                           "pattern", "enum", "format", "unique"},
-                                         "What it breaks.")}},
+                                         "The violated constraint.")}},
                   {"field", "message"});
 }
 
@@ -365,17 +368,17 @@ JsonObject ForceDeleteSchema() {
   JsonObject reason = Text("For the audit. Not blank.");
   reason["minLength"] = 1;
   reason["maxLength"] = kMaxReasonCharacters;
-  return ObjectOf("Why a resource is removed before everything it waits for is gone.",
+  return ObjectOf("The reason for removing a resource without waiting for its finalization.",
                   {{"reason", std::move(reason)}}, {"reason"});
 }
 
 JsonObject MetadataSchema() {
-  return ObjectOf("What this API is.",
+  return ObjectOf("The API's metadata.",
                   {{"id", Choice({"hyperfleet"}, "Which API.")},
-                   {"kind", Choice({"API"}, "What this is about.")},
+                   {"kind", Choice({"API"}, "The kind of this object.")},
                    {"href", Text("The path of this answer.")},
-                   {"version", Text("Of the server.")},
-                   {"build_time", Text("When the server was made.")}},
+                   {"version", Text("The server's version.")},
+                   {"build_time", Text("When the server was built.")}},
                   {"id", "kind", "href", "version", "build_time"});
 }
 
@@ -388,9 +391,10 @@ JsonObject ReferenceSchema() {
 }
 
 JsonObject TargetSchema() {
-  return ObjectOf("A resource to refer to.",
-                  {{"id", Text("Its id.")}, {"kind", Text("Its kind, as the type demands it.")}},
-                  {"id", "kind"});
+  return ObjectOf(
+      "A resource to refer to.",
+      {{"id", Text("Its id.")}, {"kind", Text("Its kind, which must match the reference type.")}},
+      {"id", "kind"});
 }
 
 bool Takes(char c) {
@@ -468,7 +472,7 @@ JsonObject ComponentSchemas(const projections::Registry& registry, const SchemaN
       {"ResourceHistory", HistorySchema()},
       {"ResourceSnapshot", SnapshotSchema(names.Of(nullptr))},
       {"ResourceStatus",
-       ObjectOf("How far a resource has got.",
+       ObjectOf("The observed status of a resource.",
                 {{"conditions", ListOf(Ref("schemas", "ResourceCondition"))}}, {"conditions"})},
       {"ValidationError", ValidationErrorSchema()}};
   JsonObject condition = ConditionSchema();
@@ -486,7 +490,7 @@ JsonObject ComponentSchemas(const projections::Registry& registry, const SchemaN
     schemas[of.create] = CreateSchema(kind, of);
     schemas[of.patch] = PatchSchema(kind, of);
     if (!of.spec.empty()) {
-      schemas[of.spec] = AnyObject("What is wanted. Any object.");
+      schemas[of.spec] = AnyObject("The desired state. Any object.");
     }
   };
   add(nullptr);

@@ -55,7 +55,8 @@ std::variant<Problem, Query> ParseQuery(const Call& call, RouteScope scope,
                   .tenant = call.caller.tenant,
                   .above = OwnersAbove(request, scope)};
   if (QueryValue(request, "as_of")) {
-    return FieldProblem("as_of", "a history has no as_of: it shows every change", "enum");
+    return FieldProblem("as_of", "as_of is not supported for a history, which shows every change",
+                        "enum");
   }
   if (const auto limit = QueryValue(request, "limit")) {
     const auto [end, error] =
@@ -69,7 +70,7 @@ std::variant<Problem, Query> ParseQuery(const Call& call, RouteScope scope,
     const auto text = seal.Open(kPagePurpose, *cursor);
     const bool is_ours = text && text->size() >= 8 && text->substr(8) == query.target.id;
     if (!GUARD("history.page", is_ours)) {
-      return FieldProblem("cursor", "cursor is not one of this history", "format");
+      return FieldProblem("cursor", "cursor does not belong to this history", "format");
     }
     query.from = engine::Position{text && text->size() >= 8 ? engine::ReadU64(*text) : 1};
   }
@@ -177,7 +178,7 @@ class HistoryReader {
     Problem problem;
     if (query.from) {
       problem.code = ProblemCode::kGone;
-      problem.detail = "what the cursor names was compacted";
+      problem.detail = "the changes at the cursor were compacted";
       return ProblemResponse(request, problem);
     }
     problem.code = ProblemCode::kNotFound;

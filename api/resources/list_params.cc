@@ -165,7 +165,7 @@ std::optional<Problem> ReadCursor(const Request& request, ListParams& params) {
   }
   params.options.after = DecodeListCursor(*cursor, params.options.order);
   if (!params.options.after) {
-    return FieldProblem("cursor", "this is no cursor of a list in this order", "format");
+    return FieldProblem("cursor", "the cursor does not belong to a list in this order", "format");
   }
   return std::nullopt;
 }

@@ -90,7 +90,7 @@ Response ShowPage(const projections::ListPage& page, const StatusesImage& status
 // Whether anybody wants to know what comes of looking further.
 absl::Status MayGoOn(const Request& request, const std::function<bool()>& gone) {
   if (!GUARD("lists.deadline", !request.deadline().HasPassed())) {
-    return absl::DeadlineExceededError("the request's time is over");
+    return absl::DeadlineExceededError("the request timed out");
   }
   return GUARD("lists.gone", !gone()) ? absl::OkStatus()
                                       : absl::CancelledError("the client has gone");
@@ -99,8 +99,7 @@ absl::Status MayGoOn(const Request& request, const std::function<bool()>& gone) 
 Response TooLong(const Request& request) {
   Response response =
       RefuseRequest(request, ProblemCode::kUnavailable,
-                    "the list took longer than a request may: ask for less of it, or search by "
-                    "what has an index");
+                    "the list timed out: request fewer items, or search by an indexed field");
   response.With("Retry-After", "1");
   return response;
 }

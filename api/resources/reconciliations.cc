@@ -27,7 +27,7 @@ void AddPending(const std::vector<projections::PendingReconciliation>& counts, S
       "Resources that have not been reconciled for longer than the threshold.",
       [](const auto& count) { return static_cast<double>(count.stuck); });
   add("hyperfleet_api_resource_pending_reconciliation_stuck_duration_seconds",
-      "How long the one of them that waits longest has done so.",
+      "The longest time that a stuck resource has been unreconciled.",
       [](const auto& count) { return count.stuck_seconds; });
 }
 

@@ -42,7 +42,7 @@ absl::Status RemovedResources::BeginTurn(engine::Deadline deadline) {
   engine::MutexLock lock(mutex_);
   while (is_reading_) {
     if (!turn_ended_.WaitUntil(mutex_, deadline)) {
-      return absl::ResourceExhaustedError("removed resources are being looked for");
+      return absl::ResourceExhaustedError("another request is scanning for removed resources");
     }
   }
   is_reading_ = true;

@@ -101,7 +101,7 @@ std::optional<Problem> ReadTime(const JsonObject& object, std::string_view key,
   }
   time = engine::ParseTimestamp(text);
   if (!time) {
-    return Malformed(absl::StrFormat("%s must be a time as of RFC 3339", key));
+    return Malformed(absl::StrFormat("%s must be an RFC 3339 time", key));
   }
   return std::nullopt;
 }

@@ -99,7 +99,8 @@ class SettleCommand final : public engine::Command {
     }
     LogFailedRules(id_, judgement_);
     if (judgement_.refusal) {
-      engine::Log(engine::Severity::kWarning, "conditions stay as they were",
+      engine::Log(engine::Severity::kWarning,
+                  "recomputed conditions were refused; the old ones remain",
                   {{"resource_id", id_}, {"why", judgement_.refusal->detail}});
     }
     group_->Finish(outcome);
@@ -136,7 +137,7 @@ void Settling::Tick() {
       continue;
     }
     if (const absl::Status settled = Settle(descriptor); !settled.ok()) {
-      engine::Log(engine::Severity::kWarning, "conditions are not settled yet",
+      engine::Log(engine::Severity::kWarning, "conditions could not be recomputed yet",
                   {{"kind", descriptor.kind}, {"why", engine::MessageOf(settled)}});
       return;
     }
@@ -188,10 +189,10 @@ absl::Status Settling::SettleAll(const projections::EntityDescriptor& descriptor
   }
   RETURN_IF_ERROR(group->Wait());
   if (stopping_) {
-    return absl::CancelledError("the server ends");
+    return absl::CancelledError("the server is shutting down");
   }
   if (const std::uint64_t written = settled_ - before; written > 0) {
-    engine::Log(engine::Severity::kInfo, "conditions were settled",
+    engine::Log(engine::Severity::kInfo, "conditions were recomputed",
                 {{"kind", descriptor.kind}, {"resources", written}});
   }
   return absl::OkStatus();

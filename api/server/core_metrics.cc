@@ -27,39 +27,41 @@ void AddLane(const char* name, Lane& lane, const engine::Catalogue& catalogue, S
 
 void AddCommitter(const engine::Committer::Counters& counters, Samples& samples) {
   samples.Counter("halo_commit_batches_total", "Transactions that committed.", counters.batches);
-  samples.Counter("halo_commit_commands_total", "Mutations judged.", counters.commands);
+  samples.Counter("halo_commit_commands_total", "Mutations evaluated.", counters.commands);
   samples.Counter("halo_commit_records_total", "Records committed, audit entries included.",
                   counters.records);
   samples.Counter("halo_commit_deferred_total", "Mutations moved to a later batch.",
                   counters.deferred);
   samples.Counter("halo_commit_failed_total", "Transactions that failed.", counters.failed);
-  samples.Counter("halo_commit_unknown_total", "Transactions whose outcome had to be settled.",
-                  counters.unknown);
+  samples.Counter("halo_commit_unknown_total",
+                  "Transactions whose commit outcome was unknown at first.", counters.unknown);
   samples.Counter("halo_idempotency_repeated_total",
-                  "Mutations answered with what was kept under their key.", counters.repeated);
+                  "Mutations answered with the response stored under their idempotency key.",
+                  counters.repeated);
   samples.Counter("halo_idempotency_reused_total",
-                  "Mutations refused: their key was another request's.", counters.key_reused);
+                  "Mutations refused because another request had used their idempotency key.",
+                  counters.key_reused);
 }
 
 void AddHeartbeat(const engine::Heartbeat::Counters& counters, std::uint32_t feature_level,
                   Samples& samples) {
   samples.Counter("halo_heartbeats_total", "Heartbeats that the store acknowledged.",
                   counters.beats);
-  samples.Counter("halo_heartbeats_failed_total", "Heartbeats that it did not.", counters.failed);
+  samples.Counter("halo_heartbeats_failed_total", "Heartbeats that failed.", counters.failed);
   samples.Gauge("halo_replicas", "Replicas that were alive at the last heartbeat.",
                 counters.replicas);
   samples.Gauge("halo_epoch",
-                "The number of the store's life that acknowledged the last heartbeat.",
+                "The epoch of the store incarnation that acknowledged the last heartbeat.",
                 counters.epoch);
   samples.Gauge("halo_feature_level", "The newest record types that every replica can read.",
                 feature_level);
   samples.Gauge("halo_replica_digest_mismatch",
-                "Streams of other replicas that are folded to another state than here.",
+                "Streams whose state on another replica differs from this replica's.",
                 counters.differing);
-  samples.Counter("halo_replica_digest_mismatch_total", "How often that was found.",
+  samples.Counter("halo_replica_digest_mismatch_total", "State mismatches between replicas.",
                   counters.mismatches);
   samples.Counter("halo_history_changes_total",
-                  "Streams whose history in the store had become another one.",
+                  "Times that a stream's history in the store diverged from the known one.",
                   engine::HistoryChanges());
 }
 
@@ -86,11 +88,10 @@ void AddTransport(const TransportStats& stats, Samples& samples) {
   samples.Counter("halo_http_turned_away_total", "Connections closed because there were too many.",
                   stats.turned_away);
   samples.Counter("halo_http_requests_total", "Requests answered.", stats.requests);
-  samples.Gauge("halo_http_unsent_bytes", "Bytes of answers that clients have not taken.",
-                stats.unsent);
+  samples.Gauge("halo_http_unsent_bytes", "Response bytes not yet sent to clients.", stats.unsent);
   samples.Counter("halo_http_cut_off_total",
                   "Connections closed because their clients were too slow.", stats.cut_off);
-  samples.Counter("halo_http_refused_total", "Requests refused because too many were parked.",
+  samples.Counter("halo_http_refused_total", "Requests refused because too many were waiting.",
                   stats.refused);
 }
 

@@ -84,7 +84,7 @@ struct Metrics::Impl {
   prometheus::Family<prometheus::Histogram>& duration =
       prometheus::BuildHistogram()
           .Name("hyperfleet_api_request_duration_seconds")
-          .Help("From arrival to answer.")
+          .Help("Request duration, from arrival to response.")
           .Register(registry);
   std::map<SeriesKey, Series> series;  // Of the observing thread.
   std::vector<std::function<void(Samples&)>> sources;

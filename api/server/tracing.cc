@@ -86,9 +86,9 @@ void AddTracing(const Tracer& tracer, Samples& samples) {
   samples.Counter(kDropped, kDroppedHelp, counters.dropped_full.load(), {{"reason", "queue_full"}});
   samples.Counter(kDropped, kDroppedHelp, counters.dropped_unsent.load(),
                   {{"reason", "not_taken"}});
-  samples.Counter("halo_trace_spans_exported_total", "Spans that the collector took.",
+  samples.Counter("halo_trace_spans_exported_total", "Spans that the collector accepted.",
                   counters.exported.load());
-  samples.Counter("halo_trace_export_failures_total", "Tries to export spans that failed.",
+  samples.Counter("halo_trace_export_failures_total", "Failed attempts to export spans.",
                   counters.failures.load());
 }
 

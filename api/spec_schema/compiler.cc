@@ -82,7 +82,7 @@ class Compiler {
 
   absl::Status ReadRef(const JsonValue& ref, const SchemaPlace& place, InPlaceRules& rules) {
     if (!ref.is_string()) {
-      return Wrong(place, "$ref must be a text");
+      return Wrong(place, "$ref must be a string");
     }
     const auto& text = ref.get_string();
     auto target = index_.Find(index_.BaseOf(place), {text.data(), text.size()});
@@ -257,7 +257,7 @@ class Compiler {
     for (std::size_t next = 0; next < free.size(); ++next) {
       const NodeId id = free[next];
       if (!GUARD("schema.chain", depth[id] <= kMaxSchemaChain)) {
-        return Wrong(places_[id], "too many schemas stand for one value, one inside the other");
+        return Wrong(places_[id], "too many nested schemas apply to one value");
       }
       for_each(id, [&](NodeId other) {
         depth[other] = std::max(depth[other], depth[id] + 1);
@@ -269,7 +269,7 @@ class Compiler {
     const auto left = std::ranges::find_if(demands, [](std::size_t count) { return count > 0; });
     if (!GUARD("schema.cycle", left == demands.end())) {
       return Wrong(places_[static_cast<std::size_t>(left - demands.begin())],
-                   "the schema demands itself of the same value, without end");
+                   "the schema refers to itself for the same value in an endless loop");
     }
     return absl::OkStatus();
   }

@@ -127,13 +127,13 @@ absl::Status ReadTexts(const JsonObject& schema, const SchemaPlace& place,
   RETURN_IF_ERROR(ReadCount(schema, place, "maxLength", rules.max_length));
   if (const JsonValue* pattern = schema.if_contains("pattern")) {
     if (!pattern->is_string()) {
-      return Wrong(place, "pattern must be a text");
+      return Wrong(place, "pattern must be a string");
     }
     ASSIGN_OR_RETURN(rules.pattern, ReadPattern(place, ViewOf(*pattern)));
   }
   if (const JsonValue* format = schema.if_contains("format"); format != nullptr) {
     if (!format->is_string()) {
-      return Wrong(place, "format must be a text");
+      return Wrong(place, "format must be a string");
     }
     rules.format = options.formats ? FormatOf(ViewOf(*format)) : Format::kAny;
   }

@@ -54,7 +54,8 @@ absl::StatusOr<SchemaDialect> DialectOf(const JsonObject& document) {
     return SchemaDialect::k202012;
   }
   return absl::InvalidArgumentError(
-      "not an OpenAPI document: openapi must be a text such as \"3.0.3\", \"3.1.0\" or \"3.2.0\"");
+      "not an OpenAPI document: openapi must be a string such as \"3.0.3\", \"3.1.0\" or "
+      "\"3.2.0\"");
 }
 
 absl::Status CheckPaths(const JsonObject& document, SchemaDialect dialect) {
@@ -95,7 +96,7 @@ absl::Status CheckComponents(const JsonObject& document) {
 absl::Status CheckInfo(const JsonObject& document) {
   const JsonObject* info = ObjectAt(document, "info");
   if (info == nullptr || TextAt(*info, "title").empty() || TextAt(*info, "version").empty()) {
-    return absl::InvalidArgumentError("info must have a title and a version, both texts");
+    return absl::InvalidArgumentError("info must have a title and a version, both strings");
   }
   return absl::OkStatus();
 }

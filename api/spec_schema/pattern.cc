@@ -172,7 +172,7 @@ class Translator {
     }
     const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
     if (is_letter && std::string_view("dDwWnrtfvBAz").find(c) == std::string_view::npos) {
-      return absl::InvalidArgumentError(absl::StrFormat("\\%c means nothing", c));
+      return absl::InvalidArgumentError(absl::StrFormat("\\%c is not a valid escape", c));
     }
     if (static_cast<unsigned char>(c) < 0x80) {
       out_ += '\\';

@@ -186,7 +186,7 @@ bool SchemaRun::CheckAlternatives(const Look& look, const InPlaceRules& rules,
     }
   }
   if (rules.not_this != kNoNode && Same(rules.not_this, look, false, nullptr)) {
-    return Fail(look, "is what it must not be (not)", "");
+    return Fail(look, "matches a forbidden schema (not)", "");
   }
   return true;
 }
@@ -229,10 +229,10 @@ bool SchemaRun::CheckContains(const Look& look, const ArrayRules& rules, Evaluat
     }
   }
   if (count < rules.min_contains) {
-    return Fail(look, "has too few elements of the kind that is demanded", "min");
+    return Fail(look, "has too few matching elements (contains)", "min");
   }
   if (rules.max_contains && count > *rules.max_contains) {
-    return Fail(look, "has too many elements of the kind that is limited", "max");
+    return Fail(look, "has too many matching elements (contains)", "max");
   }
   return true;
 }

@@ -137,7 +137,7 @@ class Converter {
       }
       ASSIGN_OR_RETURN(JsonValue value, Convert(member.second, depth + 1, key));
       if (!object.emplace(key, std::move(value)).second) {
-        return At(member.first, absl::StrFormat("%s is there twice", key));
+        return At(member.first, absl::StrFormat("%s appears twice", key));
       }
     }
     return JsonValue(std::move(object));

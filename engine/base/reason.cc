@@ -16,7 +16,7 @@ struct Entry {
 
 constexpr Entry kEntries[] = {
     {Reason::kDiskFull, "disk-full", "the store's disk is full"},
-    {Reason::kLockBusy, "lock-busy", "somebody else holds a lock in the store for too long"},
+    {Reason::kLockBusy, "lock-busy", "another session has held a lock in the store for too long"},
     {Reason::kForbidden, "forbidden", "the store denies this server a right that it needs"},
     {Reason::kReadOnly, "read-only", "the store takes no writes: it is a standby or read-only"},
     {Reason::kStandbyAway, "standby-away",
@@ -24,7 +24,7 @@ constexpr Entry kEntries[] = {
     {Reason::kNotSynchronous, "not-synchronous",
      "the store's commits wait for no synchronous standby, and this server demands that they do"},
     {Reason::kRebuilding, "rebuilding",
-     "the store has another history than before, which is being read"},
+     "the store's history has changed, and the server is replaying it"},
     {Reason::kLimitReached, "limit-reached",
      "the store takes no writes: it has run out of transaction ids or reached another limit"},
 };

@@ -50,7 +50,7 @@ absl::StatusOr<std::string> Directory::ReadFile(const std::string& name, std::si
   ASSIGN_OR_RETURN(const std::uint64_t size, FileSize(file.get()));
   if (size > limit) {
     return absl::DataLossError(
-        absl::StrFormat("%s/%s has %d bytes, more than it ever has", path_, name, size));
+        absl::StrFormat("%s/%s has %d bytes, more than its format allows", path_, name, size));
   }
   std::string bytes(size, '\0');
   ASSIGN_OR_RETURN(const std::size_t got, ReadAt(file.get(), bytes.data(), bytes.size(), 0));

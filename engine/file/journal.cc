@@ -446,7 +446,7 @@ absl::StatusOr<Floor> FileJournal::Compact(const CompactionStep& step, Deadline 
       floor = rewritten;
     } else if (!rewritten.ok()) {
       // The step is done; the room that it left is gained another time.
-      Log(Severity::kWarning, "a segment could not be written anew",
+      Log(Severity::kWarning, "a segment could not be rewritten",
           {{"directory", directory_->path()}, {"why", MessageOf(rewritten)}});
     }
   }

@@ -150,7 +150,7 @@ std::vector<SegmentFacts> ReadSealed(const Directory& directory) {
   absl::StatusOr<std::vector<SegmentFacts>> segments =
       bytes.ok() ? DecodeSealed(*bytes) : bytes.status();
   if (!segments.ok()) {
-    Log(Severity::kWarning, "the list of closed segments is of no use; they are read",
+    Log(Severity::kWarning, "the list of closed segments is unusable; reading the segments instead",
         {{"directory", directory.path()}, {"why", segments.status().ToString()}});
     return {};
   }

@@ -12,7 +12,7 @@ absl::Status Lives::Judge(const Origin& origin) {
     return absl::OkStatus();
   }
   if (!GUARD("postgres.former-life", std::ranges::find(over_, origin) == over_.end())) {
-    return absl::UnavailableError("a former life of the database answered");
+    return absl::UnavailableError("an earlier incarnation of the database answered");
   }
   if (present_.has_value()) {
     over_.push_back(*present_);

@@ -184,7 +184,8 @@ absl::StatusOr<std::vector<std::string>> MigrateTo(const std::vector<Migration>&
     if (!IsWorthAnotherTry(status) || run.deadline.HasPassed()) {
       return status;
     }
-    Log(Severity::kInfo, "migrations make way, to try again soon", {{"error", MessageOf(status)}});
+    Log(Severity::kInfo, "migrations backed off and will retry soon",
+        {{"error", MessageOf(status)}});
     const auto part = SystemRandom().Below(static_cast<std::uint64_t>(kPause.count()) / 2);
     Pause(kPause / 2 + Duration(static_cast<std::int64_t>(part)));
   }

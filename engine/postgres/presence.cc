@@ -109,7 +109,7 @@ absl::StatusOr<PostgresPresence::Written> PostgresPresence::Write(std::vector<St
   const absl::StatusOr<Origin> origin = OriginOf(results[0], 0);
   absl::Status status = origin.ok() ? lives_.Judge(*origin) : origin.status();
   if (status.ok() && results[epoch_step].rows() != 1) {
-    status = absl::UnavailableError("the life of the database has no epoch");
+    status = absl::UnavailableError("the database incarnation has no epoch");
   }
   if (!status.ok()) {
     lease->Close();

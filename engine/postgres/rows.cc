@@ -124,7 +124,7 @@ Params NewsParams(const Cursors& after, std::int64_t rows, std::int64_t bytes) {
 
 absl::StatusOr<Origin> OriginOf(const Result& result, int first_column) {
   if (result.rows() == 0) {
-    return absl::UnavailableError("the database did not say who it is");
+    return absl::UnavailableError("the database returned no start time");
   }
   if (!GUARD("postgres.in-recovery", !result.Bool(0, first_column + 2))) {
     return WithReason(Reason::kReadOnly, absl::UnavailableError("the database is a standby"));

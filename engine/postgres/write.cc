@@ -31,8 +31,7 @@ absl::Status CheckCommit(Connection& connection, const Result& commit) {
   // Waiting for a synchronous standby was cut short: a failover may take it back.
   if (!GUARD("postgres.write-sync-warning", commit.warnings().empty())) {
     connection.Close();
-    return absl::UnavailableError("it is not known whether the change will last: " +
-                                  commit.warnings().front());
+    return absl::UnavailableError("the commit outcome is unknown: " + commit.warnings().front());
   }
   return absl::OkStatus();
 }

@@ -20,7 +20,7 @@ absl::StatusOr<Value> NumberOf(const std::string& text) {
   const char* const end = text.data() + text.size();
   const auto read = std::from_chars(text.data(), end, number);
   if (text.empty() || read.ec != std::errc() || read.ptr != end) {
-    return absl::InvalidArgumentError("the text is no number, or out of range");
+    return absl::InvalidArgumentError("the string is not a number, or is out of range");
   }
   return Value(number);
 }

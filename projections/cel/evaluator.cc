@@ -39,7 +39,7 @@ absl::StatusOr<const Value*> Marked(const Node& node, bool marked, const Value& 
     return &value;
   }
   if (value.kind() != Value::Kind::kOptional) {
-    return ErrorAt(node.offset, "what stands behind ? must be an optional");
+    return ErrorAt(node.offset, "the value after ? must be an optional");
   }
   return value.optional();
 }
@@ -191,7 +191,7 @@ absl::StatusOr<Value> Evaluation::Map(const Node& node) {
     }
     ASSIGN_OR_RETURN(const Value* held, Marked(node, node.marked[i / 2], value));
     if (held != nullptr && !map.emplace(key.text(), *held).second) {
-      return ErrorAt(node.offset, absl::StrFormat("the key %s is there twice", key.text()));
+      return ErrorAt(node.offset, absl::StrFormat("the key %s appears twice", key.text()));
     }
   }
   return Value(std::move(map));
@@ -267,7 +267,7 @@ absl::StatusOr<Value::List> Evaluation::Elements(const Node& node) {
   } else if (range.kind() == Value::Kind::kList) {
     elements = range.list();
   } else {
-    return ErrorAt(node.offset, absl::StrFormat("%s cannot be walked", range.kind_name()));
+    return ErrorAt(node.offset, absl::StrFormat("%s is not iterable", range.kind_name()));
   }
   RETURN_IF_ERROR(Spend(elements.size()));
   return elements;

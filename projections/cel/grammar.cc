@@ -44,7 +44,7 @@ absl::Status Grammar::Expect(std::string_view symbol) {
 
 absl::Status Grammar::Unexpected() const {
   return ErrorAt(Next().offset, Next().kind == Token::Kind::kEnd ? "the expression ends too early"
-                                                                 : "this cannot stand here");
+                                                                 : "unexpected token");
 }
 
 absl::StatusOr<NodeId> Grammar::Add(Node node, std::size_t offset) {
@@ -239,7 +239,7 @@ absl::Status Grammar::Arguments(std::string_view name, std::size_t wanted,
   }
   return out.size() == wanted
              ? absl::OkStatus()
-             : ErrorAt(offset, absl::StrFormat("%s() takes another number of arguments", name));
+             : ErrorAt(offset, absl::StrFormat("wrong number of arguments for %s()", name));
 }
 
 // list.all(element, body)
@@ -297,7 +297,7 @@ absl::StatusOr<NodeId> Grammar::Variable(const Token& name) {
       return Call(*known, std::move(arguments), name.offset);
     }
   }
-  return ErrorAt(name.offset, absl::StrFormat("nothing is called %s", name.text));
+  return ErrorAt(name.offset, absl::StrFormat("unknown identifier %s", name.text));
 }
 
 absl::StatusOr<NodeId> Grammar::CallOf(const Token& name) {

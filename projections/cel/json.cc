@@ -58,7 +58,7 @@ absl::Status AppendJson(const Value& value, std::size_t limit, std::string& out)
       break;
     case Value::Kind::kDouble:
       if (!std::isfinite(value.real())) {
-        return absl::InvalidArgumentError("a number that JSON does not have");
+        return absl::InvalidArgumentError("JSON cannot represent this number");
       }
       engine::AppendJsonNumber(value.real(), out);
       break;
@@ -84,7 +84,7 @@ absl::Status AppendJson(const Value& value, std::size_t limit, std::string& out)
       out += '}';
       break;
     case Value::Kind::kOptional:
-      return absl::InvalidArgumentError("an optional is no JSON");
+      return absl::InvalidArgumentError("JSON cannot represent an optional");
   }
   return out.size() <= limit
              ? absl::OkStatus()

@@ -179,7 +179,7 @@ class Lexer {
     std::string text;
     while (!Rest().starts_with(quote)) {
       if (at_ == source_.size() || (quote.size() == 1 && Peek() == '\n')) {
-        return ErrorAt(start, "a text that does not end");
+        return ErrorAt(start, "unterminated string");
       }
       if (Peek() == '\\' && !raw) {
         RETURN_IF_ERROR(Escape(text));
@@ -214,7 +214,7 @@ class Lexer {
         std::from_chars(number.data(), number.data() + digits, code, base).ptr !=
             number.data() + digits ||
         code > 0x10FFFF || (code & 0xFFFFF800) == 0xD800) {
-      return ErrorAt(start, "an escape that means nothing");
+      return ErrorAt(start, "invalid escape sequence");
     }
     at_ += digits;
     engine::AppendUtf8(code, text);

@@ -78,8 +78,7 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
   template <class Rules>
   static absl::Status Check(const engine::Record& record, const auto& body) {
     if (!GUARD("keyed.key", Rules::KeyOf(body) == record.key)) {
-      return Corrupt(record,
-                     absl::StrFormat("the record is of another %s than its key", Spec::kNoun));
+      return Corrupt(record, absl::StrFormat("the record's key names another %s", Spec::kNoun));
     }
     const bool is_marked = (record.flags & engine::kTombstone) != 0;
     if (!GUARD("keyed.tombstone", (is_marked == std::is_same_v<Rules, Spec>))) {

@@ -54,12 +54,13 @@ Refusal RefuseForSources(const ResourceEntry& target,
     named += absl::StrFormat(" and %d more", more);
   }
   if (has_hidden) {
-    named += named.empty() ? "what is not shown here" : ", and by what is not shown here";
+    named += named.empty() ? "resources that the caller cannot see"
+                           : ", and by resources that the caller cannot see";
   }
   return {RefusalReason::kReferenced,
-          absl::StrFormat("%s '%s' cannot be deleted: it, or what would go with it, is referenced "
-                          "by %s",
-                          target.kind(), target.name(), named),
+          absl::StrFormat(
+              "%s '%s' cannot be deleted: it, or a resource deleted with it, is referenced by %s",
+              target.kind(), target.name(), named),
           {}};
 }
 
@@ -246,8 +247,8 @@ std::optional<Refusal> RemovalPlan::PlanRelease(const ResourceEntry& source,
                                 ? absl::StrFormat("%s '%s'", source.kind(), source.name())
                                 : std::string("a resource");
     return Refusal{RefusalReason::kNeedsReference,
-                   absl::StrFormat("%s refers to what would go and needs such a reference: change "
-                                   "or delete it first",
+                   absl::StrFormat("%s refers to a resource that would be removed and requires "
+                                   "such a reference: change or delete it first",
                                    who),
                    {}};
   }

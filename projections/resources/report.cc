@@ -161,8 +161,8 @@ std::optional<Refusal> CheckRoom(const schemas::AdapterReport& added, std::size_
       IsRequired(adapter, kind) || (others < kMaxOtherAdapters && bytes <= kMaxOtherReportBytes);
   if (!GUARD("statuses.room", has_room)) {
     return Refusal{RefusalReason::kTooLarge,
-                   absl::StrFormat("adapters that the kind does not require have reported as much "
-                                   "as they may: %d of them, %d bytes together",
+                   absl::StrFormat("adapters that the kind does not require have reached their "
+                                   "limit: %d adapters, %d bytes together",
                                    kMaxOtherAdapters, kMaxOtherReportBytes),
                    {}};
   }

@@ -64,8 +64,8 @@ absl::StatusOr<Field> BindCondition(std::string_view rest, std::size_t offset) {
     field.kind = FieldKind::kConditionObservedGeneration;
   } else if (dot != std::string_view::npos) {
     return WrongAt(offset,
-                   "of a condition last_updated_time, last_transition_time and "
-                   "observed_generation can be searched");
+                   "only last_updated_time, last_transition_time and observed_generation of a "
+                   "condition can be searched");
   }
   return field;
 }
@@ -114,7 +114,8 @@ absl::Status CheckOperator(const Field& field, Operator op, std::size_t offset) 
     return WrongAt(offset, absl::StrFormat("%s can only be compared with = != < <= > >=", name));
   }
   if (is_like && HoldsOf(field) != Holds::kText) {
-    return WrongAt(offset, absl::StrFormat("%s is no text: like and ilike do not fit", name));
+    return WrongAt(offset,
+                   absl::StrFormat("%s is not a string: like and ilike do not apply", name));
   }
   return absl::OkStatus();
 }
@@ -131,12 +132,13 @@ std::optional<engine::Timestamp> TimeOf(const Literal& literal) {
 
 absl::StatusOr<Value> BindNumber(const Field& field, const Literal& literal, bool is_int32) {
   if (literal.kind != LiteralKind::kNumber) {
-    return WrongAt(literal.offset, absl::StrFormat("%s is compared with a number", Print(field)));
+    return WrongAt(literal.offset,
+                   absl::StrFormat("%s must be compared with a number", Print(field)));
   }
   using Limits = std::numeric_limits<std::int32_t>;
   if (is_int32 && !literal.number.Integer(Limits::min(), Limits::max())) {
     return WrongAt(literal.offset,
-                   absl::StrFormat("%s is compared with an integer of 32 bits", Print(field)));
+                   absl::StrFormat("%s must be compared with an integer of 32 bits", Print(field)));
   }
   return literal.number;
 }
@@ -144,8 +146,9 @@ absl::StatusOr<Value> BindNumber(const Field& field, const Literal& literal, boo
 absl::StatusOr<Value> BindText(const Field& field, const Literal& literal) {
   const bool is_spec = field.kind == FieldKind::kSpec;
   if (!is_spec && (literal.kind == LiteralKind::kNumber || literal.kind == LiteralKind::kBool)) {
-    return WrongAt(literal.offset,
-                   absl::StrFormat("%s is compared with a text: put it in quotes", Print(field)));
+    return WrongAt(
+        literal.offset,
+        absl::StrFormat("%s must be compared with a string: put it in quotes", Print(field)));
   }
   return literal.text;
 }
@@ -162,7 +165,7 @@ absl::StatusOr<Value> BindValue(const Field& field, const Literal& literal, bool
       }
       return WrongAt(
           literal.offset,
-          absl::StrFormat("%s is compared with a date or an RFC 3339 time", Print(field)));
+          absl::StrFormat("%s must be compared with a date or an RFC 3339 time", Print(field)));
     case Holds::kStatus:
       if (literal.kind == LiteralKind::kText &&
           (literal.text == "True" || literal.text == "False" || literal.text == "Unknown")) {
@@ -192,7 +195,8 @@ absl::StatusOr<std::optional<Node>> BindNull(const Field& field, Operator op,
   if (op == Operator::kNe && MayBeNegated(is_null)) {
     return Node{.kind = NodeKind::kNot, .children = {std::move(is_null)}};
   }
-  return WrongAt(null->offset, absl::StrFormat("%s cannot be compared so with null", Print(field)));
+  return WrongAt(null->offset,
+                 absl::StrFormat("%s cannot be compared with null by this operator", Print(field)));
 }
 
 absl::Status CheckPattern(const Literal& literal) {

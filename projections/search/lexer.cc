@@ -74,7 +74,7 @@ class Lexer {
     const auto* symbol =
         std::ranges::find_if(kSymbols, [rest](auto text) { return rest.starts_with(text); });
     if (symbol == kSymbols.end()) {
-      return WrongAt(at_, "there is nothing that begins like this");
+      return WrongAt(at_, "unexpected character");
     }
     return Take(TokenKind::kSymbol, symbol->size());
   }
@@ -130,7 +130,7 @@ class Lexer {
     const std::size_t suffix = ApplySuffix(rest.substr(length), *number);
     if (length + suffix < rest.size() && IsInName(rest[length + suffix]) &&
         rest[length + suffix] != '-' && rest[length + suffix] != '/') {
-      return WrongAt(at_, "this is no number");
+      return WrongAt(at_, "invalid number");
     }
     Token token = Take(TokenKind::kNumber, length + suffix);
     token.number = *std::move(number);

@@ -67,7 +67,7 @@ class Parser {
     if (auto* node = std::get_if<Node>(&part)) {
       return std::move(*node);
     }
-    return WrongAt(OffsetOf(part), "this is not compared with anything");
+    return WrongAt(OffsetOf(part), "expected a comparison");
   }
 
   // Parts with `or` between them, each of which is such with `and`.
@@ -147,7 +147,7 @@ class Parser {
     field = is_reversed ? std::get_if<FieldOperand>(&right) : field;
     auto* literal = std::get_if<Literal>(is_reversed ? &left : &right);
     if (field == nullptr || literal == nullptr) {
-      return WrongAt(offset, "a comparison is one of a field with a value");
+      return WrongAt(offset, "a comparison needs one field and one value");
     }
     return BindTest(std::move(field->field), is_reversed ? comparison.reversed : comparison.op,
                     {std::move(*literal)}, field->offset);
@@ -190,7 +190,7 @@ class Parser {
 
   absl::StatusOr<std::vector<Literal>> ParseList() {
     if (!at_.TakeSymbol("[")) {
-      return WrongAt(at_.Peek().offset, "a list is put in square brackets");
+      return WrongAt(at_.Peek().offset, "a list must be in square brackets");
     }
     std::vector<Literal> literals;
     while (!at_.TakeSymbol("]")) {
@@ -252,7 +252,7 @@ absl::StatusOr<Node> ParseSearch(std::string_view text) {
         absl::StrFormat("a search has at most %d bytes", kMaxSearchBytes));
   }
   if (const std::size_t nul = text.find('\0'); nul != std::string_view::npos) {
-    return WrongAt(nul, "the character U+0000 is in no text");
+    return WrongAt(nul, "the character U+0000 is not allowed");
   }
   ASSIGN_OR_RETURN(std::vector<Token> tokens, Lex(text));
   return Parser(std::move(tokens)).Run();

@@ -47,7 +47,7 @@ TEST(AnswerTableTest, TheOldestGoWhenTheyTakeTooMuchRoom) {
   const std::vector<std::string> keys = {"b", "c", "d", "e", "f"};
   EXPECT_THAT(table.Find(keys),
               testing::ElementsAre(AnswerAt("d", 3), AnswerAt("e", 4), AnswerAt("f", 5)));
-  EXPECT_THAT(support::LogLines(), testing::Contains(testing::HasSubstr("limit of bytes")));
+  EXPECT_THAT(support::LogLines(), testing::Contains(testing::HasSubstr("their size limit")));
   EXPECT_EQ(table.Prune({9}, 10), 3U);
   EXPECT_EQ(table.bytes(), 0U);
 }

@@ -272,7 +272,7 @@ TEST_F(SnapshotTest, OneOfAnotherFoldVersionIsRefused) {
   Save();
   auto follower = MakeFollower(std::make_unique<NewerToy>());
   EXPECT_FALSE(Restore(*follower).has_value());
-  EXPECT_THAT(support::LogLines(), Contains(HasSubstr("folded by version 1")));
+  EXPECT_THAT(support::LogLines(), Contains(HasSubstr("saved by projection version 1")));
 }
 
 TEST_F(SnapshotTest, OneOfOtherStreamsIsRefused) {

@@ -79,8 +79,8 @@ TEST_F(StuckStoreTest, ATransactionThatKeepsTheJournalsLockIsTold) {
   Session other(store_->owner_url());
   ASSERT_TRUE(other.Run("begin").ok);
   ASSERT_TRUE(other.Run(kLock).ok);
-  ExpectReadySays("somebody else holds a lock");
-  ExpectSays(Write(), "somebody else holds a lock");
+  ExpectReadySays("another session has held a lock");
+  ExpectSays(Write(), "another session has held a lock");
   ASSERT_TRUE(other.Run("rollback").ok);
   ExpectHeals();
 }
@@ -89,8 +89,8 @@ TEST_F(StuckStoreTest, ATableThatIsLockedIsTold) {
   ASSERT_NO_FATAL_FAILURE(Serve({"--database-request-timeout", "2s"}));
   Session other(store_->owner_url());
   ASSERT_TRUE(other.Run("begin; lock table halo_journal in access exclusive mode").ok);
-  ExpectReadySays("somebody else holds a lock");
-  ExpectSays(Write(), "somebody else holds a lock");
+  ExpectReadySays("another session has held a lock");
+  ExpectSays(Write(), "another session has held a lock");
   ASSERT_TRUE(other.Run("rollback").ok);
   ExpectHeals();
 }

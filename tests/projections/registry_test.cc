@@ -57,7 +57,7 @@ TEST(RegistryTest, KindsAndPluralsAreGivenAndUnique) {
 TEST(RegistryTest, PluralsOfOtherRoutesAreReserved) {
   ExpectRefused({Root("A", "resources")}, "A: plural \"resources\" is reserved");
   ExpectRefused({Root("A", "openapi")}, "reserved");
-  ExpectRefused({Root("A", "a/b")}, "no lower-case URL segment");
+  ExpectRefused({Root("A", "a/b")}, "not a lower-case URL segment");
   for (const char* plural : {"statuses", "history", "force-delete"}) {
     ExpectRefused({Root("A", "as"), Child("B", plural, "A")}, "reserved below other resources");
     EXPECT_TRUE(Registry::Create({Root("B", plural)}).ok());

@@ -119,7 +119,7 @@ TEST(CodecTest, BodyWithoutRequiredFieldIsRefused) {
   body.AddOffset(Kill::VT_NAME, name);
   body.Finish(flatbuffers::Offset<Kill>(body.EndTable(start)));
   EXPECT_THAT(Decode(Payload(EncodeBody(Tag::kKill, View(body), Skippable::kNo))),
-              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("no valid kill")));
+              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("not a valid kill")));
 }
 
 TEST(CodecTest, BodyThatIsNotAlignedIsRefused) {

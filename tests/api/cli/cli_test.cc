@@ -144,7 +144,7 @@ TEST_F(CliTest, ReplayComparesWithAnotherSource) {
   flags.store = flags_;
   flags.compare = flags_.data_dir;
   ASSERT_OK(Replay(flags, Format::kText, out_));
-  EXPECT_THAT(out_.str(), HasSubstr("folds to the same state"));
+  EXPECT_THAT(out_.str(), HasSubstr("replays to the same state"));
 
   const std::string empty = directory_->path() + "/empty";
   engine::file::Options options;
@@ -152,7 +152,7 @@ TEST_F(CliTest, ReplayComparesWithAnotherSource) {
   ASSERT_OK(engine::file::Open(schemas::Streams(), options).status());
   flags.compare = empty;
   EXPECT_THAT(Replay(flags, Format::kText, out_),
-              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("another state of stream")));
+              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("a different state of stream")));
 }
 
 TEST(CliStorageTest, ExactlyOneStoreMustBeNamed) {

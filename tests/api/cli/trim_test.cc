@@ -114,7 +114,7 @@ TEST_F(TrimTest, ACompactedJournalVerifiesAndOldStatesAreRefused) {
   EXPECT_OK(JournalVerify({flags_}, Format::kText, out_));
   EXPECT_THAT(out_.str(), testing::ContainsRegex("resources +2 rows"));
   EXPECT_EQ(Replayed("9"), at_nine);
-  EXPECT_THAT(Replayed("8"), HasSubstr("cannot be told any more"));
+  EXPECT_THAT(Replayed("8"), HasSubstr("is no longer available"));
 }
 
 TEST_F(TrimTest, WhatIsYoungStays) {
@@ -139,7 +139,7 @@ TEST_F(TrimTest, TheAuditIsNeverTrimmed) {
 TEST_F(TrimTest, WithoutItsExportNothingIsRemoved) {
   std::ofstream(File("trimmed")) << "mine";
   EXPECT_THAT(JournalTrim(Flags("resources", "12h"), Format::kText, out_),
-              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("is there already")));
+              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("already exists")));
   TrimFlags nowhere = Flags("resources", "12h");
   nowhere.file = File("no/such/place");
   EXPECT_FALSE(JournalTrim(nowhere, Format::kText, out_).ok());

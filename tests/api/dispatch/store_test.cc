@@ -163,7 +163,7 @@ TEST(StoreSnapshotTest, TheNextStartReadsTheTailAlone) {
     return of.main().Last()->Find(schemas::kKillSwitchStream)->image->StateDigest();
   };
   EXPECT_EQ(digest_of(*store), digest_of(*from_the_rows));
-  EXPECT_THAT(support::LogLines(), testing::Contains(HasSubstr("took over a snapshot")));
+  EXPECT_THAT(support::LogLines(), testing::Contains(HasSubstr("loaded a snapshot")));
 }
 
 TEST(StoreSnapshotTest, ALaneThatGrewIsSavedWhileItServes) {
@@ -200,7 +200,7 @@ TEST(StoreSnapshotTest, DamageBehindASnapshotIsFoundAfterTheStart) {
 TEST(StoreSnapshotTest, WithoutAPlaceForThemItGoesOn) {
   HookedEngine engine;
   EXPECT_OK(OpenAt(engine, WithSnapshots("/proc/no-such-place/snapshots")));
-  EXPECT_THAT(support::LogLines(), testing::Contains(HasSubstr("going without snapshots")));
+  EXPECT_THAT(support::LogLines(), testing::Contains(HasSubstr("snapshots are disabled")));
 }
 
 TEST(LaneTest, AgeCountsFromTheLastGoodFlight) {

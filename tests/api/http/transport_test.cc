@@ -199,7 +199,7 @@ TEST_F(TransportTest, RefusalsSayWhatIsWrong) {
   EXPECT_THAT(body("GET /hello HTTP/1.1\r\nHost: x\r\nX: " + std::string(40000, 'a')),
               HasSubstr("\"Request line and headers are over 32768 bytes\""));
   EXPECT_THAT(body("GET /hello HTTP/2.0\r\nHost: x\r\n\r\n"),
-              HasSubstr("\"Only HTTP/1.0 and HTTP/1.1 are spoken here\""));
+              HasSubstr("\"Only HTTP/1.0 and HTTP/1.1 are supported\""));
 }
 
 TEST_F(TransportTest, LargeBodiesAre413BeforeTheyAreRead) {

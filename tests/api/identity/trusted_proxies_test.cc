@@ -41,7 +41,7 @@ TEST(TrustedProxiesTest, OtherTextsAreNoNetworks) {
   for (const char* bad : {"", "10.0.0.0/33", "10.0.0/8", "10.0.0.0/", "10.0.0.0/-1", "10.0.0.0/8,",
                           "2001:db8::/129", "gateway", "10.0.0.0/8x"}) {
     EXPECT_THAT(TrustedProxies::Parse(bad),
-                StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("is no network")))
+                StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("is not a network")))
         << bad;
   }
 }

@@ -60,8 +60,8 @@ TEST_F(IdentityConfigTest, TokensAreCheckedWhereThereIsAFile) {
   EXPECT_EQ(identity.issuers[0].identity_claim, "email");
   EXPECT_FALSE(identity.tenant.enabled);
   EXPECT_EQ(config.warning, "");
-  ExpectRefused("logging: {level: info}\n", "no issuer is known");
-  ExpectRefused("server: {jwt: {enabled: true}}\n", "no issuer is known");
+  ExpectRefused("logging: {level: info}\n", "no issuer is configured");
+  ExpectRefused("server: {jwt: {enabled: true}}\n", "no issuer is configured");
   ExpectRefused(Jwt("{issuer_url: 'https://a.example'}"), "configs[0].jwk_cert_url");
 }
 
@@ -118,7 +118,7 @@ TEST_F(IdentityConfigTest, TenantsAreToldApartByHeaders) {
   ExpectRefused(Tenants("{dimensions: {header: X}}"), "expected a list");
   ExpectRefused(Tenants("{dimensions: [{header: X, nonsense: 1}]}"), "nonsense");
   ExpectRefused(Jwt("{nonsense: 1}"), "nonsense");
-  ExpectRefused(Jwt("{header: a, header: b}"), "there twice");
+  ExpectRefused(Jwt("{header: a, header: b}"), "appears twice");
 }
 
 TEST_F(IdentityConfigTest, StrangersWhoCanTellTenantsAreWarnedOf) {

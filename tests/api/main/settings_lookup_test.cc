@@ -56,7 +56,7 @@ TEST_F(SettingsLookupTest, WhenAResourceIsStuckIsConfigured) {
 TEST_F(SettingsLookupTest, AMisspeltVariableIsRefused) {
   EXPECT_THAT(Serve({}, {{"HALO_LISTNE", "127.0.0.1:1"}}),
               StatusIs(absl::StatusCode::kFailedPrecondition,
-                       HasSubstr("HALO_LISTNE is no setting; did you mean HALO_LISTEN?")));
+                       HasSubstr("HALO_LISTNE is not a setting; did you mean HALO_LISTEN?")));
   EXPECT_THAT(
       Serve({}, {{"HALO_DATABASE_URL", "x"}}),
       StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("HALO_DATABASE_URL_FILE?")));

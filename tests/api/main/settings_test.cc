@@ -295,8 +295,8 @@ TEST(ConfigFileTest, EveryMistakeIsFoundWithItsLine) {
   const std::pair<std::string, std::string> mistakes[] = {
       {"server:\n  prot: 1\n", "line 2: unknown key server.prot"},
       {"nothing: 1\n", "line 1: unknown key nothing"},
-      {"server: {port: 1}\nserver: {port: 2}\n", "line 2: server is there twice"},
-      {"server: {port: 1, port: 2}\n", "port is there twice"},
+      {"server: {port: 1}\nserver: {port: 2}\n", "line 2: server appears twice"},
+      {"server: {port: 1, port: 2}\n", "port appears twice"},
       {"server: 5\n", "line 1: expected a mapping"},
       {"server:\n  port: [1]\n", "line 2: expected a single value"},
       {"server: {port: 1\n", "line"},

@@ -142,7 +142,7 @@ TEST_F(LongListTest, EndsAtTheDeadlineOfItsRequest) {
   EXPECT_EQ(ended.status, 503);
   EXPECT_EQ(HeaderOf(ended, "Retry-After"), "1");
   EXPECT_THAT(ended.body, HasSubstr("HYPERFLEET-SVC-001"));
-  EXPECT_THAT(ended.body, HasSubstr("took longer than a request may"));
+  EXPECT_THAT(ended.body, HasSubstr("the list timed out"));
   EXPECT_EQ(looks, 3);
 }
 

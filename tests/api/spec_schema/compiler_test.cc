@@ -52,11 +52,11 @@ TEST(SchemaCompilerTest, ReferencesStayInTheDocument) {
 }
 
 TEST(SchemaCompilerTest, ASchemaThatDemandsItselfIsRefused) {
-  EXPECT_THAT(Refused(R"({"$ref": "#"})"), HasSubstr("without end"));
+  EXPECT_THAT(Refused(R"({"$ref": "#"})"), HasSubstr("endless loop"));
   EXPECT_THAT(Refused(R"({"$defs": {"a": {"allOf": [{"$ref": "#/$defs/b"}]},
                                     "b": {"not": {"$ref": "#/$defs/a"}}},
                           "properties": {"x": {"$ref": "#/$defs/a"}}})"),
-              HasSubstr("without end"));
+              HasSubstr("endless loop"));
   // Of a part of the value it may.
   EXPECT_EQ(Verdict(R"({"properties": {"a": {"$ref": "#"}}})", R"({"a": {"a": {}}})"), "ok");
 }
@@ -70,7 +70,8 @@ TEST(SchemaCompilerTest, ChainsHaveAnEnd) {
     return Json(schema);
   };
   EXPECT_TRUE(Compile(chain(kMaxSchemaChain)).ok());
-  EXPECT_THAT(VerdictOf(chain(kMaxSchemaChain + 1), JsonValue(0)), HasSubstr("too many schemas"));
+  EXPECT_THAT(VerdictOf(chain(kMaxSchemaChain + 1), JsonValue(0)),
+              HasSubstr("too many nested schemas"));
 }
 
 TEST(SchemaCompilerTest, SchemasAreCounted) {

@@ -27,7 +27,7 @@ TEST(YamlTest, ScalarsAreOfTheCoreSchema) {
 }
 
 TEST(YamlTest, WhatIsNoDocumentIsRefused) {
-  EXPECT_EQ(Read("a: 1\nb: 2\na: 3\n"), "line 3: a is there twice");
+  EXPECT_EQ(Read("a: 1\nb: 2\na: 3\n"), "line 3: a appears twice");
   EXPECT_THAT(Read("a: [1\n"), HasSubstr("line "));
   EXPECT_THAT(Read("a: 1\n---\nb: 2\n"), HasSubstr("more than one document"));
   EXPECT_THAT(Read("? [1]\n: 2\n"), HasSubstr("expected a key"));

@@ -183,7 +183,8 @@ TEST_F(SealedTest, WithoutItOrWithADamagedOneAllIsReadAndItIsMadeAnew) {
   files[kName][20] ^= 1;
   data_.WriteAll(files);
   EXPECT_GT(Cost(), 20U * 1500U);
-  EXPECT_THAT(support::LogLines(), testing::Contains(HasSubstr("of no use; they are read")));
+  EXPECT_THAT(support::LogLines(),
+              testing::Contains(HasSubstr("unusable; reading the segments instead")));
   EXPECT_EQ(data_.ReadAll().at(kName), whole.at(kName));
 }
 

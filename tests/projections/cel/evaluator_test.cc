@@ -60,7 +60,7 @@ TEST(CelEvaluatorTest, Macros) {
   EXPECT_EQ(Result("[1, 2, 3].filter(x, x != 2).map(y, y * 10)"), "[10,30]");
   EXPECT_EQ(Result("[1, 2, 3].map(x, x > 1, [x].map(y, x + y)[0])"), "[4,6]");
   EXPECT_EQ(Result("{'a': 1, 'b': 2}.filter(k, k != 'a')"), R"(["b"])");
-  EXPECT_EQ(Result("1.all(x, true)"), "error at byte 1: int cannot be walked");
+  EXPECT_EQ(Result("1.all(x, true)"), "error at byte 1: int is not iterable");
   EXPECT_THAT(Result("[1].filter(x, x)"), HasSubstr("the body must be a bool"));
 }
 

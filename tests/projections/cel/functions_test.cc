@@ -26,7 +26,7 @@ TEST(CelFunctionsTest, Conversions) {
   EXPECT_EQ(Result("string(1) + string(1.5) + string(true) + string(v)", "3"), "\"11.5true3\"");
   EXPECT_EQ(Result("double('1e3') + double(1)"), "1001");
   EXPECT_EQ(Result("uint(7) == 7u && bool('true') && dyn(1) == 1"), "true");
-  EXPECT_THAT(Result("int('x')"), HasSubstr("the text is no number"));
+  EXPECT_THAT(Result("int('x')"), HasSubstr("the string is not a number"));
   EXPECT_THAT(Result("int(1e30)"), HasSubstr("out of range"));
   EXPECT_THAT(Result("uint(-1)"), HasSubstr("out of range"));
   EXPECT_THAT(Result("string([])"), HasSubstr("does not take list"));
@@ -57,7 +57,7 @@ TEST(CelFunctionsTest, ToJsonHasALimit) {
             R"("{\"a\":\"\\\"\\u0001\",\"b\":[1.5,null]}")");
   EXPECT_THAT(Result("toJson(v)", "\"" + std::string(kMaxJsonBytes, 'x') + "\""),
               HasSubstr("JSON of more than"));
-  EXPECT_THAT(Result("toJson([optional.none()])"), HasSubstr("an optional is no JSON"));
+  EXPECT_THAT(Result("toJson([optional.none()])"), HasSubstr("JSON cannot represent an optional"));
 }
 
 TEST(CelFunctionsTest, BoolAcceptsEverySpelling) {

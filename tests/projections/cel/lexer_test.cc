@@ -32,10 +32,10 @@ TEST(CelLexerTest, Literals) {
 }
 
 TEST(CelLexerTest, WhatIsNoTokenIsRefused) {
-  EXPECT_THAT(Result("'abc"), HasSubstr("does not end"));
-  EXPECT_THAT(Result("'a\nb'"), HasSubstr("does not end"));
-  EXPECT_THAT(Result("'\\q'"), HasSubstr("an escape"));
-  EXPECT_THAT(Result("'\\ud800'"), HasSubstr("an escape"));
+  EXPECT_THAT(Result("'abc"), HasSubstr("unterminated string"));
+  EXPECT_THAT(Result("'a\nb'"), HasSubstr("unterminated string"));
+  EXPECT_THAT(Result("'\\q'"), HasSubstr("invalid escape"));
+  EXPECT_THAT(Result("'\\ud800'"), HasSubstr("invalid escape"));
   EXPECT_THAT(Result("1 @ 2"), HasSubstr("at byte 2: an unknown character"));
   EXPECT_THAT(Result("9223372036854775808"), HasSubstr("out of range"));
   EXPECT_THAT(Result("0x"), HasSubstr("out of range"));

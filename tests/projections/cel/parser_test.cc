@@ -13,13 +13,13 @@ using testing::StartsWith;
 
 TEST(CelParserTest, SaysWhereItStopped) {
   EXPECT_EQ(Result("1 +"), "refused at byte 3: the expression ends too early");
-  EXPECT_EQ(Result("1 2"), "refused at byte 2: this cannot stand here");
+  EXPECT_EQ(Result("1 2"), "refused at byte 2: unexpected token");
   EXPECT_EQ(Result("(1"), "refused at byte 2: expected )");
   EXPECT_EQ(Result("1 ? 2"), "refused at byte 5: expected :");
-  EXPECT_EQ(Result("w"), "refused at byte 0: nothing is called w");
+  EXPECT_EQ(Result("w"), "refused at byte 0: unknown identifier w");
   EXPECT_EQ(Result("v.nothing()"), "refused at byte 1: there is no function .nothing()");
   EXPECT_EQ(Result("nothing(v)"), "refused at byte 0: there is no function nothing()");
-  EXPECT_EQ(Result("size(v, v)"), "refused at byte 5: size() takes another number of arguments");
+  EXPECT_EQ(Result("size(v, v)"), "refused at byte 5: wrong number of arguments for size()");
   EXPECT_THAT(Result("''.matches('(')"), HasSubstr("refused at byte 11: the pattern"));
 }
 
@@ -35,7 +35,7 @@ TEST(CelParserTest, WhatIsLeftOutIsRefused) {
 
 TEST(CelParserTest, NamesOfMacrosEndWithThem) {
   EXPECT_EQ(Result("[1].map(v, v + 1)[0] == 2 && v == null"), "true");
-  EXPECT_THAT(Result("[1].all(x, true) && x"), HasSubstr("nothing is called x"));
+  EXPECT_THAT(Result("[1].all(x, true) && x"), HasSubstr("unknown identifier x"));
 }
 
 TEST(CelParserTest, NestingHasAnEnd) {

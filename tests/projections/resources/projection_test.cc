@@ -52,11 +52,11 @@ TEST(ResourcesProjectionTest, RefusesWhatIsNotItsRecordAndStaysAsItWas) {
   const std::string tombstone =
       EncodeTombstone({"a", schemas::RemovalCause::kDeleted, "alice", {}});
   const std::vector<std::pair<engine::Record, std::string>> wrong = {
-      {RecordOf("b", EncodeResource(StateNamed("a"))), "another resource than its key"},
+      {RecordOf("b", EncodeResource(StateNamed("a"))), "key names another resource"},
       {RecordOf("b", EncodeResource(no_generation)), "generation is not positive"},
       {RecordOf("a", EncodeResource(StateNamed("a")), engine::kTombstone), "marked as a tombstone"},
       {RecordOf("a", tombstone), "not marked"},
-      {RecordOf("b", tombstone, engine::kTombstone), "another resource than its key"},
+      {RecordOf("b", tombstone, engine::kTombstone), "key names another resource"},
       {RecordOf("a", EncodeTombstone({"a", {}, "alice", {}}), engine::kTombstone), "no cause"},
       {RecordOf("a", "rubbish"), ""},
       {RecordOf("a", schemas::EncodeBody(schemas::Tag{99}, "new", schemas::Skippable::kNo)), ""},

@@ -229,7 +229,8 @@ TEST_F(ReferenceTest, ARefusalNamesOnlyWhatTheCallerSees) {
   const auto hidden = refusal(TenantScope::Of(target.tenancy));
   ASSERT_TRUE(hidden.has_value());
   EXPECT_EQ(hidden->reason, RefusalReason::kReferenced);
-  EXPECT_THAT(hidden->detail, testing::EndsWith("referenced by what is not shown here"))
+  EXPECT_THAT(hidden->detail,
+              testing::EndsWith("referenced by resources that the caller cannot see"))
       << "nor is it told how many";
   EXPECT_THAT(refusal(TenantScope::Of({{"org", "mine"}}))->detail, HasSubstr(source.name));
 }

@@ -57,7 +57,7 @@ TEST(LexerTest, NumbersHaveSuffixes) {
   EXPECT_EQ(number("1.5Mi"), "1572864");
   EXPECT_EQ(number("3G"), "3000000000");
   EXPECT_EQ(number("1Pi"), "1125899906842624");
-  EXPECT_THAT(Words("10abc").front(), HasSubstr("position 1: this is no number"));
+  EXPECT_THAT(Words("10abc").front(), HasSubstr("position 1: invalid number"));
   EXPECT_THAT(Words("x = 1e9999999").front(), HasSubstr("position 5: the number is out of range"));
 }
 

@@ -71,7 +71,7 @@ TEST(ParserTest, OperandsMayBeReversed) {
             "status.conditions.Reconciled = 'True'");
   EXPECT_EQ(Parsed("3 < generation"), "generation > 3");
   EXPECT_EQ(Parsed("3 >= generation"), "generation <= 3");
-  ExpectRefused("'abc' = generation", "position 1: generation is compared with a number");
+  ExpectRefused("'abc' = generation", "position 1: generation must be compared with a number");
 }
 
 TEST(ParserTest, LiteralsTakeTheTypeOfTheirField) {
@@ -88,17 +88,18 @@ TEST(ParserTest, LiteralsTakeTheTypeOfTheirField) {
 }
 
 TEST(ParserTest, WhatDoesNotFitItsFieldIsRefused) {
-  ExpectRefused("generation='abc'", "position 12: generation is compared with a number");
-  ExpectRefused("generation in [1, 'x']", "position 19: generation is compared with a number");
-  ExpectRefused("created_time='not-a-date'", "position 14: created_time is compared with a date");
-  ExpectRefused("created_time > 5", "created_time is compared with a date");
-  ExpectRefused("created_time = '2026-13-01'", "created_time is compared with a date");
-  ExpectRefused("created_time like '2026%'", "created_time is no text");
-  ExpectRefused("generation ilike '1'", "generation is no text");
+  ExpectRefused("generation='abc'", "position 12: generation must be compared with a number");
+  ExpectRefused("generation in [1, 'x']", "position 19: generation must be compared with a number");
+  ExpectRefused("created_time='not-a-date'",
+                "position 14: created_time must be compared with a date");
+  ExpectRefused("created_time > 5", "created_time must be compared with a date");
+  ExpectRefused("created_time = '2026-13-01'", "created_time must be compared with a date");
+  ExpectRefused("created_time like '2026%'", "created_time is not a string");
+  ExpectRefused("generation ilike '1'", "generation is not a string");
   ExpectRefused("name = 5", "put it in quotes");
   ExpectRefused("labels.n = 5", "put it in quotes");
   ExpectRefused("name = true", "put it in quotes");
-  ExpectRefused("name < null", "position 8: name cannot be compared so with null");
+  ExpectRefused("name < null", "position 8: name cannot be compared with null by this operator");
   ExpectRefused("generation in [null]", "needs a value");
   ExpectRefused("name in []", "needs a value");
   ExpectRefused("name like 'a\\'", "the quote is not closed");
@@ -146,7 +147,7 @@ TEST(ParserTest, LabelsAndConditionsAreNotNegated) {
         "not status.conditions.X.observed_generation=1"}) {
     ExpectRefused(text, "labels and conditions cannot be negated");
   }
-  ExpectRefused("labels.a != null", "cannot be compared so with null");
+  ExpectRefused("labels.a != null", "cannot be compared with null by this operator");
   EXPECT_EQ(Parsed("status.conditions.Reconciled='True' AND not (name='x')"),
             "status.conditions.Reconciled = 'True' and not name = 'x'");
   EXPECT_EQ(Parsed("labels.a != 'x' or labels.b is null"), "labels.a != 'x' or labels.b is null");
@@ -154,17 +155,17 @@ TEST(ParserTest, LabelsAndConditionsAreNotNegated) {
 
 TEST(ParserTest, WhatIsNoSearchIsRefusedWithItsPlace) {
   ExpectRefused("", "position 1: it ends too early");
-  ExpectRefused("name", "position 1: this is not compared");
-  ExpectRefused("name='a' and name", "position 14: this is not compared");
-  ExpectRefused("'x'", "position 1: this is not compared");
+  ExpectRefused("name", "position 1: expected a comparison");
+  ExpectRefused("name='a' and name", "position 14: expected a comparison");
+  ExpectRefused("'x'", "position 1: expected a comparison");
   ExpectRefused("name =", "position 7: it ends too early");
   ExpectRefused("(name='a'", "position 10: it ends too early");
   ExpectRefused("name='a')", "position 9: ')' is not expected here");
   ExpectRefused("name='a' name='b'", "position 10: 'name' is not expected here");
-  ExpectRefused("name = kind", "position 8: a comparison is one of a field with a value");
-  ExpectRefused("1 = 1", "a comparison is one of a field with a value");
+  ExpectRefused("name = kind", "position 8: a comparison needs one field and one value");
+  ExpectRefused("1 = 1", "a comparison needs one field and one value");
   ExpectRefused("'' OR '1'='1'", "position 1");
-  ExpectRefused("name in ('a', 'b')", "position 9: a list is put in square brackets");
+  ExpectRefused("name in ('a', 'b')", "position 9: a list must be in square brackets");
   ExpectRefused("name ~= 'a'", "'~=' is not supported");
   ExpectRefused("generation + 1 = 2", "'+' is not supported");
   ExpectRefused("len(name) = 2", "position 1: 'len' is not expected here");
