@@ -94,7 +94,8 @@ absl::Status AppendJson(const Value& value, std::size_t limit, std::string& out)
 }  // namespace
 
 absl::StatusOr<Value> ValueOfJson(std::string_view json) {
-  const engine::JsonParse parsed = engine::ParseJson(json, engine::JsonNumbers::kExact);
+  const engine::JsonParse parsed =
+      engine::ParseJson(json, engine::JsonNumbers::kExact, /*allow_nul=*/true);
   if (!parsed.ok()) {
     return absl::InvalidArgumentError("not JSON: " + parsed.error.message);
   }

@@ -26,7 +26,7 @@ class Builder {  // NOLINTBEGIN(readability-identifier-naming): names given by B
   static constexpr std::size_t max_key_size = static_cast<std::size_t>(-1);
   static constexpr std::size_t max_string_size = static_cast<std::size_t>(-1);
 
-  explicit Builder(JsonNumbers numbers) : numbers_(numbers) {}
+  Builder(JsonNumbers numbers, bool allow_nul) : numbers_(numbers), allow_nul_(allow_nul) {}
 
   bool on_document_begin(json::error_code&) { return true; }
   bool on_document_end(json::error_code&) { return true; }
@@ -136,7 +136,7 @@ class Builder {  // NOLINTBEGIN(readability-identifier-naming): names given by B
   }
 
   bool AddToText(json::string_view part, json::error_code& error) {
-    if (!GUARD("json.nul", part.find('\0') == json::string_view::npos)) {
+    if (!GUARD("json.nul", allow_nul_ || part.find('\0') == json::string_view::npos)) {
       return Fail(JsonErrorKind::kNul, "NUL character (\\u0000) in a string", error);
     }
     text_.append(part.data(), part.size());
@@ -170,6 +170,7 @@ class Builder {  // NOLINTBEGIN(readability-identifier-naming): names given by B
   }
 
   const JsonNumbers numbers_;
+  const bool allow_nul_;
   std::vector<Level> levels_;
   std::string text_;  // Of the key, string or number that is being read.
   JsonValue document_;
@@ -208,11 +209,11 @@ std::string_view Describe(const json::error_code& error) {
 
 }  // namespace
 
-JsonParse ParseJson(std::string_view text, JsonNumbers numbers) {
+JsonParse ParseJson(std::string_view text, JsonNumbers numbers, bool allow_nul) {
   if (text.empty()) {
     return Refuse(JsonErrorKind::kSyntax, 0, "empty document");
   }
-  json::basic_parser<Builder> parser(Options(), numbers);
+  json::basic_parser<Builder> parser(Options(), numbers, allow_nul);
   json::error_code error;
   const std::size_t end = parser.write_some(false, text.data(), text.size(), error);
   Builder& builder = parser.handler();

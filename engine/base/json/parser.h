@@ -54,7 +54,9 @@ enum class JsonNumbers {
   kExact,
 };
 
-// Takes memory of about 10 times the size of `text` at most.
-JsonParse ParseJson(std::string_view text, JsonNumbers numbers = JsonNumbers::kNearest);
+// Takes memory of about 10 times the size of `text` at most. `allow_nul` is for text that Halo
+// wrote itself.
+JsonParse ParseJson(std::string_view text, JsonNumbers numbers = JsonNumbers::kNearest,
+                    bool allow_nul = false);
 
 }  // namespace engine

@@ -20,6 +20,7 @@ TEST(CelJsonTest, ComesBack) {
                                  R"({"a":[1,{"b":"x\\\"y"}]})", "\"\u00E9\U0001F600\""}) {
     EXPECT_EQ(Again(json), json);
   }
+  EXPECT_EQ(Again(R"("a\u0000")"), R"("a\u0000")");
   EXPECT_EQ(Again(" { \"b\" : 1 , \"a\" : [ ] } "), R"({"a":[],"b":1})");
   EXPECT_EQ(Again(R"("\u00e9\ud83d\ude00\n\/")"), "\"\u00E9\U0001F600\\u000a/\"");
 }
