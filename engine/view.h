@@ -19,7 +19,7 @@
 
 namespace engine {
 
-// Weakest first. docs/architecture.md, "The life of one read".
+// Weakest first. docs/architecture.md, "The path of a read".
 enum class Freshness {
   kCached,  // The last view; nobody was asked.
   kLatest,  // A flight sent after the request arrived.

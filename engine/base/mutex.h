@@ -2,8 +2,7 @@
 //
 // Wrappers over the standard types rather than absl::Mutex, because Debian's Abseil is not built
 // for ThreadSanitizer and reports races that are not there. The annotations let clang check
-// `-Wthread-safety`. A simulation build replaces these three types, so that one seeded scheduler
-// decides who runs: nothing else in the tree may block on a lock.
+// `-Wthread-safety`. Nothing else in the tree may block on a lock.
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// Random: the only source of chance, passed in so that a simulation can seed it.
+// Random: the only source of chance, passed in so that a test can seed it.
 
 #pragma once
 

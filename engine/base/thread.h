@@ -1,7 +1,6 @@
 // Thread: a named thread that is joined by its owner.
 //
-// The only way to start a thread. A simulation build replaces the type by a task of its seeded
-// scheduler.
+// The only way to start a thread.
 
 #pragma once
 

@@ -4,7 +4,7 @@
 //   const ResourceEntry* cluster = (*image)->Find(id);
 //   ListPage page = ListPlan(**image, statuses, {.kind = "Cluster"}, {.page = 3}).Run();
 //
-// How it is kept: docs/resources.md.
+// How it is kept: projections/resources/README.md.
 
 #pragma once
 

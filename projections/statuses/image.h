@@ -6,7 +6,7 @@
 //   for (const ReportEntry* report : (*image)->Reports(cluster_id)) { ... }
 //   for (const StatusEntry* stale : (*image)->WithCondition("Reconciled", kTrue, hour_ago)) { ... }
 //
-// How it is kept: docs/resources.md.
+// How it is kept: projections/resources/README.md.
 
 #pragma once
 

@@ -24,7 +24,7 @@ Violations CheckSqlStaysInPostgres(const SourceTree& tree);
 // Boost.Asio and Boost.Beast stay in the transport: its coroutines hold the one compiler fault
 // that cannot be seen in review.
 Violations CheckHttpLibraryStaysInTransport(const SourceTree& tree);
-// Locks, threads, sleeps, clocks and chance come from engine/base, so that a simulation can
+// Locks, threads, sleeps, clocks and chance come from engine/base, so that a test can
 // replace them; a few other calls have a better form here.
 Violations CheckBannedCalls(const SourceTree& tree);
 // `for (x : store.view()->streams)`: the view that the call returned lives no longer than that

@@ -159,7 +159,7 @@ constexpr Ban kBansEverywhere[] = {
     {"using namespace", "the name in full"},
 };
 
-// In what a simulation must be able to run: everything that serves.
+// In everything that serves.
 constexpr Ban kBansInProduct[] = {
     {"std::this_thread::sleep_for", "engine::CondVar::WaitUntil"},
     {"std::this_thread::sleep_until", "engine::CondVar::WaitUntil"},
