@@ -20,8 +20,16 @@ executable('http_bench', files('floors/nginx.cc', 'http.cc', '../tests/e2e/fleet
 
 executable('audit_filter_bench', files('audit_filter.cc'), dependencies: [bench_dep, control_dep])
 
-executable('wake_up_bench', files('wake_up.cc', '../tests/e2e/watcher.cc'),
+replicas_lib = static_library('bench_replicas',
+  files('support/replicas.cc', '../tests/e2e/watcher.cc'),
   dependencies: [bench_dep, server_support_dep, curl_dep])
+replicas_dep = declare_dependency(link_with: replicas_lib,
+  dependencies: [bench_dep, server_support_dep])
+
+executable('wake_up_bench', files('wake_up.cc'), dependencies: [replicas_dep])
+executable('catch_up_bench',
+  files('catch_up/cases.cc', 'catch_up/history.cc', 'catch_up/main.cc', 'catch_up/output.cc'),
+  dependencies: [replicas_dep])
 
 peers_lib = static_library('bench_peers',
   files('peers/cluster.cc', 'peers/connection.cc', 'peers/kinds.cc', 'peers/relational.cc',

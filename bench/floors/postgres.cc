@@ -7,6 +7,7 @@
 
 #include <libpq-fe.h>
 
+#include "engine/base/check.h"
 #include "engine/base/thread.h"
 
 namespace bench {
@@ -70,6 +71,8 @@ class Connection {
     PQexitPipelineMode(connection_);
   }
 
+  PGconn* get() const { return connection_; }
+
  private:
   PGconn* const connection_;
 };
@@ -119,6 +122,31 @@ void DirectTail(const std::string& url, int clients, Laps& laps) {
       laps.Done(began);
     }
   });
+}
+
+TimedTail ConnectTail(const std::string& url, bool pooled) {
+  static constexpr char kSql[] =
+      "select * from halo_journal where stream_id = 3 and position > $1 order by position";
+  const auto connection = std::make_shared<Connection>(url);
+  if (!pooled) {
+    connection->Run("set enable_sort = off; set plan_cache_mode = force_generic_plan");
+    connection->Prepare("t", kSql);
+  }
+  return [connection, pooled](std::uint64_t after, std::size_t rows) {
+    const std::string position = std::to_string(after);
+    const char* const value = position.c_str();
+    const engine::Duration began = Now();
+    PGresult* const result =
+        pooled ? PQexecParams(connection->get(), kSql, 1, nullptr, &value, nullptr, nullptr, 1)
+               : PQexecPrepared(connection->get(), "t", 1, &value, nullptr, nullptr, 1);
+    const double micros = MicrosSince(began);
+    if (PQresultStatus(result) != PGRES_TUPLES_OK) {
+      Die(connection->get());
+    }
+    ENGINE_CHECK(static_cast<std::size_t>(PQntuples(result)) == rows);
+    PQclear(result);
+    return micros;
+  };
 }
 
 void CopyToNowhere(const std::string& url) {

@@ -17,6 +17,11 @@ void OneTransactionARecord(const std::string& url, int clients, Laps& laps);
 // The tail query of one stream, prepared, with nothing new.
 void DirectTail(const std::string& url, int clients, Laps& laps);
 
+// Fetches the `resources` records after a position, checks their number and returns the
+// microseconds taken. The query is prepared unless it goes through a pooler.
+using TimedTail = std::function<double(std::uint64_t after, std::size_t rows)>;
+TimedTail ConnectTail(const std::string& url, bool pooled);
+
 // `psql` copies all rows of the journal in binary to nowhere, stream by stream in order.
 void CopyToNowhere(const std::string& url);
 

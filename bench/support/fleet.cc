@@ -148,13 +148,15 @@ class Rows {
  public:
   explicit Rows(engine::LockedState state) : state_(std::move(state)) {}
 
-  void Add(engine::StreamId stream, std::string key, const std::string& payload) {
+  void Add(engine::StreamId stream, std::string key, const std::string& payload,
+           engine::Position previous = {}) {
     auto& tail = *std::ranges::find(state_.tails, stream, &engine::StreamTail::stream);
     engine::Record row;
     row.stream = stream;
     row.position = engine::Next(tail.position);
     row.tx = engine::Next(state_.last_tx);
     row.key = std::move(key);
+    row.previous = previous;
     row.at = state_.now;
     row.payload = engine::Payload(payload);
     row.checksum = engine::RowChecksum(row);
@@ -173,18 +175,14 @@ class Rows {
   std::size_t bytes_ = 0;
 };
 
-}  // namespace
-
-void AppendFleet(engine::Journal& journal, std::size_t size) {
+void AppendRows(engine::Journal& journal, std::size_t size,
+                const std::function<void(Rows&, std::size_t)>& add) {
   const auto deadline = engine::Deadline::After(std::chrono::hours(1));
   for (std::size_t i = 0; i < size;) {
     const auto transaction = OrDie(journal.Begin(deadline));
     Rows rows(OrDie(transaction->Read({})));
     for (; i < size && !rows.IsFull(); ++i) {
-      rows.Add(schemas::kResourcesStream, FleetId(i),
-               projections::EncodeResource(FleetResource(i)));
-      rows.Add(schemas::kStatusesStream, FleetId(i),
-               projections::EncodeStatus(FleetId(i), FleetConditions(i)));
+      add(rows, i);
     }
     OrDie(transaction->Append(rows.Take(), {}));
     const engine::CommitOutcome outcome = transaction->Commit(deadline);
@@ -193,6 +191,24 @@ void AppendFleet(engine::Journal& journal, std::size_t size) {
       std::exit(1);
     }
   }
+}
+
+}  // namespace
+
+void AppendFleet(engine::Journal& journal, std::size_t size) {
+  AppendRows(journal, size, [](Rows& rows, std::size_t i) {
+    rows.Add(schemas::kResourcesStream, FleetId(i), projections::EncodeResource(FleetResource(i)));
+    rows.Add(schemas::kStatusesStream, FleetId(i),
+             projections::EncodeStatus(FleetId(i), FleetConditions(i)));
+  });
+}
+
+void AppendRecords(engine::Journal& journal, std::size_t count,
+                   const std::function<engine::RecordDraft(std::size_t)>& draft) {
+  AppendRows(journal, count, [&](Rows& rows, std::size_t i) {
+    const engine::RecordDraft record = draft(i);
+    rows.Add(record.stream, record.key, record.payload, record.previous);
+  });
 }
 
 }  // namespace bench

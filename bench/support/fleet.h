@@ -11,9 +11,11 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 
 #include "engine/base/clock.h"
+#include "engine/command.h"
 #include "engine/journal.h"
 #include "projections/resources/state.h"
 #include "projections/statuses/state.h"
@@ -38,5 +40,8 @@ projections::ConditionStates FleetConditions(std::size_t i);
 // `resources` and `statuses` as requests would have written them, without their audit entries and
 // without adapter reports. Ends the program when it cannot. Blocks.
 void AppendFleet(engine::Journal& journal, std::size_t size);
+// Appends draft(0) to draft(count - 1) in the same way, to any journal.
+void AppendRecords(engine::Journal& journal, std::size_t count,
+                   const std::function<engine::RecordDraft(std::size_t)>& draft);
 
 }  // namespace bench

@@ -41,8 +41,9 @@ class KillCommand final : public engine::Command {
       std::fprintf(stderr, "not committed: %s\n", outcome.why.ToString().c_str());
       std::exit(1);
     }
+    const bool again = laps_.Take();  // After the last Done, the laps may be destroyed.
     laps_.Done(began_);
-    if (laps_.Take()) {
+    if (again) {
       committer_.Submit(std::make_unique<KillCommand>(committer_, experiment_, !kill_, laps_));
     }
   }

@@ -22,12 +22,22 @@ LoopSummary Summarize(engine::Duration took, std::vector<double>& micros) {
     summary.rate = static_cast<double>(micros.size()) / summary.seconds;
     summary.p50_us = micros[micros.size() / 2];
     summary.p99_us = micros[micros.size() * 99 / 100];
+    summary.max_us = micros.back();
+    summary.samples = micros.size();
   }
   return summary;
 }
 
 engine::Duration Now() {
   return engine::SystemClock().SinceBoot();
+}
+
+double MicrosSince(engine::Duration began) {
+  return std::chrono::duration<double, std::micro>(Now() - began).count();
+}
+
+engine::Deadline StepDeadline() {
+  return engine::Deadline::After(std::chrono::minutes(1));
 }
 
 void Pause(engine::Duration length) {
@@ -49,7 +59,7 @@ bool Laps::Take() {
 }
 
 void Laps::Done(engine::Duration began) {
-  const double micros = std::chrono::duration<double, std::micro>(Now() - began).count();
+  const double micros = MicrosSince(began);
   engine::MutexLock lock(mutex_);
   micros_.push_back(micros);
   if (micros_.size() == total_) {
@@ -91,7 +101,7 @@ bool Rounds::Next() {
 }
 
 void Rounds::Done(engine::Duration began) {
-  const double micros = std::chrono::duration<double, std::micro>(Now() - began).count();
+  const double micros = MicrosSince(began);
   engine::MutexLock lock(mutex_);
   micros_.push_back(micros);
 }

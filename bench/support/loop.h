@@ -18,6 +18,8 @@ struct LoopSummary {
   double rate = 0;  // Laps a second.
   double p50_us = 0;
   double p99_us = 0;
+  double max_us = 0;
+  std::size_t samples = 0;
 };
 // Sorts the latencies. All zero where there are none.
 LoopSummary Summarize(engine::Duration took, std::vector<double>& micros);
@@ -75,6 +77,9 @@ class Rounds {
 };
 
 engine::Duration Now();
+double MicrosSince(engine::Duration began);
+// A step that takes longer than this has hung.
+engine::Deadline StepDeadline();
 // Blocks for that long.
 void Pause(engine::Duration length);
 
