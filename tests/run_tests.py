@@ -2,7 +2,7 @@
 
 usage: run_tests.py BUILD_DIR [PATTERN]
 
-Programs and their suites come from meson; programs.py says what PATTERN selects. Two programs run
+Programs and their suites come from meson; programs.py says what PATTERN selects. Three programs run
 at a time, first those that start servers, which take longest. Mutants run alone. The last line is
 `N passed, N failed[, N skipped]`; the exit code is 0 only when a test ran and none failed.
 """
@@ -20,7 +20,7 @@ import xml.etree.ElementTree
 
 from programs import select, suites
 
-PARALLEL = 2
+PARALLEL = 3
 SERIAL_SUITES = {"mutation"}
 # Meson's limits are for a quiet machine; a shared one is slower. Nothing may hang for ever.
 TIMEOUT_FACTOR = 10

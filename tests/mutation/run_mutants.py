@@ -26,7 +26,7 @@ import sample
 GUARD = re.compile(r'\bGUARD\(\s*"([a-z0-9_.-]+)"')
 SECONDS = 120
 # Most of the time a test waits for a server that it starts.
-PARALLEL = 2
+PARALLEL = 3
 
 
 def guards_in_sources(source):
