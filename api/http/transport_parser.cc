@@ -54,6 +54,9 @@ std::size_t WireParser::FeedHead(std::string_view bytes) {
     skipped += 2;
   }
   bytes.remove_prefix(skipped);
+  if (bytes == "\r") {
+    return skipped;  // Its LF may follow and make it another empty line.
+  }
   const std::size_t size = ScanHead(bytes);
   const std::size_t taken = size == 0 ? 0 : Put(bytes);
   if (!head_is_done_) {
