@@ -1,2 +1,2 @@
-# What a capability is made of. Compiled into the library of api/dispatch.
+# Capabilities use these flags and metrics. Compiled into the library of api/dispatch.
 capability_sources = files('flag.cc')

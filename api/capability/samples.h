@@ -21,7 +21,7 @@ struct Sample {
   MetricType type = MetricType::kCounter;
   double value = 0;  // Of a histogram: the sum of what was observed.
   MetricLabels labels;
-  // Of a histogram: upper bounds, rising to infinity, each with how many were within it.
+  // A histogram lists its upper bounds, up to infinity, each with its cumulative count.
   std::vector<std::pair<double, std::uint64_t>> buckets = {};
 };
 

@@ -6,8 +6,7 @@
 
 namespace api {
 
-// What of the two kinds of things is killed: they share one list, toggles under a prefix that no
-// experiment's name can have.
+// Experiments and toggles share one kill list. Toggles get a prefix that no experiment can have.
 struct KillTarget {
   std::string_view noun;    // The member of the answer.
   std::string_view prefix;  // In the list.

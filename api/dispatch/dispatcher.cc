@@ -60,12 +60,12 @@ struct Dispatcher::Job {
   Responder responder;
   bool has_fetched_keys = false;
 
-  // What a read asks for.
+  // ParseRead sets these from the request.
   Lane* lane = nullptr;
   bool wants_cached = false;
   std::optional<HistoryCursor> at_least = {};
   std::optional<PastPoint> as_of = {};
-  // What it has so far.
+  // Later steps record the progress of the read here.
   bool has_asked_store = false;
   engine::ViewPtr view = {};
   std::optional<std::chrono::seconds> stale_for = {};

@@ -34,7 +34,7 @@ struct Read {
   enum class Lanes { kMain, kAudit, kAuditThenMain };
 
   std::function<ReadAnswer(const Call&, const LatestView&)> show;
-  // What is caught up; `show` gets the view of the last one.
+  // The dispatcher catches these lanes up; `show` gets the view of the last one.
   Lanes lanes = Lanes::kMain;
   // Refuses a bad request before it waits for the store.
   std::function<std::optional<Response>(const Call&)> check = {};

@@ -8,7 +8,7 @@
 namespace api {
 namespace {
 
-// What a client is told; the store's own words go to the log only.
+// Returns the message for the client. The store's own error text goes to the log only.
 std::string_view Sentence(const absl::Status& why, std::optional<Outcome> outcome) {
   if (outcome == Outcome::kUnknown) {
     return "the commit outcome is unknown: the change may have been made";

@@ -1,4 +1,4 @@
-// What responses say about the store: its failures, and the position that was read.
+// Turns store failures into responses, and adds position headers to responses.
 
 #pragma once
 
