@@ -2,6 +2,10 @@
 
 #include "projections/audit.h"
 #include "projections/documents.h"
+#include "projections/fleet/devices.h"
+#include "projections/fleet/enrollments.h"
+#include "projections/fleet/reports.h"
+#include "projections/fleet/sightings.h"
 #include "projections/keyed/projection.h"
 #include "projections/kill_list.h"
 #include "projections/resources/projection.h"
@@ -16,6 +20,10 @@ std::vector<std::unique_ptr<engine::Projection>> MainProjections() {
   projections.push_back(std::make_unique<StatusesProjection>());
   projections.push_back(std::make_unique<KeyedProjection<ControllerState>>());
   projections.push_back(std::make_unique<KeyedProjection<Documents>>());
+  projections.push_back(std::make_unique<KeyedProjection<Enrollments>>());
+  projections.push_back(std::make_unique<KeyedProjection<Devices>>());
+  projections.push_back(std::make_unique<KeyedProjection<Sightings>>());
+  projections.push_back(MakeReportsProjection());
   return projections;
 }
 

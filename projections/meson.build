@@ -5,6 +5,8 @@ statuses_sources = files(
   'statuses/document.cc', 'statuses/image.cc', 'statuses/indexes.cc', 'statuses/last_known.cc',
   'statuses/pending.cc', 'statuses/reconciled.cc', 'statuses/state.cc')
 list_sources = files('resources/candidates.cc', 'resources/lists.cc', 'resources/marks.cc')
+control_plane_sources = files('expiry.cc', 'fleet/devices.cc', 'fleet/enrollments.cc',
+  'fleet/reports.cc', 'fleet/sightings.cc')
 
 subdir('cel')
 conditions_sources = files('conditions/redaction.cc', 'conditions/rules.cc')
@@ -17,7 +19,7 @@ projections_lib = static_library('projections',
         'resources/names.cc', 'resources/order.cc', 'resources/patch.cc',
         'resources/references.cc', 'resources/removal.cc',
         'resources/remove.cc', 'resources/state.cc', 'resources/tenant_scope.cc', 'saved_text.cc'),
-  conditions_sources, list_sources, statuses_sources,
+  conditions_sources, control_plane_sources, list_sources, statuses_sources,
   include_directories: root_inc, dependencies: [pch_dep, cel_dep, engine_dep, schemas_dep])
 projections_dep = declare_dependency(link_with: projections_lib, include_directories: root_inc,
   dependencies: [engine_dep, schemas_dep])

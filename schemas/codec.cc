@@ -11,7 +11,9 @@
 #include "engine/base/status_macros.h"
 #include "engine/journal.h"
 #include "schemas/document_generated.h"
+#include "schemas/fleet_generated.h"
 #include "schemas/killswitch_generated.h"
+#include "schemas/removal_generated.h"
 #include "schemas/resource_generated.h"
 #include "schemas/status_generated.h"
 
@@ -51,6 +53,12 @@ constexpr std::array kRecordTypes = {
     RecordType{Tag::kAdapterReport, "adapter report", VerifyBody<AdapterReport>},
     RecordType{Tag::kResourceStatus, "resource status", VerifyBody<ResourceStatus>},
     RecordType{Tag::kStatusTombstone, "status tombstone", VerifyBody<StatusTombstone>},
+    RecordType{Tag::kRemoval, "removal", VerifyBody<Removal>},
+    RecordType{Tag::kEnrollment, "enrollment", VerifyBody<Enrollment>},
+    RecordType{Tag::kDevice, "device", VerifyBody<Device>},
+    RecordType{Tag::kDeviceRevocation, "device revocation", VerifyBody<DeviceRevocation>},
+    RecordType{Tag::kSighting, "sighting", VerifyBody<Sighting>},
+    RecordType{Tag::kHostReport, "host report", VerifyBody<HostReport>},
 };
 
 const RecordType* FindType(Tag tag) {

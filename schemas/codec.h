@@ -26,12 +26,18 @@
 namespace schemas {
 
 struct AdapterReport;
+struct Device;
+struct DeviceRevocation;
 struct Document;
 struct DocumentTombstone;
+struct Enrollment;
+struct HostReport;
 struct Kill;
+struct Removal;
 struct Resource;
 struct ResourceStatus;
 struct ResourceTombstone;
+struct Sighting;
 struct StatusTombstone;
 
 template <class Table>
@@ -52,6 +58,18 @@ template <>
 inline constexpr Tag kTagOf<ResourceStatus> = Tag::kResourceStatus;
 template <>
 inline constexpr Tag kTagOf<StatusTombstone> = Tag::kStatusTombstone;
+template <>
+inline constexpr Tag kTagOf<Removal> = Tag::kRemoval;
+template <>
+inline constexpr Tag kTagOf<Enrollment> = Tag::kEnrollment;
+template <>
+inline constexpr Tag kTagOf<Device> = Tag::kDevice;
+template <>
+inline constexpr Tag kTagOf<DeviceRevocation> = Tag::kDeviceRevocation;
+template <>
+inline constexpr Tag kTagOf<Sighting> = Tag::kSighting;
+template <>
+inline constexpr Tag kTagOf<HostReport> = Tag::kHostReport;
 
 // Whether readers that do not know the record's type may leave it out of their state.
 enum class Skippable : bool { kNo = false, kYes = true };

@@ -5,7 +5,8 @@
 //
 //   if (store.feature_level() >= schemas::kSomethingLevel) { ... }
 //
-// Levels: 1, every type of schemas/*.fbs so far.
+// Levels: 1, every type of schemas/*.fbs so far. The types of a new stream need no level, because
+// an older replica does not follow that stream.
 
 #pragma once
 

@@ -2,7 +2,9 @@
 schema_names = [
   'document',
   'envelope',
+  'fleet',
   'killswitch',
+  'removal',
   'resource',
   'status',
 ]

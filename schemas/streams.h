@@ -17,6 +17,10 @@ inline constexpr engine::StreamId kResourcesStream{3};
 inline constexpr engine::StreamId kControllerStateStream{4};
 inline constexpr engine::StreamId kDocumentsStream{5};
 inline constexpr engine::StreamId kStatusesStream{6};
+inline constexpr engine::StreamId kEnrollmentsStream{7};
+inline constexpr engine::StreamId kDevicesStream{8};
+inline constexpr engine::StreamId kSightingsStream{9};
+inline constexpr engine::StreamId kReportsStream{10};
 
 // Every stream, ascending by number.
 inline engine::Catalogue Streams() {
@@ -44,6 +48,19 @@ inline engine::Catalogue Streams() {
        .keyed = true,
        .chained = false,
        .retention = std::chrono::hours(24)},
+      {.id = kEnrollmentsStream,
+       .name = "enrollments",
+       .keyed = true,
+       .retention = std::chrono::hours(24)},
+      {.id = kDevicesStream,
+       .name = "devices",
+       .keyed = true,
+       .retention = std::chrono::hours(24) * 30},
+      {.id = kSightingsStream,
+       .name = "sightings",
+       .keyed = true,
+       .retention = std::chrono::hours(1)},
+      {.id = kReportsStream, .name = "reports", .keyed = true, .retention = std::chrono::hours(1)},
   };
 }
 

@@ -1,0 +1,38 @@
+#include "projections/fleet/enrollments.h"
+
+#include "engine/base/guard.h"
+
+namespace projections {
+namespace {
+
+std::string EncodeEnrollment(const NewEnrollment& enrollment, bool used) {
+  flatbuffers::FlatBufferBuilder body;
+  const auto id = body.CreateString(enrollment.id);
+  const auto user = body.CreateString(enrollment.user);
+  const auto groups = body.CreateVectorOfStrings(enrollment.groups);
+  const auto hash = body.CreateString(enrollment.token_hash);
+  return schemas::Encode(body, schemas::CreateEnrollment(body, id, user, groups, hash,
+                                                         enrollment.expires_at.micros, used));
+}
+
+}  // namespace
+
+const EnrollmentEntry* Enrollments::Unused(std::string_view token_hash) const {
+  const auto found = EnrollmentTable::ByToken::Find(*this, token_hash);
+  return !found.empty() && GUARD("enroll.once", !found[0]->table().used()) ? found[0] : nullptr;
+}
+
+engine::RecordDraft DraftEnrollment(const NewEnrollment& enrollment, engine::Footprint& footprint) {
+  return DraftPut(Enrollments::kStream, enrollment.id, engine::Position::kBeforeFirst,
+                  EncodeEnrollment(enrollment, false), footprint);
+}
+
+engine::RecordDraft DraftUse(const EnrollmentEntry& entry, engine::Footprint& footprint) {
+  const schemas::Enrollment& old = entry.table();
+  const NewEnrollment used{
+      old.id()->str(), old.user()->str(), {}, old.token_hash()->str(), {old.expires_at()}};
+  return DraftPut(Enrollments::kStream, used.id, entry.position(), EncodeEnrollment(used, true),
+                  footprint);
+}
+
+}  // namespace projections
