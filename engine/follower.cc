@@ -516,10 +516,12 @@ absl::Status Follower::Load(const SnapshotHeader& header, const ReadState& read)
   const auto same_stream = [](const SavedStream& saved, const Followed& followed) {
     return saved.cursor.stream == followed.cursor.stream;
   };
-  if (!std::ranges::equal(header.streams, streams_, same_stream)) {
+  // An older release knew fewer streams. The replay that follows reads the others from their start.
+  if (header.streams.size() > streams_.size() ||
+      !std::equal(header.streams.begin(), header.streams.end(), streams_.begin(), same_stream)) {
     return absl::FailedPreconditionError("the snapshot is of other streams");
   }
-  for (std::size_t i = 0; i < streams_.size(); ++i) {
+  for (std::size_t i = 0; i < header.streams.size(); ++i) {
     const SavedStream& saved = header.streams[i];
     Followed& followed = streams_[i];
     if (!GUARD("snapshot.fold-version",
