@@ -5,8 +5,10 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/audit_cover.h"
 #include "engine/base/check.h"
 #include "engine/base/guard.h"
+#include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 
 namespace engine {
@@ -44,7 +46,7 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
     pending.last = std::move(footprint);
     return Verdict::kDeferred;
   }
-  if (proposal.records.empty()) {
+  if (proposal.records.empty() && (!proposal.seals_debts || OpenDebts(view, 1).empty())) {
     pending.command->Finish({.kind = CommandOutcome::Kind::kNothing});
     return Verdict::kFinished;
   }
@@ -52,7 +54,7 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
     Fail(*pending.command, std::move(may));
     return Verdict::kFinished;
   }
-  const Verdict verdict = Keep(pending, std::move(proposal), state);
+  const Verdict verdict = Keep(pending, std::move(proposal), view, state);
   if (verdict == Verdict::kKept) {
     changed_.Add(footprint);
   }
@@ -111,7 +113,8 @@ std::optional<Batch::Verdict> Batch::JudgeKey(Command& command, const LockedStat
   return Verdict::kFinished;
 }
 
-Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const LockedState& state) {
+Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const View& view,
+                           const LockedState& state) {
   if (kept_.empty()) {
     tails_ = state.tails;
     tx_ = Next(state.last_tx);
@@ -119,7 +122,8 @@ Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const Loc
   const std::size_t first_row = rows_.size();
   const std::size_t bytes_before = bytes_;
   const std::vector<StreamTail> tails_before = tails_;
-  absl::Status sealed = Seal(std::move(proposal), state);
+  const absl::Status& audit_health = audit_health_.ok() ? pending.audit_refusal : audit_health_;
+  absl::Status sealed = Seal(std::move(proposal), audit_health, view, state);
   if (sealed.ok() && pending.command->retry_key() != nullptr) {
     sealed = AddAnswer(*pending.command, first_row);
   }
@@ -130,7 +134,7 @@ Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const Loc
   rows_.resize(first_row);
   bytes_ = bytes_before;
   tails_ = tails_before;
-  if (absl::IsResourceExhausted(sealed)) {
+  if (absl::IsResourceExhausted(sealed) && ReasonOf(sealed) == Reason::kNone) {
     if (!kept_.empty()) {
       return Verdict::kDeferred;  // Too large for what room is left, perhaps not for a whole batch.
     }
@@ -167,23 +171,68 @@ Deadline Batch::EarliestDeadline() const {
   return earliest;
 }
 
-absl::Status Batch::Seal(Proposal proposal, const LockedState& state) {
+absl::Status Batch::Seal(Proposal proposal, const absl::Status& audit_health, const View& view,
+                         const LockedState& state) {
+  const bool is_audited = !GUARD("committer.audit", !proposal.audit.has_value());
+  if ((is_audited || proposal.seals_debts) && !audit_health.ok()) {
+    audit_errors_ += is_audited ? 1 : 0;
+    const bool may_owe = is_audited && debts_ != nullptr && view.Whole().ok() &&
+                         GUARD("committer.outlives-audit", proposal.outlives_audit);
+    return may_owe ? Owe(std::move(proposal), state) : audit_health;
+  }
   const std::size_t first_row = rows_.size();
   for (RecordDraft& draft : proposal.records) {
     RETURN_IF_ERROR(AppendRow(std::move(draft), state));
   }
-  if (!GUARD("committer.audit", !proposal.audit.has_value())) {
-    RETURN_IF_ERROR(audit_health_);
-    const StreamTail& tail = TailOf(audit_stream_);
-    const std::span<const Record> covers(rows_.begin() + static_cast<std::ptrdiff_t>(first_row),
-                                         rows_.end());
-    RecordDraft entry;
-    entry.stream = audit_stream_;
-    entry.payload = SealAuditEntry(*proposal.audit, Next(tail.position), StoreClockOf(state),
-                                   tail.last_payload.view(), covers, catalogue_);
-    RETURN_IF_ERROR(AppendRow(std::move(entry), state));
+  if (proposal.seals_debts || !GUARD("committer.debts-first", !is_audited)) {
+    RETURN_IF_ERROR(SealDebts(view, state));
+  }
+  const auto covers = std::span<const Record>(rows_).subspan(first_row, proposal.records.size());
+  return is_audited ? AppendEntry(*proposal.audit, covers, state) : absl::OkStatus();
+}
+
+absl::Status Batch::Owe(Proposal proposal, const LockedState& state) {
+  for (RecordDraft& draft : proposal.records) {
+    draft.flags |= kAuditOwed;
+    RETURN_IF_ERROR(AppendRow(std::move(draft), state));
+  }
+  const AuditCover cover = CoverOf(std::span<const Record>(rows_).last(proposal.records.size()));
+  AuditDraft& entry = *proposal.audit;
+  entry.details[kCoverRecordsDetail] = FormatCover(cover, catalogue_);
+  entry.details[kCoverHashDetail] = cover.sha256;
+  entry.details[kOwedSinceDetail] = FormatTimestamp(StoreClockOf(state));
+  return AppendRow(debts_->Owe(entry, Next(TailOf(debts_->stream()).position)), state);
+}
+
+// The view does not show what this batch has sealed, so only one of its commands gets the debts.
+std::vector<AuditDebts::Debt> Batch::OpenDebts(const View& view, std::size_t limit) const {
+  if (debts_ == nullptr || debts_->Oldest(view, 1).empty() ||
+      !GUARD("committer.debts-once",
+             std::ranges::find(rows_, debts_->stream(), &Record::stream) == rows_.end())) {
+    return {};
+  }
+  return debts_->Oldest(view, limit);
+}
+
+absl::Status Batch::SealDebts(const View& view, const LockedState& state) {
+  for (AuditDebts::Debt& debt : OpenDebts(view, limits_.commands)) {
+    if (bytes_ >= limits_.bytes) {
+      break;
+    }
+    RETURN_IF_ERROR(AppendRow(std::move(debt.removal), state));
+    RETURN_IF_ERROR(AppendEntry(debt.entry, {}, state));
   }
   return absl::OkStatus();
+}
+
+absl::Status Batch::AppendEntry(const AuditDraft& draft, std::span<const Record> covers,
+                                const LockedState& state) {
+  const StreamTail& tail = TailOf(audit_stream_);
+  RecordDraft entry;
+  entry.stream = audit_stream_;
+  entry.payload = SealAuditEntry(draft, Next(tail.position), StoreClockOf(state),
+                                 tail.last_payload.view(), covers, catalogue_);
+  return AppendRow(std::move(entry), state);
 }
 
 absl::Status Batch::AppendRow(RecordDraft draft, const LockedState& state) {

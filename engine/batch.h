@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/audit_debts.h"
 #include "engine/command.h"
 #include "engine/footprint.h"
 #include "engine/journal.h"
@@ -33,6 +34,8 @@ struct PendingCommand {
   // it names, to judge again would most likely be in vain: a queue for one key costs a judgement a
   // commit, not one a commit and waiting command. The first of a batch is always judged.
   Footprint last = {};
+  // Why the store refused its audit entry in the last transaction, which it had alone.
+  absl::Status audit_refusal = absl::OkStatus();
 };
 
 // One thread; never blocks.
@@ -40,13 +43,15 @@ class Batch {
  public:
   // `audit_health` is why the audit cannot be continued; then every command that wants an entry
   // fails with it. `question` is what was asked under the lock for the commands to come.
+  // With `debts`, a proposal that outlives the audit owes its entry instead of failing.
   Batch(const Catalogue& catalogue, const Question& question, StreamId audit_stream,
-        absl::Status audit_health, BatchLimits limits)
+        absl::Status audit_health, BatchLimits limits, const AuditDebts* debts = nullptr)
       : catalogue_(catalogue),
         question_(question),
         audit_stream_(audit_stream),
         audit_health_(std::move(audit_health)),
-        limits_(limits) {}
+        limits_(limits),
+        debts_(debts) {}
 
   // Judges `pending` and keeps it, or hands it back:
   //   kept      it proposed records; they are rows now
@@ -66,6 +71,8 @@ class Batch {
   // How many were answered with what was kept, and refused because of it.
   std::uint64_t repeated() const { return repeated_; }
   std::uint64_t key_reused() const { return key_reused_; }
+  // How many commands were refused, or owe their entry, because the audit is unavailable.
+  std::uint64_t audit_errors() const { return audit_errors_; }
 
   // Tells those whose deadline has passed that the outcome is unknown; the others are kept.
   void FinishLate(const absl::Status& why);
@@ -86,8 +93,15 @@ class Batch {
   absl::Status JudgeFence(const Command& command, const LockedState& state) const;
   std::optional<Verdict> JudgeKey(Command& command, const LockedState& state);
   absl::Status CheckMayWrite(const Command& command, const Proposal& proposal) const;
-  Verdict Keep(PendingCommand& pending, Proposal proposal, const LockedState& state);
-  absl::Status Seal(Proposal proposal, const LockedState& state);
+  Verdict Keep(PendingCommand& pending, Proposal proposal, const View& view,
+               const LockedState& state);
+  absl::Status Seal(Proposal proposal, const absl::Status& audit_health, const View& view,
+                    const LockedState& state);
+  absl::Status Owe(Proposal proposal, const LockedState& state);
+  std::vector<AuditDebts::Debt> OpenDebts(const View& view, std::size_t limit) const;
+  absl::Status SealDebts(const View& view, const LockedState& state);
+  absl::Status AppendEntry(const AuditDraft& draft, std::span<const Record> covers,
+                           const LockedState& state);
   absl::Status AddAnswer(Command& command, std::size_t first_row);
   absl::Status AppendRow(RecordDraft draft, const LockedState& state);
   StreamTail& TailOf(StreamId stream);
@@ -97,6 +111,7 @@ class Batch {
   const StreamId audit_stream_;
   const absl::Status audit_health_;
   const BatchLimits limits_;
+  const AuditDebts* const debts_;
   ChangedFacts changed_;
   std::vector<StreamTail> tails_;  // As the rows so far leave them.
   std::vector<Record> rows_;
@@ -104,6 +119,7 @@ class Batch {
   std::vector<Kept> kept_;
   std::uint64_t repeated_ = 0;
   std::uint64_t key_reused_ = 0;
+  std::uint64_t audit_errors_ = 0;
   std::size_t bytes_ = 0;
   Tx tx_ = Tx::kBeforeFirst;
 };

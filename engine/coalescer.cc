@@ -36,14 +36,18 @@ Coalescer::~Coalescer() {
 }
 
 void Coalescer::Join(Reader reader) {
-  Wait(false, std::move(reader));
+  Wait(Wants::kLatest, std::move(reader));
 }
 
 void Coalescer::JoinProven(Reader reader) {
-  Wait(true, std::move(reader));
+  Wait(Wants::kProven, std::move(reader));
 }
 
-void Coalescer::Wait(bool proven, Reader reader) {
+void Coalescer::JoinStamped(Reader reader) {
+  Wait(Wants::kStamped, std::move(reader));
+}
+
+void Coalescer::Wait(Wants wants, Reader reader) {
   absl::Status refusal;
   bool is_first = false;
   {
@@ -53,7 +57,7 @@ void Coalescer::Wait(bool proven, Reader reader) {
     } else if (state_->waiting.size() >= options().max_waiters) {
       refusal = absl::ResourceExhaustedError("too many readers wait for the journal");
     } else {
-      state_->waiting.push_back({state_->sent, proven, std::move(reader)});
+      state_->waiting.push_back({state_->sent, wants, std::move(reader)});
       is_first = !std::exchange(state_->is_asked, true);
     }
   }
@@ -125,7 +129,8 @@ void Coalescer::TakeOffIfDue(State& state) {
 }
 
 bool Coalescer::AskByLoop(State& state, std::uint64_t flight) {
-  state.pending = journal_.AskAfter(follower_.cursors());
+  state.pending_view = follower_.view();
+  state.pending = journal_.AskAfter(state.pending_view->cursors());
   state.pending_until = Deadline::After(options().flight_timeout);
   if (state.pending != nullptr && !WatchPending(state, flight)) {
     state.pending = nullptr;
@@ -150,6 +155,25 @@ bool Coalescer::WatchPending(State& state, std::uint64_t flight) {
 
 // ---- Landing ------------------------------------------------------------------------------------
 
+Coalescer::Landing Coalescer::LandingOf(std::uint64_t flight, ViewPtr asked,
+                                        const News& news) const {
+  Landing landing{
+      follower_.view(),
+      news.origin,
+      std::move(asked),
+      {GUARD("coalescer.store-clock", !news.clock) ? SystemClock().Now() : *news.clock, flight}};
+  const StreamId stream = options().stamped_stream;
+  if (const StreamView* before = landing.asked->Find(stream)) {
+    landing.has_moved = before->digest != landing.view->Find(stream)->digest;
+    // The writer of the next row read the clock under the lock, while the stream still ended there.
+    const auto next = std::ranges::find(news.rows, stream, &Record::stream);
+    if (!GUARD("coalescer.stamp-before-next", next == news.rows.end())) {
+      landing.stamp.at = std::min(landing.stamp.at, next->at);
+    }
+  }
+  return landing;
+}
+
 Coalescer::Waitings Coalescer::LandByLoop(State& state, std::uint64_t flight,
                                           absl::StatusOr<Landing>& landing) {
   std::optional<absl::StatusOr<News>> news = state.pending->Poll();
@@ -158,12 +182,12 @@ Coalescer::Waitings Coalescer::LandByLoop(State& state, std::uint64_t flight,
   }
   state.pending = nullptr;
   if (!news || !news->ok() || !follower_.Confirm(**news)) {
-    state.handed = Handed{flight, std::move(news)};
+    state.handed = Handed{flight, std::move(news), std::move(state.pending_view)};
     state.changed.Signal();
     return {};
   }
-  landing = Landing{follower_.view(), (*news)->origin};
-  Waitings landed = Landed(state, flight, true);
+  landing = LandingOf(flight, std::move(state.pending_view), **news);
+  Waitings landed = Landed(state, flight, landing);
   TakeOffIfDue(state);  // The next query is on its way while these are answered.
   return landed;
 }
@@ -173,7 +197,7 @@ void Coalescer::LandByThread(std::uint64_t flight, absl::StatusOr<Landing> landi
   bool is_next_for_loop = false;
   {
     MutexLock lock(state_->mutex);
-    landed = Landed(*state_, flight, landing.ok());
+    landed = Landed(*state_, flight, landing);
     is_next_for_loop = state_->is_due && options().loop.when_readable;
     if (!is_next_for_loop) {
       TakeOffIfDue(*state_);
@@ -188,8 +212,21 @@ void Coalescer::LandByThread(std::uint64_t flight, absl::StatusOr<Landing> landi
 }
 
 // The flight is over: who joined before it took off is taken out.
-Coalescer::Waitings Coalescer::Landed(State& state, std::uint64_t flight, bool ok) {
+Coalescer::Waitings Coalescer::Landed(State& state, std::uint64_t flight,
+                                      const absl::StatusOr<Landing>& landing) {
+  const bool ok = landing.ok();
   Waitings& waiting = state.waiting;
+  if (ok && !GUARD("coalescer.stamp-next", !landing->has_moved)) {
+    // Only the older view has a stamp. It is fresh enough for readers that had a catch-up already.
+    for (Waiting& reader : waiting) {
+      if (reader.wants == Wants::kStamped && reader.arrived <= flight &&
+          reader.caught_up_with != landing->origin) {
+        reader.caught_up_with = landing->origin;
+        reader.arrived = flight + 1;
+        state.is_asked = state.is_due = true;
+      }
+    }
+  }
   const auto later =
       std::stable_partition(waiting.begin(), waiting.end(), [flight](const Waiting& reader) {
         return GUARD("coalescer.closed-at-send", reader.arrived <= flight);
@@ -215,7 +252,7 @@ void Coalescer::Answer(const std::shared_ptr<const State>& state, const Waitings
       landing.ok() ? absl::StatusOr<ViewPtr>(landing->view) : landing.status();
   auto to_prove = std::make_shared<Waitings>();
   for (const Waiting& waiting : landed) {
-    if (waiting.proven) {
+    if (waiting.wants != Wants::kLatest) {
       to_prove->push_back(waiting);
     } else {
       waiting.reader(view);
@@ -229,9 +266,15 @@ void Coalescer::Answer(const std::shared_ptr<const State>& state, const Waitings
 void Coalescer::Prove(const std::shared_ptr<const State>& state,
                       const std::shared_ptr<Waitings>& readers,
                       const absl::StatusOr<Landing>& landing) {
-  const auto tell = [readers](const absl::StatusOr<ViewPtr>& view) {
+  std::shared_ptr<View> stamped;
+  if (landing.ok() && std::ranges::count(*readers, Wants::kStamped, &Waiting::wants) > 0) {
+    stamped = std::make_shared<View>(landing->has_moved ? *landing->asked : *landing->view);
+    stamped->stamp = landing->stamp;
+  }
+  const auto tell = [readers, stamped](const absl::StatusOr<ViewPtr>& view) {
     for (const Waiting& waiting : *readers) {
-      waiting.reader(view);
+      view.ok() && waiting.wants == Wants::kStamped ? waiting.reader(ViewPtr(stamped))
+                                                    : waiting.reader(view);
     }
   };
   absl::Status refusal = landing.ok() ? landing->view->Whole() : landing.status();
@@ -251,7 +294,8 @@ void Coalescer::Prove(const std::shared_ptr<const State>& state,
 
 void Coalescer::FlyUntilStopped() {
   while (std::optional<Handed> handed = NextHanded()) {
-    LandByThread(handed->flight, Fly(std::move(handed->news)));
+    const std::uint64_t flight = handed->flight;
+    LandByThread(flight, Fly(*std::move(handed)));
   }
   Waitings refused;
   {
@@ -285,24 +329,25 @@ std::optional<Coalescer::Handed> Coalescer::NextHanded() {
   return std::nullopt;
 }
 
-absl::StatusOr<Coalescer::Landing> Coalescer::Fly(std::optional<absl::StatusOr<News>> first) {
+absl::StatusOr<Coalescer::Landing> Coalescer::Fly(Handed handed) {
+  std::optional<absl::StatusOr<News>>& first = handed.news;
   const Deadline deadline = Deadline::After(options().flight_timeout);
   Landing landing;
   bool complete = false;
   while (!complete) {
+    const ViewPtr asked = first ? handed.asked : follower_.view();
     ASSIGN_OR_RETURN(const News news, first ? *std::exchange(first, std::nullopt)
-                                            : journal_.ReadAfter(follower_.cursors(), deadline));
+                                            : journal_.ReadAfter(asked->cursors(), deadline));
     const bool believed = follower_.Deliver(news);
     if (!GUARD("coalescer.origin", believed)) {
       RETURN_IF_ERROR(ConfirmHistory(journal_, follower_, deadline));
       continue;
     }
     complete = news.complete;
-    landing.origin = news.origin;
+    landing = LandingOf(handed.flight, asked, news);
     MutexLock lock(state_->mutex);
     state_->counters.rows += news.rows.size();
   }
-  landing.view = follower_.view();
   return landing;
 }
 

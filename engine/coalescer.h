@@ -55,6 +55,8 @@ struct CoalescerOptions {
   FlightLoop loop = {};
   // For JoinProven; must outlive the coalescer. Null: nothing is ever proven.
   Proof* proof = nullptr;
+  // The stream that JoinStamped stamps.
+  StreamId stamped_stream = StreamId::kInvalid;
 };
 
 // Thread-safe. Join and JoinProven never block.
@@ -74,6 +76,11 @@ class Coalescer {
   // acknowledged a commit of ours just now (engine/proof.h) and no stream is being rebuilt;
   // kUnavailable otherwise: deny. May wait for the next commit after the flight.
   void JoinProven(Reader reader);
+  // As JoinProven, and the view has a stamp for the stamped stream. On all replicas a higher
+  // position thus gets a later stamp. A catch-up cannot stamp rows that it brings itself, because
+  // they may have committed after it read the clock; the reader then waits for one more.
+  // REQUIRES: the follower follows the stamped stream.
+  void JoinStamped(Reader reader);
   // For tools and tests: joins and waits.
   absl::StatusOr<ViewPtr> JoinAndWait();
 
@@ -88,20 +95,26 @@ class Coalescer {
   Duration Age() const;
 
  private:
+  enum class Wants { kLatest, kProven, kStamped };
   struct Waiting {
     std::uint64_t arrived;  // Flights that had been sent by then.
-    bool proven;
+    Wants wants;
     Reader reader;
+    std::optional<Origin> caught_up_with = {};  // Set if it waits for a second catch-up.
   };
   using Waitings = std::vector<Waiting>;
   struct Landing {
     ViewPtr view;
-    Origin origin;  // Of the last answer.
+    Origin origin;           // Of the last answer.
+    ViewPtr asked;           // The view whose cursors the last query named.
+    Stamp stamp;             // Of the stamped stream in `asked`.
+    bool has_moved = false;  // The stamped stream differs between the two views.
   };
   // A flight that is left to the thread, and the answer that the loop got already.
   struct Handed {
     std::uint64_t flight;
     std::optional<absl::StatusOr<News>> news;
+    ViewPtr asked = {};
   };
 
   // Shared with what the event loop may still have to run when the coalescer is gone.
@@ -118,6 +131,7 @@ class Coalescer {
     bool is_due ABSL_GUARDED_BY(mutex) = false;
     bool is_flying ABSL_GUARDED_BY(mutex) = false;
     std::unique_ptr<PendingNews> pending ABSL_GUARDED_BY(mutex);
+    ViewPtr pending_view ABSL_GUARDED_BY(mutex);
     Deadline pending_until ABSL_GUARDED_BY(mutex) = Deadline::Infinite();
     std::optional<Handed> handed ABSL_GUARDED_BY(mutex);
     bool is_stopping ABSL_GUARDED_BY(mutex) = false;
@@ -126,7 +140,7 @@ class Coalescer {
   };
 
   const CoalescerOptions& options() const { return state_->options; }
-  void Wait(bool proven, Reader reader);
+  void Wait(Wants wants, Reader reader);
   void AskToTakeOff();
   void TakeOffIfDue(State& state) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex);
   bool AskByLoop(State& state, std::uint64_t flight) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex);
@@ -136,10 +150,11 @@ class Coalescer {
 
   void FlyUntilStopped();
   std::optional<Handed> NextHanded();
-  absl::StatusOr<Landing> Fly(std::optional<absl::StatusOr<News>> first);
+  absl::StatusOr<Landing> Fly(Handed handed);
+  Landing LandingOf(std::uint64_t flight, ViewPtr asked, const News& news) const;
   void LandByThread(std::uint64_t flight, absl::StatusOr<Landing> landing);
 
-  static Waitings Landed(State& state, std::uint64_t flight, bool ok)
+  static Waitings Landed(State& state, std::uint64_t flight, const absl::StatusOr<Landing>& landing)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex);
   static void Answer(const std::shared_ptr<const State>& state, const Waitings& landed,
                      const absl::StatusOr<Landing>& landing);

@@ -34,6 +34,11 @@ struct RecordDraft {
 struct Proposal {
   std::vector<RecordDraft> records;
   std::optional<AuditDraft> audit;
+  // While only the audit is unavailable, the records commit with the flag kAuditOwed instead of
+  // being refused, and the entry follows later (engine/audit_debts.h).
+  bool outlives_audit = false;
+  // Appends the entries that are owed, as every proposal with `audit` does. It needs no records.
+  bool seals_debts = false;
 };
 
 struct DecideContext {

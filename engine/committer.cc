@@ -197,12 +197,31 @@ absl::Status Committer::CheckTails(const View& view, const LockedState& state) c
   return absl::OkStatus();
 }
 
+void Committer::SetAuditDamage(absl::Status damage) {
+  MutexLock lock(mutex_);
+  audit_damage_ = std::move(damage);
+}
+
+absl::Status Committer::AuditHealth(const LockedState& state) const {
+  if (audit_ == nullptr) {
+    return absl::OkStatus();
+  }
+  const ViewPtr view = audit_->view();
+  const StreamView& audit = *view->Find(options_.audit_stream);
+  absl::Status health = audit.health;
+  if (health.ok() && options_.check_audit_tail != nullptr) {
+    health = options_.check_audit_tail(
+        audit, *std::ranges::find(state.tails, audit.stream, &StreamTail::stream));
+  }
+  MutexLock lock(mutex_);
+  health.Update(audit_damage_);
+  return absl::IsDataLoss(health) ? WithReason(Reason::kAuditUnavailable, health) : health;
+}
+
 // Leaves in the session what belongs to a later batch.
 Batch Committer::JudgeAll(Session& session, const View& view) {
-  const absl::Status audit_health =
-      audit_ == nullptr ? absl::OkStatus() : audit_->view()->Find(options_.audit_stream)->health;
-  Batch batch(journal_.catalogue(), session.question, options_.audit_stream, audit_health,
-              options_.limits);
+  Batch batch(journal_.catalogue(), session.question, options_.audit_stream,
+              AuditHealth(session.state), options_.limits, options_.debts);
   Commands later;
   std::uint64_t judged = 0;
   std::uint64_t deferred = 0;
@@ -231,6 +250,7 @@ Batch Committer::JudgeAll(Session& session, const View& view) {
   counters_.deferred += deferred;
   counters_.repeated += batch.repeated();
   counters_.key_reused += batch.key_reused();
+  counters_.audit_errors += batch.audit_errors();
   return batch;
 }
 
@@ -253,14 +273,18 @@ void Committer::Failed(Batch& batch, const absl::Status& why) {
     MutexLock lock(mutex_);
     ++counters_.failed;
   }
-  if (batch.size() == 1) {
+  // A command whose own audit entry was refused is judged once more: it may outlive the audit.
+  const bool is_entry_refused = batch.size() == 1 && ReasonOf(why) == Reason::kAuditUnavailable &&
+                                batch.rows().back().stream == options_.audit_stream;
+  if (batch.size() == 1 && !is_entry_refused) {
     batch.Finish(CommandOutcome::Kind::kFailed, why);
     return;
   }
   Commands again;
   for (PendingCommand& pending : batch.TakeBack()) {
     ++pending.failures;
-    pending.alone = !IsTheStoresFault(why) || pending.failures > 1;
+    pending.audit_refusal = is_entry_refused ? why : absl::OkStatus();
+    pending.alone = is_entry_refused || !IsTheStoresFault(why) || pending.failures > 1;
     again.push_back(std::move(pending));
   }
   PutBack(std::move(again));

@@ -52,6 +52,11 @@ struct CommitterOptions {
   StreamId audit_stream = StreamId::kInvalid;
   // Told of every commit; must outlive the committer. Optional.
   Proof* proof = nullptr;
+  // Must outlive the committer. Null: no proposal outlives the audit.
+  const AuditDebts* debts = nullptr;
+  // Checks the stored entry that the next one would be chained to against the audit's healthy
+  // projection. Optional.
+  absl::Status (*check_audit_tail)(const StreamView& audit, const StreamTail& tail) = nullptr;
 };
 
 // Thread-safe. Submit never blocks.
@@ -67,15 +72,20 @@ class Committer {
   // finished before Submit returns.
   void Submit(std::unique_ptr<Command> command);
 
+  // Reports damage in audit entries that were folded earlier. The audit takes no entries until this
+  // is called with Ok.
+  void SetAuditDamage(absl::Status damage);
+
   struct Counters {
-    std::uint64_t batches = 0;     // Transactions that committed.
-    std::uint64_t commands = 0;    // Judged, however they ended.
-    std::uint64_t records = 0;     // Committed, audit entries included.
-    std::uint64_t deferred = 0;    // Moved to a later batch by a conflict.
-    std::uint64_t failed = 0;      // Transactions that failed.
-    std::uint64_t unknown = 0;     // Transactions whose outcome had to be settled.
-    std::uint64_t repeated = 0;    // Commands that were answered with what was kept.
-    std::uint64_t key_reused = 0;  // Commands whose key was another request's.
+    std::uint64_t batches = 0;       // Transactions that committed.
+    std::uint64_t commands = 0;      // Judged, however they ended.
+    std::uint64_t records = 0;       // Committed, audit entries included.
+    std::uint64_t deferred = 0;      // Moved to a later batch by a conflict.
+    std::uint64_t failed = 0;        // Transactions that failed.
+    std::uint64_t unknown = 0;       // Transactions whose outcome had to be settled.
+    std::uint64_t repeated = 0;      // Commands that were answered with what was kept.
+    std::uint64_t key_reused = 0;    // Commands whose key was another request's.
+    std::uint64_t audit_errors = 0;  // Commands whose audit entry could not be appended.
   };
   Counters counters() const;
 
@@ -99,6 +109,7 @@ class Committer {
   void RunTransaction(Deadline patience);
   absl::StatusOr<std::unique_ptr<Transaction>> BeginCaughtUp(Deadline patience, Session& session);
   absl::Status CheckTails(const View& view, const LockedState& state) const;
+  absl::Status AuditHealth(const LockedState& state) const;
   Batch JudgeAll(Session& session, const View& view);
   void Settle(Batch batch, const LockedState& state);
   absl::StatusOr<bool> IsInJournal(const Record& record, Deadline deadline);
@@ -121,6 +132,7 @@ class Committer {
   Commands waiting_ ABSL_GUARDED_BY(mutex_);
   Deadline watched_ ABSL_GUARDED_BY(mutex_) = Deadline::Infinite();  // The watcher wakes then.
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  absl::Status audit_damage_ ABSL_GUARDED_BY(mutex_);
   Counters counters_ ABSL_GUARDED_BY(mutex_);
   Thread watcher_;
   Thread thread_;

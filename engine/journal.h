@@ -102,6 +102,8 @@ struct Record {
 enum RecordFlag : std::uint16_t {
   // The record removes its key: no state is left of it.
   kTombstone = 1,
+  // The record was committed without its audit entry, which follows later (engine/audit_debts.h).
+  kAuditOwed = 2,
 };
 
 // The bytes that a row's checksum is taken over, all integers little-endian:
@@ -184,6 +186,9 @@ struct News {
   // not the whole history, so none of their rows are here. A reader of such a stream has to forget
   // it and read it anew, with Scan.
   std::vector<StreamId> compacted = {};
+  // The store's clock after the question was sent and before the cut was taken. A backend inside
+  // this process may leave it empty.
+  std::optional<Timestamp> clock = {};
 };
 
 // What a writer wants to know under the lock.

@@ -9,6 +9,7 @@
 
 #include <concepts>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include <absl/status/status.h>
@@ -47,10 +48,17 @@ struct StreamView {
   std::shared_ptr<const ProjectionImage> image;
 };
 
+// A moment on the store's clock at which one stream ended exactly where a view has it.
+struct Stamp {
+  Timestamp at;
+  std::uint64_t catch_up = 0;  // Rises with each catch-up of one coalescer.
+};
+
 struct View {
   Tx tx = Tx::kBeforeFirst;         // The newest transaction in it that touched a followed stream.
   Timestamp at;                     // That transaction's time.
   std::vector<StreamView> streams;  // Ascending.
+  std::optional<Stamp> stamp = {};  // Only Coalescer::JoinStamped sets it.
 
   // Null when the stream is not followed.
   const StreamView* Find(StreamId stream) const;

@@ -1,6 +1,7 @@
 #include "projections/all.h"
 
 #include "projections/audit.h"
+#include "projections/audit_debts.h"
 #include "projections/documents.h"
 #include "projections/fleet/devices.h"
 #include "projections/fleet/enrollments.h"
@@ -24,6 +25,7 @@ std::vector<std::unique_ptr<engine::Projection>> MainProjections() {
   projections.push_back(std::make_unique<KeyedProjection<Devices>>());
   projections.push_back(std::make_unique<KeyedProjection<Sightings>>());
   projections.push_back(MakeReportsProjection());
+  projections.push_back(MakeAuditDebtsProjection());
   return projections;
 }
 

@@ -20,6 +20,18 @@ absl::Status Broken(const engine::Record& record, std::string_view what) {
 
 }  // namespace
 
+absl::Status CheckAuditTail(const engine::StreamView& audit, const engine::StreamTail& tail) {
+  const auto* trail = dynamic_cast<const AuditTrail*>(audit.image.get());
+  const RecentEntry* known = trail != nullptr && tail.digest == audit.digest
+                                 ? trail->recent().Find(tail.position)
+                                 : nullptr;
+  if (GUARD("audit.tail", known == nullptr || known->payload.view() == tail.last_payload.view())) {
+    return absl::OkStatus();
+  }
+  return absl::DataLossError(absl::StrFormat("audit entry %d has changed since it was verified",
+                                             engine::Raw(tail.position)));
+}
+
 std::uint64_t AuditTrail::StateDigest() const {
   std::string bytes;
   engine::AppendU64(total_, bytes);

@@ -62,6 +62,10 @@ class AuditTrail final : public engine::ProjectionImage {
   std::shared_ptr<AuditIndex> index_;
 };
 
+// Fails with kDataLoss if the newest stored entry was edited after `audit` verified it. An entry
+// that was chained to the edited bytes would break the chain for good.
+absl::Status CheckAuditTail(const engine::StreamView& audit, const engine::StreamTail& tail);
+
 struct AuditLimits {
   std::size_t recent_entries = 1024;
   std::size_t recent_bytes = std::size_t{4} << 20;  // Of payloads; the newest one is always kept.

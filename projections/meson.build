@@ -5,7 +5,8 @@ statuses_sources = files(
   'statuses/document.cc', 'statuses/image.cc', 'statuses/indexes.cc', 'statuses/last_known.cc',
   'statuses/pending.cc', 'statuses/reconciled.cc', 'statuses/state.cc')
 list_sources = files('resources/candidates.cc', 'resources/lists.cc', 'resources/marks.cc')
-control_plane_sources = files('expiry.cc', 'fleet/devices.cc', 'fleet/enrollments.cc',
+control_plane_sources = files('audit_debts.cc', 'expiry.cc',
+  'fleet/devices.cc', 'fleet/enrollments.cc',
   'fleet/reports.cc', 'fleet/sightings.cc')
 
 subdir('cel')

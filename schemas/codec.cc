@@ -10,6 +10,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/journal.h"
+#include "schemas/audit_debt_generated.h"
 #include "schemas/document_generated.h"
 #include "schemas/fleet_generated.h"
 #include "schemas/killswitch_generated.h"
@@ -59,6 +60,7 @@ constexpr std::array kRecordTypes = {
     RecordType{Tag::kDeviceRevocation, "device revocation", VerifyBody<DeviceRevocation>},
     RecordType{Tag::kSighting, "sighting", VerifyBody<Sighting>},
     RecordType{Tag::kHostReport, "host report", VerifyBody<HostReport>},
+    RecordType{Tag::kAuditDebt, "audit debt", VerifyBody<AuditDebt>},
 };
 
 const RecordType* FindType(Tag tag) {

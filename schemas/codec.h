@@ -26,6 +26,7 @@
 namespace schemas {
 
 struct AdapterReport;
+struct AuditDebt;
 struct Device;
 struct DeviceRevocation;
 struct Document;
@@ -70,6 +71,8 @@ template <>
 inline constexpr Tag kTagOf<Sighting> = Tag::kSighting;
 template <>
 inline constexpr Tag kTagOf<HostReport> = Tag::kHostReport;
+template <>
+inline constexpr Tag kTagOf<AuditDebt> = Tag::kAuditDebt;
 
 // Whether readers that do not know the record's type may leave it out of their state.
 enum class Skippable : bool { kNo = false, kYes = true };

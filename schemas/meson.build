@@ -1,5 +1,6 @@
 # A new schema is one line here (and the two in codec.h and codec.cc that its comment names).
 schema_names = [
+  'audit_debt',
   'document',
   'envelope',
   'fleet',

@@ -21,6 +21,7 @@ inline constexpr engine::StreamId kEnrollmentsStream{7};
 inline constexpr engine::StreamId kDevicesStream{8};
 inline constexpr engine::StreamId kSightingsStream{9};
 inline constexpr engine::StreamId kReportsStream{10};
+inline constexpr engine::StreamId kAuditDebtsStream{11};
 
 // Every stream, ascending by number.
 inline engine::Catalogue Streams() {
@@ -61,6 +62,10 @@ inline engine::Catalogue Streams() {
        .keyed = true,
        .retention = std::chrono::hours(1)},
       {.id = kReportsStream, .name = "reports", .keyed = true, .retention = std::chrono::hours(1)},
+      {.id = kAuditDebtsStream,
+       .name = "audit-debts",
+       .keyed = true,
+       .retention = std::chrono::hours(24) * 30},
   };
 }
 

@@ -12,6 +12,8 @@
 #include "engine/base/status_message.h"
 #include "engine/history.h"
 #include "engine/stream_name.h"
+#include "projections/audit.h"
+#include "projections/audit_debts.h"
 #include "projections/resources/image.h"
 #include "schemas/streams.h"
 
@@ -26,7 +28,8 @@ constexpr engine::Duration kPruneTimeout = std::chrono::seconds(5);
 constexpr engine::Duration kKeyTimeout = std::chrono::seconds(30);
 
 engine::CoalescerOptions Flights(const StoreOptions& options, engine::Proof& proof) {
-  return {options.flight_timeout, options.max_queue, options.loop, &proof};
+  return {options.flight_timeout, options.max_queue, options.loop, &proof,
+          schemas::kKillSwitchStream};
 }
 
 engine::HeartbeatOptions Named(engine::HeartbeatOptions options) {
@@ -149,7 +152,9 @@ Store::Store(engine::Engine& engine, std::unique_ptr<engine::Follower> main,
                  {.max_queue = options.max_queue,
                   .limits = {},
                   .audit_stream = schemas::kAuditStream,
-                  .proof = &proof_}),
+                  .proof = &proof_,
+                  .debts = &projections::StoredAuditDebts(),
+                  .check_audit_tail = projections::CheckAuditTail}),
       heartbeat_(engine.presence(), proof_, {&main_.follower(), &audit_.follower()},
                  Named(options.heartbeat)),
       background_("background", options.look_interval, [this] { LookAtStore(); }),

@@ -35,7 +35,12 @@ std::string_view Sentence(const absl::Status& why, std::optional<Outcome> outcom
   }
 }
 
-ProblemCode CodeOf(const absl::Status& why) {
+ProblemCode CodeOf(const Request& request, const absl::Status& why) {
+  // On resource routes a damaged history is 503, whichever stream it is in.
+  if (engine::ReasonOf(why) == engine::Reason::kAuditUnavailable &&
+      !(AnswersProblems(request) && absl::IsDataLoss(why))) {
+    return ProblemCode::kInternal;
+  }
   // Known to be the store's trouble, and not ours, whatever its code says to the engine.
   if (engine::ReasonOf(why) != engine::Reason::kNone) {
     return ProblemCode::kUnavailable;
@@ -60,7 +65,8 @@ ProblemCode CodeOf(const absl::Status& why) {
 Response StoreFailure(const Request& request, const absl::Status& why,
                       std::optional<Outcome> outcome) {
   const std::string_view sentence = Sentence(why, outcome);
-  const ProblemCode code = outcome == Outcome::kUnknown ? ProblemCode::kUnavailable : CodeOf(why);
+  const ProblemCode code =
+      outcome == Outcome::kUnknown ? ProblemCode::kUnavailable : CodeOf(request, why);
   const int status = ProblemStatus(code);
   engine::Log(status == 500 ? engine::Severity::kError : engine::Severity::kWarning,
               "store failed a request",

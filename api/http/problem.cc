@@ -55,6 +55,9 @@ const CodeRow& Row(ProblemCode code) {
 }
 
 std::string_view OutcomeName(Outcome outcome) {
+  if (outcome == Outcome::kDone) {
+    return "done";
+  }
   return outcome == Outcome::kNone ? "none" : "unknown";
 }
 

@@ -56,6 +56,7 @@ int ProblemStatus(ProblemCode code);
 enum class Outcome {
   kNone,     // Nothing happened: retry freely.
   kUnknown,  // It may have been done: look before retrying, or retry with the same key.
+  kDone,     // It was done, but its audit entry is still owed.
 };
 
 struct FieldError {

@@ -27,6 +27,7 @@ constexpr Entry kEntries[] = {
      "the store's history has changed, and the server is replaying it"},
     {Reason::kLimitReached, "limit-reached",
      "the store takes no writes: it has run out of transaction ids or reached another limit"},
+    {Reason::kAuditUnavailable, "audit-unavailable", "audit log unavailable; action not recorded"},
 };
 
 }  // namespace

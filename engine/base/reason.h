@@ -22,6 +22,7 @@ enum class Reason {
   kNotSynchronous,
   kRebuilding,    // The history is another one than before and is being read again.
   kLimitReached,  // The database has no transaction ids left, or reached another internal limit.
+  kAuditUnavailable,  // The audit log takes no entries, but the other streams work.
 };
 
 // `status` with the reason on it. REQUIRES: it is not ok.

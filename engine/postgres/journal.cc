@@ -29,7 +29,11 @@ absl::StatusOr<News> Judged(absl::StatusOr<News> news, Lives& lives, Connection&
 
 absl::StatusOr<News> NoNews(const Cursors& after, const Result& result) {
   ASSIGN_OR_RETURN(Origin origin, OriginOf(result, kServerStart));
-  return News{.after = after, .rows = {}, .complete = true, .origin = std::move(origin)};
+  return News{.after = after,
+              .rows = {},
+              .complete = true,
+              .origin = std::move(origin),
+              .clock = result.Time(0, kAnyNewsClock)};
 }
 
 Params AllNewsParams(const Cursors& after) {

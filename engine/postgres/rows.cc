@@ -182,6 +182,7 @@ absl::StatusOr<News> NewsOf(const Cursors& after, const Result& result) {
   }
   News news = std::move(page).Finish();
   news.origin = std::move(origin);
+  news.clock = result.Time(0, kNewsClock);
   return news;
 }
 

@@ -73,8 +73,11 @@ constexpr std::string_view kLockedSql =
 // does not fit its share of bytes, so that the reader knows that it was cut. A stream that was
 // compacted past the position gives one row without a position instead: the floor is judged by the
 // snapshot that reads the rows.
+//
+// The clock must be read before the snapshot is taken. statement_timestamp() is not: the protocol's
+// Execute message sets it again, after Bind has taken the snapshot.
 constexpr std::string_view kNewsSql =
-    "select o.*, n.* from"
+    "select o.*, n.*, pg_catalog.transaction_timestamp() from"
     " (select pg_catalog.pg_postmaster_start_time(),"
     "  pg_catalog.to_regclass('@JOURNAL@')::pg_catalog.oid,"
     "  pg_catalog.pg_is_in_recovery()) o"
@@ -102,7 +105,7 @@ constexpr std::string_view kAnyNewsSql =
     " pg_catalog.to_regclass('@JOURNAL@')::pg_catalog.oid, pg_catalog.pg_is_in_recovery(),"
     " exists(select from unnest($1::int4[], $2::int8[]) c(stream_id, position),"
     "  lateral (select from @JOURNAL@ j where j.stream_id = c.stream_id"
-    "   and j.position > c.position limit 1) n)";
+    "   and j.position > c.position limit 1) n), pg_catalog.transaction_timestamp()";
 
 constexpr std::string_view kTailsSql =
     "select s.stream_id, s.floor, s.floor_digest, s.floor_rows, s.floor_sum, t.position, t.tx, "

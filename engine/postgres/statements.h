@@ -34,6 +34,9 @@ enum NewsColumn {
 
 // Of `any_news`, behind who answers.
 inline constexpr int kAnyNews = kInRecovery + 1;
+// The last column of both holds News::clock.
+inline constexpr int kNewsClock = kNewsColumns;
+inline constexpr int kAnyNewsClock = kAnyNews + 1;
 
 // Of `lock_floor`.
 enum FloorColumn { kFloor, kFloorDigest, kFloorRows, kFloorSum, kFloorEnd };

@@ -1,5 +1,6 @@
 #include "engine/postgres/transaction.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -197,11 +198,45 @@ CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
       outcome.why = absl::DeadlineExceededError("the deadline passed before the commit");
     }
     RollBack();
+    if (!absl::IsDeadlineExceeded(outcome.why) && !absl::IsAborted(outcome.why) &&
+        RefusesOnlyTheAudit()) {
+      outcome.why = WithReason(Reason::kAuditUnavailable, outcome.why);
+    }
   } else if (notifier_ != nullptr && !GUARD("postgres.notify", rows_.empty())) {
     notifier_->Request();  // An unknown outcome may be a commit too.
   }
   open_ = false;
   return outcome;
+}
+
+// An error does not say which row a trigger or constraint refused. So the rows are inserted again,
+// those of the chained stream last, in a transaction that is rolled back.
+bool PostgresTransaction::RefusesOnlyTheAudit() {
+  const auto audit = std::ranges::find(catalogue_, true, &StreamSpec::chained);
+  if (audit == catalogue_.end() || lease_->broken() ||
+      std::ranges::count(rows_, audit->id, &Record::stream) == 0) {
+    return false;
+  }
+  bool only_audit = false;
+  if (TakeLock().ok() && Ask({}, nullptr).ok()) {
+    std::vector<Record> entries;
+    std::vector<Record> others;
+    for (Record& row : rows_) {
+      // Other writers may have taken the positions meanwhile.
+      StreamTail& tail = *std::ranges::find(ends_.tails, row.stream, &StreamTail::stream);
+      row.position = tail.position = Next(tail.position);
+      (row.stream == audit->id ? entries : others).push_back(std::move(row));
+    }
+    const Statement immediate{"", "set constraints all immediate"};
+    const RunOutcome outcome = lease_->Run({{immediate, {}},
+                                            {statements_.insert, InsertParams(others, {})},
+                                            {statements_.insert, InsertParams(entries, {})}},
+                                           deadline_);
+    only_audit =
+        outcome.failed_cleanly && GUARD("postgres.only-audit", outcome.results.size() == 2);
+  }
+  RollBack();
+  return only_audit;
 }
 
 CommitOutcome PostgresTransaction::Judge(const RunOutcome& outcome) {

@@ -51,6 +51,7 @@ class PostgresTransaction final : public Transaction {
   // The deadline on the server's clock; never later, however long an answer took.
   std::optional<Timestamp> OnServer(Deadline deadline) const;
   void RollBack();
+  bool RefusesOnlyTheAudit();
 
   const Catalogue& catalogue_;
   const Statements& statements_;
