@@ -6,6 +6,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/http/request.h"
+
 namespace api {
 namespace {
 
@@ -75,6 +77,35 @@ Flag::Setter DurationIn(engine::Duration& out, const char* min, const char* max)
       return absl::InvalidArgumentError(absl::StrFormat("must be %s to %s", min, max));
     }
     out = *duration;
+    return absl::OkStatus();
+  };
+}
+
+std::optional<bool> ParseBool(std::string_view text) {
+  const auto is_one_of = [text](std::initializer_list<std::string_view> words) {
+    return std::ranges::any_of(
+        words, [text](std::string_view word) { return EqualsIgnoreCase(text, word); });
+  };
+  if (is_one_of({"true", "yes", "on", "t", "y", "1"})) {
+    return true;
+  }
+  if (is_one_of({"false", "no", "off", "f", "n", "0"})) {
+    return false;
+  }
+  return std::nullopt;
+}
+
+Flag::Setter SwitchTo(bool& out) {
+  return [&out](const std::string& text) {
+    const std::optional<bool> parsed = ParseBool(text);
+    out = parsed.value_or(out);
+    return parsed ? absl::OkStatus() : absl::InvalidArgumentError("must be true or false");
+  };
+}
+
+Flag::Setter TextTo(std::string& out) {
+  return [&out](const std::string& text) {
+    out = text;
     return absl::OkStatus();
   };
 }

@@ -65,4 +65,9 @@ Flag::Setter IntegerIn(Integer& out, std::int64_t min, std::int64_t max) {
 Flag::Setter DurationIn(engine::Duration& out, const char* min = "1ns",
                         const char* max = "2500000h");
 
+// Accepts true, yes, on, t, y, 1 and their opposites, in any case. Empty for anything else.
+std::optional<bool> ParseBool(std::string_view text);
+Flag::Setter SwitchTo(bool& out);
+Flag::Setter TextTo(std::string& out);
+
 }  // namespace api

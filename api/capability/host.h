@@ -11,7 +11,9 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
+#include <typeindex>
 #include <vector>
 
 #include "api/capability/flag.h"
@@ -33,13 +35,22 @@ struct Host {
   std::vector<std::function<void(Samples&)>> metrics = {};
   // The server destroys these last to first: after requests have ended, and before the store.
   std::vector<std::shared_ptr<void>> parts = {};
+  std::map<std::type_index, void*> parts_by_type = {};
 
   // Makes a part, such as a Ticker, that lives until the server stops.
   template <class Part, class... Args>
   Part& Keep(Args&&... args) {
     const auto part = std::make_shared<Part>(std::forward<Args>(args)...);
     parts.push_back(part);
+    parts_by_type[typeid(Part)] = part.get();
     return *part;
+  }
+
+  // Returns the part of that type which an earlier capability keeps, or null.
+  template <class Part>
+  Part* Find() const {
+    const auto found = parts_by_type.find(typeid(Part));
+    return found == parts_by_type.end() ? nullptr : static_cast<Part*>(found->second);
   }
 };
 

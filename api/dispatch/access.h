@@ -1,4 +1,4 @@
-// Access: what a route demands of its caller. Admission::Judge has the rule for each.
+// Access: what a route demands of its caller. Admission::Judge or a Gate has the rule for each.
 
 #pragma once
 
@@ -8,7 +8,8 @@ enum class Access {
   kPublic = 1,  // No credential. Zero is not a value, so that `{}` opens nothing.
   kResources,   // A caller of the resource API: a token and a tenant, where they are configured.
 
-  // Halo issues none of these credentials yet, so their routes refuse every caller.
+  // Credentials of machines. A route refuses every caller unless a Gate claims its class.
+  kEnrollment,
   kGateway,
   kFleetOrDevice,
   kDevice,
@@ -23,5 +24,9 @@ enum class Access {
   kAudit,
   kAdmin,
 };
+
+inline bool IsForPeople(Access access) {
+  return access >= Access::kSession && access <= Access::kAdmin;
+}
 
 }  // namespace api

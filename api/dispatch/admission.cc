@@ -81,6 +81,21 @@ std::optional<std::string> Admission::OperatorOf(const Request& request) const {
   return tokens_.NameOf(request);
 }
 
+Gate* Admission::GateFor(Access access, const Request& request) const {
+  const auto gate =
+      std::ranges::find_if(gates_, [&](const Gate* each) { return each->Claims(access, request); });
+  return gate == gates_.end() ? nullptr : *gate;
+}
+
+std::string Admission::AddressOf(const Request& request) const {
+  return authenticator_.options().trusted_proxies.ClientOf(request);
+}
+
+bool Admission::StillAdmits(const Call& call, const ProvenView& view) const {
+  return call.gate != nullptr ? call.gate->StillAdmits(call, view)
+                              : !call.caller.is_admin || OperatorOf(*call.request).has_value();
+}
+
 Admission::Verdict Admission::JudgeOperator(const Request& request) const {
   const std::optional<std::string> name = OperatorOf(request);
   if (!GUARD("admin.required", name.has_value())) {
@@ -95,6 +110,7 @@ Admission::Verdict Admission::JudgeOperator(const Request& request) const {
   }
   Caller caller;
   caller.actor = name.value_or("");
+  caller.roles = {"admin"};
   caller.is_admin = true;
   return caller;
 }
@@ -139,14 +155,14 @@ Admission::Verdict Admission::Judge(Access access, const Request& request,
   Verdict verdict = Caller();
   if (access == Access::kResources) {
     verdict = JudgeResources(request, may_need_keys);
-  } else if (access >= Access::kSession && access <= Access::kAdmin) {
+  } else if (IsForPeople(access)) {
     verdict = JudgeOperator(request);
   } else if (!GUARD("access.closed", access == Access::kPublic)) {
     verdict = RefuseCredentials(request, ProblemCode::kUnauthenticated,
                                 "this route needs a credential that the server does not issue");
   }
   if (auto* caller = std::get_if<Caller>(&verdict)) {
-    caller->address = authenticator_.options().trusted_proxies.ClientOf(request);
+    caller->address = AddressOf(request);
   }
   return verdict;
 }

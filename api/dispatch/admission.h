@@ -8,9 +8,11 @@
 
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "api/dispatch/access.h"
 #include "api/dispatch/caller.h"
+#include "api/dispatch/gate.h"
 #include "api/http/request.h"
 #include "api/http/response.h"
 #include "api/identity/authenticator.h"
@@ -28,6 +30,14 @@ class Admission {
   // Replaces the operators' tokens for all later requests.
   void SetTokens(AdminTokens tokens);
 
+  // Call it before the first request. `gate` must outlive every request.
+  void AddGate(Gate& gate) { gates_.push_back(&gate); }
+  // Returns the gate that judges the request in the place of Judge, or null.
+  Gate* GateFor(Access access, const Request& request) const;
+  std::string AddressOf(const Request& request) const;
+  // Whether the credential of a long response, such as a stream of events, still holds.
+  bool StillAdmits(const Call& call, const ProvenView& view) const;
+
   // The caller, the refusal, or the keys without which it cannot be said. `may_need_keys`: false
   // once they have been asked for.
   using Verdict = std::variant<Caller, Response, NeedsKeys>;
@@ -43,6 +53,7 @@ class Admission {
   mutable engine::Mutex mutex_;
   AdminTokens tokens_ ABSL_GUARDED_BY(mutex_);
   const Authenticator& authenticator_;
+  std::vector<Gate*> gates_;
 };
 
 inline bool IsMutation(const Request& request) {

@@ -2,18 +2,24 @@
 
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <absl/status/statusor.h>
 
+#include "api/dispatch/access.h"
 #include "api/http/request.h"
+#include "api/policy/source.h"
 #include "engine/base/deadline.h"
 #include "projections/resources/tenant_scope.h"
 
 namespace api {
+
+class Gate;
 
 // Who acts when nobody is known.
 inline constexpr std::string_view kSystemActor = "system@hyperfleet.local";
@@ -31,12 +37,27 @@ struct Caller {
   engine::Deadline until = engine::Deadline::Infinite();
   // The client's IP address, as the audit records it (TrustedProxies::ClientOf).
   std::string address = {};
+
+  // A person has these.
+  std::vector<std::string> groups = {};
+  std::vector<std::string> roles = {};
+  std::vector<Access> permissions = {};
+  // The id of the device that calls, if one does.
+  std::string device = {};
+
+  bool May(Access access) const {
+    return is_admin || std::ranges::find(permissions, access) != permissions.end();
+  }
 };
 
 // A request and who sent it.
 struct Call {
   RequestPtr request;
   Caller caller;
+  // The policy as it was when the request arrived.
+  policy::Current policy = {};
+  // The gate that admitted the call; null if Admission::Judge did.
+  Gate* gate = nullptr;
 };
 
 // The bearer tokens of operators. Immutable, so thread-safe; never blocks.

@@ -47,6 +47,19 @@ engine::Cursors FollowedOf(const engine::Cursors& streams, const engine::View& v
   return followed;
 }
 
+// A handler that throws gets its own request a 500; the others of the catch-up go on.
+void Contain(const Request& request, const auto& step) {
+  try {
+    step();
+  } catch (const std::exception& error) {
+    engine::Log(engine::Severity::kError, "handler threw",
+                {{"route", request.route()},
+                 {"request_id", request.id()},
+                 {"trace_id", TraceIdOf(request)},
+                 {"what", error.what()}});
+  }
+}
+
 bool TakesAsOf(const Read& read) {
   return read.lanes == Read::Lanes::kMain && !read.is_stream;
 }
@@ -59,6 +72,9 @@ struct Dispatcher::Job {
   Call call;
   Responder responder;
   bool has_fetched_keys = false;
+  bool has_waited_for_policy = false;
+  // The proven view on which a gate confirmed the caller. A read needs no second catch-up.
+  engine::ViewPtr confirmed = {};
 
   // ParseRead sets these from the request.
   Lane* lane = nullptr;
@@ -140,6 +156,17 @@ void Dispatcher::Add(std::vector<Route> routes) {
 void Dispatcher::Run(const JobPtr& job) {
   const Route& route = *job->route;
   const Request& request = job->request();
+  job->call.gate = admission_.GateFor(route.access, request);
+  if (policy_ != nullptr && (route.access != Access::kResources || job->call.gate != nullptr)) {
+    if (!std::exchange(job->has_waited_for_policy, true) &&
+        policy_->AfterReload([this, job] { post_([this, job] { Run(job); }); })) {
+      return;
+    }
+    job->call.policy = policy_->Get();
+  }
+  if (job->call.gate != nullptr) {
+    return PassGate(job);
+  }
   Admission::Verdict verdict = admission_.Judge(route.access, request, !job->has_fetched_keys);
   if (auto* refusal = std::get_if<Response>(&verdict)) {
     return job->Refuse(std::move(*refusal));
@@ -152,7 +179,50 @@ void Dispatcher::Run(const JobPtr& job) {
     return;
   }
   job->call.caller = std::get<Caller>(std::move(verdict));
+  Start(job);
+}
 
+void Dispatcher::PassGate(const JobPtr& job) {
+  job->call.caller.address = admission_.AddressOf(job->request());
+  Gate::Verdict verdict = job->call.gate->Admit(job->route->access, job->call);
+  if (auto* denial = std::get_if<Denial>(&verdict)) {
+    return Deny(job, std::move(*denial));
+  }
+  if (std::get<Gate::Passed>(verdict) == Gate::Passed::kYes) {
+    return Start(job);
+  }
+  if (GUARD("gate.proven", false)) {
+    return Confirm(job, store_.main().Last());
+  }
+  store_.main().coalescer().JoinProven(std::bind_front(&Dispatcher::Confirm, this, job));
+}
+
+void Dispatcher::Confirm(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view) {
+  if (!view.ok()) {
+    unproven_.fetch_add(1, std::memory_order_relaxed);
+    return job->Refuse(job->call.gate->WithoutStore());
+  }
+  job->confirmed = *view;
+  Contain(job->request(), [&] {
+    auto denial = job->call.gate->Confirm(job->route->access, job->call, ProvenView(*view));
+    denial ? Deny(job, *std::move(denial)) : Start(job);
+  });
+}
+
+void Dispatcher::Deny(const JobPtr& job, Denial denial) {
+  // The time in the queue counts, so denials cannot pile up behind a store that hangs.
+  const auto record = [job, denial, deadline = engine::Deadline::After(std::chrono::seconds(1))] {
+    denial.record(deadline);
+    job->Refuse(denial.response);
+  };
+  if (!denial.record || !workers_.Run(record)) {
+    job->Refuse(std::move(denial.response));
+  }
+}
+
+void Dispatcher::Start(const JobPtr& job) {
+  const Route& route = *job->route;
+  const Request& request = job->request();
   if (const auto* immediate = std::get_if<Immediate>(&route.action)) {
     return job->responder.Answer(immediate->show(job->call));
   }
@@ -176,7 +246,11 @@ void Dispatcher::Submit(const JobPtr& job) {
     return job->Refuse(RefuseRequest(job->request(), ProblemCode::kValidation,
                                      engine::MessageOf(key.status()), "Idempotency-Key", "format"));
   }
-  Prepared prepared = std::get<Mutate>(job->route->action).prepare(job->call);
+  const auto& mutate = std::get<Mutate>(job->route->action);
+  if (!GUARD("idempotency.secret", !mutate.answers_secret)) {
+    key->reset();
+  }
+  Prepared prepared = mutate.prepare(job->call);
   if (auto* refusal = std::get_if<Response>(&prepared)) {
     return job->Refuse(std::move(*refusal));
   }
@@ -186,6 +260,10 @@ void Dispatcher::Submit(const JobPtr& job) {
 }
 
 void Dispatcher::Park(const JobPtr& job) {
+  if (job->confirmed != nullptr && job->lane == &store_.main()) {
+    job->has_asked_store = true;
+    return OnCaughtUp(job, std::exchange(job->confirmed, nullptr));
+  }
   // A cached read that comes here a second time has found the view behind its cursor.
   job->has_asked_store = !job->wants_cached || job->view != nullptr;
   if (!job->has_asked_store) {
@@ -211,16 +289,7 @@ void Dispatcher::OnCaughtUp(const JobPtr& job, const absl::StatusOr<engine::View
     job->stale_for = std::chrono::duration_cast<std::chrono::seconds>(job->lane->coalescer().Age());
   }
   job->view = view.ok() ? *view : job->lane->Last();
-  // A handler that throws gets its own request a 500; the others of the catch-up go on.
-  try {
-    job->at_least ? CheckCursor(job) : Answer(job);
-  } catch (const std::exception& error) {
-    engine::Log(engine::Severity::kError, "handler threw",
-                {{"route", job->route->pattern},
-                 {"request_id", job->request().id()},
-                 {"trace_id", TraceIdOf(job->request())},
-                 {"what", error.what()}});
-  }
+  Contain(job->request(), [&] { job->at_least ? CheckCursor(job) : Answer(job); });
 }
 
 void Dispatcher::Answer(const JobPtr& job) {

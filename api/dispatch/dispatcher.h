@@ -31,6 +31,8 @@ class Dispatcher {
         post_(std::move(post)) {}
 
   void Add(std::vector<Route> routes);
+  // `source` must outlive every request.
+  void SetPolicy(policy::Source* source) { policy_ = source; }
 
   // Reads that were refused because their catch-up was not proven.
   std::uint64_t unproven() const { return unproven_.load(std::memory_order_relaxed); }
@@ -41,12 +43,18 @@ class Dispatcher {
   struct Job;
   using JobPtr = std::shared_ptr<Job>;
 
-  // The usual path: Run, Submit for a mutation; Run, Park, OnCaughtUp, Answer for a read.
+  // The usual path: Run and Start; then Submit for a mutation, or Park, OnCaughtUp, Answer.
   void Run(const JobPtr& job);
+  void Start(const JobPtr& job);
   void Submit(const JobPtr& job);
   void Park(const JobPtr& job);
   void OnCaughtUp(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view);
   void Answer(const JobPtr& job);
+
+  // A request that a gate claims takes these steps between Run and Start.
+  void PassGate(const JobPtr& job);
+  void Confirm(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view);
+  void Deny(const JobPtr& job, Denial denial);
 
   // `X-Halo-At-Least`, `as_of`, and steps that block.
   void CheckCursor(const JobPtr& job);
@@ -60,6 +68,7 @@ class Dispatcher {
   Workers& workers_;
   const Admission& admission_;
   const Post post_;
+  policy::Source* policy_ = nullptr;
   std::atomic<std::uint64_t> stale_{0};
   std::atomic<std::uint64_t> unproven_{0};
 };

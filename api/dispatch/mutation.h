@@ -29,6 +29,9 @@ struct Decision {
 
   // Runs after the commit, for logs and metrics. The mutation and its call still exist then.
   std::function<void(engine::Tx)> committed = {};
+
+  // A kill or a revocation commits even if the audit is unhealthy; its entry follows later.
+  bool outlives_audit = false;
 };
 
 // Runs on the committer's thread under the journal's lock, and again if its batch is retried. It

@@ -50,6 +50,8 @@ struct ProvenRead {
 // A change. `prepare` checks everything that needs no state, on a worker if the body is large.
 struct Mutate {
   std::function<Prepared(const Call&)> prepare;
+  // The response has a secret, so it is never stored and `Idempotency-Key` is ignored.
+  bool answers_secret = false;
 };
 
 // An answer that needs no store. Query parameters are not checked.
@@ -75,5 +77,17 @@ struct Route {
   Action action;
   KnownParameters parameters;
 };
+
+inline Response PolicyNotLoaded() {
+  return ControlError(503, "policy not loaded");
+}
+
+inline Response StateUnavailable() {
+  return ControlError(503, "state store unavailable").With("Retry-After", "1");
+}
+
+inline Response NoContent() {
+  return {.status = 204, .content_type = "", .headers = {}, .body = ""};
+}
 
 }  // namespace api

@@ -21,38 +21,12 @@ absl::Status ReadWith(const Settings& settings, std::string_view name, const Fla
   return absl::IsInvalidArgument(status) ? BadValue(*value, engine::MessageOf(status)) : status;
 }
 
-std::optional<bool> ParseBool(std::string_view text) {
-  const auto is_one_of = [text](std::initializer_list<std::string_view> words) {
-    return std::ranges::any_of(
-        words, [text](std::string_view word) { return EqualsIgnoreCase(text, word); });
-  };
-  if (is_one_of({"true", "yes", "on", "t", "y", "1"})) {
-    return true;
-  }
-  if (is_one_of({"false", "no", "off", "f", "n", "0"})) {
-    return false;
-  }
-  return std::nullopt;
-}
-
 absl::Status ReadBool(const Settings& settings, std::string_view name, bool& out) {
-  const auto value = settings.Find(name);
-  if (!value) {
-    return absl::OkStatus();
-  }
-  const std::optional<bool> parsed = ParseBool(value->text);
-  if (!parsed) {
-    return BadValue(*value, "must be true or false");
-  }
-  out = *parsed;
-  return absl::OkStatus();
+  return ReadWith(settings, name, SwitchTo(out));
 }
 
 absl::Status ReadText(const Settings& settings, std::string_view name, std::string& out) {
-  if (const auto value = settings.Find(name)) {
-    out = value->text;
-  }
-  return absl::OkStatus();
+  return ReadWith(settings, name, TextTo(out));
 }
 
 absl::Status ReadChoice(const Settings& settings, std::string_view name,

@@ -17,9 +17,6 @@ namespace api {
 // kInvalidArgument when a flag said it, else kFailedPrecondition.
 absl::Status BadValue(const Settings::Value& value, std::string_view why);
 
-// Accepts true, yes, on, t, y, 1 and their opposites, in any case. Empty for anything else.
-std::optional<bool> ParseBool(std::string_view text);
-
 // Each leaves `out` as it is when nobody set the setting, and fails as BadValue does.
 absl::Status ReadWith(const Settings& settings, std::string_view name, const Flag::Setter& set);
 absl::Status ReadBool(const Settings& settings, std::string_view name, bool& out);

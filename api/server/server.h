@@ -106,6 +106,7 @@ class Server {
 
   // For requests that do not come over a socket.
   const Router& router() const { return router_; }
+  Host& host() { return *host_; }
   Store& store() { return *store_; }
   Readiness& readiness() { return *readiness_; }
 
