@@ -1,6 +1,7 @@
 #include "api/control/capability.h"
 
 #include "api/control/handlers.h"
+#include "api/identity/secrets.h"
 #include "engine/base/text.h"
 #include "engine/expected_head.h"
 #include "schemas/streams.h"
@@ -16,7 +17,16 @@ std::vector<Flag> ControlCapability::Flags() {
                : absl::InvalidArgumentError(
                      "must be the hash of an audit entry, 64 hexadecimal digits");
   };
-  return {{{"expect-head", "", "", "HEX",
+  const auto read_key = [this](const std::string& path) -> absl::Status {
+    ASSIGN_OR_RETURN(const std::string pem, ReadSecretFile(path));
+    ASSIGN_OR_RETURN(const Ed25519Key key, Ed25519Key::FromPrivatePem(pem));
+    kill_key = {key};
+    return absl::OkStatus();
+  };
+  return {{{"killswitch-key-file", "", "halo.killswitch_key_file", "FILE",
+            "the Ed25519 key that signs the kill list (PEM)"},
+           read_key},
+          {{"expect-head", "", "", "HEX",
             "refuse to start unless the audit log has an entry with this hash"},
            set_head}};
 }
@@ -25,6 +35,9 @@ absl::Status ControlCapability::Install(Host& host) const {
   if (!expect_head.empty()) {
     RETURN_IF_ERROR(engine::FindAuditEntry(host.store.journal(), schemas::kAuditStream, expect_head,
                                            engine::Deadline::Infinite()));
+  }
+  if (kill_key) {
+    host.Keep<KillKey>(*kill_key);
   }
   using std::bind_front;
   const auto store = std::ref(host.store);

@@ -5,12 +5,14 @@
 #include <string>
 
 #include "api/capability/host.h"
+#include "api/control/kill_key.h"
 
 namespace api {
 
 struct ControlCapability {
   // The server starts only if the audit has an entry of this hash, in lower case. Empty: any audit.
   std::string expect_head;
+  std::optional<KillKey> kill_key;
 
   std::vector<Flag> Flags();
   absl::Status Install(Host& host) const;

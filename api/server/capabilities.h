@@ -6,17 +6,23 @@
 
 #include "api/control/capability.h"
 #include "api/feed/capability.h"
+#include "api/gateway/capability.h"
 #include "api/maintenance/capability.h"
 #include "api/openapi/capability.h"
+#include "api/policy_routes/capability.h"
+#include "api/portal/capability.h"
+#include "api/releases/capability.h"
 #include "api/resources/capability.h"
 #include "api/server/credentials.h"
 
 namespace api {
 
-// They are installed in this order. Control is first, so that `--expect-head` refuses a store
-// before background work changes it.
-using Capabilities = std::tuple<ControlCapability, CredentialsCapability, ResourcesCapability,
-                                FeedCapability, OpenApiCapability, MaintenanceCapability>;
+// They are installed in this order, and each may use the parts of those before it. Control is
+// early, so that `--expect-head` refuses a store before background work changes it.
+using Capabilities =
+    std::tuple<CredentialsCapability, GatewayCapability, ControlCapability, PolicyCapability,
+               PortalCapability, ReleasesCapability, ResourcesCapability, FeedCapability,
+               OpenApiCapability, MaintenanceCapability>;
 
 void ForEachCapability(Capabilities& capabilities, auto visit) {
   std::apply([&visit](auto&... capability) { (visit(capability), ...); }, capabilities);

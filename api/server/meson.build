@@ -1,12 +1,12 @@
 # The server as a class; main files and tests run it.
+capabilities_dep = [control_dep, feed_dep, openapi_dep, policy_routes_dep, releases_dep,
+                    resource_routes_dep]
 server_lib = static_library('server',
   files('access_log.cc', 'async_log.cc', 'core_metrics.cc', 'credentials.cc', 'metrics.cc',
         'process_metrics.cc', 'request_facts.cc', 'server.cc', 'service_routes.cc',
         'token_file.cc', 'tracing.cc'),
   include_directories: root_inc,
-  dependencies: [pch_dep, control_dep, dispatch_dep, feed_dep, openapi_dep, prometheus_dep,
-                 resource_routes_dep, spdlog_dep, tracing_dep])
+  dependencies: [pch_dep, capabilities_dep, prometheus_dep, spdlog_dep, tracing_dep])
 server_dep = declare_dependency(link_with: server_lib,
   include_directories: root_inc,
-  dependencies: [control_dep, dispatch_dep, feed_dep, openapi_dep, resource_routes_dep,
-                 tracing_dep])
+  dependencies: [capabilities_dep, tracing_dep])

@@ -68,7 +68,8 @@ bool IsBackend(std::string_view room) {
 std::ptrdiff_t LayerInApi(std::string_view path) {
   static constexpr auto kLayers = std::to_array<std::string_view>(
       {"api/http", "api/http_client", "api/tracing", "api/identity", "api/spec_schema",
-       "api/dispatch", "api/capability", "api/resources", "", "api/server", "api/cli", "api/main"});
+       "api/policy", "api/dispatch", "api/capability", "api/resources", "", "api/server", "api/cli",
+       "api/main"});
   const std::string_view folder = path.substr(0, path.find('/', 4));
   if (folder == path) {
     return -1;  // A file at the top of `api` is for everybody.

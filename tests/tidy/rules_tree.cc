@@ -48,8 +48,10 @@ struct Covered {
 // Whether a unit of `folder` uses a header of `other` as a part of its own. The folders behind
 // api/server/server.h are one room: the tests of the routes go through that door.
 bool IsOnePlace(const std::string& folder, const std::string& other) {
-  static const std::set<std::string> kBehindServer = {"api/control", "api/dispatch", "api/feed",
-                                                      "api/resources", "api/server"};
+  static const std::set<std::string> kBehindServer = {
+      "api/control",  "api/dispatch",    "api/feed",   "api/fleet",         "api/gateway",
+      "api/limiter",  "api/maintenance", "api/people", "api/policy_routes", "api/portal",
+      "api/releases", "api/resources",   "api/server"};
   return folder == other || (kBehindServer.contains(folder) && kBehindServer.contains(other));
 }
 

@@ -1,0 +1,13 @@
+// KillKey: the key that signs the kill list. The host has this part only if one is configured.
+
+#pragma once
+
+#include "api/identity/ed25519.h"
+
+namespace api {
+
+struct KillKey {
+  Ed25519Key key;
+};
+
+}  // namespace api
