@@ -77,6 +77,8 @@ subdir('engine/postgres')
 subdir('schemas')
 subdir('projections')
 subdir('api')
+# The linter needs these of a build.
+alias_target('generated-headers', generated_headers)
 subdir('deploy')
 if get_option('tests')
   subdir('tests')

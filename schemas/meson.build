@@ -35,8 +35,7 @@ schemas_lib = static_library('schemas',
 schemas_dep = declare_dependency(link_with: schemas_lib, sources: schema_headers,
   include_directories: root_inc, dependencies: [engine_dep, flatbuffers_dep])
 
-# What the linter needs of a build.
-alias_target('generated-headers', schema_headers, embedded_schemas, embedded_migrations)
+generated_headers = [schema_headers, embedded_schemas, embedded_migrations]
 
 # released/README.md says when.
 run_target('release-schemas',

@@ -2,6 +2,7 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "api/openapi/control_plane.h"
 #include "api/openapi/document.h"
 #include "api/openapi/page.h"
 
@@ -41,6 +42,11 @@ absl::Status OpenApiCapability::Install(Host& host) const {
        Immediate{[json](const Call&) { return json; }}},
       {Method::kGet, kOpenApiPagePath, Access::kPublic,
        Immediate{[page](const Call&) { return page; }}},
+      {Method::kGet, "/api/v1/openapi.json", Access::kPublic,
+       Immediate{[](const Call&) { return JsonResponse(200, ControlPlaneJson()); }}},
+      {Method::kGet, "/api/v1/openapi.yaml", Access::kPublic, Immediate{[](const Call&) {
+         return Response{200, "application/yaml", {}, ControlPlaneYaml()};
+       }}},
   });
   return absl::OkStatus();
 }

@@ -1,0 +1,70 @@
+# The files of this folder are merged into one document.
+openapi: 3.0.3
+info:
+  title: Halo control plane
+  description: Policy, devices, releases, the kill list and the audit.
+  license: {name: Apache-2.0, url: 'https://www.apache.org/licenses/LICENSE-2.0'}
+servers: [{url: /}]
+security: [{operator: []}]
+paths:
+  /api/v1/openapi.json:
+    get:
+      operationId: getOpenApiJson
+      summary: Get this document as JSON
+      security: []
+      responses:
+        '200':
+          description: The document.
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/openapi.yaml:
+    get:
+      operationId: getOpenApiYaml
+      summary: Get this document as YAML
+      security: []
+      responses:
+        '200':
+          description: The document.
+          content: {application/yaml: {schema: {type: object}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/gateway/budget/check:
+    post:
+      operationId: budgetCheck
+      summary: Answer 501, because this version keeps no budgets
+      security: [{gateway: []}]
+      responses:
+        '401': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        '501': {$ref: '#/components/responses/Error'}
+  /api/v1/gateway/budget/usage:
+    post:
+      operationId: budgetUsage
+      summary: Answer 501, because this version keeps no budgets
+      security: [{gateway: []}]
+      responses:
+        '401': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        '501': {$ref: '#/components/responses/Error'}
+components:
+  securitySchemes:
+    operator: {type: http, scheme: bearer, description: A token of --admin-token-file.}
+    device: {type: http, scheme: bearer, description: The token that enrollment gave a device.}
+    fleet: {type: http, scheme: bearer, description: The token of --fleet-token-file.}
+    gateway: {type: http, scheme: bearer, description: The token of --gateway-token-file.}
+  responses:
+    Error:
+      description: The request was refused or failed.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [error]
+            properties:
+              error: {type: string}
+              outcome:
+                description: Whether a change that failed was made.
+                type: string
+                enum: [none, unknown, done]
+  schemas:
+    Texts: {type: array, items: {type: string}}
+    Time: {type: string, format: date-time}
