@@ -2,6 +2,9 @@
 
 #pragma once
 
+#include <string>
+#include <vector>
+
 #include "engine/base/json/access.h"
 #include "engine/base/json/canonical.h"
 #include "engine/base/json/parser.h"
@@ -24,5 +27,9 @@ using engine::ParseJson;
 using engine::Present;
 using engine::TextIn;
 using engine::ViewOf;
+
+inline JsonArray JsonTexts(const std::vector<std::string>& texts) {
+  return JsonArray(texts.begin(), texts.end());
+}
 
 }  // namespace api

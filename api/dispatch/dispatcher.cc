@@ -92,6 +92,13 @@ struct Dispatcher::Job {
   const Read* read() const { return std::get_if<Read>(&route->action); }
   void Refuse(Response response) { responder.Answer(std::move(response)); }
 
+  void JoinProven(Store& store, engine::Coalescer::Reader reader) const {
+    const auto* proven = std::get_if<ProvenRead>(&route->action);
+    engine::Coalescer& coalescer = store.main().coalescer();
+    proven != nullptr && proven->is_stamped ? coalescer.JoinStamped(std::move(reader))
+                                            : coalescer.JoinProven(std::move(reader));
+  }
+
   // Fills in what a read asks for, or returns the refusal.
   std::optional<Response> ParseRead(Store& store) {
     lane =
@@ -194,7 +201,7 @@ void Dispatcher::PassGate(const JobPtr& job) {
   if (GUARD("gate.proven", false)) {
     return Confirm(job, store_.main().Last());
   }
-  store_.main().coalescer().JoinProven(std::bind_front(&Dispatcher::Confirm, this, job));
+  job->JoinProven(store_, std::bind_front(&Dispatcher::Confirm, this, job));
 }
 
 void Dispatcher::Confirm(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view) {
@@ -272,7 +279,7 @@ void Dispatcher::Park(const JobPtr& job) {
   auto resume = std::bind_front(&Dispatcher::OnCaughtUp, this, job);
   engine::Coalescer& coalescer = job->lane->coalescer();
   return job->read() != nullptr ? coalescer.Join(std::move(resume))
-                                : coalescer.JoinProven(std::move(resume));
+                                : job->JoinProven(store_, std::move(resume));
 }
 
 void Dispatcher::OnCaughtUp(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view) {
@@ -283,7 +290,10 @@ void Dispatcher::OnCaughtUp(const JobPtr& job, const absl::StatusOr<engine::View
                             engine::ReasonOf(view.status()) == engine::Reason::kNone;
     if (is_proven || overloaded || job->route->access == Access::kResources) {
       unproven_.fetch_add(is_proven ? 1 : 0, std::memory_order_relaxed);
-      return job->Refuse(StoreFailure(job->request(), view.status()));
+      const auto* proven = std::get_if<ProvenRead>(&job->route->action);
+      return job->Refuse(is_proven && proven->without_store
+                             ? proven->without_store()
+                             : StoreFailure(job->request(), view.status()));
     }
     stale_.fetch_add(1, std::memory_order_relaxed);
     job->stale_for = std::chrono::duration_cast<std::chrono::seconds>(job->lane->coalescer().Age());
@@ -372,14 +382,15 @@ void Dispatcher::ReadAsOf(const JobPtr& job) {
   Answer(job);
 }
 
-// Plain reads can be long, so they have other workers than mutations and proven reads.
+// Reads can be long, so they have other workers than mutations and checks of proven cursors.
 void Dispatcher::OnWorker(const JobPtr& job, void (Dispatcher::*step)(const JobPtr&)) {
   const auto task = [this, job, step] {
     if (!job->responder.Gone()) {
       (this->*step)(job);
     }
   };
-  if (!workers_.Run(task, job->read() != nullptr ? Work::kLong : Work::kShort)) {
+  const bool is_long = job->read() != nullptr || step == &Dispatcher::Respond;
+  if (!workers_.Run(task, is_long ? Work::kLong : Work::kShort)) {
     job->Refuse(
         StoreFailure(job->request(), absl::ResourceExhaustedError("the workers' queue is full"),
                      IsMutation(job->request()) ? std::optional(Outcome::kNone) : std::nullopt));

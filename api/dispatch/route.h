@@ -44,7 +44,11 @@ struct Read {
 
 // A read that clients act on. Its catch-up must be proven (engine/proof.h); otherwise it gets 503.
 struct ProvenRead {
-  std::function<Response(const Call&, const ProvenView&)> show;
+  std::function<ReadAnswer(const Call&, const ProvenView&)> show;
+  // The view has a stamp for the kill list (Coalescer::JoinStamped).
+  bool is_stamped = false;
+  // If set, this answers in the place of the 503.
+  std::function<Response()> without_store = {};
 };
 
 // A change. `prepare` checks everything that needs no state, on a worker if the body is large.
