@@ -70,6 +70,19 @@ HeaderList HeadersOf(const TransferRequest& request) {
   return {list, curl_slist_free_all};
 }
 
+std::string ChallengeOf(CURL* curl) {
+  constexpr std::size_t kMaxChallenges = 16;
+  std::string joined;
+  for (std::size_t i = 0; i < kMaxChallenges; ++i) {
+    curl_header* header = nullptr;
+    if (curl_easy_header(curl, "WWW-Authenticate", i, CURLH_HEADER, -1, &header) != CURLHE_OK) {
+      break;
+    }
+    joined.append(i == 0 ? "" : ", ").append(header->value);
+  }
+  return joined;
+}
+
 TransferAnswer AnswerOf(CURL* curl, std::string body) {
   long status = 0;
   curl_off_t wait = 0;
@@ -80,7 +93,7 @@ TransferAnswer AnswerOf(CURL* curl, std::string body) {
   constexpr curl_off_t kMaxWaitSeconds = 1'000'000'000;  // More would overflow a Duration.
   return {static_cast<int>(status), std::move(body),
           std::chrono::seconds(std::clamp<curl_off_t>(wait, 0, kMaxWaitSeconds)),
-          location == nullptr ? "" : location};
+          location == nullptr ? "" : location, ChallengeOf(curl)};
 }
 
 }  // namespace

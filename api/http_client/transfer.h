@@ -45,6 +45,8 @@ struct TransferAnswer {
   engine::Duration wait = {};
   // The absolute URL that a redirect points to; empty for other answers.
   std::string location = {};
+  // The `WWW-Authenticate` headers, joined with commas.
+  std::string challenge = {};
 };
 
 // The server that Transfer would contact for a URL.
