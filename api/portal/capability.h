@@ -3,10 +3,15 @@
 #pragma once
 
 #include "api/capability/host.h"
+#include "api/portal/portal.h"
 
 namespace api {
 
+// It always keeps a Portal in the host, which is empty without `--portal-config`.
 struct PortalCapability {
+  Portal portal;
+
+  std::vector<Flag> Flags();
   absl::Status Install(Host& host) const;
 };
 

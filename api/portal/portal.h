@@ -1,0 +1,42 @@
+// Portal: the settings of `--portal-config` (docs/portal.md).
+
+#pragma once
+
+#include <map>
+#include <string>
+
+#include <absl/status/statusor.h>
+
+namespace api {
+
+// A setting that was not given is empty. The server never changes a Portal after its start, so any
+// thread may read it.
+struct Portal {
+  std::string base_url;  // It has no trailing slash.
+  std::string support_url;
+
+  std::string registry;  // `HOST[:PORT]/REPOSITORY`
+  bool registry_plain_http = false;
+  std::string release_key_pem;  // The Ed25519 public key in `pubKeyFile`.
+
+  std::string halod_url;                            // A template with {os} and {arch}.
+  std::map<std::string, std::string> halod_sha256;  // Lower-case hex by `<os>-<arch>`.
+  std::string devcontainer_feature;
+  std::string devcontainer_image;
+  std::string codespaces_url;  // A template with {ring} and {user}.
+  std::string coder_url;       // A template with {ring} and {user}.
+
+  std::string policy_repo_dir;
+  std::string policy_subdir;
+  std::string policy_base = "main";
+
+  // These are the trimmed contents of the secret files. Never log them.
+  std::string session_key;
+  std::string oidc_client_secret;
+};
+
+// Reads and checks the file and the files that it names. Blocks. An error names the key at fault
+// and never quotes a secret.
+absl::StatusOr<Portal> LoadPortal(const std::string& path);
+
+}  // namespace api
