@@ -43,6 +43,11 @@ void SetRules(CURL* curl, const TransferRequest& request) {
   curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 1L);
   curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 2L);
   curl_easy_setopt(curl, CURLOPT_USERAGENT, "halo-server");
+  // Loopback is trusted with tokens over plain http, so a proxy must not see those requests.
+  const std::string host = OriginOfUrl(request.url).host;
+  if (host == "localhost" || host == "127.0.0.1" || host == "[::1]") {
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+  }
   if (!request.ca_file.empty()) {
     // The system's directory of certificates stays in use.
     curl_easy_setopt(curl, CURLOPT_CAINFO, request.ca_file.c_str());
