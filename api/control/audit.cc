@@ -4,21 +4,11 @@
 #include "api/control/audit_page.h"
 #include "api/control/handlers.h"
 #include "api/json.h"
-#include "engine/audit_chain.h"
 #include "engine/base/status_message.h"
 #include "schemas/streams.h"
 
 namespace api {
 namespace {
-
-// A stored entry ends in `"hash":""}`, the form that was hashed; an answer shows the hash.
-std::string WithHash(std::string_view payload) {
-  constexpr std::string_view kEnd = "\"}";
-  std::string entry(payload.substr(0, payload.size() - kEnd.size()));
-  entry += engine::AuditHash(payload);
-  entry += kEnd;
-  return entry;
-}
 
 Response ShowPage(const AuditPage& page) {
   Response response;

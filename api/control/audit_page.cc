@@ -286,6 +286,15 @@ absl::Status ReadAuditPoint(const Request& request, std::string_view name,
 
 }  // namespace
 
+// A stored entry ends in `"hash":""}`, the form that was hashed; an answer shows the hash.
+std::string WithHash(std::string_view payload) {
+  constexpr std::string_view kEnd = "\"}";
+  std::string entry(payload.substr(0, payload.size() - kEnd.size()));
+  entry += engine::AuditHash(payload);
+  entry += kEnd;
+  return entry;
+}
+
 absl::StatusOr<AuditQuery> ParseAuditQuery(const Request& request) {
   AuditQuery query;
   if (const auto limit = QueryValue(request, "limit")) {
