@@ -1,0 +1,281 @@
+#include "api/policy/decode.h"
+
+#include <charconv>
+#include <cmath>
+#include <cstdint>
+#include <utility>
+
+#include <absl/strings/str_format.h>
+
+#include "api/policy/messages.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+
+namespace api::policy {
+namespace {
+
+using NodeKind = YamlNode::Kind;
+
+// Reads the spellings that other readers of the format accept: 1_000, 0x1F, 0o17, 017, 0b1, .5,
+// 1e3. Returns null for anything else, including infinity.
+JsonValue YamlNumber(std::string text) {
+  if (text.find_first_of("+-.0123456789") != 0) {
+    return nullptr;
+  }
+  std::erase(text, '_');
+  const int sign = text.starts_with('-') ? -1 : 1;
+  text = engine::LowerCase(text.substr(sign < 0 || text.starts_with('+') ? 1 : 0));
+  const char* const end = text.data() + text.size();
+  struct Radix {
+    std::string_view prefix;
+    int base;
+  };
+  for (const auto& [prefix, base] : {Radix{"0x", 16}, {"0o", 8}, {"0b", 2}, {"0", 8}, {"", 10}}) {
+    if (std::uint64_t whole = 0; text.starts_with(prefix)) {
+      const auto read = std::from_chars(text.data() + prefix.size(), end, whole, base);
+      if (read.ec == std::errc() && read.ptr == end && std::in_range<std::int64_t>(whole)) {
+        return sign * static_cast<std::int64_t>(whole);
+      }
+    }
+  }
+  double number = 0;
+  const auto read = std::from_chars(text.data(), end, number);
+  if (read.ec != std::errc() || read.ptr != end || !std::isfinite(number) || text.front() == '-') {
+    return nullptr;
+  }
+  if (number == std::floor(number) && number < 0x1p63) {
+    return sign * static_cast<std::int64_t>(number);
+  }
+  return sign * number;
+}
+
+// Returns the value of a scalar in a field that has no type.
+JsonValue UntypedScalar(const YamlNode& node) {
+  if (node.kind == NodeKind::kNull) {
+    return nullptr;
+  }
+  if (node.kind == NodeKind::kPlain) {
+    if (IsOneOf(node.text, "true, True, TRUE, false, False, FALSE")) {
+      return engine::LowerCase(node.text) == "true";
+    }
+    if (JsonValue number = YamlNumber(node.text); number.is_number()) {
+      return number;
+    }
+  }
+  return boost::json::string(node.text);
+}
+
+std::string MemberNames(const Field& record) {
+  std::string names;
+  for (const Field& member : record.members()) {
+    names.append(names.empty() ? "" : ", ").append(member.name);
+  }
+  return names;
+}
+
+// Decodes one document and remembers the first error.
+class Decoder {
+ public:
+  Decoder(std::string_view file, bool is_strict) : file_(file), is_strict_(is_strict) {}
+
+  absl::StatusOr<Document> Run(const Field& record, const YamlNode& node) {
+    document_.json = Child(record, node, "", node.line);
+    document_.name = TextAt(document_.json, "name");
+    RETURN_IF_ERROR(status_);
+    return std::move(document_);
+  }
+
+ private:
+  JsonValue Mismatch(const YamlNode& node, const std::string& path, std::string_view type) {
+    if (status_.ok()) {
+      status_ = ErrorAt(file_, node.line,
+                        absl::StrFormat("%s must be %s", path.empty() ? "a document" : path, type));
+    }
+    return nullptr;
+  }
+
+  JsonValue Child(const Field& field, const YamlNode& node, const std::string& path, int line) {
+    // Long paths would take more memory than the file. Their parent's line is near enough.
+    constexpr std::size_t kMaxPathBytes = 160;
+    if (path.size() > kMaxPathBytes) {
+      return Value(field, node, path.substr(0, kMaxPathBytes));
+    }
+    if (line > 0) {
+      document_.lines.emplace(path, line);
+    }
+    return Value(field, node, path);
+  }
+
+  JsonValue Value(const Field& field, const YamlNode& node, const std::string& path) {
+    if (field.shape != Field::Shape::kOne) {
+      return field.shape == Field::Shape::kList ? List(field.Element(), node, path)
+                                                : Map(field.Element(), node, path);
+    }
+    switch (field.type) {
+      case Field::Type::kRecord:
+        return Record(field, node, path);
+      case Field::Type::kTextOrList:
+        return node.is_scalar() ? JsonArray(1, boost::json::string(node.text))
+                                : List(Field{field.name}, node, path);
+      case Field::Type::kAny:
+        if (node.kind == NodeKind::kMap) {
+          return Map(field, node, path);
+        }
+        return node.kind == NodeKind::kList ? List(field, node, path) : UntypedScalar(node);
+      default:
+        return Scalar(field.type, node, path);
+    }
+  }
+
+  JsonValue Scalar(Field::Type type, const YamlNode& node, const std::string& path) {
+    const bool is_null = node.kind == NodeKind::kNull;
+    if (type == Field::Type::kText) {
+      return is_null || node.is_scalar() ? boost::json::string(is_null ? "" : node.text)
+                                         : Mismatch(node, path, "text");
+    }
+    const JsonValue value = is_null ? JsonValue(0) : UntypedScalar(node);
+    if (type == Field::Type::kInteger) {
+      return value.is_int64() ? value : Mismatch(node, path, "a whole number, without quotes");
+    }
+    if (type == Field::Type::kNumber) {
+      return value.is_number() ? value : Mismatch(node, path, "a number, without quotes or a unit");
+    }
+    if (IsOneOf(node.text, "y, Y, yes, Yes, YES, on, On, ON")) {
+      return true;
+    }
+    if (is_null || IsOneOf(node.text, "n, N, no, No, NO, off, Off, OFF")) {
+      return false;
+    }
+    return value.is_bool() ? value : Mismatch(node, path, "true or false, without quotes");
+  }
+
+  JsonValue List(const Field& element, const YamlNode& node, const std::string& path) {
+    if (node.kind != NodeKind::kList && node.kind != NodeKind::kNull) {
+      return Mismatch(node, path, "a list");
+    }
+    JsonArray list;
+    for (const YamlEntry& entry : node.entries) {
+      if (entry.value->kind != NodeKind::kNull || element.type == Field::Type::kAny) {
+        list.push_back(Child(element, *entry.value, ElementPath(path, list.size()), entry.line));
+      }
+    }
+    return list;
+  }
+
+  JsonValue Map(const Field& element, const YamlNode& node, const std::string& path) {
+    if (node.kind != NodeKind::kMap && node.kind != NodeKind::kNull) {
+      return Mismatch(node, path, "a mapping");
+    }
+    JsonObject map;
+    for (const YamlEntry& entry : node.entries) {
+      map[entry.key] = Child(element, *entry.value, MemberPath(path, entry.key), entry.line);
+    }
+    return map;
+  }
+
+  JsonValue Record(const Field& record, const YamlNode& node, const std::string& path) {
+    JsonObject object;
+    if (node.is_scalar() && record.Has(Field::kShorthand)) {
+      object[record.members().front().name] = node.text;
+      return object;
+    }
+    if (node.kind != NodeKind::kMap && node.kind != NodeKind::kNull) {
+      return Mismatch(node, path, "a mapping");
+    }
+    for (const YamlEntry& entry : node.entries) {
+      if (is_strict_ && status_.ok() &&
+          !GUARD("policy.known_fields", record.Member(entry.key) != nullptr)) {
+        status_ =
+            ErrorAt(file_, entry.line,
+                    absl::StrFormat("unknown field %s in %s; the fields are %s", Quoted(entry.key),
+                                    path.empty() ? record.name : path, MemberNames(record)));
+      }
+    }
+    for (const Field& member : record.members()) {
+      const YamlEntry* entry = node.Find(member.name);
+      const bool is_shown = member.Has(Field::kShown | Field::kRequired);
+      if (entry != nullptr && entry->value->kind != NodeKind::kNull) {
+        JsonValue value = Child(member, *entry->value, MemberPath(path, member.name), entry->line);
+        if (is_shown || member.Has(Field::kKeptEmpty) || !IsEmptyValue(value)) {
+          object[member.name] = std::move(value);
+        }
+      } else if (is_shown) {
+        object[member.name] = Value(member, YamlNode(), path);
+      }
+    }
+    return object;
+  }
+
+  std::string_view file_;
+  bool is_strict_;
+  Document document_;
+  absl::Status status_;
+};
+
+absl::Status CheckApiVersion(const Document& document) {
+  const std::string version = TextAt(document.json, "apiVersion");
+  if (version == kApiVersion || version == kOldApiVersion) {
+    return absl::OkStatus();
+  }
+  return ErrorAt(
+      document.file, document.LineOf("apiVersion"),
+      (version.empty() ? "apiVersion is required" : "unknown apiVersion " + Quoted(version)) +
+          "; use " + kApiVersion);
+}
+
+absl::StatusOr<Document> DecodeDocument(const std::string& file, const YamlNode& node) {
+  const YamlEntry* kind = node.Find("kind");
+  if (kind == nullptr) {
+    return ErrorAt(file, node.line, "a document must be a mapping with apiVersion, kind and name");
+  }
+  const Field* record = KindRecords().Member(kind->value->text);
+  if (record == nullptr) {
+    return ErrorAt(file, kind->line,
+                   absl::StrFormat("unknown kind %s; the kinds are %s", Quoted(kind->value->text),
+                                   MemberNames(KindRecords())));
+  }
+  ASSIGN_OR_RETURN(Document document, Decoder(file, /*is_strict=*/true).Run(*record, node));
+  document.file = file;
+  RETURN_IF_ERROR(CheckApiVersion(document));
+  if (document.name.empty()) {
+    return ErrorAt(file, document.LineOf("name"), "name is required");
+  }
+  return document;
+}
+
+}  // namespace
+
+absl::StatusOr<Document> DecodeRoot(std::string_view text, YamlSize& total) {
+  ASSIGN_OR_RETURN(const auto trees, ParseYaml(kRootFile, text, YamlDocuments::kFirst, total));
+  if (trees.empty()) {
+    return ErrorAt(kRootFile, 1, "org is required, but the first document is empty");
+  }
+  ASSIGN_OR_RETURN(Document root,
+                   Decoder(kRootFile, /*is_strict=*/true).Run(RootRecord(), *trees[0]));
+  root.file = kRootFile;
+  if (!TextAt(root.json, "apiVersion").empty()) {
+    RETURN_IF_ERROR(CheckApiVersion(root));
+  }
+  if (TextAt(root.json, "org").empty()) {
+    return ErrorAt(kRootFile, root.LineOf("org"), "org is required");
+  }
+  return root;
+}
+
+absl::StatusOr<std::vector<Document>> DecodeFile(const std::string& file, std::string_view text,
+                                                 YamlSize& total) {
+  ASSIGN_OR_RETURN(const auto trees, ParseYaml(file, text, YamlDocuments::kAll, total));
+  std::vector<Document> documents;
+  for (const YamlTree& tree : trees) {
+    ASSIGN_OR_RETURN(documents.emplace_back(), DecodeDocument(file, *tree));
+  }
+  return documents;
+}
+
+absl::StatusOr<Document> DecodeJson(std::string_view source, const Field& record,
+                                    const JsonValue& json) {
+  return Decoder(source, /*is_strict=*/false).Run(record, *TreeOfJson(json));
+}
+
+}  // namespace api::policy

@@ -1,0 +1,51 @@
+// A policy document as JSON, and accessors for its fields. Thread-safe; never blocks.
+
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/json.h"
+
+namespace api::policy {
+
+using Names = std::vector<std::string>;
+using NameSet = std::set<std::string, std::less<>>;
+
+struct Document {
+  std::string name;
+  std::string file;  // Relative to the policy directory. Empty in a snapshot.
+  // The object that routes and snapshots show, with `apiVersion`, `kind` and `name`. fields.cc
+  // states each field's type and whether it is left out when empty. Secrets are not masked.
+  JsonValue json;
+  // The line of each field, by paths such as `rules[0].percent`. The empty path is the document.
+  std::map<std::string, int, std::less<>> lines;
+
+  // Returns the line of `path` or of its nearest parent that is written in the file, else 0.
+  int LineOf(std::string_view path) const;
+};
+
+// `path` is member names joined by dots; the empty path is `value` itself. A field that is missing
+// or has another type reads as null, empty, zero or false.
+const JsonValue& ValueAt(const JsonValue& value, std::string_view path);
+const JsonObject& MapAt(const JsonValue& value, std::string_view path);
+const JsonArray& ListAt(const JsonValue& value, std::string_view path);
+std::string TextAt(const JsonValue& value, std::string_view path);
+std::string TextOr(const JsonValue& value, std::string_view path, std::string_view if_empty);
+Names NamesAt(const JsonValue& value, std::string_view path);
+NameSet NameSetAt(const JsonValue& value, std::string_view path);
+double NumberAt(const JsonValue& value, std::string_view path);
+bool FlagAt(const JsonValue& value, std::string_view path);
+
+// Whether `value` is null, false, zero, or an empty text, list or mapping.
+bool IsEmptyValue(const JsonValue& value);
+
+// These return `path.name` and `path[index]`.
+std::string MemberPath(std::string_view path, std::string_view name);
+std::string ElementPath(std::string_view path, std::size_t index);
+
+}  // namespace api::policy

@@ -1,0 +1,83 @@
+// Describes every field of the policy format. Decoding, merging and the checks of single values
+// all follow the table in fields.cc, so a new field is one entry there.
+
+#pragma once
+
+#include <cstddef>
+#include <limits>
+#include <span>
+#include <string_view>
+
+namespace api::policy {
+
+inline constexpr char kRootFile[] = "halos.yaml";
+inline constexpr char kApiVersion[] = "halos.dev/v1";
+inline constexpr char kOldApiVersion[] = "halos.dev/v1alpha1";
+
+struct TextFormat {
+  const char* pattern;  // RE2; it must match the whole text.
+  const char* description;
+};
+
+inline constexpr TextFormat kNameFormat = {
+    "[a-z0-9][a-z0-9._-]{0,62}",
+    "1 to 63 lower-case letters, digits, `.`, `_` or `-`, starting with a letter or digit"};
+
+struct Field {
+  enum class Type { kText, kFlag, kInteger, kNumber, kRecord, kTextOrList, kAny };
+  enum class Shape { kOne, kList, kMap };
+  enum Trait : unsigned {
+    kShown = 1,       // The JSON has the field even if it is empty or missing.
+    kKeptEmpty = 2,   // An empty value differs from a missing one.
+    kRequired = 4,    // An empty value is an issue. The field is always shown.
+    kAddsUp = 8,      // A merge unites the lists.
+    kShorthand = 16,  // A scalar stands for the record's first member.
+    kNamed = 32,      // The records of the list have unique names.
+    kByHarness = 64,  // The keys of the mapping are harnesses.
+    kByAlias = 128,   // The keys of the mapping are model aliases.
+    kRoute = 256,     // The record is a model route.
+  };
+
+  std::string_view name;
+  Type type = Type::kText;
+  unsigned traits = 0;
+  const Field* first_member = nullptr;
+  std::size_t member_count = 0;
+  Shape shape = Shape::kOne;
+  std::string_view choices = {};    // Separated by `, `.
+  std::string_view refers_to = {};  // What the text names, such as `ring`.
+  const TextFormat* format = nullptr;
+  double min = 0;
+  double max = std::numeric_limits<double>::infinity();
+
+  std::span<const Field> members() const { return {first_member, member_count}; }
+  bool Has(unsigned any_of) const { return (traits & any_of) != 0; }
+  const Field* Member(std::string_view member) const;
+
+  constexpr Field Element() const { return With(&Field::shape, Shape::kOne); }
+  constexpr Field List() const { return With(&Field::shape, Shape::kList); }
+  constexpr Field Map() const { return With(&Field::shape, Shape::kMap); }
+  constexpr Field OneOf(std::string_view words) const { return With(&Field::choices, words); }
+  constexpr Field Naming(std::string_view what) const { return With(&Field::refers_to, what); }
+  constexpr Field Like(const TextFormat& text) const { return With(&Field::format, &text); }
+  constexpr Field UpTo(double limit) const { return With(&Field::max, limit); }
+  constexpr Field Signed() const { return With(&Field::min, -max); }
+
+ private:
+  template <class T>
+  constexpr Field With(T Field::* member, T value) const {
+    Field copy = *this;
+    copy.*member = value;
+    return copy;
+  }
+};
+
+// The record of halos.yaml.
+const Field& RootRecord();
+// A record with one member for each kind of document.
+const Field& KindRecords();
+
+// Whether `word` is among `words`, which are separated by `, `.
+bool IsOneOf(std::string_view word, std::string_view words);
+
+}  // namespace api::policy

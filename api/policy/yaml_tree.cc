@@ -1,0 +1,285 @@
+#include "api/policy/yaml_tree.h"
+
+#include <algorithm>
+#include <map>
+#include <sstream>
+#include <utility>
+
+#include <absl/strings/str_format.h>
+#include <yaml-cpp/eventhandler.h>
+#include <yaml-cpp/exceptions.h>
+#include <yaml-cpp/parser.h>
+
+#include "api/policy/bounds.h"
+#include "api/policy/messages.h"
+#include "engine/base/bytes.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+#include "engine/base/text_file.h"
+
+namespace api::policy {
+namespace {
+
+using EntriesByKey = std::map<std::string, YamlEntry>;
+
+// Only an exception can stop the parser. Neither of these leaves this file.
+struct YamlFailure {
+  int line;
+  std::string message;
+};
+struct EnoughDocuments {};
+
+void MoveEntries(EntriesByKey& entries, YamlNode& node) {
+  for (auto& [key, entry] : entries) {
+    node.entries.push_back(std::move(entry));
+  }
+}
+
+// Keys that the mapping already has win over those of `source`.
+void ApplyMergeKey(const YamlEntry& source, EntriesByKey& entries) {
+  if (source.value->kind != YamlNode::Kind::kMap) {
+    throw YamlFailure{source.line, "`<<` needs a mapping or a list of mappings"};
+  }
+  for (const YamlEntry& entry : source.value->entries) {
+    entries.emplace(entry.key, entry);
+  }
+}
+
+// Turns alternating keys and values into the entries of a mapping.
+void PairEntries(YamlNode& node) {
+  EntriesByKey entries;
+  YamlEntry merge;
+  for (std::size_t i = 0; i + 1 < node.entries.size(); i += 2) {
+    const YamlNode& key = *node.entries[i].value;
+    const YamlEntry entry{key.text, node.entries[i].line, node.entries[i + 1].value};
+    if (!key.is_scalar() || key.text.size() > engine::kMaxJsonKeyBytes) {
+      throw YamlFailure{entry.line, "a key must be text of at most 1024 bytes"};
+    }
+    const bool is_new = entries.emplace(entry.key, entry).second;
+    if (!GUARD("policy.unique_keys", is_new)) {
+      throw YamlFailure{entry.line, absl::StrFormat("duplicate key %s; the first is on line %d",
+                                                    Quoted(entry.key), entries[entry.key].line)};
+    }
+    if (key.kind == YamlNode::Kind::kPlain && key.text == "<<") {
+      merge = entry;
+    }
+  }
+  if (merge.value != nullptr) {
+    entries.erase(merge.key);
+    const bool is_list = merge.value->kind == YamlNode::Kind::kList;
+    for (const YamlEntry& source : is_list ? merge.value->entries : std::vector{merge}) {
+      ApplyMergeKey(source, entries);
+    }
+  }
+  node.entries.clear();
+  MoveEntries(entries, node);
+}
+
+class TreeBuilder final : public YAML::EventHandler {
+ public:
+  TreeBuilder(std::string_view text, YamlDocuments which, YamlSize& total)
+      : text_(text), which_(which), total_(total) {}
+
+  const std::vector<YamlTree>& documents() const { return documents_; }
+  int line() const { return line_; }
+
+  void OnDocumentStart(const YAML::Mark& mark) override {
+    anchors_.clear();
+    if (std::exchange(is_first_, false)) {
+      return;
+    }
+    // yaml-cpp takes whatever is left over after a document for the start of another.
+    if (!text_.substr(std::min<std::size_t>(mark.pos, text_.size())).starts_with("---")) {
+      throw YamlFailure{mark.line + 1, "this text is outside the document; check its indentation"};
+    }
+    if (which_ == YamlDocuments::kFirst) {
+      throw EnoughDocuments{};
+    }
+  }
+  void OnDocumentEnd() override {}
+  void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    Open(YamlNode::Kind::kNull, mark, anchor);
+    Close();
+  }
+  void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    line_ = mark.line + 1;
+    const YamlTree& node = anchors_[anchor];
+    if (node == nullptr) {
+      throw YamlFailure{line_, "an alias refers to a value that contains it"};
+    }
+    Count(*node);
+    Attach(node, line_);
+  }
+  void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+                const std::string& text) override {
+    using enum YamlNode::Kind;
+    if (tag.ends_with(":binary") || !engine::IsUtf8(text)) {
+      throw YamlFailure{mark.line + 1, "the value must be UTF-8 text"};
+    }
+    const bool is_plain =
+        tag == "?" || tag.ends_with(":int") || tag.ends_with(":float") || tag.ends_with(":bool");
+    Open(is_plain ? kPlain : tag.ends_with(":null") ? kNull : kQuoted, mark, anchor, text);
+    Close();
+  }
+  void OnSequenceStart(const YAML::Mark& mark, const std::string& /*tag*/, YAML::anchor_t anchor,
+                       YAML::EmitterStyle::value /*style*/) override {
+    Open(YamlNode::Kind::kList, mark, anchor);
+  }
+  void OnSequenceEnd() override { Close(); }
+  void OnMapStart(const YAML::Mark& mark, const std::string& /*tag*/, YAML::anchor_t anchor,
+                  YAML::EmitterStyle::value /*style*/) override {
+    Open(YamlNode::Kind::kMap, mark, anchor);
+  }
+  void OnMapEnd() override {
+    PairEntries(open_.back().node);
+    Close();
+  }
+
+ private:
+  struct OpenNode {
+    YamlNode node;
+    YAML::anchor_t anchor;
+  };
+
+  void Count(const YamlNode& node) {
+    total_.values += node.size.values;
+    total_.bytes += node.size.bytes;
+    if (!GUARD("policy.expanded_size", !total_.IsTooLarge())) {
+      throw YamlFailure{
+          line_, absl::StrFormat("the policy exceeds %d values or %d MiB with aliases expanded",
+                                 kMaxPolicyValues, kMaxPolicyBytes / kMebibyte)};
+    }
+    if (open_.size() + node.height > kMaxNesting) {
+      throw YamlFailure{line_, absl::StrFormat("values nest deeper than %d levels", kMaxNesting)};
+    }
+  }
+
+  void Open(YamlNode::Kind kind, const YAML::Mark& mark, YAML::anchor_t anchor,
+            const std::string& text = "") {
+    line_ = mark.line + 1;
+    YamlNode node{kind, line_, text, {}, {1, text.size()}};
+    Count(node);
+    open_.push_back({std::move(node), anchor});
+  }
+
+  void Close() {
+    const YamlTree node = std::make_shared<YamlNode>(std::move(open_.back().node));
+    if (open_.back().anchor != YAML::NullAnchor) {
+      anchors_[open_.back().anchor] = node;
+    }
+    open_.pop_back();
+    Attach(node, node->line);
+  }
+
+  void Attach(const YamlTree& node, int line) {
+    if (!open_.empty()) {
+      YamlNode& parent = open_.back().node;
+      parent.entries.push_back({"", line, node});
+      parent.size.values += node->size.values;
+      parent.size.bytes += node->size.bytes;
+      parent.height = std::max(parent.height, node->height + 1);
+    } else if (node->kind != YamlNode::Kind::kNull) {
+      documents_.push_back(node);
+    }
+  }
+
+  std::string_view text_;
+  YamlDocuments which_;
+  YamlSize& total_;
+  bool is_first_ = true;
+  int line_ = 1;
+  std::vector<OpenNode> open_;
+  std::map<YAML::anchor_t, YamlTree> anchors_;
+  std::vector<YamlTree> documents_;
+};
+
+// Checks the characters, which yaml-cpp does not do, and turns every line ending into LF.
+absl::StatusOr<std::string> ParserInput(std::string_view file, std::string_view text) {
+  std::string input;
+  int line = 1;
+  std::size_t separators = 0;
+  while (!text.empty()) {
+    const std::size_t size = text.starts_with("\r\n") ? 2 : engine::Utf8SequenceLength(text);
+    const auto first = static_cast<unsigned char>(text.front());
+    if (first == '\r' || first == '\n') {
+      input += '\n';
+      ++line;
+    } else if (size == 0 || (first < ' ' && first != '\t')) {
+      return ErrorAt(file, line, "the line has a control character or is not UTF-8");
+    } else {
+      input += text.substr(0, size);
+    }
+    // The scanner holds a whole `[...]` in memory before it reports the first value.
+    if ((first == '[' || first == '{' || first == ',') && ++separators > kMaxPolicyValues / 2) {
+      return ErrorAt(
+          file, line,
+          absl::StrFormat("the file has more than %d brackets and commas", kMaxPolicyValues / 2));
+    }
+    text.remove_prefix(size);
+  }
+  // After a line break yaml-cpp lets the end of the file close a quote. A marker makes it fail.
+  if (engine::Trim(input).ends_with('\n')) {
+    input.erase(input.rfind('\n') + 1).append("---\n");
+  }
+  return input;
+}
+
+}  // namespace
+
+const YamlEntry* YamlNode::Find(std::string_view key) const {
+  for (const YamlEntry& entry : entries) {
+    if (entry.key == key) {
+      return &entry;
+    }
+  }
+  return nullptr;
+}
+
+absl::StatusOr<std::vector<YamlTree>> ParseYaml(std::string_view file, std::string_view text,
+                                                YamlDocuments which, YamlSize& total) {
+  ASSIGN_OR_RETURN(const std::string input, ParserInput(file, text));
+  std::istringstream stream(input);
+  TreeBuilder builder(input, which, total);
+  try {
+    YAML::Parser parser(stream);
+    while (parser.HandleNextDocument(builder)) {
+    }
+  } catch (const EnoughDocuments&) {
+    return builder.documents();
+  } catch (const YamlFailure& failure) {
+    return ErrorAt(file, failure.line, failure.message + engine::TabHint(input));
+  } catch (const YAML::Exception& error) {
+    if (error.msg == YAML::ErrorMsg::DOC_IN_SCALAR || error.msg == YAML::ErrorMsg::EOF_IN_SCALAR) {
+      return ErrorAt(file, builder.line(), "invalid YAML: a quote here or below is not closed");
+    }
+    // A bracket that is not closed is noticed far from where it belongs.
+    const bool is_unclosed = error.msg.ends_with("flow not found");
+    return ErrorAt(file, is_unclosed ? builder.line() : error.mark.line + 1,
+                   "invalid YAML: " + error.msg + engine::TabHint(input));
+  }
+  return builder.documents();
+}
+
+YamlTree TreeOfJson(const JsonValue& value) {
+  YamlNode node;
+  if (value.is_object()) {
+    node.kind = YamlNode::Kind::kMap;
+    EntriesByKey entries;
+    for (const auto& member : value.get_object()) {
+      entries[member.key()] = {member.key(), 0, TreeOfJson(member.value())};
+    }
+    MoveEntries(entries, node);
+  } else if (value.is_array()) {
+    node.kind = YamlNode::Kind::kList;
+    for (const JsonValue& element : value.get_array()) {
+      node.entries.push_back({"", 0, TreeOfJson(element)});
+    }
+  } else if (!value.is_null()) {
+    node.kind = value.is_string() ? YamlNode::Kind::kQuoted : YamlNode::Kind::kPlain;
+    node.text = value.is_string() ? std::string(ViewOf(value)) : CanonicalJson(value);
+  }
+  return std::make_shared<YamlNode>(std::move(node));
+}
+
+}  // namespace api::policy
