@@ -1,0 +1,199 @@
+#include "api/policy/assemble.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <absl/strings/str_format.h>
+
+#include "api/policy/bounds.h"
+#include "api/policy/fields.h"
+#include "api/policy/merge.h"
+#include "api/policy/messages.h"
+#include "api/policy/snapshot.h"
+#include "engine/base/status_macros.h"
+
+namespace api::policy {
+namespace {
+
+void ReadRootFields(const JsonValue& root, Policy& policy) {
+  policy.org = TextAt(root, "org");
+  Identity& identity = policy.identity;
+  identity.issuer = TextAt(root, "identity.issuer");
+  identity.client_id = TextAt(root, "identity.clientID");
+  identity.audience = TextOr(root, "identity.audience", identity.client_id);
+  identity.user_claim = TextOr(root, "identity.userClaim", "email");
+  identity.groups_claim = TextOr(root, "identity.groupsClaim", "groups");
+  for (const char* role : kRoleNames) {
+    identity.roles[role] = NameSetAt(root, MemberPath("identity.roles", role));
+  }
+  identity.roles["admin"].merge(NameSetAt(root, "identity.adminGroups"));
+
+  SelfService& service = policy.self_service;
+  service.enabled = FlagAt(root, "selfService.enabled");
+  service.launchers = NamesAt(root, "selfService.launchers");
+  service.requestable = NamesAt(root, "selfService.requestable");
+  service.catalog = ListAt(root, "selfService.catalog");
+  if (const double ttl = NumberAt(root, "selfService.enrollmentTTLSeconds"); ttl > 0) {
+    // The cap of about 30 years keeps arithmetic on times from overflowing.
+    service.enrollment_ttl_seconds = static_cast<std::int64_t>(std::min(ttl, 1e9));
+  }
+  policy.workload_rules = ListAt(root, "workloads.rules");
+}
+
+template <class Kind>
+Kind& AppendDocument(Document& document, std::vector<Kind>& list, NameIndex& index) {
+  index.emplace(document.name, list.size());
+  static_cast<Document&>(list.emplace_back()) = std::move(document);
+  return list.back();
+}
+
+void AddRing(Document& document, Policy& policy) {
+  const std::size_t position = policy.rings.size();
+  Ring& ring = AppendDocument(document, policy.rings, policy.index.rings);
+  ring.order = ValueAt(ring.json, "order").get_int64();
+  ring.profile = TextAt(ring.json, "profile");
+  ring.release = TextAt(ring.json, "release");
+  ring.percent = NumberAt(ring.json, "membership.percent");
+  ring.is_default = FlagAt(ring.json, "membership.default");
+  ring.opt_in = FlagAt(ring.json, "membership.optIn");
+  for (const std::string& user : NamesAt(ring.json, "membership.users")) {
+    policy.index.ring_of_user.emplace(user, position);
+  }
+  for (const std::string& group : NamesAt(ring.json, "membership.groups")) {
+    policy.index.ring_of_group.emplace(group, position);
+  }
+}
+
+void AddExperiment(Document& document, Policy& policy) {
+  Experiment& experiment = AppendDocument(document, policy.experiments, policy.index.experiments);
+  experiment.axis = TextAt(experiment.json, "axis");
+  experiment.status = TextAt(experiment.json, "status");
+  experiment.salt = TextOr(experiment.json, "salt", experiment.name);
+  experiment.rings = NamesAt(experiment.json, "rings");
+  for (const JsonValue& variant : ListAt(experiment.json, "variants")) {
+    experiment.variants.push_back({TextAt(variant, "name"), NumberAt(variant, "weight"),
+                                   TextAt(variant, "profile"), FlagAt(variant, "control")});
+  }
+}
+
+void AddToggle(Document& document, Policy& policy) {
+  Toggle& toggle = AppendDocument(document, policy.toggles, policy.index.toggles);
+  toggle.is_on_by_default = FlagAt(toggle.json, "default");
+  for (const JsonValue& rule : ListAt(toggle.json, "rules")) {
+    toggle.rules.push_back({TextAt(rule, "name"), NameSetAt(rule, "rings"),
+                            NameSetAt(rule, "groups"), NameSetAt(rule, "users"), std::nullopt,
+                            TextAt(rule, "effect") != "off"});
+    if (ValueAt(rule, "percent").is_number()) {
+      toggle.rules.back().percent = NumberAt(rule, "percent");
+    }
+  }
+}
+
+void AddUnit(Document& document, Policy& policy) {
+  Unit& unit = AppendDocument(document, policy.units, policy.index.units);
+  unit.parent = TextAt(unit.json, "parent");
+  unit.groups = NameSetAt(unit.json, "members.groups");
+  unit.users = NameSetAt(unit.json, "members.users");
+}
+
+absl::Status RefuseDuplicates(const std::vector<Document>& documents) {
+  std::map<std::string, const Document*> seen;
+  for (const Document& document : documents) {
+    const std::string kind = TextAt(document.json, "kind");
+    const Document*& first = seen[kind == "Gateway" ? kind : MemberPath(kind, document.name)];
+    if (first != nullptr && IsOneOf(kind, "Gateway, Profile, Toggle, Unit")) {
+      return ErrorAt(
+          document.file, document.LineOf("name"),
+          absl::StrFormat("duplicate %s %s; %s:%d already defines %s", kind, Quoted(document.name),
+                          first->file, first->LineOf("name"), Quoted(first->name)));
+    }
+    first = &document;
+  }
+  return absl::OkStatus();
+}
+
+// Returns the profile's number of ancestors.
+absl::StatusOr<std::size_t> CountAncestors(const Policy& policy, const Profile& profile) {
+  const Profile* child = &profile;
+  for (std::size_t count = 0; count < kMaxChainLength; ++count) {
+    const std::string parent = TextAt(child->json, "extends");
+    if (parent.empty()) {
+      return count;
+    }
+    if (policy.FindProfile(parent) == nullptr) {
+      return absl::InvalidArgumentError(absl::StrFormat("profile %s extends unknown profile %s",
+                                                        Quoted(child->name), Quoted(parent)));
+    }
+    child = policy.FindProfile(parent);
+  }
+  return absl::InvalidArgumentError(
+      absl::StrFormat("profile %s extends a cycle or a chain of more than %d profiles",
+                      Quoted(profile.name), kMaxChainLength));
+}
+
+absl::Status ResolveProfiles(Policy& policy) {
+  std::multimap<std::size_t, Profile*> parents_first;
+  for (Profile& profile : policy.profiles) {
+    if (const auto ancestors = CountAncestors(policy, profile); ancestors.ok()) {
+      parents_first.emplace(*ancestors, &profile);
+    } else {
+      profile.resolved = ancestors.status();
+    }
+  }
+  std::size_t bytes = 0;
+  for (const auto& [ancestors, profile] : parents_first) {
+    JsonValue merged;
+    if (ancestors > 0) {
+      merged = *policy.FindProfile(TextAt(profile->json, "extends"))->resolved;
+    }
+    MergeDocument("Profile", profile->json, merged);
+    merged.get_object().stable_erase("extends");
+    bytes += CanonicalJson(merged).size();
+    if (bytes > kMaxMergedBytes) {
+      return ErrorAt(
+          profile->file, profile->LineOf("extends"),
+          absl::StrFormat("the merged profiles exceed %d MiB", kMaxMergedBytes / kMebibyte));
+    }
+    profile->resolved = std::move(merged);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status Assemble(Document root, std::vector<Document> documents, Policy& policy) {
+  RETURN_IF_ERROR(RefuseDuplicates(documents));
+  policy.root = std::move(root);
+  ReadRootFields(policy.root.json, policy);
+  std::map<std::string, Document*> profiles;
+  std::multimap<std::int64_t, Document*> rings;
+  for (Document& document : documents) {
+    const std::string kind = TextAt(document.json, "kind");
+    if (kind == "Profile") {
+      profiles[document.name] = &document;
+    } else if (kind == "Ring") {
+      rings.emplace(ValueAt(document.json, "order").get_int64(), &document);
+    } else if (kind == "Experiment") {
+      AddExperiment(document, policy);
+    } else if (kind == "Toggle") {
+      AddToggle(document, policy);
+    } else if (kind == "Unit") {
+      AddUnit(document, policy);
+    } else if (kind == "Rollout") {
+      AppendDocument(document, policy.rollouts, policy.index.rollouts);
+    } else {
+      policy.gateway_url = TextAt(document.json, "baseURL");
+      policy.gateway = std::move(document);
+    }
+  }
+  for (const auto& [name, profile] : profiles) {
+    AppendDocument(*profile, policy.profiles, policy.index.profiles);
+  }
+  for (const auto& [order, ring] : rings) {
+    AddRing(*ring, policy);
+  }
+  policy.digest = SnapshotDigest(policy);
+  return ResolveProfiles(policy);
+}
+
+}  // namespace api::policy

@@ -1,0 +1,58 @@
+#include "api/policy/load.h"
+
+#include <utility>
+
+#include "api/policy/assemble.h"
+#include "api/policy/bounds.h"
+#include "api/policy/decode.h"
+#include "api/policy/directory.h"
+#include "api/policy/simple.h"
+#include "api/policy/validate.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+
+namespace api::policy {
+namespace {
+
+absl::StatusOr<std::vector<Document>> DecodeFiles(const Contents& contents) {
+  std::vector<Document> documents;
+  YamlSize total = contents.root_size;
+  std::string errors;
+  std::size_t error_count = 0;
+  for (const auto& [file, text] : contents.files) {
+    auto decoded = DecodeFile(file, text, total);
+    if (decoded.ok()) {
+      for (Document& document : *decoded) {
+        documents.push_back(std::move(document));
+      }
+      continue;
+    }
+    errors.append(errors.empty() ? "" : "\n").append(engine::MessageOf(decoded.status()));
+    if (++error_count == kMaxListedErrors || total.IsTooLarge()) {
+      break;
+    }
+  }
+  if (!errors.empty()) {
+    return absl::InvalidArgumentError(errors);
+  }
+  return documents;
+}
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<const Policy>> LoadContents(const Contents& contents) {
+  RETURN_IF_ERROR(contents.root.status());
+  RETURN_IF_ERROR(contents.status);
+  ASSIGN_OR_RETURN(std::vector<Document> documents, DecodeFiles(contents));
+  RETURN_IF_ERROR(ExpandSimpleMode(*contents.root, documents));
+  const auto policy = std::make_shared<Policy>();
+  RETURN_IF_ERROR(Assemble(*contents.root, std::move(documents), *policy));
+  policy->issues = Validate(*policy, contents);
+  return policy;
+}
+
+absl::StatusOr<std::shared_ptr<const Policy>> Load(const std::string& directory) {
+  return LoadContents(ReadContents(directory, [](const std::string&) {}));
+}
+
+}  // namespace api::policy

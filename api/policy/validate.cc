@@ -1,0 +1,237 @@
+#include "api/policy/validate.h"
+
+#include <absl/strings/str_format.h>
+
+#include "api/policy/assign.h"
+#include "api/policy/fields.h"
+#include "api/policy/messages.h"
+#include "api/policy/workloads.h"
+#include "engine/base/status_message.h"
+
+namespace api::policy {
+namespace {
+
+void CheckHeaders(const Policy& policy, Findings& findings) {
+  std::vector<const Document*> documents = DocumentsOf(policy);
+  documents.push_back(&policy.root);
+  NameSet old_files;
+  NameSet names;
+  for (const Document* document : documents) {
+    if (TextAt(document->json, "apiVersion") == kOldApiVersion &&
+        old_files.insert(document->file).second) {
+      findings.Warn(*document, "apiVersion",
+                    absl::StrFormat("%s uses the deprecated apiVersion %s; %s means the same",
+                                    document->file, kOldApiVersion, kApiVersion));
+    }
+    const std::string kind = TextAt(document->json, "kind");
+    if (!names.insert(MemberPath(kind, document->name)).second) {
+      findings.Error(*document, "",
+                     absl::StrFormat("duplicate %s %s", kind, Quoted(document->name)));
+    }
+  }
+}
+
+void CheckGateway(const Document& gateway, Findings& findings) {
+  for (const auto& upstream : MapAt(gateway.json, "upstreams")) {
+    const bool is_vertex = TextAt(upstream.value(), "kind") == "vertex";
+    for (const std::string& field : is_vertex ? Names{"project", "region"} : Names{"url"}) {
+      if (TextAt(upstream.value(), field).empty()) {
+        findings.Error(gateway, MemberPath(MemberPath("upstreams", upstream.key()), field),
+                       field + " is required");
+      }
+    }
+  }
+  std::size_t index = 0;
+  for (const JsonValue& budget : ListAt(gateway.json, "budgets")) {
+    const std::string path = ElementPath("budgets", index++);
+    if (NumberAt(budget, "limitUSD") == 0 && NumberAt(budget, "limitTokens") == 0) {
+      findings.Error(gateway, path, "a budget needs limitUSD or limitTokens");
+    }
+    if (TextAt(budget, "scope") == "group" && ListAt(budget, "groups").empty()) {
+      findings.Error(gateway, path + ".groups", "the scope `group` needs groups");
+    }
+    const auto period = ParseBake(TextAt(budget, "period")).value_or(engine::Duration::zero());
+    if (TextAt(budget, "window") == "rolling" &&
+        (period < std::chrono::hours(1) || period > std::chrono::hours(2160))) {
+      findings.Error(gateway, path + ".period", "a rolling window needs a period of 1h to 2160h");
+    }
+  }
+}
+
+void CheckProfile(const Profile& profile, bool is_shipped, Findings& findings) {
+  if (!profile.resolved.ok()) {
+    findings.Error(profile, "extends", engine::MessageOf(profile.resolved.status()));
+    return;
+  }
+  const JsonValue& merged = *profile.resolved;
+  const NameSet allowed = NameSetAt(merged, "models.allowed");
+  const auto check_model = [&](const std::string& path) {
+    const std::string model = TextAt(merged, path);
+    if (FlagAt(merged, "models.enforce") && !model.empty() && !allowed.contains(model)) {
+      findings.Error(profile, path, Quoted(model) + " is not in models.allowed, which is enforced");
+    }
+  };
+  check_model("models.default");
+  for (const auto& harness : MapAt(merged, "harnesses")) {
+    const std::string path = MemberPath("harnesses", harness.key());
+    check_model(path + ".model");
+    if (is_shipped && TextAt(harness.value(), "version").empty()) {
+      findings.Error(profile, path + ".version", "a profile that users get must pin a version");
+    }
+  }
+  if (FlagAt(merged, "permissions.sandboxRequired") &&
+      TextAt(merged, "permissions.sandbox") == "off") {
+    findings.Error(profile, "permissions.sandboxRequired", "the sandbox is required but off");
+  }
+}
+
+void CheckRings(const Policy& policy, Findings& findings) {
+  int buckets = 0;
+  int defaults = 0;
+  const Ring* previous = nullptr;
+  for (const Ring& ring : policy.rings) {
+    if (previous != nullptr && previous->order == ring.order) {
+      findings.Error(ring, "order", "ring " + Quoted(previous->name) + " has the same order");
+    }
+    previous = &ring;
+    for (const std::string& user : NamesAt(ring.json, "membership.users")) {
+      if (const Ring* first = RingOf(policy, user, {}); first != &ring) {
+        findings.Error(
+            ring, "membership.users",
+            absl::StrFormat("ring %s takes %s first", Quoted(first->name), Quoted(user)));
+      }
+    }
+    const bool had_room = buckets <= kBuckets;
+    buckets += had_room ? BucketsOfPercent(ring.percent) : 0;
+    if (had_room && buckets > kBuckets) {
+      findings.Add({true, "rings", "the percentages of the rings add up to more than 100",
+                    ring.file, ring.LineOf("membership.percent")});
+    }
+    if (ring.is_default && ++defaults > 1) {
+      findings.Error(ring, "membership.default", "an earlier ring is already the default");
+    }
+  }
+  if (defaults == 0 && buckets < kBuckets) {
+    findings.Error(policy.root, "rings", "no ring is the default, so some users have no ring");
+  }
+}
+
+void CheckExperiment(const Experiment& experiment, Findings& findings) {
+  int controls = 0;
+  bool has_weight = false;
+  for (const Variant& variant : experiment.variants) {
+    controls += variant.control ? 1 : 0;
+    has_weight = has_weight || variant.weight > 0;
+  }
+  if (controls > 1) {
+    findings.Error(experiment, "variants", "only one variant can be the control");
+  }
+  if (!has_weight && !experiment.variants.empty()) {
+    findings.Error(experiment, "variants", "no variant has a positive weight");
+  }
+}
+
+void CheckToggle(const Toggle& toggle, Findings& findings) {
+  if (TextAt(toggle.json, "expires").empty()) {
+    findings.Warn(toggle, "expires", "the toggle has no expiry date");
+  } else if (!toggle.LastDay()) {
+    findings.Error(toggle, "expires", "expires must be a date written as YYYY-MM-DD");
+  }
+  for (const char* axis : {"client", "traffic"}) {
+    if (!ValueAt(toggle.json, axis).is_null() && TextAt(toggle.json, "axis") != axis) {
+      findings.Error(toggle, axis, absl::StrFormat("this payload needs `axis: %s`", axis));
+    }
+  }
+}
+
+void CheckRollout(const Document& rollout, Findings& findings) {
+  NameSet steps = {""};
+  std::size_t index = 0;
+  for (const JsonValue& step : ListAt(rollout.json, "steps")) {
+    const std::string path = ElementPath("steps", index++);
+    steps.insert(TextAt(step, "name"));
+    if (!ParseBake(TextAt(step, "bake"))) {
+      findings.Error(rollout, path + ".bake", "bake must be a duration such as 90m, 24h or 14d");
+    }
+    const std::string strategy = TextAt(step, "strategy");
+    if (IsOneOf(strategy, "progressive, blue-green") && TextAt(step, "ring").empty()) {
+      findings.Error(rollout, path + ".ring", "a " + strategy + " step needs a ring");
+    }
+    if (IsOneOf(strategy, "canary, holdout, dark-launch") &&
+        ValueAt(rollout.json, "experiment").is_null()) {
+      findings.Error(rollout, "experiment", "a " + strategy + " step needs an experiment");
+    }
+  }
+  if (const std::string live = TextAt(rollout.json, "step"); !steps.contains(live)) {
+    findings.Error(rollout, "step", "unknown step " + Quoted(live));
+  }
+}
+
+void CheckArtifacts(const Document& root, const Contents& contents, Findings& findings) {
+  std::size_t index = 0;
+  for (const JsonValue& artifact : ListAt(root.json, "supplyChain.artifacts")) {
+    const std::string position = ElementPath("supplyChain.artifacts", index++);
+    const auto found = contents.artifacts.find(TextAt(artifact, "path"));
+    if (found == contents.artifacts.end()) {
+      continue;
+    }
+    const std::string path = absl::StrFormat("supplyChain.artifacts[%s]", TextAt(artifact, "name"));
+    const absl::StatusOr<std::string>& digest = found->second;
+    if (!digest.ok()) {
+      findings.Add({true, path, engine::MessageOf(digest.status()), root.file,
+                    root.LineOf(position + ".path")});
+    } else if (TextOr(artifact, "digest", *digest) != *digest) {
+      findings.Add({true, path + ".digest", "the artifact's files have another digest: " + *digest,
+                    root.file, root.LineOf(position + ".digest")});
+    }
+  }
+}
+
+}  // namespace
+
+NameSet ShippedProfiles(const Policy& policy) {
+  NameSet names;
+  for (const Ring& ring : policy.rings) {
+    names.insert(ring.profile);
+  }
+  for (const Experiment& experiment : policy.experiments) {
+    for (const Variant& variant : experiment.variants) {
+      names.insert(variant.profile);
+    }
+  }
+  return names;
+}
+
+std::vector<Issue> Validate(const Policy& policy, const Contents& contents) {
+  Findings findings;
+  CheckFields(policy, findings);
+  CheckWorkloads(policy.root, findings);
+  CheckAgents(policy.root, findings);
+  CheckDelegation(policy.root, findings);
+  CheckUnits(policy, findings);
+  CheckOverlays(policy, findings);
+  if (policy.gateway) {
+    CheckGateway(*policy.gateway, findings);
+  } else {
+    findings.Error(policy.root, "gateway", "the policy has no Gateway document");
+  }
+  const NameSet shipped = ShippedProfiles(policy);
+  for (const Profile& profile : policy.profiles) {
+    CheckProfile(profile, shipped.contains(profile.name), findings);
+  }
+  CheckRings(policy, findings);
+  for (const Experiment& experiment : policy.experiments) {
+    CheckExperiment(experiment, findings);
+  }
+  for (const Document& rollout : policy.rollouts) {
+    CheckRollout(rollout, findings);
+  }
+  CheckArtifacts(policy.root, contents, findings);
+  CheckHeaders(policy, findings);
+  for (const Toggle& toggle : policy.toggles) {
+    CheckToggle(toggle, findings);
+  }
+  return findings.issues();
+}
+
+}  // namespace api::policy

@@ -1,0 +1,24 @@
+// Finds the issues of a policy that has loaded. Thread-safe; never blocks.
+
+#pragma once
+
+#include <vector>
+
+#include "api/policy/directory.h"
+#include "api/policy/findings.h"
+
+namespace api::policy {
+
+std::vector<Issue> Validate(const Policy& policy, const Contents& contents);
+
+// Returns the names of the profiles that rings and variants give to users.
+NameSet ShippedProfiles(const Policy& policy);
+
+// Parts of Validate. The first checks what the field table states; the others relate fields.
+void CheckFields(const Policy& policy, Findings& findings);
+void CheckAgents(const Document& root, Findings& findings);
+void CheckDelegation(const Document& root, Findings& findings);
+void CheckUnits(const Policy& policy, Findings& findings);
+void CheckOverlays(const Policy& policy, Findings& findings);
+
+}  // namespace api::policy
