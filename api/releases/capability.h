@@ -6,7 +6,11 @@
 
 namespace api {
 
+// It keeps a ReleaseCache in the host if the portal names a registry.
 struct ReleasesCapability {
+  engine::Duration cache_ttl = std::chrono::seconds(30);
+
+  std::vector<Flag> Flags();
   absl::Status Install(Host& host) const;
 };
 
