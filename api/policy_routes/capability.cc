@@ -1,8 +1,78 @@
 #include "api/policy_routes/capability.h"
 
-namespace api {
+#include "api/control/kill_key.h"
+#include "api/policy/watcher.h"
+#include "api/policy_routes/handlers.h"
+#include "engine/base/guard.h"
 
-absl::Status PolicyCapability::Install(Host& /*host*/) const {
+namespace api {
+namespace {
+
+// Makes a read that needs a policy. A worker answers it, because a policy can be large.
+Read PolicyRead(const std::function<Response(const PolicyCall&)>& show,
+                Read::Lanes lanes = Read::Lanes::kMain) {
+  const auto check = [](const Call& call) {
+    return call.policy.good == nullptr ? std::optional(PolicyNotLoaded()) : std::nullopt;
+  };
+  const auto answer = [show](const Call& call, const LatestView& view) -> ReadAnswer {
+    return [show, call, view](const std::function<bool()>& /*gone*/) {
+      Response response = show({*call.request, call.caller, *call.policy.good, view});
+      if (!GUARD("policy.stale-header", !call.policy.is_stale)) {
+        response.With("X-Policy-Stale", "1");
+      }
+      return response;
+    };
+  };
+  return {answer, lanes, check};
+}
+
+void AddPolicyMetrics(policy::Watcher* watcher, Samples& samples) {
+  const policy::WatcherCounts counts = watcher ? watcher->counts() : policy::WatcherCounts();
+  samples.Counter("halo_server_policy_refused_total", "Policy loads that failed or were refused.",
+                  counts.refused_total);
+  samples.Counter("halo_server_policy_tightened_total",
+                  "Refused policies that stopped workload rules.", counts.tightened_total);
+  samples.Gauge("halo_server_workload_rules_skipped",
+                "Workload rules of the policy in force that are stopped.",
+                counts.workload_rules_skipped);
+  const policy::Current current = watcher ? watcher->Get() : policy::Current();
+  if (current.good != nullptr) {
+    samples.Gauge("halo_server_policy_info", "The digest of the policy in force; always 1.", 1,
+                  {{"digest", current.good->digest}});
+    samples.Gauge("halo_server_policy_stale", "1 while the directory holds an unusable policy.",
+                  current.is_stale);
+  }
+}
+
+}  // namespace
+
+std::vector<Flag> PolicyCapability::Flags() {
+  return {{{"policy-dir", "", "halo.policy_dir", "DIR",
+            "the policy directory; it is read again when it changes and on SIGHUP"},
+           TextTo(directory)}};
+}
+
+absl::Status PolicyCapability::Install(Host& host) const {
+  if (!directory.empty()) {
+    host.routes.SetPolicy(&host.Keep<policy::Watcher>(directory));
+  }
+  using std::bind_front;
+  host.metrics.emplace_back(bind_front(AddPolicyMetrics, host.Find<policy::Watcher>()));
+  host.routes.Add({
+      {Method::kGet, "/api/v1/harnesses", Access::kSession, Immediate{ListHarnesses}},
+      {Method::kGet, "/api/v1/whoami", Access::kSession, PolicyRead(ShowAssignment),
+       KnownParameters{.single = {"user"}, .lists = {"groups"}}},
+      {Method::kGet, "/api/v1/policy", Access::kRead, PolicyRead(ShowPolicy)},
+      {Method::kGet, "/api/v1/experiments", Access::kRead, PolicyRead(ListExperiments)},
+      {Method::kGet, "/api/v1/experiments/{name}", Access::kRead, PolicyRead(ShowExperiment)},
+      {Method::kGet, "/api/v1/rollouts", Access::kRead, PolicyRead(ListRollouts)},
+      {Method::kGet, "/api/v1/rollouts/{name}", Access::kRead, PolicyRead(ShowRollout)},
+      {Method::kGet, "/api/v1/toggles", Access::kRead,
+       PolicyRead(bind_front(ListToggles, host.Find<KillKey>() != nullptr))},
+      {Method::kGet, "/api/v1/toggles/{name}", Access::kRead,
+       PolicyRead(bind_front(ShowToggle, std::ref(host.store)), Read::Lanes::kAuditThenMain),
+       KnownParameters{.single = {"user", "ring"}, .lists = {"groups"}}},
+  });
   return absl::OkStatus();
 }
 

@@ -7,6 +7,10 @@
 namespace api {
 
 struct PolicyCapability {
+  std::string directory;  // Empty: the server has no policy.
+
+  std::vector<Flag> Flags();
+  // Keeps a policy::Watcher if there is a directory.
   absl::Status Install(Host& host) const;
 };
 

@@ -1,6 +1,13 @@
+# The command line shares the views, which know nothing of HTTP.
+policy_views_lib = static_library('policy_views', files('timeline.cc', 'views.cc'),
+  override_options: quick_to_compile,
+  include_directories: root_inc, dependencies: [pch_dep, policy_dep])
+policy_views_dep = declare_dependency(link_with: policy_views_lib, dependencies: policy_dep)
+
 # The policy directory, and the routes that show it.
 policy_routes_lib = static_library('policy_routes',
-  files('capability.cc'),
-  include_directories: root_inc, dependencies: [pch_dep, control_dep, policy_dep])
+  files('capability.cc', 'handlers.cc', 'toggles.cc'),
+  override_options: quick_to_compile,
+  include_directories: root_inc, dependencies: [pch_dep, control_dep, policy_views_dep])
 policy_routes_dep = declare_dependency(link_with: policy_routes_lib,
-  dependencies: [control_dep, policy_dep])
+  dependencies: [control_dep, policy_views_dep])

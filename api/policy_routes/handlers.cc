@@ -1,0 +1,99 @@
+#include "api/policy_routes/handlers.h"
+
+#include "api/http/problem.h"
+#include "api/identity/user_id.h"
+#include "api/policy/harnesses.h"
+#include "api/policy_routes/views.h"
+#include "engine/base/guard.h"
+#include "engine/base/utf8.h"
+
+namespace api {
+
+policy::Names GroupsInQuery(const Request& request) {
+  const std::vector<std::string_view> items = QueryItems(request, "groups");
+  return {items.begin(), items.end()};
+}
+
+Response ListHarnesses(const Call& /*call*/) {
+  Response response;
+  JsonWriter json(response.body);
+  json.BeginObject();
+  for (const policy::Harness& harness : policy::Harnesses()) {
+    WriteTexts(harness.name, harness.features, json);
+  }
+  json.EndObject();
+  return response;
+}
+
+Response ShowPolicy(const PolicyCall& call) {
+  Response response;
+  JsonWriter json(response.body);
+  WritePolicy(call.policy, engine::SystemClock().Now(), json);
+  return response;
+}
+
+Response ShowAssignment(const PolicyCall& call) {
+  const std::string_view user = QueryValue(call.request, "user").value_or("");
+  if (user.empty() || engine::CountCharacters(user) > 256) {
+    return ControlError(400, "user required (<=256 chars)");
+  }
+  const bool may_read = call.caller.May(Access::kRead);
+  if (!GUARD("whoami.self", may_read || CanonicalUser(user) == CanonicalUser(call.caller.actor))) {
+    return ControlError(403, "read permission required");
+  }
+  Response response;
+  JsonWriter json(response.body);
+  if (GUARD("whoami.own-groups", may_read)) {
+    WriteAssignment(call.policy, user, GroupsInQuery(call.request), json);
+  } else {
+    // Hashes take an id as it is spelled, so only the caller's own spelling gives the true ring.
+    WriteAssignment(call.policy, call.caller.actor, call.caller.groups, json);
+  }
+  return response;
+}
+
+Response ListExperiments(const PolicyCall& call) {
+  Response response;
+  JsonWriter json(response.body);
+  json.BeginArray();
+  for (const policy::Experiment& experiment : call.policy.experiments) {
+    WriteExperiment(experiment, json);
+  }
+  json.EndArray();
+  return response;
+}
+
+Response ShowExperiment(const PolicyCall& call) {
+  const auto* experiment = call.policy.FindExperiment(call.request.PathParameter("name"));
+  if (experiment == nullptr) {
+    return ControlError(404, "experiment not found");
+  }
+  Response response;
+  JsonWriter json(response.body);
+  WriteExperiment(*experiment, json);
+  return response;
+}
+
+Response ListRollouts(const PolicyCall& call) {
+  Response response;
+  JsonWriter json(response.body);
+  json.BeginArray();
+  for (const policy::Document& rollout : call.policy.rollouts) {
+    WriteRollout(call.policy, rollout, json);
+  }
+  json.EndArray();
+  return response;
+}
+
+Response ShowRollout(const PolicyCall& call) {
+  const auto* rollout = call.policy.FindRollout(call.request.PathParameter("name"));
+  if (rollout == nullptr) {
+    return ControlError(404, "rollout not found");
+  }
+  Response response;
+  JsonWriter json(response.body);
+  WriteRollout(call.policy, *rollout, json);
+  return response;
+}
+
+}  // namespace api

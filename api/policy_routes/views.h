@@ -1,0 +1,31 @@
+// Renders parts of a policy as the routes and the command line show them. Thread-safe; never
+// blocks.
+
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "api/json.h"
+#include "api/policy/assign.h"
+#include "api/policy/policy.h"
+
+namespace api {
+
+// Secrets in the resolved profiles are masked.
+void WritePolicy(const policy::Policy& policy, engine::Timestamp now, JsonWriter& json);
+void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json);
+// Writes the document together with its timeline.
+void WriteRollout(const policy::Policy& policy, const policy::Document& rollout, JsonWriter& json);
+// Writes the user's ring and variants.
+void WriteAssignment(const policy::Policy& policy, std::string_view user, policy::Groups groups,
+                     JsonWriter& json);
+
+void WriteTexts(std::string_view key, std::span<const std::string> texts, JsonWriter& json);
+// Leaves the member out if `text` is empty.
+void WriteIfSet(std::string_view key, std::string_view text, JsonWriter& json);
+
+// Returns the field at `path`, or `fallback` if it is empty.
+std::string TextOr(const JsonValue& value, std::string_view path, std::string_view fallback);
+
+}  // namespace api
