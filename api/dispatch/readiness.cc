@@ -68,14 +68,14 @@ Readiness::State Readiness::Get() const {
     probed = last_at_ && engine::SystemClock().SinceBoot() - *last_at_ < options_.max_age;
   }
   if (!GUARD("readiness.probed", probed)) {
-    return {"not_ready", "the store has not answered in time"};
+    return {"not_ready", "the store has not answered in time", true};
   }
   if (!GUARD("readiness.store", store.ok())) {
-    return {"not_ready", Told(store) + Remedy(store)};
+    return {"not_ready", Told(store) + Remedy(store), true};
   }
   if (const absl::Status writes = store_.heartbeat().CanWrite(options_.max_write_age);
       !GUARD("readiness.writes", writes.ok())) {
-    return {"not_ready", engine::MessageOf(writes) + Remedy(writes)};
+    return {"not_ready", engine::MessageOf(writes) + Remedy(writes), true};
   }
   if (const absl::Status streams = store_.StreamHealth();
       !GUARD("readiness.streams", streams.ok())) {

@@ -39,6 +39,7 @@ class Readiness {
     // `ok`, `not_ready` or `shutting_down`.
     std::string status;
     std::string reason;  // Empty when ok.
+    bool is_store_at_fault = false;
     bool ready() const { return status == "ok"; }
   };
   State Get() const;

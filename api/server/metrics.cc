@@ -5,6 +5,7 @@
 #include <optional>
 #include <tuple>
 
+#include <absl/strings/str_format.h>
 #include <prometheus/counter.h>
 #include <prometheus/family.h>
 #include <prometheus/histogram.h>
@@ -86,17 +87,34 @@ struct Metrics::Impl {
           .Name("hyperfleet_api_request_duration_seconds")
           .Help("Request duration, from arrival to response.")
           .Register(registry);
-  std::map<SeriesKey, Series> series;  // Of the observing thread.
+  prometheus::Family<prometheus::Counter>& all_requests =
+      prometheus::BuildCounter()
+          .Name("halo_server_requests_total")
+          .Help("Requests that were answered, by route and class of status.")
+          .Register(registry);
+  prometheus::Family<prometheus::Histogram>& all_durations =
+      prometheus::BuildHistogram()
+          .Name("halo_server_request_duration_seconds")
+          .Help("Request duration, from arrival to response.")
+          .Register(registry);
+  std::map<SeriesKey, std::vector<Series>> series;  // Of the observing thread.
   std::vector<std::function<void(Samples&)>> sources;
 
-  Series& SeriesOf(const SeriesKey& key) {
-    const auto known = series.find(key);
-    if (known != series.end()) {
-      return known->second;
+  const std::vector<Series>& SeriesOf(const Request& request, int status) {
+    const SeriesKey key{request.route_label(), request.method(), status};
+    std::vector<Series>& found = series[key];
+    if (!found.empty()) {
+      return found;
     }
-    const prometheus::Labels labels = LabelsOf(key);
-    return series.emplace(key, Series{&requests.Add(labels), &duration.Add(labels, Buckets())})
-        .first->second;
+    const std::string route = absl::StrFormat("%s %s", request.method_name(), request.route());
+    prometheus::Labels labels = {{"route", request.route().empty() ? "unmatched" : route},
+                                 {"status", absl::StrFormat("%dxx", status / 100)}};
+    found.push_back({&all_requests.Add(labels), &all_durations.Add(labels, Buckets())});
+    if (request.route_label().starts_with("/api/hyperfleet/v1/")) {
+      labels = LabelsOf(key);
+      found.push_back({&requests.Add(labels), &duration.Add(labels, Buckets())});
+    }
+    return found;
   }
 };
 
@@ -117,12 +135,10 @@ void Metrics::AddSource(std::function<void(Samples&)> source) {
 }
 
 void Metrics::Observe(const Request& request, int status, double seconds) {
-  if (!request.route_label().starts_with("/api/hyperfleet/v1/")) {
-    return;
+  for (const Series& series : impl_->SeriesOf(request, status)) {
+    series.requests->Increment();
+    series.duration->Observe(seconds);
   }
-  const Series& series = impl_->SeriesOf({request.route_label(), request.method(), status});
-  series.requests->Increment();
-  series.duration->Observe(seconds);
 }
 
 std::string Metrics::Text() const {

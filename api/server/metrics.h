@@ -1,6 +1,6 @@
 // Metrics: what `/metrics` shows, in the text format of Prometheus 0.0.4.
 //
-// Requests of the resource API are counted as they are answered; everything else is read from its
+// Requests are counted as they are answered; everything else is read from its
 // owner when somebody asks.
 
 #pragma once
@@ -30,8 +30,8 @@ class Metrics {
   // Text.
   void AddSource(std::function<void(Samples&)> source);
 
-  // Counts an answer: hyperfleet_api_requests_total and hyperfleet_api_request_duration_seconds,
-  // for routes of the resource API that matched. From one thread at a time. Never blocks for long.
+  // Counts an answer in `halo_server_...`, and one of the resource API also in
+  // `hyperfleet_api_...`. From one thread at a time. Never blocks for long.
   void Observe(const Request& request, int status, double seconds);
 
   std::string Text() const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/policy/watcher.h"
 #include "api/server/core_metrics.h"
 #include "api/server/process_metrics.h"
 #include "api/server/tracing.h"
@@ -147,12 +148,15 @@ void Server::SetUpRouters() {
 
 void Server::AddProbesAndMetrics() {
   for (Router* router : {&router_, &metrics_router_, &health_router_}) {
-    AddHealthRoutes(*router, [this] { return readiness_->Get(); }, options_.backend_facts);
+    AddHealthRoutes(
+        *router, [this] { return readiness_->Get(); }, options_.backend_facts,
+        host_->Find<policy::Watcher>());
   }
   AddMetricsRoute(metrics_router_, metrics_);
   AddMetricsRoute(router_, metrics_);
   metrics_.AddSource([this](Samples& samples) {
     AddProcess(samples);
+    AddIdleCounters(samples);
     AddStore(*host_, samples);
     AddTransport(transport_.stats(), samples);
     if (options_.tracer != nullptr) {
@@ -182,6 +186,14 @@ void Server::RefreshCertificates() {
       engine::Log(engine::Severity::kInfo, "the certificate was replaced",
                   {{"file", tls->files().cert_file}});
     }
+  }
+}
+
+void Server::ReloadPolicy() {
+  if (auto* watcher = host_->Find<policy::Watcher>()) {
+    watcher->Reload();
+  } else {
+    engine::Log(engine::Severity::kInfo, "nothing to reload", {});
   }
 }
 

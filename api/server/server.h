@@ -110,6 +110,9 @@ class Server {
   Store& store() { return *store_; }
   Readiness& readiness() { return *readiness_; }
 
+  // Starts to read the policy directory again. Never blocks.
+  void ReloadPolicy();
+
   // /readyz says `shutting_down` and answers close their connections. After `grace` (by default
   // ServerOptions::drain_grace) new connections are refused, and what is in flight is answered.
   // True: nothing was cut off. Blocks until done or `deadline`.

@@ -4,21 +4,37 @@
 #include <utility>
 
 #include "api/json.h"
+#include "api/policy/policy.h"
+#include "engine/base/guard.h"
 #include "engine/base/text.h"
 
 namespace api {
 namespace {
 
-Response StatusResponse(int status, std::string_view word, std::string_view reason,
-                        const BackendFacts& facts = {}) {
+bool LacksPolicy(const policy::Current& current) {
+  return current.is_configured && current.good == nullptr;
+}
+
+Response StatusResponse(Readiness::State state, const BackendFacts& facts = {},
+                        const policy::Current& current = {}) {
+  if (state.ready() && !GUARD("readiness.policy", !LacksPolicy(current))) {
+    state = {"not_ready", "policy not loaded"};
+  }
   Response response;
-  response.status = status;
+  response.status = state.ready() ? 200 : 503;
   response.With("Cache-Control", "no-store");
   JsonWriter json(response.body);
   json.BeginObject();
-  json.Key("status").String(word);
-  if (!reason.empty()) {
-    json.Key("reason").String(reason);
+  json.Key("status").String(state.status);
+  if (!state.ready()) {
+    json.Key("reason").String(state.reason);
+    json.Key("error").String(state.is_store_at_fault ? "database unreachable" : state.reason);
+  }
+  if (current.good != nullptr) {
+    json.Key("policy").BeginObject();
+    json.Key("digest").String(current.good->digest);
+    json.Key("stale").Bool(current.is_stale);
+    json.EndObject();
   }
   if (facts) {
     json.Key("store").BeginObject();
@@ -34,21 +50,25 @@ Response StatusResponse(int status, std::string_view word, std::string_view reas
 }  // namespace
 
 void AddHealthRoutes(Router& router, std::function<Readiness::State()> readiness,
-                     BackendFacts facts) {
+                     BackendFacts facts, policy::Source* source) {
   const RouteOptions always{.never_refused = true};
   router.Handle(
       Method::kGet, "/healthz",
-      [](const RequestPtr&, Responder responder) {
-        responder.Answer(StatusResponse(200, "ok", ""));
-      },
+      [](const RequestPtr&, Responder responder) { responder.Answer(StatusResponse({"ok", ""})); },
       always);
+  const auto ready = [readiness = std::move(readiness), facts = std::move(facts), source] {
+    return StatusResponse(readiness(), facts, source ? source->Get() : policy::Current());
+  };
   router.Handle(
       Method::kGet, "/readyz",
-      [readiness = std::move(readiness), facts = std::move(facts)](const RequestPtr&,
-                                                                   Responder responder) {
-        const Readiness::State state = readiness();
-        responder.Answer(
-            StatusResponse(state.ready() ? 200 : 503, state.status, state.reason, facts));
+      [ready, source](const RequestPtr&, Responder responder) {
+        const auto answer = [ready, shared = std::make_shared<Responder>(std::move(responder))] {
+          shared->Answer(ready());
+        };
+        // A server that has a policy must not fail a probe because the directory is slow.
+        if (source == nullptr || !LacksPolicy(source->Get()) || !source->AfterReload(answer)) {
+          answer();
+        }
       },
       always);
 }
@@ -56,7 +76,8 @@ void AddHealthRoutes(Router& router, std::function<Readiness::State()> readiness
 EarlyHandler StartupHandler(const std::function<bool()>& is_away) {
   static constexpr char kAway[] = "the server is starting: the store cannot be reached";
   const auto state = [is_away] {
-    return Readiness::State{"not_ready", is_away() ? kAway : "the server is starting"};
+    const bool away = is_away();
+    return Readiness::State{"not_ready", away ? kAway : "the server is starting", away};
   };
   const auto probes = std::make_shared<Router>();
   AddHealthRoutes(*probes, state, {});

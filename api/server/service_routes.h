@@ -11,6 +11,7 @@
 #include "api/dispatch/readiness.h"
 #include "api/http/router.h"
 #include "api/http/transport.h"
+#include "api/policy/source.h"
 #include "api/server/metrics.h"
 
 namespace api {
@@ -22,9 +23,10 @@ namespace api {
 using BackendFacts = std::function<std::vector<std::pair<std::string, std::string>>()>;
 
 // GET /healthz: 200 `{"status":"ok"}`, always. GET /readyz: 200 `{"status":"ok"}`, or 503 with
-// `not_ready` or `shutting_down` and a reason; `store` has the facts.
+// `not_ready` or `shutting_down` and a reason; `store` has the facts. A server with a `source` is
+// not ready until that has a policy.
 void AddHealthRoutes(Router& router, std::function<Readiness::State()> readiness,
-                     BackendFacts facts);
+                     BackendFacts facts, policy::Source* source = nullptr);
 
 // Answers requests while the server starts: /healthz with 200, /readyz with 503 and the reason.
 // Other requests wait for the start, or get 503 while `is_away` says that the store is.

@@ -92,8 +92,8 @@ TEST_F(ServerTest, IsHealthyButNotReadyWithoutItsStore) {
   ASSERT_TRUE(Becomes(200));
   engine_.SetReady([] { return absl::UnavailableError("secret of the store"); });
   ASSERT_TRUE(Becomes(503));
-  EXPECT_EQ(Get("/readyz").body,
-            R"({"status":"not_ready","reason":"the store cannot be reached"})");
+  EXPECT_EQ(Get("/readyz").body, R"({"status":"not_ready","reason":"the store cannot be reached",)"
+                                 R"("error":"database unreachable"})");
   EXPECT_EQ(Get("/healthz").status, 200);
   engine_.SetReady(nullptr);
   EXPECT_TRUE(Becomes(200));
