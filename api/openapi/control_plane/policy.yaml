@@ -5,8 +5,8 @@ paths:
       summary: Get the policy in force, with secrets masked
       responses:
         '200':
-          description: OK
-          headers: {X-Policy-Stale: {$ref: '#/components/headers/PolicyStale'}}
+          description: With X-Policy-Stale, the answer is from the last good policy.
+          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Policy'}
@@ -36,8 +36,8 @@ paths:
         - {name: groups, in: query, description: A comma-separated list., schema: {type: string}}
       responses:
         '200':
-          description: OK
-          headers: {X-Policy-Stale: {$ref: '#/components/headers/PolicyStale'}}
+          description: With X-Policy-Stale, the answer is from the last good policy.
+          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Whoami'}
@@ -52,8 +52,8 @@ paths:
       summary: List the experiments
       responses:
         '200':
-          description: OK
-          headers: {X-Policy-Stale: {$ref: '#/components/headers/PolicyStale'}}
+          description: With X-Policy-Stale, the answer is from the last good policy.
+          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {type: array, items: {$ref: '#/components/schemas/Experiment'}}
@@ -70,8 +70,8 @@ paths:
         - {name: name, in: path, required: true, schema: {type: string}}
       responses:
         '200':
-          description: OK
-          headers: {X-Policy-Stale: {$ref: '#/components/headers/PolicyStale'}}
+          description: With X-Policy-Stale, the answer is from the last good policy.
+          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Experiment'}
@@ -87,8 +87,8 @@ paths:
       summary: List the rollouts with their timelines
       responses:
         '200':
-          description: OK
-          headers: {X-Policy-Stale: {$ref: '#/components/headers/PolicyStale'}}
+          description: With X-Policy-Stale, the answer is from the last good policy.
+          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {type: array, items: {$ref: '#/components/schemas/RolloutView'}}
@@ -105,8 +105,8 @@ paths:
         - {name: name, in: path, required: true, schema: {type: string}}
       responses:
         '200':
-          description: OK
-          headers: {X-Policy-Stale: {$ref: '#/components/headers/PolicyStale'}}
+          description: With X-Policy-Stale, the answer is from the last good policy.
+          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RolloutView'}
@@ -122,8 +122,8 @@ paths:
       summary: List the toggles with their kill state
       responses:
         '200':
-          description: OK
-          headers: {X-Policy-Stale: {$ref: '#/components/headers/PolicyStale'}}
+          description: With X-Policy-Stale, the answer is from the last good policy.
+          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ToggleList'}
@@ -144,8 +144,8 @@ paths:
         - {name: groups, in: query, description: A comma-separated list., schema: {type: string}}
       responses:
         '200':
-          description: OK
-          headers: {X-Policy-Stale: {$ref: '#/components/headers/PolicyStale'}}
+          description: With X-Policy-Stale, the answer is from the last good policy.
+          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ToggleDetail'}
@@ -158,10 +158,6 @@ paths:
         '500': {$ref: '#/components/responses/Error'}
         '503': {$ref: '#/components/responses/Error'}
 components:
-  headers:
-    PolicyStale:
-      description: The directory holds an unusable policy, so the last good one is shown.
-      schema: {type: string, enum: ['1']}
   # A policy with errors is still served, so its own words and numbers have no bounds here.
   # docs/policy.md describes the sections of a gateway and of a profile.
   schemas:
