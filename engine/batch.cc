@@ -176,7 +176,9 @@ absl::Status Batch::Seal(Proposal proposal, const absl::Status& audit_health, co
   const bool is_audited = !GUARD("committer.audit", !proposal.audit.has_value());
   if ((is_audited || proposal.seals_debts) && !audit_health.ok()) {
     audit_errors_ += is_audited ? 1 : 0;
-    const bool may_owe = is_audited && debts_ != nullptr && view.Whole().ok() &&
+    // An audit that is only being replayed after a failover is worth waiting for.
+    const bool may_owe = is_audited && debts_ != nullptr &&
+                         ReasonOf(audit_health) == Reason::kAuditUnavailable &&
                          GUARD("committer.outlives-audit", proposal.outlives_audit);
     return may_owe ? Owe(std::move(proposal), state) : audit_health;
   }

@@ -229,6 +229,7 @@ void Follower::Forget(std::span<const StreamId> streams, const absl::Status& why
     empty.health = WithReason(Reason::kRebuilding,
                               absl::UnavailableError(absl::StrFormat(
                                   "stream %d is being rebuilt: %s", Raw(stream), MessageOf(why))));
+    empty.health = WithReasonOf(why, empty.health);
     *followed = std::move(empty);
   }
   ++rebuilds_;

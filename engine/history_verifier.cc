@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/guard.h"
+#include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/row_damage.h"
 
@@ -52,7 +53,9 @@ bool HistoryVerifier::Step(Deadline deadline) {
     return true;
   }
   if (!status.ok()) {
-    damaged_(through.stream, status);
+    const bool is_audit =
+        std::ranges::find(journal_.catalogue(), through.stream, &StreamSpec::id)->chained;
+    damaged_(through.stream, is_audit ? WithReason(Reason::kAuditUnavailable, status) : status);
     NextStream();
   } else if (rows->back().position >= through.position) {
     NextStream();

@@ -5,6 +5,8 @@
 #include <absl/strings/str_format.h>
 
 #include "api/dispatch/idempotency.h"
+#include "engine/base/logging.h"
+#include "engine/base/reason.h"
 
 namespace api {
 namespace {
@@ -39,6 +41,7 @@ class MutationCommand final : public engine::Command {
       audit->ip = call_.caller.address;
       audit->request_id = call_.request->id();
     }
+    decision_.proposal.outlives_audit |= decision_.outlives_audit;
     return std::move(decision_.proposal);
   }
 
@@ -53,6 +56,13 @@ class MutationCommand final : public engine::Command {
       case Kind::kCommitted:
         if (decision_.committed) {
           decision_.committed(outcome.tx);
+        }
+        if ((outcome.records.front().flags & engine::kAuditOwed) != 0) {
+          engine::Log(engine::Severity::kError, "the change was made, but its audit entry is owed",
+                      {{"request_id", request.id()}, {"path", request.path()}});
+          return AnswerAt(outcome.tx,
+                          ControlError(500, engine::Sentence(engine::Reason::kAuditUnavailable),
+                                       Outcome::kDone));
         }
         return AnswerAt(outcome.tx, Tagged(std::move(decision_.response), outcome));
       case Kind::kNothing:

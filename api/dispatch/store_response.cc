@@ -38,7 +38,7 @@ std::string_view Sentence(const absl::Status& why, std::optional<Outcome> outcom
 ProblemCode CodeOf(const Request& request, const absl::Status& why) {
   // On resource routes a damaged history is 503, whichever stream it is in.
   if (engine::ReasonOf(why) == engine::Reason::kAuditUnavailable &&
-      !(AnswersProblems(request) && absl::IsDataLoss(why))) {
+      !(AnswersProblems(request) && (absl::IsDataLoss(why) || absl::IsUnavailable(why)))) {
     return ProblemCode::kInternal;
   }
   // Known to be the store's trouble, and not ours, whatever its code says to the engine.

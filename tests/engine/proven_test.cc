@@ -43,8 +43,8 @@ class ProvenTest : public testing::Test, protected CommitterFixture {
 
   void Start() {
     CommitterFixture::Open({.proof = &proof_});
-    coalescer_ =
-        std::make_unique<Coalescer>(journal_, *follower_, CoalescerOptions{.proof = &proof_});
+    coalescer_ = std::make_unique<Coalescer>(
+        journal_, *follower_, CoalescerOptions{.proof = &proof_, .stamped_stream = kThings});
   }
   void HoldFlights(bool held) {
     MutexLock lock(flight_mutex_);
@@ -101,6 +101,27 @@ TEST_F(ProvenTest, AFlightIsProvenByWhoeverAnsweredIt) {
   WaitForAll();
   EXPECT_TRUE(support::WaitFor([&] { return told.load(); }, support::Soon()));
   EXPECT_TRUE(ok);
+}
+
+TEST_F(ProvenTest, AStampIsFromWhileItsPositionWasTheLastEvenIfWritesNeverPause) {
+  Start();
+  Submit(PutAlways("a", "1"));
+  WaitForAll();
+  const Record acknowledged = AppendOne(store_->journal(), kThings, "b", "1");
+  std::vector<Record> later;
+  journal_.hooks.after_read = [&] {
+    later.push_back(AppendOne(store_->journal(), kThings, std::to_string(later.size()), "1"));
+    return absl::OkStatus();
+  };
+  std::latch told(1);
+  ViewPtr view;
+  coalescer_->JoinStamped([&](const absl::StatusOr<ViewPtr>& answer) {
+    view = answer.value();
+    told.count_down();
+  });
+  told.wait();
+  EXPECT_EQ(view->Find(kThings)->position, acknowledged.position);
+  EXPECT_EQ(view->stamp.value().at, later.at(0).at);
 }
 
 TEST_F(ProvenTest, WithoutAProofNothingIsProven) {

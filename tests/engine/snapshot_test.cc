@@ -275,6 +275,18 @@ TEST_F(SnapshotTest, OneOfAnotherFoldVersionIsRefused) {
   EXPECT_THAT(support::LogLines(), Contains(HasSubstr("saved by projection version 1")));
 }
 
+TEST_F(SnapshotTest, OneThatLacksANewerStreamIsUsed) {
+  ASSERT_OK(snapshots_->Save("main", *MakeFollower(kEvents)->view()));
+  Append(4);
+  std::vector<std::unique_ptr<Projection>> both;
+  both.push_back(std::make_unique<support::ToyProjection>(kEvents));
+  both.push_back(std::make_unique<support::ToyProjection>(kThings));
+  Follower follower(std::move(both));
+  EXPECT_TRUE(Restore(follower).has_value());
+  ASSERT_OK(follower.Replay(journal_, std::nullopt, Soon()));
+  EXPECT_EQ(follower.view()->Find(kThings)->position, Position{4});
+}
+
 TEST_F(SnapshotTest, OneOfOtherStreamsIsRefused) {
   Append(4);
   Save();
