@@ -37,12 +37,23 @@ std::optional<Response> CheckAuditQuery(const Call& call) {
   return status.ok() ? std::nullopt : std::optional(ControlError(400, engine::MessageOf(status)));
 }
 
-ReadAnswer ListAudit(Store& store, const Call& call, const LatestView& view) {
-  return [&store, view, request = call.request](const auto& /*gone*/) {
-    const auto page =
-        ReadAuditPage(*ParseAuditQuery(*request), *view.ptr()->Find(schemas::kAuditStream),
-                      store.journal(), request->deadline());
-    return page.ok() ? ShowPage(*page) : StoreFailure(*request, page.status());
+ReadAnswer ListAudit(ControlSetup setup, Store& store, AuditMonitor& monitor, const Call& call,
+                     const LatestView& view) {
+  return [&store, &monitor, view, request = call.request,
+          serves_fleet = setup.ServesFleet(call)](const auto& /*gone*/) {
+    auto page = ReadAuditPage(*ParseAuditQuery(*request), *view.ptr()->Find(schemas::kAuditStream),
+                              store.journal(), request->deadline());
+    if (!page.ok()) {
+      Response logged = StoreFailure(*request, page.status());
+      return serves_fleet ? ControlError(500, "audit log unreadable") : logged;
+    }
+    if (QueryValue(*request, "freshness") != "cached") {
+      monitor.Recheck();
+    }
+    if (const absl::Status damage = monitor.damage(); !damage.ok()) {
+      page->verify_error = engine::MessageOf(damage);
+    }
+    return ShowPage(*page);
   };
 }
 

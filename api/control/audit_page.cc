@@ -279,7 +279,7 @@ absl::Status ReadAuditPoint(const Request& request, std::string_view name,
     point = *time;
   } else {
     return absl::InvalidArgumentError(
-        absl::StrFormat("%s must be a seq or an RFC 3339 time", name));
+        absl::StrFormat("%s must be a sequence number or RFC3339 time", name));
   }
   return absl::OkStatus();
 }
@@ -300,7 +300,7 @@ absl::StatusOr<AuditQuery> ParseAuditQuery(const Request& request) {
   if (const auto limit = QueryValue(request, "limit")) {
     const auto number = ParseNumber(*limit);
     if (!number || *number < 1 || *number > kMaxLimit) {
-      return absl::InvalidArgumentError("limit must be 1 to 500");
+      return absl::InvalidArgumentError("limit must be 1..500");
     }
     query.limit = *number;
   }

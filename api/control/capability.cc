@@ -1,9 +1,12 @@
 #include "api/control/capability.h"
 
 #include "api/control/handlers.h"
+#include "api/control/signed_routes.h"
+#include "api/gateway/gate.h"
 #include "api/identity/secrets.h"
 #include "engine/base/text.h"
 #include "engine/expected_head.h"
+#include "projections/audit_debts.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -39,23 +42,33 @@ absl::Status ControlCapability::Install(Host& host) const {
   if (kill_key) {
     host.Keep<KillKey>(*kill_key);
   }
+  AddSignedKillRoutes(host);
+  const ControlSetup setup{kill_key.has_value(), host.Find<GatewayGate>()->HasTokens()};
+  const auto monitor = std::ref(host.Keep<AuditMonitor>(host.store));
   using std::bind_front;
   const auto store = std::ref(host.store);
   host.routes.Add({
       {Method::kPost, "/api/v1/experiments/{name}/kill", Access::kOperate,
-       Mutate{bind_front(PrepareKill, kExperiment, true)}},
+       Mutate{bind_front(PrepareKill, setup, kExperiment, true)}},
       {Method::kPost, "/api/v1/experiments/{name}/unkill", Access::kOperate,
-       Mutate{bind_front(PrepareKill, kExperiment, false)}},
+       Mutate{bind_front(PrepareKill, setup, kExperiment, false)}},
       {Method::kPost, "/api/v1/toggles/{name}/kill", Access::kOperate,
-       Mutate{bind_front(PrepareKill, kToggle, true)}},
+       Mutate{bind_front(PrepareKill, setup, kToggle, true)}},
       {Method::kPost, "/api/v1/toggles/{name}/unkill", Access::kOperate,
-       Mutate{bind_front(PrepareKill, kToggle, false)}},
+       Mutate{bind_front(PrepareKill, setup, kToggle, false)}},
       {Method::kGet, "/api/v1/killswitch", Access::kRead, ProvenRead{ShowKillList}},
       {Method::kGet, "/api/v1/audit", Access::kAudit,
-       Read{bind_front(ListAudit, store), Read::Lanes::kAudit, CheckAuditQuery},
+       Read{bind_front(ListAudit, setup, store, monitor), Read::Lanes::kAudit, CheckAuditQuery},
        KnownParameters{.single = {"limit", "since", "until", "actor", "action", "target"}}},
       {Method::kGet, "/api/v1/streams", Access::kAdmin,
        Read{bind_front(ListStreams, store), Read::Lanes::kAuditThenMain}},
+  });
+  host.metrics.emplace_back([&store = host.store](Samples& samples) {
+    samples.Counter("halo_server_audit_append_errors_total",
+                    "Changes whose audit entry could not be appended.",
+                    store.committer().counters().audit_errors);
+    samples.Gauge("halo_audit_entries_owed", "Audit entries that wait for the log to recover.",
+                  projections::CountAuditDebts(*store.main().Last()));
   });
   return absl::OkStatus();
 }

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "api/control/audit_monitor.h"
 #include "api/dispatch/route.h"
 
 namespace api {
@@ -14,12 +15,23 @@ struct KillTarget {
 inline constexpr KillTarget kExperiment{"experiment", ""};
 inline constexpr KillTarget kToggle{"toggle", "toggle:"};
 
+struct ControlSetup {
+  bool has_kill_key = false;
+  bool has_gateway_token = false;
+
+  // A server without any setting for a fleet keeps a plain, unsigned list of any names.
+  bool ServesFleet(const Call& call) const {
+    return has_kill_key || has_gateway_token || call.policy.is_configured;
+  }
+};
+
 // kill.cc
-Prepared PrepareKill(KillTarget target, bool killed, const Call& call);
+Prepared PrepareKill(ControlSetup setup, KillTarget target, bool killed, const Call& call);
 Response ShowKillList(const Call& call, const ProvenView& view);
 // audit.cc. REQUIRES of ListAudit: CheckAuditQuery has passed.
 std::optional<Response> CheckAuditQuery(const Call& call);
-ReadAnswer ListAudit(Store& store, const Call& call, const LatestView& view);
+ReadAnswer ListAudit(ControlSetup setup, Store& store, AuditMonitor& monitor, const Call& call,
+                     const LatestView& view);
 // streams.cc
 ReadAnswer ListStreams(Store& store, const Call& call, const LatestView& view);
 

@@ -4,9 +4,13 @@
 #include <utility>
 
 #include <absl/status/status.h>
+#include <absl/strings/str_format.h>
 
 #include "api/control/handlers.h"
+#include "api/control/kill_signer.h"
 #include "api/json.h"
+#include "api/policy/policy.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/utf8.h"
 #include "projections/kill_list.h"
@@ -16,65 +20,63 @@ namespace {
 
 constexpr std::size_t kMaxBodyBytes = 2048;
 constexpr std::size_t kMaxReasonCharacters = 500;
-constexpr std::size_t kMaxNameBytes = 63;
-
-bool IsLowerOrDigit(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
-}
-
-// ^[a-z0-9][a-z0-9._-]{0,62}$
-bool IsName(std::string_view name) {
-  if (name.empty() || name.size() > kMaxNameBytes || !IsLowerOrDigit(name.front())) {
-    return false;
-  }
-  for (const char c : name) {
-    if (!IsLowerOrDigit(c) && c != '.' && c != '_' && c != '-') {
-      return false;
-    }
-  }
-  return true;
-}
 
 bool IsBlank(std::string_view text) {
   return text.find_first_not_of(" \t\r\n") == std::string_view::npos;
 }
 
-// The reason of the body `{"reason": "..."}`, or why there is none to be had.
-std::variant<Response, std::string> ReadReason(const Request& request, bool required) {
-  if (request.body().size() > kMaxBodyBytes) {
-    return ControlError(413, "the body is over 2048 bytes");
+// Reads the body `{"reason": "..."}`, which may be empty. Returns nothing for any other body.
+std::optional<std::string> ReadReason(std::string_view body) {
+  if (body.empty()) {
+    return "";
   }
-  std::string reason;
-  if (!request.body().empty()) {
-    const JsonParse parsed = ParseJson(request.body());
-    if (!parsed.ok()) {
-      return ControlError(400, "bad JSON: " + parsed.error.message);
-    }
-    const JsonObject* object = parsed.value->if_object();
-    if (object == nullptr) {
-      return ControlError(400, "bad JSON: expected an object");
-    }
-    if (const JsonValue* member = object->if_contains("reason");
-        member != nullptr && !member->is_null()) {
-      if (!member->is_string()) {
-        return ControlError(400, "bad JSON: reason must be a string");
-      }
-      reason = std::string_view(member->get_string());
-    }
+  if (body.size() > kMaxBodyBytes) {
+    return std::nullopt;
   }
-  if (required && IsBlank(reason)) {
-    return ControlError(422, "a reason is required");
+  const JsonParse parsed = ParseJson(body);
+  if (!parsed.ok() || !parsed.value->is_object()) {
+    return std::nullopt;
   }
-  if (engine::CountCharacters(reason) > kMaxReasonCharacters) {
-    return ControlError(422, "the reason is over 500 characters");
+  const JsonValue* reason = parsed.value->get_object().if_contains("reason");
+  if (reason == nullptr || reason->is_null()) {
+    return "";
   }
-  return reason;
+  return reason->is_string() ? std::optional<std::string>(ViewOf(*reason)) : std::nullopt;
 }
 
-absl::StatusOr<Decision> DecideKill(KillTarget target, const projections::KillRequest& request,
-                                    const Call& /*call*/, const engine::DecideContext& context) {
+std::optional<Response> CheckInPolicy(KillTarget target, bool killed, std::string_view name,
+                                      const policy::Current& policy) {
+  if (policy.good == nullptr) {
+    return policy.is_configured ? std::optional(PolicyNotLoaded()) : std::nullopt;
+  }
+  const bool exists = target.noun == kToggle.noun ? policy.good->FindToggle(name) != nullptr
+                                                  : policy.good->FindExperiment(name) != nullptr;
+  // A kill must stay liftable after its name has left the policy.
+  if (exists || !killed) {
+    return std::nullopt;
+  }
+  return ControlError(404, std::string(target.noun) + " not found");
+}
+
+bool HasRoomForKill(const projections::KillList& list, engine::Footprint& footprint) {
+  // Near the limit, the other kills of the same batch matter.
+  if (list.killed().size() + engine::BatchLimits().commands > kMaxKills) {
+    footprint.ReadPrefix("kill/");
+  }
+  return GUARD("kill-list.bounded", list.killed().size() < kMaxKills);
+}
+
+absl::StatusOr<Decision> DecideKill(ControlSetup setup, KillTarget target,
+                                    const projections::KillRequest& request, const Call& /*call*/,
+                                    const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* list, engine::ImageIn<projections::KillList>(context.view));
+  if (setup.has_kill_key && request.killed && list->Find(request.name) == nullptr &&
+      !HasRoomForKill(*list, context.footprint)) {
+    return Decision{ControlError(
+        409, absl::StrFormat("the kill list is full (%d names); lift a kill first", kMaxKills))};
+  }
   Decision decision{{}, projections::ProposeKill(request, *list, context.footprint)};
+  decision.outlives_audit = request.killed;
   const std::string name = request.name.substr(target.prefix.size());
   if (auto& audit = decision.proposal.audit) {
     // The list knows toggles by their prefix, the audit by a verb of their own.
@@ -92,21 +94,42 @@ absl::StatusOr<Decision> DecideKill(KillTarget target, const projections::KillRe
 
 }  // namespace
 
-Prepared PrepareKill(KillTarget target, bool killed, const Call& call) {
+Prepared PrepareKill(ControlSetup setup, KillTarget target, bool killed, const Call& call) {
   const std::string_view name = call.request->PathParameter("name");
-  if (!IsName(name)) {
-    return ControlError(400, "the name must match ^[a-z0-9][a-z0-9._-]{0,62}$");
+  const bool is_name = policy::IsValidName(name);
+  const auto bad_name = [target] {
+    return ControlError(400, absl::StrFormat("invalid %s name", target.noun));
+  };
+  if (!setup.ServesFleet(call)) {
+    // Clients of the plain list rely on these two statuses.
+    if (!is_name) {
+      return bad_name();
+    }
+    if (call.request->body().size() > kMaxBodyBytes) {
+      return ControlError(413, "the body is over 2048 bytes");
+    }
+  } else if (!GUARD("kill-list.needs-key", setup.has_kill_key)) {
+    return ControlError(501, "kill switch not configured (--killswitch-key-file)");
   }
-  std::variant<Response, std::string> reason = ReadReason(*call.request, killed);
-  if (auto* refusal = std::get_if<Response>(&reason)) {
-    return std::move(*refusal);
+  std::optional<std::string> reason = ReadReason(call.request->body());
+  if (!reason) {
+    return ControlError(400, "invalid JSON");
+  }
+  if ((killed && IsBlank(*reason)) || engine::CountCharacters(*reason) > kMaxReasonCharacters) {
+    return ControlError(422, "reason is required for a kill (<=500 chars)");
+  }
+  if (!is_name) {
+    return bad_name();
+  }
+  if (std::optional<Response> refusal = CheckInPolicy(target, killed, name, call.policy)) {
+    return *std::move(refusal);
   }
   return std::bind_front(
-      DecideKill, target,
+      DecideKill, setup, target,
       projections::KillRequest{.name = std::string(target.prefix) + std::string(name),
                                .killed = killed,
                                .by = call.caller.actor,
-                               .reason = std::get<std::string>(std::move(reason))});
+                               .reason = *std::move(reason)});
 }
 
 // Whoever reads it acts on it, so it is proven or refused, never old.

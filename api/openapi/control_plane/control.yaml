@@ -1,1 +1,366 @@
-paths: {}
+paths:
+  /api/v1/experiments/{name}/kill:
+    post:
+      operationId: killExperiment
+      summary: Kill an experiment
+      parameters:
+        - {name: name, in: path, required: true, schema: {type: string}}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/KillRequest'}}}
+      responses:
+        '200':
+          description: The state after the request.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ExperimentKillResult'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '409': {$ref: '#/components/responses/Error'}
+        '413': {$ref: '#/components/responses/Error'}
+        '422': {$ref: '#/components/responses/Error'}
+        '500': {$ref: '#/components/responses/Error'}
+        '501': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/experiments/{name}/unkill:
+    post:
+      operationId: unkillExperiment
+      summary: Lift the kill of an experiment
+      parameters:
+        - {name: name, in: path, required: true, schema: {type: string}}
+      requestBody:
+        content: {application/json: {schema: {$ref: '#/components/schemas/KillRequest'}}}
+      responses:
+        '200':
+          description: The state after the request.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ExperimentKillResult'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '413': {$ref: '#/components/responses/Error'}
+        '422': {$ref: '#/components/responses/Error'}
+        '500': {$ref: '#/components/responses/Error'}
+        '501': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/toggles/{name}/kill:
+    post:
+      operationId: killToggle
+      summary: Kill a toggle
+      parameters:
+        - {name: name, in: path, required: true, schema: {type: string}}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/KillRequest'}}}
+      responses:
+        '200':
+          description: The state after the request.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ToggleKillResult'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '409': {$ref: '#/components/responses/Error'}
+        '413': {$ref: '#/components/responses/Error'}
+        '422': {$ref: '#/components/responses/Error'}
+        '500': {$ref: '#/components/responses/Error'}
+        '501': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/toggles/{name}/unkill:
+    post:
+      operationId: unkillToggle
+      summary: Lift the kill of a toggle
+      parameters:
+        - {name: name, in: path, required: true, schema: {type: string}}
+      requestBody:
+        content: {application/json: {schema: {$ref: '#/components/schemas/KillRequest'}}}
+      responses:
+        '200':
+          description: The state after the request.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ToggleKillResult'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '413': {$ref: '#/components/responses/Error'}
+        '422': {$ref: '#/components/responses/Error'}
+        '500': {$ref: '#/components/responses/Error'}
+        '501': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/killswitch:
+    get:
+      operationId: listKills
+      summary: List the kills with their authors and reasons
+      responses:
+        '200':
+          description: The kills, by name.
+          content: {application/json: {schema: {$ref: '#/components/schemas/KillList'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '410': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/gateway/killswitch:
+    get:
+      operationId: getGatewayKillList
+      summary: Get the signed kill list as a gateway
+      security: [{gateway: []}]
+      responses:
+        '200':
+          description: The current list.
+          content: {application/json: {schema: {$ref: '#/components/schemas/SignedKillList'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '410': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        '500': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/gateway/killswitch/watch:
+    get:
+      operationId: watchGatewayKillList
+      summary: Watch the signed kill list as a gateway
+      security: [{gateway: []}]
+      responses:
+        '200':
+          description: Events named killswitch, each with a SignedKillList.
+          content: {text/event-stream: {schema: {type: string}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '410': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        '500': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/fleet/killswitch:
+    get:
+      operationId: getDeviceKillList
+      summary: Get the signed kill list as a device
+      security: [{device: []}]
+      responses:
+        '200':
+          description: The current list.
+          content: {application/json: {schema: {$ref: '#/components/schemas/SignedKillList'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '410': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        '500': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/fleet/killswitch/watch:
+    get:
+      operationId: watchDeviceKillList
+      summary: Watch the signed kill list as a device
+      security: [{device: []}]
+      responses:
+        '200':
+          description: Events named killswitch, each with a SignedKillList.
+          content: {text/event-stream: {schema: {type: string}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '410': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        '500': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /enroll/killswitch.pub:
+    get:
+      operationId: getKillKey
+      summary: Get the key that verifies the kill list
+      security: []
+      responses:
+        '200':
+          description: An Ed25519 public key.
+          content: {application/x-pem-file: {schema: {type: string}}}
+        '404': {$ref: '#/components/responses/Error'}
+  /api/v1/audit:
+    get:
+      operationId: listAudit
+      summary: List audit entries
+      parameters:
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 500, default: 100}}
+        - {name: since, in: query, schema: {type: string}, description: A seq or an RFC 3339 time.}
+        - {name: until, in: query, schema: {type: string}, description: A seq or an RFC 3339 time.}
+        - {name: actor, in: query, schema: {type: string}}
+        - {name: action, in: query, schema: {type: string}}
+        - {name: target, in: query, schema: {type: string}}
+      responses:
+        '200':
+          description: The oldest entries after `since`, or else the newest; ascending.
+          content: {application/json: {schema: {$ref: '#/components/schemas/AuditPage'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '410': {$ref: '#/components/responses/Error'}
+        '500': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/streams:
+    get:
+      operationId: listStreams
+      summary: List the journal's streams
+      responses:
+        '200':
+          description: Where the store and this replica are in each stream.
+          content: {application/json: {schema: {$ref: '#/components/schemas/StreamList'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '410': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/streams/{name}/records:
+    get:
+      operationId: listRecords
+      summary: List the records of a stream
+      parameters:
+        - {name: name, in: path, required: true, schema: {type: string}}
+        - {name: from, in: query, schema: {type: integer, minimum: 1}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000}}
+        - {name: show_secrets, in: query, schema: {type: boolean, default: false}}
+      responses:
+        '200':
+          description: Decoded records, oldest first.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RecordPage'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '410': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/watch:
+    get:
+      operationId: watchRecords
+      summary: Watch the records of some streams
+      parameters:
+        - {name: streams, in: query, schema: {type: string}, description: Names separated by commas.}
+        - {name: cursor, in: query, schema: {type: string}}
+        - {name: Last-Event-ID, in: header, schema: {type: string}}
+      responses:
+        '200':
+          description: One event for each record; its id is a cursor.
+          content: {text/event-stream: {schema: {type: string}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '410': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+components:
+  schemas:
+    KillRequest:
+      type: object
+      properties:
+        reason: {type: string, maxLength: 500, description: A kill requires one.}
+    ExperimentKillResult:
+      type: object
+      additionalProperties: false
+      required: [experiment, killed, changed]
+      properties:
+        experiment: {type: string}
+        killed: {type: boolean}
+        changed: {type: boolean}
+    ToggleKillResult:
+      type: object
+      additionalProperties: false
+      required: [toggle, killed, changed]
+      properties:
+        toggle: {type: string}
+        killed: {type: boolean}
+        changed: {type: boolean}
+    KillList:
+      type: object
+      additionalProperties: false
+      required: [version, killed]
+      properties:
+        version: {type: integer}
+        killed: {type: array, items: {$ref: '#/components/schemas/KillListEntry'}}
+    KillListEntry:
+      type: object
+      additionalProperties: false
+      required: [experiment, killed, by, at]
+      properties:
+        experiment: {type: string}
+        killed: {type: boolean}
+        by: {type: string}
+        reason: {type: string}
+        at: {$ref: '#/components/schemas/Time'}
+    SignedKillList:
+      type: object
+      additionalProperties: false
+      required: [payload, signature]
+      properties:
+        payload:
+          type: string
+          description: Base64 of JSON with version, experiments, toggles (unless empty) and issuedAt.
+        signature:
+          type: string
+          description: Base64 of Ed25519 over `halo-killswitch-v1`, a line feed and the decoded payload.
+    AuditPage:
+      type: object
+      additionalProperties: false
+      required: [entries, next, total, verified, head]
+      properties:
+        entries: {type: array, items: {$ref: '#/components/schemas/AuditEntry'}}
+        next: {type: integer}
+        total: {type: integer}
+        verified: {type: boolean}
+        verifyError: {type: string}
+        head: {type: string}
+    AuditEntry:
+      type: object
+      additionalProperties: false
+      required: [seq, time, actor, action, prev, hash]
+      properties:
+        seq: {type: integer}
+        time: {$ref: '#/components/schemas/Time'}
+        actor: {type: string}
+        action: {type: string}
+        target: {type: string}
+        ip: {type: string}
+        requestId: {type: string}
+        details: {type: object, additionalProperties: {type: string}}
+        prev: {type: string}
+        hash: {type: string}
+    StreamList:
+      type: object
+      additionalProperties: false
+      required: [tx, epoch, streams]
+      properties:
+        tx: {type: integer}
+        epoch: {type: integer}
+        streams: {type: array, items: {$ref: '#/components/schemas/Stream'}}
+    Stream:
+      type: object
+      additionalProperties: false
+      required: [name, keyed, head, digest, floor]
+      properties:
+        name: {type: string}
+        keyed: {type: boolean}
+        head: {type: integer}
+        digest: {type: string}
+        floor: {type: integer}
+        position: {type: integer}
+        state_digest: {type: string}
+        fold_version: {type: integer}
+    RecordPage:
+      type: object
+      additionalProperties: false
+      required: [stream, records, floor, head]
+      properties:
+        stream: {type: string}
+        records: {type: array, items: {$ref: '#/components/schemas/JournalRecord'}}
+        floor: {type: integer}
+        head: {type: integer}
+        next: {type: integer}
+    JournalRecord:
+      type: object
+      additionalProperties: false
+      required: [stream, position, tx, at, flags, checksum, digest, record]
+      properties:
+        stream: {type: string}
+        position: {type: integer}
+        tx: {type: integer}
+        at: {$ref: '#/components/schemas/Time'}
+        key: {type: string}
+        previous: {type: integer}
+        flags: {type: integer}
+        checksum: {type: string}
+        digest: {type: string}
+        record: {type: object}

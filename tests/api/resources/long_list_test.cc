@@ -55,7 +55,7 @@ class LongListTest : public testing::Test {
     dispatcher_->Add(ResourceRoutes({*store_, registry_, schemas_}));
     dispatcher_->Add({{Method::kGet, "/api/v1/killswitch", Access::kRead, ProvenRead{ShowKillList}},
                       {Method::kPost, "/api/v1/experiments/{name}/kill", Access::kOperate,
-                       Mutate{std::bind_front(PrepareKill, kExperiment, true)}}});
+                       Mutate{std::bind_front(PrepareKill, ControlSetup(), kExperiment, true)}}});
     for (int i = 0; i < kResources; ++i) {
       ASSERT_EQ(Make("c" + std::to_string(i), "{\"x\":" + std::to_string(i % 2) + "}").status, 201);
     }

@@ -1,0 +1,61 @@
+// KillPush sends the signed kill list to its watchers as server-sent events.
+//
+// While anybody watches, one thread asks for a stamped view after each change and once a second.
+// All watchers share the newest list and have no queues, so a slow one skips to the newest.
+
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+
+#include "api/capability/host.h"
+#include "api/control/kill_signer.h"
+
+namespace api {
+
+// Thread-safe; never blocks. It must be owned by a shared_ptr, and outlive the I/O thread.
+class KillPush : public std::enable_shared_from_this<KillPush> {
+ public:
+  KillPush(Host& host, KillSigner& signer);
+  ~KillPush();
+
+  // Returns a stream that begins with `first`, or the refusal if the caller gets no place.
+  Response Watch(const Call& call, SignedKillListPtr first);
+  std::size_t watchers() const;
+
+ private:
+  class Watcher;
+  struct Latest {
+    SignedKillListPtr list;
+    engine::ViewPtr view;  // Credentials are checked on the view that the list came from.
+    std::uint64_t outages = 0;
+  };
+
+  void Leave(Watcher* watcher, const std::string& device);
+  bool IsOutdated() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void OnNewView();
+  // Returns false once the server stops.
+  bool WaitUntilDue();
+  void Publish(const absl::StatusOr<engine::ViewPtr>& view);
+
+  Store& store_;
+  const Admission& admission_;
+  KillSigner& signer_;
+  const std::size_t max_watchers_;
+  mutable engine::Mutex mutex_;
+  engine::CondVar changed_;
+  std::map<Watcher*, std::function<void()>> wakes_ ABSL_GUARDED_BY(mutex_);
+  std::multiset<std::string> devices_ ABSL_GUARDED_BY(mutex_);
+  std::uint64_t subscription_ ABSL_GUARDED_BY(mutex_) = 0;
+  Latest latest_ ABSL_GUARDED_BY(mutex_);
+  engine::Deadline due_ ABSL_GUARDED_BY(mutex_) = engine::Deadline::After({});
+  std::optional<engine::Deadline> give_up_ ABSL_GUARDED_BY(mutex_);  // Set while catch-ups fail.
+  bool is_asking_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  engine::Thread thread_;
+};
+
+}  // namespace api
