@@ -27,6 +27,8 @@ replicas_dep = declare_dependency(link_with: replicas_lib,
   dependencies: [bench_dep, server_support_dep])
 
 executable('wake_up_bench', files('wake_up.cc'), dependencies: [replicas_dep])
+executable('kill_push_bench', files('kill_push.cc'),
+  override_options: quick_to_compile, dependencies: [replicas_dep, kill_client_dep])
 executable('catch_up_bench',
   files('catch_up/cases.cc', 'catch_up/history.cc', 'catch_up/main.cc', 'catch_up/output.cc'),
   dependencies: [replicas_dep])
