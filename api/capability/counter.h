@@ -31,4 +31,9 @@ class LabeledCounter {
   std::map<MetricLabels, std::uint64_t> counts_ ABSL_GUARDED_BY(mutex_);
 };
 
+// Returns `GET /api/v1/devices/{id}`, as metrics and the audit name a route.
+inline std::string RouteLabel(const Request& request) {
+  return std::string(request.method_name()) + " " + std::string(request.route());
+}
+
 }  // namespace api

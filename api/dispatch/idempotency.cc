@@ -120,7 +120,9 @@ absl::StatusOr<std::optional<engine::RetryKey>> RetryKeyOf(const Request& reques
         "Idempotency-Key must have 1 to 255 visible ASCII characters");
   }
   // Whoever is unknown is no operator, whatever an operator may be called.
-  const std::string_view kind = caller.is_admin ? "operator" : "anyone";
+  const std::string_view kind = caller.is_admin         ? "operator"
+                                : caller.device.empty() ? "anyone"
+                                                        : std::string_view(caller.device);
   const std::string tenant = GUARD("idempotency.tenant", false) ? std::string() : TenantOf(caller);
   const std::string_view actor =
       GUARD("idempotency.caller", false) ? std::string_view() : std::string_view(caller.actor);

@@ -17,7 +17,7 @@ std::optional<Denial> Limiter::Check(FailureClass kind, const Call& call) {
   if (GUARD("limiter.blocks", !budget.Blocks(ClientKey(call.caller.address)))) {
     return std::nullopt;
   }
-  limited_.Add({{"route", std::string(call.request->route())}});
+  limited_.Add({{"route", RouteLabel(*call.request)}});
   const char* text =
       kind == FailureClass::kLogin ? "too many failed logins" : "too many failed attempts";
   return Denial{ControlError(429, text).With("Retry-After", "60")};

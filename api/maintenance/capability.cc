@@ -1,9 +1,31 @@
 #include "api/maintenance/capability.h"
 
+#include "api/dispatch/commit.h"
 #include "api/maintenance/order_time.h"
 #include "api/maintenance/sweeper.h"
+#include "projections/expiry.h"
 
 namespace api {
+namespace {
+
+// The leader of compaction removes lapsed keys once an hour, one transaction at each call.
+void RemoveLapsedKeys(Store& store, const engine::Elector& elector, engine::Deadline& due) {
+  if (!due.HasPassed() || !elector.state().leading) {
+    return;
+  }
+  // A look at the last view spares the journal's lock when there is nothing to do.
+  engine::Footprint unused;
+  const engine::ViewPtr view = store.main().Last();
+  if (projections::ProposeExpiry({*view, engine::SystemClock().Now(), unused}).records.empty()) {
+    due = engine::Deadline::After(std::chrono::hours(1));
+    return;
+  }
+  Commit(store.committer(), projections::ProposeExpiry,
+         engine::Deadline::After(std::chrono::seconds(2)))
+      .IgnoreError();
+}
+
+}  // namespace
 
 void AddLeader(const engine::Elector& elector, Samples& samples) {
   const MetricLabels lease = {{"lease", elector.lease()}};
@@ -38,6 +60,9 @@ std::vector<Flag> MaintenanceCapability::Flags() {
 absl::Status MaintenanceCapability::Install(Host& host) const {
   host.Keep<Sweeper>(host.store.engine().key_value());
   const auto& compactor = host.Keep<Compaction>(host.store.engine(), compaction);
+  host.Keep<Ticker>("expiry", std::chrono::seconds(1),
+                    std::bind_front(RemoveLapsedKeys, std::ref(host.store),
+                                    std::cref(compactor.elector()), engine::Deadline::After({})));
   const auto& order_time =
       host.Keep<OrderTimeMonitor>(host.store.main().follower(), compactor.clock_skew());
   host.metrics.emplace_back([&compactor, &order_time](Samples& samples) {

@@ -6,9 +6,11 @@
 
 #include "api/control/capability.h"
 #include "api/feed/capability.h"
+#include "api/fleet/capability.h"
 #include "api/gateway/capability.h"
 #include "api/maintenance/capability.h"
 #include "api/openapi/capability.h"
+#include "api/people/capability.h"
 #include "api/policy_routes/capability.h"
 #include "api/portal/capability.h"
 #include "api/releases/capability.h"
@@ -21,8 +23,8 @@ namespace api {
 // early, so that `--expect-head` refuses a store before background work changes it.
 using Capabilities =
     std::tuple<CredentialsCapability, GatewayCapability, ControlCapability, PolicyCapability,
-               PortalCapability, ReleasesCapability, ResourcesCapability, FeedCapability,
-               OpenApiCapability, MaintenanceCapability>;
+               PortalCapability, ReleasesCapability, FleetCapability, PeopleCapability,
+               ResourcesCapability, FeedCapability, OpenApiCapability, MaintenanceCapability>;
 
 void ForEachCapability(Capabilities& capabilities, auto visit) {
   std::apply([&visit](auto&... capability) { (visit(capability), ...); }, capabilities);

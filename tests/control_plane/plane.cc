@@ -55,6 +55,11 @@ std::string PrivateKeyPem(const std::string& name) {
   return "-----BEGIN" + label + api::EncodeBase64(pkcs8) + "\n-----END" + label;
 }
 
+std::vector<std::string> ClockOffBy(const std::string& offset) {
+  return {"LD_PRELOAD=/usr/$LIB/faketime/libfaketimeMT.so.1", "FAKETIME=" + offset,
+          "FAKETIME_DONT_FAKE_MONOTONIC=1", "ASAN_OPTIONS=verify_asan_link_order=0"};
+}
+
 std::string Answer::At(const std::string& pointer) const {
   boost::system::error_code error;
   const api::JsonValue* value = json.find_pointer(pointer, error);
@@ -114,6 +119,7 @@ void Plane::SetUp() {
           Must(engine::ReadTextFile(HALO_SOURCE_ROOT "/tests/control_plane/" + name)));
   }
   flags = {{"policy-dir", PathOf("policy")},
+           {"token-file", Write("fleet-token", kFleetToken)},
            {"gateway-token-file", Write("gateway-token", kGatewayToken)},
            {"killswitch-key-file", Write("kill.pem", PrivateKeyPem("kill"))},
            {"trusted-proxy-cidrs", "127.0.0.1"}};
@@ -143,10 +149,10 @@ Replica Plane::StartAnother(const std::vector<std::string>& env) {
                                           support::Program("halo-server"), env))};
 }
 
-void Plane::Start() {
+void Plane::Start(const std::vector<std::string>& env) {
   a_ = {};
   b_ = {};
-  a_ = StartAnother();
+  a_ = StartAnother(env);
 }
 
 void Plane::StartTwo() {

@@ -48,6 +48,8 @@ HttpHeaders From(const std::string& address, HttpHeaders headers = {});
 // An Ed25519 key in PEM that depends only on `name`. The kill key has the name "kill", and the
 // release key "release".
 std::string PrivateKeyPem(const std::string& name);
+// The environment of a server whose wall clock is off by `offset`, such as "+50" or "-1h".
+std::vector<std::string> ClockOffBy(const std::string& offset);
 
 struct Answer : support::HttpResponse {
   api::JsonValue json;
@@ -85,7 +87,7 @@ class Plane : public testing::TestWithParam<std::string> {
   void SetUp() override;
 
   // These start or restart the servers. On files, b() is a().
-  void Start();
+  void Start(const std::vector<std::string>& env = {});
   void StartTwo();
   Replica StartAnother(const std::vector<std::string>& env = {});
   Replica& a() { return a_; }

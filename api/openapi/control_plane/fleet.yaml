@@ -1,1 +1,298 @@
-paths: {}
+paths:
+  /api/v1/launch/{launcher}:
+    post:
+      operationId: launch
+      summary: Get a managed environment, or a token to enroll a laptop
+      parameters:
+        - {name: launcher, in: path, required: true, schema: {type: string}}
+      responses:
+        '200':
+          description: The members depend on the launcher.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Launch'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '409': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/enroll:
+    post:
+      operationId: enroll
+      summary: Turn a single-use token into a device
+      security: []
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/Enrollment'}}}
+      responses:
+        '200':
+          description: The agent's configuration, with the device's token.
+          content:
+            text/yaml:
+              schema: {type: string}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '409': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/fleet/ring:
+    get:
+      operationId: getRing
+      summary: Get the calling device's ring
+      security: [{device: []}]
+      responses:
+        '200':
+          description: The ring under the current policy.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/DeviceRing'}
+        '401': {$ref: '#/components/responses/Error'}
+        '409': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/fleet/report:
+    post:
+      operationId: report
+      summary: Report a host's state
+      security: [{device: []}, {fleet: []}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/NewHostReport'}}}
+      responses:
+        '204':
+          description: The report is stored.
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '413': {$ref: '#/components/responses/Error'}
+        '422': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/fleet:
+    get:
+      operationId: getFleet
+      summary: List the newest report of each host
+      responses:
+        '200':
+          description: Hosts by name, and sums by ring.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Fleet'}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/devices:
+    get:
+      operationId: listDevices
+      summary: List devices
+      responses:
+        '200':
+          description: Devices, oldest first.
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: '#/components/schemas/Device'}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/devices/{id}:
+    get:
+      operationId: getDevice
+      summary: Get a device and its last 50 reports
+      parameters:
+        - {name: id, in: path, required: true, schema: {type: string}}
+      responses:
+        '200':
+          description: The newest report comes first.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/DeviceDetail'}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/devices/{id}/revoke:
+    post:
+      operationId: revokeDevice
+      summary: Revoke a device
+      parameters:
+        - {name: id, in: path, required: true, schema: {type: string}}
+      responses:
+        '204':
+          description: Every replica refuses the device from now on.
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/me/devices:
+    get:
+      operationId: listOwnDevices
+      summary: List the caller's devices
+      responses:
+        '200':
+          description: The devices, and the verdict that a gateway would get.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/OwnDevices'}
+        '401': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/gateway/posture:
+    get:
+      operationId: getPosture
+      summary: Check a user's devices
+      security: [{gateway: []}]
+      parameters:
+        - {name: subject, in: query, schema: {type: string}}
+      responses:
+        '200':
+          description: The verdict.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Posture'}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/capabilities:
+    get:
+      operationId: getCapabilities
+      summary: Get what the caller may do
+      responses:
+        '200':
+          description: Roles and permissions.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Capabilities'}
+        '401': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+components:
+  schemas:
+    Launch:
+      type: object
+      properties:
+        token: {type: string}
+        expiresAt: {$ref: '#/components/schemas/Time'}
+        ttlSeconds: {type: integer}
+        bash: {type: string}
+        powershell: {type: string}
+        filename: {type: string}
+        snippet: {type: string}
+        url: {type: string}
+    Enrollment:
+      type: object
+      required: [token]
+      properties:
+        token: {type: string}
+        os: {type: string}
+    DeviceRing:
+      type: object
+      required: [ring, subject, groups]
+      properties:
+        ring: {type: string}
+        subject: {type: string}
+        groups: {type: array, nullable: true, items: {type: string}}
+    HarnessVersions:
+      type: object
+      properties:
+        want: {type: string}
+        installed: {type: string}
+    NewHostReport:
+      type: object
+      required: [hostname]
+      properties:
+        time: {$ref: '#/components/schemas/Time'}
+        hostname: {type: string}
+        user: {type: string}
+        ring: {type: string}
+        digest: {type: string}
+        harnesses: {type: object, additionalProperties: {$ref: '#/components/schemas/HarnessVersions'}}
+        drift: {$ref: '#/components/schemas/Texts'}
+        lastError: {type: string}
+        errorCode: {type: string}
+        experiment: {type: string}
+        variant: {type: string}
+        killed: {type: boolean}
+    HostReport:
+      type: object
+      required: [time, hostname, user, ring, digest, harnesses, drift, lastSeen]
+      properties:
+        time: {$ref: '#/components/schemas/Time'}
+        hostname: {type: string}
+        user: {type: string}
+        device: {type: string}
+        ring: {type: string}
+        digest: {type: string}
+        harnesses: {type: object, additionalProperties: {$ref: '#/components/schemas/HarnessVersions'}}
+        drift: {$ref: '#/components/schemas/Texts'}
+        lastSeen: {$ref: '#/components/schemas/Time'}
+        lastError: {type: string}
+        errorCode: {type: string}
+        experiment: {type: string}
+        variant: {type: string}
+        killed: {type: boolean}
+    HostCounts: {type: object, additionalProperties: {type: integer}}
+    FleetRing:
+      type: object
+      required: [ring, hosts, percent, driftHosts, digests, versions]
+      properties:
+        ring: {type: string}
+        hosts: {type: integer}
+        percent: {type: number}
+        driftHosts: {type: integer}
+        digests: {$ref: '#/components/schemas/HostCounts'}
+        versions: {type: object, additionalProperties: {$ref: '#/components/schemas/HostCounts'}}
+    Fleet:
+      type: object
+      required: [hosts, rings, total, driftHosts]
+      properties:
+        hosts: {type: array, items: {$ref: '#/components/schemas/HostReport'}}
+        rings: {type: array, items: {$ref: '#/components/schemas/FleetRing'}}
+        total: {type: integer}
+        driftHosts: {type: integer}
+    Device:
+      type: object
+      required: [id, userID, createdAt, lastSeen, expiresAt, revoked]
+      properties:
+        id: {type: string}
+        userID: {type: string}
+        groups: {$ref: '#/components/schemas/Texts'}
+        createdAt: {$ref: '#/components/schemas/Time'}
+        lastSeen: {$ref: '#/components/schemas/Time'}
+        lastAuth: {$ref: '#/components/schemas/Time'}
+        expiresAt: {$ref: '#/components/schemas/Time'}
+        revoked: {type: boolean}
+    DeviceDetail:
+      type: object
+      required: [device, history]
+      properties:
+        device: {$ref: '#/components/schemas/Device'}
+        last: {$ref: '#/components/schemas/HostReport'}
+        history: {type: array, items: {$ref: '#/components/schemas/HostReport'}}
+    OwnDevice:
+      type: object
+      required: [device, expired]
+      properties:
+        device: {$ref: '#/components/schemas/Device'}
+        last: {$ref: '#/components/schemas/HostReport'}
+        expired: {type: boolean}
+    OwnDevices:
+      type: object
+      required: [devices, posture]
+      properties:
+        devices: {type: array, items: {$ref: '#/components/schemas/OwnDevice'}}
+        posture: {$ref: '#/components/schemas/Posture'}
+    Posture:
+      type: object
+      required: [compliant]
+      properties:
+        compliant: {type: boolean}
+        reason: {type: string}
+    Capabilities:
+      type: object
+      required: [killSwitch, roles, permissions]
+      properties:
+        killSwitch: {type: boolean}
+        roles: {$ref: '#/components/schemas/Texts'}
+        permissions: {$ref: '#/components/schemas/Texts'}

@@ -1,0 +1,58 @@
+#include "api/fleet/capability.h"
+
+#include "api/control/kill_key.h"
+#include "api/fleet/device_gate.h"
+#include "api/fleet/enroll.h"
+#include "api/fleet/handlers.h"
+#include "api/fleet/posture.h"
+#include "api/identity/secrets.h"
+
+namespace api {
+
+std::vector<Flag> FleetCapability::Flags() {
+  const auto read_token = [this](const std::string& path) -> absl::Status {
+    ASSIGN_OR_RETURN(const std::string token, ReadSecretFile(path));
+    fleet_token_hash = TokenHash(token);
+    return absl::OkStatus();
+  };
+  return {
+      {{"fleet-token-file", "token-file", "halo.fleet_token_file", "FILE",
+        "a token with which hosts that are not enrolled may report"},
+       read_token},
+      {{"device-ttl", "", "halo.device_ttl", "DURATION",
+        "how long a newly enrolled device's token is valid (2160h)"},
+       DurationIn(device_ttl)},
+      {{"posture-max-age", "", "halo.posture_max_age", "DURATION",
+        "a device whose last report is older is not compliant; at least 1m (45m)"},
+       DurationIn(posture_max_age, "1m")},
+  };
+}
+
+absl::Status FleetCapability::Install(Host& host) const {
+  const Fleet& parts = host.Keep<Fleet>(
+      Fleet{*this, host.store, *host.Find<Limiter>(), *host.Find<GatewayGate>(),
+            *host.Find<Portal>(), host.Find<ReleaseCache>(), host.Find<KillKey>() != nullptr});
+  host.admission.AddGate(host.Keep<DeviceGate>(host.store, parts.limiter, fleet_token_hash));
+  host.admission.AddGate(host.Keep<EnrollmentGate>(parts.limiter));
+  using std::bind_front;
+  const auto fleet = std::cref(parts);
+  host.routes.Add({
+      {Method::kPost, "/api/v1/launch/{launcher}", Access::kSession,
+       Mutate{.prepare = bind_front(PrepareLaunch, fleet), .answers_secret = true}},
+      {Method::kPost, "/api/v1/enroll", Access::kEnrollment,
+       Mutate{.prepare = bind_front(PrepareEnrollment, fleet), .answers_secret = true}},
+      {Method::kGet, "/api/v1/fleet/ring", Access::kDevice, Immediate{ShowRing}},
+      {Method::kPost, "/api/v1/fleet/report", Access::kFleetOrDevice, Mutate{PrepareHostReport}},
+      {Method::kGet, "/api/v1/fleet", Access::kRead, Read{ShowFleet}},
+      {Method::kGet, "/api/v1/devices", Access::kRead, Read{ListDevices}},
+      {Method::kGet, "/api/v1/devices/{id}", Access::kRead, Read{bind_front(ShowDevice, fleet)}},
+      {Method::kPost, "/api/v1/devices/{id}/revoke", Access::kAdmin,
+       Mutate{PrepareDeviceRevocation}},
+      {Method::kGet, "/api/v1/me/devices", Access::kSession,
+       ProvenRead{bind_front(ListOwnDevices, fleet)}},
+      PostureRoute(parts),
+  });
+  return absl::OkStatus();
+}
+
+}  // namespace api
