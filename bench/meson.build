@@ -50,3 +50,8 @@ foreach name, main : {'peers_http': 'peers/over_http.cc', 'peers_writes': 'peers
   executable(name + '_bench', files(main),
     link_with: peers_http_lib, dependencies: [peers_dep, dispatch_dep, server_support_dep])
 endforeach
+
+executable('devices_bench', files('devices/main.cc', 'devices/site.cc', 'support/wrk.cc'),
+  cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
+  override_options: quick_to_compile,
+  dependencies: [bench_dep, server_dep, server_support_dep])

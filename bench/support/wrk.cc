@@ -16,7 +16,9 @@ namespace {
 constexpr char kScript[] = R"(
 local requests, n = {}, 0
 init = function(args)
-  for path in io.lines(PATHS) do
+  for line in io.lines(PATHS) do
+    local path, token = line:match('(%S+) ?(%S*)')
+    if token ~= '' then HEADERS['Authorization'] = 'Bearer ' .. token end
     requests[#requests + 1] = wrk.format('GET', path, HEADERS)
   end
 end

@@ -12,7 +12,7 @@ namespace bench {
 
 struct WrkOptions {
   std::string url;                 // `http://127.0.0.1:8080`
-  std::vector<std::string> paths;  // One after the other, and round again.
+  std::vector<std::string> paths;  // Used in turn. A blank and a bearer token may follow each.
   support::HttpHeaders headers = {};
   int connections = 1;
   int seconds = 1;

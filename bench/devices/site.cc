@@ -1,0 +1,93 @@
+#include "bench/devices/site.h"
+
+#include <atomic>
+#include <deque>
+
+#include <absl/strings/str_format.h>
+
+#include "bench/support/loop.h"
+#include "bench/support/or_die.h"
+#include "engine/base/check.h"
+#include "engine/base/thread.h"
+
+namespace bench {
+namespace {
+
+std::string CallOrDie(support::HttpClient& client, const support::HttpRequest& request) {
+  support::HttpResponse response = OrDie(client.Call(request));
+  OrDie(response.status < 300 ? absl::OkStatus() : absl::InternalError(response.body));
+  return std::move(response.body);
+}
+
+}  // namespace
+
+std::string SitePolicy() {
+  return HALO_SOURCE_ROOT "/tools/demo/policy";
+}
+
+EnrolledDevice EnrollDevice(support::HttpClient& client) {
+  const std::string launch =
+      CallOrDie(client, {"POST", "/api/v1/launch/laptop", "", support::HaloServer::Admin()});
+  const std::string file = CallOrDie(client, {"POST", "/api/v1/enroll", launch});
+  return {file.substr(file.find("device ") + 7, 36), file.substr(file.find("Token: ") + 7, 43)};
+}
+
+void RevokeDevice(support::HttpClient& client, const EnrolledDevice& device) {
+  CallOrDie(client,
+            {"POST", "/api/v1/devices/" + device.id + "/revoke", "", support::HaloServer::Admin()});
+}
+
+void AskForRing(support::HttpClient& client, const EnrolledDevice& device) {
+  CallOrDie(client,
+            {"GET", "/api/v1/fleet/ring", "", {{"Authorization", "Bearer " + device.token}}});
+}
+
+void SendHostReport(support::HttpClient& client, const EnrolledDevice& device) {
+  const std::string report = absl::StrFormat(R"({"time":"2026-01-01T09:00:00Z",
+      "hostname":"laptop-%.8s","ring":"stable","digest":"sha256:%064d","drift":[],
+      "harnesses":{"claude-code":{"want":"2.1.0","installed":"2.1.0"},
+                   "codex":{"want":"0.40.0","installed":"0.40.0"}}})",
+                                             device.id, 0);
+  CallOrDie(
+      client,
+      {"POST", "/api/v1/fleet/report", report, {{"Authorization", "Bearer " + device.token}}});
+}
+
+Site::Site(std::size_t device_count)
+    : store(OrDie(support::TestStore::OnPostgres())), devices(device_count) {
+  const std::string key =
+      OrDie(support::RunProcess(
+                {{"sh", "-c", "openssl genpkey -algorithm ed25519 | openssl pkey -pubout"}},
+                StepDeadline()))
+          .out;
+  const std::string portal =
+      absl::StrFormat(R"({"baseURL":"https://halo.example.com",
+      "registry":"127.0.0.1:1/unused","pubKeyFile":"%s","halodSHA256":{"linux-amd64":"%064d"},
+      "halodURL":"https://downloads.example.com/halod-{os}-{arch}"})",
+                      OrDie(store->directory().Write("release.pub", key)), 0);
+  // A short retention gives compaction work within the run.
+  const std::vector<std::string> flags = {
+      "--policy-dir=" + SitePolicy(), "--retention=reports=1m,sightings=1m",
+      "--portal-config=" + OrDie(store->directory().Write("portal.json", portal))};
+  for (int i = 0; i < 2; ++i) {
+    replicas.push_back(OrDie(support::HaloServer::Start(*store, flags)));
+  }
+  InParallel(device_count,
+             [this](auto& client, std::size_t i) { devices[i] = EnrollDevice(client); });
+}
+
+void Site::InParallel(std::size_t count,
+                      const std::function<void(support::HttpClient&, std::size_t)>& step) const {
+  std::atomic<std::size_t> next = 0;
+  std::deque<engine::Thread> threads;
+  for (std::size_t thread = 0; thread < 64; ++thread) {
+    threads.emplace_back("device", [&, thread] {
+      support::HttpClient client(replicas[thread % replicas.size()]->url());
+      for (std::size_t i = next++; i < count; i = next++) {
+        step(client, i);
+      }
+    });
+  }
+}
+
+}  // namespace bench
