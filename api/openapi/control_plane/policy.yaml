@@ -6,7 +6,7 @@ paths:
       responses:
         '200':
           description: With X-Policy-Stale, the answer is from the last good policy.
-          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
+          headers: {X-Policy-Stale: {required: false, schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Policy'}
@@ -37,7 +37,7 @@ paths:
       responses:
         '200':
           description: With X-Policy-Stale, the answer is from the last good policy.
-          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
+          headers: {X-Policy-Stale: {required: false, schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Whoami'}
@@ -53,7 +53,7 @@ paths:
       responses:
         '200':
           description: With X-Policy-Stale, the answer is from the last good policy.
-          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
+          headers: {X-Policy-Stale: {required: false, schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {type: array, items: {$ref: '#/components/schemas/Experiment'}}
@@ -71,7 +71,7 @@ paths:
       responses:
         '200':
           description: With X-Policy-Stale, the answer is from the last good policy.
-          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
+          headers: {X-Policy-Stale: {required: false, schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Experiment'}
@@ -88,7 +88,7 @@ paths:
       responses:
         '200':
           description: With X-Policy-Stale, the answer is from the last good policy.
-          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
+          headers: {X-Policy-Stale: {required: false, schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {type: array, items: {$ref: '#/components/schemas/RolloutView'}}
@@ -106,7 +106,7 @@ paths:
       responses:
         '200':
           description: With X-Policy-Stale, the answer is from the last good policy.
-          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
+          headers: {X-Policy-Stale: {required: false, schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RolloutView'}
@@ -123,7 +123,7 @@ paths:
       responses:
         '200':
           description: With X-Policy-Stale, the answer is from the last good policy.
-          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
+          headers: {X-Policy-Stale: {required: false, schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ToggleList'}
@@ -145,7 +145,7 @@ paths:
       responses:
         '200':
           description: With X-Policy-Stale, the answer is from the last good policy.
-          headers: {X-Policy-Stale: {schema: {type: string, enum: ['1']}}}
+          headers: {X-Policy-Stale: {required: false, schema: {type: string, enum: ['1']}}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ToggleDetail'}
