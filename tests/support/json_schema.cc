@@ -88,6 +88,9 @@ class Walk {
       return Wrong(at, "its schema leads nowhere");
     }
     const JsonObject& schema = resolved->get_object();
+    if (value.is_null() && schema.contains("nullable") && schema.at("nullable") == true) {
+      return;
+    }
     for (const auto& [keyword, argument] : schema) {
       const auto known = Keywords().find(std::string(keyword));
       if (known == Keywords().end()) {
@@ -126,6 +129,7 @@ class Walk {
         {"properties", nullptr},
         {"additionalProperties", nullptr},
         {"description", nullptr},
+        {"nullable", nullptr},
         {"default", nullptr}};
     return kKeywords;
   }
