@@ -63,9 +63,9 @@ class DirectoryReader {
     // A link is resolved once, so that all files come from one revision even if it is swapped.
     std::error_code error;
     root_ = fs::canonical(directory, error);
-    before_use_(directory + "/" + kRootFile);
+    before_use_(fs::path(directory) / kRootFile);
     if (error || !fs::exists(fs::status(root_ / kRootFile, error))) {
-      return absl::NotFoundError(Unreadable(directory + "/" + kRootFile, error).message());
+      return absl::NotFoundError(Unreadable(fs::path(directory) / kRootFile, error).message());
     }
     ASSIGN_OR_RETURN(const std::string text, ReadText(kRootFile));
     return DecodeRoot(text, size);

@@ -54,6 +54,13 @@ struct Field {
   bool Has(unsigned any_of) const { return (traits & any_of) != 0; }
   const Field* Member(std::string_view member) const;
 
+  // These return a copy with one member changed.
+  template <class T>
+  constexpr Field With(T Field::* member, T value) const {
+    Field copy = *this;
+    copy.*member = value;
+    return copy;
+  }
   constexpr Field Element() const { return With(&Field::shape, Shape::kOne); }
   constexpr Field List() const { return With(&Field::shape, Shape::kList); }
   constexpr Field Map() const { return With(&Field::shape, Shape::kMap); }
@@ -62,14 +69,6 @@ struct Field {
   constexpr Field Like(const TextFormat& text) const { return With(&Field::format, &text); }
   constexpr Field UpTo(double limit) const { return With(&Field::max, limit); }
   constexpr Field Signed() const { return With(&Field::min, -max); }
-
- private:
-  template <class T>
-  constexpr Field With(T Field::* member, T value) const {
-    Field copy = *this;
-    copy.*member = value;
-    return copy;
-  }
 };
 
 // The record of halos.yaml.

@@ -45,7 +45,7 @@ absl::StatusOr<std::shared_ptr<const Policy>> LoadContents(const Contents& conte
   RETURN_IF_ERROR(contents.status);
   ASSIGN_OR_RETURN(std::vector<Document> documents, DecodeFiles(contents));
   RETURN_IF_ERROR(ExpandSimpleMode(*contents.root, documents));
-  const auto policy = std::make_shared<Policy>();
+  auto policy = std::make_shared<Policy>();
   RETURN_IF_ERROR(Assemble(*contents.root, std::move(documents), *policy));
   policy->issues = Validate(*policy, contents);
   return policy;

@@ -25,7 +25,8 @@ bool Issue::Refuses() const {
 }
 
 std::string Issue::ToString() const {
-  return Located(file, line, absl::StrFormat("%s: %s: %s", severity(), path, message));
+  return Located(file, line,
+                 absl::StrFormat("%s: %s%s", severity(), path.empty() ? "" : path + ": ", message));
 }
 
 std::optional<engine::Timestamp> Toggle::LastDay() const {

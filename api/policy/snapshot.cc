@@ -196,7 +196,7 @@ absl::StatusOr<std::shared_ptr<const Policy>> ReadSnapshot(std::string_view text
     members[key] = ValueAt(*org, name);
   }
   ASSIGN_OR_RETURN(Document root, DecodeJson("snapshot", RootRecord(), members));
-  const auto policy = std::make_shared<Policy>();
+  auto policy = std::make_shared<Policy>();
   RETURN_IF_ERROR(Assemble(std::move(root), std::move(documents), *policy));
   if (!digest.empty()) {
     policy->digest = digest;

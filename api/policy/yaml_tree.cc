@@ -99,6 +99,10 @@ class TreeBuilder final : public YAML::EventHandler {
   }
   void OnDocumentEnd() override {}
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    // yaml-cpp reads a last line without a colon as a key, with a null at the same position.
+    if (mark.pos == scalar_position_ && !open_.empty() && open_.back().is_block_map) {
+      throw YamlFailure{mark.line + 1, "invalid YAML: the key needs a colon and a space after it"};
+    }
     Open(YamlNode::Kind::kNull, mark, anchor);
     Close();
   }
@@ -114,6 +118,7 @@ class TreeBuilder final : public YAML::EventHandler {
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& text) override {
     using enum YamlNode::Kind;
+    scalar_position_ = mark.pos;
     if (tag.ends_with(":binary") || !engine::IsUtf8(text)) {
       throw YamlFailure{mark.line + 1, "the value must be UTF-8 text"};
     }
@@ -128,8 +133,9 @@ class TreeBuilder final : public YAML::EventHandler {
   }
   void OnSequenceEnd() override { Close(); }
   void OnMapStart(const YAML::Mark& mark, const std::string& /*tag*/, YAML::anchor_t anchor,
-                  YAML::EmitterStyle::value /*style*/) override {
+                  YAML::EmitterStyle::value style) override {
     Open(YamlNode::Kind::kMap, mark, anchor);
+    open_.back().is_block_map = style == YAML::EmitterStyle::Block;
   }
   void OnMapEnd() override {
     PairEntries(open_.back().node);
@@ -140,6 +146,7 @@ class TreeBuilder final : public YAML::EventHandler {
   struct OpenNode {
     YamlNode node;
     YAML::anchor_t anchor;
+    bool is_block_map = false;
   };
 
   void Count(const YamlNode& node) {
@@ -189,12 +196,25 @@ class TreeBuilder final : public YAML::EventHandler {
   YamlSize& total_;
   bool is_first_ = true;
   int line_ = 1;
+  int scalar_position_ = -1;
   std::vector<OpenNode> open_;
   std::map<YAML::anchor_t, YamlTree> anchors_;
   std::vector<YamlTree> documents_;
 };
 
-// Checks the characters, which yaml-cpp does not do, and turns every line ending into LF.
+// Names a mistake that is hard to see and that often comes with pasted text.
+std::string SyntaxHint(std::string_view input) {
+  if (input.starts_with("```")) {
+    return " (remove the Markdown fence)";
+  }
+  if (const std::size_t at = input.find("\u00A0"); at != std::string_view::npos) {
+    return absl::StrFormat(" (line %d has a no-break space)",
+                           std::ranges::count(input.substr(0, at), '\n') + 1);
+  }
+  return engine::TabHint(input);
+}
+
+// Checks characters and directives, which yaml-cpp does not, and turns every line ending into LF.
 absl::StatusOr<std::string> ParserInput(std::string_view file, std::string_view text) {
   std::string input;
   int line = 1;
@@ -207,6 +227,9 @@ absl::StatusOr<std::string> ParserInput(std::string_view file, std::string_view 
       ++line;
     } else if (size == 0 || (first < ' ' && first != '\t')) {
       return ErrorAt(file, line, "the line has a control character or is not UTF-8");
+    } else if (first == '%' && (input.empty() || input.back() == '\n') &&
+               !text.starts_with("%YAML ") && !text.starts_with("%TAG ")) {
+      return ErrorAt(file, line, "invalid YAML: unknown directive; comments start with #");
     } else {
       input += text.substr(0, size);
     }
@@ -248,7 +271,7 @@ absl::StatusOr<std::vector<YamlTree>> ParseYaml(std::string_view file, std::stri
   } catch (const EnoughDocuments&) {
     return builder.documents();
   } catch (const YamlFailure& failure) {
-    return ErrorAt(file, failure.line, failure.message + engine::TabHint(input));
+    return ErrorAt(file, failure.line, failure.message + SyntaxHint(input));
   } catch (const YAML::Exception& error) {
     if (error.msg == YAML::ErrorMsg::DOC_IN_SCALAR || error.msg == YAML::ErrorMsg::EOF_IN_SCALAR) {
       return ErrorAt(file, builder.line(), "invalid YAML: a quote here or below is not closed");
@@ -256,7 +279,7 @@ absl::StatusOr<std::vector<YamlTree>> ParseYaml(std::string_view file, std::stri
     // A bracket that is not closed is noticed far from where it belongs.
     const bool is_unclosed = error.msg.ends_with("flow not found");
     return ErrorAt(file, is_unclosed ? builder.line() : error.mark.line + 1,
-                   "invalid YAML: " + error.msg + engine::TabHint(input));
+                   "invalid YAML: " + error.msg + SyntaxHint(input));
   }
   return builder.documents();
 }

@@ -60,7 +60,8 @@ TEST_F(PolicyAssignTest, UsersComeBeforeGroupsThenPercentagesThenTheDefault) {
 
 TEST_F(PolicyAssignTest, VariantsFollowTheRunningSumOfWeights) {
   Write("a.yaml", Doc("Experiment", "opus-canary", R"(status: running, rings: [ga],
-      variants: [{name: x, weight: -5}, {name: c, weight: 90}, {name: y}, {name: t, weight: 10}])") +
+      variants: [{name: x, weight: -5}, {name: c, weight: 90}, {name: y},
+                 {name: t, weight: 10}])") +
                       Doc("Experiment", "salted", R"(status: running, rings: [ga], salt: thirds,
       variants: [{name: a, weight: 1}, {name: b, weight: 1}, {name: c, weight: 1}])"));
   Experiment experiment = Loaded().experiments.at(0);

@@ -1,3 +1,4 @@
+#include <cstdlib>
 #include <filesystem>
 
 #include "api/policy/assign.h"
@@ -32,7 +33,9 @@ void ExpectAssignment(const Policy& policy, const JsonValue& expected) {
 }
 
 TEST(PolicyExamplesTest, PublishedDirectoriesGiveTheExpectedAnswers) {
-  const std::string examples = HALO_SOURCE_ROOT "/../shared/data/policies/";
+  const char* const data = std::getenv("HALO_TEST_DATA");
+  const std::string examples =
+      std::string(data != nullptr ? data : HALO_SOURCE_ROOT "/../shared/data") + "/policies/";
   if (!std::filesystem::exists(examples)) {
     GTEST_SKIP() << "The example policies are not here.";
   }

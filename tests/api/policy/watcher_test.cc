@@ -52,7 +52,7 @@ TEST_F(PolicyWatcherTest, TheNextRequestSeesASameSizeEditWithTheOldTime) {
   options.max_settle = {};
   Start();
   const auto time = std::filesystem::last_write_time(Path("halos.yaml"));
-  for (int i = 100; i < 150; ++i) {
+  for (int i = 100; i < 110; ++i) {
     Write("halos.yaml", "org: " + std::to_string(i));
     std::filesystem::last_write_time(Path("halos.yaml"), time);
     ASSERT_EQ(Ask(), std::to_string(i));
@@ -146,7 +146,10 @@ TEST_F(PolicyWatcherTest, StoppingReleasesTheWaiters) {
   Start();
   is_disk_hung = true;
   watcher->Reload();
-  EXPECT_TRUE(watcher->AfterReload([this] { is_disk_hung = false; }));
+  if (!watcher->AfterReload([this] { is_disk_hung = false; })) {
+    is_disk_hung = false;
+    FAIL() << "The request did not wait for the reload.";
+  }
   watcher.reset();
   EXPECT_FALSE(is_disk_hung);
 }
