@@ -30,6 +30,11 @@ class ForwardReader {
 
   // Appends the rows of `range` to `rows`, as many as there are.
   absl::Status Read(const engine::CoveredRange& range, std::vector<Record>& rows) {
+    // An entry that was owed can cover earlier rows than the entry before it.
+    if (range.first < reached_) {
+      ahead_.clear();
+    }
+    reached_ = range.last;
     for (Position next = range.first; next <= range.last; next = Next(next)) {
       while (!ahead_.empty() && ahead_.front().position < next) {
         ahead_.pop_front();
@@ -51,6 +56,7 @@ class ForwardReader {
   engine::Journal& journal_;
   const engine::StreamId stream_;
   std::deque<Record> ahead_;
+  Position reached_ = Position::kBeforeFirst;
 };
 
 class ChainVerifier {

@@ -1,11 +1,13 @@
+cli_needs = [projections_dep, schemas_dep, file_dep, engine_postgres_dep, http_client_dep,
+             identity_dep, policy_views_dep]
 cli_lib = static_library('cli',
-  files('audit.cc', 'cat.cc', 'diff.cc', 'journal.cc', 'print.cc', 'replay.cc',
-        'state_json.cc', 'storage.cc', 'trim.cc'),
+  files('audit.cc', 'cat.cc', 'client.cc', 'devices.cc', 'diff.cc', 'journal.cc', 'kill.cc',
+        'policy.cc', 'print.cc', 'replay.cc', 'state_json.cc', 'storage.cc', 'terminal.cc',
+        'trim.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
-  dependencies: [pch_dep, projections_dep, schemas_dep, file_dep, engine_postgres_dep])
-cli_dep = declare_dependency(link_with: cli_lib,
-  dependencies: [projections_dep, schemas_dep, file_dep, engine_postgres_dep])
+  dependencies: [pch_dep, cli_needs])
+cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_needs)
 
 halo = executable('halo', files('../main/halo.cc'), install: true,
   cpp_args: '-DHALO_VERSION="' + meson.project_version() + '"',

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <iostream>
+#include <map>
 #include <vector>
 
 #include <absl/strings/str_format.h>
@@ -30,6 +31,7 @@ using engine::Tx;
 struct Folded {
   Tx tx{};
   std::vector<StreamView> streams;
+  std::map<engine::StreamId, std::string> states;  // As JSON, for --print.
 };
 
 // Progress goes to standard error, one line about every million rows.
@@ -160,7 +162,7 @@ void PrintReplayText(const Folded& folded, const engine::Catalogue& catalogue,
   out << absl::StrFormat("replayed to transaction %d\n", Raw(folded.tx));
   if (flags.print) {
     for (const StreamView& stream : folded.streams) {
-      out << schemas::MaskJson(StateJson(stream), flags.mask.words()) << "\n";
+      out << folded.states.at(stream.stream) << "\n";
     }
   }
 }
@@ -177,7 +179,7 @@ void PrintReplayJson(const Folded& folded, const engine::Catalogue& catalogue,
         engine::ToHex(Raw(stream.digest)), engine::ToHex(stream.image->StateDigest()),
         stream.fold_version);
     if (flags.print) {
-      document += ",\"state\":" + schemas::MaskJson(StateJson(stream), flags.mask.words());
+      document += ",\"state\":" + folded.states.at(stream.stream);
     }
     document += "}";
     separator = ",";
@@ -190,7 +192,13 @@ void PrintReplayJson(const Folded& folded, const engine::Catalogue& catalogue,
 absl::Status Replay(const ReplayFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store));
   const engine::Catalogue& catalogue = store->journal().catalogue();
-  ASSIGN_OR_RETURN(const Folded folded, Fold(store->journal(), flags));
+  ASSIGN_OR_RETURN(Folded folded, Fold(store->journal(), flags));
+  if (flags.print) {
+    for (const StreamView& stream : folded.streams) {
+      ASSIGN_OR_RETURN(folded.states[stream.stream],
+                       StateJson(store->journal(), stream, flags.mask.words()));
+    }
+  }
   (format == Format::kJson ? PrintReplayJson : PrintReplayText)(folded, catalogue, flags, out);
   if (!flags.compare.empty()) {
     RETURN_IF_ERROR(CompareWith(flags, folded, store->journal()));

@@ -1,8 +1,12 @@
 #include "api/cli/state_json.h"
 
+#include <map>
+
 #include <absl/strings/str_format.h>
 
+#include "engine/base/json/writer.h"
 #include "engine/base/logging.h"
+#include "engine/base/status_macros.h"
 #include "projections/audit.h"
 #include "projections/kill_list.h"
 #include "projections/registry.h"
@@ -10,6 +14,7 @@
 #include "projections/resources/image.h"
 #include "projections/statuses/document.h"
 #include "projections/statuses/image.h"
+#include "schemas/json.h"
 
 namespace api::cli {
 namespace {
@@ -71,9 +76,8 @@ std::string Json(const projections::StatusesImage& image) {
   return out + "]}";
 }
 
-}  // namespace
-
-std::string StateJson(const engine::StreamView& stream) {
+// Returns an empty text for a stream that has no form of its own.
+std::string ImageJson(const engine::StreamView& stream) {
   if (const auto* trail = dynamic_cast<const projections::AuditTrail*>(stream.image.get())) {
     return Json(*trail);
   }
@@ -86,7 +90,44 @@ std::string StateJson(const engine::StreamView& stream) {
   if (const auto* image = dynamic_cast<const projections::StatusesImage*>(stream.image.get())) {
     return Json(*image);
   }
-  return "null";
+  return "";
+}
+
+absl::StatusOr<std::string> KeyedJson(engine::Journal& journal, const engine::StreamView& stream,
+                                      const schemas::SensitiveWords& sensitive) {
+  std::map<std::string, engine::Payload> newest;
+  const auto take = [&](std::span<const engine::Record> rows) {
+    for (const engine::Record& row : rows) {
+      if ((row.flags & engine::kTombstone) != 0) {
+        newest.erase(row.key);
+      } else if (!row.key.empty()) {
+        newest[row.key] = row.payload;
+      }
+    }
+    return absl::OkStatus();
+  };
+  const engine::ScanOptions options{.after = {{stream.stream, {}, {}}}, .through = stream.tx};
+  RETURN_IF_ERROR(journal.Scan(options, take, engine::Deadline::Infinite()));
+  std::string out;
+  engine::JsonWriter json(out);
+  json.BeginObject();
+  for (const auto& [key, payload] : newest) {
+    ASSIGN_OR_RETURN(const auto record, schemas::RecordJson(stream.stream, payload, sensitive));
+    json.Key(key).Raw(record);
+  }
+  json.EndObject();
+  return out;
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> StateJson(engine::Journal& journal, const engine::StreamView& stream,
+                                      const schemas::SensitiveWords& sensitive) {
+  const std::string image = ImageJson(stream);
+  if (image.empty()) {
+    return KeyedJson(journal, stream, sensitive);
+  }
+  return schemas::MaskJson(image, sensitive);
 }
 
 }  // namespace api::cli

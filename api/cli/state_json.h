@@ -5,10 +5,13 @@
 #include <string>
 
 #include "engine/view.h"
+#include "schemas/mask.h"
 
 namespace api::cli {
 
-// One JSON value, not masked: see schemas/mask.h.
-std::string StateJson(const engine::StreamView& stream);
+// Returns one JSON value with secrets masked. A keyed stream without a form of its own is an object
+// with the newest record of each live key, which this reads from `journal`.
+absl::StatusOr<std::string> StateJson(engine::Journal& journal, const engine::StreamView& stream,
+                                      const schemas::SensitiveWords& sensitive);
 
 }  // namespace api::cli

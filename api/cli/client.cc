@@ -1,0 +1,95 @@
+#include "api/cli/client.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/terminal.h"
+#include "api/http_client/transfer.h"
+#include "api/identity/fetch.h"
+#include "api/policy/document.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+
+namespace api::cli {
+namespace {
+
+std::string TrimmedVariable(const char* name) {
+  const char* value = std::getenv(name);
+  return std::string(engine::Trim(value == nullptr ? "" : value, " \t\r\n"));
+}
+
+// Errors do not quote the URL, which may hold a password.
+absl::StatusOr<std::string> BaseUrl(const ServerFlags& server) {
+  const std::string url = server.url.empty() ? TrimmedVariable("HALO_SERVER") : server.url;
+  if (url.empty()) {
+    return absl::InvalidArgumentError("name the server with --server or HALO_SERVER");
+  }
+  if (!GUARD("cli.secure-url", IsSecureUrl(url)) || url.find_first_of("?#") != std::string::npos) {
+    return absl::FailedPreconditionError(
+        "--server or HALO_SERVER must be an https URL, or http on loopback, without a user, query "
+        "or fragment");
+  }
+  return std::string(engine::Trim(url, "/"));
+}
+
+absl::Status AddCredential(TransferRequest& request) {
+  const std::string token = TrimmedVariable("HALO_TOKEN");
+  const std::string secret = token.empty() ? TrimmedVariable("HALO_SESSION") : token;
+  if (secret.empty()) {
+    return absl::FailedPreconditionError(
+        "set HALO_TOKEN to an operator's token, or HALO_SESSION to a halo_session cookie");
+  }
+  if (Printable(secret) != secret) {
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "%s has a control character", token.empty() ? "HALO_SESSION" : "HALO_TOKEN"));
+  }
+  request.headers.emplace_back(token.empty() ? "Cookie" : "Authorization",
+                               (token.empty() ? "halo_session=" : "Bearer ") + secret);
+  return absl::OkStatus();
+}
+
+absl::Status RefusalOf(int status, const JsonValue& body) {
+  std::string message = absl::StrFormat("the server answered %d", status);
+  if (status / 100 == 3) {
+    message += ": halo does not follow redirects";
+  } else if (const std::string error = policy::TextAt(body, "error"); !error.empty()) {
+    message += ": " + Printable(error.substr(0, 1000));
+  }
+  const std::string outcome = policy::TextAt(body, "outcome");
+  if (outcome == "done") {
+    message += " (the change is in force)";
+  } else if (outcome == "unknown") {
+    message += " (the change may be in force)";
+  }
+  return absl::AbortedError(message);
+}
+
+}  // namespace
+
+absl::StatusOr<JsonValue> CallServer(const ServerFlags& server, const std::string& path,
+                                     const std::optional<std::string>& body) {
+  ASSIGN_OR_RETURN(const std::string base, BaseUrl(server));
+  TransferRequest request{.url = base + "/api/v1/" + path,
+                          .ca_file = server.ca_file,
+                          .timeout = std::chrono::seconds(15),
+                          .max_answer_bytes = std::size_t{256} << 20};
+  RETURN_IF_ERROR(AddCredential(request));
+  if (body) {
+    request.body = *body;
+    request.headers.emplace_back("Content-Type", "application/json");
+  }
+  ASSIGN_OR_RETURN(const TransferAnswer answer, Transfer(request, std::atomic<bool>(false)));
+  JsonParse parsed = ParseJson(answer.body, JsonNumbers::kNearest, /*allow_nul=*/true);
+  if (answer.status / 100 != 2) {
+    return RefusalOf(answer.status, parsed.value.value_or(nullptr));
+  }
+  if (!parsed.ok() && answer.status != 204) {
+    return absl::DataLossError("the server's answer is not JSON");
+  }
+  return std::move(parsed.value).value_or(nullptr);
+}
+
+}  // namespace api::cli

@@ -1,0 +1,151 @@
+// `halo kill`, `unkill` and `kills`.
+
+#include <set>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/control_commands.h"
+#include "api/cli/terminal.h"
+#include "api/policy/policy.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+
+namespace api::cli {
+namespace {
+
+using policy::TextAt;
+
+struct Target {
+  std::string kind;  // `experiment` or `toggle`.
+  std::string name;
+  auto operator<=>(const Target&) const = default;
+};
+
+Target TargetOfKill(const JsonValue& entry) {
+  constexpr std::string_view kPrefix = "toggle:";
+  const std::string name = TextAt(entry, "experiment");
+  return name.starts_with(kPrefix) ? Target{"toggle", name.substr(kPrefix.size())}
+                                   : Target{"experiment", name};
+}
+
+absl::StatusOr<Target> TargetOfRollout(const JsonValue& rollout) {
+  const std::string experiment = TextAt(rollout, "rollout.experiment");
+  if (!policy::IsValidName(experiment)) {
+    return absl::FailedPreconditionError("the rollout has no experiment that could be killed");
+  }
+  return Target{"experiment", experiment};
+}
+
+// A refusal reads as null: a server without a policy has no lists, yet it accepts kills.
+absl::StatusOr<JsonValue> LookUp(const ServerFlags& server, const std::string& path) {
+  absl::StatusOr<JsonValue> answer = CallServer(server, path);
+  if (absl::IsAborted(answer.status())) {
+    return JsonValue();
+  }
+  return answer;
+}
+
+absl::Status FindInKillList(const KillFlags& flags, std::set<Target>& found) {
+  ASSIGN_OR_RETURN(const JsonValue list, CallServer(flags.server, "killswitch"));
+  for (const JsonValue& entry : policy::ListAt(list, "killed")) {
+    if (const Target target = TargetOfKill(entry); target.name == flags.name) {
+      found.insert(target);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status FindInPolicy(const KillFlags& flags, std::set<Target>& found) {
+  ASSIGN_OR_RETURN(const JsonValue experiment, LookUp(flags.server, "experiments/" + flags.name));
+  if (TextAt(experiment, "name") == flags.name) {
+    found.insert({"experiment", flags.name});
+  }
+  // The list works while the audit is broken, which the route of one toggle does not.
+  ASSIGN_OR_RETURN(const JsonValue toggles, LookUp(flags.server, "toggles"));
+  for (const JsonValue& toggle : policy::ListAt(toggles, "toggles")) {
+    if (TextAt(toggle, "name") == flags.name) {
+      found.insert({"toggle", flags.name});
+    }
+  }
+  ASSIGN_OR_RETURN(const JsonValue rollout, LookUp(flags.server, "rollouts/" + flags.name));
+  const absl::StatusOr<Target> target = TargetOfRollout(rollout);
+  if (target.ok()) {
+    found.insert(*target);
+  }
+  const bool is_rollout = TextAt(rollout, "rollout.name") == flags.name;
+  return is_rollout && found.empty() ? target.status() : absl::OkStatus();
+}
+
+absl::StatusOr<Target> FindTarget(const KillFlags& flags) {
+  if (flags.kind == "rollout") {
+    ASSIGN_OR_RETURN(const JsonValue rollout, CallServer(flags.server, "rollouts/" + flags.name));
+    return TargetOfRollout(rollout);
+  }
+  if (!flags.kind.empty()) {
+    return Target{flags.kind, flags.name};
+  }
+  std::set<Target> found;
+  if (flags.unkill) {
+    RETURN_IF_ERROR(FindInKillList(flags, found));
+  }
+  if (found.empty()) {
+    RETURN_IF_ERROR(FindInPolicy(flags, found));
+  }
+  if (!GUARD("cli.one-target", found.size() <= 1)) {
+    return absl::InvalidArgumentError(flags.name + " names several things: choose one with --kind");
+  }
+  return found.empty() ? Target{"experiment", flags.name} : *found.begin();
+}
+
+}  // namespace
+
+absl::Status Kill(const KillFlags& flags, Format format, std::ostream& out) {
+  if (!policy::IsValidName(flags.name)) {
+    return absl::InvalidArgumentError("the name must match ^[a-z0-9][a-z0-9._-]{0,62}$");
+  }
+  if (!flags.unkill && engine::Trim(flags.reason).empty()) {
+    return absl::InvalidArgumentError("--reason is required for a kill");
+  }
+  ASSIGN_OR_RETURN(const Target target, FindTarget(flags));
+  std::string body;
+  JsonWriter(body).BeginObject().Key("reason").String(flags.reason).EndObject();
+  const std::string path =
+      absl::StrFormat("%ss/%s/%s", target.kind, target.name, flags.unkill ? "unkill" : "kill");
+  ASSIGN_OR_RETURN(const JsonValue answer, CallServer(flags.server, path, body));
+  if (policy::ValueAt(answer, "killed") != JsonValue(!flags.unkill)) {
+    return absl::DataLossError("the server's answer does not confirm the change");
+  }
+  if (format == Format::kJson) {
+    PrintJsonLine(answer, out);
+    return absl::OkStatus();
+  }
+  const char* changed = flags.unkill ? "is no longer killed" : "is now killed";
+  const char* unchanged = flags.unkill ? "was not killed" : "was already killed";
+  out << absl::StrFormat("%s %s %s\n", target.kind, target.name,
+                         policy::FlagAt(answer, "changed") ? changed : unchanged);
+  return absl::OkStatus();
+}
+
+absl::Status Kills(const ServerFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const JsonValue list, CallServer(flags, "killswitch"));
+  if (!policy::ValueAt(list, "killed").is_array()) {
+    return absl::DataLossError("the server's answer is not a kill list");
+  }
+  TableRows rows = {{"KIND", "NAME", "BY", "AT", "REASON"}};
+  for (const JsonValue& entry : policy::ListAt(list, "killed")) {
+    const Target target = TargetOfKill(entry);
+    rows.push_back({target.kind, target.name, TextAt(entry, "by"), TextAt(entry, "at"),
+                    TextAt(entry, "reason")});
+  }
+  if (format == Format::kJson) {
+    PrintJsonLine(list, out);
+  } else if (rows.size() == 1) {
+    out << "nothing is killed\n";
+  } else {
+    PrintTable(std::move(rows), out);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace api::cli

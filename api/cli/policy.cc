@@ -1,0 +1,152 @@
+// `halo policy` and `halo whoami`.
+
+#include <algorithm>
+#include <charconv>
+#include <sstream>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/control_commands.h"
+#include "api/cli/terminal.h"
+#include "api/policy/load.h"
+#include "api/policy/snapshot.h"
+#include "api/policy_routes/views.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "engine/base/text.h"
+
+namespace api::cli {
+namespace {
+
+// Splits a line of a failed load: `file:line: cause` or `file: cause`.
+policy::Issue IssueOfLine(std::string_view line) {
+  policy::Issue issue;
+  const std::size_t end = line.find(": ");
+  if (end == std::string_view::npos) {
+    issue.message = line;
+    return issue;
+  }
+  issue.message = line.substr(end + 2);
+  const std::string_view place = line.substr(0, end);
+  const std::size_t colon = place.rfind(':');
+  if (colon != std::string_view::npos) {
+    std::from_chars(place.begin() + colon + 1, place.end(), issue.line);
+  }
+  issue.file = issue.line == 0 ? place : place.substr(0, colon);
+  return issue;
+}
+
+struct CheckedPolicy {
+  std::shared_ptr<const policy::Policy> accepted;  // Null if a server would not use it.
+  std::vector<policy::Issue> issues;
+};
+
+absl::StatusOr<CheckedPolicy> CheckDirectory(const std::string& directory) {
+  const auto loaded = policy::Load(directory);
+  if (loaded.ok()) {
+    return CheckedPolicy{GUARD("cli.refused-policy", !(*loaded)->Refusal()) ? *loaded : nullptr,
+                         (*loaded)->IssuesAt(engine::SystemClock().Now())};
+  }
+  if (!absl::IsInvalidArgument(loaded.status())) {
+    return loaded.status();
+  }
+  CheckedPolicy checked;
+  std::istringstream lines(engine::MessageOf(loaded.status()));
+  for (std::string line; std::getline(lines, line);) {
+    checked.issues.push_back(IssueOfLine(line));
+  }
+  return checked;
+}
+
+void PrintIssues(const CheckedPolicy& checked, std::ostream& out) {
+  for (const policy::Issue& issue : checked.issues) {
+    out << Printable(issue.ToString()) << "\n";
+  }
+}
+
+JsonObject CheckAsJson(const CheckedPolicy& checked, bool is_valid) {
+  JsonArray issues;
+  for (const policy::Issue& issue : checked.issues) {
+    issues.push_back(JsonObject{{"file", issue.file},
+                                {"line", issue.line},
+                                {"severity", issue.severity()},
+                                {"path", issue.path},
+                                {"message", issue.message}});
+  }
+  JsonObject result{{"valid", is_valid}, {"accepted", !!checked.accepted}, {"issues", issues}};
+  if (checked.accepted) {
+    result["digest"] = checked.accepted->digest;
+  }
+  return result;
+}
+
+absl::StatusOr<std::shared_ptr<const policy::Policy>> LoadAccepted(const std::string& directory) {
+  ASSIGN_OR_RETURN(const CheckedPolicy checked, CheckDirectory(directory));
+  if (checked.accepted) {
+    return checked.accepted;
+  }
+  std::ostringstream issues;
+  PrintIssues(checked, issues);
+  return absl::FailedPreconditionError(
+      absl::StrFormat("a server would refuse this policy\n%s", engine::Trim(issues.str(), "\n")));
+}
+
+}  // namespace
+
+absl::Status PolicyCheck(const PolicyFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const CheckedPolicy checked, CheckDirectory(flags.directory));
+  const auto errors = std::ranges::count(checked.issues, true, &policy::Issue::is_error);
+  if (format == Format::kJson) {
+    PrintJsonLine(CheckAsJson(checked, errors == 0), out);
+  } else {
+    PrintIssues(checked, out);
+    if (errors == 0) {
+      out << "the policy is valid: " << checked.accepted->digest << "\n";
+    }
+  }
+  return errors == 0 ? absl::OkStatus()
+                     : absl::FailedPreconditionError(absl::StrFormat(
+                           "the policy has %d error%s; a server would %s it", errors,
+                           errors == 1 ? "" : "s", checked.accepted ? "still serve" : "refuse"));
+}
+
+absl::Status PolicyCompile(const PolicyFlags& flags, Format /*format*/, std::ostream& out) {
+  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
+  out << policy::WriteSnapshot(*loaded) << "\n" << std::flush;
+  return out.good() ? absl::OkStatus() : absl::DataLossError("the snapshot could not be written");
+}
+
+absl::Status Whoami(const WhoamiFlags& flags, Format format, std::ostream& out) {
+  const std::string_view user = engine::Trim(flags.user);
+  if (user.empty()) {
+    return absl::InvalidArgumentError("--user must not be empty");
+  }
+  policy::Names groups;
+  for (const std::string& group : flags.groups) {
+    groups.emplace_back(engine::Trim(group));
+  }
+  std::erase(groups, "");
+  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
+  std::string text;
+  JsonWriter json(text);
+  WriteAssignment(*loaded, user, groups, json);
+  const JsonValue answer = *ParseJson(text, JsonNumbers::kNearest, /*allow_nul=*/true).value;
+  if (format == Format::kJson) {
+    PrintJsonLine(answer, out);
+    return absl::OkStatus();
+  }
+  TableRows rows;
+  for (const char* field : {"user", "ring", "profile", "release"}) {
+    rows.push_back({field, policy::TextAt(answer, field)});
+  }
+  for (const JsonValue& assignment : policy::ListAt(answer, "assignments")) {
+    rows.push_back({"experiment " + policy::TextAt(assignment, "experiment"),
+                    absl::StrFormat("%s (%s)", TextOr(assignment, "variant", "no variant"),
+                                    policy::TextAt(assignment, "status"))});
+  }
+  PrintTable(std::move(rows), out);
+  return absl::OkStatus();
+}
+
+}  // namespace api::cli

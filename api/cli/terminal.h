@@ -1,0 +1,26 @@
+// Prints text that came from a server or a policy. Thread-safe.
+
+#pragma once
+
+#include <ostream>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/json.h"
+
+namespace api::cli {
+
+// Removes what a terminal could act on: control characters, marks that reorder or break a line,
+// and bytes that are not UTF-8.
+std::string Printable(std::string_view text);
+
+// Prints `value` on one line.
+void PrintJsonLine(const JsonValue& value, std::ostream& out);
+
+using TableRows = std::vector<std::vector<std::string>>;
+
+// Prints aligned columns of printable text, with `-` for an empty cell.
+void PrintTable(TableRows rows, std::ostream& out);
+
+}  // namespace api::cli
