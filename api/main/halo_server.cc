@@ -83,6 +83,10 @@ class Flags {
         option->type_name(std::string(setting.value))->expected(is_bool ? 0 : 1, 1);
         option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
       }
+      if (setting.value == "FILE" || setting.value == "DIR") {
+        option->check(
+            [](const std::string& path) { return path.empty() ? "the path is empty" : ""; });
+      }
       options_.emplace_back(setting.flag, option);
     }
   }
@@ -92,7 +96,8 @@ class Flags {
     for (const auto& [flag, option] : options_) {
       if (option->count() > 0) {
         const std::vector<std::string>& results = option->results();
-        given.emplace(flag, results.empty() || results.back().empty() ? "true" : results.back());
+        const std::string text = results.empty() ? "" : results.back();
+        given.emplace(flag, text.empty() && option->get_expected_min() == 0 ? "true" : text);
       }
     }
     return given;
@@ -242,7 +247,7 @@ int Serve(const Settings& settings, Signals& signals) {
   signals.Arm();
   std::printf("listening on %s://%s\n", scheme, (*server)->address().c_str());
   std::fflush(stdout);
-  const int number = signals.Wait();
+  const int number = signals.Wait([&server] { (*server)->ReloadPolicy(); });
   engine::Log(engine::Severity::kInfo, "shutting down", {{"signal", number}});
   const engine::Duration flush_time = tracer == nullptr ? engine::Duration(0) : kFlushTime;
   // Ctrl-C comes from a terminal, where no load balancer needs time to notice.
@@ -275,6 +280,7 @@ int RunMigrate(const Settings& settings) {
   if (!config->grant_to.empty()) {
     std::printf("granted to %s\n", config->grant_to.c_str());
   }
+  std::printf("database schema at v%d\n", engine::postgres::EmbeddedMigrations().back().version);
   return 0;
 }
 

@@ -16,13 +16,6 @@
 namespace api {
 namespace {
 
-bool IsLoopback(std::string_view address) {
-  const std::string host = SplitHostAndPort(address).value_or(HostAndPort{}).host;
-  // Digits and dots only: `127.example.com` is a name, and names somebody else decides about.
-  const bool is_v4 = host.find_first_not_of("0123456789.") == std::string::npos;
-  return host == "localhost" || host == "::1" || (is_v4 && host.starts_with("127."));
-}
-
 absl::Status ReadTokens(const Settings& settings, ServeConfig& config) {
   IdentityOptions& identity = config.server.identity;
   identity.jwt_enabled = settings.has_file();
@@ -110,6 +103,13 @@ absl::Status ReadProxies(const Settings& settings, ServeConfig& config) {
 }
 
 }  // namespace
+
+bool IsLoopback(std::string_view address) {
+  const std::string host = SplitHostAndPort(address).value_or(HostAndPort{}).host;
+  // Digits and dots only: `127.example.com` is a name, and names somebody else decides about.
+  const bool is_v4 = host.find_first_not_of("0123456789.") == std::string::npos;
+  return host == "localhost" || host == "::1" || (is_v4 && host.starts_with("127."));
+}
 
 absl::Status ReadIdentity(const Settings& settings, ServeConfig& config) {
   RETURN_IF_ERROR(ReadTokens(settings, config));

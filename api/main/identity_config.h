@@ -9,6 +9,9 @@
 
 namespace api {
 
+// Whether only this machine can reach a listener at HOST:PORT.
+bool IsLoopback(std::string_view address);
+
 // Fills in `config.server.identity`, and the warning where something is open to somebody.
 // REQUIRES: the listeners have been read.
 //

@@ -1,8 +1,9 @@
 # The programs, and how they are configured.
 main_lib = static_library('main_config',
-  files('config_file.cc', 'database_metrics.cc', 'database_url.cc', 'entities.cc',
+  files('audit_config.cc', 'config_file.cc', 'database_metrics.cc', 'database_url.cc',
+        'entities.cc', 'flag_rules.cc',
         'identity_config.cc', 'identity_yaml.cc', 'listeners.cc', 'log_config.cc',
-        'serve_config.cc', 'settings.cc', 'shutdown_limit.cc', 'signals.cc',
+        'reserved_flags.cc', 'serve_config.cc', 'settings.cc', 'shutdown_limit.cc', 'signals.cc',
         'tracing_config.cc', 'values.cc', 'variables.cc', 'yaml_reader.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,

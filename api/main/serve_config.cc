@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/main/database_url.h"
+#include "api/main/flag_rules.h"
 #include "api/main/identity_config.h"
 #include "api/main/listeners.h"
 #include "api/main/values.h"
@@ -80,7 +81,7 @@ absl::Status ReadBackend(const Settings& settings, ServeConfig& config) {
   ASSIGN_OR_RETURN(const bool postgres, HasDatabase(settings));
   if (int{memory} + int{data_dir} + int{postgres} > 1) {
     return absl::InvalidArgumentError(
-        "only one of --memory, --data-dir and a database can keep the data");
+        "only one of --memory, --data-dir and a database (--database-url-file) can keep the data");
   }
   RETURN_IF_ERROR(ReadText(settings, "data-dir", config.data_dir));
   RETURN_IF_ERROR(ReadBool(settings, "auto-migrate", config.auto_migrate));
@@ -147,6 +148,10 @@ std::vector<Flag> ServeFlags(ServeConfig& config) {
       std::ranges::copy(capability.Flags(), std::back_inserter(flags));
     }
   });
+  flags.push_back(
+      {{"leader-lease-ttl", "", "", "DURATION", "as --lease-ttl, but at least 3s"},
+       DurationIn(server.of<MaintenanceCapability>().compaction.lease_ttl, "3s", "1h")});
+  std::ranges::copy(config.reserved.Flags(), std::back_inserter(flags));
   return flags;
 }
 
@@ -165,6 +170,7 @@ absl::StatusOr<ServeConfig> ReadServeConfig(const Settings& settings) {
   RETURN_IF_ERROR(ReadSpecSchemas(settings, config.server));
   RETURN_IF_ERROR(ReadBackend(settings, config));
   RETURN_IF_ERROR(ReadTracing(settings, config.tracing, config.without_effect));
+  RETURN_IF_ERROR(CheckFlagRules(settings, config));
   return config;
 }
 

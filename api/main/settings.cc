@@ -218,7 +218,7 @@ std::vector<Settings::Line> Settings::Dump() const {
   std::vector<Line> lines;
   for (const Setting& setting : AllSettings()) {
     if (const std::optional<Value> value = Find(setting)) {
-      const bool is_secret = setting.key == "database.password";
+      const bool is_secret = setting.key == "database.password" || setting.value == "URL";
       const bool by_flag = setting.key.empty() || setting.key.starts_with("halo.");
       lines.push_back({by_flag ? setting.flag : setting.key,
                        is_secret ? std::string(engine::kRedacted) : value->text});
@@ -241,11 +241,14 @@ std::vector<Settings::Value> Settings::Given(Effect effect) const {
 
 std::optional<Settings::Value> Settings::Find(const Setting& setting) const {
   if (const auto flag = flags_.find(setting.flag); flag != flags_.end()) {
-    return Value{flag->second, "--" + std::string(setting.flag), true};
+    return Value{flag->second, "--" + std::string(setting.flag), true, false, setting.alias};
   }
   std::vector<std::string> names;
   if (!setting.flag.empty()) {
     names.push_back(VariableName("HALO_", setting.flag));
+  }
+  if (setting.alias.size() > 1) {
+    names.push_back(VariableName("HALO_", setting.alias));
   }
   if (!setting.key.empty()) {
     names.push_back(VariableName("HYPERFLEET_", setting.key));

@@ -52,6 +52,7 @@ class Settings {
     std::string source;  // `--listen`, `HALO_LISTEN`, `server.port in FILE`: for messages.
     bool from_flag = false;
     bool from_file = false;
+    std::string_view alias = {};  // The flag's other spelling, which the user may have typed.
   };
 
   // A setting that somebody gave, and what it is; secrets as `***REDACTED***`.

@@ -1,10 +1,9 @@
 #include "api/main/signals.h"
 
 #include <csignal>
+#include <utility>
 
 #include <unistd.h>
-
-#include "engine/base/logging.h"
 
 namespace api {
 namespace {
@@ -46,9 +45,12 @@ void Signals::Arm() {
   armed_ = true;
 }
 
-int Signals::Wait() {
+int Signals::Wait(const std::function<void()>& reload) {
   engine::MutexLock lock(mutex_);
   while (signal_ == 0) {
+    if (std::exchange(wants_reload_, false)) {
+      reload();
+    }
     came_.Wait(mutex_);
   }
   return signal_;
@@ -62,7 +64,9 @@ void Signals::Listen() {
       continue;
     }
     if (number == SIGHUP) {
-      engine::Log(engine::Severity::kInfo, "nothing to reload", {{"signal", number}});
+      engine::MutexLock lock(mutex_);
+      wants_reload_ = true;
+      came_.SignalAll();
       continue;
     }
     if (number == kEnd) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
@@ -13,7 +14,7 @@ namespace api {
 //
 // Until Arm is called a signal ends the process at once with exit code 128 + its number, for at
 // start there is nothing to finish. So does the second signal: whoever repeats it means it.
-// SIGHUP asks a server to read its policy again; this one has none yet, and goes on.
+// SIGHUP never ends the process.
 class Signals {
  public:
   Signals();
@@ -24,7 +25,8 @@ class Signals {
   // From now on the first signal is for Wait.
   void Arm();
   // Blocks until the first signal and returns its number. REQUIRES: armed.
-  int Wait();
+  // Meanwhile it calls `reload`, which must not block, for SIGHUP, even for one that came earlier.
+  int Wait(const std::function<void()>& reload = [] {});
 
  private:
   void Listen();
@@ -33,6 +35,7 @@ class Signals {
   engine::Mutex mutex_;
   engine::CondVar came_;
   bool armed_ ABSL_GUARDED_BY(mutex_) = false;
+  bool wants_reload_ ABSL_GUARDED_BY(mutex_) = false;
   int signal_ ABSL_GUARDED_BY(mutex_) = 0;
   engine::Thread thread_;
 };

@@ -10,7 +10,10 @@
 namespace api {
 
 absl::Status BadValue(const Settings::Value& value, std::string_view why) {
-  const std::string message = absl::StrFormat("%s: %s, not '%s'", value.source, why, value.text);
+  std::string message = absl::StrFormat("%s: %s, not '%s'", value.source, why, value.text);
+  if (value.alias.size() > 1) {
+    message += absl::StrFormat(" (the flag is also spelled --%s)", value.alias);
+  }
   return value.from_flag ? absl::InvalidArgumentError(message)
                          : absl::FailedPreconditionError(message);
 }
@@ -18,7 +21,13 @@ absl::Status BadValue(const Settings::Value& value, std::string_view why) {
 absl::Status ReadWith(const Settings& settings, std::string_view name, const Flag::Setter& set) {
   const auto value = settings.Find(name);
   const absl::Status status = value ? set(value->text) : absl::OkStatus();
-  return absl::IsInvalidArgument(status) ? BadValue(*value, engine::MessageOf(status)) : status;
+  const std::string message = engine::MessageOf(status);
+  if (absl::IsInvalidArgument(status)) {
+    return BadValue(*value, message);
+  }
+  return status.ok() || message.starts_with("--")
+             ? status
+             : absl::Status(status.code(), value->source + ": " + message);
 }
 
 absl::Status ReadBool(const Settings& settings, std::string_view name, bool& out) {

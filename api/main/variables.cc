@@ -14,9 +14,16 @@ namespace api {
 namespace {
 
 // Of the operator's client, the build, its tests and its benchmarks.
-constexpr std::string_view kOthers[] = {
-    "HALO_BENCH_ROWS", "HALO_CRASH_ROUNDS",        "HALO_JOBS",        "HALO_MUTANT", "HALO_SEED",
-    "HALO_SERVER",     "HALO_PROCESS_TEST_PARENT", "HALO_SOURCE_ROOT", "HALO_TOKEN"};
+constexpr std::string_view kOthers[] = {"HALO_BENCH_ROWS",
+                                        "HALO_CRASH_ROUNDS",
+                                        "HALO_JOBS",
+                                        "HALO_MUTANT",
+                                        "HALO_SEED",
+                                        "HALO_SERVER",
+                                        "HALO_PROCESS_TEST_PARENT",
+                                        "HALO_SOURCE_ROOT",
+                                        "HALO_SESSION",
+                                        "HALO_TOKEN"};
 constexpr std::string_view kOthersPrefix = "HALO_TEST_";
 
 // `HALO_SERVICE_HOST`, `HALO_SERVER_PORT_8080_TCP_ADDR`, ...: where a service of that name is.
@@ -68,6 +75,9 @@ absl::Status CheckVariables(const Environment& environment) {
   for (const Setting& setting : AllSettings()) {
     if (!setting.flag.empty()) {
       known.push_back(VariableName("HALO_", setting.flag));
+    }
+    if (setting.alias.size() > 1) {
+      known.push_back(VariableName("HALO_", setting.alias));
     }
   }
   for (const auto& [name, value] : environment) {

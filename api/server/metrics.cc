@@ -12,6 +12,7 @@
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
+#include "api/capability/counter.h"
 #include "api/version.h"
 
 namespace api {
@@ -106,9 +107,9 @@ struct Metrics::Impl {
     if (!found.empty()) {
       return found;
     }
-    const std::string route = absl::StrFormat("%s %s", request.method_name(), request.route());
-    prometheus::Labels labels = {{"route", request.route().empty() ? "unmatched" : route},
-                                 {"status", absl::StrFormat("%dxx", status / 100)}};
+    prometheus::Labels labels = {
+        {"route", request.route().empty() ? "unmatched" : RouteLabel(request)},
+        {"status", absl::StrFormat("%dxx", status / 100)}};
     found.push_back({&all_requests.Add(labels), &all_durations.Add(labels, Buckets())});
     if (request.route_label().starts_with("/api/hyperfleet/v1/")) {
       labels = LabelsOf(key);

@@ -87,7 +87,7 @@ TEST_F(MigratorsTest, OneThatIsKilledMidwayLeavesNothingAndTheNextOneDoesAll) {
   const std::unique_ptr<Process> last = Migrate(kNext);
   ASSERT_OK_AND_ASSIGN(const auto exit, last->Wait(Soon()));
   EXPECT_EQ(exit.code, 0) << last->Stderr();
-  EXPECT_EQ(last->Stdout(), "applied 0003_next.sql\n");
+  EXPECT_EQ(last->Stdout(), "applied 0003_next.sql\ndatabase schema at v3\n");
   EXPECT_EQ(Value("select count(*) from halo_schema_migrations"), "3");
 }
 

@@ -1,0 +1,99 @@
+#include "api/main/flag_rules.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <functional>
+
+#include "api/main/identity_config.h"
+#include "api/main/values.h"
+#include "engine/base/guard.h"
+
+namespace api {
+namespace {
+
+struct FlagRule {
+  std::string_view flag;  // The rule applies if this flag is set.
+  bool holds;
+  const char* refusal;
+};
+
+// A switch that is set to false counts as absent.
+bool IsFlagSet(const Settings& settings, std::string_view flag) {
+  const std::optional<Settings::Value> value = settings.Find(flag);
+  if (!value || value->text.empty()) {
+    return false;
+  }
+  const std::string_view type = std::ranges::find(AllSettings(), flag, &Setting::flag)->value;
+  return !(type.empty() || type == "BOOL") || ParseBool(value->text).value_or(true);
+}
+
+// Whether one directory is or contains the other, once symbolic links are resolved.
+bool DirectoriesOverlap(const std::string& first, const std::string& second) {
+  const auto resolve = [](const std::string& path) {
+    std::error_code error;
+    return (weakly_canonical(std::filesystem::absolute(path, error), error) / "").string();
+  };
+  const std::string a = resolve(first);
+  const std::string b = resolve(second);
+  return !first.empty() && !second.empty() && (a.starts_with(b) || b.starts_with(a));
+}
+
+std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& config) {
+  const auto has = std::bind_front(IsFlagSet, std::cref(settings));
+  const ReservedFlags& reserved = config.reserved;
+  const std::string& policy_dir = config.server.of<PolicyCapability>().directory;
+  const Portal& portal = config.server.of<PortalCapability>().portal;
+  const std::optional<KillKey>& kill_key = config.server.of<ControlCapability>().kill_key;
+  const std::string kill_pem = kill_key ? kill_key->key.PublicPem() : "";
+  const std::string& workload_pem = reserved.workload_public_key;
+  const bool is_durable = config.backend != Backend::kMemory;
+  static constexpr char kDurable[] = "needs --data-dir or --database-url-file, not --memory";
+  static constexpr char kDevUser[] = "needs --dev-insecure-user";
+  return {
+      {"killswitch-key-file", has("gateway-token-file") || has("gateway-killswitch-token-file"),
+       "needs --gateway-token-file or --gateway-killswitch-token-file"},
+      {"killswitch-key-file", is_durable, kDurable},
+      {"killswitch-key-file", kill_pem != portal.release_key_pem, "must not be the release key"},
+      {"workload-key-file", workload_pem != kill_pem && workload_pem != portal.release_key_pem,
+       "must be a key of its own, not the kill key or the release key"},
+      {"portal-config", !DirectoriesOverlap(portal.policy_repo_dir, policy_dir),
+       "has a policyRepoDir that is, contains or lies inside --policy-dir"},
+      {"dev-insecure-user", IsLoopback(config.server.listen),
+       "turns authentication off, so --listen must be a loopback address"},
+      {"dev-insecure-groups", has("dev-insecure-user"), kDevUser},
+      {"dev-insecure-roles", has("dev-insecure-user"), kDevUser},
+      {"dev-insecure-admin", has("dev-insecure-user"), kDevUser},
+      {"leader-lease-ttl", !has("lease-ttl"), "sets the same value as --lease-ttl; give only one"},
+      {"scim-token-sha256-file", is_durable, kDurable},
+      {"scim-authoritative", has("scim-token-sha256-file"), "needs --scim-token-sha256-file"},
+      {"audit-config", is_durable, kDurable},
+      {"audit-config", !reserved.rotates_audit || config.backend != Backend::kPostgres,
+       "cannot have `rotation` when a database keeps the audit"},
+      {"controller", is_durable, kDurable},
+      {"controller", has("clickhouse-url"), "needs --clickhouse-url"},
+      {"notify-webhook-secret-file", has("notify-webhook-url-file"),
+       "needs --notify-webhook-url-file"},
+      {"policy-repo-dir", !DirectoriesOverlap(reserved.policy_repo_dir, policy_dir),
+       "must not be, contain or lie inside --policy-dir"},
+      // Operators rely on these for safety, so the server must not run as if they worked.
+      {"controller", false, "cannot be used: this version does not have the controller"},
+      {"audit-config", false, "cannot be used: this version does not have audit export"},
+      {"scim-authoritative", false, "cannot be used: this version does not have SCIM"},
+  };
+}
+
+}  // namespace
+
+absl::Status CheckFlagRules(const Settings& settings, const ServeConfig& config) {
+  for (const FlagRule& rule : FlagRules(settings, config)) {
+    if (!GUARD("serve.flag-rules", rule.holds || !IsFlagSet(settings, rule.flag))) {
+      const Settings::Value value = *settings.Find(rule.flag);
+      const std::string message = value.source + " " + rule.refusal;
+      return value.from_flag ? absl::InvalidArgumentError(message)
+                             : absl::FailedPreconditionError(message);
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace api

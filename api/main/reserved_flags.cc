@@ -1,0 +1,112 @@
+#include "api/main/reserved_flags.h"
+
+#include <sstream>
+
+#include <absl/strings/str_format.h>
+
+#include "api/http_client/transfer.h"
+#include "api/identity/ed25519.h"
+#include "api/identity/fetch.h"
+#include "api/main/audit_config.h"
+#include "engine/base/bytes.h"
+#include "engine/base/sha256.h"
+#include "engine/base/status_message.h"
+#include "engine/base/text.h"
+#include "engine/base/text_file.h"
+
+namespace api {
+namespace {
+
+absl::Status AcceptAnyText(const std::string& /*text*/) {
+  return absl::OkStatus();
+}
+
+// Returns a setter that gives the contents of the named file to `check`.
+Flag::Setter FileWith(const Flag::Setter& check) {
+  return [check](const std::string& path) -> absl::Status {
+    ASSIGN_OR_RETURN(const std::string text, engine::ReadTextFile(path));
+    const absl::Status status = engine::Trim(text, " \t\r\n").empty()
+                                    ? absl::InvalidArgumentError("the file is empty")
+                                    : check(text);
+    return status.ok() ? status
+                       : absl::FailedPreconditionError(path + ": " + engine::MessageOf(status));
+  };
+}
+
+absl::Status CheckTokenHashes(const std::string& text) {
+  std::istringstream lines(text);
+  bool has_hash = false;
+  int number = 0;
+  for (std::string line; std::getline(lines, line);) {
+    ++number;
+    const std::string hash = engine::LowerCase(engine::Trim(line, " \t\r"));
+    if (hash.empty() || hash.starts_with('#')) {
+      continue;
+    }
+    if (hash.size() != 64 || !engine::FromHex(hash) ||
+        engine::FromHex(hash) == engine::Sha256Of("")) {
+      return absl::InvalidArgumentError(absl::StrFormat(
+          "line %d is not the hexadecimal SHA-256 of a token that is not empty", number));
+    }
+    has_hash = true;
+  }
+  return has_hash ? absl::OkStatus() : absl::InvalidArgumentError("the file has no hash");
+}
+
+absl::Status CheckWebhookUrl(const std::string& text) {
+  return IsSecureUrl(engine::Trim(text, " \t\r\n"))
+             ? absl::OkStatus()
+             : absl::InvalidArgumentError("the URL must be https, or http on loopback");
+}
+
+absl::Status CheckClickHouseUrl(const std::string& url) {
+  const std::string scheme = OriginOfUrl(url).scheme;
+  return scheme == "http" || scheme == "https"
+             ? absl::OkStatus()
+             : absl::FailedPreconditionError("the URL must be http or https");
+}
+
+Flag Ineffective(std::string_view flag, std::string_view value, Flag::Setter check) {
+  return {{flag, "", "", value, "has no effect in this version", kServeCommand, Effect::kNone},
+          std::move(check)};
+}
+
+Flag Unsupported(std::string_view flag, std::string_view value, Flag::Setter check) {
+  return {{flag, "", "", value, "is refused: this version does not have the feature"},
+          std::move(check)};
+}
+
+}  // namespace
+
+std::vector<Flag> ReservedFlags::Flags() {
+  const auto read_key = [this](const std::string& pem) -> absl::Status {
+    ASSIGN_OR_RETURN(const auto key, Ed25519Key::FromPrivatePem(pem));
+    workload_public_key = key.PublicPem();
+    return absl::OkStatus();
+  };
+  const auto read_audit_config = [this](const std::string& text) {
+    return CheckAuditConfig(text, rotates_audit);
+  };
+  return {
+      Unsupported("controller", "", SwitchTo(controller)),
+      Unsupported("audit-config", "FILE", FileWith(read_audit_config)),
+      Unsupported("scim-authoritative", "", SwitchTo(scim_authoritative)),
+      Ineffective("scim-token-sha256-file", "FILE", FileWith(CheckTokenHashes)),
+      Ineffective("workload-key-file", "FILE", FileWith(read_key)),
+      Ineffective("interval", "DURATION", DurationIn(interval, "1m", "8760h")),
+      Ineffective("verdicts-file", "FILE", AcceptAnyText),
+      Ineffective("clickhouse-url", "URL", CheckClickHouseUrl),
+      Ineffective("clickhouse-database", "NAME", AcceptAnyText),
+      Ineffective("clickhouse-user", "NAME", AcceptAnyText),
+      Ineffective("clickhouse-password-file", "FILE",
+                  [](const std::string& path) { return engine::ReadTextFile(path).status(); }),
+      Ineffective("notify-slack-url-file", "FILE", FileWith(CheckWebhookUrl)),
+      Ineffective("notify-webhook-url-file", "FILE", FileWith(CheckWebhookUrl)),
+      Ineffective("notify-webhook-secret-file", "FILE", FileWith(AcceptAnyText)),
+      Ineffective("policy-repo-dir", "DIR", TextTo(policy_repo_dir)),
+      Ineffective("policy-repo-subdir", "PATH", AcceptAnyText),
+      Ineffective("policy-repo-base", "BRANCH", AcceptAnyText),
+  };
+}
+
+}  // namespace api
