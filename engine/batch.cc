@@ -186,7 +186,7 @@ absl::Status Batch::Seal(Proposal proposal, const absl::Status& audit_health, co
   for (RecordDraft& draft : proposal.records) {
     RETURN_IF_ERROR(AppendRow(std::move(draft), state));
   }
-  if (proposal.seals_debts || !GUARD("committer.debts-first", !is_audited)) {
+  if (proposal.seals_debts || is_audited) {
     RETURN_IF_ERROR(SealDebts(view, state));
   }
   const auto covers = std::span<const Record>(rows_).subspan(first_row, proposal.records.size());

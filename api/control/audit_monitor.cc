@@ -140,7 +140,7 @@ void AuditMonitor::Tick() {
   for (int page = 0; page < kPagesPerTick && Step(); ++page) {
   }
   ResumeIfRepaired();
-  if (!GUARD("audit.seal-when-idle", projections::CountAuditDebts(*store_.main().Last()) == 0)) {
+  if (projections::CountAuditDebts(*store_.main().Last()) > 0) {
     // This fails for as long as the audit is unavailable; a metric shows what is still owed.
     SealDebts().IgnoreError();
   }

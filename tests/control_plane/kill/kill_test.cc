@@ -185,17 +185,7 @@ TEST_P(SharedKillTest, AHigherVersionHasALaterTimeOnEveryReplica) {
 
 TEST_P(SharedKillTest, TheTimeComesFromTheDatabase) {
   AllowAnyName();
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-  GTEST_SKIP() << "sanitizers do not work with a preloaded library";
-#endif
-  const auto preload = support::RunProcess(
-      {.argv = {"faketime", "-m", "now", "printenv", "LD_PRELOAD"}}, support::Soon());
-  if (!preload.ok()) {
-    GTEST_SKIP() << "faketime is not installed";
-  }
-  const Replica ahead =
-      StartAnother({"LD_PRELOAD=" + preload->out.substr(0, preload->out.find('\n')), "FAKETIME=+1h",
-                    "FAKETIME_DONT_FAKE_MONOTONIC=1"});
+  const Replica ahead = StartAnother(ClockOffBy("+1h"));
   const std::int64_t before = engine::SystemClock().Now().micros;
   const std::int64_t issued = IssuedAt(Poll(ahead));
   EXPECT_GT(issued, before);
@@ -203,14 +193,15 @@ TEST_P(SharedKillTest, TheTimeComesFromTheDatabase) {
 }
 
 TEST_P(SharedKillTest, M22NoListIsServedWhileTheStoreIsAway) {
-  AllowAnyName();
   Start();
+  const Device device = Enroll();
   a().Post(kKill, kReason);
   KillWatch watch(a());
   const Answer held = Verified(watch.Next());
   TakeStoreAway();
   for (const std::string rest : {"", "?freshness=cached", "/watch"}) {
     EXPECT_EQ(a().Get(kGatewayList + rest, Bearer(kGatewayToken)).status, 503);
+    EXPECT_EQ(a().Get(kDeviceList + rest, Bearer(device.token)).status, 503);
   }
   EXPECT_EQ(a().Get("/api/v1/killswitch").status, 503);
   EXPECT_TRUE(watch.EndsWithoutEvent());

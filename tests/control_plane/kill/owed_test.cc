@@ -98,6 +98,7 @@ TEST_P(OwedAuditTest, ConcurrentWritersSealEachEntryOnce) {
   InParallel(8, [&](int i) {
     ExpectNotRecorded(Kill(i % 2 == 0 ? a() : b(), "owed" + std::to_string(i)), "done");
   });
+  Start();
   // The lock makes the next kills queue up, so that they share a batch.
   support::Session holder(store->owner_url());
   ASSERT_TRUE(holder.Run("select pg_advisory_lock('halo_journal'::regclass::oid::int4, 0)").ok);
