@@ -1,1 +1,2 @@
-cases = files('../plane.cc')
+cases = files('enroll_script_test.cc', 'launchers_test.cc', 'portal_test.cc')
+needs = [portal_dep]

@@ -1,0 +1,113 @@
+#include <filesystem>
+
+#include "engine/base/bytes.h"
+#include "engine/base/sha256.h"
+#include "engine/base/text_file.h"
+#include "tests/control_plane/portal/web_server.h"
+
+namespace plane {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The stand-in for halod says where it was downloaded and how it was called.
+std::string HalodAt(std::string_view target) {
+  return "#!/bin/sh\n# " + std::string(target) + "\necho \"halod $*\"\nexit ${HALOD_EXIT:-0}\n";
+}
+
+class EnrollScriptTest : public Plane {
+ protected:
+  void Serve() {
+    const std::string query = "?a=$HOME&b='c';d";
+    portal["halodURL"] = downloads_.url() + "/{os}-{arch}" + query;
+    const auto checksum = [&query](const char* path) {
+      return engine::ToHex(engine::Sha256Of(HalodAt(path + query)));
+    };
+    portal["halodSHA256"] = {{"linux-amd64", checksum("/linux-amd64")},
+                             {"darwin-arm64", checksum("/darwin-arm64")},
+                             {"linux-arm64", checksum("/another-build")}};
+    // The port is known only after the start, so .curlrc maps the public URL to it.
+    portal["baseURL"] = "http://localhost";
+    Start();
+    const std::string& url = a().server->url();
+    Write(".curlrc",
+          "noproxy = *\nconnect-to = localhost:80:" + url.substr(url.rfind('/') + 1) + "\n");
+    fs::permissions(Write("bin/uname", "#!/bin/sh\n[ $1 = -s ] && echo $SYSTEM || echo $MACHINE\n"),
+                    fs::perms::owner_all);
+    command = a().Post("/api/v1/launch/laptop", "", As(kAlice)).At("/bash");
+  }
+
+  // Returns the output, and the exit code on the last line.
+  std::string RunOn(const std::string& system, const std::string& machine) const {
+    const auto run = Must(
+        support::RunProcess({.argv = {"sh", "-c", "PATH=$PWD/bin:$PATH; " + command},
+                             .env = {"HALOS_ROOT=" + PathOf("the root"), "CURL_HOME=" + PathOf(""),
+                                     "SYSTEM=" + system, "MACHINE=" + machine},
+                             .working_directory = PathOf("")},
+                            engine::Deadline::After(std::chrono::minutes(1))));
+    return run.out + run.err + "exit " + std::to_string(run.exit.code);
+  }
+
+  std::string Installed(const std::string& path) const {
+    return engine::ReadTextFile(PathOf("the root" + path)).value_or("<absent>");
+  }
+
+  std::string command;
+
+ private:
+  WebServer downloads_{[](const api::Request& request) {
+    return api::TextResponse(200, HalodAt(request.target()));
+  }};
+};
+ON_STORES(EnrollScriptTest, "Files");
+
+TEST_P(EnrollScriptTest, TheLaunchCommandEnrollsALinuxMachineOnce) {
+  Serve();
+  ASSERT_THAT(RunOn("Linux", "x86_64"),
+              HasSubstr("halod service install --start\nThe halod service has started.\nexit 0"));
+  EXPECT_THAT(Installed("/usr/local/lib/halos/halod"), HasSubstr("linux-amd64"));
+  EXPECT_EQ(Installed("/etc/halos/release.pub"), a().Get("/enroll/release.pub").body);
+  EXPECT_EQ(Installed("/etc/halos/killswitch.pub"), a().Get("/enroll/killswitch.pub").body);
+  EXPECT_EQ(static_cast<int>(fs::status(PathOf("the root/etc/halos/halod.yaml")).permissions()),
+            0600);
+  const std::string config = Installed("/etc/halos/halod.yaml");
+  const Device device = DeviceIn({{200, "", {}, config}, {}});
+  EXPECT_EQ(a().Get("/api/v1/fleet/ring", Bearer(device.token)).At("/subject"), kAlice);
+
+  EXPECT_THAT(RunOn("Linux", "x86_64"), HasSubstr("already used token\"}\nexit 1"));
+  EXPECT_EQ(Installed("/etc/halos/halod.yaml"), config);
+}
+
+TEST_P(EnrollScriptTest, AMacEnrollsWithoutAKillKeyOrAServiceManager) {
+  flags.erase("killswitch-key-file");
+  Serve();
+  command = "export HALOD_EXIT=1; " + command;
+  EXPECT_THAT(RunOn("Darwin", "arm64"), HasSubstr("bin/halod service install --start\nexit 0"));
+  EXPECT_THAT(Installed("/Library/Halos/bin/halod"), HasSubstr("darwin-arm64"));
+  EXPECT_THAT(Installed("/Library/Halos/etc/halod.yaml"),
+              HasSubstr("pubkey: /Library/Halos/etc/release.pub\n"));
+  EXPECT_EQ(Installed("/Library/Halos/etc/killswitch.pub"), "<absent>");
+}
+
+TEST_P(EnrollScriptTest, AnUnverifiedHalodIsNotInstalledAndTheTokenStaysUsable) {
+  Serve();
+  EXPECT_THAT(RunOn("Linux", "aarch64"), HasSubstr("error: checksum mismatch"));
+  EXPECT_EQ(RunOn("Darwin", "x86_64"),
+            "error: the server has no halod checksum for darwin-amd64\nexit 1");
+  EXPECT_THAT(RunOn("SunOS", "x86_64"), HasSubstr("supports Linux and macOS"));
+  EXPECT_FALSE(fs::exists(PathOf("the root")));
+  EXPECT_THAT(RunOn("Linux", "x86_64"), HasSubstr("This machine is enrolled."));
+}
+
+TEST_P(EnrollScriptTest, AScriptThatIsCutOffDoesNothing) {
+  Serve();
+  Write("enroll.sh", a().Get("/enroll.sh").body);
+  command =
+      "n=$(wc -l < enroll.sh); while [ $((n -= 1)) -gt 0 ]; do head -n $n enroll.sh | sh -s -- " +
+      EnrollmentToken() + "; done";
+  EXPECT_THAT(RunOn("Linux", "x86_64"), HasSubstr("end of file"));
+  EXPECT_FALSE(fs::exists(PathOf("the root")));
+}
+
+}  // namespace
+}  // namespace plane
