@@ -154,7 +154,10 @@ absl::StatusOr<Portal> LoadPortal(const std::string& path) {
   }
   const JsonParse json = ParseJson(text);
   if (!json.ok()) {
-    return absl::InvalidArgumentError(path + " is not valid JSON: " + json.error.message);
+    const auto line = 1 + std::ranges::count(text.substr(0, json.error.offset), '\n');
+    return absl::InvalidArgumentError(absl::StrFormat(
+        "%s:%d: %s (the file must be plain JSON, without comments or trailing commas)", path, line,
+        json.error.message));
   }
   if (!json.value->is_object()) {
     return absl::InvalidArgumentError(path + " must hold a JSON object");

@@ -55,7 +55,7 @@ TEST_P(PortalTest, M20ABadFileIsRefusedWithItsCause) {
   Write("short", std::string(31, 's') + "\n");
   Write("blank", "\n");
   const std::pair<std::string, const char*> cases[] = {
-      {"{", "is not valid JSON"},
+      {"{\n,}", "given.json:2: not valid JSON"},
       {"[]", "must hold a JSON object"},
       {"{}" + std::string(1 << 20, ' '), "is larger than 1 MiB"},
       {R"({"baseUrl": null})", "baseUrl: unknown field"},
