@@ -91,9 +91,8 @@ absl::StatusOr<std::vector<std::string>> ChannelsInBundle(std::string_view tar,
   ASSIGN_OR_RETURN(const std::string_view text, ManifestInTar(tar));
   const JsonParse json = ParseJson(text);
   if (!json.ok() || !json.value->is_object()) {
-    return absl::DataLossError(json.ok()
-                                   ? "manifest.json is not a JSON object"
-                                   : "manifest.json is not valid JSON: " + json.error.message);
+    return absl::DataLossError(json.ok() ? "manifest.json is not a JSON object"
+                                         : "manifest.json cannot be parsed: " + json.error.message);
   }
   std::vector<std::string> channels;
   ASSIGN_OR_RETURN(const JsonArray experiments, NamedObjectsIn(*json.value, "experiments"));

@@ -97,7 +97,8 @@ absl::Status Tracker::Advance(const std::string& org, PointerState& state,
     ASSIGN_OR_RETURN(next, VerifyPointer(*served, *key_, state.name));
   }
   // A stored pointer may be weeks old, so it never stands in for a registry that fails.
-  if (!GUARD("releases.shared", !shared) && Suspicion(org, state.pointer, shared).empty()) {
+  const bool own_is_newest = !shared || !Suspicion(org, state.pointer, shared).empty();
+  if (!GUARD("releases.shared", own_is_newest)) {
     state.pointer = shared;
   }
   if (const std::string why = Suspicion(org, state.pointer, next); !why.empty()) {

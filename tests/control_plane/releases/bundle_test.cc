@@ -38,7 +38,7 @@ TEST(BundleTest, ABadBundleIsRefusedWithItsCause) {
   const std::pair<std::string, const char*> cases[] = {
       {"", "has no manifest.json"},
       {std::string(512, 'x'), "not a valid tar"},
-      {TarWith("{"), "not valid JSON"},
+      {TarWith("{"), "cannot be parsed"},
       {TarWith("[]"), "not a JSON object"},
       {TarWith(R"({"experiments":[1]})"), "must be a list of objects with a name"},
       {TarWith(largest + " "), "larger than 1 MiB"},
