@@ -2,12 +2,10 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/control/kill_key.h"
 #include "api/http/problem.h"
 #include "api/portal/launchers.h"
 #include "api/portal/quoting.h"
 #include "api/portal/scripts_generated.h"
-#include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 
 namespace api {
@@ -54,12 +52,6 @@ std::vector<Flag> PortalCapability::Flags() {
 }
 
 absl::Status PortalCapability::Install(Host& host) const {
-  const KillKey* kill = host.Find<KillKey>();
-  if (!GUARD("portal.separate-keys",
-             kill == nullptr || kill->key.PublicPem() != portal.release_key_pem)) {
-    return absl::FailedPreconditionError(
-        "--killswitch-key-file must not hold the release key (pubKeyFile of --portal-config)");
-  }
   host.Keep<Portal>(portal);
   for (const scripts::EmbeddedFile& script : scripts::kEmbeddedFiles) {
     ServeFile(host, "/" + std::string(script.name), ScriptResponse(portal, script));

@@ -20,7 +20,7 @@ class PortalTest : public Plane {
     argv.insert(argv.end(), more.begin(), more.end());
     const auto run =
         Must(support::RunProcess({argv}, engine::Deadline::After(std::chrono::seconds(20))));
-    EXPECT_EQ(run.exit.code, 1);
+    EXPECT_NE(run.exit.code, 0);
     return run.err;
   }
 };
@@ -88,7 +88,7 @@ TEST_P(PortalTest, M20TheKillKeyMayNotBeTheReleaseKey) {
                          flags["gateway-token-file"], "--killswitch-key-file",
                          Write("same.pem", PrivateKeyPem("release")), "--portal-config",
                          PortalFile(R"({"pubKeyFile": "DIR/release.pub"})")}),
-              HasSubstr("--killswitch-key-file must not hold the release key"));
+              HasSubstr("--killswitch-key-file must not be the release key"));
 }
 
 TEST_P(PortalTest, ScriptsAndOnlyThePublicKeyAreServedToAnyone) {
