@@ -252,7 +252,12 @@ TEST_F(SettingsTest, RetentionsAreTheCataloguesUnlessToldOtherwise) {
   const engine::Retentions defaults = {{schemas::kResourcesStream, month},
                                        {schemas::kControllerStateStream, month},
                                        {schemas::kDocumentsStream, month},
-                                       {schemas::kStatusesStream, std::chrono::hours(24)}};
+                                       {schemas::kStatusesStream, std::chrono::hours(24)},
+                                       {schemas::kEnrollmentsStream, std::chrono::hours(24)},
+                                       {schemas::kDevicesStream, month},
+                                       {schemas::kSightingsStream, std::chrono::hours(1)},
+                                       {schemas::kReportsStream, std::chrono::hours(1)},
+                                       {schemas::kAuditDebtsStream, month}};
   EXPECT_EQ(stock.server.of<MaintenanceCapability>().compaction.retentions, defaults);
   ASSERT_OK_AND_ASSIGN(const ServeConfig never, Serve({{"retention", "resources=never"}}));
   EXPECT_FALSE(never.server.of<MaintenanceCapability>().compaction.retentions.contains(
