@@ -81,26 +81,27 @@ class OpenApiLintTest : public testing::Test {
   }
 
   // The document of a server with these flags, as it was sent.
-  std::string Served(const std::vector<std::string>& flags) {
+  std::string Served(const std::vector<std::string>& flags, const char* path = kDocument) {
     const auto server = HaloServer::Start(*store_, flags);
     EXPECT_OK(server);
     if (!server.ok()) {
       return "";
     }
-    const auto answer = HttpClient((*server)->url()).Get(kDocument);
+    const auto answer = HttpClient((*server)->url()).Get(path);
     EXPECT_OK(answer);
     EXPECT_OK((*server)->Stop());
     return answer.ok() ? answer->body : "";
   }
 
   // A line for each thing that the linter finds: the rule, the place, what is wrong.
-  std::vector<std::string> Lint(const std::string& document) {
+  std::vector<std::string> Lint(const std::string& document,
+                                const std::string& rules = Path("redocly.yaml")) {
     std::vector<std::string> found;
     const auto file = store_->directory().Write("openapi.json", document);
     EXPECT_OK(file);
     const auto ran = support::RunProcess(
-        {.argv = {"node", Path("node_modules/@redocly/cli/bin/cli.js"), "lint", "--config",
-                  Path("redocly.yaml"), "--format", "json", "--max-problems", "1000", *file},
+        {.argv = {"node", Path("node_modules/@redocly/cli/bin/cli.js"), "lint", "--config", rules,
+                  "--format", "json", "--max-problems", "1000", *file},
          .env = {"REDOCLY_TELEMETRY=off", "REDOCLY_SUPPRESS_UPDATE_NOTICE=true"},
          .working_directory = store_->directory().path()},
         engine::Deadline::After(std::chrono::minutes(5)));
@@ -137,6 +138,16 @@ TEST_F(OpenApiLintTest, FindsNothingInTheDocumentOfADeployment) {
   const std::string document = Served({"--config", file});
   EXPECT_THAT(document, HasSubstr("/regions/{"));
   EXPECT_THAT(Lint(document), IsEmpty());
+}
+
+TEST_F(OpenApiLintTest, FindsNothingInTheDocumentOfTheControlPlane) {
+  // Some of its routes only redirect, or refuse nobody.
+  constexpr char kRules[] = R"(
+extends: [recommended]
+rules: {operation-2xx-response: "off", operation-4xx-response: "off"}
+)";
+  ASSERT_OK_AND_ASSIGN(const std::string rules, store_->directory().Write("rules.yaml", kRules));
+  EXPECT_THAT(Lint(Served({}, "/api/v1/openapi.json"), rules), IsEmpty());
 }
 
 // So that silence means something.

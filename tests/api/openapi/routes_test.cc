@@ -7,6 +7,7 @@
 #include "api/openapi/capability.h"
 #include "api/openapi/document.h"
 #include "api/server/server.h"
+#include "api/spec_schema/yaml.h"
 #include "engine/memory/memory.h"
 #include "schemas/streams.h"
 #include "tests/api/dispatch/hooked_engine.h"
@@ -65,6 +66,21 @@ TEST_F(OpenApiRoutesTest, EveryRouteIsDocumentedAndNothingElse) {
   const support::OpenApi openapi(Document());
   EXPECT_THAT(openapi.Operations(), ElementsAreArray(RoutesOfTheFamily()));
   EXPECT_GT(openapi.Operations().size(), 40u);
+}
+
+TEST_F(OpenApiRoutesTest, TheControlPlanesDocumentHasEveryOtherRouteInBothFormats) {
+  Start(projections::Registry::Stock());
+  std::vector<std::string> routes;
+  for (const auto& [method, path] : server_->router().Routes()) {
+    if (path.starts_with("/api/v1/") || path.starts_with("/enroll") || path.starts_with("/auth/") ||
+        path.starts_with("/oauth/")) {
+      routes.push_back(std::string(MethodName(method)) + " " + path);
+    }
+  }
+  const support::OpenApi openapi(ParseJson(Get("/api/v1/openapi.json").body).value.value());
+  EXPECT_THAT(openapi.Operations(), testing::UnorderedElementsAreArray(routes));
+  ASSERT_OK_AND_ASSIGN(const JsonValue yaml, JsonOfYaml(Get("/api/v1/openapi.yaml").body));
+  EXPECT_TRUE(JsonEquals(yaml, openapi.document()));
 }
 
 TEST_F(OpenApiRoutesTest, TheRegistryOfTheServerIsDocumented) {
