@@ -46,7 +46,8 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
     pending.last = std::move(footprint);
     return Verdict::kDeferred;
   }
-  if (proposal.records.empty() && (!proposal.seals_debts || OpenDebts(view, 1).empty())) {
+  if (proposal.records.empty() && !(proposal.audits_alone && proposal.audit) &&
+      (!proposal.seals_debts || OpenDebts(view, 1).empty())) {
     pending.command->Finish({.kind = CommandOutcome::Kind::kNothing});
     return Verdict::kFinished;
   }

@@ -39,6 +39,8 @@ struct Proposal {
   bool outlives_audit = false;
   // Appends the entries that are owed, as every proposal with `audit` does. It needs no records.
   bool seals_debts = false;
+  // Appends `audit` even without records, for an event such as a denied request.
+  bool audits_alone = false;
 };
 
 struct DecideContext {

@@ -51,4 +51,22 @@ absl::Status Commit(engine::Committer& committer, const Proposer& propose,
   return *result.status;
 }
 
+absl::Status CommitAudit(engine::Committer& committer, const engine::AuditDraft& entry,
+                         engine::Deadline deadline) {
+  const auto propose = [&entry](const engine::DecideContext&) {
+    return engine::Proposal{.records = {}, .audit = entry, .audits_alone = true};
+  };
+  return Commit(committer, propose, deadline);
+}
+
+engine::AuditDraft AuditDraftOf(const Call& call, std::string action, std::string target,
+                                std::map<std::string, std::string> details) {
+  return {call.caller.actor,
+          std::move(action),
+          std::move(target),
+          call.caller.address,
+          std::string(call.request->id()),
+          std::move(details)};
+}
+
 }  // namespace api

@@ -219,8 +219,7 @@ void Dispatcher::Confirm(const JobPtr& job, const absl::StatusOr<engine::ViewPtr
 void Dispatcher::Deny(const JobPtr& job, Denial denial) {
   // The time in the queue counts, so denials cannot pile up behind a store that hangs.
   const auto record = [job, denial, deadline = engine::Deadline::After(std::chrono::seconds(1))] {
-    denial.record(deadline);
-    job->Refuse(denial.response);
+    job->Refuse(denial.Recorded(deadline));
   };
   if (!denial.record || !workers_.Run(record)) {
     job->Refuse(std::move(denial.response));

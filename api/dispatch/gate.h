@@ -15,6 +15,15 @@ struct Denial {
   // Counts or audits the denial in the store. A worker runs it before the response is sent, so the
   // client's next request meets the result. It must give up by the deadline.
   std::function<void(engine::Deadline)> record = {};
+
+  // For a handler on a worker: records the denial and returns the response. Blocks.
+  Response Recorded(
+      engine::Deadline deadline = engine::Deadline::After(std::chrono::seconds(1))) const {
+    if (record) {
+      record(deadline);
+    }
+    return response;
+  }
 };
 
 // Thread-safe; never blocks.

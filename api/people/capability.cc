@@ -4,7 +4,7 @@
 
 #include "api/control/kill_key.h"
 #include "api/json.h"
-#include "api/people/roles.h"
+#include "api/roles/roles.h"
 #include "engine/base/logging.h"
 #include "engine/base/text.h"
 
@@ -83,7 +83,7 @@ std::vector<Flag> PeopleCapability::Flags() {
 }
 
 absl::Status PeopleCapability::Install(Host& host) const {
-  auto& authorizer = host.Keep<Authorizer>(host);
+  auto& authorizer = *host.Find<Authorizer>();
   if (!dev_user.empty()) {
     engine::Log(engine::Severity::kWarning, "--dev-insecure-user switches login off",
                 {{"user", dev_user}});

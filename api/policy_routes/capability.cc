@@ -16,7 +16,7 @@ Read PolicyRead(const std::function<Response(const PolicyCall&)>& show,
   };
   const auto answer = [show](const Call& call, const LatestView& view) -> ReadAnswer {
     return [show, call, view](const std::function<bool()>& /*gone*/) {
-      Response response = show({*call.request, call.caller, *call.policy.good, view});
+      Response response = show({*call.request, call.caller, *call.policy.good, view, call});
       if (!GUARD("policy.stale-header", !call.policy.is_stale)) {
         response.With("X-Policy-Stale", "1");
       }
@@ -60,7 +60,8 @@ absl::Status PolicyCapability::Install(Host& host) const {
   host.metrics.emplace_back(bind_front(AddPolicyMetrics, host.Find<policy::Watcher>()));
   host.routes.Add({
       {Method::kGet, "/api/v1/harnesses", Access::kSession, Immediate{ListHarnesses}},
-      {Method::kGet, "/api/v1/whoami", Access::kSession, PolicyRead(ShowAssignment),
+      {Method::kGet, "/api/v1/whoami", Access::kSession,
+       PolicyRead(bind_front(ShowAssignment, std::ref(*host.Find<Authorizer>()))),
        KnownParameters{.single = {"user"}, .lists = {"groups"}}},
       {Method::kGet, "/api/v1/policy", Access::kRead, PolicyRead(ShowPolicy)},
       {Method::kGet, "/api/v1/experiments", Access::kRead, PolicyRead(ListExperiments)},

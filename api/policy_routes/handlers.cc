@@ -32,14 +32,14 @@ Response ShowPolicy(const PolicyCall& call) {
   return response;
 }
 
-Response ShowAssignment(const PolicyCall& call) {
+Response ShowAssignment(Authorizer& authorizer, const PolicyCall& call) {
   const std::string_view user = QueryValue(call.request, "user").value_or("");
   if (user.empty() || engine::CountCharacters(user) > 256) {
     return ControlError(400, "user required (<=256 chars)");
   }
   const bool may_read = call.caller.May(Access::kRead);
   if (!GUARD("whoami.self", may_read || CanonicalUser(user) == CanonicalUser(call.caller.actor))) {
-    return ControlError(403, "read permission required");
+    return authorizer.Check(Access::kRead, call.admitted).value().Recorded();
   }
   Response response;
   JsonWriter json(response.body);

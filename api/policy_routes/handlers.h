@@ -5,6 +5,7 @@
 #include "api/dispatch/route.h"
 #include "api/dispatch/store.h"
 #include "api/policy/policy.h"
+#include "api/roles/roles.h"
 
 namespace api {
 
@@ -14,11 +15,12 @@ struct PolicyCall {
   const Caller& caller;
   const policy::Policy& policy;
   const LatestView& view;
+  const Call& admitted;
 };
 
 Response ListHarnesses(const Call& call);
 Response ShowPolicy(const PolicyCall& call);
-Response ShowAssignment(const PolicyCall& call);
+Response ShowAssignment(Authorizer& authorizer, const PolicyCall& call);
 Response ListExperiments(const PolicyCall& call);
 Response ShowExperiment(const PolicyCall& call);
 Response ListRollouts(const PolicyCall& call);

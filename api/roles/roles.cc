@@ -1,4 +1,4 @@
-#include "api/people/roles.h"
+#include "api/roles/roles.h"
 
 #include <array>
 
@@ -36,6 +36,14 @@ std::vector<std::string> PermissionNames(const Caller& caller) {
   return names;
 }
 
+std::string RolesText(const Caller& caller) {
+  std::string text;
+  for (const std::string& role : caller.roles) {
+    text += (text.empty() ? "" : ",") + role;
+  }
+  return text;
+}
+
 Authorizer::Authorizer(Host& host)
     : store_(host.store),
       denied_(host, "halo_server_authz_denied_total", "Requests that lacked a permission.") {}
@@ -70,24 +78,16 @@ std::optional<Denial> Authorizer::Check(Access access, const Call& call) {
   const std::string need = std::ranges::find(kPeopleRoles, access, &Role::access)->permission;
   const std::string route = RouteLabel(request);
   denied_.Add({{"route", route}});
-  std::string roles;
-  for (const std::string& role : call.caller.roles) {
-    roles += (roles.empty() ? "" : ",") + role;
-  }
-  engine::Proposal entry;
-  entry.audit = {.actor = call.caller.actor,
-                 .action = "authz.deny",
-                 .target = std::string(request.path().substr(0, 512)),
-                 .ip = call.caller.address,
-                 .request_id = std::string(request.id()),
-                 .details = {{"route", route},
-                             {"method", std::string(request.method_name())},
-                             {"need", need},
-                             {"roles", roles}}};
-  return Denial{
-      ControlError(403, need + " permission required"), [this, entry](engine::Deadline deadline) {
-        Commit(store_.committer(), [&entry](const auto&) { return entry; }, deadline).IgnoreError();
-      }};
+  const engine::AuditDraft entry =
+      AuditDraftOf(call, "authz.deny", std::string(request.path().substr(0, 512)),
+                   {{"route", route},
+                    {"method", std::string(request.method_name())},
+                    {"need", need},
+                    {"roles", RolesText(call.caller)}});
+  return Denial{ControlError(403, need + " permission required"),
+                [this, entry](engine::Deadline deadline) {
+                  CommitAudit(store_.committer(), entry, deadline).IgnoreError();
+                }};
 }
 
 }  // namespace api

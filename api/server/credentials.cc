@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "api/limiter/limiter.h"
+#include "api/roles/roles.h"
 #include "api/server/token_file.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text_file.h"
@@ -27,6 +28,7 @@ std::vector<Flag> CredentialsCapability::Flags() {
 
 absl::Status CredentialsCapability::Install(Host& host) const {
   host.Keep<Limiter>(host);
+  host.Keep<Authorizer>(host);
   host.admission.SetTokens(tokens);
   // A pipe can be read only once.
   if (std::error_code error; std::filesystem::is_regular_file(token_file, error)) {
