@@ -9,6 +9,10 @@
 #include "projections/fleet/sightings.h"
 #include "projections/keyed/projection.h"
 #include "projections/kill_list.h"
+#include "projections/people/credentials.h"
+#include "projections/people/effects.h"
+#include "projections/people/requests.h"
+#include "projections/people/sessions.h"
 #include "projections/resources/projection.h"
 #include "projections/statuses/projection.h"
 
@@ -26,6 +30,10 @@ std::vector<std::unique_ptr<engine::Projection>> MainProjections() {
   projections.push_back(std::make_unique<KeyedProjection<Sightings>>());
   projections.push_back(MakeReportsProjection());
   projections.push_back(MakeAuditDebtsProjection());
+  projections.push_back(std::make_unique<KeyedProjection<SessionRevocations>>());
+  projections.push_back(std::make_unique<KeyedProjection<Credentials>>());
+  projections.push_back(std::make_unique<KeyedProjection<Requests>>());
+  projections.push_back(std::make_unique<KeyedProjection<Effects>>());
   return projections;
 }
 

@@ -2,6 +2,8 @@
 
 #include "engine/base/guard.h"
 #include "projections/fleet/enrollments.h"
+#include "projections/people/credentials.h"
+#include "projections/people/effects.h"
 
 namespace projections {
 namespace {
@@ -30,6 +32,9 @@ void RemoveLapsed(const engine::DecideContext& context, std::chrono::microsecond
 engine::Proposal ProposeExpiry(const engine::DecideContext& context) {
   engine::Proposal proposal;
   RemoveLapsed<Enrollments, EnrollmentTable>(context, std::chrono::hours(24), proposal);
+  RemoveLapsed<Credentials, CredentialRevocationTable>(context, {}, proposal);
+  RemoveLapsed<Credentials, UsedTokenTable>(context, {}, proposal);
+  RemoveLapsed<Effects, EffectTable>(context, {}, proposal);
   return proposal;
 }
 

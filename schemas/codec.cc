@@ -11,11 +11,15 @@
 #include "engine/base/status_macros.h"
 #include "engine/journal.h"
 #include "schemas/audit_debt_generated.h"
+#include "schemas/credential_generated.h"
 #include "schemas/document_generated.h"
+#include "schemas/effect_generated.h"
 #include "schemas/fleet_generated.h"
 #include "schemas/killswitch_generated.h"
 #include "schemas/removal_generated.h"
+#include "schemas/request_generated.h"
 #include "schemas/resource_generated.h"
+#include "schemas/session_generated.h"
 #include "schemas/status_generated.h"
 
 namespace schemas {
@@ -60,6 +64,12 @@ constexpr std::array kRecordTypes = {
     RecordType{Tag::kDeviceRevocation, "device revocation", VerifyBody<DeviceRevocation>},
     RecordType{Tag::kSighting, "sighting", VerifyBody<Sighting>},
     RecordType{Tag::kHostReport, "host report", VerifyBody<HostReport>},
+    RecordType{Tag::kSessionRevocation, "session revocation", VerifyBody<SessionRevocation>},
+    RecordType{Tag::kCredentialRevocation, "credential revocation",
+               VerifyBody<CredentialRevocation>},
+    RecordType{Tag::kUsedToken, "used token", VerifyBody<UsedToken>},
+    RecordType{Tag::kAccessRequest, "access request", VerifyBody<AccessRequest>},
+    RecordType{Tag::kEffect, "effect", VerifyBody<Effect>},
     RecordType{Tag::kAuditDebt, "audit debt", VerifyBody<AuditDebt>},
 };
 

@@ -25,12 +25,15 @@
 
 namespace schemas {
 
+struct AccessRequest;
 struct AdapterReport;
 struct AuditDebt;
+struct CredentialRevocation;
 struct Device;
 struct DeviceRevocation;
 struct Document;
 struct DocumentTombstone;
+struct Effect;
 struct Enrollment;
 struct HostReport;
 struct Kill;
@@ -38,8 +41,10 @@ struct Removal;
 struct Resource;
 struct ResourceStatus;
 struct ResourceTombstone;
+struct SessionRevocation;
 struct Sighting;
 struct StatusTombstone;
+struct UsedToken;
 
 template <class Table>
 inline constexpr Tag kTagOf = Tag::kInvalid;
@@ -71,6 +76,16 @@ template <>
 inline constexpr Tag kTagOf<Sighting> = Tag::kSighting;
 template <>
 inline constexpr Tag kTagOf<HostReport> = Tag::kHostReport;
+template <>
+inline constexpr Tag kTagOf<SessionRevocation> = Tag::kSessionRevocation;
+template <>
+inline constexpr Tag kTagOf<CredentialRevocation> = Tag::kCredentialRevocation;
+template <>
+inline constexpr Tag kTagOf<UsedToken> = Tag::kUsedToken;
+template <>
+inline constexpr Tag kTagOf<AccessRequest> = Tag::kAccessRequest;
+template <>
+inline constexpr Tag kTagOf<Effect> = Tag::kEffect;
 template <>
 inline constexpr Tag kTagOf<AuditDebt> = Tag::kAuditDebt;
 

@@ -1,12 +1,16 @@
 # A new schema is one line here (and the two in codec.h and codec.cc that its comment names).
 schema_names = [
   'audit_debt',
+  'credential',
   'document',
+  'effect',
   'envelope',
   'fleet',
   'killswitch',
   'removal',
+  'request',
   'resource',
+  'session',
   'status',
 ]
 

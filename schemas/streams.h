@@ -22,6 +22,10 @@ inline constexpr engine::StreamId kDevicesStream{8};
 inline constexpr engine::StreamId kSightingsStream{9};
 inline constexpr engine::StreamId kReportsStream{10};
 inline constexpr engine::StreamId kAuditDebtsStream{11};
+inline constexpr engine::StreamId kSessionRevocationsStream{12};
+inline constexpr engine::StreamId kCredentialsStream{13};
+inline constexpr engine::StreamId kRequestsStream{14};
+inline constexpr engine::StreamId kEffectsStream{15};
 
 // Every stream, ascending by number.
 inline engine::Catalogue Streams() {
@@ -64,6 +68,22 @@ inline engine::Catalogue Streams() {
       {.id = kReportsStream, .name = "reports", .keyed = true, .retention = std::chrono::hours(1)},
       {.id = kAuditDebtsStream,
        .name = "audit-debts",
+       .keyed = true,
+       .retention = std::chrono::hours(24) * 30},
+      {.id = kSessionRevocationsStream,
+       .name = "session-revocations",
+       .keyed = true,
+       .retention = std::chrono::hours(24) * 30},
+      {.id = kCredentialsStream,
+       .name = "credentials",
+       .keyed = true,
+       .retention = std::chrono::hours(24) * 30},
+      {.id = kRequestsStream,
+       .name = "requests",
+       .keyed = true,
+       .retention = std::chrono::hours(24) * 30},
+      {.id = kEffectsStream,
+       .name = "effects",
        .keyed = true,
        .retention = std::chrono::hours(24) * 30},
   };

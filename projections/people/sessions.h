@@ -1,0 +1,44 @@
+// SessionRevocations: how often and when each user's sessions were ended.
+//
+// Sessions themselves are cookies, and the store has none of them. All ids here are canonical.
+
+#pragma once
+
+#include "projections/keyed/drafts.h"
+#include "schemas/session_generated.h"
+#include "schemas/streams.h"
+
+namespace projections {
+
+struct SessionRevocationTable : TableSpec<schemas::SessionRevocation> {
+  static std::string_view KeyOf(const State& state) { return schemas::Text(state.user()); }
+};
+struct SessionRevocationStream : RemovableStream<SessionRevocationTable> {
+  static constexpr std::string_view kNoun = "user";
+};
+
+// Both are zero for a user whose sessions were never ended.
+struct SessionEpoch {
+  std::uint64_t generation = 0;
+  std::int64_t nanos = 0;
+
+  // Returns the time, in nanoseconds, that a login at `now` carries. Its whole second is after
+  // the epoch, because delegated credentials keep only seconds.
+  std::int64_t LoginTime(engine::Timestamp now) const;
+  // Returns the epoch after a revocation at `now`. It is a minute ahead, and covers every LoginTime
+  // so far.
+  SessionEpoch Next(engine::Timestamp now) const;
+};
+
+struct SessionRevocations final : KeyedImage<SessionRevocationStream> {
+  static constexpr engine::StreamId kStream = schemas::kSessionRevocationsStream;
+  static constexpr engine::Freshness kNeeds = engine::Freshness::kProven;
+
+  SessionEpoch Of(std::string_view user) const;
+};
+
+// Moves the user to Of(user).Next(context.clock).
+engine::RecordDraft DraftSessionsEnd(const SessionRevocations& revocations, std::string_view user,
+                                     std::string_view by, const engine::DecideContext& context);
+
+}  // namespace projections
