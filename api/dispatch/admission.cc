@@ -81,6 +81,27 @@ std::optional<std::string> Admission::OperatorOf(const Request& request) const {
   return tokens_.NameOf(request);
 }
 
+AdminTokens Admission::tokens() const {
+  engine::MutexLock lock(mutex_);
+  return tokens_;
+}
+
+std::optional<Response> Admission::NameTenant(Call& call) const {
+  const auto& options = authenticator_.options().tenant;
+  if (!options.enabled || !CreatesResource(*call.request)) {
+    return std::nullopt;
+  }
+  const auto named = ResolveTenant(*call.request, options, TrustedProxies());
+  const auto* tenant = std::get_if<RequestTenant>(&named);
+  if (tenant == nullptr || tenant->is_system) {
+    return RefuseRequest(
+        *call.request, ProblemCode::kPermissionDenied,
+        tenant == nullptr ? std::get<std::string>(named) : "a new resource needs a tenant");
+  }
+  call.caller.tenant = tenant->scope;
+  return std::nullopt;
+}
+
 Gate* Admission::GateFor(Access access, const Request& request) const {
   const auto gate =
       std::ranges::find_if(gates_, [&](const Gate* each) { return each->Claims(access, request); });

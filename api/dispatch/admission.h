@@ -29,6 +29,9 @@ class Admission {
 
   // Replaces the operators' tokens for all later requests.
   void SetTokens(AdminTokens tokens);
+  AdminTokens tokens() const;
+  // Gives a caller that sees all tenants the one that it names for a new resource, or refuses.
+  std::optional<Response> NameTenant(Call& call) const;
 
   // Call it before the first request. `gate` must outlive every request.
   void AddGate(Gate& gate) { gates_.push_back(&gate); }

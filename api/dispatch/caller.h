@@ -72,6 +72,7 @@ class AdminTokens {
   static absl::StatusOr<AdminTokens> Parse(std::string_view text);
 
   bool empty() const { return names_.empty(); }
+  const std::map<std::string, std::string>& names_by_hash() const { return names_; }
 
   // The name of the token in the header `Authorization: Bearer <token>` (api/identity/bearer.h).
   // Empty: no such header, or a token that nobody has. Takes the same time for every token.

@@ -198,8 +198,18 @@ void Dispatcher::PassGate(const JobPtr& job) {
   if (std::get<Gate::Passed>(verdict) == Gate::Passed::kYes) {
     return Start(job);
   }
+  if (std::get<Gate::Passed>(verdict) == Gate::Passed::kIfLookUpAndStoreConfirm) {
+    return OnWorker(job, &Dispatcher::LookUp);
+  }
   if (GUARD("gate.proven", false)) {
     return Confirm(job, store_.main().Last());
+  }
+  job->JoinProven(store_, std::bind_front(&Dispatcher::Confirm, this, job));
+}
+
+void Dispatcher::LookUp(const JobPtr& job) {
+  if (std::optional<Response> refusal = job->call.gate->LookUp(job->call)) {
+    return job->Refuse(*std::move(refusal));
   }
   job->JoinProven(store_, std::bind_front(&Dispatcher::Confirm, this, job));
 }
@@ -207,7 +217,7 @@ void Dispatcher::PassGate(const JobPtr& job) {
 void Dispatcher::Confirm(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view) {
   if (!view.ok()) {
     unproven_.fetch_add(1, std::memory_order_relaxed);
-    return job->Refuse(job->call.gate->WithoutStore());
+    return job->Refuse(job->call.gate->WithoutStore(job->request()));
   }
   job->confirmed = *view;
   Contain(job->request(), [&] {
@@ -235,6 +245,9 @@ void Dispatcher::Start(const JobPtr& job) {
   job->responder = ReportIgnored(request, route.parameters, std::move(job->responder));
   if (auto refusal = RefuseAmbiguous(request, route.parameters)) {
     return job->Refuse(*std::move(refusal));
+  }
+  if (const auto* blocking = std::get_if<Blocking>(&route.action)) {
+    return RunBlocking(job, *blocking);
   }
   if (std::holds_alternative<Mutate>(route.action)) {
     return request.body().size() <= kPreparedInPlace ? Submit(job)
@@ -367,6 +380,19 @@ void Dispatcher::CheckCursorInStore(const JobPtr& job) {
   }
   const bool is_gone = absl::IsOutOfRange(checked) || absl::IsFailedPrecondition(checked);
   job->Refuse(is_gone ? RefuseHistory(request) : StoreFailure(request, checked));
+}
+
+void Dispatcher::RunBlocking(const JobPtr& job, const Blocking& action) {
+  if (auto refusal = action.check ? action.check(job->call) : std::nullopt) {
+    return job->Refuse(*std::move(refusal));
+  }
+  job->confirmed = nullptr;
+  const auto task = [job, &action] {
+    Contain(job->request(), [&] { job->responder.Answer(action.run(job->call)); });
+  };
+  if (!action.pool->Run(task)) {
+    job->Refuse(ControlError(503, "too many such requests are waiting").With("Retry-After", "5"));
+  }
 }
 
 void Dispatcher::ReadAsOf(const JobPtr& job) {

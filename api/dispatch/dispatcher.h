@@ -53,12 +53,14 @@ class Dispatcher {
 
   // A request that a gate claims takes these steps between Run and Start.
   void PassGate(const JobPtr& job);
+  void LookUp(const JobPtr& job);
   void Confirm(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view);
   void Deny(const JobPtr& job, Denial denial);
 
   // `X-Halo-At-Least`, `as_of`, and steps that block.
   void CheckCursor(const JobPtr& job);
   void CheckCursorInStore(const JobPtr& job);
+  void RunBlocking(const JobPtr& job, const Blocking& action);
   void ReadAsOf(const JobPtr& job);
   void Respond(const JobPtr& job);
   void OnWorker(const JobPtr& job, void (Dispatcher::*step)(const JobPtr&));

@@ -26,10 +26,10 @@ struct Denial {
   }
 };
 
-// Thread-safe; never blocks.
+// Thread-safe; only LookUp blocks.
 class Gate {
  public:
-  enum class Passed { kYes, kIfStoreConfirms };
+  enum class Passed { kYes, kIfStoreConfirms, kIfLookUpAndStoreConfirm };
   using Verdict = std::variant<Passed, Denial>;
 
   virtual ~Gate() = default;
@@ -37,13 +37,15 @@ class Gate {
   virtual bool Claims(Access access, const Request& request) const = 0;
   // Checks all that needs no store, and fills in the caller, who has an address already.
   virtual Verdict Admit(Access access, Call& call) = 0;
+  // Runs on a worker before Confirm, if Admit asks for it.
+  virtual std::optional<Response> LookUp(Call& /*call*/) { return std::nullopt; }
   // Checks the rest, on a view with every revocation acknowledged before the request arrived.
   virtual std::optional<Denial> Confirm(Access /*access*/, Call& /*call*/,
                                         const ProvenView& /*view*/) {
     return std::nullopt;
   }
   // The response if there is no such view.
-  virtual Response WithoutStore() const { return StateUnavailable(); }
+  virtual Response WithoutStore(const Request& /*request*/) const { return StateUnavailable(); }
   // Whether the credential of an admitted call still holds. It counts nothing.
   virtual bool StillAdmits(const Call& /*call*/, const ProvenView& /*view*/) const { return true; }
 };

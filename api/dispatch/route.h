@@ -2,7 +2,7 @@
 //
 //   {Method::kGet, "/api/v1/killswitch", Access::kRead, ProvenRead{ShowKillList}}
 //
-// Only a LongRead may block.
+// Only a LongRead and a Blocking may block.
 
 #pragma once
 
@@ -15,6 +15,7 @@
 #include "api/dispatch/access.h"
 #include "api/dispatch/mutation.h"
 #include "api/dispatch/parameters.h"
+#include "api/dispatch/workers.h"
 #include "engine/view.h"
 
 namespace api {
@@ -63,8 +64,17 @@ struct Immediate {
   std::function<Response(const Call&)> show;
 };
 
+// Work that waits for other servers, or commits more than once (api/dispatch/commit.h). It runs on
+// `pool` as Work::kShort, even if the client leaves. If the queue is full, the answer is 503.
+struct Blocking {
+  Workers* pool;
+  std::function<Response(const Call&)> run;
+  // Refuses a bad request before it waits in the queue.
+  std::function<std::optional<Response>(const Call&)> check = {};
+};
+
 struct Route {
-  using Action = std::variant<Read, ProvenRead, Mutate, Immediate>;
+  using Action = std::variant<Read, ProvenRead, Mutate, Immediate, Blocking>;
 
   // `pattern` is as for Router::Handle.
   Route(Method method, std::string_view pattern, Access access, Action action,

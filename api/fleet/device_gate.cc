@@ -20,7 +20,7 @@ Gate::Verdict DeviceGate::Admit(Access access, Call& call) {
 std::optional<Denial> DeviceGate::Confirm(Access /*access*/, Call& call, const ProvenView& view) {
   const auto devices = view.Get<projections::Devices>();
   if (!devices.ok()) {
-    return Denial{WithoutStore()};
+    return Denial{StateUnavailable()};
   }
   const projections::DeviceEntry* entry = (*devices)->WithToken(BearerHash(*call.request));
   if (entry == nullptr ||

@@ -103,7 +103,7 @@ std::optional<Denial> EnrollmentGate::Confirm(Access /*access*/, Call& call,
                                               const ProvenView& view) {
   const auto tokens = view.Get<projections::Enrollments>();
   if (!tokens.ok()) {
-    return Denial{WithoutStore()};
+    return Denial{StateUnavailable()};
   }
   if ((*tokens)->Unused(ReadEnrollment(*call.request).token_hash) != nullptr) {
     return std::nullopt;

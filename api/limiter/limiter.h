@@ -13,7 +13,7 @@
 namespace api {
 
 // A client has a budget for each class.
-enum class FailureClass { kDevice, kGateway, kLogin };
+enum class FailureClass { kDevice, kGateway, kLogin, kExchange, kDelegation };
 
 // Thread-safe; never blocks.
 class Limiter {
@@ -28,7 +28,7 @@ class Limiter {
   Denial Charge(FailureClass kind, const Call& call, Response response);
 
  private:
-  static constexpr std::array kNames = {"device", "gateway", "login"};
+  static constexpr std::array kNames = {"device", "gateway", "login", "exchange", "delegation"};
 
   engine::KeyValue& shared_;
   std::array<FailureBudget, kNames.size()> budgets_;
