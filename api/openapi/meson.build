@@ -1,6 +1,7 @@
 # The OpenAPI document, and the routes that show it.
 control_plane_parts = []
-foreach name : ['base', 'control', 'fleet', 'policy', 'portal', 'releases']
+foreach name : ['base', 'control', 'fleet', 'policy', 'portal', 'releases', 'people',
+                'requests', 'tokens', 'self_service', 'console']
   control_plane_parts += files('control_plane' / name + '.yaml')
 endforeach
 control_plane_header = custom_target('control_plane_generated.h',

@@ -1,52 +1,26 @@
 #include "api/people/capability.h"
 
-#include <sstream>
-
 #include "api/control/kill_key.h"
 #include "api/json.h"
+#include "api/people/claims.h"
+#include "api/people/gate.h"
+#include "api/people/routes.h"
 #include "api/roles/roles.h"
 #include "engine/base/logging.h"
-#include "engine/base/text.h"
 
 namespace api {
 namespace {
 
-std::vector<std::string> CommaSeparated(const std::string& text) {
-  std::vector<std::string> items;
-  std::istringstream input(text);
-  for (std::string item; std::getline(input, item, ',');) {
-    if (!engine::Trim(item).empty()) {
-      items.emplace_back(engine::Trim(item));
-    }
-  }
-  return items;
+// `loggedIn` only tells the console which page to begin with, so any view will do.
+Response ShowLoginMethods(const Host& host, bool is_dev, const Call& call, const LatestView& view) {
+  const auto session = host.Find<Sessions>()->Open(CookieIn(*call.request, kSessionCookie));
+  const auto revocations = engine::ImageIn<projections::SessionRevocations>(*view.ptr());
+  const JsonObject methods{{"oidc", MissingForLogin(host, call) == nullptr},
+                           {"token", !host.admission.tokens().empty()},
+                           {"loggedIn", is_dev || (session && revocations.ok() &&
+                                                   IsSessionAlive(*session, **revocations))}};
+  return JsonResponse(200, CanonicalJson(methods)).With("Cache-Control", "no-store");
 }
-
-class DevGate final : public Gate {
- public:
-  DevGate(const PeopleCapability& settings, Authorizer& authorizer)
-      : settings_(settings), authorizer_(authorizer) {}
-
-  bool Claims(Access access, const Request& request) const override {
-    return IsForPeople(access) && !request.Header("Authorization");
-  }
-
-  Verdict Admit(Access access, Call& call) override {
-    call.caller.actor = settings_.dev_user;
-    call.caller.groups = settings_.dev_groups;
-    call.caller.roles = settings_.dev_roles;
-    if (settings_.dev_admin) {
-      call.caller.roles.emplace_back("admin");
-    }
-    Authorizer::Grant(call);
-    std::optional<Denial> denial = authorizer_.Check(access, call);
-    return denial ? Verdict(*std::move(denial)) : Passed::kYes;
-  }
-
- private:
-  const PeopleCapability& settings_;
-  Authorizer& authorizer_;
-};
 
 Response ShowCapabilities(bool has_kill_key, const Call& call) {
   return JsonResponse(
@@ -83,14 +57,19 @@ std::vector<Flag> PeopleCapability::Flags() {
 }
 
 absl::Status PeopleCapability::Install(Host& host) const {
-  auto& authorizer = *host.Find<Authorizer>();
   if (!dev_user.empty()) {
     engine::Log(engine::Severity::kWarning, "--dev-insecure-user switches login off",
                 {{"user", dev_user}});
-    host.admission.AddGate(host.Keep<DevGate>(*this, authorizer));
   }
+  host.Keep<Sessions>(host);
+  host.admission.AddGate(host.Keep<PeopleGate>(host, *this));
+  AddLoginRoutes(host);
+  AddOperatorLoginRoutes(host);
+  AddLogoutRoutes(host);
   host.routes.Add(
-      {{Method::kGet, "/api/v1/capabilities", Access::kSession,
+      {{Method::kGet, "/auth/methods", Access::kPublic,
+        Read{std::bind_front(ShowLoginMethods, std::cref(host), !dev_user.empty())}},
+       {Method::kGet, "/api/v1/capabilities", Access::kSession,
         Immediate{std::bind_front(ShowCapabilities, host.Find<KillKey>() != nullptr)}}});
   return absl::OkStatus();
 }

@@ -70,7 +70,8 @@ void Authorizer::Grant(Call& call) {
 std::optional<Denial> Authorizer::Check(Access access, const Call& call) {
   const Request& request = *call.request;
   if (!GUARD("people.same-origin", !IsMutation(request) || !IsCrossOrigin(request))) {
-    return Denial{ControlError(403, "cross-origin request rejected")};
+    return Denial{
+        RefuseRequest(request, ProblemCode::kPermissionDenied, "cross-origin request rejected")};
   }
   if (GUARD("people.permission", call.caller.May(access))) {
     return std::nullopt;
@@ -84,10 +85,11 @@ std::optional<Denial> Authorizer::Check(Access access, const Call& call) {
                     {"method", std::string(request.method_name())},
                     {"need", need},
                     {"roles", RolesText(call.caller)}});
-  return Denial{ControlError(403, need + " permission required"),
-                [this, entry](engine::Deadline deadline) {
-                  CommitAudit(store_.committer(), entry, deadline).IgnoreError();
-                }};
+  return Denial{
+      RefuseRequest(request, ProblemCode::kPermissionDenied, need + " permission required"),
+      [this, entry](engine::Deadline deadline) {
+        CommitAudit(store_.committer(), entry, deadline).IgnoreError();
+      }};
 }
 
 }  // namespace api

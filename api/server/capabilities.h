@@ -4,6 +4,7 @@
 
 #include <tuple>
 
+#include "api/console/capability.h"
 #include "api/control/capability.h"
 #include "api/feed/capability.h"
 #include "api/fleet/capability.h"
@@ -14,8 +15,11 @@
 #include "api/policy_routes/capability.h"
 #include "api/portal/capability.h"
 #include "api/releases/capability.h"
+#include "api/requests/capability.h"
 #include "api/resources/capability.h"
+#include "api/self_service/capability.h"
 #include "api/server/credentials.h"
+#include "api/tokens/capability.h"
 
 namespace api {
 
@@ -24,6 +28,7 @@ namespace api {
 using Capabilities =
     std::tuple<CredentialsCapability, GatewayCapability, ControlCapability, PolicyCapability,
                PortalCapability, ReleasesCapability, FleetCapability, PeopleCapability,
+               RequestsCapability, TokensCapability, SelfServiceCapability, ConsoleCapability,
                ResourcesCapability, FeedCapability, OpenApiCapability, MaintenanceCapability>;
 
 void ForEachCapability(Capabilities& capabilities, auto visit) {

@@ -1,11 +1,12 @@
 # The cases of the control plane, over real server processes.
-plane_needs = [identity_dep, openapi_support_dep, server_support_dep]
+plane_needs = [people_dep, openapi_support_dep, server_support_dep]
 plane_args = ['-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"']
 plane_lib = static_library('plane', files('plane.cc'),
   override_options: unoptimised, cpp_args: plane_args, dependencies: plane_needs)
 
 # Each folder is one program, and lists its sources in `cases`.
-foreach area : ['fleet', 'kill', 'policy', 'portal', 'releases']
+foreach area : ['fleet', 'kill', 'policy', 'portal', 'releases',
+                'people', 'requests', 'tokens', 'commands', 'console_api']
   needs = []
   subdir(area)
   program = executable(area + '_cases_test', cases, link_with: plane_lib,

@@ -6,6 +6,7 @@
 
 #include "api/identity/base64.h"
 #include "api/identity/ed25519.h"
+#include "api/people/cookie.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
 #include "engine/base/text_file.h"
@@ -41,6 +42,19 @@ HttpHeaders Bearer(const std::string& token) {
 
 HttpHeaders As(const std::string& user) {
   return Bearer(engine::ToHex(user));
+}
+
+std::string SessionValue(const std::string& user, const std::vector<std::string>& groups) {
+  const std::int64_t micros = engine::SystemClock().Now().micros;
+  return api::SealCookie({.user = user,
+                          .groups = groups,
+                          .issued_nanos = micros * 1000,
+                          .expires_seconds = micros / 1'000'000 + 43200},
+                         kSessionKey);
+}
+
+HttpHeaders Session(const std::string& user, const std::vector<std::string>& groups) {
+  return {{"Cookie", "halo_session=" + SessionValue(user, groups)}};
 }
 
 HttpHeaders From(const std::string& address, HttpHeaders headers) {
@@ -81,7 +95,8 @@ Answer Replica::Call(const support::HttpRequest& request) const {
   Answer answer{Must(support::HttpClient(server->url()).Call(request)), {}};
   answer.json = api::ParseJson(answer.body).value.value_or(nullptr);
   const std::string path = request.path.substr(0, request.path.find('?'));
-  if (path.starts_with("/api/v1/") || path.starts_with("/enroll") || path.starts_with("/auth/")) {
+  if (path.starts_with("/api/v1/") || path.starts_with("/enroll") || path.starts_with("/auth/") ||
+      path.starts_with("/oauth/")) {
     for (const std::string& wrong :
          ServedDocument(server->url())
              .CheckAnswer({request.method, path, answer.status, answer.headers, answer.body})) {
@@ -127,6 +142,7 @@ void Plane::SetUp() {
   // Nothing listens on the registry's port.
   portal = {{"baseURL", "https://halo.example.com"},
             {"registry", "127.0.0.1:1/halos"},
+            {"sessionKeyFile", Write("session-key", kSessionKey)},
             {"pubKeyFile", Write("release.pub", release_key.PublicPem())},
             {"halodURL", "https://downloads.example.com/halod-{os}-{arch}"},
             {"halodSHA256", api::JsonObject{{"linux-amd64", std::string(64, 'a')}}}};

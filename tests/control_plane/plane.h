@@ -28,6 +28,7 @@ using testing::Not;
 
 inline constexpr char kGatewayToken[] = "7c1e9b04d2a85f36e0b7491ac8d35f62";
 inline constexpr char kFleetToken[] = "the-fleet-token";
+inline constexpr char kSessionKey[] = "0123456789abcdef0123456789abcdef";
 inline constexpr char kAlice[] = "alice@example.com";  // She is in the ring `ga`.
 inline constexpr char kCarol[] = "carol@example.com";  // She is in the ring `canary`.
 
@@ -43,6 +44,9 @@ bool Eventually(const std::function<bool()>& condition);
 HttpHeaders Bearer(const std::string& token);
 // The operator's token of one of Plane::users.
 HttpHeaders As(const std::string& user);
+// A session that begins now, sealed as Halos does. halos.yaml gives roles to the groups.
+std::string SessionValue(const std::string& user, const std::vector<std::string>& groups = {});
+HttpHeaders Session(const std::string& user, const std::vector<std::string>& groups = {});
 // Adds the client's address, as a proxy does.
 HttpHeaders From(const std::string& address, HttpHeaders headers = {});
 // An Ed25519 key in PEM that depends only on `name`. The kill key has the name "kill", and the

@@ -5,7 +5,7 @@ info:
   description: Policy, devices, releases, the kill list and the audit.
   license: {name: Apache-2.0, url: 'https://www.apache.org/licenses/LICENSE-2.0'}
 servers: [{url: /}]
-security: [{operator: []}]
+security: [{operator: []}, {session: []}]
 paths:
   /api/v1/openapi.json:
     get:
@@ -48,6 +48,7 @@ paths:
 components:
   securitySchemes:
     operator: {type: http, scheme: bearer, description: A token of --admin-token-file.}
+    session: {type: apiKey, in: cookie, name: halo_session}
     device: {type: http, scheme: bearer, description: The token that enrollment gave a device.}
     fleet: {type: http, scheme: bearer, description: The token of --fleet-token-file.}
     gateway: {type: http, scheme: bearer, description: The token of --gateway-token-file.}

@@ -1,0 +1,100 @@
+#include "api/dispatch/body.h"
+#include "api/identity/bearer.h"
+#include "api/identity/secrets.h"
+#include "api/people/routes.h"
+#include "engine/base/guard.h"
+#include "engine/base/sha256.h"
+#include "engine/base/text.h"
+#include "engine/key_value.h"
+
+namespace api {
+namespace {
+
+// `response` gets the cookie if an operator has the token.
+Response LogOperatorIn(Host& host, Call call, const std::string& token_hash, const char* refusal,
+                       Response response) {
+  Limiter& limiter = *host.Find<Limiter>();
+  if (std::optional<Response> blocked = RefuseBlockedLogin(limiter, call)) {
+    return *std::move(blocked);
+  }
+  const AdminTokens tokens = host.admission.tokens();
+  const auto known = tokens.names_by_hash().find(token_hash);
+  if (known == tokens.names_by_hash().end()) {
+    return FailLogin(limiter, call, ControlError(401, refusal));
+  }
+  call.caller.actor = known->second;
+  const absl::Status begun = host.Find<Sessions>()->Begin(call, token_hash, response);
+  return begun.ok() ? std::move(response) : LoginUnavailable(begun);
+}
+
+Response LogInWithToken(Host& host, const Call& call) {
+  if (!GUARD("login.same-origin", !IsCrossOrigin(*call.request))) {
+    return ControlError(403, "cross-origin request rejected");
+  }
+  Body body(*call.request, 4096);
+  const std::string token(engine::Trim(body.Text("token"), " \t\r\n"));
+  if (token.empty()) {
+    return ControlError(400, "token required");
+  }
+  return LogOperatorIn(host, call, engine::Sha256Of(token), "invalid token", NoContent());
+}
+
+// The store has the token's hash only masked by the link's code, which it does not have. A reader
+// of the store therefore cannot sign a session. Masking twice gives the hash back.
+std::string MaskedByCode(std::string hash, std::string_view code) {
+  const std::string mask = engine::Sha256Of("mask " + std::string(code));
+  hash.resize(mask.size());
+  std::ranges::transform(hash, mask, hash.begin(), std::bit_xor<char>());
+  return hash;
+}
+
+Response MakeLoginLink(Host& host, const Call& call) {
+  const std::string_view token = BearerToken(call.request->Header("Authorization").value_or(""));
+  if (token.empty()) {
+    return ControlError(403, "a login link needs an operator's token");
+  }
+  const std::string code = RandomToken();
+  const absl::Status stored = host.store.engine().key_value().Put(
+      "login-link/" + TokenHash(code), MaskedByCode(engine::Sha256Of(token), code),
+      std::chrono::hours(1), call.request->deadline());
+  return stored.ok()
+             ? JsonResponse(200, CanonicalJson(JsonObject{{"path", "/auth/link?code=" + code}}))
+             : StateUnavailable();
+}
+
+Response FollowLoginLink(Host& host, const Call& call) {
+  const Request& request = *call.request;
+  const bool is_forwarded = request.Header("X-Forwarded-For") || request.Header("Forwarded") ||
+                            request.Header("X-Real-IP");
+  const bool is_local = TrustedProxies::Parse("127.0.0.0/8,::1")->Trust(request.remote_address());
+  if (!GUARD("login.link-local", is_local && !is_forwarded)) {
+    return ControlError(403, "a login link works only on the server's own machine");
+  }
+  const std::string_view code = request.Query("code").value_or("");
+  const auto link =
+      host.store.engine().key_value().Take("login-link/" + TokenHash(code), request.deadline());
+  if (!link.ok()) {
+    return LoginUnavailable(link.status());
+  }
+  return LogOperatorIn(host, call, *link ? MaskedByCode((*link)->value, code) : "",
+                       "the link is unknown, used or expired; open / and log in with your token",
+                       RedirectTo("/"));
+}
+
+}  // namespace
+
+void AddOperatorLoginRoutes(Host& host) {
+  using std::bind_front, std::ref;
+  const auto blocked = bind_front(RefuseBlockedLogin, ref(*host.Find<Limiter>()));
+  host.routes.Add({
+      {Method::kPost, "/auth/token", Access::kPublic,
+       Blocking{&host.workers, bind_front(LogInWithToken, ref(host)), blocked}},
+      {Method::kPost, "/api/v1/login-links", Access::kAdmin,
+       Blocking{&host.workers, bind_front(MakeLoginLink, ref(host))}},
+      {Method::kGet, "/auth/link", Access::kPublic,
+       Blocking{&host.workers, bind_front(FollowLoginLink, ref(host)), blocked},
+       KnownParameters{.single = {"code"}}},
+  });
+}
+
+}  // namespace api

@@ -1,0 +1,1 @@
+proposals_dep = declare_dependency()
