@@ -28,7 +28,7 @@ absl::StatusOr<Discovery> Discover(const std::string& issuer, const std::atomic<
     return absl::UnavailableError(url + " has no secure jwks_uri");
   }
   return Discovery{endpoint("authorization_endpoint"), endpoint("token_endpoint"),
-                   endpoint("jwks_uri")};
+                   endpoint("jwks_uri"), endpoint("userinfo_endpoint")};
 }
 
 }  // namespace api

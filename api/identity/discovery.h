@@ -14,6 +14,7 @@ struct Discovery {
   std::string authorization_endpoint;
   std::string token_endpoint;
   std::string jwks_uri;
+  std::string userinfo_endpoint;
 };
 
 // Blocks as FetchText does. Also fails if the issuer's URL is not secure, or if the document names

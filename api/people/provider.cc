@@ -58,9 +58,9 @@ absl::StatusOr<std::string> IdentityProvider::AuthorizationUrl(const policy::Ide
 
 // A client is registered to send its secret either in a header or in the form, and discovery does
 // not say which. So the form is the second attempt.
-absl::StatusOr<std::string> IdentityProvider::Exchange(const std::string& url,
-                                                       const std::string& client,
-                                                       const std::string& form) const {
+absl::StatusOr<JsonValue> IdentityProvider::Exchange(const std::string& url,
+                                                     const std::string& client,
+                                                     const std::string& form) const {
   const std::string secret = QueryEscape(portal_.oidc_client_secret);
   TransferRequest request{.url = url,
                           .max_answer_bytes = std::size_t{1} << 20,
@@ -79,12 +79,12 @@ absl::StatusOr<std::string> IdentityProvider::Exchange(const std::string& url,
     request.body = with_client;
     ASSIGN_OR_RETURN(answer, Transfer(request, stop_));
   }
-  const JsonValue json = ParseJson(answer.body).value.value_or(nullptr);
+  JsonValue json = ParseJson(answer.body).value.value_or(nullptr);
   if (answer.status != 200) {
     return absl::UnavailableError(absl::StrFormat("%s answered %d %.100s", url, answer.status,
                                                   policy::TextAt(json, "error")));
   }
-  return policy::TextAt(json, "id_token");
+  return json;
 }
 
 // Keys are fetched for each login, so a rotated or withdrawn key needs no further care.
@@ -105,22 +105,47 @@ absl::StatusOr<JsonObject> IdentityProvider::Verify(const std::string& id_token,
   return claims;
 }
 
+// The standard lets a provider keep the user's claims out of the ID token. If this fails, the login
+// is refused for the missing claim.
+void IdentityProvider::AddUserInfo(const std::string& url, const std::string& access_token,
+                                   JsonObject& claims) const {
+  if (!IsWordWith(access_token, "-._~+/=")) {
+    return;
+  }
+  const auto answer = Transfer({.url = url,
+                                .max_answer_bytes = std::size_t{1} << 20,
+                                .headers = {{"Authorization", "Bearer " + access_token}}},
+                               stop_);
+  const JsonValue info =
+      ParseJson(answer.ok() && answer->status == 200 ? answer->body : "").value.value_or(nullptr);
+  if (claims.contains("sub") && policy::ValueAt(info, "sub") == claims["sub"]) {
+    claims.erase("email_verified");
+    for (const auto& [name, value] : policy::MapAt(info, "")) {
+      claims.emplace(name, value);
+    }
+  }
+}
+
 absl::StatusOr<JsonObject> IdentityProvider::Redeem(const policy::Identity& identity,
                                                     const Cookie& login, std::string_view code) {
   ASSIGN_OR_RETURN(const Discovery endpoints, Endpoints(identity));
-  const auto id_token =
+  const auto tokens =
       Exchange(endpoints.token_endpoint, QueryEscape(identity.client_id),
                absl::StrFormat("grant_type=authorization_code&code=%s&code_verifier=%s&%s",
                                QueryEscape(code), login.verifier, RedirectParameter()));
-  if (!id_token.ok()) {
-    return RefuseLogin("code exchange failed", id_token.status());
+  if (!tokens.ok()) {
+    return RefuseLogin("code exchange failed", tokens.status());
   }
-  absl::StatusOr<JsonObject> claims = Verify(*id_token, identity, endpoints.jwks_uri);
+  absl::StatusOr<JsonObject> claims =
+      Verify(policy::TextAt(*tokens, "id_token"), identity, endpoints.jwks_uri);
   if (!claims.ok()) {
     return RefuseLogin("id token invalid", claims.status());
   }
   if (!GUARD("login.nonce", TextIn(*claims, "nonce") == login.nonce)) {
     return absl::UnauthenticatedError("nonce mismatch");
+  }
+  if (!claims->contains(identity.user_claim) && !endpoints.userinfo_endpoint.empty()) {
+    AddUserInfo(endpoints.userinfo_endpoint, policy::TextAt(*tokens, "access_token"), *claims);
   }
   return claims;
 }

@@ -30,10 +30,12 @@ class IdentityProvider {
 
  private:
   absl::StatusOr<Discovery> Endpoints(const policy::Identity& identity);
-  absl::StatusOr<std::string> Exchange(const std::string& url, const std::string& client,
-                                       const std::string& form) const;
+  absl::StatusOr<JsonValue> Exchange(const std::string& url, const std::string& client,
+                                     const std::string& form) const;
   absl::StatusOr<JsonObject> Verify(const std::string& id_token, const policy::Identity& identity,
                                     const std::string& jwks_uri) const;
+  void AddUserInfo(const std::string& url, const std::string& access_token,
+                   JsonObject& claims) const;
   std::string RedirectParameter() const;
 
   const Portal& portal_;

@@ -3,16 +3,17 @@
 fs = import('fs')
 outside_files = []
 foreach name : ['.npmrc', 'answers.mjs', 'issuer.mjs', 'package.json', 'package-lock.json',
-                'redocly.yaml', 'specs.mjs']
+                'login.mjs', 'redocly.yaml', 'specs.mjs']
   outside_files += fs.copyfile(name, name)
 endforeach
 
 outside_test = executable('outside_test',
   files('answers_test.cc', 'issuer_test.cc', 'openapi_lint_test.cc', 'outside.cc',
-        'specs_test.cc'),
+        'login_test.cc', 'specs_test.cc'),
+  link_with: plane_lib,
   override_options: unoptimised,
   include_directories: root_inc,
   cpp_args: '-DHALO_OUTSIDE="' + meson.current_build_dir() + '"',
-  dependencies: [server_support_dep, json_dep])
+  dependencies: plane_needs)
 test('outside', outside_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 120,
   depends: [halo_server, outside_files])

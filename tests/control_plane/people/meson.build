@@ -1,1 +1,2 @@
-cases = files('../plane.cc')
+cases = files('login_test.cc', 'sessions_test.cc')
+needs = [token_support_dep]
