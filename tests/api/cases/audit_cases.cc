@@ -4,6 +4,7 @@
 
 #include "engine/audit_chain.h"
 #include "engine/base/thread.h"
+#include "schemas/streams.h"
 #include "tests/api/cases/suites.h"
 
 namespace cases {
@@ -172,7 +173,7 @@ TEST_P(StreamsCases, HeadsAndPositionsAgree) {
     ASSERT_EQ(answer.status, 200) << answer.body;
     const api::JsonValue streams = answer.Json();
     EXPECT_EQ(Text(streams, "tx"), answer.Header("x-halo-tx"));
-    ASSERT_EQ(Member(streams, "streams").get_array().size(), 6u);
+    ASSERT_EQ(Member(streams, "streams").get_array().size(), schemas::Streams().size());
     for (const api::JsonValue& stream : Member(streams, "streams").get_array()) {
       EXPECT_EQ(Text(stream, "head"), Text(stream, "position")) << answer.body;
       EXPECT_EQ(Text(stream, "digest").size(), 16u);
