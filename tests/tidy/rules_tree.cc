@@ -52,7 +52,7 @@ bool IsOnePlace(const std::string& folder, const std::string& other) {
       "api/control",  "api/dispatch",    "api/feed",     "api/fleet",         "api/gateway",
       "api/limiter",  "api/maintenance", "api/people",   "api/policy_routes", "api/portal",
       "api/releases", "api/roles",       "api/requests", "api/tokens",        "api/self_service",
-      "api/console",  "api/resources",   "api/server"};
+      "api/console",  "api/resources",   "api/server",   "projections/fleet", "projections/people"};
   return folder == other || (kBehindServer.contains(folder) && kBehindServer.contains(other));
 }
 

@@ -257,7 +257,11 @@ TEST_F(SettingsTest, RetentionsAreTheCataloguesUnlessToldOtherwise) {
                                        {schemas::kDevicesStream, month},
                                        {schemas::kSightingsStream, std::chrono::hours(1)},
                                        {schemas::kReportsStream, std::chrono::hours(1)},
-                                       {schemas::kAuditDebtsStream, month}};
+                                       {schemas::kAuditDebtsStream, month},
+                                       {schemas::kSessionRevocationsStream, month},
+                                       {schemas::kCredentialsStream, month},
+                                       {schemas::kRequestsStream, month},
+                                       {schemas::kEffectsStream, month}};
   EXPECT_EQ(stock.server.of<MaintenanceCapability>().compaction.retentions, defaults);
   ASSERT_OK_AND_ASSIGN(const ServeConfig never, Serve({{"retention", "resources=never"}}));
   EXPECT_FALSE(never.server.of<MaintenanceCapability>().compaction.retentions.contains(
