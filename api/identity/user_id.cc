@@ -17,6 +17,7 @@ std::string CanonicalUser(std::string_view id) {
   for (std::size_t next = 0; next < id.size();) {
     const std::size_t start = next;
     UChar32 code = 0;
+    // NOLINTNEXTLINE(bugprone-inc-dec-in-conditions): the macro is ICU's.
     U8_NEXT(bytes, next, id.size(), code);
     const bool is_space = u_isUWhiteSpace(code) != 0;
     if (is_space && canonical.empty()) {
