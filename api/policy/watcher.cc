@@ -69,6 +69,8 @@ class Watcher::Loop {
     return counts_;
   }
 
+  const std::string& directory() const { return directory_; }
+
  private:
   struct Waiter {
     std::uint64_t change;
@@ -234,6 +236,10 @@ bool Watcher::AfterReload(std::function<void()> done) {
 
 void Watcher::Reload() {
   loop_->Reload();
+}
+
+const std::string& Watcher::directory() const {
+  return loop_->directory();
 }
 
 WatcherCounts Watcher::counts() const {

@@ -45,6 +45,7 @@ class Watcher final : public Source {
   // Starts a load even if nothing seems to have changed. Never blocks; not async-signal-safe.
   void Reload();
   WatcherCounts counts() const;
+  const std::string& directory() const;
 
  private:
   class Loop;

@@ -1,0 +1,32 @@
+// Runs git and gh. Thread-safe; blocks until the program ends.
+
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "engine/base/deadline.h"
+
+namespace api::proposals {
+
+inline constexpr std::chrono::minutes kProposalTime(2);
+
+struct Limit {
+  engine::Deadline deadline = engine::Deadline::After(kProposalTime);
+  // If set, the waiting thread calls this often. An error ends the work.
+  std::function<absl::Status()> may_continue = {};
+
+  absl::Status Check() const;
+};
+
+// Runs a program of PATH in `directory` and returns its trimmed output. It gets no shell, terminal,
+// input, blocked signal or further descriptor. It ends with this process, and at the limit its
+// children end too. Fails as Limit::Check does, or with kUnavailable and the program's message,
+// from which the credentials of URLs are removed.
+absl::StatusOr<std::string> RunProgram(const std::string& directory, std::vector<std::string> argv,
+                                       const Limit& limit);
+
+}  // namespace api::proposals
