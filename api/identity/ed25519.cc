@@ -51,6 +51,14 @@ std::string Ed25519Key::PublicPem() const {
   return {data, size};
 }
 
+std::string Ed25519Key::PublicBytes() const {
+  std::size_t size = 32;
+  std::string bytes(size, '\0');
+  ENGINE_CHECK(EVP_PKEY_get_raw_public_key(
+                   key_.get(), reinterpret_cast<unsigned char*>(bytes.data()), &size) == 1);
+  return bytes;
+}
+
 absl::StatusOr<std::string> Ed25519Key::Sign(std::string_view message) const {
   const EdContext context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
   std::size_t size = 64;

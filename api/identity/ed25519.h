@@ -19,6 +19,8 @@ class Ed25519Key {
   static absl::StatusOr<Ed25519Key> FromPublicPem(std::string_view pem);
 
   std::string PublicPem() const;
+  // Returns the 32 bytes of the public key.
+  std::string PublicBytes() const;
   // Returns 64 bytes. Fails with kInternal, as for a key that is only public.
   absl::StatusOr<std::string> Sign(std::string_view message) const;
   bool Verifies(std::string_view message, std::string_view signature) const;

@@ -111,6 +111,16 @@ std::shared_ptr<EVP_PKEY> EcKey(const JsonObject& jwk, std::size_t coordinate_by
   return KeyOf("EC", builder.get());
 }
 
+std::shared_ptr<EVP_PKEY> EdKey(const JsonObject& jwk) {
+  const std::string x = DecodeBase64Url(TextIn(jwk, "x")).value_or("");
+  const Builder builder(OSSL_PARAM_BLD_new(), OSSL_PARAM_BLD_free);
+  if (x.size() != 32 || OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY,
+                                                         x.data(), x.size()) != 1) {
+    return nullptr;
+  }
+  return KeyOf("ED25519", builder.get());
+}
+
 // Whether the key may verify signatures, as far as it says what it is for.
 bool IsForSignatures(const JsonObject& jwk) {
   if (const JsonValue* use = jwk.if_contains("use"); use != nullptr && *use != "sig") {
@@ -135,12 +145,14 @@ std::optional<VerificationKey> VerificationKey::Make(const JsonObject& jwk) {
     return std::nullopt;
   }
   const std::string kty = TextIn(jwk, "kty");
-  std::string type = kty == "EC" ? TextIn(jwk, "crv") : kty;
+  std::string type = kty == "RSA" ? kty : TextIn(jwk, "crv");
   std::shared_ptr<EVP_PKEY> key;
   if (kty == "RSA") {
     key = RsaKey(jwk);
   } else if (kty == "EC" && (type == "P-256" || type == "P-384")) {
     key = EcKey(jwk, CoordinateBytes(type));
+  } else if (kty == "OKP" && type == "Ed25519") {
+    key = EdKey(jwk);
   }
   if (key == nullptr) {
     return std::nullopt;
@@ -159,7 +171,7 @@ bool VerificationKey::Verify(SignatureAlgorithm algorithm, std::string_view mess
          VerifySignature(key_.get(), algorithm, message, signature);
 }
 
-absl::StatusOr<KeySet> KeySet::Parse(std::string_view text) {
+absl::StatusOr<KeySet> KeySet::Parse(std::string_view text, EdDsa eddsa) {
   const JsonParse parsed = ParseJson(text);
   if (!parsed.ok()) {
     return absl::InvalidArgumentError("no key set: the text is not JSON: " + parsed.error.message);
@@ -177,7 +189,9 @@ absl::StatusOr<KeySet> KeySet::Parse(std::string_view text) {
     if (!jwk.is_object()) {
       return absl::InvalidArgumentError("a key that is not an object");
     }
-    if (auto key = VerificationKey::Make(jwk.get_object())) {
+    const bool is_eddsa = TextIn(jwk.get_object(), "kty") == "OKP";
+    if (auto key = VerificationKey::Make(jwk.get_object());
+        key && (!is_eddsa || eddsa == EdDsa::kAccepted)) {
       set.keys_.push_back(*std::move(key));
     }
   }

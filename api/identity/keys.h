@@ -20,7 +20,10 @@ struct evp_pkey_st;
 namespace api {
 
 // What tokens may be signed with. Nothing that needs a shared secret, and never nothing at all.
-enum class SignatureAlgorithm { kRs256, kRs384, kRs512, kPs256, kEs256, kEs384 };
+enum class SignatureAlgorithm { kRs256, kRs384, kRs512, kPs256, kEs256, kEs384, kEdDsa };
+
+// Tokens and key sets have EdDSA only where the caller asks for it.
+enum class EdDsa { kRefused, kAccepted };
 
 // Of `RS256` and so on, exactly as written; empty: none of them.
 std::optional<SignatureAlgorithm> FindSignatureAlgorithm(std::string_view name);
@@ -51,7 +54,7 @@ class VerificationKey {
 
   std::string kid_;
   std::string alg_;   // Empty: it does not say.
-  std::string type_;  // `RSA`, `P-256`, `P-384`.
+  std::string type_;  // `RSA`, `P-256`, `P-384`, `Ed25519`.
   std::shared_ptr<evp_pkey_st> key_;
 };
 
@@ -62,7 +65,7 @@ class KeySet {
 
   // At most 256 keys. Keys that VerificationKey refuses are left out: issuers publish those that
   // others need, too. Fails with kInvalidArgument when it is no key set, or has none for us.
-  static absl::StatusOr<KeySet> Parse(std::string_view text);
+  static absl::StatusOr<KeySet> Parse(std::string_view text, EdDsa eddsa = EdDsa::kRefused);
 
   const std::vector<VerificationKey>& keys() const { return keys_; }
   // The keys of both.

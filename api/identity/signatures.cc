@@ -17,13 +17,14 @@ namespace api {
 namespace {
 
 // In the order of SignatureAlgorithm.
-constexpr std::array<AlgorithmFacts, 6> kAlgorithms = {{
+constexpr std::array<AlgorithmFacts, 7> kAlgorithms = {{
     {"RS256", "RSA", "SHA256", false},
     {"RS384", "RSA", "SHA384", false},
     {"RS512", "RSA", "SHA512", false},
     {"PS256", "RSA", "SHA256", true},
     {"ES256", "P-256", "SHA256", false},
     {"ES384", "P-384", "SHA384", false},
+    {"EdDSA", "Ed25519", nullptr, false},
 }};
 
 const unsigned char* Bytes(std::string_view text) {
@@ -76,7 +77,7 @@ bool VerifySignature(evp_pkey_st* key, SignatureAlgorithm algorithm, std::string
                      std::string_view signature) {
   const AlgorithmFacts& facts = FactsOf(algorithm);
   std::string der;
-  if (facts.key_type != "RSA") {
+  if (facts.key_type.starts_with("P-")) {
     der = DerOf(signature, CoordinateBytes(facts.key_type));
     signature = der;
   } else if (!GUARD("jwt.rsa-length", std::ssize(signature) == EVP_PKEY_get_size(key))) {

@@ -70,14 +70,14 @@ bool IsValidYet(const JsonObject& claims, double now, double leeway) {
 
 }  // namespace
 
-absl::StatusOr<Token> Token::Parse(std::string_view text) {
+absl::StatusOr<Token> Token::Parse(std::string_view text, EdDsa eddsa) {
   const std::size_t first = text.find('.');
   const std::size_t second = first == std::string_view::npos ? first : text.find('.', first + 1);
   if (second == std::string_view::npos || text.find('.', second + 1) != std::string_view::npos ||
       text.size() > kMaxTokenBytes) {
     return Malformed("a token must have three parts");
   }
-  const auto header = ObjectIn(text.substr(0, first));
+  auto header = ObjectIn(text.substr(0, first));
   const JsonValue* alg = header ? header->if_contains("alg") : nullptr;
   if (alg == nullptr || !alg->is_string()) {
     return Malformed("a token's header must be an object with `alg`");
@@ -88,7 +88,7 @@ absl::StatusOr<Token> Token::Parse(std::string_view text) {
   }
   Token token;
   const auto algorithm = FindSignatureAlgorithm(std::string(alg->get_string()));
-  if (!algorithm) {
+  if (!algorithm || (algorithm == SignatureAlgorithm::kEdDsa && eddsa == EdDsa::kRefused)) {
     return Malformed("a token must be signed with RS256, RS384, RS512, PS256, ES256 or ES384");
   }
   token.algorithm_ = *algorithm;
@@ -102,6 +102,7 @@ absl::StatusOr<Token> Token::Parse(std::string_view text) {
   if (!signature || !DecodeBase64Url(text.substr(first + 1, second - first - 1))) {
     return Malformed("the parts of a token must be base64url");
   }
+  token.header_ = *std::move(header);
   token.signature_ = *std::move(signature);
   token.signed_text_ = text.substr(0, second);
   token.claims_ = ObjectIn(text.substr(first + 1, second - first - 1));

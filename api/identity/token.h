@@ -32,7 +32,9 @@ class Token {
  public:
   // Fails with kInvalidArgument: not three parts, a header that is no object, `alg` outside of the
   // list (keys.h), any `crit`, or more than 16 KiB. What is in the payload is not looked at.
-  static absl::StatusOr<Token> Parse(std::string_view text);
+  static absl::StatusOr<Token> Parse(std::string_view text, EdDsa eddsa = EdDsa::kRefused);
+
+  const JsonObject& header() const { return header_; }
 
   SignatureVerdict CheckSignature(const KeySet& keys) const;
 
@@ -43,6 +45,7 @@ class Token {
   Token() = default;
 
   SignatureAlgorithm algorithm_ = SignatureAlgorithm::kRs256;
+  JsonObject header_;
   std::optional<std::string> kid_;
   std::string signed_text_;
   std::string signature_;
