@@ -275,7 +275,7 @@ void Dispatcher::Submit(const JobPtr& job) {
   }
   store_.committer().Submit(MakeCommand(store_, std::move(job->call), *std::move(key),
                                         std::get<Mutation>(std::move(prepared)),
-                                        std::move(job->responder)));
+                                        std::move(job->responder), mutate.unavailable_text));
 }
 
 void Dispatcher::Park(const JobPtr& job) {
@@ -390,8 +390,13 @@ void Dispatcher::RunBlocking(const JobPtr& job, const Blocking& action) {
   const auto task = [job, &action] {
     Contain(job->request(), [&] { job->responder.Answer(action.run(job->call)); });
   };
-  if (!action.pool->Run(task)) {
-    job->Refuse(ControlError(503, "too many such requests are waiting").With("Retry-After", "5"));
+  const auto enqueue = [job, &action, task] {
+    if (!action.pool->Run(task)) {
+      job->Refuse(ControlError(503, "too many such requests are waiting").With("Retry-After", "5"));
+    }
+  };
+  if (!action.park || !action.park(job->call, enqueue)) {
+    enqueue();
   }
 }
 

@@ -14,13 +14,14 @@ namespace {
 class MutationCommand final : public engine::Command {
  public:
   MutationCommand(Store& store, Call call, std::optional<engine::RetryKey> key, Mutation mutation,
-                  Responder responder)
+                  Responder responder, const char* unavailable_text)
       : store_(store),
         call_(std::move(call)),
         key_(std::move(key)),
         content_hash_(key_ ? ContentHashOf(*call_.request) : std::string()),
         mutation_(std::move(mutation)),
-        responder_(std::move(responder)) {}
+        responder_(std::move(responder)),
+        unavailable_text_(unavailable_text) {}
 
   engine::Deadline deadline() const override { return call_.request->deadline(); }
   const engine::RetryKey* retry_key() const override { return key_ ? &*key_ : nullptr; }
@@ -34,9 +35,7 @@ class MutationCommand final : public engine::Command {
   engine::Proposal Decide(const engine::DecideContext& context) override {
     decided_at_ = context.view.tx;
     absl::StatusOr<Decision> decision = mutation_(call_, context);
-    decision_ = decision.ok()
-                    ? *std::move(decision)
-                    : Decision{StoreFailure(*call_.request, decision.status(), Outcome::kNone)};
+    decision_ = decision.ok() ? *std::move(decision) : Decision{Failure(decision.status())};
     if (auto& audit = decision_.proposal.audit) {
       audit->ip = call_.caller.address;
       audit->request_id = call_.request->id();
@@ -70,7 +69,7 @@ class MutationCommand final : public engine::Command {
       case Kind::kRepeated:
         return AnswerAgain(outcome);
       case Kind::kFailed:
-        return responder_.Answer(StoreFailure(request, outcome.why, Outcome::kNone));
+        return responder_.Answer(Failure(outcome.why));
       case Kind::kUnknown:
         return responder_.Answer(StoreFailure(request, outcome.why, Outcome::kUnknown));
       case Kind::kKeyReused:
@@ -80,6 +79,14 @@ class MutationCommand final : public engine::Command {
   }
 
  private:
+  Response Failure(const absl::Status& why) const {
+    Response response = StoreFailure(*call_.request, why, Outcome::kNone);
+    if (response.status == 503 && unavailable_text_ != nullptr) {
+      response.body = ControlError(503, unavailable_text_, Outcome::kNone).body;
+    }
+    return response;
+  }
+
   engine::Position PositionAfter(const engine::CommandOutcome& outcome,
                                  Decision::Version version) const {
     for (const engine::Record& record : outcome.records) {
@@ -120,6 +127,7 @@ class MutationCommand final : public engine::Command {
   const std::string content_hash_;
   const Mutation mutation_;
   Responder responder_;
+  const char* const unavailable_text_;
   Decision decision_;
   engine::Tx decided_at_ = engine::Tx::kBeforeFirst;
 };
@@ -128,9 +136,10 @@ class MutationCommand final : public engine::Command {
 
 std::unique_ptr<engine::Command> MakeCommand(Store& store, Call call,
                                              std::optional<engine::RetryKey> key, Mutation mutation,
-                                             Responder responder) {
+                                             Responder responder, const char* unavailable_text) {
   return std::make_unique<MutationCommand>(store, std::move(call), std::move(key),
-                                           std::move(mutation), std::move(responder));
+                                           std::move(mutation), std::move(responder),
+                                           unavailable_text);
 }
 
 std::string EntityTag(engine::Position resource, engine::Position status) {

@@ -57,6 +57,8 @@ struct Mutate {
   std::function<Prepared(const Call&)> prepare;
   // The response has a secret, so it is never stored and `Idempotency-Key` is ignored.
   bool answers_secret = false;
+  // If set, this is the error of a 503 after which nothing is changed.
+  const char* unavailable_text = nullptr;
 };
 
 // An answer that needs no store. Query parameters are not checked.
@@ -71,6 +73,8 @@ struct Blocking {
   std::function<Response(const Call&)> run;
   // Refuses a bad request before it waits in the queue.
   std::function<std::optional<Response>(const Call&)> check = {};
+  // If this returns true, the request waits without a thread until `resume` is called.
+  std::function<bool(const Call&, std::function<void()> resume)> park = {};
 };
 
 struct Route {
