@@ -1,8 +1,11 @@
 #include "api/tokens/capability.h"
 
+#include "api/tokens/revocations.h"
+
 namespace api {
 
-absl::Status TokensCapability::Install(Host& /*host*/) const {
+absl::Status TokensCapability::Install(Host& host) const {
+  AddRevocationRoutes(host);
   return absl::OkStatus();
 }
 

@@ -1,6 +1,6 @@
 # Credentials of workloads and agents.
 tokens_lib = static_library('tokens',
-  files('capability.cc'),
+  files('capability.cc', 'revocations.cc'),
   override_options: quick_to_compile,
-  include_directories: root_inc, dependencies: [pch_dep, people_dep])
+  include_directories: root_inc, dependencies: [pch_dep, people_dep, re2_dep])
 tokens_dep = declare_dependency(link_with: tokens_lib, dependencies: [people_dep])

@@ -1,0 +1,215 @@
+#include "api/tokens/revocations.h"
+
+#include <re2/re2.h>
+
+#include "api/dispatch/body.h"
+#include "api/dispatch/commit.h"
+#include "api/gateway/gate.h"
+#include "api/identity/user_id.h"
+#include "api/policy/policy.h"
+#include "api/portal/quoting.h"
+#include "engine/base/guard.h"
+#include "engine/base/text.h"
+#include "engine/base/utf8.h"
+#include "projections/people/credentials.h"
+#include "projections/people/sessions.h"
+
+namespace api {
+namespace {
+
+using projections::Credentials;
+using projections::kRevokedJti;
+using projections::kRevokedSubject;
+using projections::Revocation;
+
+// The names of agents and workloads keep their case. Every other subject is a person.
+std::string CanonicalSubject(std::string_view subject) {
+  const std::string prefix = engine::LowerCase(subject.substr(0, subject.find(':') + 1));
+  return prefix == "agent:" || prefix == "workload:"
+             ? prefix + std::string(subject.substr(prefix.size()))
+             : CanonicalUser(subject);
+}
+
+const char* RevocationKind(std::string_view key) {
+  return key.starts_with(kRevokedJti) ? "jti" : "subject";
+}
+
+std::string RevocationTarget(std::string_view key) {
+  const std::string_view prefix = key.starts_with(kRevokedJti) ? kRevokedJti : kRevokedSubject;
+  return std::string(key.substr(prefix.size()));
+}
+
+std::string RevocationText(const Revocation& revocation) {
+  std::string text;
+  JsonWriter json(text);
+  json.BeginObject().Key(RevocationKind(revocation.key)).String(RevocationTarget(revocation.key));
+  if (revocation.key.starts_with(kRevokedSubject)) {
+    json.Key("revokedBefore").String(FormatTimestamp(revocation.epoch));
+  }
+  json.Key("expires").String(FormatTimestamp(revocation.Expiry()));
+  json.Key("by").String(revocation.by).Key("reason").String(revocation.reason);
+  json.Key("at").String(FormatTimestamp(revocation.at)).EndObject();
+  return text;
+}
+
+// A stamp has the store's clock, so a replica that runs ahead drops no revocation early.
+engine::Timestamp ClockOfView(const engine::View& view) {
+  return GUARD("revocation.store-clock", !view.stamp) ? engine::SystemClock().Now()
+                                                      : view.stamp->at;
+}
+
+absl::StatusOr<Decision> DecideCredentialRevocation(const std::string& key,
+                                                    const std::string& reason, const Call& call,
+                                                    const engine::DecideContext& context) {
+  ASSIGN_OR_RETURN(const auto* credentials, engine::ImageIn<Credentials>(context.view));
+  const std::string target = RevocationTarget(key);
+  Revocation revocation{key, {}, context.clock, call.caller.actor, reason};
+  engine::Proposal proposal;
+  if (target.starts_with("agent:") || target.starts_with("workload:")) {
+    revocation.epoch = {context.clock.micros + 60'000'000};
+  } else if (key.starts_with(kRevokedSubject)) {
+    ASSIGN_OR_RETURN(const auto* sessions,
+                     engine::ImageIn<projections::SessionRevocations>(context.view));
+    revocation.epoch = {sessions->Of(target).Next(context.clock).nanos / 1000};
+    proposal.records.push_back(DraftSessionsEnd(*sessions, target, call.caller.actor, context));
+  }
+  auto record = DraftCredentialRevocation(*credentials, revocation, context);
+  if (!record) {
+    return Decision{ControlError(409, "10000 revocations are live; try again when one has lapsed")};
+  }
+  proposal.records.push_back(*std::move(record));
+  proposal.audit = AuditDraftOf(call, "credential.revoke", target,
+                                {{"kind", RevocationKind(key)},
+                                 {"reason", reason},
+                                 {"expires", FormatTimestamp(revocation.Expiry())}});
+  if (key.starts_with(kRevokedSubject)) {
+    proposal.audit->details["revokedBefore"] = FormatTimestamp(revocation.epoch);
+  }
+  return Decision{.response = JsonResponse(200, RevocationText(revocation)),
+                  .proposal = std::move(proposal),
+                  .outlives_audit = true};
+}
+
+// Returns null for a valid subject.
+const char* FaultOfSubject(const std::string& subject) {
+  static const RE2 visible(R"([^\pZ\p{Cc}]+)");
+  if (subject.size() > 256 || !RE2::FullMatch(subject, visible)) {
+    return "subject must have 1 to 256 bytes, without spaces or control characters";
+  }
+  const std::string canonical = CanonicalSubject(subject);
+  if (canonical.starts_with("agent:") && !policy::IsValidName(canonical.substr(6))) {
+    return "subject must have a valid name after agent:";
+  }
+  return canonical == "workload:" ? "subject must have a name after workload:" : nullptr;
+}
+
+Prepared PrepareCredentialRevocation(const Call& call) {
+  Body body(*call.request, 4096);
+  const std::string jti = body.Text("jti");
+  const std::string subject = body.Text("subject");
+  const std::string reason(engine::Trim(body.Text("reason"), " \t\r\n"));
+  if (!body.fault().empty()) {
+    return ControlError(400, "invalid JSON: " + body.fault());
+  }
+  if (jti.empty() == subject.empty()) {
+    return ControlError(400, "exactly one of jti and subject is required");
+  }
+  if (reason.empty() || engine::CountCharacters(reason) > 1000) {
+    return ControlError(400, "reason required (<=1000 chars)");
+  }
+  if (subject.empty() && (jti.size() > 128 || !IsWordWith(jti, "_-"))) {
+    return ControlError(400, "jti must have 1 to 128 characters of A-Za-z0-9_-");
+  }
+  if (const char* fault = jti.empty() ? FaultOfSubject(subject) : nullptr) {
+    return ControlError(400, fault);
+  }
+  const std::string key =
+      jti.empty() ? kRevokedSubject + CanonicalSubject(subject) : kRevokedJti + jti;
+  return std::bind_front(DecideCredentialRevocation, key, reason);
+}
+
+ReadAnswer ListRevocations(const Call& /*call*/, const ProvenView& view) {
+  return LongRead([view](const std::function<bool()>& /*gone*/) {
+    const auto credentials = view.Get<Credentials>();
+    if (!credentials.ok()) {
+      return StateUnavailable();
+    }
+    std::string text;
+    JsonWriter json(text);
+    json.BeginObject().Key("revocations").BeginArray();
+    for (const auto* stored : (*credentials)->AllLive(ClockOfView(*view.ptr()))) {
+      json.Raw(RevocationText(Revocation::From(*stored)));
+    }
+    json.EndArray().EndObject();
+    return JsonResponse(200, std::move(text));
+  });
+}
+
+Response DirectoryWithoutStore(GatewayGate& gate) {
+  gate.CountLookup("revocations", "error");
+  return StateUnavailable();
+}
+
+Response ShowGatewayDirectory(GatewayGate& gate, const Call& call, const ProvenView& view) {
+  if (QueryValue(*call.request, "revocations") != "1") {
+    return ControlError(404, "SCIM provisioning is not enabled on this server");
+  }
+  const auto credentials = view.Get<Credentials>();
+  if (!credentials.ok()) {
+    return DirectoryWithoutStore(gate);
+  }
+  const auto live = (*credentials)->AllLive(ClockOfView(*view.ptr()));
+  std::string text;
+  JsonWriter json(text);
+  json.BeginObject();
+  for (const bool jtis : {true, false}) {
+    json.Key(jtis ? "jtis" : "subjects").BeginObject();
+    for (const auto* stored : live) {
+      if (const auto key = schemas::Text(stored->key()); key.starts_with(kRevokedJti) == jtis) {
+        json.Key(RevocationTarget(key))
+            .Int((jtis ? stored->expires_at() : stored->epoch()) / 1'000'000);
+      }
+    }
+    json.EndObject();
+  }
+  json.EndObject();
+  gate.CountLookup("revocations", "ok");
+  return JsonResponse(200, std::move(text));
+}
+
+Route GatewayDirectoryRoute(GatewayGate& gate) {
+  constexpr char kPath[] = "/api/v1/gateway/directory";
+  if (!gate.Opens("directory")) {
+    return {Method::kGet, kPath, Access::kPublic,
+            Immediate{[](const Call&) { return ControlError(404, "directory not configured"); }}};
+  }
+  return {Method::kGet, kPath, Access::kGateway,
+          ProvenRead{.show = std::bind_front(ShowGatewayDirectory, std::ref(gate)),
+                     .is_stamped = true,
+                     .without_store = [&gate] { return DirectoryWithoutStore(gate); }},
+          KnownParameters{.single = {"revocations", "subject"}}};
+}
+
+}  // namespace
+
+absl::StatusOr<JsonValue> SubjectRevocationJson(const engine::View& view,
+                                                std::string_view subject) {
+  ASSIGN_OR_RETURN(const auto* credentials, engine::ImageIn<Credentials>(view));
+  const auto* stored =
+      credentials->FindLive(kRevokedSubject + CanonicalSubject(subject), ClockOfView(view));
+  return stored == nullptr ? JsonValue()
+                           : ParseJson(RevocationText(Revocation::From(*stored))).value.value();
+}
+
+void AddRevocationRoutes(Host& host) {
+  host.routes.Add({
+      {Method::kPost, "/api/v1/revocations", Access::kAdmin,
+       Mutate{.prepare = PrepareCredentialRevocation,
+              .unavailable_text = "state store unavailable"}},
+      {Method::kGet, "/api/v1/revocations", Access::kAdmin,
+       ProvenRead{.show = ListRevocations, .is_stamped = true, .without_store = StateUnavailable}},
+      GatewayDirectoryRoute(*host.Find<GatewayGate>()),
+  });
+}
+
+}  // namespace api
