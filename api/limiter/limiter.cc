@@ -12,9 +12,12 @@ Limiter::Limiter(Host& host)
       limited_(host, "halo_server_auth_limited_total", "Requests refused after too many failures."),
       failures_(host, "halo_server_auth_failures_total", "Credentials that were refused.") {}
 
+bool Limiter::Blocks(FailureClass kind, const Call& call) const {
+  return budgets_.at(static_cast<std::size_t>(kind)).Blocks(ClientKey(call.caller.address));
+}
+
 std::optional<Denial> Limiter::Check(FailureClass kind, const Call& call) {
-  const FailureBudget& budget = budgets_.at(static_cast<std::size_t>(kind));
-  if (GUARD("limiter.blocks", !budget.Blocks(ClientKey(call.caller.address)))) {
+  if (GUARD("limiter.blocks", !Blocks(kind, call))) {
     return std::nullopt;
   }
   limited_.Add({{"route", RouteLabel(*call.request)}});

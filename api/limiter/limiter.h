@@ -20,6 +20,7 @@ class Limiter {
  public:
   explicit Limiter(Host& host);
 
+  bool Blocks(FailureClass kind, const Call& call) const;
   // Returns the 429 if the caller's address is blocked.
   std::optional<Denial> Check(FailureClass kind, const Call& call);
   // Counts a failure for the metrics only.
