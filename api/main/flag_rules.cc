@@ -45,7 +45,8 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
   const Portal& portal = config.server.of<PortalCapability>().portal;
   const std::optional<KillKey>& kill_key = config.server.of<ControlCapability>().kill_key;
   const std::string kill_pem = kill_key ? kill_key->key.PublicPem() : "";
-  const std::string& workload_pem = reserved.workload_public_key;
+  const auto& workload_key = config.server.of<TokensCapability>().workload_key;
+  const std::string workload_pem = workload_key ? workload_key->PublicPem() : "";
   const bool is_durable = config.backend != Backend::kMemory;
   static constexpr char kDurable[] = "needs --data-dir or --database-url-file, not --memory";
   static constexpr char kDevUser[] = "needs --dev-insecure-user";

@@ -5,7 +5,6 @@
 #include <absl/strings/str_format.h>
 
 #include "api/http_client/transfer.h"
-#include "api/identity/ed25519.h"
 #include "api/identity/fetch.h"
 #include "api/main/audit_config.h"
 #include "engine/base/bytes.h"
@@ -79,11 +78,6 @@ Flag Unsupported(std::string_view flag, std::string_view value, Flag::Setter che
 }  // namespace
 
 std::vector<Flag> ReservedFlags::Flags() {
-  const auto read_key = [this](const std::string& pem) -> absl::Status {
-    ASSIGN_OR_RETURN(const auto key, Ed25519Key::FromPrivatePem(pem));
-    workload_public_key = key.PublicPem();
-    return absl::OkStatus();
-  };
   const auto read_audit_config = [this](const std::string& text) {
     return CheckAuditConfig(text, rotates_audit);
   };
@@ -92,7 +86,6 @@ std::vector<Flag> ReservedFlags::Flags() {
       Unsupported("audit-config", "FILE", FileWith(read_audit_config)),
       Unsupported("scim-authoritative", "", SwitchTo(scim_authoritative)),
       Ineffective("scim-token-sha256-file", "FILE", FileWith(CheckTokenHashes)),
-      Ineffective("workload-key-file", "FILE", FileWith(read_key)),
       Ineffective("interval", "DURATION", DurationIn(interval, "1m", "8760h")),
       Ineffective("verdicts-file", "FILE", AcceptAnyText),
       Ineffective("clickhouse-url", "URL", CheckClickHouseUrl),

@@ -1,5 +1,5 @@
-// The flags of features that this version does not have: SCIM, workload credentials, the
-// controller, the policy writer and audit export. Their values are checked, so that a deployment
+// The flags of features that this version does not have: SCIM, the controller with its policy
+// writer, and audit export. Their values are checked, so that a deployment
 // learns of a mistake early. The server then warns, or flag_rules.cc refuses the start.
 
 #pragma once
@@ -17,7 +17,6 @@ struct ReservedFlags {
   bool rotates_audit = false;
   engine::Duration interval = std::chrono::minutes(5);
   std::string policy_repo_dir;
-  std::string workload_public_key;  // In PEM.
 
   // The setters read files. Their errors never quote a secret or a URL.
   std::vector<Flag> Flags();

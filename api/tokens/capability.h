@@ -3,10 +3,14 @@
 #pragma once
 
 #include "api/capability/host.h"
+#include "api/identity/ed25519.h"
 
 namespace api {
 
 struct TokensCapability {
+  std::optional<Ed25519Key> workload_key;
+
+  std::vector<Flag> Flags();
   absl::Status Install(Host& host) const;
 };
 

@@ -50,8 +50,129 @@ paths:
         '404': {$ref: '#/components/responses/Error'}
         '429': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/token/exchange:
+    post:
+      operationId: exchangeToken
+      summary: Exchange a CI token for a credential, or delegate to an agent
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/x-www-form-urlencoded:
+            schema: {$ref: '#/components/schemas/TokenExchange'}
+      responses:
+        '200':
+          description: The credential.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/IssuedCredential'}
+        '400': {$ref: '#/components/responses/OAuthError'}
+        '404': {$ref: '#/components/responses/OAuthError'}
+        '429': {$ref: '#/components/responses/OAuthError'}
+        default: {$ref: '#/components/responses/OAuthError'}
+  /oauth/token:
+    post:
+      operationId: exchangeOAuthToken
+      summary: Do the same as /api/v1/token/exchange
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/x-www-form-urlencoded:
+            schema: {$ref: '#/components/schemas/TokenExchange'}
+      responses:
+        '200':
+          description: The credential.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/IssuedCredential'}
+        '400': {$ref: '#/components/responses/OAuthError'}
+        '404': {$ref: '#/components/responses/OAuthError'}
+        '429': {$ref: '#/components/responses/OAuthError'}
+        default: {$ref: '#/components/responses/OAuthError'}
+  /api/v1/agents/egress:
+    post:
+      operationId: decideEgress
+      summary: Ask whether the caller may call a remote agent
+      security: [{credential: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/EgressQuestion'}
+      responses:
+        '200':
+          description: The decision, which may be a refusal.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/EgressDecision'}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
 components:
+  securitySchemes:
+    credential: {type: http, scheme: bearer, description: The credential of a workload or an agent.}
+  responses:
+    OAuthError:
+      description: No credential was issued (RFC 6749, 5.2).
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [error]
+            properties:
+              error: {type: string}
+              error_description: {type: string}
   schemas:
+    TokenExchange:
+      type: object
+      required: [grant_type, subject_token, subject_token_type]
+      properties:
+        grant_type: {type: string, enum: ['urn:ietf:params:oauth:grant-type:token-exchange']}
+        subject_token: {type: string}
+        subject_token_type: {type: string}
+        requested_token_type: {type: string}
+        audience: {type: string, enum: [halos-gateway]}
+        actor_id: {type: string, description: The agent to delegate to.}
+        actor_harness: {type: string, maxLength: 64}
+        actor_session: {type: string, maxLength: 256}
+        scope: {type: string}
+        expires_in: {type: integer, minimum: 1}
+    IssuedCredential:
+      type: object
+      required: [access_token, issued_token_type, token_type, expires_in, subject]
+      properties:
+        access_token: {type: string}
+        issued_token_type: {type: string, enum: ['urn:ietf:params:oauth:token-type:jwt']}
+        token_type: {type: string, enum: [Bearer]}
+        expires_in: {type: integer}
+        subject: {type: string}
+        groups: {$ref: '#/components/schemas/Texts'}
+        rule: {type: string}
+        ring: {type: string}
+        gateway_url: {type: string}
+        actors: {$ref: '#/components/schemas/Texts'}
+        models: {$ref: '#/components/schemas/Texts'}
+    EgressQuestion:
+      description: It has `agent` or `url`. If it has both, both must match.
+      type: object
+      properties:
+        agent: {type: string}
+        url: {type: string}
+        skill: {type: string}
+    EgressDecision:
+      type: object
+      required: [allow, reason]
+      properties:
+        allow: {type: boolean}
+        agent: {type: string}
+        digest: {type: string}
+        reason: {type: string}
+        ring: {type: string}
+        unit: {type: string}
     NewRevocation:
       description: It has exactly one of `jti` and `subject`.
       type: object

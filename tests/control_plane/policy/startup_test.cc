@@ -114,7 +114,6 @@ TEST_P(StartupTest, AnEmptyPathIsRefused) {
 TEST_P(StartupTest, FlagsOfMissingFeaturesWarnAndKeepTheirSecrets) {
   const std::map<std::string, std::string> idle = {
       {"scim-token-sha256-file", Write("hashes", "\xEF\xBB\xBF# new\r\n" + std::string(64, 'A'))},
-      {"workload-key-file", Write("workload.pem", PrivateKeyPem("workload"))},
       {"interval", "1m"},
       {"clickhouse-url", "http://a:hunter2@localhost"},
       {"notify-webhook-url-file", Write("hook", "https://localhost/hunter2\r\n")},
