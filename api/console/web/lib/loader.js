@@ -1,0 +1,113 @@
+// Loads the page at the current address, and loads it again when its lists change.
+
+import { closedPage, failedPage, loadingPage } from '../ui/states.js';
+import { currentRoute, href } from './address.js';
+import { get, statusOf } from './api.js';
+import { find } from './dom.js';
+import { count } from './format.js';
+import { isOpen, pageAt } from './routes.js';
+import { may, paint, state } from './state.js';
+
+export const shown = {
+  /** The address without its query. */
+  place: '',
+  /** @type {View} */
+  view: () => null,
+  hasData: false,
+  /** Why the last load failed. @type {unknown} */
+  error: undefined,
+  isLoading: false,
+};
+
+/** @type {string[]} */
+let lists = [];
+/** The names that have changed since the last load began. */
+const changed = new Set(['policy']);
+let latest = 0;
+let importFailed = false;
+
+/** The menu's numbers are not worth a failed page. */
+async function loadCounts() {
+  const before = state.summary;
+  const now = may('read') ? await get('summary').catch(() => before) : undefined;
+  state.summary = now;
+  if (!before || !now) return;
+  /** @param {string} what */
+  const tell = (what, from = 0, to = 0) =>
+    from === to ? [] : [`${count(Math.abs(to - from), what)} ${to > from ? 'more' : 'fewer'}`];
+  const news = [
+    ...tell('request', before.requests?.pending, now.requests?.pending),
+    ...tell('kill', before.kills.total, now.kills.total),
+  ];
+  if (news.length) find('#announcer')?.replaceChildren(news.join(', '));
+  paint();
+}
+
+/** @param {Route} route @returns {Promise<PageModule>} */
+async function moduleAt(route) {
+  const page = pageAt(route);
+  if (!page || !isOpen(page)) return { lists: [], load: async () => () => closedPage(page) };
+  return (route.id && page.detail ? page.detail() : page.list()).catch(() => {
+    importFailed = true;
+    throw new Error('The server did not answer');
+  });
+}
+
+/** @param {Route} route @param {() => boolean} isLatest */
+async function viewAt(route, isLatest) {
+  if (changed.has('policy') || shown.error) {
+    changed.delete('policy');
+    state.policyStale = false;
+    state.me = await get('me');
+    // A browser does not try a failed import again.
+    if (importFailed) location.reload();
+    changed.add('requests');
+  }
+  const counts = (changed.has('requests') || changed.has('killswitch')) && loadCounts();
+  changed.clear();
+  const module = await moduleAt(route);
+  if (isLatest()) lists = module.lists;
+  return (await Promise.all([module.load(route), counts]))[0];
+}
+
+/** A later call overtakes an earlier one. */
+export async function load(unasked = false) {
+  const turn = ++latest;
+  const isLatest = () => turn === latest;
+  const route = currentRoute();
+  const place = href(route.page, route.id);
+  const hasData = shown.hasData && place === shown.place;
+  /** @param {Partial<typeof shown>} result */
+  const show = (result) => {
+    if (isLatest()) Object.assign(shown, result);
+    paint();
+  };
+  state.unasked = unasked;
+  show({ isLoading: true });
+  const slow =
+    place === shown.place ? 0 : setTimeout(show, 300, { place: '', hasData, view: loadingPage });
+  try {
+    const view = await viewAt(route, isLatest);
+    state.currentAt = Date.now();
+    show({ place, view, hasData: true, error: undefined, isLoading: false });
+  } catch (error) {
+    const keeps = hasData && statusOf(error) !== 404;
+    const view = keeps ? shown.view : () => failedPage(route, error);
+    show({ place, view, hasData: keeps, error, isLoading: false });
+  }
+  clearTimeout(slow);
+  if (isLatest() && changed.size) noteChanges([]);
+}
+
+/** @param {string[]} names */
+export function noteChanges(names) {
+  names.forEach((name) => changed.add(name));
+  if (shown.isLoading) return;
+  if (changed.has('policy') || lists.some((name) => changed.has(name))) {
+    load(true);
+    return;
+  }
+  if (changed.has('requests') || changed.has('killswitch')) loadCounts();
+  changed.clear();
+  if (!shown.error) state.currentAt = Date.now();
+}

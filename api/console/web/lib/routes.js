@@ -1,0 +1,146 @@
+// Every page, in the groups of the menu. A page's code loads when it is first opened.
+
+import { may, state } from './state.js';
+
+/** @type {Page[][]} */
+const GROUPS = [
+  [
+    {
+      path: '',
+      title: 'Overview',
+      key: 'o',
+      needs: 'read',
+      list: () => import('../pages/overview.js'),
+    },
+    { path: 'kiosk', title: 'Home', key: 'h', list: () => import('../pages/home.js') },
+    {
+      path: 'debug',
+      title: 'Assignment',
+      key: 'i',
+      needsPolicy: true,
+      list: () => import('../pages/assignment.js'),
+    },
+  ],
+  [
+    {
+      path: 'kills',
+      title: 'Kill switches',
+      key: 'k',
+      needs: 'read',
+      list: () => import('../pages/kills.js'),
+    },
+    {
+      path: 'experiments',
+      title: 'Experiments',
+      key: 'e',
+      needs: 'read',
+      needsPolicy: true,
+      list: () => import('../pages/experiments.js'),
+      detail: () => import('../pages/experiment.js'),
+    },
+    {
+      path: 'toggles',
+      title: 'Toggles',
+      key: 't',
+      needs: 'read',
+      needsPolicy: true,
+      list: () => import('../pages/toggles.js'),
+      detail: () => import('../pages/toggle.js'),
+    },
+    {
+      path: 'rollouts',
+      title: 'Rollouts',
+      key: 'l',
+      needs: 'read',
+      needsPolicy: true,
+      list: () => import('../pages/rollouts.js'),
+      detail: () => import('../pages/rollout.js'),
+    },
+  ],
+  [
+    {
+      path: 'fleet',
+      detailPath: 'devices',
+      title: 'Devices',
+      key: 'd',
+      needs: 'read',
+      list: () => import('../pages/fleet.js'),
+      detail: () => import('../pages/device.js'),
+    },
+    {
+      path: 'releases',
+      title: 'Releases',
+      key: 's',
+      needs: 'read',
+      needsPolicy: true,
+      list: () => import('../pages/releases.js'),
+    },
+    {
+      path: 'resources',
+      title: 'Resources',
+      key: 'r',
+      needs: 'read',
+      list: () => import('../pages/resources.js'),
+      detail: () => import('../pages/resource.js'),
+    },
+  ],
+  [
+    {
+      path: 'approvals',
+      title: 'Requests',
+      key: 'q',
+      needs: 'approve',
+      needsPolicy: true,
+      list: () => import('../pages/approvals.js'),
+    },
+    {
+      path: 'users',
+      title: 'People',
+      key: 'u',
+      needs: 'read',
+      list: () => import('../pages/users.js'),
+      detail: () => import('../pages/user.js'),
+    },
+    {
+      path: 'revocations',
+      title: 'Revocations',
+      key: 'v',
+      needs: 'admin',
+      list: () => import('../pages/revocations.js'),
+    },
+    {
+      path: 'budgets',
+      title: 'Budgets',
+      key: 'b',
+      needs: 'read',
+      needsPolicy: true,
+      list: () => import('../pages/budgets.js'),
+    },
+    {
+      path: 'policy',
+      title: 'Policy',
+      key: 'p',
+      needs: 'read',
+      needsPolicy: true,
+      list: () => import('../pages/policy.js'),
+    },
+    {
+      path: 'audit',
+      title: 'Audit log',
+      key: 'a',
+      needs: 'audit',
+      list: () => import('../pages/audit.js'),
+    },
+  ],
+];
+
+/** @param {Page} page */
+export const isOpen = (page) => may(page.needs) && (!page.needsPolicy || state.me.features.policy);
+
+export const menu = () => GROUPS.map((pages) => pages.filter(isOpen)).filter((g) => g.length);
+
+/** @param {Route} route */
+export function pageAt(route) {
+  const path = route.page || (may('read') ? '' : 'kiosk');
+  return GROUPS.flat().find((page) => page.path === path || page.detailPath === path);
+}

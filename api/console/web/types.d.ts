@@ -1,0 +1,178 @@
+// The types that all modules share. `./dev lint` generates "halo-api" from
+// api/openapi/control_plane, so a page cannot use a route or field that the document lacks.
+
+type Api = import('halo-api').components['schemas'];
+type Paths = import('halo-api').paths;
+type Full<P> = P extends `/${string}` ? P : `/api/v1/${P & string}`;
+type Short<P> = P extends `/api/v1/${infer Rest}` ? Rest : P;
+type Path = Short<keyof Paths>;
+type Answer<P, Method extends string> =
+  Paths[Full<P> & keyof Paths] extends Record<
+    Method,
+    { responses: { 200: { content: { 'application/json': infer Body } } } }
+  >
+    ? Body
+    : unknown;
+type Params = Record<string, string | number | boolean | undefined>;
+
+type Listeners = {
+  [Name in keyof HTMLElementEventMap as `on${Name}`]?: (
+    event: HTMLElementEventMap[Name],
+  ) => unknown;
+};
+type Attributes = Listeners & Record<string, unknown>;
+type Child = import('./lib/dom.js').Tag | string | number | false | null | undefined | Child[];
+type View = () => Child;
+/** Done, under way, look soon, failed, killed, off, unknown; `tick` is a quiet "done". */
+type State = 'ok' | 'busy' | 'warn' | 'bad' | 'kill' | 'off' | 'none' | 'tick';
+type Status = [State, Child];
+
+/** `#/page/id?query` */
+interface Route {
+  page: string;
+  id: string;
+  query: Record<string, string | undefined>;
+}
+interface PageModule {
+  /** The page loads again when one of these lists changes, and when the policy does. */
+  lists: string[];
+  load(route: Route): Promise<View>;
+}
+interface Page {
+  path: string;
+  title: string;
+  /** The letter after `g`. */
+  key: string;
+  needs?: 'read' | 'approve' | 'audit' | 'admin';
+  needsPolicy?: boolean;
+  list(): Promise<PageModule>;
+  detail?(): Promise<PageModule>;
+  detailPath?: string;
+}
+interface Column<Row> {
+  title: string;
+  cell(row: Row): Child;
+  /** `num`, `wide` (not on phones), `word` (unbroken words), `chart`, `quiet` (plain links) */
+  look?: string;
+  sort?: string;
+}
+interface Batch<Row> {
+  rows: Row[];
+  next?: string;
+  matched?: number;
+}
+interface Paged<Row> extends Batch<Row> {
+  keyOf(row: Row): string;
+  wanted: number;
+  step: number;
+  /** The number of new rows that wait while someone reads. */
+  held: number;
+}
+interface Question {
+  title: Child;
+  effects?: (Status | false | undefined)[];
+  fields?: (values: Record<string, string>) => Child;
+  /** Asks for a reason, with this note on who sees it. */
+  reason?: string;
+  /** The user must type this name. */
+  typed?: string;
+  cancel: string;
+  confirm?: string;
+  danger?: boolean;
+  run?(values: Record<string, string>): Promise<unknown>;
+}
+interface KillTarget {
+  kind: 'experiment' | 'toggle';
+  name: string;
+  people?: number;
+}
+
+// The resource API.
+interface Condition {
+  type: string;
+  status: string;
+  reason?: string;
+  message?: string;
+  observed_generation?: number;
+  last_transition_time: string;
+}
+interface Resource {
+  id: string;
+  kind: string;
+  name: string;
+  href: string;
+  generation: number;
+  spec?: object;
+  labels?: Record<string, string>;
+  references?: object;
+  owner_references?: { id: string; kind: string };
+  created_time: string;
+  created_by: string;
+  updated_time: string;
+  deleted_time?: string;
+  status?: { conditions?: Condition[] };
+}
+interface AdapterReport {
+  adapter: string;
+  observed_generation: number;
+  last_report_time: string;
+  conditions: Condition[];
+}
+interface Revision {
+  position: number;
+  time: string;
+  actor: string;
+  action: 'create' | 'patch' | 'delete' | 'remove';
+  resource?: Resource;
+  removal?: { cause: string; reason?: string };
+}
+interface Items<Item> {
+  items: Item[];
+  total?: number;
+  next?: string;
+  next_cursor?: string;
+}
+
+// Measurements. The pages draw them only if an answer has them.
+interface Interval {
+  status: string;
+  regression: number;
+  lower: number;
+  upper: number;
+  maxRegression: number;
+}
+interface Verdict {
+  verdict: string;
+  reason: string;
+  nControl: number;
+  nTreatment: number;
+  pValue: number;
+  effect: number;
+  guardrails?: { metric: string; result: Interval }[] | null;
+}
+type Experiment = Api['Experiment'] & { verdict?: Verdict };
+type Rollout = Api['RolloutView'] & {
+  state?: { enteredAt: string; halted?: string; haltReason?: string };
+  stateError?: string;
+};
+type Budget = {
+  name: string;
+  scope: string;
+  groups?: string[];
+  rings?: string[];
+  window: string;
+  period?: string;
+  limitUSD?: number;
+  limitTokens?: number;
+  action?: string;
+  alertAt?: number[];
+  key?: string;
+  spentUSD?: number;
+  spentTokens?: number;
+  resetAt?: string;
+};
+
+interface JSON {
+  rawJSON?(text: string): object;
+  isRawJSON?(value: unknown): boolean;
+}

@@ -1,0 +1,53 @@
+// Buttons that change something, and buttons that copy.
+
+import { h } from '../lib/dom.js';
+import { paint, refresh, state } from '../lib/state.js';
+import { toast, toastFailure } from './toast.js';
+
+/** @type {Set<string>} */
+const running = new Set();
+
+/**
+ * The button is off while the server is away, and while its action runs.
+ * @param {string} label
+ * @param {() => Promise<unknown> | void} run It opens a dialog, or makes the change itself.
+ * @param {{look?: 'go' | 'bad' | 'busy', of?: string}} options `of` names the button's row.
+ */
+export function action(label, run, { look, of } = {}) {
+  const id = `${label} ${of}`;
+  const onclick = async () => {
+    const work = !running.has(id) && run();
+    if (!work) return;
+    running.add(id);
+    paint();
+    await work.catch(toastFailure);
+    running.delete(id);
+    refresh();
+  };
+  return h(
+    `button.btn.${look ?? ''}`,
+    {
+      onclick,
+      disabled: state.connection === 'lost',
+      'aria-disabled': running.has(id),
+      'aria-description': of,
+    },
+    running.has(id) ? 'Working…' : label,
+  );
+}
+
+/** @param {string} text */
+export function copyButton(text, label = 'Copy') {
+  const onclick = async () => {
+    try {
+      await navigator.clipboard.writeText(text);
+      toast('The text is in the clipboard.');
+    } catch {
+      toastFailure('The browser does not allow copying. Select the text instead', h('code', text));
+    }
+  };
+  return h('button.btn', { onclick }, label);
+}
+
+/** @param {string} text */
+export const copyable = (text) => h('div.copy', h('pre', text), copyButton(text));

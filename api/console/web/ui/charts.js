@@ -1,0 +1,68 @@
+// Charts. Each is an image whose label says what it shows.
+
+import { h } from '../lib/dom.js';
+import { percent } from '../lib/format.js';
+import { soft } from './parts.js';
+
+/** @param {string} label */
+export const image = (label) => ({ role: 'img', 'aria-label': label });
+
+/** @param {string} label @param {number} whole @param {{[_ in State | 'done']?: number}} parts */
+export const bar = (label, whole, parts) =>
+  h(
+    'span.bar',
+    { ...image(label), title: label },
+    Object.entries(parts).map(([tone, value]) =>
+      h(`i.${tone}`, { style: `width: ${whole && Math.min(100, (100 * value) / whole)}%` }),
+    ),
+  );
+
+/**
+ * A bar below its name and its figure.
+ * @param {string} name @param {string} figure @param {number} fraction @param {State | 'done'} tone
+ */
+export const meter = (name, figure, fraction, tone = 'busy') =>
+  h(
+    'div',
+    h('p.ends', h('span', name), soft(figure)),
+    bar(`${name}: ${figure}`, 1, { [tone]: fraction }),
+  );
+
+/** Draws a line that breaks at gaps. @param {string} label @param {(number | undefined)[]} all */
+export function spark(label, all) {
+  const top = Math.max(...all.map((value) => value ?? 0)) || 1;
+  const points = all.map((value, x) =>
+    value === undefined ? '' : `${x},${40 - (36 * value) / top}`,
+  );
+  const line = points.map((point, x) => point && `${points[x - 1] ? 'L' : 'M'}${point}`);
+  const ends = points.map((point, x) => (point && !points[x + 1] ? `M${point}h0` : ''));
+  return h(
+    'svg.spark',
+    { ...image(label), viewBox: `0 0 ${all.length - 1} 40`, preserveAspectRatio: 'none' },
+    h('path', { d: line.join('') }),
+    h('path', { d: ends.join('') }),
+  );
+}
+
+/** @param {number} regression */
+export const change = (regression) =>
+  `${percent(Math.abs(regression))} ${regression > 0 ? 'worse' : 'better'}`;
+
+/** @param {Interval} one @param {Interval[]} all They share the axis. @param {State} tone */
+export function interval({ lower, regression, upper, maxRegression }, all, tone) {
+  const from = Math.min(-0.1, ...all.map((each) => each.lower));
+  const to = Math.max(0.2, ...all.flatMap((each) => [each.upper, 1.2 * each.maxRegression]));
+  /** @param {number} value */
+  const at = (value) => (100 * (value - from)) / (to - from);
+  return h(
+    `span.iv.${tone}`,
+    image(
+      `${change(regression)}, between ${change(lower)} and ${change(upper)}, ` +
+        `limit ${percent(maxRegression)}`,
+    ),
+    h('span.beyond', { style: `left: ${at(maxRegression)}%` }),
+    h('span.zero', { style: `left: ${at(0)}%` }),
+    h('i.band', { style: `left: ${at(lower)}%; right: ${100 - at(upper)}%` }),
+    h('i.estimate', { style: `left: ${at(regression)}%` }),
+  );
+}

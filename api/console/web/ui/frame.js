@@ -1,0 +1,163 @@
+// The menu, the top bar and the notices around every page.
+
+import { currentRoute, href } from '../lib/address.js';
+import { post } from '../lib/api.js';
+import { find, h } from '../lib/dom.js';
+import { capital, clock, number } from '../lib/format.js';
+import { shown } from '../lib/loader.js';
+import { menu, pageAt } from '../lib/routes.js';
+import { may, signal, state, stored } from '../lib/state.js';
+import { showKeys } from './keyboard.js';
+import { icon, note, say, status } from './parts.js';
+import { search } from './search.js';
+import { brand, explain, tryAgain } from './states.js';
+import { toastFailure } from './toast.js';
+
+const root = document.documentElement;
+
+const isStale = () =>
+  ['cut', 'lost'].includes(state.connection) || (shown.hasData && Boolean(shown.error));
+
+/** Opens the ring in the corner and in the tab while the page is stale. */
+export function showRing() {
+  const stale = root.toggleAttribute('data-stale', isStale());
+  const stroke = stale ? '"%23c98a1b" stroke-dasharray="31 10"' : '"%232b87b8"';
+  const image =
+    'data:image/svg+xml,<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 18 18">' +
+    `<circle cx="9" cy="9" r="6.5" fill="none" stroke-width="3" stroke=${stroke}/></svg>`;
+  const tab = find('link[rel=icon]');
+  if (tab?.getAttribute('href') !== image) tab?.setAttribute('href', image);
+}
+
+/** @param {Page} page */
+function badge({ path }) {
+  const { kills, requests } = state.summary ?? {};
+  if (path === 'kills' && kills?.total) {
+    return h('b.bad', number(kills.total), h('span.hide', ' killed'));
+  }
+  return path === 'approvals' && requests?.pending
+    ? h('b', number(requests.pending), h('span.hide', ' waiting'))
+    : null;
+}
+
+function navigation() {
+  const current = pageAt(currentRoute());
+  const onclick = () => find('#nav:popover-open')?.hidePopover();
+  return h(
+    'nav.nav',
+    { id: 'nav', popover: '', 'aria-label': 'Pages', onclick },
+    brand(state.me.org),
+    menu().map((pages) =>
+      h(
+        'ul',
+        pages.map((page) =>
+          h(
+            'li',
+            h(
+              'a',
+              { href: href(page.path), 'aria-current': page === current && 'page' },
+              page.title,
+              badge(page),
+            ),
+          ),
+        ),
+      ),
+    ),
+  );
+}
+
+/** @param {string} theme */
+function themeChoice(theme) {
+  const onchange = () => {
+    root.dataset.theme = theme;
+    stored('localStorage', 'theme', theme);
+  };
+  const checked = root.dataset.theme === theme;
+  return h(
+    'label',
+    h('input', { type: 'radio', name: 'theme', checked, onchange }),
+    ` ${capital(theme)}`,
+  );
+}
+
+const logOut = () =>
+  post('/auth/logout').then(
+    () => signal('unauthorized'),
+    (error) => toastFailure(error, 'You are still logged in.'),
+  );
+
+function userMenu() {
+  const { id, roles, devInsecure } = state.me;
+  return [
+    h('button.who', { popovertarget: 'me' }, h('bdi', id.split('@')[0]), icon('down')),
+    h(
+      'div.menu.float',
+      { id: 'me', popover: '' },
+      h('div', h('b', id), note(capital(roles.join(', ')) || 'No role beyond your own pages')),
+      h('fieldset', { 'aria-label': 'Colours' }, ['system', 'light', 'dark'].map(themeChoice)),
+      h('div.wide', h('button.link', { onclick: showKeys }, 'Show keyboard shortcuts')),
+      !devInsecure && h('div', h('button.link', { onclick: logOut }, 'Log out everywhere')),
+    ),
+  ];
+}
+
+function connection() {
+  if (isStale()) return status('warn', 'Stale', h('span.wide', ` since ${clock(state.currentAt)}`));
+  if (state.connection !== 'live') return status('none', 'Connecting');
+  return status(
+    'ok',
+    'Live',
+    state.position ? h('span.wide', ` at ${number(state.position)}`) : '',
+  );
+}
+
+function notice() {
+  const from = `This is from ${clock(state.currentAt)}.`;
+  if (!shown.hasData) return null;
+  if (state.connection === 'lost') {
+    return say(
+      'warn',
+      from,
+      'The connection is lost and comes back by itself. You can read, not change.',
+    );
+  }
+  if (isStale()) {
+    return say('warn', from, explain(shown.error ?? 'Live updates do not arrive', tryAgain()));
+  }
+  if (state.policyStale && may('read')) {
+    return say(
+      'warn',
+      'The newest policy does not load.',
+      'The last good one stays in force. ',
+      h('code', 'halo policy check'),
+      ' names the cause.',
+    );
+  }
+  return (
+    state.me.devInsecure &&
+    say('warn', 'Authentication is off.', 'Everyone who reaches this server acts as you.')
+  );
+}
+
+export const frame = () =>
+  h(
+    'div.frame',
+    h('button.skip.float', { onclick: () => find('h1')?.focus() }, 'Skip to the page'),
+    h('div.side', navigation()),
+    h(
+      'div',
+      h(
+        'header.top',
+        h('button.unfold', { popovertarget: 'nav' }, 'Menu'),
+        may('read') && search(),
+        h('p.live', connection()),
+        userMenu(),
+      ),
+      h(
+        'main.page',
+        { 'aria-busy': shown.isLoading && !state.unasked },
+        h('div', { role: 'status' }, notice()),
+        h('div', { key: shown.place }, shown.view()),
+      ),
+    ),
+  );

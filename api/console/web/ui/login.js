@@ -1,0 +1,60 @@
+// The login card. Both ways to log in lead back to the address that was asked for.
+
+import { post } from '../lib/api.js';
+import { h, valuesOf } from '../lib/dom.js';
+import { paint, stored } from '../lib/state.js';
+import { empty, field, mistake } from './parts.js';
+import { brand, explain } from './states.js';
+
+/** @param {Api['LoginMethods']} methods @param {boolean} hasEnded @returns {View} */
+export function loginCard({ oidc, token }, hasEnded) {
+  /** @type {Child} */
+  let failure;
+  /** @param {SubmitEvent} event */
+  const onsubmit = (event) => {
+    event.preventDefault();
+    post('/auth/token', {}, valuesOf(event.target)).then(
+      () => location.reload(),
+      (error) => {
+        failure = explain(error);
+        paint();
+      },
+    );
+  };
+  const onclick = () => stored('sessionStorage', 'address', location.hash);
+  return () =>
+    h(
+      'main.card.stack',
+      brand(),
+      h('h1', { tabindex: -1 }, 'Log in'),
+      hasEnded && h('p.soft', 'Your session has ended. Log in to return to your page.'),
+      oidc && h('a.btn.go', { href: '/auth/login', onclick }, 'Log in with your company account'),
+      token &&
+        h(
+          'form.stack',
+          { onsubmit },
+          field(
+            'Operator’s token',
+            h('input', {
+              name: 'token',
+              type: 'password',
+              autocomplete: 'one-time-code',
+              required: true,
+              autofocus: !oidc,
+              'aria-invalid': Boolean(failure),
+            }),
+          ),
+          mistake(failure),
+          h(oidc ? 'button.btn' : 'button.btn.go', 'Log in with the token'),
+          h('p', h('small', 'The token follows your name and a colon in the server’s token file.')),
+        ),
+      !oidc &&
+        !token &&
+        empty(
+          'This server has no way to log in.',
+          'Start it with ',
+          h('code', '--admin-token-file'),
+          ', or name an identity provider in the policy.',
+        ),
+    );
+}

@@ -1,0 +1,100 @@
+// Long lists. "Show more" appends rows, and new rows wait behind a button while someone reads.
+
+import { here } from '../lib/address.js';
+import { find, h } from '../lib/dom.js';
+import { number } from '../lib/format.js';
+import { refresh, state } from '../lib/state.js';
+
+/** The lists of the current address, by name. @type {Map<string, Paged<unknown>>} */
+const remembered = new Map();
+let address = '';
+
+const isReading = () => scrollY > 100 || find('.paged:is(:hover, :focus-within)');
+
+/**
+ * Leaves out the new rows that would push shown rows down.
+ * @template Row @param {Paged<Row>} list @param {Row[]} before
+ */
+function holdBack(list, before) {
+  const { rows, keyOf } = list;
+  const known = new Set(before.map(keyOf));
+  const current = new Set(rows.map(keyOf));
+  const last = rows.findLastIndex((row) => known.has(keyOf(row)));
+  const isFlooded = last < 0 && list.next && before.length;
+  list.rows = isFlooded ? [] : rows.filter((row, i) => i > last || known.has(keyOf(row)));
+  list.held = rows.length - list.rows.length;
+  if (list.held && list.next) {
+    list.rows.push(...before.slice(before.findLastIndex((row) => current.has(keyOf(row))) + 1));
+  }
+}
+
+/**
+ * Reads as many rows as the user has asked for so far.
+ * @template Row
+ * @param {string} name It tells the lists of one page apart.
+ * @param {(limit: number, cursor?: string) => Promise<Batch<Row>>} read
+ * @param {(row: Row) => string} keyOf
+ */
+export async function loadPaged(name, read, keyOf, step = 50) {
+  const mine = here({ show: '' });
+  if (address !== mine) remembered.clear();
+  address = mine;
+  const before = /** @type {Paged<Row> | undefined} */ (remembered.get(name));
+  /** @type {Paged<Row>} */
+  const list = { rows: [], keyOf, step, wanted: before?.wanted ?? step, held: 0 };
+  do {
+    const { rows, next, matched } = await read(
+      Math.min(list.wanted - list.rows.length, 500),
+      list.next,
+    );
+    Object.assign(list, { rows: [...list.rows, ...rows], next, matched });
+  } while (list.next && list.rows.length < list.wanted);
+  if (before && state.unasked && isReading()) holdBack(list, before.rows);
+  if (address === mine) remembered.set(name, list);
+  return list;
+}
+
+/**
+ * Pages a list that the server sends whole.
+ * @template Row @param {string} name @param {Row[]} all @param {(row: Row) => string} keyOf
+ */
+export const pageThrough = (name, all, keyOf) =>
+  loadPaged(
+    name,
+    async (limit, cursor = '0') => {
+      const end = Number(cursor) + limit;
+      const next = end < all.length ? String(end) : undefined;
+      return { rows: all.slice(Number(cursor), end), next, matched: all.length };
+    },
+    keyOf,
+  );
+
+/** @template Row @param {Paged<Row>} list @param {Child} content */
+export function paged(list, content, more = 'Show more') {
+  const { rows, held, next, matched } = list;
+  const showMore = () => {
+    list.wanted += list.step;
+    refresh();
+  };
+  const showNew = () => {
+    find('.paged:has(.fresh)')?.scrollIntoView();
+    refresh();
+  };
+  return h(
+    'div.paged',
+    h(
+      'div',
+      { class: held > 0 && 'fresh', 'aria-live': 'polite' },
+      held > 0 && h('button.btn.go', { onclick: showNew }, `${number(held)} new`),
+    ),
+    content,
+    next &&
+      h(
+        'p.more',
+        number(rows.length),
+        matched ? ` of ${number(matched)}` : '',
+        ' shown',
+        h('button.btn', { onclick: showMore }, more),
+      ),
+  );
+}

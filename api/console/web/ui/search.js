@@ -1,0 +1,115 @@
+// The search field of the top bar.
+
+import { href } from '../lib/address.js';
+import { get } from '../lib/api.js';
+import { find, h, inputOf } from '../lib/dom.js';
+import { paint } from '../lib/state.js';
+import { icon } from './parts.js';
+import { explain } from './states.js';
+
+let typed = '';
+/** @type {{q: string, results: Api['SearchResult'][], error?: unknown} | undefined} */
+let found;
+let selected = 0;
+let timer = 0;
+
+async function lookUp() {
+  const q = typed;
+  const answer = q && (await get('search', { q }).catch((error) => ({ results: [], error })));
+  if (q !== typed) return;
+  found = answer ? { q, ...answer } : undefined;
+  selected = 0;
+  paint();
+}
+
+/** @param {Event} event */
+function oninput(event) {
+  typed = inputOf(event).value.trim();
+  clearTimeout(timer);
+  timer = setTimeout(lookUp, 120);
+}
+
+/** @param {Event} event */
+function onblur(event) {
+  inputOf(event).value = '';
+  oninput(event);
+}
+
+/** @param {Api['SearchResult']} result */
+function open({ type, id, name }) {
+  find('#search')?.blur();
+  location.hash = id ? href(`${type}s`, id) : href('fleet', '', { q: name });
+}
+
+/** @param {KeyboardEvent} event */
+async function onkeydown(event) {
+  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+  if (step && found?.results.length) {
+    event.preventDefault();
+    selected = (selected + step + found.results.length) % found.results.length;
+    paint();
+    find(`#found-${selected}`)?.scrollIntoView({ block: 'nearest' });
+  } else if (event.key === 'Escape') {
+    inputOf(event).blur();
+  } else if (event.key === 'Enter' && !event.isComposing) {
+    if (found?.q !== typed) await lookUp();
+    if (found?.results[selected]) open(found.results[selected]);
+  }
+}
+
+/** @param {Api['SearchResult']} result @param {number} i */
+function option(result, i) {
+  const { name, type, detail } = result;
+  const start = name.toLowerCase().indexOf(typed.toLowerCase());
+  const end = start + typed.length;
+  return h(
+    'li',
+    {
+      id: `found-${i}`,
+      role: 'option',
+      'aria-selected': i === selected,
+      onclick: () => open(result),
+    },
+    h(
+      'bdi',
+      start < 0 ? name : [name.slice(0, start), h('mark', name.slice(start, end)), name.slice(end)],
+    ),
+    h('small', type, detail && [', ', h('bdi', detail)]),
+  );
+}
+
+export function search() {
+  const hasResults = Boolean(found?.results.length);
+  return h(
+    'div.search',
+    { role: 'search' },
+    icon('find'),
+    h('input', {
+      id: 'search',
+      role: 'combobox',
+      placeholder: 'Search devices, people, experiments',
+      autocomplete: 'off',
+      maxlength: 128,
+      oninput,
+      onkeydown,
+      onblur,
+      'aria-label': 'Search',
+      'aria-expanded': String(hasResults),
+      'aria-controls': hasResults && 'found',
+      'aria-activedescendant': hasResults && `found-${selected}`,
+    }),
+    h('kbd.wide', '/'),
+    found &&
+      h(
+        'div.found.float',
+        { onmousedown: (event) => event.preventDefault() },
+        hasResults
+          ? h(
+              'ul',
+              { id: 'found', role: 'listbox', 'aria-label': 'Matches' },
+              found.results.map(option),
+            )
+          : h('p.soft', { role: 'status' }, explain(found.error ?? 'Nothing has that name')),
+      ),
+  );
+}
