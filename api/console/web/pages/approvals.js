@@ -1,0 +1,159 @@
+// Access requests: those that wait for a decision, and those that have one.
+
+import { get, post } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { count, number, people } from '../lib/format.js';
+import { state } from '../lib/state.js';
+import { DECISIONS, itemName, loadRequests } from '../shared/requests.js';
+import { action } from '../ui/buttons.js';
+import { ask } from '../ui/dialog.js';
+import { filters, noMatch, textFilter } from '../ui/filters.js';
+import { paged } from '../ui/paging.js';
+import {
+  empty,
+  head,
+  icon,
+  named,
+  note,
+  part,
+  pullRequest,
+  quote,
+  rows,
+  soft,
+  status,
+  time,
+} from '../ui/parts.js';
+import { table } from '../ui/table.js';
+import { toast } from '../ui/toast.js';
+
+export const lists = ['requests', 'effects'];
+
+/** The server compares ids in this form, which keeps lookalikes apart. @param {string} id */
+const canonical = (id) =>
+  id
+    .trim()
+    .replace(/./gu, (letter) =>
+      letter.toLowerCase().toUpperCase() === letter ? letter.toLowerCase() : letter,
+    );
+
+/** @param {Api['AccessRequest']} request @param {Api['Reach']} reach */
+function consequence({ kind, ring = '' }, reach) {
+  if (kind === 'ring-opt-in') return `It moves only this person${ring && `, who is in ${ring}`}.`;
+  const all = reach.rings[ring];
+  return kind === 'mcp-server' && all
+    ? status('warn', `Everyone on profile ${all.profile} gets it: ${people(all.mcpPeople)}.`)
+    : 'A policy owner has to add it by hand.';
+}
+
+/** @param {Api['AccessRequest']} request */
+async function approve({ id }) {
+  const done = await post('requests/{id}/approve', { id });
+  toast([
+    'The request is approved. ',
+    done.prURL ? [pullRequest(done.prURL), ' waits for a merge.'] : 'A policy owner must apply it.',
+  ]);
+}
+
+/** @param {Api['AccessRequest']} request */
+const askDeny = (request) =>
+  ask({
+    title: `Deny “${itemName(request)}”?`,
+    effects: [['off', `Nothing changes for ${request.user}, who can ask again.`]],
+    reason: 'The requester sees this',
+    cancel: 'Keep it waiting',
+    confirm: 'Deny the request',
+    async run({ reason }) {
+      await post('requests/{id}/deny', { id: request.id }, { note: reason });
+      toast('The request is denied.');
+    },
+  });
+
+/**
+ * @param {Api['AccessRequest']} request
+ * @param {Api['Reach']} reach
+ * @param {Api['Effect']} [effect]
+ */
+function waitingRow(request, reach, effect) {
+  const of = `${itemName(request)} for ${request.user}`;
+  return h(
+    'li',
+    { key: request.id },
+    icon('busy'),
+    h(
+      'div',
+      h('b', itemName(request)),
+      note(named('users', request.user), ', ', time(request.createdAt)),
+    ),
+    h(
+      'p',
+      quote(request.justification),
+      note(consequence(request, reach)),
+      effect?.lastError &&
+        note(
+          status(
+            'bad',
+            `Its pull request failed after ${count(effect.attempts, 'attempt')}. `,
+            effect.state === 'pending' && 'Halo tries again. ',
+            quote(effect.lastError),
+          ),
+        ),
+    ),
+    h(
+      'div.acts',
+      canonical(request.user) === canonical(state.me.id)
+        ? soft('Yours: others decide')
+        : [
+            action('Deny…', () => askDeny(request), { of }),
+            action('Approve', () => approve(request), { look: 'busy', of }),
+          ],
+    ),
+  );
+}
+
+/** @type {Column<Api['AccessRequest']>[]} */
+const DECIDED = [
+  { title: 'What', cell: (row) => [itemName(row), note(quote(row.justification))] },
+  { title: 'Who', look: 'wide quiet', cell: (row) => named('users', row.user) },
+  { title: 'Decision', look: 'word', cell: (row) => status(...DECISIONS[row.status]) },
+  { title: 'By', look: 'wide', cell: (row) => row.decidedBy },
+  { title: 'When', look: 'wide', cell: (row) => time(row.decidedAt) },
+  { title: 'Then', look: 'state', cell: (row) => [pullRequest(row.prURL), ' ', quote(row.note)] },
+];
+
+/** @param {Route} route */
+export async function load({ query: { q } }) {
+  const [waiting, decided, reach, { effects }] = await Promise.all([
+    loadRequests({ status: 'pending', q }),
+    loadRequests({ status: 'decided', q }),
+    get('reach'),
+    get('effects'),
+  ]);
+  const newest = new Map(effects.toReversed().map((effect) => [effect.target, effect]));
+  return () => [
+    head(
+      'Access requests',
+      state.me.features.proposals
+        ? 'Approving opens a pull request in the policy. Nothing changes until someone merges it.'
+        : 'This server has no policy writer, so a policy owner applies each approval by hand.',
+    ),
+    filters(textFilter('q', 'Filter by person, item or reason')),
+    part(
+      'Waiting',
+      number(waiting.matched ?? 0),
+      paged(
+        waiting,
+        rows(
+          '12px 3fr 7fr 168px',
+          waiting.rows.map((request) => waitingRow(request, reach, newest.get(request.id))),
+          q ? noMatch('request') : empty('No request waits.', 'People ask for access on Home.'),
+        ),
+      ),
+    ),
+    decided.rows.length > 0 &&
+      part(
+        'Decided',
+        number(decided.matched ?? 0),
+        paged(decided, table(decided.rows, DECIDED, { keyOf: decided.keyOf })),
+      ),
+  ];
+}

@@ -1,0 +1,56 @@
+// Assignment: the ring, profile and variants that the policy gives a user.
+
+import { get } from '../lib/api.js';
+import { capital } from '../lib/format.js';
+import { may, state } from '../lib/state.js';
+import { filters, textFilter } from '../ui/filters.js';
+import { digest, empty, facts, head, named, part, soft, status } from '../ui/parts.js';
+import { table } from '../ui/table.js';
+
+/** @type {string[]} */
+export const lists = [];
+
+/** @param {Route} route */
+export async function load({ query }) {
+  const other = may('read') && query.user?.trim();
+  const who = await get('whoami', {
+    user: other || state.me.id,
+    groups: query.groups ?? (other ? '' : state.me.groups.join(',')),
+  });
+  return () => [
+    head('Assignment', 'This is what the policy assigns. A kill overrides it.'),
+    may('read') &&
+      filters(
+        textFilter('user', 'Try a user', { maxlength: 256 }),
+        textFilter('groups', 'Groups, separated by commas', { maxlength: 2000 }),
+      ),
+    facts({
+      User: named('users', who.user),
+      Groups: who.groups.join(', ') || soft('none'),
+      Ring: who.ring || soft('none'),
+      Profile: who.profile,
+      Release: digest(who.release),
+    }),
+    part(
+      'Experiments',
+      null,
+      table(
+        who.assignments,
+        [
+          { title: 'Experiment', cell: (row) => named('experiments', row.experiment) },
+          {
+            title: 'State',
+            look: 'word',
+            cell: (row) => status(row.status === 'running' ? 'busy' : 'off', capital(row.status)),
+          },
+          {
+            title: 'Variant',
+            look: 'chart',
+            cell: (row) => [row.variant ?? soft('none'), row.control && soft(' (the control)')],
+          },
+        ],
+        { otherwise: empty('The policy has no experiments.') },
+      ),
+    ),
+  ];
+}

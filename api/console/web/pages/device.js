@@ -1,0 +1,166 @@
+// One device: why it is or is not compliant, its tools and its last reports.
+
+import { href } from '../lib/address.js';
+import { get } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { age, count, some } from '../lib/format.js';
+import { deviceState, nameOf, reasonText, revokeButton } from '../shared/devices.js';
+import { image } from '../ui/charts.js';
+import {
+  columns,
+  digest,
+  empty,
+  facts,
+  head,
+  link,
+  named,
+  note,
+  part,
+  rows,
+  say,
+  soft,
+  status,
+  time,
+  timeline,
+  under,
+} from '../ui/parts.js';
+import { table } from '../ui/table.js';
+
+export const lists = ['fleet', 'devices', 'releases'];
+
+/** @param {Api['DeviceDetail']} detail */
+function checks({ device, last, posture }) {
+  /** @type {[string, boolean, Child][]} */
+  const all = [
+    [
+      'Enrollment',
+      !device.revoked && age(device.expiresAt) < 0,
+      device.revoked ? 'It is revoked.' : ['Its end: ', time(device.expiresAt)],
+    ],
+    [
+      'Reports',
+      Boolean(last) && !posture?.reason?.endsWith(' ago'),
+      ['The last one: ', time(last?.lastSeen)],
+    ],
+    [
+      'Drift',
+      !last?.drift.length,
+      last?.drift.length ? last.drift.map((path) => h('code.line', path)) : 'None is reported.',
+    ],
+    ['Release', !posture?.reason, last?.digest ? digest(last.digest) : 'None is reported.'],
+  ];
+  const first = all.findIndex(([, passes]) => !passes);
+  return rows(
+    '120px 1fr auto',
+    all.map(([name, , words], i) => {
+      const later = i === first ? status('bad', 'Fails') : status('none', 'Not checked');
+      return h(
+        'li',
+        h('b', name),
+        h('p', words),
+        first < 0 || i < first ? status('ok', 'Passes') : later,
+      );
+    }),
+  );
+}
+
+/** @param {Api['HarnessVersions']} versions */
+function toolStatus({ want, installed }) {
+  if (!installed) return status('warn', 'Not installed');
+  return want === installed ? status('ok', 'Same') : status('busy', 'Differs');
+}
+
+/** @param {Api['HostReport']} report @returns {[State, string]} */
+function finding({ drift, lastError, errorCode }) {
+  if (lastError || errorCode) return ['bad', `Error: ${lastError ?? errorCode}`];
+  return drift.length ? ['warn', `Drift in ${some(drift, 3)}`] : ['ok', 'No drift'];
+}
+
+/** Equal reports in a row make one entry. @param {Api['HostReport'][]} history */
+function reports(history) {
+  const tones = history.map((report) => finding(report)[0].replace('ok', 'done'));
+  const clean = tones.filter((tone) => tone === 'done').length;
+  const texts = history.map((report) => finding(report)[1] + report.digest);
+  const starts = [...texts.keys()].filter((i) => texts[i] !== texts[i - 1]);
+  const label = `${clean} of ${count(history.length, 'report')} without drift or error`;
+  return part(
+    'Last reports',
+    label,
+    h(
+      'div.stack',
+      h(
+        'div.ticks',
+        image(label),
+        tones.toReversed().map((tone) => h(`i.${tone}`)),
+      ),
+      timeline(
+        starts.map((start, i) => {
+          const report = history[start];
+          const [state, words] = finding(report);
+          const more = (starts[i + 1] ?? history.length) - start - 1;
+          return [
+            state,
+            [
+              h('bdi', words),
+              report.digest && [', release ', digest(report.digest)],
+              note(time(report.lastSeen), more > 0 && `, and in ${count(more, 'report')} before`),
+            ],
+          ];
+        }),
+      ),
+    ),
+  );
+}
+
+/** @param {Route} route */
+export async function load({ id }) {
+  const detail = await get('devices/{id}', { id, posture: true });
+  const { device, last, history, posture } = detail;
+  const [state, word, advice] = deviceState(detail);
+  return () => [
+    head(
+      under('fleet', 'Devices', nameOf(detail)),
+      status(state, `${word}. It belongs to `, h('bdi', device.userID), '.'),
+      revokeButton(detail),
+    ),
+    advice &&
+      (posture?.reason
+        ? say('bad', 'Gateways may refuse its owner.', reasonText(posture.reason), ' ', advice)
+        : say(state, 'The server refuses this device.', advice)),
+    columns(
+      [
+        part('Posture', 'the first check that fails decides', checks(detail)),
+        part(
+          'Tools',
+          null,
+          table(
+            Object.entries(last?.harnesses ?? {}),
+            [
+              { title: 'Tool', cell: ([tool]) => tool },
+              { title: 'Installed', cell: ([, one]) => h('code', one.installed || soft('none')) },
+              { title: 'Wanted', cell: ([, one]) => h('code', one.want) },
+              { title: 'State', look: 'word', cell: ([, one]) => toolStatus(one) },
+            ],
+            { otherwise: empty('It has reported no tools.') },
+          ),
+        ),
+        history.length > 0 && reports(history),
+      ],
+      facts({
+        Owner: named('users', device.userID),
+        Groups: device.groups?.join(', '),
+        Ring: last?.ring && link(href('fleet', '', { ring: last.ring }), last.ring),
+        Release: digest(last?.digest),
+        Experiment: last?.experiment && [
+          named('experiments', last.experiment),
+          last.variant && `, ${last.variant}`,
+          last.killed && ', killed',
+        ],
+        'Last seen': time(last?.lastSeen ?? device.lastSeen),
+        Enrolled: time(device.createdAt),
+        Expires: time(device.expiresAt),
+        Id: h('code', device.id),
+      }),
+    ),
+  ];
+}

@@ -1,0 +1,41 @@
+// The list of experiments.
+
+import { get } from '../lib/api.js';
+import { capital } from '../lib/format.js';
+import { experimentTable } from '../shared/experiments.js';
+import { chip, filters, matches, noMatch, textFilter } from '../ui/filters.js';
+import { pageThrough, paged } from '../ui/paging.js';
+import { empty, head } from '../ui/parts.js';
+
+export const lists = ['killswitch', 'devices'];
+
+/** @param {Route} route */
+export async function load({ query }) {
+  const [all, kills, reach] = await Promise.all([
+    get('experiments'),
+    get('killswitch'),
+    get('reach'),
+  ]);
+  const list = await pageThrough(
+    'experiments',
+    all.filter(
+      ({ name, rings, status }) =>
+        (query.status ?? status) === status && matches([name, ...rings], query.q),
+    ),
+    (row) => row.name,
+  );
+  return () => [
+    head('Experiments', 'An experiment compares variants among the people of some rings.'),
+    all.length
+      ? [
+          filters(
+            textFilter('q', 'Filter by name or ring'),
+            ['running', 'paused', 'draft', 'concluded'].map((word) =>
+              chip('status', word, capital(word), all.filter((one) => one.status === word).length),
+            ),
+          ),
+          paged(list, experimentTable(list.rows, kills, reach) ?? noMatch('experiment')),
+        ]
+      : empty('The policy has no experiments.', 'Add a document of kind Experiment to it.'),
+  ];
+}

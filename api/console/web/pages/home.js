@@ -1,0 +1,137 @@
+// Home: a user's own tools, devices and requests.
+
+import { fromPolicy, get, post } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { some } from '../lib/format.js';
+import { state } from '../lib/state.js';
+import { deviceRows, reasonText } from '../shared/devices.js';
+import { itemName, loadRequests, requestTimeline } from '../shared/requests.js';
+import { action } from '../ui/buttons.js';
+import { ask } from '../ui/dialog.js';
+import { paged } from '../ui/paging.js';
+import {
+  columns,
+  empty,
+  facts,
+  head,
+  outside,
+  part,
+  rows,
+  soft,
+  status,
+  time,
+} from '../ui/parts.js';
+import { table } from '../ui/table.js';
+import { toast } from '../ui/toast.js';
+import { launchers } from './home_launchers.js';
+
+export const lists = ['me/devices', 'requests', 'releases'];
+
+/** @param {Api['OwnDevices']} own */
+function verdict({ devices, posture }) {
+  if (posture.compliant) return status('ok', 'You can work. Your devices are in order.');
+  return devices.some(({ device, expired }) => !device.revoked && !expired)
+    ? status('bad', 'Gateways may refuse you. ', reasonText(posture.reason))
+    : status('none', 'You have no enrolled device.');
+}
+
+/** @param {Api['OwnProfile']} profile */
+const tools = (profile) =>
+  h(
+    'div.stack',
+    table(Object.keys(profile.harnesses), [
+      { title: 'Tool', cell: (tool) => tool },
+      { title: 'Version', cell: (tool) => h('code', profile.harnesses[tool]) },
+      { title: 'Models', cell: (tool) => profile.harnessModels[tool]?.join(', ') },
+      { title: 'Uses first', cell: (tool) => profile.harnessDefault[tool] },
+    ]),
+    facts({ 'MCP servers': some(profile.mcpServers, 50), Sandbox: profile.sandbox }),
+  );
+
+/** @param {Api['CatalogItem']} wanted */
+const askFor = ({ kind, item }) =>
+  ask({
+    title: itemName({ kind, item }),
+    effects: [['busy', 'An approver decides. You get it once the policy has been changed.']],
+    reason: 'The approvers see this',
+    cancel: 'Cancel',
+    confirm: 'Send the request',
+    async run({ reason }) {
+      await post('requests', {}, { kind, item, justification: reason });
+      toast('Your request waits for a decision.');
+    },
+  });
+
+/** @param {Api['CatalogItem']} item @param {Api['AccessRequest'][]} requests */
+function offer(item, requests) {
+  const name = itemName(item);
+  const last = requests.find((request) => itemName(request) === name);
+  return h(
+    'li',
+    { key: name },
+    h('b', name),
+    soft(last?.status === 'approved' ? 'Approved. It waits for a change of policy.' : item.desc),
+    h(
+      'div.acts',
+      last?.status === 'pending'
+        ? soft('Asked ', time(last.createdAt))
+        : action('Ask…', () => askFor(item), { of: name }),
+    ),
+  );
+}
+
+/** @param {Route} route */
+export async function load({ query }) {
+  const { me } = state;
+  const [own, catalog, requests] = await Promise.all([
+    get('me/devices', { posture: true }),
+    fromPolicy('catalog'),
+    loadRequests({ user: me.id }),
+  ]);
+  return () => [
+    head('Home', verdict(own)),
+    columns(
+      [
+        part(
+          'Your tools',
+          me.ring && `ring ${me.ring}`,
+          me.profile
+            ? tools(me.profile)
+            : empty('You are in no ring.', 'Your tools appear here once a policy puts you in one.'),
+        ),
+        part('Set up a device', null, launchers(query.launcher, own.devices.length)),
+        me.selfService &&
+          catalog &&
+          part(
+            'Ask for more',
+            null,
+            rows(
+              '2fr 3fr 128px',
+              catalog.items.map((item) => offer(item, requests.rows)),
+              empty('You have everything that is on offer.'),
+            ),
+          ),
+      ],
+      [
+        part(
+          'Your devices',
+          null,
+          deviceRows(own.devices, empty('You have no devices.', 'Set one up to see it here.')),
+        ),
+        part(
+          'Your requests',
+          null,
+          paged(requests, requestTimeline(requests.rows, empty('You have asked for nothing.'))),
+        ),
+        h(
+          'p.part',
+          h(
+            'small',
+            'Is something missing or broken? ',
+            me.supportURL ? outside(me.supportURL, 'Ask for help') : 'Ask your administrator.',
+          ),
+        ),
+      ],
+    ),
+  ];
+}

@@ -1,0 +1,151 @@
+// One toggle: its rules, who gets it, what it delivers, and its history.
+
+import { get } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { number, people, sentence } from '../lib/format.js';
+import { may, state } from '../lib/state.js';
+import { auditHistory } from '../shared/history.js';
+import { killButton, killNotice } from '../shared/kills.js';
+import { ruleSentence, toggleStatus } from '../shared/toggles.js';
+import { action } from '../ui/buttons.js';
+import { meter } from '../ui/charts.js';
+import { choice, filters, textFilter } from '../ui/filters.js';
+import {
+  columns,
+  facts,
+  head,
+  icon,
+  note,
+  part,
+  rows,
+  say,
+  soft,
+  status,
+  under,
+} from '../ui/parts.js';
+import { askProposal } from './toggle_proposal.js';
+
+export const lists = ['killswitch', 'effects', 'devices'];
+
+/** @param {Api['Toggle']} toggle */
+const rules = (toggle) =>
+  part(
+    'Rules',
+    'the first one that fits decides',
+    rows('12px 1fr auto', [
+      ...toggle.rules.map((rule) =>
+        h(
+          'li',
+          icon(rule.effect === 'off' ? 'off' : 'ok'),
+          h('p', `${ruleSentence(rule)}.`),
+          soft(rule.name),
+        ),
+      ),
+      h(
+        'li',
+        icon(toggle.default ? 'ok' : 'off'),
+        h(
+          'p',
+          toggle.default ? 'On' : 'Off',
+          ` for everyone${toggle.rules.length ? ' else' : ''}.`,
+        ),
+        soft('default'),
+      ),
+    ]),
+  );
+
+/** @param {Api['TogglePreview']} preview */
+const trace = ({ subject, decision }) => [
+  h(
+    'p',
+    status(
+      decision.on ? 'ok' : 'off',
+      h(
+        'b',
+        decision.on ? 'On for ' : 'Off for ',
+        h('bdi', subject.id),
+        subject.ring && ` in ring ${subject.ring}`,
+        '. ',
+      ),
+      sentence(decision.why),
+    ),
+  ),
+  h(
+    'ol',
+    decision.trace.map((line) => h('li', note(line))),
+  ),
+];
+
+/** @param {Api['TogglePayload']} payload */
+const delivers = ({ harnesses = {}, routes = {} }) =>
+  part(
+    'What it delivers',
+    null,
+    h(
+      'div.stack',
+      Object.entries(harnesses).map(([tool, patch]) =>
+        h(
+          'div',
+          h('h3', tool),
+          facts({
+            'MCP servers': patch.mcpServers?.join(', '),
+            Hooks: patch.hooks?.join(', '),
+            Variables: patch.env?.join(', '),
+            Overrides: patch.overrides?.join(', '),
+          }),
+        ),
+      ),
+      Object.entries(routes).map(([alias, to]) => h('p', `It routes ${alias} to ${to}.`)),
+    ),
+  );
+
+/** @param {Route} route */
+export async function load({ id: name, query: { user, groups, ring } }) {
+  const [{ toggle, history, preview }, reach] = await Promise.all([
+    get('toggles/{name}', { name, ...(user?.trim() && { user, groups, ring }) }),
+    get('reach'),
+  ]);
+  const reached = reach.toggles[name] ?? 0;
+  return () => [
+    head(
+      under('toggles', 'Toggles', name),
+      [toggleStatus(toggle), '. ', h('bdi', toggle.description)],
+      may('admin') &&
+        (state.me.features.proposals
+          ? action('Propose a change…', () => askProposal(toggle))
+          : h('small', 'Proposals need a policy writer.')),
+      killButton({ kind: 'toggle', name, people: reached }, toggle.kill),
+    ),
+    columns(
+      [
+        killNotice(toggle.kill) ??
+          (toggle.stale &&
+            say('warn', 'This toggle is past its date.', 'Remove it, or give it a later one.')),
+        rules(toggle),
+        part(
+          'Who gets it?',
+          null,
+          filters(
+            textFilter('user', 'Try a user'),
+            textFilter('groups', 'Groups, separated by commas'),
+            choice('ring', 'Assigned ring', Object.keys(reach.rings)),
+          ),
+          h('div', { role: 'status' }, preview && trace(preview)),
+        ),
+        auditHistory(history),
+      ],
+      [
+        h(
+          'div.stack',
+          meter(
+            'Its rules reach',
+            `${number(reached)} of ${people(reach.people)}`,
+            reached && reached / reach.people,
+          ),
+          facts({ Owner: toggle.owner, Expires: toggle.expires, Axis: toggle.axis }),
+        ),
+        delivers(toggle.payload),
+      ],
+    ),
+  ];
+}

@@ -1,0 +1,73 @@
+// The list of toggles.
+
+import { get } from '../lib/api.js';
+import { number } from '../lib/format.js';
+import { killButton, mayKill } from '../shared/kills.js';
+import { toggleStatus, whoHasIt } from '../shared/toggles.js';
+import { chip, filters, matches, noMatch, sortedBy, textFilter } from '../ui/filters.js';
+import { pageThrough, paged } from '../ui/paging.js';
+import { empty, head, named, note } from '../ui/parts.js';
+import { table } from '../ui/table.js';
+
+export const lists = ['killswitch', 'devices'];
+
+const CHIPS = /** @type {const} */ ([
+  ['default', 'On by default'],
+  ['kill', 'Killed'],
+  ['stale', 'Stale'],
+]);
+
+/** @param {Route} route */
+export async function load({ query }) {
+  const [{ toggles }, reach] = await Promise.all([get('toggles'), get('reach')]);
+  const found = toggles
+    .filter(
+      (one) =>
+        CHIPS.every(([member]) => !query[member] || one[member]) &&
+        matches([one.name, one.owner, one.description], query.q),
+    )
+    .map((one) => ({ ...one, people: reach.toggles[one.name] ?? 0 }));
+  const list = await pageThrough('toggles', sortedBy(found, query.sort), (row) => row.name);
+  return () => [
+    head('Toggles', 'A toggle turns a feature on for the people whom its rules name.'),
+    toggles.length
+      ? [
+          filters(
+            textFilter('q', 'Filter by name, owner or description'),
+            CHIPS.map(([member, label]) =>
+              chip(member, 'true', label, toggles.filter((one) => one[member]).length),
+            ),
+          ),
+          paged(
+            list,
+            table(
+              list.rows,
+              [
+                {
+                  title: 'Name',
+                  sort: 'name',
+                  cell: (row) => [named('toggles', row.name), note(row.description)],
+                },
+                { title: 'State', look: 'word', cell: toggleStatus },
+                { title: 'Who has it', look: 'wide', cell: whoHasIt },
+                {
+                  title: 'People',
+                  sort: 'people',
+                  look: 'num wide',
+                  cell: (row) => number(row.people),
+                },
+                { title: 'Owner', sort: 'owner', look: 'wide', cell: (row) => row.owner },
+                { title: 'Expires', sort: 'expires', look: 'num wide', cell: (row) => row.expires },
+                mayKill() && {
+                  title: '',
+                  look: 'num',
+                  cell: (row) => killButton({ ...row, kind: 'toggle' }, row.kill),
+                },
+              ],
+              { keyOf: list.keyOf, sorted: query.sort ?? 'name', otherwise: noMatch('toggle') },
+            ),
+          ),
+        ]
+      : empty('The policy has no toggles.', 'Add a document of kind Toggle to it.'),
+  ];
+}

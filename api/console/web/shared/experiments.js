@@ -1,0 +1,70 @@
+// Words for experiments, and their table.
+
+import { capital, number, percent, some, sum } from '../lib/format.js';
+import { interval } from '../ui/charts.js';
+import { named, status } from '../ui/parts.js';
+import { table } from '../ui/table.js';
+
+/** @type {Record<string, Status>} */
+const RESULTS = {
+  continue: ['busy', 'Too early to say'],
+  promote: ['ok', 'Better'],
+  rollback: ['bad', 'Worse'],
+  expired: ['off', 'Ended without a result'],
+  pass: ['ok', 'Passes'],
+  fail: ['bad', 'Fails'],
+  inconclusive: ['busy', 'Not sure'],
+};
+
+/** Takes a verdict or a guardrail's status. @returns {Status} */
+export const resultOf = (word = '') => RESULTS[word] ?? ['none', 'Not measured'];
+
+/** @param {Api['KillList']} kills @param {string} name */
+export const killOf = (kills, name) => kills.killed.find((one) => one.experiment === name);
+
+/** @param {Experiment} experiment @param {Api['KillList']} kills */
+export function experimentStatus({ name, status: word }, kills) {
+  if (killOf(kills, name)) return status('kill', 'Killed');
+  return status(word === 'running' ? 'busy' : 'off', capital(word || 'draft'));
+}
+
+/** @param {Api['Variant'][]} variants */
+export const weightOf = (variants) => sum(variants.map(({ weight }) => weight));
+
+/** @param {Experiment} experiment */
+export function audience({ type, variants, rings, sampleRate }) {
+  if (type === 'shadow') return `${percent(sampleRate ?? 0)} of ${some(rings)}, mirrored`;
+  const treated = weightOf(variants.filter(({ control }) => !control));
+  return `${percent(treated && treated / weightOf(variants))} of ${some(rings)}`;
+}
+
+/** @param {Experiment} experiment */
+export const intervalsOf = ({ verdict }) => (verdict?.guardrails ?? []).map((one) => one.result);
+
+/** @param {Experiment[]} rows @param {Api['KillList']} kills @param {Api['Reach']} [reach] */
+export function experimentTable(rows, kills, reach) {
+  const all = rows.flatMap(intervalsOf);
+  /** @param {Experiment} row */
+  const closest = (row) =>
+    intervalsOf(row)
+      .sort((a, b) => a.maxRegression - a.upper - (b.maxRegression - b.upper))
+      .slice(0, 1)
+      .map((one) => interval(one, all, resultOf(one.status)[0]));
+  return table(
+    rows,
+    [
+      { title: 'Experiment', cell: (row) => named('experiments', row.name) },
+      { title: 'State', look: 'word', cell: (row) => experimentStatus(row, kills) },
+      { title: 'For', look: 'wide', cell: audience },
+      reach !== undefined && {
+        title: 'People',
+        look: 'num wide',
+        cell: (row) => number(reach.experiments[row.name]?.treated ?? 0),
+      },
+      { title: 'Decided by', look: 'wide', cell: (row) => row.metrics.primary.metric },
+      { title: 'Verdict', look: 'word', cell: (row) => status(...resultOf(row.verdict?.verdict)) },
+      all.length > 0 && { title: 'Closest guardrail', look: 'chart wide', cell: closest },
+    ],
+    { keyOf: (row) => row.name },
+  );
+}

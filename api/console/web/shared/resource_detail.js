@@ -1,0 +1,116 @@
+// One resource with its history, for its own page and for the preview beside the list.
+
+import { get } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { count, some } from '../lib/format.js';
+import { loadPaged, paged } from '../ui/paging.js';
+import { facts, named, note, quote, status, time, timeline } from '../ui/parts.js';
+import { conditionOf, kindName, read, resourceState } from './resources.js';
+
+export const RESOURCE = '/api/hyperfleet/v1/resources/{id}';
+const DEEDS = { create: 'Created', patch: 'Changed', delete: 'Deleted', remove: 'Removed' };
+
+/** A removed resource has only its history. @param {string} id */
+export async function loadResource(id) {
+  let isRemoved = false;
+  const revisions = await loadPaged(
+    id,
+    async (limit, cursor) => {
+      /** @type {Items<Revision>} */
+      const page = await read(`${RESOURCE}/history`, { id, limit: Math.min(limit, 100), cursor });
+      isRemoved ||= page.items.some(({ removal }) => removal);
+      return { rows: page.items, next: page.next };
+    },
+    (row) => String(row.position),
+    20,
+  );
+  /** @type {[Resource | undefined, Api['PendingResourceList']]} */
+  const [resource, pending] = await Promise.all([
+    isRemoved ? undefined : read(RESOURCE, { id }),
+    get('pending-resources', { q: id }),
+  ]);
+  const name = (resource ?? revisions.rows.find((row) => row.resource)?.resource)?.name ?? id;
+  return { id, name, resource, revisions, waits: pending.items[0]?.waitsFor ?? [] };
+}
+
+/** @typedef {Awaited<ReturnType<typeof loadResource>>} Detail */
+
+/** @param {Detail} detail */
+export function standing({ resource, waits }) {
+  if (!resource) return status('off', 'Removed');
+  const [state, word] = resourceState(resource, waits);
+  const failed = waits.find((wait) => wait.state === 'failed');
+  if (failed) return status(state, `Failed in ${failed.adapter}. `, quote(failed.message));
+  const adapters = some(waits.map(({ adapter }) => adapter));
+  return status(state, word, adapters && `${state === 'off' ? '. It waits' : ''} for ${adapters}`);
+}
+
+/** @param {Resource} resource */
+export function resourceFacts(resource) {
+  const { kind, generation, labels = {}, owner_references: owner } = resource;
+  const last = conditionOf(resource, 'LastKnownReconciled');
+  return facts({
+    Kind: kind,
+    Generation: generation,
+    'Last as wanted': last?.status === 'True' && `at generation ${last.observed_generation}`,
+    Owner: owner && named('resources', owner.id, `Its ${kindName(owner.kind)}`),
+    Labels: Object.entries(labels)
+      .map((pair) => pair.join('='))
+      .join(', '),
+    Created: [time(resource.created_time), ` by ${resource.created_by}`],
+    Id: h('code', resource.id),
+  });
+}
+
+/** @param {unknown} value @returns {[string, string][]} */
+const leaves = (value, path = '') =>
+  value && typeof value === 'object' && !JSON.isRawJSON?.(value)
+    ? Object.entries(value).flatMap(([key, inner]) => leaves(inner, path ? `${path}.${key}` : key))
+    : [[path, JSON.stringify(value)]];
+
+/** @param {Resource[]} versions The older and the newer one. */
+function differences(...versions) {
+  const [from, to] = versions.map(
+    ({ spec, labels, references }) => new Map(leaves({ spec, labels, references })),
+  );
+  const paths = [...new Set([...to.keys(), ...from.keys()])].filter(
+    (path) => from.get(path) !== to.get(path),
+  );
+  return [
+    paths
+      .slice(0, 20)
+      .map((path) =>
+        h(
+          'div',
+          h('code', path),
+          ' ',
+          h('bdi', from.get(path) ?? 'none'),
+          ' → ',
+          h('bdi', to.get(path) ?? 'none'),
+        ),
+      ),
+    paths.length > 20 && note(count(paths.length - 20, 'more change')),
+  ];
+}
+
+/** @param {Detail} detail */
+export const resourceHistory = ({ revisions }) =>
+  paged(
+    revisions,
+    timeline(
+      revisions.rows.map(({ action, actor, time: at, resource, removal }, i) => {
+        const older = revisions.rows[i + 1]?.resource;
+        return [
+          action === 'create' || action === 'patch' ? 'tick' : 'off',
+          [
+            DEEDS[action],
+            actor && ` by ${actor} `,
+            quote(removal?.reason),
+            older && resource && differences(older, resource),
+            note(resource && `Generation ${resource.generation}, `, time(at)),
+          ],
+        ];
+      }),
+    ),
+    'Show older',
+  );

@@ -1,0 +1,53 @@
+// Reads resources, and says what they wait for.
+
+import { send } from '../lib/api.js';
+import { age, duration } from '../lib/format.js';
+
+/** @typedef {Api['AdapterWait']['state'] | 'done'} Progress */
+
+/** @type {Record<Progress, [State, string]>} */
+export const PROGRESS = {
+  done: ['tick', 'done'],
+  working: ['busy', 'working'],
+  behind: ['off', 'at an older generation'],
+  missing: ['none', 'no report'],
+  failed: ['bad', 'failed'],
+};
+
+/**
+ * Keeps the digits of an integer that is too large for a JavaScript number.
+ * @param {string} _key @param {unknown} value @param {{source: string}} [context]
+ */
+const exactly = (_key, value, context) =>
+  Number.isInteger(value) && !Number.isSafeInteger(value) && context && JSON.rawJSON
+    ? JSON.rawJSON(context.source)
+    : value;
+
+/** @template Body @param {string} path @param {Params} [params] @returns {Promise<Body>} */
+export const read = async (path, params) =>
+  JSON.parse(await (await send('GET', path, params)).text(), exactly);
+
+/** @param {Api['PendingResource']} pending */
+export const resourceOf = ({ resource }) =>
+  /** @type {Resource} */ (/** @type {unknown} */ (resource));
+
+/** Turns `NodePool` into `node pool`. @param {string} kind */
+export const kindName = (kind) => kind.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase();
+
+/** @param {Api['KindSummary']} kind */
+export const pluralName = ({ kind, plural }) =>
+  plural.startsWith(kind.toLowerCase()) ? kindName(kind) + plural.slice(kind.length) : plural;
+
+/** @param {Resource} resource @param {string} type */
+export const conditionOf = (resource, type) =>
+  resource.status?.conditions?.find((condition) => condition.type === type);
+
+/** @param {Resource} resource @param {Api['AdapterWait'][]} waits @returns {Status} */
+export function resourceState(resource, waits) {
+  const reconciled = conditionOf(resource, 'Reconciled');
+  if (waits.some(({ state }) => state === 'failed')) return ['bad', 'Failed'];
+  if (resource.deleted_time) return ['off', 'Being deleted'];
+  if (!waits.length) return ['ok', reconciled?.status === 'True' ? 'As wanted' : 'Stored'];
+  const since = reconciled?.last_transition_time ?? resource.updated_time;
+  return ['busy', `Waits ${duration(age(since))}`];
+}

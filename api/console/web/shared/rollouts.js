@@ -1,0 +1,54 @@
+// The steps of a rollout, and where it stands.
+
+import { h } from '../lib/dom.js';
+import { DAY, HOUR, MINUTE, age, capital, duration, sum } from '../lib/format.js';
+import { icon, named, note, part } from '../ui/parts.js';
+
+/** @type {Record<string, number>} */
+const UNITS = { d: DAY, h: HOUR, m: MINUTE, s: 1000 };
+/** @type {Record<string, State>} */
+const STATES = { active: 'busy', aborted: 'bad', completed: 'ok' };
+
+/** Reads a time such as `1d12h` as milliseconds. */
+const msOf = (text = '') =>
+  sum([...text.matchAll(/([\d.]+)([dhms])/g)].map(([, n, unit]) => Number(n) * UNITS[unit]));
+
+/** @param {Rollout} rollout @returns {State} */
+export const rolloutState = ({ timeline, state }) =>
+  state?.halted ? 'bad' : (STATES[timeline.status] ?? 'off');
+
+/** @param {Rollout} rollout */
+export function progress({ timeline, state }) {
+  const live = timeline.steps.find((step) => step.live);
+  const word = state?.halted ? 'Halted' : capital(timeline.status);
+  if (!live || timeline.status === 'completed') return word;
+  const left = state && word === 'Active' ? msOf(live.bake) - age(state.enteredAt) : 0;
+  return (
+    `${word} at step ${live.index + 1} of ${timeline.steps.length}` +
+    (left > 0 ? `, which bakes for ${duration(left)} more` : '')
+  );
+}
+
+/** @param {Rollout} rollout */
+export function steps(rollout) {
+  const { steps: all, status } = rollout.timeline;
+  const live = status === 'completed' ? all.length : all.findIndex((step) => step.live);
+  return h(
+    'ol.steps',
+    all.map(({ ring, percent, strategy, bake }, i) => {
+      const other = i < live ? 'ok' : 'off';
+      const state = i === live ? rolloutState(rollout) : other;
+      return h(
+        `li.${state}`,
+        { 'aria-current': i === live && 'step' },
+        icon(state, i < live ? 'Done' : undefined),
+        `${percent === 100 ? 'All' : `${percent}%`} of ${ring.replaceAll(',', ', ')}`,
+        note(strategy, bake && `, bakes for ${bake}`),
+      );
+    }),
+  );
+}
+
+/** @param {Rollout} rollout */
+export const rolloutPart = (rollout) =>
+  part(['Rollout ', named('rollouts', rollout.rollout.name)], progress(rollout), steps(rollout));
