@@ -10,6 +10,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
+#include "engine/commit_times.h"
 #include "engine/history.h"
 
 namespace engine {
@@ -101,6 +102,7 @@ void Committer::CommitUntilStopped() {
 }
 
 void Committer::RunTransaction(Deadline patience) {
+  const Duration began = SystemClock().SinceBoot();
   Session session;
   auto transaction = BeginCaughtUp(patience, session);
   if (!transaction.ok()) {
@@ -132,8 +134,10 @@ void Committer::RunTransaction(Deadline patience) {
     outcome = (*transaction)->Commit(batch.EarliestDeadline());
   }
   transaction->reset();
+  const Duration ended = SystemClock().SinceBoot();
   switch (outcome.kind) {
     case CommitOutcome::Kind::kCommitted:
+      CommitTimes::OfProcess().Add(ended - began, ended);
       if (options_.proof != nullptr) {
         options_.proof->Acknowledged(session.state.news.origin, sent);
       }

@@ -3,7 +3,8 @@ subdir('base/json')
 
 engine_lib = static_library('engine',
   files('answer_table.cc', 'append_check.cc', 'audit_chain.cc', 'audit_cover.cc', 'audit_text.cc',
-        'batch.cc', 'clock_skew.cc', 'coalescer.cc', 'committer.cc', 'compaction_check.cc',
+        'batch.cc', 'clock_skew.cc', 'coalescer.cc', 'commit_times.cc', 'committer.cc',
+        'compaction_check.cc',
         'compactor.cc', 'documents.cc', 'elector.cc', 'expected_head.cc', 'fence.cc', 'fenced.cc',
         'file_head.cc', 'floor_proof.cc', 'follower.cc', 'footprint.cc', 'heartbeat.cc',
         'history.cc', 'history_verifier.cc', 'journal.cc', 'key_value.cc', 'lease.cc',
