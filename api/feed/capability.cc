@@ -9,7 +9,7 @@ absl::Status FeedCapability::Install(Host& host) const {
   Feed& feed = host.Keep<Feed>(host.store, host.workers, host.registry, options);
   host.routes.Add({
       {Method::kGet, "/api/v1/watch", Access::kResources,
-       Read{.show = bind_front(StartWatch, ref(feed)),
+       Read{.show = bind_front(StartWatch, ref(feed), std::cref(host.admission)),
             .check = bind_front(CheckWatch, ref(feed)),
             .is_stream = true},
        KnownParameters{.single = {"cursor"}, .lists = {"streams"}}},

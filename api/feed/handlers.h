@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "api/dispatch/admission.h"
 #include "api/dispatch/route.h"
 #include "api/feed/feed.h"
 
@@ -9,7 +10,8 @@ namespace api {
 
 // watch.cc. REQUIRES of StartWatch: CheckWatch has passed.
 std::optional<Response> CheckWatch(Feed& feed, const Call& call);
-ReadAnswer StartWatch(Feed& feed, const Call& call, const LatestView& view);
+ReadAnswer StartWatch(Feed& feed, const Admission& admission, const Call& call,
+                      const LatestView& view);
 // records.cc
 ReadAnswer ListRecords(engine::Journal& journal, const Call& call, const LatestView& view);
 

@@ -54,6 +54,9 @@ std::variant<Response, std::vector<engine::StreamId>> ParseStreams(Feed& feed, c
       return ControlError(400, absl::StrFormat("there is no stream '%s' to watch", name));
     }
     if (!GUARD("watch.admin", call.caller.is_admin || IsOfResources(*stream))) {
+      if (call.gate != nullptr) {
+        return ControlError(403, "admin permission required");
+      }
       Response refusal = ControlError(401, absl::StrFormat("login required to watch '%s'", name));
       refusal.With("WWW-Authenticate", "Bearer");
       return refusal;
@@ -111,8 +114,16 @@ absl::Status HealthOf(const engine::View& view, const std::vector<engine::Stream
   return absl::OkStatus();
 }
 
-Audience AudienceOf(const Caller& caller, Lane& lane) {
+Audience AudienceOf(const Admission& admission, const Call& call, Lane& lane) {
+  const Caller& caller = call.caller;
   Audience audience{.is_admin = caller.is_admin, .until = caller.until};
+  audience.has_session = call.gate != nullptr;
+  if (audience.has_session || caller.is_admin) {
+    // The view need not be proven: it only has to be as new as the records that the watch sends.
+    audience.is_admitted = [&admission, call](const engine::ViewPtr& view) {
+      return admission.StillAdmits(call, ProvenView(view));
+    };
+  }
   if (!caller.tenant.is_all()) {
     audience.sees = [tenant = caller.tenant, &lane](const engine::Record& record,
                                                     const engine::Payload& before) {
@@ -122,7 +133,8 @@ Audience AudienceOf(const Caller& caller, Lane& lane) {
   return audience;
 }
 
-Response Begin(Feed& feed, const Call& call, const HistoryCursor& from) {
+Response Begin(Feed& feed, const Admission& admission, const Call& call,
+               const HistoryCursor& from) {
   Feed::PlacePtr place = feed.TakeWatch();
   if (place == nullptr) {
     return StoreFailure(*call.request, absl::ResourceExhaustedError("too many watches"));
@@ -132,12 +144,13 @@ Response Begin(Feed& feed, const Call& call, const HistoryCursor& from) {
   response.With("X-Halo-Cursor", feed.store().cursors().Show(from));
   response.With("X-Accel-Buffering", "no");  // Proxies would wait for more.
   response.source = std::make_shared<WatchStream>(feed, std::move(place), from,
-                                                  AudienceOf(call.caller, feed.store().main()));
+                                                  AudienceOf(admission, call, feed.store().main()));
   return response;
 }
 
 // The journal says whether it still has what follows.
-Response Resume(Feed& feed, const Call& call, const HistoryCursor& from) {
+Response Resume(Feed& feed, const Admission& admission, const Call& call,
+                const HistoryCursor& from) {
   const absl::Status status =
       CheckHistory(feed.store().journal(), from.streams, call.request->deadline());
   if (absl::IsOutOfRange(status) || absl::IsFailedPrecondition(status)) {
@@ -145,7 +158,7 @@ Response Resume(Feed& feed, const Call& call, const HistoryCursor& from) {
     return ControlError(
         410, "the history after the cursor is gone: read the current state, then watch again");
   }
-  return status.ok() ? Begin(feed, call, from) : StoreFailure(*call.request, status);
+  return status.ok() ? Begin(feed, admission, call, from) : StoreFailure(*call.request, status);
 }
 
 }  // namespace
@@ -156,19 +169,21 @@ std::optional<Response> CheckWatch(Feed& feed, const Call& call) {
   return refusal == nullptr ? std::nullopt : std::optional(*refusal);
 }
 
-ReadAnswer StartWatch(Feed& feed, const Call& call, const LatestView& view) {
+ReadAnswer StartWatch(Feed& feed, const Admission& admission, const Call& call,
+                      const LatestView& view) {
   const auto wanted = std::get<Wanted>(ParseWatch(feed, call));
   if (const absl::Status health = HealthOf(*view.ptr(), wanted.streams); !health.ok()) {
     return StoreFailure(*call.request, health);
   }
   if (!wanted.from) {
-    return Begin(feed, call, *PartOf(CursorOf(*view.ptr()), wanted.streams));
+    return Begin(feed, admission, call, *PartOf(CursorOf(*view.ptr()), wanted.streams));
   }
   if (feed.store().recent().Agrees(wanted.from->streams).value_or(false)) {
-    return Begin(feed, call, *wanted.from);
+    return Begin(feed, admission, call, *wanted.from);
   }
-  return
-      [&feed, call, from = *wanted.from](const auto& /*gone*/) { return Resume(feed, call, from); };
+  return [&feed, &admission, call, from = *wanted.from](const auto& /*gone*/) {
+    return Resume(feed, admission, call, from);
+  };
 }
 
 }  // namespace api

@@ -70,7 +70,7 @@ BodySource::Piece WatchStream::Next() {
     heartbeat_at_ = now + feed_.options().heartbeat;
   }
   if (!has_ended_) {
-    Fill(now, piece.bytes);
+    FillIfAdmitted(now, piece.bytes);
   }
   if (piece.bytes.empty() && now >= heartbeat_at_) {
     piece.bytes += ": nothing new\n";
@@ -87,6 +87,22 @@ BodySource::Piece WatchStream::Next() {
   return piece;
 }
 
+// The check comes last, so its view has every revocation that was committed before these records.
+void WatchStream::FillIfAdmitted(engine::Duration now, std::string& out) {
+  if (!audience_.is_admitted) {
+    return Fill(now, out);
+  }
+  const std::size_t size = out.size();
+  const HistoryCursor sent = cursor_;
+  Fill(now, out);
+  if (!GUARD("watch.revoked", audience_.is_admitted(feed_.store().main().Last()))) {
+    out.resize(size);
+    cursor_ = sent;
+    Finish("expired", "the session or token has ended; resume from the last id with a new one",
+           out);
+  }
+}
+
 void WatchStream::Fill(engine::Duration now, std::string& out) {
   if (is_ending_) {
     return Finish("end", "the server is shutting down", out);
@@ -101,6 +117,9 @@ void WatchStream::Fill(engine::Duration now, std::string& out) {
       return wake_();  // Others have their turn meanwhile.
     }
     if (!backlog_.empty()) {
+      if (audience_.has_session && backlog_.front().record.tx > feed_.store().main().Last()->tx) {
+        return;  // The next view wakes the watch.
+      }
       const BacklogRow row = std::move(backlog_.front());
       backlog_.pop_front();
       if (Advance(row.record, out) && Sees(row.record, row.before)) {

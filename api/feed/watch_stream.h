@@ -36,6 +36,10 @@ struct Audience {
   std::function<bool(const engine::Record&, const engine::Payload& before)> sees = {};
   // Nothing is shown from then on: what says who this is has expired.
   engine::Deadline until = engine::Deadline::Infinite();
+  // Whether the session or the operator's token still holds on a view. Empty: it always does.
+  std::function<bool(const engine::ViewPtr&)> is_admitted = {};
+  // The journal can end the credential, so no record may be ahead of the view that checks it.
+  bool has_session = false;
 };
 
 // One thread (the transport's), but for what a worker hands back.
@@ -52,6 +56,7 @@ class WatchStream final : public BodySource, public std::enable_shared_from_this
  private:
   using Rows = std::vector<BacklogRow>;
 
+  void FillIfAdmitted(engine::Duration now, std::string& out);
   void Fill(engine::Duration now, std::string& out);
   bool Follow(engine::Duration now, std::string& out);
   void TakeBacklog(engine::Duration now, std::string& out);
