@@ -4,10 +4,25 @@
 #include "api/fleet/device_gate.h"
 #include "api/fleet/enroll.h"
 #include "api/fleet/handlers.h"
+#include "api/fleet/listing.h"
 #include "api/fleet/posture.h"
 #include "api/identity/secrets.h"
+#include "engine/base/status_message.h"
 
 namespace api {
+
+Read FleetRead(const std::function<absl::StatusOr<Response>(const Call&, const FleetView&)>& show) {
+  return {[show](const Call& call, const LatestView& view) {
+    return LongRead([show, call, view](const auto& /*gone*/) {
+      const absl::StatusOr<FleetView> state = FleetView::Of(view.ptr());
+      absl::StatusOr<Response> response = state.ok() ? show(call, *state) : state.status();
+      if (absl::IsInvalidArgument(response.status())) {
+        return ControlError(400, engine::MessageOf(response.status()));
+      }
+      return response.ok() ? *std::move(response) : StoreFailure(*call.request, response.status());
+    });
+  }};
+}
 
 std::vector<Flag> FleetCapability::Flags() {
   const auto read_token = [this](const std::string& path) -> absl::Status {
@@ -43,13 +58,16 @@ absl::Status FleetCapability::Install(Host& host) const {
        Mutate{.prepare = bind_front(PrepareEnrollment, fleet), .answers_secret = true}},
       {Method::kGet, "/api/v1/fleet/ring", Access::kDevice, Immediate{ShowRing}},
       {Method::kPost, "/api/v1/fleet/report", Access::kFleetOrDevice, Mutate{PrepareHostReport}},
-      {Method::kGet, "/api/v1/fleet", Access::kRead, Read{ShowFleet}},
-      {Method::kGet, "/api/v1/devices", Access::kRead, Read{ListDevices}},
-      {Method::kGet, "/api/v1/devices/{id}", Access::kRead, Read{bind_front(ShowDevice, fleet)}},
+      {Method::kGet, "/api/v1/fleet", Access::kRead, FleetRead(ShowFleet),
+       Listing::Parameters({"ring", "harness", "version", "drift", "silent"})},
+      {Method::kGet, "/api/v1/devices", Access::kRead, FleetRead(ListDevices),
+       Listing::Parameters({"state"})},
+      {Method::kGet, "/api/v1/devices/{id}", Access::kRead, Read{bind_front(ShowDevice, fleet)},
+       KnownParameters{.single = {"posture"}}},
       {Method::kPost, "/api/v1/devices/{id}/revoke", Access::kAdmin,
        Mutate{PrepareDeviceRevocation}},
       {Method::kGet, "/api/v1/me/devices", Access::kSession,
-       ProvenRead{bind_front(ListOwnDevices, fleet)}},
+       ProvenRead{bind_front(ListOwnDevices, fleet)}, KnownParameters{.single = {"posture"}}},
       PostureRoute(parts),
   });
   return absl::OkStatus();

@@ -1,8 +1,12 @@
+#include "api/dispatch/body.h"
 #include "api/fleet/handlers.h"
+#include "api/fleet/listing.h"
 #include "api/fleet/posture.h"
 #include "api/fleet/view.h"
 #include "api/identity/user_id.h"
 #include "api/policy/assign.h"
+#include "engine/base/text.h"
+#include "engine/base/utf8.h"
 
 namespace api {
 namespace {
@@ -34,17 +38,42 @@ absl::Status WriteReportHistory(engine::Journal& journal, const projections::Hos
   return absl::OkStatus();
 }
 
-absl::StatusOr<Decision> DecideDeviceRevocation(const Call& call,
+void WritePostureIfAsked(const Fleet& fleet, const Call& call, const FleetView& state,
+                         const schemas::Device& device, JsonWriter& json) {
+  if (QueryValue(*call.request, "posture") == "true" &&
+      state.IsLive(device, engine::SystemClock().Now())) {
+    json.Key("posture").Value(PostureOfDevice(fleet, call, state, device).ToJson());
+  }
+}
+
+Listing::Row DeviceRow(const FleetView& state, const schemas::Device& device, std::string_view sort,
+                       std::size_t index) {
+  Listing::Row row{.id = schemas::Text(device.id()), .index = index};
+  if (sort == "user") {
+    row.text = schemas::Text(device.canonical_user());
+  } else if (sort == "lastSeen") {
+    row.number = state.LastUse(device).value_or(engine::Timestamp{device.created_at()}).micros;
+  } else {
+    row.number = sort == "expiresAt" ? device.expires_at() : device.created_at();
+  }
+  return row;
+}
+
+absl::StatusOr<Decision> DecideDeviceRevocation(const std::string& reason, const Call& call,
                                                 const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* devices, engine::ImageIn<projections::Devices>(context.view));
   const projections::DeviceEntry* device = devices->Find(call.request->PathParameter("id"));
   if (device == nullptr) {
     return Decision{DeviceNotFound()};
   }
-  return Decision{.response = NoContent(),
-                  .proposal = ProposeRevocation(*devices, device->table(), call.caller.actor,
-                                                context.footprint),
-                  .outlives_audit = true};
+  Decision decision{.response = NoContent(),
+                    .proposal = ProposeRevocation(*devices, device->table(), call.caller.actor,
+                                                  context.footprint),
+                    .outlives_audit = true};
+  if (decision.proposal.audit && !reason.empty()) {
+    decision.proposal.audit->details["reason"] = reason;
+  }
+  return decision;
 }
 
 }  // namespace
@@ -68,21 +97,35 @@ Response ShowRing(const Call& call) {
   return response;
 }
 
-ReadAnswer ListDevices(const Call& call, const LatestView& view) {
-  const absl::StatusOr<FleetView> state = FleetView::Of(view.ptr());
-  if (!state.ok()) {
-    return StoreFailure(*call.request, state.status());
-  }
-  return LongRead([state = *state](const auto& /*gone*/) {
-    Response response;
-    JsonWriter json(response.body);
-    json.BeginArray();
-    for (const schemas::Device* device : OldestFirst(state.devices->All())) {
-      state.WriteDevice(*device, json);
+absl::StatusOr<Response> ListDevices(const Call& call, const FleetView& state) {
+  using schemas::Text;
+  Listing listing(*call.request, {"createdAt", "user", "lastSeen", "expiresAt"});
+  const auto wanted = listing.Filter("state", {"active", "unreported", "expired", "revoked"});
+  RETURN_IF_ERROR(listing.status());
+  listing.ShowAllUnlessAsked();
+  const engine::Timestamp now = engine::SystemClock().Now();
+  const std::vector<const schemas::Device*> devices = state.devices->All();
+  for (std::size_t i = 0; i < devices.size(); ++i) {
+    const schemas::Device& device = *devices[i];
+    const auto* host = listing.has_words() ? state.reports->OfDevice(Text(device.id())) : nullptr;
+    const std::string_view hostname = host == nullptr ? "" : Text(host->table().hostname());
+    if ((!wanted || *wanted == state.StateOf(device, now)) &&
+        listing.Matches({Text(device.id()), Text(device.user()), hostname})) {
+      listing.Add(DeviceRow(state, device, listing.sort(), i));
     }
-    json.EndArray();
-    return response;
-  });
+  }
+  Response response;
+  JsonWriter json(response.body);
+  json.BeginArray();
+  for (const Listing::Row& row : listing.TakePage()) {
+    state.WriteDevice(*devices[row.index], json);
+  }
+  json.EndArray();
+  response.With("X-Halo-Matched", std::to_string(listing.matched()));
+  if (!listing.next().empty()) {
+    response.With("X-Halo-Next", listing.next());
+  }
+  return response;
 }
 
 ReadAnswer ShowDevice(const Fleet& fleet, const Call& call, const LatestView& view) {
@@ -95,22 +138,22 @@ ReadAnswer ShowDevice(const Fleet& fleet, const Call& call, const LatestView& vi
   if (device == nullptr) {
     return DeviceNotFound();
   }
-  return LongRead(
-      [&fleet, request = call.request, state = *state, device, id](const auto& /*gone*/) {
-        Response response;
-        JsonWriter json(response.body);
-        state.WriteDeviceAndLast(device->table(), json.BeginObject());
-        json.Key("history").BeginArray();
-        if (const projections::HostEntry* host = state.reports->OfDevice(id)) {
-          const absl::Status read =
-              WriteReportHistory(fleet.store.journal(), *host, request->deadline(), json);
-          if (!read.ok()) {
-            return StoreFailure(*request, read);
-          }
-        }
-        json.EndArray().EndObject();
-        return response;
-      });
+  return LongRead([&fleet, call, state = *state, device, id](const auto& /*gone*/) {
+    Response response;
+    JsonWriter json(response.body);
+    state.WriteDeviceAndLast(device->table(), json.BeginObject());
+    WritePostureIfAsked(fleet, call, state, device->table(), json);
+    json.Key("history").BeginArray();
+    if (const projections::HostEntry* host = state.reports->OfDevice(id)) {
+      const absl::Status read =
+          WriteReportHistory(fleet.store.journal(), *host, call.request->deadline(), json);
+      if (!read.ok()) {
+        return StoreFailure(*call.request, read);
+      }
+    }
+    json.EndArray().EndObject();
+    return response;
+  });
 }
 
 ReadAnswer ListOwnDevices(const Fleet& fleet, const Call& call, const ProvenView& view) {
@@ -118,23 +161,34 @@ ReadAnswer ListOwnDevices(const Fleet& fleet, const Call& call, const ProvenView
   if (!state.ok()) {
     return StoreFailure(*call.request, state.status());
   }
-  const std::string user = CanonicalUser(call.caller.actor);
-  return WithPosture(fleet, call, *state, user, [state = *state, user](const Posture& posture) {
+  return LongRead([&fleet, call, state = *state](const auto& /*gone*/) {
     Response response;
     JsonWriter json(response.body);
-    json.BeginObject().Key("devices").BeginArray();
-    for (const schemas::Device* device : OldestFirst(state.devices->OfUser(user))) {
-      state.WriteDeviceAndLast(*device, json.BeginObject());
-      json.Key("expired").Bool(projections::HasExpired(*device, engine::SystemClock().Now()));
-      json.EndObject();
-    }
-    json.EndArray().Key("posture").Value(posture.ToJson()).EndObject();
+    WriteDevicesOfUser(fleet, call, state, CanonicalUser(call.caller.actor), json.BeginObject());
+    json.EndObject();
     return response;
   });
 }
 
-Prepared PrepareDeviceRevocation(const Call& /*call*/) {
-  return DecideDeviceRevocation;
+void WriteDevicesOfUser(const Fleet& fleet, const Call& call, const FleetView& state,
+                        const std::string& canonical_user, JsonWriter& json) {
+  json.Key("devices").BeginArray();
+  for (const schemas::Device* device : OldestFirst(state.devices->OfUser(canonical_user))) {
+    state.WriteDeviceAndLast(*device, json.BeginObject());
+    json.Key("expired").Bool(projections::HasExpired(*device, engine::SystemClock().Now()));
+    WritePostureIfAsked(fleet, call, state, *device, json);
+    json.EndObject();
+  }
+  json.EndArray().Key("posture").Value(PostureOfUser(fleet, call, state, canonical_user).ToJson());
+}
+
+Prepared PrepareDeviceRevocation(const Call& call) {
+  // The route accepts any body, so one without a readable reason does not stop the revocation.
+  const std::string reason(engine::Trim(Body(*call.request, 65536).Text("reason"), " \t\r\n"));
+  if (engine::CountCharacters(reason) > 500) {
+    return ControlError(422, "reason is too long (<=500 chars)");
+  }
+  return std::bind_front(DecideDeviceRevocation, reason);
 }
 
 }  // namespace api

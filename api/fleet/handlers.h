@@ -3,6 +3,7 @@
 #pragma once
 
 #include "api/fleet/capability.h"
+#include "api/fleet/view.h"
 #include "api/gateway/gate.h"
 #include "api/portal/portal.h"
 #include "api/releases/cache.h"
@@ -20,17 +21,24 @@ struct Fleet {
   bool has_kill_key;
 };
 
+// Makes a read that a worker answers. kInvalidArgument becomes a 400 with its message, and any
+// other error is the store's.
+Read FleetRead(const std::function<absl::StatusOr<Response>(const Call&, const FleetView&)>& show);
+
 // launch.cc
 Prepared PrepareLaunch(const Fleet& fleet, const Call& call);
 // report.cc
 Prepared PrepareHostReport(const Call& call);
 // hosts.cc
-ReadAnswer ShowFleet(const Call& call, const LatestView& view);
+absl::StatusOr<Response> ShowFleet(const Call& call, const FleetView& state);
 // devices.cc
 Response ShowRing(const Call& call);
-ReadAnswer ListDevices(const Call& call, const LatestView& view);
+absl::StatusOr<Response> ListDevices(const Call& call, const FleetView& state);
 ReadAnswer ShowDevice(const Fleet& fleet, const Call& call, const LatestView& view);
 ReadAnswer ListOwnDevices(const Fleet& fleet, const Call& call, const ProvenView& view);
 Prepared PrepareDeviceRevocation(const Call& call);
+// Writes the members `devices` and `posture`. Blocks if it has to ask the release registry.
+void WriteDevicesOfUser(const Fleet& fleet, const Call& call, const FleetView& state,
+                        const std::string& canonical_user, JsonWriter& json);
 
 }  // namespace api

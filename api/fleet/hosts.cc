@@ -1,6 +1,7 @@
 #include <map>
 
 #include "api/fleet/handlers.h"
+#include "api/fleet/listing.h"
 #include "api/fleet/view.h"
 
 namespace api {
@@ -61,27 +62,64 @@ void WriteFleetSummary(const std::vector<const schemas::HostReport*>& hosts, Jso
   json.Key("driftHosts").Int(drifting);
 }
 
+bool HostRuns(const schemas::HostReport& host, std::optional<std::string_view> harness,
+              std::optional<std::string_view> version) {
+  for (const schemas::HarnessVersions* has : *host.harnesses()) {
+    if ((!harness || *harness == schemas::Text(has->name())) &&
+        (!version || *version == schemas::Text(has->installed()))) {
+      return true;
+    }
+  }
+  return !harness && !version;
+}
+
+Listing::Row HostRow(const schemas::HostReport& host, std::string_view sort, std::size_t index) {
+  const std::int64_t number = sort == "lastSeen" ? host.received_at()
+                              : sort == "drift"  ? host.drift()->size()
+                                                 : 0;
+  const auto* text = sort == "user"     ? host.user()
+                     : sort == "ring"   ? host.ring()
+                     : sort == "digest" ? host.digest()
+                                        : host.hostname();
+  return {number, schemas::Text(text), schemas::Text(host.host()), index};
+}
+
 }  // namespace
 
-ReadAnswer ShowFleet(const Call& call, const LatestView& view) {
-  const absl::StatusOr<FleetView> fleet = FleetView::Of(view.ptr());
-  if (!fleet.ok()) {
-    return StoreFailure(*call.request, fleet.status());
-  }
-  return LongRead([fleet = *fleet](const auto& /*gone*/) {
-    std::vector<const schemas::HostReport*> hosts = fleet.reports->Newest();
-    std::ranges::stable_sort(hosts, {},
-                             [](const auto* host) { return schemas::Text(host->hostname()); });
-    Response response;
-    JsonWriter json(response.body);
-    json.BeginObject().Key("hosts").BeginArray();
-    for (const schemas::HostReport* host : hosts) {
-      WriteHostReport(*host, json);
+absl::StatusOr<Response> ShowFleet(const Call& call, const FleetView& state) {
+  using schemas::Text;
+  Listing listing(*call.request, {"hostname", "user", "ring", "digest", "drift", "lastSeen"});
+  const auto ring = listing.Filter("ring");
+  const auto harness = listing.Filter("harness");
+  const auto version = listing.Filter("version");
+  const auto drift = listing.Flag("drift");
+  const auto silent = listing.Flag("silent");
+  RETURN_IF_ERROR(listing.status());
+  listing.ShowAllUnlessAsked();
+  const engine::Timestamp now = engine::SystemClock().Now();
+  const std::vector<const schemas::HostReport*> hosts = state.reports->Newest();
+  for (std::size_t i = 0; i < hosts.size(); ++i) {
+    const schemas::HostReport& host = *hosts[i];
+    if ((!ring || *ring == Text(host.ring())) && HostRuns(host, harness, version) &&
+        (!drift || *drift == (host.drift()->size() > 0)) &&
+        (!silent || *silent == IsSilent(host, now)) &&
+        listing.Matches(
+            {Text(host.hostname()), Text(host.user()), Text(host.ring()), DeviceOfHost(host)})) {
+      listing.Add(HostRow(host, listing.sort(), i));
     }
-    WriteFleetSummary(hosts, json.EndArray());
-    json.EndObject();
-    return response;
-  });
+  }
+  Response response;
+  JsonWriter json(response.body);
+  json.BeginObject().Key("hosts").BeginArray();
+  for (const Listing::Row& row : listing.TakePage()) {
+    WriteHostReport(*hosts[row.index], json);
+  }
+  WriteFleetSummary(hosts, json.EndArray());
+  if (listing.is_asked()) {
+    listing.WritePlace(json);
+  }
+  json.EndObject();
+  return response;
 }
 
 }  // namespace api

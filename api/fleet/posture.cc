@@ -31,8 +31,7 @@ struct PostureCheck {
   std::optional<Posture> OfUser(const std::string& user) const {
     std::optional<Posture> posture = Posture{"no enrolled device for this user"};
     for (const schemas::Device* device : state.devices->OfUser(user)) {
-      if (!state.devices->IsRevoked(schemas::Text(device->id())) &&
-          !projections::HasExpired(*device, now)) {
+      if (state.IsLive(*device, now)) {
         posture = OfDevice(*device);
         if (!posture || !GUARD("posture.every-device", posture->reason.empty())) {
           break;
@@ -129,8 +128,18 @@ ReadAnswer WithPosture(const Fleet& fleet, const Call& call, const FleetView& st
     return show(*posture);
   }
   return LongRead([&fleet, call, state, canonical_user, show](const auto& /*gone*/) {
-    return show(*PostureCheck{fleet, call, state, true}.OfUser(canonical_user));
+    return show(PostureOfUser(fleet, call, state, canonical_user));
   });
+}
+
+Posture PostureOfUser(const Fleet& fleet, const Call& call, const FleetView& state,
+                      const std::string& canonical_user) {
+  return *PostureCheck{fleet, call, state, true}.OfUser(canonical_user);
+}
+
+Posture PostureOfDevice(const Fleet& fleet, const Call& call, const FleetView& state,
+                        const schemas::Device& device) {
+  return *PostureCheck{fleet, call, state, true}.OfDevice(device);
 }
 
 Route PostureRoute(const Fleet& fleet) {

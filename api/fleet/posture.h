@@ -21,6 +21,12 @@ ReadAnswer WithPosture(const Fleet& fleet, const Call& call, const FleetView& st
                        const std::string& canonical_user,
                        const std::function<Response(const Posture&)>& show);
 
+// These two block if they have to ask the release registry.
+Posture PostureOfUser(const Fleet& fleet, const Call& call, const FleetView& state,
+                      const std::string& canonical_user);
+Posture PostureOfDevice(const Fleet& fleet, const Call& call, const FleetView& state,
+                        const schemas::Device& device);
+
 // GET /api/v1/gateway/posture.
 Route PostureRoute(const Fleet& fleet);
 

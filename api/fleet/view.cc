@@ -12,13 +12,32 @@ absl::StatusOr<FleetView> FleetView::Of(const engine::ViewPtr& view) {
   return fleet;
 }
 
-void FleetView::WriteDevice(const schemas::Device& device, JsonWriter& json) const {
+bool FleetView::IsLive(const schemas::Device& device, engine::Timestamp now) const {
+  return !devices->IsRevoked(schemas::Text(device.id())) && !projections::HasExpired(device, now);
+}
+
+std::string_view FleetView::StateOf(const schemas::Device& device, engine::Timestamp now) const {
+  const std::string_view id = schemas::Text(device.id());
+  if (IsLive(device, now)) {
+    return reports->OfDevice(id) == nullptr ? "unreported" : "active";
+  }
+  return devices->IsRevoked(id) ? "revoked" : "expired";
+}
+
+std::optional<engine::Timestamp> FleetView::LastUse(const schemas::Device& device) const {
   const std::string_view id = schemas::Text(device.id());
   const engine::Timestamp created{device.created_at()};
   std::optional<engine::Timestamp> used = sightings->LastOf(id);
   if (const projections::HostEntry* host = reports->OfDevice(id)) {
     used = std::max(used.value_or(created), {host->table().received_at()});
   }
+  return used;
+}
+
+void FleetView::WriteDevice(const schemas::Device& device, JsonWriter& json) const {
+  const std::string_view id = schemas::Text(device.id());
+  const engine::Timestamp created{device.created_at()};
+  const std::optional<engine::Timestamp> used = LastUse(device);
   json.BeginObject();
   json.Key("id").String(id);
   json.Key("userID").String(schemas::Text(device.user()));
@@ -42,6 +61,16 @@ void FleetView::WriteDeviceAndLast(const schemas::Device& device, JsonWriter& js
   }
 }
 
+std::string_view DeviceOfHost(const schemas::HostReport& report) {
+  using projections::kDeviceHostPrefix;
+  const std::string_view host = schemas::Text(report.host());
+  return host.starts_with(kDeviceHostPrefix) ? host.substr(kDeviceHostPrefix.size()) : "";
+}
+
+bool IsSilent(const schemas::HostReport& report, engine::Timestamp now) {
+  return std::chrono::microseconds(now.micros - report.received_at()) > std::chrono::hours(24);
+}
+
 void WriteHostReport(const schemas::HostReport& report, JsonWriter& json) {
   using schemas::Text;
   const std::string received = engine::FormatTimestamp({report.received_at()});
@@ -49,8 +78,8 @@ void WriteHostReport(const schemas::HostReport& report, JsonWriter& json) {
   json.Key("time").String(report.time() == nullptr ? received : Text(report.time()));
   json.Key("hostname").String(Text(report.hostname()));
   json.Key("user").String(Text(report.user()));
-  if (Text(report.host()).starts_with(projections::kDeviceHostPrefix)) {
-    json.Key("device").String(Text(report.host()).substr(projections::kDeviceHostPrefix.size()));
+  if (const std::string_view device = DeviceOfHost(report); !device.empty()) {
+    json.Key("device").String(device);
   }
   json.Key("ring").String(Text(report.ring()));
   json.Key("digest").String(Text(report.digest()));

@@ -14,6 +14,13 @@ struct FleetView {
   // Fails if one of the streams is damaged.
   static absl::StatusOr<FleetView> Of(const engine::ViewPtr& view);
 
+  // Whether the device is neither revoked nor expired.
+  bool IsLive(const schemas::Device& device, engine::Timestamp now) const;
+  // Returns `active`, `unreported`, `expired` or `revoked`.
+  std::string_view StateOf(const schemas::Device& device, engine::Timestamp now) const;
+  // Returns nothing if the device has never used its token.
+  std::optional<engine::Timestamp> LastUse(const schemas::Device& device) const;
+
   // The token's hash is never written.
   void WriteDevice(const schemas::Device& device, JsonWriter& json) const;
   // Writes the members `device` and, if it has reported, `last`.
@@ -25,6 +32,10 @@ struct FleetView {
   const projections::Reports* reports = nullptr;
 };
 
+// Returns the device's id, which is empty for a host that is not enrolled.
+std::string_view DeviceOfHost(const schemas::HostReport& report);
+// Whether the report is more than 24 hours old.
+bool IsSilent(const schemas::HostReport& report, engine::Timestamp now);
 void WriteHostReport(const schemas::HostReport& report, JsonWriter& json);
 
 }  // namespace api

@@ -71,6 +71,16 @@ paths:
     get:
       operationId: getFleet
       summary: List the newest report of each host
+      parameters:
+        - {name: q, in: query, schema: {type: string}}
+        - {name: sort, in: query, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer}}
+        - {name: cursor, in: query, schema: {type: string}}
+        - {name: ring, in: query, schema: {type: string}}
+        - {name: harness, in: query, schema: {type: string}}
+        - {name: version, in: query, schema: {type: string}}
+        - {name: drift, in: query, schema: {type: boolean}}
+        - {name: silent, in: query, schema: {type: boolean}}
       responses:
         '200':
           description: Hosts by name, and sums by ring.
@@ -85,9 +95,18 @@ paths:
     get:
       operationId: listDevices
       summary: List devices
+      parameters:
+        - {name: q, in: query, schema: {type: string}}
+        - {name: sort, in: query, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer}}
+        - {name: cursor, in: query, schema: {type: string}}
+        - {name: state, in: query, schema: {type: string, enum: [active, unreported, expired, revoked]}}
       responses:
         '200':
           description: Devices, oldest first.
+          headers:
+            X-Halo-Matched: {required: true, description: The number of matching devices., schema: {type: string}}
+            X-Halo-Next: {required: false, description: The cursor of the next page., schema: {type: string}}
           content:
             application/json:
               schema: {type: array, items: {$ref: '#/components/schemas/Device'}}
@@ -100,6 +119,7 @@ paths:
       operationId: getDevice
       summary: Get a device and its last 50 reports
       parameters:
+        - {name: posture, in: query, description: Adds each live device's verdict., schema: {type: boolean}}
         - {name: id, in: path, required: true, schema: {type: string}}
       responses:
         '200':
@@ -116,11 +136,16 @@ paths:
     post:
       operationId: revokeDevice
       summary: Revoke a device
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, properties: {reason: {type: string, maxLength: 500}}}
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}}
       responses:
         '204':
           description: Every replica refuses the device from now on.
+        '422': {$ref: '#/components/responses/Error'}
         '401': {$ref: '#/components/responses/Error'}
         '403': {$ref: '#/components/responses/Error'}
         '404': {$ref: '#/components/responses/Error'}
@@ -129,6 +154,8 @@ paths:
     get:
       operationId: listOwnDevices
       summary: List the caller's devices
+      parameters:
+        - {name: posture, in: query, description: Adds each live device's verdict., schema: {type: boolean}}
       responses:
         '200':
           description: The devices, and the verdict that a gateway would get.
@@ -250,6 +277,8 @@ components:
         hosts: {type: array, items: {$ref: '#/components/schemas/HostReport'}}
         rings: {type: array, items: {$ref: '#/components/schemas/FleetRing'}}
         total: {type: integer}
+        matched: {type: integer}
+        next: {type: string}
         driftHosts: {type: integer}
     Device:
       type: object
@@ -267,6 +296,7 @@ components:
       type: object
       required: [device, history]
       properties:
+        posture: {$ref: '#/components/schemas/Posture'}
         device: {$ref: '#/components/schemas/Device'}
         last: {$ref: '#/components/schemas/HostReport'}
         history: {type: array, items: {$ref: '#/components/schemas/HostReport'}}
@@ -277,6 +307,7 @@ components:
         device: {$ref: '#/components/schemas/Device'}
         last: {$ref: '#/components/schemas/HostReport'}
         expired: {type: boolean}
+        posture: {$ref: '#/components/schemas/Posture'}
     OwnDevices:
       type: object
       required: [devices, posture]
