@@ -44,6 +44,7 @@ absl::Status ControlCapability::Install(Host& host) const {
   }
   AddSignedKillRoutes(host);
   const ControlSetup setup{kill_key.has_value(), host.Find<GatewayGate>()->HasTokens()};
+  host.Keep<ControlSetup>(setup);
   const auto monitor = std::ref(host.Keep<AuditMonitor>(host.store));
   using std::bind_front;
   const auto store = std::ref(host.store);

@@ -101,7 +101,13 @@ void WriteAssignment(const policy::Policy& policy, std::string_view user, policy
     WriteIfSet("profile", ring->profile, json);
     WriteIfSet("release", ring->release, json);
   }
-  json.Key("assignments").BeginArray();
+  WriteUserVariants(policy, user, ring, json.Key("assignments"));
+  json.EndObject();
+}
+
+void WriteUserVariants(const policy::Policy& policy, std::string_view user,
+                       const policy::Ring* ring, JsonWriter& json) {
+  json.BeginArray();
   for (const policy::Experiment& experiment : policy.experiments) {
     json.BeginObject();
     json.Key("experiment").String(experiment.name);
@@ -114,7 +120,7 @@ void WriteAssignment(const policy::Policy& policy, std::string_view user, policy
     }
     json.EndObject();
   }
-  json.EndArray().EndObject();
+  json.EndArray();
 }
 
 }  // namespace api

@@ -20,6 +20,9 @@ void WriteRollout(const policy::Policy& policy, const policy::Document& rollout,
 // Writes the user's ring and variants.
 void WriteAssignment(const policy::Policy& policy, std::string_view user, policy::Groups groups,
                      JsonWriter& json);
+// Writes a row for each experiment. `ring` may be null.
+void WriteUserVariants(const policy::Policy& policy, std::string_view user,
+                       const policy::Ring* ring, JsonWriter& json);
 
 void WriteTexts(std::string_view key, std::span<const std::string> texts, JsonWriter& json);
 // Leaves the member out if `text` is empty.

@@ -101,7 +101,8 @@ absl::Status Server::Serve(engine::Engine& engine) {
   host_.emplace(
       Host{*store_, *workers_, *dispatcher_, *admission_, *authenticator_, options_.registry});
   absl::Status installed;
-  ForEachCapability(options_.capabilities, [&](const auto& capability) {
+  ForEachCapability(options_.capabilities, [&](auto& capability) {
+    host_->parts_by_type[typeid(capability)] = &capability;  // Later ones may read its settings.
     installed = installed.ok() ? capability.Install(*host_) : installed;
   });
   RETURN_IF_ERROR(installed);

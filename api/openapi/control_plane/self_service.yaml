@@ -1,1 +1,101 @@
-paths: {}
+paths:
+  /api/v1/me:
+    get:
+      operationId: getMe
+      summary: Get what the caller is and has
+      responses:
+        '200':
+          description: Roles, ring, profile and launchers.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Me'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/catalog:
+    get:
+      operationId: getCatalog
+      summary: List what the caller may request
+      responses:
+        '200':
+          description: Items by kind and name.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Catalog'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+components:
+  schemas:
+    Me:
+      type: object
+      additionalProperties: false
+      required: [id, org, groups, roles, admin, permissions, ring, variants, selfService, launchers, requestable, optInRings, features]
+      properties:
+        id: {type: string}
+        org: {type: string}
+        groups: {$ref: '#/components/schemas/Texts'}
+        roles: {$ref: '#/components/schemas/Texts'}
+        admin: {type: boolean}
+        permissions: {$ref: '#/components/schemas/Texts'}
+        ring: {type: string}
+        release: {type: string}
+        variants: {type: array, items: {$ref: '#/components/schemas/Assignment'}}
+        profile: {$ref: '#/components/schemas/OwnProfile'}
+        selfService: {type: boolean}
+        launchers: {$ref: '#/components/schemas/Texts'}
+        launcherSetup: {type: array, items: {$ref: '#/components/schemas/LauncherSetup'}}
+        requestable: {$ref: '#/components/schemas/Texts'}
+        optInRings: {$ref: '#/components/schemas/Texts'}
+        supportURL: {type: string}
+        devInsecure: {type: boolean}
+        features: {$ref: '#/components/schemas/ServerFeatures'}
+    ServerFeatures:
+      type: object
+      additionalProperties: false
+      required: [policy, killSwitch, proposals]
+      properties:
+        policy: {type: boolean}
+        killSwitch: {type: boolean}
+        proposals: {type: boolean}
+    LauncherSetup:
+      type: object
+      additionalProperties: false
+      required: [launcher, missing]
+      properties:
+        launcher: {type: string}
+        missing: {type: string}
+    OwnProfile:
+      type: object
+      additionalProperties: false
+      required: [name, harnesses, models, defaultModel, mcpServers, harnessModels, harnessDefault]
+      properties:
+        name: {type: string}
+        harnesses: {type: object, additionalProperties: {type: string}}
+        models: {$ref: '#/components/schemas/Texts'}
+        defaultModel: {type: string}
+        mcpServers: {$ref: '#/components/schemas/Texts'}
+        sandbox: {type: string}
+        harnessModels: {type: object, additionalProperties: {$ref: '#/components/schemas/Texts'}}
+        harnessDefault: {type: object, additionalProperties: {type: string}}
+    Catalog:
+      type: object
+      additionalProperties: false
+      required: [harnesses, launchers, items]
+      properties:
+        harnesses: {type: array, items: {$ref: '#/components/schemas/CatalogHarness'}}
+        launchers: {$ref: '#/components/schemas/Texts'}
+        items: {type: array, items: {$ref: '#/components/schemas/CatalogItem'}}
+    CatalogHarness:
+      type: object
+      additionalProperties: false
+      required: [name, version]
+      properties:
+        name: {type: string}
+        version: {type: string}
+    CatalogItem:
+      type: object
+      additionalProperties: false
+      required: [kind, item]
+      properties:
+        kind: {type: string, enum: [harness, mcp-server, model, ring-opt-in]}
+        item: {type: string}
+        desc: {type: string}
