@@ -2,8 +2,10 @@
 """Writes a C++ header that holds files as they are.
 
 usage: embed.py OUTPUT NAMESPACE FILE...
+       embed.py OUTPUT NAMESPACE --tree FOLDER DEPFILE [PATTERN_TO_SKIP...]
 
 The header defines NAMESPACE::EmbeddedFile and NAMESPACE::kEmbeddedFiles, in the order given.
+The files of a tree are named by their paths in it, and dot files are left out.
 """
 
 import pathlib
@@ -22,11 +24,27 @@ def literal(data):
     return '\n     '.join(lines or ['""'])
 
 
-def main(output, namespace, files):
+def files_of_tree(output, folder, depfile, *skipped):
+    """Also writes the depfile. It names the folders too, so that the build notices new files."""
+    root = pathlib.Path(folder)
+    paths = [path for path in sorted(root.rglob('*'))
+             if not any(part.startswith('.') for part in path.relative_to(root).parts)
+             and not any(path.match(pattern) for pattern in skipped)]
+    escapes = str.maketrans({' ': '\\ ', '#': '\\#', '$': '$$'})
+    inputs = ' '.join(str(path).translate(escapes) for path in [root, *paths])
+    pathlib.Path(depfile).write_text(f'{output}: {inputs}\n')
+    return [(path.relative_to(root).as_posix(), path) for path in paths if path.is_file()]
+
+
+def main(output, namespace, arguments):
+    if arguments[:1] == ['--tree']:
+        files = files_of_tree(output, *arguments[1:])
+    else:
+        files = [(path.name, path) for path in map(pathlib.Path, arguments)]
     entries = []
-    for name in files:
-        data = pathlib.Path(name).read_bytes()
-        entries.append(f'    {{"{pathlib.Path(name).name}",\n'
+    for name, path in files:
+        data = path.read_bytes()
+        entries.append(f'    {{{literal(name.encode())},\n'
                        f'     {{{literal(data)},\n     {len(data)}}}}},\n')
     pathlib.Path(output).write_text(
         '#pragma once\n\n#include <string_view>\n\n'

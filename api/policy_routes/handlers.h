@@ -26,8 +26,9 @@ Response ShowExperiment(const PolicyCall& call);
 Response ListRollouts(const PolicyCall& call);
 Response ShowRollout(const PolicyCall& call);
 Response ListToggles(bool has_kill_key, const PolicyCall& call);
-// Blocks while it reads the toggle's history from the audit.
+// These two block while they read the history from the audit.
 Response ShowToggle(Store& store, const PolicyCall& call);
+Response ShowExperimentHistory(Store& store, const PolicyCall& call);
 
 // Returns the items of the parameter `groups`.
 policy::Names GroupsInQuery(const Request& request);

@@ -1,4 +1,4 @@
-// Toggles with their kill state, their history and a preview for one user.
+// Toggles with their kill state, their history and a preview for one user; experiments' history.
 
 #include <algorithm>
 #include <map>
@@ -95,11 +95,12 @@ void WriteToggle(const policy::Toggle& toggle, const projections::Killed* kill, 
 
 // Writes the newest entries, oldest first. It searches by action because an experiment can have
 // the toggle's name.
-absl::Status WriteHistory(Store& store, const std::string& name, engine::Deadline deadline,
+absl::Status WriteHistory(Store& store, const std::string& name,
+                          std::initializer_list<const char*> actions, engine::Deadline deadline,
                           JsonWriter& json) {
   const engine::ViewPtr audit = store.audit().Last();
   std::map<engine::Position, engine::Payload> entries;
-  for (const char* action : {"toggle.kill", "toggle.unkill", "toggle.propose"}) {
+  for (const char* action : actions) {
     AuditQuery query;
     query.action = action;
     query.target = name;
@@ -123,6 +124,11 @@ absl::Status WriteHistory(Store& store, const std::string& name, engine::Deadlin
   }
   json.EndArray();
   return absl::OkStatus();
+}
+
+Response HistoryFailure(const Request& request, const absl::Status& why) {
+  return absl::IsDataLoss(why) ? ControlError(500, "audit log unreadable")
+                               : StoreFailure(request, why);
 }
 
 void WritePreview(const PolicyCall& call, const policy::Toggle& toggle, std::string_view user,
@@ -184,16 +190,29 @@ Response ShowToggle(Store& store, const PolicyCall& call) {
   JsonWriter json(response.body);
   WriteToggle(*toggle, kill, json.BeginObject().Key("toggle"));
   const absl::Status history =
-      WriteHistory(store, toggle->name, call.request.deadline(), json.Key("history"));
+      WriteHistory(store, toggle->name, {"toggle.kill", "toggle.unkill", "toggle.propose"},
+                   call.request.deadline(), json.Key("history"));
   if (!history.ok()) {
-    return absl::IsDataLoss(history) ? ControlError(500, "audit log unreadable")
-                                     : StoreFailure(call.request, history);
+    return HistoryFailure(call.request, history);
   }
   if (const auto user = QueryValue(call.request, "user")) {
     WritePreview(call, *toggle, *user, kill != nullptr, json.Key("preview"));
   }
   json.EndObject();
   return response;
+}
+
+Response ShowExperimentHistory(Store& store, const PolicyCall& call) {
+  const auto* experiment = call.policy.FindExperiment(call.request.PathParameter("name"));
+  if (experiment == nullptr) {
+    return ControlError(404, "experiment not found");
+  }
+  Response response;
+  JsonWriter json(response.body);
+  const absl::Status history = WriteHistory(
+      store, experiment->name, {"experiment.kill", "experiment.unkill", "experiment.status"},
+      call.request.deadline(), json);
+  return history.ok() ? response : HistoryFailure(call.request, history);
 }
 
 }  // namespace api

@@ -1,1 +1,342 @@
-paths: {}
+paths:
+  /api/v1/changes:
+    get:
+      operationId: watchChanges
+      summary: Follow which lists change
+      responses:
+        '200':
+          description: The events `live`, `change` and `end`.
+          content: {text/event-stream: {schema: {type: string}}}
+        '401': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/summary:
+    get:
+      operationId: getSummary
+      summary: Get the counts of the overview
+      responses:
+        '200':
+          description: The member `requests` needs the permission approve.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Summary'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/search:
+    get:
+      operationId: search
+      summary: Find things by name
+      parameters:
+        - {name: q, in: query, schema: {type: string}}
+      responses:
+        '200':
+          description: Up to five results of each type.
+          content: {application/json: {schema: {$ref: '#/components/schemas/SearchResults'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/reach:
+    get:
+      operationId: getReach
+      summary: Count the people behind rings, toggles and experiments
+      responses:
+        '200':
+          description: Counts of enrolled users.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Reach'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/kinds:
+    get:
+      operationId: listKinds
+      summary: List the kinds of resources
+      responses:
+        '200':
+          description: Kinds in the order of the configuration.
+          content: {application/json: {schema: {$ref: '#/components/schemas/KindList'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/pending-resources:
+    get:
+      operationId: listPendingResources
+      summary: List resources that are not reconciled
+      parameters:
+        - {name: q, in: query, schema: {type: string}}
+        - {name: sort, in: query, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer}}
+        - {name: cursor, in: query, schema: {type: string}}
+        - {name: kind, in: query, schema: {type: string}}
+        - {name: adapter, in: query, schema: {type: string}}
+        - {name: failed, in: query, schema: {type: boolean}}
+      responses:
+        '200':
+          description: One page.
+          content: {application/json: {schema: {$ref: '#/components/schemas/PendingResourceList'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/users:
+    get:
+      operationId: listUsers
+      summary: List users who have enrolled a device
+      parameters:
+        - {name: q, in: query, schema: {type: string}}
+        - {name: sort, in: query, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer}}
+        - {name: cursor, in: query, schema: {type: string}}
+        - {name: ring, in: query, schema: {type: string}}
+      responses:
+        '200':
+          description: One page.
+          content: {application/json: {schema: {$ref: '#/components/schemas/UserList'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/users/{id}:
+    get:
+      operationId: getUser
+      summary: Get what is known about a user
+      parameters:
+        - {name: posture, in: query, schema: {type: boolean}}
+        - {name: id, in: path, required: true, schema: {type: string}}
+      responses:
+        '200':
+          description: The parts that the caller may read.
+          content: {application/json: {schema: {$ref: '#/components/schemas/UserDetail'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/experiments/{name}/history:
+    get:
+      operationId: getExperimentHistory
+      summary: List the audit entries about an experiment
+      parameters:
+        - {name: name, in: path, required: true, schema: {type: string}}
+      responses:
+        '200':
+          description: The last 50, oldest first.
+          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/AuditEntry'}}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '500': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+components:
+  schemas:
+    Summary:
+      type: object
+      additionalProperties: false
+      required: [devices, hosts, kills, runningExperiments, replicas, commits]
+      properties:
+        devices: {$ref: '#/components/schemas/DeviceStates'}
+        hosts: {$ref: '#/components/schemas/HostSummary'}
+        kills: {$ref: '#/components/schemas/KillSummary'}
+        runningExperiments: {type: integer}
+        requests: {$ref: '#/components/schemas/RequestSummary'}
+        replicas: {type: integer}
+        commits: {$ref: '#/components/schemas/CommitLatency'}
+    DeviceStates:
+      type: object
+      additionalProperties: false
+      required: [active, unreported, expired, revoked]
+      properties:
+        active: {type: integer}
+        unreported: {type: integer}
+        expired: {type: integer}
+        revoked: {type: integer}
+    HostSummary:
+      type: object
+      additionalProperties: false
+      required: [total, drift, silent]
+      properties:
+        total: {type: integer}
+        drift: {type: integer}
+        silent: {type: integer}
+    KillSummary:
+      type: object
+      additionalProperties: false
+      required: [total]
+      properties:
+        total: {type: integer}
+        lastAt: {$ref: '#/components/schemas/Time'}
+    RequestSummary:
+      type: object
+      additionalProperties: false
+      required: [pending]
+      properties:
+        pending: {type: integer}
+        oldestAt: {$ref: '#/components/schemas/Time'}
+    CommitLatency:
+      type: object
+      additionalProperties: false
+      required: [hour, minutes]
+      properties:
+        hour: {$ref: '#/components/schemas/CommitPeriod'}
+        minutes: {type: array, items: {$ref: '#/components/schemas/CommitPeriod'}}
+    CommitPeriod:
+      type: object
+      additionalProperties: false
+      required: [count]
+      properties:
+        count: {type: integer}
+        p50Ms: {type: number}
+        p99Ms: {type: number}
+    SearchResults:
+      type: object
+      additionalProperties: false
+      required: [results]
+      properties:
+        results: {type: array, items: {$ref: '#/components/schemas/SearchResult'}}
+    SearchResult:
+      type: object
+      additionalProperties: false
+      required: [type, id, name, detail]
+      properties:
+        type: {type: string, enum: [device, user, experiment, toggle, rollout, resource]}
+        id: {type: string}
+        name: {type: string}
+        detail: {type: string}
+    Reach:
+      type: object
+      additionalProperties: false
+      required: [people, rings, toggles, experiments]
+      properties:
+        people: {type: integer}
+        rings: {type: object, additionalProperties: {$ref: '#/components/schemas/RingReach'}}
+        toggles: {type: object, additionalProperties: {type: integer}}
+        experiments: {type: object, additionalProperties: {$ref: '#/components/schemas/ExperimentReach'}}
+    RingReach:
+      type: object
+      additionalProperties: false
+      required: [people, profile, mcpPeople]
+      properties:
+        people: {type: integer}
+        profile: {type: string}
+        mcpPeople: {type: integer}
+    ExperimentReach:
+      type: object
+      additionalProperties: false
+      required: [people, treated, variants, hosts, killedHosts]
+      properties:
+        people: {type: integer}
+        treated: {type: integer}
+        variants: {type: object, additionalProperties: {type: integer}}
+        hosts: {type: integer}
+        killedHosts: {type: integer}
+    KindList:
+      type: object
+      additionalProperties: false
+      required: [kinds]
+      properties:
+        kinds: {type: array, items: {$ref: '#/components/schemas/KindSummary'}}
+    KindSummary:
+      type: object
+      additionalProperties: false
+      required: [kind, plural, path, total, reconciled, pending, failed, adapters]
+      properties:
+        kind: {type: string}
+        plural: {type: string}
+        parent: {type: string}
+        path: {type: string}
+        total: {type: integer}
+        reconciled: {type: integer}
+        pending: {type: integer}
+        failed: {type: integer}
+        adapters: {type: array, items: {$ref: '#/components/schemas/AdapterSummary'}}
+    AdapterSummary:
+      type: object
+      additionalProperties: false
+      required: [name, condition, waiting, failed]
+      properties:
+        name: {type: string}
+        condition: {type: string}
+        waiting: {type: integer}
+        failed: {type: integer}
+    PendingResourceList:
+      type: object
+      additionalProperties: false
+      required: [items, matched]
+      properties:
+        items: {type: array, items: {$ref: '#/components/schemas/PendingResource'}}
+        matched: {type: integer}
+        next: {type: string}
+    PendingResource:
+      type: object
+      additionalProperties: false
+      required: [resource, since, waitsFor]
+      properties:
+        resource: {type: object}
+        since: {$ref: '#/components/schemas/Time'}
+        waitsFor: {type: array, items: {$ref: '#/components/schemas/AdapterWait'}}
+    AdapterWait:
+      type: object
+      additionalProperties: false
+      required: [adapter, state]
+      properties:
+        adapter: {type: string}
+        state: {type: string, enum: [missing, behind, working, failed]}
+        message: {type: string}
+    UserList:
+      type: object
+      additionalProperties: false
+      required: [users, matched]
+      properties:
+        users: {type: array, items: {$ref: '#/components/schemas/UserRow'}}
+        matched: {type: integer}
+        next: {type: string}
+    UserRow:
+      type: object
+      additionalProperties: false
+      required: [id, ring, devices, lastSeen]
+      properties:
+        id: {type: string}
+        ring: {type: string}
+        devices: {type: integer}
+        lastSeen: {$ref: '#/components/schemas/Time'}
+    UserDetail:
+      type: object
+      additionalProperties: false
+      required: [id, ring, groups, devices, posture]
+      properties:
+        id: {type: string}
+        ring: {type: string}
+        groups: {$ref: '#/components/schemas/Texts'}
+        devices: {type: array, items: {$ref: '#/components/schemas/OwnDevice'}}
+        posture: {$ref: '#/components/schemas/Posture'}
+        requests: {type: array, items: {$ref: '#/components/schemas/AccessRequest'}}
+        sessions: {$ref: '#/components/schemas/UserSessions'}
+        revocations: {type: array, items: {$ref: '#/components/schemas/Revocation'}}
+    UserSessions:
+      type: object
+      additionalProperties: false
+      required: [logins]
+      properties:
+        revokedAt: {$ref: '#/components/schemas/Time'}
+        revokedBy: {type: string}
+        logins: {type: array, items: {$ref: '#/components/schemas/UserLogin'}}
+        error: {type: string}
+    UserLogin:
+      type: object
+      additionalProperties: false
+      required: [at, expiresAt, ip]
+      properties:
+        at: {$ref: '#/components/schemas/Time'}
+        expiresAt: {$ref: '#/components/schemas/Time'}
+        ip: {type: string}

@@ -1,0 +1,71 @@
+#include "api/console/changed_lists.h"
+
+#include "api/fleet/view.h"
+#include "api/identity/user_id.h"
+#include "engine/base/guard.h"
+#include "projections/people/requests.h"
+
+namespace api {
+namespace {
+
+struct ListStream {
+  const char* list;
+  Access access;
+  engine::StreamId stream;
+};
+constexpr ListStream kListStreams[] = {
+    {"devices", Access::kRead, schemas::kDevicesStream},
+    {"devices", Access::kRead, schemas::kSightingsStream},
+    {"effects", Access::kRead, schemas::kEffectsStream},
+    {"fleet", Access::kRead, schemas::kReportsStream},
+    {"killswitch", Access::kRead, schemas::kKillSwitchStream},
+    {"requests", Access::kApprove, schemas::kRequestsStream},
+    {"resources", Access::kRead, schemas::kResourcesStream},
+    {"resources", Access::kRead, schemas::kStatusesStream},
+    {"revocations", Access::kAdmin, schemas::kCredentialsStream},
+};
+
+std::uint64_t OwnDevicesVersion(const std::string& user, const engine::ViewPtr& view) {
+  std::uint64_t version = 0;
+  if (const auto fleet = FleetView::Of(view); fleet.ok()) {
+    for (const auto* device : projections::DeviceTable::ByUser::Find(*fleet->devices, user)) {
+      const std::string_view id = schemas::Text(device->table().id());
+      const projections::HostEntry* host = fleet->reports->OfDevice(id);
+      version += device->digest() + (fleet->devices->IsRevoked(id) ? 1 : 0) +
+                 (host == nullptr ? 0 : host->digest());
+    }
+  }
+  return version;
+}
+
+std::uint64_t OwnRequestsVersion(const std::string& user, const engine::View& view) {
+  std::uint64_t version = 0;
+  if (const auto requests = engine::ImageIn<projections::Requests>(view); requests.ok()) {
+    for (const auto* request : projections::AccessRequestTable::ByUser::Find(**requests, user)) {
+      version += request->digest();
+    }
+  }
+  return version;
+}
+
+}  // namespace
+
+ListVersions VersionsFor(const Caller& caller, const ListSources& sources) {
+  const std::string user = CanonicalUser(caller.actor);
+  ListVersions versions{{"policy", sources.policy},
+                        {"me/devices", OwnDevicesVersion(user, sources.view)},
+                        {"requests", OwnRequestsVersion(user, *sources.view)}};
+  const auto add = [&](std::string_view list, Access access, std::uint64_t version) {
+    if (GUARD("changes.permission", caller.May(access))) {
+      versions[list] += version;
+    }
+  };
+  add("audit", Access::kAudit, sources.audit);
+  add("releases", Access::kRead, sources.releases);
+  for (const ListStream& row : kListStreams) {
+    add(row.list, row.access, engine::Raw(sources.view->Find(row.stream)->digest));
+  }
+  return versions;
+}
+
+}  // namespace api
