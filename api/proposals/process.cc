@@ -80,9 +80,9 @@ struct ChildSetup {
 // fork would stall all threads while it copies a large server's page tables, and posix_spawn
 // cannot tie the child's life to ours.
 [[gnu::noinline]] pid_t StartChild(const ChildSetup& setup) {
-  const pid_t child = vfork();  // NOLINT(clang-analyzer-security.insecureAPI.vfork)
+  const pid_t child = vfork();  // NOLINT(clang-analyzer-security.insecureAPI.vfork): see above
   if (child == 0) {
-    BecomeProgram(setup);  // NOLINT(clang-analyzer-unix.Vfork)
+    BecomeProgram(setup);  // NOLINT(clang-analyzer-unix.Vfork): it makes system calls only
   }
   return child;
 }

@@ -1,8 +1,33 @@
 #include "api/requests/capability.h"
 
+#include "api/policy/watcher.h"
+#include "api/portal/portal.h"
+#include "api/requests/routes.h"
+
 namespace api {
 
-absl::Status RequestsCapability::Install(Host& /*host*/) const {
+absl::Status RequestsCapability::Install(Host& host) const {
+  const Portal& portal = *host.Find<Portal>();
+  const auto* watcher = host.Find<policy::Watcher>();
+  const proposals::Repository repository{
+      .directory = portal.policy_repo_dir,
+      .base = portal.policy_base,
+      .is_dedicated = true,
+      .subdirectory = portal.policy_subdir,
+      .served_directory = watcher == nullptr ? "" : watcher->directory()};
+  if (!repository.directory.empty()) {
+    RETURN_IF_ERROR(CheckRepository(repository));
+  }
+  auto& writer = host.Keep<PolicyWriter>(host.store, repository);
+  host.routes.Add({
+      {Method::kPost, "/api/v1/requests", Access::kSession,
+       Mutate{.prepare = PrepareAccessRequest, .unavailable_text = "state store unavailable"}},
+      {Method::kGet, "/api/v1/requests", Access::kSession, Read{ListAccessRequests},
+       KnownParameters{.single = {"status", "user", "q", "limit", "offset"}}},
+      {Method::kGet, "/api/v1/effects", Access::kRead, Read{ListEffects}},
+  });
+  AddDecisionRoutes(host, writer);
+  AddProposalRoutes(host, writer);
   return absl::OkStatus();
 }
 

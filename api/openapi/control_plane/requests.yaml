@@ -19,6 +19,7 @@ paths:
           description: The requests, newest first.
           headers:
             X-Total-Count:
+              required: true
               description: The number of matches before `limit` and `offset` apply.
               schema: {type: integer}
           content:

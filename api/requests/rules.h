@@ -1,0 +1,35 @@
+// The transactions of decisions and effects. Each is a CommitStep. Thread-safe; never blocks.
+//
+// A request that has a pending effect is pending: whatever decides it also ends the effect.
+
+#pragma once
+
+#include "api/requests/step.h"
+#include "api/requests/work.h"
+#include "projections/people/effects.h"
+#include "projections/people/requests.h"
+
+namespace api {
+
+// Returns the refusal if `actor` cannot decide the request.
+std::optional<Response> RefuseDecision(const std::optional<projections::AccessRequest>& request,
+                                       const std::string& actor);
+
+// Stores the intent to do `work`, or takes up the pending one of its subject. Sets `effect`.
+absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::Effect& effect,
+                                     const engine::DecideContext& context);
+
+// Counts another attempt of `effect` and goes on, if it is due. An overdue one is abandoned.
+absl::StatusOr<Decision> BeginRetry(projections::Effect& effect,
+                                    const engine::DecideContext& context);
+
+// Stores the audit entry, the decision if it is one, and the end of the effect. `url` is empty for
+// a decision without a pull request.
+absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string& url, bool is_retry,
+                                      const engine::DecideContext& context);
+
+// Stores `effect` after a failed attempt, or erases it, unless it has ended meanwhile.
+absl::StatusOr<Decision> FailEffect(projections::Effect effect, bool erase,
+                                    const engine::DecideContext& context);
+
+}  // namespace api
