@@ -20,6 +20,11 @@ KeyServer::KeyServer(std::string text) : text_(std::move(text)) {
                      responder.Answer(Answer());
                    }
                  });
+  router_.Handle(api::Method::kGet, "/.well-known/openid-configuration",
+                 [this](const api::RequestPtr&, api::Responder responder) {
+                   responder.Answer(api::JsonResponse(
+                       200, R"({"issuer":")" + issuer() + R"(","jwks_uri":")" + url() + "\"}"));
+                 });
   transport_ = std::make_unique<api::Transport>(api::TransportOptions());
   const auto address = transport_->Listen("127.0.0.1:0", router_);
   EXPECT_OK(address);

@@ -20,6 +20,8 @@ class KeyServer {
   ~KeyServer();
 
   std::string url() const { return "http://" + address_ + "/keys"; }
+  // OIDC discovery at this URL leads to the keys.
+  std::string issuer() const { return "http://" + address_; }
   void Set(std::string text, int status = 200);
   // Adds a header to every later answer.
   void AddHeader(std::string name, std::string value);

@@ -33,6 +33,9 @@ std::string Parameter(EVP_PKEY* key, const char* name, int size = 0) {
 }
 
 const char* DigestOf(std::string_view algorithm) {
+  if (algorithm == "EdDSA") {
+    return nullptr;
+  }
   return algorithm.ends_with("256") ? "SHA256" : algorithm.ends_with("384") ? "SHA384" : "SHA512";
 }
 
@@ -55,6 +58,7 @@ TokenKey TokenKey::Make(std::string algorithm, std::string kid, int rsa_bits) {
   TokenKey key;
   EVP_PKEY* made = algorithm == "ES256"   ? EVP_EC_gen("P-256")
                    : algorithm == "ES384" ? EVP_EC_gen("P-384")
+                   : algorithm == "EdDSA" ? EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519")
                                           : EVP_RSA_gen(static_cast<unsigned>(rsa_bits));
   ENGINE_CHECK(made != nullptr);
   key.key_ = std::shared_ptr<EVP_PKEY>(made, EVP_PKEY_free);
@@ -67,6 +71,12 @@ std::string TokenKey::Jwk(bool with_alg) const {
   std::string jwk = absl::StrFormat(R"({"use":"sig","kid":"%s",)", kid_);
   if (with_alg) {
     jwk += absl::StrFormat(R"("alg":"%s",)", algorithm_);
+  }
+  if (algorithm_ == "EdDSA") {
+    std::size_t size = 32;
+    std::string x(size, '\0');
+    EVP_PKEY_get_raw_public_key(key_.get(), reinterpret_cast<unsigned char*>(x.data()), &size);
+    return jwk + R"("kty":"OKP","crv":"Ed25519","x":")" + api::EncodeBase64Url(x) + "\"}";
   }
   if (!algorithm_.starts_with("ES")) {
     return jwk + absl::StrFormat(R"("kty":"RSA","n":"%s","e":"%s"})",

@@ -18,7 +18,7 @@ namespace support {
 // Immutable, so thread-safe. Making an RSA key takes a tenth of a second or so.
 class TokenKey {
  public:
-  // `algorithm`: RS256, RS384, RS512, PS256, ES256 or ES384.
+  // `algorithm`: RS256, RS384, RS512, PS256, ES256, ES384 or EdDSA.
   static TokenKey Make(std::string algorithm, std::string kid, int rsa_bits = 2048);
 
   // The public key as JSON, with kid, use and, unless told not to, alg.

@@ -1,1 +1,3 @@
-cases = files('../plane.cc')
+cases = files('agents_test.cc', 'exchange_test.cc', 'fixture.cc', 'parts_test.cc',
+              'revocations_test.cc', 'tampering_test.cc')
+needs = [token_support_dep, tokens_dep]
