@@ -9,7 +9,8 @@ cli_lib = static_library('cli',
   dependencies: [pch_dep, cli_needs])
 cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_needs)
 
-halo = executable('halo', files('../main/halo.cc'), install: true,
+halo = executable('halo', install: true,
+  sources: files('../main/halo.cc', 'options/policy.cc', 'options/server.cc', 'options/store.cc'),
   cpp_args: '-DHALO_VERSION="' + meson.project_version() + '"',
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_dep, cli11_dep])
