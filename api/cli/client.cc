@@ -1,6 +1,7 @@
 #include "api/cli/client.h"
 
 #include <algorithm>
+#include <cctype>
 #include <cstdlib>
 
 #include <absl/strings/str_format.h>
@@ -16,27 +17,15 @@
 namespace api::cli {
 namespace {
 
+constexpr std::chrono::seconds kCallTime(15);
+constexpr std::chrono::seconds kPolicyWriterTime(150);
+
 std::string TrimmedVariable(const char* name) {
   const char* value = std::getenv(name);
   return std::string(engine::Trim(value == nullptr ? "" : value, " \t\r\n"));
 }
 
-// Errors do not quote the URL, which may hold a password.
-absl::StatusOr<std::string> BaseUrl(const ServerFlags& server) {
-  const std::string url = server.url.empty() ? TrimmedVariable("HALO_SERVER") : server.url;
-  if (url.empty()) {
-    return absl::InvalidArgumentError("name the server with --server or HALO_SERVER");
-  }
-  if (!GUARD("cli.secure-url", IsSecureUrl(url)) || url.find_first_of("?#") != std::string::npos) {
-    return absl::FailedPreconditionError(
-        "--server or HALO_SERVER must be an https URL, or http on loopback, without a user, query "
-        "or fragment");
-  }
-  return std::string(engine::Trim(url, "/"));
-}
-
-absl::Status AddCredential(TransferRequest& request) {
-  const std::string token = TrimmedVariable("HALO_TOKEN");
+absl::Status AddCredential(const std::string& token, TransferRequest& request) {
   const std::string secret = token.empty() ? TrimmedVariable("HALO_SESSION") : token;
   if (secret.empty()) {
     return absl::FailedPreconditionError(
@@ -67,16 +56,15 @@ absl::Status RefusalOf(int status, const JsonValue& body) {
   return absl::AbortedError(message);
 }
 
-}  // namespace
-
-absl::StatusOr<JsonValue> CallServer(const ServerFlags& server, const std::string& path,
-                                     const std::optional<std::string>& body) {
+absl::StatusOr<JsonValue> SendCall(const ServerFlags& server, const std::string& path,
+                                   const std::optional<std::string>& body, const std::string& token,
+                                   engine::Duration timeout) {
   ASSIGN_OR_RETURN(const std::string base, BaseUrl(server));
-  TransferRequest request{.url = base + "/api/v1/" + path,
+  TransferRequest request{.url = base + path,
                           .ca_file = server.ca_file,
-                          .timeout = std::chrono::seconds(15),
+                          .timeout = timeout,
                           .max_answer_bytes = std::size_t{256} << 20};
-  RETURN_IF_ERROR(AddCredential(request));
+  RETURN_IF_ERROR(AddCredential(token, request));
   if (body) {
     request.body = *body;
     request.headers.emplace_back("Content-Type", "application/json");
@@ -90,6 +78,63 @@ absl::StatusOr<JsonValue> CallServer(const ServerFlags& server, const std::strin
     return absl::DataLossError("the server's answer is not JSON");
   }
   return std::move(parsed.value).value_or(nullptr);
+}
+
+}  // namespace
+
+// Errors do not quote the URL, which may hold a password.
+absl::StatusOr<std::string> BaseUrl(const ServerFlags& server) {
+  const std::string url = server.url.empty() ? TrimmedVariable("HALO_SERVER") : server.url;
+  if (url.empty()) {
+    return absl::InvalidArgumentError("name the server with --server or HALO_SERVER");
+  }
+  if (!GUARD("cli.secure-url", IsSecureUrl(url)) || url.find_first_of("?#") != std::string::npos) {
+    return absl::FailedPreconditionError(
+        "--server or HALO_SERVER must be an https URL, or http on loopback, without a user, query "
+        "or fragment");
+  }
+  return std::string(engine::Trim(url, "/"));
+}
+
+absl::StatusOr<JsonValue> CallServer(const ServerFlags& server, const std::string& path,
+                                     const std::optional<std::string>& body) {
+  return SendCall(server, "/api/v1/" + path, body, TrimmedVariable("HALO_TOKEN"), kCallTime);
+}
+
+absl::StatusOr<JsonValue> CallPolicyWriter(const ServerFlags& server, const std::string& path,
+                                           const JsonObject& body) {
+  return SendCall(server, "/api/v1/" + path, CanonicalJson(body), TrimmedVariable("HALO_TOKEN"),
+                  kPolicyWriterTime);
+}
+
+absl::StatusOr<JsonValue> CallWithSession(const ServerFlags& server, const std::string& path,
+                                          const std::optional<std::string>& body) {
+  if (TrimmedVariable("HALO_SESSION").empty()) {
+    return absl::FailedPreconditionError(
+        "set HALO_SESSION to a halo_session cookie; an operator's token is not a session");
+  }
+  return SendCall(server, path, body, /*token=*/"", kCallTime);
+}
+
+absl::StatusOr<std::string> PathSegment(std::string_view text) {
+  if (text.empty() || text == "." || text == "..") {
+    return absl::InvalidArgumentError("a name or id must not be empty, `.` or `..`");
+  }
+  std::string segment;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_plain = std::isalnum(byte) != 0 || c == '-' || c == '_' || c == '.';
+    segment +=
+        GUARD("cli.path-segment", is_plain) ? std::string(1, c) : absl::StrFormat("%%%02X", byte);
+  }
+  return segment;
+}
+
+absl::StatusOr<JsonValue> HavingMember(const char* member, absl::StatusOr<JsonValue> answer) {
+  if (answer.ok() && policy::ValueAt(*answer, member).is_null()) {
+    return absl::DataLossError(absl::StrFormat("the server's answer has no member %s", member));
+  }
+  return answer;
 }
 
 }  // namespace api::cli

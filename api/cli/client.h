@@ -24,4 +24,21 @@ struct ServerFlags {
 absl::StatusOr<JsonValue> CallServer(const ServerFlags& server, const std::string& path,
                                      const std::optional<std::string>& body = {});
 
+// Posts to a route that opens a pull request, and waits 150 s.
+absl::StatusOr<JsonValue> CallPolicyWriter(const ServerFlags& server, const std::string& path,
+                                           const JsonObject& body);
+
+// Works like CallServer, but ignores HALO_TOKEN, and `path` starts at the root.
+absl::StatusOr<JsonValue> CallWithSession(const ServerFlags& server, const std::string& path,
+                                          const std::optional<std::string>& body = {});
+
+// Returns the server's URL without a slash at the end, if a credential may be sent there.
+absl::StatusOr<std::string> BaseUrl(const ServerFlags& server);
+
+// Escapes a name or id. Fails with kInvalidArgument for one that no URL can hold.
+absl::StatusOr<std::string> PathSegment(std::string_view text);
+
+// Passes `answer` on if it has `member`, so that another service's JSON does not read as success.
+absl::StatusOr<JsonValue> HavingMember(const char* member, absl::StatusOr<JsonValue> answer);
+
 }  // namespace api::cli

@@ -1,16 +1,20 @@
 cli_needs = [projections_dep, schemas_dep, file_dep, engine_postgres_dep, http_client_dep,
-             identity_dep, policy_views_dep]
+             identity_dep, policy_views_dep, proposals_dep]
 cli_lib = static_library('cli',
   files('audit.cc', 'cat.cc', 'client.cc', 'devices.cc', 'diff.cc', 'journal.cc', 'kill.cc',
         'policy.cc', 'print.cc', 'replay.cc', 'state_json.cc', 'storage.cc', 'terminal.cc',
         'trim.cc'),
+  files('experiments.cc', 'patch.cc', 'report.cc', 'requests.cc', 'rollout_move.cc',
+        'rollout_simulation.cc', 'rollout_views.cc', 'self_service.cc', 'toggles.cc', 'users.cc'),
+  files('../rollouts/gates.cc', '../rollouts/moves.cc', '../rollouts/rollout.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_needs])
 cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_needs)
 
 halo = executable('halo', install: true,
-  sources: files('../main/halo.cc', 'options/policy.cc', 'options/server.cc', 'options/store.cc'),
+  sources: files('../main/halo.cc', 'options/documents.cc', 'options/people.cc',
+                 'options/server.cc', 'options/store.cc'),
   cpp_args: '-DHALO_VERSION="' + meson.project_version() + '"',
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_dep, cli11_dep])

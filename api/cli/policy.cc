@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/control_commands.h"
+#include "api/cli/local_policy.h"
 #include "api/cli/terminal.h"
 #include "api/policy/load.h"
 #include "api/policy/snapshot.h"
@@ -81,6 +82,8 @@ JsonObject CheckAsJson(const CheckedPolicy& checked, bool is_valid) {
   return result;
 }
 
+}  // namespace
+
 absl::StatusOr<std::shared_ptr<const policy::Policy>> LoadAccepted(const std::string& directory) {
   ASSIGN_OR_RETURN(const CheckedPolicy checked, CheckDirectory(directory));
   if (checked.accepted) {
@@ -92,7 +95,25 @@ absl::StatusOr<std::shared_ptr<const policy::Policy>> LoadAccepted(const std::st
       absl::StrFormat("a server would refuse this policy\n%s", engine::Trim(issues.str(), "\n")));
 }
 
-}  // namespace
+policy::Names TrimmedEntries(const policy::Names& entries) {
+  policy::Names trimmed;
+  for (const std::string& entry : entries) {
+    trimmed.emplace_back(engine::Trim(entry));
+  }
+  std::erase(trimmed, "");
+  return trimmed;
+}
+
+JsonValue WrittenJson(const std::function<void(JsonWriter&)>& write) {
+  std::string text;
+  JsonWriter json(text);
+  write(json);
+  return *ParseJson(text, JsonNumbers::kNearest, /*allow_nul=*/true).value;
+}
+
+absl::Status AsPolicyError(const absl::Status& status) {
+  return absl::IsInvalidArgument(status) ? absl::FailedPreconditionError(status.message()) : status;
+}
 
 absl::Status PolicyCheck(const PolicyFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const CheckedPolicy checked, CheckDirectory(flags.directory));
@@ -122,16 +143,10 @@ absl::Status Whoami(const WhoamiFlags& flags, Format format, std::ostream& out) 
   if (user.empty()) {
     return absl::InvalidArgumentError("--user must not be empty");
   }
-  policy::Names groups;
-  for (const std::string& group : flags.groups) {
-    groups.emplace_back(engine::Trim(group));
-  }
-  std::erase(groups, "");
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
-  std::string text;
-  JsonWriter json(text);
-  WriteAssignment(*loaded, user, groups, json);
-  const JsonValue answer = *ParseJson(text, JsonNumbers::kNearest, /*allow_nul=*/true).value;
+  const JsonValue answer = WrittenJson([&](JsonWriter& json) {
+    WriteAssignment(*loaded, user, TrimmedEntries(flags.groups), json);
+  });
   if (format == Format::kJson) {
     PrintJsonLine(answer, out);
     return absl::OkStatus();

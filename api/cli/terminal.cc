@@ -30,6 +30,18 @@ std::string Printable(std::string_view text) {
   return printable;
 }
 
+std::string PrintableLines(std::string_view text) {
+  std::string printable;
+  while (!text.empty()) {
+    const std::string_view part = text.substr(0, text.find_first_of("\t\n"));
+    const std::string_view end = text.substr(part.size(), 1);
+    printable += Printable(part);
+    printable += end == "\n" && part.ends_with('\r') ? "\r\n" : end;
+    text.remove_prefix(part.size() + end.size());
+  }
+  return printable;
+}
+
 void PrintJsonLine(const JsonValue& value, std::ostream& out) {
   std::string text;
   JsonWriter(text).Value(value);

@@ -15,6 +15,9 @@ namespace api::cli {
 // and bytes that are not UTF-8.
 std::string Printable(std::string_view text);
 
+// Does the same, but keeps tabs and the ends of lines.
+std::string PrintableLines(std::string_view text);
+
 // Prints `value` on one line.
 void PrintJsonLine(const JsonValue& value, std::ostream& out);
 

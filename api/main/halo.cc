@@ -5,12 +5,24 @@
 #include <string>
 
 #include "api/cli/options/command_line.h"
+#include "api/cli/terminal.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 
 namespace {
 
 using api::cli::Format;
+
+// Lists the commands that `add` declares under a heading of their own in the help.
+void AddGroup(CLI::App& app, api::cli::CommandLine& line, const char* heading,
+              void (*add)(CLI::App&, api::cli::CommandLine&)) {
+  add(app, line);
+  for (CLI::App* command : app.get_subcommands({})) {
+    if (command->get_group() == app.get_group()) {
+      command->group(heading);
+    }
+  }
+}
 
 int Run(int argc, char** argv) {
   api::cli::CommandLine line;
@@ -20,11 +32,11 @@ int Run(int argc, char** argv) {
   app.footer("example: halo journal verify --data-dir ./halo-data");
   app.fallthrough();
   std::string output = "text";
-  app.add_option("--output", output, "text (default) or json")
-      ->check(CLI::IsMember({"text", "json"}));
-  AddPolicyCommands(app, line);
-  AddServerCommands(app, line);
-  AddStoreCommands(app, line);
+  api::cli::AddChoice(app, "--output", output, "text (default) or json", {"text", "json"});
+  AddGroup(app, line, "Policy", api::cli::AddPolicyCommands);
+  AddGroup(app, line, "Fleet", api::cli::AddServerCommands);
+  AddGroup(app, line, "People", api::cli::AddPeopleCommands);
+  AddGroup(app, line, "Store", api::cli::AddStoreCommands);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
@@ -42,7 +54,7 @@ int Run(int argc, char** argv) {
   if (status.ok()) {
     return 0;
   }
-  std::cerr << "error: " << engine::MessageOf(status) << "\n";
+  std::cerr << "error: " << api::cli::PrintableLines(engine::MessageOf(status)) << "\n";
   return absl::IsInvalidArgument(status) ? 2 : 1;
 }
 

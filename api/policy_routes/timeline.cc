@@ -1,5 +1,7 @@
 // A rollout's timeline: what each step does, and when it can start at the earliest.
 
+#include "api/policy_routes/timeline.h"
+
 #include <algorithm>
 #include <chrono>
 
@@ -12,21 +14,6 @@ namespace {
 
 using policy::NumberAt;
 using policy::TextAt;
-
-// Returns `1d12h`, `30m` or `0`.
-std::string InDays(std::chrono::seconds time) {
-  constexpr std::pair<std::int64_t, char> kUnits[] = {
-      {86'400, 'd'}, {3600, 'h'}, {60, 'm'}, {1, 's'}};
-  std::string text;
-  std::int64_t rest = time.count();
-  for (const auto& [seconds, letter] : kUnits) {
-    if (rest >= seconds) {
-      text += std::to_string(rest / seconds) + letter;
-      rest %= seconds;
-    }
-  }
-  return text.empty() ? "0" : text;
-}
 
 // Keeps `sha256:` and twelve digits.
 std::string ShortRelease(const JsonValue& rollout, std::string_view path) {
@@ -117,6 +104,20 @@ void WriteSteps(const JsonValue& rollout, std::string_view experiment_rings, Jso
 }
 
 }  // namespace
+
+std::string InDays(std::chrono::seconds time) {
+  constexpr std::pair<std::int64_t, char> kUnits[] = {
+      {86'400, 'd'}, {3600, 'h'}, {60, 'm'}, {1, 's'}};
+  std::string text;
+  std::int64_t rest = time.count();
+  for (const auto& [seconds, letter] : kUnits) {
+    if (rest >= seconds) {
+      text += std::to_string(rest / seconds) + letter;
+      rest %= seconds;
+    }
+  }
+  return text.empty() ? "0" : text;
+}
 
 void WriteRollout(const policy::Policy& policy, const policy::Document& rollout, JsonWriter& json) {
   std::string rings;

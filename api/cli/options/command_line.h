@@ -12,8 +12,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "api/cli/client.h"
-#include "api/cli/commands.h"
+#include "api/cli/control_commands.h"
 
 namespace api::cli {
 
@@ -44,7 +43,13 @@ struct CommandLine {
 
 inline CLI::App& AddCommand(CLI::App& parent, const std::string& name, const std::string& what,
                             const std::string& example) {
-  return *parent.add_subcommand(name, what)->footer("example: " + example);
+  return *parent.add_subcommand(name, what)
+              ->footer("--output json prints JSON.\nexample: " + example);
+}
+
+inline CLI::Option* AddChoice(CLI::App& command, const char* name, std::string& value,
+                              const char* what, const std::vector<std::string>& choices) {
+  return command.add_option(name, value, what)->check(CLI::IsMember(choices));
 }
 
 inline void AddServerFlags(CLI::App& command, ServerFlags& flags) {
@@ -69,6 +74,9 @@ Flags& BindLocal(CLI::App& command, CommandLine& line, CommandLine::Function<Fla
   return flags;
 }
 
+KillFlags& AddKillFlags(CLI::App& command, CommandLine& line);
+
+void AddPeopleCommands(CLI::App& app, CommandLine& line);
 void AddPolicyCommands(CLI::App& app, CommandLine& line);
 void AddServerCommands(CLI::App& app, CommandLine& line);
 void AddStoreCommands(CLI::App& app, CommandLine& line);

@@ -1,4 +1,4 @@
-// The options of the commands that call a server.
+// The options of the commands for kills and devices.
 
 #include "api/cli/control_commands.h"
 #include "api/cli/options/command_line.h"
@@ -6,22 +6,19 @@
 namespace api::cli {
 namespace {
 
-KillFlags& AddKillFlags(CLI::App& command, CommandLine& line) {
-  auto& flags = line.Bind(command, Kill);
-  command.add_option("NAME", flags.name, "an experiment, toggle or rollout")->required();
-  command.add_option("--reason", flags.reason, "the reason for the audit; a kill needs one");
-  command.add_option("--kind", flags.kind, "what NAME is; by default halo asks the server")
-      ->check(CLI::IsMember({"experiment", "toggle", "rollout"}));
-  AddServerFlags(command, flags.server);
+KillFlags& AddKillOfAnyKind(CLI::App& command, CommandLine& line) {
+  KillFlags& flags = AddKillFlags(command, line);
+  AddChoice(command, "--kind", flags.kind, "what NAME is; by default halo asks the server",
+            {"experiment", "toggle", "rollout"});
   return flags;
 }
 
 void AddKills(CLI::App& app, CommandLine& line) {
   CLI::App& kill = AddCommand(app, "kill", "kill an experiment or a toggle",
                               "halo kill new-checkout --reason 'too many errors'");
-  kill.add_flag("--unkill", AddKillFlags(kill, line).unkill, "lift the kill instead");
+  kill.add_flag("--unkill", AddKillOfAnyKind(kill, line).unkill, "lift the kill instead");
   CLI::App& unkill = AddCommand(app, "unkill", "lift a kill", "halo unkill new-checkout");
-  AddKillFlags(unkill, line).unkill = true;
+  AddKillOfAnyKind(unkill, line).unkill = true;
   CLI::App& kills = AddCommand(app, "kills", "list what is killed",
                                "halo kills --server https://halo.example.com");
   AddServerFlags(kills, line.Bind(kills, Kills));
@@ -45,6 +42,13 @@ void AddDevices(CLI::App& app, CommandLine& line) {
 }
 
 }  // namespace
+
+KillFlags& AddKillFlags(CLI::App& command, CommandLine& line) {
+  auto& flags = BindRemote(command, line, Kill);
+  command.add_option("NAME", flags.name, "its name in the policy")->required();
+  command.add_option("--reason", flags.reason, "the reason for the audit; a kill needs one");
+  return flags;
+}
 
 void AddServerCommands(CLI::App& app, CommandLine& line) {
   AddKills(app, line);

@@ -1,0 +1,25 @@
+// What the commands that work on a policy directory share. One thread.
+
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "api/policy/policy.h"
+
+namespace api::cli {
+
+// Blocks on the disk. Fails with the policy's issues if a server would refuse it.
+absl::StatusOr<std::shared_ptr<const policy::Policy>> LoadAccepted(const std::string& directory);
+
+// Trims the entries of a list option and drops the empty ones.
+policy::Names TrimmedEntries(const policy::Names& entries);
+
+// Returns what `write` writes, so that commands can use the views of the routes.
+JsonValue WrittenJson(const std::function<void(JsonWriter&)>& write);
+
+// A refused edit is the policy's fault, so its kInvalidArgument must not count as wrong usage.
+absl::Status AsPolicyError(const absl::Status& status);
+
+}  // namespace api::cli

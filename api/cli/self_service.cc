@@ -1,0 +1,102 @@
+// `halo me`, `catalog`, `launch`, `logout` and `console`.
+
+#include <iostream>
+
+#include "api/cli/people_commands.h"
+#include "api/cli/report.h"
+#include "api/cli/terminal.h"
+#include "api/policy/document.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+
+namespace api::cli {
+namespace {
+
+void PrintMe(const JsonValue& me, std::ostream& out) {
+  PrintFields(me,
+              {{"user", "id"},
+               {"groups", "groups"},
+               {"roles", "roles"},
+               {"permissions", "permissions"},
+               {"ring", "ring"},
+               {"release", "release"},
+               {"profile", "profile.name"},
+               {"tools", "profile.harnesses"},
+               {"models", "profile.models"},
+               {"MCP servers", "profile.mcpServers"},
+               {"launchers", "launchers"},
+               {"may request", "requestable"},
+               {"support", "supportURL"}},
+              out);
+  PrintList(policy::ListAt(me, "variants"),
+            {{"EXPERIMENT", "experiment"}, {"STATUS", "status"}, {"VARIANT", "variant"}},
+            "no experiments", out << "\n");
+}
+
+void PrintCatalog(const JsonValue& catalog, std::ostream& out) {
+  PrintList(policy::ListAt(catalog, "items"),
+            {{"KIND", "kind"}, {"ITEM", "item"}, {"DESCRIPTION", "desc"}},
+            "there is nothing to request", out);
+}
+
+// A file or URL is printed alone, so that it can be redirected.
+void PrintLaunch(const JsonValue& launch, std::ostream& out) {
+  if (const std::string snippet = policy::TextAt(launch, "snippet"); !snippet.empty()) {
+    std::cerr << "save this as " << Cell(launch, "filename") << "\n";
+    out << PrintableLines(engine::Trim(snippet, "\n")) << "\n";
+  } else if (const std::string url = Cell(launch, "url"); !url.empty()) {
+    out << url << "\n";
+  } else {
+    out << "Run one of these on the laptop. It works once, until " << Cell(launch, "expiresAt")
+        << ".\n\nmacOS and Linux:\n  " << Cell(launch, "bash") << "\n\nWindows PowerShell:\n  "
+        << Cell(launch, "powershell") << "\n";
+  }
+}
+
+void PrintLogout(const JsonValue& result, std::ostream& out) {
+  out << (policy::FlagAt(result, "wasAccepted")
+              ? "you are logged out everywhere\n"
+              : "the server did not accept this session, so your other sessions may still work\n");
+}
+
+void PrintConsoleLink(const JsonValue& result, std::ostream& out) {
+  std::cerr << "this link works once, within an hour, on the server's own machine\n";
+  out << Cell(result, "url") << "\n";
+}
+
+}  // namespace
+
+absl::Status MeShow(const ServerFlags& flags, Format format, std::ostream& out) {
+  return PrintResult(HavingMember("id", CallServer(flags, "me")), format, out, PrintMe);
+}
+
+absl::Status CatalogList(const ServerFlags& flags, Format format, std::ostream& out) {
+  return PrintResult(HavingMember("items", CallServer(flags, "catalog")), format, out,
+                     PrintCatalog);
+}
+
+absl::Status LauncherRun(const NamedFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const std::string name, PathSegment(flags.name));
+  return PrintResult(CallServer(flags.server, "launch/" + name, "{}"), format, out, PrintLaunch);
+}
+
+absl::Status SessionEnd(const ServerFlags& flags, Format format, std::ostream& out) {
+  // The server also answers 204 to a dead session, which ends no other.
+  const absl::Status accepted = CallWithSession(flags, "/api/v1/capabilities").status();
+  if (!absl::IsAborted(accepted)) {
+    RETURN_IF_ERROR(accepted);
+  }
+  RETURN_IF_ERROR(CallWithSession(flags, "/auth/logout", "{}").status());
+  return PrintResult(JsonObject{{"loggedOut", true}, {"wasAccepted", accepted.ok()}}, format, out,
+                     PrintLogout);
+}
+
+absl::Status ConsoleLink(const ServerFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const std::string base, BaseUrl(flags));
+  ASSIGN_OR_RETURN(const JsonValue link,
+                   HavingMember("path", CallServer(flags, "login-links", "{}")));
+  return PrintResult(JsonObject{{"url", base + policy::TextAt(link, "path")}}, format, out,
+                     PrintConsoleLink);
+}
+
+}  // namespace api::cli
