@@ -1,1 +1,2 @@
-cases = files('../plane.cc')
+cases = files('../requests/forge.cc', 'documents_test.cc', 'fixture.cc', 'people_test.cc',
+              'gates_test.cc', 'moves_test.cc', 'rollout_test.cc', 'timeline_test.cc')
