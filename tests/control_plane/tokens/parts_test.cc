@@ -1,6 +1,7 @@
 // What needs a fixed key, a clock that the test moves, or thousands of records.
 
 #include "api/identity/base64.h"
+#include "api/tokens/capability.h"
 #include "api/tokens/credential.h"
 #include "api/tokens/issuers.h"
 #include "api/tokens/workload_rules.h"
@@ -19,7 +20,10 @@ TEST(CredentialKeyTest, TheKnownExampleGetsItsSignature) {
   }
   std::string pem = PrivateKeyPem("");
   pem.replace(pem.find('\n') + 1, 64, api::EncodeBase64(pkcs8));
-  const api::CredentialKey key(Must(api::Ed25519Key::FromPrivatePem(pem)));
+  const auto store = Must(support::TestStore::OnFiles());
+  api::TokensCapability settings;
+  Must(settings.Flags().front().set(Must(store->directory().Write("key", "\xEF\xBB\xBF" + pem))));
+  const api::CredentialKey key(settings.workload_key.value());
   api::Credential credential{.subject = "workload:gh:acme/app", .groups = {"ci"}, .rule = "main"};
   credential.Begin(1792483200, 900);
   credential.jti = std::string(22, 'A');
