@@ -49,16 +49,19 @@ class KillPush::Watcher final : public BodySource {
       return {"retry: 1000\n" + Event()};
     }
     const Latest latest = ReadLatest();
-    if (is_ending_ || !GUARD("kill-push.outage", latest.outages == outages_)) {
+    if (is_ending_ ||
+        !GUARD("kill-push.outage", latest.outages == outages_ && !latest.answer_by.HasPassed())) {
       return {"", true};
     }
-    if (latest.list == nullptr || latest.list->issued.at <= held_->issued.at ||
-        (latest.list->digest == held_->digest && !repeat_at_->HasPassed())) {
+    if (latest.list == nullptr || latest.list->issued.at <= held_->issued.at) {
       return {};
     }
     if (!GUARD("kill-push.credential",
                push_.admission_.StillAdmits(call_, ProvenView(latest.view)))) {
       return {"", true};
+    }
+    if (latest.list->digest == held_->digest && !repeat_at_->HasPassed()) {
+      return {};
     }
     held_ = latest.list;
     return {Event()};
@@ -173,6 +176,7 @@ bool KillPush::WaitUntilDue() {
     const bool is_idle = wakes_.empty() || is_asking_;
     if (!is_idle && (due_.HasPassed() || (!give_up_ && IsOutdated()))) {
       is_asking_ = true;
+      latest_.answer_by = engine::Deadline::After(2 * kPushPatience).EarlierOf(latest_.answer_by);
       return true;
     }
     changed_.WaitUntil(mutex_, is_idle ? engine::Deadline::Infinite() : due_);
@@ -186,6 +190,9 @@ void KillPush::Publish(const absl::StatusOr<engine::ViewPtr>& view) {
   {
     engine::MutexLock lock(mutex_);
     is_asking_ = false;
+    if (list.ok()) {
+      latest_.answer_by = engine::Deadline::Infinite();
+    }
     due_ = engine::Deadline::After(list.ok() ? kPushCheckInterval : kPushRetryInterval);
     bool is_news = false;
     if (list.ok() && (*list)->digest == KillDigest(**view)) {

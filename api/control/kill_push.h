@@ -32,6 +32,8 @@ class KillPush : public std::enable_shared_from_this<KillPush> {
     SignedKillListPtr list;
     engine::ViewPtr view;  // Credentials are checked on the view that the list came from.
     std::uint64_t outages = 0;
+    // Watches end if the catch-up under way takes longer.
+    engine::Deadline answer_by = engine::Deadline::Infinite();
   };
 
   void Leave(Watcher* watcher, const std::string& device);
