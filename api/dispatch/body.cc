@@ -1,13 +1,25 @@
 #include "api/dispatch/body.h"
 
+#include <algorithm>
+
 #include <absl/strings/str_format.h>
 
 namespace api {
+namespace {
 
-Body::Body(const Request& request, std::size_t max_bytes) {
+std::string WithoutNul(const JsonValue& value) {
+  std::string text(ViewOf(value));
+  std::ranges::replace(text, '\0', ' ');
+  return text;
+}
+
+}  // namespace
+
+Body::Body(const Request& request, std::size_t max_bytes, bool allow_nul) {
   if (request.body().size() > max_bytes) {
     Fail(absl::StrFormat("the body is over %d bytes", max_bytes));
-  } else if (JsonParse parsed = ParseJson(request.body()); !parsed.ok()) {
+  } else if (JsonParse parsed = ParseJson(request.body(), JsonNumbers::kNearest, allow_nul);
+             !parsed.ok()) {
     Fail(parsed.error.message);
   } else if (!parsed.value->is_object()) {
     Fail("expected an object");
@@ -28,7 +40,7 @@ const JsonValue* Body::Member(std::string_view name, boost::json::kind kind,
 
 std::string Body::Text(std::string_view name, const JsonObject* parent) {
   const JsonValue* value = Member(name, boost::json::kind::string, parent);
-  return value == nullptr ? "" : std::string(ViewOf(*value));
+  return value == nullptr ? "" : WithoutNul(*value);
 }
 
 std::vector<std::string> Body::Texts(std::string_view name) {
@@ -39,7 +51,7 @@ std::vector<std::string> Body::Texts(std::string_view name) {
         Fail(absl::StrFormat("%s must hold strings", name));
         break;
       }
-      texts.emplace_back(ViewOf(item));
+      texts.push_back(WithoutNul(item));
     }
   }
   return texts;

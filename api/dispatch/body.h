@@ -16,7 +16,8 @@ namespace api {
 // One thread; never blocks.
 class Body {
  public:
-  Body(const Request& request, std::size_t max_bytes);
+  // With `allow_nul`, Text and Texts return a blank in the place of each NUL.
+  Body(const Request& request, std::size_t max_bytes, bool allow_nul = false);
 
   // Says what is wrong so far; empty if nothing is.
   const std::string& fault() const { return fault_; }

@@ -51,8 +51,8 @@ std::string ExcessOf(const projections::NewReport& report) {
     return "too many harnesses or drift entries";
   }
   for (const auto& [name, versions] : report.harnesses) {
-    if (name.empty() || name.size() > 64 || versions.want.size() > 128 ||
-        versions.installed.size() > 128) {
+    if (name.empty() || name.find('\0') != std::string::npos || name.size() > 64 ||
+        versions.want.size() > 128 || versions.installed.size() > 128) {
       return "invalid harness " + CanonicalJson(JsonValue(name));
     }
   }
@@ -75,7 +75,8 @@ Prepared PrepareHostReport(const Call& call) {
   if (call.request->body().size() > kMaxHostReportBytes) {
     return ControlError(413, "report exceeds 64KB");
   }
-  Body body(*call.request, kMaxHostReportBytes);
+  // An error text is some tool's raw output. It must not cost the report, which may tell of drift.
+  Body body(*call.request, kMaxHostReportBytes, /*allow_nul=*/true);
   projections::NewReport report = ReadHostReport(body);
   if (!body.fault().empty()) {
     return ControlError(400, "invalid JSON: " + body.fault());

@@ -52,7 +52,7 @@ TEST_P(HostReportTest, C10ABadReportIsRefusedWithItsCause) {
   EXPECT_EQ(said(harnesses + R"(,"more":{}})"), "422 too many harnesses or drift entries");
   EXPECT_EQ(said(R"(,"harnesses":{"x":{"want":"")" + text("installed", 129) + "}}"),
             "422 invalid harness \"x\"");
-  EXPECT_EQ(said(R"(,"harnesses":null,"drift":null)"), "204");
+  EXPECT_EQ(said(R"(,"harnesses":null,"drift":null,"lastError":"a\u0000")"), "204");
   for (const char* bad : {",", "}{", R"(,"ring":1)", R"(,"drift":[1])", R"(,"time":"now")"}) {
     EXPECT_THAT(said(bad), HasSubstr("400 invalid JSON: "));
   }
