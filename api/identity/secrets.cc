@@ -4,7 +4,6 @@
 #include "api/identity/bearer.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
-#include "engine/base/status_message.h"
 #include "engine/base/text.h"
 #include "engine/base/text_file.h"
 
@@ -31,7 +30,7 @@ std::string BearerHash(const Request& request) {
 absl::StatusOr<std::string> ReadSecretFile(const std::string& path) {
   const absl::StatusOr<std::string> text = engine::ReadTextFile(path);
   if (!text.ok()) {
-    return absl::InvalidArgumentError("must be readable: " + engine::MessageOf(text.status()));
+    return text.status();
   }
   const std::string_view secret = engine::Trim(*text, " \t\r\n\v\f");
   if (secret.empty()) {

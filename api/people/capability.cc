@@ -64,8 +64,10 @@ absl::Status PeopleCapability::Install(Host& host) const {
   host.Keep<Sessions>(host);
   host.admission.AddGate(host.Keep<PeopleGate>(host, *this));
   AddLoginRoutes(host);
-  AddOperatorLoginRoutes(host);
-  AddLogoutRoutes(host);
+  // These wait for the store. A slow identity provider must not delay them.
+  auto& pool = host.Keep<Workers>(2, 256);
+  AddOperatorLoginRoutes(host, pool);
+  AddLogoutRoutes(host, pool);
   host.routes.Add(
       {{Method::kGet, "/auth/methods", Access::kPublic,
         Read{std::bind_front(ShowLoginMethods, std::cref(host), !dev_user.empty())}},

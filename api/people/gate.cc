@@ -25,11 +25,16 @@ PeopleGate::PeopleGate(Host& host, const PeopleCapability& settings)
       policy_(host.Find<policy::Watcher>()) {}
 
 bool PeopleGate::Claims(Access access, const Request& request) const {
-  if (!settings_.dev_user.empty()) {
-    return IsForPeople(access) && !request.Header("Authorization");
+  if (request.Header("Authorization")) {
+    return false;
   }
-  return (IsForPeople(access) || access == Access::kResources) &&
-         !CookieIn(request, kSessionCookie).empty() && !request.Header("Authorization");
+  const std::string_view cookie = CookieIn(request, kSessionCookie);
+  if (IsForPeople(access)) {
+    return !settings_.dev_user.empty() || !cookie.empty();
+  }
+  // Cookies ignore ports, so that of another server must not close a resource API that is open.
+  return access == Access::kResources && settings_.dev_user.empty() && !cookie.empty() &&
+         sessions_.Open(cookie).has_value();
 }
 
 std::optional<Cookie> PeopleGate::SessionOf(const Call& call) const {

@@ -49,19 +49,20 @@ absl::StatusOr<Decision> DecideSessionsEnd(const Call& call, const engine::Decid
 }
 
 Prepared PrepareSessionsEnd(const Call& call) {
-  const std::string_view id = call.request->PathParameter("id");
-  if (id.size() > 256 || CanonicalUser(id).empty()) {
-    return ControlError(400, "user required (<=256 chars)");
+  // No login gives a session to an id that cannot be a key.
+  const std::string user = CanonicalUser(call.request->PathParameter("id"));
+  if (user.empty() || user.size() > engine::kMaxKeyBytes) {
+    return NoContent();
   }
   return DecideSessionsEnd;
 }
 
 }  // namespace
 
-void AddLogoutRoutes(Host& host) {
+void AddLogoutRoutes(Host& host, Workers& pool) {
   host.routes.Add({
       {Method::kPost, "/auth/logout", Access::kPublic,
-       Blocking{&host.workers,
+       Blocking{&pool,
                 std::bind_front(LogOut, std::ref(host.store), std::cref(*host.Find<Sessions>()))}},
       {Method::kPost, "/api/v1/users/{id}/revoke-sessions", Access::kAdmin,
        Mutate{PrepareSessionsEnd}},

@@ -83,16 +83,16 @@ Response FollowLoginLink(Host& host, const Call& call) {
 
 }  // namespace
 
-void AddOperatorLoginRoutes(Host& host) {
+void AddOperatorLoginRoutes(Host& host, Workers& pool) {
   using std::bind_front, std::ref;
   const auto blocked = bind_front(RefuseBlockedLogin, ref(*host.Find<Limiter>()));
   host.routes.Add({
       {Method::kPost, "/auth/token", Access::kPublic,
-       Blocking{&host.workers, bind_front(LogInWithToken, ref(host)), blocked}},
+       Blocking{&pool, bind_front(LogInWithToken, ref(host)), blocked}},
       {Method::kPost, "/api/v1/login-links", Access::kAdmin,
-       Blocking{&host.workers, bind_front(MakeLoginLink, ref(host))}},
+       Blocking{&pool, bind_front(MakeLoginLink, ref(host))}},
       {Method::kGet, "/auth/link", Access::kPublic,
-       Blocking{&host.workers, bind_front(FollowLoginLink, ref(host)), blocked},
+       Blocking{&pool, bind_front(FollowLoginLink, ref(host)), blocked},
        KnownParameters{.single = {"code"}}},
   });
 }

@@ -97,9 +97,13 @@ absl::StatusOr<JsonObject> IdentityProvider::Verify(const std::string& id_token,
   if (!GUARD("login.signature", token.CheckSignature(keys) == SignatureVerdict::kGood)) {
     return absl::InvalidArgumentError("no key of the provider signed it");
   }
+  // The token is seconds old, so `exp` needs none of the leeway that CheckClaims gives.
+  const engine::Timestamp now = engine::SystemClock().Now();
   JsonObject claims = token.Claims().value_or(JsonObject());
-  if (!GUARD("login.claims", CheckClaims(claims, {identity.issuer, identity.client_id},
-                                         engine::SystemClock().Now()) == ClaimVerdict::kGood)) {
+  if (!GUARD(
+          "login.claims",
+          CheckClaims(claims, {identity.issuer, identity.client_id}, now) == ClaimVerdict::kGood &&
+              policy::NumberAt(claims["exp"], "") * 1e6 > static_cast<double>(now.micros))) {
     return absl::InvalidArgumentError("its iss, aud, exp or nbf is wrong");
   }
   return claims;

@@ -13,9 +13,9 @@ void AddLoginRoutes(Host& host);
 // Says what such a login lacks; null if nothing.
 const char* MissingForLogin(const Host& host, const Call& call);
 // operator_login.cc: with an operator's token, or a link made with one.
-void AddOperatorLoginRoutes(Host& host);
+void AddOperatorLoginRoutes(Host& host, Workers& pool);
 // logout.cc
-void AddLogoutRoutes(Host& host);
+void AddLogoutRoutes(Host& host, Workers& pool);
 
 // login.cc has these for both kinds of login.
 std::optional<Response> RefuseBlockedLogin(Limiter& limiter, const Call& call);

@@ -134,7 +134,8 @@ TEST_P(LoginTest, P03AWrongIdTokenIsRefused) {
   EXPECT_EQ(with("nonce", "other").Said(), "401 nonce mismatch");
   EXPECT_EQ(with("aud", "other").Said(), "401 id token invalid");
   EXPECT_EQ(with("iss", "https://other.example.com").Said(), "401 id token invalid");
-  EXPECT_EQ(with("exp", 1000).Said(), "401 id token invalid");
+  EXPECT_EQ(with("exp", engine::SystemClock().Now().micros / 1'000'000 - 1).Said(),
+            "401 id token invalid");
   const Attempt attempt = Begin();
   EXPECT_EQ(
       Finish(a(), attempt, support::TokenKey::Make("ES256", "k").Token(Claims(attempt))).status,
@@ -183,7 +184,7 @@ TEST_P(LoginTest, C15ALogoutEndsEverySessionEverywhere) {
 
 TEST_P(LoginTest, TheStoreKeepsGroupsThatDoNotFitInACookie) {
   api::JsonArray groups;
-  for (int i = 0; i < 300; ++i) {
+  for (int i = 0; i < 1500; ++i) {
     groups.emplace_back("department-" + std::to_string(i));
   }
   Replace("policy/halos.yaml", "[viewers]", api::CanonicalJson(groups));
