@@ -1,9 +1,12 @@
 """The demo's clients. They use the same HTTP API as real ones."""
 
+import base64
 import dataclasses
+import hmac
 import json
 import pathlib
 import re
+import time
 import urllib.error
 import urllib.request
 from typing import Any
@@ -25,6 +28,16 @@ class Client:
 
 def with_token(url: str, token: str) -> Client:
     return Client(url, {"Authorization": f"Bearer {token}"})
+
+
+def with_session(url: str, user: str) -> Client:
+    """The demo has no identity provider, so it signs its users' sessions itself."""
+    def encode(data: bytes) -> bytes:
+        return base64.urlsafe_b64encode(data).rstrip(b"=")
+
+    body = encode(json.dumps({"s": user, "t": time.time_ns(), "e": int(time.time()) + 60}).encode())
+    mac = encode(hmac.digest(pathlib.Path("session-key").read_bytes(), body, "sha256"))
+    return Client(url, {"Cookie": f"halo_session={body.decode()}.{mac.decode()}"})
 
 
 class Laptop:

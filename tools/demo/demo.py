@@ -1,4 +1,4 @@
-"""Runs a server with an example policy, a device that reports, and a kill.
+"""Runs a server with an example policy, devices that report, requests, clusters and a kill.
 
 usage: demo.py STATE_DIR SERVER serve --admin-token-file FILE [FLAG...]
 """
@@ -12,16 +12,21 @@ import subprocess
 import sys
 
 import clients
+import company
 import files
 
 THINGS_TO_TRY = """
-The demo serves at {url}. Try these from this folder:
+Open the console as the operator. The link works once; `build/halo console` prints another.
+
+{link}
+
+Or try these from this folder:
 
   export HALO_SERVER={url} HALO_TOKEN=$(cut -d: -f2 {tokens})
   gateway="Authorization: Bearer $(cat {state}/gateway-token)"
   laptop="Authorization: Bearer $(cat {state}/laptop.token)"
 
-  # 1. A laptop is enrolled and reports. A gateway asks whether its owner is compliant.
+  # 1. Laptops are enrolled and report. A gateway asks whether a user is compliant.
   build/halo devices
   curl -sw '\\n' -H "$gateway" "$HALO_SERVER/api/v1/gateway/posture?subject=operator"
 
@@ -35,14 +40,6 @@ The demo serves at {url}. Try these from this folder:
   curl -sw '\\n' -H "$laptop" $HALO_SERVER/api/v1/fleet/ring
 
 Ctrl-C stops it. Remove {state} to start afresh."""
-
-
-def populate(operator: clients.Client) -> list[clients.Laptop]:
-    laptops = [clients.Laptop(operator, "laptop", files.release_digest())]
-    operator.call("/api/v1/toggles/docs-search/kill", {"reason": "The search index is down."})
-    for laptop in laptops:
-        laptop.report()
-    return laptops
 
 
 def keep_reporting(server: subprocess.Popen[str], laptops: list[clients.Laptop]) -> int:
@@ -75,9 +72,11 @@ def main(state: str, *command: str) -> int:
             for line in server.stdout or []:
                 if line.startswith("listening on "):
                     url = line.split()[-1]
-                    laptops = populate(clients.with_token(url, token))
+                    operator = clients.with_token(url, token)
+                    laptops = company.populate(operator)
+                    link = url + operator.call("/api/v1/login-links", {})["path"]
                     print(line + THINGS_TO_TRY.format(
-                        url=url, state=state, tokens=flags.admin_token_file), flush=True)
+                        url=url, link=link, state=state, tokens=flags.admin_token_file), flush=True)
                     return keep_reporting(server, laptops)
             return server.wait()
         except OSError as error:

@@ -21,7 +21,8 @@ def prepare() -> None:
     """Keeps what an earlier run has made, edits of the policy included."""
     if pathlib.Path("policy").exists():
         return
-    pathlib.Path("gateway-token").write_text(secrets.token_hex(32))
+    for name in ("gateway-token", "session-key"):
+        pathlib.Path(name).write_text(secrets.token_hex(32))
     for command in ("genpkey -algorithm ed25519 -out kill.key",
                     "genpkey -algorithm ed25519 -out release.key",
                     "pkey -in release.key -pubout -out release.pub"):
@@ -66,6 +67,7 @@ def server_flags(base_url: str, repository: str) -> list[str]:
         "registry": repository,
         "registryPlainHTTP": True,
         "pubKeyFile": os.path.abspath("release.pub"),
+        "sessionKeyFile": os.path.abspath("session-key"),
         "halodURL": "https://downloads.example.com/halod-{os}-{arch}",
         "halodSHA256": {"linux-amd64": "0" * 64},
     }, indent=2))

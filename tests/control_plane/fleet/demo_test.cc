@@ -29,6 +29,11 @@ TEST_P(DemoTest, TheCommandsThatItPrintsWork) {
                             "The search index is down.", "too many errors", R"("ring":"team")"}) {
     EXPECT_THAT(tried.out, HasSubstr(shown));
   }
+  const std::string link = Must(demo->WaitForLine("/auth/link?", deadline));
+  const std::size_t path = link.find("/auth/");
+  EXPECT_THAT(
+      Must(support::HttpClient(link.substr(0, path)).Get(link.substr(path))).Header("set-cookie"),
+      HasSubstr("halo_session=ey"));
   demo->Signal(SIGINT);
   EXPECT_EQ(Must(demo->Wait(deadline)).code, 0) << demo->Stderr();
 }
