@@ -21,6 +21,7 @@
 #include "bench/support/report.h"
 #include "bench/support/stores.h"
 #include "bench/support/wrk.h"
+#include "engine/base/logging.h"
 
 namespace bench {
 namespace {
@@ -171,5 +172,6 @@ BENCHMARK(SteadyLoad)->UseManualTime()->Iterations(1);
 
 int main(int argc, char** argv) {
   unsetenv(bench::kFleetVariable);  // The servers would refuse it.
+  engine::SetLogLevel(engine::Severity::kWarning);
   return bench::RunAll(argc, argv, {});
 }
