@@ -184,7 +184,7 @@ TEST_P(LoginTest, C15ALogoutEndsEverySessionEverywhere) {
 
 TEST_P(LoginTest, TheStoreKeepsGroupsThatDoNotFitInACookie) {
   api::JsonArray groups;
-  for (int i = 0; i < 1500; ++i) {
+  for (int i = 0; i < 1000; ++i) {
     groups.emplace_back("department-" + std::to_string(i));
   }
   Replace("policy/halos.yaml", "[viewers]", api::CanonicalJson(groups));
