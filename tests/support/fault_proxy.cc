@@ -180,6 +180,23 @@ void FaultProxy::Delay(engine::Duration delay) {
   Wake();
 }
 
+void FaultProxy::StopAfter(int statements) {
+  engine::MutexLock lock(mutex_);
+  faults_.statements_left = statements;
+}
+
+bool FaultProxy::HasStopped() const {
+  return Now().stopped;
+}
+
+bool FaultProxy::Admits(const std::string& message) {
+  engine::MutexLock lock(mutex_);
+  if (faults_.statements_left >= 0 && (message.starts_with('Q') || message.starts_with('E'))) {
+    faults_.stopped = faults_.statements_left-- == 0;
+  }
+  return !faults_.stopped;
+}
+
 int FaultProxy::cuts() const {
   return Now().cuts;
 }
@@ -222,6 +239,8 @@ void FaultProxy::Run() {
       connections.clear();
       engine::MutexLock lock(mutex_);
       faults_.cut_all = false;
+      faults_.statements_left = -1;
+      faults_.stopped = false;
       changed_.SignalAll();
     }
     Accept(connections);
@@ -284,7 +303,9 @@ void FaultProxy::Forward(Connection& connection, const Faults& faults) {
     connection.client_ended = true;
   }
   for (PgMessage& message : connection.messages.Feed(arrived)) {
-    connection.to_server.push_back({std::move(message), Clock() + faults.delay});
+    if (Admits(message.bytes)) {
+      connection.to_server.push_back({std::move(message), Clock() + faults.delay});
+    }
   }
   if (!faults.hold_to_server) {
     ForwardToServer(connection, faults);

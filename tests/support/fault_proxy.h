@@ -50,6 +50,9 @@ class FaultProxy {
   void Release();
   // Each message of a client is forwarded this much later. Zero at start.
   void Delay(engine::Duration delay);
+  // Forwards that many more statements and then drops all that clients send, until CutAll.
+  void StopAfter(int statements);
+  bool HasStopped() const;
 
   // How many connections were cut by CutNextCommit so far.
   int cuts() const;
@@ -66,6 +69,8 @@ class FaultProxy {
     bool hold_to_client = false;
     engine::Duration delay = engine::Duration::zero();
     int cuts = 0;
+    int statements_left = -1;  // Negative without StopAfter.
+    bool stopped = false;
     bool holding = false;
     bool ended = false;
   };
@@ -84,6 +89,8 @@ class FaultProxy {
   void ForwardToServer(Connection& connection, const Faults& faults);
   // Whether the commit that is about to be forwarded is the one to be cut; disarms the fault.
   bool TakeCut(Cut cut);
+  // Counts the message if it is a statement, and says whether StopAfter lets it pass.
+  bool Admits(const std::string& message);
   void Wake() const;
 
   std::unique_ptr<PrivateDirectory> directory_;

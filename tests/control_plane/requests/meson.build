@@ -1,1 +1,3 @@
-cases = files('../plane.cc')
+cases = files('effects_test.cc', 'fixture.cc', 'forge.cc', 'proposals_test.cc', 'requests_test.cc',
+              'yaml_edit_test.cc')
+needs = [proposals_dep]
