@@ -80,7 +80,8 @@ struct ChildSetup {
 // fork would stall all threads while it copies a large server's page tables, and posix_spawn
 // cannot tie the child's life to ours.
 [[gnu::noinline]] pid_t StartChild(const ChildSetup& setup) {
-  const pid_t child = vfork();  // NOLINT(clang-analyzer-security.insecureAPI.vfork): see above
+  // NOLINTNEXTLINE(clang-analyzer-security.insecureAPI.vfork): see above
+  const pid_t child = vfork();  // NOLINT(bugprone-unsafe-functions): see above
   if (child == 0) {
     BecomeProgram(setup);  // NOLINT(clang-analyzer-unix.Vfork): it makes system calls only
   }
