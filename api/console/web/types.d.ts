@@ -52,7 +52,7 @@ interface Page {
 interface Column<Row> {
   title: string;
   cell(row: Row): Child;
-  /** `num`, `wide` (not on phones), `word` (unbroken words), `chart`, `quiet` (plain links) */
+  /** The classes of its cells in content.css, such as `num`, or `wide` to hide it on phones. */
   look?: string;
   sort?: string;
 }
@@ -63,6 +63,8 @@ interface Batch<Row> {
 }
 interface Paged<Row> extends Batch<Row> {
   keyOf(row: Row): string;
+  name: string;
+  address: string;
   wanted: number;
   step: number;
   /** The number of new rows that wait while someone reads. */

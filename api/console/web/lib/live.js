@@ -59,6 +59,7 @@ function retry(type) {
 }
 
 function connect() {
+  if (!onChange || document.hidden) return;
   stream?.close();
   claim = Date.now() + Math.random();
   tabs.postMessage({ type: 'claim', claim });
@@ -86,7 +87,7 @@ async function reconnect() {
   try {
     if (!(await get('/auth/methods')).loggedIn) return signal('unauthorized');
     await get('capabilities');
-    if (!document.hidden) connect();
+    connect();
   } catch {
     retry('lost');
   }
@@ -119,7 +120,7 @@ export function follow(listener) {
     paint();
     reconnect();
   });
-  if (!document.hidden) connect();
+  connect();
 }
 
 export function stopFollowing() {

@@ -112,10 +112,13 @@ function waitingRow(request, reach, effect) {
 
 /** @type {Column<Api['AccessRequest']>[]} */
 const DECIDED = [
-  { title: 'What', cell: (row) => [itemName(row), note(quote(row.justification))] },
-  { title: 'Who', look: 'wide quiet', cell: (row) => named('users', row.user) },
+  {
+    title: 'What',
+    cell: (row) => [itemName(row), h('span.thin', note(row.user)), note(quote(row.justification))],
+  },
+  { title: 'Who', look: 'wide quiet cut', cell: (row) => named('users', row.user) },
   { title: 'Decision', look: 'word', cell: (row) => status(...DECISIONS[row.status]) },
-  { title: 'By', look: 'wide', cell: (row) => row.decidedBy },
+  { title: 'By', look: 'wide cut', cell: (row) => row.decidedBy },
   { title: 'When', look: 'wide', cell: (row) => time(row.decidedAt) },
   { title: 'Then', look: 'state', cell: (row) => [pullRequest(row.prURL), ' ', quote(row.note)] },
 ];

@@ -45,7 +45,7 @@ export async function load({ query }) {
           },
           {
             title: 'Variant',
-            look: 'chart',
+            look: 'state',
             cell: (row) => [row.variant ?? soft('none'), row.control && soft(' (the control)')],
           },
         ],

@@ -38,17 +38,13 @@ function target({ action, target: id = '', details }) {
   return hasPage ? named(`${subject}s`, id) : id;
 }
 
-/** @param {Api['AuditEntry']} entry */
+/** The details `halo.*` only bind the entry to its records. @param {Api['AuditEntry']} entry */
 const summary = ({ details: { reason, prUrl, ...rest } = {} }) => [
-  quote(reason),
-  ' ',
-  h(
-    'span.cut',
+  quote(reason) ||
     Object.entries(rest)
-      .filter(([, value]) => value)
-      .map((pair) => pair.join(' '))
+      .filter(([key, value]) => value && !key.startsWith('halo.'))
+      .map((pair) => pair.join(': '))
       .join(', '),
-  ),
   ' ',
   pullRequest(prUrl),
 ];
@@ -58,6 +54,7 @@ const whole = (entry) =>
   facts({
     Entry: number(entry.seq),
     Time: entry.time,
+    Actor: entry.actor,
     Target: entry.target,
     From: entry.ip,
     Request: entry.requestId,
@@ -83,10 +80,10 @@ const chainTable = (entries, open, broken) =>
             time(at, moment),
           ),
       },
-      { title: 'Actor', cell: (row) => row.actor },
+      { title: 'Actor', look: 'cut', cell: (row) => row.actor },
       { title: 'Action', look: 'word', cell: deed },
-      { title: 'Target', look: 'wide', cell: target },
-      { title: 'Details', look: 'wide soft', cell: summary },
+      { title: 'Target', look: 'wide cut', cell: target },
+      { title: 'Details', look: 'wide soft prose', cell: summary },
       { title: 'Hash', look: 'wide chain', cell: (row) => digest(row.hash) },
     ],
     {

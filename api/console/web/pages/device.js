@@ -3,7 +3,7 @@
 import { href } from '../lib/address.js';
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { age, count, some } from '../lib/format.js';
+import { age, count, date, some } from '../lib/format.js';
 import { deviceState, nameOf, reasonText, revokeButton } from '../shared/devices.js';
 import { image } from '../ui/charts.js';
 import {
@@ -16,7 +16,6 @@ import {
   named,
   note,
   part,
-  rows,
   say,
   soft,
   status,
@@ -35,12 +34,12 @@ function checks({ device, last, posture }) {
     [
       'Enrollment',
       !device.revoked && age(device.expiresAt) < 0,
-      device.revoked ? 'It is revoked.' : ['Its end: ', time(device.expiresAt)],
+      device.revoked ? 'It is revoked.' : ['Valid until ', time(device.expiresAt, date)],
     ],
     [
       'Reports',
       Boolean(last) && !posture?.reason?.endsWith(' ago'),
-      ['The last one: ', time(last?.lastSeen)],
+      ['Last reported: ', time(last?.lastSeen)],
     ],
     [
       'Drift',
@@ -50,18 +49,16 @@ function checks({ device, last, posture }) {
     ['Release', !posture?.reason, last?.digest ? digest(last.digest) : 'None is reported.'],
   ];
   const first = all.findIndex(([, passes]) => !passes);
-  return rows(
-    '120px 1fr auto',
-    all.map(([name, , words], i) => {
-      const later = i === first ? status('bad', 'Fails') : status('none', 'Not checked');
-      return h(
-        'li',
-        h('b', name),
-        h('p', words),
-        first < 0 || i < first ? status('ok', 'Passes') : later,
-      );
-    }),
-  );
+  /** @param {number} i */
+  const result = (i) => {
+    if (first < 0 || i < first) return status('ok', 'Passes');
+    return i === first ? status('bad', 'Fails') : status('none', 'Not checked');
+  };
+  return table(all, [
+    { title: 'Check', cell: ([name]) => name },
+    { title: 'Finding', cell: ([, , words]) => words },
+    { title: 'Result', look: 'word', cell: (check) => result(all.indexOf(check)) },
+  ]);
 }
 
 /** @param {Api['HarnessVersions']} versions */

@@ -42,8 +42,8 @@ const HOST_COLUMNS = [
       h('span.wide', (row.drift[0] ?? row.errorCode) && note(some(row.drift, 1) || row.errorCode)),
     ],
   },
-  { title: 'Owner', sort: 'user', look: 'wide quiet', cell: (row) => named('users', row.user) },
-  { title: 'Ring', sort: 'ring', look: 'wide', cell: (row) => row.ring },
+  { title: 'Owner', sort: 'user', look: 'wide quiet cut', cell: (row) => named('users', row.user) },
+  { title: 'Ring', sort: 'ring', look: 'wide cut', cell: (row) => row.ring },
   { title: 'Release', sort: 'digest', look: 'wide word', cell: (row) => digest(row.digest) },
   {
     title: 'Tools',

@@ -88,7 +88,7 @@ const switchTable = (switches, sorted = 'name') =>
         look: 'num wide',
         cell: (row) => row.people && number(row.people),
       },
-      { title: 'Owner', sort: 'owner', look: 'wide', cell: (row) => row.owner },
+      { title: 'Owner', sort: 'owner', look: 'wide cut', cell: (row) => row.owner },
       mayKill() && { title: '', look: 'num', cell: (row) => killButton(row) },
     ],
     { sorted, keyOf: (row) => row.key, otherwise: noMatch('experiment or toggle') },

@@ -3,7 +3,7 @@
 import { href } from '../lib/address.js';
 import { fromPolicy, get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { count, number, share, some, sum } from '../lib/format.js';
+import { capital, count, number, share, some, sum } from '../lib/format.js';
 import { may } from '../lib/state.js';
 import { experimentTable } from '../shared/experiments.js';
 import { byCount, convergence, releaseState } from '../shared/releases.js';
@@ -112,7 +112,10 @@ function tasks({ summary: { hosts, requests }, failed, releases, audit }) {
         requests.pending > 0 &&
         task(
           'busy',
-          `${count(requests.pending, 'access request waits', 'access requests wait')} for a decision.`,
+          [
+            count(requests.pending, 'access request waits', 'access requests wait'),
+            ' for a decision.',
+          ],
           link('#/approvals', 'Review'),
           requests.oldestAt,
         ),
@@ -194,7 +197,7 @@ function figures({ summary, releases, experiments, kinds }) {
               'approvals',
               requests.pending,
               requests.pending === 1 ? 'request waits' : 'requests wait',
-              requests.oldestAt && ['oldest ', time(requests.oldestAt)],
+              requests.oldestAt && ['oldest: ', time(requests.oldestAt)],
             ),
         ]
       : figure('resources', sum(kinds.map((kind) => kind.total)), 'resources'),
@@ -202,7 +205,7 @@ function figures({ summary, releases, experiments, kinds }) {
       'kills',
       kills.total,
       kills.total ? status('kill', 'killed') : 'killed',
-      kills.lastAt && ['last ', time(kills.lastAt)],
+      kills.lastAt && ['latest: ', time(kills.lastAt)],
     ),
   );
 }
@@ -250,7 +253,7 @@ const kindTable = (kinds) =>
   table(kinds, [
     {
       title: 'Kind',
-      cell: (row) => link(href('resources', '', { kind: row.kind }), pluralName(row)),
+      cell: (row) => link(href('resources', '', { kind: row.kind }), capital(pluralName(row))),
     },
     { title: 'All', look: 'num', cell: (row) => number(row.total) },
     {

@@ -103,7 +103,7 @@ export async function load() {
             h(
               'li',
               status(issue.severity === 'error' ? 'bad' : 'warn', capital(issue.severity)),
-              h('p', issue.message, note(issue.path)),
+              h('p', sentence(issue.message), note(issue.path)),
             ),
           ),
         ),

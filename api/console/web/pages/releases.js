@@ -85,7 +85,11 @@ export async function load() {
         'Set registry and pubKeyFile in the portal file to see each ring’s release.',
       ),
     stale && say('warn', 'The registry could not be read.', 'Some rows show an earlier result.'),
-    rows('12px 2fr 4fr 4fr', rings.map(ringRow), empty('The policy has no rings.')),
+    part(
+      'Rings',
+      null,
+      rows('12px 2fr 4fr 4fr', rings.map(ringRow), empty('The policy has no rings.')),
+    ),
     part(
       'Channels',
       null,

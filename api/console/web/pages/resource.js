@@ -53,13 +53,13 @@ const conditions = (all = []) =>
   table(
     all,
     [
-      { title: 'Condition', cell: (row) => row.type },
+      { title: 'Condition', cell: (row) => [row.type, note(row.message)] },
       {
         title: 'Status',
         look: 'word',
         cell: (row) => status(row.status === 'True' ? 'ok' : 'off', row.status),
       },
-      { title: 'Reason', cell: (row) => [row.reason, row.message && note(row.message)] },
+      { title: 'Reason', look: 'wide', cell: (row) => row.reason },
       { title: 'Since', look: 'num wide', cell: (row) => time(row.last_transition_time) },
     ],
     { otherwise: empty('It has no conditions.') },

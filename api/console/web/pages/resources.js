@@ -162,7 +162,10 @@ function matrix(rows, kind, { show, wait, sort = 'name' }) {
     adapters.length > 0 &&
       h(
         'p.more.wide',
-        Object.values(PROGRESS).map((one) => status(...one)),
+        status(...PROGRESS.done),
+        status('busy', 'working, or at an older generation'),
+        status(...PROGRESS.missing),
+        status(...PROGRESS.failed),
       ),
   ];
 }

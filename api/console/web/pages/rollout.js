@@ -50,6 +50,7 @@ function gates({ bake, minSamples, gates: { guardrails = [], scorecard, approval
       (goal) => `${goal.metric} is at most ${percent(goal.maxRegression ?? 0)} worse.`,
     ),
     scorecard && `${scorecard.variant} passes the scorecard ${scorecard.file}.`,
+    scorecard?.minPass1 && `Its pass rate there is at least ${percent(scorecard.minPass1)}.`,
     approval && 'A person approves.',
   ].filter(Boolean);
   return all.length

@@ -33,7 +33,7 @@ export async function load({ query }) {
     toggles.length
       ? [
           filters(
-            textFilter('q', 'Filter by name, owner or description'),
+            textFilter('q', 'Filter by name or owner'),
             CHIPS.map(([member, label]) =>
               chip(member, 'true', label, toggles.filter((one) => one[member]).length),
             ),
@@ -49,14 +49,18 @@ export async function load({ query }) {
                   cell: (row) => [named('toggles', row.name), note(row.description)],
                 },
                 { title: 'State', look: 'word', cell: toggleStatus },
-                { title: 'Who has it', look: 'wide', cell: whoHasIt },
+                {
+                  title: 'Who has it',
+                  look: 'wide',
+                  cell: (row) => (row.kill ? 'Nobody while it is killed' : whoHasIt(row)),
+                },
                 {
                   title: 'People',
                   sort: 'people',
                   look: 'num wide',
                   cell: (row) => number(row.people),
                 },
-                { title: 'Owner', sort: 'owner', look: 'wide', cell: (row) => row.owner },
+                { title: 'Owner', sort: 'owner', look: 'wide cut', cell: (row) => row.owner },
                 { title: 'Expires', sort: 'expires', look: 'num wide', cell: (row) => row.expires },
                 mayKill() && {
                   title: '',

@@ -14,7 +14,7 @@ const DEEDS = { create: 'Created', patch: 'Changed', delete: 'Deleted', remove: 
 export async function loadResource(id) {
   let isRemoved = false;
   const revisions = await loadPaged(
-    id,
+    'history',
     async (limit, cursor) => {
       /** @type {Items<Revision>} */
       const page = await read(`${RESOURCE}/history`, { id, limit: Math.min(limit, 100), cursor });

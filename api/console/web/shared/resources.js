@@ -9,7 +9,7 @@ import { age, duration } from '../lib/format.js';
 export const PROGRESS = {
   done: ['tick', 'done'],
   working: ['busy', 'working'],
-  behind: ['off', 'at an older generation'],
+  behind: ['busy', 'at an older generation'],
   missing: ['none', 'no report'],
   failed: ['bad', 'failed'],
 };

@@ -36,11 +36,13 @@ export function spark(label, all) {
   );
   const line = points.map((point, x) => point && `${points[x - 1] ? 'L' : 'M'}${point}`);
   const ends = points.map((point, x) => (point && !points[x + 1] ? `M${point}h0` : ''));
+  const stems = points.map((point, x) => `M${point || `${x},39`}V40`);
   return h(
     'svg.spark',
     { ...image(label), viewBox: `0 0 ${all.length - 1} 40`, preserveAspectRatio: 'none' },
+    h('path.stems', { d: stems.join('') }),
     h('path', { d: line.join('') }),
-    h('path', { d: ends.join('') }),
+    h('path.dots', { d: ends.join('') }),
   );
 }
 

@@ -22,6 +22,7 @@ export function textFilter(name, label, { isReady, ...attributes } = {}) {
   const { page } = currentRoute();
   /** @param {HTMLInputElement} input */
   const apply = (input) => {
+    clearTimeout(Number(input.dataset.typing));
     if (input.isConnected && currentRoute().page === page) setQuery({ [name]: input.value });
     delete input.dataset.typing;
   };

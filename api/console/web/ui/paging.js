@@ -5,9 +5,8 @@ import { find, h } from '../lib/dom.js';
 import { number } from '../lib/format.js';
 import { refresh, state } from '../lib/state.js';
 
-/** The lists of the current address, by name. @type {Map<string, Paged<unknown>>} */
+/** The lists as they were last drawn, by name. @type {Map<string, Paged<unknown>>} */
 const remembered = new Map();
-let address = '';
 
 const isReading = () => scrollY > 100 || find('.paged:is(:hover, :focus-within)');
 
@@ -36,12 +35,11 @@ function holdBack(list, before) {
  * @param {(row: Row) => string} keyOf
  */
 export async function loadPaged(name, read, keyOf, step = 50) {
-  const mine = here({ show: '' });
-  if (address !== mine) remembered.clear();
-  address = mine;
-  const before = /** @type {Paged<Row> | undefined} */ (remembered.get(name));
+  const address = here({ show: '' });
+  const drawn = /** @type {Paged<Row> | undefined} */ (remembered.get(name));
+  const before = drawn?.address === address ? drawn : undefined;
   /** @type {Paged<Row>} */
-  const list = { rows: [], keyOf, step, wanted: before?.wanted ?? step, held: 0 };
+  const list = { name, address, rows: [], keyOf, step, wanted: before?.wanted ?? step, held: 0 };
   do {
     const { rows, next, matched } = await read(
       Math.min(list.wanted - list.rows.length, 500),
@@ -50,7 +48,6 @@ export async function loadPaged(name, read, keyOf, step = 50) {
     Object.assign(list, { rows: [...list.rows, ...rows], next, matched });
   } while (list.next && list.rows.length < list.wanted);
   if (before && state.unasked && isReading()) holdBack(list, before.rows);
-  if (address === mine) remembered.set(name, list);
   return list;
 }
 
@@ -72,6 +69,7 @@ export const pageThrough = (name, all, keyOf) =>
 /** @template Row @param {Paged<Row>} list @param {Child} content */
 export function paged(list, content, more = 'Show more') {
   const { rows, held, next, matched } = list;
+  remembered.set(list.name, list);
   const showMore = () => {
     list.wanted += list.step;
     refresh();

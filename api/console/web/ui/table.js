@@ -57,7 +57,12 @@ export function table(rows, wanted, { keyOf, sorted, marks, below, otherwise } =
               h(`${i ? 'td' : 'th'}.${look}`, { scope: !i && 'row' }, cell(row)),
             ),
           ),
-          more && h('tr', h('td', { colspan: columns.length }, more)),
+          more &&
+            h(
+              'tr',
+              h('td', { colspan: columns.length - 1 }, more),
+              h(`td.${columns.at(-1)?.look ?? ''}`),
+            ),
         ];
       }),
     ),
