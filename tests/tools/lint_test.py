@@ -9,6 +9,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+PACKAGES = pathlib.Path(os.environ.get("BUILD_DIR", ""), "tools/lint/node_modules")
 FINDING = "inline int* Nothing() {\n  return 0;\n}\n"
 
 
@@ -26,6 +27,8 @@ class LintTest(unittest.TestCase):
         for name, text in {"build/compile_commands.json": "[]", **configuration, **files}.items():
             (tree / name).parent.mkdir(parents=True, exist_ok=True)
             (tree / name).write_text(text)
+        (tree / "build/tools/lint").mkdir(parents=True)
+        (tree / "build/tools/lint/node_modules").symlink_to(PACKAGES)
         done = subprocess.run([sys.executable, ROOT / "tools/lint/lint.py", "--build=build"],
                               cwd=tree, env={**os.environ, "XDG_CACHE_HOME": self.scratch},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
@@ -45,6 +48,12 @@ class LintTest(unittest.TestCase):
         ]:
             with self.subTest(expected):
                 self.assertRegex(self.lint({"api/clean.cc": "int a;\n", name: text}, 1), expected)
+
+    @unittest.skipUnless(PACKAGES.exists(), "./dev lint installs the npm packages")
+    def test_javascript_is_checked_for_format_markup_and_types(self):
+        output = self.lint({"api/new.js": "export const f = (x)=>{ x.innerHTML = 1 };\n"}, 1)
+        for expected in ("Code style issues", "Text must stay text", "implicitly has an 'any'"):
+            self.assertIn(expected, output)
 
     def test_exempt_header_is_not_reported_through_a_new_source(self):
         self.lint({"engine/view.h": FINDING, "engine/new.cc": '#include "engine/view.h"\n'}, 0)

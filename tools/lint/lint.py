@@ -1,13 +1,16 @@
 """Lints every source under the current folder that exempt.txt does not list.
 
 C++ gets clang-format and clang-tidy, shell scripts get shellcheck, Python gets flake8 and mypy.
-BUILD is a configured build folder with its generated headers. Exit code 1 means a finding.
+JavaScript gets prettier and eslint, and the browser's modules (*.js) also get tsc.
+BUILD is a configured build folder with its generated headers and the npm packages of this folder.
+Exit code 1 means a finding.
 """
 
 import argparse
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 
@@ -31,8 +34,23 @@ def is_shell(path: pathlib.Path) -> bool:
 def passes(command: list[str], files: list[pathlib.Path]) -> bool:
     if not files:
         return True
-    print(f"lint: {command[0]}: {len(files)} files", flush=True)
+    print(f"lint: {os.path.basename(command[0])}: {len(files)} files", flush=True)
     return subprocess.run([*command, *files], check=False).returncode == 0
+
+
+def web_passes(build: pathlib.Path, files: list[pathlib.Path]) -> bool:
+    # A module finds only the packages beside it, so ours are copied there.
+    there = build / "tools/lint"
+    there.mkdir(parents=True, exist_ok=True)
+    for module in pathlib.Path(__file__).parent.glob("*.mjs"):
+        shutil.copy(module, there)
+    return all([
+        passes([f"{there}/node_modules/.bin/prettier", "--log-level=warn", "--check"],
+               [path for path in files if path.suffix in (".js", ".mjs", ".ts", ".css")]),
+        passes([f"{there}/node_modules/.bin/eslint", f"--config={there}/eslint.config.mjs"],
+               [path for path in files if path.suffix in (".js", ".mjs")]),
+        passes([f"{there}/check_types.mjs"], [path for path in files if path.suffix == ".js"]),
+    ])
 
 
 def main() -> int:
@@ -57,6 +75,7 @@ def main() -> int:
         passes(["flake8", "--max-line-length=100"], python),
         passes(["mypy", "--strict", "--no-error-summary", f"--cache-dir={cache / 'mypy'}"],
                [path for path in python if not path.name.endswith("_test.py")]),
+        web_passes(options.build, new),
         clang_tidy.ClangTidy(options.build, cache / "clang-tidy", options.analyze).passes(
             cpp, options.jobs),
     ]
