@@ -30,7 +30,7 @@ def suites(program: Program) -> set[str]:
 
 
 def is_script(program: Program) -> bool:
-    return any(word.endswith(".py") for word in program["cmd"])
+    return any(word.endswith((".py", ".mjs")) for word in program["cmd"])
 
 
 def sources(build: str, program: Program) -> list[str]:
@@ -45,6 +45,11 @@ def sources(build: str, program: Program) -> list[str]:
 
 
 def script_tests(program: Program) -> list[str]:
+    if program["name"] == "console":
+        # The names come from the sources, because Node.js may not be installed yet.
+        return [f"Console{file.name.split('_')[0].title()}.{name}"
+                for file in pathlib.Path(program["cmd"][-1]).parent.glob("*_test.mjs")
+                for name in re.findall(r"export (?:const|async function) (\w+)", file.read_text())]
     return subprocess.check_output([*program["cmd"], "--gtest_list_tests"], text=True).split()
 
 

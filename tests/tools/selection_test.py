@@ -23,6 +23,7 @@ class TargetsTest(unittest.TestCase):
         self.assertEqual(built_for("base"), {"base_test"})
         self.assertEqual(built_for("CoalescerTest"), {"engine_test"})
         self.assertEqual(built_for("ReadmeTest.Three"), {"e2e_test", "halo", "halo-server"})
+        self.assertLess({"halo-server", "package-lock.json"}, built_for("ConsoleRoles.AViewer"))
         self.assertEqual(built_for("NoTestHasThisName"), set())
 
     def test_shared_suite_builds_every_program_that_links_it(self):

@@ -1,0 +1,185 @@
+// Each action, from its button to its effect on the server.
+
+import assert from 'node:assert/strict';
+
+import { open } from './browser.mjs';
+import { CLUSTERS, MARKUP, company } from './company.mjs';
+import { Server } from './server.mjs';
+
+const reasonOf = async (server, name) =>
+  (await server.call('killswitch')).killed.find((one) => one.experiment === name)?.reason;
+
+export async function AKillNeedsAReasonAndCanBeUndone() {
+  const tab = await open(company(), 'operator', 'kills');
+  await tab.press('Kill…', tab.row('web-search'));
+  await tab.sees('turns off for 4 people', 'dialog');
+  await tab.press('Kill web-search');
+  await tab.has('textarea[aria-invalid]:focus');
+  await tab.assertAccessible();
+  await tab.answer({ Reason: 'It is slow.' }, 'Kill web-search');
+  await tab.page.hover('.toast');
+  assert.equal(await reasonOf(tab.server, 'toggle:web-search'), 'It is slow.');
+  await tab.sees('It is slow.');
+  await tab.press('Restore');
+  await tab.loses('It is slow.');
+
+  await tab.go('experiments/smart-next');
+  await tab.press('Kill…');
+  await tab.answer({ Reason: MARKUP }, 'Kill smart-next');
+  await tab.sees(MARKUP, '.say');
+  await tab.press('Restore…');
+  await tab.answer({ Reason: 'It was the network.' }, 'Restore smart-next');
+  await tab.sees('restored it: It was the network.');
+  assert.equal(await reasonOf(tab.server, 'smart-next'), undefined);
+}
+
+export async function AnOperatorProposesEachStatus() {
+  const tab = await open(company(), 'operator', 'experiments');
+  for (const [name, verb, status] of [
+    ['smart-next', 'pause', 'paused'],
+    ['smart-next', 'end', 'concluded'],
+    [/^long-context/, 'start', 'running'],
+  ]) {
+    await tab.go('experiments');
+    await tab.follow(name);
+    await tab.press(`Propose ${verb}`);
+    await tab.sees(`is ${status}.`, '.toast:has(a[href$="/pull/7"])');
+    assert.ok(tab.server.proposed(`status-${status}`).includes(`+status: ${status}`));
+  }
+}
+
+export async function ARefusedToggleProposalCanBeCorrected() {
+  const tab = await open(company(), 'admin', 'toggles/web-search');
+  tab.expected = /422/;
+  await tab.press('Propose a change…');
+  await tab.fill('Reason', 'More people want it.');
+  await tab.fill('Rings', 'nowhere');
+  await tab.press('Propose the change');
+  await tab.sees('nowhere', 'dialog [role=alert]');
+  await tab.answer({ Rings: 'stable', Percent: '0', Expires: '2098-02-03' }, 'Propose the change');
+  await tab.sees('More people want it.', '.tl');
+  for (const line of [/^\+.*stable/m, /^-.*beta/m, /^\+ +percent: 0/m, /^\+.*2098-02-03/m]) {
+    assert.match(tab.server.proposed('toggle-web-search'), line);
+  }
+}
+
+export async function ADeveloperFollowsRequestsToTheirDecisions() {
+  const home = await open(company(), 'mila', 'kiosk');
+  const desk = await open(company(), 'approver', 'approvals?q=mila');
+  for (const item of ['Join ring beta', 'Model large']) {
+    await home.press('Ask…', home.row(item));
+    await home.answer({ Reason: 'I test things.' }, 'Send the request');
+  }
+  await desk.sees('Model large');
+  await desk.press('Approve', desk.row('Join ring beta'));
+  await home.has('.tl a[href="https://git.example.com/acme/policy/pull/7"]');
+  assert.match(home.server.proposed('request'), /^\+.*mila@example.com/m);
+  await desk.press('Deny…', desk.row('Model large'));
+  await desk.answer({ Reason: 'It costs too much.' }, 'Deny the request');
+  await home.sees('It costs too much.');
+
+  await desk.server.request('Approver', 'model', 'large');
+  await desk.fill('Filter', 'approver@');
+  await desk.sees('Yours: others decide');
+  assert.deepEqual(await desk.texts('main .btn'), []);
+}
+
+export async function ADeveloperEnrollsALaptopWithTheCopiedCommand() {
+  const tab = await open(company(), 'kim', 'kiosk', {
+    permissions: ['clipboard-read', 'clipboard-write'],
+  });
+  await tab.press('Get a command');
+  await tab.sees(/1\d:\d\d/, '[role=timer]');
+  await tab.page.clock.setFixedTime(Date.now() + 3_600_000);
+  await tab.sees('The command has expired.');
+  await tab.press('Get a new command');
+  await tab.press('Copy', tab.page.locator('.copy').first());
+  await tab.sees('in the clipboard', '.toast');
+  const command = await tab.page.evaluate(() => navigator.clipboard.readText());
+  await tab.server.enroll('kim', { hostname: 'kims-laptop' }, /[\w-]{40,}/.exec(command)[0]);
+  await tab.sees('You can work.');
+  await tab.sees('Your new device is enrolled.');
+  await tab.follow('Codespace');
+  await tab.press('Get a link');
+  await tab.has('a[href="https://spaces.example.com/stable"]');
+}
+
+export async function AnAdminEndsAUsersDeviceSessionsAndCredentials() {
+  const tab = await open(company(), 'admin', 'users/lee@example.com');
+  const lee = await open(company(), 'lee', 'debug');
+  const laptop = await tab.server.enroll('lee', { hostname: 'stolen' });
+  await tab.press('Revoke…', tab.row('stolen'));
+  await tab.fill('Reason', 'It was stolen.');
+  await tab.press('Revoke the device');
+  await tab.sees('Type the name exactly', 'dialog');
+  await laptop.report();
+  await tab.answer({ 'to confirm': 'stolen' }, 'Revoke the device');
+  await assert.rejects(laptop.report(), /unauthorized/);
+
+  await tab.press('End sessions…');
+  await tab.answer({}, 'End all sessions');
+  await lee.sees('Your session has ended.');
+  await tab.press('Revoke credentials…');
+  await tab.answer(
+    { Reason: 'Lee left.', 'to confirm': 'lee@example.com' },
+    'Revoke the credentials',
+  );
+  await tab.sees('Lee left.');
+
+  await tab.go('revocations');
+  await tab.press('Revoke credentials…');
+  await tab.page.selectOption('dialog select', 'jti');
+  await tab.answer({ 'Credential id': 'Zk3_x', Reason: 'It leaked.' }, 'Revoke the credentials');
+  assert.equal((await tab.server.call('revocations')).revocations[0].jti, 'Zk3_x');
+  await tab.go('fleet?tab=revoked');
+  await tab.sees('lee@example.com');
+}
+
+export async function AServerWithOnlyAPolicySaysWhatItLacks() {
+  const server = new Server('--memory', `--policy-dir=${(await company()).folder}/policy`);
+  const tab = await open(server.start(), null, '');
+  for (const [address, text] of Object.entries({
+    '': 'Nothing needs you now.',
+    kills: 'This server cannot kill.',
+    releases: 'No registry is configured.',
+    kiosk: 'The launcher laptop is not configured',
+    'toggles/web-search': 'Proposals need a policy writer.',
+  })) {
+    await (await tab.go(address)).sees(text);
+    await tab.loses(/Kill|Propose/, 'main .btn');
+  }
+}
+
+export async function APlainServerKillsByNameAndManagesResources() {
+  const tab = await open(new Server('--memory').start(), null, '');
+  await tab.sees('This server has no policy.');
+  for (const [address, text] of Object.entries({
+    kiosk: 'You are in no ring.',
+    fleet: 'No device has reported',
+    users: 'Nobody has enrolled',
+    'users/root': '127.0.0.1',
+    revocations: 'No credential is revoked.',
+    audit: 'Chain intact',
+    toggles: 'This page needs a policy.',
+    nowhere: 'No page has this',
+    kills: 'Nothing is killed.',
+  })) {
+    await (await tab.go(address)).sees(text);
+  }
+  await tab.press('Kill by name…');
+  await tab.answer({ Name: 'checkout', Reason: 'It fails.' }, 'Kill it');
+  assert.equal(await reasonOf(tab.server, 'checkout'), 'It fails.');
+
+  await tab.go('resources');
+  await tab.press('Create cluster…');
+  await tab.answer({ Name: 'demo', Spec: '{"seed": 9007199254740993}' }, 'Create the cluster');
+  await tab.go(`resources/${(await tab.server.call(CLUSTERS)).items[0].id}`);
+  await tab.sees('9007199254740993');
+  await tab.press('Create node pool…');
+  await tab.answer({ Name: 'workers' }, 'Create the node pool');
+  await tab.press('Delete…');
+  await tab.answer({ 'to confirm': 'demo' }, 'Delete the cluster');
+  await tab.sees('Being deleted');
+  await tab.go('resources?kind=NodePool');
+  await tab.sees(/workers.*Being deleted/);
+}

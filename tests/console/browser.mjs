@@ -1,0 +1,165 @@
+// Drives Chromium as a user would. A test also fails if a page logs anything that the test does not
+// expect, throws, or sends a request to another host.
+
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+
+import { TOKEN, packages, session } from './server.mjs';
+
+let browser;
+let problems = [];
+
+export const executablePath =
+  process.env.HALO_CHROMIUM ??
+  process.env.PATH.split(':')
+    .flatMap((bin) => [`${bin}/chromium`, `${bin}/google-chrome`])
+    .find(existsSync);
+
+/** Chromium would start extra processes for each window, and background services. */
+const UNUSED_FEATURES = [
+  'WebUIOmniboxPopup',
+  'WebUIOmniboxAimPopup',
+  'InitialWebUI',
+  'WebUIReloadButton',
+  'PreloadTopChromeWebUI',
+  'SpareRendererForSitePerProcess',
+  'MediaRouter',
+  'DialMediaRouteProvider',
+  'Translate',
+  'PaintHolding',
+  'RenderDocument',
+  'DestroyProfileOnBrowserClose',
+];
+
+const launch = () =>
+  packages('playwright-core').chromium.launch({
+    executablePath,
+    args: [
+      '--disable-gpu',
+      '--disable-quic',
+      '--no-proxy-server',
+      `--disable-features=${UNUSED_FEATURES}`,
+      '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
+    ],
+  });
+
+class Tab {
+  /** The browser's messages that match this are expected. */
+  expected = /^$/;
+  requests = [];
+
+  constructor(server, page) {
+    Object.assign(this, { server, page });
+    page.on('console', (message) => {
+      const line = `${message.text()} ${message.location().url}`;
+      if (!this.expected.test(line)) problems.push(`The browser logged: ${line}`);
+    });
+    page.on('pageerror', (error) => problems.push(error.stack));
+    page.on('request', (request) => {
+      const { origin, pathname } = new URL(request.url());
+      this.requests.push(pathname);
+      if (![server.url, server.issuer].includes(origin)) problems.push(`It called ${origin}.`);
+    });
+  }
+
+  /** Opens an address, and waits until its page has loaded. */
+  async go(address) {
+    if (this.page.url() === 'about:blank') await this.page.goto(`${this.server.url}/#/${address}`);
+    await this.page.evaluate(async (hash) => {
+      if (location.hash !== hash) {
+        location.hash = hash;
+        await new Promise((done) => addEventListener('hashchange', done, { once: true }));
+      }
+    }, `#/${address}`);
+    await this.has('main:not([aria-busy]) h1');
+    return this;
+  }
+
+  another = async (address) =>
+    new Tab(this.server, await this.page.context().newPage()).go(address);
+  has = (selector) => this.page.locator(selector).first().waitFor();
+  sees = (hasText, where = 'main') => this.page.locator(where, { hasText }).first().waitFor();
+  loses = (hasText, where = 'main') =>
+    this.page.locator(where, { hasText }).waitFor({ state: 'detached' });
+  texts = (selector) => this.page.locator(selector).allTextContents();
+  row = (hasText) => this.page.locator('main :is(tr, .rows > li)', { hasText });
+  press = (name, where = this.page) => where.getByRole('button', { name, exact: true }).click();
+  follow = (name) => this.page.getByRole('link', { name, exact: true }).first().click();
+  fill = (label, value) => this.page.getByLabel(label).last().fill(value);
+
+  /** Waits until the page is live and no load is under way. */
+  async settle() {
+    await this.sees('Live', '.live');
+    await this.page.evaluate(async () => {
+      const { shown } = await import('/console/lib/loader.js');
+      while (shown.isLoading) await new Promise((done) => setTimeout(done, 10));
+    });
+  }
+
+  async keys(...keys) {
+    for (const key of keys) await this.page.keyboard.press(key);
+  }
+
+  /** Fills the open dialog, confirms it, and waits until it has closed. */
+  async answer(fields, button) {
+    for (const [label, value] of Object.entries(fields)) await this.fill(label, value);
+    await this.press(button);
+    await this.loses('', 'dialog');
+  }
+
+  async logIn(token = TOKEN) {
+    await this.fill('token', token);
+    await this.press('Log in with the token');
+  }
+
+  async assertNoSidewaysScroll() {
+    const extra = await this.page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
+    assert.equal(extra, 0, `${this.page.url()} is ${extra} pixels too wide`);
+  }
+
+  async assertAccessible(options = {}) {
+    if (await this.page.evaluate(() => !window.axe))
+      await this.page.evaluate(packages('axe-core').source);
+    const found = await this.page.evaluate(async (given) => {
+      const { violations } = await window.axe.run({
+        resultTypes: ['violations'],
+        preload: false,
+        ...given,
+      });
+      return violations.map(({ id, nodes }) => `${location.hash} ${id}: ${nodes[0].html}`);
+    }, options);
+    problems.push(...found);
+  }
+}
+
+/** Opens a browser profile of its own, as `user` or, without one, logged out. */
+export async function newTab(server, user, options) {
+  browser ??= await launch();
+  const context = await browser.newContext({
+    viewport: { width: 1440, height: 900 },
+    reducedMotion: 'reduce',
+    ...options,
+  });
+  context.setDefaultTimeout(60_000);
+  if (user)
+    await context.addCookies([{ name: 'halo_session', value: session(user), url: server.url }]);
+  return new Tab(server, await context.newPage());
+}
+
+/** Without a user, it logs in with the operator's token. */
+export async function open(server, user, address, options) {
+  const tab = await (await newTab(await server, user, options)).go(address);
+  if (!user) await tab.logIn();
+  await tab.settle();
+  return tab;
+}
+
+/** Returns what went wrong in the tabs. */
+export async function closeTabs() {
+  const found = [...problems];
+  await Promise.all(browser?.contexts().map((context) => context.close()) ?? []);
+  problems = [];
+  return found;
+}
+
+export const closeBrowser = () => browser?.close();

@@ -1,0 +1,201 @@
+// A server with a policy, an identity provider, a registry, a git remote and some life in it.
+// The tests share it, so each leaves alone what others read.
+
+import { execFileSync } from 'node:child_process';
+import { generateKeyPairSync } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+
+import { SESSION_KEY, Server, as, bearer, listen, makeFolder, packages, start } from './server.mjs';
+
+export const MARKUP = '<img src=x onerror=alert(1)>';
+export const ARABIC = 'أحتاج إلى قراءة التذاكر من داخل المحرر';
+export const LONG = 'averylongname'.repeat(12);
+export const CLUSTERS = '/api/hyperfleet/v1/clusters';
+const ADAPTERS = ['validation', 'dns', 'pullsecret', 'hypershift'];
+
+/** Serves a real provider, which logs olga in as a viewer without asking. */
+async function serveProvider({ server, url }, halo) {
+  const { Provider } = await import(packages.resolve('oidc-provider'));
+  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  const claims = {
+    sub: 'olga',
+    email: 'olga@example.com',
+    email_verified: true,
+    groups: ['viewer'],
+  };
+  const provider = new Provider(url, {
+    clients: [
+      { client_id: 'halo', client_secret: SESSION_KEY, redirect_uris: [`${halo}/auth/callback`] },
+    ],
+    jwks: { keys: [privateKey.export({ format: 'jwk' })] },
+    cookies: { keys: [SESSION_KEY] },
+    claims: { email: ['email', 'email_verified'], profile: ['groups'] },
+    conformIdTokenClaims: false,
+    features: { devInteractions: { enabled: false } },
+    ttl: { AccessToken: 600, Grant: 600, IdToken: 600, Interaction: 600, Session: 600 },
+    findAccount: () => ({ accountId: 'olga', claims: () => claims }),
+  });
+  server.on('request', async (request, response) => {
+    if (!request.url.startsWith('/interaction/')) return provider.callback()(request, response);
+    const grant = new provider.Grant({ accountId: 'olga', clientId: 'halo' });
+    grant.addOIDCScope('openid profile email');
+    await provider.interactionFinished(request, response, {
+      login: { accountId: 'olga' },
+      consent: { grantId: await grant.save() },
+    });
+  });
+}
+
+class Company extends Server {
+  async setUp() {
+    const cwd = this.folder;
+    const [provider, reserved] = [await listen(), await listen()];
+    this.url = reserved.url;
+    this.issuer = provider.url;
+    await serveProvider(provider, this.url);
+    const config = 'version: 0.1\nstorage: {inmemory: {}}\nhttp: {addr: "127.0.0.1:0"}\n';
+    const { found: registry } = await start(
+      ['docker-registry', 'serve', 'config'],
+      /listening on ([\d.:]+)"/,
+      { cwd: makeFolder({ config }) },
+    );
+    const env = {
+      PATH: process.env.PATH,
+      HOME: cwd,
+      ISSUER: provider.url,
+      REPOSITORY: `http://${registry}/v2/releases`,
+    };
+    const script = fileURLToPath(new URL('prepare.sh', import.meta.url));
+    this.digest = String(execFileSync(script, { cwd, env })).trim();
+    writeFileSync(`${cwd}/secret`, SESSION_KEY);
+    writeFileSync(
+      `${cwd}/portal.json`,
+      JSON.stringify({
+        baseURL: this.url,
+        sessionKeyFile: 'secret',
+        oidcClientSecretFile: 'secret',
+        registry: `${registry}/releases`,
+        registryPlainHTTP: true,
+        pubKeyFile: 'release.pub',
+        halodURL: 'https://downloads.example.com/halod',
+        halodSHA256: { 'linux-amd64': '0'.repeat(64) },
+        codespacesURL: 'https://spaces.example.com/{ring}',
+        supportURL: 'https://help.example.com/',
+        policyRepoDir: `${cwd}/clone`,
+      }),
+    );
+    reserved.server.close();
+    await this.start();
+    await this.populate();
+    return this;
+  }
+
+  async populate() {
+    for (const [i, name] of ['bob', 'dana', 'emre', 'farah', 'noor', 'developer'].entries()) {
+      await this.enroll(name, { hostname: `lt-20${i}`, ring: i < 3 ? 'beta' : 'stable' });
+    }
+    await this.enroll(LONG, { hostname: LONG, digest: `sha256:${'41d9'.repeat(16)}` });
+    this.hostile = await this.enroll(`${MARKUP}/?#%`, { hostname: MARKUP, drift: [MARKUP, LONG] });
+    this.laptop = await this.enroll('alice', { hostname: 'lt-4471', ring: 'beta' });
+    for (let i = 0; i < 20; i++)
+      await this.laptop.report({ drift: i > 16 ? ['settings.json'] : [] });
+    await this.call('toggles/github-mcp/kill', {
+      reason: `Its output held live tokens. ${MARKUP}`,
+    });
+    await this.call('revocations', { subject: 'agent:planner', reason: `It leaked. ${MARKUP}` });
+    await this.request('noor', 'mcp-server', 'tickets', ARABIC);
+    await this.request(LONG, 'ring-opt-in', 'beta', `${MARKUP} ${LONG}`);
+    const denied = await this.request('alice', 'model', 'large', 'I write the release notes.');
+    await this.call(`requests/${denied.id}/deny`, { note: 'Try the smart one first.' });
+    await this.cluster('eu-west-prod-01', ADAPTERS);
+    await this.report(await this.cluster('us-east-batch-11', ['validation']), 'dns', 'False');
+    const { href } = await this.cluster('eu-west-prod-03', ADAPTERS);
+    this.waiting = await this.call(href, { spec: { nodes: 60, note: MARKUP } }, undefined, 'PATCH');
+    for (const adapter of ADAPTERS.slice(0, 3)) await this.report(this.waiting, adapter);
+  }
+
+  async enroll(name, { ring = 'stable', ...state }, token) {
+    token ??= (await this.call('launch/laptop', {}, as(name, [ring]))).token;
+    const config = await this.call('enroll', { token }, {});
+    const harnesses = { 'claude-code': { want: '2.1.0', installed: '2.1.0' } };
+    const report = (changes) =>
+      this.call(
+        'fleet/report',
+        { ring, digest: this.digest, harnesses, ...state, ...changes },
+        bearer(/deviceToken: (\S+)/.exec(config)[1]),
+      );
+    await report();
+    return { id: /, device ([\w-]{36})/.exec(config)[1], report };
+  }
+
+  request = (name, kind, item, justification = 'I need it.') =>
+    this.call('requests', { kind, item, justification }, as(name));
+
+  async cluster(name, adapters) {
+    const cluster = await this.call(CLUSTERS, {
+      kind: 'Cluster',
+      name,
+      spec: { nodes: 40 },
+      labels: { region: name.slice(0, 7) },
+    });
+    for (const adapter of adapters) await this.report(cluster, adapter);
+    return cluster;
+  }
+
+  report({ href, generation }, adapter, status = 'True') {
+    const message = status === 'True' ? 'It is ready.' : 'The quota of its zone is used up.';
+    const conditions = ['Available', 'Applied', 'Health'].map((type) => ({
+      type,
+      status,
+      message,
+    }));
+    return this.call(`${href}/statuses`, { adapter, observed_generation: generation, conditions });
+  }
+
+  /** Returns the diffs of the pushed branches whose names begin with `prefix`. */
+  proposed = (prefix) =>
+    String(
+      execFileSync(
+        'git',
+        ['--git-dir=remote.git', 'log', '-p', `--branches=halos/${prefix}*`, '^main'],
+        { cwd: this.folder },
+      ),
+    );
+}
+
+let shared;
+export const company = () =>
+  (shared ??= new Company(
+    '--data-dir=data',
+    '--policy-dir=policy',
+    '--portal-config=portal.json',
+    '--killswitch-key-file=kill.key',
+    '--gateway-token-file=gateway',
+  ).setUp());
+
+/** Lists each page's address, the permission that it needs, and a text that it must show. */
+export const pagesOf = (server) => [
+  ['', 'read', 'us-east-batch-11 failed in dns'],
+  ['kiosk', 'session', '2.1.0'],
+  ['debug', 'session', 'smart-next'],
+  ['kills', 'read', MARKUP],
+  ['experiments', 'read', '25% of beta'],
+  ['experiments/smart-next', 'read', '500 samples of each variant'],
+  ['toggles', 'read', MARKUP],
+  ['toggles/web-search', 'read', 'On for 100% of everyone in ring beta.'],
+  ['rollouts', 'read', 'Active at step 2 of 3'],
+  ['rollouts/smart-everyone', 'read', 'halo.api.error_rate is at most 2% worse.'],
+  ['fleet', 'read', LONG],
+  [`devices/${server.laptop.id}`, 'read', 'lt-4471 reported drift in settings.json'],
+  ['releases', 'read', '1 on 41d941'],
+  [`resources?show=${server.waiting.id}`, 'read', 'spec.nodes 40 → 60'],
+  [`resources/${server.waiting.id}`, 'read', 'at an older generation'],
+  ['approvals', 'approve', 'Everyone on profile base gets it'],
+  ['users', 'read', MARKUP],
+  ['users/alice@example.com', 'read', 'Undo the change to settings.json'],
+  ['revocations', 'admin', MARKUP],
+  ['budgets', 'read', '$50 or 2,000,000 tokens a day'],
+  ['policy', 'read', 'Read(.env)'],
+  ['audit', 'audit', 'Chain intact'],
+];

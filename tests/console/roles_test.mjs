@@ -1,0 +1,52 @@
+// Each role opens each page, and finds exactly the buttons that it may press.
+
+import assert from 'node:assert/strict';
+
+import { open } from './browser.mjs';
+import { company, pagesOf } from './company.mjs';
+
+const BUTTONS = {
+  session: ['Get a command', 'Ask…'],
+  read: ['Copy'],
+  operate: ['Kill…', 'Restore…', 'Propose pause', 'Propose end'],
+  approve: ['Approve', 'Deny…'],
+  audit: ['Copy head'],
+  admin: [
+    'Propose a change…',
+    'Revoke…',
+    'End sessions…',
+    'Revoke credentials…',
+    'Create cluster…',
+    'Create node pool…',
+    'Delete…',
+  ],
+};
+
+async function visitAll(role, ...granted) {
+  const permissions = ['session', ...granted];
+  const tab = await open(company(), role, '');
+  const pages = pagesOf(tab.server);
+  const buttons = [];
+  for (const [address, needs, text] of pages) {
+    await tab.go(address);
+    const refusal = address ? 'This page needs the role' : 'Your tools';
+    await tab.sees(permissions.includes(needs) ? text : refusal);
+    buttons.push(...(await tab.texts('main .btn')));
+  }
+  assert.deepEqual(new Set(buttons), new Set(permissions.flatMap((one) => BUTTONS[one])));
+  assert.deepEqual(
+    await tab.page.locator('#nav a').evaluateAll((links) => links.map((a) => a.hash.slice(2))),
+    pages
+      .filter(([address, needs]) => permissions.includes(needs) && !address.includes('/'))
+      .map(([address]) => address.split('?')[0]),
+  );
+  assert.equal(await tab.page.locator('#search').isVisible(), permissions.includes('read'));
+}
+
+export const ADeveloperHasOnlyHomeAndAssignment = () => visitAll('developer');
+export const AViewerReads = () => visitAll('viewer', 'read');
+export const AnOperatorKills = () => visitAll('operator', 'read', 'operate');
+export const AnApproverDecides = () => visitAll('approver', 'read', 'approve');
+export const AnAuditorReadsOnlyTheAudit = () => visitAll('auditor', 'audit');
+export const AnAdminHasEverything = () =>
+  visitAll('admin', 'read', 'operate', 'approve', 'audit', 'admin');

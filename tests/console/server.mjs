@@ -1,0 +1,143 @@
+// Real processes for the tests: halo-server and Postgres. They end when this process does.
+
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { createHmac, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { Agent, createServer, request } from 'node:http';
+import { createRequire } from 'node:module';
+import { text } from 'node:stream/consumers';
+
+export const packages = createRequire(`${process.env.PACKAGES}/`);
+export const TOKEN = randomBytes(32).toString('hex');
+export const FLEET_TOKEN = randomBytes(32).toString('hex');
+export const SESSION_KEY = randomBytes(32).toString('hex');
+
+const agent = new Agent({ keepAlive: true, timeout: 2000 });
+const children = new Set();
+const folders = [];
+
+export function makeFolder(files = {}) {
+  const folder = mkdtempSync('/tmp/halo.');
+  folders.push(folder);
+  for (const [name, content] of Object.entries(files)) {
+    writeFileSync(`${folder}/${name}`, content, { mode: 0o600 });
+  }
+  return folder;
+}
+
+/** Starts a program, and waits until its output matches `ready`. */
+export function start(command, ready, options) {
+  const child = spawn('setpriv', ['--pdeathsig', 'INT', ...command], options);
+  children.add(child);
+  return new Promise((resolve, reject) => {
+    let output = '';
+    const read = (chunk) => {
+      output = output.slice(-4000) + chunk;
+      const match = ready.exec(output);
+      if (match) resolve({ child, found: match[1] });
+    };
+    child.stdout.on('data', read);
+    child.stderr.on('data', read);
+    child.on('exit', () => {
+      children.delete(child);
+      reject(new Error(`${command[0]} ended: ${output}`));
+    });
+  });
+}
+
+async function stop(child, signal) {
+  if (child.kill(signal)) await once(child, 'exit');
+}
+
+export async function stopAll() {
+  agent.destroy();
+  await Promise.all([...children].map((child) => stop(child, 'SIGINT')));
+  folders.forEach((folder) => rmSync(folder, { recursive: true, force: true }));
+}
+
+export async function listen(server = createServer()) {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return { server, url: `http://127.0.0.1:${server.address().port}` };
+}
+
+/** Seals a session of NAME@example.com. The test's policy maps each group to the same role. */
+export function session(name, groups = [name]) {
+  const now = Date.now();
+  const claims = {
+    s: `${name}@example.com`,
+    g: groups,
+    t: now * 1e6,
+    e: Math.ceil(now / 1e3) + 43200,
+  };
+  const body = Buffer.from(JSON.stringify(claims)).toString('base64url');
+  return `${body}.${createHmac('sha256', SESSION_KEY).update(body).digest('base64url')}`;
+}
+
+export const as = (...user) => ({ Cookie: `halo_session=${session(...user)}` });
+export const bearer = (token) => ({ Authorization: `Bearer ${token}` });
+
+export class Server {
+  url = 'http://127.0.0.1:0';
+  folder = makeFolder({ admins: `root:${TOKEN}`, fleet: FLEET_TOKEN });
+
+  constructor(...flags) {
+    this.flags = flags;
+  }
+
+  /** A second start uses the first one's port. */
+  async start() {
+    ({ child: this.child, found: this.url } = await start(
+      [
+        process.env.SERVER,
+        'serve',
+        `--listen=${new URL(this.url).host}`,
+        '--log-level=warn',
+        '--admin-token-file=admins',
+        '--fleet-token-file=fleet',
+        ...this.flags,
+      ],
+      /^listening on (\S+)\n/m,
+      { cwd: this.folder, env: { PATH: `${this.folder}:${process.env.PATH}`, HOME: this.folder } },
+    ));
+    return this;
+  }
+
+  kill = () => stop(this.child, 'SIGKILL');
+
+  /** Posts `body`, or sends a GET without one, and demands success. */
+  async call(path, body, headers = bearer(TOKEN), method = body ? 'POST' : 'GET') {
+    const sent = request(new URL(path, `${this.url}/api/v1/`), {
+      agent,
+      method,
+      headers: { ...headers, 'Content-Type': 'application/json' },
+    });
+    const [response] = await once(sent.end(JSON.stringify(body)), 'response');
+    const answer = await text(response);
+    assert.ok(response.statusCode < 300, `${path}: ${answer}`);
+    return /^[[{]/.test(answer) ? JSON.parse(answer) : answer;
+  }
+}
+
+/** Makes a Postgres cluster that listens on a unix socket. It cannot run as root. */
+export function postgres() {
+  const cwd = makeFolder();
+  const bin = `/usr/lib/postgresql/${Math.max(...readdirSync('/usr/lib/postgresql'))}/bin`;
+  const user = process.getuid() ? [] : ['--reuid=postgres', '--regid=postgres', '--clear-groups'];
+  if (user.length) execFileSync('chown', ['postgres', cwd]);
+  execFileSync(
+    'setpriv',
+    [...user, `${bin}/initdb`, '-NDdata', '-Uhalo', '-Atrust', '-EUTF8', '--locale=C'],
+    { cwd },
+  );
+  let running;
+  return {
+    urlFile: `${makeFolder({ url: `postgresql://halo@/postgres?host=${cwd}` })}/url`,
+    async start() {
+      const command = [...user, `${bin}/postgres`, '-Ddata', '-k', cwd, '-h', ''];
+      running = await start(command, /ready to accept/, { cwd });
+    },
+    stop: () => stop(running.child, 'SIGINT'),
+  };
+}
