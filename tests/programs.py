@@ -40,7 +40,7 @@ def sources(build: str, program: Program) -> list[str]:
         text=True)
     units = [pathlib.Path(build, unit).read_text()
              for unit in re.findall(r" -c (\S*tests/\S+)$", commands, re.MULTILINE)]
-    return units + [pathlib.Path(path).read_text()
+    return units + [pathlib.Path(build, path).read_text()
                     for unit in units for path in re.findall(r"#include ?<(.+\.cc)>", unit)]
 
 

@@ -96,7 +96,7 @@ class Company extends Server {
       await this.enroll(name, { hostname: `lt-20${i}`, ring: i < 3 ? 'beta' : 'stable' });
     }
     await this.enroll(LONG, { hostname: LONG, digest: `sha256:${'41d9'.repeat(16)}` });
-    this.hostile = await this.enroll(`${MARKUP}/?#%`, { hostname: MARKUP, drift: [MARKUP, LONG] });
+    await this.enroll(`${MARKUP}/?#%`, { hostname: MARKUP, drift: [MARKUP, LONG] });
     this.laptop = await this.enroll('alice', { hostname: 'lt-4471', ring: 'beta' });
     for (let i = 0; i < 20; i++)
       await this.laptop.report({ drift: i > 16 ? ['settings.json'] : [] });

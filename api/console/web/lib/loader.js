@@ -25,6 +25,15 @@ let lists = [];
 const changed = new Set(['policy']);
 let latest = 0;
 let importFailed = false;
+/** @type {Promise<Api['Me']>} */
+let me;
+/**
+ * A large fleet changes all the time, so a page rests after a live reload for five times as long
+ * as that took. Kills and the policy do not wait.
+ */
+let restTimer = 0;
+
+const countsChanged = () => changed.has('requests') || changed.has('killswitch');
 
 /** The menu's numbers are not worth a failed page. */
 async function loadCounts() {
@@ -55,16 +64,17 @@ async function moduleAt(route) {
 
 /** @param {Route} route @param {() => boolean} isLatest */
 async function viewAt(route, isLatest) {
-  if (changed.has('policy') || shown.error) {
-    changed.delete('policy');
-    state.policyStale = false;
-    state.me = await get('me');
-    // A browser does not try a failed import again.
-    if (importFailed) location.reload();
-    changed.add('requests');
-  }
-  const counts = (changed.has('requests') || changed.has('killswitch')) && loadCounts();
+  const needsMe = changed.has('policy') || shown.error;
+  const needsCounts = needsMe || countsChanged();
   changed.clear();
+  if (needsMe) {
+    state.policyStale = false;
+    me = get('me');
+  }
+  state.me = await me;
+  // A browser does not try a failed import again.
+  if (importFailed) location.reload();
+  const counts = needsCounts && loadCounts();
   const module = await moduleAt(route);
   if (isLatest()) lists = module.lists;
   return (await Promise.all([module.load(route), counts]))[0];
@@ -82,6 +92,9 @@ export async function load(unasked = false) {
     if (isLatest()) Object.assign(shown, result);
     paint();
   };
+  const start = performance.now();
+  clearTimeout(restTimer);
+  restTimer = 0;
   state.unasked = unasked;
   show({ isLoading: true });
   const slow =
@@ -96,18 +109,27 @@ export async function load(unasked = false) {
     show({ place, view, hasData: keeps, error, isLoading: false });
   }
   clearTimeout(slow);
-  if (isLatest() && changed.size) noteChanges([]);
+  if (!isLatest()) return;
+  if (unasked && hasData)
+    restTimer = setTimeout(endRest, Math.min(5 * (performance.now() - start), 5000));
+  if (changed.size) noteChanges([]);
+}
+
+function endRest() {
+  restTimer = 0;
+  if (changed.size) noteChanges([]);
 }
 
 /** @param {string[]} names */
 export function noteChanges(names) {
   names.forEach((name) => changed.add(name));
-  if (shown.isLoading) return;
+  const isUrgent = changed.has('policy') || changed.has('killswitch');
+  if (shown.isLoading || (restTimer && !isUrgent)) return;
   if (changed.has('policy') || lists.some((name) => changed.has(name))) {
     load(true);
     return;
   }
-  if (changed.has('requests') || changed.has('killswitch')) loadCounts();
+  if (countsChanged()) loadCounts();
   changed.clear();
   if (!shown.error) state.currentAt = Date.now();
 }
