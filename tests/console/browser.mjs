@@ -4,10 +4,9 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 
-import { TOKEN, packages, session } from './server.mjs';
+import { TOKEN, lane, packages, session } from './server.mjs';
 
 let browser;
-let problems = [];
 
 export const executablePath =
   process.env.HALO_CHROMIUM ??
@@ -49,7 +48,8 @@ class Tab {
   requests = [];
 
   constructor(server, page) {
-    Object.assign(this, { server, page });
+    const { problems } = lane.getStore();
+    Object.assign(this, { server, page, problems });
     page.on('console', (message) => {
       const line = `${message.text()} ${message.location().url}`;
       if (!this.expected.test(line)) problems.push(`The browser logged: ${line}`);
@@ -128,18 +128,17 @@ class Tab {
       });
       return violations.map(({ id, nodes }) => `${location.hash} ${id}: ${nodes[0].html}`);
     }, options);
-    problems.push(...found);
+    this.problems.push(...found);
   }
 }
 
 /** Opens a browser profile of its own, as `user` or, without one, logged out. */
 export async function newTab(server, user, options) {
-  browser ??= await launch();
-  const context = await browser.newContext({
-    viewport: { width: 1440, height: 900 },
-    reducedMotion: 'reduce',
-    ...options,
-  });
+  browser ??= launch();
+  const context = await (
+    await browser
+  ).newContext({ viewport: { width: 1440, height: 900 }, reducedMotion: 'reduce', ...options });
+  lane.getStore().contexts.push(context);
   context.setDefaultTimeout(60_000);
   if (user)
     await context.addCookies([{ name: 'halo_session', value: session(user), url: server.url }]);
@@ -156,10 +155,10 @@ export async function open(server, user, address, options) {
 
 /** Returns what went wrong in the tabs. */
 export async function closeTabs() {
+  const { problems, contexts } = lane.getStore();
   const found = [...problems];
-  await Promise.all(browser?.contexts().map((context) => context.close()) ?? []);
-  problems = [];
+  await Promise.all(contexts.map((context) => context.close()));
   return found;
 }
 
-export const closeBrowser = () => browser?.close();
+export const closeBrowser = async () => (await browser)?.close();

@@ -1,12 +1,22 @@
 // A server with a policy, an identity provider, a registry, a git remote and some life in it.
-// The tests share it, so each leaves alone what others read.
+// The tests of a lane share it, so each leaves alone what others read.
 
 import { execFileSync } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-import { SESSION_KEY, Server, as, bearer, listen, makeFolder, packages, start } from './server.mjs';
+import {
+  SESSION_KEY,
+  Server,
+  as,
+  bearer,
+  lane,
+  listen,
+  makeFolder,
+  packages,
+  start,
+} from './server.mjs';
 
 export const MARKUP = '<img src=x onerror=alert(1)>';
 export const ARABIC = 'أحتاج إلى قراءة التذاكر من داخل المحرر';
@@ -164,9 +174,8 @@ class Company extends Server {
     );
 }
 
-let shared;
 export const company = () =>
-  (shared ??= new Company(
+  (lane.getStore().company ??= new Company(
     '--data-dir=data',
     '--policy-dir=policy',
     '--portal-config=portal.json',

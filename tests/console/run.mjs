@@ -7,13 +7,14 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 
 import { closeBrowser, closeTabs, executablePath } from './browser.mjs';
-import { stopAll } from './server.mjs';
+import { lane, stopAll } from './server.mjs';
 
 const { gtest_filter: filter = '*', gtest_output: output } = parseArgs({ strict: false }).values;
 const wanted = new RegExp(`^(${filter.replaceAll('*', '.*').replaceAll(':', '|')})$`);
 
 async function outcomeOf(test) {
   if (!executablePath || !existsSync(`${process.env.PACKAGES}/node_modules`)) return 'skipped';
+  Object.assign(lane.getStore(), { contexts: [], problems: [] });
   const problems = await test().then(
     () => [],
     (error) => [error.stack],
@@ -23,12 +24,12 @@ async function outcomeOf(test) {
   return problems.length ? 'failure' : 'passed';
 }
 
+const waiting = [];
 const cases = [];
-for (const file of readdirSync(new URL('.', import.meta.url))) {
-  if (!file.endsWith('_test.mjs')) continue;
-  const suite = `Console${file[0].toUpperCase()}${file.slice(1, file.indexOf('_'))}`;
-  for (const [name, test] of Object.entries(await import(`./${file}`))) {
-    if (!wanted.test(`${suite}.${name}`)) continue;
+
+async function runLane() {
+  while (waiting.length) {
+    const { suite, name, test } = waiting.shift();
     const start = Date.now();
     const outcome = await outcomeOf(test);
     console.log(`${outcome} ${suite}.${name} (${Date.now() - start} ms)`);
@@ -36,6 +37,15 @@ for (const file of readdirSync(new URL('.', import.meta.url))) {
     if (outcome === 'failure') process.exitCode = 1;
   }
 }
+
+for (const file of readdirSync(new URL('.', import.meta.url))) {
+  if (!file.endsWith('_test.mjs')) continue;
+  const suite = `Console${file[0].toUpperCase()}${file.slice(1, file.indexOf('_'))}`;
+  for (const [name, test] of Object.entries(await import(`./${file}`))) {
+    if (wanted.test(`${suite}.${name}`)) waiting.push({ suite, name, test });
+  }
+}
+await Promise.all([lane.run({}, runLane), lane.run({}, runLane)]);
 if (output) writeFileSync(output.slice(4), `<testsuites>${cases.join('')}</testsuites>`);
 await closeBrowser();
 await stopAll();

@@ -1,6 +1,7 @@
 // Real processes for the tests: halo-server and Postgres. They end when this process does.
 
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { execFileSync, spawn } from 'node:child_process';
 import { createHmac, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -10,6 +11,8 @@ import { createRequire } from 'node:module';
 import { text } from 'node:stream/consumers';
 
 export const packages = createRequire(`${process.env.PACKAGES}/`);
+/** Tests run in lanes. Each lane has its own `company`, browser `contexts` and `problems`. */
+export const lane = new AsyncLocalStorage();
 export const TOKEN = randomBytes(32).toString('hex');
 export const FLEET_TOKEN = randomBytes(32).toString('hex');
 export const SESSION_KEY = randomBytes(32).toString('hex');
