@@ -86,15 +86,16 @@ absl::StatusOr<std::string> ProposeMove(const MoveFlags& flags, const CheckedMov
   ASSIGN_OR_RETURN(const std::string commit, git("rev-parse", "HEAD"));
   const std::string author = git("config", "user.email").value_or("halo");
   // The same command on the same commit finds its pull request again.
-  const proposals::PullRequest request{.branch_prefix = checked.move.branch_prefix,
-                                       .intent = commit + "\n" + flags.base + "\n" + flags.reason,
-                                       .title = checked.move.title,
-                                       .body = BodyOfMove(checked, author, flags.reason),
-                                       .edits = checked.move.edits,
-                                       .new_errors = NewErrorsOf(flags),
-                                       .check_base = [&](const std::string& base) {
-                                         return CheckMoveOnBase(flags, checked.move, base);
-                                       }};
+  const proposals::PullRequest request{
+      .branch_prefix = checked.move.branch_prefix,
+      .intent = commit + "\n" + flags.base + "\n" + flags.reason,
+      .title = checked.move.title,
+      .body = BodyOfMove(checked, author, flags.reason),
+      .edits = checked.move.edits,
+      .new_errors = NewErrorsOf(flags),
+      .check_base =
+          [&](const std::string& base) { return CheckMoveOnBase(flags, checked.move, base); },
+      .must_be_open = true};
   return proposals::OpenPullRequest({.directory = flags.directory, .base = flags.base}, request);
 }
 

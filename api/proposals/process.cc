@@ -122,6 +122,9 @@ std::string SafeMessage(std::string text) {
 
 // Returns the program and its subcommand, such as `git push`.
 std::string CommandLabel(const std::vector<std::string>& argv) {
+  if (argv.size() > 2 && argv[0] == "gh") {
+    return "gh " + argv[1] + " " + argv[2];
+  }
   std::size_t word = 1;
   while (word < argv.size() && argv[word] == "-c") {
     word += 2;

@@ -11,6 +11,7 @@
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/base/text.h"
 
 namespace api::proposals {
 namespace {
@@ -34,17 +35,43 @@ absl::StatusOr<std::string> FindPullRequest(const Repository& repository,
       RunProgram(repository.directory,
                  {"gh", "pr", "list", "--state", "all", by_marker ? "--search" : "--head",
                   by_marker ? "halos-intent: " + request.intent + " in:body" : branch, "--json",
-                  "url,body", "--limit", "20"},
+                  by_marker ? "url,body" : "url,body,state", "--limit", "20"},
                  limit));
   const JsonValue listed = ParseJson(output).value.value_or(nullptr);
+  if (!listed.is_array()) {
+    return absl::UnavailableError("gh pr list did not print a list");
+  }
   for (const JsonValue& found : policy::ListAt(listed, "")) {
     // A fork can have a branch of the same name, and a search also finds similar texts.
     const std::string body = policy::TextOr(found, "body", branch);
-    if (body.find(by_marker ? IntentMarker(request) : branch) != std::string::npos) {
-      return policy::TextAt(found, "url");
+    if (by_marker ? !engine::Trim(body, " \t\r\n").ends_with(IntentMarker(request))
+                  : body.find(branch) == std::string::npos) {
+      continue;
     }
+    const std::string state = engine::LowerCase(policy::TextOr(found, "state", "open"));
+    if (request.must_be_open && state != "open") {
+      return absl::FailedPreconditionError(
+          policy::Printable("the pull request " + policy::TextAt(found, "url") + " is " + state +
+                            "; give another reason to open a new one"));
+    }
+    return policy::TextAt(found, "url");
   }
   return "";
+}
+
+// Replaces what an earlier attempt pushed as `seen` if the edit has changed since.
+absl::Status PushCurrentEdit(const Worktree& worktree, const std::string& title,
+                             const std::string& branch, const std::string& seen,
+                             bool may_be_in_review) {
+  if (!seen.empty()) {
+    ASSIGN_OR_RETURN(const bool is_current, worktree.HasStagedChange(branch, seen));
+    ASSIGN_OR_RETURN(const std::string subject, worktree.SubjectOf(seen));
+    // A commit with another subject is a reviewer's.
+    if (is_current || (may_be_in_review && subject != title)) {
+      return absl::OkStatus();
+    }
+  }
+  return worktree.CommitAndPush(title, branch, seen);
 }
 
 absl::StatusOr<std::string> WholeBody(const Worktree& worktree, const PullRequest& request,
@@ -88,12 +115,14 @@ absl::StatusOr<std::string> OpenPullRequest(const Repository& repository,
   ASSIGN_OR_RETURN(const std::string branch, BranchOf(request));
   Worktree worktree(repository, limit);
   RETURN_IF_ERROR(worktree.Fetch());
-  ASSIGN_OR_RETURN(const bool is_pushed, worktree.IsOnRemote(branch));
-  if (!GUARD("proposals.found-again", !is_pushed)) {
-    ASSIGN_OR_RETURN(std::string url, FindPullRequest(repository, request, branch, limit));
-    if (!url.empty()) {
-      return url;
-    }
+  ASSIGN_OR_RETURN(const std::string seen, worktree.RemoteCommit(branch));
+  absl::StatusOr<std::string> found = "";
+  if (!GUARD("proposals.found-again", seen.empty() && !request.is_repeated)) {
+    found = FindPullRequest(repository, request, branch, limit);
+  }
+  // If gh cannot list, the forge still refuses a second open pull request for the branch.
+  if (found.ok() ? !found->empty() : request.has_marker || !absl::IsUnavailable(found.status())) {
+    return found;
   }
   RETURN_IF_ERROR(worktree.Stage(request));
   ASSIGN_OR_RETURN(const std::string body, WholeBody(worktree, request, branch));
@@ -101,9 +130,7 @@ absl::StatusOr<std::string> OpenPullRequest(const Repository& repository,
   while (!engine::IsUtf8(title)) {
     title.pop_back();
   }
-  if (!is_pushed) {
-    RETURN_IF_ERROR(worktree.CommitAndPush(title, branch));
-  }
+  RETURN_IF_ERROR(PushCurrentEdit(worktree, title, branch, seen, !found.ok()));
   std::vector<std::string> create = {"gh",     "pr", "create", "--title", title,
                                      "--body", body, "--head", branch};
   if (!repository.base.empty()) {

@@ -34,6 +34,10 @@ struct PullRequest {
   bool has_marker = false;
   // If set, it gets the base's policy directory before the edits. An error ends the proposal.
   std::function<absl::Status(const std::string& directory)> check_base = {};
+  // An earlier attempt may have opened the pull request, even if its branch is gone.
+  bool is_repeated = false;
+  // Finding a closed or merged pull request fails with kFailedPrecondition. Not with a marker.
+  bool must_be_open = false;
 };
 
 // Checks the settings without running git. Blocks on the disk. Fails with kFailedPrecondition.

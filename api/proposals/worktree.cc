@@ -122,10 +122,10 @@ absl::Status Worktree::Fetch() {
   return Reset(limit_);
 }
 
-absl::StatusOr<bool> Worktree::IsOnRemote(const std::string& branch) const {
+absl::StatusOr<std::string> Worktree::RemoteCommit(const std::string& branch) const {
   ASSIGN_OR_RETURN(const std::string listed,
                    Git(root_, {"ls-remote", "origin", "refs/heads/" + branch}, limit_));
-  return !listed.empty();
+  return listed.substr(0, listed.find('\t'));
 }
 
 absl::Status Worktree::Stage(const PullRequest& request) {
@@ -158,14 +158,32 @@ absl::StatusOr<std::string> Worktree::StagedDiff() const {
   return Git(checkout_, {"diff", "--cached", "--no-color", "--no-ext-diff"}, limit_);
 }
 
-absl::Status Worktree::CommitAndPush(const std::string& subject, const std::string& branch) const {
+absl::StatusOr<bool> Worktree::HasStagedChange(const std::string& branch,
+                                               const std::string& commit) const {
+  RETURN_IF_ERROR(Git(root_, {"fetch", "origin", "refs/heads/" + branch}, limit_).status());
+  ASSIGN_OR_RETURN(const std::string pushed,
+                   Git(checkout_, {"diff-tree", "-r", "--no-commit-id", commit}, limit_));
+  ASSIGN_OR_RETURN(const std::string staged,
+                   Git(checkout_, {"diff-index", "--cached", "HEAD", "--"}, limit_));
+  return pushed == staged;
+}
+
+absl::StatusOr<std::string> Worktree::SubjectOf(const std::string& commit) const {
+  return Git(root_, {"diff-tree", "--no-patch", "--format=%s", commit}, limit_);
+}
+
+absl::Status Worktree::CommitAndPush(const std::string& subject, const std::string& branch,
+                                     const std::string& seen) const {
   std::vector<std::string> commit = {"commit", "--message", subject};
   if (!Git(root_, {"var", "GIT_AUTHOR_IDENT"}, limit_).ok()) {
     commit.insert(commit.begin(), {"-c", "user.name=Halo", "-c", "user.email=halo@localhost"});
   }
   RETURN_IF_ERROR(Git(checkout_, commit, limit_).status());
   ASSIGN_OR_RETURN(const std::string head, Git(checkout_, {"rev-parse", "HEAD"}, limit_));
-  return Git(root_, {"push", "origin", head + ":refs/heads/" + branch}, limit_).status();
+  const std::string ref = "refs/heads/" + branch;
+  return Git(root_, {"push", "--force-with-lease=" + ref + ":" + seen, "origin", head + ":" + ref},
+             limit_)
+      .status();
 }
 
 }  // namespace api::proposals

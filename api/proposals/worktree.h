@@ -22,12 +22,17 @@ class Worktree {
 
   // Waits for the repository's turn and fetches the base. Call it first.
   absl::Status Fetch();
-  absl::StatusOr<bool> IsOnRemote(const std::string& branch) const;
+  // Returns the empty text if `origin` has no such branch.
+  absl::StatusOr<std::string> RemoteCommit(const std::string& branch) const;
   // Checks the base out and stages the edits.
   absl::Status Stage(const PullRequest& request);
   absl::StatusOr<std::string> StagedDiff() const;
-  // Never overwrites a branch.
-  absl::Status CommitAndPush(const std::string& subject, const std::string& branch) const;
+  // Fetches `branch`, and says whether its `commit` makes the staged change.
+  absl::StatusOr<bool> HasStagedChange(const std::string& branch, const std::string& commit) const;
+  absl::StatusOr<std::string> SubjectOf(const std::string& commit) const;
+  // Fails unless the remote's branch is still at `seen`, which RemoteCommit returned.
+  absl::Status CommitAndPush(const std::string& subject, const std::string& branch,
+                             const std::string& seen) const;
 
  private:
   absl::Status Lock();

@@ -97,6 +97,29 @@ TEST_P(ProposalsTest, AUsersCheckoutIsUntouchedAndThePullRequestIsFoundAgain) {
   EXPECT_EQ(Open({clone, "main", true, "my policy"}), Forge::UrlOf(2));
 }
 
+TEST_P(ProposalsTest, AClosedPullRequestAndAQuotedMarkerAreNotTaken) {
+  const std::string clone = forge->Clone("c");
+  forge->BeforeGh(R"([ $2 = create ] || exec cat list)");
+  request.is_repeated = request.must_be_open = true;
+  Write("forge/list", R"([{"url":"old","state":"CLOSED"}])");
+  EXPECT_THAT(Open({clone}), HasSubstr("the pull request old is closed"));
+  request.has_marker = true;
+  Write("forge/list", R"([{"url":"quoted","body":"<!-- halos-intent: key --> more"},
+      {"url":"ours","body":"<!-- halos-intent: key -->\r\n"}])");
+  EXPECT_EQ(Open({clone}), "ours");
+  forge->Run("rm list");
+  EXPECT_THAT(Open({clone}), HasSubstr("gh pr list failed"));
+}
+
+TEST_P(ProposalsTest, AReviewersCommitStaysIfGhCannotList) {
+  const std::string clone = forge->Clone("c");
+  ASSERT_EQ(Open({clone}), Forge::UrlOf(1));
+  Push("git checkout -q " + forge->Pull(1, "head") + "; echo reviewed > notes");
+  forge->BeforeGh("echo already exists: " + Forge::UrlOf(1) + "; exit 1");
+  EXPECT_EQ(Open({clone}), Forge::UrlOf(1));
+  EXPECT_THAT(forge->Changes(1), HasSubstr("+reviewed"));
+}
+
 TEST_P(ProposalsTest, NothingOutsideTheCloneIsWritten) {
   const std::string clone = forge->Clone("c");
   forge->Run("mkdir c/sub; ln -s c link");
