@@ -18,7 +18,7 @@ absl::Status RequestsCapability::Install(Host& host) const {
   if (!repository.directory.empty()) {
     RETURN_IF_ERROR(CheckRepository(repository));
   }
-  auto& writer = host.Keep<PolicyWriter>(host.store, repository);
+  auto& writer = host.Keep<PolicyWriter>(host.store, repository, watcher);
   host.routes.Add({
       {Method::kPost, "/api/v1/requests", Access::kSession,
        Mutate{.prepare = PrepareAccessRequest, .unavailable_text = "state store unavailable"}},

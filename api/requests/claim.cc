@@ -19,8 +19,11 @@ engine::Deadline ClaimCallDeadline() {
 
 }  // namespace
 
-SubjectClaim::SubjectClaim(engine::Engine& engine, const std::string& subject)
-    : rows_(engine.key_value()), key_("claim/" + subject), owner_("claimant/" + RandomToken(12)) {
+SubjectClaim::SubjectClaim(engine::Engine& engine, DeadClaims& dead, const std::string& subject)
+    : rows_(engine.key_value()),
+      dead_(dead),
+      key_("claim/" + subject),
+      owner_("claimant/" + RandomToken(12)) {
   // Only one process has a data directory open, so the claims of earlier ones are void.
   static const std::string this_process = RandomToken(12);
   if (engine.backend() == "file") {
@@ -29,8 +32,9 @@ SubjectClaim::SubjectClaim(engine::Engine& engine, const std::string& subject)
 }
 
 SubjectClaim::~SubjectClaim() {
-  if (may_hold_) {
-    rows_.Unlock(key_, owner_, ClaimCallDeadline()).IgnoreError();
+  if (may_hold_ && !rows_.Unlock(key_, owner_, ClaimCallDeadline()).ok()) {
+    engine::MutexLock lock(dead_.mutex);
+    dead_.owners.insert(owner_);
   }
 }
 
@@ -38,10 +42,13 @@ absl::StatusOr<bool> SubjectClaim::Take() {
   ASSIGN_OR_RETURN(const auto holder, rows_.Get(key_, ClaimCallDeadline()));
   if (holder) {
     ASSIGN_OR_RETURN(const auto sign, rows_.Get(holder->value, ClaimCallDeadline()));
-    if (!GUARD("requests.claim", !sign)) {
+    if (engine::MutexLock lock(dead_.mutex);
+        !GUARD("requests.claim", !sign || dead_.owners.contains(holder->value))) {
       return false;
     }
     RETURN_IF_ERROR(rows_.Unlock(key_, holder->value, ClaimCallDeadline()).status());
+    engine::MutexLock lock(dead_.mutex);
+    dead_.owners.erase(holder->value);
   }
   RETURN_IF_ERROR(Renew());
   may_hold_ = true;

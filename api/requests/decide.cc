@@ -2,7 +2,6 @@
 
 #include "api/dispatch/body.h"
 #include "api/dispatch/commit.h"
-#include "api/policy/messages.h"
 #include "api/proposals/markdown.h"
 #include "api/requests/items.h"
 #include "api/requests/routes.h"
@@ -14,10 +13,8 @@ namespace {
 absl::Status PlanGrant(const policy::Policy& org, const projections::AccessRequest& request,
                        EffectWork& work) {
   using proposals::CodeSpan;
-  constexpr auto kAppend = proposals::Edit::Action::kAppend;
-  if (!RequestableItems(org, request.kind).contains(request.item)) {
-    return absl::NotFoundError("the policy no longer offers " + policy::Quoted(request.item));
-  }
+  ASSIGN_OR_RETURN(const proposals::Edit edit, GrantingEdit(org, request));
+  work.edits = {edit};
   work.branch_prefix = "halos/request-" + request.id;
   work.title = absl::StrFormat("Grant %s %s (request %s)", request.kind, request.item, request.id);
   work.body = absl::StrFormat(
@@ -27,29 +24,14 @@ absl::Status PlanGrant(const policy::Policy& org, const projections::AccessReque
   if (!work.note.empty()) {
     work.body += "\nNote of the approver:\n\n" + proposals::InertText(work.note);
   }
-  if (request.kind == "ring-opt-in") {
-    work.edits = {
-        {"Ring", request.item, {"membership", "users"}, JsonTexts({request.user}), kAppend}};
-    return absl::OkStatus();
+  if (request.kind == "mcp-server") {
+    work.body += "\n**Warning:** everyone on the profile " + CodeSpan(edit.name) +
+                 " gets this server, not only the requester.\n";
   }
-  const policy::Ring* ring = org.FindRing(request.ring);
-  if (ring == nullptr) {
-    return absl::NotFoundError("the requester has no ring, so there is no profile to change");
-  }
-  JsonArray servers;
-  for (const JsonValue& server : org.self_service.catalog) {
-    if (policy::TextAt(server, "name") == request.item) {
-      servers.push_back(server);
-    }
-  }
-  work.edits = {{"Profile", ring->profile, {"mcp", "servers"}, servers, kAppend}};
-  work.body += "\n**Warning:** everyone on the profile " + CodeSpan(ring->profile) +
-               " gets this server, not only the requester.\n";
   return absl::OkStatus();
 }
 
-Response DecideAccessRequest(PolicyWriter& writer, const Call& call, const std::string& action,
-                             engine::Deadline deadline) {
+Response DecideAccessRequest(const std::string& action, PolicyWriter& writer, const Call& call) {
   const std::string id(call.request->PathParameter("id"));
   std::optional<projections::AccessRequest> request;
   const auto look = [&](const engine::DecideContext& context) -> absl::StatusOr<Decision> {
@@ -72,7 +54,7 @@ Response DecideAccessRequest(PolicyWriter& writer, const Call& call, const std::
     return ControlError(422, "note must have at most 1000 bytes");
   }
   if (action != kApproveAction) {
-    return writer.Run(call, work, deadline);
+    return writer.Run(call, work);
   }
   if (!writer.has_repository() || request->kind == "model" || request->kind == "harness") {
     work.note += work.note.empty() ? "" : "\n";
@@ -82,7 +64,7 @@ Response DecideAccessRequest(PolicyWriter& writer, const Call& call, const std::
   } else if (const absl::Status plan = PlanGrant(*call.policy.good, *request, work); !plan.ok()) {
     return PullRequestFailure(plan);
   }
-  return writer.Run(call, work, deadline);
+  return writer.Run(call, work);
 }
 
 // A decision and a requester never change, so an old view can refuse the requests that it has.
@@ -94,22 +76,14 @@ std::optional<Response> RefuseKnownRequest(const PolicyWriter& writer, const Cal
   return request ? RefuseDecision(request, call.caller.actor) : std::nullopt;
 }
 
-Response ApproveAccessRequest(PolicyWriter& writer, const Call& call, engine::Deadline deadline) {
-  return DecideAccessRequest(writer, call, kApproveAction, deadline);
-}
-
 }  // namespace
 
 void AddDecisionRoutes(Host& host, PolicyWriter& writer) {
-  // A denial needs no clone, so it does not wait for the writer's thread.
-  const auto deny = [&writer](const Call& call) {
-    return DecideAccessRequest(writer, call, "request.deny", call.request->deadline());
-  };
   host.routes.Add({
       {Method::kPost, "/api/v1/requests/{id}/approve", Access::kApprove,
-       writer.InTurn(RefuseKnownRequest, ApproveAccessRequest)},
+       writer.Action(RefuseKnownRequest, std::bind_front(DecideAccessRequest, kApproveAction))},
       {Method::kPost, "/api/v1/requests/{id}/deny", Access::kApprove,
-       Blocking{&host.workers, deny}},
+       writer.Action(RefuseKnownRequest, std::bind_front(DecideAccessRequest, "request.deny"))},
   });
 }
 

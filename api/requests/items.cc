@@ -1,6 +1,7 @@
 #include "api/requests/items.h"
 
 #include "api/policy/harnesses.h"
+#include "api/policy/messages.h"
 
 namespace api {
 
@@ -30,6 +31,37 @@ policy::NameSet RequestableItems(const policy::Policy& org, std::string_view kin
   }
   items.erase("");
   return items;
+}
+
+absl::StatusOr<proposals::Edit> GrantingEdit(const policy::Policy& org,
+                                             const projections::AccessRequest& request) {
+  constexpr auto kAppend = proposals::Edit::Action::kAppend;
+  if (!RequestableItems(org, request.kind).contains(request.item)) {
+    return absl::NotFoundError("the policy no longer offers " + policy::Quoted(request.item));
+  }
+  if (request.kind == "ring-opt-in") {
+    return proposals::Edit{
+        "Ring", request.item, {"membership", "users"}, JsonTexts({request.user}), kAppend};
+  }
+  const policy::Ring* ring = org.FindRing(request.ring);
+  if (ring == nullptr) {
+    return absl::NotFoundError("the requester has no ring, so there is no profile to change");
+  }
+  const policy::Profile* profile = org.FindProfile(ring->profile);
+  if (profile != nullptr && profile->resolved.ok() &&
+      policy::NameSetAt(policy::ValueAt(*profile->resolved, "mcp"), "denied")
+          .contains(request.item)) {
+    return absl::FailedPreconditionError("the profile " + policy::Quoted(ring->profile) +
+                                         " lists " + policy::Quoted(request.item) +
+                                         " in mcp.denied");
+  }
+  JsonArray servers;
+  for (const JsonValue& server : org.self_service.catalog) {
+    if (policy::TextAt(server, "name") == request.item) {
+      servers.push_back(server);
+    }
+  }
+  return proposals::Edit{"Profile", ring->profile, {"mcp", "servers"}, servers, kAppend};
 }
 
 void WriteAccessRequest(const projections::AccessRequest& request, JsonWriter& json) {

@@ -156,13 +156,13 @@ Blocking ProposalAction(PolicyWriter& owner) {
     EffectWork work;
     return PlanProposal(Plan, writer, call, work);
   };
-  return owner.InTurn(check, [](PolicyWriter& writer, const Call& call, engine::Deadline deadline) {
+  return owner.Action(check, [](PolicyWriter& writer, const Call& call) {
     EffectWork work;
     const Response verdict = PlanProposal(Plan, writer, call, work).value_or(GoOn());
     // The step finds the stored answer of an Idempotency-Key.
     const auto end = EndOfRoute(RunStep(
         writer.store(), &call, [&](const engine::DecideContext&) { return Decision{verdict}; }));
-    return end ? *end : writer.Run(call, work, deadline);
+    return end ? *end : writer.Run(call, work);
   });
 }
 

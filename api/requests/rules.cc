@@ -3,6 +3,8 @@
 #include "api/identity/user_id.h"
 #include "api/requests/items.h"
 #include "engine/base/guard.h"
+#include "engine/base/status_message.h"
+#include "projections/people/credentials.h"
 
 namespace api {
 namespace {
@@ -52,6 +54,56 @@ absl::StatusOr<Decision> RecordDecision(const EffectWork& work, const std::strin
   return decision;
 }
 
+// Returns the empty text if the effect may go on without its person.
+absl::StatusOr<std::string> ObstacleToRetry(const policy::Policy& org,
+                                            const projections::Effect& effect,
+                                            const engine::DecideContext& context) {
+  using projections::Credentials;
+  const EffectWork work = EffectWork::FromJson(effect.work);
+  ASSIGN_OR_RETURN(const auto* credentials, engine::ImageIn<Credentials>(context.view));
+  const std::string key = projections::kRevokedSubject + CanonicalUser(work.audit.actor);
+  context.footprint.Read(projections::FactOf(Credentials::kStream, key));
+  const auto* revocation = credentials->FindLive(key, effect.created_at);
+  if (!GUARD("effects.revoked",
+             revocation == nullptr || revocation->at() < effect.created_at.micros)) {
+    return "the person who asked for the pull request was revoked";
+  }
+  ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(context.view));
+  const auto request = requests->Find(effect.target);
+  if (GUARD("effects.offered", !work.is_decision() || !request)) {
+    return "";
+  }
+  if (!org.self_service.enabled ||
+      std::ranges::count(org.self_service.requestable, request->kind) == 0) {
+    return "the policy no longer offers " + request->kind;
+  }
+  const auto edit = GrantingEdit(org, *request);
+  if (!edit.ok()) {
+    return engine::MessageOf(edit.status());
+  }
+  const bool is_same = std::ranges::any_of(work.edits, [&](const proposals::Edit& approved) {
+    return approved.name == edit->name &&
+           CanonicalJson(approved.value) == CanonicalJson(edit->value);
+  });
+  return is_same ? "" : "the catalog entry or the ring's profile has changed since the approval";
+}
+
+// Abandons the other proposals for a field of `work` that were made until `asked_at`.
+void AbandonSuperseded(const projections::Effects& effects, const EffectWork& work,
+                       engine::Timestamp asked_at, const engine::DecideContext& context,
+                       engine::Proposal& proposal) {
+  const std::string subject = work.Subject();
+  for (const schemas::Effect* record : effects.Pending()) {
+    auto other = projections::Effect::From(*record);
+    if (other.target == work.audit.target && other.subject != subject &&
+        other.created_at <= asked_at && work.Overlaps(EffectWork::FromJson(other.work))) {
+      other.state = "abandoned";
+      other.last_error = "a later proposal changes the same field";
+      proposal.records.push_back(effects.Draft(other, context));
+    }
+  }
+}
+
 }  // namespace
 
 std::optional<Response> RefuseDecision(const std::optional<projections::AccessRequest>& request,
@@ -85,11 +137,15 @@ absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::Effect
                                   .created_at = context.clock};
   const auto pending = effects->PendingFor(fresh.subject, context.footprint);
   effect = pending ? *pending : work.is_decision() ? fresh : UnansweredOr(*effects, fresh);
+  if (const auto* earlier = effects->Lookup<projections::EffectTable>(effect.id)) {
+    // The attempts of an abandoned approval count, because one may have opened the pull request.
+    effect.attempts = earlier->table().attempts();
+  }
   effect.work = work.ToJson();
   return CountAttempt(*effects, effect, context);
 }
 
-absl::StatusOr<Decision> BeginRetry(projections::Effect& effect,
+absl::StatusOr<Decision> BeginRetry(const policy::Policy& org, projections::Effect& effect,
                                     const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
   const auto pending = effects->PendingFor(effect.subject, context.footprint);
@@ -97,14 +153,18 @@ absl::StatusOr<Decision> BeginRetry(projections::Effect& effect,
     return Decision{NoContent()};
   }
   effect = *pending;
-  if (GUARD("effects.overdue", !effect.IsOverdue(context.clock))) {
+  ASSIGN_OR_RETURN(const std::string obstacle, ObstacleToRetry(org, effect, context));
+  if (!obstacle.empty()) {
+    effect.last_error = obstacle;
+  } else if (GUARD("effects.overdue", !effect.IsOverdue(context.clock))) {
     return CountAttempt(*effects, effect, context);
   }
   effect.state = "abandoned";
   return Decision{NoContent(), {{effects->Draft(effect, context)}, {}}};
 }
 
-absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string& url, bool is_retry,
+absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string& effect_id,
+                                      const std::string& url, bool is_retry,
                                       const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
   Decision decision{JsonResponse(200, CanonicalJson(JsonObject{{"prURL", url}}))};
@@ -112,6 +172,17 @@ absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string&
     ASSIGN_OR_RETURN(decision, RecordDecision(work, url, context));
   }
   auto effect = effects->PendingFor(work.Subject(), context.footprint);
+  if (const auto* own = effects->Lookup<projections::EffectTable>(effect_id);
+      own != nullptr && !work.is_decision()) {
+    const auto stored = projections::Effect::From(own->table());
+    if (!effect && stored.state == "abandoned") {
+      // Another replica superseded it during this attempt, but its pull request must be audited.
+      effect = stored;
+    } else if (!GUARD("effects.superseded", !effect)) {
+      AbandonSuperseded(*effects, work, is_retry ? stored.created_at : context.clock, context,
+                        decision.proposal);
+    }
+  }
   if (!GUARD("effects.ended", !effect)) {
     if (url.empty()) {
       effect->state = "abandoned";

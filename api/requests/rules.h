@@ -4,6 +4,7 @@
 
 #pragma once
 
+#include "api/policy/policy.h"
 #include "api/requests/step.h"
 #include "api/requests/work.h"
 #include "projections/people/effects.h"
@@ -19,13 +20,15 @@ std::optional<Response> RefuseDecision(const std::optional<projections::AccessRe
 absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::Effect& effect,
                                      const engine::DecideContext& context);
 
-// Counts another attempt of `effect` and goes on, if it is due. An overdue one is abandoned.
-absl::StatusOr<Decision> BeginRetry(projections::Effect& effect,
+// Counts another attempt of `effect` and goes on, if it is due. It is abandoned if it is overdue,
+// if its person was revoked, or if `org` no longer offers what it grants.
+absl::StatusOr<Decision> BeginRetry(const policy::Policy& org, projections::Effect& effect,
                                     const engine::DecideContext& context);
 
-// Stores the audit entry, the decision if it is one, and the end of the effect. `url` is empty for
-// a decision without a pull request.
-absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string& url, bool is_retry,
+// Stores the audit entry, the decision if it is one, and the end of the effect. `effect_id` and
+// `url` are empty for a decision without a pull request. Superseded proposals are abandoned.
+absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string& effect_id,
+                                      const std::string& url, bool is_retry,
                                       const engine::DecideContext& context);
 
 // Stores `effect` after a failed attempt, or erases it, unless it has ended meanwhile.

@@ -20,6 +20,16 @@ JsonArray JsonOfEdits(const std::vector<proposals::Edit>& edits) {
   return list;
 }
 
+bool MayBeSameField(const proposals::Edit& a, const proposals::Edit& b) {
+  // Only the base branch knows which name belongs to the index of a rule.
+  const auto names_rule = [](const proposals::Edit& edit) {
+    return edit.path.size() > 1 &&
+           edit.path[1].find_first_not_of("0123456789") != std::string::npos;
+  };
+  return a.kind == b.kind && a.name == b.name &&
+         (a.path == b.path || (a.path.back() == b.path.back() && names_rule(a) != names_rule(b)));
+}
+
 }  // namespace
 
 EffectWork EffectWork::FromJson(std::string_view text) {
@@ -65,6 +75,10 @@ std::string EffectWork::ToJson() const {
 std::string EffectWork::Subject() const {
   return is_decision() ? "request/" + audit.target
                        : "change/" + TokenHash(CanonicalJson(JsonOfEdits(edits)));
+}
+
+bool EffectWork::Overlaps(const EffectWork& other) const {
+  return std::ranges::find_first_of(edits, other.edits, MayBeSameField) != edits.end();
 }
 
 std::string EffectWork::NewEffectId() const {

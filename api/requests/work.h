@@ -25,6 +25,8 @@ struct EffectWork {
   bool is_decision() const { return audit.action.starts_with("request."); }
   // Names the request, or else the change, whoever asks for it and why.
   std::string Subject() const;
+  // Says whether both may edit the same field of a document.
+  bool Overlaps(const EffectWork& other) const;
   // All approvals of one request get the same id, and so the same branch.
   std::string NewEffectId() const;
   proposals::PullRequest ToPullRequest(const std::string& effect_id) const;

@@ -10,10 +10,16 @@
 namespace api {
 namespace {
 
-constexpr std::size_t kWriterPlaces = 1 + 16;
+// These threads stay free for other decisions while every place at the clone holds a thread.
+constexpr int kDecisionThreads = 4;
+constexpr std::size_t kMaxWaitingDecisions = 1024;
 // A route has 150 seconds, and the rest is for cleaning up and for the last commit.
 constexpr std::chrono::seconds kWriterRouteTime(130);
-constexpr char kBeingDecided[] = "request is being decided";
+
+Response SubjectIsBusy(const EffectWork& work) {
+  return ControlError(
+      409, work.is_decision() ? "request is being decided" : "this change is being proposed");
+}
 
 Response NotRecorded(const EffectWork& work, const std::string& url, const absl::Status& why) {
   const std::string open = url.empty() ? "" : "; the pull request is open: " + url;
@@ -32,60 +38,63 @@ Response PullRequestFailure(const absl::Status& why) {
   return ControlError(502, "could not open policy PR: " + engine::MessageOf(why));
 }
 
-PolicyWriter::PolicyWriter(Store& store, proposals::Repository repository)
-    : store_(store), repository_(std::move(repository)), pool_(1, kWriterPlaces) {
+PolicyWriter::PolicyWriter(Store& store, proposals::Repository repository,
+                           const policy::Source* policy)
+    : store_(store),
+      repository_(std::move(repository)),
+      policy_(policy),
+      // Routes get half of a pool's threads.
+      pool_(2 * (kDecisionThreads + (has_repository() ? CloneTurns::kPlaces : 0)),
+            kMaxWaitingDecisions) {
   if (has_repository()) {
     retries_.emplace("effects", std::chrono::seconds(1), [this] { RetryDue(); });
   }
 }
 
-std::optional<Response> PolicyWriter::TakePlace(const Call& call) {
-  const std::string_view id = call.request->PathParameter("id");
-  engine::MutexLock lock(mutex_);
-  for (const auto& [other, deadline] : places_) {
-    if (!id.empty() && !GUARD("requests.one-place", other->PathParameter("id") != id)) {
-      return ControlError(409, kBeingDecided);
-    }
-  }
-  if (places_.size() == kWriterPlaces) {
-    return ControlError(503, "too many proposals are waiting").With("Retry-After", "5");
-  }
-  places_.emplace(call.request, engine::Deadline::After(kWriterRouteTime));
-  return std::nullopt;
-}
-
-Blocking PolicyWriter::InTurn(Check check, Handler handler) {
-  const auto run = [this, handler](const Call& call) {
-    const absl::Cleanup leave = [&] {
-      engine::MutexLock lock(mutex_);
-      places_.erase(call.request);
-    };
-    const auto deadline = [&] {
-      engine::MutexLock lock(mutex_);
-      return places_.at(call.request);
-    };
-    return handler(*this, call, deadline());
-  };
+Blocking PolicyWriter::Action(Check check, Handler handler) {
+  const auto run = std::bind_front(std::move(handler), std::ref(*this));
   return {&pool_, run, [this, check](const Call& call) {
             // The stored answer of a key comes before any refusal, and only the handler can get it.
             const bool has_key = call.request->Header("Idempotency-Key").has_value();
-            const auto refusal = has_key ? std::nullopt : check(*this, call);
-            return refusal ? refusal : TakePlace(call);
+            return has_key ? std::nullopt : check(*this, call);
           }};
 }
 
-Response PolicyWriter::Run(const Call& call, const EffectWork& work, engine::Deadline deadline) {
-  SubjectClaim claim(store_.engine(), work.Subject());
+Response PolicyWriter::Run(const Call& call, const EffectWork& work) {
+  const auto deadline = engine::Deadline::After(kWriterRouteTime);
+  if (work.edits.empty()) {
+    turns_.AwaitRetryOf(work.Subject());
+    return RunClaimed(call, work, deadline);
+  }
+  if (const absl::Status turn = turns_.Enter(work.Subject()); !turn.ok()) {
+    return absl::IsAlreadyExists(turn)
+               ? SubjectIsBusy(work)
+               : ControlError(503, engine::MessageOf(turn)).With("Retry-After", "5");
+  }
+  const absl::Cleanup leave = [this] { turns_.Leave(); };
+  return is_stopping_ ? StateUnavailable() : RunClaimed(call, work, deadline);
+}
+
+Response PolicyWriter::RunClaimed(const Call& call, const EffectWork& work,
+                                  engine::Deadline deadline) {
+  SubjectClaim claim(store_.engine(), dead_claims_, work.Subject());
   const absl::StatusOr<bool> is_ours = claim.Take();
   if (!is_ours.ok()) {
     return StateUnavailable();
   }
   if (!*is_ours) {
-    return ControlError(409, work.is_decision() ? kBeingDecided : "this change is being proposed");
+    return SubjectIsBusy(work);
   }
   if (work.edits.empty()) {
-    const auto done = RunStep(store_, &call, std::bind_front(CompleteWork, work, "", false));
+    const auto done = RunStep(store_, &call, std::bind_front(CompleteWork, work, "", "", false));
     return done.ok() ? *done : NotRecorded(work, "", done.status());
+  }
+  if (call.request->Header("Idempotency-Key")) {
+    // A call with the same key may have finished since the handler looked.
+    const auto look = [](const engine::DecideContext&) { return Decision{GoOn()}; };
+    if (auto stored = EndOfRoute(RunStep(store_, &call, look))) {
+      return *stored;
+    }
   }
   projections::Effect effect;
   const auto end =
@@ -98,15 +107,22 @@ Response PolicyWriter::Attempt(const Call* call, projections::Effect effect, Sub
   const EffectWork work = EffectWork::FromJson(effect.work);
   const proposals::Limit limit{
       deadline.EarlierOf(engine::Deadline::After(proposals::kProposalTime)), [&] {
+        if (call == nullptr && turns_.MustRetryYield()) {
+          return absl::CancelledError("a person was waiting for this retry");
+        }
         return is_stopping_ ? absl::CancelledError("the server is stopping") : claim.KeepAlive();
       }};
+  if (const auto known = unrecorded_urls_.extract(effect.id)) {
+    effect.url = known.mapped();
+  }
+  proposals::PullRequest request = work.ToPullRequest(effect.id);
+  request.is_repeated = effect.attempts > 1;
   const absl::StatusOr<std::string> url =
-      effect.url.empty() ? OpenPullRequest(repository_, work.ToPullRequest(effect.id), limit)
-                         : effect.url;
+      effect.url.empty() ? OpenPullRequest(repository_, request, limit) : effect.url;
   Response response;
   if (url.ok()) {
-    const auto done =
-        RunStep(store_, call, std::bind_front(CompleteWork, work, *url, call == nullptr));
+    const auto done = RunStep(
+        store_, call, std::bind_front(CompleteWork, work, effect.id, *url, call == nullptr));
     if (done.ok()) {
       return *done;
     }
@@ -127,7 +143,10 @@ Response PolicyWriter::Attempt(const Call* call, projections::Effect effect, Sub
                 {{"effect", effect.id}, {"state", effect.state}, {"error", effect.last_error}});
   }
   // If this fails too, the effect is retried as after a crash.
-  RunStep(store_, nullptr, std::bind_front(FailEffect, effect, is_bad_input)).IgnoreError();
+  if (!RunStep(store_, nullptr, std::bind_front(FailEffect, effect, is_bad_input)).ok() &&
+      url.ok()) {
+    unrecorded_urls_[effect.id] = *url;
+  }
   return response;
 }
 
@@ -143,13 +162,15 @@ void PolicyWriter::RetryDue() {
     }
   }
   for (projections::Effect& effect : due) {
-    // People who wait for the clone come first.
-    if (engine::MutexLock lock(mutex_); is_stopping_ || !places_.empty()) {
+    const auto org = policy_ == nullptr ? nullptr : policy_->Get().good;
+    if (org == nullptr || is_stopping_ || !turns_.EnterRetry(effect.subject)) {
       return;
     }
-    SubjectClaim claim(store_.engine(), effect.subject);
+    const absl::Cleanup leave = [this] { turns_.LeaveRetry(); };
+    SubjectClaim claim(store_.engine(), dead_claims_, effect.subject);
     if (claim.Take().value_or(false) &&
-        !EndOfRoute(RunStep(store_, nullptr, std::bind_front(BeginRetry, std::ref(effect))))) {
+        !EndOfRoute(RunStep(store_, nullptr,
+                            std::bind_front(BeginRetry, std::cref(*org), std::ref(effect))))) {
       Attempt(nullptr, effect, claim, engine::Deadline::Infinite());
     }
   }

@@ -4,31 +4,31 @@
 
 #include "api/requests/claim.h"
 #include "api/requests/rules.h"
+#include "api/requests/turns.h"
 
 namespace api {
 
 // Thread-safe.
 class PolicyWriter {
  public:
-  // The repository's directory is empty if none is configured.
-  PolicyWriter(Store& store, proposals::Repository repository);
+  // The repository's directory is empty, and `policy` is null, if none is configured.
+  PolicyWriter(Store& store, proposals::Repository repository, const policy::Source* policy);
   // Stops git and gh. Their effect stays pending.
   ~PolicyWriter() { is_stopping_ = true; }
 
   Store& store() const { return store_; }
   bool has_repository() const { return !repository_.directory.empty(); }
 
-  using Handler = Response (*)(PolicyWriter&, const Call&, engine::Deadline);
+  using Handler = std::function<Response(PolicyWriter&, const Call&)>;
   using Check = std::optional<Response> (*)(const PolicyWriter&, const Call&);
-  // Returns the action of a route that runs `handler` on the writer's thread, for which 16 calls
-  // may wait. A second call with the same path parameter `id` gets 409 and takes no place.
-  Blocking InTurn(Check check, Handler handler);
+  // Returns the action of a route that runs `handler` on the writer's pool.
+  Blocking Action(Check check, Handler handler);
 
   // Does `work` under a claim, with a pull request if it has edits. Blocks.
-  Response Run(const Call& call, const EffectWork& work, engine::Deadline deadline);
+  Response Run(const Call& call, const EffectWork& work);
 
  private:
-  std::optional<Response> TakePlace(const Call& call);
+  Response RunClaimed(const Call& call, const EffectWork& work, engine::Deadline deadline);
   // `call` is null in a retry.
   Response Attempt(const Call* call, projections::Effect effect, SubjectClaim& claim,
                    engine::Deadline deadline);
@@ -37,9 +37,11 @@ class PolicyWriter {
   Store& store_;
   const proposals::Repository repository_;
   std::atomic<bool> is_stopping_ = false;
-  engine::Mutex mutex_;
-  // The calls that run or wait, with the time by which their pull request must be open.
-  std::map<RequestPtr, engine::Deadline> places_ ABSL_GUARDED_BY(mutex_);
+  const policy::Source* policy_;
+  CloneTurns turns_;
+  DeadClaims dead_claims_;
+  // The pull requests that the store could not take, by effect. Whoever has the turn may use it.
+  std::map<std::string, std::string> unrecorded_urls_;
   Workers pool_;
   std::optional<Ticker> retries_;
 };

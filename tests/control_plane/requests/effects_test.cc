@@ -100,20 +100,25 @@ TEST_P(EffectTest, ARepeatedProposalGetsThePullRequestThatARetryOpened) {
   EXPECT_EQ(propose().At("/prURL"), Forge::UrlOf(2));
 }
 
-TEST_P(EffectTest, SixteenCallsWaitAndTheNextIsRefused) {
+TEST_P(EffectTest, SixteenCallsWaitForTheCloneAndOtherDecisionsPassThem) {
   Restart();
-  const std::string id = Ask(a()).At("/id");
   HoldGh();
+  const auto user = [](int i) { return std::to_string(i) + "@example.com"; };
   const auto call = [&](int i) {
-    if (i == 0) {
-      return Decide(a(), id).status;
+    const int status = Decide(a(), Ask(a(), user(i)).At("/id")).status;
+    if (status == 503) {
+      const auto model = [&](int n) { return Ask(a(), user(n), "model", "large").At("/id"); };
+      EXPECT_EQ(AtOnce(40, [&](int n) { return Decide(a(), model(n)).status; }), "200x40");
+      const std::string id = model(0);
+      EXPECT_EQ(AtOnce(50, [&](int) { return Decide(a(), id).status; }), "200x1 409x49");
+      AwaitGh();
+      // The waiting calls fail quickly without a clone.
+      forge->Run("mv a gone");
+      ReleaseGh();
     }
-    AwaitGh();
-    const int status = Decide(a(), "unknown" + std::to_string(i)).status;
-    ReleaseGh();
     return status;
   };
-  EXPECT_EQ(AtOnce(18, call), "200x1 404x16 503x1");
+  EXPECT_EQ(AtOnce(18, call), "200x1 502x16 503x1");
 }
 
 TEST_P(EffectTest, GhEndsWithTheServer) {
@@ -213,6 +218,27 @@ TEST_P(EffectStoreTest, ACrashAtAnyStatementOfAnApprovalEndsWithOnePullRequest) 
     ExpectRetryFinishes(id, round);
     return has_crashed;
   });
+}
+
+TEST_P(EffectStoreTest, AReplicaRemembersItsClaimAndPullRequestThroughAnOutage) {
+  Restart();
+  const std::string id = Ask(a()).At("/id");
+  HoldGh();
+  engine::Thread caller("caller", [&] {
+    EXPECT_THAT(Decide(a(), id).Said(), HasSubstr("is open: " + Forge::UrlOf(1)));
+  });
+  AwaitGh();
+  TakeStoreAway();
+  ReleaseGh();
+  caller.Join();
+  BringStoreBack();
+  std::string said;
+  EXPECT_TRUE(Eventually([&] {
+    said = Decide(a(), id).Said();
+    return !said.starts_with("50");
+  }));
+  EXPECT_THAT(said, testing::AnyOf("200", "409 request is approved"));
+  EXPECT_EQ(forge->Run("cat calls"), "pr create\n");
 }
 
 TEST_P(EffectStoreTest, C25ADecisionWithoutItsAuditEntryIsRefusedWhole) {
