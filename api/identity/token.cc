@@ -9,9 +9,6 @@
 namespace api {
 namespace {
 
-// The heads of requests are bounded, too; this is for who calls Parse otherwise.
-constexpr std::size_t kMaxTokenBytes = std::size_t{16} << 10;
-
 absl::Status Malformed(std::string_view why) {
   return absl::InvalidArgumentError(std::string(why));
 }
@@ -70,11 +67,13 @@ bool IsValidYet(const JsonObject& claims, double now, double leeway) {
 
 }  // namespace
 
-absl::StatusOr<Token> Token::Parse(std::string_view text, EdDsa eddsa) {
+absl::StatusOr<Token> Token::Parse(std::string_view text, EdDsa eddsa, std::size_t max_bytes) {
+  if (text.size() > max_bytes) {
+    return Malformed("a token may have at most " + std::to_string(max_bytes) + " bytes");
+  }
   const std::size_t first = text.find('.');
   const std::size_t second = first == std::string_view::npos ? first : text.find('.', first + 1);
-  if (second == std::string_view::npos || text.find('.', second + 1) != std::string_view::npos ||
-      text.size() > kMaxTokenBytes) {
+  if (second == std::string_view::npos || text.find('.', second + 1) != std::string_view::npos) {
     return Malformed("a token must have three parts");
   }
   auto header = ObjectIn(text.substr(0, first));

@@ -31,8 +31,9 @@ enum class SignatureVerdict {
 class Token {
  public:
   // Fails with kInvalidArgument: not three parts, a header that is no object, `alg` outside of the
-  // list (keys.h), any `crit`, or more than 16 KiB. What is in the payload is not looked at.
-  static absl::StatusOr<Token> Parse(std::string_view text, EdDsa eddsa = EdDsa::kRefused);
+  // list (keys.h), any `crit`, or more than `max_bytes`. The payload is not checked.
+  static absl::StatusOr<Token> Parse(std::string_view text, EdDsa eddsa = EdDsa::kRefused,
+                                     std::size_t max_bytes = std::size_t{16} << 10);
 
   const JsonObject& header() const { return header_; }
 

@@ -91,7 +91,8 @@ absl::StatusOr<JsonValue> IdentityProvider::Exchange(const std::string& url,
 absl::StatusOr<JsonObject> IdentityProvider::Verify(const std::string& id_token,
                                                     const policy::Identity& identity,
                                                     const std::string& jwks_uri) const {
-  ASSIGN_OR_RETURN(const Token token, Token::Parse(id_token));
+  ASSIGN_OR_RETURN(const Token token,
+                   Token::Parse(id_token, EdDsa::kRefused, std::size_t{1} << 20));
   ASSIGN_OR_RETURN(const std::string text, FetchText({jwks_uri, ""}, stop_));
   ASSIGN_OR_RETURN(const KeySet keys, KeySet::Parse(text));
   if (!GUARD("login.signature", token.CheckSignature(keys) == SignatureVerdict::kGood)) {

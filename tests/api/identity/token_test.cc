@@ -80,6 +80,12 @@ TEST(TokenTest, WhatIsCriticalIsNotUnderstood) {
               StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("extensions")));
 }
 
+TEST(TokenTest, TheCallerSetsTheSizeLimit) {
+  const std::string large = EcKey().Token(std::string(20'000, ' ') + "{}");
+  EXPECT_THAT(Token::Parse(large).status().ToString(), testing::HasSubstr("at most 16384 bytes"));
+  EXPECT_TRUE(Token::Parse(large, EdDsa::kRefused, large.size()).ok());
+}
+
 TEST(TokenTest, OtherTextsAreNoTokens) {
   for (const std::string& text :
        {std::string(), std::string("garbage"), std::string("a.b"), std::string("a.b.c.d"),
