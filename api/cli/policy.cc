@@ -157,7 +157,7 @@ absl::Status Whoami(const WhoamiFlags& flags, Format format, std::ostream& out) 
   }
   for (const JsonValue& assignment : policy::ListAt(answer, "assignments")) {
     rows.push_back({"experiment " + policy::TextAt(assignment, "experiment"),
-                    absl::StrFormat("%s (%s)", TextOr(assignment, "variant", "no variant"),
+                    absl::StrFormat("%s (%s)", policy::TextOr(assignment, "variant", "no variant"),
                                     policy::TextAt(assignment, "status"))});
   }
   PrintTable(std::move(rows), out);

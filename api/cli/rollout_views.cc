@@ -72,7 +72,7 @@ absl::Status RolloutList(const PolicyFlags& flags, Format format, std::ostream& 
   JsonArray documents;
   for (const policy::Document& rollout : loaded->rollouts) {
     documents.push_back(rollout.json);
-    documents.back().as_object()["status"] = TextOr(rollout.json, "status", "draft");
+    documents.back().as_object()["status"] = policy::TextOr(rollout.json, "status", "draft");
   }
   return PrintResult(documents, format, out, PrintRollouts);
 }

@@ -47,7 +47,7 @@ void WriteExposure(const JsonValue& rollout, const JsonValue& step,
                    std::string_view experiment_rings, JsonWriter& json) {
   const std::string_view effect = EffectOnShare(TextAt(step, "strategy"));
   const bool moves_ring = effect.empty();
-  const std::string ring = TextOr(step, "ring", moves_ring ? "" : experiment_rings);
+  const std::string ring = policy::TextOr(step, "ring", moves_ring ? "" : experiment_rings);
   const double percent = NumberAt(step, "percent");
   json.Key("ring").String(ring);
   json.Key("percent").Double(moves_ring && percent == 0 ? 100 : percent);
@@ -90,7 +90,7 @@ void WriteSteps(const JsonValue& rollout, std::string_view experiment_rings, Jso
       json.Key("minSamples").Value(policy::ValueAt(step, "minSamples"));
     }
     WriteGates(step, json);
-    json.Key("onFailure").String(TextOr(step, "onFailure", "rollback"));
+    json.Key("onFailure").String(policy::TextOr(step, "onFailure", "rollback"));
     json.Key("earliestStart").String("T+" + InDays(start));
     if (!live.empty() && live == TextAt(step, "name")) {
       json.Key("live").Bool(true);
@@ -131,7 +131,7 @@ void WriteRollout(const policy::Policy& policy, const policy::Document& rollout,
   json.Key("timeline").BeginObject();
   json.Key("rollout").String(rollout.name);
   json.Key("axis").String(TextAt(rollout.json, "axis"));
-  json.Key("status").String(TextOr(rollout.json, "status", "draft"));
+  json.Key("status").String(policy::TextOr(rollout.json, "status", "draft"));
   json.Key("experiment").String(TextAt(rollout.json, "experiment"));
   json.Key("change").String(DescribeChange(rollout.json));
   WriteSteps(rollout.json, rings, json);

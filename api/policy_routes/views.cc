@@ -40,11 +40,6 @@ void WriteIfSet(std::string_view key, std::string_view text, JsonWriter& json) {
   }
 }
 
-std::string TextOr(const JsonValue& value, std::string_view path, std::string_view fallback) {
-  const std::string text = policy::TextAt(value, path);
-  return text.empty() ? std::string(fallback) : text;
-}
-
 void WritePolicy(const policy::Policy& policy, engine::Timestamp now, JsonWriter& json) {
   json.BeginObject();
   json.Key("org").String(policy.org);
@@ -79,7 +74,7 @@ void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json) {
   json.Key("name").String(experiment.name);
   json.Key("type").String(policy::TextAt(experiment.json, "type"));
   json.Key("axis").String(experiment.axis);
-  json.Key("status").String(TextOr(experiment.json, "status", "draft"));
+  json.Key("status").String(policy::TextOr(experiment.json, "status", "draft"));
   WriteTexts("rings", experiment.rings, json);
   json.Key("variants").Value(policy::ListAt(experiment.json, "variants"));
   if (const double rate = policy::NumberAt(experiment.json, "sampleRate"); rate != 0) {
@@ -111,7 +106,7 @@ void WriteUserVariants(const policy::Policy& policy, std::string_view user,
   for (const policy::Experiment& experiment : policy.experiments) {
     json.BeginObject();
     json.Key("experiment").String(experiment.name);
-    json.Key("status").String(TextOr(experiment.json, "status", "draft"));
+    json.Key("status").String(policy::TextOr(experiment.json, "status", "draft"));
     if (const auto* variant = ring ? policy::VariantOf(experiment, user, ring->name) : nullptr) {
       json.Key("variant").String(variant->name);
       if (variant->control) {

@@ -28,7 +28,4 @@ void WriteTexts(std::string_view key, std::span<const std::string> texts, JsonWr
 // Leaves the member out if `text` is empty.
 void WriteIfSet(std::string_view key, std::string_view text, JsonWriter& json);
 
-// Returns the field at `path`, or `fallback` if it is empty.
-std::string TextOr(const JsonValue& value, std::string_view path, std::string_view fallback);
-
 }  // namespace api
