@@ -101,10 +101,9 @@ absl::StatusOr<JsonObject> IdentityProvider::Verify(const std::string& id_token,
   // The token is seconds old, so `exp` needs none of the leeway that CheckClaims gives.
   const engine::Timestamp now = engine::SystemClock().Now();
   JsonObject claims = token.Claims().value_or(JsonObject());
-  if (!GUARD(
-          "login.claims",
-          CheckClaims(claims, {identity.issuer, identity.client_id}, now) == ClaimVerdict::kGood &&
-              policy::NumberAt(claims["exp"], "") * 1e6 > static_cast<double>(now.micros))) {
+  const ClaimVerdict verdict = CheckClaims(claims, {identity.issuer, identity.client_id}, now);
+  const bool is_late = policy::NumberAt(claims["exp"], "") * 1e6 <= static_cast<double>(now.micros);
+  if (!GUARD("login.claims", verdict == ClaimVerdict::kGood && !is_late)) {
     return absl::InvalidArgumentError("its iss, aud, exp or nbf is wrong");
   }
   return claims;
