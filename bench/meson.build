@@ -1,3 +1,4 @@
+# Only the release build is timed. The everyday build just checks that the benchmarks compile.
 benchmark_dep = dependency('benchmark', include_type: 'system')
 
 bench_support_lib = static_library('bench_support',
@@ -5,53 +6,63 @@ bench_support_lib = static_library('bench_support',
         'support/report.cc', 'support/stores.cc'),
   include_directories: root_inc,
   dependencies: [benchmark_dep, pq_dep, projections_dep, file_dep, engine_postgres_dep,
-                 postgres_support_dep])
+                 postgres_support_dep],
+  override_options: quick_to_compile)
 bench_dep = declare_dependency(link_with: bench_support_lib,
   dependencies: [benchmark_dep, projections_dep, file_dep, engine_postgres_dep,
                  postgres_support_dep])
 
 foreach name : ['append', 'codec', 'memory', 'read', 'replay', 'search', 'stranger']
-  executable(name + '_bench', files(name + '.cc'), dependencies: [bench_dep])
+  executable(name + '_bench', files(name + '.cc'), dependencies: [bench_dep],
+    override_options: quick_to_compile)
 endforeach
 
 executable('http_bench', files('floors/nginx.cc', 'http.cc', '../tests/e2e/fleet.cc'),
-  override_options: quick_to_compile,  # At -O1, g++ 12 warns falsely about std::string.
-  dependencies: [bench_dep, server_support_dep, json_dep])
+  dependencies: [bench_dep, server_support_dep, json_dep],
+  override_options: quick_to_compile)
 
-executable('audit_filter_bench', files('audit_filter.cc'), dependencies: [bench_dep, control_dep])
+executable('audit_filter_bench', files('audit_filter.cc'), dependencies: [bench_dep, control_dep],
+  override_options: quick_to_compile)
 
 replicas_lib = static_library('bench_replicas',
   files('support/replicas.cc', '../tests/e2e/watcher.cc'),
-  dependencies: [bench_dep, server_support_dep, curl_dep])
+  dependencies: [bench_dep, server_support_dep, curl_dep],
+  override_options: quick_to_compile)
 replicas_dep = declare_dependency(link_with: replicas_lib,
   dependencies: [bench_dep, server_support_dep])
 
-executable('wake_up_bench', files('wake_up.cc'), dependencies: [replicas_dep])
+executable('wake_up_bench', files('wake_up.cc'), dependencies: [replicas_dep],
+  override_options: quick_to_compile)
 executable('kill_push_bench', files('kill_push.cc'),
   override_options: quick_to_compile, dependencies: [replicas_dep, kill_client_dep])
 executable('catch_up_bench',
   files('catch_up/cases.cc', 'catch_up/history.cc', 'catch_up/main.cc', 'catch_up/output.cc'),
-  dependencies: [replicas_dep])
+  dependencies: [replicas_dep],
+  override_options: quick_to_compile)
 
 peers_lib = static_library('bench_peers',
   files('peers/cluster.cc', 'peers/connection.cc', 'peers/kinds.cc', 'peers/relational.cc',
         'peers/relational_tables.cc', 'peers/relational_writes.cc', 'peers/workloads.cc'),
-  include_directories: root_inc, dependencies: [bench_dep, pq_dep])
+  include_directories: root_inc, dependencies: [bench_dep, pq_dep],
+  override_options: quick_to_compile)
 peers_dep = declare_dependency(link_with: peers_lib, dependencies: [bench_dep])
 
 executable('peers_bench', files('peers/halo.cc', 'peers/resources.cc'),
-  dependencies: [peers_dep, dispatch_dep])
+  dependencies: [peers_dep, dispatch_dep],
+  override_options: quick_to_compile)
 
 # Both sides as servers.
 peers_http_lib = static_library('bench_peers_http',
   files('peers/background.cc', 'peers/front.cc', 'peers/http_sides.cc', 'support/wrk.cc'),
-  include_directories: root_inc, dependencies: [peers_dep, dispatch_dep, server_support_dep])
+  include_directories: root_inc, dependencies: [peers_dep, dispatch_dep, server_support_dep],
+  override_options: quick_to_compile)
 foreach name, main : {'peers_http': 'peers/over_http.cc', 'peers_writes': 'peers/beside_writes.cc'}
   executable(name + '_bench', files(main),
-    link_with: peers_http_lib, dependencies: [peers_dep, dispatch_dep, server_support_dep])
+    link_with: peers_http_lib, dependencies: [peers_dep, dispatch_dep, server_support_dep],
+    override_options: quick_to_compile)
 endforeach
 
 executable('devices_bench', files('devices/main.cc', 'devices/site.cc', 'support/wrk.cc'),
   cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
-  override_options: quick_to_compile,
-  dependencies: [bench_dep, server_dep, server_support_dep])
+  dependencies: [bench_dep, server_dep, server_support_dep],
+  override_options: quick_to_compile)
