@@ -1,6 +1,7 @@
 // Each action, from its button to its effect on the server.
 
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
 
 import { open } from './browser.mjs';
 import { CLUSTERS, MARKUP, company } from './company.mjs';
@@ -9,8 +10,8 @@ import { Server } from './server.mjs';
 const reasonOf = async (server, name) =>
   (await server.call('killswitch')).killed.find((one) => one.experiment === name)?.reason;
 
-export async function AKillNeedsAReasonAndCanBeUndone() {
-  const tab = await open(company(), 'operator', 'kills');
+async function killAndRestore(role) {
+  const tab = await open(company(), role, 'kills');
   await tab.press('Kill…', tab.row('web-search'));
   await tab.sees('turns off for 4 people', 'dialog');
   await tab.press('Kill web-search');
@@ -28,13 +29,16 @@ export async function AKillNeedsAReasonAndCanBeUndone() {
   await tab.answer({ Reason: MARKUP }, 'Kill smart-next');
   await tab.sees(MARKUP, '.say');
   await tab.press('Restore…');
-  await tab.answer({ Reason: 'It was the network.' }, 'Restore smart-next');
-  await tab.sees('restored it: It was the network.');
+  await tab.answer({ Reason: `It was the ${role}'s network.` }, 'Restore smart-next');
+  await tab.sees(`restored it: It was the ${role}'s network.`);
   assert.equal(await reasonOf(tab.server, 'smart-next'), undefined);
 }
 
-export async function AnOperatorProposesEachStatus() {
-  const tab = await open(company(), 'operator', 'experiments');
+export const AnOperatorKillsWithAReasonAndRestores = () => killAndRestore('operator');
+export const AnAdminKillsWithAReasonAndRestores = () => killAndRestore('admin');
+
+async function proposeEachStatus(role) {
+  const tab = await open(company(), role, 'experiments');
   for (const [name, verb, status] of [
     ['smart-next', 'pause', 'paused'],
     ['smart-next', 'end', 'concluded'],
@@ -47,6 +51,9 @@ export async function AnOperatorProposesEachStatus() {
     assert.ok(tab.server.proposed(`status-${status}`).includes(`+status: ${status}`));
   }
 }
+
+export const AnOperatorProposesEachStatus = () => proposeEachStatus('operator');
+export const AnAdminProposesEachStatus = () => proposeEachStatus('admin');
 
 export async function ARefusedToggleProposalCanBeCorrected() {
   const tab = await open(company(), 'admin', 'toggles/web-search');
@@ -102,6 +109,62 @@ export async function ADeveloperEnrollsALaptopWithTheCopiedCommand() {
   await tab.follow('Codespace');
   await tab.press('Get a link');
   await tab.has('a[href="https://spaces.example.com/stable"]');
+}
+
+export async function EachRoleLaunchesEachEnvironment() {
+  const { folder } = await company();
+  const server = new Server('--memory', '--policy-dir=.', '--portal-config=portal.json');
+  const portal = {
+    ...JSON.parse(readFileSync(`${folder}/portal.json`)),
+    sessionKeyFile: `${folder}/secret`,
+    pubKeyFile: `${folder}/release.pub`,
+    oidcClientSecretFile: null,
+    policyRepoDir: null,
+    registryPlainHTTP: false,
+    devcontainerFeature: 'features.example.com/halos:1',
+    coderURL: 'https://coder.example.com/{user}',
+  };
+  const roles = ['viewer', 'operator', 'approver', 'auditor', 'admin'];
+  const policy = {
+    org: 'acme',
+    provider: 'anthropic',
+    models: { default: 'small-1' },
+    identity: { roles: Object.fromEntries(roles.map((role) => [role, [role]])) },
+    selfService: { enabled: true, launchers: ['laptop', 'devcontainer', 'codespaces', 'coder'] },
+  };
+  writeFileSync(`${server.folder}/portal.json`, JSON.stringify(portal));
+  writeFileSync(`${server.folder}/halos.yaml`, JSON.stringify(policy));
+  await server.start();
+  for (const role of ['developer', ...roles]) {
+    const tab = await open(server, role, 'kiosk');
+    for (const [launcher, button, result] of [
+      ['Laptop', 'Get a command', 'text=/enroll.sh/'],
+      ['Codespace', 'Get a link', 'a[href^="https://spaces.example.com/ring"]'],
+      ['Dev container', 'Get a file', 'text=features.example.com/halos:1'],
+      ['Coder', 'Get a link', `a[href="https://coder.example.com/${role}%40example.com"]`],
+    ]) {
+      await tab.follow(launcher);
+      await tab.press(button);
+      await tab.has(result);
+    }
+  }
+}
+
+export async function AnAdminDecidesTheRequestOfEachRole() {
+  const desk = await open(company(), 'admin', 'approvals');
+  for (const role of ['viewer', 'operator', 'approver', 'auditor']) {
+    const home = await open(company(), role, 'kiosk');
+    await home.press('Ask…', home.row('MCP server tickets'));
+    await home.answer({ Reason: `The ${role} needs it.` }, 'Send the request');
+    await desk.go(`approvals?q=${role}@`);
+    await desk.press('Deny…', desk.row(`The ${role} needs it.`));
+    await desk.answer({ Reason: 'Ask again in May.' }, 'Deny the request');
+    await home.sees('Ask again in May.');
+  }
+  await desk.server.request('quinn', 'model', 'large');
+  await desk.go('approvals?q=quinn@');
+  await desk.press('Approve', desk.row('quinn@example.com'));
+  await desk.sees('policy owner', 'body');
 }
 
 export async function AnAdminEndsAUsersDeviceSessionsAndCredentials() {
