@@ -8,12 +8,18 @@
 #include "engine/base/status_message.h"
 
 namespace api {
+namespace {
+
+std::string OtherSpelling(const Settings::Value& value) {
+  return value.alias.size() > 1 ? absl::StrFormat(" (the flag is also spelled --%s)", value.alias)
+                                : "";
+}
+
+}  // namespace
 
 absl::Status BadValue(const Settings::Value& value, std::string_view why) {
-  std::string message = absl::StrFormat("%s: %s, not '%s'", value.source, why, value.text);
-  if (value.alias.size() > 1) {
-    message += absl::StrFormat(" (the flag is also spelled --%s)", value.alias);
-  }
+  const std::string message =
+      absl::StrFormat("%s: %s, not '%s'%s", value.source, why, value.text, OtherSpelling(value));
   return value.from_flag ? absl::InvalidArgumentError(message)
                          : absl::FailedPreconditionError(message);
 }
@@ -27,7 +33,7 @@ absl::Status ReadWith(const Settings& settings, std::string_view name, const Fla
   }
   return status.ok() || message.starts_with("--")
              ? status
-             : absl::Status(status.code(), value->source + ": " + message);
+             : absl::Status(status.code(), value->source + ": " + message + OtherSpelling(*value));
 }
 
 absl::Status ReadBool(const Settings& settings, std::string_view name, bool& out) {
