@@ -1,4 +1,4 @@
-// What the commands that work on a policy directory share. One thread.
+// The commands that work on a policy directory share these helpers. One thread.
 
 #pragma once
 

@@ -13,11 +13,11 @@ inline constexpr std::size_t kMaxDirectoryEntries = 100'000;
 // These two count all files together, with aliases expanded.
 inline constexpr std::size_t kMaxPolicyBytes = 32 * kMebibyte;
 inline constexpr std::size_t kMaxPolicyValues = 1'000'000;
-// Of YAML collections, and of directories.
+// YAML collections and directories may nest this deep.
 inline constexpr std::size_t kMaxNesting = 48;
-// Of `extends`, and of a unit's `parent`.
+// A chain of `extends` or of `parent` may be this long.
 inline constexpr std::size_t kMaxChainLength = 64;
-// Of all merged profiles as JSON, and again of all profiles with overlays.
+// All merged profiles may have this much JSON, and so may all profiles with overlays.
 inline constexpr std::size_t kMaxMergedBytes = 32 * kMebibyte;
 inline constexpr std::size_t kMaxListedIssues = 1000;
 inline constexpr std::size_t kMaxListedErrors = 20;

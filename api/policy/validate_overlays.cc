@@ -22,7 +22,7 @@ NameSet CanonicalElements(const JsonValue& value, std::string_view path) {
   return elements;
 }
 
-// What the root lets units add.
+// halos.yaml lets units add these.
 struct Allowances {
   explicit Allowances(const JsonValue& root)
       : hooks(FlagAt(root, "delegation.allowHooks")),

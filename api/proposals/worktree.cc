@@ -53,7 +53,7 @@ absl::Status CheckRepository(const Repository& repository) {
   return absl::OkStatus();
 }
 
-// What fails here is done again at the start of the next proposal.
+// If this clean-up fails, the next proposal repeats it.
 Worktree::~Worktree() {
   const Limit grace{engine::Deadline::After(std::chrono::seconds(10))};
   if (!checkout_.empty()) {

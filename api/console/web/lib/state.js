@@ -1,4 +1,4 @@
-// What the frame and all pages share.
+// The frame and all pages share this state.
 
 export const state = {
   /** It is set before any page loads. */

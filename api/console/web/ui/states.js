@@ -1,4 +1,4 @@
-// What stands in for a page that is loading, has failed or is closed to the user.
+// These views replace a page that is loading, has failed or is closed to the user.
 
 import { ApiError, statusOf } from '../lib/api.js';
 import { h } from '../lib/dom.js';
