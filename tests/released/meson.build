@@ -5,6 +5,6 @@ released_test = executable('released_test', files('headers_test.cc', 'stores_tes
   override_options: unoptimised,
   cpp_args: ['-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
              '-DHALO_RELEASED_PROGRAM="' + released_program.full_path() + '"'],
-  dependencies: [server_support_dep, json_dep])
+  link_with: plane_lib, dependencies: [server_support_dep, json_dep])
 test('released', released_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 120,
   depends: [halo_server, halo, released_program])

@@ -8,9 +8,11 @@
 #include <tuple>
 #include <vector>
 
+#include <absl/strings/str_format.h>
 #include <gtest/gtest.h>
 
 #include "api/json.h"
+#include "tests/control_plane/plane.h"
 #include "tests/support/halo_server.h"
 #include "tests/support/paths.h"
 #include "tests/support/status_matchers.h"
@@ -41,6 +43,18 @@ JsonValue Parse(const std::string& text) {
   return parsed.value.value_or(nullptr);
 }
 
+JsonValue ExpectedOf(const std::string& release) {
+  std::ifstream file(kFolder + release + "/expected.json");
+  return Parse({std::istreambuf_iterator<char>(file), {}});
+}
+
+// The first release kept no credentials.
+std::vector<std::string> ReleasesWithCredentials() {
+  std::vector<std::string> names = Releases();
+  std::erase(names, "53b8433");
+  return names;
+}
+
 // Expects everything of `before` in `now`, whose objects may have more members.
 void ExpectKept(const JsonValue& before, const JsonValue& now, const std::string& path) {
   if (before.is_object() && now.is_object()) {
@@ -67,18 +81,21 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
  protected:
   void SetUp() override {
     const auto& [release, backend] = GetParam();
-    std::ifstream file(kFolder + release + "/expected.json");
-    const JsonValue expected = Parse({std::istreambuf_iterator<char>(file), {}});
+    const JsonValue expected = ExpectedOf(release);
+    if (const JsonValue* time = expected.as_object().if_contains("time")) {
+      const std::int64_t now = engine::SystemClock().Now().micros / 1'000'000;
+      clock_ = plane::ClockOffBy(absl::StrFormat("%+d", time->as_int64() - now));
+    }
     answers_ = expected.at(backend);
     digests_ = expected.at(backend + "_digests");
     std::string unpack = "tar --no-same-owner -xzf files.tar.gz -C \"$0\"";
     if (backend == "files") {
       ASSERT_OK_AND_ASSIGN(store_, TestStore::OnFiles());
     } else {
-      const support::PostgresCluster& cluster = support::SharedCluster();
-      ASSERT_OK_AND_ASSIGN(const std::string empty, cluster.CreateDatabase("released"));
+      ASSERT_OK_AND_ASSIGN(cluster_, support::PostgresCluster::Start({.env = clock_}));
+      ASSERT_OK_AND_ASSIGN(const std::string empty, cluster_->CreateDatabase("released"));
       ASSERT_OK_AND_ASSIGN(
-          store_, TestStore::OnCluster(cluster, [&](const std::string&) { return empty; }));
+          store_, TestStore::OnCluster(*cluster_, [&](const std::string&) { return empty; }));
       // A psql from before August 2025 does not know \restrict.
       unpack =
           R"(zgrep -vE '^\\(un)?restrict ' postgres.sql.gz | psql -Xq -v ON_ERROR_STOP=1 "$1")";
@@ -88,9 +105,38 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
                                               store_->directory().path(), store_->url()},
                                      .working_directory = kFolder + release},
                                     engine::Deadline::After(std::chrono::minutes(1))));
+    if (expected.as_object().contains("config")) {
+      Configure(expected);
+    }
   }
 
-  void Start() { ASSERT_OK_AND_ASSIGN(server_, HaloServer::Start(*store_, serve_flags_)); }
+  // Gives the server the files and flags that the release had.
+  void Configure(const JsonValue& expected) {
+    const support::PrivateDirectory& directory = store_->directory();
+    const auto expand = [&directory](const JsonValue& value) {
+      constexpr std::string_view kMark = "$DIR";
+      std::string text(value.as_string());
+      for (auto at = text.find(kMark); at != std::string::npos; at = text.find(kMark, at + 1)) {
+        text.replace(at, kMark.size(), directory.path());
+      }
+      return text;
+    };
+    std::filesystem::create_directory(directory.path() + "/policy");
+    for (const auto& file : expected.at("config").as_object()) {
+      ASSERT_OK(directory.Write(std::string(file.key()), expand(file.value())));
+    }
+    for (const std::string key : {"kill", "workload"}) {
+      ASSERT_OK(directory.Write(key + ".pem", plane::PrivateKeyPem(key)));
+    }
+    for (const JsonValue& flag : expected.at("flags").as_array()) {
+      serve_flags_.push_back(expand(flag));
+    }
+  }
+
+  void Start() {
+    ASSERT_OK_AND_ASSIGN(server_, HaloServer::Start(*store_, serve_flags_, "ops",
+                                                    support::Program("halo-server"), clock_));
+  }
 
   // Returns `[status, body]`.
   JsonValue Call(const std::string& method, const std::string& path, const std::string& body = "") {
@@ -111,13 +157,19 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
   // Runs `halo` on the store, expects success and returns the output.
   std::string Halo(std::vector<std::string> args) {
     args.insert(args.end(), store_->flags().begin(), store_->flags().end());
-    const support::Finished done = support::RunHalo(args).value();
+    args.insert(args.begin(), support::Program("halo"));
+    const support::Finished done =
+        support::RunProcess({.argv = args, .env = clock_},
+                            engine::Deadline::After(std::chrono::minutes(1)))
+            .value();
     EXPECT_EQ(done.exit.code, 0) << done.err;
     return done.out;
   }
 
   JsonValue answers_;
   JsonValue digests_;
+  std::vector<std::string> clock_;
+  std::unique_ptr<support::PostgresCluster> cluster_;
   std::unique_ptr<TestStore> store_;
   std::vector<std::string> serve_flags_;
   std::unique_ptr<HaloServer> server_;
@@ -152,7 +204,8 @@ TEST_P(ReleasedStoreTest, TakesWritesAndOpensAgain) {
   EXPECT_TRUE(
       Call("POST", support::kClusters, R"({"kind":"Cluster","name":"added","spec":{}})").at(0) ==
       201);
-  EXPECT_TRUE(Call("POST", "/api/v1/experiments/added/kill", R"({"reason":"test"})").at(0) == 200);
+  EXPECT_TRUE(Call("POST", "/api/v1/experiments/opus-canary/kill", R"({"reason":"test"})").at(0) ==
+              200);
   const JsonValue written = ReadRecordedPaths();
   ASSERT_OK(server_->Stop());
   Halo({"journal", "verify"});
@@ -164,14 +217,56 @@ TEST_P(ReleasedStoreTest, TakesWritesAndOpensAgain) {
   EXPECT_EQ(audit_total(), entries + 3);
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    Releases, ReleasedStoreTest,
-    testing::Combine(testing::ValuesIn(Releases()), testing::Values("files", "postgres")),
-    [](const auto& store) {
-      std::string name = std::get<0>(store.param) + "_" + std::get<1>(store.param);
-      std::ranges::replace_if(name, [](char c) { return c == '.' || c == '-'; }, '_');
-      return name;
-    });
+class ReleasedCredentialsTest : public ReleasedStoreTest {
+ protected:
+  void ExpectRecordedAnswers() {
+    const auto& [release, backend] = GetParam();
+    const api::JsonObject requests = ExpectedOf(release).at(backend + "_requests").as_object();
+    ASSERT_FALSE(requests.empty());
+    for (const auto& named : requests) {
+      const api::JsonObject& recorded = named.value().as_object();
+      const auto text = [&](const char* key) { return std::string(recorded.at(key).as_string()); };
+      support::HttpRequest request{text("method"), text("path"), text("body")};
+      for (const auto& header : recorded.at("headers").as_object()) {
+        request.headers.emplace_back(header.key(), api::ViewOf(header.value()));
+      }
+      ASSERT_OK_AND_ASSIGN(const auto response, support::HttpClient(server_->url()).Call(request));
+      ExpectKept(recorded.at("status"), response.status, named.key());
+      if (const JsonValue* answer = recorded.if_contains("answer")) {
+        ExpectKept(*answer, Parse(response.body), named.key());
+      }
+    }
+  }
+};
+
+TEST_P(ReleasedCredentialsTest, LiveOnesWorkAndRevokedOnesDoNot) {
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ExpectRecordedAnswers();
+}
+
+TEST_P(ReleasedCredentialsTest, TheSameHoldsAfterACrashAndWithoutSnapshots) {
+  ASSERT_NO_FATAL_FAILURE(Start());
+  server_->Kill();
+  serve_flags_.push_back("--cache-dir=" + store_->directory().path() + "/empty-cache");
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ExpectKept(answers_, ReadRecordedPaths(), "");
+  ExpectRecordedAnswers();
+}
+
+std::string NameOf(const testing::TestParamInfo<ReleasedStoreTest::ParamType>& store) {
+  std::string name = std::get<0>(store.param) + "_" + std::get<1>(store.param);
+  std::ranges::replace_if(name, [](char c) { return c == '.' || c == '-'; }, '_');
+  return name;
+}
+
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedStoreTest,
+                         testing::Combine(testing::ValuesIn(Releases()),
+                                          testing::Values("files", "postgres")),
+                         NameOf);
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedCredentialsTest,
+                         testing::Combine(testing::ValuesIn(ReleasesWithCredentials()),
+                                          testing::Values("files", "postgres")),
+                         NameOf);
 
 }  // namespace
 }  // namespace released

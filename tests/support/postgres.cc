@@ -142,6 +142,7 @@ absl::StatusOr<std::unique_ptr<PostgresCluster>> PostgresCluster::Start(
   RETURN_IF_ERROR(RunToSuccess(
       {.argv = {"cp", "-a", source, cluster->data_directory()}, .user = ServerUser()}, Patience()));
   cluster->settings_ = options.settings;
+  cluster->env_ = options.env;
   RETURN_IF_ERROR(cluster->StartAgain());
   return cluster;
 }
@@ -300,6 +301,7 @@ absl::Status PostgresCluster::Launch() {
   // SIGQUIT makes the postmaster end its children too, should this process be killed.
   ASSIGN_OR_RETURN(server_,
                    Process::Start({.argv = {programs + "/postgres", "-D", data_directory()},
+                                   .env = env_,
                                    .working_directory = socket_directory(),
                                    .user = ServerUser(),
                                    .death_signal = SIGQUIT}));

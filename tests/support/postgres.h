@@ -38,6 +38,8 @@ struct ClusterOptions {
   // Lines of postgresql.conf, on top of the server's own defaults and `listen_addresses = ''`.
   // Everything else, fsync too, is as Postgres ships it.
   std::map<std::string, std::string> settings = {};
+  // Further variables of the server, each `NAME=value`.
+  std::vector<std::string> env = {};
 };
 
 enum class StopMode {
@@ -119,6 +121,7 @@ class PostgresCluster {
 
   std::unique_ptr<PrivateDirectory> directory_;
   std::map<std::string, std::string> settings_;
+  std::vector<std::string> env_;
   std::unique_ptr<Process> server_;
   pid_t owner_;
 };
