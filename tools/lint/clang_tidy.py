@@ -1,7 +1,7 @@
 """Runs clang-tidy in batches, and remembers by content which batches passed.
 
-Nine tenths of clang-tidy's time goes into library headers, so the files under a top-level folder
-are checked as one unit. A batch's key covers the tool, its configuration, the flags and the bytes
+Nine tenths of clang-tidy's time goes into library headers, so the files are checked in a few
+large units. A batch's key covers the tool, its configuration, the flags and the bytes
 of everything it includes, but not the place of the clone: all clones share one cache.
 """
 
@@ -17,6 +17,9 @@ import tempfile
 
 TOOL = "clang-tidy-19"
 ANALYZER = "-*,clang-analyzer-*,-clang-analyzer-optin.core.EnumCastOutOfRange"
+
+# A file joins the nearest folder above it that is listed here or has its own .clang-tidy.
+GROUPS = [pathlib.Path(name) for name in ("api", "tests/control_plane", ".")]
 
 Batch = list[pathlib.Path]
 
@@ -35,10 +38,11 @@ def compiler_flags(build: pathlib.Path) -> list[str]:
 
 
 def group_of(path: pathlib.Path) -> pathlib.Path:
-    """A program stands alone. Tests reuse names more often, so their groups are a level deeper."""
+    """A program stands alone, because a unit can have only one main function."""
     if re.search(r"^(int main|BENCHMARK_MAIN)\(", path.read_text(), re.MULTILINE):
         return path
-    return pathlib.Path(*path.parts[:2 if path.parts[0] == "tests" else 1])
+    return next(folder for folder in path.parents
+                if folder in GROUPS or (folder / ".clang-tidy").exists())
 
 
 def unit_text(batch: Batch) -> str:
@@ -59,7 +63,8 @@ class ClangTidy:
         folders: dict[pathlib.Path, Batch] = {}
         for path in files:
             folders.setdefault(group_of(path), []).append(path)
-        batches = list(folders.values())
+        # The largest start first, so that all jobs end at about the same time.
+        batches = sorted(folders.values(), key=len, reverse=True)
         with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
             todo = {stamp: batch for batch, stamp in zip(batches, pool.map(self.stamp, batches))
                     if not stamp.exists()}
@@ -102,6 +107,8 @@ class ClangTidy:
             return ""
         if "[clang-diagnostic-error]" in done.stdout and len(batch) > 1:
             # Files of different targets may use the same private name.
+            error = re.findall(r"error: (.*) \[clang-diagnostic-error]", done.stdout)[:1]
+            print(f"lint: splitting a batch of {len(batch)} files, which is slower:", *error)
             half = len(batch) // 2
             return self.findings(batch[:half]) + self.findings(batch[half:])
         places = [f"{path}:{line + 1}" for path in batch
