@@ -7,6 +7,7 @@ Exit code 1 means a finding.
 """
 
 import argparse
+import contextlib
 import os
 import pathlib
 import re
@@ -53,14 +54,26 @@ def web_passes(build: pathlib.Path, files: list[pathlib.Path]) -> bool:
     ])
 
 
+def lower_priority() -> None:
+    """Linux may share the processors between sessions first, so the session is lowered too."""
+    os.nice(19)
+    with contextlib.suppress(OSError):
+        os.setsid()
+        pathlib.Path("/proc/self/autogroup").write_text("19")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--all", action="store_true", help="include the exempt C++ sources")
     parser.add_argument("--analyze", action="store_true", help="run clang's static analyzer")
+    parser.add_argument("--background", action="store_true",
+                        help="run at the lowest priority, in a new session")
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
     parser.add_argument("--build", type=pathlib.Path, required=True)
     parser.add_argument("pattern", nargs="?", default="", help="a part of the paths to lint")
     options = parser.parse_args()
+    if options.background:
+        lower_priority()
     files = [path for path in all_files() if options.pattern in str(path)]
     if not files:
         sys.exit(f"lint: no path contains {options.pattern!r}")
