@@ -1,6 +1,7 @@
 #include "engine/audit_text.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "engine/base/bytes.h"
@@ -46,20 +47,25 @@ std::string Escape(std::string_view character) {
 }
 
 // Bytes that are themselves in both directions; almost all are.
-bool IsPlain(char c) {
-  return c >= 0x20 && c < 0x7F && c != '"' && c != '\\' && c != '<' && c != '>' && c != '&';
-}
+constexpr auto kPlainBytes = [] {
+  std::array<bool, 256> plain{};
+  for (std::size_t c = 0x20; c < 0x7F; ++c) {
+    plain[c] = c != '"' && c != '\\' && c != '<' && c != '>' && c != '&';
+  }
+  return plain;
+}();
 
 std::string_view PlainPrefix(std::string_view text) {
-  const auto* end = std::ranges::find_if_not(text, IsPlain);
+  const auto* end =
+      std::find_if_not(text.begin(), text.end(), [](unsigned char c) { return kPlainBytes[c]; });
   return text.substr(0, static_cast<std::size_t>(end - text.begin()));
 }
 
 }  // namespace
 
 std::string ValidAuditText(std::string_view text) {
-  std::string valid;
-  valid.reserve(text.size());
+  std::string valid(PlainPrefix(text));
+  text.remove_prefix(valid.size());
   while (!text.empty()) {
     const std::size_t length = Utf8SequenceLength(text);
     valid += length == 0 ? kReplacement : text.substr(0, length);

@@ -26,10 +26,8 @@ std::uint64_t RowChecksum(const Record& record) {
 }
 
 Digest ChainDigest(Digest before, std::uint64_t checksum) {
-  std::string bytes;
-  AppendU64(Raw(before), bytes);
-  AppendU64(checksum, bytes);
-  return Digest{Checksum64(bytes)};
+  const std::uint64_t words[] = {Raw(before), checksum};  // The build requires little-endian.
+  return Digest{Checksum64({reinterpret_cast<const char*>(words), sizeof(words)})};
 }
 
 }  // namespace engine

@@ -82,11 +82,10 @@ std::uint64_t ReadU64(std::string_view bytes) {
 
 std::string ToHex(std::string_view bytes) {
   constexpr char kHex[] = "0123456789abcdef";
-  std::string text;
-  text.reserve(bytes.size() * 2);
-  for (const char c : bytes) {
-    text.push_back(kHex[(c >> 4) & 0xF]);
-    text.push_back(kHex[c & 0xF]);
+  std::string text(bytes.size() * 2, '0');
+  for (char* digit = text.data(); const char c : bytes) {
+    *digit++ = kHex[(c >> 4) & 0xF];
+    *digit++ = kHex[c & 0xF];
   }
   return text;
 }
