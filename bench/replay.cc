@@ -1,4 +1,4 @@
-// Replaying a journal of 1,000,000 rows, checked and folded, from Postgres and from segments,
+// Replaying a journal of 1,000,000 rows, checked and folded, from Postgres and from SQLite,
 // against `psql` copying the same rows in binary to nowhere. HALO_BENCH_ROWS sets their number.
 
 #include <cstdlib>

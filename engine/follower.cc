@@ -443,6 +443,12 @@ absl::Status Follower::ScanInto(Journal& journal, std::optional<Tx> through, Dea
     MutexLock lock(door_);
     return MeetFloors(tails);
   };
+  options.on_damage = [this](StreamId stream, const absl::Status& why) {
+    MutexLock lock(door_);
+    if (Followed& followed = *Find(stream); !GUARD("follower.unreadable", !followed.IsRead())) {
+      StopFollowed(followed, why);
+    }
+  };
   return journal.Scan(options, take, deadline);
 }
 

@@ -69,13 +69,8 @@ absl::StatusOr<std::optional<std::vector<Compared>>> Compare(Journal& journal,
 }
 
 void Tell(const Journal& journal, const Compared& stream, const Origin& origin) {
-  changes.fetch_add(1, std::memory_order_relaxed);
-  Log(Severity::kError, "history changed",
-      {{"stream", NameInCatalogue(journal.catalogue(), stream.ours.stream)},
-       {"position", Raw(stream.ours.position)},
-       {"digest", ToHex(Raw(stream.ours.digest))},
-       {"store_digest", stream.theirs.has_value() ? ToHex(Raw(*stream.theirs)) : "none"},
-       {"origin", origin.id}});
+  ReportHistoryChange(NameInCatalogue(journal.catalogue(), stream.ours.stream), stream.ours,
+                      stream.theirs, origin);
 }
 
 // A stream stops, as if it were damaged, when rows that we know were replaced before we looked and
@@ -154,6 +149,17 @@ absl::Status CheckHeads(Journal& journal, std::span<Follower* const> followers, 
     RETURN_IF_ERROR(CheckStopped(journal, *followers[i], *views[i], tails, deadline));
   }
   return absl::OkStatus();
+}
+
+void ReportHistoryChange(const std::string& stream, const StreamCursor& known,
+                         std::optional<Digest> stored, const Origin& origin) {
+  changes.fetch_add(1, std::memory_order_relaxed);
+  Log(Severity::kError, "history changed",
+      {{"stream", stream},
+       {"position", Raw(known.position)},
+       {"digest", ToHex(Raw(known.digest))},
+       {"store_digest", stored.has_value() ? ToHex(Raw(*stored)) : "none"},
+       {"origin", origin.id}});
 }
 
 std::uint64_t HistoryChanges() {

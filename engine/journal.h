@@ -5,7 +5,7 @@
 // them is open in the world at any time: `Begin` takes the journal's lock. So there is one commit
 // order, and a number that names a point of it.
 //
-// Implementations: engine/memory, engine/file, engine/postgres; tests/conformance holds for all.
+// Implementations: engine/memory, engine/sqlite, engine/postgres; tests/conformance holds for all.
 // What a row is hashed over: docs/formats/row.md. Why the order holds: docs/journal.md.
 
 #pragma once
@@ -262,6 +262,9 @@ struct ScanOptions {
   // Called once, before the first row, with where all streams end in the cut that is scanned, and
   // their floors: rows at or below a floor have gaps. An error ends the scan with it.
   std::function<absl::Status(std::span<const StreamTail> tails)> on_tails = {};
+  // If it is set, a backend may report here that it cannot read the rest of a stream, and go on
+  // with the others. The caller then checks the rows' checksums itself.
+  std::function<void(StreamId stream, const absl::Status& why)> on_damage = {};
 };
 // Takes the next rows of a scan; an error ends the scan with it.
 using RowSink = std::function<absl::Status(std::span<const Record> rows)>;

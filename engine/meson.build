@@ -15,4 +15,5 @@ engine_lib = static_library('engine',
 engine_dep = declare_dependency(link_with: engine_lib, dependencies: [base_dep])
 
 subdir('memory')
+subdir('sqlite')
 subdir('file')

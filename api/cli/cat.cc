@@ -111,6 +111,9 @@ absl::Status Follow(std::unique_ptr<engine::Engine> store, std::string mark, con
                     std::vector<Place>& places, std::ostream& out) {
   const auto is_past = [&](const Place& place) { return IsPast(place, flags); };
   while (out.good() && !std::ranges::all_of(places, is_past)) {
+    if (!flags.store.data_dir.empty()) {
+      store.reset();  // An open snapshot would keep the server's write-ahead log growing.
+    }
     Pause();
     if (!flags.store.data_dir.empty()) {
       std::string now = WrittenMark(flags.store);
@@ -118,7 +121,6 @@ absl::Status Follow(std::unique_ptr<engine::Engine> store, std::string mark, con
         continue;
       }
       mark = std::move(now);
-      store.reset();
       ASSIGN_OR_RETURN(store, OpenStore(flags.store));
     }
     // One question a pause, however many streams there are.

@@ -69,6 +69,13 @@ struct VerifyFlags {
 // Fails with kDataLoss, naming stream and position.
 absl::Status JournalVerify(const VerifyFlags& flags, Format format, std::ostream& out);
 
+struct BackupFlags {
+  StorageFlags store{.data_dir = "./halo-data", .database_url_file = ""};
+  std::string file;
+};
+// Copies a data directory's store to a new file and verifies the copy.
+absl::Status Backup(const BackupFlags& flags, Format format, std::ostream& out);
+
 struct ExportFlags {
   StorageFlags store;
   std::string stream;

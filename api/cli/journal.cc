@@ -11,6 +11,7 @@
 #include "api/cli/print.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
+#include "engine/file/file.h"
 #include "engine/floor_proof.h"
 #include "schemas/json.h"
 #include "schemas/streams.h"
@@ -179,6 +180,9 @@ absl::Status JournalVerify(const VerifyFlags& flags, Format format, std::ostream
   RETURN_IF_ERROR(journal.Scan(options, take, Deadline::Infinite()));
   RETURN_IF_ERROR(verifier.CheckFloors());
   RETURN_IF_ERROR(verifier.CheckTransactions());
+  if (!flags.store.data_dir.empty()) {
+    RETURN_IF_ERROR(engine::file::CheckPages(flags.store.data_dir));
+  }
   PrintVerified(verifier, journal.catalogue(), format, out);
   return absl::OkStatus();
 }

@@ -1,9 +1,9 @@
 cli_needs = [projections_dep, schemas_dep, file_dep, engine_postgres_dep, http_client_dep,
              identity_dep, policy_views_dep, proposals_dep]
 cli_lib = static_library('cli',
-  files('audit.cc', 'cat.cc', 'client.cc', 'devices.cc', 'diff.cc', 'journal.cc', 'kill.cc',
-        'policy.cc', 'print.cc', 'replay.cc', 'state_json.cc', 'storage.cc', 'terminal.cc',
-        'trim.cc'),
+  files('audit.cc', 'backup.cc', 'cat.cc', 'client.cc', 'devices.cc', 'diff.cc', 'journal.cc',
+        'kill.cc', 'policy.cc', 'print.cc', 'replay.cc', 'state_json.cc', 'storage.cc',
+        'terminal.cc', 'trim.cc'),
   files('experiments.cc', 'patch.cc', 'report.cc', 'requests.cc', 'rollout_move.cc',
         'rollout_simulation.cc', 'rollout_views.cc', 'self_service.cc', 'toggles.cc', 'users.cc'),
   files('../rollouts/gates.cc', '../rollouts/moves.cc', '../rollouts/rollout.cc'),

@@ -1,6 +1,7 @@
 #include "api/cli/storage.h"
 
 #include <filesystem>
+#include <fstream>
 #include <string>
 
 #include <absl/strings/str_format.h>
@@ -55,7 +56,9 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStoreAt(const std::string& p
 }
 
 std::string WrittenMark(const StorageFlags& flags) {
-  std::string mark;
+  // Each commit rewrites this file. A server of format 1 appends to its segments instead.
+  std::ifstream streams(flags.data_dir.empty() ? "" : flags.data_dir + "/streams");
+  std::string mark(std::istreambuf_iterator<char>(streams), {});
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(flags.data_dir, error)) {
     // A file may be gone by the time it is looked at: that is a change too.

@@ -1,6 +1,6 @@
 // How the storage commands name and open a store: `--data-dir DIR` or `--database-url-file F`.
 //
-// Most only read. A data directory is read up to its last whole frame, without its lock, so a
+// Most only read. A data directory is read up to its last commit, without its lock, so a
 // server may be writing to it meanwhile.
 
 #pragma once

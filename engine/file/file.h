@@ -1,14 +1,6 @@
-// The file backend: one process, one directory, a durable log of transactions. The embedded
-// default of `halo-server serve`.
-//
-// A transaction is one frame in a segment file, synced before `Commit` answers. Payloads stay on
-// disk: memory holds the tails, the newest few rows and the place of every row (8 bytes each) of
-// the segments that somebody has asked for. Every byte is verified when it is first read, before it
-// is believed, and again whenever it is read.
-//
-// Leases and key-value rows are kept in memory and in a log of their own; they survive a restart.
-//
-// Formats: docs/formats/segment.md, docs/formats/row.md, docs/formats/state.md.
+// The file backend keeps every seam in one SQLite file, `halo.db`, which one process writes. It is
+// the embedded default of `halo-server serve`. The code is in engine/sqlite, and docs/sqlite.md
+// describes the files.
 
 #pragma once
 
@@ -39,18 +31,10 @@ struct Options {
   // The store's clock. Must outlive the engine.
   const Clock* clock = &SystemClock();
 
-  // Marks segments, so that bytes of a payload can never pass for a frame. Must outlive the
-  // engine.
+  // These four configured the log files of format 1. They have no effect, and the log says so.
   Random* random = &SystemRandom();
-
-  // A segment that has reached this size is followed by a new one. 4 KiB to 1 GiB.
   std::uint64_t segment_bytes = std::uint64_t{64} << 20;
-
-  // The state file (leases and key-value rows) is written anew when it has more bytes and most of
-  // them are of no use any more.
   std::uint64_t state_bytes = std::uint64_t{4} << 20;
-
-  // How long after a commit the head mark is written at the latest.
   Duration mark_interval = std::chrono::milliseconds(500);
 
   // Called once, from the thread that met it, when a sync failed: what is on disk is unknown
@@ -64,27 +48,33 @@ struct Options {
 };
 
 // Opens the directory for reading and writing and holds its lock until the engine is destroyed.
-// Blocks while what was written last is read, about a segment: of closed segments only headers
-// and sizes are looked at, and all of those once that no earlier process told of. Damage in a
-// closed segment is found when its rows are first asked for: reads of them fail with kDataLoss.
-// A torn last frame (a write that never was acknowledged) is cut off and logged with its size.
+// Converts a directory of format 1 first. Reads only the ends of the streams: damage before them
+// is found when those rows are read, which fails with kDataLoss.
 //
 // Fails with
-//   kDataLoss            damage; the message names file and byte offset; nothing was changed
+//   kDataLoss            damage; the message names the file and the place; nothing was changed
 //   kFailedPrecondition  another process holds the directory; its format is of another version;
 //                        a stream has another name than in the catalogue; a network filesystem;
 //                        it is a data directory of Halos' own server
-//   kInvalidArgument     options out of range
+//   kInvalidArgument     no directory is given
 //   kUnavailable         the disk refused an operation
 //   kInternal            a sync failed
 absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options options);
 
 // Opens a directory for reading, whether or not a process is writing to it: takes no lock and
-// changes nothing. Reads and judges every segment. The engine shows the transactions that were
-// whole when it was opened, for ever; Begin and CheckReady fail with kUnavailable. The catalogue is
-// the stored one.
+// changes nothing. The engine shows the transactions that were whole when it was opened, for ever,
+// and the writer's log grows until it is destroyed. Begin and CheckReady fail with kUnavailable.
+// The catalogue is the stored one.
 //
 // Fails as Open does, and with kNotFound when there is no journal.
 absl::StatusOr<std::unique_ptr<Engine>> OpenReadOnly(const std::string& dir);
+
+// Writes a verified copy of the store to the new file `path`, whether or not a process is writing
+// to it, and returns where the copy's streams end. Fails as OpenReadOnly does, and with
+// kAlreadyExists.
+absl::StatusOr<std::vector<StreamTail>> Backup(const std::string& dir, const std::string& path);
+
+// Reads every page of the store, also those that hold no records. Fails as OpenReadOnly does.
+absl::Status CheckPages(const std::string& dir);
 
 }  // namespace engine::file

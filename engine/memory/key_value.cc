@@ -78,7 +78,7 @@ absl::StatusOr<bool> RowKeyValue::Add(const std::string& key, const std::string&
 
 absl::StatusOr<std::optional<Entry>> RowKeyValue::Get(const std::string& key, Deadline) {
   RETURN_IF_ERROR(CheckKey(key));
-  const std::optional<Row> row = rows_.Read(KeyOf(key));
+  ASSIGN_OR_RETURN(const std::optional<Row> row, rows_.Read(KeyOf(key)));
   return row.has_value() && Exists(&*row, rows_.Now()) ? std::optional(EntryOf(*row))
                                                        : std::nullopt;
 }

@@ -145,7 +145,7 @@ absl::Status RowLeases::Release(const Fence& term, Deadline deadline) {
 }
 
 absl::Status RowLeases::Judge(const Fence& fence) const {
-  const std::optional<Row> row = rows_.Read(LeaseKey(fence.lease));
+  ASSIGN_OR_RETURN(const std::optional<Row> row, rows_.Read(LeaseKey(fence.lease)));
   if (!row.has_value()) {
     return FencedError(fence, "there is no such lease");
   }

@@ -48,7 +48,7 @@ absl::Status MemoryRows::Change(const RowKey& key, const Decide& decide, Deadlin
   return absl::OkStatus();
 }
 
-std::optional<Row> MemoryRows::Read(const RowKey& key) const {
+absl::StatusOr<std::optional<Row>> MemoryRows::Read(const RowKey& key) const {
   MutexLock lock(mutex_);
   const Row* row = rows_.Find(key);
   return row == nullptr ? std::nullopt : std::optional(*row);

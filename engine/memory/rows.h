@@ -1,5 +1,5 @@
 // Rows keeps the state that is no history: key-value rows and leases, of a backend that lives in
-// one process. Memory keeps them in a RowTable, files in a RowTable and a log (engine/file).
+// one process. Memory keeps them in a RowTable, files in tables (engine/sqlite).
 //
 // A row changes by a function from what it is to what it shall be, so that the rules of every
 // operation are written once, whatever makes the change durable.
@@ -24,7 +24,7 @@
 
 namespace engine::memory {
 
-// Numbers are part of the file format (docs/formats/state.md).
+// Numbers are part of data directory format 1.
 enum class Table : std::uint8_t { kKeyValue = 1, kLeases = 2 };
 
 struct RowKey {
@@ -69,7 +69,7 @@ class Rows {
   virtual absl::Status Change(const RowKey& key, const Decide& decide, Deadline deadline) = 0;
 
   // Only durable state is seen.
-  virtual std::optional<Row> Read(const RowKey& key) const = 0;
+  virtual absl::StatusOr<std::optional<Row>> Read(const RowKey& key) const = 0;
 
   // Removes up to `limit` expired key-value rows and returns how many. Fails as Change does.
   virtual absl::StatusOr<int> Sweep(int limit, Deadline deadline) = 0;
@@ -88,8 +88,6 @@ class RowTable {
   // The key-value rows that have expired, longest first, `limit` at most.
   std::vector<RowKey> Expired(Timestamp now, std::size_t limit) const;
 
-  const std::map<RowKey, Row>& all() const { return rows_; }
-
  private:
   std::map<RowKey, Row> rows_;
   std::set<std::pair<Timestamp, RowKey>> expiries_;  // Of key-value rows.
@@ -102,7 +100,7 @@ class MemoryRows final : public Rows {
   explicit MemoryRows(const Clock& clock) : clock_(clock) {}
 
   absl::Status Change(const RowKey& key, const Decide& decide, Deadline deadline) override;
-  std::optional<Row> Read(const RowKey& key) const override;
+  absl::StatusOr<std::optional<Row>> Read(const RowKey& key) const override;
   absl::StatusOr<int> Sweep(int limit, Deadline deadline) override;
   Timestamp Now() const override { return clock_.Now(); }
 

@@ -15,4 +15,4 @@ engine_test = executable('engine_test', files(
   override_options: unoptimised,
   dependencies: [engine_support_dep, memory_dep])
 test('engine', engine_test, protocol: 'gtest', suite: 'unit')
-subdir('file')
+subdir('sqlite')

@@ -40,7 +40,7 @@ TEST_P(RepositoryTest, Keeps) {
 INSTANTIATE_TEST_SUITE_P(
     Rules, RepositoryTest,
     testing::Values(Rule{"IncludeArrows", CheckIncludeArrows},
-                    Rule{"SqlStaysInPostgres", CheckSqlStaysInPostgres},
+                    Rule{"SqlStaysInBackends", CheckSqlStaysInBackends},
                     Rule{"HttpLibraryStaysInTransport", CheckHttpLibraryStaysInTransport},
                     Rule{"BannedCalls", CheckBannedCalls},
                     Rule{"LoopsOutliveTheirRange", CheckLoopsOutliveTheirRange},

@@ -20,7 +20,7 @@ using Violations = std::vector<std::string>;
 // only by main files, tests and benches, so that each can be replaced by another.
 Violations CheckIncludeArrows(const SourceTree& tree);
 // libpqxx, libpq and SQL text stay in engine/postgres; tests and benches may talk to a server.
-Violations CheckSqlStaysInPostgres(const SourceTree& tree);
+Violations CheckSqlStaysInBackends(const SourceTree& tree);
 // Boost.Asio and Boost.Beast stay in the transport: its coroutines hold the one compiler fault
 // that cannot be seen in review.
 Violations CheckHttpLibraryStaysInTransport(const SourceTree& tree);

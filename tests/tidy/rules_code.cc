@@ -13,8 +13,8 @@
 namespace tidy {
 namespace {
 
-constexpr std::array<std::string_view, 3> kBackends = {"engine/memory", "engine/file",
-                                                       "engine/postgres"};
+constexpr std::array<std::string_view, 4> kBackends = {"engine/memory", "engine/file",
+                                                       "engine/sqlite", "engine/postgres"};
 
 bool Starts(std::string_view path, std::string_view folder) {
   return path.size() > folder.size() && path.starts_with(folder) && path[folder.size()] == '/';
@@ -42,7 +42,8 @@ const std::vector<std::string_view>* RoomsBelow(std::string_view room) {
       {"engine/base", {}},
       {"engine", {"engine/base"}},
       {"engine/memory", {"engine", "engine/base"}},
-      {"engine/file", {"engine", "engine/base", "engine/memory"}},
+      {"engine/sqlite", {"engine", "engine/base", "engine/memory"}},
+      {"engine/file", {"engine", "engine/base", "engine/memory", "engine/sqlite"}},
       {"engine/postgres", {"engine", "engine/base", "migrations"}},
       {"migrations", {"engine/base"}},
       {"schemas", {"engine", "engine/base"}},
@@ -227,7 +228,7 @@ Violations CheckIncludeArrows(const SourceTree& tree) {
   return violations;
 }
 
-Violations CheckSqlStaysInPostgres(const SourceTree& tree) {
+Violations CheckSqlStaysInBackends(const SourceTree& tree) {
   Violations violations;
   for (const SourceFile& file : tree.files) {
     if (MayTalkToServers(file)) {
@@ -240,9 +241,9 @@ Violations CheckSqlStaysInPostgres(const SourceTree& tree) {
       }
     }
     for (const Literal& literal : file.literals) {
-      if (IsSql(literal.text)) {
+      if (IsSql(literal.text) && !file.IsUnder("engine/sqlite")) {
         violations.push_back(
-            absl::StrFormat("%s:%d: SQL belongs to engine/postgres", file.path, literal.line));
+            absl::StrFormat("%s:%d: SQL belongs to a backend", file.path, literal.line));
       }
     }
   }

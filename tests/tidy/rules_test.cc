@@ -78,22 +78,22 @@ TEST(IncludeArrowsTest, StartAtTheRoot) {
               ElementsAre(HasSubstr("from the root")));
 }
 
-TEST(SqlStaysInPostgresTest, FindsTheLibrariesElsewhere) {
-  EXPECT_THAT(CheckSqlStaysInPostgres(Tree({{"api/a.cc", "#include <pqxx/pqxx>\n"}})),
+TEST(SqlStaysInBackendsTest, FindsTheLibrariesElsewhere) {
+  EXPECT_THAT(CheckSqlStaysInBackends(Tree({{"api/a.cc", "#include <pqxx/pqxx>\n"}})),
               ElementsAre("api/a.cc:1: pqxx/pqxx belongs to engine/postgres"));
-  EXPECT_THAT(CheckSqlStaysInPostgres(Tree({{"engine/a.h", "#include <libpq-fe.h>\n"}})),
+  EXPECT_THAT(CheckSqlStaysInBackends(Tree({{"engine/a.h", "#include <libpq-fe.h>\n"}})),
               ElementsAre(StartsWith("engine/a.h:1:")));
-  EXPECT_THAT(CheckSqlStaysInPostgres(Tree({{"engine/postgres/a.h", "#include <libpq-fe.h>\n"}})),
+  EXPECT_THAT(CheckSqlStaysInBackends(Tree({{"engine/postgres/a.h", "#include <libpq-fe.h>\n"}})),
               IsEmpty());
 }
 
-TEST(SqlStaysInPostgresTest, FindsStatementsElsewhere) {
+TEST(SqlStaysInBackendsTest, FindsStatementsElsewhere) {
   const std::string text = "f(\"SELECT position \"\n  \"FROM halo_journal\");\n";
-  EXPECT_THAT(CheckSqlStaysInPostgres(Tree({{"projections/a.cc", text}})),
-              ElementsAre("projections/a.cc:1: SQL belongs to engine/postgres"));
-  EXPECT_THAT(CheckSqlStaysInPostgres(Tree({{"api/a.cc", "f(\"delete from halo_kv\");\n"}})),
+  EXPECT_THAT(CheckSqlStaysInBackends(Tree({{"projections/a.cc", text}})),
+              ElementsAre("projections/a.cc:1: SQL belongs to a backend"));
+  EXPECT_THAT(CheckSqlStaysInBackends(Tree({{"api/a.cc", "f(\"delete from halo_kv\");\n"}})),
               ElementsAre(StartsWith("api/a.cc:1:")));
-  EXPECT_THAT(CheckSqlStaysInPostgres(Tree({{"engine/postgres/a.cc", text},
+  EXPECT_THAT(CheckSqlStaysInBackends(Tree({{"engine/postgres/a.cc", text},
                                             {"tests/engine/a_test.cc", text},
                                             {"api/a.cc", "f(\"select a cluster\");\n"}})),
               IsEmpty());

@@ -55,7 +55,8 @@ bool IsOnePlace(const std::string& folder, const std::string& other) {
       "api/identity",      "api/requests",  "api/tokens",      "api/self_service",
       "api/console",       "api/resources", "api/server",      "projections/fleet",
       "projections/people"};
-  return folder == other || (kBehindServer.contains(folder) && kBehindServer.contains(other));
+  return folder == other || (folder == "engine/file" && other == "engine/sqlite") ||
+         (kBehindServer.contains(folder) && kBehindServer.contains(other));
 }
 
 void AddPrivateParts(const SourceTree& tree, std::set<std::string>& headers) {

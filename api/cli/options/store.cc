@@ -126,10 +126,23 @@ void AddReplay(CLI::App& app, CommandLine& line) {
                     "a data directory, URL file or snapshot that must have the same state");
 }
 
+void AddBackup(CLI::App& app, CommandLine& line) {
+  CLI::App& backup =
+      AddCommand(app, "backup", "copy a data directory's store, also while it serves",
+                 "halo backup --data-dir ./halo-data monday.db");
+  auto& flags = line.Bind(backup, Backup);
+  backup.add_option("FILE", flags.file, "the file to create")->required();
+  backup.add_option("--data-dir", flags.store.data_dir, "the data directory")
+      ->capture_default_str();
+  // It is hidden, and only leads to advice.
+  backup.add_option("--database-url-file", flags.store.database_url_file)->group("");
+}
+
 }  // namespace
 
 void AddStoreCommands(CLI::App& app, CommandLine& line) {
   AddAudit(app, line);
+  AddBackup(app, line);
   AddJournal(app, line);
   AddReplay(app, line);
 }

@@ -23,20 +23,14 @@ using testing::HasSubstr;
 
 class CliTest : public KillsTest {
  protected:
-  // Changes one byte of the only segment, the first one of the last `text` in it.
+  // Changes the first byte of every `text` in the store's file.
   void Damage(const std::string& text) {
-    for (const auto& entry : std::filesystem::directory_iterator(flags_.data_dir)) {
-      const std::string path = entry.path().string();
-      if (entry.path().filename().string().starts_with("journal-")) {
-        std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
-        std::stringstream bytes;
-        bytes << file.rdbuf();
-        const std::size_t at = bytes.str().find(text);
-        ASSERT_NE(at, std::string::npos);
-        file.clear();
-        file.seekp(static_cast<std::streamoff>(at));
-        file.put('#');
-      }
+    std::fstream file(flags_.data_dir + "/halo.db",
+                      std::ios::in | std::ios::out | std::ios::binary);
+    std::stringstream bytes;
+    bytes << file.rdbuf();
+    for (std::size_t at = 0; (at = bytes.view().find(text, at + 1)) != std::string::npos;) {
+      file.seekp(static_cast<std::streamoff>(at)).put('#');
     }
   }
 };
@@ -83,10 +77,19 @@ TEST_F(CliTest, AChainThatEndsElsewhereThanExpectedIsRefused) {
       StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("00 was expected")));
 }
 
+TEST_F(CliTest, BackupSaysHowFarTheCopyReaches) {
+  ASSERT_OK(Backup({flags_, flags_.data_dir + ".db"}, Format::kText, out_));
+  EXPECT_THAT(out_.str(), HasSubstr(".db, up to transaction 5"));
+  flags_.database_url_file = "url.txt";
+  EXPECT_THAT(Backup({flags_, "copy.db"}, Format::kText, out_),
+              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("pg_dump")));
+}
+
 TEST_F(CliTest, DamageIsRefusedWithItsPlace) {
   Damage("errors");
-  EXPECT_THAT(JournalVerify({flags_}, Format::kText, out_),
-              StatusIs(absl::StatusCode::kDataLoss, testing::ContainsRegex("journal-.*[0-9]+")));
+  EXPECT_THAT(
+      JournalVerify({flags_}, Format::kText, out_),
+      StatusIs(absl::StatusCode::kDataLoss, testing::ContainsRegex("position 1: .*halo.db")));
   EXPECT_THAT(
       AuditVerify({.store = flags_, .expect_head = "", .expect_total = {}}, Format::kText, out_),
       StatusIs(absl::StatusCode::kDataLoss));

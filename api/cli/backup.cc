@@ -1,0 +1,28 @@
+// `halo backup`.
+
+#include <algorithm>
+
+#include "api/cli/report.h"
+#include "engine/base/status_macros.h"
+#include "engine/file/file.h"
+
+namespace api::cli {
+
+absl::Status Backup(const BackupFlags& flags, Format format, std::ostream& out) {
+  if (!flags.store.database_url_file.empty()) {
+    return absl::InvalidArgumentError(
+        "this command copies a data directory; back up Postgres with pg_dump or pg_basebackup");
+  }
+  ASSIGN_OR_RETURN(const auto tails, engine::file::Backup(flags.store.data_dir, flags.file));
+  engine::Tx last{};
+  for (const engine::StreamTail& tail : tails) {
+    last = std::max(last, tail.tx);
+  }
+  const JsonValue result = JsonObject{{"file", flags.file}, {"tx", Raw(last)}, {"verified", true}};
+  return PrintResult(result, format, out, [](const JsonValue& backup, std::ostream& text) {
+    text << "wrote and verified " << Cell(backup, "file") << ", up to transaction "
+         << Cell(backup, "tx") << "\n";
+  });
+}
+
+}  // namespace api::cli

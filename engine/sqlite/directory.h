@@ -1,0 +1,53 @@
+// Directory is the data directory: it checks the filesystem and the modes, and holds the lock.
+// docs/sqlite.md lists its files. Thread-safe. Calls block on the disk.
+
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "engine/base/disk.h"
+
+namespace engine::sqlite {
+
+inline constexpr char kDatabaseName[] = "halo.db";
+inline constexpr char kLogName[] = "halo.db-wal";
+inline constexpr char kMarkName[] = "streams";
+
+// Locks and syncs are unreliable on these. `type` is f_type of statfs.
+bool IsNetworkFileSystem(std::uint64_t type);
+
+class Directory {
+ public:
+  // Creates the directory if it is missing, and takes its lock. `disk` must outlive the object.
+  static absl::StatusOr<Directory> OpenForWriting(const std::string& path, Disk& disk);
+  // Changes nothing. Fails with kNotFound if there is no directory.
+  static absl::StatusOr<Directory> OpenForReading(const std::string& path);
+
+  // Refuses a symbolic link, pipe or device of this name.
+  absl::Status CheckRegular(const std::string& name) const;
+  // Returns -1 for a missing file.
+  std::int64_t SizeOf(const std::string& name) const;
+  bool Has(const std::string& name) const { return SizeOf(name) >= 0; }
+  absl::StatusOr<std::string> ReadFile(const std::string& name) const;
+  // Replaces any file of this name with an empty one.
+  absl::StatusOr<Fd> Create(const std::string& name) const;
+  // Renames a file and syncs the directory.
+  absl::Status Rename(const std::string& from, const std::string& to) const;
+
+  std::string PathOf(const std::string& name) const { return path_ + "/" + name; }
+  Disk& disk() const { return *disk_; }
+  const std::string& path() const { return path_; }
+  int fd() const { return fd_.get(); }
+
+ private:
+  Directory(std::string path, Disk& disk, Fd fd);
+  absl::Status Lock();
+
+  std::string path_;
+  Disk* disk_;
+  Fd fd_;
+  Fd lock_;
+};
+
+}  // namespace engine::sqlite

@@ -1,0 +1,17 @@
+// Opens `halo.db`, and refuses a file that is foreign, damaged or behind its head mark.
+
+#pragma once
+
+#include "engine/sqlite/connection.h"
+#include "engine/sqlite/directory.h"
+
+namespace engine::sqlite {
+
+// Returns the connection that writes. Its commits are durable, and so is all that it can read.
+absl::StatusOr<std::unique_ptr<Connection>> OpenWriter(const Directory& directory,
+                                                       const std::string& parameters);
+
+// Returns a connection that sees the store as it is now for as long as it stays open.
+absl::StatusOr<std::unique_ptr<Connection>> OpenSnapshot(const Directory& directory);
+
+}  // namespace engine::sqlite
