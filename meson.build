@@ -10,7 +10,8 @@ project('halo', 'cpp',
 
 cpp = meson.get_compiler('cpp')
 # The build of `./dev run` and `./dev test`, which is tuned for the time it takes to compile.
-everyday_build = get_option('buildtype') == 'debugoptimized' and get_option('b_sanitize') == 'none'
+everyday_build = (get_option('buildtype') == 'debugoptimized' and
+                  get_option('b_sanitize') == 'none' and not meson.is_subproject())
 # For code that no request runs through. -Og compiles faster than -O0 does.
 quick_to_compile = everyday_build ? ['optimization=g'] : []
 
@@ -19,7 +20,7 @@ project_args = ['-DBOOST_ASIO_SEPARATE_COMPILATION', '-DBOOST_ASIO_NO_DEPRECATED
 if get_option('mutants')
   project_args += '-DHALO_MUTANTS=1'
 endif
-if get_option('buildtype') == 'debugoptimized'
+if get_option('buildtype') == 'debugoptimized' and not meson.is_subproject()
   # Lines for traces of the stack; variables are what --debug is for. A fifth less to compile.
   project_args += '-g1'
 endif
@@ -32,7 +33,7 @@ if cpp.get_id() == 'gcc'
   project_args += '-Wno-subobject-linkage'
   # g++ 12 sees overlaps in std::string's operator+ that are not there (fixed in 13).
   project_args += '-Wno-restrict'
-  if everyday_build
+  if everyday_build or meson.is_subproject()
     # Below -O2 it reports std::optional and std::variant falsely.
     project_args += '-Wno-maybe-uninitialized'
   endif
@@ -55,9 +56,19 @@ absl_dep = [
 xxhash_dep = dependency('libxxhash', include_type: 'system')
 crypto_dep = dependency('libcrypto', include_type: 'system')
 ssl_dep = dependency('libssl', include_type: 'system')
-flatbuffers_dep = dependency('flatbuffers', include_type: 'system')
 pq_dep = dependency('libpq', include_type: 'system')
 pqxx_dep = dependency('libpqxx', include_type: 'system')
+python = find_program('python3')
+
+subdir('tools/precompiled')
+subdir('migrations')
+subdir('engine')
+# Another project gets the engine alone and needs none of the libraries below (docs/embedding.md).
+if meson.is_subproject()
+  subdir_done()
+endif
+
+flatbuffers_dep = dependency('flatbuffers', include_type: 'system')
 boost_dep = dependency('boost', version: '>=1.81', include_type: 'system')
 yaml_dep = dependency('yaml-cpp', include_type: 'system')
 cli11_dep = dependency('CLI11', include_type: 'system')
@@ -68,12 +79,8 @@ icu_dep = dependency('icu-uc', include_type: 'system')
 zlib_dep = dependency('zlib', include_type: 'system')
 curl_dep = dependency('libcurl', include_type: 'system')
 flatc = find_program('flatc')
-python = find_program('python3')
 
-subdir('tools/precompiled')
-subdir('engine')
-subdir('migrations')
-subdir('engine/postgres')
+subdir('engine/base/json')
 subdir('schemas')
 subdir('projections')
 subdir('api')

@@ -25,4 +25,4 @@ foreach program : [halo_server, halo]
 endforeach
 
 alias_target('programs', halo_server, halo)
-alias_target('installable', from_help)
+alias_target('installable', from_help, halo_engine_lib)

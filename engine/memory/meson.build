@@ -1,3 +1,3 @@
 memory_lib = static_library('memory', files('key_value.cc', 'leases.cc', 'memory.cc', 'rows.cc'),
-  include_directories: root_inc, dependencies: [pch_dep, engine_dep])
+  kwargs: engine_part, dependencies: [pch_dep, engine_dep])
 memory_dep = declare_dependency(link_with: memory_lib, dependencies: [engine_dep])

@@ -1,6 +1,6 @@
 # A library of its own, so that tests/nemesis/next can link other migrations in its place.
 migrations_lib = static_library('migrations', files('migration_file.cc'), embedded_migrations,
-  include_directories: root_inc, dependencies: [pch_dep, base_dep])
+  kwargs: engine_part, dependencies: [pch_dep, base_dep])
 
 # The only folder that includes libpqxx or libpq, or holds a statement.
 engine_postgres_lib = static_library('engine_postgres',
@@ -11,6 +11,6 @@ engine_postgres_lib = static_library('engine_postgres',
         'server_picker.cc', 'session.cc', 'socket_wait.cc', 'sqlstate.cc', 'statements.cc',
         'transaction.cc', 'url_source.cc', 'write.cc'),
   link_with: migrations_lib,
-  include_directories: root_inc,
+  kwargs: engine_part,
   dependencies: [pch_dep, engine_dep, pq_dep, pqxx_dep, ssl_dep])
 engine_postgres_dep = declare_dependency(link_with: engine_postgres_lib, dependencies: [engine_dep])
