@@ -58,6 +58,24 @@ class PackageTest(unittest.TestCase):
         self.assertFalse((self.root / "etc/halo").exists())
         self.assertTrue(any((self.root / "var/lib/halo").iterdir()))
 
+    def test_server_package_has_no_development_files(self):
+        self.assertNotRegex(run("dpkg-deb", "--contents", package()), r"(?m)\.(h|a|pc)$")
+
+    def test_library_package_builds_the_documented_program(self):
+        self.install(package().with_name(package().name.replace("halo", "libhalo-engine-dev")))
+        self.inside("apt-get", "install", "-y", "--no-install-recommends", "g++", "pkgconf")
+        page = (self.root / "usr/share/doc/libhalo-engine-dev/embedding.md").read_text()
+        blocks = dict(re.findall(r"^```(\w+)\n(.*?)^```", page, re.MULTILINE | re.DOTALL))
+        (self.root / "notes.cc").write_text(blocks["cpp"])
+        self.inside("sh", "-ec", blocks["sh"])
+        self.assertIn(blocks["text"], self.inside("/notes", "/tmp/data"))
+        # The whole archive links into a shared library.
+        self.inside("sh", "-ec", "g++ -shared -Wl,--no-undefined,--whole-archive -lhalo-engine "
+                    "-Wl,--no-whole-archive $(pkg-config --libs halo-engine)")
+        # Each header compiles alone.
+        self.inside("sh", "-ec", "g++ -std=c++20 -fsyntax-only $(pkg-config --cflags halo-engine) "
+                    "$(find /usr/include/halo -name '*.h')")
+
     def test_unit_is_valid_enabled_and_hardened(self):
         self.install(package())
         self.inside("apt-get", "install", "-y", "--no-install-recommends", "systemd", "man-db")

@@ -1,0 +1,84 @@
+// This fixture follows docs/embedding.md in a directory outside the checkout.
+
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "tests/support/postgres.h"
+#include "tests/support/status_matchers.h"
+
+namespace embedding {
+
+// `block LANGUAGE` prints the page's code block in that language.
+inline constexpr char kShellPrelude[] = R"sh(
+  set -euo pipefail
+  page=$SOURCE/docs/embedding.md
+  block() { sed -n '/^```'"$1"'$/,/^```$/{/^```/!p}' "$page"; }
+)sh";
+
+class EmbeddingTest : public testing::Test {
+ protected:
+  void SetUp() override { ASSERT_OK_AND_ASSIGN(directory_, support::PrivateDirectory::Make()); }
+
+  // Returns the output of a script, which must succeed.
+  std::string Shell(const std::string& script, const std::string& argument = "") const {
+    const auto done = support::RunProcess(
+        {.argv = {"bash", "-c", kShellPrelude + script, "bash", argument},
+         .env = {"SOURCE=" HALO_SOURCE_ROOT, "BUILD=" HALO_BUILD_ROOT, "CCACHE_DISABLE=1"},
+         .working_directory = directory_->path()},
+        engine::Deadline::After(std::chrono::minutes(20)));
+    if (!done.ok()) {
+      ADD_FAILURE() << done.status();
+      return "";
+    }
+    EXPECT_EQ(done->exit.code, 0) << script << "\n" << done->out << done->err;
+    return done->out;
+  }
+
+  void Install() const {
+    Shell(R"sh(
+      meson install -C "$BUILD" --no-rebuild --tags devel --destdir "$PWD/root"
+      sed "s,^prefix=,&$PWD/root," "$(find root -name halo-engine.pc)" >halo-engine.pc
+    )sh");
+  }
+
+  void ConfigureSubproject() const {
+    // The repository has the working tree's engine and lacks the rest of Halo.
+    Shell(R"sh(
+      unset "${!GIT_@}"
+      export GIT_CONFIG_GLOBAL=/dev/null
+      git init -q halo
+      cp -r "$SOURCE"/{meson.build,meson_options.txt,engine,migrations,tools} halo
+      git -C halo add .
+      git -C halo -c user.name=Ada -c user.email=ada@example.com commit -qm Engine
+      mkdir subprojects
+      block ini | sed "s,^url = .*,url = file://$PWD/halo," >subprojects/halo.wrap
+      block cpp >notes.cc
+      block meson >meson.build
+      echo "shared_library('whole', dependencies: dependency('halo-engine').as_link_whole())" \
+        >>meson.build
+      meson setup build --force-fallback-for=halo-engine -Ddebug=false
+    )sh");
+  }
+
+  void ExpectRunsOnBothStores(const std::string& program) const {
+    ASSERT_OK_AND_ASSIGN(const std::string url, support::SharedCluster().CreateDatabase("notes"));
+    for (const std::string& store : {std::string("data"), url}) {
+      SCOPED_TRACE(store);
+      EXPECT_EQ(Shell(program + " \"$1\"", store), Shell("block text"));
+      EXPECT_EQ(Shell(program + " \"$1\"", store),
+                "replayed: '#2 signed'\nnewest: '#3 hello'\nas leader: '#4 signed'\n");
+    }
+    ASSERT_OK_AND_ASSIGN(const std::string rows,
+                         support::SqlValue(url, "select count(*) from halo_journal"));
+    EXPECT_EQ(rows, "4");
+  }
+
+ private:
+  std::unique_ptr<support::PrivateDirectory> directory_;
+};
+
+}  // namespace embedding
