@@ -14,6 +14,9 @@ version_source = vcs_tag(input: version_commit, output: 'version.cc',
   command: ['git', 'log', '-1', '--format=%cI'], replace_string: '@TIME@', fallback: 'unknown')
 version_lib = static_library('version', version_source, include_directories: root_inc)
 
+text_file_lib = static_library('text_file', files('text_file.cc'),
+  include_directories: root_inc, dependencies: [pch_dep, base_dep])
+
 subdir('http')
 subdir('http_client')
 subdir('tracing')

@@ -5,9 +5,9 @@
 #include <fstream>
 
 #include "api/proposals/process.h"
+#include "api/text_file.h"
 #include "engine/base/disk.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/text_file.h"
 
 namespace api::cli {
 namespace {
@@ -32,7 +32,7 @@ absl::StatusOr<std::string> DiffInScratch(const std::filesystem::path& scratch,
                                           "--no-ext-diff", "--output=patch", "a", "b"},
                                          {});
   // git exits with 1 when the sides differ, so only a missing patch shows that it failed.
-  const std::string patch = engine::ReadTextFile(scratch / "patch").value_or("");
+  const std::string patch = ReadTextFile(scratch / "patch").value_or("");
   return patch.empty() ? ran : patch;
 }
 

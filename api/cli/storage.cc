@@ -6,8 +6,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/text_file.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/text_file.h"
 #include "engine/file/file.h"
 #include "engine/postgres/postgres.h"
 #include "schemas/streams.h"
@@ -21,12 +21,12 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStore(const StorageFlags& fl
   if (!flags.data_dir.empty()) {
     return engine::file::OpenReadOnly(flags.data_dir);
   }
-  ASSIGN_OR_RETURN(const std::string url, engine::ReadTextFile(flags.database_url_file));
+  ASSIGN_OR_RETURN(const std::string url, ReadTextFile(flags.database_url_file));
   engine::postgres::Options options;
   options.url = url;
   // A pipe can be read only once.
   if (std::error_code error; std::filesystem::is_regular_file(flags.database_url_file, error)) {
-    options.read_url = [path = flags.database_url_file] { return engine::ReadTextFile(path); };
+    options.read_url = [path = flags.database_url_file] { return ReadTextFile(path); };
   }
   options.insecure_tls = flags.insecure_tls;
   options.connect_attempts = 1;  // An operator is waiting, and can try again.

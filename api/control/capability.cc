@@ -1,11 +1,11 @@
 #include "api/control/capability.h"
 
+#include "api/control/expected_head.h"
 #include "api/control/handlers.h"
 #include "api/control/signed_routes.h"
 #include "api/gateway/gate.h"
 #include "api/identity/secrets.h"
 #include "engine/base/text.h"
-#include "engine/expected_head.h"
 #include "projections/audit_debts.h"
 #include "schemas/streams.h"
 
@@ -36,8 +36,8 @@ std::vector<Flag> ControlCapability::Flags() {
 
 absl::Status ControlCapability::Install(Host& host) const {
   if (!expect_head.empty()) {
-    RETURN_IF_ERROR(engine::FindAuditEntry(host.store.journal(), schemas::kAuditStream, expect_head,
-                                           engine::Deadline::Infinite()));
+    RETURN_IF_ERROR(FindAuditEntry(host.store.journal(), schemas::kAuditStream, expect_head,
+                                   engine::Deadline::Infinite()));
   }
   if (kill_key) {
     host.Keep<KillKey>(*kill_key);

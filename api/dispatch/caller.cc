@@ -6,11 +6,11 @@
 #include <absl/strings/str_format.h>
 
 #include "api/identity/bearer.h"
+#include "api/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
@@ -20,8 +20,8 @@ constexpr std::size_t kMaxNameBytes = 255;
 // Removes the first line from `text` and returns it trimmed. Lines end in LF, CR LF or CR.
 std::string_view TakeTokenLine(std::string_view& text) {
   // Concatenated files have marks in the middle too.
-  if (text.starts_with(engine::kByteOrderMark)) {
-    text.remove_prefix(engine::kByteOrderMark.size());
+  if (text.starts_with(kByteOrderMark)) {
+    text.remove_prefix(kByteOrderMark.size());
   }
   const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
   text.remove_prefix(line.size());

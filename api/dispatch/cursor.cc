@@ -20,7 +20,7 @@ constexpr std::size_t kTxBytes = 8;
 constexpr std::size_t kStreamBytes = 4 + 8 + 8;
 
 absl::StatusOr<std::string> KeyIn(const engine::Entry& entry) {
-  if (entry.value.size() != engine::Seal::kKeyBytes) {
+  if (entry.value.size() != Seal::kKeyBytes) {
     return absl::DataLossError("the cursor key is damaged");
   }
   return entry.value;
@@ -31,7 +31,7 @@ absl::StatusOr<std::string> GetOrMakeKey(engine::KeyValue& store, engine::Deadli
   if (known) {
     return KeyIn(*known);
   }
-  std::string fresh(engine::Seal::kKeyBytes, '\0');
+  std::string fresh(Seal::kKeyBytes, '\0');
   engine::SystemRandom().Fill(fresh.data(), fresh.size());
   ASSIGN_OR_RETURN(const bool added, store.Add(kKeyRow, fresh, std::nullopt, deadline));
   if (added) {

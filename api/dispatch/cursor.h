@@ -15,8 +15,8 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include "api/dispatch/seal.h"
 #include "engine/base/mutex.h"
-#include "engine/base/seal.h"
 #include "engine/journal.h"
 #include "engine/key_value.h"
 #include "engine/view.h"
@@ -65,10 +65,10 @@ class CursorSeal {
   std::optional<HistoryCursor> Read(std::string_view token) const;
 
   // For tokens of other kinds.
-  const engine::Seal& seal() const { return seal_; }
+  const Seal& seal() const { return seal_; }
 
  private:
-  const engine::Seal seal_;
+  const Seal seal_;
   engine::Mutex mutex_;
   HistoryCursor shown_ ABSL_GUARDED_BY(mutex_);
   std::string token_ ABSL_GUARDED_BY(mutex_);

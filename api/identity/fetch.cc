@@ -8,11 +8,11 @@
 
 #include "api/http/request.h"
 #include "api/http_client/transfer.h"
+#include "api/text_file.h"
 #include "engine/base/deadline.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
@@ -69,7 +69,7 @@ bool IsSecureUrl(std::string_view url) {
 }
 
 absl::StatusOr<std::string> ReadBearerFile(const std::string& path) {
-  ASSIGN_OR_RETURN(const std::string text, engine::ReadTextFile(path));
+  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
   const std::string_view token = engine::Trim(text, " \t\r\n");
   if (token.empty() || std::ranges::any_of(token, [](char c) { return c <= ' ' || c > '~'; })) {
     return absl::InvalidArgumentError(

@@ -5,17 +5,17 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
 
 absl::StatusOr<KeySet> ReadKeys(const std::string& path) {
-  ASSIGN_OR_RETURN(const std::string text, engine::ReadTextFile(path));
+  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
   absl::StatusOr<KeySet> keys = KeySet::Parse(text);
   if (!keys.ok()) {
     return absl::InvalidArgumentError(

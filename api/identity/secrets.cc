@@ -2,10 +2,10 @@
 
 #include "api/identity/base64url.h"
 #include "api/identity/bearer.h"
+#include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
 #include "engine/base/text.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 
@@ -28,7 +28,7 @@ std::string BearerHash(const Request& request) {
 }
 
 absl::StatusOr<std::string> ReadSecretFile(const std::string& path) {
-  const absl::StatusOr<std::string> text = engine::ReadTextFile(path);
+  const absl::StatusOr<std::string> text = ReadTextFile(path);
   if (!text.ok()) {
     return text.status();
   }

@@ -9,9 +9,9 @@
 #include "api/main/identity_yaml.h"
 #include "api/main/settings.h"
 #include "api/main/yaml_reader.h"
+#include "api/text_file.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
@@ -101,7 +101,7 @@ absl::StatusOr<ConfigFile> ParseConfigFile(const std::string& text) {
   }
   absl::StatusOr<ConfigFile> file = ParseConfigYaml(lines);
   if (!file.ok()) {
-    return absl::InvalidArgumentError(engine::MessageOf(file.status()) + engine::TabHint(lines) +
+    return absl::InvalidArgumentError(engine::MessageOf(file.status()) + TabHint(lines) +
                                       NoBreakSpaceHint(lines));
   }
   return file;

@@ -10,9 +10,9 @@
 #include <absl/strings/str_format.h>
 
 #include "api/main/values.h"
+#include "api/text_file.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
@@ -50,9 +50,9 @@ UrlReader FixedText(std::string text) {
 // Reads a regular file at every call, and anything else, such as a pipe, only now.
 absl::StatusOr<UrlReader> TextOfFile(const std::string& path) {
   if (std::error_code error; std::filesystem::is_regular_file(path, error)) {
-    return UrlReader([path] { return engine::ReadTextFile(path); });
+    return UrlReader([path] { return ReadTextFile(path); });
   }
-  ASSIGN_OR_RETURN(std::string text, engine::ReadTextFile(path));
+  ASSIGN_OR_RETURN(std::string text, ReadTextFile(path));
   return FixedText(std::move(text));
 }
 
@@ -75,7 +75,7 @@ bool IsEmptyFile(const UrlPart& part, const std::string& path) {
   if (!std::filesystem::is_regular_file(path, error)) {
     return false;
   }
-  const absl::StatusOr<std::string> text = engine::ReadTextFile(path);
+  const absl::StatusOr<std::string> text = ReadTextFile(path);
   return text.ok() && ValueInFile(part, *text).empty();
 }
 

@@ -7,11 +7,11 @@
 #include "api/http_client/transfer.h"
 #include "api/identity/fetch.h"
 #include "api/main/audit_config.h"
+#include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
@@ -23,7 +23,7 @@ absl::Status AcceptAnyText(const std::string& /*text*/) {
 // Returns a setter that gives the contents of the named file to `check`.
 Flag::Setter FileWith(const Flag::Setter& check) {
   return [check](const std::string& path) -> absl::Status {
-    ASSIGN_OR_RETURN(const std::string text, engine::ReadTextFile(path));
+    ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
     const absl::Status status = engine::Trim(text, " \t\r\n").empty()
                                     ? absl::InvalidArgumentError("the file is empty")
                                     : check(text);
@@ -92,7 +92,7 @@ std::vector<Flag> ReservedFlags::Flags() {
       Ineffective("clickhouse-database", "NAME", AcceptAnyText),
       Ineffective("clickhouse-user", "NAME", AcceptAnyText),
       Ineffective("clickhouse-password-file", "FILE",
-                  [](const std::string& path) { return engine::ReadTextFile(path).status(); }),
+                  [](const std::string& path) { return ReadTextFile(path).status(); }),
       Ineffective("notify-slack-url-file", "FILE", FileWith(CheckWebhookUrl)),
       Ineffective("notify-webhook-url-file", "FILE", FileWith(CheckWebhookUrl)),
       Ineffective("notify-webhook-secret-file", "FILE", FileWith(AcceptAnyText)),

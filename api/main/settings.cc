@@ -9,10 +9,10 @@
 
 #include "api/main/serve_config.h"
 #include "api/main/variables.h"
+#include "api/text_file.h"
 #include "engine/base/log_format.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
@@ -157,7 +157,7 @@ std::span<const Setting> AllSettings() {
 }
 
 absl::StatusOr<std::string> ReadFile(const std::string& path) {
-  return engine::ReadTextFile(path);
+  return ReadTextFile(path);
 }
 
 absl::StatusOr<Settings> Settings::Load(std::map<std::string, std::string, std::less<>> flags,

@@ -39,7 +39,7 @@ absl::StatusOr<ConfigFile> ParseConfigFile(const std::string& text);
 // Where a file is looked for when none is named.
 std::span<const std::string_view> UsualConfigFiles();
 
-// The whole file, decoded as by engine::ReadTextFile. Fails with kNotFound and the reason when it
+// The whole file, decoded as by ReadTextFile. Fails with kNotFound and the reason when it
 // cannot be read.
 absl::StatusOr<std::string> ReadFile(const std::string& path);
 

@@ -9,10 +9,10 @@
 #include "api/policy/bounds.h"
 #include "api/policy/decode.h"
 #include "api/policy/messages.h"
+#include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/text_file.h"
 
 namespace api::policy {
 namespace {
@@ -93,7 +93,7 @@ class DirectoryReader {
 
   absl::StatusOr<std::string> ReadText(const std::string& file) {
     RETURN_IF_ERROR(Admit(file, document_bytes_).status());
-    absl::StatusOr<std::string> text = engine::ReadTextFile(root_ / file);
+    absl::StatusOr<std::string> text = ReadTextFile(root_ / file);
     if (!text.ok()) {
       return ErrorAt(file, 0, std::string(text.status().message()));
     }

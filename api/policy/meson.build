@@ -6,7 +6,7 @@ policy_lib = static_library('policy',
         'validate_agents.cc', 'validate_fields.cc', 'validate_overlays.cc', 'validate_units.cc',
         'watcher.cc', 'workloads.cc', 'yaml_tree.cc'),
   override_options: quick_to_compile,
-  include_directories: root_inc,
+  include_directories: root_inc, link_with: text_file_lib,
   dependencies: [pch_dep, base_dep, crypto_dep, json_dep, re2_dep, yaml_dep])
 policy_dep = declare_dependency(link_with: policy_lib, include_directories: root_inc,
   dependencies: [base_dep, json_dep])

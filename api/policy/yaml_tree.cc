@@ -12,11 +12,11 @@
 
 #include "api/policy/bounds.h"
 #include "api/policy/messages.h"
+#include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
-#include "engine/base/text_file.h"
 
 namespace api::policy {
 namespace {
@@ -211,7 +211,7 @@ std::string SyntaxHint(std::string_view input) {
     return absl::StrFormat(" (line %d has a no-break space)",
                            std::ranges::count(input.substr(0, at), '\n') + 1);
   }
-  return engine::TabHint(input);
+  return TabHint(input);
 }
 
 // Checks characters and directives, which yaml-cpp does not, and turns every line ending into LF.

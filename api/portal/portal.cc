@@ -10,11 +10,11 @@
 #include "api/identity/fetch.h"
 #include "api/json.h"
 #include "api/portal/quoting.h"
+#include "api/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
@@ -57,13 +57,13 @@ absl::StatusOr<std::string> RegistryName(const std::string& text) {
 
 // The key is encoded again, so nothing else that the file holds is ever served.
 absl::StatusOr<std::string> PublicKeyIn(const std::string& path) {
-  ASSIGN_OR_RETURN(const std::string pem, engine::ReadTextFile(path));
+  ASSIGN_OR_RETURN(const std::string pem, ReadTextFile(path));
   ASSIGN_OR_RETURN(const Ed25519Key key, Ed25519Key::FromPublicPem(pem));
   return key.PublicPem();
 }
 
 absl::StatusOr<std::string> SecretIn(const std::string& path) {
-  ASSIGN_OR_RETURN(const std::string text, engine::ReadTextFile(path));
+  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
   std::string secret(engine::Trim(text, " \t\r\n\v\f"));
   if (secret.empty()) {
     return absl::InvalidArgumentError("the file is empty");
@@ -148,7 +148,7 @@ absl::Status SetKey(std::string_view name, const JsonValue& value, Portal& porta
 }  // namespace
 
 absl::StatusOr<Portal> LoadPortal(const std::string& path) {
-  ASSIGN_OR_RETURN(const std::string text, engine::ReadTextFile(path));
+  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
   if (text.size() > kMaxPortalBytes) {
     return absl::InvalidArgumentError(path + " is larger than 1 MiB");
   }

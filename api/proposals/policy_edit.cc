@@ -12,12 +12,12 @@
 #include "api/policy/fields.h"
 #include "api/policy/load.h"
 #include "api/policy/messages.h"
+#include "api/text_file.h"
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
-#include "engine/base/text_file.h"
 
 namespace api::proposals {
 namespace {
@@ -116,11 +116,11 @@ absl::Status RefuseNewErrors(const policy::Policy& before, const policy::Policy&
 
 // Returns `text` with the byte-order mark and the encoding of the file at `path`.
 absl::StatusOr<std::string> EncodedLike(const std::string& path, const std::string& text) {
-  std::string mark(engine::kByteOrderMark.size(), '\0');
+  std::string mark(kByteOrderMark.size(), '\0');
   std::ifstream(path, std::ios::binary).read(mark.data(), std::ssize(mark));
-  std::string marked = std::string(engine::kByteOrderMark) + text;
+  std::string marked = std::string(kByteOrderMark) + text;
   if (!mark.starts_with("\xFF\xFE") && !mark.starts_with("\xFE\xFF")) {
-    return mark == engine::kByteOrderMark ? marked : text;
+    return mark == kByteOrderMark ? marked : text;
   }
   iconv_t converter = iconv_open(mark.starts_with('\xFF') ? "UTF-16LE" : "UTF-16BE", "UTF-8");
   if (reinterpret_cast<std::intptr_t>(converter) == -1) {

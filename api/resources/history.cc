@@ -38,15 +38,14 @@ struct Query {
   std::optional<engine::Position> from;
 };
 
-std::string PageToken(const engine::Seal& seal, std::string_view id, engine::Position next) {
+std::string PageToken(const Seal& seal, std::string_view id, engine::Position next) {
   std::string text;
   engine::AppendU64(engine::Raw(next), text);
   text += id;
   return seal.Close(kPagePurpose, text);
 }
 
-std::variant<Problem, Query> ParseQuery(const Call& call, RouteScope scope,
-                                        const engine::Seal& seal) {
+std::variant<Problem, Query> ParseQuery(const Call& call, RouteScope scope, const Seal& seal) {
   const Request& request = *call.request;
   Query query;
   query.target = {.id = std::string(request.PathParameter("id")),
@@ -78,7 +77,7 @@ std::variant<Problem, Query> ParseQuery(const Call& call, RouteScope scope,
 }
 
 absl::StatusOr<Response> ShowChanges(const Changes& changes, const projections::Registry& registry,
-                                     const engine::Seal& seal, std::string_view id) {
+                                     const Seal& seal, std::string_view id) {
   Response response;
   JsonWriter json(response.body);
   json.BeginObject();
@@ -188,7 +187,7 @@ class HistoryReader {
   }
 
   engine::Journal& journal_;
-  const engine::Seal& seal_;
+  const Seal& seal_;
   const projections::Registry& registry_;
   RemovedResources& removed_;
 };

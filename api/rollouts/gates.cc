@@ -6,10 +6,10 @@
 #include <absl/strings/str_format.h>
 
 #include "api/policy/bounds.h"
+#include "api/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/base/text_file.h"
 
 namespace api::rollouts {
 namespace {
@@ -34,7 +34,7 @@ absl::StatusOr<JsonValue> ReadScorecard(const std::string& directory, const std:
     return absl::ResourceExhaustedError(absl::StrFormat("%s has more than %d MiB", file,
                                                         policy::kMaxFileBytes / policy::kMebibyte));
   }
-  ASSIGN_OR_RETURN(const std::string text, engine::ReadTextFile(path));
+  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
   JsonParse parsed = ParseJson(text, JsonNumbers::kNearest, /*allow_nul=*/true);
   if (!parsed.ok()) {
     return absl::DataLossError(file + " is not valid JSON");

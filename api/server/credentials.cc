@@ -5,14 +5,14 @@
 #include "api/limiter/limiter.h"
 #include "api/roles/roles.h"
 #include "api/server/token_file.h"
+#include "api/text_file.h"
 #include "engine/base/status_message.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 
 std::vector<Flag> CredentialsCapability::Flags() {
   const auto read_tokens = [this](const std::string& path) -> absl::Status {
-    ASSIGN_OR_RETURN(const std::string text, engine::ReadTextFile(path));
+    ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
     auto parsed = AdminTokens::Parse(text);
     if (!parsed.ok()) {
       return absl::FailedPreconditionError(path + ": " + engine::MessageOf(parsed.status()));

@@ -1,14 +1,14 @@
 #include "api/server/token_file.h"
 
+#include "api/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 
 std::optional<AdminTokens> TokenFileWatcher::Poll() {
-  const absl::StatusOr<std::string> before = std::exchange(seen_, engine::ReadTextFile(path_));
+  const absl::StatusOr<std::string> before = std::exchange(seen_, ReadTextFile(path_));
   if (!GUARD("admin.stable-file", seen_ == before) || seen_ == handled_) {
     return std::nullopt;
   }

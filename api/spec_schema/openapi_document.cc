@@ -7,15 +7,15 @@
 #include "api/spec_schema/compiler.h"
 #include "api/spec_schema/uri.h"
 #include "api/spec_schema/yaml.h"
+#include "api/text_file.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
 
 absl::StatusOr<JsonValue> ReadDocument(std::string_view text) {
-  if (text.starts_with(engine::kByteOrderMark)) {
-    text.remove_prefix(engine::kByteOrderMark.size());
+  if (text.starts_with(kByteOrderMark)) {
+    text.remove_prefix(kByteOrderMark.size());
   }
   if (text.size() > kMaxOpenApiBytes) {
     return absl::InvalidArgumentError(absl::StrFormat("larger than %d bytes", kMaxOpenApiBytes));

@@ -12,9 +12,9 @@
 #include <absl/strings/str_format.h>
 #include <yaml-cpp/yaml.h>
 
+#include "api/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/text_file.h"
 
 namespace api {
 namespace {
@@ -166,7 +166,7 @@ absl::StatusOr<JsonValue> JsonOfYaml(const std::string& text) {
     return Converter().Convert(documents.empty() ? YAML::Node() : documents.front(), 1);
   } catch (const YAML::Exception& error) {
     return absl::InvalidArgumentError(
-        absl::StrFormat("line %d: %s%s", error.mark.line + 1, error.msg, engine::TabHint(text)));
+        absl::StrFormat("line %d: %s%s", error.mark.line + 1, error.msg, TabHint(text)));
   }
 }
 

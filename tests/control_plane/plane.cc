@@ -7,9 +7,9 @@
 #include "api/identity/base64.h"
 #include "api/identity/ed25519.h"
 #include "api/people/cookie.h"
+#include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
-#include "engine/base/text_file.h"
 #include "tests/support/openapi.h"
 #include "tests/support/poll.h"
 
@@ -131,7 +131,7 @@ void Plane::SetUp() {
                                      : support::TestStore::OnPostgres(GetParam() == "Pooler"));
   for (const std::string name : {"halos.yaml", "policy.yaml"}) {
     Write("policy/" + name,
-          Must(engine::ReadTextFile(HALO_SOURCE_ROOT "/tests/control_plane/" + name)));
+          Must(api::ReadTextFile(HALO_SOURCE_ROOT "/tests/control_plane/" + name)));
   }
   flags = {{"policy-dir", PathOf("policy")},
            {"token-file", Write("fleet-token", kFleetToken)},
@@ -188,7 +188,7 @@ std::string Plane::Write(const std::string& name, const std::string& text) const
 }
 
 void Plane::Replace(const std::string& name, const std::string& from, const std::string& to) const {
-  std::string text = Must(engine::ReadTextFile(PathOf(name)));
+  std::string text = Must(api::ReadTextFile(PathOf(name)));
   Write(name, text.replace(text.find(from), from.size(), to));
 }
 

@@ -7,7 +7,7 @@ engine_test = executable('engine_test', files(
     'answer_table_test.cc', 'audit_chain_test.cc', 'audit_cover_test.cc', 'clock_skew_test.cc',
     'coalescer_loop_test.cc',
     'coalescer_test.cc', 'committer_test.cc', 'compaction_check_test.cc', 'compactor_test.cc',
-    'elector_test.cc', 'expected_head_test.cc', 'fence_test.cc', 'fenced_test.cc',
+    'elector_test.cc', 'fence_test.cc', 'fenced_test.cc',
     'file_head_test.cc', 'follower_test.cc', 'footprint_test.cc', 'heartbeat_test.cc',
     'lease_test.cc', 'news_page_test.cc', 'proof_test.cc', 'proven_test.cc', 'rebuild_test.cc',
     'retry_test.cc', 'serialisable_test.cc', 'snapshot_format_test.cc', 'snapshot_test.cc',

@@ -15,7 +15,7 @@ namespace {
 using support::StatusIs;
 using testing::Optional;
 
-const std::string kCursorKey(engine::Seal::kKeyBytes, 'k');
+const std::string kCursorKey(Seal::kKeyBytes, 'k');
 
 HistoryCursor Example() {
   return {engine::Tx{9},
@@ -27,8 +27,7 @@ TEST(CursorTest, IsReadAsItWasShown) {
   const CursorSeal seal(kCursorKey);
   EXPECT_THAT(seal.Read(seal.Show(Example())), Optional(Example()));
   EXPECT_THAT(seal.Read(seal.Show({})), Optional(HistoryCursor()));
-  EXPECT_EQ(CursorSeal(std::string(engine::Seal::kKeyBytes, 'K')).Read(seal.Show(Example())),
-            std::nullopt);
+  EXPECT_EQ(CursorSeal(std::string(Seal::kKeyBytes, 'K')).Read(seal.Show(Example())), std::nullopt);
 }
 
 TEST(CursorTest, OnlyItsOwnPurposeIsACursor) {

@@ -3,7 +3,7 @@
 
 #include "api/policy/assign.h"
 #include "api/policy/snapshot.h"
-#include "engine/base/text_file.h"
+#include "api/text_file.h"
 #include "tests/api/policy/fixture.h"
 
 namespace api::policy {
@@ -43,7 +43,7 @@ TEST(PolicyExamplesTest, PublishedDirectoriesGiveTheExpectedAnswers) {
        {"simple", "startup-minimal", "direct-anthropic", "codex-heavy", "acme-corp"}) {
     SCOPED_TRACE(name);
     const JsonValue expected =
-        *ParseJson(engine::ReadTextFile(examples + name + "/expected.json").value()).value;
+        *ParseJson(ReadTextFile(examples + name + "/expected.json").value()).value;
     const auto policy = Load(examples + name).value();
     EXPECT_FALSE(policy->Refusal());
     NameSet issues;

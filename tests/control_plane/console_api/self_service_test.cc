@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "engine/base/text_file.h"
+#include "api/text_file.h"
 #include "tests/control_plane/console_api/fixture.h"
 
 namespace plane {
@@ -131,7 +131,7 @@ TEST_P(SelfServiceTest, EachFileIsServedAsItIsAndRevalidated) {
       continue;
     }
     tag = answer.Header("etag");
-    EXPECT_EQ(answer.body, Must(engine::ReadTextFile(root + name)));
+    EXPECT_EQ(answer.body, Must(api::ReadTextFile(root + name)));
     EXPECT_THAT(answer.Header("content-type"), HasSubstr(types.at(file.path().extension())));
     EXPECT_EQ(a().Get(path, {{"If-None-Match", "\"old\", " + tag}}).status, 304);
     EXPECT_EQ(a().Get(path, {{"Accept-Encoding", "gzip"}}).Header("content-encoding"),

@@ -1,8 +1,8 @@
 #include <filesystem>
 
+#include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
-#include "engine/base/text_file.h"
 #include "tests/control_plane/portal/web_server.h"
 
 namespace plane {
@@ -49,7 +49,7 @@ class EnrollScriptTest : public Plane {
   }
 
   std::string Installed(const std::string& path) const {
-    return engine::ReadTextFile(PathOf("the root" + path)).value_or("<absent>");
+    return api::ReadTextFile(PathOf("the root" + path)).value_or("<absent>");
   }
 
   std::string command;

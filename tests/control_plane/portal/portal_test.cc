@@ -1,7 +1,7 @@
 #include "api/portal/portal.h"
 
 #include "api/portal/quoting.h"
-#include "engine/base/text_file.h"
+#include "api/text_file.h"
 #include "tests/control_plane/plane.h"
 
 namespace plane {
@@ -29,15 +29,14 @@ ON_STORES(PortalTest, "Files");
 TEST_P(PortalTest, EveryKeyIsRead) {
   Write("session", " " + std::string(32, 's') + "\r\n");
   Write("oidc", "secret\n");
-  const api::Portal read =
-      Must(api::LoadPortal(PortalFile(std::string(engine::kByteOrderMark) + R"({
+  const api::Portal read = Must(api::LoadPortal(PortalFile(std::string(api::kByteOrderMark) + R"({
     "baseURL": "http://localhost:8080/", "supportURL": "mailto:help@example.com",
     "registry": "[::1]:5000/a/b", "registryPlainHTTP": true, "pubKeyFile": "DIR/release.pub",
     "halodURL": "http://example.com/{os}", "devcontainerFeature": "f", "devcontainerImage": "i",
     "codespacesURL": "https://{ring}.example.com", "coderURL": null, "policyRepoDir": "r",
     "policySubdir": "d", "policyBase": "", "sessionKeyFile": "DIR/session",
     "oidcClientSecretFile": "DIR/oidc", "halodSHA256": {"linux-arm64": ")" +
-                                      std::string(64, 'A') + "\"}}")));
+                                                           std::string(64, 'A') + "\"}}")));
   EXPECT_EQ(
       (std::vector{read.base_url, read.support_url, read.registry, read.halod_url,
                    read.devcontainer_feature, read.devcontainer_image, read.codespaces_url,
@@ -92,7 +91,7 @@ TEST_P(PortalTest, M20TheKillKeyMayNotBeTheReleaseKey) {
 }
 
 TEST_P(PortalTest, ScriptsAndOnlyThePublicKeyAreServedToAnyone) {
-  const std::string public_key = Must(engine::ReadTextFile(PathOf("release.pub")));
+  const std::string public_key = Must(api::ReadTextFile(PathOf("release.pub")));
   Write("release.pub", public_key + PrivateKeyPem("release"));
   portal["halodURL"] = "https://example.com/it's/@SERVER@";
   Start();

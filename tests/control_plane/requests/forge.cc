@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "engine/base/text_file.h"
+#include "api/text_file.h"
 #include "tests/control_plane/plane.h"
 
 namespace plane {
@@ -73,7 +73,7 @@ int Forge::PullRequests() const {
 }
 
 std::string Forge::Pull(int number, const std::string& part) const {
-  return Must(engine::ReadTextFile(directory_ + "/pulls/" + std::to_string(number) + "/" + part));
+  return Must(api::ReadTextFile(directory_ + "/pulls/" + std::to_string(number) + "/" + part));
 }
 
 std::string Forge::UrlOf(int number) {

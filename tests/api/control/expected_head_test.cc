@@ -1,4 +1,4 @@
-#include "engine/expected_head.h"
+#include "api/control/expected_head.h"
 
 #include <gmock/gmock.h>
 
@@ -7,7 +7,7 @@
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine {
+namespace api {
 namespace {
 
 using support::AppendOne;
@@ -24,9 +24,9 @@ class ExpectedHeadTest : public testing::Test {
     }
   }
   absl::Status Find(const std::string& payload) {
-    return FindAuditEntry(store_->journal(), kAudit, AuditHash(payload), Soon());
+    return FindAuditEntry(store_->journal(), kAudit, engine::AuditHash(payload), Soon());
   }
-  const std::unique_ptr<Engine> store_ = memory::Open(support::Streams());
+  const std::unique_ptr<engine::Engine> store_ = engine::memory::Open(support::Streams());
 };
 
 TEST_F(ExpectedHeadTest, AnEntryIsFoundWhereverItIs) {
@@ -41,10 +41,10 @@ TEST_F(ExpectedHeadTest, AHistoryThatWentBackDoesNotHoldIt) {
 }
 
 TEST_F(ExpectedHeadTest, AnEmptyHistoryHoldsNothing) {
-  const std::unique_ptr<Engine> empty = memory::Open(support::Streams());
-  EXPECT_THAT(FindAuditEntry(empty->journal(), kAudit, AuditHash("entry 1"), Soon()),
+  const std::unique_ptr<engine::Engine> empty = engine::memory::Open(support::Streams());
+  EXPECT_THAT(FindAuditEntry(empty->journal(), kAudit, engine::AuditHash("entry 1"), Soon()),
               StatusIs(absl::StatusCode::kFailedPrecondition));
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace api

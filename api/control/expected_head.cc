@@ -1,4 +1,4 @@
-#include "engine/expected_head.h"
+#include "api/control/expected_head.h"
 
 #include <algorithm>
 #include <string>
@@ -10,23 +10,23 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
-namespace engine {
+namespace api {
 namespace {
 
 constexpr std::uint64_t kEntriesAtOnce = 512;
 
 // Whether one of the entries from `first` to `last` has the hash. A page may be shorter than asked.
-absl::StatusOr<bool> IsAmong(Journal& journal, StreamId audit, std::uint64_t first,
-                             std::uint64_t last, std::string_view hash, Deadline deadline) {
+absl::StatusOr<bool> IsAmong(engine::Journal& journal, engine::StreamId audit, std::uint64_t first,
+                             std::uint64_t last, std::string_view hash, engine::Deadline deadline) {
   while (first <= last) {
-    ASSIGN_OR_RETURN(
-        const std::vector<Record> rows,
-        journal.ReadStream(audit, Position{first}, static_cast<int>(last - first + 1), deadline));
+    ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
+                     journal.ReadStream(audit, engine::Position{first},
+                                        static_cast<int>(last - first + 1), deadline));
     if (rows.empty()) {
       return false;
     }
-    for (const Record& row : rows) {
-      if (AuditHash(row.payload.view()) == hash) {
+    for (const engine::Record& row : rows) {
+      if (engine::AuditHash(row.payload.view()) == hash) {
         return true;
       }
     }
@@ -37,10 +37,10 @@ absl::StatusOr<bool> IsAmong(Journal& journal, StreamId audit, std::uint64_t fir
 
 }  // namespace
 
-absl::Status FindAuditEntry(Journal& journal, StreamId audit, std::string_view hash,
-                            Deadline deadline) {
-  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
-  const auto tail = std::ranges::find(tails, audit, &StreamTail::stream);
+absl::Status FindAuditEntry(engine::Journal& journal, engine::StreamId audit, std::string_view hash,
+                            engine::Deadline deadline) {
+  ASSIGN_OR_RETURN(const std::vector<engine::StreamTail> tails, journal.Tails(deadline));
+  const auto tail = std::ranges::find(tails, audit, &engine::StreamTail::stream);
   std::uint64_t last = tail == tails.end() ? 0 : Raw(tail->position);
   const std::uint64_t total = last;
   while (last > 0) {
@@ -60,4 +60,4 @@ absl::Status FindAuditEntry(Journal& journal, StreamId audit, std::string_view h
       total, hash));
 }
 
-}  // namespace engine
+}  // namespace api

@@ -13,11 +13,11 @@
 #include "engine/base/deadline.h"
 #include "engine/journal.h"
 
-namespace engine {
+namespace api {
 
 // Looks for the entry whose hash is `hash` (64 digits, lower case), from the newest one back.
 // Blocks. Fails with kFailedPrecondition when there is none, and as Journal::ReadStream does.
-absl::Status FindAuditEntry(Journal& journal, StreamId audit, std::string_view hash,
-                            Deadline deadline);
+absl::Status FindAuditEntry(engine::Journal& journal, engine::StreamId audit, std::string_view hash,
+                            engine::Deadline deadline);
 
-}  // namespace engine
+}  // namespace api

@@ -1,4 +1,4 @@
-#include "engine/base/text_file.h"
+#include "api/text_file.h"
 
 #include <algorithm>
 #include <array>
@@ -15,7 +15,7 @@
 
 #include "engine/base/disk.h"
 
-namespace engine {
+namespace api {
 namespace {
 
 // Returns nothing if `bytes` is not valid UTF-16.
@@ -52,7 +52,7 @@ std::string DecodeText(std::string bytes) {
 }  // namespace
 
 absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
-  const Fd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const engine::Fd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   std::string bytes;
   std::array<char, 4096> buffer{};
   while (file.get() >= 0) {
@@ -81,4 +81,4 @@ std::string TabHint(std::string_view yaml) {
   return "";
 }
 
-}  // namespace engine
+}  // namespace api

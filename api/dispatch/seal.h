@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-namespace engine {
+namespace api {
 
 class Seal {
  public:
@@ -35,10 +35,4 @@ class Seal {
   std::string nonce_key_;
 };
 
-// base64url without padding (RFC 4648, 5).
-std::string ToBase64Url(std::string_view bytes);
-// Empty for padding, other characters, an impossible length, or bits that a shorter text would not
-// have: each text has one spelling.
-std::optional<std::string> FromBase64Url(std::string_view text);
-
-}  // namespace engine
+}  // namespace api

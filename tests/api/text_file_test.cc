@@ -1,11 +1,11 @@
-#include "engine/base/text_file.h"
+#include "api/text_file.h"
 
 #include <gmock/gmock.h>
 
 #include "tests/support/private_directory.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine {
+namespace api {
 namespace {
 
 TEST(TextFileTest, DecodesWhatEditorsWrite) {
@@ -32,4 +32,4 @@ TEST(TextFileTest, OnlyTabsInIndentationGetAHint) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace api

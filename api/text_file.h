@@ -7,7 +7,7 @@
 
 #include <absl/status/statusor.h>
 
-namespace engine {
+namespace api {
 
 inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
@@ -20,4 +20,4 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path);
 // indented with a tab. Empty if there is no such line. Never blocks.
 std::string TabHint(std::string_view yaml);
 
-}  // namespace engine
+}  // namespace api
