@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <charconv>
 #include <utility>
 
 #include <absl/strings/str_format.h>
@@ -33,15 +34,10 @@ std::optional<Tx> TxOf(const std::string& lane, const std::string& name) {
   if (!name.starts_with(prefix) || name.size() != prefix.size() + kTxDigits) {
     return std::nullopt;
   }
-  const std::optional<std::string> bytes = FromHex(name.substr(prefix.size()));
-  if (!bytes.has_value()) {
-    return std::nullopt;
-  }
   std::uint64_t tx = 0;
-  for (const char c : *bytes) {
-    tx = tx << 8 | static_cast<unsigned char>(c);
-  }
-  return Tx{tx};
+  const char* const end = name.data() + name.size();
+  const bool is_hex = std::from_chars(end - kTxDigits, end, tx, 16).ptr == end;
+  return is_hex ? std::optional(Tx{tx}) : std::nullopt;
 }
 
 absl::StatusOr<SnapshotHeader> HeaderOf(const View& view) {
@@ -60,36 +56,19 @@ absl::StatusOr<SnapshotHeader> HeaderOf(const View& view) {
   return header;
 }
 
-// Writes the pieces of one file behind each other.
-class FileWriter {
- public:
-  FileWriter(Disk& disk, int fd) : disk_(disk), fd_(fd) {}
-
-  absl::Status Append(std::string_view bytes) {
-    if (bytes.empty()) {
-      return absl::OkStatus();
-    }
-    RETURN_IF_ERROR(WriteAll(disk_, fd_, bytes, offset_));
-    offset_ += bytes.size();
-    return absl::OkStatus();
-  }
-
- private:
-  Disk& disk_;
-  const int fd_;
-  std::uint64_t offset_ = 0;
-};
-
 absl::Status WriteView(const View& view, Disk& disk, int fd) {
   ASSIGN_OR_RETURN(const SnapshotHeader header, HeaderOf(view));
-  FileWriter file(disk, fd);
+  std::uint64_t offset = 0;
+  const auto append = [&](std::string_view bytes) {
+    return WriteAll(disk, fd, bytes, std::exchange(offset, offset + bytes.size()));
+  };
   SnapshotEncoder encoder;
-  RETURN_IF_ERROR(file.Append(encoder.Header(header)));
+  RETURN_IF_ERROR(append(encoder.Header(header)));
   for (const StreamView& stream : view.streams) {
     RETURN_IF_ERROR(stream.image->Save(
-        [&](std::string_view part) { return file.Append(encoder.Add(stream.stream, part)); }));
+        [&](std::string_view part) { return append(encoder.Add(stream.stream, part)); }));
   }
-  RETURN_IF_ERROR(file.Append(encoder.Finish()));
+  RETURN_IF_ERROR(append(encoder.Finish()));
   if (disk.Sync(fd) != 0) {
     return SyncError("syncing a snapshot");
   }

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "engine/base/clock.h"
-#include "engine/base/log_line.h"
 #include "engine/base/mutex.h"
 #include "engine/base/text.h"
 
@@ -45,12 +44,6 @@ char Upper(char c) {
   return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
 }
 
-template <class Number>
-void AppendNumber(Number value, std::string& line) {
-  char digits[32];
-  line.append(digits, std::to_chars(digits, digits + sizeof(digits), value).ptr);
-}
-
 struct AppendJson {
   std::string& line;
 
@@ -58,28 +51,16 @@ struct AppendJson {
   void operator()(bool value) const { line += value ? "true" : "false"; }
   template <class Number>
   void operator()(Number value) const {
-    AppendNumber(value, line);
+    char digits[32];
+    line.append(digits, std::to_chars(digits, digits + sizeof(digits), value).ptr);
   }
 };
 
 // A text that could be taken for more than one value, or end the line, stands in quotes.
-struct AppendText {
-  std::string& line;
-
-  void operator()(const std::string& text) const {
-    const auto is_plain = [](char c) { return c > ' ' && c != '"' && c != '=' && c != '\x7F'; };
-    if (!text.empty() && std::ranges::all_of(text, is_plain)) {
-      line += text;
-    } else {
-      AppendJsonString(text, line);
-    }
-  }
-  void operator()(bool value) const { line += value ? "true" : "false"; }
-  template <class Number>
-  void operator()(Number value) const {
-    AppendNumber(value, line);
-  }
-};
+bool NeedsQuotes(const std::string& text) {
+  const auto is_plain = [](char c) { return c > ' ' && c != '"' && c != '=' && c != '\x7F'; };
+  return text.empty() || !std::ranges::all_of(text, is_plain);
+}
 
 void AppendMember(std::string_view key, std::string_view text, std::string& line) {
   if (!text.empty()) {
@@ -135,8 +116,11 @@ std::string TextLine(const LogFormat& format, Severity severity, std::string_vie
     line.push_back('=');
     if (IsMasked(format, field)) {
       line += kRedacted;
+    } else if (const auto* text = std::get_if<std::string>(&field.value);
+               text != nullptr && !NeedsQuotes(*text)) {
+      line += *text;
     } else {
-      std::visit(AppendText{line}, field.value);
+      std::visit(AppendJson{line}, field.value);
     }
   }
   return line;

@@ -40,6 +40,10 @@ void SetLogFormat(LogFormat format);
 // Returns `masked_fields` of the format that was set last.
 std::span<const std::string> MaskedLogFields();
 
+// Returns one line in the format that was set, without a newline.
+std::string FormatLogLine(Severity severity, std::string_view message,
+                          std::span<const LogField> fields);
+
 // What Log writes, for fields whose number is not known beforehand.
 void LogFields(Severity severity, std::string_view message, std::span<const LogField> fields);
 

@@ -1,15 +1,11 @@
 #include "engine/base/logging.h"
 
 #include <atomic>
-#include <cstdint>
-#include <cstring>
 #include <memory>
 
 #include <unistd.h>
 
-#include "engine/base/bytes.h"
 #include "engine/base/log_format.h"
-#include "engine/base/log_line.h"
 #include "engine/base/mutex.h"
 
 namespace engine {

@@ -1,10 +1,10 @@
 #include "engine/base/random.h"
 
 #include <array>
-#include <cstring>
 
 #include <openssl/rand.h>
 
+#include "engine/base/bytes.h"
 #include "engine/base/check.h"
 
 namespace engine {
@@ -22,9 +22,7 @@ class MachineRandom final : public Random {
 std::uint64_t Random::NextU64() {
   std::array<char, sizeof(std::uint64_t)> bytes{};
   Fill(bytes.data(), bytes.size());
-  std::uint64_t value = 0;
-  std::memcpy(&value, bytes.data(), sizeof(value));
-  return value;
+  return ReadU64({bytes.data(), bytes.size()});
 }
 
 std::uint64_t Random::Below(std::uint64_t bound) {
@@ -52,15 +50,9 @@ std::string NewUuidV7(Timestamp now, Random& random) {
   }
   bytes[6] = static_cast<unsigned char>((bytes[6] & 0x0F) | 0x70);
   bytes[8] = static_cast<unsigned char>((bytes[8] & 0x3F) | 0x80);
-  constexpr char kHex[] = "0123456789abcdef";
-  std::string text;
-  text.reserve(36);
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    if (i == 4 || i == 6 || i == 8 || i == 10) {
-      text.push_back('-');
-    }
-    text.push_back(kHex[bytes[i] >> 4]);
-    text.push_back(kHex[bytes[i] & 0x0F]);
+  std::string text = ToHex({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
+  for (const std::size_t at : {8, 13, 18, 23}) {
+    text.insert(at, 1, '-');
   }
   return text;
 }
