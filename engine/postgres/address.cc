@@ -12,6 +12,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/text.h"
 
 namespace engine::postgres {
 namespace {
@@ -20,14 +21,6 @@ struct FreeOptions {
   void operator()(PQconninfoOption* options) const { PQconninfoFree(options); }
 };
 using ConninfoOptions = std::unique_ptr<PQconninfoOption, FreeOptions>;
-
-std::string Trimmed(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(" \t\r\n");
-  if (first == std::string_view::npos) {
-    return "";
-  }
-  return std::string(text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1));
-}
 
 constexpr std::string_view kEncodingHint =
     "in a user name or password write @ as %40, / as %2F, ? as %3F and % as %25";
@@ -246,7 +239,7 @@ void AddDefaults(const std::string& application_name, ServerParams& server) {
 
 absl::StatusOr<std::vector<ServerParams>> ParseAddress(const std::string& url, bool insecure_tls,
                                                        const std::string& application_name) {
-  const std::string trimmed = Trimmed(url);
+  const std::string trimmed(Trim(url, " \t\r\n"));
   if (trimmed.empty()) {
     return absl::InvalidArgumentError("the database URL is empty");
   }

@@ -74,9 +74,7 @@ absl::Status AppendProbe::Check(Connection& connection, const Statements& statem
     }
     well_at_.reset();
   }
-  std::vector<Step> steps;
-  steps.push_back({kTrySql, {}});
-  steps.push_back({kHolderSql, {}});
+  std::vector<Step> steps = {{kTrySql, {}}, {kHolderSql, {}}};
   const absl::StatusOr<std::vector<Result>> results =
       WriteOn(connection, statements, std::move(steps), kTableLockTimeout, deadline);
   if (!GUARD("postgres.ready-append", results.ok())) {

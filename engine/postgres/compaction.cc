@@ -19,12 +19,6 @@ namespace {
 // Compaction is never in a hurry.
 constexpr char kCompactionLockTimeout[] = "5000";
 
-Params StreamParam(StreamId stream) {
-  Params params;
-  params.Int32(Signed(stream));
-  return params;
-}
-
 Params RemoveParams(const CompactionStep& step) {
   ArrayParam positions(kInt8Oid, step.remove.size());
   ArrayParam keys(kByteaOid, step.remove.size());
@@ -32,19 +26,16 @@ Params RemoveParams(const CompactionStep& step) {
     positions.AddInt64(Signed(Raw(row.position)));
     keys.AddBytes(row.key);
   }
-  Params params;
-  params.Int32(Signed(step.stream)).Array(std::move(positions)).Array(std::move(keys));
-  return params;
+  return Params().Int32(Signed(step.stream)).Array(std::move(positions)).Array(std::move(keys));
 }
 
 Params RaiseParams(StreamId stream, const Floor& floor) {
-  Params params;
-  params.Int32(Signed(stream))
+  return Params()
+      .Int32(Signed(stream))
       .Int64(Signed(Raw(floor.position)))
       .Int64(Signed(Raw(floor.digest)))
       .Int64(Signed(floor.rows))
       .Int64(Signed(floor.sum));
-  return params;
 }
 
 absl::Status CheckStep(const Catalogue& catalogue, const CompactionStep& step,
@@ -68,14 +59,14 @@ absl::StatusOr<Floor> CompactOn(Connection& connection, const Statements& statem
   Params settings;
   const Limits limits = LimitsFor(deadline);
   settings.Text(kCompactionLockTimeout).Text(limits.StatementText()).Text(statements.schema_path);
-  Params left;
-  left.Int64(limits.statement_ms);
-  const RunOutcome removed = connection.Run({{statements.begin, {}},
-                                             {statements.settings, std::move(settings)},
-                                             {statements.locked, std::move(left)},
-                                             {statements.lock_floor, StreamParam(step.stream)},
-                                             {statements.remove, RemoveParams(step)}},
-                                            deadline);
+  const Params stream = Params().Int32(Signed(step.stream));
+  const RunOutcome removed =
+      connection.Run({{statements.begin, {}},
+                      {statements.settings, std::move(settings)},
+                      {statements.locked, Params().Int64(limits.statement_ms)},
+                      {statements.lock_floor, stream},
+                      {statements.remove, RemoveParams(step)}},
+                     deadline);
   RETURN_IF_ERROR(removed.status);
   RETURN_IF_ERROR(CheckStillSynchronous(connection, removed.results[1]));
   RETURN_IF_ERROR(CheckStep(catalogue, step, removed.results[3]));

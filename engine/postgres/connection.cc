@@ -123,6 +123,13 @@ void Connection::Close() {
   --stats_->open_connections;
 }
 
+absl::Status Connection::CloseOnError(absl::Status status) {
+  if (!status.ok()) {
+    Close();
+  }
+  return status;
+}
+
 void Connection::OnNotice(void* self, const PGresult* notice) {
   const char* severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
   const std::string_view level = severity == nullptr ? "WARNING" : severity;
@@ -213,7 +220,7 @@ absl::StatusOr<Result> Connection::NextOfStep(Deadline deadline) {
   }
 }
 
-absl::Status Connection::Fail(const Result& result, RunOutcome& outcome) {
+absl::Status Connection::Fail(const Result& result) {
   const absl::Status status = ErrorFor(result.sqlstate(), "the database refused", result.message());
   if (ReasonOf(status) != Reason::kLockBusy) {
     stats_->CountError(KindOf(result.sqlstate()));
@@ -223,7 +230,6 @@ absl::Status Connection::Fail(const Result& result, RunOutcome& outcome) {
   if (MeansUnsupported(result.sqlstate())) {
     has_timeline_.reset();  // Behind a pooler the server can change under an open connection.
   }
-  outcome.failed_cleanly = !drop;
   if (drop) {
     Close();
   }
@@ -275,7 +281,8 @@ void Connection::Take(const Statement& statement, absl::StatusOr<Result> result,
   } else if (statement.is_optional && MeansUnsupported(result->sqlstate())) {
     outcome.status = absl::UnimplementedError(std::string(result->message()));
   } else if (!result->ok()) {
-    outcome.status = Fail(*result, outcome);
+    outcome.status = Fail(*result);
+    outcome.failed_cleanly = !closed_;
     NoteFailure(statement, FailureOf(result->sqlstate()));
   } else {
     outcome.results.push_back(*std::move(result));
@@ -335,10 +342,7 @@ absl::Status Connection::Prepare(const std::vector<const Statement*>& statements
   for (const Statement* statement : missing) {
     ASSIGN_OR_RETURN(const Result result, NextOfStep(deadline));
     if (!result.ok()) {
-      RunOutcome outcome;
-      const absl::Status status = Fail(result, outcome);
-      Close();
-      return status;
+      return CloseOnError(Fail(result));
     }
     prepared_.insert(statement->name);
   }
@@ -351,10 +355,7 @@ absl::Status Connection::StartCopy(const std::string& sql, Deadline deadline) {
   }
   ASSIGN_OR_RETURN(const Result result, Next(deadline));
   if (result.status() != PGRES_COPY_OUT) {
-    RunOutcome outcome;
-    const absl::Status status = Fail(result, outcome);
-    Close();
-    return status;
+    return CloseOnError(Fail(result));
   }
   return absl::OkStatus();
 }
@@ -383,10 +384,7 @@ absl::StatusOr<std::string_view> Connection::NextCopyRow(Deadline deadline) {
 absl::Status Connection::FinishCopy(Deadline deadline) {
   ASSIGN_OR_RETURN(const Result result, NextOfStep(deadline));
   if (!result.ok()) {
-    RunOutcome outcome;
-    const absl::Status status = Fail(result, outcome);
-    Close();
-    return status;
+    return CloseOnError(Fail(result));
   }
   return absl::OkStatus();
 }

@@ -96,6 +96,8 @@ class Connection {
 
   // Closes it now; every later call fails.
   void Close();
+  // Closes it if `status` is an error, and returns `status`.
+  absl::Status CloseOnError(absl::Status status);
   bool broken() const { return closed_; }
   // Looks, without waiting, whether the server has closed it while nobody asked; then it is closed
   // here too.
@@ -125,7 +127,7 @@ class Connection {
   absl::StatusOr<Result> NextOfStep(Deadline deadline);
   absl::Status Wait(short events, Deadline deadline);
   absl::Status Lost(std::string_view what);
-  absl::Status Fail(const Result& result, RunOutcome& outcome);
+  absl::Status Fail(const Result& result);
   // Tells the metrics, and the log where it was slow, of a step that took from `begin` to now;
   // returns now.
   Duration Note(const Statement& statement, Duration begin) const;

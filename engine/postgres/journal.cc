@@ -8,7 +8,6 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/compaction.h"
-#include "engine/postgres/nested_limits.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/scan.h"
 #include "engine/postgres/transaction.h"
@@ -19,11 +18,7 @@ namespace {
 // The answer of a connection, judged: a standby, or one without our table, is not the server that
 // we want.
 absl::StatusOr<News> Judged(absl::StatusOr<News> news, Lives& lives, Connection& connection) {
-  absl::Status status = news.ok() ? lives.Judge(news->origin) : news.status();
-  if (!status.ok()) {
-    connection.Close();
-    return status;
-  }
+  RETURN_IF_ERROR(connection.CloseOnError(news.ok() ? lives.Judge(news->origin) : news.status()));
   return news;
 }
 
@@ -97,18 +92,13 @@ absl::StatusOr<Result> AskOn(Connection& connection, const Statements& statement
     RETURN_IF_ERROR(outcome.status);
     return std::move(outcome.results[0]);
   }
-  const Limits limits = LimitsFor(deadline);
-  Params pins;
-  pins.Text(statements.schema_path).Text(limits.LockText()).Text(limits.StatementText());
   RunOutcome outcome = connection.Run({{statements.begin_read, {}},
-                                       {statements.pins, std::move(pins)},
+                                       statements.Pins(deadline),
                                        std::move(step),
                                        {statements.commit, {}}},
                                       deadline);
-  if (!outcome.status.ok()) {
-    connection.Close();  // It may have been left in a failed transaction.
-    return outcome.status;
-  }
+  // An error may leave it in a failed transaction.
+  RETURN_IF_ERROR(connection.CloseOnError(outcome.status));
   return std::move(outcome.results[2]);
 }
 
@@ -151,11 +141,7 @@ absl::StatusOr<std::vector<Record>> PostgresJournal::ReadStream(StreamId stream,
             {statements_.rows, NewsParams(after, limit, static_cast<std::int64_t>(kNewsPageBytes))},
             bounded));
   const absl::StatusOr<Origin> origin = OriginOf(result, kServerStart);
-  absl::Status status = origin.ok() ? lives_.Judge(*origin) : origin.status();
-  if (!status.ok()) {
-    lease->Close();
-    return status;
-  }
+  RETURN_IF_ERROR(lease->CloseOnError(origin.ok() ? lives_.Judge(*origin) : origin.status()));
   return NewsRows(result);
 }
 
@@ -166,11 +152,7 @@ absl::StatusOr<std::vector<StreamTail>> PostgresJournal::Tails(Deadline deadline
       const Result result,
       AskOn(*lease, statements_, {statements_.tails, TailsParams(catalogue_)}, bounded));
   absl::StatusOr<AllTails> all = TailsOf(catalogue_, result);
-  absl::Status status = all.ok() ? lives_.Judge(all->origin) : all.status();
-  if (!status.ok()) {
-    lease->Close();
-    return status;
-  }
+  RETURN_IF_ERROR(lease->CloseOnError(all.ok() ? lives_.Judge(all->origin) : all.status()));
   return std::move(all->tails);
 }
 
@@ -187,31 +169,22 @@ absl::StatusOr<Floor> PostgresJournal::Compact(const CompactionStep& step, Deadl
 absl::Status PostgresJournal::Scan(const ScanOptions& options, const RowSink& sink,
                                    Deadline deadline) {
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, deadline));
-  const absl::Status status = ScanOn(*lease, statements_, catalogue_, options, sink, deadline);
-  if (!status.ok()) {
-    lease->Close();
-  }
-  return status;
+  return lease->CloseOnError(ScanOn(*lease, statements_, catalogue_, options, sink, deadline));
 }
 
 absl::StatusOr<int> PostgresJournal::PruneAnswers(Duration age, int limit, Deadline deadline) {
   ENGINE_CHECK(limit > 0);
   const Deadline bounded = Bounded(deadline);
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, bounded));
-  const Limits limits = LimitsFor(bounded);
-  Params pins;
-  pins.Text(statements_.schema_path).Text(limits.LockText()).Text(limits.StatementText());
   Params oldest;
-  oldest.Int64(std::chrono::duration_cast<std::chrono::microseconds>(age).count()).Int64(limit);
+  oldest.Micros(age).Int64(limit);
   const RunOutcome outcome = lease->Run({{statements_.begin, {}},
-                                         {statements_.pins, std::move(pins)},
+                                         statements_.Pins(bounded),
                                          {statements_.prune, std::move(oldest)},
                                          {statements_.commit, {}}},
                                         bounded);
-  if (!outcome.status.ok()) {
-    lease->Close();  // It may have been left in a failed transaction.
-    return outcome.status;
-  }
+  // An error may leave it in a failed transaction.
+  RETURN_IF_ERROR(lease->CloseOnError(outcome.status));
   return static_cast<int>(outcome.results[2].Int64(0, 0));
 }
 

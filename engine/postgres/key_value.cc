@@ -17,22 +17,11 @@ constexpr Duration kLockTimeout = std::chrono::seconds(5);
 
 enum GetColumn { kGetInRecovery, kGetValue, kGetNumber };
 
-// Zero stands for no expiry.
-std::int64_t Micros(TimeToLive ttl) {
-  return std::chrono::duration_cast<std::chrono::microseconds>(ttl.value_or(Duration::zero()))
-      .count();
-}
-
-Params KeyParams(const std::string& key) {
-  Params params;
-  params.Text(key);
-  return params;
-}
+// The statements take zero for no expiry.
+constexpr Duration kNoExpiry = Duration::zero();
 
 Params RowParams(const std::string& key, const std::string& value, TimeToLive ttl) {
-  Params params;
-  params.Text(key).Text(value).Int64(Micros(ttl));
-  return params;
+  return Params().Text(key).Text(value).Micros(ttl.value_or(kNoExpiry));
 }
 
 }  // namespace
@@ -51,22 +40,19 @@ absl::StatusOr<std::vector<Result>> PostgresKeyValue::Run(std::vector<Step> step
 
 absl::StatusOr<Result> PostgresKeyValue::Write(const Statement& statement, Params params,
                                                Deadline deadline) {
-  std::vector<Step> steps;
-  steps.push_back({statement, std::move(params)});
-  ASSIGN_OR_RETURN(std::vector<Result> results, Run(std::move(steps), deadline));
+  ASSIGN_OR_RETURN(std::vector<Result> results, Run({{statement, std::move(params)}}, deadline));
   return std::move(results[0]);
 }
 
 absl::StatusOr<Result> PostgresKeyValue::WriteLocked(const Statement& statement,
                                                      const std::string& key, Params params,
                                                      Deadline deadline) {
-  std::vector<Step> steps;
   if (GUARD("postgres.key-value-lock", false)) {
     return Write(statement, std::move(params), deadline);
   }
-  steps.push_back({statements_.kv_lock, KeyParams(key)});
-  steps.push_back({statement, std::move(params)});
-  ASSIGN_OR_RETURN(std::vector<Result> results, Run(std::move(steps), deadline));
+  const Step lock{statements_.kv_lock, Params().Text(key)};
+  ASSIGN_OR_RETURN(std::vector<Result> results,
+                   Run({lock, {statement, std::move(params)}}, deadline));
   return std::move(results[1]);
 }
 
@@ -90,7 +76,7 @@ absl::StatusOr<std::optional<Entry>> PostgresKeyValue::Get(const std::string& ke
   const Deadline bounded = deadline.EarlierOf(Deadline::After(request_timeout_));
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, bounded));
   ASSIGN_OR_RETURN(const Result result,
-                   AskOn(*lease, statements_, {statements_.kv_get, KeyParams(key)}, bounded));
+                   AskOn(*lease, statements_, {statements_.kv_get, Params().Text(key)}, bounded));
   if (!GUARD("postgres.key-value-standby", !result.Bool(0, kGetInRecovery))) {
     lease->Close();
     return WithReason(Reason::kReadOnly, absl::UnavailableError("the database is a standby"));
@@ -105,7 +91,7 @@ absl::StatusOr<std::optional<Entry>> PostgresKeyValue::Take(const std::string& k
                                                             Deadline deadline) {
   RETURN_IF_ERROR(CheckKey(key));
   ASSIGN_OR_RETURN(const Result result,
-                   WriteLocked(statements_.kv_take, key, KeyParams(key), deadline));
+                   WriteLocked(statements_.kv_take, key, Params().Text(key), deadline));
   if (result.rows() == 0) {
     return std::optional<Entry>();
   }
@@ -114,14 +100,13 @@ absl::StatusOr<std::optional<Entry>> PostgresKeyValue::Take(const std::string& k
 
 absl::Status PostgresKeyValue::Delete(const std::string& key, Deadline deadline) {
   RETURN_IF_ERROR(CheckKey(key));
-  return Write(statements_.kv_delete, KeyParams(key), deadline).status();
+  return Write(statements_.kv_delete, Params().Text(key), deadline).status();
 }
 
 absl::StatusOr<bool> PostgresKeyValue::Unlock(const std::string& key, const std::string& owner,
                                               Deadline deadline) {
   RETURN_IF_ERROR(CheckKey(key));
-  Params params;
-  params.Text(key).Text(owner);
+  Params params = Params().Text(key).Text(owner);
   ASSIGN_OR_RETURN(const Result result,
                    WriteLocked(statements_.kv_unlock, key, std::move(params), deadline));
   return result.rows() == 1 && result.Bool(0, 0);
@@ -130,8 +115,7 @@ absl::StatusOr<bool> PostgresKeyValue::Unlock(const std::string& key, const std:
 absl::StatusOr<std::int64_t> PostgresKeyValue::Raise(const std::string& key, std::int64_t number,
                                                      TimeToLive ttl, Deadline deadline) {
   RETURN_IF_ERROR(CheckRow(key, "", ttl));
-  Params params;
-  params.Text(key).Int64(number).Int64(Micros(ttl));
+  Params params = Params().Text(key).Int64(number).Micros(ttl.value_or(kNoExpiry));
   ASSIGN_OR_RETURN(const Result result, Write(statements_.kv_raise, std::move(params), deadline));
   return result.Int64(0, 0);
 }
@@ -139,15 +123,13 @@ absl::StatusOr<std::int64_t> PostgresKeyValue::Raise(const std::string& key, std
 absl::StatusOr<int> PostgresKeyValue::Count(const std::string& key, Duration window, int limit,
                                             Deadline deadline) {
   RETURN_IF_ERROR(CheckCount(key, window, limit));
-  Params params;
-  params.Text(key).Int64(Micros(window)).Int32(limit);
+  Params params = Params().Text(key).Micros(window).Int32(limit);
   ASSIGN_OR_RETURN(const Result result, Write(statements_.kv_count, std::move(params), deadline));
   return result.rows() == 0 ? limit + 1 : result.Int32(0, 0);
 }
 
 absl::StatusOr<int> PostgresKeyValue::Sweep(int limit, Deadline deadline) {
-  Params params;
-  params.Int64(limit);
+  Params params = Params().Int64(limit);
   ASSIGN_OR_RETURN(const Result result, Write(statements_.kv_sweep, std::move(params), deadline));
   return static_cast<int>(result.Int64(0, 0));
 }

@@ -17,10 +17,6 @@ constexpr std::uint32_t kTextOid = 25;
 enum LeaseColumn { kLeaseToken, kLeaseExpiry, kLeaseNow };
 enum JudgeColumn { kJudgeOrdinal, kJudgeKnown, kJudgeTerm, kJudgeLive };
 
-std::int64_t Micros(Duration duration) {
-  return std::chrono::duration_cast<std::chrono::microseconds>(duration).count();
-}
-
 // `held`: of the statement that took or extended it. `row`: of `lease_read`.
 LeaseAnswer AnswerOf(const Result& held, const Result& row) {
   LeaseAnswer answer{.held = held.rows() == 1, .token = 0, .expires_at = {}, .now = {}};
@@ -33,15 +29,7 @@ LeaseAnswer AnswerOf(const Result& held, const Result& row) {
 }
 
 Params TermParams(const Fence& term) {
-  Params params;
-  params.Text(term.lease).Text(term.holder).Int64(static_cast<std::int64_t>(term.token));
-  return params;
-}
-
-Params NameParams(const std::string& name) {
-  Params params;
-  params.Text(name);
-  return params;
+  return Params().Text(term.lease).Text(term.holder).Int64(static_cast<std::int64_t>(term.token));
 }
 
 }  // namespace
@@ -57,14 +45,12 @@ absl::StatusOr<LeaseAnswer> PostgresLeases::Acquire(const std::string& name,
                                                     Deadline deadline) {
   RETURN_IF_ERROR(CheckLease(name, holder));
   RETURN_IF_ERROR(CheckTimeToLive(ttl));
-  Params acquire;
-  acquire.Text(name).Text(holder).Int64(Micros(ttl));
+  Params acquire = Params().Text(name).Text(holder).Micros(ttl);
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kLease, deadline));
   ASSIGN_OR_RETURN(const EpochStatements* epochs, statements_.EpochsFor(*lease, deadline));
-  std::vector<Step> steps;
-  steps.push_back({epochs->note, {}});
-  steps.push_back({epochs->lease_acquire, std::move(acquire)});
-  steps.push_back({statements_.lease_read, NameParams(name)});
+  std::vector<Step> steps = {{epochs->note, {}},
+                             {epochs->lease_acquire, std::move(acquire)},
+                             {statements_.lease_read, Params().Text(name)}};
   ASSIGN_OR_RETURN(const std::vector<Result> results,
                    WriteOn(*lease, statements_, std::move(steps), ttl / 6, deadline));
   return AnswerOf(results[1], results[2]);
@@ -74,25 +60,22 @@ absl::StatusOr<LeaseAnswer> PostgresLeases::Renew(const Fence& term, Duration tt
                                                   Deadline deadline) {
   RETURN_IF_ERROR(CheckLease(term.lease, term.holder));
   RETURN_IF_ERROR(CheckTimeToLive(ttl));
-  Params renew = TermParams(term);
-  renew.Int64(Micros(ttl));
   std::vector<Step> steps;
   if (GUARD("postgres.renew-lock", false)) {
-    steps.push_back({statements_.lease_read, NameParams(term.lease)});
+    steps.push_back({statements_.lease_read, Params().Text(term.lease)});
   } else {
     steps.push_back({statements_.fence_lock, FenceLockParams({term})});
   }
-  steps.push_back({statements_.lease_renew, std::move(renew)});
-  steps.push_back({statements_.lease_read, NameParams(term.lease)});
+  steps.push_back({statements_.lease_renew, TermParams(term).Micros(ttl)});
+  steps.push_back({statements_.lease_read, Params().Text(term.lease)});
   ASSIGN_OR_RETURN(const std::vector<Result> results, Write(std::move(steps), ttl, deadline));
   return AnswerOf(results[1], results[2]);
 }
 
 absl::Status PostgresLeases::Release(const Fence& term, Deadline deadline) {
   RETURN_IF_ERROR(CheckLease(term.lease, term.holder));
-  std::vector<Step> steps;
-  steps.push_back({statements_.fence_lock, FenceLockParams({term})});
-  steps.push_back({statements_.lease_release, TermParams(term)});
+  std::vector<Step> steps = {{statements_.fence_lock, FenceLockParams({term})},
+                             {statements_.lease_release, TermParams(term)}};
   return Write(std::move(steps), kReleaseLockTimeout * 6, deadline).status();
 }
 
@@ -101,9 +84,7 @@ Params FenceLockParams(const std::vector<Fence>& fences) {
   for (const Fence& fence : fences) {
     names.AddBytes(fence.lease);
   }
-  Params params;
-  params.Array(std::move(names));
-  return params;
+  return Params().Array(std::move(names));
 }
 
 Params FenceJudgeParams(const std::vector<Fence>& fences) {
@@ -115,9 +96,7 @@ Params FenceJudgeParams(const std::vector<Fence>& fences) {
     holders.AddBytes(fence.holder);
     tokens.AddInt64(static_cast<std::int64_t>(fence.token));
   }
-  Params params;
-  params.Array(std::move(names)).Array(std::move(holders)).Array(std::move(tokens));
-  return params;
+  return Params().Array(std::move(names)).Array(std::move(holders)).Array(std::move(tokens));
 }
 
 std::vector<absl::Status> FencesOf(const std::vector<Fence>& fences, const Result& judged) {

@@ -8,6 +8,7 @@
 
 #include "engine/base/check.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/text.h"
 #include "migrations/embedded_migrations.h"
 
 namespace engine::postgres {
@@ -45,10 +46,7 @@ class WordReader {
     const auto end = std::ranges::find_if_not(rest_, IsWordCharacter);
     std::string word(rest_.begin(), end);
     rest_.remove_prefix(word.size());
-    std::ranges::transform(word, word.begin(), [](unsigned char c) {
-      return static_cast<char>(c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c);
-    });
-    return word;
+    return LowerCase(word);
   }
 
   bool SkipQuoted() {

@@ -1,30 +1,18 @@
 #include "engine/postgres/params.h"
 
+#include <array>
 #include <bit>
-#include <cstring>
 #include <utility>
+
+#include <endian.h>
 
 namespace engine::postgres {
 namespace {
 
-static_assert(std::endian::native == std::endian::little);
-
-std::uint16_t Swap(std::uint16_t value) {
-  return __builtin_bswap16(value);
-}
-std::uint32_t Swap(std::uint32_t value) {
-  return __builtin_bswap32(value);
-}
-std::uint64_t Swap(std::uint64_t value) {
-  return __builtin_bswap64(value);
-}
-
 template <class T>
 void AppendBigEndian(T value, std::string& out) {
-  const T swapped = Swap(value);
-  char bytes[sizeof(T)];
-  std::memcpy(bytes, &swapped, sizeof(T));
-  out.append(bytes, sizeof(T));
+  const auto bytes = std::bit_cast<std::array<char, 8>>(htobe64(value));
+  out.append(bytes.end() - sizeof(T), sizeof(T));
 }
 
 }  // namespace

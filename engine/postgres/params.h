@@ -49,6 +49,7 @@ class Params {
  public:
   Params& Int32(std::int32_t value);
   Params& Int64(std::int64_t value);
+  Params& Micros(Duration value) { return Int64(value / std::chrono::microseconds(1)); }
   Params& Time(Timestamp value) { return Int64(value.micros - kPostgresEpochMicros); }
   Params& EndOfTime() { return Int64(std::numeric_limits<std::int64_t>::max()); }  // `infinity`
   Params& Text(std::string value);

@@ -98,10 +98,7 @@ class PostgresEngine final : public Engine {
     ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kReady, deadline));
     ASSIGN_OR_RETURN(const Result result,
                      AskOn(*lease, statements_, {statements_.ping, {}}, deadline));
-    if (const absl::Status status = OriginOf(result, 0).status(); !status.ok()) {
-      lease->Close();
-      return status;
-    }
+    RETURN_IF_ERROR(lease->CloseOnError(OriginOf(result, 0).status()));
     return append_probe_.Check(*lease, statements_, deadline);
   }
 

@@ -111,10 +111,7 @@ absl::StatusOr<PostgresPresence::Written> PostgresPresence::Write(std::vector<St
   if (status.ok() && results[epoch_step].rows() != 1) {
     status = absl::UnavailableError("the database incarnation has no epoch");
   }
-  if (!status.ok()) {
-    lease->Close();
-    return status;
-  }
+  RETURN_IF_ERROR(lease->CloseOnError(status));
   const Life life = {*origin, static_cast<std::uint64_t>(results[epoch_step].Int64(0, 0))};
   const std::int32_t journal_oid = results[0].Int32(0, kJournalOid);
   results.erase(results.begin(), results.end() - std::ssize(steps));
@@ -127,10 +124,7 @@ absl::StatusOr<Life> PostgresPresence::NoteLife(Deadline deadline) {
 }
 
 absl::StatusOr<Pulse> PostgresPresence::Beat(const Replica& self, Deadline deadline) {
-  std::vector<Step> steps;
-  steps.push_back({kBeatSql, BeatParams(self)});
-  steps.push_back({kSweepSql, {}});
-  steps.push_back({kReadSql, {}});
+  std::vector<Step> steps = {{kBeatSql, BeatParams(self)}, {kSweepSql, {}}, {kReadSql, {}}};
   ASSIGN_OR_RETURN(const Written written, Write(std::move(steps), deadline));
   Pulse pulse;
   pulse.life = written.life;

@@ -7,7 +7,6 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/postgres/nested_limits.h"
 #include "engine/postgres/rows.h"
 
 namespace engine::postgres {
@@ -107,11 +106,8 @@ absl::Status ScanOn(Connection& connection, const Statements& statements,
                     Deadline deadline) {
   const Statement no_idle_limit{
       "", "select pg_catalog.set_config('idle_in_transaction_session_timeout', '0', true)"};
-  const Limits limits = LimitsFor(deadline);
-  Params pins;
-  pins.Text(statements.schema_path).Text(limits.LockText()).Text(limits.StatementText());
   const RunOutcome begun = connection.Run({{statements.scan_begin, {}},
-                                           {statements.pins, std::move(pins)},
+                                           statements.Pins(deadline),
                                            {no_idle_limit, {}},
                                            {statements.tails, TailsParams(catalogue)}},
                                           deadline);

@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "engine/base/guard.h"
+#include "engine/postgres/nested_limits.h"
 
 namespace engine::postgres {
 namespace {
@@ -460,6 +461,11 @@ void Statements::SetKeyValue(const std::string& quoted) {
   kv_raise = {"", kv(kKvRaiseSql)};
   kv_count = {"", kv(kKvCountSql)};
   kv_sweep = {"", kv(kKvSweepSql)};
+}
+
+Step Statements::Pins(Deadline deadline) const {
+  const Limits limits = LimitsFor(deadline);
+  return {pins, Params().Text(schema_path).Text(limits.LockText()).Text(limits.StatementText())};
 }
 
 }  // namespace engine::postgres

@@ -87,6 +87,8 @@ struct Statements {
   // Returns the variant that the connection's server can run. The first call for a connection asks
   // the server, and blocks until the deadline at most.
   absl::StatusOr<const EpochStatements*> EpochsFor(Connection& connection, Deadline deadline) const;
+  // Returns `pins` with the limits for a wait that ends at `deadline`.
+  Step Pins(Deadline deadline) const;
 
   std::string schema;       // As given.
   std::string schema_path;  // For search_path: the quoted schema, temporary tables last.

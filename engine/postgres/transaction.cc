@@ -44,14 +44,13 @@ absl::Status PostgresTransaction::TakeLock() {
   const Limits limits = LimitsFor(deadline_);
   Params settings;
   settings.Text(limits.LockText()).Text(limits.StatementText()).Text(statements_.schema_path);
-  Params left;
-  left.Int64(limits.statement_ms);
   open_ = true;
-  const RunOutcome outcome = lease_->Run({{statements_.begin, {}},
-                                          {statements_.settings, std::move(settings)},
-                                          {statements_.lock, {}},
-                                          {statements_.locked, std::move(left)}},
-                                         deadline_);
+  const RunOutcome outcome =
+      lease_->Run({{statements_.begin, {}},
+                   {statements_.settings, std::move(settings)},
+                   {statements_.lock, {}},
+                   {statements_.locked, Params().Int64(limits.statement_ms)}},
+                  deadline_);
   if (ReasonOf(outcome.status) == Reason::kLockBusy) {
     lease_->CountTimeout();
   }
@@ -73,12 +72,8 @@ PostgresTransaction::~PostgresTransaction() {
 }
 
 void PostgresTransaction::RollBack() {
-  if (!open_ || lease_->broken()) {
-    return;
-  }
-  open_ = false;
-  if (!lease_->Run({{statements_.rollback, {}}}, Deadline::After(kRollBackTime)).status.ok()) {
-    lease_->Close();
+  if (std::exchange(open_, false)) {
+    RollBackOn(*lease_, statements_);
   }
 }
 
@@ -118,11 +113,7 @@ absl::Status PostgresTransaction::Ask(const Question& question, LockedState* sta
   const RunOutcome outcome = lease_->Run(steps, deadline_);
   RETURN_IF_ERROR(outcome.status);
   absl::StatusOr<AllTails> ends = TailsOf(catalogue_, outcome.results[0]);
-  absl::Status sound = ends.ok() ? lives_.Judge(ends->origin) : ends.status();
-  if (!sound.ok()) {
-    lease_->Close();
-    return sound;
-  }
+  RETURN_IF_ERROR(lease_->CloseOnError(ends.ok() ? lives_.Judge(ends->origin) : ends.status()));
   const auto oid = static_cast<std::uint32_t>(outcome.results[0].Int32(0, kTailJournalOid));
   if (!GUARD("postgres.locked-table", oid == locked_oid_)) {
     // The table was replaced while we waited: its lock is another one.

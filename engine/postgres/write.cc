@@ -15,13 +15,7 @@ namespace engine::postgres {
 namespace {
 
 constexpr std::size_t kStepsBefore = 2;
-
-void RollBack(Connection& connection, const Statements& statements) {
-  if (!connection.broken() &&
-      !connection.Run({{statements.rollback, {}}}, Deadline::After(kRollBackTime)).status.ok()) {
-    connection.Close();
-  }
-}
+constexpr Duration kRollBackTime = std::chrono::seconds(1);
 
 absl::Status CheckCommit(Connection& connection, const Result& commit) {
   if (commit.tag() != "COMMIT") {
@@ -37,6 +31,13 @@ absl::Status CheckCommit(Connection& connection, const Result& commit) {
 }
 
 }  // namespace
+
+void RollBackOn(Connection& connection, const Statements& statements) {
+  if (!connection.broken() &&
+      !connection.Run({{statements.rollback, {}}}, Deadline::After(kRollBackTime)).status.ok()) {
+    connection.Close();
+  }
+}
 
 absl::StatusOr<std::vector<Result>> WriteOn(Connection& connection, const Statements& statements,
                                             std::vector<Step> steps, Duration lock_timeout,
@@ -55,13 +56,11 @@ absl::StatusOr<std::vector<Result>> WriteOn(Connection& connection, const Statem
   all.push_back({statements.commit, {}});
   RunOutcome outcome = connection.Run(all, deadline);
   if (!outcome.status.ok()) {
-    RollBack(connection, statements);
+    RollBackOn(connection, statements);
     return outcome.status;
   }
   RETURN_IF_ERROR(CheckStillSynchronous(connection, outcome.results[1]));
-  if (absl::Status status = CheckCommit(connection, outcome.results.back()); !status.ok()) {
-    return status;
-  }
+  RETURN_IF_ERROR(CheckCommit(connection, outcome.results.back()));
   outcome.results.pop_back();
   outcome.results.erase(outcome.results.begin(), outcome.results.begin() + kStepsBefore);
   return std::move(outcome.results);

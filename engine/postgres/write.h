@@ -24,7 +24,7 @@ absl::StatusOr<std::vector<Result>> WriteOn(Connection& connection, const Statem
                                             std::vector<Step> steps, Duration lock_timeout,
                                             Deadline deadline);
 
-// How long the end of a failed transaction may take before its connection is closed instead.
-inline constexpr Duration kRollBackTime = std::chrono::seconds(1);
+// Ends a failed transaction. If that takes more than a second, it closes the connection instead.
+void RollBackOn(Connection& connection, const Statements& statements);
 
 }  // namespace engine::postgres
