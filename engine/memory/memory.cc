@@ -15,6 +15,7 @@
 #include "engine/memory/key_value.h"
 #include "engine/memory/leases.h"
 #include "engine/memory/rows.h"
+#include "engine/memory/turn.h"
 #include "engine/news_page.h"
 
 namespace engine::memory {
@@ -55,7 +56,6 @@ class MemoryJournal final : public Engine, public Journal {
   LockedState ReadLocked(const Question& question);
   absl::Status Check(const Appending& appending);
   CommitOutcome Take(std::vector<Record> rows, std::vector<KeptAnswer> answers);
-  void Unlock();
 
  private:
   News NewsAfter(const Cursors& after) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -66,9 +66,8 @@ class MemoryJournal final : public Engine, public Journal {
   RowKeyValue key_value_{state_};
   RowLeases leases_{state_};
   LocalPresence presence_{clock_};
+  Turn lock_;  // An open transaction holds it.
   Mutex mutex_;
-  CondVar unlocked_;
-  bool locked_ ABSL_GUARDED_BY(mutex_) = false;  // The journal's lock: a transaction is open.
   std::map<StreamId, std::vector<Record>> rows_ ABSL_GUARDED_BY(mutex_);
   std::vector<StreamTail> tails_ ABSL_GUARDED_BY(mutex_);
   Tx last_tx_ ABSL_GUARDED_BY(mutex_) = Tx::kBeforeFirst;
@@ -77,13 +76,8 @@ class MemoryJournal final : public Engine, public Journal {
 
 class MemoryTransaction final : public Transaction {
  public:
-  MemoryTransaction(MemoryJournal& journal, Deadline deadline)
-      : journal_(journal), deadline_(deadline) {}
-  ~MemoryTransaction() override {
-    if (open_) {
-      journal_.Unlock();
-    }
-  }
+  MemoryTransaction(MemoryJournal& journal, Turn::Held lock, Deadline deadline)
+      : journal_(journal), lock_(std::move(lock)), deadline_(deadline) {}
 
   absl::StatusOr<LockedState> Read(const Question& question) override {
     LockedState state = journal_.ReadLocked(question);
@@ -105,30 +99,26 @@ class MemoryTransaction final : public Transaction {
       outcome = journal_.Take(std::move(rows_), std::move(answers_));
     }
     terms_.Leave();
-    journal_.Unlock();
-    open_ = false;
+    lock_.reset();
     return outcome;
   }
 
  private:
   MemoryJournal& journal_;
+  Turn::Held lock_;
   const Deadline deadline_;
   LockedTerms terms_;
   std::vector<Record> rows_;
   std::vector<KeptAnswer> answers_;
-  bool open_ = true;
 };
 
 absl::StatusOr<std::unique_ptr<Transaction>> MemoryJournal::Begin(Deadline deadline) {
-  MutexLock lock(mutex_);
-  while (!GUARD("memory.lock", !locked_)) {
-    if (!unlocked_.WaitUntil(mutex_, deadline) && locked_) {
-      return WithReason(Reason::kLockBusy,
-                        absl::DeadlineExceededError("waiting for the journal's lock"));
-    }
+  Turn::Held lock = lock_.Take(deadline);
+  if (lock == nullptr) {
+    return WithReason(Reason::kLockBusy,
+                      absl::DeadlineExceededError("waiting for the journal's lock"));
   }
-  locked_ = true;
-  return std::make_unique<MemoryTransaction>(*this, deadline);
+  return std::make_unique<MemoryTransaction>(*this, std::move(lock), deadline);
 }
 
 News MemoryJournal::NewsAfter(const Cursors& after) const {
@@ -257,14 +247,6 @@ CommitOutcome MemoryJournal::Take(std::vector<Record> rows, std::vector<KeptAnsw
     answers_.Add(std::move(answer));
   }
   return {CommitOutcome::Kind::kCommitted, absl::OkStatus()};
-}
-
-void MemoryJournal::Unlock() {
-  {
-    MutexLock lock(mutex_);
-    locked_ = false;
-  }
-  unlocked_.SignalAll();
 }
 
 }  // namespace

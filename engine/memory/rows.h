@@ -1,5 +1,5 @@
 // Rows keeps the state that is no history: key-value rows and leases, of a backend that lives in
-// one process. Memory keeps them in a RowTable, files in tables (engine/sqlite).
+// one process. Memory keeps them in a map, files in tables (engine/sqlite).
 //
 // A row changes by a function from what it is to what it shall be, so that the rules of every
 // operation are written once, whatever makes the change durable.
@@ -13,7 +13,6 @@
 #include <set>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
@@ -78,21 +77,6 @@ class Rows {
   virtual Timestamp Now() const = 0;
 };
 
-// Thread-compatible.
-class RowTable {
- public:
-  const Row* Find(const RowKey& key) const;
-  void Put(const RowKey& key, Row row);
-  void Remove(const RowKey& key);
-
-  // The key-value rows that have expired, longest first, `limit` at most.
-  std::vector<RowKey> Expired(Timestamp now, std::size_t limit) const;
-
- private:
-  std::map<RowKey, Row> rows_;
-  std::set<std::pair<Timestamp, RowKey>> expiries_;  // Of key-value rows.
-};
-
 // Rows that end with the process.
 class MemoryRows final : public Rows {
  public:
@@ -107,7 +91,8 @@ class MemoryRows final : public Rows {
  private:
   const Clock& clock_;
   mutable Mutex mutex_;
-  RowTable rows_ ABSL_GUARDED_BY(mutex_);
+  std::map<RowKey, Row> rows_ ABSL_GUARDED_BY(mutex_);
+  std::set<std::pair<Timestamp, RowKey>> expiries_ ABSL_GUARDED_BY(mutex_);  // Of key-value rows.
 };
 
 }  // namespace engine::memory

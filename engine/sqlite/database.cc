@@ -63,7 +63,7 @@ absl::Status Database::Read(const Work& work) {
 }
 
 absl::Status Database::BetweenWrites(const Work& work, Deadline deadline) {
-  const Turn::Held turn = writing_.Take(deadline);
+  const memory::Turn::Held turn = writing_.Take(deadline);
   if (turn == nullptr) {
     return WriterIsBusy();
   }
@@ -72,7 +72,7 @@ absl::Status Database::BetweenWrites(const Work& work, Deadline deadline) {
 
 absl::Status Database::Write(const Work& work, Deadline deadline,
                              const std::function<void()>& committed) {
-  const Turn::Held turn = writing_.Take(deadline);
+  const memory::Turn::Held turn = writing_.Take(deadline);
   RETURN_IF_ERROR(turn == nullptr ? WriterIsBusy() : CheckWritable());
   sqlite3* const handle = connection_->handle();
   int has_moved = 0;

@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
+#include "engine/memory/turn.h"
 #include "engine/sqlite/connection.h"
-#include "engine/sqlite/turn.h"
 
 namespace engine::sqlite {
 
@@ -45,7 +45,7 @@ class Database {
 
   const std::unique_ptr<Connection> connection_;
   const OnFatal on_fatal_;
-  Turn writing_;
+  memory::Turn writing_;
   int log_pages_ = 0;  // `writing_` guards it.
   mutable Mutex mutex_;
   absl::Status refusal_ ABSL_GUARDED_BY(mutex_);

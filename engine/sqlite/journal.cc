@@ -15,7 +15,7 @@ namespace engine::sqlite {
 
 class SqliteJournal::OpenTransaction final : public Transaction {
  public:
-  OpenTransaction(SqliteJournal& journal, Turn::Held lock, Deadline deadline)
+  OpenTransaction(SqliteJournal& journal, memory::Turn::Held lock, Deadline deadline)
       : journal_(journal), lock_(std::move(lock)), deadline_(deadline), cut_(journal.cut()) {}
 
   absl::StatusOr<LockedState> Read(const Question& question) override {
@@ -89,7 +89,7 @@ class SqliteJournal::OpenTransaction final : public Transaction {
   }
 
   SqliteJournal& journal_;
-  Turn::Held lock_;
+  memory::Turn::Held lock_;
   Deadline deadline_;
   const Cut cut_;
   memory::LockedTerms terms_;
@@ -125,7 +125,7 @@ absl::Status SqliteJournal::RefreshFrom(Connection& writer) {
 }
 
 absl::StatusOr<std::unique_ptr<Transaction>> SqliteJournal::Begin(Deadline deadline) {
-  Turn::Held lock = lock_.Take(deadline);
+  memory::Turn::Held lock = lock_.Take(deadline);
   if (lock == nullptr) {
     return WithReason(Reason::kLockBusy,
                       absl::DeadlineExceededError("waiting for the journal's lock"));

@@ -53,7 +53,7 @@ class SqliteJournal final : public Journal {
   const Clock& clock_;
   memory::RowLeases& leases_;
   const OnTails on_tails_;
-  Turn lock_;
+  memory::Turn lock_;
   std::int64_t data_version_ = -1;  // Only the holder of the writing connection uses it.
   mutable Mutex mutex_;
   Cut cut_ ABSL_GUARDED_BY(mutex_);

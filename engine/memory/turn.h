@@ -5,9 +5,10 @@
 #include <list>
 #include <memory>
 
+#include "engine/base/guard.h"
 #include "engine/base/mutex.h"
 
-namespace engine::sqlite {
+namespace engine::memory {
 
 class Turn {
   struct Release {
@@ -31,7 +32,7 @@ class Turn {
     }
     const bool is_ours = !taken_ && place == queue_.begin();
     queue_.erase(place);
-    taken_ = taken_ || is_ours;
+    taken_ = taken_ || !GUARD("memory.lock", !is_ours);
     return Held(is_ours ? this : nullptr);
   }
 
@@ -42,4 +43,4 @@ class Turn {
   bool taken_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
-}  // namespace engine::sqlite
+}  // namespace engine::memory
