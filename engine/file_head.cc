@@ -18,15 +18,8 @@ void AppendChecksum(std::string& bytes) {
   AppendU64(Checksum64(bytes), bytes);
 }
 
-absl::Status Damaged(const FileFormat& format, std::string_view why) {
-  return absl::DataLossError(absl::StrFormat("%s is damaged: %s", format.name, why));
-}
-
-absl::Status CheckMagic(const FileFormat& format, std::string_view bytes) {
-  if (bytes.size() < kFileHeadBytes + kFileChecksumBytes || !bytes.starts_with(format.magic)) {
-    return Damaged(format, absl::StrFormat("it does not start with %s", format.magic));
-  }
-  return absl::OkStatus();
+bool HasMagic(const FileFormat& format, std::string_view bytes) {
+  return bytes.size() >= kFileHeadBytes + kFileChecksumBytes && bytes.starts_with(format.magic);
 }
 
 bool EndsWithChecksum(std::string_view bytes) {

@@ -127,7 +127,7 @@ class Format1Reader {
     offset_ = 0;
     ASSIGN_OR_RETURN(std::string bytes, directory_.ReadFile(name_));
     const std::string_view head = std::string_view(bytes).substr(0, checked);
-    if (!CheckMagic(format, head).ok() || !GUARD("format1.file-checksum", EndsWithChecksum(head))) {
+    if (!HasMagic(format, head) || !GUARD("format1.file-checksum", EndsWithChecksum(head))) {
       return Flaw("the header or its checksum is wrong");
     }
     RETURN_IF_ERROR(CheckVersion(format, head));

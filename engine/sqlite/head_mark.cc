@@ -44,7 +44,7 @@ absl::StatusOr<Fd> OpenMark(const Directory& directory, std::size_t streams) {
 Cursors ReadMark(const Directory& directory) {
   const std::string bytes = directory.ReadFile(kMarkName).value_or("");
   Cursors cursors;
-  if (CheckMagic(kMark, bytes).ok() && EndsWithChecksum(bytes) && CheckVersion(kMark, bytes).ok()) {
+  if (HasMagic(kMark, bytes) && EndsWithChecksum(bytes) && CheckVersion(kMark, bytes).ok()) {
     for (auto rest = FileBody(bytes); rest.size() >= kCursorBytes;
          rest.remove_prefix(kCursorBytes)) {
       cursors.push_back({StreamId{ReadU32(rest)}, Position{ReadU64(rest.substr(4))},

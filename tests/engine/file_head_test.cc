@@ -22,7 +22,7 @@ std::string ExampleHead() {
 TEST(FileHeadTest, WhatWasWrittenIsRead) {
   const std::string bytes = ExampleHead();
   EXPECT_EQ(bytes.substr(0, kFileHeadBytes), std::string("HALOTEST\7\0\0\0\3\0\0\0", 16));
-  EXPECT_OK(CheckMagic(kFormat, bytes));
+  EXPECT_TRUE(HasMagic(kFormat, bytes));
   EXPECT_TRUE(EndsWithChecksum(bytes));
   EXPECT_OK(CheckVersion(kFormat, bytes));
   EXPECT_EQ(FileCount(bytes), 3U);
@@ -31,16 +31,14 @@ TEST(FileHeadTest, WhatWasWrittenIsRead) {
 
 TEST(FileHeadTest, DamageAndAnotherVersionAreTold) {
   std::string bytes = ExampleHead();
-  EXPECT_THAT(CheckMagic(kFormat, bytes.substr(0, kFileHeadBytes + kFileChecksumBytes - 1)),
-              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("the file is damaged")));
+  EXPECT_FALSE(HasMagic(kFormat, bytes.substr(0, kFileHeadBytes + kFileChecksumBytes - 1)));
   bytes[8] = 8;
   EXPECT_FALSE(EndsWithChecksum(bytes));
   EXPECT_THAT(CheckVersion(kFormat, bytes),
               StatusIs(absl::StatusCode::kFailedPrecondition,
                        HasSubstr("the file is of format version 8; this program reads version 7")));
   bytes[0] = 'X';
-  EXPECT_THAT(CheckMagic(kFormat, bytes),
-              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("does not start with HALOTEST")));
+  EXPECT_FALSE(HasMagic(kFormat, bytes));
 }
 
 }  // namespace
