@@ -5,7 +5,6 @@
 #include <limits>
 #include <optional>
 #include <set>
-#include <utility>
 
 #include <absl/strings/str_format.h>
 

@@ -16,10 +16,6 @@ Duration Safe(Duration ttl) {
   return ttl - ttl / 3;
 }
 
-std::string NewHolder(const Clock& clock, Random& random) {
-  return NewUuidV7(clock.Now(), random);
-}
-
 }  // namespace
 
 Term::Term(Fence fence, Duration until, const Clock& clock)
@@ -175,7 +171,7 @@ void Elector::Run() {
 }
 
 std::shared_ptr<Term> Elector::Campaign() {
-  const std::string holder = NewHolder(*options_.clock, *options_.random);
+  const std::string holder = NewUuidV7(options_.clock->Now(), *options_.random);
   while (!stopping()) {
     Duration pause{};
     if (std::shared_ptr<Term> term = TryOnce(holder, pause)) {

@@ -1,6 +1,5 @@
 #include "engine/proof.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "engine/base/guard.h"

@@ -2,7 +2,6 @@
 
 #include <cstdlib>
 
-#include <absl/strings/str_format.h>
 #include <sys/statvfs.h>
 
 #include "engine/base/logging.h"

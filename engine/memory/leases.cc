@@ -37,12 +37,6 @@ LeaseAnswer Answer(bool held, const Row* row, Timestamp now) {
 
 }  // namespace
 
-RowLeases::Locked::~Locked() {
-  if (leases_ != nullptr) {
-    leases_->Unlock(names_);
-  }
-}
-
 bool RowLeases::MayLock(
     const std::list<const std::set<std::string>*>::const_iterator& waiter) const {
   const bool first = std::none_of(waiting_.begin(), waiter,
@@ -64,7 +58,7 @@ absl::StatusOr<RowLeases::Locked> RowLeases::Lock(std::set<std::string> names, D
     return absl::DeadlineExceededError("waiting for a write under the lease to end");
   }
   locked_.insert(names.begin(), names.end());
-  return Locked(this, std::move(names));
+  return Locked(this, Unlocker{std::move(names)});
 }
 
 absl::StatusOr<RowLeases::Locked> RowLeases::LockFor(const std::vector<Fence>& fences,
@@ -165,8 +159,7 @@ absl::StatusOr<std::vector<absl::Status>> LockedTerms::Judge(RowLeases& leases,
   if (fences.empty()) {
     return judged;
   }
-  ASSIGN_OR_RETURN(RowLeases::Locked locked, leases.LockFor(fences, deadline));
-  locked_.emplace(std::move(locked));
+  ASSIGN_OR_RETURN(locked_, leases.LockFor(fences, deadline));
   for (const Fence& fence : fences) {
     judged.push_back(leases.Judge(fence));
   }

@@ -7,7 +7,6 @@
 
 #include <list>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -20,20 +19,12 @@ namespace engine::memory {
 
 class RowLeases final : public Leases {
  public:
-  // Rows that are locked; unlocked on destruction.
-  class Locked {
-   public:
-    Locked(RowLeases* leases, std::set<std::string> names)
-        : leases_(leases), names_(std::move(names)) {}
-    Locked(Locked&& other) noexcept
-        : leases_(std::exchange(other.leases_, nullptr)), names_(std::move(other.names_)) {}
-    Locked& operator=(Locked&&) = delete;
-    ~Locked();
-
-   private:
-    RowLeases* leases_;
-    std::set<std::string> names_;
+  struct Unlocker {
+    void operator()(RowLeases* leases) const { leases->Unlock(names); }
+    std::set<std::string> names;
   };
+  // Rows that are locked; unlocked on destruction.
+  using Locked = std::unique_ptr<RowLeases, Unlocker>;
 
   // The epoch in its tokens: a store in one process has one life.
   static constexpr std::uint64_t kEpoch = 1;
@@ -81,7 +72,7 @@ class LockedTerms {
   void Leave() { locked_.reset(); }
 
  private:
-  std::optional<RowLeases::Locked> locked_;
+  RowLeases::Locked locked_;
 };
 
 }  // namespace engine::memory

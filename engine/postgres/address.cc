@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <memory>
-#include <optional>
 #include <string_view>
-#include <utility>
 
 #include <absl/strings/str_format.h>
 #include <arpa/inet.h>

@@ -1,6 +1,5 @@
 #include "engine/postgres/append_probe.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
@@ -9,7 +8,6 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
-#include "engine/base/status_macros.h"
 #include "engine/postgres/write.h"
 
 namespace engine::postgres {

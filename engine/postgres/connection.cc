@@ -172,16 +172,20 @@ bool Connection::CheckOpen() {
 }
 
 bool Connection::Send(const Step& step) {
-  const Params& params = step.params;
-  const auto pointers = params.Pointers();
-  const auto lengths = params.Lengths();
-  const auto formats = params.Formats();
+  const int count = static_cast<int>(step.params.values().size());
+  std::vector<const char*> pointers(count);
+  std::vector<int> lengths(count);
+  const std::vector<int> formats(count, 1);  // All are binary.
+  for (int i = 0; i < count; ++i) {
+    pointers[i] = step.params.values()[i].data();
+    lengths[i] = static_cast<int>(step.params.values()[i].size());
+  }
   if (prepared_.contains(step.statement.name)) {
-    return PQsendQueryPrepared(raw_, step.statement.name.c_str(), params.size(), pointers.data(),
+    return PQsendQueryPrepared(raw_, step.statement.name.c_str(), count, pointers.data(),
                                lengths.data(), formats.data(), 1) == 1;
   }
-  return PQsendQueryParams(raw_, step.statement.sql.c_str(), params.size(), nullptr,
-                           pointers.data(), lengths.data(), formats.data(), 1) == 1;
+  return PQsendQueryParams(raw_, step.statement.sql.c_str(), count, nullptr, pointers.data(),
+                           lengths.data(), formats.data(), 1) == 1;
 }
 
 absl::StatusOr<Result> Connection::Next(Deadline deadline) {

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include <absl/strings/str_format.h>
-
 #include "engine/base/check.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

@@ -1,6 +1,5 @@
 #include "engine/postgres/leases.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <optional>
 
 #include <absl/strings/str_format.h>
 
@@ -117,12 +116,6 @@ absl::Status CheckStatements(const MigrationSource& source) {
   return absl::OkStatus();
 }
 
-std::optional<int> LeadingNumber(std::string_view text) {
-  int number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end != text.data() ? std::optional<int>(number) : std::nullopt;
-}
-
 absl::StatusOr<int> MinBinarySchema(const MigrationSource& source, int version) {
   constexpr std::string_view kHeader = "-- min-binary-schema: ";
   std::string_view rest = source.text;
@@ -132,11 +125,12 @@ absl::StatusOr<int> MinBinarySchema(const MigrationSource& source, int version) 
     if (!line.starts_with(kHeader)) {
       continue;
     }
-    const std::optional<int> number = LeadingNumber(line.substr(kHeader.size()));
-    if (!number.has_value() || *number < 1 || *number > version) {
+    int number = 0;  // It stays zero if the line has no number.
+    std::from_chars(line.data() + kHeader.size(), line.data() + line.size(), number);
+    if (number < 1 || number > version) {
       return Refuse(source.name, "min-binary-schema is not between 1 and its own number");
     }
-    return *number;
+    return number;
   }
   return Refuse(source.name, "the line `-- min-binary-schema: N` is missing");
 }

@@ -68,22 +68,4 @@ Params& Params::Text(std::string value) {
   return *this;
 }
 
-std::vector<const char*> Params::Pointers() const {
-  std::vector<const char*> pointers;
-  pointers.reserve(values_.size());
-  for (const std::string& value : values_) {
-    pointers.push_back(value.data());
-  }
-  return pointers;
-}
-
-std::vector<int> Params::Lengths() const {
-  std::vector<int> lengths;
-  lengths.reserve(values_.size());
-  for (const std::string& value : values_) {
-    lengths.push_back(static_cast<int>(value.size()));
-  }
-  return lengths;
-}
-
 }  // namespace engine::postgres

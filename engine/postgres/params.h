@@ -55,11 +55,7 @@ class Params {
   Params& Text(std::string value);
   Params& Array(ArrayParam array) { return Text(std::move(array).Take()); }
 
-  int size() const { return static_cast<int>(values_.size()); }
-  // Parallel arrays as libpq takes them; valid until the next change.
-  std::vector<const char*> Pointers() const;
-  std::vector<int> Lengths() const;
-  std::vector<int> Formats() const { return std::vector<int>(values_.size(), 1); }
+  const std::vector<std::string>& values() const { return values_; }
 
  private:
   std::vector<std::string> values_;

@@ -4,8 +4,6 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/base/status_macros.h"
-
 namespace engine::postgres {
 namespace {
 

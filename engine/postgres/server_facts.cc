@@ -1,6 +1,5 @@
 #include "engine/postgres/server_facts.h"
 
-#include <cstdlib>
 #include <string_view>
 
 #include <absl/strings/str_format.h>

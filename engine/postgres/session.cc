@@ -11,7 +11,6 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/postgres/migration_file.h"
-#include "engine/postgres/nested_limits.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/server_facts.h"
 
@@ -91,9 +90,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::Connect(const Statements&
   if (connection->pooled()) {
     return connection;
   }
-  const Limits limits = LimitsFor(Deadline::After(request_timeout_));
-  Params params;
-  params.Text(statements.schema_path).Text(limits.LockText()).Text(limits.StatementText());
+  Params params = statements.Pins(Deadline::After(request_timeout_)).params;
   RETURN_IF_ERROR(connection->Run({{statements.session, std::move(params)}}, deadline).status);
   RETURN_IF_ERROR(EnableClientCheck(*connection, deadline));
   // What inserts is prepared by who inserts: a table that somebody keeps others from changing, to

@@ -14,6 +14,7 @@ using absl::StatusCode;
 struct Entry {
   std::string_view prefix;  // Two characters for a class, five for one state.
   ErrorMeaning meaning;
+  Reason reason = Reason::kNone;
 };
 
 constexpr Entry kEntries[] = {
@@ -29,7 +30,7 @@ constexpr Entry kEntries[] = {
     {"42P01", {StatusCode::kUnavailable, AfterError::kDrop}},
     {"3F000", {StatusCode::kUnavailable, AfterError::kDrop}},
     {"42703", {StatusCode::kUnavailable, AfterError::kDrop}},
-    {"42501", {StatusCode::kPermissionDenied, AfterError::kKeep}},
+    {"42501", {StatusCode::kPermissionDenied, AfterError::kKeep}, Reason::kForbidden},
     // Rows that may not be.
     {"22", {StatusCode::kInvalidArgument, AfterError::kKeep}},
     {"22003", {StatusCode::kDeadlineExceeded, AfterError::kKeep}},  // Our own check of the time.
@@ -39,20 +40,22 @@ constexpr Entry kEntries[] = {
     {"54", {StatusCode::kInvalidArgument, AfterError::kKeep}},
     // Sizes are checked before anything is sent, so this limit is the server's own: in practice it
     // has no transaction ids left.
-    {"54000", {StatusCode::kUnavailable, AfterError::kKeep}},
+    {"54000", {StatusCode::kUnavailable, AfterError::kKeep}, Reason::kLimitReached},
     // Transactions.
     // A session in another state than we think is of no use.
     {"25", {StatusCode::kInternal, AfterError::kDrop}},
-    {"25006", {StatusCode::kUnavailable, AfterError::kDrop}},  // Read only: not the primary.
+    // This server is not the primary.
+    {"25006", {StatusCode::kUnavailable, AfterError::kDrop}, Reason::kReadOnly},
     {"25P03", {StatusCode::kUnavailable, AfterError::kDrop}},  // Idle in a transaction too long.
     {"25P04", {StatusCode::kUnavailable, AfterError::kDrop}},
     {"40", {StatusCode::kAborted, AfterError::kKeep}},
-    {"40003", {StatusCode::kUnavailable, AfterError::kDrop}},       // Completion unknown.
-    {"55P03", {StatusCode::kDeadlineExceeded, AfterError::kKeep}},  // lock_timeout
+    {"40003", {StatusCode::kUnavailable, AfterError::kDrop}},  // Completion unknown.
+                                                               // The lock_timeout has passed.
+    {"55P03", {StatusCode::kDeadlineExceeded, AfterError::kKeep}, Reason::kLockBusy},
     {"57014", {StatusCode::kDeadlineExceeded, AfterError::kKeep}},  // statement_timeout, cancel
     // Servers that are short of something, stopping, broken or damaged.
     {"53", {StatusCode::kUnavailable, AfterError::kDrop}},
-    {"53100", {StatusCode::kResourceExhausted, AfterError::kKeep}},  // Disk full.
+    {"53100", {StatusCode::kResourceExhausted, AfterError::kKeep}, Reason::kDiskFull},
     {"57", {StatusCode::kUnavailable, AfterError::kDrop}},
     {"72", {StatusCode::kAborted, AfterError::kKeep}},  // Snapshot too old.
     {"58", {StatusCode::kUnavailable, AfterError::kDrop}},
@@ -61,20 +64,15 @@ constexpr Entry kEntries[] = {
     {"XX002", {StatusCode::kDataLoss, AfterError::kDrop}},
 };
 
-Reason ReasonFor(std::string_view sqlstate) {
-  if (sqlstate == "53100") {
-    return Reason::kDiskFull;
+// Returns the entry with the longest matching prefix.
+Entry EntryFor(std::string_view sqlstate) {
+  Entry best;
+  for (const Entry& entry : kEntries) {
+    if (entry.prefix.size() > best.prefix.size() && sqlstate.starts_with(entry.prefix)) {
+      best = entry;
+    }
   }
-  if (sqlstate == "54000") {
-    return Reason::kLimitReached;
-  }
-  if (sqlstate == "55P03") {
-    return Reason::kLockBusy;
-  }
-  if (sqlstate == "42501") {
-    return Reason::kForbidden;
-  }
-  return sqlstate == "25006" ? Reason::kReadOnly : Reason::kNone;
+  return best;
 }
 
 }  // namespace
@@ -83,15 +81,7 @@ ErrorMeaning MeaningOf(std::string_view sqlstate) {
   if (sqlstate.empty()) {
     return {StatusCode::kUnavailable, AfterError::kDrop};
   }
-  std::size_t length = 0;
-  ErrorMeaning best;
-  for (const Entry& entry : kEntries) {
-    if (entry.prefix.size() > length && sqlstate.starts_with(entry.prefix)) {
-      length = entry.prefix.size();
-      best = entry.meaning;
-    }
-  }
-  return best;
+  return EntryFor(sqlstate).meaning;
 }
 
 bool MeansUnsupported(std::string_view sqlstate) {
@@ -109,14 +99,15 @@ absl::Status ErrorFor(std::string_view sqlstate, std::string_view what, std::str
   std::string text = sqlstate.empty()
                          ? absl::StrFormat("%s: %s", what, message)
                          : absl::StrFormat("%s: %s (SQLSTATE %s)", what, message, sqlstate);
-  if (ReasonFor(sqlstate) == Reason::kForbidden) {
+  const Reason reason = EntryFor(sqlstate).reason;
+  if (reason == Reason::kForbidden) {
     text +=
         "; if rights were lost, as in a restore, run `halo-server migrate --grant-to ROLE` as the "
         "owner of the tables";
-  } else if (ReasonFor(sqlstate) == Reason::kReadOnly) {
+  } else if (reason == Reason::kReadOnly) {
     text += "; the store takes no writes";
   }
-  return WithReason(ReasonFor(sqlstate), absl::Status(MeaningOf(sqlstate).code, text));
+  return WithReason(reason, absl::Status(MeaningOf(sqlstate).code, text));
 }
 
 }  // namespace engine::postgres

@@ -1,7 +1,5 @@
 #include "engine/sqlite/create.h"
 
-#include <algorithm>
-
 #include <absl/strings/str_format.h>
 #include <sys/stat.h>
 

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <absl/strings/str_format.h>
-
 #include "engine/answer_table.h"
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
