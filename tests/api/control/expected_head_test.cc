@@ -12,7 +12,6 @@ namespace {
 
 using support::AppendOne;
 using support::kAudit;
-using support::Soon;
 using support::StatusIs;
 
 // More entries than are read at once.
@@ -24,7 +23,7 @@ class ExpectedHeadTest : public testing::Test {
     }
   }
   absl::Status Find(const std::string& payload) {
-    return FindAuditEntry(store_->journal(), kAudit, engine::AuditHash(payload), Soon());
+    return FindAuditEntry(store_->journal(), kAudit, engine::AuditHash(payload), support::Soon());
   }
   const std::unique_ptr<engine::Engine> store_ = engine::memory::Open(support::Streams());
 };
@@ -42,8 +41,9 @@ TEST_F(ExpectedHeadTest, AHistoryThatWentBackDoesNotHoldIt) {
 
 TEST_F(ExpectedHeadTest, AnEmptyHistoryHoldsNothing) {
   const std::unique_ptr<engine::Engine> empty = engine::memory::Open(support::Streams());
-  EXPECT_THAT(FindAuditEntry(empty->journal(), kAudit, engine::AuditHash("entry 1"), Soon()),
-              StatusIs(absl::StatusCode::kFailedPrecondition));
+  EXPECT_THAT(
+      FindAuditEntry(empty->journal(), kAudit, engine::AuditHash("entry 1"), support::Soon()),
+      StatusIs(absl::StatusCode::kFailedPrecondition));
 }
 
 }  // namespace

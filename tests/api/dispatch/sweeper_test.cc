@@ -36,7 +36,8 @@ class CountingRows final : public engine::memory::Rows {
   absl::Status Change(const engine::memory::RowKey&, const Decide&, engine::Deadline) override {
     return absl::OkStatus();
   }
-  std::optional<engine::memory::Row> Read(const engine::memory::RowKey&) const override {
+  absl::StatusOr<std::optional<engine::memory::Row>> Read(
+      const engine::memory::RowKey&) const override {
     return std::nullopt;
   }
   absl::StatusOr<int> Sweep(int, engine::Deadline) override {
