@@ -1,6 +1,7 @@
 #include "engine/audit_chain.h"
 
 #include <algorithm>
+#include <cstring>
 #include <optional>
 
 #include <absl/strings/str_format.h>
@@ -93,7 +94,7 @@ absl::Status ReadMember(std::string_view name, AuditReader& reader, std::string&
 
 // A member that is left out when empty.
 absl::Status ReadOptional(std::string_view name, AuditReader& reader, std::string& value) {
-  if (!reader.Skip(absl::StrFormat(",\"%s\":", name))) {
+  if (!reader.Skip(std::string(",\"").append(name).append("\":"))) {
     return absl::OkStatus();
   }
   std::optional<std::string> text = reader.Text();
@@ -148,9 +149,9 @@ absl::Status ReadHead(AuditReader& reader, AuditEntry& entry) {
 
 absl::Status ReadPrevious(AuditReader& reader, AuditEntry& entry) {
   RETURN_IF_ERROR(ReadMember("prev", reader, entry.prev));
-  const auto is_hex = [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); };
   const std::size_t digits = entry.seq == Position{1} ? 0 : kHashDigits;
-  if (entry.prev.size() != digits || !std::ranges::all_of(entry.prev, is_hex)) {
+  if (entry.prev.size() != digits ||
+      std::strspn(entry.prev.c_str(), "0123456789abcdef") != digits) {
     return Malformed("prev");
   }
   return absl::OkStatus();
@@ -159,7 +160,8 @@ absl::Status ReadPrevious(AuditReader& reader, AuditEntry& entry) {
 }  // namespace
 
 std::string EncodeAuditEntry(const AuditEntry& entry) {
-  std::string out = absl::StrFormat("{\"seq\":%d", Raw(entry.seq));
+  std::string out = "{\"seq\":" + std::to_string(Raw(entry.seq));
+  out.reserve(512);  // Most entries fit.
   AppendMember("time", FormatTimestamp(entry.time), out);
   AppendMember("actor", entry.what.actor, out);
   AppendMember("action", entry.what.action, out);
