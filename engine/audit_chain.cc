@@ -61,10 +61,14 @@ std::optional<Timestamp> ParseTime(std::string_view text) {
   const std::size_t dot = std::min(text.find('.'), text.size() - 1);
   const std::string_view fraction = text.substr(dot, text.size() - 1 - dot);
   const std::string whole = std::string(text.substr(0, dot)) + "Z";
-  const std::optional<Timestamp> second = ParseTimestamp(whole);
-  // Formatting again refuses what is another way to write a time (a leap second, for one).
+  // Consecutive entries mostly share their second, so it is parsed only when it changes.
+  thread_local std::optional<Timestamp> second;
   if (!second || FormatTimestamp(*second) != whole) {
-    return std::nullopt;
+    second = ParseTimestamp(whole);
+    // Formatting again refuses what is another way to write a time (a leap second, for one).
+    if (!second || FormatTimestamp(*second) != whole) {
+      return std::nullopt;
+    }
   }
   if (fraction.empty()) {
     return second;

@@ -5,6 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/append_check.h"
 #include "engine/audit_cover.h"
 #include "engine/base/check.h"
 #include "engine/base/guard.h"
@@ -122,7 +123,6 @@ Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const Vie
   }
   const std::size_t first_row = rows_.size();
   const std::size_t bytes_before = bytes_;
-  const std::vector<StreamTail> tails_before = tails_;
   const absl::Status& audit_health = audit_health_.ok() ? pending.audit_refusal : audit_health_;
   absl::Status sealed = Seal(std::move(proposal), audit_health, view, state);
   if (sealed.ok() && pending.command->retry_key() != nullptr) {
@@ -134,7 +134,7 @@ Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const Vie
   }
   rows_.resize(first_row);
   bytes_ = bytes_before;
-  tails_ = tails_before;
+  tails_ = TailsAfter(catalogue_, state.tails, rows_);
   if (absl::IsResourceExhausted(sealed) && ReasonOf(sealed) == Reason::kNone) {
     if (!kept_.empty()) {
       return Verdict::kDeferred;  // Too large for what room is left, perhaps not for a whole batch.

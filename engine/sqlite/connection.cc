@@ -41,7 +41,7 @@ Connection::~Connection() {
   sqlite3_close(handle_);
 }
 
-absl::Status Connection::Run(const char* sql, std::initializer_list<Value> values,
+absl::Status Connection::Run(const char* sql, Values values,
                              const std::function<void(ResultRow&)>& read) {
   const MutexLock lock(mutex_);
   sqlite3_stmt*& statement = statements_[sql];
@@ -68,10 +68,9 @@ absl::Status Connection::Run(const char* sql, std::initializer_list<Value> value
   return StatusOf(sqlite3_reset(statement));
 }
 
-absl::StatusOr<std::int64_t> Connection::Number(const char* sql,
-                                                std::initializer_list<Value> values) {
+absl::StatusOr<std::int64_t> Connection::Number(const char* sql) {
   std::int64_t number = 0;
-  RETURN_IF_ERROR(Run(sql, values, [&number](ResultRow& row) { number = row.Number(0); }));
+  RETURN_IF_ERROR(Run(sql, {}, [&number](ResultRow& row) { number = row.Number(0); }));
   return number;
 }
 

@@ -12,6 +12,7 @@
 #include <variant>
 
 #include <absl/status/statusor.h>
+#include <absl/types/span.h>
 #include <sqlite3.h>
 
 #include "engine/base/mutex.h"
@@ -23,6 +24,7 @@ inline constexpr int kBusyMillis = 5000;
 
 // A parameter is null, an integer or a blob. SQL turns a blob into text with `cast`.
 using Value = std::variant<std::monostate, std::int64_t, std::string_view>;
+using Values = absl::Span<const Value>;
 
 // Stores the 64 bits of a position, digest or other unsigned number as Postgres does.
 constexpr std::int64_t Signed(auto number) {
@@ -51,12 +53,12 @@ class Connection {
                                                           const std::string& parameters);
   ~Connection();
 
-  // Runs one statement and keeps it prepared. `sql` must be a literal. `read` must not use the
+  // Runs one statement and keeps it prepared. `sql` must be static. `read` must not use the
   // connection.
-  absl::Status Run(const char* sql, std::initializer_list<Value> values = {},
+  absl::Status Run(const char* sql, Values values = {},
                    const std::function<void(ResultRow&)>& read = {});
   // Returns the first column of the last row, or 0 if there is no row.
-  absl::StatusOr<std::int64_t> Number(const char* sql, std::initializer_list<Value> values = {});
+  absl::StatusOr<std::int64_t> Number(const char* sql);
   absl::Status RunScript(const std::string& sql);
 
   // Converts a result code of a call on `handle()`.

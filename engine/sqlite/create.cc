@@ -32,7 +32,9 @@ absl::StatusOr<std::vector<std::string>> Format1Files(const Directory& directory
 
 absl::Status FillTables(const Directory& directory, bool converts, const Catalogue& catalogue,
                         Connection& target) {
-  RETURN_IF_ERROR(target.RunScript("pragma journal_mode = off; pragma synchronous = off; begin"));
+  // A commit logs whole pages, so small ones make a lone writer faster.
+  RETURN_IF_ERROR(target.RunScript(
+      "pragma page_size = 2048; pragma journal_mode = off; pragma synchronous = off; begin"));
   RETURN_IF_ERROR(CreateTables(target));
   RETURN_IF_ERROR(converts ? CopyFormat1(directory, target) : absl::OkStatus());
   RETURN_IF_ERROR(MergeCatalogue(target, catalogue).status());

@@ -103,8 +103,7 @@ absl::Status Database::Write(const Work& work, Deadline deadline,
   return status;
 }
 
-absl::StatusOr<int> Database::Change(const char* sql, std::initializer_list<Value> values,
-                                     Deadline deadline) {
+absl::StatusOr<int> Database::Change(const char* sql, Values values, Deadline deadline) {
   int count = 0;
   RETURN_IF_ERROR(Write([&](Connection& writer) { return writer.Run(sql, values); }, deadline,
                         [&] { count = sqlite3_changes(connection_->handle()); }));

@@ -30,8 +30,7 @@ class Database {
   absl::Status Write(const Work& work, Deadline deadline,
                      const std::function<void()>& committed = {});
   // Writes with one statement, and returns how many rows it changed.
-  absl::StatusOr<int> Change(const char* sql, std::initializer_list<Value> values,
-                             Deadline deadline);
+  absl::StatusOr<int> Change(const char* sql, Values values, Deadline deadline);
 
   // Runs `work` on a snapshot of the writing connection, between two writes.
   absl::Status BetweenWrites(const Work& work, Deadline deadline);

@@ -56,6 +56,27 @@ absl::StatusOr<Fd> OpenDirectory(const std::string& path) {
   return errno == ENOENT ? absl::NotFoundError(what + ": there is none") : DiskError(what);
 }
 
+bool IsNetworkFileSystem(std::uint64_t type) {
+  constexpr std::uint64_t kTypes[] = {
+      0x6969,      // nfs
+      0x517B,      // smb
+      0xFF534D42,  // cifs
+      0xFE534D42,  // smb2
+      0x01021997,  // 9p
+      0x00C36400,  // ceph
+      0x5346414F,  // afs
+      0x6B414653,  // kafs
+      0x73757245,  // coda
+      0x0BD00BD0,  // lustre
+      0x47504653,  // gpfs
+      0x7461636F,  // ocfs2
+      0x01161970,  // gfs2
+      0x19830326,  // BeeGFS
+      0x786F4256,  // VirtualBox shared folder
+      0xBACBACBC,  // VMware shared folder
+  };
+  return std::ranges::find(kTypes, type) != std::end(kTypes);
+}
 absl::Status CheckFileSystem(const std::string& path, std::uint64_t type) {
   // FUSE serves local and remote filesystems alike, and the type does not tell which.
   constexpr std::uint64_t kFuse = 0x65735546;
@@ -139,31 +160,6 @@ absl::Status CheckLayout(int fd, const std::string& path) {
 }
 
 }  // namespace
-
-bool IsNetworkFileSystem(std::uint64_t type) {
-  constexpr std::uint64_t kTypes[] = {
-      0x6969,      // nfs
-      0x517B,      // smb
-      0xFF534D42,  // cifs
-      0xFE534D42,  // smb2
-      0x01021997,  // 9p
-      0x00C36400,  // ceph
-      0x5346414F,  // afs
-      0x6B414653,  // kafs
-      0x73757245,  // coda
-      0x0BD00BD0,  // lustre
-      0x47504653,  // gpfs
-      0x7461636F,  // ocfs2
-      0x01161970,  // gfs2
-      0x19830326,  // BeeGFS
-      0x786F4256,  // VirtualBox shared folder
-      0xBACBACBC,  // VMware shared folder
-  };
-  return std::ranges::find(kTypes, type) != std::end(kTypes);
-}
-
-Directory::Directory(std::string path, Disk& disk, Fd fd)
-    : path_(std::move(path)), disk_(&disk), fd_(std::move(fd)) {}
 
 absl::StatusOr<Directory> Directory::OpenForWriting(const std::string& path, Disk& disk) {
   if (path.empty()) {

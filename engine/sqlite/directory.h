@@ -14,9 +14,6 @@ inline constexpr char kDatabaseName[] = "halo.db";
 inline constexpr char kLogName[] = "halo.db-wal";
 inline constexpr char kMarkName[] = "streams";
 
-// Locks and syncs are unreliable on these. `type` is f_type of statfs.
-bool IsNetworkFileSystem(std::uint64_t type);
-
 class Directory {
  public:
   // Creates the directory if it is missing, and takes its lock. `disk` must outlive the object.
@@ -41,7 +38,8 @@ class Directory {
   int fd() const { return fd_.get(); }
 
  private:
-  Directory(std::string path, Disk& disk, Fd fd);
+  Directory(std::string path, Disk& disk, Fd fd)
+      : path_(std::move(path)), disk_(&disk), fd_(std::move(fd)) {}
   absl::Status Lock();
 
   std::string path_;

@@ -54,9 +54,13 @@ absl::StatusOr<std::vector<StreamTail>> ReadTails(Connection& connection,
         "select position, tx, at, digest, iif(?, record, null) from halo_journal "
         "where stream_id = ? order by position desc limit 1",
         {Signed(spec.chained), Signed(spec.id)}, [&tail](ResultRow& row) {
-          tail = {tail.stream,          row.Number<Position>(0), row.Number<Tx>(1),
-                  {row.Number(2)},      row.Number<Digest>(3),   tail.floor,
-                  Payload(row.Bytes(4))};
+          tail = {tail.stream,
+                  row.Number<Position>(0),
+                  row.Number<Tx>(1),
+                  {row.Number(2)},
+                  row.Number<Digest>(3),
+                  tail.floor,
+                  row.IsNull(4) ? Payload() : Payload(row.Bytes(4))};
         });
     if (!status.ok()) {
       return absl::Status(status.code(), absl::StrFormat("the last row of stream %s: %s", spec.name,
@@ -87,14 +91,23 @@ absl::Status WriteFloor(Connection& connection, StreamId stream, const Floor& fl
 }
 
 absl::Status Insert(Connection& connection, const Appending& appending) {
-  for (const Record& row : appending.rows) {
-    RETURN_IF_ERROR(connection.Run(
-        "insert into halo_journal values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-        {Signed(row.stream), Signed(row.position), Signed(row.tx),
-         row.key.empty() ? Value() : Value(row.key),
-         row.previous == Position::kBeforeFirst ? Value() : Value(Signed(row.previous)),
-         Signed(row.flags), row.at.micros, Signed(row.checksum), Signed(row.digest),
-         row.payload.view()}));
+  // A statement costs as much as a row, so rows go in eight at a time.
+  static constexpr char kRow[] = "(?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+  static const std::string one = std::string("insert or fail into halo_journal values ") + kRow;
+  static const std::string eight =
+      one + absl::StrFormat(",%1$s,%1$s,%1$s,%1$s,%1$s,%1$s,%1$s", kRow);
+  std::vector<Value> values;
+  for (std::span<const Record> rest = appending.rows; !rest.empty(); values.clear()) {
+    const std::size_t count = rest.size() < 8 ? 1 : 8;
+    for (const Record& row : rest.first(count)) {
+      const Value key = row.key.empty() ? Value() : Value(row.key);
+      const Value previous = Raw(row.previous) == 0 ? Value() : Value(Signed(row.previous));
+      values.insert(values.end(), {Signed(row.stream), Signed(row.position), Signed(row.tx), key,
+                                   previous, Signed(row.flags), row.at.micros, Signed(row.checksum),
+                                   Signed(row.digest), row.payload.view()});
+    }
+    RETURN_IF_ERROR(connection.Run((count == 1 ? one : eight).c_str(), values));
+    rest = rest.subspan(count);
   }
   for (const KeptAnswer& kept : appending.answers) {
     RETURN_IF_ERROR(

@@ -23,7 +23,7 @@ class DamagedFileTest : public testing::Test {
     ASSERT_OK(engine->key_value().Put("key", "a stored value", {}, Soon()));
     for (int i = 1; i <= 20; ++i) {
       support::AppendOne(engine->journal(), support::kThings, "k",
-                         "thing " + std::to_string(i) + std::string(3000, '.'));
+                         "thing " + std::to_string(i) + std::string(1500, '.'));
     }
     AppendEvent(*engine, "event");
     killed_ = data_.ReadAll();
@@ -31,7 +31,7 @@ class DamagedFileTest : public testing::Test {
 
   void ZeroPageOf(const std::string& text) {
     Files files = data_.ReadAll();
-    files["halo.db"].replace(files["halo.db"].find(text) / 4096 * 4096, 4096, 4096, '\0');
+    files["halo.db"].replace(files["halo.db"].find(text) / 2048 * 2048, 2048, 2048, '\0');
     data_.WriteAll(files);
   }
 

@@ -97,15 +97,6 @@ TEST_F(DirectoryTest, APipeInPlaceOfAFileIsRefused) {
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("regular file")));
 }
 
-TEST_F(DirectoryTest, TheKnownNetworkFilesystemsAreTold) {
-  for (const std::uint64_t type : {0x6969U, 0xFF534D42U, 0x01021997U}) {
-    EXPECT_TRUE(sqlite::IsNetworkFileSystem(type)) << type;
-  }
-  for (const std::uint64_t type : {0xEF53U, 0x58465342U, 0x9123683EU, 0x01021994U}) {
-    EXPECT_FALSE(sqlite::IsNetworkFileSystem(type)) << type;  // ext4, xfs, btrfs, tmpfs
-  }
-}
-
 TEST_F(DirectoryTest, OptionsWithoutEffectAreLoggedAndAnEmptyPathIsRefused) {
   Options options = data_.options();
   options.segment_bytes = 4096;
@@ -196,7 +187,8 @@ TEST_F(DirectoryTest, SharedFoldersAreRefusedAndFuseGetsAWarning) {
   } disk;
   Options options = data_.options();
   options.disk = &disk;
-  for (const std::uint64_t type : {0x19830326U, 0x786F4256U, 0xBACBACBCU}) {
+  for (const std::uint64_t type :
+       {0x6969U, 0xFF534D42U, 0x01021997U, 0x19830326U, 0x786F4256U, 0xBACBACBCU}) {
     disk.type = type;
     EXPECT_THAT(file::Open(conformance::Streams(), options),
                 StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("network filesystem")));

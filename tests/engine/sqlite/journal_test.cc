@@ -8,6 +8,7 @@
 #include <absl/strings/str_format.h>
 #include <fcntl.h>
 #include <gmock/gmock.h>
+#include <malloc.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -189,6 +190,19 @@ TEST_F(FileJournalTest, TheLogDoesNotGrowWithTheHistory) {
     AppendEvent(*engine, std::string(kMaxRecordBytes, 'x'));
   }
   EXPECT_LT(std::filesystem::file_size(data_.path() + "/halo.db-wal"), 8U << 20);
+}
+
+TEST_F(FileJournalTest, TenTimesTheHistoryTakesNoMoreMemory) {
+  const auto engine = data_.Open();
+  const auto memory_after = [&engine](int rows) {
+    for (int i = 0; i < rows; ++i) {
+      AppendEvent(*engine, std::string(8000, 'x'));
+    }
+    AllRows(*engine);
+    return mallinfo2().uordblks;
+  };
+  const std::size_t at_first = memory_after(400);
+  EXPECT_LT(memory_after(3600), at_first + 100'000);
 }
 
 TEST_F(FileJournalTest, SqlShowsEverySeam) {
