@@ -12,7 +12,7 @@ namespace engine::sqlite {
 namespace {
 
 constexpr std::size_t kIdleReaders = 4;
-constexpr int kCheckpointPages = 1000;
+constexpr int kCheckpointPages = 500;
 
 absl::Status InSnapshot(Connection& connection, const Database::Work& work) {
   RETURN_IF_ERROR(connection.Run("begin"));
