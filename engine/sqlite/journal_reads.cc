@@ -136,7 +136,7 @@ absl::StatusOr<std::vector<Record>> SqliteJournal::ReadStream(StreamId stream, P
 absl::StatusOr<std::vector<StreamTail>> SqliteJournal::Tails(Deadline deadline) {
   RETURN_IF_ERROR(CheckDeadline(deadline));
   // Readers never wait for a commit, which refreshes the tails itself.
-  if (const absl::Status status = Refresh(Deadline::After({})); absl::IsDataLoss(status)) {
+  if (absl::Status status = Refresh(Deadline::After({})); absl::IsDataLoss(status)) {
     return status;
   }
   return *cut();

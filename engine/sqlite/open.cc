@@ -73,7 +73,7 @@ absl::StatusOr<std::unique_ptr<Connection>> OpenWriter(const Directory& director
                       GUARD("sqlite.sync-before-ack", false) ? "normal" : "full")));
   // After a failed sync the log can hold a commit that is only in the page cache. The checkpoint
   // writes it again. A full disk does not stop the start, so that reads are served.
-  if (const absl::Status status = writer->RunScript("pragma wal_checkpoint(truncate)");
+  if (absl::Status status = writer->RunScript("pragma wal_checkpoint(truncate)");
       !status.ok() && !absl::IsUnavailable(status)) {
     return status;
   }
