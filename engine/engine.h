@@ -17,6 +17,8 @@
 
 namespace engine {
 
+class Budgets;  // engine/budgets.h
+
 // Thread-safe. Owns its connections, files and threads; destroy it after everything that uses its
 // seams.
 class Engine {
@@ -39,6 +41,9 @@ class Engine {
   virtual std::unique_ptr<WakeUpSubscription> SubscribeToWakeUps(const WakeUpTarget& /*target*/) {
     return nullptr;
   }
+
+  // Returns null if the backend keeps no budget counters.
+  virtual Budgets* budgets() { return nullptr; }
 
   // One word for logs and metrics: `memory`, `file`, `postgres`.
   virtual std::string backend() const = 0;

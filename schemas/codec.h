@@ -33,6 +33,9 @@ struct Device;
 struct DeviceRevocation;
 struct Document;
 struct DocumentTombstone;
+struct DirectoryUser;
+struct DirectoryGroup;
+struct GroupMembers;
 struct Effect;
 struct Enrollment;
 struct HostReport;
@@ -86,6 +89,12 @@ template <>
 inline constexpr Tag kTagOf<AccessRequest> = Tag::kAccessRequest;
 template <>
 inline constexpr Tag kTagOf<Effect> = Tag::kEffect;
+template <>
+inline constexpr Tag kTagOf<DirectoryUser> = Tag::kDirectoryUser;
+template <>
+inline constexpr Tag kTagOf<DirectoryGroup> = Tag::kDirectoryGroup;
+template <>
+inline constexpr Tag kTagOf<GroupMembers> = Tag::kGroupMembers;
 template <>
 inline constexpr Tag kTagOf<AuditDebt> = Tag::kAuditDebt;
 

@@ -26,6 +26,7 @@ inline constexpr engine::StreamId kSessionRevocationsStream{12};
 inline constexpr engine::StreamId kCredentialsStream{13};
 inline constexpr engine::StreamId kRequestsStream{14};
 inline constexpr engine::StreamId kEffectsStream{15};
+inline constexpr engine::StreamId kDirectoryStream{16};
 
 // Every stream, ascending by number.
 inline engine::Catalogue Streams() {
@@ -84,6 +85,10 @@ inline engine::Catalogue Streams() {
        .retention = std::chrono::hours(24) * 30},
       {.id = kEffectsStream,
        .name = "effects",
+       .keyed = true,
+       .retention = std::chrono::hours(24) * 30},
+      {.id = kDirectoryStream,
+       .name = "directory",
        .keyed = true,
        .retention = std::chrono::hours(24) * 30},
   };

@@ -4,8 +4,10 @@
 
 #include <tuple>
 
+#include "api/budgets/capability.h"
 #include "api/console/capability.h"
 #include "api/control/capability.h"
+#include "api/export/capability.h"
 #include "api/feed/capability.h"
 #include "api/fleet/capability.h"
 #include "api/gateway/capability.h"
@@ -17,6 +19,7 @@
 #include "api/releases/capability.h"
 #include "api/requests/capability.h"
 #include "api/resources/capability.h"
+#include "api/scim/capability.h"
 #include "api/self_service/capability.h"
 #include "api/server/credentials.h"
 #include "api/tokens/capability.h"
@@ -28,8 +31,9 @@ namespace api {
 using Capabilities =
     std::tuple<CredentialsCapability, GatewayCapability, ControlCapability, PolicyCapability,
                PortalCapability, ReleasesCapability, FleetCapability, PeopleCapability,
-               RequestsCapability, TokensCapability, SelfServiceCapability, ConsoleCapability,
-               ResourcesCapability, FeedCapability, OpenApiCapability, MaintenanceCapability>;
+               RequestsCapability, TokensCapability, ScimCapability, BudgetsCapability,
+               ExportCapability, SelfServiceCapability, ConsoleCapability, ResourcesCapability,
+               FeedCapability, OpenApiCapability, MaintenanceCapability>;
 
 void ForEachCapability(Capabilities& capabilities, auto visit) {
   std::apply([&visit](auto&... capability) { (visit(capability), ...); }, capabilities);

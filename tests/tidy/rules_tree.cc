@@ -49,12 +49,13 @@ struct Covered {
 // api/server/server.h are one room: the tests of the routes go through that door.
 bool IsOnePlace(const std::string& folder, const std::string& other) {
   static const std::set<std::string> kBehindServer = {
-      "api/control",       "api/dispatch",  "api/feed",        "api/fleet",
-      "api/gateway",       "api/limiter",   "api/maintenance", "api/people",
-      "api/policy_routes", "api/portal",    "api/releases",    "api/roles",
-      "api/identity",      "api/requests",  "api/tokens",      "api/self_service",
-      "api/console",       "api/resources", "api/server",      "projections/fleet",
-      "projections/people"};
+      "api/control",        "api/dispatch",  "api/feed",        "api/fleet",
+      "api/gateway",        "api/limiter",   "api/maintenance", "api/people",
+      "api/policy_routes",  "api/portal",    "api/releases",    "api/roles",
+      "api/identity",       "api/requests",  "api/tokens",      "api/self_service",
+      "api/console",        "api/resources", "api/server",      "projections/fleet",
+      "projections/people", "api/scim",      "api/budgets",     "api/export",
+      "projections/scim"};
   return folder == other || (folder == "engine/file" && other == "engine/sqlite") ||
          (kBehindServer.contains(folder) && kBehindServer.contains(other));
 }

@@ -261,7 +261,8 @@ TEST_F(SettingsTest, RetentionsAreTheCataloguesUnlessToldOtherwise) {
                                        {schemas::kSessionRevocationsStream, month},
                                        {schemas::kCredentialsStream, month},
                                        {schemas::kRequestsStream, month},
-                                       {schemas::kEffectsStream, month}};
+                                       {schemas::kEffectsStream, month},
+                                       {schemas::kDirectoryStream, month}};
   EXPECT_EQ(stock.server.of<MaintenanceCapability>().compaction.retentions, defaults);
   ASSERT_OK_AND_ASSIGN(const ServeConfig never, Serve({{"retention", "resources=never"}}));
   EXPECT_FALSE(never.server.of<MaintenanceCapability>().compaction.retentions.contains(
