@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <filesystem>
 #include <numeric>
 #include <utility>
 #include <vector>
@@ -43,6 +44,21 @@ bool IsOfOthers(std::string_view name, std::string_view value) {
          std::ranges::find(kOthers, name) != std::end(kOthers) || IsServiceLink(name, value);
 }
 
+// This searches the text, so that the parser gets to report what else is wrong with the file.
+bool IsAuditSecret(const std::string& name, const Environment& environment,
+                   const Environment& flags) {
+  const auto flag = flags.find("audit-config");
+  const auto variable = environment.find("HALO_AUDIT_CONFIG");
+  if (flag == flags.end() && variable == environment.end()) {
+    return false;
+  }
+  const std::string& path = (flag == flags.end() ? variable : flag)->second;
+  // A pipe can be read only once, so it gets the benefit of the doubt.
+  std::error_code error;
+  return std::filesystem::is_fifo(path, error) ||
+         ReadFile(path).value_or("").find('"' + name + '"') != std::string::npos;
+}
+
 // How many letters have to be put in, taken out or changed to get from one to the other.
 std::size_t Distance(std::string_view a, std::string_view b) {
   std::vector<std::size_t> row(b.size() + 1);
@@ -70,7 +86,7 @@ std::string VariableName(std::string_view prefix, std::string_view flag_or_key) 
   return upper;
 }
 
-absl::Status CheckVariables(const Environment& environment) {
+absl::Status CheckVariables(const Environment& environment, const Environment& flags) {
   std::vector<std::string> known;
   for (const Setting& setting : AllSettings()) {
     if (!setting.flag.empty()) {
@@ -82,7 +98,8 @@ absl::Status CheckVariables(const Environment& environment) {
   }
   for (const auto& [name, value] : environment) {
     const bool is_known = std::ranges::find(known, name) != known.end();
-    if (!GUARD("settings.variables", is_known || IsOfOthers(name, value))) {
+    if (!GUARD("settings.variables", is_known || IsOfOthers(name, value)) &&
+        !IsAuditSecret(name, environment, flags)) {
       const auto closest = std::ranges::min_element(
           known, {}, [&](const std::string& other) { return Distance(name, other); });
       return absl::FailedPreconditionError(
