@@ -165,7 +165,7 @@ absl::StatusOr<Settings> Settings::Load(std::map<std::string, std::string, std::
                                         std::span<const std::string_view> usual_files) {
   Settings settings;
   settings.flags_ = std::move(flags);
-  RETURN_IF_ERROR(CheckVariables(environment));
+  RETURN_IF_ERROR(CheckVariables(environment, settings.flags_));
   settings.environment_ = WithoutServiceLinks(std::move(environment));
   settings.path_ = settings.FindFile(usual_files);
   if (!settings.path_.empty()) {
