@@ -9,6 +9,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/file/file.h"
 #include "engine/memory/key_value.h"
+#include "engine/sqlite/budgets.h"
 #include "engine/sqlite/create.h"
 #include "engine/sqlite/disk_vfs.h"
 #include "engine/sqlite/head_mark.h"
@@ -35,6 +36,7 @@ class FileEngine final : public Engine {
         database_(std::move(connection), options.on_fatal),
         rows_(database_, *options.clock),
         presence_(database_, *options.clock, {"file"}),
+        budgets_(sqlite::MakeBudgets(database_, *options.clock)),
         journal_(database_, std::move(catalogue), *options.clock, leases_,
                  [this](std::span<const StreamTail> tails) { Mark(tails); }) {}
 
@@ -42,6 +44,7 @@ class FileEngine final : public Engine {
   KeyValue& key_value() override { return key_value_; }
   Leases& leases() override { return leases_; }
   Presence& presence() override { return presence_; }
+  Budgets* budgets() override { return budgets_.get(); }
   std::string backend() const override { return "file"; }
 
   absl::Status CheckReady(Deadline /*deadline*/) override {
@@ -76,6 +79,7 @@ class FileEngine final : public Engine {
   memory::RowKeyValue key_value_{rows_};
   memory::RowLeases leases_{rows_};
   sqlite::StoredPresence presence_;
+  const std::unique_ptr<Budgets> budgets_;
   sqlite::SqliteJournal journal_;
 };
 

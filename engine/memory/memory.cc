@@ -12,6 +12,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/compaction_check.h"
 #include "engine/local_presence.h"
+#include "engine/memory/budgets.h"
 #include "engine/memory/key_value.h"
 #include "engine/memory/leases.h"
 #include "engine/memory/rows.h"
@@ -38,6 +39,7 @@ class MemoryJournal final : public Engine, public Journal {
   KeyValue& key_value() override { return key_value_; }
   Leases& leases() override { return leases_; }
   Presence& presence() override { return presence_; }
+  Budgets* budgets() override { return budgets_.get(); }
   absl::Status CheckReady(Deadline) override { return absl::OkStatus(); }
   std::string backend() const override { return "memory"; }
 
@@ -66,6 +68,7 @@ class MemoryJournal final : public Engine, public Journal {
   RowKeyValue key_value_{state_};
   RowLeases leases_{state_};
   LocalPresence presence_{clock_};
+  const std::unique_ptr<Budgets> budgets_ = MakeBudgets(clock_);
   Turn lock_;  // An open transaction holds it.
   Mutex mutex_;
   std::map<StreamId, std::vector<Record>> rows_ ABSL_GUARDED_BY(mutex_);

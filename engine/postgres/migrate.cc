@@ -56,8 +56,8 @@ absl::StatusOr<std::string> SchemaToUse(pqxx::transaction_base& work) {
   return current[0][0].as<std::string>();
 }
 
-bool HasHistory(pqxx::transaction_base& work, const std::string& schema) {
-  const std::string table = work.quote_name(schema) + ".halo_schema_migrations";
+bool HasTable(pqxx::transaction_base& work, const std::string& schema, const char* name) {
+  const std::string table = work.quote_name(schema) + "." + name;
   return !Exec(work, "select pg_catalog.to_regclass($1)", table)[0][0].is_null();
 }
 
@@ -79,7 +79,7 @@ absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schem
                           const std::vector<Migration>& migrations,
                           std::vector<std::string>& names) {
   std::vector<AppliedMigration> applied;
-  if (HasHistory(work, schema)) {
+  if (HasTable(work, schema, "halo_schema_migrations")) {
     applied = ReadApplied(work, schema);
   }
   for (const Migration& migration : migrations) {
@@ -108,6 +108,9 @@ constexpr std::pair<const char*, const char*> kRights[] = {
     {"select, insert, delete", "halo_idempotency"},
     {"select, insert", "halo_epoch"},
     {"select, insert, update, delete", "halo_heartbeat"},
+    {"select, insert, update, delete", "halo_budget_buckets"},
+    {"select, insert, update, delete", "halo_budget_batches"},
+    {"select, insert, update, delete", "halo_budget_reservations"},
 };
 
 absl::Status Grant(pqxx::transaction_base& work, const std::string& schema,
@@ -119,7 +122,9 @@ absl::Status Grant(pqxx::transaction_base& work, const std::string& schema,
   const std::string to = " to " + work.quote_name(role);
   work.exec("grant usage on schema " + in + to);
   for (const auto& [rights, table] : kRights) {
-    work.exec(absl::StrFormat("grant %s on %s.%s%s", rights, in, table, to));
+    if (HasTable(work, schema, table)) {
+      work.exec(absl::StrFormat("grant %s on %s.%s%s", rights, in, table, to));
+    }
   }
   return absl::OkStatus();
 }

@@ -146,7 +146,8 @@ absl::StatusOr<Migration> ParseMigration(const MigrationSource& source, int vers
   }
   ASSIGN_OR_RETURN(const int min_binary_schema, MinBinarySchema(source, version));
   RETURN_IF_ERROR(CheckStatements(source));
-  return Migration{version, std::string(name), min_binary_schema, std::string(source.text)};
+  return Migration{version, std::string(name), min_binary_schema, std::string(source.text),
+                   source.text.find("\n-- optional\n") != std::string_view::npos};
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "engine/base/status_message.h"
 #include "engine/postgres/address.h"
 #include "engine/postgres/append_probe.h"
+#include "engine/postgres/budgets.h"
 #include "engine/postgres/journal.h"
 #include "engine/postgres/key_value.h"
 #include "engine/postgres/leases.h"
@@ -56,12 +57,14 @@ class PostgresEngine final : public Engine {
                  options.request_timeout),
         key_value_(statements_, pool_, options.request_timeout),
         leases_(statements_, pool_),
-        presence_(statements_, pool_, lives_) {}
+        presence_(statements_, pool_, lives_),
+        budgets_(MakeBudgets(statements_, pool_, options.request_timeout)) {}
 
   Journal& journal() override { return journal_; }
   KeyValue& key_value() override { return key_value_; }
   Leases& leases() override { return leases_; }
   Presence& presence() override { return presence_; }
+  Budgets* budgets() override { return budgets_.get(); }
 
   // A schema or a server that does not fit any more is told apart from one that is away: it needs
   // an administrator.
@@ -130,6 +133,7 @@ class PostgresEngine final : public Engine {
   PostgresKeyValue key_value_;
   PostgresLeases leases_;
   PostgresPresence presence_;
+  const std::unique_ptr<Budgets> budgets_;
   AppendProbe append_probe_;
 };
 

@@ -26,9 +26,18 @@ inline constexpr std::string_view kSqlFailureNames[] = {
     "commit_failed",        "rollback_failed"};
 
 // The first table that a statement names; "" for none of ours.
-inline constexpr std::string_view kSqlTableNames[] = {
-    "",           "halo_journal",   "halo_streams", "halo_idempotency",      "halo_kv",
-    "halo_epoch", "halo_heartbeat", "halo_leases",  "halo_schema_migrations"};
+inline constexpr std::string_view kSqlTableNames[] = {"",
+                                                      "halo_journal",
+                                                      "halo_streams",
+                                                      "halo_idempotency",
+                                                      "halo_kv",
+                                                      "halo_epoch",
+                                                      "halo_heartbeat",
+                                                      "halo_leases",
+                                                      "halo_schema_migrations",
+                                                      "halo_budget_buckets",
+                                                      "halo_budget_batches",
+                                                      "halo_budget_reservations"};
 
 struct SqlKind {
   SqlOperation operation = SqlOperation::kRaw;

@@ -50,6 +50,9 @@ absl::Status CheckApplied(const std::vector<Migration>& known,
   for (const Migration& migration : known) {
     const auto found = std::ranges::find(applied, migration.version, &AppliedMigration::version);
     if (found == applied.end()) {
+      if (migration.is_optional) {
+        continue;
+      }
       return absl::FailedPreconditionError(
           absl::StrFormat("the database schema is behind: %s is missing; run `halo-server migrate`",
                           migration.name));

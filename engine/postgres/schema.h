@@ -31,8 +31,8 @@ struct AppliedMigration {
 };
 std::vector<AppliedMigration> ReadApplied(pqxx::transaction_base& work, const std::string& schema);
 
-// Whether a binary that knows `known` can work with what was applied: all of `known` was, and
-// whatever is newer accepts it. Fails with kFailedPrecondition.
+// Whether a binary that knows `known` can work with what was applied: all of `known` was that is
+// not optional, and whatever is newer accepts it. Fails with kFailedPrecondition.
 absl::Status CheckApplied(const std::vector<Migration>& known,
                           const std::vector<AppliedMigration>& applied);
 

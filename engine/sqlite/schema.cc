@@ -34,6 +34,18 @@ create table halo_heartbeat (
   replica text primary key, at integer not null, feature_level integer not null,
   streams text not null, positions text not null, fold_versions text not null,
   state_digests text not null) without rowid;
+create table halo_budget_buckets (
+  budget blob not null, key blob not null, start integer not null, expires_at integer not null,
+  nano_usd integer not null, tokens integer not null, primary key (budget, key, start)
+) without rowid;
+create index halo_budget_buckets_expiry on halo_budget_buckets (expires_at);
+create table halo_budget_batches (id blob primary key, expires_at integer not null) without rowid;
+create index halo_budget_batches_expiry on halo_budget_batches (expires_at);
+create table halo_budget_reservations (
+  id blob not null, budget blob not null, key blob not null, expires_at integer not null,
+  nano_usd integer not null, tokens integer not null, primary key (budget, key, id)) without rowid;
+create index halo_budget_reservations_id on halo_budget_reservations (id);
+create index halo_budget_reservations_expiry on halo_budget_reservations (expires_at);
 create view halo_audit as
   select position as seq, json_extract(entry, '$.time') as time,
     json_extract(entry, '$.actor') as actor, json_extract(entry, '$.action') as action,

@@ -100,4 +100,12 @@ class KeyValueConformance : public testing::TestWithParam<StoreFactory> {
   std::unique_ptr<Store> store_;
 };
 
+class BudgetConformance : public JournalConformance {
+ protected:
+  // Odd numbers give another process's view.
+  engine::Budgets& budgets(int replica = 0) {
+    return *(replica % 2 == 0 ? store().engine() : *store().second()).budgets();
+  }
+};
+
 }  // namespace conformance

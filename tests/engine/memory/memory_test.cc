@@ -23,6 +23,7 @@ StoreFactory InMemory() {
 INSTANTIATE_TEST_SUITE_P(Memory, JournalConformance, testing::Values(InMemory()), StoreName);
 INSTANTIATE_TEST_SUITE_P(Memory, LeaseConformance, testing::Values(InMemory()), StoreName);
 INSTANTIATE_TEST_SUITE_P(Memory, KeyValueConformance, testing::Values(InMemory()), StoreName);
+INSTANTIATE_TEST_SUITE_P(Memory, BudgetConformance, testing::Values(InMemory()), StoreName);
 INSTANTIATE_TEST_SUITE_P(Memory, CompactionConformance, testing::Values(InMemory()), StoreName);
 
 }  // namespace

@@ -50,11 +50,11 @@ struct Database {
 class PostgresStore final : public Store {
  public:
   explicit PostgresStore(const Database& database) : url_(database.url) {
-    Must(
-        support::Sql(database.admin_url,
-                     "truncate halo_journal, halo_streams, halo_kv, halo_leases, halo_idempotency, "
-                     "halo_epoch")
-            .status());
+    Must(support::Sql(
+             database.admin_url,
+             "truncate halo_journal, halo_streams, halo_kv, halo_leases, halo_idempotency, "
+             "halo_epoch, halo_budget_buckets, halo_budget_batches, halo_budget_reservations")
+             .status());
     Reopen();
   }
 
@@ -152,6 +152,7 @@ const auto kWays =
 INSTANTIATE_TEST_SUITE_P(Postgres, JournalConformance, kWays, StoreName);
 INSTANTIATE_TEST_SUITE_P(Postgres, LeaseConformance, kWays, StoreName);
 INSTANTIATE_TEST_SUITE_P(Postgres, KeyValueConformance, kWays, StoreName);
+INSTANTIATE_TEST_SUITE_P(Postgres, BudgetConformance, kWays, StoreName);
 INSTANTIATE_TEST_SUITE_P(Postgres, CompactionConformance, kWays, StoreName);
 
 }  // namespace

@@ -39,6 +39,7 @@ const auto kWays =
 INSTANTIATE_TEST_SUITE_P(File, JournalConformance, kWays, StoreName);
 INSTANTIATE_TEST_SUITE_P(File, LeaseConformance, kWays, StoreName);
 INSTANTIATE_TEST_SUITE_P(File, KeyValueConformance, kWays, StoreName);
+INSTANTIATE_TEST_SUITE_P(File, BudgetConformance, kWays, StoreName);
 INSTANTIATE_TEST_SUITE_P(File, CompactionConformance, kWays, StoreName);
 
 }  // namespace

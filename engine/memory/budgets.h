@@ -1,0 +1,13 @@
+// Keeps budget counters in maps. `clock` must outlive the result.
+
+#pragma once
+
+#include <memory>
+
+#include "engine/budgets.h"
+
+namespace engine::memory {
+
+std::unique_ptr<Budgets> MakeBudgets(const Clock& clock);
+
+}  // namespace engine::memory

@@ -1,0 +1,16 @@
+// Keeps budget counters on Postgres. `statements` and `pool` must outlive the result.
+
+#pragma once
+
+#include <memory>
+
+#include "engine/budgets.h"
+#include "engine/postgres/pool.h"
+#include "engine/postgres/statements.h"
+
+namespace engine::postgres {
+
+std::unique_ptr<Budgets> MakeBudgets(const Statements& statements, Pool& pool,
+                                     Duration request_timeout);
+
+}  // namespace engine::postgres
