@@ -37,13 +37,6 @@ std::vector<Flag> GatewayCapability::Flags() {
 
 absl::Status GatewayCapability::Install(Host& host) const {
   host.admission.AddGate(host.Keep<GatewayGate>(host, tokens));
-  // A gateway with the right token learns why its budgets are not enforced.
-  const Immediate no_budgets{
-      [](const Call&) { return ControlError(501, "this version does not keep budgets"); }};
-  host.routes.Add({
-      {Method::kPost, "/api/v1/gateway/budget/check", Access::kGateway, no_budgets},
-      {Method::kPost, "/api/v1/gateway/budget/usage", Access::kGateway, no_budgets},
-  });
   return absl::OkStatus();
 }
 

@@ -27,24 +27,6 @@ paths:
           description: The document.
           content: {application/yaml: {schema: {type: object}}}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/gateway/budget/check:
-    post:
-      operationId: budgetCheck
-      summary: Answer 501, because this version keeps no budgets
-      security: [{gateway: []}]
-      responses:
-        '401': {$ref: '#/components/responses/Error'}
-        '429': {$ref: '#/components/responses/Error'}
-        '501': {$ref: '#/components/responses/Error'}
-  /api/v1/gateway/budget/usage:
-    post:
-      operationId: budgetUsage
-      summary: Answer 501, because this version keeps no budgets
-      security: [{gateway: []}]
-      responses:
-        '401': {$ref: '#/components/responses/Error'}
-        '429': {$ref: '#/components/responses/Error'}
-        '501': {$ref: '#/components/responses/Error'}
 components:
   securitySchemes:
     operator: {type: http, scheme: bearer, description: A token of --admin-token-file.}

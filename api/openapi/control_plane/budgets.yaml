@@ -1,1 +1,150 @@
-paths: {}
+paths:
+  /api/v1/gateway/budget/check:
+    post:
+      operationId: budgetCheck
+      summary: Get the counters that apply to a caller, and optionally reserve an amount
+      security: [{gateway: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                subject: {type: string, maxLength: 256}
+                groups: {$ref: '#/components/schemas/BudgetGroups'}
+                ring: {type: string, maxLength: 128}
+                reserve:
+                  description: The most that the call can cost.
+                  type: object
+                  properties:
+                    usd: {type: number, minimum: 0}
+                    tokens: {type: number, minimum: 0}
+                    ttlSeconds: {type: integer, minimum: 1, maximum: 3600, default: 900}
+      responses:
+        '200':
+          description: The counters in the order of the policy.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [budgets]
+                properties:
+                  budgets: {type: array, items: {$ref: '#/components/schemas/BudgetStatus'}}
+                  reservation: {$ref: '#/components/schemas/BudgetReservation'}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '413': {$ref: '#/components/responses/Error'}
+        '422': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/gateway/budget/usage:
+    post:
+      operationId: budgetUsage
+      summary: Count a batch of usage once
+      security: [{gateway: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [batch]
+              properties:
+                batch: {type: string, minLength: 1, maxLength: 64}
+                records:
+                  type: array
+                  maxItems: 5000
+                  items:
+                    type: object
+                    properties:
+                      subject: {type: string, maxLength: 256}
+                      groups: {$ref: '#/components/schemas/BudgetGroups'}
+                      ring: {type: string, maxLength: 128}
+                      usd: {type: number, minimum: 0}
+                      tokens: {type: number, minimum: 0}
+                      at: {$ref: '#/components/schemas/Time'}
+                      reservation: {type: string, maxLength: 64}
+      responses:
+        '200':
+          description: The batch was counted, now or within the last hour.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [records, duplicate]
+                properties:
+                  records: {type: integer}
+                  duplicate: {type: boolean}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '413': {$ref: '#/components/responses/Error'}
+        '422': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+  /api/v1/budgets:
+    get:
+      operationId: listBudgets
+      summary: List the counters of all budgets
+      parameters:
+        - {name: budget, in: query, schema: {type: string}}
+        - {name: key, in: query, schema: {type: string}}
+      responses:
+        '200':
+          description: The counters in the order of the policy, then by key.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [budgets, at]
+                properties:
+                  budgets: {type: array, items: {$ref: '#/components/schemas/BudgetStatus'}}
+                  at: {$ref: '#/components/schemas/Time'}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+components:
+  schemas:
+    BudgetGroups: {type: array, maxItems: 512, items: {type: string, minLength: 1, maxLength: 256}}
+    BudgetStatus:
+      type: object
+      additionalProperties: false
+      required: [budget, scope, key, window, action, spentUSD, spentTokens, resetAt]
+      properties:
+        budget: {type: string}
+        scope: {type: string, enum: [user, group, ring, org]}
+        key: {type: string}
+        window: {type: string, enum: [day, week, month, rolling]}
+        period: {type: string}
+        action: {type: string, enum: [warn, enforce]}
+        limitUSD: {type: number}
+        limitTokens: {type: integer}
+        spentUSD: {type: number}
+        spentTokens: {type: integer}
+        alertAt: {type: array, items: {type: number}}
+        resetAt: {$ref: '#/components/schemas/Time'}
+        reservedUSD: {type: number, description: Present while reservations are open.}
+        reservedTokens: {type: integer, description: Present while reservations are open.}
+    BudgetReservation:
+      type: object
+      additionalProperties: false
+      required: [granted]
+      properties:
+        granted: {type: boolean}
+        id: {type: string}
+        expiresAt: {$ref: '#/components/schemas/Time'}
+        refusedBy:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [budget, key]
+            properties:
+              budget: {type: string}
+              key: {type: string}

@@ -37,7 +37,7 @@ TEST_P(LimiterTest, M15AScopeWithItsOwnTokenTakesNoOther) {
   Start();
   constexpr char kBudget[] = "/api/v1/gateway/budget/check";
   EXPECT_EQ(a().Post(kBudget, "{}", Bearer(kGatewayToken)).Said(), "401 gateway token required");
-  EXPECT_NE(a().Post(kBudget, "{}", Bearer(own)).status, 401);
+  EXPECT_EQ(a().Post(kBudget, "{}", Bearer(own)).status, 200);
   for (int i = 1; i < 10; ++i) {
     EXPECT_EQ(AskPosture(a(), kAlice, Bearer(own)).status, 401);
   }

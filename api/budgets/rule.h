@@ -1,0 +1,39 @@
+// BudgetRule is one budget of the policy, and maps usage to its counters. Immutable; never blocks.
+
+#pragma once
+
+#include "api/budgets/bodies.h"
+#include "api/budgets/window.h"
+#include "api/policy/policy.h"
+
+namespace api {
+
+struct BudgetRule {
+  std::string name;
+  std::string scope;
+  policy::NameIndex groups;  // Each has its position in the policy's list.
+  policy::NameSet rings;
+  BudgetWindow window;
+  std::string window_name;
+  std::string period;
+  engine::Spend limit;
+  bool enforces = false;
+  std::string alerts_json;
+
+  // Returns the keys of the counters that the spender's calls count in.
+  std::vector<std::string> KeysFor(const Spender& spender) const;
+  // Returns the keys that are listed even without spending.
+  std::vector<std::string> StandingKeys(const policy::Policy& policy) const;
+};
+
+using BudgetRules = std::vector<BudgetRule>;
+
+// A policy is served despite errors in its budgets. This skips, with a warning, each budget whose
+// name, scope or window is unusable.
+BudgetRules BudgetRulesOf(const policy::Policy& policy);
+
+// Fails with kInvalidArgument if the report would change too many buckets for one transaction.
+absl::StatusOr<engine::BudgetBatch> BatchOfUsage(const BudgetRules& rules,
+                                                 const UsageReport& report, engine::Timestamp now);
+
+}  // namespace api

@@ -1,0 +1,13 @@
+// Writes a counter as the budget routes show it. Never blocks.
+
+#pragma once
+
+#include "api/budgets/rule.h"
+
+namespace api {
+
+void WriteBudgetStatus(const BudgetRule& rule, const std::string& key,
+                       const engine::BudgetCounter& counter, engine::Timestamp now,
+                       JsonWriter& json);
+
+}  // namespace api

@@ -1,0 +1,187 @@
+// What gateways and administrators see on the budget routes.
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/thread.h"
+#include "tests/control_plane/budgets/fixture.h"
+
+namespace plane {
+namespace {
+
+ON_BOTH_STORES(BudgetTest);
+class BudgetRulesTest : public BudgetPlane {};
+ON_STORES(BudgetRulesTest, "Files");
+
+// Makes the calls at once, and returns the answers that have `value` at `pointer`.
+std::vector<Answer> RaceForBudget(int calls, const std::function<Answer(int)>& call,
+                                  const char* pointer, const char* value) {
+  std::vector<Answer> answers(calls);
+  std::vector<engine::Thread> threads(calls);
+  for (int i = 0; i < calls; ++i) {
+    threads[i] = engine::Thread("gateway", [&, i] {
+      answers[i] = call(i);
+      EXPECT_EQ(answers[i].Said(), "200");
+    });
+  }
+  threads.clear();
+  std::erase_if(answers, [&](const Answer& answer) { return answer.At(pointer) != value; });
+  return answers;
+}
+
+// Joins copies of `item` with commas, and replaces a `#` in each with its number.
+std::string NumberedItems(int count, const std::string& item) {
+  std::string items;
+  const std::size_t mark = item.find('#');
+  for (int i = 0; i < count; ++i) {
+    items += (i == 0 ? "" : ",") + std::string(item).replace(mark, 1, std::to_string(i));
+  }
+  return items;
+}
+
+TEST_P(BudgetTest, C51ABatchSentFourTimesAtOnceCountsOnce) {
+  StartTwo();
+  const auto send = [this](int i) { return Use(i % 2 == 0 ? a() : b(), "one"); };
+  EXPECT_EQ(RaceForBudget(4, send, "/duplicate", "false").size(), 1U);
+  Start();
+  EXPECT_THAT(Use(a(), "one").body, HasSubstr(R"({"records":1,"duplicate":true})"));
+  EXPECT_EQ(Spent(Check(a())), "user:al=6 org=6");
+  EXPECT_THAT(a().Get("/metrics").body, HasSubstr("budget_batches_total{outcome=\"duplicate\"} 1"));
+}
+
+TEST_P(BudgetTest, GV10BothReplicasShowTheSum) {
+  StartTwo();
+  Use(a(), "one");
+  Use(b(), "two", R"({"subject":" AL ","usd":6,"tokens":4})");
+  for (const Replica* replica : {&a(), &b()}) {
+    EXPECT_THAT(Check(*replica).body,
+                HasSubstr(R"({"budgets":[{"budget":"person","scope":"user","key":"user:al",)"
+                          R"("window":"rolling","period":"24h","action":"enforce","limitUSD":10,)"
+                          R"("spentUSD":12,"spentTokens":7,"alertAt":[0.8],"resetAt":")"));
+  }
+}
+
+TEST_P(BudgetTest, GV11WithoutASubjectOnlyRingAndOrgCount) {
+  Start();
+  Use(a(), "free", R"({"subject":"al","usd":0,"tokens":0})");
+  EXPECT_EQ(Listed(), "group:eng=0 group:ml=0 ring:canary=0 ring:ga=0 ring:team=0 org=0");
+  const std::string nobody = R"({"groups":["ml"],"ring":"ga","usd":0.1})";
+  Use(a(), "one", nobody + R"(,{"subject":"bo","groups":["eng","x","eng"],"usd":0.2})");
+  EXPECT_EQ(Spent(Check(a(), nobody)), "ring:ga=0.1 org=0.3");
+  EXPECT_EQ(Spent(Check(a(), R"({"subject":"al","groups":["eng","ml"]})")),
+            "user:al=0 group:ml=0 group:eng=0.2 org=0.3");
+  EXPECT_EQ(Listed("?budget=person"), "user:bo=0.2");
+  EXPECT_EQ(Listed("?key=group:ml"), "group:ml=0");
+  EXPECT_EQ(Listed("?key=user:b") + Listed("?budget=al") + Listed("?budget=all&key=user:bo"), "");
+  EXPECT_EQ(a().Get("/api/v1/budgets", Session(kAlice)).status, 403);
+  EXPECT_EQ(a().Get("/api/v1/budgets", Bearer(kGatewayToken)).status, 401);
+}
+
+TEST_P(BudgetTest, GV13ARefusedBatchCountsNothingAndKeepsItsId) {
+  Start();
+  const auto text = [](int size) { return '"' + std::string(size, 'x') + '"'; };
+  const std::pair<std::string, const char*> refused[] = {
+      {NumberedItems(5000, R"({"usd":#})"), "422 more than 5000 records"},
+      {R"({"usd":-1e-20})", "422 records[1]: usd and tokens"},
+      {R"({"tokens":-1})", "422 records[1]: usd and tokens"},
+      {R"({"subject":)" + text(257) + "}", "422 records[1]: subject"},
+      {R"({"ring":)" + text(129) + "}", "422 records[1]: ring"},
+      {R"({"groups":[""]})", "422 records[1]: a group"},
+      {R"({"groups":[)" + text(257) + "]}", "422 records[1]: a group"},
+      {R"({"groups":[)" + NumberedItems(513, "\"#\"") + "]}", "422 records[1]: more than 512"},
+      {R"({"usd":-1},{"usd":"1"})", "400 invalid JSON"},
+      {R"({"usd":1e999})", "400 invalid JSON"},
+      {R"({"at":"today"})", "400 invalid JSON"},
+      {"7", "400 invalid JSON"},
+      {text(8 << 20), "413"}};
+  const std::string id(64, 'i');
+  for (const auto& [record, said] : refused) {
+    EXPECT_THAT(Use(a(), id, R"({"usd":1},)" + record).Said(), testing::StartsWith(said));
+  }
+  EXPECT_EQ(Use(a(), id + "i").Said(), "422 batch id required (<=64 chars)");
+  EXPECT_EQ(Use(a(), "").Said(), "422 batch id required (<=64 chars)");
+  EXPECT_EQ(Check(a(), text(64 << 10)).status, 413);
+  EXPECT_EQ(Check(a(), "").status, 400);
+  Use(a(), id,
+      NumberedItems(4999, R"({"subject":"\u0000#","usd":1e-9})") +
+          absl::StrFormat(R"(,{"subject":%1$s,"ring":%2$s,"groups":[%1$s,%3$s],"usd":123456789.1})",
+                          text(256), text(128), NumberedItems(511, "\"#\"")));
+  EXPECT_THAT(Check(a()).body, HasSubstr(R"("spentUSD":123456789.100004999,)"));
+}
+
+TEST_P(BudgetTest, ReservationsStopConcurrentCallsUntilTheyAreSettledOrLapse) {
+  StartTwo();
+  const auto reserve = [this](int replica, const std::string& amount) {
+    return Check(replica % 2 == 0 ? a() : b(), R"({"subject":"al","reserve":{)" + amount + "}}");
+  };
+  const auto granted = RaceForBudget(
+      20, [&](int i) { return reserve(i, R"("usd":3)"); }, "/reservation/granted", "true");
+  ASSERT_EQ(granted.size(), 3U);
+  EXPECT_EQ(Check(a()).At("/budgets/0/reservedUSD"), "9");
+  Use(b(), "one",
+      R"({"subject":"al","usd":1,"reservation":")" + granted[0].At("/reservation/id") + "\"}");
+  EXPECT_EQ(reserve(0, R"("usd":3.000000001)").At("/reservation/refusedBy"),
+            R"([{"budget":"person","key":"user:al"}])");
+  EXPECT_EQ(reserve(0, R"("usd":3,"ttlSeconds":1)").At("/reservation/granted"), "true");
+  EXPECT_TRUE(Eventually([&] { return Check(b()).At("/budgets/0/reservedUSD") == "6"; }));
+  for (const char* wrong : {"", R"("usd":-1)", R"("usd":1,"ttlSeconds":3601)"}) {
+    EXPECT_EQ(reserve(0, wrong).status, 422) << wrong;
+  }
+}
+
+TEST_P(BudgetRulesTest, UsageLandsInTheWindowOfItsTime) {
+  Edit("window: rolling, period: 24h", "window: day");
+  Edit("window: rolling, period: 2160h", "window: month");
+  auto env = ClockOffBy("@2028-02-28 12:00:00");
+  env.emplace_back("TZ=UTC");
+  Start(env);
+  Use(a(), "one", R"({"subject":"al","usd":1}, {"subject":"al","usd":2,"at":"2099-01-01T00:00:00Z"},
+      {"subject":"al","usd":4,"at":"0001-01-01T00:00:00Z"},
+      {"subject":"al","usd":8,"at":"2028-02-28T00:59:00+01:00"},
+      {"usd":16,"at":"2028-01-31T23:59:00Z"}, {"usd":32,"at":"1960-01-01T00:00:00Z"})");
+  EXPECT_EQ(Spent(Check(a())), "user:al=7 org=15");
+  EXPECT_EQ(Check(a()).At("/budgets/0/resetAt"), "2028-02-29T00:00:00Z");
+  Start(ClockOffBy("@2028-02-29 12:00:00"));
+  EXPECT_EQ(Spent(Check(a())), "user:al=0 org=15");
+}
+
+TEST_P(BudgetRulesTest, ThePolicyInForceMapsRecordsToCounters) {
+  Edit("scope: org,", "scope: org, groups: [ml], rings: [ga],");
+  Edit("upstreams:", R"(  - {name: all, scope: org, window: day, limitUSD: 1}
+  - {name: broken, scope: org, window: rolling, limitUSD: 1}
+upstreams:)");
+  Start();
+  Use(a(), "one", R"({"subject":"al","groups":["ml"],"ring":"ga","usd":1},
+                     {"groups":["ml"],"usd":2}, {"ring":"ga","usd":4})");
+  EXPECT_EQ(Listed("?key=org"), "org=1");
+  Edit("- {name: person", "# {name: person");
+  EXPECT_TRUE(Eventually([&] { return Spent(Check(a())).empty(); }));
+  EXPECT_EQ(Use(a(), "two").At("/records"), "1");
+  Start();
+  Edit("# {name: person", "- {name: person");
+  EXPECT_TRUE(Eventually([&] { return Spent(Check(a())) == "user:al=1"; }));
+}
+
+TEST_P(BudgetRulesTest, ABatchMayNotChangeTooManyBuckets) {
+  for (int i = 0; i < 50; ++i) {
+    Edit("upstreams:", absl::StrFormat("  - {name: b%d, scope: user, window: day}\nupstreams:", i));
+  }
+  Start();
+  EXPECT_THAT(Use(a(), "one", NumberedItems(5000, R"({"subject":"#","usd":1})")).Said(),
+              HasSubstr("422 the batch changes more than 250000 buckets"));
+}
+
+TEST_P(BudgetRulesTest, TheRoutesNeedAPolicyAndAToken) {
+  Write("policy/halos.yaml", "{");
+  Start();
+  for (const Answer& answer : {Check(a()), Use(a(), ""), a().Get("/api/v1/budgets")}) {
+    EXPECT_EQ(answer.Said(), "503 policy not loaded");
+  }
+  flags.erase("gateway-token-file");
+  flags.erase("killswitch-key-file");
+  Start();
+  EXPECT_EQ(Check(a()).Said(), "404 budgets not configured");
+  EXPECT_EQ(Use(a(), "one").Said(), "404 budgets not configured");
+}
+
+}  // namespace
+}  // namespace plane
