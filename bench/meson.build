@@ -66,3 +66,7 @@ executable('devices_bench', files('devices/main.cc', 'devices/site.cc', 'support
   cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [bench_dep, server_dep, server_support_dep],
   override_options: quick_to_compile)
+
+executable('budgets_bench', files('budgets.cc', '../tests/nemesis/budget_site.cc'),
+  dependencies: [bench_dep, server_support_dep, json_dep],
+  override_options: quick_to_compile)

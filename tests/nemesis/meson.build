@@ -2,7 +2,7 @@
 nemesis_test = executable('nemesis_test',
   files('commit_cuts_test.cc', 'crowd.cc', 'failover_test.cc', 'proven_readers_test.cc',
         'replicas.cc', 'standby_test.cc', 'stuck_store_test.cc', 'maintenance_test.cc',
-        'wake_up_test.cc', '../e2e/watcher.cc'),
+        'wake_up_test.cc', 'budget_site.cc', 'budgets_test.cc', '../e2e/watcher.cc'),
   override_options: unoptimised,
   dependencies: [server_support_dep, json_dep, curl_dep])
 test('nemesis', nemesis_test, protocol: 'gtest', suite: 'nemesis', is_parallel: false,
