@@ -14,6 +14,7 @@
 #include "projections/people/requests.h"
 #include "projections/people/sessions.h"
 #include "projections/resources/projection.h"
+#include "projections/scim/directory.h"
 #include "projections/statuses/projection.h"
 
 namespace projections {
@@ -34,6 +35,7 @@ std::vector<std::unique_ptr<engine::Projection>> MainProjections() {
   projections.push_back(std::make_unique<KeyedProjection<Credentials>>());
   projections.push_back(std::make_unique<KeyedProjection<Requests>>());
   projections.push_back(std::make_unique<KeyedProjection<Effects>>());
+  projections.push_back(std::make_unique<KeyedProjection<Directory>>());
   return projections;
 }
 

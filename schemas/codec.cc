@@ -12,6 +12,7 @@
 #include "engine/journal.h"
 #include "schemas/audit_debt_generated.h"
 #include "schemas/credential_generated.h"
+#include "schemas/directory_generated.h"
 #include "schemas/document_generated.h"
 #include "schemas/effect_generated.h"
 #include "schemas/fleet_generated.h"
@@ -71,6 +72,9 @@ constexpr std::array kRecordTypes = {
     RecordType{Tag::kAccessRequest, "access request", VerifyBody<AccessRequest>},
     RecordType{Tag::kEffect, "effect", VerifyBody<Effect>},
     RecordType{Tag::kAuditDebt, "audit debt", VerifyBody<AuditDebt>},
+    RecordType{Tag::kDirectoryUser, "directory user", VerifyBody<DirectoryUser>},
+    RecordType{Tag::kDirectoryGroup, "directory group", VerifyBody<DirectoryGroup>},
+    RecordType{Tag::kGroupMembers, "group members", VerifyBody<GroupMembers>},
 };
 
 const RecordType* FindType(Tag tag) {

@@ -2,6 +2,7 @@
 schema_names = [
   'audit_debt',
   'credential',
+  'directory',
   'document',
   'effect',
   'envelope',

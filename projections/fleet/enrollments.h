@@ -16,7 +16,11 @@ using EnrollmentEntry = KeyedEntry<schemas::Enrollment>;
 
 struct EnrollmentTable : TableSpec<schemas::Enrollment> {
   using ByToken = TextIndex<State, &State::token_hash>;
-  using Orders = std::tuple<ByRecordKey<Entry>, ByToken>;
+  // Records have the user's id only as it was given. This returns its ASCII letters, in lower case,
+  // and its digits, on which all spellings of one id agree.
+  static std::string UserStem(const State& state);
+  using ByUser = TextIndex<State, &UserStem>;
+  using Orders = std::tuple<ByRecordKey<Entry>, ByToken, ByUser>;
   static std::string_view KeyOf(const State& state) { return schemas::Text(state.id()); }
 };
 struct EnrollmentStream : RemovableStream<EnrollmentTable> {
@@ -29,6 +33,8 @@ struct Enrollments final : KeyedImage<EnrollmentStream> {
 
   // Returns null if the token is unknown or was used. It may have expired.
   const EnrollmentEntry* Unused(std::string_view token_hash) const;
+  // Returns the unused tokens of the user and of similar ids. The caller must compare the ids.
+  std::vector<const EnrollmentEntry*> UnusedOfUsersLike(std::string_view user) const;
 };
 
 struct NewEnrollment {

@@ -12,8 +12,8 @@
 
 namespace projections {
 
-// `Field` is the accessor of the field in `State`. Keys are ordered by a hash of the text, so a
-// search reads only the records that match.
+// `Field` is the accessor of the field in `State`, or a function that derives a text from a state.
+// Keys are ordered by a hash of the text, so a search reads only the records that match.
 template <class State, auto Field>
 struct TextIndex {
   using Entry = KeyedEntry<State>;
@@ -45,8 +45,12 @@ struct TextIndex {
   }
 
  private:
-  static std::string_view TextOf(const Entry& entry) {
-    return schemas::Text((entry.table().*Field)());
+  static auto TextOf(const Entry& entry) {
+    if constexpr (std::is_member_function_pointer_v<decltype(Field)>) {
+      return schemas::Text((entry.table().*Field)());
+    } else {
+      return Field(entry.table());
+    }
   }
 };
 

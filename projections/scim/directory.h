@@ -1,0 +1,88 @@
+// Directory: the users and groups that an identity provider has provisioned.
+
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "projections/keyed/drafts.h"
+#include "projections/scim/index.h"
+#include "schemas/streams.h"
+
+namespace projections {
+
+template <class Record>
+struct DirectoryTable : TableSpec<Record> {
+  using Orders = std::tuple<ByRecordKey<KeyedEntry<Record>>, DirectoryIndex<Record>>;
+};
+struct DirectoryUserTable : DirectoryTable<schemas::DirectoryUser> {
+  static std::string KeyFor(std::string_view id) { return "user/" + std::string(id); }
+  static std::string KeyOf(const State& state) { return KeyFor(schemas::Text(state.id())); }
+  static bool IsCounted(const Entry& entry) { return entry.table().active(); }
+};
+struct DirectoryGroupTable : DirectoryTable<schemas::DirectoryGroup> {
+  static std::string KeyFor(std::string_view id) { return "group/" + std::string(id); }
+  static std::string KeyOf(const State& state) { return KeyFor(schemas::Text(state.id())); }
+};
+struct GroupMembersTable : DirectoryTable<schemas::GroupMembers> {
+  static std::string KeyFor(std::string_view group, std::string_view shard) {
+    return std::string("members/").append(group).append("/").append(shard);
+  }
+  static std::string KeyOf(const State& state) {
+    return KeyFor(schemas::Text(state.group()), schemas::Text(state.shard()));
+  }
+};
+struct DirectoryStream
+    : RemovableStream<DirectoryUserTable, DirectoryGroupTable, GroupMembersTable> {
+  static constexpr std::string_view kNoun = "directory entry";
+};
+
+struct DirectoryQuery {
+  std::optional<DirectoryField> field = {};  // Without one, everything matches.
+  std::string text = {};
+  std::size_t offset = 0;
+  std::size_t limit = SIZE_MAX;
+};
+
+template <class State>
+struct DirectoryPage {
+  std::size_t total = 0;
+  std::vector<const State*> items = {};  // They are sorted by name, then by id.
+};
+
+// A default-constructed directory is empty. Results point into the image.
+struct Directory final : KeyedImage<DirectoryStream> {
+  static constexpr engine::StreamId kStream = schemas::kDirectoryStream;
+  // Lists may be stale. Authentication and gateways take a proven view.
+  static constexpr engine::Freshness kNeeds = engine::Freshness::kLatest;
+
+  // These return null if nothing matches.
+  const schemas::DirectoryUser* FindUser(std::string_view text,
+                                         DirectoryField field = DirectoryField::kId) const;
+  const schemas::DirectoryGroup* FindGroup(std::string_view text,
+                                           DirectoryField field = DirectoryField::kId) const;
+  // The cost of a page does not depend on its offset.
+  DirectoryPage<schemas::DirectoryUser> Users(const DirectoryQuery& query) const;
+  DirectoryPage<schemas::DirectoryGroup> Groups(const DirectoryQuery& query) const;
+
+  // These two sort by name.
+  std::vector<const schemas::DirectoryGroup*> GroupsOf(std::string_view user_id) const;
+  std::vector<std::string> GroupNamesOf(std::string_view user_id) const;
+  // Returns sorted ids.
+  std::vector<std::string_view> MembersOf(std::string_view group_id) const;
+  std::size_t CountMembers(std::string_view group_id) const;
+  bool IsMember(std::string_view group_id, std::string_view user_id) const;
+
+  std::size_t CountActiveUsers() const { return counted(); }
+  std::size_t CountMemberships() const;
+};
+
+// Returns the shard of each group in which the user is kept.
+std::string_view MemberShardOf(std::string_view user_id);
+
+// These name facts in a footprint. Every change of a user or a group writes that of its name.
+std::string UserNameFact(std::string_view canonical_name);
+std::string GroupNameFact(std::string_view canonical_name);
+
+}  // namespace projections
