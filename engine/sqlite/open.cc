@@ -94,4 +94,13 @@ absl::StatusOr<std::unique_ptr<Connection>> OpenSnapshot(const Directory& direct
   return OpenChecked(directory, is_writable ? "mode=rw" : "mode=ro&immutable=1");
 }
 
+absl::StatusOr<std::unique_ptr<Connection>> OpenStopped(const Directory& directory) {
+  if (!directory.Has(kDatabaseName)) {
+    return CreateTemporaryCopy(directory);
+  }
+  return OpenChecked(directory, !directory.Has(kLogName)       ? "mode=ro&immutable=1"
+                                : directory.Has("halo.db-shm") ? "mode=ro&readonly_shm=1"
+                                                               : "mode=ro");
+}
+
 }  // namespace engine::sqlite

@@ -14,4 +14,7 @@ absl::StatusOr<std::unique_ptr<Connection>> OpenWriter(const Directory& director
 // Returns a connection that sees the store as it is now for as long as it stays open.
 absl::StatusOr<std::unique_ptr<Connection>> OpenSnapshot(const Directory& directory);
 
+// As OpenSnapshot, but writes no file at all. REQUIRES: no process writes to the directory.
+absl::StatusOr<std::unique_ptr<Connection>> OpenStopped(const Directory& directory);
+
 }  // namespace engine::sqlite
