@@ -4,13 +4,11 @@
 #include <memory>
 
 #include <absl/strings/str_format.h>
-#include <curl/curl.h>
+
+#include "api/http_client/curl_rules.h"
 
 namespace api {
 namespace {
-
-using Curl = std::unique_ptr<CURL, decltype(&curl_easy_cleanup)>;
-using HeaderList = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
 
 struct Body {
   std::string text;
@@ -103,6 +101,21 @@ TransferAnswer AnswerOf(CURL* curl, std::string body) {
 
 }  // namespace
 
+Curl NewCurl() {
+  static const CURLcode ready = curl_global_init(CURL_GLOBAL_DEFAULT);
+  return {ready == CURLE_OK ? curl_easy_init() : nullptr, curl_easy_cleanup};
+}
+
+HeaderList PrepareCurl(CURL* curl, const TransferRequest& request) {
+  SetRules(curl, request);
+  if (request.body.has_value()) {
+    SetBody(curl, *request.body);
+  }
+  HeaderList headers = HeadersOf(request);
+  curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
+  return headers;
+}
+
 UrlOrigin OriginOfUrl(const std::string& url) {
   const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), curl_url_cleanup);
   if (curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK) {
@@ -119,18 +132,12 @@ UrlOrigin OriginOfUrl(const std::string& url) {
 
 absl::StatusOr<TransferAnswer> Transfer(const TransferRequest& request,
                                         const std::atomic<bool>& stop) {
-  static const CURLcode ready = curl_global_init(CURL_GLOBAL_DEFAULT);
-  const Curl curl(curl_easy_init(), curl_easy_cleanup);
-  if (ready != CURLE_OK || curl == nullptr) {
+  const Curl curl = NewCurl();
+  if (curl == nullptr) {
     return absl::UnavailableError("libcurl cannot be used");
   }
-  SetRules(curl.get(), request);
+  const HeaderList headers = PrepareCurl(curl.get(), request);
   SetStop(curl.get(), stop);
-  if (request.body.has_value()) {
-    SetBody(curl.get(), *request.body);
-  }
-  const HeaderList headers = HeadersOf(request);
-  curl_easy_setopt(curl.get(), CURLOPT_HTTPHEADER, headers.get());
   Body body{{}, request.max_answer_bytes};
   curl_easy_setopt(curl.get(), CURLOPT_WRITEFUNCTION, TakeBytes);
   curl_easy_setopt(curl.get(), CURLOPT_WRITEDATA, &body);

@@ -1,0 +1,21 @@
+// The use of libcurl that Transfer and Uplink share. Only this folder includes it.
+
+#pragma once
+
+#include <memory>
+
+#include <curl/curl.h>
+
+#include "api/http_client/transfer.h"
+
+namespace api {
+
+using Curl = std::unique_ptr<CURL, decltype(&curl_easy_cleanup)>;
+using HeaderList = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
+
+// Returns null if libcurl cannot be used.
+Curl NewCurl();
+// Applies the request and the rules of transfer.h. The result must outlive the transfer.
+HeaderList PrepareCurl(CURL* curl, const TransferRequest& request);
+
+}  // namespace api

@@ -1,0 +1,149 @@
+#include "api/http_client/uplink.h"
+
+#include <poll.h>
+
+#include "api/http_client/curl_rules.h"
+#include "engine/base/deadline.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+
+namespace api {
+namespace {
+
+constexpr int kSliceMs = 50;
+// In TLS 1.3 a server refuses a client's certificate after the client has finished its handshake.
+constexpr engine::Duration kRefusalWait = std::chrono::milliseconds(300);
+// Firewalls drop idle connections silently, and a write to such a connection seems to succeed.
+constexpr engine::Duration kMaxIdle = std::chrono::seconds(30);
+
+absl::Status CurlStatus(CURLcode code) {
+  return code == CURLE_OK ? absl::OkStatus() : absl::UnavailableError(curl_easy_strerror(code));
+}
+
+std::size_t DiscardBytes(char* /*bytes*/, std::size_t size, std::size_t count, void* /*context*/) {
+  return size * count;
+}
+
+}  // namespace
+
+class Uplink::Channel {
+ public:
+  explicit Channel(const Uplink& uplink) : uplink_(uplink) {}
+  ~Channel() {
+    curl_multi_remove_handle(multi_, curl_.get());
+    curl_multi_cleanup(multi_);
+  }
+
+  absl::StatusOr<int> Post(const TransferRequest& request) {
+    RETURN_IF_ERROR(Perform(request));
+    long status = 0;
+    curl_easy_getinfo(curl_.get(), CURLINFO_RESPONSE_CODE, &status);
+    curl_multi_remove_handle(multi_, curl_.get());
+    return static_cast<int>(status);
+  }
+
+  absl::Status Connect(const TransferRequest& request) {
+    curl_easy_setopt(curl_.get(), CURLOPT_CONNECT_ONLY, 1L);
+    curl_easy_setopt(curl_.get(), CURLOPT_SSL_ENABLE_ALPN, 0L);
+    curl_easy_setopt(curl_.get(), CURLOPT_NOPROXY, "*");
+    RETURN_IF_ERROR(Perform(request));
+    const auto accepted = engine::Deadline::After(kRefusalWait);
+    while (!GUARD("uplink.refusal", accepted.HasPassed())) {
+      RETURN_IF_ERROR(WaitFor(POLLIN));
+      if (!IsOpen()) {
+        return absl::UnavailableError("the server closed the connection after the handshake");
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Send(std::string_view bytes, engine::Deadline deadline) {
+    while (!bytes.empty()) {
+      std::size_t sent = 0;
+      const CURLcode code = curl_easy_send(curl_.get(), bytes.data(), bytes.size(), &sent);
+      if (code == CURLE_AGAIN && deadline.HasPassed()) {
+        return CurlStatus(CURLE_OPERATION_TIMEDOUT);
+      }
+      RETURN_IF_ERROR(code == CURLE_AGAIN ? WaitFor(POLLOUT) : CurlStatus(code));
+      bytes.remove_prefix(sent);
+    }
+    stale_ = engine::Deadline::After(kMaxIdle);
+    return absl::OkStatus();
+  }
+
+  bool IsReusable() { return !stale_.HasPassed() && GUARD("uplink.closed", IsOpen()); }
+
+ private:
+  absl::Status CheckWanted() const {
+    return GUARD("uplink.cancel", uplink_.is_wanted_())
+               ? absl::OkStatus()
+               : absl::CancelledError("the transfer was cancelled");
+  }
+
+  absl::Status Perform(const TransferRequest& request) {
+    CURL* const curl = curl_.get();
+    headers_ = PrepareCurl(curl, request);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, DiscardBytes);
+    curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);  // Cancelling does not wait for a name server.
+    if (!uplink_.cert_file_.empty()) {
+      curl_easy_setopt(curl, CURLOPT_SSLCERT, uplink_.cert_file_.c_str());
+      curl_easy_setopt(curl, CURLOPT_SSLKEY, uplink_.key_file_.c_str());
+    }
+    curl_multi_add_handle(multi_, curl);
+    int count = 0;
+    while (curl_multi_perform(multi_, &count) == CURLM_OK && count > 0) {
+      RETURN_IF_ERROR(CheckWanted());
+      curl_multi_poll(multi_, nullptr, 0, kSliceMs, nullptr);
+    }
+    const CURLMsg* done = curl_multi_info_read(multi_, &count);
+    return CurlStatus(done == nullptr ? CURLE_FAILED_INIT : done->data.result);
+  }
+
+  absl::Status WaitFor(short events) {
+    pollfd socket{.fd = -1, .events = events, .revents = 0};
+    curl_easy_getinfo(curl_.get(), CURLINFO_ACTIVESOCKET, &socket.fd);
+    poll(&socket, 1, kSliceMs);
+    return CheckWanted();
+  }
+
+  // The server has nothing to say, so anything but silence means that it is gone.
+  bool IsOpen() {
+    char byte = 0;
+    std::size_t size = 0;
+    return curl_easy_recv(curl_.get(), &byte, 1, &size) == CURLE_AGAIN;
+  }
+
+  const Uplink& uplink_;
+  HeaderList headers_{nullptr, curl_slist_free_all};
+  const Curl curl_ = NewCurl();
+  CURLM* const multi_ = curl_multi_init();
+  engine::Deadline stale_ = engine::Deadline::Infinite();
+};
+
+Uplink::Uplink(std::string cert_file, std::string key_file, std::function<bool()> is_wanted)
+    : cert_file_(std::move(cert_file)),
+      key_file_(std::move(key_file)),
+      is_wanted_(std::move(is_wanted)) {}
+
+Uplink::~Uplink() = default;
+
+absl::StatusOr<int> Uplink::Post(const TransferRequest& request) {
+  auto channel = channel_ == nullptr ? std::make_unique<Channel>(*this) : std::move(channel_);
+  ASSIGN_OR_RETURN(const int status, channel->Post(request));
+  channel_ = std::move(channel);
+  return status;
+}
+
+absl::Status Uplink::Write(const TransferRequest& request) {
+  const auto deadline = engine::Deadline::After(request.timeout);
+  std::unique_ptr<Channel> channel = std::move(channel_);
+  if (channel == nullptr || !channel->IsReusable()) {
+    channel = std::make_unique<Channel>(*this);
+    RETURN_IF_ERROR(channel->Connect(request));
+  }
+  RETURN_IF_ERROR(channel->Send(*request.body, deadline));
+  channel_ = std::move(channel);
+  return absl::OkStatus();
+}
+
+}  // namespace api
