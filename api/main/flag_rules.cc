@@ -68,8 +68,12 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
       {"scim-token-sha256-file", is_durable, kDurable},
       {"scim-authoritative", has("scim-token-sha256-file"), "needs --scim-token-sha256-file"},
       {"audit-config", is_durable, kDurable},
-      {"audit-config", !reserved.rotates_audit || config.backend != Backend::kPostgres,
+      {"audit-config",
+       !config.server.of<ExportCapability>().config.rotates || config.backend != Backend::kPostgres,
        "cannot have `rotation` when a database keeps the audit"},
+      {"audit-signing-key-file", is_durable, kDurable},
+      {"audit-checkpoint-interval", has("audit-signing-key-file"),
+       "needs --audit-signing-key-file"},
       {"controller", is_durable, kDurable},
       {"controller", has("clickhouse-url"), "needs --clickhouse-url"},
       {"notify-webhook-secret-file", has("notify-webhook-url-file"),
@@ -78,7 +82,6 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
        "must not be, contain or lie inside --policy-dir"},
       // Operators rely on these for safety, so the server must not run as if they worked.
       {"controller", false, "cannot be used: this version does not have the controller"},
-      {"audit-config", false, "cannot be used: this version does not have audit export"},
       {"scim-authoritative", false, "cannot be used: this version does not have SCIM"},
   };
 }

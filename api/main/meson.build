@@ -1,6 +1,6 @@
 # The programs, and how they are configured.
 main_lib = static_library('main_config',
-  files('audit_config.cc', 'config_file.cc', 'database_metrics.cc', 'database_url.cc',
+  files('config_file.cc', 'database_metrics.cc', 'database_url.cc',
         'entities.cc', 'flag_rules.cc',
         'identity_config.cc', 'identity_yaml.cc', 'listeners.cc', 'log_config.cc',
         'reserved_flags.cc', 'serve_config.cc', 'settings.cc', 'shutdown_limit.cc', 'signals.cc',

@@ -6,7 +6,6 @@
 
 #include "api/http_client/transfer.h"
 #include "api/identity/fetch.h"
-#include "api/main/audit_config.h"
 #include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
@@ -78,12 +77,8 @@ Flag Unsupported(std::string_view flag, std::string_view value, Flag::Setter che
 }  // namespace
 
 std::vector<Flag> ReservedFlags::Flags() {
-  const auto read_audit_config = [this](const std::string& text) {
-    return CheckAuditConfig(text, rotates_audit);
-  };
   return {
       Unsupported("controller", "", SwitchTo(controller)),
-      Unsupported("audit-config", "FILE", FileWith(read_audit_config)),
       Unsupported("scim-authoritative", "", SwitchTo(scim_authoritative)),
       Ineffective("scim-token-sha256-file", "FILE", FileWith(CheckTokenHashes)),
       Ineffective("interval", "DURATION", DurationIn(interval, "1m", "8760h")),

@@ -1,5 +1,5 @@
 // The flags of features that this version does not have: SCIM, the controller with its policy
-// writer, and audit export. Their values are checked, so that a deployment
+// writer. Their values are checked, so that a deployment
 // learns of a mistake early. The server then warns, or flag_rules.cc refuses the start.
 
 #pragma once
@@ -14,7 +14,6 @@ namespace api {
 struct ReservedFlags {
   bool controller = false;
   bool scim_authoritative = false;
-  bool rotates_audit = false;
   engine::Duration interval = std::chrono::minutes(5);
   std::string policy_repo_dir;
 

@@ -159,6 +159,7 @@ absl::StatusOr<ServeConfig> ReadServeConfig(const Settings& settings) {
   ServeConfig config;
   RETURN_IF_ERROR(ReadListeners(settings, config.server));
   config.server.drain_grace = std::chrono::seconds(5);
+  config.server.of<ExportCapability>().variable = std::bind_front(&Settings::Variable, settings);
   for (const Flag& flag : ServeFlags(config)) {
     RETURN_IF_ERROR(ReadWith(settings, flag.setting.flag, flag.set));
   }

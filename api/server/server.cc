@@ -102,7 +102,9 @@ absl::Status Server::Serve(engine::Engine& engine) {
       Host{*store_, *workers_, *dispatcher_, *admission_, *authenticator_, options_.registry});
   absl::Status installed;
   ForEachCapability(options_.capabilities, [&](auto& capability) {
-    host_->parts_by_type[typeid(capability)] = &capability;  // Later ones may read its settings.
+    host_->parts_by_type[typeid(capability)] = &capability;  // Others may read its settings.
+  });
+  ForEachCapability(options_.capabilities, [&](auto& capability) {
     installed = installed.ok() ? capability.Install(*host_) : installed;
   });
   RETURN_IF_ERROR(installed);

@@ -68,12 +68,10 @@ constexpr Refusal kRefusals[] = {
     {"--audit-config=f", "invalid JSON", "{"},
     {"--audit-config=f", "colour", R"({"export":{"colour":1}})"},
     {"--audit-config=f", "batchSize", R"({"export":{"batchSize":"9"}})"},
-    {"--audit-config=f", "https",
-     R"({"export":{"sinks":[{"name":"a","type":"webhook","url":"http://localhost/hunter2"}]}})"},
-    {"--audit-config=f", "exactly one", R"({"export":{"sinks":[{"name":"a","token":{}}]}})"},
     {"--audit-config=f --database-url-file=url", "rotation", R"({"rotation":{"maxBytes":9}})"},
-    {"--audit-config=f", "does not have",
-     R"({"export":{"sinks":[{"name":"a","type":"syslog","address":"localhost:6514"}]}})"},
+    {"--audit-signing-key-file=f", "Ed25519", "hunter2"},
+    {"--audit-signing-key-file=kill.pem --memory", "--data-dir"},
+    {"--audit-checkpoint-interval=1m", "--audit-signing-key-file"},
 };
 
 class StartupTest : public Plane {};

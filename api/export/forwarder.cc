@@ -1,0 +1,147 @@
+#include "api/export/forwarder.h"
+
+#include <absl/strings/str_format.h>
+
+#include "api/export/delivery.h"
+#include "api/maintenance/capability.h"
+#include "api/policy/document.h"
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/status_message.h"
+#include "projections/documents.h"
+
+namespace api {
+namespace {
+
+constexpr char kSinkCursorKind[] = "audit-cursor";
+constexpr char kSinkErrorKind[] = "audit-sink-error";
+constexpr char kSinkLeasePrefix[] = "audit-export-";
+constexpr engine::Duration kFirstSinkBackoff = std::chrono::seconds(1);
+
+}  // namespace
+
+absl::StatusOr<SinkState> ReadSinkState(const engine::View& view, const std::string& sink) {
+  ASSIGN_OR_RETURN(const auto* documents, engine::ImageIn<projections::Documents>(view));
+  SinkState state;
+  if (const projections::Document* cursor = documents->Find({kSinkCursorKind, sink})) {
+    const JsonValue body = ParseJson(cursor->body).value.value_or(nullptr);
+    const std::int64_t* seq = policy::ValueAt(body, "seq").if_int64();
+    state.cursor = {static_cast<std::uint64_t>(seq == nullptr ? 0 : *seq),
+                    policy::TextAt(body, "hash")};
+    state.cursor_version = cursor->version;
+    // The time of an imported cursor is not that of a delivery.
+    if (cursor->lease.starts_with(kSinkLeasePrefix)) {
+      state.last_success = cursor->at;
+    }
+  }
+  if (const projections::Document* error = documents->Find({kSinkErrorKind, sink})) {
+    state.error = error->body;
+    state.failing_since = error->at;
+    state.error_version = error->version;
+  }
+  return state;
+}
+
+struct Forwarder::Leadership {
+  engine::Term& term;
+  projections::DocumentWriter<projections::Documents> documents;
+  Uplink uplink;
+  int limit;  // After a failure it is the size of the failed batch, so the same one is sent again.
+};
+
+Forwarder::Forwarder(Store& store, const AuditConfig& config, const SinkConfig& sink,
+                     engine::Duration lease_ttl)
+    : store_(store),
+      config_(config),
+      sink_(sink),
+      elector_(store.engine().leases(), {.lease = kSinkLeasePrefix + sink.name, .ttl = lease_ttl},
+               [this](engine::Term& term) {
+                 // The threads that keep the lease must not inherit the lower priority.
+                 engine::Thread("audit-sink", [&] {
+                   engine::GiveWay();
+                   Lead(term);
+                 }).Join();
+               }) {}
+
+void Forwarder::Lead(engine::Term& term) {
+  engine::FencedWriter writer(store_.committer(), term.fence());
+  Leadership leadership{term, projections::DocumentWriter<projections::Documents>(writer),
+                        Uplink(sink_.cert_file, sink_.key_file, [&term] { return term.valid(); }),
+                        config_.batch_size};
+  engine::Duration pause = {};
+  engine::Duration backoff = kFirstSinkBackoff;
+  while (!writer.ended() && !term.WaitUntilEnded(engine::Deadline::After(pause))) {
+    const absl::StatusOr<bool> has_more = Step(leadership);
+    if (has_more.ok()) {
+      pause = *has_more ? engine::Duration::zero() : config_.poll_interval;
+      backoff = kFirstSinkBackoff;
+    } else if (term.valid()) {
+      ++failed_;
+      engine::Log(engine::Severity::kWarning, "audit export failed and will be retried",
+                  {{"sink", sink_.name}, {"error", engine::MessageOf(has_more.status())}});
+      pause = backoff;
+      backoff = std::min(2 * backoff, config_.max_backoff);
+    }
+  }
+}
+
+absl::StatusOr<bool> Forwarder::Step(Leadership& leadership) {
+  // The cursor is read first, so that the view of the log is never older than it.
+  ASSIGN_OR_RETURN(const engine::ViewPtr main, CatchUpInTerm(store_.main(), leadership.term));
+  ASSIGN_OR_RETURN(const SinkState state, ReadSinkState(*main, sink_.name));
+  ASSIGN_OR_RETURN(const engine::ViewPtr audit, CatchUpInTerm(store_.audit(), leadership.term));
+  const auto batch = ReadChainAfter(state.cursor, leadership.limit, *audit, store_.journal());
+  if (!batch.ok()) {
+    return absl::IsDataLoss(batch.status()) ? Record(batch.status(), state, leadership)
+                                            : batch.status();
+  }
+  if (!batch->empty() && leadership.term.valid()) {
+    leadership.limit = static_cast<int>(batch->size());
+    if (absl::Status sent = DeliverBatch(sink_, *batch, leadership.uplink); !sent.ok()) {
+      return Record(std::move(sent), state, leadership);
+    }
+    sent_ += batch->size();
+    // A clean stop keeps the lease until this has been saved.
+    const projections::DocumentWrite cursor{
+        {kSinkCursorKind, sink_.name},
+        state.cursor_version,
+        absl::StrFormat(R"({"seq":%d,"hash":"%s"})", batch->back().seq, batch->back().hash)};
+    RETURN_IF_ERROR(leadership.documents.Put(cursor, ExportDeadline()).status);
+  }
+  leadership.limit = config_.batch_size;
+  RETURN_IF_ERROR(Record(absl::OkStatus(), state, leadership));
+  return state.LagBehind(AuditTotal(*audit)) > batch->size();
+}
+
+absl::Status Forwarder::Record(absl::Status outcome, const SinkState& state,
+                               Leadership& leadership) const {
+  const projections::DocumentWrite error{
+      {kSinkErrorKind, sink_.name}, state.error_version, engine::MessageOf(outcome)};
+  if (GUARD("export.error-once", error.body != state.error) && leadership.term.valid()) {
+    auto& documents = leadership.documents;
+    // If this fails, the next step finds the same difference.
+    (outcome.ok() ? documents.Remove(error, ExportDeadline())
+                  : documents.Put(error, ExportDeadline()))
+        .status.IgnoreError();
+  }
+  return outcome;
+}
+
+void Forwarder::AddMetrics(Samples& samples) const {
+  const MetricLabels labels = {{"sink", sink_.name}};
+  AddLeader(elector_, samples);
+  samples.Counter("halo_server_audit_forward_sent_total",
+                  "Audit entries that this process delivered.", sent_.load(), labels);
+  samples.Counter("halo_server_audit_forward_failed_total",
+                  "Attempts of this process to deliver a batch that failed.", failed_.load(),
+                  labels);
+  if (const auto state = ReadSinkState(*store_.main().Last(), sink_.name); state.ok()) {
+    samples.Gauge("halo_server_audit_forward_lag_entries", "Audit entries that wait for delivery.",
+                  state->LagBehind(AuditTotal(*store_.audit().Last())), labels);
+    samples.Gauge("halo_server_audit_forward_last_success_timestamp_seconds",
+                  "When any replica last delivered a batch; 0 before the first.",
+                  state->last_success ? state->last_success->micros / 1'000'000 : 0, labels);
+  }
+}
+
+}  // namespace api
