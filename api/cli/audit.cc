@@ -7,8 +7,10 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/cli/audit_copy.h"
 #include "api/cli/commands.h"
 #include "api/cli/print.h"
+#include "api/cli/signed_chain.h"
 #include "api/cli/storage.h"
 #include "engine/audit_chain.h"
 #include "engine/audit_cover.h"
@@ -141,14 +143,53 @@ class ChainVerifier {
   std::string head_;
 };
 
-absl::Status CheckExpected(const AuditVerifyFlags& flags, const ChainVerifier& chain) {
-  if (flags.expect_total.has_value() && *flags.expect_total != chain.total()) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "the chain has %d entries, %d were expected", chain.total(), *flags.expect_total));
+struct VerifiedAudit {
+  std::uint64_t total = 0;
+  std::string head;
+  std::uint64_t records = 0;
+  std::uint64_t compacted = 0;
+};
+
+absl::StatusOr<VerifiedAudit> VerifyStoredAudit(const AuditVerifyFlags& flags, SignedChain& heads) {
+  ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store));
+  ChainVerifier chain(store->journal());
+  const auto take = [&](std::span<const Record> rows) -> absl::Status {
+    for (const Record& row : rows) {
+      RETURN_IF_ERROR(chain.Take(row));
+      if (!flags.public_key_files.empty()) {
+        ASSIGN_OR_RETURN(const auto entry, ExportedEntry::FromPayload(row.payload.view()));
+        RETURN_IF_ERROR(heads.Take(entry));
+      }
+    }
+    return absl::OkStatus();
+  };
+  const engine::ScanOptions options{.after = {{schemas::kAuditStream, {}, {}}}, .through = {}};
+  RETURN_IF_ERROR(store->journal().Scan(options, take, Deadline::Infinite()));
+  return VerifiedAudit{chain.total(), chain.head(), chain.covered(), chain.compacted()};
+}
+
+absl::StatusOr<VerifiedAudit> VerifyCopiedAudit(const AuditVerifyFlags& flags, SignedChain& chain) {
+  for (const std::string& path : flags.files) {
+    RETURN_IF_ERROR(ReadAuditCopy(path, std::bind_front(&SignedChain::Take, &chain)));
   }
-  if (!flags.expect_head.empty() && flags.expect_head != chain.head()) {
-    return absl::FailedPreconditionError(absl::StrFormat("the chain ends with %s, %s was expected",
-                                                         chain.head(), flags.expect_head));
+  if (chain.first() == 0) {
+    return absl::DataLossError("the copy has no audit entries");
+  }
+  if (chain.first() > 1 && !flags.partial) {
+    return absl::DataLossError(absl::StrFormat(
+        "the copy starts at seq %d, not 1; give --partial if that is expected", chain.first()));
+  }
+  return VerifiedAudit{chain.last(), chain.head()};
+}
+
+absl::Status CheckExpected(const AuditVerifyFlags& flags, const VerifiedAudit& chain) {
+  if (flags.expect_total.has_value() && *flags.expect_total != chain.total) {
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "the chain has %d entries, %d were expected", chain.total, *flags.expect_total));
+  }
+  if (!flags.expect_head.empty() && flags.expect_head != chain.head) {
+    return absl::FailedPreconditionError(
+        absl::StrFormat("the chain ends with %s, %s was expected", chain.head, flags.expect_head));
   }
   return absl::OkStatus();
 }
@@ -156,28 +197,41 @@ absl::Status CheckExpected(const AuditVerifyFlags& flags, const ChainVerifier& c
 }  // namespace
 
 absl::Status AuditVerify(const AuditVerifyFlags& flags, Format format, std::ostream& out) {
-  ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store));
-  ChainVerifier chain(store->journal());
-  const auto take = [&](std::span<const Record> rows) {
-    for (const Record& row : rows) {
-      RETURN_IF_ERROR(chain.Take(row));
-    }
-    return absl::OkStatus();
-  };
-  const engine::ScanOptions options{.after = {{schemas::kAuditStream, {}, {}}}, .through = {}};
-  RETURN_IF_ERROR(store->journal().Scan(options, take, Deadline::Infinite()));
+  const bool is_copy = !flags.files.empty();
+  const bool has_keys = !flags.public_key_files.empty();
+  SignedChain heads;
+  RETURN_IF_ERROR(heads.TrustKeys(flags.public_key_files));
+  ASSIGN_OR_RETURN(const VerifiedAudit chain,
+                   is_copy ? VerifyCopiedAudit(flags, heads) : VerifyStoredAudit(flags, heads));
+  for (const std::string& path : flags.heads_from) {
+    RETURN_IF_ERROR(heads.CompareWithHeadsIn(path));
+  }
+  if (has_keys && !heads.newest()) {
+    return absl::DataLossError("the chain has no signed head");
+  }
   RETURN_IF_ERROR(CheckExpected(flags, chain));
   if (format == Format::kJson) {
     out << absl::StrFormat(
-        "{\"verified\":true,\"total\":%d,\"records\":%d,\"compacted\":%d,\"head\":\"%s\"}\n",
-        chain.total(), chain.covered(), chain.compacted(), chain.head());
-  } else {
-    out << absl::StrFormat("audit verified: %d entries over %d records, head %s\n", chain.total(),
-                           chain.covered(), chain.head().empty() ? "none" : chain.head());
-    if (chain.compacted() > 0) {
-      out << absl::StrFormat("the records of %d entries were compacted and cannot be compared\n",
-                             chain.compacted());
-    }
+        "{\"verified\":true,\"total\":%d,\"records\":%d,\"compacted\":%d,\"head\":\"%s\"%s%s}\n",
+        chain.total, chain.records, chain.compacted, chain.head,
+        is_copy ? absl::StrFormat(",\"first\":%d", heads.first()) : "",
+        has_keys ? "," + SignedHeadJson(*heads.newest()) : "");
+    return absl::OkStatus();
+  }
+  out << absl::StrFormat(
+      "audit verified: %s, head %s\n",
+      is_copy ? absl::StrFormat("entries %d to %d", heads.first(), chain.total)
+              : absl::StrFormat("%d entries over %d records", chain.total, chain.records),
+      chain.head.empty() ? "none" : chain.head);
+  if (chain.compacted > 0) {
+    out << absl::StrFormat("the records of %d entries were compacted and cannot be compared\n",
+                           chain.compacted);
+  }
+  if (has_keys) {
+    out << SignedHeadText(*heads.newest()) << "\n";
+  }
+  if (has_keys && flags.heads_from.empty()) {
+    out << "to find a cut-off tail, compare with another copy: --heads-from FILE\n";
   }
   return absl::OkStatus();
 }

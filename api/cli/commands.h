@@ -10,6 +10,7 @@
 #include <optional>
 #include <ostream>
 #include <string>
+#include <vector>
 
 #include <absl/status/status.h>
 
@@ -35,11 +36,31 @@ struct AuditVerifyFlags {
   StorageFlags store;
   std::string expect_head;  // Hexadecimal; empty: any.
   std::optional<std::uint64_t> expect_total;
+  std::vector<std::string> files = {};  // An exported copy, which is read instead of the store.
+  bool partial = false;                 // The copy may begin after the first entry.
+  std::vector<std::string> public_key_files = {};  // If there are any, signed heads must verify.
+  std::vector<std::string> heads_from = {};        // Other copies, whose signed heads must match.
 };
 // Reads the whole chain again: every entry's hash and link, and that each entry's `halo.sha256`
 // is that of the records it was committed with. Fails with kDataLoss and the first broken seq,
 // with kFailedPrecondition when the chain is sound but does not end as expected.
 absl::Status AuditVerify(const AuditVerifyFlags& flags, Format format, std::ostream& out);
+
+struct AuditProveFlags {
+  StorageFlags store;
+  std::vector<std::string> files;  // As in AuditVerifyFlags.
+  std::uint64_t seq = 0;
+};
+// Prints the entries from `seq` to the first signed head that covers it, one on each line. Prints
+// nothing if there is no such entry or head, or if the entries do not link.
+absl::Status AuditProve(const AuditProveFlags& flags, Format format, std::ostream& out);
+
+struct AuditCheckFlags {
+  std::string proof;
+  std::vector<std::string> public_key_files;  // REQUIRES: not empty.
+};
+// Fails with kDataLoss unless the first entry of the file leads to a head that a key has signed.
+absl::Status AuditCheck(const AuditCheckFlags& flags, Format format, std::ostream& out);
 
 struct StreamsFlags {
   StorageFlags store;

@@ -22,6 +22,32 @@ void AddMaskFlags(CLI::App& command, MaskFlags& flags) {
       ->capture_default_str();
 }
 
+CLI::Option* AddCopyFlag(CLI::App& command, std::vector<std::string>& files) {
+  return command
+      .add_option("--file", files, "read an exported copy instead; repeat for its parts, in order")
+      ->excludes("--data-dir", "--database-url-file");
+}
+
+CLI::Option* AddPublicKeyFlag(CLI::App& command, std::vector<std::string>& files) {
+  return command
+      .add_option("--public-key-file", files, "a key that signs heads (PEM); repeat for old keys")
+      ->allow_extra_args(false);
+}
+
+void AddAuditProofs(CLI::App& audit, CommandLine& line) {
+  CLI::App& prove = AddCommand(audit, "prove", "print a proof that a signed head covers an entry",
+                               "halo audit prove 42 --data-dir ./halo-data > proof.jsonl");
+  auto& prove_flags = line.Bind(prove, AuditProve);
+  prove.add_option("SEQ", prove_flags.seq, "the entry's number")->required();
+  AddStorageFlags(prove, prove_flags.store);
+  AddCopyFlag(prove, prove_flags.files)->allow_extra_args(false);
+  CLI::App& check = AddCommand(audit, "check", "check a proof without the store",
+                               "halo audit check proof.jsonl --public-key-file audit.pub");
+  auto& check_flags = line.Bind(check, AuditCheck);
+  check.add_option("PROOF", check_flags.proof, "the output of halo audit prove")->required();
+  AddPublicKeyFlag(check, check_flags.public_key_files)->required();
+}
+
 void AddAudit(CLI::App& app, CommandLine& line) {
   CLI::App& audit =
       AddCommand(app, "audit", "the audit chain", "halo audit verify --data-dir ./halo-data");
@@ -34,6 +60,15 @@ void AddAudit(CLI::App& app, CommandLine& line) {
                     "fail unless the chain ends with this hash");
   verify.add_option("--expect-total", flags.expect_total,
                     "fail unless the chain has this many entries");
+  CLI::Option* const copy = AddCopyFlag(verify, flags.files);
+  verify.add_flag("--partial", flags.partial, "accept a copy that lacks the oldest entries")
+      ->needs(copy);
+  CLI::Option* const key = AddPublicKeyFlag(verify, flags.public_key_files);
+  verify
+      .add_option("--heads-from", flags.heads_from,
+                  "find a cut-off tail with the signed heads of this other copy")
+      ->needs(key);
+  AddAuditProofs(audit, line);
 }
 
 absl::Status PrintRecords(const CatFlags& flags, Format /*format*/, std::ostream& out) {
