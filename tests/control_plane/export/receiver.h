@@ -1,0 +1,43 @@
+// Receiver: an HTTPS server on loopback that stands in for a webhook or for Splunk.
+
+#pragma once
+
+#include <deque>
+
+#include "api/http/router.h"
+#include "api/http/tls.h"
+#include "api/http/transport.h"
+
+namespace plane {
+
+// Thread-safe.
+class Receiver {
+ public:
+  // Without `keeps_requests`, requests() stays empty.
+  explicit Receiver(const api::TlsFiles& files, bool keeps_requests = true);
+  ~Receiver();
+
+  // The path stands for a secret.
+  std::string url() const { return "https://" + address_ + "/hunter2"; }
+  // Sets the statuses of the next answers. The last one stays.
+  void AnswerWith(std::deque<int> statuses);
+  // Requests get no answer while it holds them.
+  void Hold(bool holds);
+  std::vector<api::RequestPtr> requests() const;
+  // Returns the bodies of all requests, joined.
+  std::string Bodies() const;
+
+ private:
+  void AnswerWaiting() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  api::Router router_;
+  api::Transport transport_{api::TransportOptions()};
+  std::string address_;
+  mutable engine::Mutex mutex_;
+  std::deque<int> statuses_ ABSL_GUARDED_BY(mutex_) = {200};
+  bool holds_ ABSL_GUARDED_BY(mutex_) = false;
+  std::deque<api::Responder> waiting_ ABSL_GUARDED_BY(mutex_);
+  std::vector<api::RequestPtr> requests_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace plane
