@@ -24,6 +24,10 @@ executable('http_bench', files('floors/nginx.cc', 'http.cc', '../tests/e2e/fleet
 executable('audit_filter_bench', files('audit_filter.cc'), dependencies: [bench_dep, control_dep],
   override_options: quick_to_compile)
 
+executable('audit_export_bench',
+  files('audit_export.cc', '../tests/control_plane/export/receiver.cc'),
+  dependencies: [bench_dep, http_dep, server_support_dep], override_options: quick_to_compile)
+
 replicas_lib = static_library('bench_replicas',
   files('support/replicas.cc', '../tests/e2e/watcher.cc'),
   dependencies: [bench_dep, server_support_dep, curl_dep],

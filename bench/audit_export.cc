@@ -1,0 +1,133 @@
+// Measures how a webhook over TLS catches up with HALO_BENCH_ROWS audit entries (1,000,000): first
+// alone, then beside 16 writers while the receiver alternates between answering and hanging.
+
+#include <atomic>
+#include <cstdlib>
+#include <filesystem>
+
+#include <absl/strings/str_format.h>
+
+#include "bench/support/kills.h"
+#include "bench/support/loop.h"
+#include "bench/support/report.h"
+#include "bench/support/stores.h"
+#include "engine/base/check.h"
+#include "tests/control_plane/export/receiver.h"
+#include "tests/support/certificate.h"
+#include "tests/support/exposition.h"
+#include "tests/support/halo_server.h"
+
+namespace bench {
+namespace {
+
+using support::HaloServer;
+using support::TestStore;
+
+std::unique_ptr<TestStore> StoreWithEntries(Backend backend) {
+  const bool is_file = backend == Backend::kFile;
+  auto store = (is_file ? TestStore::OnFiles() : TestStore::OnPostgres()).value();
+  Workbench bench = is_file ? Workbench(backend) : Workbench(store->owner_url());
+  const char* const rows = std::getenv("HALO_BENCH_ROWS");
+  Laps laps(rows == nullptr ? 1'000'000 : std::strtoull(rows, nullptr, 10));
+  RunWriters(*bench.NewCommitter(), 512, laps);
+  if (is_file) {
+    std::filesystem::create_directories(store->data_dir());
+    const auto copied =
+        support::RunHalo({"backup", "--data-dir", bench.dir(), store->data_dir() + "/halo.db"});
+    ENGINE_CHECK(copied.value().exit.code == 0);
+  }
+  return store;
+}
+
+double ServerMetric(const HaloServer& server, const std::string& name) {
+  const std::string text = support::HttpClient(server.url()).Get("/metrics").value().body;
+  return support::Exposition::Parse(text).value().Value(name).value();
+}
+
+double SinkLag(const HaloServer& server) {
+  return ServerMetric(server, "halo_server_audit_forward_lag_entries");
+}
+
+double ResidentMebibytes(const HaloServer& server) {
+  return ServerMetric(server, "process_resident_memory_bytes") / (1 << 20);
+}
+
+// Returns how many audited writes 16 clients get done in one second.
+double WritesInASecond(const HaloServer& server) {
+  const auto end = engine::Deadline::After(std::chrono::seconds(1));
+  std::atomic<int> writes = 0;
+  std::vector<engine::Thread> writers(16);
+  for (std::size_t i = 0; i < writers.size(); ++i) {
+    writers[i] = engine::Thread("writer", [&, i] {
+      support::HttpClient client(server.url());
+      for (bool kills = true; !kills || !end.HasPassed(); kills = !kills, ++writes) {
+        const auto path = absl::StrFormat("/api/v1/experiments/e%d/%skill", i, kills ? "" : "un");
+        const auto answer = client.Call({"POST", path, R"({"reason":"r"})", HaloServer::Admin()});
+        ENGINE_CHECK(answer.value().status == 200);
+      }
+    });
+  }
+  writers.clear();
+  return writes;
+}
+
+void MeasureAlone(benchmark::State& state, const HaloServer& server, plane::Receiver& receiver) {
+  double peak = ResidentMebibytes(server);
+  state.counters["rss_before_mib"] = peak;
+  const engine::Duration began = Now();
+  receiver.Hold(false);
+  while (SinkLag(server) > 0) {
+    Pause(std::chrono::milliseconds(100));
+    peak = std::max(peak, ResidentMebibytes(server));
+  }
+  state.counters["catch_up_s"] = MicrosSince(began) / 1e6;
+  state.counters["rss_peak_mib"] = peak;
+}
+
+void MeasureBesideWriters(benchmark::State& state, const HaloServer& server,
+                          plane::Receiver& receiver) {
+  double without = 0;
+  double with = 0;
+  int rounds = 0;
+  do {
+    without += WritesInASecond(server);
+    receiver.Hold(false);
+    with += WritesInASecond(server);
+    receiver.Hold(true);
+  } while (++rounds < 10 && SinkLag(server) > 50'000);
+  state.counters["writes_without"] = without / rounds;
+  state.counters["writes_with"] = with / rounds;
+  state.counters["sent_beside_writes"] =
+      ServerMetric(server, "halo_server_audit_forward_sent_total") / rounds;
+}
+
+void SinkCatchesUp(benchmark::State& state, Backend backend) {
+  const auto store = StoreWithEntries(backend);
+  const support::PrivateDirectory& files = store->directory();
+  const support::Certificate made = support::MakeCertificate().value();
+  const api::TlsFiles tls{files.Write("tls.crt", made.certificate).value(),
+                          files.Write("tls.key", made.key).value()};
+  plane::Receiver receiver(tls, /*keeps_requests=*/false);
+  int sinks = 0;  // Each new sink starts at the first entry.
+  while (state.KeepRunning()) {
+    for (const auto measure : {MeasureAlone, MeasureBesideWriters}) {
+      const std::string config = absl::StrFormat(
+          R"({"export":{"sinks":[{"name":"s%d","type":"webhook","url":"%s","caFile":"%s"}]}})",
+          ++sinks, receiver.url(), tls.cert_file);
+      receiver.Hold(true);
+      const auto server =
+          HaloServer::Start(*store, {"--audit-config", files.Write("audit.json", config).value()});
+      measure(state, *server.value(), receiver);
+    }
+  }
+}
+
+BENCHMARK_CAPTURE(SinkCatchesUp, file, Backend::kFile)->Iterations(1);
+BENCHMARK_CAPTURE(SinkCatchesUp, postgres, Backend::kPostgres)->Iterations(1);
+
+}  // namespace
+}  // namespace bench
+
+int main(int argc, char** argv) {
+  return bench::RunAll(argc, argv, {});
+}
