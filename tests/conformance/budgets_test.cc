@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 
 #include "engine/base/thread.h"
+#include "engine/budget_check.h"
 #include "tests/conformance/conformance.h"
 #include "tests/support/status_matchers.h"
 
@@ -37,6 +38,14 @@ void OnSixThreads(const std::function<void(int)>& work) {
   for (int i = 0; i < 6; ++i) {
     threads[i] = engine::Thread("gateway", [&work, i] { work(i); });
   }
+}
+
+TEST(BudgetBatchTest, TheLockOrderIsTheSameInEveryRelease) {
+  const std::vector order = {Increment("user:a", {}, 2), Increment("user:a", {}, 1),
+                             Increment("org", {})};
+  engine::BudgetBatch batch{"1", {order[2], order[1], order[0], order[2]}};
+  ASSERT_OK(engine::PrepareBudgetBatch(batch));
+  EXPECT_TRUE(batch.increments == order);
 }
 
 TEST_P(BudgetConformance, ABatchCountsOnceAndWholeAndSurvivesARestart) {

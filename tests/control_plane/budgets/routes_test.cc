@@ -152,7 +152,7 @@ upstreams:)");
   Start();
   Use(a(), "one", R"({"subject":"al","groups":["ml"],"ring":"ga","usd":1},
                      {"groups":["ml"],"usd":2}, {"ring":"ga","usd":4})");
-  EXPECT_EQ(Listed("?key=org"), "org=1");
+  ASSERT_EQ(Listed("?key=org"), "org=1");
   Edit("- {name: person", "# {name: person");
   EXPECT_TRUE(Eventually([&] { return Spent(Check(a())).empty(); }));
   EXPECT_EQ(Use(a(), "two").At("/records"), "1");

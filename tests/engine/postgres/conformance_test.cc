@@ -152,7 +152,10 @@ const auto kWays =
 INSTANTIATE_TEST_SUITE_P(Postgres, JournalConformance, kWays, StoreName);
 INSTANTIATE_TEST_SUITE_P(Postgres, LeaseConformance, kWays, StoreName);
 INSTANTIATE_TEST_SUITE_P(Postgres, KeyValueConformance, kWays, StoreName);
-INSTANTIATE_TEST_SUITE_P(Postgres, BudgetConformance, kWays, StoreName);
+INSTANTIATE_TEST_SUITE_P(Postgres, BudgetConformance,
+                         testing::Values(Way("Direct", Direct),
+                                         Way("HostilePooled", HostilePooled)),
+                         StoreName);
 INSTANTIATE_TEST_SUITE_P(Postgres, CompactionConformance, kWays, StoreName);
 
 }  // namespace
