@@ -1,0 +1,179 @@
+#include "engine/postgres/loader.h"
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "engine/postgres/nested_limits.h"
+#include "engine/postgres/rows.h"
+#include "engine/postgres/schema.h"
+#include "engine/postgres/session.h"
+
+namespace engine::postgres {
+namespace {
+
+// This limits each statement. The load as a whole has no limit.
+constexpr Duration kLoadStatementTime = std::chrono::minutes(10);
+
+// The order is that of SideTable::Type.
+constexpr std::pair<const char*, std::uint32_t> kSideTypes[] = {
+    {"bytea", kByteaOid}, {"text", 25}, {"int8", kInt8Oid}, {"timestamptz", kTimestamptzOid}};
+
+ArrayParam SideColumn(SideTable::Type type, std::span<const SideRow> rows, std::size_t column) {
+  ArrayParam array(kSideTypes[type].second, rows.size());
+  for (const SideRow& row : rows) {
+    if (const auto* bytes = std::get_if<std::string>(&row[column])) {
+      array.AddBytes(*bytes);
+    } else if (const auto* number = std::get_if<std::int64_t>(&row[column])) {
+      type == SideTable::kTime ? array.AddTimestamp({*number}) : array.AddInt64(*number);
+    } else {
+      array.AddNull();
+    }
+  }
+  return array;
+}
+
+// Closing the connection rolls the load back. `settings` makes unqualified names find our tables.
+class PostgresLoader final : public Loader {
+ public:
+  PostgresLoader(std::unique_ptr<Connection> connection, const std::string& schema,
+                 Catalogue catalogue)
+      : connection_(std::move(connection)), statements_(schema), catalogue_(std::move(catalogue)) {}
+
+  absl::Status Begin(Duration lock_wait) {
+    const Limits limits = LimitsFor(Deadline::After(lock_wait));
+    RETURN_IF_ERROR(Run(statements_.begin).status());
+    RETURN_IF_ERROR(Run(statements_.settings,
+                        Params().Text(limits.LockText()).Text("0").Text(statements_.schema_path))
+                        .status());
+    RETURN_IF_ERROR(Run({"", "set local idle_in_transaction_session_timeout = 0"}).status());
+    if (!GUARD("import.lock", false)) {
+      RETURN_IF_ERROR(Run(statements_.lock).status());
+    }
+    RETURN_IF_ERROR(CheckEmpty("halo_journal"));
+    for (const SideTable& table : SideTables()) {
+      RETURN_IF_ERROR(table.is_transient ? absl::OkStatus() : CheckEmpty(table.name));
+    }
+    RETURN_IF_ERROR(connection_->WithPqxx([this](pqxx::nontransaction& work) {
+      return InsertCatalogue(work, statements_.schema, catalogue_);
+    }));
+    ASSIGN_OR_RETURN(const AllTails ends, ReadTails());
+    started_at_ = ends.clock;
+    return absl::OkStatus();
+  }
+
+  Timestamp started_at() const override { return started_at_; }
+
+  absl::Status SetFloor(StreamId stream, const Floor& floor) override {
+    Params params;
+    params.Int32(Signed(stream));
+    for (const auto number : {Raw(floor.position), Raw(floor.digest), floor.rows, floor.sum}) {
+      params.Int64(Signed(number));
+    }
+    return Run(statements_.raise_floor, std::move(params)).status();
+  }
+
+  absl::Status AddRecords(const std::vector<Record>& records) override {
+    return Run(statements_.insert, InsertParams(records, std::nullopt)).status();
+  }
+
+  absl::Status AddRows(const SideTable& table, std::span<const SideRow> rows) override {
+    Params params;
+    std::string arrays;
+    for (std::size_t i = 0; i < table.columns.size(); ++i) {
+      const SideTable::Type type = table.columns[i].type;
+      params.Array(SideColumn(type, rows, i));
+      arrays += absl::StrFormat("%s$%d::%s[]", i == 0 ? "" : ", ", i + 1, kSideTypes[type].first);
+    }
+    const std::string sql = absl::StrFormat("insert into %s (%s) select * from unnest(%s) %s",
+                                            table.name, table.ColumnList(), arrays,
+                                            table.is_transient ? "on conflict do nothing" : "");
+    return Run({"", sql}, std::move(params)).status();
+  }
+
+  absl::Status ReadJournal(LoadSink& sink) override {
+    ASSIGN_OR_RETURN(const AllTails ends, ReadTails());
+    for (const StreamTail& tail : ends.tails) {
+      RETURN_IF_ERROR(tail.floor == Floor() ? absl::OkStatus()
+                                            : sink.SetFloor(tail.stream, tail.floor));
+      for (StreamCursor after{tail.stream}; after.position < tail.position;) {
+        ASSIGN_OR_RETURN(const Result page,
+                         Run(statements_.rows, NewsParams({after}, 2000, kMaxTransactionBytes)));
+        const std::vector<Record> records = NewsRows(page);
+        RETURN_IF_ERROR(sink.AddRecords(records));
+        after.position = records.empty() ? tail.position : records.back().position;
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::int64_t> CountRows(const SideTable& table) override {
+    ASSIGN_OR_RETURN(const Result count,
+                     Run({"", std::string("select count(*) from ") + table.name}));
+    return count.Int64(0, 0);
+  }
+
+  absl::Status Commit() override {
+    const RunOutcome outcome =
+        connection_->Run({{statements_.commit, {}}}, Deadline::After(kLoadStatementTime));
+    // A warning means that the wait for a synchronous standby was cut short.
+    if (outcome.status.ok() ? outcome.results[0].warnings().empty() : outcome.failed_cleanly) {
+      return outcome.status;
+    }
+    return absl::UnknownError(
+        "the outcome of the commit is unknown; the database holds everything or nothing: " +
+        (outcome.status.ok() ? outcome.results[0].warnings()[0] : MessageOf(outcome.status)));
+  }
+
+ private:
+  absl::StatusOr<Result> Run(const Statement& statement, Params params = {}) {
+    std::vector<Step> steps;
+    steps.push_back({statement, std::move(params)});
+    RunOutcome outcome = connection_->Run(steps, Deadline::After(kLoadStatementTime));
+    RETURN_IF_ERROR(connection_->CloseOnError(outcome.status));
+    return std::move(outcome.results[0]);
+  }
+
+  absl::StatusOr<AllTails> ReadTails() {
+    ASSIGN_OR_RETURN(const Result tails, Run(statements_.tails, TailsParams(catalogue_)));
+    return TailsOf(catalogue_, tails);
+  }
+
+  absl::Status CheckEmpty(const std::string& table) {
+    ASSIGN_OR_RETURN(const Result first, Run({"", "select 1 from " + table + " limit 1"}));
+    return GUARD("import.empty-database", first.rows() == 0)
+               ? absl::OkStatus()
+               : TargetNotEmptyError(table + " has rows");
+  }
+
+  const std::unique_ptr<Connection> connection_;
+  const Statements statements_;
+  const Catalogue catalogue_;
+  Timestamp started_at_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue, Options options) {
+  options.stats = std::make_shared<Stats>();
+  ASSIGN_OR_RETURN(auto servers,
+                   ParseAddress(options.url, options.insecure_tls, options.application_name));
+  const Connector connector(std::move(servers), options.pooler, options, options.read_url);
+  ASSIGN_OR_RETURN(auto connection, connector.ConnectPatiently(options));
+  std::optional<std::string> schema;
+  RETURN_IF_ERROR(connection->WithPqxx([&](pqxx::nontransaction& work) -> absl::Status {
+    ASSIGN_OR_RETURN(schema, FindSchema(work));
+    const auto applied = schema ? ReadApplied(work, *schema) : std::vector<AppliedMigration>();
+    return applied.size() >= EmbeddedMigrations().size()
+               ? CheckApplied(EmbeddedMigrations(), applied)
+               : absl::NotFoundError(
+                     "the database has pending migrations; run `halo-server migrate` or add "
+                     "--auto-migrate");
+  }));
+  auto loader = std::make_unique<PostgresLoader>(std::move(connection), *schema, catalogue);
+  RETURN_IF_ERROR(loader->Begin(options.request_timeout));
+  return loader;
+}
+
+}  // namespace engine::postgres

@@ -1,0 +1,14 @@
+// Loads an empty database in one SQL transaction that holds the journal's lock.
+
+#pragma once
+
+#include "engine/load.h"
+#include "engine/postgres/postgres.h"
+
+namespace engine::postgres {
+
+// It needs only the privileges of a server. Fails as Open does, with kNotFound if any migration is
+// pending, and with TargetNotEmptyError.
+absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue, Options options);
+
+}  // namespace engine::postgres

@@ -1,0 +1,138 @@
+#include "engine/sqlite/load.h"
+
+#include <cstdio>
+#include <filesystem>
+#include <set>
+
+#include <absl/strings/str_format.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/sqlite/directory.h"
+#include "engine/sqlite/journal_tables.h"
+#include "engine/sqlite/schema.h"
+
+namespace engine::sqlite {
+namespace {
+
+// A server that finds only this file replaces it with an empty store.
+constexpr char kLoadingName[] = "halo.db.new";
+
+class SqliteLoader final : public Loader {
+ public:
+  SqliteLoader(Directory directory, std::string final_path)
+      : directory_(std::move(directory)), final_path_(std::move(final_path)) {}
+
+  ~SqliteLoader() override {
+    connection_.reset();
+    if (!directory_.Has(kDatabaseName)) {
+      unlinkat(directory_.fd(), kLoadingName, 0);
+      unlinkat(directory_.fd(), "lock", 0);
+      if (directory_.path() != final_path_) {
+        rmdir(directory_.path().c_str());
+      }
+    }
+  }
+
+  absl::Status Begin(const Catalogue& catalogue) {
+    ASSIGN_OR_RETURN(file_, directory_.Create(kLoadingName));
+    ASSIGN_OR_RETURN(connection_, Connection::Open(directory_.PathOf(kLoadingName), "mode=rw"));
+    RETURN_IF_ERROR(connection_->RunScript(
+        "pragma page_size = 2048; pragma journal_mode = off; pragma synchronous = off; begin"));
+    RETURN_IF_ERROR(CreateTables(*connection_));
+    return MergeCatalogue(*connection_, catalogue).status();
+  }
+
+  Timestamp started_at() const override { return started_at_; }
+
+  absl::Status SetFloor(StreamId stream, const Floor& floor) override {
+    return WriteFloor(*connection_, stream, floor);
+  }
+
+  absl::Status AddRecords(const std::vector<Record>& records) override {
+    return Insert(*connection_, {records, {}});
+  }
+
+  absl::Status AddRows(const SideTable& table, std::span<const SideRow> rows) override {
+    std::string marks;
+    for (const SideTable::Column& column : table.columns) {
+      marks += column.type == SideTable::kText ? ",cast(? as text)" : ",?";
+    }
+    const char* const sql = Keep(absl::StrFormat("insert into %s (%s) values (%s)", table.name,
+                                                 table.ColumnList(), marks.substr(1)));
+    for (const SideRow& row : rows) {
+      std::vector<Value> values;
+      for (const auto& cell : row) {
+        std::visit([&values](const auto& value) { values.emplace_back(value); }, cell);
+      }
+      RETURN_IF_ERROR(connection_->Run(sql, values));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status ReadJournal(LoadSink& sink) override { return DumpJournal(*connection_, sink); }
+
+  absl::StatusOr<std::int64_t> CountRows(const SideTable& table) override {
+    return connection_->Number(Keep(std::string("select count(*) from ") + table.name));
+  }
+
+  absl::Status Commit() override {
+    RETURN_IF_ERROR(connection_->RunScript("commit; pragma journal_mode = wal"));
+    connection_.reset();
+    if (fsync(file_.get()) != 0) {
+      return SyncError("syncing " + directory_.PathOf(kLoadingName));
+    }
+    if (directory_.path() != final_path_) {
+      const Fd parent(openat(directory_.fd(), "..", O_RDONLY | O_CLOEXEC));
+      if (std::rename(directory_.path().c_str(), final_path_.c_str()) != 0 ||
+          fsync(parent.get()) != 0) {
+        return DiskError("creating " + final_path_);
+      }
+    }
+    return directory_.Rename(kLoadingName, kDatabaseName);
+  }
+
+ private:
+  // The connection knows its statements by their addresses.
+  const char* Keep(std::string sql) { return statements_.insert(std::move(sql)).first->c_str(); }
+
+  const Directory directory_;
+  const std::string final_path_;
+  const Timestamp started_at_ = SystemClock().Now();
+  std::set<std::string> statements_;
+  Fd file_;
+  std::unique_ptr<Connection> connection_;
+};
+
+}  // namespace
+
+absl::Status CheckLoadable(const std::string& dir) {
+  const Fd fd(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (fd.get() < 0) {
+    return errno == ENOENT ? absl::OkStatus() : DiskError("data directory " + dir);
+  }
+  ASSIGN_OR_RETURN(auto names, NamesIn(fd.get(), dir));
+  for (const char* harmless : {".", "..", "lost+found", "lock", kLoadingName}) {
+    std::erase(names, harmless);
+  }
+  return GUARD("import.empty-directory", names.empty())
+             ? absl::OkStatus()
+             : TargetNotEmptyError(dir + " holds " + names[0] + "; name a new or empty directory");
+}
+
+absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue,
+                                                  const std::string& dir) {
+  const std::string final_path = (std::filesystem::path(dir) / "").parent_path();
+  const std::string path = final_path + (access(dir.c_str(), F_OK) == 0 ? "" : ".importing");
+  // Opening changes modes, so a directory is checked before that, and again under its lock.
+  RETURN_IF_ERROR(CheckLoadable(path));
+  ASSIGN_OR_RETURN(auto directory, Directory::OpenForWriting(path, SystemDisk()));
+  RETURN_IF_ERROR(CheckLoadable(path));
+  auto loader = std::make_unique<SqliteLoader>(std::move(directory), final_path);
+  RETURN_IF_ERROR(loader->Begin(catalogue));
+  return loader;
+}
+
+}  // namespace engine::sqlite
