@@ -83,7 +83,7 @@ absl::Status KillListProjection::Apply(const engine::Record& record) {
     Put({.name = std::string(schemas::Text(kill->name())),
          .by = std::string(schemas::Text(kill->by())),
          .reason = std::string(schemas::Text(kill->reason())),
-         .at = record.at,
+         .at = {kill->at().value_or(record.at.micros)},
          .position = record.position});
   } else if (GUARD("kill-list.state", kill->state() == schemas::KillState::kLive)) {
     Remove(schemas::Text(kill->name()));
