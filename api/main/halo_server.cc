@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "api/main/database_metrics.h"
+#include "api/main/import_command.h"
 #include "api/main/serve_config.h"
 #include "api/main/settings.h"
 #include "api/main/shutdown_limit.h"
@@ -65,7 +66,7 @@ Environment ReadEnvironment() {
 // Declares the flags of a command; `values` gets what was given, by flag, after parsing.
 class Flags {
  public:
-  Flags(CLI::App& command, CommandBit bit) {
+  Flags(CLI::App& command, unsigned bit) {
     for (const Setting& setting : AllSettings()) {
       if (setting.flag.empty() || (setting.commands & bit) == 0) {
         continue;
@@ -284,7 +285,16 @@ int RunMigrate(const Settings& settings) {
   return 0;
 }
 
-int Run(const Flags& flags, bool migrate, Signals& signals) {
+int ImportAndReport(const Settings& settings) {
+  const auto report = RunImport(settings);
+  if (!report.ok()) {
+    return FailOfSettings(report.status());
+  }
+  std::fputs(report->c_str(), stdout);
+  return 0;
+}
+
+int Run(const Flags& flags, const std::function<int(const Settings&)>& command) {
   auto settings = Settings::Load(flags.Given(), ReadEnvironment(), UsualConfigFiles());
   if (!settings.ok()) {
     return FailOfSettings(settings.status());
@@ -296,7 +306,7 @@ int Run(const Flags& flags, bool migrate, Signals& signals) {
   engine::SetLogLevel(log->level);
   engine::SetLogFormat(log->format);
   const AsyncLog async_log(log->output);
-  return migrate ? RunMigrate(*settings) : Serve(*settings, signals);
+  return command(*settings);
 }
 
 int Main(int argc, char** argv) {
@@ -313,6 +323,10 @@ int Main(int argc, char** argv) {
   CLI::App* migrate = app.add_subcommand("migrate", "bring the database's schema up to date");
   migrate->footer("example: halo-server migrate --database-url-file url.txt --grant-to halo_app");
   const Flags migrate_flags(*migrate, kMigrateCommand);
+  CLI::App* importer = app.add_subcommand("import", "copy a data directory into an empty store");
+  importer->footer(
+      "example: halo-server import --from-data-dir ./halo-data --database-url-file url.txt");
+  const Flags import_flags(*importer, kImportCommand);
   CLI::App* version = app.add_subcommand("version", "print the version");
   version->footer("example: halo-server version");
   try {
@@ -321,13 +335,19 @@ int Main(int argc, char** argv) {
     return app.exit(success);
   } catch (const CLI::ParseError& error) {
     std::fprintf(stderr, "error: %s\n", error.what());
+    if (importer->parsed()) {
+      std::fprintf(stderr, "%s\n", kImportUsage);
+    }
     return kWrongUse;
   }
   if (version->parsed()) {
     std::printf("%s\n", VersionText().c_str());
     return 0;
   }
-  return migrate->parsed() ? Run(migrate_flags, true, signals) : Run(serve_flags, false, signals);
+  if (serve->parsed()) {
+    return Run(serve_flags, [&](const Settings& settings) { return Serve(settings, signals); });
+  }
+  return migrate->parsed() ? Run(migrate_flags, RunMigrate) : Run(import_flags, ImportAndReport);
 }
 
 }  // namespace

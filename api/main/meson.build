@@ -10,7 +10,9 @@ main_lib = static_library('main_config',
   dependencies: [pch_dep, engine_postgres_dep, server_dep, yaml_dep])
 main_dep = declare_dependency(link_with: main_lib, dependencies: [engine_postgres_dep, server_dep])
 
-halo_server = executable('halo-server', files('halo_server.cc'), install: true,
+halo_server = executable('halo-server', files('halo_server.cc', 'import_command.cc'),
+  install: true,
   include_directories: root_inc,
   override_options: quick_to_compile,
-  dependencies: [pch_dep, cli11_dep, engine_postgres_dep, file_dep, main_dep, memory_dep])
+  dependencies: [pch_dep, cli11_dep, engine_postgres_dep, file_dep, import_dep, main_dep,
+                 memory_dep])

@@ -21,6 +21,9 @@
 
 namespace api {
 
+// Joins the values of CommandBit. No capability has a flag for this command.
+inline constexpr unsigned kImportCommand = kMigrateCommand << 1;
+
 // Every setting, in the order of `--help`; no two flags or keys are the same.
 std::span<const Setting> AllSettings();
 

@@ -150,10 +150,10 @@ absl::Status CheckLayout(int fd, const std::string& path) {
   }
   const std::string message = absl::StrFormat(
       "data directory %s holds files of Halos' own server (%s), which this server does not read; "
-      "`halo-server import`, which will convert them, is still to come",
-      path, *foreign);
+      "convert them with `halo-server import --from-data-dir %s --data-dir NEW`",
+      path, *foreign, path);
   if (std::ranges::none_of(names, IsStoreFile)) {
-    return absl::FailedPreconditionError(message + ": use another directory");
+    return absl::FailedPreconditionError(message);
   }
   Log(Severity::kWarning, message, {});
   return absl::OkStatus();

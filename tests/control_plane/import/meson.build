@@ -1,1 +1,2 @@
-cases = files()
+cases = files('fixture.cc', 'halos_test.cc', 'rollout_state_test.cc', 'target_test.cc')
+needs = [controller_dep, file_dep, engine_postgres_dep]

@@ -1,0 +1,57 @@
+// Checker verifies and counts the content of a store as it passes. It keeps no audit entries.
+
+#pragma once
+
+#include <map>
+
+#include "engine/audit_chain.h"
+#include "engine/floor_proof.h"
+#include "engine/load.h"
+#include "engine/projection.h"
+
+namespace api::importing {
+
+struct AuditChain {
+  // Fails with kDataLoss unless the entry is the next one.
+  absl::Status Add(const engine::AuditEntry& entry, std::string hash);
+
+  std::uint64_t total = 0;
+  std::string head;
+};
+
+class Checker final : public engine::LoadSink {
+ public:
+  struct Stream {
+    engine::StreamCursor end;
+    std::uint64_t rows = 0;
+    std::optional<engine::FloorProof> floor;
+    std::unique_ptr<engine::Projection> projection;
+  };
+
+  // It folds records into `projections`, which proves that a server can, and passes everything on
+  // to `next` unless that is null.
+  Checker(std::vector<std::unique_ptr<engine::Projection>> projections, engine::LoadSink* next);
+
+  absl::Status SetFloor(engine::StreamId stream, const engine::Floor& floor) override;
+  absl::Status AddRecords(const std::vector<engine::Record>& records) override;
+  absl::Status AddRows(const engine::SideTable& table,
+                       std::span<const engine::SideRow> rows) override;
+  // Checks that no floor or transaction lacks its records.
+  absl::Status Finish() const;
+
+  const Stream& stream(engine::StreamId id) const { return streams_.at(id); }
+  const auto& tables() const { return tables_; }
+  const AuditChain& audit() const { return audit_; }
+
+ private:
+  absl::Status Check(const engine::Record& record);
+
+  engine::LoadSink* const next_;
+  std::map<engine::StreamId, Stream> streams_;
+  std::map<const engine::SideTable*, std::uint64_t> tables_;
+  AuditChain audit_;
+  std::vector<bool> transactions_;
+  engine::Tx compacted_ = {};  // Compaction may have removed whole transactions up to this one.
+};
+
+}  // namespace api::importing

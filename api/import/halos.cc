@@ -1,0 +1,176 @@
+#include "api/import/halos.h"
+
+#include <algorithm>
+
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <sys/stat.h>
+
+#include "api/import/halos_files.h"
+#include "api/import/lines.h"
+#include "engine/audit_text.h"
+#include "engine/base/disk.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+
+namespace api::importing {
+namespace {
+
+struct HalosPart {
+  const char* pattern;
+  const char* label;
+  absl::Status (*read)(HalosFile&);
+};
+constexpr HalosPart kHalosParts[] = {
+    {"devices.jsonl", "journal/devices", ReadHalosDevices},
+    {"requests.jsonl", "journal/requests", ReadHalosRequests},
+    {"session-revocations.jsonl", "journal/session-revocations", ReadHalosSessions},
+    {"killswitch.jsonl", "journal/killswitch", ReadHalosKills},
+    {"controller-state.jsonl", "journal/controller-state", ReadHalosActions},
+    {"scim.jsonl", "journal/scim", ReadHalosScim},
+    {"reports.jsonl", "reports", ReadHalosReports},
+    {"budgets.json", "budget-buckets", ReadHalosBudgets},
+    {"audit-forward/*.json", "docs/audit-cursor", ReadHalosCursor},
+    {"rollouts/*.json", "docs/rollout-state", ReadHalosRollout},
+    {"credential-revocations.jsonl", "revocations", ReadHalosRevocations},
+};
+
+bool NameMatches(const char* pattern, const std::string& name) {
+  return fnmatch(pattern, name.c_str(), FNM_EXTMATCH | FNM_PATHNAME | FNM_PERIOD) == 0;
+}
+
+bool IsAuditSegment(const std::string& name) {
+  return NameMatches("audit?(-+([0-9])).jsonl", name);
+}
+
+bool IsImportable(const std::string& name) {
+  return IsAuditSegment(name) || std::ranges::any_of(kHalosParts, [&](const HalosPart& part) {
+           return NameMatches(part.pattern, name);
+         });
+}
+
+struct SourceEntry {
+  mode_t type;
+  std::int64_t size, seconds, nanos;
+  bool operator==(const SourceEntry&) const = default;
+};
+using SourceListing = std::map<std::string, SourceEntry>;
+
+// Lists the files of `dir` and the entries of its subdirectories. It leaves out hidden names.
+absl::StatusOr<SourceListing> ListSource(const std::string& dir, const std::string& prefix = "") {
+  const std::string path = dir + "/" + prefix;
+  const engine::Fd fd(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (fd.get() < 0) {
+    return engine::DiskError("cannot read " + path);
+  }
+  ASSIGN_OR_RETURN(const auto names, engine::NamesIn(fd.get(), path));
+  SourceListing listing;
+  for (const std::string& name : names) {
+    struct stat info = {};
+    if (name.starts_with('.') || name == "lost+found") {
+      continue;
+    }
+    if (fstatat(fd.get(), name.c_str(), &info, 0) != 0) {
+      return engine::DiskError(std::string("cannot read ").append(path).append(name));
+    }
+    if (S_ISDIR(info.st_mode) && prefix.empty() && !IsImportable(name)) {
+      ASSIGN_OR_RETURN(SourceListing inner, ListSource(dir, name + "/"));
+      listing.merge(inner);
+    } else {
+      listing[prefix + name] = {info.st_mode & S_IFMT, info.st_size, info.st_mtim.tv_sec,
+                                info.st_mtim.tv_nsec};
+    }
+  }
+  return listing;
+}
+
+// Keys, notes, locks and the temporary files of interrupted writes hold no data.
+bool MayHoldData(const std::string& name, const SourceEntry& entry) {
+  const std::string lower = engine::LowerCase(name.substr(name.rfind('/') + 1));
+  return S_ISDIR(entry.type) ||
+         (entry.size > 0 && !NameMatches("*.@(tmp*|lock)", lower) &&
+          NameMatches("*.@(json*|ndjson*|db|sqlite*|gz|tgz|tar|zip|zst)", lower));
+}
+
+absl::Status ReadHalosDirectory(const std::string& dir, const SourceListing& listing,
+                                engine::LoadSink& sink, engine::Timestamp now, Report& report) {
+  // Rotated segments have numbers of equal width, and `-` sorts before the `.` of the newest.
+  std::vector<std::string> segments;
+  for (const auto& [name, entry] : listing) {
+    if (IsAuditSegment(name)) {
+      segments.push_back(name);
+    } else if (!IsImportable(name) && entry.size > 0) {
+      report.ignored.push_back(name);
+    }
+  }
+  JournalBuilder journal(sink, now);
+  RETURN_IF_ERROR(ReadHalosAudit(dir, segments, journal, report));
+  const std::string folder = dir + "/";
+  for (const HalosPart& part : kHalosParts) {
+    std::uint64_t copied = 0;
+    for (const auto& [name, entry] : listing) {
+      HalosFile file{folder + name, journal, sink};
+      if (NameMatches(part.pattern, name)) {
+        RETURN_IF_ERROR(At(name, part.read(file)));
+      }
+      copied += file.copied;
+      if (file.skipped > 0) {
+        report.skipped.emplace_back(name, file.skipped);
+      }
+    }
+    report.AddCount(part.label, copied);
+  }
+  RETURN_IF_ERROR(journal.Flush());
+  ASSIGN_OR_RETURN(const SourceListing afterwards, ListSource(dir));
+  const auto is_new = [&listing](const SourceListing::value_type& file) {
+    return IsImportable(file.first) &&
+           (!listing.contains(file.first) || listing.at(file.first) != file.second);
+  };
+  return GUARD("import.source-unchanged", std::ranges::none_of(afterwards, is_new))
+             ? absl::OkStatus()
+             : absl::AbortedError(dir + " changed during the import: stop its server first");
+}
+
+}  // namespace
+
+absl::Status HalosFile::ReadLines(const std::function<absl::Status(const JsonFields&)>& take) {
+  return ForEachLine(path, [&](std::string_view text) {
+    // Halos also reads a line that has invalid UTF-8.
+    const JsonFields line(engine::ValidAuditText(text));
+    absl::Status status = take(line);
+    ++(line.fault().empty() ? copied : skipped);
+    return status;
+  });
+}
+
+absl::StatusOr<Source> OpenHalosDirectory(const std::string& dir) {
+  ASSIGN_OR_RETURN(SourceListing listing, ListSource(dir));
+  std::string refused;
+  for (const auto& [name, entry] : listing) {
+    if (IsImportable(name) && !S_ISREG(entry.type)) {
+      return absl::FailedPreconditionError(name + " is not a regular file");
+    }
+    if (!GUARD("import.known-files", IsImportable(name) || !MayHoldData(name, entry))) {
+      refused.append(refused.empty() ? "" : ", ").append(name);
+    }
+  }
+  if (!refused.empty()) {
+    return absl::FailedPreconditionError("this release cannot import " + refused +
+                                         "; to go on without that data, move it out of " + dir);
+  }
+  return Source(std::bind_front(ReadHalosDirectory, dir, std::move(listing)));
+}
+
+absl::Status CheckNoHalosFiles(const std::string& dir) {
+  ASSIGN_OR_RETURN(const SourceListing listing, ListSource(dir));
+  const auto found = std::ranges::find_if(listing, [](const auto& file) {
+    return IsImportable(file.first) || file.first == "service-tokens.jsonl";
+  });
+  return found == listing.end()
+             ? absl::OkStatus()
+             : absl::FailedPreconditionError(dir + " holds both a Halo store and Halos' " +
+                                             found->first + ": move one of them away");
+}
+
+}  // namespace api::importing

@@ -1,0 +1,15 @@
+// Reads a data directory of Halos' own server. docs/import.md lists its files. Blocks.
+
+#pragma once
+
+#include "api/import/import.h"
+
+namespace api::importing {
+
+// Fails if the directory holds data that cannot be imported, and names the files.
+absl::StatusOr<Source> OpenHalosDirectory(const std::string& dir);
+
+// Fails if a directory of our own also holds files of Halos, which its import would leave behind.
+absl::Status CheckNoHalosFiles(const std::string& dir);
+
+}  // namespace api::importing

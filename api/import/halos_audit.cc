@@ -1,0 +1,117 @@
+// Copies Halos' audit chain entry by entry, with the bytes that were hashed.
+
+#include <absl/strings/str_format.h>
+
+#include "api/import/checker.h"
+#include "api/import/halos_files.h"
+#include "api/import/lines.h"
+#include "engine/audit_cover.h"
+#include "engine/audit_text.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "schemas/streams.h"
+
+namespace api::importing {
+namespace {
+
+constexpr char kBrokenSourceChain[] = "source audit chain does not verify";
+
+// Returns what was hashed for a line that some tool has written with other spacing or escapes.
+std::string CanonicalAuditLine(const JsonFields& line) {
+  std::string text = engine::EncodeAuditEntry(
+      {.seq = engine::Position{static_cast<std::uint64_t>(line.Integer("seq"))},
+       .time = {},
+       .what = {line.Text("actor"), line.Text("action"), line.Text("target"), line.Text("ip"),
+                line.Text("requestId"), line.TextMap("details")},
+       .prev = line.Text("prev")});
+  // The line's time can have more digits than a Timestamp keeps.
+  const std::string zero = engine::FormatTimestamp({});
+  return text.replace(text.find(zero), zero.size(), line.Text("time"));
+}
+
+struct HalosAuditReader {
+  absl::Status Take(std::string_view text) {
+    // A line as Halos writes it ends with the 64 digits of its hash and `"}`.
+    const std::size_t cut = text.size() - std::min<std::size_t>(text.size(), 66);
+    std::string payload = std::string(text.substr(0, cut)) + "\"}";
+    std::string hash = engine::AuditHash(payload);
+    if (text.substr(cut) != hash + "\"}") {
+      const JsonFields line(engine::ValidAuditText(text));
+      if (line.Integer("seq") == 0 && line.Text("hash").empty()) {
+        ++skipped;
+        return absl::OkStatus();
+      }
+      if (line.Bool("redacted")) {
+        return absl::FailedPreconditionError(absl::StrFormat(
+            "audit entry %d is redacted (subject.erase); this release cannot import a chain after "
+            "an erasure",
+            line.Integer("seq")));
+      }
+      payload = CanonicalAuditLine(line);
+      hash = engine::AuditHash(payload);
+      if (!GUARD("import.audit-hash", hash == line.Text("hash"))) {
+        return absl::DataLossError(absl::StrFormat("%s: seq %d does not match its hash",
+                                                   kBrokenSourceChain, line.Integer("seq")));
+      }
+    }
+    return Link(std::move(payload), std::move(hash));
+  }
+
+  absl::Status Link(std::string payload, std::string hash) {
+    const auto entry = engine::DecodeAuditEntry(payload);
+    RETURN_IF_ERROR(At(kBrokenSourceChain, entry.status()));
+    if (chain.total == 0 && skipped == 0) {
+      chain = missing = {Raw(entry->seq) - 1, entry->prev};
+    }
+    RETURN_IF_ERROR(At(kBrokenSourceChain, chain.Add(*entry, std::move(hash))));
+    const auto& details = entry->what.details;
+    if (missing.total > 0) {
+      for (const auto& [name, value] : details) {
+        is_trimmed |= entry->what.action == "audit.retention" && value == missing.head;
+      }
+      return absl::OkStatus();
+    }
+    if (details.contains(engine::kCoverRecordsDetail) ||
+        details.contains(engine::kCoverHashDetail)) {
+      return absl::FailedPreconditionError(
+          "the entry covers records of a Halo store (halo.records): import that store instead");
+    }
+    return journal.Add({.stream = schemas::kAuditStream, .key = {}, .payload = std::move(payload)});
+  }
+
+  JournalBuilder& journal;
+  AuditChain chain = {};
+  // If the chain's start is missing, the rest is only searched for the reason.
+  AuditChain missing = {};
+  bool is_trimmed = false;
+  std::uint64_t skipped = 0;
+};
+
+}  // namespace
+
+absl::Status ReadHalosAudit(const std::string& dir, const std::vector<std::string>& segments,
+                            JournalBuilder& journal, Report& report) {
+  HalosAuditReader reader{journal};
+  const std::string folder = dir + "/";
+  for (const std::string& name : segments) {
+    const std::uint64_t before = reader.skipped;
+    RETURN_IF_ERROR(
+        At(name, ForEachLine(folder + name, std::bind_front(&HalosAuditReader::Take, &reader))));
+    if (reader.skipped > before) {
+      report.skipped.emplace_back(name, reader.skipped - before);
+    }
+  }
+  if (!GUARD("import.audit-start", reader.missing.total == 0)) {
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "the source audit chain starts at seq %d, not 1: %scopy the archived segments back into %s",
+        reader.missing.total + 1,
+        reader.is_trimmed ? "retention removed the older entries (audit.retention), and this "
+                            "release cannot import a trimmed chain; if you have them, "
+                          : "",
+        dir));
+  }
+  report.AddCount("audit", reader.chain.total);
+  return absl::OkStatus();
+}
+
+}  // namespace api::importing

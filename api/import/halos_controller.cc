@@ -1,0 +1,60 @@
+// Reads Halos' kills, and what its controller did.
+
+#include <filesystem>
+
+#include "api/controller/actions.h"
+#include "api/import/halos_files.h"
+#include "api/rollouts/state.h"
+#include "api/text_file.h"
+#include "engine/base/status_macros.h"
+#include "schemas/codec.h"
+#include "schemas/killswitch_generated.h"
+#include "schemas/streams.h"
+
+namespace api::importing {
+
+// Every line becomes a record, so the list keeps its version.
+absl::Status ReadHalosKills(HalosFile& file) {
+  return file.ReadLines([&file](const JsonFields& line) {
+    flatbuffers::FlatBufferBuilder body;
+    const auto name = body.CreateString(line.RequiredText("experiment"));
+    const auto by = body.CreateString(line.Text("by"));
+    const auto kill = schemas::CreateKill(
+        body, name, line.Bool("killed") ? schemas::KillState::kKilled : schemas::KillState::kLive,
+        by, body.CreateString(line.Text("reason")),
+        line.Time("at").value_or(file.journal.now()).micros);
+    return line.fault().empty() ? file.journal.Add({.stream = schemas::kKillSwitchStream,
+                                                    .key = {},
+                                                    .payload = schemas::Encode(body, kill)})
+                                : absl::OkStatus();
+  });
+}
+
+absl::Status ReadHalosActions(HalosFile& file) {
+  std::map<std::string, controller::Action> actions;
+  RETURN_IF_ERROR(file.ReadLines([&actions](const JsonFields& line) {
+    if (line.Bool("reset")) {
+      const std::string prefix = controller::ActionPrefix(line.RequiredText("experiment"));
+      actions.erase(actions.lower_bound(prefix), actions.lower_bound(prefix + '\xff'));
+    } else if (const auto action = controller::Action::From(line); line.fault().empty()) {
+      actions[engine::DocumentKey(action.id())] = action;
+    }
+    return absl::OkStatus();
+  }));
+  for (const auto& [key, action] : actions) {
+    RETURN_IF_ERROR(
+        file.journal.AddDocument(schemas::kControllerStateStream, action.id(), action.Encode()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadHalosRollout(HalosFile& file) {
+  const std::string name = std::filesystem::path(file.path).stem();
+  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(file.path));
+  ASSIGN_OR_RETURN(const auto state, rollouts::State::Parse(name, text));
+  file.copied = 1;
+  return file.journal.AddDocument(schemas::kDocumentsStream, {rollouts::kStateKind, name},
+                                  state.Encode());
+}
+
+}  // namespace api::importing

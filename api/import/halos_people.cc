@@ -1,0 +1,116 @@
+// Reads Halos' access requests, and its revocations of sessions and credentials.
+
+#include "api/identity/base64.h"
+#include "api/identity/user_id.h"
+#include "api/import/halos_files.h"
+#include "engine/base/guard.h"
+#include "projections/people/credentials.h"
+#include "projections/people/requests.h"
+#include "projections/people/sessions.h"
+
+namespace api::importing {
+namespace {
+
+projections::Revocation HalosRevocationIn(const JsonFields& line) {
+  constexpr std::int64_t kYear9999 = 253'370'764'800;
+  const std::string kind = line.Text("Kind");
+  const std::string key = line.RequiredText("Key");
+  // A revocation holds even if the note about it cannot be read.
+  const JsonFields note(DecodeBase64(line.Text("Record")).value_or(""));
+  const std::int64_t seconds = line.Integer("Epoch");
+  if ((kind != "jti" && kind != "subject") || seconds < 0 || seconds > kYear9999) {
+    line.Fail("Kind or Epoch is invalid");
+    return {};
+  }
+  const bool is_person = !key.starts_with("agent:") && !key.starts_with("workload:");
+  return {kind == "jti" ? projections::kRevokedJti + key
+                        : projections::kRevokedSubject + (is_person ? CanonicalUser(key) : key),
+          {seconds * 1'000'000},
+          note.Time("at").value_or(engine::Timestamp()),
+          note.Text("by"),
+          note.Text("reason")};
+}
+
+}  // namespace
+
+absl::Status ReadHalosRequests(HalosFile& file) {
+  std::map<std::string, engine::RecordDraft> newest;
+  RETURN_IF_ERROR(file.ReadLines([&newest](const JsonFields& line) {
+    const projections::AccessRequest request{
+        .id = line.RequiredText("id"),
+        .user = line.RequiredText("user"),
+        .canonical_user = CanonicalUser(line.Text("user")),
+        .kind = line.RequiredText("kind"),
+        .item = line.RequiredText("item"),
+        .justification = line.Text("justification"),
+        .ring = line.Text("ring"),
+        .status = line.RequiredText("status"),
+        .created_at = line.Time("createdAt").value_or(engine::Timestamp()),
+        .decided_by = line.Text("decidedBy"),
+        .decided_at = line.Time("decidedAt").value_or(engine::Timestamp()),
+        .pr_url = line.Text("prURL"),
+        .note = line.Text("note")};
+    if (engine::Footprint unused; line.fault().empty()) {
+      newest[request.id] = projections::Requests().Draft(request, unused);
+    }
+    return absl::OkStatus();
+  }));
+  for (auto& [id, draft] : newest) {
+    RETURN_IF_ERROR(file.journal.Add(std::move(draft)));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadHalosSessions(HalosFile& file) {
+  std::map<std::string, std::int64_t> epochs;
+  RETURN_IF_ERROR(file.ReadLines([&epochs](const JsonFields& line) {
+    const std::string user = CanonicalUser(line.Text("user"));
+    const std::int64_t nanos = line.Integer("at");
+    if (user.empty() || nanos <= 0) {
+      line.Fail("user or at is missing");
+    } else if (GUARD("import.highest-epoch", nanos > epochs[user])) {
+      epochs[user] = nanos;
+    }
+    return absl::OkStatus();
+  }));
+  for (const auto& [user, nanos] : epochs) {
+    flatbuffers::FlatBufferBuilder body;
+    const auto id = body.CreateString(user);
+    const auto table = schemas::CreateSessionRevocation(
+        body, id, /*generation=*/1, nanos, nanos / 1000, body.CreateString(kImportActor));
+    RETURN_IF_ERROR(file.journal.Add({.stream = schemas::kSessionRevocationsStream,
+                                      .key = user,
+                                      .payload = schemas::Encode(body, table)}));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadHalosRevocations(HalosFile& file) {
+  std::map<std::string, std::pair<projections::Revocation, engine::Timestamp>> merged;
+  RETURN_IF_ERROR(file.ReadLines([&merged](const JsonFields& line) {
+    const projections::Revocation next = HalosRevocationIn(line);
+    const auto next_expiry = line.Time("Expires").value_or(next.Expiry());
+    if (line.fault().empty()) {
+      auto& [known, expiry] = merged[next.key];
+      known = next.epoch >= known.epoch ? next : known;
+      expiry = std::max(expiry, next_expiry);
+    }
+    return absl::OkStatus();
+  }));
+  file.copied = merged.size();
+  for (const auto& [key, entry] : merged) {
+    const auto& [revocation, expiry] = entry;
+    flatbuffers::FlatBufferBuilder body;
+    const auto id = body.CreateString(key);
+    const auto by = body.CreateString(revocation.by);
+    const auto table = schemas::CreateCredentialRevocation(
+        body, id, expiry.micros, revocation.epoch.micros, revocation.at.micros, by,
+        body.CreateString(revocation.reason));
+    RETURN_IF_ERROR(file.journal.Add({.stream = schemas::kCredentialsStream,
+                                      .key = key,
+                                      .payload = schemas::Encode(body, table)}));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace api::importing

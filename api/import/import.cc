@@ -1,0 +1,102 @@
+#include "api/import/import.h"
+
+#include <absl/strings/str_format.h>
+
+#include "api/import/checker.h"
+#include "api/json_fields.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "projections/all.h"
+#include "schemas/streams.h"
+
+namespace api::importing {
+namespace {
+
+// Equal digests imply equal records, and so an equal head of the audit.
+absl::Status VerifyCopy(const Checker& sent, engine::Loader& target) {
+  Checker stored({}, nullptr);
+  RETURN_IF_ERROR(target.ReadJournal(stored));
+  RETURN_IF_ERROR(stored.Finish());
+  for (const engine::StreamSpec& spec : schemas::Streams()) {
+    const Checker::Stream& ours = sent.stream(spec.id);
+    const Checker::Stream& theirs = stored.stream(spec.id);
+    if (!GUARD("import.same-records", ours.rows == theirs.rows && ours.end == theirs.end)) {
+      return absl::DataLossError(absl::StrFormat(
+          "stream %s should have %d records and digest %016x, but has %d and %016x", spec.name,
+          ours.rows, Raw(ours.end.digest), theirs.rows, Raw(theirs.end.digest)));
+    }
+  }
+  for (const auto& [table, rows] : sent.tables()) {
+    ASSIGN_OR_RETURN(const std::int64_t found, target.CountRows(*table));
+    if (!GUARD("import.same-rows", std::cmp_greater_equal(found, rows))) {
+      return absl::DataLossError(
+          absl::StrFormat("table %s should have %d rows, but has %d", table->name, rows, found));
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<Report> Import(const Source& source, engine::Loader* target) {
+  Report report;
+  Checker checker(projections::MainProjections(), target);
+  RETURN_IF_ERROR(source(
+      checker, target == nullptr ? engine::SystemClock().Now() : target->started_at(), report));
+  RETURN_IF_ERROR(checker.Finish());
+  report.audit_head = checker.audit().head;
+  if (report.copied.empty()) {
+    for (const engine::StreamSpec& spec : schemas::Streams()) {
+      report.AddCount((spec.chained ? "" : "journal/") + spec.name, checker.stream(spec.id).rows);
+    }
+    for (const auto& [table, rows] : checker.tables()) {
+      report.AddCount(table->label, rows);
+    }
+  }
+  if (target != nullptr) {
+    RETURN_IF_ERROR(At("verify", VerifyCopy(checker, *target)));
+    RETURN_IF_ERROR(target->Commit());
+  }
+  return report;
+}
+
+absl::Status At(const std::string& place, const absl::Status& status) {
+  return status.ok() ? status
+                     : absl::Status(status.code(), place + ": " + engine::MessageOf(status));
+}
+
+void Report::AddCount(const std::string& name, std::uint64_t count) {
+  if (count > 0 || name == "audit") {
+    copied.emplace_back(name, count);
+  }
+}
+
+std::string Report::Text(bool is_dry_run) const {
+  std::string text;
+  for (const auto& [name, count] : copied) {
+    text += absl::StrFormat("%s %-30s %d\n", is_dry_run ? "would copy" : "copied", name, count);
+  }
+  for (const auto& [file, count] : skipped) {
+    text += absl::StrFormat("skipped %d torn or undecodable lines in %s\n", count, file);
+  }
+  for (const std::string& file : ignored) {
+    text +=
+        absl::StrFormat("ignored %s, which is not a data file\n", CanonicalJson(JsonValue(file)));
+  }
+  return text +
+         absl::StrFormat("%s; audit chain verifies, head %s\n",
+                         is_dry_run ? "dry run: nothing was written" : "verified: counts match",
+                         audit_head.empty() ? "none" : audit_head);
+}
+
+std::string Report::Json(bool is_dry_run) const {
+  return CanonicalJson(JsonObject{{"copied", JsonObjectOf(copied)},
+                                  {"skipped", JsonObjectOf(skipped)},
+                                  {"ignored", JsonTexts(ignored)},
+                                  {"dryRun", is_dry_run},
+                                  {"head", audit_head}}) +
+         "\n";
+}
+
+}  // namespace api::importing

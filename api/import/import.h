@@ -1,0 +1,35 @@
+// Copies a source into an empty store, and verifies the copy before it commits. Sources know
+// nothing of backends, and targets nothing of formats. One thread; calls block.
+
+#pragma once
+
+#include <functional>
+
+#include "engine/load.h"
+
+namespace api::importing {
+
+struct Report {
+  // Only the audit is listed with a count of zero.
+  void AddCount(const std::string& name, std::uint64_t count);
+  std::string Text(bool is_dry_run) const;
+  std::string Json(bool is_dry_run) const;
+
+  using Counts = std::vector<std::pair<std::string, std::uint64_t>>;
+  Counts copied;
+  Counts skipped;                    // These count lines by file.
+  std::vector<std::string> ignored;  // These files hold no data.
+  std::string audit_head;
+};
+
+// A source gives its content to `sink`, and stamps new records with `now`. If it reports no counts
+// of its own, the report lists the rows of each stream and table.
+using Source = std::function<absl::Status(engine::LoadSink& sink, engine::Timestamp now, Report&)>;
+
+// Without a target it only reads and checks the source.
+absl::StatusOr<Report> Import(const Source& source, engine::Loader* target);
+
+// Puts `place` before the message of an error.
+absl::Status At(const std::string& place, const absl::Status& status);
+
+}  // namespace api::importing

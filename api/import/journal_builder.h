@@ -1,0 +1,38 @@
+// JournalBuilder turns the drafts of a foreign source into the transactions of a new journal.
+
+#pragma once
+
+#include <map>
+
+#include "engine/command.h"
+#include "engine/documents.h"
+#include "engine/load.h"
+
+namespace api::importing {
+
+// Records name this actor where the source does not say who acted.
+inline constexpr char kImportActor[] = "import";
+
+class JournalBuilder {
+ public:
+  JournalBuilder(engine::LoadSink& sink, engine::Timestamp now) : sink_(sink), now_(now) {}
+
+  // Each key may come only once. Fails with kInvalidArgument for a record over the limits.
+  absl::Status Add(engine::RecordDraft draft);
+  absl::Status AddDocument(engine::StreamId stream, const engine::DocumentId& id,
+                           std::string_view body);
+  // Ends the transaction. Add does so whenever one is full.
+  absl::Status Flush();
+
+  engine::Timestamp now() const { return now_; }
+
+ private:
+  engine::LoadSink& sink_;
+  const engine::Timestamp now_;
+  std::map<engine::StreamId, engine::StreamCursor> ends_;
+  engine::Tx tx_{1};
+  std::vector<engine::Record> records_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace api::importing

@@ -1,0 +1,78 @@
+#include "api/import/lines.h"
+
+#include <fcntl.h>
+
+#include "api/import/import.h"
+#include "api/text_file.h"
+#include "engine/base/disk.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+
+namespace api::importing {
+namespace {
+
+constexpr std::size_t kMaxImportLineBytes = std::size_t{16} << 20;
+
+struct LineSplitter {
+  absl::Status Feed(std::string_view bytes) {
+    while (!bytes.empty()) {
+      std::string_view part = bytes.substr(0, 1024);  // This bounds the search for a missing LF.
+      part = part.substr(0, std::min(part.find('\n'), part.find('\r')));
+      line += part;
+      bytes.remove_prefix(part.size());
+      if (line.size() > kMaxImportLineBytes) {
+        return absl::InvalidArgumentError("the line is over 16 MiB");
+      }
+      if (bytes.starts_with('\n') || bytes.starts_with('\r')) {
+        RETURN_IF_ERROR(EndLine());
+        number += bytes.front() == '\n' ? 1 : 0;
+        bytes.remove_prefix(1);
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status EndLine() {
+    // Files that were joined can have a mark at the start of any line.
+    line.erase(0, line.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+    const std::string_view text = engine::Trim(line);
+    RETURN_IF_ERROR(text.empty() ? absl::OkStatus() : take(text));
+    line.clear();
+    return absl::OkStatus();
+  }
+
+  const std::function<absl::Status(std::string_view)>& take;
+  std::string line = {};
+  std::uint64_t number = 1;
+};
+
+absl::Status SplitFile(const std::string& path, int fd, LineSplitter& lines) {
+  std::string buffer(std::size_t{1} << 16, '\0');
+  for (std::uint64_t offset = 0; !buffer.empty(); offset += buffer.size()) {
+    ASSIGN_OR_RETURN(const auto size, engine::ReadAt(fd, buffer.data(), buffer.size(), offset));
+    buffer.resize(size);
+    if (offset == 0 && (buffer.starts_with("\xFF\xFE") || buffer.starts_with("\xFE\xFF"))) {
+      ASSIGN_OR_RETURN(buffer, ReadTextFile(path));
+      return buffer.find('\0') == std::string::npos
+                 ? lines.Feed(buffer + "\n")
+                 : absl::InvalidArgumentError("the file is neither UTF-8 nor valid UTF-16");
+    }
+    RETURN_IF_ERROR(lines.Feed(buffer));
+  }
+  return lines.EndLine();
+}
+
+}  // namespace
+
+absl::Status ForEachLine(const std::string& path,
+                         const std::function<absl::Status(std::string_view line)>& take) {
+  const engine::Fd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.get() < 0) {
+    return engine::DiskError("cannot read the file");
+  }
+  LineSplitter lines{take};
+  const absl::Status status = SplitFile(path, file.get(), lines);
+  return At("line " + std::to_string(lines.number), status);
+}
+
+}  // namespace api::importing

@@ -1,0 +1,17 @@
+// Reads a text file line by line. Blocks.
+
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include <absl/status/status.h>
+
+namespace api::importing {
+
+// Calls `take` with each line that is not blank, trimmed. Errors name the line's number. A line
+// ends with LF, CRLF or CR and has at most 16 MiB. Only UTF-16 is read into memory whole.
+absl::Status ForEachLine(const std::string& path,
+                         const std::function<absl::Status(std::string_view line)>& take);
+
+}  // namespace api::importing
