@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/dispatch/idempotency.h"
+#include "api/http/scim_error.h"
 #include "api/http/trace.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -90,7 +91,10 @@ struct Dispatcher::Job {
   const Request& request() const { return *call.request; }
   // Null for any other action, a proven read included.
   const Read* read() const { return std::get_if<Read>(&route->action); }
-  void Refuse(Response response) { responder.Answer(std::move(response)); }
+  void Refuse(Response response) {
+    const bool is_scim = route->pattern.starts_with(kScimPrefix);
+    responder.Answer(is_scim ? AsScimError(std::move(response)) : std::move(response));
+  }
 
   void JoinProven(Store& store, engine::Coalescer::Reader reader) const {
     const auto* proven = std::get_if<ProvenRead>(&route->action);

@@ -82,7 +82,6 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
        "must not be, contain or lie inside --policy-dir"},
       // Operators rely on these for safety, so the server must not run as if they worked.
       {"controller", false, "cannot be used: this version does not have the controller"},
-      {"scim-authoritative", false, "cannot be used: this version does not have SCIM"},
   };
 }
 

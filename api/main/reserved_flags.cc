@@ -1,14 +1,8 @@
 #include "api/main/reserved_flags.h"
 
-#include <sstream>
-
-#include <absl/strings/str_format.h>
-
 #include "api/http_client/transfer.h"
 #include "api/identity/fetch.h"
 #include "api/text_file.h"
-#include "engine/base/bytes.h"
-#include "engine/base/sha256.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
 
@@ -29,26 +23,6 @@ Flag::Setter FileWith(const Flag::Setter& check) {
     return status.ok() ? status
                        : absl::FailedPreconditionError(path + ": " + engine::MessageOf(status));
   };
-}
-
-absl::Status CheckTokenHashes(const std::string& text) {
-  std::istringstream lines(text);
-  bool has_hash = false;
-  int number = 0;
-  for (std::string line; std::getline(lines, line);) {
-    ++number;
-    const std::string hash = engine::LowerCase(engine::Trim(line, " \t\r"));
-    if (hash.empty() || hash.starts_with('#')) {
-      continue;
-    }
-    if (hash.size() != 64 || !engine::FromHex(hash) ||
-        engine::FromHex(hash) == engine::Sha256Of("")) {
-      return absl::InvalidArgumentError(absl::StrFormat(
-          "line %d is not the hexadecimal SHA-256 of a token that is not empty", number));
-    }
-    has_hash = true;
-  }
-  return has_hash ? absl::OkStatus() : absl::InvalidArgumentError("the file has no hash");
 }
 
 absl::Status CheckWebhookUrl(const std::string& text) {
@@ -79,8 +53,6 @@ Flag Unsupported(std::string_view flag, std::string_view value, Flag::Setter che
 std::vector<Flag> ReservedFlags::Flags() {
   return {
       Unsupported("controller", "", SwitchTo(controller)),
-      Unsupported("scim-authoritative", "", SwitchTo(scim_authoritative)),
-      Ineffective("scim-token-sha256-file", "FILE", FileWith(CheckTokenHashes)),
       Ineffective("interval", "DURATION", DurationIn(interval, "1m", "8760h")),
       Ineffective("verdicts-file", "FILE", AcceptAnyText),
       Ineffective("clickhouse-url", "URL", CheckClickHouseUrl),

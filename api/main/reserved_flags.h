@@ -1,6 +1,6 @@
-// The flags of features that this version does not have: SCIM, the controller with its policy
-// writer. Their values are checked, so that a deployment
-// learns of a mistake early. The server then warns, or flag_rules.cc refuses the start.
+// The flags of a feature that this version does not have: the controller with its policy writer.
+// Their values are checked, so that a deployment learns of a mistake early. The server then warns,
+// or flag_rules.cc refuses the start.
 
 #pragma once
 
@@ -13,7 +13,6 @@ namespace api {
 
 struct ReservedFlags {
   bool controller = false;
-  bool scim_authoritative = false;
   engine::Duration interval = std::chrono::minutes(5);
   std::string policy_repo_dir;
 

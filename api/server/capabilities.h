@@ -30,8 +30,8 @@ namespace api {
 // early, so that `--expect-head` refuses a store before background work changes it.
 using Capabilities =
     std::tuple<CredentialsCapability, GatewayCapability, ControlCapability, PolicyCapability,
-               PortalCapability, ReleasesCapability, FleetCapability, PeopleCapability,
-               RequestsCapability, TokensCapability, ScimCapability, BudgetsCapability,
+               PortalCapability, ReleasesCapability, ScimCapability, FleetCapability,
+               PeopleCapability, RequestsCapability, TokensCapability, BudgetsCapability,
                ExportCapability, SelfServiceCapability, ConsoleCapability, ResourcesCapability,
                FeedCapability, OpenApiCapability, MaintenanceCapability>;
 

@@ -127,6 +127,7 @@ absl::Status Server::Serve(engine::Engine& engine) {
 void Server::SetUpRouters() {
   router_.AddFamily(HyperfleetFamily());
   router_.AddFamily(ControlFamily());
+  router_.AddFamily(options_.of<ScimCapability>().RouteFamily());
   router_.SetObserver([this](const Request& request, int status, double seconds) {
     metrics_.Observe(request, status, seconds);
     access_log_.Answered(request, status, seconds);

@@ -53,7 +53,6 @@ constexpr Refusal kRefusals[] = {
      "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"},
     {"--scim-token-sha256-file=hashes --memory", "--data-dir"},
     {"--scim-authoritative", "--scim-token-sha256-file"},
-    {"--scim-authoritative --scim-token-sha256-file=hashes", "does not have"},
     {"--controller", "--clickhouse-url"},
     {"--controller --clickhouse-url=http://localhost --memory", "--data-dir"},
     {"--controller --clickhouse-url=http://localhost", "does not have"},
@@ -111,7 +110,6 @@ TEST_P(StartupTest, AnEmptyPathIsRefused) {
 
 TEST_P(StartupTest, FlagsOfMissingFeaturesWarnAndKeepTheirSecrets) {
   const std::map<std::string, std::string> idle = {
-      {"scim-token-sha256-file", Write("hashes", "\xEF\xBB\xBF# new\r\n" + std::string(64, 'A'))},
       {"interval", "1m"},
       {"clickhouse-url", "http://a:hunter2@localhost"},
       {"notify-webhook-url-file", Write("hook", "https://localhost/hunter2\r\n")},

@@ -1,0 +1,32 @@
+#include "api/http/scim_error.h"
+
+#include "api/json.h"
+
+namespace api {
+
+Response ScimError(int status, std::string_view detail, std::string_view type) {
+  Response response{status, kScimContentType, {}, ""};
+  JsonWriter json(response.body);
+  json.BeginObject().Key("schemas").Raw(R"(["urn:ietf:params:scim:api:messages:2.0:Error"])");
+  json.Key("status").String(std::to_string(status));
+  if (!type.empty()) {
+    json.Key("scimType").String(type);
+  }
+  json.Key("detail").String(detail).EndObject();
+  return response;
+}
+
+Response AsScimError(Response error) {
+  if (error.content_type == kScimContentType) {
+    return error;
+  }
+  const JsonValue body = ParseJson(error.body).value.value_or(JsonObject());
+  Response response = ScimError(error.status,
+                                error.status == 503 ? "directory busy or unavailable; retry"
+                                                    : TextIn(body.as_object(), "error"),
+                                error.status == 400 ? "invalidValue" : "");
+  response.headers = std::move(error.headers);
+  return response;
+}
+
+}  // namespace api

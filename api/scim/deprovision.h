@@ -1,0 +1,24 @@
+// Ends the sessions, devices and enrollment tokens of users. One thread; never blocks.
+
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "engine/command.h"
+
+namespace api {
+
+struct Deprovisioning {
+  std::vector<engine::RecordDraft> records;
+  int devices = 0;
+  // It is false if the users have more devices and tokens than one transaction should carry.
+  bool is_complete = true;
+};
+
+// Fails if one of the three streams is damaged.
+absl::StatusOr<Deprovisioning> DraftDeprovisioning(const std::vector<std::string>& canonical_users,
+                                                   const std::string& by,
+                                                   const engine::DecideContext& context);
+
+}  // namespace api
