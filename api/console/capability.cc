@@ -18,7 +18,8 @@ Read ConsoleRead(const Host& host, const std::function<ConsoleWriter>& write,
         RETURN_IF_ERROR(write(console, json.BeginObject()));
         json.EndObject();
         return response;
-      });
+      },
+      *host.Find<Provisioning>());
   read.lanes = lanes;
   return read;
 }

@@ -48,9 +48,14 @@ class CensusCache {
  public:
   Census Get(const ConsoleCall& call) {
     const engine::Digest devices = call.view.Find(schemas::kDevicesStream)->digest;
+    const engine::Digest directory = call.fleet.provisioning.is_authoritative
+                                         ? call.view.Find(schemas::kDirectoryStream)->digest
+                                         : engine::Digest::kEmpty;
     engine::MutexLock lock(mutex_);
-    if (devices != devices_ || call.policy.digest != policy_ || call.now.micros >= next_expiry_) {
+    if (devices != devices_ || directory != directory_ || call.policy.digest != policy_ ||
+        call.now.micros >= next_expiry_) {
       devices_ = devices;
+      directory_ = directory;
       policy_ = call.policy.digest;
       Count(call);
     }
@@ -80,6 +85,7 @@ class CensusCache {
 
   engine::Mutex mutex_;
   engine::Digest devices_ ABSL_GUARDED_BY(mutex_) = engine::Digest::kEmpty;
+  engine::Digest directory_ ABSL_GUARDED_BY(mutex_) = engine::Digest::kEmpty;
   std::string policy_ ABSL_GUARDED_BY(mutex_);
   std::int64_t next_expiry_ ABSL_GUARDED_BY(mutex_) = 0;
   Census census_ ABSL_GUARDED_BY(mutex_);

@@ -11,10 +11,11 @@
 
 namespace api {
 
-Read FleetRead(const std::function<absl::StatusOr<Response>(const Call&, const FleetView&)>& show) {
-  return {[show](const Call& call, const LatestView& view) {
-    return LongRead([show, call, view](const auto& /*gone*/) {
-      const absl::StatusOr<FleetView> state = FleetView::Of(view.ptr());
+Read FleetRead(const std::function<absl::StatusOr<Response>(const Call&, const FleetView&)>& show,
+               Provisioning provisioning) {
+  return {[show, provisioning](const Call& call, const LatestView& view) {
+    return LongRead([show, provisioning, call, view](const auto& /*gone*/) {
+      const absl::StatusOr<FleetView> state = FleetView::Of(view.ptr(), provisioning);
       absl::StatusOr<Response> response = state.ok() ? show(call, *state) : state.status();
       if (absl::IsInvalidArgument(response.status())) {
         return ControlError(400, engine::MessageOf(response.status()));
@@ -44,10 +45,11 @@ std::vector<Flag> FleetCapability::Flags() {
 }
 
 absl::Status FleetCapability::Install(Host& host) const {
-  const Fleet& parts = host.Keep<Fleet>(
-      Fleet{*this, host.store, *host.Find<Limiter>(), *host.Find<GatewayGate>(),
-            *host.Find<Portal>(), host.Find<ReleaseCache>(), host.Find<KillKey>() != nullptr});
-  host.admission.AddGate(host.Keep<DeviceGate>(host.store, parts.limiter, fleet_token_hash));
+  const Fleet& parts = host.Keep<Fleet>(Fleet{
+      *this, host.store, *host.Find<Limiter>(), *host.Find<GatewayGate>(), *host.Find<Portal>(),
+      host.Find<ReleaseCache>(), host.Find<KillKey>() != nullptr, *host.Find<Provisioning>()});
+  host.admission.AddGate(
+      host.Keep<DeviceGate>(host.store, parts.limiter, parts.provisioning, fleet_token_hash));
   host.admission.AddGate(host.Keep<EnrollmentGate>(parts.limiter));
   using std::bind_front;
   const auto fleet = std::cref(parts);

@@ -37,6 +37,15 @@ std::optional<Denial> DeviceGate::Confirm(Access /*access*/, Call& call, const P
   }
   call.caller.actor = schemas::Text(device.user());
   call.caller.groups = projections::TextsOf(*device.groups());
+  const auto is_admitted =
+      provisioning_.Admits(*view.ptr(), call.caller.actor, &call.caller.groups);
+  if (!is_admitted.ok()) {
+    return Denial{StateUnavailable()};
+  }
+  if (!*is_admitted) {
+    limiter_.Count("device", "deactivated");
+    return Denial{Unauthorized(kNotProvisioned)};
+  }
   call.caller.device = schemas::Text(device.id());
   sightings_.Note(*entry, now);
   return std::nullopt;
@@ -46,7 +55,8 @@ bool DeviceGate::StillAdmits(const Call& call, const ProvenView& view) const {
   const auto devices = view.Get<projections::Devices>();
   const auto* entry = devices.ok() ? (*devices)->Find(call.caller.device) : nullptr;
   return entry != nullptr && !(*devices)->IsRevoked(call.caller.device) &&
-         !projections::HasExpired(entry->table(), engine::SystemClock().Now());
+         !projections::HasExpired(entry->table(), engine::SystemClock().Now()) &&
+         provisioning_.Admits(*view.ptr(), call.caller.actor).value_or(false);
 }
 
 }  // namespace api

@@ -6,14 +6,19 @@
 
 #include "api/fleet/sighting_writer.h"
 #include "api/limiter/limiter.h"
+#include "api/roles/provisioning.h"
 
 namespace api {
 
 // A device's caller has the user as its actor, the user's groups, and the device's id.
 class DeviceGate final : public Gate {
  public:
-  DeviceGate(Store& store, Limiter& limiter, std::string fleet_token_hash)
-      : limiter_(limiter), fleet_token_hash_(std::move(fleet_token_hash)), sightings_(store) {}
+  DeviceGate(Store& store, Limiter& limiter, Provisioning provisioning,
+             std::string fleet_token_hash)
+      : limiter_(limiter),
+        provisioning_(provisioning),
+        fleet_token_hash_(std::move(fleet_token_hash)),
+        sightings_(store) {}
 
   bool Claims(Access access, const Request& /*request*/) const override {
     return access == Access::kDevice || access == Access::kFleetOrDevice;
@@ -24,6 +29,7 @@ class DeviceGate final : public Gate {
 
  private:
   Limiter& limiter_;
+  const Provisioning provisioning_;
   const std::string fleet_token_hash_;
   SightingWriter sightings_;
 };

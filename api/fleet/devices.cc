@@ -129,7 +129,7 @@ absl::StatusOr<Response> ListDevices(const Call& call, const FleetView& state) {
 }
 
 ReadAnswer ShowDevice(const Fleet& fleet, const Call& call, const LatestView& view) {
-  const absl::StatusOr<FleetView> state = FleetView::Of(view.ptr());
+  const absl::StatusOr<FleetView> state = FleetView::Of(view.ptr(), fleet.provisioning);
   if (!state.ok()) {
     return StoreFailure(*call.request, state.status());
   }
@@ -157,7 +157,7 @@ ReadAnswer ShowDevice(const Fleet& fleet, const Call& call, const LatestView& vi
 }
 
 ReadAnswer ListOwnDevices(const Fleet& fleet, const Call& call, const ProvenView& view) {
-  const absl::StatusOr<FleetView> state = FleetView::Of(view.ptr());
+  const absl::StatusOr<FleetView> state = FleetView::Of(view.ptr(), fleet.provisioning);
   if (!state.ok()) {
     return StoreFailure(*call.request, state.status());
   }

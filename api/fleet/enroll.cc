@@ -3,6 +3,7 @@
 #include "api/dispatch/body.h"
 #include "api/identity/secrets.h"
 #include "api/identity/user_id.h"
+#include "api/identity/uuid.h"
 #include "api/policy/assign.h"
 #include "api/portal/agent_config.h"
 #include "api/portal/launchers.h"
@@ -27,13 +28,6 @@ EnrollmentRequest ReadEnrollment(const Request& request) {
 
 Response RefuseEnrollment() {
   return ControlError(401, "invalid, expired or already used token");
-}
-
-std::string NewUuidV4() {
-  std::string bytes = RandomBytes(16);
-  bytes[6] = static_cast<char>((bytes[6] & 0x0F) | 0x40);
-  bytes[8] = static_cast<char>((bytes[8] & 0x3F) | 0x80);
-  return engine::ToHex(bytes).insert(20, "-").insert(16, "-").insert(12, "-").insert(8, "-");
 }
 
 // The token is used up, so that it stays dead if the clock is set back.
@@ -62,11 +56,16 @@ absl::StatusOr<Decision> DecideEnrollment(const Fleet& fleet, const EnrollmentRe
   }
   const std::string secret = RandomToken();
   const std::string user = token->table().user()->str();
+  std::vector<std::string> groups = projections::TextsOf(*token->table().groups());
+  ASSIGN_OR_RETURN(const bool is_admitted, fleet.provisioning.Admits(context, user, &groups));
+  if (!is_admitted) {
+    return Decision{ControlError(401, kNotProvisioned)};
+  }
   const projections::NewDevice device{
       .id = NewUuidV4(),
       .user = user,
       .canonical_user = CanonicalUser(user),
-      .groups = projections::TextsOf(*token->table().groups()),
+      .groups = groups,
       .token_hash = TokenHash(secret),
       .created_at = context.clock,
       .expires_at = {context.clock.micros + fleet.settings.device_ttl.count() / 1000}};

@@ -19,11 +19,13 @@ struct Fleet {
   const Portal& portal;
   ReleaseCache* releases;  // Null without a registry.
   bool has_kill_key;
+  Provisioning provisioning;
 };
 
 // Makes a read that a worker answers. kInvalidArgument becomes a 400 with its message, and any
 // other error is the store's.
-Read FleetRead(const std::function<absl::StatusOr<Response>(const Call&, const FleetView&)>& show);
+Read FleetRead(const std::function<absl::StatusOr<Response>(const Call&, const FleetView&)>& show,
+               Provisioning provisioning = {});
 
 // launch.cc
 Prepared PrepareLaunch(const Fleet& fleet, const Call& call);

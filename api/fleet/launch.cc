@@ -7,12 +7,22 @@
 namespace api {
 namespace {
 
-absl::StatusOr<Decision> IssueEnrollment(const Portal& portal, Launch launch, const Call& call,
+absl::StatusOr<Decision> IssueEnrollment(const Fleet& fleet, Launch launch, const Call& call,
                                          const engine::DecideContext& context) {
   RETURN_IF_ERROR(engine::ImageIn<projections::Enrollments>(context.view).status());
+  ASSIGN_OR_RETURN(const bool is_admitted, fleet.provisioning.Admits(context, launch.user));
+  // A token must not outlive a deprovisioning that committed after the gate admitted the session.
+  context.footprint.ReadPrefix(projections::FactOf(schemas::kSessionRevocationsStream, ""));
+  const ProvenView locked(std::make_shared<engine::View>(context.view));
+  if (call.gate != nullptr && !call.gate->StillAdmits(call, locked)) {
+    return Decision{Unauthorized("login required")};
+  }
+  if (!is_admitted) {
+    return Decision{ControlError(403, kNotProvisioned)};
+  }
   launch.token = RandomToken();
   launch.expires_at = {context.clock.micros + launch.ttl_seconds * 1'000'000};
-  Decision decision{JsonResponse(200, CanonicalJson(LaunchAnswer(portal, "laptop", launch)))};
+  Decision decision{JsonResponse(200, CanonicalJson(LaunchAnswer(fleet.portal, "laptop", launch)))};
   decision.proposal.records.push_back(
       projections::DraftEnrollment({RandomToken(12), launch.user, call.caller.groups,
                                     TokenHash(launch.token), launch.expires_at},
@@ -49,7 +59,7 @@ Prepared PrepareLaunch(const Fleet& fleet, const Call& call) {
       .gateway_url = org.gateway_url,
       .ttl_seconds = std::min(org.self_service.enrollment_ttl_seconds, kSecondsOfAYear)};
   if (launcher == "laptop") {
-    return std::bind_front(IssueEnrollment, std::cref(fleet.portal), launch);
+    return std::bind_front(IssueEnrollment, std::cref(fleet), launch);
   }
   return JsonResponse(200, CanonicalJson(LaunchAnswer(fleet.portal, launcher, launch)));
 }

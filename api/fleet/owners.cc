@@ -30,6 +30,7 @@ std::vector<DeviceOwner> OwnersOfDevices(const std::vector<const schemas::Device
     if (is_new || device->created_at() > owner.newest->created_at()) {
       owner.newest = device;
     }
+    owner.source = &fleet;
     owner.live_devices += fleet.IsLive(*device, now) ? 1 : 0;
     owner.devices.push_back(device);
   }

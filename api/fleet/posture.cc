@@ -66,7 +66,7 @@ struct PostureCheck {
       return UnknownPosture("policy not loaded");
     }
     const policy::Ring* ring =
-        policy::RingOf(*org, schemas::Text(device.user()), projections::TextsOf(*device.groups()));
+        policy::RingOf(*org, schemas::Text(device.user()), state.GroupsOf(device));
     if (ring == nullptr) {
       return Posture();
     }
@@ -103,7 +103,7 @@ ReadAnswer ShowPosture(const Fleet& fleet, const Call& call, const ProvenView& v
   if (subject.empty() || subject.size() > 256) {
     return ControlError(400, "subject required (<=256 chars)");
   }
-  const absl::StatusOr<FleetView> state = FleetView::Of(view.ptr());
+  const absl::StatusOr<FleetView> state = FleetView::Of(view.ptr(), fleet.provisioning);
   if (!state.ok()) {
     return PostureWithoutStore(fleet);
   }

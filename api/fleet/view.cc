@@ -4,12 +4,25 @@
 
 namespace api {
 
-absl::StatusOr<FleetView> FleetView::Of(const engine::ViewPtr& view) {
-  FleetView fleet{view};
+absl::StatusOr<FleetView> FleetView::Of(const engine::ViewPtr& view, Provisioning provisioning) {
+  FleetView fleet{.view = view, .provisioning = provisioning};
+  if (provisioning.is_authoritative) {
+    RETURN_IF_ERROR(view->Find(schemas::kDirectoryStream)->health);
+  }
   ASSIGN_OR_RETURN(fleet.devices, engine::ImageIn<projections::Devices>(*view));
   ASSIGN_OR_RETURN(fleet.sightings, engine::ImageIn<projections::Sightings>(*view));
   ASSIGN_OR_RETURN(fleet.reports, engine::ImageIn<projections::Reports>(*view));
   return fleet;
+}
+
+std::vector<std::string> FleetView::GroupsOf(const schemas::Device& device) const {
+  if (!provisioning.is_authoritative) {
+    return projections::TextsOf(*device.groups());
+  }
+  std::vector<std::string> groups;
+  // FleetView::Of has checked the stream.
+  provisioning.Admits(*view, schemas::Text(device.user()), &groups).IgnoreError();
+  return groups;
 }
 
 bool FleetView::IsLive(const schemas::Device& device, engine::Timestamp now) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "api/json.h"
+#include "api/roles/provisioning.h"
 #include "projections/fleet/devices.h"
 #include "projections/fleet/reports.h"
 #include "projections/fleet/sightings.h"
@@ -11,9 +12,11 @@ namespace api {
 
 // Immutable, so thread-safe; never blocks.
 struct FleetView {
-  // Fails if one of the streams is damaged.
-  static absl::StatusOr<FleetView> Of(const engine::ViewPtr& view);
+  // Fails if one of the streams is damaged. Only GroupsOf needs `provisioning`.
+  static absl::StatusOr<FleetView> Of(const engine::ViewPtr& view, Provisioning provisioning = {});
 
+  // Returns the groups of an authoritative directory, or else those of the enrollment.
+  std::vector<std::string> GroupsOf(const schemas::Device& device) const;
   // Whether the device is neither revoked nor expired.
   bool IsLive(const schemas::Device& device, engine::Timestamp now) const;
   // Returns `active`, `unreported`, `expired` or `revoked`.
@@ -30,6 +33,7 @@ struct FleetView {
   const projections::Devices* devices = nullptr;
   const projections::Sightings* sightings = nullptr;
   const projections::Reports* reports = nullptr;
+  Provisioning provisioning = {};
 };
 
 // Returns the device's id, which is empty for a host that is not enrolled.

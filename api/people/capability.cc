@@ -14,11 +14,10 @@ namespace {
 // `loggedIn` only tells the console which page to begin with, so any view will do.
 Response ShowLoginMethods(const Host& host, bool is_dev, const Call& call, const LatestView& view) {
   const auto session = host.Find<Sessions>()->Open(CookieIn(*call.request, kSessionCookie));
-  const auto revocations = engine::ImageIn<projections::SessionRevocations>(*view.ptr());
+  const bool holds = session && host.Find<Sessions>()->Holds(*session, *view.ptr()).value_or(false);
   const JsonObject methods{{"oidc", MissingForLogin(host, call) == nullptr},
                            {"token", !host.admission.tokens().empty()},
-                           {"loggedIn", is_dev || (session && revocations.ok() &&
-                                                   IsSessionAlive(*session, **revocations))}};
+                           {"loggedIn", is_dev || holds}};
   return JsonResponse(200, CanonicalJson(methods)).With("Cache-Control", "no-store");
 }
 

@@ -11,8 +11,8 @@ Response RefuseSession(const Request& request, std::string_view why = "login req
       .With("WWW-Authenticate", "Bearer");
 }
 
-policy::Names RolesUnder(const policy::Current& policy, const Caller& caller) {
-  return policy.good == nullptr ? policy::Names() : policy::RolesOf(*policy.good, caller.groups);
+policy::Names RolesUnder(const policy::Current& policy, const policy::Names& groups) {
+  return policy.good == nullptr ? policy::Names() : policy::RolesOf(*policy.good, groups);
 }
 
 }  // namespace
@@ -75,12 +75,12 @@ std::optional<Response> PeopleGate::LookUp(Call& call) {
 }
 
 std::optional<Denial> PeopleGate::Confirm(Access access, Call& call, const ProvenView& view) {
-  const auto revocations = view.Get<projections::SessionRevocations>();
-  if (!revocations.ok()) {
+  const std::optional<Cookie> session = SessionOf(call);
+  const auto holds = session ? sessions_.Holds(*session, *view.ptr(), &call.caller.groups) : false;
+  if (!holds.ok()) {
     return Denial{WithoutStore(*call.request)};
   }
-  const std::optional<Cookie> session = SessionOf(call);
-  if (!session || !IsSessionAlive(*session, **revocations)) {
+  if (!*holds) {
     return Denial{RefuseSession(*call.request)};
   }
   return Authorize(access, call);
@@ -110,14 +110,14 @@ Response PeopleGate::WithoutStore(const Request& request) const {
 }
 
 bool PeopleGate::StillAdmits(const Call& call, const ProvenView& view) const {
-  if (policy_ != nullptr &&
-      RolesUnder(policy_->Get(), call.caller) != RolesUnder(call.policy, call.caller)) {
+  const std::optional<Cookie> session = SessionOf(call);
+  policy::Names groups = call.caller.groups;
+  if (settings_.dev_user.empty() &&
+      !(session && sessions_.Holds(*session, *view.ptr(), &groups).value_or(false))) {
     return false;
   }
-  const auto revocations = view.Get<projections::SessionRevocations>();
-  const std::optional<Cookie> session = SessionOf(call);
-  return !settings_.dev_user.empty() ||
-         (session && revocations.ok() && IsSessionAlive(*session, **revocations));
+  return policy_ == nullptr ||
+         RolesUnder(policy_->Get(), groups) == RolesUnder(call.policy, call.caller.groups);
 }
 
 }  // namespace api

@@ -20,7 +20,7 @@ class PeopleGate final : public Gate {
   std::optional<Response> LookUp(Call& call) override;
   std::optional<Denial> Confirm(Access access, Call& call, const ProvenView& view) override;
   Response WithoutStore(const Request& request) const override;
-  // It is also false once the policy gives the user other roles.
+  // It is also false once the policy or the directory gives the user other roles.
   bool StillAdmits(const Call& call, const ProvenView& view) const override;
 
  private:

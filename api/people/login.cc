@@ -64,6 +64,9 @@ class ProviderLogin {
     }
     Response response = cleared(RedirectTo("/"));
     const absl::Status begun = sessions_.Begin(call, "", response);
+    if (begun == absl::PermissionDeniedError(kNotProvisioned)) {
+      return FailLogin(limiter_, call, cleared(ControlError(403, kNotProvisioned)));
+    }
     return begun.ok() ? response : cleared(LoginUnavailable(begun));
   }
 

@@ -68,6 +68,16 @@ std::optional<Cookie> Sessions::Open(std::string_view value) const {
   return std::nullopt;
 }
 
+absl::StatusOr<bool> Sessions::Holds(const Cookie& session, const engine::View& view,
+                                     std::vector<std::string>* groups) const {
+  ASSIGN_OR_RETURN(const auto* revocations, engine::ImageIn<projections::SessionRevocations>(view));
+  if (!IsSessionAlive(session, *revocations)) {
+    return false;
+  }
+  // Operators must get in when the directory is wrong.
+  return session.operator_mark.empty() ? provisioning_.Admits(view, session.user, groups) : true;
+}
+
 absl::Status Sessions::LoadGroups(Cookie& session, engine::Deadline deadline) const {
   if (session.groups_key.empty()) {
     return absl::OkStatus();
@@ -82,11 +92,22 @@ absl::Status Sessions::LoadGroups(Cookie& session, engine::Deadline deadline) co
 }
 
 // The journal's lock orders the login with all revocations, and gives it the store's clock.
-absl::Status Sessions::Stamp(const Call& call, Cookie& session) const {
+absl::Status Sessions::Stamp(Call& call, Cookie& session) const {
   const std::string user = CanonicalUser(session.user);
   const auto propose =
       [&](const engine::DecideContext& context) -> absl::StatusOr<engine::Proposal> {
     using projections::SessionRevocations;
+    if (session.operator_mark.empty()) {
+      ASSIGN_OR_RETURN(const bool is_admitted,
+                       provisioning_.Admits(context, user, &call.caller.groups));
+      if (!is_admitted) {
+        return absl::PermissionDeniedError(kNotProvisioned);
+      }
+      call.caller.roles.clear();
+    } else {
+      call.caller.roles = {"admin"};
+    }
+    Authorizer::Grant(call);
     ASSIGN_OR_RETURN(const auto* revocations, engine::ImageIn<SessionRevocations>(context.view));
     context.footprint.Read(projections::FactOf(SessionRevocations::kStream, user));
     const projections::SessionEpoch epoch = revocations->Of(user);
@@ -112,9 +133,7 @@ absl::Status Sessions::Begin(Call call, const std::string& token_hash, Response&
   Cookie session{.user = call.caller.actor, .groups = call.caller.groups};
   if (!token_hash.empty()) {
     session.operator_mark = OperatorMark(key, token_hash);
-    call.caller.roles = {"admin"};
   }
-  Authorizer::Grant(call);
   RETURN_IF_ERROR(Stamp(call, session));
   if (SealCookie(session, key).size() > kMaxSealedSession) {
     session.groups_key = RandomToken(24);

@@ -8,6 +8,7 @@
 #include "api/capability/host.h"
 #include "api/people/cookie.h"
 #include "api/portal/portal.h"
+#include "api/roles/provisioning.h"
 #include "projections/people/sessions.h"
 
 namespace api {
@@ -21,7 +22,10 @@ bool IsSessionAlive(const Cookie& session, const projections::SessionRevocations
 class Sessions {
  public:
   explicit Sessions(Host& host)
-      : store_(host.store), admission_(host.admission), portal_(*host.Find<Portal>()) {}
+      : store_(host.store),
+        admission_(host.admission),
+        portal_(*host.Find<Portal>()),
+        provisioning_(*host.Find<Provisioning>()) {}
 
   // The key of `sessionKeyFile`, or one derived from all operators' tokens. It is empty if the
   // server has neither.
@@ -29,11 +33,16 @@ class Sessions {
 
   // Checks the signature, the expiry, and that an operator still has the token. Never blocks.
   std::optional<Cookie> Open(std::string_view value) const;
+  // Says whether no revocation covers the session and the directory admits its user. `groups` is
+  // as for Provisioning::Admits. Never blocks. Fails if a stream is damaged.
+  absl::StatusOr<bool> Holds(const Cookie& session, const engine::View& view,
+                             std::vector<std::string>* groups = nullptr) const;
   // Fills in groups that the store keeps. Blocks. Fails with kNotFound if they are gone.
   absl::Status LoadGroups(Cookie& session, engine::Deadline deadline) const;
 
   // Logs in the call's actor with its groups, audits that, and adds the cookie to `response`.
-  // `token_hash` is the SHA-256 of an operator's token, or empty. Blocks.
+  // `token_hash` is the SHA-256 of an operator's token, or empty. Blocks. Fails with
+  // kPermissionDenied and the message kNotProvisioned if the directory refuses the user.
   absl::Status Begin(Call call, const std::string& token_hash, Response& response) const;
 
   // Adds a `Set-Cookie`. A lifetime of zero clears the cookie.
@@ -42,11 +51,12 @@ class Sessions {
 
  private:
   std::string OperatorKey(const std::string& token_hash) const;
-  absl::Status Stamp(const Call& call, Cookie& session) const;
+  absl::Status Stamp(Call& call, Cookie& session) const;
 
   Store& store_;
   const Admission& admission_;
   const Portal& portal_;
+  const Provisioning provisioning_;
 };
 
 }  // namespace api

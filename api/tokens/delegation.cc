@@ -38,7 +38,8 @@ class Delegation {
         models_(rules_.ModelsFor(form.Get("scope"))) {}
 
   Response Run(const TokenService& service) {
-    const auto refusal = service.Rule(call_, std::bind_front(&Delegation::Judge, this));
+    const auto refusal =
+        service.Rule(call_, std::bind_front(&Delegation::Judge, this, std::cref(service)));
     if (!refusal.ok()) {
       return OAuthFailure(*call_.request, refusal.status());
     }
@@ -47,8 +48,9 @@ class Delegation {
   }
 
  private:
-  absl::StatusOr<std::string> WhyDead(const engine::DecideContext& context) const {
-    ASSIGN_OR_RETURN(std::string why, WhyRevoked(parent_, context));
+  absl::StatusOr<std::string> WhyDead(const TokenService& service,
+                                      const engine::DecideContext& context) const {
+    ASSIGN_OR_RETURN(std::string why, service.WhyDead(parent_, context));
     if (why.empty() && session_ != nullptr) {
       ASSIGN_OR_RETURN(const auto* revocations,
                        engine::ImageIn<projections::SessionRevocations>(context.view));
@@ -58,7 +60,8 @@ class Delegation {
     return why.empty() ? WhyRevoked(child_, context) : why;
   }
 
-  absl::StatusOr<TokenRuling> Judge(const engine::DecideContext& context) {
+  absl::StatusOr<TokenRuling> Judge(const TokenService& service,
+                                    const engine::DecideContext& context) {
     const std::int64_t now = StoreSeconds(context);
     if (!parent_.IsCurrent(now)) {
       return TokenRuling{SubjectTokenRejected()};
@@ -66,7 +69,7 @@ class Delegation {
     const std::int64_t longest = std::min(rules_.MaxSeconds(), parent_.expires_at - now);
     const auto seconds = ParseInteger(expires_in_, 1, longest);
     child_.Begin(now, seconds.value_or(longest));
-    ASSIGN_OR_RETURN(const std::string dead, WhyDead(context));
+    ASSIGN_OR_RETURN(const std::string dead, WhyDead(service, context));
     if (!dead.empty() || !chain_fault_.empty()) {
       return Deny("invalid_grant", dead.empty() ? chain_fault_ : dead);
     }
@@ -116,6 +119,13 @@ class Delegation {
   const absl::StatusOr<policy::Names> models_;
 };
 
+Response DelegateFrom(const TokenService& service, const Call& call, const ExchangeForm& form,
+                      Credential parent, const Cookie* session) {
+  const absl::Status refreshed = service.RefreshGroups(call, parent);
+  return refreshed.ok() ? Delegation(call, form, parent, session).Run(service)
+                        : OAuthFailure(*call.request, refreshed);
+}
+
 Response DelegateFromSession(const TokenService& service, const Call& call,
                              const ExchangeForm& form) {
   const std::string value = form.Get("subject_token");
@@ -135,7 +145,7 @@ Response DelegateFromSession(const TokenService& service, const Call& call,
                           .groups = session->groups,
                           .auth_time = session->issued_nanos / 1'000'000'000,
                           .expires_at = session->expires_seconds};
-  return Delegation(call, form, parent, &*session).Run(service);
+  return DelegateFrom(service, call, form, parent, &*session);
 }
 
 }  // namespace
@@ -149,7 +159,7 @@ Response Delegate(const TokenService& service, const Call& call, const ExchangeF
     return service.RejectForgery(FailureClass::kDelegation, call,
                                  "it is not a credential of this server");
   }
-  return Delegation(call, form, *parent, nullptr).Run(service);
+  return DelegateFrom(service, call, form, *parent, nullptr);
 }
 
 }  // namespace api

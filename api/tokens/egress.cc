@@ -98,7 +98,10 @@ std::string UrlForAudit(std::string url) {
 
 Response RuleOnEgress(const TokenService& service, const Call& call,
                       const EgressQuestion& question) {
-  const Credential credential = *BearerCredential(service, call);
+  Credential credential = *BearerCredential(service, call);
+  if (const absl::Status refreshed = service.RefreshGroups(call, credential); !refreshed.ok()) {
+    return StoreFailure(*call.request, refreshed);
+  }
   const AgentRules rules(*call.policy.good, credential);
   const EgressDecision decision = DecideEgress(*call.policy.good, rules, question);
   const bool is_allowed = decision.fault.empty();
@@ -116,7 +119,7 @@ Response RuleOnEgress(const TokenService& service, const Call& call,
     if (!credential.IsCurrent(StoreSeconds(context))) {
       return TokenRuling{Unauthorized("the credential has expired or is not valid yet")};
     }
-    ASSIGN_OR_RETURN(const std::string revoked, WhyRevoked(credential, context));
+    ASSIGN_OR_RETURN(const std::string revoked, service.WhyDead(credential, context));
     TokenRuling ruling;
     if (!revoked.empty() || !is_allowed) {
       ruling.refusal = revoked.empty() ? response : ControlError(403, revoked);

@@ -8,6 +8,7 @@
 #include "api/identity/user_id.h"
 #include "api/policy/policy.h"
 #include "api/portal/quoting.h"
+#include "api/roles/provisioning.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 #include "engine/base/utf8.h"
@@ -150,9 +151,33 @@ Response DirectoryWithoutStore(GatewayGate& gate) {
   return StateUnavailable();
 }
 
-Response ShowGatewayDirectory(GatewayGate& gate, const Call& call, const ProvenView& view) {
+// A gateway never forgets an "inactive", so a directory that cannot be read is a 503.
+Response ShowGatewaySubject(GatewayGate& gate, const Request& request, const ProvenView& view) {
+  const std::optional<std::string_view> subject = QueryValue(request, "subject");
+  if (!subject) {
+    return ControlError(400, "subject required");
+  }
+  // Gateways get the directory's own answer, in either mode.
+  constexpr Provisioning kStrict{.is_enabled = true, .is_authoritative = true};
+  std::vector<std::string> groups;
+  const auto is_active = request.Query("subject")->size() > 256
+                             ? false
+                             : kStrict.Admits(*view.ptr(), *subject, &groups);
+  gate.CountLookup("directory", !is_active.ok() ? "error" : *is_active ? "active" : "inactive");
+  if (!is_active.ok()) {
+    return StateUnavailable();
+  }
+  JsonObject json{{"active", *is_active}};
+  if (*is_active) {
+    json["groups"] = JsonTexts(groups);
+  }
+  return JsonResponse(200, CanonicalJson(json));
+}
+
+Response ShowGatewayDirectory(GatewayGate& gate, bool has_scim, const Call& call,
+                              const ProvenView& view) {
   if (QueryValue(*call.request, "revocations") != "1") {
-    return ControlError(404, "SCIM provisioning is not enabled on this server");
+    return has_scim ? ShowGatewaySubject(gate, *call.request, view) : ControlError(404, kScimIsOff);
   }
   const auto credentials = view.Get<Credentials>();
   if (!credentials.ok()) {
@@ -177,14 +202,14 @@ Response ShowGatewayDirectory(GatewayGate& gate, const Call& call, const ProvenV
   return JsonResponse(200, std::move(text));
 }
 
-Route GatewayDirectoryRoute(GatewayGate& gate) {
+Route GatewayDirectoryRoute(GatewayGate& gate, bool has_scim) {
   constexpr char kPath[] = "/api/v1/gateway/directory";
   if (!gate.Opens("directory")) {
     return {Method::kGet, kPath, Access::kPublic,
             Immediate{[](const Call&) { return ControlError(404, "directory not configured"); }}};
   }
   return {Method::kGet, kPath, Access::kGateway,
-          ProvenRead{.show = std::bind_front(ShowGatewayDirectory, std::ref(gate)),
+          ProvenRead{.show = std::bind_front(ShowGatewayDirectory, std::ref(gate), has_scim),
                      .is_stamped = true,
                      .without_store = [&gate] { return DirectoryWithoutStore(gate); }},
           KnownParameters{.single = {"revocations", "subject"}}};
@@ -208,7 +233,7 @@ void AddRevocationRoutes(Host& host) {
               .unavailable_text = "state store unavailable"}},
       {Method::kGet, "/api/v1/revocations", Access::kAdmin,
        ProvenRead{.show = ListRevocations, .is_stamped = true, .without_store = StateUnavailable}},
-      GatewayDirectoryRoute(*host.Find<GatewayGate>()),
+      GatewayDirectoryRoute(*host.Find<GatewayGate>(), host.Find<Provisioning>()->is_enabled),
   });
 }
 

@@ -32,7 +32,8 @@ TokenService::TokenService(Host& host, const Ed25519Key& workload_key)
     : key(workload_key),
       store(host.store),
       limiter(*host.Find<Limiter>()),
-      sessions(*host.Find<Sessions>()) {}
+      sessions(*host.Find<Sessions>()),
+      provisioning(*host.Find<Provisioning>()) {}
 
 absl::StatusOr<std::optional<Response>> TokenService::Rule(const Call& call,
                                                            const Judge& judge) const {
@@ -50,6 +51,27 @@ absl::StatusOr<std::optional<Response>> TokenService::Rule(const Call& call,
     return status;
   }
   return refusal;
+}
+
+absl::Status TokenService::RefreshGroups(const Call& call, Credential& credential) const {
+  if (!provisioning.is_authoritative || credential.has_workload_root) {
+    return absl::OkStatus();
+  }
+  const auto read = [&](const engine::DecideContext& context) -> absl::StatusOr<engine::Proposal> {
+    RETURN_IF_ERROR(provisioning.Admits(context, credential.subject, &credential.groups).status());
+    return engine::Proposal();
+  };
+  return Commit(store.committer(), read, call.request->deadline());
+}
+
+absl::StatusOr<std::string> TokenService::WhyDead(const Credential& credential,
+                                                  const engine::DecideContext& context) const {
+  ASSIGN_OR_RETURN(std::string why, WhyRevoked(credential, context));
+  if (!why.empty() || credential.has_workload_root) {
+    return why;
+  }
+  ASSIGN_OR_RETURN(const bool is_admitted, provisioning.Admits(context, credential.subject));
+  return is_admitted ? "" : kNotProvisioned;
 }
 
 std::optional<Response> TokenService::SlowDown(FailureClass kind, const Call& call) const {

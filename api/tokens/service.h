@@ -33,6 +33,12 @@ struct TokenService {
   // nothing only if a grant has committed. Blocks.
   absl::StatusOr<std::optional<Response>> Rule(const Call& call, const Judge& judge) const;
 
+  // Gives a person's credential the groups of the directory, if that is authoritative. Blocks.
+  absl::Status RefreshGroups(const Call& call, Credential& credential) const;
+  // Does as WhyRevoked, and also asks the directory about a person.
+  absl::StatusOr<std::string> WhyDead(const Credential& credential,
+                                      const engine::DecideContext& context) const;
+
   // Returns the 429 of an exchange if the caller's address is blocked.
   std::optional<Response> SlowDown(FailureClass kind, const Call& call) const;
   // Logs and charges a subject token that no trusted key has signed. Blocks.
@@ -42,6 +48,7 @@ struct TokenService {
   Store& store;
   Limiter& limiter;
   const Sessions& sessions;
+  const Provisioning provisioning;
   Issuers issuers;
   Workers pool{8, 4096};
 };

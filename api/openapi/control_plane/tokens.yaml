@@ -34,18 +34,19 @@ paths:
   /api/v1/gateway/directory:
     get:
       operationId: getGatewayDirectory
-      summary: List revoked credentials for a gateway
-      description: Without `revocations=1` the answer is 404, because this version has no SCIM.
+      summary: Look a user up, or list revoked credentials, for a gateway
+      description: The lookup of a `subject` needs SCIM, and `revocations=1` does not.
       security: [{gateway: []}]
       parameters:
         - {name: revocations, in: query, schema: {type: string, enum: ['1']}}
         - {name: subject, in: query, schema: {type: string}}
       responses:
         '200':
-          description: The live revocations.
+          description: The user's state, or the live revocations.
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/GatewayRevocations'}
+              schema: {$ref: '#/components/schemas/GatewayDirectory'}
+        '400': {$ref: '#/components/responses/Error'}
         '401': {$ref: '#/components/responses/Error'}
         '404': {$ref: '#/components/responses/Error'}
         '429': {$ref: '#/components/responses/Error'}
@@ -201,10 +202,12 @@ components:
       required: [revocations]
       properties:
         revocations: {type: array, items: {$ref: '#/components/schemas/Revocation'}}
-    GatewayRevocations:
+    GatewayDirectory:
+      description: A lookup has `active`, and `groups` if it is true. Revocations have the others.
       type: object
-      required: [jtis, subjects]
       properties:
+        active: {type: boolean}
+        groups: {$ref: '#/components/schemas/Texts'}
         jtis:
           description: When each revocation lapses, in seconds since 1970.
           type: object
