@@ -4,6 +4,7 @@
 #include "api/portal/quoting.h"
 #include "tests/control_plane/fleet/calls.h"
 #include "tests/control_plane/people/browser.h"
+#include "tests/control_plane/scim/calls.h"
 #include "tests/support/seeded_random.h"
 #include "tests/support/token_key.h"
 
@@ -192,6 +193,22 @@ TEST_P(LoginTest, TheStoreKeepsGroupsThatDoNotFitInACookie) {
   const HttpHeaders session = CookieOf(LogIn(a(), {{"groups", groups}}));
   EXPECT_LT(session[0].second.size(), 300U);
   EXPECT_EQ(RolesOn(b(), session), kViewer);
+}
+
+TEST_P(LoginTest, TheDirectoryDecidesWhoLogsIn) {
+  flags["scim-token-sha256-file"] = Write("scim", api::TokenHash(kScimToken));
+  Start();
+  EXPECT_EQ(RolesOn(a(), CookieOf(LogIn(a()))), kViewer);
+  const std::string id = ProvisionUser(a(), kAlice, R"(,"active":false)");
+  ProvisionGroup(a(), "auditors", {id});
+  EXPECT_EQ(LogIn(a()).Said(), "403 " + kTurnedAway);
+  ScimPatch(a(), "Users/" + id, kReactivate);
+  EXPECT_EQ(RolesOn(a(), CookieOf(LogIn(a()))), kViewer);
+  flags["scim-authoritative"] = "";
+  Start();
+  EXPECT_EQ(LogIn(a(), {{"email", kCarol}}).Said(), "403 " + kTurnedAway);
+  EXPECT_EQ(a().Get("/api/v1/audit?limit=1", CookieOf(LogIn(a()))).At("/entries/0/details/roles"),
+            "auditor");
 }
 
 class SharedLoginTest : public LoginTest {};

@@ -2,6 +2,7 @@
 
 #include "api/identity/base64url.h"
 #include "api/people/cookie.h"
+#include "tests/control_plane/scim/calls.h"
 #include "tests/control_plane/tokens/fixture.h"
 
 namespace plane {
@@ -70,6 +71,25 @@ TEST_P(DelegationTest, GV18ScopeAndLifetimeOnlyNarrow) {
   EXPECT_EQ(child.At("/models"), R"(["large"])");
   EXPECT_EQ(child.At("/exp"), VerifiedClaims(planner).At("/exp"));
   EXPECT_EQ(DelegateOn(a(), session, "tester").At("/models"), R"(["default"])");
+}
+
+TEST_P(DelegationTest, AgentsFollowAnAuthoritativeDirectory) {
+  flags["scim-token-sha256-file"] = Write("scim", api::TokenHash(kScimToken));
+  flags["scim-authoritative"] = "";
+  Start();
+  const std::string session = SessionValue(kAlice, {"admins"});
+  EXPECT_EQ(OAuthOutcome(DelegateOn(a(), session, "planner")), "400 invalid_grant: " + kTurnedAway);
+  const std::string id = ProvisionUser(a(), kAlice);
+  const std::string group = ProvisionGroup(a(), "platform", {id});
+  const std::string planner = Agent(session, "planner");
+  EXPECT_EQ(VerifiedClaims(planner).At("/groups"), R"(["platform"])");
+  ChangeMembers(a(), group, "remove", {id});
+  EXPECT_EQ(EgressOn(a(), planner).At("/ring"), "ga");
+  EXPECT_EQ(EgressOn(a(), Resigned(planner, R"({"sub":"bob"})")).Said(), "403 " + kTurnedAway);
+  ScimPatch(a(), "Users/" + id, kDeactivate);
+  EXPECT_EQ(EgressOn(a(), planner).status, 403);
+  EXPECT_EQ(DelegateOn(a(), planner, "reviewer").Said(), "400 invalid_grant");
+  EXPECT_EQ(EgressOn(a(), Agent(Workload(), "planner")).status, 200);
 }
 
 TEST_P(DelegationTest, GV20EgressIsDecidedByNameOrOriginAndAudited) {
