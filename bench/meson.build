@@ -66,6 +66,10 @@ foreach name, main : {'peers_http': 'peers/over_http.cc', 'peers_writes': 'peers
     override_options: quick_to_compile)
 endforeach
 
+executable('directory_bench', files('directory.cc', 'support/wrk.cc'),
+  dependencies: [bench_dep, identity_dep, server_support_dep],
+  override_options: quick_to_compile)
+
 executable('devices_bench', files('devices/main.cc', 'devices/site.cc', 'support/wrk.cc'),
   cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [bench_dep, server_dep, server_support_dep],
