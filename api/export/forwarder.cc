@@ -47,6 +47,7 @@ struct Forwarder::Leadership {
   projections::DocumentWriter<projections::Documents> documents;
   Uplink uplink;
   int limit;  // After a failure it is the size of the failed batch, so the same one is sent again.
+  bool has_backlog = false;  // The last step succeeded and left entries waiting.
 };
 
 Forwarder::Forwarder(Store& store, const AuditConfig& config, const SinkConfig& sink,
@@ -72,6 +73,7 @@ void Forwarder::Lead(engine::Term& term) {
   engine::Duration backoff = kFirstSinkBackoff;
   while (!writer.ended() && !term.WaitUntilEnded(engine::Deadline::After(pause))) {
     const absl::StatusOr<bool> has_more = Step(leadership);
+    leadership.has_backlog = has_more.value_or(false);
     if (has_more.ok()) {
       pause = *has_more ? engine::Duration::zero() : config_.poll_interval;
       backoff = kFirstSinkBackoff;
@@ -86,10 +88,14 @@ void Forwarder::Lead(engine::Term& term) {
 }
 
 absl::StatusOr<bool> Forwarder::Step(Leadership& leadership) {
+  // During a backlog the last views have our own cursor and enough entries, which saves queries.
+  const auto view_of = [&leadership](Lane& lane) -> absl::StatusOr<engine::ViewPtr> {
+    return leadership.has_backlog ? lane.Last() : CatchUpInTerm(lane, leadership.term);
+  };
   // The cursor is read first, so that the view of the log is never older than it.
-  ASSIGN_OR_RETURN(const engine::ViewPtr main, CatchUpInTerm(store_.main(), leadership.term));
+  ASSIGN_OR_RETURN(const engine::ViewPtr main, view_of(store_.main()));
   ASSIGN_OR_RETURN(const SinkState state, ReadSinkState(*main, sink_.name));
-  ASSIGN_OR_RETURN(const engine::ViewPtr audit, CatchUpInTerm(store_.audit(), leadership.term));
+  ASSIGN_OR_RETURN(const engine::ViewPtr audit, view_of(store_.audit()));
   const auto batch = ReadChainAfter(state.cursor, leadership.limit, *audit, store_.journal());
   if (!batch.ok()) {
     return absl::IsDataLoss(batch.status()) ? Record(batch.status(), state, leadership)
