@@ -19,7 +19,7 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStore(const StorageFlags& fl
     return absl::InvalidArgumentError("name one of --data-dir and --database-url-file");
   }
   if (!flags.data_dir.empty()) {
-    return engine::file::OpenReadOnly(flags.data_dir);
+    return engine::file::OpenReadOnlyWith(schemas::Streams(), flags.data_dir);
   }
   ASSIGN_OR_RETURN(const std::string url, ReadTextFile(flags.database_url_file));
   engine::postgres::Options options;

@@ -69,6 +69,10 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options
 // Fails as Open does, and with kNotFound when there is no journal.
 absl::StatusOr<std::unique_ptr<Engine>> OpenReadOnly(const std::string& dir);
 
+// Does the same, and shows those of `streams` that an older store lacks as empty.
+absl::StatusOr<std::unique_ptr<Engine>> OpenReadOnlyWith(const Catalogue& streams,
+                                                         const std::string& dir);
+
 // Writes a verified copy of the store to the new file `path`, whether or not a process is writing
 // to it, and returns where the copy's streams end. Fails as OpenReadOnly does, and with
 // kAlreadyExists.

@@ -1,5 +1,6 @@
 #include "engine/sqlite/open.h"
 
+#include <algorithm>
 #include <cstdlib>
 
 #include <sys/statvfs.h>
@@ -124,9 +125,20 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options
 }
 
 absl::StatusOr<std::unique_ptr<Engine>> OpenReadOnly(const std::string& dir) {
+  return OpenReadOnlyWith({}, dir);
+}
+
+absl::StatusOr<std::unique_ptr<Engine>> OpenReadOnlyWith(const Catalogue& streams,
+                                                         const std::string& dir) {
   ASSIGN_OR_RETURN(auto directory, sqlite::Directory::OpenForReading(dir));
   ASSIGN_OR_RETURN(auto snapshot, sqlite::OpenSnapshot(directory));
   ASSIGN_OR_RETURN(Catalogue catalogue, sqlite::ReadCatalogue(*snapshot));
+  for (const StreamSpec& spec : streams) {
+    const auto place = std::ranges::lower_bound(catalogue, spec.id, {}, &StreamSpec::id);
+    if (place == catalogue.end() || place->id != spec.id) {
+      catalogue.insert(place, spec);
+    }
+  }
   auto engine = std::make_unique<FileEngine>(OpenFiles{std::move(directory)}, std::move(snapshot),
                                              std::move(catalogue), Options());
   RETURN_IF_ERROR(engine->journal().Refresh(Deadline::Infinite()));

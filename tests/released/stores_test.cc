@@ -176,6 +176,7 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
 };
 
 TEST_P(ReleasedStoreTest, AnswersAndReplaysAsItsReleaseDid) {
+  const JsonValue before_upgrade = Parse(Halo({"replay", "--output", "json"}));
   ASSERT_NO_FATAL_FAILURE(Start());
   ASSERT_FALSE(answers_.as_object().empty());
   ExpectKept(answers_, ReadRecordedPaths(), "");
@@ -189,6 +190,7 @@ TEST_P(ReleasedStoreTest, AnswersAndReplaysAsItsReleaseDid) {
     }
     return projections;
   };
+  ExpectKept(by_name(digests_), by_name(before_upgrade), "replay before the upgrade");
   ExpectKept(by_name(digests_), by_name(Parse(Halo({"replay", "--output", "json"}))), "replay");
 }
 
