@@ -20,9 +20,15 @@ namespace {
 constexpr std::chrono::seconds kCallTime(15);
 constexpr std::chrono::seconds kPolicyWriterTime(150);
 
-std::string TrimmedVariable(const char* name) {
-  const char* value = std::getenv(name);
-  return std::string(engine::Trim(value == nullptr ? "" : value, " \t\r\n"));
+std::string PercentEncoded(std::string_view text) {
+  std::string encoded;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_plain = std::isalnum(byte) != 0 || c == '-' || c == '_' || c == '.';
+    encoded +=
+        GUARD("cli.path-segment", is_plain) ? std::string(1, c) : absl::StrFormat("%%%02X", byte);
+  }
+  return encoded;
 }
 
 absl::Status AddCredential(const std::string& token, TransferRequest& request) {
@@ -44,8 +50,12 @@ absl::Status RefusalOf(int status, const JsonValue& body) {
   std::string message = absl::StrFormat("the server answered %d", status);
   if (status / 100 == 3) {
     message += ": halo does not follow redirects";
-  } else if (const std::string error = policy::TextAt(body, "error"); !error.empty()) {
-    message += ": " + Printable(error.substr(0, 1000));
+  } else {
+    for (const char* member : {"error", "error_description"}) {
+      if (const std::string text = policy::TextAt(body, member); !text.empty()) {
+        message += ": " + Printable(text.substr(0, 1000));
+      }
+    }
   }
   const std::string outcome = policy::TextAt(body, "outcome");
   if (outcome == "done") {
@@ -56,19 +66,16 @@ absl::Status RefusalOf(int status, const JsonValue& body) {
   return absl::AbortedError(message);
 }
 
-absl::StatusOr<JsonValue> SendCall(const ServerFlags& server, const std::string& path,
-                                   const std::optional<std::string>& body, const std::string& token,
-                                   engine::Duration timeout) {
+absl::StatusOr<TransferRequest> RequestTo(const ServerFlags& server, const std::string& path,
+                                          engine::Duration timeout) {
   ASSIGN_OR_RETURN(const std::string base, BaseUrl(server));
-  TransferRequest request{.url = base + path,
-                          .ca_file = server.ca_file,
-                          .timeout = timeout,
-                          .max_answer_bytes = std::size_t{256} << 20};
-  RETURN_IF_ERROR(AddCredential(token, request));
-  if (body) {
-    request.body = *body;
-    request.headers.emplace_back("Content-Type", "application/json");
-  }
+  return TransferRequest{.url = base + path,
+                         .ca_file = server.ca_file,
+                         .timeout = timeout,
+                         .max_answer_bytes = std::size_t{256} << 20};
+}
+
+absl::StatusOr<JsonValue> TransferJson(const TransferRequest& request) {
   ASSIGN_OR_RETURN(const TransferAnswer answer, Transfer(request, std::atomic<bool>(false)));
   JsonParse parsed = ParseJson(answer.body, JsonNumbers::kNearest, /*allow_nul=*/true);
   if (answer.status / 100 != 2) {
@@ -80,7 +87,24 @@ absl::StatusOr<JsonValue> SendCall(const ServerFlags& server, const std::string&
   return std::move(parsed.value).value_or(nullptr);
 }
 
+absl::StatusOr<JsonValue> SendCall(const ServerFlags& server, const std::string& path,
+                                   const std::optional<std::string>& body, const std::string& token,
+                                   engine::Duration timeout) {
+  ASSIGN_OR_RETURN(TransferRequest request, RequestTo(server, path, timeout));
+  RETURN_IF_ERROR(AddCredential(token, request));
+  if (body) {
+    request.body = *body;
+    request.headers.emplace_back("Content-Type", "application/json");
+  }
+  return TransferJson(request);
+}
+
 }  // namespace
+
+std::string TrimmedVariable(const char* name) {
+  const char* value = std::getenv(name);
+  return std::string(engine::Trim(value == nullptr ? "" : value, " \t\r\n"));
+}
 
 // Errors do not quote the URL, which may hold a password.
 absl::StatusOr<std::string> BaseUrl(const ServerFlags& server) {
@@ -116,18 +140,34 @@ absl::StatusOr<JsonValue> CallWithSession(const ServerFlags& server, const std::
   return SendCall(server, path, body, /*token=*/"", kCallTime);
 }
 
+absl::StatusOr<JsonValue> CallWithBearer(const ServerFlags& server, const std::string& path,
+                                         const JsonObject& body, const std::string& credential) {
+  return SendCall(server, "/api/v1/" + path, CanonicalJson(body), credential, kCallTime);
+}
+
+absl::StatusOr<JsonValue> CallWithForm(const ServerFlags& server, const std::string& path,
+                                       const std::string& form) {
+  ASSIGN_OR_RETURN(TransferRequest request, RequestTo(server, "/api/v1/" + path, kCallTime));
+  request.body = form;
+  request.headers.emplace_back("Content-Type", "application/x-www-form-urlencoded");
+  return TransferJson(request);
+}
+
+std::string EncodeForm(std::initializer_list<std::pair<const char*, std::string_view>> fields) {
+  std::string form;
+  for (const auto& [name, value] : fields) {
+    if (!value.empty()) {
+      absl::StrAppendFormat(&form, "%s%s=%s", form.empty() ? "" : "&", name, PercentEncoded(value));
+    }
+  }
+  return form;
+}
+
 absl::StatusOr<std::string> PathSegment(std::string_view text) {
   if (text.empty() || text == "." || text == "..") {
     return absl::InvalidArgumentError("a name or id must not be empty, `.` or `..`");
   }
-  std::string segment;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain = std::isalnum(byte) != 0 || c == '-' || c == '_' || c == '.';
-    segment +=
-        GUARD("cli.path-segment", is_plain) ? std::string(1, c) : absl::StrFormat("%%%02X", byte);
-  }
-  return segment;
+  return PercentEncoded(text);
 }
 
 absl::StatusOr<JsonValue> HavingMember(const char* member, absl::StatusOr<JsonValue> answer) {

@@ -2,8 +2,11 @@
 
 #pragma once
 
+#include <initializer_list>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include <absl/status/statusor.h>
 
@@ -31,6 +34,20 @@ absl::StatusOr<JsonValue> CallPolicyWriter(const ServerFlags& server, const std:
 // Works like CallServer, but ignores HALO_TOKEN, and `path` starts at the root.
 absl::StatusOr<JsonValue> CallWithSession(const ServerFlags& server, const std::string& path,
                                           const std::optional<std::string>& body = {});
+
+// Posts like CallServer, but with `credential`, which must not be empty.
+absl::StatusOr<JsonValue> CallWithBearer(const ServerFlags& server, const std::string& path,
+                                         const JsonObject& body, const std::string& credential);
+
+// Posts like CallServer, but a form, and with no credential in the headers.
+absl::StatusOr<JsonValue> CallWithForm(const ServerFlags& server, const std::string& path,
+                                       const std::string& form);
+
+// Encodes a form or a query, without the fields that are empty.
+std::string EncodeForm(std::initializer_list<std::pair<const char*, std::string_view>> fields);
+
+// Returns an environment variable without surrounding white space, or an empty text.
+std::string TrimmedVariable(const char* name);
 
 // Returns the server's URL without a slash at the end, if a credential may be sent there.
 absl::StatusOr<std::string> BaseUrl(const ServerFlags& server);

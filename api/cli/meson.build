@@ -8,6 +8,7 @@ cli_lib = static_library('cli',
   files('experiments.cc', 'patch.cc', 'report.cc', 'requests.cc', 'rollout_move.cc',
         'rollout_simulation.cc', 'rollout_views.cc', 'self_service.cc', 'toggles.cc', 'users.cc'),
   files('../rollouts/gates.cc', '../rollouts/moves.cc', '../rollouts/rollout.cc'),
+  files('agents.cc', 'budgets.cc', 'scim.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_needs])
@@ -15,7 +16,7 @@ cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_needs)
 
 halo = executable('halo', install: true,
   sources: files('../main/halo.cc', 'options/documents.cc', 'options/people.cc',
-                 'options/server.cc', 'options/store.cc'),
+                 'options/governance.cc', 'options/server.cc', 'options/store.cc'),
   cpp_args: '-DHALO_VERSION="' + meson.project_version() + '"',
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_dep, cli11_dep])

@@ -1,4 +1,4 @@
-// `halo users`, `halo agents` and `halo me devices`.
+// `halo users`, `halo agents revoke`, `halo agents revocations` and `halo me devices`.
 
 #include "api/cli/people_commands.h"
 #include "api/cli/report.h"

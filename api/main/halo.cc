@@ -36,6 +36,7 @@ int Run(int argc, char** argv) {
   AddGroup(app, line, "Policy", api::cli::AddPolicyCommands);
   AddGroup(app, line, "Fleet", api::cli::AddServerCommands);
   AddGroup(app, line, "People", api::cli::AddPeopleCommands);
+  AddGroup(app, line, "Governance", api::cli::AddGovernanceCommands);
   AddGroup(app, line, "Store", api::cli::AddStoreCommands);
   try {
     app.parse(argc, argv);

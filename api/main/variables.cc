@@ -24,6 +24,7 @@ constexpr std::string_view kOthers[] = {"HALO_BENCH_ROWS",
                                         "HALO_PROCESS_TEST_PARENT",
                                         "HALO_SOURCE_ROOT",
                                         "HALO_SESSION",
+                                        "HALO_CREDENTIAL",
                                         "HALO_TOKEN"};
 constexpr std::string_view kOthersPrefix = "HALO_TEST_";
 

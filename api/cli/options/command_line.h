@@ -76,6 +76,7 @@ Flags& BindLocal(CLI::App& command, CommandLine& line, CommandLine::Function<Fla
 
 KillFlags& AddKillFlags(CLI::App& command, CommandLine& line);
 
+void AddGovernanceCommands(CLI::App& app, CommandLine& line);
 void AddPeopleCommands(CLI::App& app, CommandLine& line);
 void AddPolicyCommands(CLI::App& app, CommandLine& line);
 void AddServerCommands(CLI::App& app, CommandLine& line);

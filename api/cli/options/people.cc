@@ -1,4 +1,4 @@
-// The options of the commands for sessions, self-service, requests and revocations.
+// The options of the commands for sessions, self-service, requests and users.
 
 #include "api/cli/options/command_line.h"
 #include "api/cli/people_commands.h"
@@ -78,26 +78,10 @@ void AddUsers(CLI::App& app, CommandLine& line) {
       ->required();
 }
 
-void AddAgents(CLI::App& app, CommandLine& line) {
-  CLI::App& agents = AddCommand(app, "agents", "revoke credentials of agents and workloads",
-                                "halo agents revocations");
-  agents.require_subcommand(1);
-  CLI::App& revoke = AddCommand(agents, "revoke", "revoke credentials; this cannot be undone",
-                                "halo agents revoke --subject agent:planner --reason compromised");
-  auto& flags = BindRemote(revoke, line, AgentsRevoke);
-  revoke.add_option("--jti", flags.jti, "one credential and all that were exchanged from it");
-  revoke.add_option("--subject", flags.subject, "agent:NAME, workload:SUBJECT or a user's id");
-  revoke.add_option("--reason", flags.reason, "the reason for the audit")->required();
-  CLI::App& list =
-      AddCommand(agents, "revocations", "list the active revocations", "halo agents revocations");
-  AddServerFlags(list, line.Bind(list, AgentsRevocations));
-}
-
 }  // namespace
 
 void AddPeopleCommands(CLI::App& app, CommandLine& line) {
   AddUsers(app, line);
-  AddAgents(app, line);
   AddRequests(app, line);
   AddOwnCommands(app, line);
 }

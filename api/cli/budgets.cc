@@ -1,0 +1,63 @@
+// `halo budget`.
+
+#include <algorithm>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/governance_commands.h"
+#include "api/cli/report.h"
+#include "api/policy/document.h"
+
+namespace api::cli {
+namespace {
+
+// `unit` is `USD` or `Tokens`, as in the names of the counter's members.
+std::string SpendCell(const JsonValue& counter, const std::string& unit, int decimals) {
+  std::string text = absl::StrFormat("%.*f", decimals, policy::NumberAt(counter, "spent" + unit));
+  if (const double limit = policy::NumberAt(counter, "limit" + unit); limit > 0) {
+    absl::StrAppendFormat(&text, " of %.*f", decimals, limit);
+  }
+  if (const double reserved = policy::NumberAt(counter, "reserved" + unit); reserved > 0) {
+    absl::StrAppendFormat(&text, " (%.*f reserved)", decimals, reserved);
+  }
+  return text;
+}
+
+double SpentFraction(const JsonValue& counter, const std::string& unit) {
+  const double limit = policy::NumberAt(counter, "limit" + unit);
+  return limit > 0 ? policy::NumberAt(counter, "spent" + unit) / limit : 0;
+}
+
+void PrintBudgets(const JsonValue& result, std::ostream& out) {
+  JsonArray rows;
+  for (const JsonValue& counter : policy::ListAt(result, "budgets")) {
+    const double used = std::max(SpentFraction(counter, "USD"), SpentFraction(counter, "Tokens"));
+    JsonObject row = policy::MapAt(counter, "");
+    row["usd"] = SpendCell(counter, "USD", 2);
+    row["tokens"] = SpendCell(counter, "Tokens", 0);
+    row["used"] = used >= 1 ? absl::StrFormat("%.0f%% exhausted", used * 100)
+                            : absl::StrFormat("%.0f%%", std::min(used * 100, 99.0));
+    row["window"] = policy::TextOr(counter, "period", policy::TextAt(counter, "window"));
+    rows.push_back(std::move(row));
+  }
+  PrintList(rows,
+            {{"BUDGET", "budget"},
+             {"KEY", "key"},
+             {"WINDOW", "window"},
+             {"USD", "usd"},
+             {"TOKENS", "tokens"},
+             {"USED", "used"},
+             {"ACTION", "action"},
+             {"RESETS", "resetAt"}},
+            "no budget counters", out);
+}
+
+}  // namespace
+
+absl::Status BudgetsShow(const BudgetFlags& flags, Format format, std::ostream& out) {
+  const std::string query = EncodeForm({{"budget", flags.budget}, {"key", flags.key}});
+  return PrintResult(HavingMember("budgets", CallServer(flags.server, "budgets?" + query)), format,
+                     out, PrintBudgets);
+}
+
+}  // namespace api::cli
