@@ -39,6 +39,10 @@ Or try these from this folder:
   build/halo policy check {state}/policy
   curl -sw '\\n' -H "$laptop" $HALO_SERVER/api/v1/fleet/ring
 
+  # 4. A gateway has reported spend, and an identity provider has sent users and groups.
+  build/halo budget status
+  build/halo scim users --group payments
+
 Ctrl-C stops it. Remove {state} to start afresh."""
 
 

@@ -18,7 +18,10 @@ RINGS = ("team", "early", "stable")
 
 
 def prepare() -> None:
-    """Keeps what an earlier run has made, edits of the policy included."""
+    """Renews the SCIM token and keeps the rest of an earlier run, edits of the policy included."""
+    scim_token = secrets.token_hex(32)
+    pathlib.Path("scim-token").write_text(scim_token)
+    pathlib.Path("scim-hashes").write_text(hashlib.sha256(scim_token.encode()).hexdigest())
     if pathlib.Path("policy").exists():
         return
     for name in ("gateway-token", "session-key"):
@@ -72,5 +75,6 @@ def server_flags(base_url: str, repository: str) -> list[str]:
         "halodSHA256": {"linux-amd64": "0" * 64},
     }, indent=2))
     paths = {"policy-dir": "policy", "portal-config": "portal.json",
+             "scim-token-sha256-file": "scim-hashes",
              "gateway-token-file": "gateway-token", "killswitch-key-file": "kill.key"}
     return [f"--{flag}={os.path.abspath(path)}" for flag, path in paths.items()]

@@ -25,8 +25,9 @@ TEST_P(DemoTest, TheCommandsThatItPrintsWork) {
       {.argv = {"bash", "-c", "grep '^  ' printed | bash -e"}, .working_directory = PathOf("")},
       deadline));
   EXPECT_EQ(tried.exit.code, 0) << tried.err;
-  for (const char* shown : {R"({"compliant":true})", "event: killswitch",
-                            "The search index is down.", "too many errors", R"("ring":"team")"}) {
+  for (const char* shown :
+       {R"({"compliant":true})", "event: killswitch", "The search index is down.",
+        "too many errors", R"("ring":"team")", "of 20000.00", "Developer 21"}) {
     EXPECT_THAT(tried.out, HasSubstr(shown));
   }
   const std::string link = Must(demo->WaitForLine("/auth/link?", deadline));
