@@ -1,5 +1,7 @@
 #include <absl/strings/str_format.h>
 
+#include "api/http/problem.h"
+#include "api/http/scim_error.h"
 #include "tests/control_plane/scim/fixture.h"
 
 namespace plane {
@@ -14,6 +16,13 @@ std::string CommaRepeated(const std::string& item, int count) {
     text += "," + item;
   }
   return text;
+}
+
+TEST(ScimErrorTest, AFullQueueAsksForARetry) {
+  const api::Response busy =
+      api::AsScimError(api::ControlError(503, "full").With("Retry-After", "5"));
+  EXPECT_THAT(busy.body, HasSubstr("directory busy or unavailable; retry"));
+  EXPECT_EQ(busy.headers.at(0).value, "5");
 }
 
 TEST_P(ScimRulesTest, ABadRequestNamesItsFaultAndChangesNothing) {
