@@ -18,6 +18,31 @@ constexpr char kSinkErrorKind[] = "audit-sink-error";
 constexpr char kSinkLeasePrefix[] = "audit-export-";
 constexpr engine::Duration kFirstSinkBackoff = std::chrono::seconds(1);
 
+// Pacer lets a sink with a backlog give way to writers. Create one before each batch.
+class Pacer {
+ public:
+  explicit Pacer(Store& store) : store_(store) {}
+
+  // Rests for up to 19 times the batch's duration if anybody wrote meanwhile. It stops once they
+  // have written half a batch, so that the backlog still shrinks.
+  void Rest(engine::Term& term, std::uint64_t batch_size) const {
+    constexpr int kSlices = 19;
+    // A longer batch mostly waited for its receiver, which costs writers nothing.
+    const engine::Duration slice = std::min<engine::Duration>(
+        engine::SystemClock().SinceBoot() - began_, std::chrono::milliseconds(5));
+    for (int i = 0; i < kSlices && Total() > total_ && 2 * (Total() - total_) < batch_size; ++i) {
+      term.WaitUntilEnded(engine::Deadline::After(slice));
+    }
+  }
+
+ private:
+  std::uint64_t Total() const { return AuditTotal(*store_.audit().Last()); }
+
+  Store& store_;
+  const engine::Duration began_ = engine::SystemClock().SinceBoot();
+  const std::uint64_t total_ = Total();
+};
+
 }  // namespace
 
 absl::StatusOr<SinkState> ReadSinkState(const engine::View& view, const std::string& sink) {
@@ -72,7 +97,12 @@ void Forwarder::Lead(engine::Term& term) {
   engine::Duration pause = {};
   engine::Duration backoff = kFirstSinkBackoff;
   while (!writer.ended() && !term.WaitUntilEnded(engine::Deadline::After(pause))) {
+    const Pacer pacer(store_);
+    const std::uint64_t sent_before = sent_;
     const absl::StatusOr<bool> has_more = Step(leadership);
+    if (has_more.value_or(false)) {
+      pacer.Rest(term, sent_ - sent_before);
+    }
     leadership.has_backlog = has_more.value_or(false);
     if (has_more.ok()) {
       pause = *has_more ? engine::Duration::zero() : config_.poll_interval;
