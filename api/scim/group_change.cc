@@ -12,7 +12,10 @@ constexpr std::size_t kMaxScimMembers = 20'000;
 // The net effect of the operations on `members`.
 struct MemberEdits {
   bool Apply(const ScimOperation& operation) {
-    if (operation.attribute != "members") {
+    if (const std::string_view path = operation.attribute; path != "members") {
+      if (operation.removes() && path.substr(0, path.find_first_of(" \t.[")) == "members") {
+        input.Fail("invalidPath", R"(remove members by members or members[value eq "ID"])");
+      }
       return false;
     }
     if (operation.filter) {

@@ -105,7 +105,7 @@ void ScimInput::AddEachMember(ScimOperation::Kind kind, const JsonObject& object
   for (const auto& [key, value] : sorted) {
     const std::string lower = engine::LowerCase(key);
     // The keys of a whole resource are names, not paths.
-    const bool counts = is_patch_ || (value != nullptr && key.find_first_of(".[") == key.npos);
+    const bool counts = value != nullptr && (is_patch_ || key.find_first_of(".[") == key.npos);
     if (counts && lower != "id" && lower != "schemas" && lower != "meta") {
       Add({kind, key, value});
     }

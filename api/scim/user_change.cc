@@ -47,11 +47,19 @@ bool EditScimEmails(ScimInput& input, DirectoryUser& user, const ScimOperation& 
   if (operation.filter) {
     return EditEmailsOfType(input, user, operation);
   }
+  if (operation.removes() && operation.value != nullptr) {
+    for (const JsonValue* item : input.Items(operation.value, "emails")) {
+      const std::string value = input.Text(input.Member(item, "value", "an email"), "emails.value");
+      std::erase_if(user.emails, [&value](const auto& email) { return email.value == value; });
+    }
+    return true;
+  }
   if (operation.kind != ScimOperation::Kind::kAdd) {
     user.emails.clear();
   }
   const auto items = input.Items(operation.removes() ? nullptr : operation.value, "emails");
   LimitScimEmails(input, items.size(), kMaxScimEmails);
+  std::erase_if(user.emails, [](const auto& email) { return email.value.empty(); });
   for (std::size_t i = 0; i < items.size() && !input.refusal(); ++i) {
     const auto part = [&](const char* name) { return input.Member(items[i], name, "an email"); };
     user.emails.push_back(
@@ -137,6 +145,7 @@ std::optional<Response> ScimChange::DecideUser() {
   user.active = before.active;
   Edit(old, "userName", user, std::bind_front(EditScimUser, std::ref(input), std::ref(user)));
   LimitScimEmails(input, user.emails.size(), kMaxScimEmails);
+  std::erase_if(user.emails, [](const auto& email) { return email.value.empty(); });
   user.canonical_name = CanonicalUser(user.name);
   if (user.canonical_name.starts_with("workload:")) {
     input.Fail("invalidValue", "userName must not start with workload:");

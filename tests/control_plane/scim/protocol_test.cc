@@ -182,6 +182,20 @@ TEST_P(ScimProtocolTest, GV6MembersAreProvisionedUsers) {
   EXPECT_EQ(b().Get("/api/v1/directory").At("/memberships"), "0");
 }
 
+TEST_P(ScimProtocolTest, APatchRemovesOnlyWhatItNames) {
+  Start();
+  const std::string id = ProvisionUser(a(), "al", R"(,"emails":[{},{"value":"h"},{"value":"w"}])");
+  EXPECT_EQ(
+      ScimPatch(a(), "Users/" + id, R"({"op":"remove","path":"emails","value":[{"value":"h"}]})")
+          .At("/emails/0/value"),
+      "w");
+  const std::string group = "Groups/" + ProvisionGroup(a(), "eng", {id});
+  EXPECT_EQ(ScimPatch(a(), group, R"({"op":"replace","value":{"members":null}})").Count("/members"),
+            1);
+  EXPECT_EQ(ScimVerdict(ScimPatch(a(), group, R"({"op":"remove","path":"members.value"})")),
+            "400 invalidPath");
+}
+
 TEST_P(ScimProtocolTest, GV8OnlyAScimTokenPassesEvenFromABlockedAddress) {
   Start();
   const auto ask = [&](const HttpHeaders& headers) {
