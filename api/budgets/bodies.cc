@@ -92,7 +92,7 @@ class BudgetBody : public Body {
   std::optional<engine::Timestamp> ReadTime(const JsonObject& record) {
     const std::string_view text = Bytes(record, "at");
     // Go writes this time for one that is not set.
-    if (Present(record, "at") == nullptr || text == "0001-01-01T00:00:00Z") {
+    if (Present(record, "at") == nullptr || text.starts_with("0001-01-01T00:00:00")) {
       return std::nullopt;
     }
     const auto time = engine::ParseTimestamp(text);

@@ -141,7 +141,13 @@ absl::StatusOr<Response> BudgetService::List(const Call& call, const BudgetRules
     }
     for (const auto& [key, counter] : found[i]) {
       // A budget whose scope was changed still has counters of the old scope.
-      if (key.starts_with(owners[i]->scope) && (only_key.empty() || key == only_key)) {
+      // The store may still hold counters of an earlier policy.
+      const BudgetRule& rule = *owners[i];
+      const std::string name = key.substr(key.find(':') + 1);
+      const bool applies =
+          key.starts_with(rule.scope) && (rule.scope != "group" || rule.groups.contains(name)) &&
+          (rule.scope != "ring" || rule.rings.empty() || rule.rings.contains(name));
+      if (applies && (only_key.empty() || key == only_key)) {
         WriteBudgetStatus(*owners[i], key, counter, now, json);
       }
     }

@@ -135,7 +135,8 @@ TEST_P(BudgetRulesTest, UsageLandsInTheWindowOfItsTime) {
   env.emplace_back("TZ=UTC");
   Start(env);
   Use(a(), "one", R"({"subject":"al","usd":1}, {"subject":"al","usd":2,"at":"2099-01-01T00:00:00Z"},
-      {"subject":"al","usd":4,"at":"0001-01-01T00:00:00Z"},
+      {"subject":"al","usd":3,"at":"0001-01-01T00:00:00Z"},
+      {"subject":"al","usd":1,"at":"0001-01-01T00:00:00+00:00"},
       {"subject":"al","usd":8,"at":"2028-02-28T00:59:00+01:00"},
       {"usd":16,"at":"2028-01-31T23:59:00Z"}, {"usd":32,"at":"1960-01-01T00:00:00Z"})");
   EXPECT_EQ(Spent(Check(a())), "user:al=7 org=15");
@@ -159,6 +160,15 @@ upstreams:)");
   Start();
   Edit("# {name: person", "- {name: person");
   EXPECT_TRUE(Eventually([&] { return Spent(Check(a())) == "user:al=1"; }));
+}
+
+TEST_P(BudgetRulesTest, AGroupThatLeftABudgetIsNotListed) {
+  Edit("upstreams:", "  - {name: two, scope: group, groups: [a, b], window: day}\nupstreams:");
+  Start();
+  Use(a(), "one", R"({"groups":["a"],"usd":9})");
+  ASSERT_EQ(Listed("?budget=two"), "group:a=9 group:b=0");
+  Edit("[a, b]", "[b]");
+  EXPECT_TRUE(Eventually([&] { return Listed("?budget=two") == "group:b=0"; }));
 }
 
 TEST_P(BudgetRulesTest, ABatchMayNotChangeTooManyBuckets) {
