@@ -14,8 +14,11 @@ struct ListStream {
   engine::StreamId stream;
 };
 constexpr ListStream kListStreams[] = {
+    {"audit/sinks", Access::kAudit, schemas::kDocumentsStream},
     {"devices", Access::kRead, schemas::kDevicesStream},
     {"devices", Access::kRead, schemas::kSightingsStream},
+    {"devices", Access::kRead, schemas::kDirectoryStream},  // It can decide their owners' rings.
+    {"directory", Access::kRead, schemas::kDirectoryStream},
     {"effects", Access::kRead, schemas::kEffectsStream},
     {"fleet", Access::kRead, schemas::kReportsStream},
     {"killswitch", Access::kRead, schemas::kKillSwitchStream},
