@@ -2,8 +2,8 @@
 // The tests of a lane share it, so each leaves alone what others read.
 
 import { execFileSync } from 'node:child_process';
-import { generateKeyPairSync } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { generateKeyPairSync, randomUUID } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 import {
@@ -58,6 +58,9 @@ async function serveProvider({ server, url }, halo) {
 }
 
 class Company extends Server {
+  /** The audit sink answers with this status. */
+  sinkStatus = 200;
+
   async setUp() {
     const cwd = this.folder;
     const [provider, reserved] = [await listen(), await listen()];
@@ -95,10 +98,48 @@ class Company extends Server {
         policyRepoDir: `${cwd}/clone`,
       }),
     );
+    await this.serveSink();
     reserved.server.close();
+    await this.start();
+    await this.populateGovernance();
+    // A start signs the head. A short interval would add entries in the middle of other tests.
+    await this.stop();
     await this.start();
     await this.populate();
     return this;
+  }
+
+  async serveSink() {
+    const { server, url } = await listen();
+    server.on('request', (request, response) =>
+      request.resume().on('end', () => response.writeHead(this.sinkStatus).end()),
+    );
+    const sinks = [{ name: 'siem', type: 'webhook', url }];
+    writeFileSync(
+      `${this.folder}/audit.json`,
+      JSON.stringify({ export: { pollIntervalSeconds: 1, sinks } }),
+    );
+  }
+
+  spend = (...records) =>
+    this.call(
+      'gateway/budget/usage',
+      { batch: randomUUID(), records },
+      bearer(readFileSync(`${this.folder}/gateway`, 'utf8').trim()),
+    );
+
+  async populateGovernance() {
+    await this.group('platform', [
+      await this.provision('alice', { displayName: 'Alice Moreau' }),
+      await this.provision('gus', { displayName: 'Gus Lindqvist', active: false }),
+      await this.provision(LONG, { displayName: MARKUP }),
+    ]);
+    await this.spend(
+      { usd: 8210 },
+      { subject: 'alice@example.com', usd: 52, tokens: 1_240_000 },
+      { subject: 'bob@example.com', usd: 42.5, tokens: 910_000 },
+      { subject: `${LONG}@example.com`, usd: 5.5, tokens: 87_000 },
+    );
   }
 
   async populate() {
@@ -181,6 +222,9 @@ export const company = () =>
     '--portal-config=portal.json',
     '--killswitch-key-file=kill.key',
     '--gateway-token-file=gateway',
+    '--scim-token-sha256-file=scim',
+    '--audit-config=audit.json',
+    '--audit-signing-key-file=audit.key',
   ).setUp());
 
 /** Lists each page's address, the permission that it needs, and a text that it must show. */
@@ -203,8 +247,12 @@ export const pagesOf = (server) => [
   ['approvals', 'approve', 'Everyone on profile base gets it'],
   ['users', 'read', MARKUP],
   ['users/alice@example.com', 'read', 'Undo the change to settings.json'],
+  ['directory', 'read', MARKUP],
+  ['directory/platform', 'read', 'It has 3 members.'],
   ['revocations', 'admin', MARKUP],
-  ['budgets', 'read', '$50 or 2,000,000 tokens a day'],
+  ['budgets', 'read', '$50 or 2,000,000 tokens in any 24h'],
+  ['budgets/daily', 'read', '104% used, calls are refused'],
   ['policy', 'read', 'Read(.env)'],
   ['audit', 'audit', 'Chain intact'],
+  ['sinks', 'audit', 'Signature'],
 ];

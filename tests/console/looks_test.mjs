@@ -11,7 +11,7 @@ async function eachPage(look, options, check) {
   for (const [address] of pagesOf(tab.server)) {
     await tab.go(address);
     if (process.env.HALO_SCREENSHOTS) {
-      const name = address.replace(/\?.*/, '').replace(/s\/.*/, '') || 'overview';
+      const name = address.replace(/\?.*/, '').replace(/s\/.*/, '').replace('/', '-') || 'overview';
       await tab.page.screenshot({
         path: `${process.env.HALO_SCREENSHOTS}/${name}-${look}.png`,
         fullPage: true,
@@ -100,12 +100,10 @@ export async function MeasurementsAreDrawnOnlyWhereAnAnswerHasThem() {
   const state = { enteredAt: new Date(Date.now() - 17.5 * 3_600_000) };
   await alter(tab, 'experiments/smart-next', (one) => Object.assign(one, { verdict }));
   await alter(tab, 'rollouts', ([one]) => Object.assign(one, { state }));
-  await alter(tab, 'policy', ({ gateway }) => (gateway.budgets[0].spentUSD = 8310));
   await alter(tab, 'audit', (page) =>
     Object.assign(page, { verified: false, verifyError: 'seq 2: wrong hash' }),
   );
   await (await tab.go('rollouts')).sees('bakes for 6 h more');
-  await (await tab.go('budgets')).has('[aria-label="Spend: $8,310 of $10,000"] .warn');
   await (await tab.go('audit')).has('.unproven + .broken:nth-last-child(2)');
   await tab.go('experiments/smart-next');
   await tab.has('.iv.ok[aria-label="1% worse, between 2% better and 4% worse, limit 5%"]');

@@ -6,6 +6,7 @@ here=$(dirname "$0")
 
 openssl rand -hex 32 >gateway
 openssl genpkey -algorithm ed25519 -out kill.key
+openssl genpkey -algorithm ed25519 -out audit.key
 openssl genpkey -algorithm ed25519 -out release.key
 openssl pkey -in release.key -pubout -out release.pub
 

@@ -10,7 +10,7 @@ const BUTTONS = {
   read: ['Copy'],
   operate: ['Kill…', 'Restore…', 'Propose pause', 'Propose end'],
   approve: ['Approve', 'Deny…'],
-  audit: ['Copy head'],
+  audit: ['Copy head', 'Copy signed head'],
   admin: [
     'Propose a change…',
     'Revoke…',

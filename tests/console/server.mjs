@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { execFileSync, spawn } from 'node:child_process';
-import { createHmac, randomBytes } from 'node:crypto';
+import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { Agent, createServer, request } from 'node:http';
@@ -16,6 +16,7 @@ export const lane = new AsyncLocalStorage();
 export const TOKEN = randomBytes(32).toString('hex');
 export const FLEET_TOKEN = randomBytes(32).toString('hex');
 export const SESSION_KEY = randomBytes(32).toString('hex');
+const SCIM_TOKEN = randomBytes(32).toString('hex');
 
 const agent = new Agent({ keepAlive: true, timeout: 2000 });
 const children = new Set();
@@ -83,7 +84,11 @@ export const bearer = (token) => ({ Authorization: `Bearer ${token}` });
 
 export class Server {
   url = 'http://127.0.0.1:0';
-  folder = makeFolder({ admins: `root:${TOKEN}`, fleet: FLEET_TOKEN });
+  folder = makeFolder({
+    admins: `root:${TOKEN}`,
+    fleet: FLEET_TOKEN,
+    scim: createHash('sha256').update(SCIM_TOKEN).digest('hex'),
+  });
 
   constructor(...flags) {
     this.flags = flags;
@@ -107,7 +112,18 @@ export class Server {
     return this;
   }
 
+  stop = () => stop(this.child, 'SIGINT');
   kill = () => stop(this.child, 'SIGKILL');
+
+  scim = (kind, fields) =>
+    this.call(
+      `/scim/v2/${kind}s`,
+      { schemas: [`urn:ietf:params:scim:schemas:core:2.0:${kind}`], ...fields },
+      bearer(SCIM_TOKEN),
+    );
+  provision = (name, fields) => this.scim('User', { userName: `${name}@example.com`, ...fields });
+  group = (displayName, users) =>
+    this.scim('Group', { displayName, members: users.map(({ id }) => ({ value: id })) });
 
   /** Posts `body`, or sends a GET without one, and demands success. */
   async call(path, body, headers = bearer(TOKEN), method = body ? 'POST' : 'GET') {

@@ -36,6 +36,8 @@ interface Route {
 interface PageModule {
   /** The page loads again when one of these lists changes, and when the policy does. */
   lists: string[];
+  /** A visible page also loads again after this pause, or a longer one if it loads slowly. */
+  pollMs?: number;
   load(route: Route): Promise<View>;
 }
 interface Page {
@@ -168,10 +170,6 @@ type Budget = {
   limitTokens?: number;
   action?: string;
   alertAt?: number[];
-  key?: string;
-  spentUSD?: number;
-  spentTokens?: number;
-  resetAt?: string;
 };
 
 interface JSON {

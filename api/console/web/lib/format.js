@@ -8,7 +8,7 @@ export const DAY = 24 * HOUR;
 /** @param {number} value */
 export const number = (value) => NUMBERS.format(value);
 /** @param {number} value */
-export const dollars = (value) => `$${number(value)}`;
+export const dollars = (value) => `$${number(value).replace(/\.\d$/, '$&0')}`;
 /** @param {number} fraction */
 export const percent = (fraction) => `${number(100 * fraction)}%`;
 /** It rounds down, so 100% means all. @param {number} part @param {number} whole */

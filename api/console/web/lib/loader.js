@@ -21,6 +21,8 @@ export const shown = {
 
 /** @type {string[]} */
 let lists = [];
+let pollMs = 0;
+let pollTimer = 0;
 /** The names that have changed since the last load began. */
 const changed = new Set(['policy']);
 let latest = 0;
@@ -76,7 +78,7 @@ async function viewAt(route, isLatest) {
   if (importFailed) location.reload();
   const counts = needsCounts && loadCounts();
   const module = await moduleAt(route);
-  if (isLatest()) lists = module.lists;
+  if (isLatest()) ({ lists, pollMs = 0 } = module);
   return (await Promise.all([module.load(route), counts]))[0];
 }
 
@@ -93,6 +95,7 @@ export async function load(unasked = false) {
     paint();
   };
   const start = performance.now();
+  clearTimeout(pollTimer);
   clearTimeout(restTimer);
   restTimer = 0;
   state.unasked = unasked;
@@ -110,9 +113,15 @@ export async function load(unasked = false) {
   }
   clearTimeout(slow);
   if (!isLatest()) return;
-  if (unasked && hasData)
-    restTimer = setTimeout(endRest, Math.min(5 * (performance.now() - start), 5000));
+  const took = performance.now() - start;
+  if (pollMs) pollTimer = setTimeout(poll, Math.min(Math.max(pollMs, 10 * took), 30_000));
+  if (unasked && hasData) restTimer = setTimeout(endRest, Math.min(5 * took, 5000));
   if (changed.size) noteChanges([]);
+}
+
+function poll() {
+  if (document.hidden) pollTimer = setTimeout(poll, pollMs);
+  else if (statusOf(shown.error) !== 401) load(true);
 }
 
 function endRest() {

@@ -102,6 +102,14 @@ const GROUPS = [
       detail: () => import('../pages/user.js'),
     },
     {
+      path: 'directory',
+      title: 'Directory',
+      key: 'y',
+      needs: 'read',
+      list: () => import('../pages/directory.js'),
+      detail: () => import('../pages/group.js'),
+    },
+    {
       path: 'revocations',
       title: 'Revocations',
       key: 'v',
@@ -115,6 +123,7 @@ const GROUPS = [
       needs: 'read',
       needsPolicy: true,
       list: () => import('../pages/budgets.js'),
+      detail: () => import('../pages/budget.js'),
     },
     {
       path: 'policy',
@@ -130,6 +139,13 @@ const GROUPS = [
       key: 'a',
       needs: 'audit',
       list: () => import('../pages/audit.js'),
+    },
+    {
+      path: 'sinks',
+      title: 'Audit export',
+      key: 'x',
+      needs: 'audit',
+      list: () => import('../pages/sinks.js'),
     },
   ],
 ];

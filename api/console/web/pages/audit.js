@@ -39,11 +39,12 @@ function target({ action, target: id = '', details }) {
 }
 
 /** The details `halo.*` only bind the entry to its records. @param {Api['AuditEntry']} entry */
-const summary = ({ details: { reason, prUrl, ...rest } = {} }) => [
+const summary = ({ action, details: { reason, prUrl, ...rest } = {} }) => [
   quote(reason) ||
+    (action === 'audit.checkpoint' && ['It signs the head ', digest(rest.head), '.']) ||
     Object.entries(rest)
       .filter(([key, value]) => value && !key.startsWith('halo.'))
-      .map((pair) => pair.join(': '))
+      .map((pair) => pair.join(': ').replace(/^(.{100}).+/su, '$1…'))
       .join(', '),
   ' ',
   pullRequest(prUrl),

@@ -1,77 +1,66 @@
-// Cost and budgets: the limits of the policy, and the spend where an answer has it.
+// Cost and budgets: each budget of the policy, with its fullest counter.
 
-import { get } from '../lib/api.js';
+import { href } from '../lib/address.js';
 import { h } from '../lib/dom.js';
-import { count, dollars, number, percent, some } from '../lib/format.js';
-import { meter } from '../ui/charts.js';
-import { empty, head, note, part, rows, say, status, time } from '../ui/parts.js';
+import { number } from '../lib/format.js';
+import {
+  limitText,
+  readBudgets,
+  readCounters,
+  ruleText,
+  spend,
+  spender,
+  standing,
+  used,
+} from '../shared/budgets.js';
+import { empty, head, link, named, note, part, rows, say, status } from '../ui/parts.js';
 
+export { pollMs } from '../shared/budgets.js';
 /** @type {string[]} */
 export const lists = [];
 
 const SCOPES = { org: 'Organisation', ring: 'Each ring', group: 'Each group', user: 'Each person' };
-/** @type {Record<string, string>} */
-const WINDOWS = {
-  day: 'It resets at midnight UTC.',
-  week: 'It resets on Mondays, UTC.',
-  month: 'It resets on the first, UTC.',
-};
 
-/** @param {Budget} budget */
-function spend({ spentUSD, spentTokens = 0, limitUSD, limitTokens, alertAt = [0.8] }) {
-  if (spentUSD === undefined) return status('none', 'Not measured');
-  /** @param {string} name @param {number} spent @param {number} limit */
-  const use = (name, spent, limit, format = number) =>
-    meter(
-      name,
-      `${format(spent)} of ${format(limit)}`,
-      spent / limit,
-      (spent >= limit && 'bad') || (spent >= limit * Math.min(...alertAt) ? 'warn' : 'busy'),
-    );
-  return h(
-    'div.stack',
-    limitUSD && use('Spend', spentUSD, limitUSD, dollars),
-    limitTokens && use('Tokens', spentTokens, limitTokens),
-  );
-}
-
-/** @param {Budget} budget */
-function row(budget) {
-  const { name, key, groups = [], rings = [], limitUSD, limitTokens, alertAt = [0.8] } = budget;
-  const limits = [limitUSD && dollars(limitUSD), limitTokens && count(limitTokens, 'token')];
+/** @param {Budget} budget @param {Api['BudgetStatus'][]} all */
+function row(budget, all) {
+  const counters = all.filter((counter) => counter.budget === budget.name);
+  const [fullest] = counters;
+  const full = counters.filter((counter) => used(counter) >= 1).length;
+  const tally = `${number(full)} of ${number(counters.length)} at the limit`;
   return h(
     'li',
-    h('div', h('b', name), note(key ?? some([...groups, ...rings]))),
     h(
       'div',
-      limits.filter(Boolean).join(' or '),
-      budget.window === 'rolling' ? ` in any ${budget.period}` : ` a ${budget.window}`,
-      note(budget.resetAt ? ['Reset: ', time(budget.resetAt)] : WINDOWS[budget.window]),
+      h('b', named('budgets', budget.name)),
+      counters.length > 1 && note(link(href('budgets', budget.name), tally)),
     ),
+    h('div', limitText(budget), note(ruleText(budget))),
     h(
       'div',
-      budget.action === 'enforce' ? 'Set to refuse calls' : 'Set to warn',
-      note(`with an alert at ${alertAt.map(percent).join(', ')}`),
+      fullest ? standing(fullest) : status('off', 'No spend'),
+      fullest && budget.scope !== 'org' && used(fullest) > 0 && note('Highest: ', spender(fullest)),
     ),
-    spend(budget),
+    fullest && spend(fullest),
   );
 }
 
 export async function load() {
-  const budgets = /** @type {Budget[]} */ ((await get('policy')).gateway?.budgets ?? []);
+  const [budgets, counters] = await Promise.all([readBudgets(), readCounters()]);
   return () => [
-    head('Cost and budgets', 'The gateway’s document in the policy sets these limits.'),
-    budgets.some((budget) => budget.spentUSD === undefined) &&
-      say(
-        'none',
-        'Spend is not measured.',
-        'This server keeps no counters, so it cannot show or enforce the use of a budget.',
-      ),
-    !budgets.length &&
-      empty('The policy has no budgets.', 'Add them to its Gateway under budgets.'),
+    head('Cost and budgets', 'The policy sets these limits, and gateways report the spend.'),
+    budgets.length
+      ? !counters.some((counter) => counter.spentUSD || counter.spentTokens) &&
+        say(
+          'none',
+          'No spend is counted in the current windows.',
+          'Gateways can report it if the server runs with ',
+          h('code', '--gateway-token-file'),
+          '.',
+        )
+      : empty('The policy has no budgets.', 'Add them to its Gateway under budgets.'),
     Object.entries(SCOPES).map(([scope, title]) => {
-      const items = budgets.filter((budget) => budget.scope === scope).map(row);
-      return items.length > 0 && part(title, null, rows('2fr 3fr 2fr 3fr', items));
+      const items = budgets.filter((one) => one.scope === scope).map((one) => row(one, counters));
+      return items.length > 0 && part(title, null, rows('2fr 3fr 3fr 3fr', items));
     }),
   ];
 }

@@ -90,7 +90,7 @@ export const tabs = (label, items) =>
 export const noMatch = (what, kept) =>
   empty(
     `No ${what} matches.`,
-    link(href(currentRoute().page, '', kept), 'Clear the filter'),
+    link(href(currentRoute().page, currentRoute().id, kept), 'Clear the filter'),
     ' to see all.',
   );
 

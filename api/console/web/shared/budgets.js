@@ -1,0 +1,86 @@
+// Budgets: their limits, and the spend of their counters.
+
+import { get } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { count, dollars, number, percent, some } from '../lib/format.js';
+import { meter } from '../ui/charts.js';
+import { named, note, status, time } from '../ui/parts.js';
+
+/** @typedef {Api['BudgetStatus']} Counter */
+
+/** Spend is not in the journal, so the change stream does not announce it. */
+export const pollMs = 5000;
+
+/** Only the policy knows a budget for each person before anybody has spent. */
+export const readBudgets = async () =>
+  /** @type {Budget[]} */ ((await get('policy')).gateway?.budgets ?? []);
+
+/** Returns the used fraction of the nearer limit. @param {Counter} counter */
+export const used = ({ spentUSD, spentTokens, limitUSD, limitTokens }) =>
+  Math.max(limitUSD ? spentUSD / limitUSD : 0, limitTokens ? spentTokens / limitTokens : 0);
+
+/** Returns the fullest counter first. @param {string} [budget] */
+export const readCounters = async (budget) =>
+  (await get('budgets', { budget })).budgets.sort((a, b) => used(b) - used(a));
+
+/** @param {Counter} counter */
+export function toneOf(counter, fraction = used(counter)) {
+  if (fraction >= 1) return 'bad';
+  return counter.alertAt?.some((alert) => fraction >= alert) ? 'warn' : 'busy';
+}
+
+/** @param {Counter} counter */
+export function standing(counter) {
+  const tone = toneOf(counter);
+  const text = `${number(Math.floor(100 * used(counter) + 1e-9))}% used`;
+  const refuses = tone === 'bad' && counter.action === 'enforce';
+  return [
+    status(tone === 'busy' ? 'ok' : tone, text, refuses && ', calls are refused'),
+    (counter.window !== 'rolling' || tone === 'bad') && note('Reset: ', time(counter.resetAt)),
+  ];
+}
+
+/** @param {Counter} counter */
+export function spender({ scope, key }) {
+  const name = key.slice(scope.length + 1);
+  return scope === 'user' ? named('users', name) : h('bdi', name || 'Everyone');
+}
+
+/** @param {number} [usd] @param {number} [tokens] */
+const amounts = (usd, tokens) =>
+  [usd && dollars(usd), tokens && count(tokens, 'token')].filter(Boolean);
+
+/** @param {Counter} counter */
+export function spend(counter) {
+  const { spentUSD, spentTokens, limitUSD, limitTokens } = counter;
+  const reserved = amounts(counter.reservedUSD, counter.reservedTokens).join(' and ');
+  /** @param {string} name @param {number} spent @param {number} limit */
+  const use = (name, spent, limit, format = number) =>
+    meter(
+      name,
+      `${format(spent)} of ${format(limit)}`,
+      spent / limit,
+      toneOf(counter, spent / limit),
+    );
+  return h(
+    'div.stack',
+    limitUSD && use('Spend', spentUSD, limitUSD, dollars),
+    limitTokens && use('Tokens', spentTokens, limitTokens),
+    reserved && note(`Running calls have reserved ${reserved}.`),
+  );
+}
+
+/** @param {Budget} budget */
+export const limitText = ({ limitUSD, limitTokens, window, period }) =>
+  amounts(limitUSD, limitTokens).join(' or ') +
+  (window === 'rolling' ? ` in any ${period}` : ` a ${window}`);
+
+/** @param {Budget} budget */
+export function ruleText({ action, alertAt = [0.8], groups = [], rings = [] }) {
+  const whom = some([...groups, ...rings]);
+  return [
+    `It alerts at ${alertAt.map(percent).join(', ')} and `,
+    action === 'enforce' ? 'refuses calls at the limit.' : 'refuses no calls.',
+    whom && ` It applies to ${whom}.`,
+  ];
+}
