@@ -1,6 +1,9 @@
 #include "engine/sqlite/database.h"
 
 #include <algorithm>
+#include <cerrno>
+
+#include <unistd.h>
 
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -75,8 +78,10 @@ absl::Status Database::Write(const Work& work, Deadline deadline,
   sqlite3* const handle = connection_->handle();
   int has_moved = 0;
   sqlite3_file_control(handle, "main", SQLITE_FCNTL_HAS_MOVED, &has_moved);
-  if (!GUARD("sqlite.same-file", has_moved == 0)) {
-    Stop(absl::UnavailableError(connection_->path() + " was removed or replaced"));
+  const char* const log = sqlite3_filename_wal(sqlite3_db_filename(handle, "main"));
+  const bool lacks_log = access(log, F_OK) != 0 && errno == ENOENT;
+  if (!GUARD("sqlite.same-file", has_moved == 0 && !lacks_log)) {
+    Stop(absl::UnavailableError(connection_->path() + " or its log was removed or replaced"));
     return CheckWritable();
   }
   const std::int64_t millis = deadline.Remaining() / std::chrono::milliseconds(1);

@@ -12,6 +12,7 @@
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/load.h"
 #include "engine/sqlite/open.h"
+#include "engine/sqlite/schema.h"
 #include "engine/sqlite/stream_reader.h"
 
 namespace engine::sqlite {
@@ -27,7 +28,8 @@ absl::StatusOr<std::vector<const SideTable*>> TablesToDump(Connection& connectio
   std::set<std::string> names;
   RETURN_IF_ERROR(connection.Run(
       "select name from sqlite_schema where type = 'table' and name not like 'sqlite%' and name "
-      "not in ('halo_journal', 'halo_streams', 'halo_leases', 'halo_heartbeat')",
+      "not in ('halo_journal', 'halo_streams', 'halo_leases', 'halo_heartbeat', "
+      "'_litestream_seq', '_litestream_lock')",
       {}, [&names](ResultRow& row) { names.emplace(row.Bytes(0)); }));
   std::vector<const SideTable*> tables;
   for (const SideTable& table : SideTables()) {
@@ -121,6 +123,7 @@ absl::Status DumpStore(const std::string& dir, const Catalogue& known, LoadSink&
   ASSIGN_OR_RETURN(const auto tables, TablesToDump(*connection));
   RETURN_IF_ERROR(CheckStreamsKnown(*connection, known));
   RETURN_IF_ERROR(DumpJournal(*connection, sink));
+  RETURN_IF_ERROR(CheckPages(*connection));
   for (const SideTable* table : tables) {
     queries.push_back(absl::StrFormat("select %s from %s", table->ColumnList(), table->name));
     RETURN_IF_ERROR(DumpTable(*connection, *table, queries.back().c_str(), sink));

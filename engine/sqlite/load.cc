@@ -11,6 +11,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/sqlite/directory.h"
+#include "engine/sqlite/head_mark.h"
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/schema.h"
 
@@ -91,7 +92,10 @@ class SqliteLoader final : public Loader {
         return DiskError("creating " + final_path_);
       }
     }
-    return directory_.Rename(kLoadingName, kDatabaseName);
+    RETURN_IF_ERROR(directory_.Rename(kLoadingName, kDatabaseName));
+    // The mark keeps older releases out and reveals a lost file. The first start writes it too.
+    OpenMark(directory_, 1).status().IgnoreError();
+    return absl::OkStatus();
   }
 
  private:

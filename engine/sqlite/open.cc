@@ -9,6 +9,7 @@
 #include "engine/sqlite/head_mark.h"
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/schema.h"
+#include "engine/sqlite/stream_reader.h"
 
 namespace engine::sqlite {
 namespace {
@@ -34,10 +35,31 @@ absl::Status CheckHeader(const Directory& directory, Connection& connection) {
   }
   const std::int64_t pages = byte(28) << 24 | byte(29) << 16 | byte(30) << 8 | byte(31);
   const std::int64_t expected = pages * (byte(16) << 8 | byte(17));
-  if (const std::int64_t size = directory.SizeOf(kDatabaseName); !has_log && size < expected) {
+  if (const std::int64_t size = directory.SizeOf(kDatabaseName); size < expected) {
+    if (has_log) {
+      return CheckPages(connection);  // The log may hold the missing pages.
+    }
     return absl::DataLossError(
         absl::StrFormat("%s at byte %d: the file is cut off; its header says %d bytes",
                         connection.path(), size, expected));
+  }
+  return absl::OkStatus();
+}
+
+// New rows of all streams take their time and transaction from the last rows. Where one of these is
+// implausible, its row must be intact. Other damage stops only its own stream.
+absl::Status CheckLastRows(Connection& connection, const Catalogue& catalogue) {
+  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, ReadTails(connection, catalogue));
+  std::uint64_t written = 0;
+  for (const StreamTail& tail : tails) {
+    written += Raw(tail.position);
+  }
+  for (const StreamTail& tail : tails) {
+    if (!GUARD("sqlite.last-rows", tail.at <= SystemClock().Now() && Raw(tail.tx) <= written)) {
+      std::vector<Record> rows;
+      StreamReader last{connection, tail, Position{Raw(tail.position) - 1}};
+      RETURN_IF_ERROR(last.Read(rows));
+    }
   }
   return absl::OkStatus();
 }
@@ -56,7 +78,7 @@ absl::StatusOr<std::unique_ptr<Connection>> OpenChecked(const Directory& directo
   RETURN_IF_ERROR(connection->Run("begin"));
   RETURN_IF_ERROR(CheckFormat(*connection));
   ASSIGN_OR_RETURN(const Catalogue catalogue, ReadCatalogue(*connection));
-  RETURN_IF_ERROR(ReadTails(*connection, catalogue).status());
+  RETURN_IF_ERROR(CheckLastRows(*connection, catalogue));
   RETURN_IF_ERROR(CheckMark(directory, mark, *connection));
   return connection;
 }

@@ -83,6 +83,20 @@ TEST_F(DamagedFileTest, AnUnreadableLastRowIsRefused) {
   ExpectRefused(data_.ReadAll(), "the last row of stream");
 }
 
+TEST_F(DamagedFileTest, ALastRowWithADamagedTimeIsRefused) {
+  data_.Sql("update halo_journal set at = at + (1 << 48) where position = 20");
+  ExpectRefused(data_.ReadAll(), "stream 3 position 20");
+}
+
+TEST_F(DamagedFileTest, AShortFileIsRefusedBesideALogToo) {
+  auto engine = data_.Open();
+  AppendEvent(*engine, std::string(9000, 'x'));
+  Files files = data_.ReadAll();
+  engine.reset();
+  files["halo.db"].resize(files["halo.db"].size() - 8192);
+  ExpectRefused(files, "halo.db is damaged");
+}
+
 TEST_F(DamagedFileTest, APageOutsideTheJournalFailsItsReadsAndTheCheck) {
   EXPECT_OK(CheckPages(data_.path()));
   ZeroPageOf("a stored value");

@@ -94,11 +94,14 @@ TEST_F(DiskFaultsTest, ByDefaultAFailedSyncEndsTheProcess) {
 
 TEST_F(DiskFaultsTest, NothingIsAcknowledgedAfterTheFileWasRemoved) {
   support::ExpectErrorLogs();
-  const auto engine = OpenOn(Hasty());
-  std::filesystem::remove(data_.path() + "/halo.db");
-  EXPECT_THAT(TryAppendEvent(*engine, "one").why,
-              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("removed or replaced")));
-  EXPECT_EQ(fatal_, 1);
+  for (const char* name : {"/halo.db", "/halo.db-wal"}) {
+    data_.WriteAll({});
+    const auto engine = OpenOn(Hasty());
+    std::filesystem::remove(data_.path() + name);
+    EXPECT_THAT(TryAppendEvent(*engine, "one").why,
+                StatusIs(absl::StatusCode::kUnavailable, HasSubstr("removed or replaced")));
+  }
+  EXPECT_EQ(fatal_, 2);
 }
 
 TEST_F(DiskFaultsTest, AFirstStartThatDiesAtAnyCallCanBeRepeated) {
