@@ -4,8 +4,9 @@
 subdir('migrations')
 halo_server_next = executable('halo-server-next',
   files('../../../api/main/halo_server.cc', '../../../engine/postgres/migration_file.cc',
-        'own_level.cc'),
+        '../../../api/main/import_command.cc', 'own_level.cc'),
   next_migrations,
   include_directories: [include_directories('.'), root_inc],
   override_options: quick_to_compile,
-  dependencies: [pch_dep, cli11_dep, engine_postgres_dep, file_dep, main_dep, memory_dep])
+  dependencies: [pch_dep, cli11_dep, engine_postgres_dep, file_dep, import_dep, main_dep,
+                 memory_dep])
