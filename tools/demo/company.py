@@ -37,8 +37,8 @@ def add_directory(url: str) -> None:
     provider = clients.with_token(url, pathlib.Path("scim-token").read_text())
 
     def create(kind: str, **attributes: object) -> object:
-        return provider.call(f"/scim/v2/{kind}s", {
-            "schemas": [f"urn:ietf:params:scim:schemas:core:2.0:{kind}"], **attributes})["id"]
+        attributes["schemas"] = [f"urn:ietf:params:scim:schemas:core:2.0:{kind}"]
+        return provider.call(f"/scim/v2/{kind}s", attributes)["id"]
 
     members = [{"value": create("User", userName=name, displayName=f"Developer {n}")}
                for n, name in enumerate(DEVELOPERS)]

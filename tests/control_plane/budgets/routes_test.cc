@@ -165,7 +165,7 @@ upstreams:)");
 TEST_P(BudgetRulesTest, AGroupThatLeftABudgetIsNotListed) {
   Edit("upstreams:", "  - {name: two, scope: group, groups: [a, b], window: day}\nupstreams:");
   Start();
-  Use(a(), "one", R"({"groups":["a"],"usd":9})");
+  Use(a(), "one", R"({"subject":"al","groups":["a"],"usd":9})");
   ASSERT_EQ(Listed("?budget=two"), "group:a=9 group:b=0");
   Edit("[a, b]", "[b]");
   EXPECT_TRUE(Eventually([&] { return Listed("?budget=two") == "group:b=0"; }));
