@@ -57,6 +57,8 @@ absl::Status Database::Read(const Work& work) {
         reader, Connection::Open(sqlite3_db_filename(connection_->handle(), "main"), "mode=ro"));
   }
   RETURN_IF_ERROR(InSnapshot(*reader, work));
+  // Cached pages would hide damage to the file from the next read.
+  sqlite3_db_release_memory(reader->handle());
   if (const MutexLock lock(mutex_); idle_.size() < kIdleReaders) {
     idle_.push_back(std::move(reader));
   }

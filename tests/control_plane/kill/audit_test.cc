@@ -66,12 +66,14 @@ TEST_P(AuditRouteTest, C35ARunningServerNamesAChangedEntry) {
   for (const char* name : {"one", "two", "three"}) {
     Kill(a(), name);
   }
+  EXPECT_EQ(a().Get(kAuditPath).At("/verified"), "true");
   if (GetParam() == "Files") {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(store->data_dir())) {
       if (entry.is_regular_file()) {
         std::fstream file(entry.path());
         const std::string bytes(std::istreambuf_iterator<char>(file), {});
-        if (const auto at = bytes.find(R"("target":"two")"); at != std::string::npos) {
+        // The write-ahead log holds several versions of the entry's page.
+        for (std::size_t at = 0; (at = bytes.find(R"("target":"two")", at + 1)) != bytes.npos;) {
           file.seekp(static_cast<std::streamoff>(at) + 10).put('T');
         }
       }
