@@ -89,7 +89,7 @@ absl::Status CheckFields(const JsonValue& object, std::span<const AuditField> fi
   return absl::OkStatus();
 }
 
-int PositiveOr(const JsonValue& object, std::string_view path, int fallback) {
+int SettingOr(const JsonValue& object, std::string_view path, int fallback) {
   const auto number = static_cast<int>(policy::NumberAt(object, path));
   return number == 0 ? fallback : number;
 }
@@ -185,7 +185,7 @@ absl::Status ReadSink(const JsonValue& json, const VariableReader& variable, Sin
   if (const std::int64_t* facility = ValueAt(json, "facility").if_int64()) {
     sink.facility = static_cast<int>(*facility);
   }
-  sink.timeout = std::chrono::seconds(PositiveOr(json, "timeoutSeconds", 10));
+  sink.timeout = std::chrono::seconds(SettingOr(json, "timeoutSeconds", 10));
   RETURN_IF_ERROR(ReadSinkUrl(json, sink));
   RETURN_IF_ERROR(ReadSinkSecrets(json, variable, sink));
   return ReadSinkCertificates(json, sink);
@@ -206,9 +206,9 @@ absl::StatusOr<AuditConfig> ReadAuditConfig(const std::string& path,
   AuditConfig config;
   config.rotates = policy::NumberAt(root, "rotation.maxBytes") > 0 ||
                    policy::NumberAt(root, "rotation.maxAgeSeconds") > 0;
-  config.batch_size = PositiveOr(root, "export.batchSize", 100);
-  config.poll_interval = std::chrono::seconds(PositiveOr(root, "export.pollIntervalSeconds", 5));
-  config.max_backoff = std::chrono::seconds(PositiveOr(root, "export.maxBackoffSeconds", 300));
+  config.batch_size = SettingOr(root, "export.batchSize", 100);
+  config.poll_interval = std::chrono::seconds(SettingOr(root, "export.pollIntervalSeconds", 5));
+  config.max_backoff = std::chrono::seconds(SettingOr(root, "export.maxBackoffSeconds", 300));
   std::set<std::string> names;
   for (const JsonValue& json : policy::ListAt(root, "export.sinks")) {
     RETURN_IF_ERROR(Require(names.size() < kMaxSinks,

@@ -78,7 +78,7 @@ class EvolvedKillTest : public testing::Test {
 };
 
 TEST_F(EvolvedKillTest, AppendedFieldIsAccepted) {
-  EXPECT_EQ(ObjectionTo("reason: string;", "reason: string; ticket: string;"), "");
+  EXPECT_EQ(ObjectionTo("= null;", "= null; ticket: string;"), "");
 }
 
 TEST_F(EvolvedKillTest, AppendedEnumeratorIsAccepted) {
@@ -102,8 +102,7 @@ TEST_F(EvolvedKillTest, ChangedNumberIsRefused) {
 // A record as a later binary writes it, which knows one field more.
 TEST_F(EvolvedKillTest, RecordOfALaterSchemaIsRead) {
   flatbuffers::Parser later;
-  const std::string schema =
-      Replaced(killswitch_, "reason: string;", "reason: string; ticket: string;");
+  const std::string schema = Replaced(killswitch_, "= null;", "= null; ticket: string;");
   ASSERT_TRUE(later.Parse(schema.c_str())) << later.error_;
   ASSERT_TRUE(later.Parse(R"({name: "search", state: "kKilled", by: "ops", ticket: "T-1"})"))
       << later.error_;
