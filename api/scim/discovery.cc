@@ -97,7 +97,7 @@ std::map<std::string, std::string> ScimDiscoveryDocuments(const std::string& bas
 
 void AddScimDiscovery(Host& host, const std::string& base) {
   for (const auto& [path, body] : ScimDiscoveryDocuments(base)) {
-    const Response response{200, kScimContentType, {}, body};
+    Response response{200, kScimContentType, {}, body};
     host.routes.Add({{Method::kGet, kScimPrefix + path, Access::kScim,
                       Immediate{[response](const Call&) { return response; }}}});
   }

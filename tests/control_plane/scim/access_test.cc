@@ -164,6 +164,7 @@ TEST_P(ScimEvasionTest, NoDeviceSurvivesARaceWithADeletion) {
       return Redeem(a(), launched.At("/token"), From(AddressNumber(round)));
     });
     EXPECT_EQ(Scim(a(), "DELETE", user).status, 204);
+    racer.get();
   }
   EXPECT_EQ(a().Get("/api/v1/devices?state=unreported").body, "[]");
 }

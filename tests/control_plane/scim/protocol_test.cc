@@ -178,6 +178,7 @@ TEST_P(ScimProtocolTest, GV6MembersAreProvisionedUsers) {
     auto adding =
         std::async(std::launch::async, [&] { return ChangeMembers(a(), group, "add", {user}); });
     Scim(a(), "DELETE", "Users/" + user);
+    adding.get();
   }
   EXPECT_EQ(b().Get("/api/v1/directory").At("/memberships"), "0");
 }
