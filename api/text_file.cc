@@ -39,14 +39,11 @@ std::optional<std::string> FromUtf16(std::string bytes) {
   return text;
 }
 
-std::string DecodeText(std::string bytes) {
+std::string DecodeText(const std::string& bytes) {
   if (bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF")) {
     return FromUtf16(bytes).value_or(bytes);
   }
-  if (bytes.starts_with(kByteOrderMark)) {
-    bytes.erase(0, kByteOrderMark.size());
-  }
-  return bytes;
+  return bytes.substr(bytes.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
 }
 
 }  // namespace
@@ -58,7 +55,7 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
   while (file.get() >= 0) {
     const ssize_t size = read(file.get(), buffer.data(), buffer.size());
     if (size == 0) {
-      return DecodeText(std::move(bytes));
+      return DecodeText(bytes);
     }
     if (size > 0) {
       bytes.append(buffer.data(), static_cast<std::size_t>(size));
