@@ -41,12 +41,14 @@ Connection::~Connection() {
   sqlite3_close(handle_);
 }
 
-absl::Status Connection::Run(const char* sql, Values values,
+absl::Status Connection::Run(std::string_view sql, Values values,
                              const std::function<void(ResultRow&)>& read) {
   const MutexLock lock(mutex_);
-  sqlite3_stmt*& statement = statements_[sql];
+  const auto known = statements_.find(sql);
+  auto& [text, statement] =
+      known != statements_.end() ? *known : *statements_.emplace(sql, nullptr).first;
   if (statement == nullptr) {
-    RETURN_IF_ERROR(StatusOf(sqlite3_prepare_v2(handle_, sql, -1, &statement, nullptr)));
+    RETURN_IF_ERROR(StatusOf(sqlite3_prepare_v2(handle_, text.c_str(), -1, &statement, nullptr)));
   }
   int index = 0;
   for (const Value& value : values) {
@@ -68,7 +70,7 @@ absl::Status Connection::Run(const char* sql, Values values,
   return StatusOf(sqlite3_reset(statement));
 }
 
-absl::StatusOr<std::int64_t> Connection::Number(const char* sql) {
+absl::StatusOr<std::int64_t> Connection::Number(std::string_view sql) {
   std::int64_t number = 0;
   RETURN_IF_ERROR(Run(sql, {}, [&number](ResultRow& row) { number = row.Number(0); }));
   return number;

@@ -53,12 +53,11 @@ class Connection {
                                                           const std::string& parameters);
   ~Connection();
 
-  // Runs one statement and keeps it prepared. `sql` must be static. `read` must not use the
-  // connection.
-  absl::Status Run(const char* sql, Values values = {},
+  // Runs one statement and keeps it prepared. `read` must not use the connection.
+  absl::Status Run(std::string_view sql, Values values = {},
                    const std::function<void(ResultRow&)>& read = {});
   // Returns the first column of the last row, or 0 if there is no row.
-  absl::StatusOr<std::int64_t> Number(const char* sql);
+  absl::StatusOr<std::int64_t> Number(std::string_view sql);
   absl::Status RunScript(const std::string& sql);
 
   // Converts a result code of a call on `handle()`.
@@ -70,7 +69,7 @@ class Connection {
   std::string path_;
   sqlite3* handle_ = nullptr;
   Mutex mutex_;
-  std::map<const char*, sqlite3_stmt*> statements_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, sqlite3_stmt*, std::less<>> statements_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace engine::sqlite

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <deque>
 #include <set>
 
 #include <absl/strings/str_format.h>
@@ -118,15 +117,14 @@ absl::Status DumpStore(const std::string& dir, const Catalogue& known, LoadSink&
     return absl::FailedPreconditionError("data directory " + dir +
                                          " is in use by another process: stop its server first");
   }
-  std::deque<std::string> queries;  // The connection knows its statements by their addresses.
   ASSIGN_OR_RETURN(const auto connection, OpenStopped(directory));
   ASSIGN_OR_RETURN(const auto tables, TablesToDump(*connection));
   RETURN_IF_ERROR(CheckStreamsKnown(*connection, known));
   RETURN_IF_ERROR(DumpJournal(*connection, sink));
   RETURN_IF_ERROR(CheckPages(*connection));
   for (const SideTable* table : tables) {
-    queries.push_back(absl::StrFormat("select %s from %s", table->ColumnList(), table->name));
-    RETURN_IF_ERROR(DumpTable(*connection, *table, queries.back().c_str(), sink));
+    const std::string sql = absl::StrFormat("select %s from %s", table->ColumnList(), table->name);
+    RETURN_IF_ERROR(DumpTable(*connection, *table, sql.c_str(), sink));
   }
   return absl::OkStatus();
 }

@@ -106,7 +106,7 @@ absl::Status Insert(Connection& connection, const Appending& appending) {
                                    previous, Signed(row.flags), row.at.micros, Signed(row.checksum),
                                    Signed(row.digest), row.payload.view()});
     }
-    RETURN_IF_ERROR(connection.Run((count == 1 ? one : eight).c_str(), values));
+    RETURN_IF_ERROR(connection.Run(count == 1 ? one : eight, values));
     rest = rest.subspan(count);
   }
   for (const KeptAnswer& kept : appending.answers) {

@@ -2,7 +2,6 @@
 
 #include <cstdio>
 #include <filesystem>
-#include <set>
 
 #include <absl/strings/str_format.h>
 #include <fcntl.h>
@@ -61,8 +60,8 @@ class SqliteLoader final : public Loader {
     for (const SideTable::Column& column : table.columns) {
       marks += column.type == SideTable::kText ? ",cast(? as text)" : ",?";
     }
-    const char* const sql = Keep(absl::StrFormat("insert into %s (%s) values (%s)", table.name,
-                                                 table.ColumnList(), marks.substr(1)));
+    const std::string sql = absl::StrFormat("insert into %s (%s) values (%s)", table.name,
+                                            table.ColumnList(), marks.substr(1));
     for (const SideRow& row : rows) {
       std::vector<Value> values;
       for (const auto& cell : row) {
@@ -76,7 +75,7 @@ class SqliteLoader final : public Loader {
   absl::Status ReadJournal(LoadSink& sink) override { return DumpJournal(*connection_, sink); }
 
   absl::StatusOr<std::int64_t> CountRows(const SideTable& table) override {
-    return connection_->Number(Keep(std::string("select count(*) from ") + table.name));
+    return connection_->Number(std::string("select count(*) from ") + table.name);
   }
 
   absl::Status Commit() override {
@@ -99,13 +98,9 @@ class SqliteLoader final : public Loader {
   }
 
  private:
-  // The connection knows its statements by their addresses.
-  const char* Keep(std::string sql) { return statements_.insert(std::move(sql)).first->c_str(); }
-
   const Directory directory_;
   const std::string final_path_;
   const Timestamp started_at_ = SystemClock().Now();
-  std::set<std::string> statements_;
   Fd file_;
   std::unique_ptr<Connection> connection_;
 };
