@@ -14,7 +14,6 @@
 namespace engine::sqlite {
 namespace {
 
-constexpr char kNewName[] = "halo.db.new";
 constexpr char kKeptName[] = "format-1-before-sqlite";
 // The old files collect here. `head` moves first, when the new file is durable: from then on older
 // releases refuse the directory, and a start only finishes the move.
@@ -32,10 +31,7 @@ absl::StatusOr<std::vector<std::string>> Format1Files(const Directory& directory
 
 absl::Status FillTables(const Directory& directory, bool converts, const Catalogue& catalogue,
                         Connection& target) {
-  // A commit logs whole pages, so small ones make a lone writer faster.
-  RETURN_IF_ERROR(target.RunScript(
-      "pragma page_size = 2048; pragma journal_mode = off; pragma synchronous = off; begin"));
-  RETURN_IF_ERROR(CreateTables(target));
+  RETURN_IF_ERROR(BeginNewStore(target));
   RETURN_IF_ERROR(converts ? CopyFormat1(directory, target) : absl::OkStatus());
   RETURN_IF_ERROR(MergeCatalogue(target, catalogue).status());
   return target.RunScript("commit; pragma journal_mode = wal");

@@ -21,7 +21,6 @@ namespace engine::sqlite {
 
 namespace {
 
-constexpr char kLockName[] = "lock";
 constexpr mode_t kForeignModes = S_IRWXG | S_IRWXO;
 
 // Makes `path` and what is missing above it; the entry of each is synced in its parent.

@@ -13,6 +13,9 @@ namespace engine::sqlite {
 inline constexpr char kDatabaseName[] = "halo.db";
 inline constexpr char kLogName[] = "halo.db-wal";
 inline constexpr char kMarkName[] = "streams";
+inline constexpr char kLockName[] = "lock";
+// A store is built under this name. A server that finds only this file starts again.
+inline constexpr char kNewName[] = "halo.db.new";
 
 class Directory {
  public:

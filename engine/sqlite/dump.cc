@@ -108,9 +108,9 @@ absl::Status DumpJournal(Connection& connection, LoadSink& sink) {
 absl::Status DumpStore(const std::string& dir, const Catalogue& known, LoadSink& sink) {
   ASSIGN_OR_RETURN(const auto directory, Directory::OpenForReading(dir));
   // A backup has no lock file.
-  const Fd lock(openat(directory.fd(), "lock", O_RDONLY | O_CLOEXEC));
+  const Fd lock(openat(directory.fd(), kLockName, O_RDONLY | O_CLOEXEC));
   if (lock.get() < 0 && errno != ENOENT) {
-    return DiskError("opening " + directory.PathOf("lock"));
+    return DiskError("opening " + directory.PathOf(kLockName));
   }
   const bool is_stopped = lock.get() < 0 || flock(lock.get(), LOCK_SH | LOCK_NB) == 0;
   if (!GUARD("import.stopped", is_stopped)) {

@@ -17,9 +17,6 @@
 namespace engine::sqlite {
 namespace {
 
-// A server that finds only this file replaces it with an empty store.
-constexpr char kLoadingName[] = "halo.db.new";
-
 class SqliteLoader final : public Loader {
  public:
   SqliteLoader(Directory directory, std::string final_path)
@@ -28,8 +25,8 @@ class SqliteLoader final : public Loader {
   ~SqliteLoader() override {
     connection_.reset();
     if (!directory_.Has(kDatabaseName)) {
-      unlinkat(directory_.fd(), kLoadingName, 0);
-      unlinkat(directory_.fd(), "lock", 0);
+      unlinkat(directory_.fd(), kNewName, 0);
+      unlinkat(directory_.fd(), kLockName, 0);
       if (directory_.path() != final_path_) {
         rmdir(directory_.path().c_str());
       }
@@ -37,11 +34,9 @@ class SqliteLoader final : public Loader {
   }
 
   absl::Status Begin(const Catalogue& catalogue) {
-    ASSIGN_OR_RETURN(file_, directory_.Create(kLoadingName));
-    ASSIGN_OR_RETURN(connection_, Connection::Open(directory_.PathOf(kLoadingName), "mode=rw"));
-    RETURN_IF_ERROR(connection_->RunScript(
-        "pragma page_size = 2048; pragma journal_mode = off; pragma synchronous = off; begin"));
-    RETURN_IF_ERROR(CreateTables(*connection_));
+    ASSIGN_OR_RETURN(file_, directory_.Create(kNewName));
+    ASSIGN_OR_RETURN(connection_, Connection::Open(directory_.PathOf(kNewName), "mode=rw"));
+    RETURN_IF_ERROR(BeginNewStore(*connection_));
     return MergeCatalogue(*connection_, catalogue).status();
   }
 
@@ -82,7 +77,7 @@ class SqliteLoader final : public Loader {
     RETURN_IF_ERROR(connection_->RunScript("commit; pragma journal_mode = wal"));
     connection_.reset();
     if (fsync(file_.get()) != 0) {
-      return SyncError("syncing " + directory_.PathOf(kLoadingName));
+      return SyncError("syncing " + directory_.PathOf(kNewName));
     }
     if (directory_.path() != final_path_) {
       const Fd parent(openat(directory_.fd(), "..", O_RDONLY | O_CLOEXEC));
@@ -91,7 +86,7 @@ class SqliteLoader final : public Loader {
         return DiskError("creating " + final_path_);
       }
     }
-    RETURN_IF_ERROR(directory_.Rename(kLoadingName, kDatabaseName));
+    RETURN_IF_ERROR(directory_.Rename(kNewName, kDatabaseName));
     // The mark keeps older releases out and reveals a lost file. The first start writes it too.
     OpenMark(directory_, 1).status().IgnoreError();
     return absl::OkStatus();
@@ -113,7 +108,7 @@ absl::Status CheckLoadable(const std::string& dir) {
     return errno == ENOENT ? absl::OkStatus() : DiskError("data directory " + dir);
   }
   ASSIGN_OR_RETURN(auto names, NamesIn(fd.get(), dir));
-  for (const char* harmless : {".", "..", "lost+found", "lock", kLoadingName}) {
+  for (const char* harmless : {".", "..", "lost+found", kLockName, kNewName}) {
     std::erase(names, harmless);
   }
   return GUARD("import.empty-directory", names.empty())

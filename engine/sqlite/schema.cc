@@ -56,7 +56,10 @@ create view halo_audit as
 
 }  // namespace
 
-absl::Status CreateTables(Connection& connection) {
+absl::Status BeginNewStore(Connection& connection) {
+  // A commit logs whole pages, so small ones make a lone writer faster.
+  RETURN_IF_ERROR(connection.RunScript(
+      "pragma page_size = 2048; pragma journal_mode = off; pragma synchronous = off; begin"));
   return connection.RunScript(
       absl::StrFormat("pragma application_id = %d; pragma user_version = %d; %s", kApplicationId,
                       kFormat, kTables));

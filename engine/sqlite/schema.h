@@ -6,7 +6,8 @@
 
 namespace engine::sqlite {
 
-absl::Status CreateTables(Connection& connection);
+// Opens a transaction on an empty file and creates the tables. The caller commits and syncs.
+absl::Status BeginNewStore(Connection& connection);
 
 // Fails with kFailedPrecondition if the file is of another application or format.
 absl::Status CheckFormat(Connection& connection);
