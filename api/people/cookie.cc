@@ -1,15 +1,12 @@
 #include "api/people/cookie.h"
 
-#include <array>
-
 #include <openssl/crypto.h>
-#include <openssl/hmac.h>
 
 #include "api/identity/base64url.h"
 #include "api/policy/document.h"
 #include "engine/audit_text.h"
-#include "engine/base/check.h"
 #include "engine/base/guard.h"
+#include "engine/base/sha256.h"
 #include "engine/base/text.h"
 
 namespace api {
@@ -58,11 +55,7 @@ std::string CookieJson(const Cookie& cookie) {
 }  // namespace
 
 std::string CookieMac(std::string_view key, std::string_view text) {
-  std::array<unsigned char, 32> mac{};
-  ENGINE_CHECK(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-                    reinterpret_cast<const unsigned char*>(text.data()), text.size(), mac.data(),
-                    nullptr) != nullptr);
-  return EncodeBase64Url(std::string(mac.begin(), mac.end()));
+  return EncodeBase64Url(engine::HmacSha256(key, text));
 }
 
 std::string SealCookie(const Cookie& cookie, std::string_view key) {

@@ -1,6 +1,7 @@
 #include "engine/base/sha256.h"
 
 #include <openssl/evp.h>
+#include <openssl/hmac.h>
 
 #include "engine/base/check.h"
 
@@ -43,6 +44,14 @@ std::string Sha256Of(std::string_view bytes) {
   Sha256 sha;
   sha.Update(bytes);
   return sha.Finish();
+}
+
+std::string HmacSha256(std::string_view key, std::string_view text) {
+  std::string mac(32, '\0');
+  ENGINE_CHECK(HMAC(Algorithm(), key.data(), static_cast<int>(key.size()),
+                    reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+                    reinterpret_cast<unsigned char*>(mac.data()), nullptr) != nullptr);
+  return mac;
 }
 
 }  // namespace engine

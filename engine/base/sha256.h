@@ -29,4 +29,7 @@ class Sha256 {
 // The 32 bytes of the hash of `bytes`. Thread-safe.
 std::string Sha256Of(std::string_view bytes);
 
+// Returns the 32 bytes of the HMAC (RFC 2104). Thread-safe.
+std::string HmacSha256(std::string_view key, std::string_view text);
+
 }  // namespace engine
