@@ -140,7 +140,6 @@ absl::StatusOr<Response> BudgetService::List(const Call& call, const BudgetRules
       found[i].try_emplace(key);
     }
     for (const auto& [key, counter] : found[i]) {
-      // A budget whose scope was changed still has counters of the old scope.
       // The store may still hold counters of an earlier policy.
       const BudgetRule& rule = *owners[i];
       const std::string name = key.substr(key.find(':') + 1);

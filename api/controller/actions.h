@@ -1,4 +1,4 @@
-// What the controller has done about an experiment's verdict. Never blocks.
+// An Action records one step that the controller took after a verdict. Never blocks.
 //
 // Each action is a document of the stream `controller-state`. The controller forgets an experiment
 // by removing the documents whose keys start with its ActionPrefix.

@@ -1,4 +1,4 @@
-# What the controller stores.
+# This library encodes the controller's actions and rollout states.
 controller_lib = static_library('controller',
   files('actions.cc', '../json_fields.cc', '../rollouts/state.cc'),
   override_options: quick_to_compile,

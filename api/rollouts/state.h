@@ -1,5 +1,5 @@
-// What the controller has done in one rollout: a hash-chained history and the state that it leads
-// to. It is a document of the stream `documents`, named after the rollout. Never blocks.
+// State holds the hash-chained history of one rollout, and the result of replaying it.
+// It is a document of the stream `documents`, named after the rollout. Never blocks.
 
 #pragma once
 

@@ -59,7 +59,6 @@ bool EditScimEmails(ScimInput& input, DirectoryUser& user, const ScimOperation& 
   }
   const auto items = input.Items(operation.removes() ? nullptr : operation.value, "emails");
   LimitScimEmails(input, items.size(), kMaxScimEmails);
-  std::erase_if(user.emails, [](const auto& email) { return email.value.empty(); });
   for (std::size_t i = 0; i < items.size() && !input.refusal(); ++i) {
     const auto part = [&](const char* name) { return input.Member(items[i], name, "an email"); };
     user.emails.push_back(

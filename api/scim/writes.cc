@@ -58,7 +58,7 @@ class ScimWrite {
     using projections::Directory;
     ASSIGN_OR_RETURN(const auto* directory, engine::ImageIn<Directory>(context.view));
     directory_ = {context.view.Find(Directory::kStream)->image, directory};
-    // What an earlier attempt found rested on an older view.
+    // The committer may call this again with a newer view, so each call starts afresh.
     outcome_ = {};
     input_.set_refusal(body_refusal_);
     ScimChange change{*call_.request, input_, context, *directory, outcome_};

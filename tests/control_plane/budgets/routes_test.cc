@@ -1,4 +1,4 @@
-// What gateways and administrators see on the budget routes.
+// These tests call the budget routes as gateways and administrators do.
 
 #include <absl/strings/str_format.h>
 
