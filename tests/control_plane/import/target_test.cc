@@ -1,6 +1,7 @@
 // An import's targets, and Halo's own data directory as a source.
 
 #include <filesystem>
+#include <fstream>
 
 #include "engine/budgets.h"
 #include "engine/compactor.h"
@@ -160,6 +161,30 @@ TEST_P(ImportTest, OurOwnDirectoryKeepsItsDigestsFloorsAndRows) {
             Must(support::RunHalo({"journal", "streams", "--data-dir", PathOf("source")})).out);
   revoke(a(), "four");
   ExpectVerified();
+}
+
+TEST_P(ImportToFilesTest, LitestreamsTablesAreIgnoredButADamagedPageIsNot) {
+  WriteExample();
+  ASSERT_THAT(Import({"--data-dir", PathOf("own")}), StartsWith("0 "));
+  const std::string path = PathOf("own/halo.db");
+  auto source = Must(engine::sqlite::Connection::Open(path, "mode=rw"));
+  Must(source->RunScript("create table _litestream_seq (a); create table _litestream_lock (a)"));
+  const auto page =
+      Must(source->Number("select (rootpage - 1) * page_size from sqlite_schema, pragma_page_size "
+                          "where name = 'halo_budget_buckets'"));
+  source.reset();
+  EXPECT_THAT(Import({"--from-data-dir", PathOf("own"), "--dry-run"}), StartsWith("0 "));
+  std::fstream(path).seekp(page + 4).put(0);  // This byte counts the page's rows.
+  EXPECT_THAT(Import({"--from-data-dir", PathOf("own")}), HasSubstr("halo.db is damaged"));
+  EXPECT_TRUE(IsTargetEmpty());
+}
+
+TEST_P(ImportToFilesTest, AnImportedStoreThatGetsLostIsNotReplacedByAnEmptyOne) {
+  WriteExample();
+  ASSERT_THAT(Import({"--data-dir", PathOf("own")}), StartsWith("0 "));
+  std::filesystem::remove(PathOf("own/halo.db"));
+  EXPECT_THAT(engine::file::Open(schemas::Streams(), {.dir = PathOf("own")}).status().ToString(),
+              HasSubstr("halo.db is missing"));
 }
 
 TEST_P(ImportToFilesTest, ADamagedOrNewerStoreIsRefused) {
