@@ -127,7 +127,9 @@ void MakeHostile(const std::string& url) {
 Database Hostile() {
   const Database rows_only = RowsOnly();
   MakeHostile(rows_only.admin_url);
-  return {rows_only.admin_url + "&options=-csearch_path%3Dpublic", rows_only.url};
+  // The cleanup between tests may have to wait for a session that is still closing.
+  return {rows_only.admin_url + "&options=-csearch_path%3Dpublic%20-clock_timeout%3D0",
+          rows_only.url};
 }
 
 Database HostilePooled() {
