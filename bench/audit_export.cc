@@ -1,9 +1,11 @@
 // Measures how a webhook over TLS catches up with HALO_BENCH_ROWS audit entries (1,000,000): first
 // alone, then beside 16 writers while the receiver alternates between answering and hanging.
+// The writers either saturate the server, or make 1,000 writes a second together.
 
-#include <atomic>
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <map>
 
 #include <absl/strings/str_format.h>
 
@@ -12,6 +14,7 @@
 #include "bench/support/report.h"
 #include "bench/support/stores.h"
 #include "engine/base/check.h"
+#include "engine/base/mutex.h"
 #include "tests/control_plane/export/receiver.h"
 #include "tests/support/certificate.h"
 #include "tests/support/exposition.h"
@@ -52,23 +55,27 @@ double ResidentMebibytes(const HaloServer& server) {
   return ServerMetric(server, "process_resident_memory_bytes") / (1 << 20);
 }
 
-// Returns how many audited writes 16 clients get done in one second.
-double WritesInASecond(const HaloServer& server) {
+// Lets 16 clients make audited writes for a second, and adds each one's latency to `micros`.
+void WriteForASecond(const HaloServer& server, engine::Duration period,
+                     std::vector<double>& micros) {
+  const engine::Duration began = Now();
   const auto end = engine::Deadline::After(std::chrono::seconds(1));
-  std::atomic<int> writes = 0;
+  engine::Mutex mutex;
   std::vector<engine::Thread> writers(16);
-  for (std::size_t i = 0; i < writers.size(); ++i) {
+  for (int i = 0; i < 16; ++i) {
     writers[i] = engine::Thread("writer", [&, i] {
       support::HttpClient client(server.url());
-      for (bool kills = true; !kills || !end.HasPassed(); kills = !kills, ++writes) {
-        const auto path = absl::StrFormat("/api/v1/experiments/e%d/%skill", i, kills ? "" : "un");
+      for (int n = 0; n % 2 == 1 || !end.HasPassed(); ++n) {
+        Pause(began + period * (16 * n + i) / 16 - Now());
+        const engine::Duration sent = Now();
+        const auto path = absl::StrFormat("/api/v1/experiments/e%d/%skill", i, n % 2 ? "un" : "");
         const auto answer = client.Call({"POST", path, R"({"reason":"r"})", HaloServer::Admin()});
         ENGINE_CHECK(answer.value().status == 200);
+        const engine::MutexLock lock(mutex);
+        micros.push_back(MicrosSince(sent));
       }
     });
   }
-  writers.clear();
-  return writes;
 }
 
 void MeasureAlone(benchmark::State& state, const HaloServer& server, plane::Receiver& receiver) {
@@ -86,19 +93,26 @@ void MeasureAlone(benchmark::State& state, const HaloServer& server, plane::Rece
 
 void MeasureBesideWriters(benchmark::State& state, const HaloServer& server,
                           plane::Receiver& receiver) {
-  double without = 0;
-  double with = 0;
-  int rounds = 0;
-  do {
-    without += WritesInASecond(server);
-    receiver.Hold(false);
-    with += WritesInASecond(server);
-    receiver.Hold(true);
-  } while (++rounds < 10 && SinkLag(server) > 50'000);
-  state.counters["writes_without"] = without / rounds;
-  state.counters["writes_with"] = with / rounds;
-  state.counters["sent_beside_writes"] =
-      ServerMetric(server, "halo_server_audit_forward_sent_total") / rounds;
+  constexpr int kRounds = 10;
+  constexpr char kSent[] = "halo_server_audit_forward_sent_total";
+  for (const int period : {16, 0}) {
+    const std::string load = period == 0 ? "saturated_" : "paced_";
+    const double sent_before = ServerMetric(server, kSent);
+    std::map<std::string, std::vector<double>> sides;
+    for (int round = 0; round < kRounds; ++round) {
+      WriteForASecond(server, std::chrono::milliseconds(period), sides[load + "without"]);
+      receiver.Hold(false);
+      WriteForASecond(server, std::chrono::milliseconds(period), sides[load + "with"]);
+      receiver.Hold(true);
+    }
+    state.counters[load + "sent"] = (ServerMetric(server, kSent) - sent_before) / kRounds;
+    for (auto& [side, micros] : sides) {
+      std::ranges::sort(micros);
+      state.counters[side] = static_cast<double>(micros.size()) / kRounds;
+      state.counters[side + "_p50_us"] = micros[micros.size() / 2];
+      state.counters[side + "_p99_us"] = micros[micros.size() * 99 / 100];
+    }
+  }
 }
 
 void SinkCatchesUp(benchmark::State& state, Backend backend) {
