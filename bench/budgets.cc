@@ -12,20 +12,13 @@
 #include "bench/support/fleet.h"
 #include "bench/support/loop.h"
 #include "bench/support/or_die.h"
+#include "bench/support/size.h"
 #include "tests/nemesis/budget_site.h"
 
 namespace bench {
 namespace {
 
 using nemesis::BudgetSite;
-
-// Removes the variable, because the servers would refuse it.
-int TakeBudgetSize(const char* variable, int otherwise) {
-  const char* const text = std::getenv(variable);
-  const int size = text == nullptr ? otherwise : std::max(1, std::atoi(text));
-  unsetenv(variable);
-  return size;
-}
 
 // `field` is numbered as in proc(5). A process that has ended gives zero.
 double ProcessStat(pid_t pid, int field) {
@@ -34,7 +27,7 @@ double ProcessStat(pid_t pid, int field) {
   for (int i = 0; i < field; ++i) {
     stat >> word;
   }
-  return std::atof(word.c_str());
+  return std::strtod(word.c_str(), nullptr);
 }
 
 // Includes the children that have ended.
@@ -90,10 +83,10 @@ void MeasureBudgetPart(BudgetSite& site, engine::Duration length) {
 
 void RunBudgets() {
   unsetenv(kFleetVariable);
-  const engine::Duration length = std::chrono::seconds(TakeBudgetSize("HALO_BENCH_SECONDS", 60));
-  BudgetSite site({.gateways = TakeBudgetSize("HALO_BENCH_GATEWAYS", 200),
+  const engine::Duration length = std::chrono::seconds(TakeSize("HALO_BENCH_SECONDS", 60));
+  BudgetSite site({.gateways = TakeSize("HALO_BENCH_GATEWAYS", 200),
                    .records = 500,
-                   .users = TakeBudgetSize("HALO_BENCH_USERS", 100'000),
+                   .users = TakeSize("HALO_BENCH_USERS", 100'000),
                    .interval = std::chrono::seconds(5)});
   OrDie(site.Start());
   for (int part = 1; part <= 10; ++part) {

@@ -17,6 +17,7 @@
 #include "bench/support/loop.h"
 #include "bench/support/or_die.h"
 #include "bench/support/report.h"
+#include "bench/support/size.h"
 #include "bench/support/wrk.h"
 #include "engine/base/check.h"
 #include "tests/support/halo_server.h"
@@ -141,10 +142,8 @@ void FirstSynchronisation(benchmark::State& state, bool on_postgres, std::size_t
 
 int main(int argc, char** argv) {
   const bool is_smoke = std::getenv("BENCH_SMOKE") != nullptr;
-  const char* size = std::getenv("HALO_BENCH_USERS");
-  const int users = size != nullptr ? std::max(std::atoi(size), 100) : is_smoke ? 2000 : 100'000;
-  // The servers would refuse these.
-  unsetenv("HALO_BENCH_USERS");
+  const int users = std::max(bench::TakeSize("HALO_BENCH_USERS", is_smoke ? 2000 : 100'000), 100);
+  // The servers would refuse it.
   unsetenv(bench::kFleetVariable);
   for (const bool on_postgres : {false, true}) {
     benchmark::RegisterBenchmark(on_postgres ? "Directory/postgres" : "Directory/files",

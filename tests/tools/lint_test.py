@@ -13,7 +13,7 @@ PACKAGES = pathlib.Path(os.environ.get("BUILD_DIR", ""), "tools/lint/node_module
 FINDING = "inline int* Nothing() {\n  return 0;\n}\n"
 
 
-@unittest.skipUnless(all(map(shutil.which, ["clang-tidy-19", "flake8", "mypy", "shellcheck"])),
+@unittest.skipUnless(all(map(shutil.which, ["clang-format-19", "flake8", "mypy", "shellcheck"])),
                      "./dev lint installs the linters")
 class LintTest(unittest.TestCase):
     def setUp(self):

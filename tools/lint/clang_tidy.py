@@ -1,6 +1,6 @@
 """Runs clang-tidy in batches, and remembers by content which batches passed.
 
-Nine tenths of clang-tidy's time goes into library headers, so the files are checked in a few
+Most of clang-tidy's time goes into library headers, so the files are checked in a few
 large units. A batch's key covers the tool, its configuration, the flags and the bytes
 of everything it includes, but not the place of the clone: all clones share one cache.
 """
@@ -12,10 +12,13 @@ import json
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 import tempfile
 
-TOOL = "clang-tidy-19"
+VERSION = 22 if shutil.which("clang-tidy-22") else 19
+TOOL = f"clang-tidy-{VERSION}"
+COMPILER = f"clang++-{VERSION}"
 ANALYZER = "-*,clang-analyzer-*,-clang-analyzer-optin.core.EnumCastOutOfRange"
 
 # A file joins the nearest folder above it that is listed here or has its own .clang-tidy.
@@ -86,7 +89,7 @@ class ClangTidy:
         """The file that exists once the batch has passed as it is now."""
         text = unit_text(batch)
         # If this fails, so does clang-tidy, with a better message.
-        rule = subprocess.run(["clang++-19", *self.flags, "-M", "-xc++", "-"], input=text,
+        rule = subprocess.run([COMPILER, *self.flags, "-M", "-xc++", "-"], input=text,
                               capture_output=True, text=True, check=False).stdout
         included = rule.replace("\\\n", " ").split()[1:]
         flags = " ".join(self.flags).replace(str(pathlib.Path.cwd()), "")
