@@ -13,6 +13,14 @@ namespace api {
 using Curl = std::unique_ptr<CURL, decltype(&curl_easy_cleanup)>;
 using HeaderList = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
 
+struct AnswerBody {
+  std::string text;
+  std::size_t max_bytes;
+  bool is_too_long = false;
+};
+// Makes `curl` append its answer to `body`. An answer that is too long fails the transfer.
+void KeepAnswer(CURL* curl, AnswerBody& body);
+
 // Returns null if libcurl cannot be used.
 Curl NewCurl();
 // Applies the request and the rules of transfer.h. The result must outlive the transfer.

@@ -1,6 +1,6 @@
 # Requests of ours to other servers: the one place that knows libcurl.
 http_client_lib = static_library('http_client',
-  files('transfer.cc', 'uplink.cc', 'webhook_signature.cc'),
+  files('query.cc', 'transfer.cc', 'uplink.cc', 'webhook_signature.cc'),
   include_directories: root_inc, dependencies: [pch_dep, base_dep, crypto_dep, curl_dep])
 http_client_dep = declare_dependency(link_with: http_client_lib, include_directories: root_inc,
   dependencies: [base_dep])

@@ -6,28 +6,38 @@
 #include <absl/strings/str_format.h>
 
 #include "api/http_client/curl_rules.h"
+#include "engine/base/deadline.h"
 
 namespace api {
 namespace {
 
-struct Body {
-  std::string text;
-  std::size_t max_bytes;
-};
-
 // What is not taken ends the transfer.
 std::size_t TakeBytes(char* bytes, std::size_t size, std::size_t count, void* context) {
-  auto& body = *static_cast<Body*>(context);
+  auto& body = *static_cast<AnswerBody*>(context);
   if (size * count > body.max_bytes - body.text.size()) {
+    body.is_too_long = true;
     return 0;
   }
   body.text.append(bytes, size * count);
   return size * count;
 }
 
+struct StopRule {
+  bool IsHeaderLate() const {
+    long status = 0;
+    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+    return status < 200 && header_deadline.HasPassed();
+  }
+
+  CURL* curl;
+  const std::atomic<bool>& stop;
+  engine::Deadline header_deadline = engine::Deadline::Infinite();
+};
+
 int IsStopped(void* context, curl_off_t /*total_down*/, curl_off_t /*down*/,
               curl_off_t /*total_up*/, curl_off_t /*up*/) {
-  return static_cast<const std::atomic<bool>*>(context)->load() ? 1 : 0;
+  const auto& rule = *static_cast<const StopRule*>(context);
+  return rule.stop || rule.IsHeaderLate() ? 1 : 0;
 }
 
 void SetRules(CURL* curl, const TransferRequest& request) {
@@ -37,6 +47,7 @@ void SetRules(CURL* curl, const TransferRequest& request) {
   curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 0L);
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, static_cast<long>(timeout.count()));
+  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, long{request.connect_timeout.count()});
   curl_easy_setopt(curl, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
   curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 1L);
   curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 2L);
@@ -52,10 +63,10 @@ void SetRules(CURL* curl, const TransferRequest& request) {
   }
 }
 
-void SetStop(CURL* curl, const std::atomic<bool>& stop) {
+void SetStop(CURL* curl, StopRule& rule) {
   curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
   curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, IsStopped);
-  curl_easy_setopt(curl, CURLOPT_XFERINFODATA, const_cast<std::atomic<bool>*>(&stop));
+  curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &rule);
 }
 
 void SetBody(CURL* curl, std::string_view body) {
@@ -68,7 +79,9 @@ HeaderList HeadersOf(const TransferRequest& request) {
   // No `Expect`: a server that does not know it would cost a second a request.
   curl_slist* list = curl_slist_append(nullptr, "Expect:");
   for (const auto& [name, value] : request.headers) {
-    list = curl_slist_append(list, absl::StrFormat("%s: %s", name, value).c_str());
+    // libcurl sends an empty header only in this form.
+    const std::string line = value.empty() ? name + ";" : absl::StrFormat("%s: %s", name, value);
+    list = curl_slist_append(list, line.c_str());
   }
   return {list, curl_slist_free_all};
 }
@@ -100,6 +113,11 @@ TransferAnswer AnswerOf(CURL* curl, std::string body) {
 }
 
 }  // namespace
+
+void KeepAnswer(CURL* curl, AnswerBody& body) {
+  curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, TakeBytes);
+  curl_easy_setopt(curl, CURLOPT_WRITEDATA, &body);
+}
 
 Curl NewCurl() {
   static const CURLcode ready = curl_global_init(CURL_GLOBAL_DEFAULT);
@@ -137,14 +155,20 @@ absl::StatusOr<TransferAnswer> Transfer(const TransferRequest& request,
     return absl::UnavailableError("libcurl cannot be used");
   }
   const HeaderList headers = PrepareCurl(curl.get(), request);
-  SetStop(curl.get(), stop);
-  Body body{{}, request.max_answer_bytes};
-  curl_easy_setopt(curl.get(), CURLOPT_WRITEFUNCTION, TakeBytes);
-  curl_easy_setopt(curl.get(), CURLOPT_WRITEDATA, &body);
+  StopRule rule{curl.get(), stop};
+  if (request.header_timeout > engine::Duration::zero()) {
+    rule.header_deadline = engine::Deadline::After(request.header_timeout);
+  }
+  SetStop(curl.get(), rule);
+  AnswerBody body{{}, request.max_answer_bytes};
+  KeepAnswer(curl.get(), body);
   const CURLcode code = curl_easy_perform(curl.get());
   if (code == CURLE_WRITE_ERROR) {
     return absl::UnavailableError(
         absl::StrFormat("%s: more than %d bytes", request.url, request.max_answer_bytes));
+  }
+  if (rule.IsHeaderLate()) {
+    return absl::UnavailableError(request.url + ": the response headers did not arrive in time");
   }
   if (code != CURLE_OK) {
     return absl::UnavailableError(absl::StrFormat("%s: %s", request.url, curl_easy_strerror(code)));

@@ -36,6 +36,10 @@ struct TransferRequest {
   std::vector<std::pair<std::string, std::string>> headers = {};
   // What is sent with POST, and outlives the call; empty: a GET.
   std::optional<std::string_view> body = {};
+  // These limit the time to connect, TLS included, and the time until the status line arrives.
+  // With zero, only `timeout` applies.
+  std::chrono::milliseconds connect_timeout = {};
+  engine::Duration header_timeout = {};
 };
 
 struct TransferAnswer {

@@ -34,8 +34,8 @@ class Uplink::Channel {
     curl_multi_cleanup(multi_);
   }
 
-  absl::StatusOr<int> Post(const TransferRequest& request) {
-    RETURN_IF_ERROR(Perform(request));
+  absl::StatusOr<int> Post(const TransferRequest& request, AnswerBody* body = nullptr) {
+    RETURN_IF_ERROR(Perform(request, body));
     long status = 0;
     curl_easy_getinfo(curl_.get(), CURLINFO_RESPONSE_CODE, &status);
     curl_multi_remove_handle(multi_, curl_.get());
@@ -80,10 +80,13 @@ class Uplink::Channel {
                : absl::CancelledError("the transfer was cancelled");
   }
 
-  absl::Status Perform(const TransferRequest& request) {
+  absl::Status Perform(const TransferRequest& request, AnswerBody* body = nullptr) {
     CURL* const curl = curl_.get();
     headers_ = PrepareCurl(curl, request);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, DiscardBytes);
+    if (body != nullptr) {
+      KeepAnswer(curl, *body);
+    }
     curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);  // Cancelling does not wait for a name server.
     if (!uplink_.cert_file_.empty()) {
       curl_easy_setopt(curl, CURLOPT_SSLCERT, uplink_.cert_file_.c_str());
@@ -132,6 +135,19 @@ absl::StatusOr<int> Uplink::Post(const TransferRequest& request) {
   ASSIGN_OR_RETURN(const int status, channel->Post(request));
   channel_ = std::move(channel);
   return status;
+}
+
+absl::StatusOr<TransferAnswer> Uplink::Fetch(const TransferRequest& request) {
+  AnswerBody body{{}, request.max_answer_bytes};
+  auto channel = channel_ == nullptr ? std::make_unique<Channel>(*this) : std::move(channel_);
+  const absl::StatusOr<int> status = channel->Post(request, &body);
+  if (body.is_too_long) {
+    return absl::UnavailableError("the answer has more than " + std::to_string(body.max_bytes) +
+                                  " bytes");
+  }
+  RETURN_IF_ERROR(status.status());
+  channel_ = std::move(channel);
+  return TransferAnswer{*status, std::move(body.text)};
 }
 
 absl::Status Uplink::Write(const TransferRequest& request) {

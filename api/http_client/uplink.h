@@ -21,6 +21,8 @@ class Uplink {
 
   // Returns the status of the answer and discards its body.
   absl::StatusOr<int> Post(const TransferRequest& request);
+  // Returns the status and the body of the answer, which may have `max_answer_bytes`.
+  absl::StatusOr<TransferAnswer> Fetch(const TransferRequest& request);
   // Writes the body as it is to a TLS connection. The URL is `https://HOST:PORT`.
   absl::Status Write(const TransferRequest& request);
 
