@@ -11,7 +11,7 @@ install_data('systemd/sysusers.conf', rename: 'halo.conf', install_dir: 'lib/sys
 
 # Manual pages and completions are made from --help, so they list every flag.
 from_help = []
-foreach program : [halo_server, halo]
+foreach program : [halo_server, halo, halo_shadow]
   name = program.name()
   foreach format, file : {
     'man': [get_option('mandir') / 'man1', name + '.1'],
@@ -24,5 +24,5 @@ foreach program : [halo_server, halo]
   endforeach
 endforeach
 
-alias_target('programs', halo_server, halo)
+alias_target('programs', halo_server, halo, halo_shadow)
 alias_target('installable', from_help, halo_engine_lib)

@@ -28,7 +28,8 @@ The operators of halo.service, one name:token per line.
 The data directory of halo.service.
 .SH SEE ALSO
 .BR halo (1),
-.BR halo\\-server (1)"""
+.BR halo\\-server (1),
+.BR halo\\-shadow (1)"""
 
 # Both shells find the subcommand among the words before the cursor, then offer its words.
 BASH = """\

@@ -15,17 +15,12 @@ namespace api {
 namespace {
 
 // Of the operator's client, the build, its tests and its benchmarks.
-constexpr std::string_view kOthers[] = {"HALO_BENCH_ROWS",
-                                        "HALO_CRASH_ROUNDS",
-                                        "HALO_JOBS",
-                                        "HALO_MUTANT",
-                                        "HALO_SEED",
-                                        "HALO_SERVER",
-                                        "HALO_PROCESS_TEST_PARENT",
-                                        "HALO_SOURCE_ROOT",
-                                        "HALO_SESSION",
-                                        "HALO_CREDENTIAL",
-                                        "HALO_TOKEN"};
+constexpr std::string_view kOthers[] = {"HALO_BENCH_ROWS",   "HALO_CLICKHOUSE_PASSWORD",
+                                        "HALO_CRASH_ROUNDS", "HALO_JOBS",
+                                        "HALO_MUTANT",       "HALO_SEED",
+                                        "HALO_SERVER",       "HALO_PROCESS_TEST_PARENT",
+                                        "HALO_SOURCE_ROOT",  "HALO_SESSION",
+                                        "HALO_CREDENTIAL",   "HALO_TOKEN"};
 constexpr std::string_view kOthersPrefix = "HALO_TEST_";
 
 // `HALO_SERVICE_HOST`, `HALO_SERVER_PORT_8080_TCP_ADDR`, ...: where a service of that name is.
@@ -42,6 +37,7 @@ bool IsServiceLink(std::string_view name, std::string_view value) {
 
 bool IsOfOthers(std::string_view name, std::string_view value) {
   return value.empty() || !name.starts_with("HALO_") || name.starts_with(kOthersPrefix) ||
+         name.starts_with("HALO_SHADOW_") ||
          std::ranges::find(kOthers, name) != std::end(kOthers) || IsServiceLink(name, value);
 }
 

@@ -111,6 +111,9 @@ constexpr std::pair<const char*, const char*> kRights[] = {
     {"select, insert, update, delete", "halo_budget_buckets"},
     {"select, insert, update, delete", "halo_budget_batches"},
     {"select, insert, update, delete", "halo_budget_reservations"},
+    {"select, insert, update", "halo_shadow_budgets"},
+    {"select, insert, update, delete", "halo_shadow_jobs"},
+    {"select, insert, delete", "halo_shadow_pairs"},
 };
 
 absl::Status Grant(pqxx::transaction_base& work, const std::string& schema,

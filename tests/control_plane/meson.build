@@ -5,7 +5,7 @@ plane_lib = static_library('plane', files('plane.cc'), link_with: text_file_lib,
   override_options: unoptimised, cpp_args: plane_args, dependencies: plane_needs)
 
 # Each folder is one program, and lists its sources in `cases`.
-foreach area : ['fleet', 'kill', 'policy', 'portal', 'releases',
+foreach area : ['fleet', 'kill', 'policy', 'portal', 'releases', 'shadow',
                 'people', 'requests', 'tokens', 'commands', 'console_api', 'scim', 'budgets',
                 'export', 'import']
   needs = []
@@ -13,5 +13,5 @@ foreach area : ['fleet', 'kill', 'policy', 'portal', 'releases',
   program = executable(area + '_cases_test', cases, link_with: plane_lib,
     override_options: unoptimised, cpp_args: plane_args, dependencies: [plane_needs, needs])
   test(area + '_cases', program, protocol: 'gtest', suite: ['e2e', 'control_plane'],
-    is_parallel: false, timeout: 600, depends: [halo_server, halo])
+    is_parallel: false, timeout: 600, depends: [halo_server, halo, halo_shadow])
 endforeach

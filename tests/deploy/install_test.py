@@ -32,7 +32,8 @@ class InstallTest(unittest.TestCase):
         self.assertIn(f"\nExecStart={self.server} serve ", unit.read_text())
 
     def test_manual_pages_have_every_flag(self):
-        for program, *command in (["halo-server", "serve"], ["halo", "journal", "trim"]):
+        for program, *command in (["halo-server", "serve"], ["halo", "journal", "trim"],
+                                  ["halo-shadow", "serve"]):
             page = run("groff", "-man", "-ww", "-Tascii", "-P-cbu", "-rLL=300n",
                        self.share / f"man/man1/{program}.1")
             self.assertNotIn("warning:", page)

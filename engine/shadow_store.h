@@ -1,0 +1,78 @@
+// ShadowStore keeps the budget, the accepted jobs and the pairs of halo-shadow (docs/shadow.md).
+//
+// A job is queued, then started, and ends as a pair or as lost. Only a queued job can pass to
+// another worker, so one reservation never pays for two runs. Amounts are billionths of a dollar.
+//
+// Thread-safe. Every call blocks; on a database it ends by the deadline.
+
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "engine/base/deadline.h"
+
+namespace engine {
+
+// No amount, cap or total spend is larger, so that the sum of three cannot overflow.
+inline constexpr std::int64_t kMaxShadowAmount = 2'000'000'000'000'000'000;
+
+struct ShadowJob {
+  std::string id;
+  std::string experiment;
+  std::int64_t reserved = 0;
+  std::string payload = {};  // One line. The store keeps it only while the job is queued.
+};
+
+struct ShadowPair {
+  std::string id;
+  Timestamp time;
+  std::string row;  // One line.
+  std::int64_t cost = 0;
+};
+
+struct ShadowTotals {
+  std::int64_t spent = 0;
+  std::int64_t reserved = 0;
+
+  bool Admits(std::int64_t amount, std::int64_t cap) const {
+    return spent + reserved + amount <= cap;
+  }
+};
+
+class ShadowStore {
+ public:
+  using MaybeJob = absl::StatusOr<std::optional<ShadowJob>>;
+  enum class Settlement { kCharged, kAlreadyCharged };
+
+  virtual ~ShadowStore() = default;
+
+  virtual absl::StatusOr<ShadowTotals> Totals(Deadline deadline) = 0;
+  // Stores the job with its reservation. Returns false, and changes nothing, if it passes the cap.
+  virtual absl::StatusOr<bool> Reserve(const ShadowJob& job, std::int64_t cap,
+                                       Deadline deadline) = 0;
+  // Returns false if this worker no longer holds the job. It may be repeated after an error.
+  virtual absl::StatusOr<bool> Start(const std::string& id, Deadline deadline) = 0;
+  // Atomically stores the pair and charges the larger of its cost and its reservation. A job that
+  // was charged as lost adds only the excess. It may be repeated after an error.
+  virtual absl::StatusOr<Settlement> Settle(const ShadowPair& pair, Deadline deadline) = 0;
+
+  // Renews this worker's hold on the jobs. A job that is not renewed becomes abandoned.
+  virtual absl::Status Heartbeat(const std::vector<std::string>& ids, Deadline deadline) = 0;
+  // Abandons all jobs of this worker now.
+  virtual absl::Status HandOver(Deadline deadline) = 0;
+  // Takes over one abandoned job that is still queued.
+  virtual MaybeJob Adopt(Deadline deadline) = 0;
+  // Charges a reservation in full and records the job as lost. It takes this worker's job `id`, or
+  // if `id` is empty, one abandoned job that nobody will run.
+  virtual MaybeJob ChargeLost(const std::string& id, Deadline deadline) = 0;
+
+  // Removes older pairs and records of lost jobs. Returns the number of pairs.
+  virtual absl::StatusOr<std::int64_t> Prune(Timestamp before) = 0;
+};
+
+}  // namespace engine

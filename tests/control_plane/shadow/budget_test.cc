@@ -1,0 +1,101 @@
+#include "tests/control_plane/shadow/fixture.h"
+
+namespace plane {
+namespace {
+
+// The budget has room for four jobs.
+void PostFiftyJobs(const ShadowWorker& one, const ShadowWorker& two) {
+  std::vector<std::string> answers(50);
+  std::vector<engine::Thread> senders(answers.size());
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    senders[i] = engine::Thread("sender", [&, i] { answers[i] = (i % 2 == 0 ? one : two).Post(); });
+  }
+  senders.clear();
+  ASSERT_EQ(std::ranges::count(answers, "202"), 4);
+  EXPECT_EQ(std::ranges::count(answers, "503 budget exhausted"), 46);
+  one.AwaitMetric("spend_usd", 8);
+  EXPECT_EQ(one.Metric("errors_total") + two.Metric("errors_total"), 0);
+}
+
+TEST_P(ShadowTest, C55FiftyPostsAtOnceStayWithinTheCap) {
+  const ShadowWorker one = Serve("-budget-usd 9");
+  const ShadowWorker two = on_files ? ShadowWorker() : Serve("-budget-usd 9");
+  PostFiftyJobs(one, on_files ? one : two);
+  EXPECT_EQ(provider.count(), 8);
+  const std::vector<Answer> pairs = Pairs();
+  ASSERT_EQ(pairs.size(), 4);
+  EXPECT_THAT(pairs[3].body, HasSubstr(kShadowBody));
+}
+
+TEST_P(ShadowPoolerTest, KC26WorkersOfAScopeShareTheSpendAndANewScopeStartsAtZero) {
+  const ShadowWorker one = Serve("-budget-usd 8");
+  const ShadowWorker two = Serve("-budget-usd 8");
+  PostFiftyJobs(one, two);
+  EXPECT_EQ(two.Metric("spend_usd"), 8);
+  const ShadowWorker fresh = Serve("-budget-usd 8 -budget-scope next");
+  EXPECT_EQ(fresh.Metric("spend_usd"), 0);
+  EXPECT_EQ(fresh.Post(), "202");
+}
+
+TEST_P(ShadowTest, TheChargeIsTheLargerOfCostAndReservation) {
+  const ShadowWorker worker = Serve("-price-in 3 -price-out 15");
+  worker.Accept();
+  worker.AwaitMetric("spend_usd", 0.030156);
+  const std::pair<std::string, double> cases[] = {
+      {R"("input_tokens":500000,"output_tokens":100000)", 6.030156},
+      {R"("prompt_tokens":500000,"completion_tokens":100000)", 12.030156},
+      {R"("inputTokens":500000,"outputTokens":100000)", 18.030156},
+      {R"("input_tokens":-5,"output_tokens":"x")", 18.060312}};
+  for (const auto& [usage, spend] : cases) {
+    provider.Respond(api::JsonResponse(200, R"({"usage":{)" + usage + "}}"));
+    worker.Accept();
+    worker.AwaitMetric("spend_usd", spend);
+  }
+  provider.Respond(std::nullopt);
+  worker.Accept(MirrorJob(R"("body":{"model":"fast"})"));
+  EXPECT_EQ(worker.Metric("reserved_usd"), 0.245792);
+  EXPECT_EQ(worker.Post(MirrorJob(R"("body":{"model":"fast","max_output_tokens":1e30})")),
+            "503 budget exhausted");
+}
+
+TEST_P(ShadowFileTest, AFullQueueReservesNothingAndIsCheckedAfterTheBudget) {
+  provider.Respond(std::nullopt);
+  const ShadowWorker worker = Serve("-workers 1 -queue 1 -budget-usd 6");
+  worker.Accept();
+  worker.Accept();
+  EXPECT_EQ(worker.Post(), "429 queue full");
+  EXPECT_EQ(worker.Post(MirrorJob(R"("body":{"model":"fast"})")), "503 budget exhausted");
+  EXPECT_EQ(worker.Metric("reserved_usd"), 4);
+  EXPECT_EQ(worker.Metric("dropped_total"), 2);
+}
+
+TEST_P(ShadowDatabaseTest, KC25NothingIsSentWhileTheDatabaseIsAway) {
+  const ShadowWorker worker = Serve();
+  // A connection that was being opened can have slipped through.
+  ASSERT_TRUE(Eventually([&] {
+    TakeStoreAway();
+    return worker.process->Stderr().find("the heartbeat failed") != std::string::npos;
+  }));
+  EXPECT_EQ(worker.Post(), "503 budget exhausted");
+  EXPECT_EQ(worker.Metric("errors_total"), 1);
+  EXPECT_EQ(worker.Metric("dropped_total"), 1);
+  EXPECT_EQ(worker.Get("/readyz"), "503 database unreachable");
+  EXPECT_EQ(worker.Get("/healthz"), "200 ok");
+  EXPECT_EQ(provider.count(), 0);
+  Query("alter database " + Query("select current_database()") + " connection limit -1");
+  EXPECT_TRUE(Eventually([&] { return worker.Post() == "202"; }));
+}
+
+TEST_P(ShadowDatabaseTest, OnlyHaloShadowNeedsItsMigration) {
+  Query(
+      "drop table halo_shadow_budgets, halo_shadow_jobs, halo_shadow_pairs;"
+      "delete from halo_schema_migrations where version = 4");
+  Start({"HALO_SHADOW_TOKEN=ignored"});
+  EXPECT_EQ(a().Post("/api/v1/launch/laptop", "", As(kAlice)).status, 200);
+  EXPECT_THAT(Shell("halo-shadow"), HasSubstr("error: the database has no tables for halo-shadow"));
+  Write("database", store->owner_url());
+  EXPECT_EQ(Serve("-auto-migrate").Post(), "202");
+}
+
+}  // namespace
+}  // namespace plane
