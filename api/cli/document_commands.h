@@ -8,6 +8,7 @@
 #include <string>
 
 #include "api/cli/control_commands.h"
+#include "api/evidence/clickhouse.h"
 #include "api/rollouts/moves.h"
 
 namespace api::cli {
@@ -36,9 +37,14 @@ struct ExperimentFlags : PolicyFlags {
   ServerFlags server;
   std::string name;
   std::string status;
+  std::string verdicts_file;
+  evidence::ClickHouseOptions clickhouse;
 };
-absl::Status ExperimentList(const PolicyFlags& flags, Format format, std::ostream& out);
+// These two ask the server if `server` has a URL.
+absl::Status ExperimentList(const ExperimentFlags& flags, Format format, std::ostream& out);
 absl::Status ExperimentShow(const ExperimentFlags& flags, Format format, std::ostream& out);
+// Evaluates the experiment once, whatever its status, and acts on nothing.
+absl::Status ExperimentAnalyze(const ExperimentFlags& flags, Format format, std::ostream& out);
 // Writes the status into the policy's file.
 absl::Status ExperimentSet(const ExperimentFlags& flags, Format format, std::ostream& out);
 // Asks the server for a pull request that sets the status.
@@ -46,6 +52,10 @@ absl::Status ExperimentPropose(const ExperimentFlags& flags, Format format, std:
 
 struct RolloutFlags : PolicyFlags {
   std::string name;
+  // `status` and `advance` read the controller's state and the metrics from these, if they are set.
+  ServerFlags server;
+  std::string data_dir;
+  evidence::ClickHouseOptions clickhouse;
 };
 absl::Status RolloutList(const PolicyFlags& flags, Format format, std::ostream& out);
 absl::Status RolloutPlan(const RolloutFlags& flags, Format format, std::ostream& out);

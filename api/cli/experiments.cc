@@ -7,6 +7,9 @@
 #include "api/cli/document_commands.h"
 #include "api/cli/local_policy.h"
 #include "api/cli/report.h"
+#include "api/cli/terminal.h"
+#include "api/evidence/evaluate.h"
+#include "api/evidence/verdicts_file.h"
 #include "api/policy_routes/views.h"
 #include "api/proposals/policy_edit.h"
 #include "engine/base/disk.h"
@@ -16,17 +19,20 @@
 namespace api::cli {
 namespace {
 
-JsonValue ExperimentJson(const policy::Experiment& experiment) {
-  return WrittenJson([&experiment](JsonWriter& json) { WriteExperiment(experiment, json); });
+JsonValue ExperimentJson(const policy::Experiment& experiment,
+                         const evidence::ReportsByName& verdicts) {
+  const auto found = verdicts.find(experiment.name);
+  const std::string verdict = found == verdicts.end() ? "" : found->second.Encode();
+  return WrittenJson([&](JsonWriter& json) { WriteExperiment(experiment, json, verdict); });
 }
 
-absl::StatusOr<JsonValue> LoadExperiment(const ExperimentFlags& flags) {
+absl::StatusOr<policy::Experiment> LoadExperiment(const ExperimentFlags& flags) {
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
   const policy::Experiment* experiment = loaded->FindExperiment(flags.name);
   if (experiment == nullptr) {
     return absl::NotFoundError("the policy has no experiment " + flags.name);
   }
-  return ExperimentJson(*experiment);
+  return *experiment;
 }
 
 bool MayChangeStatus(const std::string& from, const std::string& to) {
@@ -42,6 +48,60 @@ void PrintExperiments(const JsonValue& result, std::ostream& out) {
              {"STATUS", "status"},
              {"RINGS", "rings"}},
             "no experiments", out);
+}
+
+void PrintVerdicts(const JsonValue& result, std::ostream& out) {
+  PrintList(result.get_array(),
+            {{"NAME", "name"},
+             {"TYPE", "type"},
+             {"STATUS", "status"},
+             {"VERDICT", "verdict.verdict"},
+             {"EVALUATED", "verdict.evaluatedAt"},
+             {"REASON", "verdict.reason"}},
+            "no experiments", out);
+}
+
+void PrintGuardrailResults(const JsonArray& guardrails, std::ostream& out) {
+  TableRows rows = {{"GUARDRAIL", "SOURCE", "RESULT", "REGRESSION", "INTERVAL", "LIMIT"}};
+  for (const JsonValue& guardrail : guardrails) {
+    const bool is_absolute = policy::FlagAt(guardrail, "absolute");
+    const auto figure = [&](const char* path) {
+      const double number = policy::NumberAt(guardrail, path);
+      return is_absolute ? absl::StrFormat("%.4g", number)
+                         : absl::StrFormat("%.4g%%", 100 * number);
+    };
+    const std::string status = Cell(guardrail, "result.status");
+    const std::string lower = figure("result.lower");
+    const std::string upper = figure("result.upper");
+    const bool has_interval = status != evidence::kInconclusive || lower != upper;
+    rows.push_back({Cell(guardrail, "metric"), Cell(guardrail, "source"), status,
+                    has_interval || lower != "0%" ? figure("result.regression") : "",
+                    has_interval ? absl::StrFormat("%s to %s", lower, upper) : "",
+                    is_absolute ? "0" : figure("result.maxRegression")});
+  }
+  PrintTable(std::move(rows), out);
+}
+
+void PrintVerdict(const JsonValue& row, std::ostream& out) {
+  const auto primary = [&row](const std::string& name) {
+    return policy::NumberAt(row, "primary." + name);
+  };
+  const std::string effect =
+      absl::StrFormat("%+.4g (%g%% interval: %.4g to %.4g)", primary("effect"),
+                      100 * primary("confidence"), primary("lower"), primary("upper"));
+  PrintTable(
+      {{"experiment", Cell(row, "experiment")},
+       {"verdict", Cell(row, "verdict")},
+       {"reason", Cell(row, "reason")},
+       {"source", Cell(row, "source")},
+       {"samples", absl::StrFormat("%s %s, %s %s", Cell(row, "control"), Cell(row, "nControl"),
+                                   Cell(row, "treatment"), Cell(row, "nTreatment"))},
+       {"effect", policy::ValueAt(row, "primary").is_null() ? "" : effect},
+       {"evaluated", Cell(row, "evaluatedAt")}},
+      out);
+  if (const JsonArray& guardrails = policy::ListAt(row, "guardrails"); !guardrails.empty()) {
+    PrintGuardrailResults(guardrails, out << "\n");
+  }
 }
 
 void PrintExperiment(const JsonValue& result, std::ostream& out) {
@@ -66,6 +126,9 @@ void PrintExperiment(const JsonValue& result, std::ostream& out) {
       policy::ListAt(result, "metrics.guardrails"),
       {{"GUARDRAIL", "metric"}, {"DIRECTION", "direction"}, {"MAX REGRESSION", "maxRegression"}},
       "no guardrails", out << "\n");
+  if (const JsonValue& verdict = policy::ValueAt(result, "verdict"); verdict.is_object()) {
+    PrintVerdict(verdict, out << "\n");
+  }
 }
 
 void PrintNewStatus(const JsonValue& result, std::ostream& out) {
@@ -75,25 +138,51 @@ void PrintNewStatus(const JsonValue& result, std::ostream& out) {
 
 }  // namespace
 
-absl::Status ExperimentList(const PolicyFlags& flags, Format format, std::ostream& out) {
+absl::Status ExperimentList(const ExperimentFlags& flags, Format format, std::ostream& out) {
+  if (!flags.server.url.empty()) {
+    ASSIGN_OR_RETURN(const JsonValue answer, CallServer(flags.server, "experiments"));
+    return answer.is_array() ? PrintResult(answer, format, out, PrintVerdicts)
+                             : absl::UnavailableError("the answer is not a list of experiments");
+  }
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
+  ASSIGN_OR_RETURN(const auto verdicts, evidence::ReadVerdicts(flags.verdicts_file));
   JsonArray experiments;
   for (const policy::Experiment& experiment : loaded->experiments) {
-    experiments.push_back(ExperimentJson(experiment));
+    experiments.push_back(ExperimentJson(experiment, verdicts));
   }
-  return PrintResult(experiments, format, out, PrintExperiments);
+  return PrintResult(experiments, format, out,
+                     flags.verdicts_file.empty() ? PrintExperiments : PrintVerdicts);
 }
 
 absl::Status ExperimentShow(const ExperimentFlags& flags, Format format, std::ostream& out) {
-  return PrintResult(LoadExperiment(flags), format, out, PrintExperiment);
+  if (!flags.server.url.empty()) {
+    ASSIGN_OR_RETURN(const std::string name, PathSegment(flags.name));
+    const auto answer = CallServer(flags.server, "experiments/" + name);
+    return PrintResult(HavingMember("variants", answer), format, out, PrintExperiment);
+  }
+  ASSIGN_OR_RETURN(const policy::Experiment experiment, LoadExperiment(flags));
+  ASSIGN_OR_RETURN(const auto verdicts, evidence::ReadVerdicts(flags.verdicts_file));
+  return PrintResult(ExperimentJson(experiment, verdicts), format, out, PrintExperiment);
+}
+
+absl::Status ExperimentAnalyze(const ExperimentFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const policy::Experiment experiment, LoadExperiment(flags));
+  ASSIGN_OR_RETURN(const evidence::Plan plan, evidence::PlanOf(experiment));
+  ASSIGN_OR_RETURN(const auto source, evidence::OpenClickHouse(flags.clickhouse));
+  ASSIGN_OR_RETURN(const evidence::Report report,
+                   evidence::Evaluate(plan, *source, engine::SystemClock().Now()));
+  if (!flags.verdicts_file.empty()) {
+    RETURN_IF_ERROR(evidence::UpsertVerdicts(flags.verdicts_file, {report}));
+  }
+  return PrintResult(report.ToJson(), format, out, PrintVerdict);
 }
 
 absl::Status ExperimentSet(const ExperimentFlags& flags, Format format, std::ostream& out) {
   // Commands take turns where the file system has locks, so that none undoes another's edit.
   const engine::Fd directory(open(flags.directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   flock(directory.get(), LOCK_EX);
-  ASSIGN_OR_RETURN(const JsonValue experiment, LoadExperiment(flags));
-  const std::string from = policy::TextAt(experiment, "status");
+  ASSIGN_OR_RETURN(const policy::Experiment experiment, LoadExperiment(flags));
+  const std::string from = policy::TextOr(experiment.json, "status", "draft");
   if (!GUARD("cli.experiment-status", MayChangeStatus(from, flags.status))) {
     return absl::FailedPreconditionError(
         "experiment " + flags.name +

@@ -1,5 +1,5 @@
 cli_needs = [projections_dep, schemas_dep, file_dep, engine_postgres_dep, http_client_dep,
-             identity_dep, policy_views_dep, proposals_dep, audit_formats_dep]
+             identity_dep, policy_views_dep, rollouts_dep, audit_formats_dep]
 cli_lib = static_library('cli',
   files('audit_copy.cc', 'audit_proof.cc', 'signed_chain.cc'),
   files('audit.cc', 'backup.cc', 'cat.cc', 'client.cc', 'devices.cc', 'diff.cc', 'journal.cc',
@@ -7,8 +7,7 @@ cli_lib = static_library('cli',
         'terminal.cc', 'trim.cc'),
   files('experiments.cc', 'patch.cc', 'report.cc', 'requests.cc', 'rollout_move.cc',
         'rollout_simulation.cc', 'rollout_views.cc', 'self_service.cc', 'toggles.cc', 'users.cc'),
-  files('../rollouts/gates.cc', '../rollouts/moves.cc', '../rollouts/rollout.cc'),
-  files('agents.cc', 'budgets.cc', 'scim.cc'),
+  files('agents.cc', 'budgets.cc', 'rollout_assessment.cc', 'scim.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_needs])
@@ -16,7 +15,8 @@ cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_needs)
 
 halo = executable('halo', install: true,
   sources: files('../main/halo.cc', 'options/documents.cc', 'options/people.cc',
-                 'options/governance.cc', 'options/server.cc', 'options/store.cc'),
+                 'options/governance.cc', 'options/server.cc', 'options/store.cc',
+                 '../main/controller_command.cc', '../main/signals.cc'),
   cpp_args: '-DHALO_VERSION="' + meson.project_version() + '"',
   override_options: quick_to_compile,
-  dependencies: [pch_dep, cli_dep, cli11_dep])
+  dependencies: [pch_dep, cli_dep, cli11_dep, controller_dep])

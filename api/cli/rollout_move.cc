@@ -6,6 +6,7 @@
 #include "api/cli/local_policy.h"
 #include "api/cli/patch.h"
 #include "api/cli/report.h"
+#include "api/cli/rollout_assessment.h"
 #include "api/cli/terminal.h"
 #include "api/proposals/markdown.h"
 #include "api/proposals/pull_request.h"
@@ -29,7 +30,8 @@ absl::StatusOr<CheckedMove> CheckMove(const MoveFlags& flags, const std::string&
   CheckedMove checked;
   ASSIGN_OR_RETURN(checked.move, PlanMove(rollout, flags.verb));
   if (flags.verb == rollouts::Verb::kAdvance) {
-    checked.gates = GatesOf(rollout, directory);
+    ASSIGN_OR_RETURN(const Assessment assessment, Assess(flags, rollout, directory));
+    checked.gates = assessment.gates;
   }
   const rollouts::StepGate* failed = FailedGate(checked.gates);
   if (!GUARD("cli.failed-gate", failed == nullptr || flags.force)) {
@@ -57,18 +59,9 @@ std::string BodyOfMove(const CheckedMove& checked, const std::string& author,
   std::string body =
       absl::StrFormat("%s asks for this change: %s\n\nReason:\n\n%s", proposals::CodeSpan(author),
                       proposals::CodeSpan(checked.move.title), proposals::InertText(reason));
-  std::string gates;
-  for (const rollouts::StepGate& gate : checked.gates) {
-    gates += absl::StrFormat("%-8s %s: %s\n", GateStatusName(gate.status), gate.name, gate.detail);
-  }
-  if (!gates.empty()) {
-    body += "\nGates of the live step:\n\n" + proposals::CodeBlock(gates, "text");
-  }
+  body += MoveInMarkdown(checked.move, checked.gates);
   if (FailedGate(checked.gates) != nullptr) {
     body += "\n**A gate failed, and the author overrode it with `--force`.**\n";
-  }
-  for (const std::string& task : checked.move.manual) {
-    body += "\n**Do this before you merge:**\n\n" + proposals::CodeBlock(task, "text");
   }
   return body;
 }

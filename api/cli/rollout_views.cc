@@ -5,6 +5,7 @@
 #include "api/cli/document_commands.h"
 #include "api/cli/local_policy.h"
 #include "api/cli/report.h"
+#include "api/cli/rollout_assessment.h"
 #include "api/cli/terminal.h"
 #include "api/policy_routes/views.h"
 #include "api/rollouts/gates.h"
@@ -56,6 +57,7 @@ void PrintRolloutStatus(const JsonValue& result, std::ostream& out) {
                {"status", "status"},
                {"step", "step.name"},
                {"exposure", "step.exposure"},
+               {"entered", "state.enteredAt"},
                {"next step", "nextStep"}},
               out);
   PrintList(policy::ListAt(result, "decision.gates"),
@@ -63,6 +65,45 @@ void PrintRolloutStatus(const JsonValue& result, std::ostream& out) {
             out << "\n");
   out << absl::StrFormat("\nnext action: %s (%s)\n", Cell(result, "decision.action"),
                          Cell(result, "decision.reason"));
+  if (const JsonArray& history = policy::ListAt(result, "state.history"); !history.empty()) {
+    PrintList(history,
+              {{"SEQ", "seq"},
+               {"AT", "at"},
+               {"STEP", "step"},
+               {"EVENT", "event"},
+               {"KEY", "key"},
+               {"DETAIL", "detail"}},
+              "", out << "\n");
+  }
+}
+
+JsonObject StatusOfTimeline(const JsonValue& timeline) {
+  const std::string status = policy::TextAt(timeline, "status");
+  JsonObject result{{"rollout", policy::TextAt(timeline, "rollout")}, {"status", status}};
+  const JsonArray& steps = policy::ListAt(timeline, "steps");
+  const auto* live = std::ranges::find_if(
+      steps, [](const JsonValue& step) { return policy::FlagAt(step, "live"); });
+  const auto* next = live == steps.end() ? steps.begin() : live + 1;
+  if (live != steps.end()) {
+    result["step"] = *live;
+  }
+  if (next != steps.end() && status != "aborted" && status != "completed") {
+    result["nextStep"] = policy::TextAt(*next, "name");
+  }
+  return result;
+}
+
+absl::StatusOr<JsonValue> StatusOnServer(const RolloutFlags& flags) {
+  ASSIGN_OR_RETURN(const JsonValue view, FetchRollout(flags));
+  JsonObject result = StatusOfTimeline(policy::ValueAt(view, "timeline"));
+  result["decision"] = rollouts::DecisionJson({"none", "the controller has not judged this step"});
+  if (const JsonValue& state = policy::ValueAt(view, "state"); state.is_object()) {
+    result["state"] = state;
+    if (const JsonValue& last = policy::ValueAt(state, "last"); last.is_object()) {
+      result["decision"] = last;
+    }
+  }
+  return result;
 }
 
 }  // namespace
@@ -89,19 +130,18 @@ absl::Status RolloutPlan(const RolloutFlags& flags, Format format, std::ostream&
 }
 
 absl::Status RolloutStatus(const RolloutFlags& flags, Format format, std::ostream& out) {
+  if (!flags.server.url.empty()) {
+    return PrintResult(StatusOnServer(flags), format, out, PrintRolloutStatus);
+  }
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
   ASSIGN_OR_RETURN(const auto rollout, rollouts::ReadRollout(*loaded, flags.name));
-  JsonObject result{{"rollout", rollout.name}, {"status", rollout.status}};
-  if (rollout.live >= 0) {
-    result["step"] = TimelineOf(rollout).at("steps").at(static_cast<std::size_t>(rollout.live));
+  ASSIGN_OR_RETURN(const Assessment assessment, Assess(flags, rollout, flags.directory));
+  JsonObject result = StatusOfTimeline(TimelineOf(rollout));
+  result["decision"] = assessment.decision;
+  if (!assessment.state.history.empty()) {
+    result["state"] =
+        WrittenJson([&assessment](JsonWriter& json) { json.Raw(assessment.state.Encode()); });
   }
-  if (!rollout.has_ended() && rollout.live + 1 < rollout.step_count()) {
-    result["nextStep"] = policy::TextAt(rollout.step(rollout.live + 1), "name");
-  }
-  const std::vector<rollouts::StepGate> gates = GatesOf(rollout, flags.directory);
-  const rollouts::NextAction next = DecideNext(rollout, gates);
-  result["decision"] =
-      JsonObject{{"action", next.action}, {"reason", next.reason}, {"gates", GatesJson(gates)}};
   return PrintResult(result, format, out, PrintRolloutStatus);
 }
 

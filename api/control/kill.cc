@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/control/handlers.h"
+#include "api/control/kill_room.h"
 #include "api/control/kill_signer.h"
 #include "api/json.h"
 #include "api/policy/policy.h"
@@ -58,14 +59,6 @@ std::optional<Response> CheckInPolicy(KillTarget target, bool killed, std::strin
   return ControlError(404, std::string(target.noun) + " not found");
 }
 
-bool HasRoomForKill(const projections::KillList& list, engine::Footprint& footprint) {
-  // Near the limit, the other kills of the same batch matter.
-  if (list.killed().size() + engine::BatchLimits().commands > kMaxKills) {
-    footprint.ReadPrefix("kill/");
-  }
-  return GUARD("kill-list.bounded", list.killed().size() < kMaxKills);
-}
-
 absl::StatusOr<Decision> DecideKill(ControlSetup setup, KillTarget target,
                                     const projections::KillRequest& request, const Call& /*call*/,
                                     const engine::DecideContext& context) {
@@ -93,6 +86,14 @@ absl::StatusOr<Decision> DecideKill(ControlSetup setup, KillTarget target,
 }
 
 }  // namespace
+
+bool HasRoomForKill(const projections::KillList& list, engine::Footprint& footprint) {
+  // Near the limit, the other kills of the same batch matter.
+  if (list.killed().size() + engine::BatchLimits().commands > kMaxKills) {
+    footprint.ReadPrefix("kill/");
+  }
+  return GUARD("kill-list.bounded", list.killed().size() < kMaxKills);
+}
 
 Prepared PrepareKill(ControlSetup setup, KillTarget target, bool killed, const Call& call) {
   const std::string_view name = call.request->PathParameter("name");

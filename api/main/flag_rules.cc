@@ -27,20 +27,32 @@ bool IsFlagSet(const Settings& settings, std::string_view flag) {
   return !(type.empty() || type == "BOOL") || ParseBool(value->text).value_or(true);
 }
 
-// Whether one directory is or contains the other, once symbolic links are resolved.
+// The result has no symbolic links and ends with a slash.
+std::string ResolvedDirectory(const std::string& path) {
+  std::error_code error;
+  return weakly_canonical(std::filesystem::absolute(path, error), error) / "";
+}
+
+// Whether one directory is or contains the other.
 bool DirectoriesOverlap(const std::string& first, const std::string& second) {
-  const auto resolve = [](const std::string& path) {
-    std::error_code error;
-    return (weakly_canonical(std::filesystem::absolute(path, error), error) / "").string();
-  };
-  const std::string a = resolve(first);
-  const std::string b = resolve(second);
+  const std::string a = ResolvedDirectory(first);
+  const std::string b = ResolvedDirectory(second);
   return !first.empty() && !second.empty() && (a.starts_with(b) || b.starts_with(a));
+}
+
+// The controller and the console may share a clone only if they use it in the same way.
+bool ClonesAgree(const controller::Options& options, const Portal& portal) {
+  const std::string& clone = options.repo_directory;
+  return !DirectoriesOverlap(clone, portal.policy_repo_dir) ||
+         (ResolvedDirectory(clone) == ResolvedDirectory(portal.policy_repo_dir) &&
+          ResolvedDirectory(clone + "/" + options.repo_subdirectory) ==
+              ResolvedDirectory(clone + "/" + portal.policy_subdir) &&
+          options.repo_base == portal.policy_base);
 }
 
 std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& config) {
   const auto has = std::bind_front(IsFlagSet, std::cref(settings));
-  const ReservedFlags& reserved = config.reserved;
+  const controller::Options& controller = config.server.of<ControllerCapability>().options;
   const std::string& policy_dir = config.server.of<PolicyCapability>().directory;
   const Portal& portal = config.server.of<PortalCapability>().portal;
   const std::optional<KillKey>& kill_key = config.server.of<ControlCapability>().kill_key;
@@ -78,10 +90,10 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
       {"controller", has("clickhouse-url"), "needs --clickhouse-url"},
       {"notify-webhook-secret-file", has("notify-webhook-url-file"),
        "needs --notify-webhook-url-file"},
-      {"policy-repo-dir", !DirectoriesOverlap(reserved.policy_repo_dir, policy_dir),
+      {"policy-repo-dir", !DirectoriesOverlap(controller.repo_directory, policy_dir),
        "must not be, contain or lie inside --policy-dir"},
-      // Operators rely on these for safety, so the server must not run as if they worked.
-      {"controller", false, "cannot be used: this version does not have the controller"},
+      {"policy-repo-dir", !has("controller") || ClonesAgree(controller, portal),
+       "may share the portal's policyRepoDir only with the same subdirectory and base"},
   };
 }
 

@@ -6,6 +6,7 @@
 
 #include "api/cli/options/command_line.h"
 #include "api/cli/terminal.h"
+#include "api/main/controller_command.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 
@@ -34,6 +35,7 @@ int Run(int argc, char** argv) {
   std::string output = "text";
   api::cli::AddChoice(app, "--output", output, "text (default) or json", {"text", "json"});
   AddGroup(app, line, "Policy", api::cli::AddPolicyCommands);
+  AddGroup(app, line, "Policy", api::cli::AddControllerCommand);
   AddGroup(app, line, "Fleet", api::cli::AddServerCommands);
   AddGroup(app, line, "People", api::cli::AddPeopleCommands);
   AddGroup(app, line, "Governance", api::cli::AddGovernanceCommands);

@@ -109,6 +109,24 @@ absl::Status ReadBackend(const Settings& settings, ServeConfig& config) {
   return absl::OkStatus();
 }
 
+// Replicas may share their flags while only some run the controller, so the others only warn.
+absl::Status CheckController(const Settings& settings, ServeConfig& config) {
+  auto& capability = config.server.of<ControllerCapability>();
+  if (capability.is_enabled) {
+    return capability.Check();
+  }
+  for (const auto& flags :
+       {capability.options.Flags(), config.server.of<EvidenceCapability>().Flags()}) {
+    for (const Flag& flag : flags) {
+      const auto value = settings.Find(flag.setting.flag);
+      if (value && flag.setting.flag != "verdicts-file") {
+        config.without_effect.push_back(value->source);
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::vector<Flag> ServeFlags(ServeConfig& config) {
@@ -151,7 +169,6 @@ std::vector<Flag> ServeFlags(ServeConfig& config) {
   flags.push_back(
       {{"leader-lease-ttl", "", "", "DURATION", "as --lease-ttl, but at least 3s"},
        DurationIn(server.of<MaintenanceCapability>().compaction.lease_ttl, "3s", "1h")});
-  std::ranges::copy(config.reserved.Flags(), std::back_inserter(flags));
   return flags;
 }
 
@@ -172,6 +189,7 @@ absl::StatusOr<ServeConfig> ReadServeConfig(const Settings& settings) {
   RETURN_IF_ERROR(ReadBackend(settings, config));
   RETURN_IF_ERROR(ReadTracing(settings, config.tracing, config.without_effect));
   RETURN_IF_ERROR(CheckFlagRules(settings, config));
+  RETURN_IF_ERROR(CheckController(settings, config));
   return config;
 }
 

@@ -8,7 +8,6 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/main/reserved_flags.h"
 #include "api/main/settings.h"
 #include "api/main/tracing_config.h"
 #include "api/server/access_log.h"
@@ -41,7 +40,6 @@ struct ServeConfig {
   // Of the file, which several servers may share: settings that do nothing where this one keeps
   // its data.
   std::vector<std::string> without_effect;
-  ReservedFlags reserved;
 };
 
 struct MigrateConfig {

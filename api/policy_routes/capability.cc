@@ -1,6 +1,7 @@
 #include "api/policy_routes/capability.h"
 
 #include "api/control/kill_key.h"
+#include "api/evidence/capability.h"
 #include "api/policy/watcher.h"
 #include "api/policy_routes/handlers.h"
 #include "engine/base/guard.h"
@@ -58,14 +59,17 @@ absl::Status PolicyCapability::Install(Host& host) const {
   }
   using std::bind_front;
   host.metrics.emplace_back(bind_front(AddPolicyMetrics, host.Find<policy::Watcher>()));
+  const std::string& verdicts_file = host.Find<EvidenceCapability>()->verdicts_file;
   host.routes.Add({
       {Method::kGet, "/api/v1/harnesses", Access::kSession, Immediate{ListHarnesses}},
       {Method::kGet, "/api/v1/whoami", Access::kSession,
        PolicyRead(bind_front(ShowAssignment, std::ref(*host.Find<Authorizer>()))),
        KnownParameters{.single = {"user"}, .lists = {"groups"}}},
       {Method::kGet, "/api/v1/policy", Access::kRead, PolicyRead(ShowPolicy)},
-      {Method::kGet, "/api/v1/experiments", Access::kRead, PolicyRead(ListExperiments)},
-      {Method::kGet, "/api/v1/experiments/{name}", Access::kRead, PolicyRead(ShowExperiment)},
+      {Method::kGet, "/api/v1/experiments", Access::kRead,
+       PolicyRead(bind_front(ListExperiments, verdicts_file))},
+      {Method::kGet, "/api/v1/experiments/{name}", Access::kRead,
+       PolicyRead(bind_front(ShowExperiment, verdicts_file))},
       {Method::kGet, "/api/v1/experiments/{name}/history", Access::kRead,
        PolicyRead(bind_front(ShowExperimentHistory, std::ref(host.store)),
                   Read::Lanes::kAuditThenMain)},

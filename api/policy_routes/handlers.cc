@@ -52,48 +52,4 @@ Response ShowAssignment(Authorizer& authorizer, const PolicyCall& call) {
   return response;
 }
 
-Response ListExperiments(const PolicyCall& call) {
-  Response response;
-  JsonWriter json(response.body);
-  json.BeginArray();
-  for (const policy::Experiment& experiment : call.policy.experiments) {
-    WriteExperiment(experiment, json);
-  }
-  json.EndArray();
-  return response;
-}
-
-Response ShowExperiment(const PolicyCall& call) {
-  const auto* experiment = call.policy.FindExperiment(call.request.PathParameter("name"));
-  if (experiment == nullptr) {
-    return ControlError(404, "experiment not found");
-  }
-  Response response;
-  JsonWriter json(response.body);
-  WriteExperiment(*experiment, json);
-  return response;
-}
-
-Response ListRollouts(const PolicyCall& call) {
-  Response response;
-  JsonWriter json(response.body);
-  json.BeginArray();
-  for (const policy::Document& rollout : call.policy.rollouts) {
-    WriteRollout(call.policy, rollout, json);
-  }
-  json.EndArray();
-  return response;
-}
-
-Response ShowRollout(const PolicyCall& call) {
-  const auto* rollout = call.policy.FindRollout(call.request.PathParameter("name"));
-  if (rollout == nullptr) {
-    return ControlError(404, "rollout not found");
-  }
-  Response response;
-  JsonWriter json(response.body);
-  WriteRollout(call.policy, *rollout, json);
-  return response;
-}
-
 }  // namespace api

@@ -21,8 +21,8 @@ struct PolicyCall {
 Response ListHarnesses(const Call& call);
 Response ShowPolicy(const PolicyCall& call);
 Response ShowAssignment(Authorizer& authorizer, const PolicyCall& call);
-Response ListExperiments(const PolicyCall& call);
-Response ShowExperiment(const PolicyCall& call);
+Response ListExperiments(const std::string& verdicts_file, const PolicyCall& call);
+Response ShowExperiment(const std::string& verdicts_file, const PolicyCall& call);
 Response ListRollouts(const PolicyCall& call);
 Response ShowRollout(const PolicyCall& call);
 Response ListToggles(bool has_kill_key, const PolicyCall& call);

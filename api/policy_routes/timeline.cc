@@ -8,6 +8,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/policy_routes/views.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
@@ -119,7 +120,8 @@ std::string InDays(std::chrono::seconds time) {
   return text.empty() ? "0" : text;
 }
 
-void WriteRollout(const policy::Policy& policy, const policy::Document& rollout, JsonWriter& json) {
+void WriteRollout(const policy::Policy& policy, const policy::Document& rollout, JsonWriter& json,
+                  const absl::StatusOr<std::string>& state) {
   std::string rings;
   if (const auto* experiment = policy.FindExperiment(TextAt(rollout.json, "experiment"))) {
     for (const std::string& ring : experiment->rings) {
@@ -135,7 +137,13 @@ void WriteRollout(const policy::Policy& policy, const policy::Document& rollout,
   json.Key("experiment").String(TextAt(rollout.json, "experiment"));
   json.Key("change").String(DescribeChange(rollout.json));
   WriteSteps(rollout.json, rings, json);
-  json.EndObject().EndObject();
+  json.EndObject();
+  if (!state.ok()) {
+    json.Key("stateError").String(engine::MessageOf(state.status()));
+  } else if (!state->empty()) {
+    json.Key("state").Raw(*state);
+  }
+  json.EndObject();
 }
 
 }  // namespace api

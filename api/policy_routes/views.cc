@@ -69,7 +69,8 @@ void WritePolicy(const policy::Policy& policy, engine::Timestamp now, JsonWriter
   json.EndArray().EndObject();
 }
 
-void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json) {
+void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json,
+                     std::string_view verdict) {
   json.BeginObject();
   json.Key("name").String(experiment.name);
   json.Key("type").String(policy::TextAt(experiment.json, "type"));
@@ -82,6 +83,9 @@ void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json) {
   }
   json.Key("metrics").Value(policy::MapAt(experiment.json, "metrics"));
   json.Key("stopping").Value(policy::MapAt(experiment.json, "stopping"));
+  if (!verdict.empty()) {
+    json.Key("verdict").Raw(verdict);
+  }
   json.EndObject();
 }
 

@@ -14,9 +14,12 @@ namespace api {
 
 // Secrets in the resolved profiles are masked.
 void WritePolicy(const policy::Policy& policy, engine::Timestamp now, JsonWriter& json);
-void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json);
-// Writes the document together with its timeline.
-void WriteRollout(const policy::Policy& policy, const policy::Document& rollout, JsonWriter& json);
+// `verdict` is an encoded report, or empty.
+void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json,
+                     std::string_view verdict = {});
+// Writes the document, its timeline and the controller's encoded `state`, unless that is empty.
+void WriteRollout(const policy::Policy& policy, const policy::Document& rollout, JsonWriter& json,
+                  const absl::StatusOr<std::string>& state = "");
 // Writes the user's ring and variants.
 void WriteAssignment(const policy::Policy& policy, std::string_view user, policy::Groups groups,
                      JsonWriter& json);

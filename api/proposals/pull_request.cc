@@ -41,11 +41,16 @@ absl::StatusOr<std::string> FindPullRequest(const Repository& repository,
   if (!listed.is_array()) {
     return absl::UnavailableError("gh pr list did not print a list");
   }
+  // People and bots may append to a body, so a marker before its end is the second choice.
+  std::string edited;
   for (const JsonValue& found : policy::ListAt(listed, "")) {
     // A fork can have a branch of the same name, and a search also finds similar texts.
     const std::string body = policy::TextOr(found, "body", branch);
     if (by_marker ? !engine::Trim(body, " \t\r\n").ends_with(IntentMarker(request))
                   : body.find(branch) == std::string::npos) {
+      if (by_marker && body.find(IntentMarker(request)) != std::string::npos) {
+        edited = policy::TextAt(found, "url");
+      }
       continue;
     }
     const std::string state = engine::LowerCase(policy::TextOr(found, "state", "open"));
@@ -56,7 +61,7 @@ absl::StatusOr<std::string> FindPullRequest(const Repository& repository,
     }
     return policy::TextAt(found, "url");
   }
-  return "";
+  return edited;
 }
 
 // Replaces what an earlier attempt pushed as `seen` if the edit has changed since.
@@ -137,6 +142,14 @@ absl::StatusOr<std::string> OpenPullRequest(const Repository& repository,
     create.insert(create.end(), {"--base", repository.base});
   }
   return UrlOfCreated(RunProgram(repository.directory, create, limit));
+}
+
+absl::StatusOr<std::string> FindByIntent(const Repository& repository, const std::string& intent,
+                                         const Limit& limit) {
+  PullRequest request;
+  request.intent = intent;
+  request.has_marker = true;
+  return FindPullRequest(repository, request, "", limit);
 }
 
 }  // namespace api::proposals

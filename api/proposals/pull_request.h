@@ -7,6 +7,13 @@
 
 namespace api::proposals {
 
+// Errors call a repository's settings by these names.
+struct SettingNames {
+  std::string directory = "policyRepoDir";
+  std::string subdirectory = "policySubdir";
+  std::string base = "policyBase";
+};
+
 struct Repository {
   // The root of a dedicated clone, or the policy directory in a user's checkout.
   std::string directory;
@@ -18,6 +25,7 @@ struct Repository {
   std::string subdirectory = {};
   // A dedicated clone must lie apart from this directory.
   std::string served_directory = {};
+  SettingNames settings = {};
 };
 
 struct PullRequest {
@@ -51,5 +59,10 @@ absl::StatusOr<std::string> BranchOf(const PullRequest& request);
 // as PlanEdits and RunProgram do; a retry cannot cure kInvalidArgument or kAlreadyExists.
 absl::StatusOr<std::string> OpenPullRequest(const Repository& repository,
                                             const PullRequest& request, const Limit& limit = {});
+
+// Returns the URL of the pull request that has the marker of `intent`, or the empty text. Blocks
+// and fails as RunProgram does.
+absl::StatusOr<std::string> FindByIntent(const Repository& repository, const std::string& intent,
+                                         const Limit& limit);
 
 }  // namespace api::proposals

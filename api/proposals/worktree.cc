@@ -38,17 +38,19 @@ absl::Status CheckRepository(const Repository& repository) {
   if (!served.empty() && !GUARD("proposals.apart", !IsWithin(served, repository.directory) &&
                                                        !IsWithin(repository.directory, served))) {
     return absl::FailedPreconditionError(
-        "policyRepoDir must be a clone of its own: it may not be, hold or lie inside the served "
+        repository.settings.directory +
+        " must be a clone of its own: it may not be, hold or lie inside the served "
         "policy directory");
   }
   if (!IsWithin(fs::path(repository.directory) / repository.subdirectory, repository.directory) ||
       repository.subdirectory.starts_with('/')) {
-    return absl::FailedPreconditionError("policySubdir must be a relative path inside the clone");
+    return absl::FailedPreconditionError(repository.settings.subdirectory +
+                                         " must be a relative path inside the clone");
   }
   if ((repository.is_dedicated || !repository.base.empty()) &&
       !RE2::FullMatch(repository.base, branch_name)) {
     return absl::FailedPreconditionError(absl::StrFormat(
-        "%s must name a branch", repository.is_dedicated ? "policyBase" : "the base"));
+        "%s must name a branch", repository.is_dedicated ? repository.settings.base : "the base"));
   }
   return absl::OkStatus();
 }
@@ -76,7 +78,8 @@ absl::Status Worktree::Lock() {
   git_directory_ = paths.substr(paths.find('\n') + 1);
   if (repository_.is_dedicated &&
       !GUARD("proposals.root", IsWithin(root_, repository_.directory))) {
-    return absl::FailedPreconditionError("policyRepoDir is not the root of a git clone");
+    return absl::FailedPreconditionError(repository_.settings.directory +
+                                         " is not the root of a git clone");
   }
   lock_ =
       engine::Fd(open((git_directory_ / "halo-turn").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));

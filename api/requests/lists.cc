@@ -1,3 +1,4 @@
+#include "api/controller/effect.h"
 #include "api/policy/fields.h"
 #include "api/requests/items.h"
 #include "api/requests/routes.h"
@@ -64,30 +65,58 @@ Response AccessRequestPage(const Call& call, const LatestView& view) {
   return response;
 }
 
+// Returns the schema `Effect`. Empty members of `more` are left out.
+std::string EffectJson(const projections::Effect& effect, controller::Entries more = {}) {
+  std::string text;
+  JsonWriter json(text);
+  json.BeginObject().Key("id").String(effect.id).Key("kind").String(effect.kind);
+  json.Key("target").String(effect.target).Key("state").String(effect.state);
+  json.Key("attempts").Uint(effect.attempts);
+  more["lastError"] = effect.last_error;
+  more["url"] = effect.url;
+  for (const auto& [name, value] : more) {
+    if (!value.empty()) {
+      json.Key(name).String(value);
+    }
+  }
+  json.Key("createdAt").String(engine::FormatTimestamp(effect.created_at));
+  if (effect.state == "done") {
+    json.Key("doneAt").String(engine::FormatTimestamp(effect.done_at));
+  }
+  json.EndObject();
+  return text;
+}
+
 Response EffectList(const LatestView& view) {
-  const auto effects = view.Get<projections::Effects>();
-  if (!effects.ok()) {
+  const auto of_people = view.Get<projections::Effects>();
+  const auto of_controller = controller::ReadEffects(*view.ptr());
+  if (!of_people.ok() || !of_controller.ok()) {
     return StateUnavailable();
+  }
+  std::multimap<std::int64_t, std::string, std::greater<>> newest_first;
+  for (const schemas::Effect* record : (*of_people)->NewestFirst()) {
+    newest_first.emplace(record->created_at(), EffectJson(projections::Effect::From(*record)));
+  }
+  for (const auto& [id, effect] : *of_controller) {
+    const projections::Effect common{.id = id,
+                                     .kind = effect.kind(),
+                                     .target = effect.target,
+                                     .state = effect.state,
+                                     .attempts = effect.attempts,
+                                     .last_error = effect.last_error,
+                                     .url = effect.url,
+                                     .created_at = effect.created_at,
+                                     .done_at = effect.ended_at};
+    newest_first.emplace(effect.created_at.micros,
+                         EffectJson(common, {{"verdict", effect.verdict},
+                                             {"channel", effect.channel},
+                                             {"policyDigest", effect.policy_digest}}));
   }
   Response response = JsonResponse(200, "");
   JsonWriter json(response.body);
   json.BeginObject().Key("effects").BeginArray();
-  for (const schemas::Effect* record : (*effects)->NewestFirst()) {
-    const auto effect = projections::Effect::From(*record);
-    json.BeginObject().Key("id").String(effect.id).Key("kind").String(effect.kind);
-    json.Key("target").String(effect.target).Key("state").String(effect.state);
-    json.Key("attempts").Uint(effect.attempts);
-    if (!effect.last_error.empty()) {
-      json.Key("lastError").String(effect.last_error);
-    }
-    if (!effect.url.empty()) {
-      json.Key("url").String(effect.url);
-    }
-    json.Key("createdAt").String(engine::FormatTimestamp(effect.created_at));
-    if (effect.state == "done") {
-      json.Key("doneAt").String(engine::FormatTimestamp(effect.done_at));
-    }
-    json.EndObject();
+  for (const auto& [created_at, text] : newest_first) {
+    json.Raw(text);
   }
   json.EndArray().EndObject();
   return response;

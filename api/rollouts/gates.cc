@@ -80,26 +80,77 @@ StepGate ScorecardGate(const JsonValue& rule, const std::string& directory) {
   return gate;
 }
 
-// A guardrail of the step replaces the experiment's guardrail of the same metric.
-void AddGuardrailGates(const Rollout& rollout, std::vector<StepGate>& gates) {
-  const JsonValue& step = rollout.step(rollout.live);
-  JsonArray guardrails = ListAt(step, "gates.guardrails");
-  if (rollout.experiment != nullptr && !IsRingWide(step)) {
-    const JsonArray& inherited = ListAt(rollout.experiment->json, "metrics.guardrails");
-    guardrails.insert(guardrails.begin(), inherited.begin(), inherited.end());
+GateStatus PassIf(bool passes) {
+  return passes ? GateStatus::kPass : GateStatus::kPending;
+}
+
+StepGate BakeGate(const std::string& bake, const StepEvidence& known) {
+  const auto time = policy::ParseBake(bake);
+  if (!time) {
+    return {"bake", GateStatus::kUnknown, bake + " is not a duration"};
   }
-  policy::NameIndex positions;
-  for (const JsonValue& guardrail : guardrails) {
-    const std::string metric = TextAt(guardrail, "metric");
-    if (metric.starts_with("halo.eval.") && TextAt(step, "strategy") != "dark-launch") {
-      continue;
-    }
-    if (positions.emplace(metric, gates.size()).second) {
-      gates.emplace_back();
-    }
-    gates[positions[metric]] = {"guardrail:" + metric, GateStatus::kUnknown,
-                                absl::StrFormat("allows %g%% regression; no metrics are available",
-                                                100 * NumberAt(guardrail, "maxRegression"))};
+  if (!known.entered_at) {
+    return {"bake", GateStatus::kUnknown, "needs " + bake + "; the step's start is not recorded"};
+  }
+  const engine::Timestamp end{known.entered_at->micros + *time / std::chrono::microseconds(1)};
+  constexpr std::int64_t kSecond = 1'000'000;
+  return {"bake", PassIf(GUARD("rollout.bake", known.now >= end)),
+          absl::StrFormat("needs %s, until %s", bake,
+                          engine::FormatTimestamp({end.micros / kSecond * kSecond}))};
+}
+
+StepGate SamplesGate(double needed, const evidence::Report& report) {
+  const auto fewest = static_cast<double>(std::min(report.n_control, report.n_treatment));
+  return {"samples", PassIf(GUARD("rollout.samples", fewest >= needed)),
+          absl::StrFormat("needs %.0f in each arm; they have %d and %d", needed, report.n_control,
+                          report.n_treatment)};
+}
+
+StepGate GuardrailGate(const evidence::Goal& goal, const evidence::Report& report) {
+  StepGate gate{"guardrail:" + goal.metric, GateStatus::kUnknown,
+                absl::StrFormat("allows %g%% regression; ", 100 * goal.max_regression)};
+  const auto found =
+      std::ranges::find(report.guardrails, goal.metric, &evidence::GuardrailReport::metric);
+  if (found == report.guardrails.end()) {
+    gate.detail += "it was not tested";
+    return gate;
+  }
+  const evidence::GuardrailResult& result = found->result;
+  gate.source = found->source;
+  gate.status = result.status == evidence::kFail ? GateStatus::kFail
+                                                 : PassIf(result.status == evidence::kPass);
+  if (gate.source.empty()) {
+    gate.detail += "there are no samples yet";
+  } else if (result.is_absolute) {
+    gate.detail = absl::StrFormat("allows no regression from 0; it is %.4g (%.4g to %.4g)",
+                                  result.regression, result.lower, result.upper);
+  } else {
+    gate.detail += absl::StrFormat("it is %.1f%% (%.1f%% to %.1f%%)", 100 * result.regression,
+                                   100 * result.lower, 100 * result.upper);
+  }
+  return gate;
+}
+
+void AddMetricGates(const Rollout& rollout, const std::optional<evidence::Report>& report,
+                    std::vector<StepGate>& gates) {
+  const JsonValue& step = rollout.step(rollout.live);
+  const char* why_unknown =
+      IsRingWide(step) ? "a whole ring has no control to compare with" : "no metrics are available";
+  if (const double needed = NumberAt(step, "minSamples"); needed > 0) {
+    gates.push_back(
+        report ? SamplesGate(needed, *report)
+               : StepGate{"samples", GateStatus::kUnknown,
+                          absl::StrFormat("needs %.0f in each arm; %s", needed, why_unknown)});
+  }
+  for (const evidence::Goal& goal :
+       evidence::GuardrailsOfStep(IsRingWide(step) ? nullptr : rollout.experiment, step)) {
+    gates.push_back(report ? GuardrailGate(goal, *report)
+                           : StepGate{"guardrail:" + goal.metric, GateStatus::kUnknown,
+                                      absl::StrFormat("allows %g%% regression; %s",
+                                                      100 * goal.max_regression, why_unknown)});
+  }
+  if (report && !GUARD("rollout.primary", !report->IsPrimaryWorse())) {
+    gates.push_back({"primary", GateStatus::kFail, report->reason, report->source});
   }
 }
 
@@ -110,7 +161,20 @@ std::string_view GateStatusName(GateStatus status) {
   return kNames[static_cast<int>(status)];
 }
 
-std::vector<StepGate> GatesOf(const Rollout& rollout, const std::string& directory) {
+absl::StatusOr<std::optional<evidence::Plan>> PlanOfLiveStep(const Rollout& rollout) {
+  const JsonValue& step = rollout.step(rollout.live);
+  if (step.is_null() || rollout.has_ended() || IsRingWide(step)) {
+    return std::nullopt;
+  }
+  if (rollout.experiment == nullptr) {
+    return absl::FailedPreconditionError("the step " + TextAt(step, "name") +
+                                         " needs an experiment of the policy");
+  }
+  return evidence::PlanOfStep(*rollout.experiment, step);
+}
+
+std::vector<StepGate> GatesOf(const Rollout& rollout, const std::string& directory,
+                              const StepEvidence& known) {
   const JsonValue& step = rollout.step(rollout.live);
   std::vector<StepGate> gates;
   if (step.is_null() || rollout.has_ended()) {
@@ -118,14 +182,9 @@ std::vector<StepGate> GatesOf(const Rollout& rollout, const std::string& directo
   }
   if (const std::string bake = TextAt(step, "bake");
       policy::ParseBake(bake) != engine::Duration(0)) {
-    gates.push_back(
-        {"bake", GateStatus::kUnknown, "needs " + bake + "; the step's start is not recorded"});
+    gates.push_back(BakeGate(bake, known));
   }
-  if (const double samples = NumberAt(step, "minSamples"); samples > 0) {
-    gates.push_back({"samples", GateStatus::kUnknown,
-                     absl::StrFormat("needs %.0f in each arm; no metrics are available", samples)});
-  }
-  AddGuardrailGates(rollout, gates);
+  AddMetricGates(rollout, known.report, gates);
   if (const JsonValue& rule = ValueAt(step, "gates.scorecard"); rule.is_object()) {
     gates.push_back(ScorecardGate(rule, directory));
   }
@@ -159,7 +218,8 @@ const StepGate* FailedGate(const std::vector<StepGate>& gates) {
   return failed == gates.end() ? nullptr : &*failed;
 }
 
-NextAction DecideNext(const Rollout& rollout, const std::vector<StepGate>& gates) {
+NextAction DecideNext(const Rollout& rollout, const std::vector<StepGate>& gates,
+                      const StepEvidence& known) {
   const JsonValue& step = rollout.step(rollout.live);
   if (rollout.status != "active") {
     return {"none", "the rollout is not active"};
@@ -168,17 +228,36 @@ NextAction DecideNext(const Rollout& rollout, const std::vector<StepGate>& gates
     return {"advance", "the rollout has not started"};
   }
   if (const StepGate* failed = FailedGate(gates)) {
-    return {policy::TextOr(step, "onFailure", "rollback"),
+    return {TextAt(step, "onFailure") == "pause" ? "pause" : "rollback",
             absl::StrFormat("gate %s failed: %s", failed->name, failed->detail)};
   }
-  if (!GUARD("rollout.unknown-holds", GatesNotPassed(gates).empty())) {
+  policy::Names open = GatesNotPassed(gates);
+  const bool needs_approval = std::erase(open, "approval") > 0;
+  if (!GUARD("rollout.unknown-holds", open.empty())) {
     return {"hold", "not every gate has passed"};
   }
-  if (!IsRingWide(step)) {
+  if (!GUARD("rollout.needs-report", IsRingWide(step) || known.report)) {
     return {"hold", "the experiment's primary metric is unknown"};
+  }
+  if (!GUARD("rollout.approval", !needs_approval)) {
+    return {"hold",
+            absl::StrFormat("step %s waits for approval: run `halo rollout advance %s` and merge "
+                            "its pull request",
+                            TextAt(step, "name"), rollout.name),
+            true};
   }
   return {rollout.live + 1 == rollout.step_count() ? "complete" : "advance",
           "all gates have passed"};
+}
+
+JsonObject DecisionJson(const NextAction& next, const std::vector<StepGate>& gates,
+                        const StepEvidence& known) {
+  JsonObject decision{
+      {"action", next.action}, {"reason", next.reason}, {"gates", GatesJson(gates)}};
+  if (known.report) {
+    decision["report"] = known.report->ToJson();
+  }
+  return decision;
 }
 
 }  // namespace api::rollouts

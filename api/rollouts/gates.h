@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/evidence/evaluate.h"
 #include "api/rollouts/rollout.h"
 
 namespace api::rollouts {
@@ -15,14 +16,26 @@ enum class GateStatus { kPass, kPending, kUnknown, kFail };
 std::string_view GateStatusName(GateStatus status);
 
 struct StepGate {
-  std::string name;  // `bake`, `samples`, `guardrail:METRIC`, `scorecard` or `approval`.
+  // It is `bake`, `samples`, `guardrail:METRIC`, `primary`, `scorecard` or `approval`.
+  std::string name;
   GateStatus status = GateStatus::kUnknown;
   std::string detail;
+  std::string source = {};  // It names who measured a metric.
 };
 
-// Evaluates the gates with what the policy `directory` holds. Those that need metrics or the time
-// at which the step began are unknown. Blocks while it reads the scorecard.
-std::vector<StepGate> GatesOf(const Rollout& rollout, const std::string& directory);
+// What is known about the live step, apart from the policy.
+struct StepEvidence {
+  engine::Timestamp now = {};
+  std::optional<engine::Timestamp> entered_at = {};
+  std::optional<evidence::Report> report = {};
+};
+
+// Returns what to measure for the live step, or nothing if it has no control to compare with.
+absl::StatusOr<std::optional<evidence::Plan>> PlanOfLiveStep(const Rollout& rollout);
+
+// Blocks while it reads the scorecard from the policy `directory`.
+std::vector<StepGate> GatesOf(const Rollout& rollout, const std::string& directory,
+                              const StepEvidence& known = {});
 
 JsonArray GatesJson(const std::vector<StepGate>& gates);
 policy::Names GatesNotPassed(const std::vector<StepGate>& gates);
@@ -32,7 +45,13 @@ const StepGate* FailedGate(const std::vector<StepGate>& gates);
 struct NextAction {
   std::string action;  // `none`, `hold`, `advance`, `complete`, `rollback` or `pause`.
   std::string reason;
+  bool awaits_approval = false;  // The rollout holds for nothing else.
 };
-NextAction DecideNext(const Rollout& rollout, const std::vector<StepGate>& gates);
+NextAction DecideNext(const Rollout& rollout, const std::vector<StepGate>& gates,
+                      const StepEvidence& known = {});
+
+// Returns the schema `RolloutDecision`.
+JsonObject DecisionJson(const NextAction& next, const std::vector<StepGate>& gates = {},
+                        const StepEvidence& known = {});
 
 }  // namespace api::rollouts

@@ -5,6 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/proposals/markdown.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
@@ -196,6 +197,19 @@ policy::Names DescribeEdits(const Move& move) {
         absl::StrFormat("%s %s: %s = %s", edit.kind, edit.name, path, CanonicalJson(edit.value)));
   }
   return lines;
+}
+
+std::string MoveInMarkdown(const Move& move, const std::vector<StepGate>& gates) {
+  std::string lines;
+  for (const StepGate& gate : gates) {
+    lines += absl::StrFormat("%-8s %s: %s\n", GateStatusName(gate.status), gate.name, gate.detail);
+  }
+  std::string text =
+      lines.empty() ? "" : "\nGates of the live step:\n\n" + proposals::CodeBlock(lines, "text");
+  for (const std::string& task : move.manual) {
+    text += "\n**Do this before you merge:**\n\n" + proposals::CodeBlock(task, "text");
+  }
+  return text;
 }
 
 }  // namespace api::rollouts

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "api/proposals/yaml_edit.h"
-#include "api/rollouts/rollout.h"
+#include "api/rollouts/gates.h"
 
 namespace api::rollouts {
 
@@ -27,5 +27,8 @@ absl::StatusOr<Move> PlanMove(const Rollout& rollout, Verb verb);
 
 // Returns one line for each edit, such as `Ring ga: release = "sha256:..."`.
 policy::Names DescribeEdits(const Move& move);
+
+// Returns the Markdown of a pull request for the gates and for what is left to a person.
+std::string MoveInMarkdown(const Move& move, const std::vector<StepGate>& gates);
 
 }  // namespace api::rollouts

@@ -6,6 +6,8 @@
 #include "engine/audit_chain.h"
 #include "engine/audit_text.h"
 #include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "projections/documents.h"
 
 namespace api::rollouts {
 namespace {
@@ -92,6 +94,27 @@ absl::StatusOr<State> State::Parse(const std::string& rollout, std::string_view 
         "history hash chain does not verify: step, halted, haltSource or done differ from it");
   }
   return state;
+}
+
+absl::StatusOr<State> State::In(const engine::View& view, const std::string& rollout) {
+  ASSIGN_OR_RETURN(const auto* documents, engine::ImageIn<projections::Documents>(view));
+  const projections::Document* stored = documents->Find({kStateKind, rollout});
+  return stored == nullptr ? State{rollout} : Parse(rollout, stored->body);
+}
+
+std::map<std::string, std::string> State::DoneInStep() const {
+  const std::string prefix = absl::StrFormat("%d/", step);
+  std::map<std::string, std::string> actions;
+  for (const auto& [key, detail] : done) {
+    if (key.starts_with(prefix)) {
+      actions[key.substr(prefix.size())] = detail;
+    }
+  }
+  return actions;
+}
+
+bool State::IsAt(const Rollout& live) const {
+  return step == live.live && step_name == policy::TextAt(live.step(live.live), "name");
 }
 
 std::string State::Encode() const {

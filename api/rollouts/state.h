@@ -10,6 +10,8 @@
 #include <absl/status/statusor.h>
 
 #include "api/json.h"
+#include "api/rollouts/rollout.h"
+#include "engine/view.h"
 
 namespace api::rollouts {
 
@@ -33,10 +35,16 @@ struct State {
   // Fails with kDataLoss unless the chain verifies, the name is `rollout`, and the state is the one
   // that the history leads to.
   static absl::StatusOr<State> Parse(const std::string& rollout, std::string_view text);
+  // Parses the rollout's document, or returns a state without history if there is none.
+  static absl::StatusOr<State> In(const engine::View& view, const std::string& rollout);
   std::string Encode() const;
 
   // Links the entry to the history and applies it.
   void Append(HistoryEntry entry);
+  // Returns the actions of the live step by their keys.
+  std::map<std::string, std::string> DoneInStep() const;
+  // Whether the policy's live step is the one that the history entered last.
+  bool IsAt(const Rollout& live) const;
 
   std::string rollout;
   JsonValue last = nullptr;  // The latest evaluation is only for display.

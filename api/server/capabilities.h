@@ -7,6 +7,8 @@
 #include "api/budgets/capability.h"
 #include "api/console/capability.h"
 #include "api/control/capability.h"
+#include "api/controller/capability.h"
+#include "api/evidence/capability.h"
 #include "api/export/capability.h"
 #include "api/feed/capability.h"
 #include "api/fleet/capability.h"
@@ -29,11 +31,12 @@ namespace api {
 // They are installed in this order, and each may use the parts of those before it. Control is
 // early, so that `--expect-head` refuses a store before background work changes it.
 using Capabilities =
-    std::tuple<CredentialsCapability, GatewayCapability, ControlCapability, PolicyCapability,
-               PortalCapability, ReleasesCapability, ScimCapability, FleetCapability,
-               PeopleCapability, RequestsCapability, TokensCapability, BudgetsCapability,
-               ExportCapability, SelfServiceCapability, ConsoleCapability, ResourcesCapability,
-               FeedCapability, OpenApiCapability, MaintenanceCapability>;
+    std::tuple<CredentialsCapability, GatewayCapability, ControlCapability, EvidenceCapability,
+               PolicyCapability, PortalCapability, ReleasesCapability, ScimCapability,
+               FleetCapability, PeopleCapability, RequestsCapability, TokensCapability,
+               BudgetsCapability, ExportCapability, SelfServiceCapability, ConsoleCapability,
+               ResourcesCapability, FeedCapability, OpenApiCapability, MaintenanceCapability,
+               ControllerCapability>;
 
 void ForEachCapability(Capabilities& capabilities, auto visit) {
   std::apply([&visit](auto&... capability) { (visit(capability), ...); }, capabilities);

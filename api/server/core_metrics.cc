@@ -83,12 +83,6 @@ void AddStore(const Host& host, Samples& samples) {
 
 void AddIdleCounters(Samples& samples) {
   samples.Counter("halo_server_audit_rotate_errors_total", "Audit rotations that failed.", 0);
-  samples.Counter("halo_controller_ticks_total", "Rounds that the controller ran.", 0);
-  samples.Counter("halo_controller_errors_total", "Errors of the controller.", 0);
-  for (const char* verdict : {"continue", "expired", "promote", "rollback"}) {
-    samples.Counter("halo_controller_verdicts_total", "Verdicts on experiments.", 0,
-                    {{"verdict", verdict}});
-  }
 }
 
 void AddTransport(const TransportStats& stats, Samples& samples) {

@@ -55,7 +55,7 @@ bool IsOnePlace(const std::string& folder, const std::string& other) {
       "api/identity",       "api/requests",  "api/tokens",      "api/self_service",
       "api/console",        "api/resources", "api/server",      "projections/fleet",
       "projections/people", "api/scim",      "api/budgets",     "api/export",
-      "projections/scim"};
+      "projections/scim",   "api/evidence",  "api/controller"};
   return folder == other || (folder == "engine/file" && other == "engine/sqlite") ||
          (kBehindServer.contains(folder) && kBehindServer.contains(other));
 }

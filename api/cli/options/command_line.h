@@ -13,6 +13,7 @@
 #include <CLI/CLI.hpp>
 
 #include "api/cli/control_commands.h"
+#include "api/evidence/clickhouse.h"
 
 namespace api::cli {
 
@@ -74,6 +75,8 @@ Flags& BindLocal(CLI::App& command, CommandLine& line, CommandLine::Function<Fla
   return flags;
 }
 
+// Returns the option of the URL, which is required.
+CLI::Option* AddClickHouseFlags(CLI::App& command, evidence::ClickHouseOptions& options);
 KillFlags& AddKillFlags(CLI::App& command, CommandLine& line);
 
 void AddGovernanceCommands(CLI::App& app, CommandLine& line);

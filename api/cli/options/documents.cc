@@ -84,15 +84,31 @@ Flags& BindDocument(CLI::App& command, CommandLine& line, CommandLine::Function<
   return flags;
 }
 
+void AddVerdictSources(CLI::App& command, ExperimentFlags& flags) {
+  command.add_option("--verdicts-file", flags.verdicts_file, "a JSON file with verdicts to show");
+  AddServerFlags(command, flags.server);
+  command.get_option("--server")
+      ->description("ask this server instead; set HALO_TOKEN or HALO_SESSION to log in")
+      ->excludes("--verdicts-file", "--policy-dir");
+}
+
 void AddExperiments(CLI::App& app, CommandLine& line) {
-  CLI::App& exp =
-      AddCommand(app, "exp", "list, start, pause or conclude experiments", "halo exp list");
+  CLI::App& exp = AddCommand(app, "exp", "list, analyze, start, pause or conclude experiments",
+                             "halo exp list");
   exp.require_subcommand(1);
-  BindLocal(AddCommand(exp, "list", "list the experiments", "halo exp list --policy-dir ./policy"),
-            line, ExperimentList);
-  BindDocument(AddCommand(exp, "show", "show variants, metrics and the stopping rule",
-                          "halo exp show opus-canary"),
-               line, ExperimentShow);
+  CLI::App& list =
+      AddCommand(exp, "list", "list the experiments", "halo exp list --policy-dir ./policy");
+  AddVerdictSources(list, BindLocal(list, line, ExperimentList));
+  CLI::App& show = AddCommand(exp, "show", "show variants, metrics, stopping rule and verdict",
+                              "halo exp show opus-canary");
+  AddVerdictSources(show, BindDocument(show, line, ExperimentShow));
+  CLI::App& analyze =
+      AddCommand(exp, "analyze", "evaluate the evidence once and print the verdict",
+                 "halo exp analyze opus-canary --clickhouse-url http://localhost:8123");
+  auto& analysis = BindDocument(analyze, line, ExperimentAnalyze);
+  AddClickHouseFlags(analyze, analysis.clickhouse);
+  analyze.add_option("--verdicts-file", analysis.verdicts_file,
+                     "a JSON file that gets the verdict");
   const auto add_verb = [&](const std::string& verb, const std::string& status) {
     CLI::App& command = AddCommand(exp, verb, "set the status to " + status + " in the YAML file",
                                    "halo exp " + verb + " opus-canary");
@@ -118,6 +134,15 @@ MoveFlags& AddMoveFlags(CLI::App& command, CommandLine& line) {
   return flags;
 }
 
+void AddGateSources(CLI::App& command, RolloutFlags& flags) {
+  AddServerFlags(command, flags.server);
+  command.get_option("--server")
+      ->description("the server with the controller's state; set HALO_TOKEN or HALO_SESSION");
+  command.add_option("--data-dir", flags.data_dir, "a data directory with the controller's state")
+      ->excludes("--server");
+  AddClickHouseFlags(command, flags.clickhouse)->required(false);
+}
+
 void AddRollouts(CLI::App& app, CommandLine& line) {
   CLI::App& rollout = AddCommand(app, "rollout", "inspect rollouts and move them by pull request",
                                  "halo rollout list");
@@ -128,7 +153,8 @@ void AddRollouts(CLI::App& app, CommandLine& line) {
   };
   BindLocal(add("list", "list the rollouts", "--policy-dir ./policy"), line, RolloutList);
   BindDocument(add("plan", "show each step and its earliest start", "new-opus"), line, RolloutPlan);
-  BindDocument(add("status", "show the gates of the live step", "new-opus"), line, RolloutStatus);
+  CLI::App& status = add("status", "show the live step's gates and the history", "new-opus");
+  AddGateSources(status, BindDocument(status, line, RolloutStatus));
   CLI::App& simulate = add("simulate", "walk through the steps with assumed evidence",
                            "new-opus --breach-step canary-25");
   auto& flags = BindDocument(simulate, line, RolloutSimulate);
@@ -139,7 +165,9 @@ void AddRollouts(CLI::App& app, CommandLine& line) {
   simulate.add_option("--approve-after", flags.approve_after, "how long an approval takes (4h)");
   CLI::App& advance = add("advance", "open a pull request for the next step, or to complete",
                           "new-opus --reason 'errors are flat'");
-  advance.add_flag("--force", AddMoveFlags(advance, line).force, "override a failed gate");
+  MoveFlags& advancing = AddMoveFlags(advance, line);
+  advance.add_flag("--force", advancing.force, "override a failed gate");
+  AddGateSources(advance, advancing);
   CLI::App& pause =
       add("pause", "open a pull request that holds the live step", "new-opus --reason holidays");
   AddMoveFlags(pause, line).verb = rollouts::Verb::kPause;
@@ -149,6 +177,23 @@ void AddRollouts(CLI::App& app, CommandLine& line) {
 }
 
 }  // namespace
+
+CLI::Option* AddClickHouseFlags(CLI::App& command, evidence::ClickHouseOptions& options) {
+  CLI::Option* url =
+      command.add_option("--clickhouse-url,--clickhouse", options.url, "the URL of ClickHouse");
+  command.add_option("--clickhouse-database,--database", options.database, "its database")
+      ->envname("HALO_CLICKHOUSE_DATABASE");
+  command.add_option("--clickhouse-user,--user", options.user, "its user")
+      ->envname("HALO_CLICKHOUSE_USER");
+  command
+      .add_option("--clickhouse-password-file", options.password_file,
+                  "a file with the password; or set HALO_CLICKHOUSE_PASSWORD")
+      ->envname("HALO_CLICKHOUSE_PASSWORD_FILE");
+  if (const char* password = std::getenv("HALO_CLICKHOUSE_PASSWORD")) {
+    options.password = password;
+  }
+  return url->envname("HALO_CLICKHOUSE_URL")->required();
+}
 
 void AddPolicyCommands(CLI::App& app, CommandLine& line) {
   AddPolicy(app, line);

@@ -293,6 +293,65 @@ components:
         sampleRate: {type: number}
         metrics: {$ref: '#/components/schemas/ExperimentMetrics'}
         stopping: {$ref: '#/components/schemas/StoppingRule'}
+        verdict: {$ref: '#/components/schemas/Verdict'}
+    Verdict:
+      type: object
+      additionalProperties: false
+      required: [experiment, verdict, reason, control, treatment, nControl, nTreatment, pValue,
+                 effect, guardrails, evaluatedAt]
+      properties:
+        experiment: {type: string}
+        verdict: {type: string, description: 'continue, promote, rollback or expired.'}
+        reason: {type: string}
+        control: {type: string}
+        treatment: {type: string}
+        nControl: {type: integer}
+        nTreatment: {type: integer}
+        pValue: {type: number, description: It is 1 if the primary metric was not tested.}
+        effect: {type: number, description: It is 0 if the primary metric was not tested.}
+        guardrails:
+          type: array
+          description: The list ends with the first guardrail that failed.
+          items: {$ref: '#/components/schemas/GuardrailReport'}
+        source: {type: string, description: 'gateway, cli or eval.'}
+        evaluatedAt: {type: string, format: date-time}
+        primary: {$ref: '#/components/schemas/PrimaryEstimate'}
+    PrimaryEstimate:
+      type: object
+      description: >-
+        Treatment minus control in the unit of the primary metric, with its confidence interval.
+        It is there if both arms have two samples and one of them varies.
+      additionalProperties: false
+      required: [effect, lower, upper, confidence, controlMean, treatmentMean]
+      properties:
+        effect: {type: number}
+        lower: {type: number}
+        upper: {type: number}
+        confidence: {type: number}
+        controlMean: {type: number}
+        treatmentMean: {type: number}
+    GuardrailReport:
+      type: object
+      additionalProperties: false
+      required: [metric, result]
+      properties:
+        metric: {type: string}
+        source: {type: string}
+        result: {$ref: '#/components/schemas/GuardrailResult'}
+        absolute:
+          type: boolean
+          description: The control's mean is 0, so the result has differences and its limit is 0.
+    GuardrailResult:
+      type: object
+      description: Positive is worse. Numbers are shares of the control's mean, unless that is 0.
+      additionalProperties: false
+      required: [status, regression, lower, upper, maxRegression]
+      properties:
+        status: {type: string, description: 'pass, fail or inconclusive.'}
+        regression: {type: number}
+        lower: {type: number}
+        upper: {type: number}
+        maxRegression: {type: number}
     Variant:
       type: object
       additionalProperties: false
@@ -335,6 +394,57 @@ components:
       properties:
         rollout: {$ref: '#/components/schemas/Rollout'}
         timeline: {$ref: '#/components/schemas/Timeline'}
+        state: {$ref: '#/components/schemas/RolloutState'}
+        stateError:
+          type: string
+          description: The stored state does not verify, so the controller leaves the rollout alone.
+    RolloutState:
+      type: object
+      description: What the controller has recorded. It is there once it has a history.
+      additionalProperties: false
+      required: [rollout, step, enteredAt, lastAt, history]
+      properties:
+        rollout: {type: string}
+        step: {type: integer, description: The index of the step; -1 is before the first.}
+        stepName: {type: string}
+        enteredAt: {type: string, format: date-time}
+        halted: {type: string, description: rollback or pause.}
+        haltSource: {type: string}
+        haltReason: {type: string}
+        done: {type: object, additionalProperties: {type: string}}
+        last: {$ref: '#/components/schemas/RolloutDecision'}
+        lastAt: {type: string, format: date-time}
+        history: {type: array, items: {$ref: '#/components/schemas/RolloutEvent'}}
+    RolloutDecision:
+      type: object
+      description: The latest evaluation, for display. An imported one may have other members.
+      properties:
+        action: {type: string, description: 'none, hold, advance, complete, rollback or pause.'}
+        reason: {type: string}
+        gates: {type: array, items: {$ref: '#/components/schemas/GateResult'}}
+        report: {$ref: '#/components/schemas/Verdict'}
+    GateResult:
+      type: object
+      properties:
+        name: {type: string}
+        status: {type: string, description: 'pass, pending, unknown or fail.'}
+        detail: {type: string}
+    RolloutEvent:
+      type: object
+      additionalProperties: false
+      required: [seq, at, event, index, prev, hash]
+      properties:
+        seq: {type: integer}
+        at: {type: string, format: date-time}
+        event: {type: string, description: 'enter, halt, action or resume.'}
+        index: {type: integer}
+        step: {type: string}
+        detail: {type: string}
+        key: {type: string}
+        source: {type: string}
+        reason: {type: string}
+        prev: {type: string}
+        hash: {type: string}
     Rollout:
       type: object
       additionalProperties: false

@@ -141,7 +141,7 @@ paths:
   /api/v1/effects:
     get:
       operationId: listEffects
-      summary: List the pull requests that people asked for in the last 30 days
+      summary: List the pull requests and notifications of the last 30 days
       responses:
         '200':
           description: The effects, newest first.
@@ -213,10 +213,17 @@ components:
       required: [id, kind, target, state, attempts, createdAt]
       properties:
         id: {type: string}
-        kind: {type: string, enum: [request.approve, experiment.status, toggle.propose]}
+        kind:
+          type: string
+          description: People ask for the first three, and the controller for the others.
+          enum: [request.approve, experiment.status, toggle.propose,
+                 experiment.pr, experiment.notify, rollout.pr, rollout.notify]
         target: {type: string, description: The id of the request or the name of the document.}
         state: {type: string, enum: [pending, done, abandoned]}
         attempts: {type: integer}
+        verdict: {type: string, description: The verdict that the controller acted on.}
+        channel: {type: string, enum: [slack, webhook]}
+        policyDigest: {type: string, description: The policy that the controller decided on.}
         lastError: {type: string}
         url: {type: string}
         createdAt: {$ref: '#/components/schemas/Time'}

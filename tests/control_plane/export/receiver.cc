@@ -12,8 +12,8 @@ Receiver::Receiver(const api::TlsFiles& files, bool keeps_requests) {
                    waiting_.push_back(std::move(responder));
                    AnswerWaiting();
                  });
-  address_ =
-      transport_.Listen("127.0.0.1:0", router_, api::TlsContext::Load(files).value()).value();
+  const auto tls = files.cert_file.empty() ? nullptr : api::TlsContext::Load(files).value();
+  origin_ = (tls ? "https://" : "http://") + transport_.Listen("127.0.0.1:0", router_, tls).value();
   transport_.Start();
 }
 

@@ -1,4 +1,4 @@
-// Receiver: an HTTPS server on loopback that stands in for a webhook or for Splunk.
+// Receiver: a server on loopback that stands in for a webhook or for Splunk.
 
 #pragma once
 
@@ -13,12 +13,13 @@ namespace plane {
 // Thread-safe.
 class Receiver {
  public:
+  // It speaks plain HTTP without a certificate.
   // Without `keeps_requests`, requests() stays empty.
-  explicit Receiver(const api::TlsFiles& files, bool keeps_requests = true);
+  explicit Receiver(const api::TlsFiles& files = {}, bool keeps_requests = true);
   ~Receiver();
 
   // The path stands for a secret.
-  std::string url() const { return "https://" + address_ + "/hunter2"; }
+  std::string url() const { return origin_ + "/hunter2"; }
   // Sets the statuses of the next answers. The last one stays.
   void AnswerWith(std::deque<int> statuses);
   // Requests get no answer while it holds them.
@@ -32,7 +33,7 @@ class Receiver {
 
   api::Router router_;
   api::Transport transport_{api::TransportOptions()};
-  std::string address_;
+  std::string origin_;
   mutable engine::Mutex mutex_;
   std::deque<int> statuses_ ABSL_GUARDED_BY(mutex_) = {200};
   bool holds_ ABSL_GUARDED_BY(mutex_) = false;

@@ -55,7 +55,6 @@ constexpr Refusal kRefusals[] = {
     {"--scim-authoritative", "--scim-token-sha256-file"},
     {"--controller", "--clickhouse-url"},
     {"--controller --clickhouse-url=http://localhost --memory", "--data-dir"},
-    {"--controller --clickhouse-url=http://localhost", "does not have"},
     {"--clickhouse-url=ftp://a:hunter2@localhost", "http"},
     {"--clickhouse-password-file=missing", "missing"},
     {"--notify-slack-url-file=f", "empty"},
@@ -108,14 +107,14 @@ TEST_P(StartupTest, AnEmptyPathIsRefused) {
             "error: --policy-dir: the path is empty\n");
 }
 
-TEST_P(StartupTest, FlagsOfMissingFeaturesWarnAndKeepTheirSecrets) {
+TEST_P(StartupTest, FlagsOfAnIdleControllerWarnAndKeepTheirSecrets) {
   const std::map<std::string, std::string> idle = {
       {"interval", "1m"},
-      {"clickhouse-url", "http://a:hunter2@localhost"},
       {"notify-webhook-url-file", Write("hook", "https://localhost/hunter2\r\n")},
       {"notify-webhook-secret-file", Write("secret", "hunter2")},
       {"policy-repo-dir", PathOf("policy-clone")}};
   flags.insert(idle.begin(), idle.end());
+  flags["clickhouse-url"] = "http://a:hunter2@localhost";
   flags["controller"] = "false";
   flags["log-level"] = "info";
   const Replica replica = StartAnother(
