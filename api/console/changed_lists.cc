@@ -1,8 +1,11 @@
 #include "api/console/changed_lists.h"
 
+#include "api/evidence/report.h"
 #include "api/fleet/view.h"
 #include "api/identity/user_id.h"
+#include "api/rollouts/state.h"
 #include "engine/base/guard.h"
+#include "projections/documents.h"
 #include "projections/people/requests.h"
 
 namespace api {
@@ -20,6 +23,7 @@ constexpr ListStream kListStreams[] = {
     {"devices", Access::kRead, schemas::kDirectoryStream},  // It can decide their owners' rings.
     {"directory", Access::kRead, schemas::kDirectoryStream},
     {"effects", Access::kRead, schemas::kEffectsStream},
+    {"effects", Access::kRead, schemas::kControllerStateStream},
     {"fleet", Access::kRead, schemas::kReportsStream},
     {"killswitch", Access::kRead, schemas::kKillSwitchStream},
     {"requests", Access::kApprove, schemas::kRequestsStream},
@@ -51,6 +55,20 @@ std::uint64_t OwnRequestsVersion(const std::string& user, const engine::View& vi
   return version;
 }
 
+// The stream's own digest would not do, because each audit sink moves it all the time.
+std::uint64_t DocumentsVersion(const char* kind, const engine::View& view) {
+  std::uint64_t version = 0;
+  if (const auto documents = engine::ImageIn<projections::Documents>(view); documents.ok()) {
+    const auto& rows = (*documents)->tree<projections::ByRecordKey<projections::Document>>();
+    const std::string start = engine::DocumentKey({kind, ""});
+    for (auto row = rows.LowerBound(std::string_view(start));
+         row != rows.end() && row->key.starts_with(start); ++row) {
+      version += engine::Raw(row->entry->version);
+    }
+  }
+  return version;
+}
+
 }  // namespace
 
 ListVersions VersionsFor(const Caller& caller, const ListSources& sources) {
@@ -64,6 +82,8 @@ ListVersions VersionsFor(const Caller& caller, const ListSources& sources) {
     }
   };
   add("audit", Access::kAudit, sources.audit);
+  add("experiments", Access::kRead, DocumentsVersion(evidence::kVerdictKind, *sources.view));
+  add("rollouts", Access::kRead, DocumentsVersion(rollouts::kStateKind, *sources.view));
   add("releases", Access::kRead, sources.releases);
   for (const ListStream& row : kListStreams) {
     add(row.list, row.access, engine::Raw(sources.view->Find(row.stream)->digest));

@@ -239,6 +239,7 @@ export const pagesOf = (server) => [
   ['toggles/web-search', 'read', 'On for 100% of everyone in ring beta.'],
   ['rollouts', 'read', 'Active at step 2 of 3'],
   ['rollouts/smart-everyone', 'read', 'halo.api.error_rate is at most 2% worse.'],
+  ['effects', 'read', 'Halo opens pull requests'],
   ['fleet', 'read', LONG],
   [`devices/${server.laptop.id}`, 'read', 'lt-4471 reported drift in settings.json'],
   ['releases', 'read', '1 on 41d941'],

@@ -77,36 +77,14 @@ export async function TextFromUsersStaysText() {
   await tab.sees(`${MARKUP} was not found.`);
 }
 
-export async function MeasurementsAreDrawnOnlyWhereAnAnswerHasThem() {
+export async function ABrokenChainAndAMissingVerdictAreShown() {
   const tab = await open(company(), 'admin', 'experiments/smart-next');
   await tab.sees('Not measured.', '.say');
   assert.deepEqual(await tab.texts('.iv'), []);
-  const result = {
-    status: 'pass',
-    regression: 0.01,
-    lower: -0.02,
-    upper: 0.04,
-    maxRegression: 0.05,
-  };
-  const verdict = {
-    verdict: 'continue',
-    reason: 'too few samples',
-    nControl: 900,
-    nTreatment: 468,
-    pValue: 0.21,
-    effect: 0.024,
-    guardrails: [{ metric: 'halo.api.error_rate', result }],
-  };
-  const state = { enteredAt: new Date(Date.now() - 17.5 * 3_600_000) };
-  await alter(tab, 'experiments/smart-next', (one) => Object.assign(one, { verdict }));
-  await alter(tab, 'rollouts', ([one]) => Object.assign(one, { state }));
   await alter(tab, 'audit', (page) =>
     Object.assign(page, { verified: false, verifyError: 'seq 2: wrong hash' }),
   );
-  await (await tab.go('rollouts')).sees('bakes for 6 h more');
   await (await tab.go('audit')).has('.unproven + .broken:nth-last-child(2)');
-  await tab.go('experiments/smart-next');
-  await tab.has('.iv.ok[aria-label="1% worse, between 2% better and 4% worse, limit 5%"]');
 }
 
 export async function TheFirstPageIsUnder150Kilobytes() {

@@ -137,28 +137,9 @@ interface Items<Item> {
   next_cursor?: string;
 }
 
-// Measurements. The pages draw them only if an answer has them.
-interface Interval {
-  status: string;
-  regression: number;
-  lower: number;
-  upper: number;
-  maxRegression: number;
-}
-interface Verdict {
-  verdict: string;
-  reason: string;
-  nControl: number;
-  nTreatment: number;
-  pValue: number;
-  effect: number;
-  guardrails?: { metric: string; result: Interval }[] | null;
-}
-type Experiment = Api['Experiment'] & { verdict?: Verdict };
-type Rollout = Api['RolloutView'] & {
-  state?: { enteredAt: string; halted?: string; haltReason?: string };
-  stateError?: string;
-};
+type Interval = Api['GuardrailResult'];
+type Experiment = Api['Experiment'];
+type Rollout = Api['RolloutView'];
 type Budget = {
   name: string;
   scope: string;

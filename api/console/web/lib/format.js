@@ -11,6 +11,8 @@ export const number = (value) => NUMBERS.format(value);
 export const dollars = (value) => `$${number(value).replace(/\.\d$/, '$&0')}`;
 /** @param {number} fraction */
 export const percent = (fraction) => `${number(100 * fraction)}%`;
+/** Gives a difference three digits and its sign. @param {number} value */
+export const signed = (value) => `${value > 0 ? '+' : ''}${Number(value.toPrecision(3))}`;
 /** It rounds down, so 100% means all. @param {number} part @param {number} whole */
 export const share = (part, whole) => (whole ? `${Math.floor((100 * part) / whole)}%` : '');
 /** @param {number} n @param {string} one */

@@ -56,6 +56,14 @@ const GROUPS = [
       list: () => import('../pages/rollouts.js'),
       detail: () => import('../pages/rollout.js'),
     },
+    {
+      path: 'effects',
+      title: 'Effects',
+      key: 'f',
+      needs: 'read',
+      needsPolicy: true,
+      list: () => import('../pages/effects.js'),
+    },
   ],
   [
     {

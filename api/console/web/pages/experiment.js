@@ -2,36 +2,42 @@
 
 import { get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { count, dollars, number, people, percent, sentence } from '../lib/format.js';
+import { count, dollars, number, people, percent, sentence, signed } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
+import { effectsPart } from '../shared/effects.js';
 import {
   audience,
   experimentStatus,
+  guardrailChart,
   intervalsOf,
   killOf,
   resultOf,
   weightOf,
+  withRollout,
 } from '../shared/experiments.js';
 import { auditHistory } from '../shared/history.js';
 import { killButton, killNotice } from '../shared/kills.js';
 import { action } from '../ui/buttons.js';
-import { change, interval, meter } from '../ui/charts.js';
+import { around, band, change, meter } from '../ui/charts.js';
 import {
   columns,
   empty,
   facts,
   head,
+  named,
   note,
   part,
   pullRequest,
   say,
+  soft,
   status,
+  time,
   under,
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 import { toast } from '../ui/toast.js';
 
-export const lists = ['killswitch', 'effects', 'devices'];
+export const lists = ['killswitch', 'effects', 'devices', 'experiments', 'rollouts'];
 
 const MOVES = [
   { label: 'Propose start', to: 'running', from: ['', 'draft', 'paused'] },
@@ -56,8 +62,8 @@ function proposals({ name, status: now }) {
   );
 }
 
-/** @param {Experiment} experiment */
-function verdictNotice({ verdict }) {
+/** @param {ReturnType<typeof withRollout>} experiment */
+function verdictNotice({ verdict, rollout }) {
   const [tone, word] = resultOf(verdict?.verdict);
   return say(
     tone,
@@ -65,43 +71,51 @@ function verdictNotice({ verdict }) {
     verdict
       ? sentence(verdict.reason)
       : 'The server has no verdict for this experiment. This page shows what the policy says.',
+    rollout && [' The rollout ', named('rollouts', rollout), ' decides what happens next.'],
+    verdict &&
+      note('Judged ', time(verdict.evaluatedAt), verdict.source && ` on ${verdict.source} data`),
   );
 }
 
 /** @param {Experiment} experiment */
 function guardrails(experiment) {
-  const all = intervalsOf(experiment);
+  const all = intervalsOf(experiment.verdict);
+  const isMeasured = Boolean(experiment.verdict?.guardrails.some((one) => one.source));
   const goals = (experiment.metrics.guardrails ?? []).map((goal) => ({
     ...goal,
-    ...experiment.verdict?.guardrails?.find(({ metric }) => metric === goal.metric),
+    found: experiment.verdict?.guardrails.find(({ metric }) => metric === goal.metric),
   }));
   return part(
     'Guardrails',
-    all.length > 0 && 'change against the control; hatched is too much',
+    isMeasured && 'change against the control; hatched is too much',
     table(
       goals,
       [
         {
           title: 'Metric',
-          cell: ({ metric, maxRegression = 0, direction }) => [
+          cell: ({ metric, direction, found, maxRegression = 0 }) => [
             metric,
-            note(`at most ${percent(maxRegression)} ${direction === 'increase' ? 'less' : 'more'}`),
+            note(
+              `at most ${percent(found?.result.maxRegression ?? maxRegression)} `,
+              direction === 'increase' ? 'less' : 'more',
+            ),
           ],
         },
-        all.length > 0 && {
+        isMeasured && {
           title: 'Change',
           look: 'num wide',
-          cell: ({ result }) => result && change(result.regression),
+          cell: ({ found }) =>
+            found?.source && (found.absolute ? signed : change)(found.result.regression),
         },
-        all.length > 0 && {
+        isMeasured && {
           title: 'From better to worse',
           look: 'chart',
-          cell: ({ result }) => result && interval(result, all, resultOf(result.status)[0]),
+          cell: ({ found }) => guardrailChart(found, all),
         },
         {
           title: 'Result',
           look: 'word',
-          cell: ({ result }) => status(...resultOf(result?.status)),
+          cell: ({ found }) => status(...resultOf(found?.result.status)),
         },
       ],
       { otherwise: empty('This experiment has no guardrails.') },
@@ -109,22 +123,42 @@ function guardrails(experiment) {
   );
 }
 
+/** @param {Api['PrimaryEstimate']} estimate @param {boolean} moreIsBetter */
+function effectChart(estimate, moreIsBetter) {
+  const { effect, lower, upper, confidence, controlMean, treatmentMean } = estimate;
+  const sure = lower > 0 === moreIsBetter ? 'ok' : 'bad';
+  const range = `between ${signed(lower)} and ${signed(upper)}, ${percent(confidence)} sure`;
+  const ends = moreIsBetter ? ['worse', 'better'] : ['better', 'worse'];
+  return [
+    h('p', h('b.big', signed(effect)), ' ', soft(range)),
+    h(
+      'div',
+      band(
+        `${signed(effect)}, ${range}`,
+        lower > 0 || upper < 0 ? sure : 'busy',
+        around(estimate),
+        { lower, estimate: effect, upper },
+      ),
+      h('p.ends', soft(ends[0]), soft('same'), soft(ends[1])),
+    ),
+    note(
+      `The control has ${Number(controlMean.toPrecision(4))}, `,
+      `and the treatment ${Number(treatmentMean.toPrecision(4))}.`,
+    ),
+  ];
+}
+
 /** @param {Experiment} experiment */
-function primary({ metrics: { primary: goal }, stopping: { alpha = 0.05 }, verdict }) {
+function primary({ metrics: { primary: goal }, verdict }) {
   return part(
     'The metric that decides',
-    null,
+    verdict && verdict.pValue < 1 && `p is ${Number(verdict.pValue.toPrecision(2))}`,
     h(
       'div.stack',
       h('p', goal.metric ? [h('code', goal.metric), ` should ${goal.direction}.`] : 'None is set.'),
-      verdict && [
-        h('b.big', verdict.effect > 0 && '+', verdict.effect.toPrecision(3)),
-        meter(
-          `p is ${verdict.pValue.toPrecision(2)}`,
-          `sure at ${alpha}`,
-          Math.log(verdict.pValue) / Math.log(alpha),
-        ),
-      ],
+      verdict?.primary
+        ? effectChart(verdict.primary, goal.direction === 'increase')
+        : verdict && soft('The samples give no interval yet.'),
     ),
   );
 }
@@ -184,7 +218,9 @@ const variants = (all, reach) =>
 /** @param {Route} route */
 export async function load({ id: name }) {
   const [
-    experiment,
+    document,
+    rollouts,
+    { effects },
     kills,
     entries,
     {
@@ -192,10 +228,13 @@ export async function load({ id: name }) {
     },
   ] = await Promise.all([
     get('experiments/{name}', { name }),
+    get('rollouts'),
+    get('effects'),
     get('killswitch'),
     get('experiments/{name}/history', { name }),
     get('reach'),
   ]);
+  const experiment = withRollout(document, rollouts);
   const killed = killOf(kills, name);
   return () => [
     head(
@@ -209,6 +248,7 @@ export async function load({ id: name }) {
         killNotice(killed) ?? verdictNotice(experiment),
         guardrails(experiment),
         primary(experiment),
+        effectsPart(effects, 'experiment', name),
         auditHistory(entries),
       ],
       [stoppingRule(experiment), variants(experiment.variants, reach)],

@@ -2,20 +2,22 @@
 
 import { get } from '../lib/api.js';
 import { capital } from '../lib/format.js';
-import { experimentTable } from '../shared/experiments.js';
+import { experimentTable, withRollout } from '../shared/experiments.js';
 import { chip, filters, matches, noMatch, textFilter } from '../ui/filters.js';
 import { pageThrough, paged } from '../ui/paging.js';
 import { empty, head } from '../ui/parts.js';
 
-export const lists = ['killswitch', 'devices'];
+export const lists = ['killswitch', 'devices', 'experiments', 'rollouts'];
 
 /** @param {Route} route */
 export async function load({ query }) {
-  const [all, kills, reach] = await Promise.all([
+  const [experiments, rollouts, kills, reach] = await Promise.all([
     get('experiments'),
+    get('rollouts'),
     get('killswitch'),
     get('reach'),
   ]);
+  const all = experiments.map((one) => withRollout(one, rollouts));
   const list = await pageThrough(
     'experiments',
     all.filter(

@@ -5,7 +5,7 @@ import { fromPolicy, get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { capital, count, number, share, some, sum } from '../lib/format.js';
 import { may } from '../lib/state.js';
-import { experimentTable } from '../shared/experiments.js';
+import { experimentTable, withRollout } from '../shared/experiments.js';
 import { byCount, convergence, releaseState } from '../shared/releases.js';
 import { pluralName, resourceOf } from '../shared/resources.js';
 import { rolloutPart } from '../shared/rollouts.js';
@@ -37,6 +37,8 @@ export const lists = [
   'requests',
   'resources',
   'audit',
+  'experiments',
+  'rollouts',
 ];
 
 async function read() {
@@ -62,12 +64,23 @@ const task = (state, words, next, at) =>
   h('li', icon(state), h('p', words), h('span.soft.num.wide', at && time(at)), h('span.num', next));
 
 /** @param {Data} data */
-function tasks({ summary: { hosts, requests }, failed, releases, audit }) {
+function tasks({ summary: { hosts, requests }, failed, releases, rollouts = [], audit }) {
   return rows(
     '12px 1fr auto 112px',
     [
       audit?.verified === false &&
         task('bad', 'The audit chain is broken.', link('#/audit', 'Open the log')),
+      ...rollouts
+        .filter(({ state, stateError }) => state?.halted || stateError)
+        .slice(0, 3)
+        .map(({ rollout: { name }, state, stateError }) =>
+          task(
+            'bad',
+            [`The rollout ${name} has stopped. `, quote(stateError ?? state?.haltReason)],
+            named('rollouts', name, 'Open rollout'),
+            state?.lastAt,
+          ),
+        ),
       ...failed.items.map((item) => {
         const { id, name } = resourceOf(item);
         const wait = item.waitsFor.find(({ state }) => state === 'failed');
@@ -272,7 +285,10 @@ const kindTable = (kinds) =>
 
 export async function load() {
   const data = await read();
-  const running = data.experiments?.filter((one) => one.status === 'running').slice(0, 10) ?? [];
+  const running = (data.experiments ?? [])
+    .filter((one) => one.status === 'running')
+    .slice(0, 10)
+    .map((one) => withRollout(one, data.rollouts ?? []));
   const kinds = data.kinds.filter((kind) => kind.total);
   return () => [
     head('Overview'),

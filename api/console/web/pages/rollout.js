@@ -3,9 +3,11 @@
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count, percent, sentence, share } from '../lib/format.js';
+import { effectsPart } from '../shared/effects.js';
 import { killOf } from '../shared/experiments.js';
 import { killReason } from '../shared/kills.js';
 import { convergence } from '../shared/releases.js';
+import { liveGates, rolloutHistory } from '../shared/rollout_state.js';
 import { progress, rolloutState, steps } from '../shared/rollouts.js';
 import {
   columns,
@@ -19,25 +21,38 @@ import {
   say,
   soft,
   status,
+  time,
   under,
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
-export const lists = ['killswitch', 'releases', 'fleet'];
+export const lists = ['killswitch', 'releases', 'fleet', 'rollouts', 'effects'];
 
 /** @param {Rollout} rollout @param {Api['KillList']} kills */
 function notice({ timeline, state, stateError }, kills) {
+  if (stateError) {
+    return say('bad', 'Its state is damaged.', sentence(stateError), ' The controller skips it.');
+  }
   const killed = killOf(kills, timeline.experiment);
+  if (state?.halted) {
+    return say(
+      'bad',
+      `It halted for a ${state.halted}.`,
+      sentence(state.haltReason ?? ''),
+      killed && ' Its experiment is killed.',
+    );
+  }
   if (killed) return say('kill', 'Its experiment is killed.', killReason(killed));
-  if (stateError) return say('bad', 'Its state cannot be read.', sentence(stateError));
-  if (state?.halted) return say('bad', `It halted for a ${state.halted}.`, quote(state.haltReason));
-  return (
-    !state &&
-    say(
-      'none',
-      'Not measured.',
-      'The server has no values for the gates and does not time the baking. This is the plan.',
-    )
+  if (timeline.status !== 'active') return undefined;
+  if (!state?.last?.reason) {
+    return say('none', 'Not measured.', 'No controller has judged this step. This is the plan.');
+  }
+  const holds = state.last.action === 'hold';
+  return say(
+    holds ? 'busy' : 'ok',
+    holds ? 'It waits.' : `It is ready to ${state.last.action}.`,
+    sentence(state.last.reason),
+    note('Judged ', time(state.lastAt)),
   );
 }
 
@@ -63,10 +78,11 @@ function gates({ bake, minSamples, gates: { guardrails = [], scorecard, approval
 
 /** @param {Route} route */
 export async function load({ id: name }) {
-  const [view, kills, releases] = await Promise.all([
+  const [view, kills, releases, { effects }] = await Promise.all([
     get('rollouts/{name}', { name }),
     get('killswitch'),
     get('releases'),
+    get('effects'),
   ]);
   const { rollout, timeline } = view;
   const rings = new Set(timeline.steps.flatMap((step) => step.ring.split(',')));
@@ -77,8 +93,9 @@ export async function load({ id: name }) {
     ),
     notice(view, kills),
     steps(view),
+    liveGates(view),
     part(
-      'Steps and gates',
+      'All steps',
       null,
       table(
         timeline.steps,
@@ -122,5 +139,7 @@ export async function load({ id: name }) {
         }),
       ),
     ),
+    effectsPart(effects, 'rollout', name),
+    rolloutHistory(view),
   ];
 }

@@ -5,8 +5,7 @@ import { rolloutPart } from '../shared/rollouts.js';
 import { pageThrough, paged } from '../ui/paging.js';
 import { empty, head } from '../ui/parts.js';
 
-/** @type {string[]} */
-export const lists = [];
+export const lists = ['rollouts'];
 
 export async function load() {
   const list = await pageThrough('rollouts', await get('rollouts'), (row) => row.rollout.name);

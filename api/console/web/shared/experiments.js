@@ -1,7 +1,7 @@
 // Words for experiments, and their table.
 
-import { capital, number, percent, some, sum } from '../lib/format.js';
-import { interval } from '../ui/charts.js';
+import { capital, number, percent, signed, some, sum } from '../lib/format.js';
+import { around, band, interval } from '../ui/charts.js';
 import { named, status } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
@@ -38,15 +38,39 @@ export function audience({ type, variants, rings, sampleRate }) {
   return `${percent(treated && treated / weightOf(variants))} of ${some(rings)}`;
 }
 
-/** @param {Experiment} experiment */
-export const intervalsOf = ({ verdict }) => (verdict?.guardrails ?? []).map((one) => one.result);
+/** Returns the results that can share an axis. @param {Api['Verdict'] | undefined} verdict */
+export const intervalsOf = (verdict) =>
+  (verdict?.guardrails ?? []).filter((one) => one.source && !one.absolute).map((one) => one.result);
+
+/** @param {Api['GuardrailReport'] | undefined} one @param {Interval[]} all */
+export function guardrailChart(one, all) {
+  if (!one?.source) return undefined;
+  const { lower, regression: estimate, upper, status: word } = one.result;
+  const [tone] = resultOf(word);
+  if (!one.absolute) return interval(one.result, all, tone);
+  const label = `${signed(estimate)} from 0, between ${signed(lower)} and ${signed(upper)}`;
+  return band(label, tone, around(one.result), { lower, estimate, upper, limit: 0 });
+}
+
+/**
+ * An active rollout judges its experiment, so that one gets the rollout's latest report.
+ * @param {Experiment} experiment @param {Rollout[]} rollouts
+ * @returns {Experiment & {rollout?: string}}
+ */
+export function withRollout(experiment, rollouts) {
+  const judge = rollouts.find(
+    ({ timeline }) => timeline.status === 'active' && timeline.experiment === experiment.name,
+  );
+  if (!judge) return experiment;
+  return { ...experiment, verdict: judge.state?.last?.report, rollout: judge.rollout.name };
+}
 
 /** @param {Experiment[]} rows @param {Api['KillList']} kills @param {Api['Reach']} [reach] */
 export function experimentTable(rows, kills, reach) {
-  const all = rows.flatMap(intervalsOf);
+  const all = rows.flatMap((row) => intervalsOf(row.verdict));
   /** @param {Experiment} row */
   const closest = (row) =>
-    intervalsOf(row)
+    intervalsOf(row.verdict)
       .sort((a, b) => a.maxRegression - a.upper - (b.maxRegression - b.upper))
       .slice(0, 1)
       .map((one) => interval(one, all, resultOf(one.status)[0]));

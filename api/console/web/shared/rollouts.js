@@ -14,15 +14,23 @@ const msOf = (text = '') =>
   sum([...text.matchAll(/([\d.]+)([dhms])/g)].map(([, n, unit]) => Number(n) * UNITS[unit]));
 
 /** @param {Rollout} rollout @returns {State} */
-export const rolloutState = ({ timeline, state }) =>
-  state?.halted ? 'bad' : (STATES[timeline.status] ?? 'off');
+export const rolloutState = ({ timeline, state, stateError }) =>
+  state?.halted || stateError ? 'bad' : (STATES[timeline.status] ?? 'off');
+
+/** Returns the live step's bake time and the rest of it, in ms. @param {Rollout} rollout */
+export function baking({ timeline, state }) {
+  const live = timeline.steps.find((step) => step.live);
+  const whole = msOf(live?.bake);
+  return { whole, left: state?.step === live?.index && state ? whole - age(state.enteredAt) : 0 };
+}
 
 /** @param {Rollout} rollout */
-export function progress({ timeline, state }) {
+export function progress(rollout) {
+  const { timeline, state } = rollout;
   const live = timeline.steps.find((step) => step.live);
   const word = state?.halted ? 'Halted' : capital(timeline.status);
   if (!live || timeline.status === 'completed') return word;
-  const left = state && word === 'Active' ? msOf(live.bake) - age(state.enteredAt) : 0;
+  const left = word === 'Active' ? baking(rollout).left : 0;
   return (
     `${word} at step ${live.index + 1} of ${timeline.steps.length}` +
     (left > 0 ? `, which bakes for ${duration(left)} more` : '')

@@ -50,21 +50,43 @@ export function spark(label, all) {
 export const change = (regression) =>
   `${percent(Math.abs(regression))} ${regression > 0 ? 'worse' : 'better'}`;
 
-/** @param {Interval} one @param {Interval[]} all They share the axis. @param {State} tone */
-export function interval({ lower, regression, upper, maxRegression }, all, tone) {
-  const from = Math.min(-0.1, ...all.map((each) => each.lower));
-  const to = Math.max(0.2, ...all.flatMap((each) => [each.upper, 1.2 * each.maxRegression]));
+/**
+ * Draws an estimate in its band, on an axis with zero and perhaps a limit.
+ * @param {string} label @param {State} tone @param {number[]} axis Its two ends.
+ * @param {{lower: number, estimate: number, upper: number, limit?: number}} values
+ */
+export function band(label, tone, [from, to], { lower, estimate, upper, limit }) {
   /** @param {number} value */
-  const at = (value) => (100 * (value - from)) / (to - from);
+  const at = (value) => Math.max(0, Math.min(100, (100 * (value - from)) / (to - from)));
   return h(
     `span.iv.${tone}`,
-    image(
-      `${change(regression)}, between ${change(lower)} and ${change(upper)}, ` +
-        `limit ${percent(maxRegression)}`,
-    ),
-    h('span.beyond', { style: `left: ${at(maxRegression)}%` }),
+    image(label),
+    limit !== undefined && h('span.beyond', { style: `left: ${at(limit)}%` }),
     h('span.zero', { style: `left: ${at(0)}%` }),
     h('i.band', { style: `left: ${at(lower)}%; right: ${100 - at(upper)}%` }),
-    h('i.estimate', { style: `left: ${at(regression)}%` }),
+    h('i.estimate', { style: `left: ${at(estimate)}%` }),
+  );
+}
+
+/** Returns an axis with zero in its middle. @param {{lower: number, upper: number}} range */
+export function around({ lower, upper }) {
+  const reach = 1.2 * Math.max(-lower, upper) || 1;
+  return [-reach, reach];
+}
+
+/** @param {Interval} one @param {Interval[]} all They share the axis. @param {State} tone */
+export function interval({ lower, regression, upper, maxRegression }, all, tone) {
+  // One wide interval must not squeeze the limits of all others.
+  const from = Math.max(-1, Math.min(-0.1, ...all.map((each) => each.lower)));
+  const to = Math.max(
+    0.2,
+    ...all.flatMap((each) => [Math.min(each.upper, 1), 1.2 * each.maxRegression]),
+  );
+  return band(
+    `${change(regression)}, between ${change(lower)} and ${change(upper)}, ` +
+      `limit ${percent(maxRegression)}`,
+    tone,
+    [from, to],
+    { lower, estimate: regression, upper, limit: maxRegression },
   );
 }

@@ -1,0 +1,46 @@
+// The list of pull requests and notifications.
+
+import { get } from '../lib/api.js';
+import { count } from '../lib/format.js';
+import { effectTable } from '../shared/effects.js';
+import { chip, filters, matches, noMatch, textFilter } from '../ui/filters.js';
+import { pageThrough, paged } from '../ui/paging.js';
+import { empty, head, say } from '../ui/parts.js';
+
+export const lists = ['effects'];
+
+const STATES = { pending: 'Pending', abandoned: 'Given up', done: 'Done' };
+
+/** @param {Route} route */
+export async function load({ query }) {
+  const { effects } = await get('effects');
+  const list = await pageThrough(
+    'effects',
+    effects.filter(
+      ({ state, target, kind, verdict, channel }) =>
+        (query.state ?? state) === state && matches([target, kind, verdict, channel], query.q),
+    ),
+    (effect) => effect.id,
+  );
+  const failing = effects.filter((one) => one.state === 'pending' && one.lastError).length;
+  return () => [
+    head('Effects', 'Halo opens pull requests and sends messages. These are of the last 30 days.'),
+    failing > 0 &&
+      say(
+        'warn',
+        `${count(failing, 'effect is', 'effects are')} failing.`,
+        'Halo tries for a day.',
+      ),
+    effects.length
+      ? [
+          filters(
+            textFilter('q', 'Filter by name or verdict'),
+            Object.entries(STATES).map(([state, label]) =>
+              chip('state', state, label, effects.filter((one) => one.state === state).length),
+            ),
+          ),
+          paged(list, effectTable(list.rows) ?? noMatch('effect')),
+        ]
+      : empty('Nothing was sent yet.', 'Proposals and the controller’s events appear here.'),
+  ];
+}

@@ -1,0 +1,62 @@
+// The pull requests and notifications that Halo sends, with their state.
+
+import { count, sentence } from '../lib/format.js';
+import { link, named, note, part, pullRequest, status, time } from '../ui/parts.js';
+import { table } from '../ui/table.js';
+
+/** @type {Record<string, string>} */
+const PAGES = { experiment: 'experiments', rollout: 'rollouts', toggle: 'toggles' };
+const MOST_ON_A_DETAIL = 10;
+
+/** @param {Api['Effect']} effect */
+const nounOf = ({ kind }) => kind.split('.')[0];
+
+/** @param {Api['Effect']} effect */
+function what({ channel, url, verdict }) {
+  const name = channel ? `${channel === 'slack' ? 'Slack' : 'Webhook'} message` : 'Pull request';
+  return [pullRequest(url) || name, note(verdict?.replace('_', ' ') ?? 'asked for by a person')];
+}
+
+/** @param {Api['Effect']} effect */
+function outcome({ state, attempts, lastError }) {
+  if (state === 'done') return status('ok', 'Done');
+  const tries = count(attempts, 'attempt');
+  /** @type {Status} */
+  const open = lastError ? ['warn', `Retrying after ${tries}`] : ['busy', 'Waiting'];
+  return [
+    state === 'pending' ? status(...open) : status('bad', `Given up after ${tries}`),
+    lastError && note(sentence(lastError)),
+  ];
+}
+
+/** @param {Api['Effect']} effect */
+function subject(effect) {
+  const page = PAGES[nounOf(effect)];
+  return [page ? named(page, effect.target) : 'An access request', page && note(nounOf(effect))];
+}
+
+/** @param {Api['Effect'][]} effects */
+export const effectTable = (effects, showsSubject = true) =>
+  table(
+    effects,
+    [
+      { title: 'What', cell: what },
+      showsSubject && { title: 'For', cell: subject },
+      { title: 'State', cell: outcome },
+      { title: 'Since', look: 'wide word', cell: (effect) => time(effect.createdAt) },
+    ],
+    { keyOf: (effect) => effect.id },
+  );
+
+/** @param {Api['Effect'][]} all @param {'experiment' | 'rollout'} noun @param {string} name */
+export function effectsPart(all, noun, name) {
+  const own = all.filter((effect) => nounOf(effect) === noun && effect.target === name);
+  return (
+    own.length > 0 &&
+    part(
+      'Pull requests and messages',
+      own.length > MOST_ON_A_DETAIL && link(`#/effects?q=${name}`, `all ${own.length}`),
+      effectTable(own.slice(0, MOST_ON_A_DETAIL), false),
+    )
+  );
+}

@@ -1,0 +1,105 @@
+// Verdicts, gates and effects, as a real controller produces them.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
+
+import { open } from './browser.mjs';
+import { Server, listen } from './server.mjs';
+
+const SECOND_EXPERIMENT = `---
+apiVersion: halos.dev/v1
+kind: Experiment
+name: terse
+type: canary
+axis: traffic
+status: running
+rings: [stable]
+variants:
+  - {name: control, weight: 90, control: true}
+  - {name: treatment, weight: 10, routes: {large: {upstream: main, model: large-2}}}
+metrics:
+  primary: {metric: halo.edit.accept_rate, direction: increase}
+  guardrails: [{metric: halo.api.error_rate, direction: decrease, maxRegression: 0.05}]
+stopping: {method: msprt, alpha: 0.05, minSamples: 100}
+`;
+
+/** Starts a controller. `server.means` maps metrics to the treatment's mean; the control's is 100. */
+async function controller() {
+  const [clickhouse, hook] = [await listen(), await listen()];
+  const server = new Server(
+    '--data-dir=data',
+    '--policy-dir=policy',
+    '--controller',
+    `--clickhouse-url=${clickhouse.url}`,
+    '--notify-webhook-url-file=hook',
+    '--killswitch-key-file=kill.key',
+    '--gateway-token-file=scim',
+  );
+  Object.assign(server, { means: { 'halo.edit.accept_rate': 120 }, hookStatus: 500 });
+  clickhouse.server.on('request', (request, response) => {
+    const metric = new URL(request.url, clickhouse.url).searchParams.get('param_metric');
+    const rows = Object.entries({ control: 100, treatment: server.means[metric] ?? 101 }).map(
+      ([variant, mean]) =>
+        [mean - 10, mean + 10].map((v) => `${JSON.stringify({ variant, v })}\n`.repeat(100)),
+    );
+    request.resume().on('end', () => response.end(metric ? rows.flat().join('') : '{"n":0}'));
+  });
+  hook.server.on('request', (request, response) =>
+    request.resume().on('end', () => response.writeHead(server.hookStatus).end()),
+  );
+  const { folder } = server;
+  cpSync(new URL('policy', import.meta.url), `${folder}/policy`, { recursive: true });
+  const root = `${folder}/policy/halos.yaml`;
+  writeFileSync(root, readFileSync(root, 'utf8').replace('ISSUER', hook.url));
+  appendFileSync(`${folder}/policy/documents.yaml`, SECOND_EXPERIMENT);
+  writeFileSync(`${folder}/hook`, hook.url);
+  execFileSync('openssl', ['genpkey', '-algorithm', 'ed25519', '-out', `${folder}/kill.key`]);
+  return server.start();
+}
+
+async function look(tab, name) {
+  await tab.assertAccessible();
+  if (process.env.HALO_SCREENSHOTS) {
+    await tab.page.screenshot({
+      path: `${process.env.HALO_SCREENSHOTS}/${name}.png`,
+      fullPage: true,
+    });
+  }
+  await tab.page.setViewportSize({ width: 360, height: 844 });
+  await tab.assertNoSidewaysScroll();
+  await tab.page.setViewportSize({ width: 1440, height: 900 });
+}
+
+export async function AVerdictGatesAndEffectsFollowTheController() {
+  const tab = await open(controller(), undefined, 'experiments/terse');
+  await tab.sees('Better.', '.say');
+  await tab.has('.iv.ok[aria-label^="+20, between +17"]');
+  await tab.has('.iv.ok[aria-label^="1% worse, between 2."]');
+  await tab.sees('Retrying after 1 attempt');
+  await look(tab, 'verdict');
+
+  await tab.go('rollouts/smart-everyone');
+  await tab.sees('It waits.', '.say');
+  await tab.has('[aria-label="Baking: 23 h left"]');
+  assert.match(await tab.row('Allows 2% regression').textContent(), /Waits$/);
+  assert.match(await tab.row('Allows 10% regression').textContent(), /Passes$/);
+  await look(tab, 'gates');
+  await (await tab.go('experiments/smart-next')).sees('The rollout smart-everyone decides');
+
+  await tab.go('effects');
+  await tab.sees('1 effect is failing.');
+  await tab.sees('The webhook answered 500.');
+  await look(tab, 'effects');
+  tab.expected = /ERR_|EventSource/;
+  Object.assign(tab.server, { means: { 'halo.api.error_rate': 130 }, hookStatus: 200 });
+  await tab.server.stop();
+  await tab.server.start();
+  await tab.sees('Done 3');
+  await tab.follow('smart-everyone');
+  await tab.sees('It halted for a rollback.', '.say');
+  await tab.has('.iv.bad');
+  await tab.sees('Killed its experiment', '.tl');
+  await look(tab, 'halt');
+  await (await tab.go('')).sees('The rollout smart-everyone has stopped.');
+}
