@@ -13,11 +13,10 @@
 #include "bench/support/loop.h"
 #include "bench/support/report.h"
 #include "bench/support/stores.h"
+#include "bench/support/writers.h"
 #include "engine/base/check.h"
-#include "engine/base/mutex.h"
 #include "tests/control_plane/export/receiver.h"
 #include "tests/support/certificate.h"
-#include "tests/support/exposition.h"
 #include "tests/support/halo_server.h"
 
 namespace bench {
@@ -42,40 +41,12 @@ std::unique_ptr<TestStore> StoreWithEntries(Backend backend) {
   return store;
 }
 
-double ServerMetric(const HaloServer& server, const std::string& name) {
-  const std::string text = support::HttpClient(server.url()).Get("/metrics").value().body;
-  return support::Exposition::Parse(text).value().Value(name).value();
-}
-
 double SinkLag(const HaloServer& server) {
   return ServerMetric(server, "halo_server_audit_forward_lag_entries");
 }
 
 double ResidentMebibytes(const HaloServer& server) {
   return ServerMetric(server, "process_resident_memory_bytes") / (1 << 20);
-}
-
-// Lets 16 clients make audited writes for a second, and adds each one's latency to `micros`.
-void WriteForASecond(const HaloServer& server, engine::Duration period,
-                     std::vector<double>& micros) {
-  const engine::Duration began = Now();
-  const auto end = engine::Deadline::After(std::chrono::seconds(1));
-  engine::Mutex mutex;
-  std::vector<engine::Thread> writers(16);
-  for (int i = 0; i < 16; ++i) {
-    writers[i] = engine::Thread("writer", [&, i] {
-      support::HttpClient client(server.url());
-      for (int n = 0; n % 2 == 1 || !end.HasPassed(); ++n) {
-        Pause(began + period * (16 * n + i) / 16 - Now());
-        const engine::Duration sent = Now();
-        const auto path = absl::StrFormat("/api/v1/experiments/e%d/%skill", i, n % 2 ? "un" : "");
-        const auto answer = client.Call({"POST", path, R"({"reason":"r"})", HaloServer::Admin()});
-        ENGINE_CHECK(answer.value().status == 200);
-        const engine::MutexLock lock(mutex);
-        micros.push_back(MicrosSince(sent));
-      }
-    });
-  }
 }
 
 void MeasureAlone(benchmark::State& state, const HaloServer& server, plane::Receiver& receiver) {
@@ -100,9 +71,9 @@ void MeasureBesideWriters(benchmark::State& state, const HaloServer& server,
     const double sent_before = ServerMetric(server, kSent);
     std::map<std::string, std::vector<double>> sides;
     for (int round = 0; round < kRounds; ++round) {
-      WriteForASecond(server, std::chrono::milliseconds(period), sides[load + "without"]);
+      WriteWhile(server, std::chrono::milliseconds(period), ForASecond(), sides[load + "without"]);
       receiver.Hold(false);
-      WriteForASecond(server, std::chrono::milliseconds(period), sides[load + "with"]);
+      WriteWhile(server, std::chrono::milliseconds(period), ForASecond(), sides[load + "with"]);
       receiver.Hold(true);
     }
     state.counters[load + "sent"] = (ServerMetric(server, kSent) - sent_before) / kRounds;

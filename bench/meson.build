@@ -25,8 +25,15 @@ executable('audit_filter_bench', files('audit_filter.cc'), dependencies: [bench_
   override_options: quick_to_compile)
 
 executable('audit_export_bench',
-  files('audit_export.cc', '../tests/control_plane/export/receiver.cc'),
+  files('audit_export.cc', 'support/writers.cc', '../tests/control_plane/export/receiver.cc'),
   dependencies: [bench_dep, http_dep, server_support_dep], override_options: quick_to_compile)
+
+executable('controller_bench',
+  files('controller.cc', 'support/writers.cc', '../tests/control_plane/controller/clickhouse.cc',
+        '../tests/control_plane/controller/documents.cc'),
+  cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
+  dependencies: [bench_dep, http_dep, json_dep, server_support_dep],
+  override_options: quick_to_compile)
 
 replicas_lib = static_library('bench_replicas',
   files('support/replicas.cc', '../tests/e2e/watcher.cc'),
