@@ -24,7 +24,7 @@ metrics:
 stopping: {method: msprt, alpha: 0.05, minSamples: 100}
 `;
 
-/** Starts a controller. `server.means` maps metrics to the treatment's mean; the control's is 100. */
+/** `server.means` maps metrics to the treatment's mean. The control's is 100. */
 async function controller() {
   const [clickhouse, hook] = [await listen(), await listen()];
   const server = new Server(

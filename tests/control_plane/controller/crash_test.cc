@@ -6,6 +6,7 @@
 #include "api/policy/load.h"
 #include "api/rollouts/state.h"
 #include "engine/base/logging.h"
+#include "engine/base/status_macros.h"
 #include "engine/memory/memory.h"
 #include "projections/all.h"
 #include "projections/kill_list.h"

@@ -1,6 +1,7 @@
 // Real leaders get SIGKILL in the middle of a tick.
 
 #include <filesystem>
+#include <fstream>
 
 #include <absl/strings/str_format.h>
 

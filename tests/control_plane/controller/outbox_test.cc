@@ -6,6 +6,7 @@
 #include "api/controller/channels.h"
 #include "api/controller/leader.h"
 #include "api/policy/load.h"
+#include "engine/base/status_macros.h"
 #include "engine/memory/memory.h"
 #include "projections/all.h"
 #include "projections/kill_list.h"

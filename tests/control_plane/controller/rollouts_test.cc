@@ -9,6 +9,7 @@
 #include "engine/base/bytes.h"
 #include "engine/file/file.h"
 #include "projections/all.h"
+#include "schemas/streams.h"
 #include "tests/control_plane/controller/site.h"
 
 namespace plane {

@@ -63,6 +63,20 @@ async function read() {
 const task = (state, words, next, at) =>
   h('li', icon(state), h('p', words), h('span.soft.num.wide', at && time(at)), h('span.num', next));
 
+/** @param {Rollout[]} rollouts */
+const stoppedRollouts = (rollouts) =>
+  rollouts
+    .filter(({ state, stateError }) => state?.halted || stateError)
+    .slice(0, 3)
+    .map(({ rollout: { name }, state, stateError }) =>
+      task(
+        'bad',
+        [`The rollout ${name} has stopped. `, quote(stateError ?? state?.haltReason)],
+        named('rollouts', name, 'Open rollout'),
+        state?.lastAt,
+      ),
+    );
+
 /** @param {Data} data */
 function tasks({ summary: { hosts, requests }, failed, releases, rollouts = [], audit }) {
   return rows(
@@ -70,17 +84,7 @@ function tasks({ summary: { hosts, requests }, failed, releases, rollouts = [], 
     [
       audit?.verified === false &&
         task('bad', 'The audit chain is broken.', link('#/audit', 'Open the log')),
-      ...rollouts
-        .filter(({ state, stateError }) => state?.halted || stateError)
-        .slice(0, 3)
-        .map(({ rollout: { name }, state, stateError }) =>
-          task(
-            'bad',
-            [`The rollout ${name} has stopped. `, quote(stateError ?? state?.haltReason)],
-            named('rollouts', name, 'Open rollout'),
-            state?.lastAt,
-          ),
-        ),
+      ...stoppedRollouts(rollouts),
       ...failed.items.map((item) => {
         const { id, name } = resourceOf(item);
         const wait = item.waitsFor.find(({ state }) => state === 'failed');

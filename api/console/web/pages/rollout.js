@@ -17,7 +17,6 @@ import {
   named,
   note,
   part,
-  quote,
   say,
   soft,
   status,
