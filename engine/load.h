@@ -30,6 +30,10 @@ inline const SideTable& BudgetBucketsTable() {
   return SideTables().front();
 }
 
+inline const SideTable& KeyValueTable() {
+  return SideTables()[3];
+}
+
 // A cell is null, an integer or a time in microseconds, or bytes or text.
 using SideRow = std::vector<std::variant<std::monostate, std::int64_t, std::string>>;
 

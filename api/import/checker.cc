@@ -1,5 +1,6 @@
 #include "api/import/checker.h"
 
+#include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -7,6 +8,13 @@
 #include "schemas/streams.h"
 
 namespace api::importing {
+namespace {
+
+bool HoldsDocuments(engine::StreamId stream) {
+  return stream == schemas::kDocumentsStream || stream == schemas::kControllerStateStream;
+}
+
+}  // namespace
 
 absl::Status AuditChain::Add(const engine::AuditEntry& entry, std::string hash) {
   if (Raw(entry.seq) != total + 1) {
@@ -75,7 +83,28 @@ absl::Status Checker::Check(const engine::Record& record) {
   } else if (stream.projection != nullptr) {
     status = stream.projection->Apply(record);
   }
+  if (HoldsDocuments(record.stream)) {
+    const std::string key(record.key);
+    stream.documents[key] = (record.flags & engine::RecordFlag::kTombstone) != 0
+                                ? 0
+                                : engine::Checksum64(record.payload.view());
+  }
   return status.ok() ? status : Damage(record, engine::MessageOf(status));
+}
+
+std::vector<std::pair<std::string, std::uint64_t>> Checker::StateDigests() {
+  std::vector<std::pair<std::string, std::uint64_t>> digests;
+  for (const engine::StreamSpec& spec : schemas::Streams()) {
+    if (const Stream& stream = streams_[spec.id]; stream.projection != nullptr && stream.rows > 0) {
+      std::uint64_t digest =
+          HoldsDocuments(spec.id) ? 0 : stream.projection->Publish()->StateDigest();
+      for (const auto& [key, checksum] : stream.documents) {
+        digest += checksum;
+      }
+      digests.emplace_back(spec.name, digest);
+    }
+  }
+  return digests;
 }
 
 absl::Status Checker::Finish() const {

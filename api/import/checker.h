@@ -26,6 +26,9 @@ class Checker final : public engine::LoadSink {
     std::uint64_t rows = 0;
     std::optional<engine::FloorProof> floor;
     std::unique_ptr<engine::Projection> projection;
+    // The digest of a projection of documents covers the time of each, which an import sets anew.
+    // So their streams have a checksum of each live document here.
+    std::map<std::string, std::uint64_t> documents;
   };
 
   // It folds records into `projections`, which proves that a server can, and passes everything on
@@ -39,6 +42,8 @@ class Checker final : public engine::LoadSink {
   // Checks that no floor or transaction lacks its records.
   absl::Status Finish() const;
 
+  // Returns the state digest of each projection that has records, by the name of its stream.
+  std::vector<std::pair<std::string, std::uint64_t>> StateDigests();
   const Stream& stream(engine::StreamId id) const { return streams_.at(id); }
   const auto& tables() const { return tables_; }
   const AuditChain& audit() const { return audit_; }

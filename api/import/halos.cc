@@ -93,7 +93,7 @@ bool MayHoldData(const std::string& name, const SourceEntry& entry) {
           NameMatches("*.@(json*|ndjson*|db|sqlite*|gz|tgz|tar|zip|zst)", lower));
 }
 
-absl::Status ReadHalosDirectory(const std::string& dir, const SourceListing& listing,
+absl::Status ReadHalosDirectory(const std::string& dir, const SourceListing& listing, Covers covers,
                                 engine::LoadSink& sink, engine::Timestamp now, Report& report) {
   // Rotated segments have numbers of equal width, and `-` sorts before the `.` of the newest.
   std::vector<std::string> segments;
@@ -105,7 +105,7 @@ absl::Status ReadHalosDirectory(const std::string& dir, const SourceListing& lis
     }
   }
   JournalBuilder journal(sink, now);
-  RETURN_IF_ERROR(ReadHalosAudit(dir, segments, journal, report));
+  RETURN_IF_ERROR(ReadHalosAudit(dir, segments, covers, journal, report));
   const std::string folder = dir + "/";
   for (const HalosPart& part : kHalosParts) {
     std::uint64_t copied = 0;
@@ -144,7 +144,7 @@ absl::Status HalosFile::ReadLines(const std::function<absl::Status(const JsonFie
   });
 }
 
-absl::StatusOr<Source> OpenHalosDirectory(const std::string& dir) {
+absl::StatusOr<Source> OpenHalosDirectory(const std::string& dir, Covers covers) {
   ASSIGN_OR_RETURN(SourceListing listing, ListSource(dir));
   std::string refused;
   for (const auto& [name, entry] : listing) {
@@ -159,7 +159,7 @@ absl::StatusOr<Source> OpenHalosDirectory(const std::string& dir) {
     return absl::FailedPreconditionError("this release cannot import " + refused +
                                          "; to go on without that data, move it out of " + dir);
   }
-  return Source(std::bind_front(ReadHalosDirectory, dir, std::move(listing)));
+  return Source(std::bind_front(ReadHalosDirectory, dir, std::move(listing), covers));
 }
 
 absl::Status CheckNoHalosFiles(const std::string& dir) {

@@ -6,8 +6,12 @@
 
 namespace api::importing {
 
+// An audit entry that Halo wrote covers records of its journal, which Halos' files do not have. A
+// store with such an entry would not verify, so only a reader that builds no store accepts it.
+enum class Covers { kRefuse, kAccept };
+
 // Fails if the directory holds data that cannot be imported, and names the files.
-absl::StatusOr<Source> OpenHalosDirectory(const std::string& dir);
+absl::StatusOr<Source> OpenHalosDirectory(const std::string& dir, Covers covers = Covers::kRefuse);
 
 // Fails if a directory of our own also holds files of Halos, which its import would leave behind.
 absl::Status CheckNoHalosFiles(const std::string& dir);

@@ -71,8 +71,8 @@ struct HalosAuditReader {
       }
       return absl::OkStatus();
     }
-    if (details.contains(engine::kCoverRecordsDetail) ||
-        details.contains(engine::kCoverHashDetail)) {
+    if (covers == Covers::kRefuse && (details.contains(engine::kCoverRecordsDetail) ||
+                                      details.contains(engine::kCoverHashDetail))) {
       return absl::FailedPreconditionError(
           "the entry covers records of a Halo store (halo.records): import that store instead");
     }
@@ -80,6 +80,7 @@ struct HalosAuditReader {
   }
 
   JournalBuilder& journal;
+  Covers covers;
   AuditChain chain = {};
   // If the chain's start is missing, the rest is only searched for the reason.
   AuditChain missing = {};
@@ -90,8 +91,8 @@ struct HalosAuditReader {
 }  // namespace
 
 absl::Status ReadHalosAudit(const std::string& dir, const std::vector<std::string>& segments,
-                            JournalBuilder& journal, Report& report) {
-  HalosAuditReader reader{journal};
+                            Covers covers, JournalBuilder& journal, Report& report) {
+  HalosAuditReader reader{journal, covers};
   const std::string folder = dir + "/";
   for (const std::string& name : segments) {
     const std::uint64_t before = reader.skipped;

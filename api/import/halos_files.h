@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "api/import/import.h"
+#include "api/import/halos.h"
 #include "api/import/journal_builder.h"
 #include "api/json_fields.h"
 
@@ -22,7 +22,7 @@ struct HalosFile {
 
 // `segments` are file names, oldest first.
 absl::Status ReadHalosAudit(const std::string& dir, const std::vector<std::string>& segments,
-                            JournalBuilder& journal, Report& report);
+                            Covers covers, JournalBuilder& journal, Report& report);
 
 // halos_fleet.cc
 absl::Status ReadHalosDevices(HalosFile& file);

@@ -1,5 +1,7 @@
 #include "api/import/import.h"
 
+#include <algorithm>
+
 #include <absl/strings/str_format.h>
 
 #include "api/import/checker.h"
@@ -46,6 +48,7 @@ absl::StatusOr<Report> Import(const Source& source, engine::Loader* target) {
       checker, target == nullptr ? engine::SystemClock().Now() : target->started_at(), report));
   RETURN_IF_ERROR(checker.Finish());
   report.audit_head = checker.audit().head;
+  report.digests = checker.StateDigests();
   if (report.copied.empty()) {
     for (const engine::StreamSpec& spec : schemas::Streams()) {
       report.AddCount((spec.chained ? "" : "journal/") + spec.name, checker.stream(spec.id).rows);
@@ -72,6 +75,17 @@ void Report::AddCount(const std::string& name, std::uint64_t count) {
   }
 }
 
+void Report::LeaveOut(std::uint64_t count, const std::string& what) {
+  if (count > 0) {
+    left_out.emplace_back(what, count);
+  }
+}
+
+std::string OnOneLine(std::string text) {
+  std::ranges::replace_if(text, [](unsigned char c) { return c < ' '; }, ' ');
+  return text;
+}
+
 std::string Report::Text(bool is_dry_run) const {
   std::string text;
   for (const auto& [name, count] : copied) {
@@ -84,6 +98,16 @@ std::string Report::Text(bool is_dry_run) const {
     text +=
         absl::StrFormat("ignored %s, which is not a data file\n", CanonicalJson(JsonValue(file)));
   }
+  for (const auto& [what, count] : left_out) {
+    text += absl::StrFormat("%s out %d %s\n", is_dry_run ? "would leave" : "left", count,
+                            OnOneLine(what));
+  }
+  for (const std::string& note : notes) {
+    text += "note: " + OnOneLine(note) + "\n";
+  }
+  for (const auto& [stream, digest] : shows_digests ? digests : Counts()) {
+    text += absl::StrFormat("digest %-30s %016x\n", stream, digest);
+  }
   return text +
          absl::StrFormat("%s; audit chain verifies, head %s\n",
                          is_dry_run ? "dry run: nothing was written" : "verified: counts match",
@@ -91,7 +115,14 @@ std::string Report::Text(bool is_dry_run) const {
 }
 
 std::string Report::Json(bool is_dry_run) const {
-  return CanonicalJson(JsonObject{{"copied", JsonObjectOf(copied)},
+  JsonObject in_hex;
+  for (const auto& [stream, digest] : digests) {
+    in_hex[stream] = absl::StrFormat("%016x", digest);
+  }
+  return CanonicalJson(JsonObject{{"leftOut", JsonObjectOf(left_out)},
+                                  {"notes", JsonTexts(notes)},
+                                  {"digests", in_hex},
+                                  {"copied", JsonObjectOf(copied)},
                                   {"skipped", JsonObjectOf(skipped)},
                                   {"ignored", JsonTexts(ignored)},
                                   {"dryRun", is_dry_run},

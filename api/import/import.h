@@ -12,6 +12,8 @@ namespace api::importing {
 struct Report {
   // Only the audit is listed with a count of zero.
   void AddCount(const std::string& name, std::uint64_t count);
+  // Counts something that the target has no place for, unless the count is zero.
+  void LeaveOut(std::uint64_t count, const std::string& what);
   std::string Text(bool is_dry_run) const;
   std::string Json(bool is_dry_run) const;
 
@@ -19,6 +21,11 @@ struct Report {
   Counts copied;
   Counts skipped;                    // These count lines by file.
   std::vector<std::string> ignored;  // These files hold no data.
+  Counts left_out;
+  std::vector<std::string> notes;
+  // These are the state digests that `halo replay` prints. The JSON form always has them.
+  Counts digests;
+  bool shows_digests = false;
   std::string audit_head;
 };
 
@@ -28,6 +35,9 @@ using Source = std::function<absl::Status(engine::LoadSink& sink, engine::Timest
 
 // Without a target it only reads and checks the source.
 absl::StatusOr<Report> Import(const Source& source, engine::Loader* target);
+
+// Names from a source must not control the terminal.
+std::string OnOneLine(std::string text);
 
 // Puts `place` before the message of an error.
 absl::Status At(const std::string& place, const absl::Status& status);

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "api/main/database_metrics.h"
+#include "api/main/export_command.h"
 #include "api/main/import_command.h"
 #include "api/main/serve_config.h"
 #include "api/main/settings.h"
@@ -285,8 +286,7 @@ int RunMigrate(const Settings& settings) {
   return 0;
 }
 
-int ImportAndReport(const Settings& settings) {
-  const auto report = RunImport(settings);
+int PrintReport(const absl::StatusOr<std::string>& report) {
   if (!report.ok()) {
     return FailOfSettings(report.status());
   }
@@ -323,10 +323,15 @@ int Main(int argc, char** argv) {
   CLI::App* migrate = app.add_subcommand("migrate", "bring the database's schema up to date");
   migrate->footer("example: halo-server migrate --database-url-file url.txt --grant-to halo_app");
   const Flags migrate_flags(*migrate, kMigrateCommand);
-  CLI::App* importer = app.add_subcommand("import", "copy a data directory into an empty store");
+  CLI::App* importer = app.add_subcommand(
+      "import", "copy a data directory or a HyperFleet database into an empty store");
   importer->footer(
       "example: halo-server import --from-data-dir ./halo-data --database-url-file url.txt");
   const Flags import_flags(*importer, kImportCommand);
+  CLI::App* exporter = app.add_subcommand(
+      "export", "copy the store to a data directory, to Halos' files or to HyperFleet");
+  exporter->footer("example: halo-server export --database-url-file url.txt --to-data-dir ./copy");
+  const Flags export_flags(*exporter, kExportCommand);
   CLI::App* version = app.add_subcommand("version", "print the version");
   version->footer("example: halo-server version");
   try {
@@ -335,8 +340,8 @@ int Main(int argc, char** argv) {
     return app.exit(success);
   } catch (const CLI::ParseError& error) {
     std::fprintf(stderr, "error: %s\n", error.what());
-    if (importer->parsed()) {
-      std::fprintf(stderr, "%s\n", kImportUsage);
+    if (importer->parsed() || exporter->parsed()) {
+      std::fprintf(stderr, "%s\n", importer->parsed() ? kImportUsage : kExportUsage);
     }
     return kWrongUse;
   }
@@ -347,7 +352,12 @@ int Main(int argc, char** argv) {
   if (serve->parsed()) {
     return Run(serve_flags, [&](const Settings& settings) { return Serve(settings, signals); });
   }
-  return migrate->parsed() ? Run(migrate_flags, RunMigrate) : Run(import_flags, ImportAndReport);
+  if (migrate->parsed()) {
+    return Run(migrate_flags, RunMigrate);
+  }
+  const auto copy = importer->parsed() ? RunImport : RunExport;
+  return Run(importer->parsed() ? import_flags : export_flags,
+             [copy](const Settings& settings) { return PrintReport(copy(settings)); });
 }
 
 }  // namespace

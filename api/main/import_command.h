@@ -7,7 +7,7 @@
 namespace api {
 
 inline constexpr char kImportUsage[] =
-    "usage: halo-server import --from-data-dir DIR "
+    "usage: halo-server import (--from-data-dir DIR | --from-hyperfleet-url-file FILE) "
     "(--database-url-file FILE [--auto-migrate] | --data-dir NEW) [--dry-run]";
 
 // Returns the report to print. Only wrong use fails with kInvalidArgument. Blocks.

@@ -17,7 +17,8 @@
 namespace api {
 namespace {
 
-constexpr unsigned kAll = kServeCommand | kMigrateCommand | kImportCommand;
+constexpr unsigned kCopying = kImportCommand | kExportCommand;
+constexpr unsigned kAll = kServeCommand | kMigrateCommand | kCopying;
 
 // What can be said on the command line.
 constexpr auto kFlags = std::to_array<Setting>({
@@ -26,7 +27,7 @@ constexpr auto kFlags = std::to_array<Setting>({
     {"metrics-listen", "", "", "HOST:PORT", "a further listener for /metrics (off)"},
     {"health-listen", "", "", "HOST:PORT", "a further listener for /healthz and /readyz (off)"},
     {"data-dir", "", "halo.data_dir", "DIR",
-     "keep everything in this directory (serve: ./halo-data)", kServeCommand | kImportCommand},
+     "keep everything in this directory (serve: ./halo-data)", kServeCommand | kCopying},
     {"cache-dir", "", "halo.cache_dir", "DIR",
      "keep snapshots for a quick start here (DATA_DIR/snapshots)", kServeCommand, Effect::kOnDisk},
     {"memory", "", "", "", "keep data in memory only, for trying things out"},
@@ -63,8 +64,15 @@ constexpr auto kFlags = std::to_array<Setting>({
      kMigrateCommand},
     {"from-data-dir", "", "", "DIR", "the data directory of a stopped Halo or Halos server",
      kImportCommand},
-    {"dry-run", "", "", "", "check the source and the target, and write nothing", kImportCommand},
-    {"output", "", "", "text|json", "the format of the report (text)", kImportCommand},
+    {"from-hyperfleet-url-file", "", "", "FILE", "a file with the URL of a HyperFleet database",
+     kImportCommand},
+    {"to-data-dir", "", "", "DIR", "the new data directory", kExportCommand},
+    {"format", "", "", "halo|jsonl", "its layout; jsonl is that of Halos' own server (halo)",
+     kExportCommand},
+    {"to-hyperfleet-url-file", "", "", "FILE",
+     "a file with the URL of an empty, migrated HyperFleet database", kExportCommand},
+    {"dry-run", "", "", "", "check the source and the target, and change nothing", kCopying},
+    {"output", "", "", "text|json", "the format of the report (text)", kCopying},
 });
 
 // Who may use the routes of resources.

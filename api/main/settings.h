@@ -21,8 +21,9 @@
 
 namespace api {
 
-// Joins the values of CommandBit. No capability has a flag for this command.
+// These join the values of CommandBit. No capability has a flag for them.
 inline constexpr unsigned kImportCommand = kMigrateCommand << 1;
+inline constexpr unsigned kExportCommand = kImportCommand << 1;
 
 // Every setting, in the order of `--help`; no two flags or keys are the same.
 std::span<const Setting> AllSettings();

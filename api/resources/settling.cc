@@ -26,10 +26,6 @@ using projections::StatusesImage;
 constexpr std::size_t kAtOnce = 64;
 constexpr engine::Duration kTimeout = std::chrono::seconds(30);
 
-std::string RowOf(const projections::EntityDescriptor& descriptor) {
-  return "conditions/" + descriptor.kind;
-}
-
 // Commands that somebody waits for.
 class Group {
  public:
@@ -151,12 +147,15 @@ absl::Status Settling::Settle(const projections::EntityDescriptor& descriptor) {
       absl::StrFormat("%016x", projections::ConditionsFingerprint(descriptor));
   const auto deadline = [] { return engine::Deadline::After(kTimeout); };
   ASSIGN_OR_RETURN(const auto known,
-                   store_.engine().key_value().Get(RowOf(descriptor), deadline()));
+                   store_.engine().key_value().Get(SettledKey(descriptor.kind), deadline()));
   if (known && known->value == fingerprint) {
     return absl::OkStatus();
   }
-  RETURN_IF_ERROR(SettleAll(descriptor, store_.main().Last()));
-  return store_.engine().key_value().Put(RowOf(descriptor), fingerprint, std::nullopt, deadline());
+  if (!known || known->value != kSettledByImport) {
+    RETURN_IF_ERROR(SettleAll(descriptor, store_.main().Last()));
+  }
+  return store_.engine().key_value().Put(SettledKey(descriptor.kind), fingerprint, std::nullopt,
+                                         deadline());
 }
 
 // The view is of the start or later: what is created or reported from then on is right already.

@@ -20,6 +20,12 @@
 
 namespace api {
 
+inline std::string SettledKey(const std::string& kind) {
+  return "conditions/" + kind;
+}
+// An import leaves this in the row, and the first server takes the conditions as they are.
+inline constexpr char kSettledByImport[] = "imported";
+
 // Thread-safe. Works on a thread of its own, which tries again what the store refuses.
 class Settling {
  public:

@@ -4,17 +4,16 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/status_message.h"
+#include "engine/postgres/long_transaction.h"
 #include "engine/postgres/nested_limits.h"
-#include "engine/postgres/rows.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
 
 namespace engine::postgres {
 namespace {
 
-// This limits each statement. The load as a whole has no limit.
-constexpr Duration kLoadStatementTime = std::chrono::minutes(10);
+// It adds the last of the side tables. A load needs no later migration.
+constexpr std::size_t kSideTablesMigration = 3;
 
 // The order is that of SideTable::Type.
 constexpr std::pair<const char*, std::uint32_t> kSideTypes[] = {
@@ -34,16 +33,18 @@ ArrayParam SideColumn(SideTable::Type type, std::span<const SideRow> rows, std::
   return array;
 }
 
-// Closing the connection rolls the load back. `settings` makes unqualified names find our tables.
+// `settings` makes unqualified names find our tables.
 class PostgresLoader final : public Loader {
  public:
   PostgresLoader(std::unique_ptr<Connection> connection, const std::string& schema,
                  Catalogue catalogue)
-      : connection_(std::move(connection)), statements_(schema), catalogue_(std::move(catalogue)) {}
+      : transaction_(std::move(connection)),
+        statements_(schema),
+        catalogue_(std::move(catalogue)) {}
 
   absl::Status Begin(Duration lock_wait) {
     const Limits limits = LimitsFor(Deadline::After(lock_wait));
-    RETURN_IF_ERROR(Run(statements_.begin).status());
+    RETURN_IF_ERROR(transaction_.Begin(statements_.begin));
     RETURN_IF_ERROR(Run(statements_.settings,
                         Params().Text(limits.LockText()).Text("0").Text(statements_.schema_path))
                         .status());
@@ -55,10 +56,10 @@ class PostgresLoader final : public Loader {
     for (const SideTable& table : SideTables()) {
       RETURN_IF_ERROR(table.is_transient ? absl::OkStatus() : CheckEmpty(table.name));
     }
-    RETURN_IF_ERROR(connection_->WithPqxx([this](pqxx::nontransaction& work) {
+    RETURN_IF_ERROR(transaction_.connection().WithPqxx([this](pqxx::nontransaction& work) {
       return InsertCatalogue(work, statements_.schema, catalogue_);
     }));
-    ASSIGN_OR_RETURN(const AllTails ends, ReadTails());
+    ASSIGN_OR_RETURN(const AllTails ends, transaction_.ReadTails(statements_, catalogue_));
     started_at_ = ends.clock;
     return absl::OkStatus();
   }
@@ -93,19 +94,7 @@ class PostgresLoader final : public Loader {
   }
 
   absl::Status ReadJournal(LoadSink& sink) override {
-    ASSIGN_OR_RETURN(const AllTails ends, ReadTails());
-    for (const StreamTail& tail : ends.tails) {
-      RETURN_IF_ERROR(tail.floor == Floor() ? absl::OkStatus()
-                                            : sink.SetFloor(tail.stream, tail.floor));
-      for (StreamCursor after{tail.stream}; after.position < tail.position;) {
-        ASSIGN_OR_RETURN(const Result page,
-                         Run(statements_.rows, NewsParams({after}, 2000, kMaxTransactionBytes)));
-        const std::vector<Record> records = NewsRows(page);
-        RETURN_IF_ERROR(sink.AddRecords(records));
-        after.position = records.empty() ? tail.position : records.back().position;
-      }
-    }
-    return absl::OkStatus();
+    return transaction_.ReadJournal(statements_, catalogue_, sink);
   }
 
   absl::StatusOr<std::int64_t> CountRows(const SideTable& table) override {
@@ -114,30 +103,11 @@ class PostgresLoader final : public Loader {
     return count.Int64(0, 0);
   }
 
-  absl::Status Commit() override {
-    const RunOutcome outcome =
-        connection_->Run({{statements_.commit, {}}}, Deadline::After(kLoadStatementTime));
-    // A warning means that the wait for a synchronous standby was cut short.
-    if (outcome.status.ok() ? outcome.results[0].warnings().empty() : outcome.failed_cleanly) {
-      return outcome.status;
-    }
-    return absl::UnknownError(
-        "the outcome of the commit is unknown; the database holds everything or nothing: " +
-        (outcome.status.ok() ? outcome.results[0].warnings()[0] : MessageOf(outcome.status)));
-  }
+  absl::Status Commit() override { return transaction_.Commit(); }
 
  private:
   absl::StatusOr<Result> Run(const Statement& statement, Params params = {}) {
-    std::vector<Step> steps;
-    steps.push_back({statement, std::move(params)});
-    RunOutcome outcome = connection_->Run(steps, Deadline::After(kLoadStatementTime));
-    RETURN_IF_ERROR(connection_->CloseOnError(outcome.status));
-    return std::move(outcome.results[0]);
-  }
-
-  absl::StatusOr<AllTails> ReadTails() {
-    ASSIGN_OR_RETURN(const Result tails, Run(statements_.tails, TailsParams(catalogue_)));
-    return TailsOf(catalogue_, tails);
+    return transaction_.Run(statement, std::move(params));
   }
 
   absl::Status CheckEmpty(const std::string& table) {
@@ -147,7 +117,7 @@ class PostgresLoader final : public Loader {
                : TargetNotEmptyError(table + " has rows");
   }
 
-  const std::unique_ptr<Connection> connection_;
+  LongTransaction transaction_;
   const Statements statements_;
   const Catalogue catalogue_;
   Timestamp started_at_;
@@ -165,7 +135,7 @@ absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue, Op
   RETURN_IF_ERROR(connection->WithPqxx([&](pqxx::nontransaction& work) -> absl::Status {
     ASSIGN_OR_RETURN(schema, FindSchema(work));
     const auto applied = schema ? ReadApplied(work, *schema) : std::vector<AppliedMigration>();
-    return applied.size() >= EmbeddedMigrations().size()
+    return applied.size() >= kSideTablesMigration
                ? CheckApplied(EmbeddedMigrations(), applied)
                : absl::NotFoundError(
                      "the database has pending migrations; run `halo-server migrate` or add "

@@ -7,8 +7,8 @@
 
 namespace engine::postgres {
 
-// It needs only the privileges of a server. Fails as Open does, with kNotFound if any migration is
-// pending, and with TargetNotEmptyError.
+// It needs only the privileges of a server. Fails as Open does, with kNotFound if a table that it
+// fills is missing, and with TargetNotEmptyError.
 absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue, Options options);
 
 }  // namespace engine::postgres

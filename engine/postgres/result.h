@@ -38,6 +38,7 @@ class Result {
   std::string_view message() const;
 
   int rows() const { return PQntuples(result_.get()); }
+  int columns() const { return PQnfields(result_.get()); }
   bool IsNull(int row, int column) const { return PQgetisnull(result_.get(), row, column) != 0; }
   // REQUIRES for all: the value is not null and of that type.
   std::string_view Bytes(int row, int column) const {

@@ -56,7 +56,13 @@ bool IsOnePlace(const std::string& folder, const std::string& other) {
       "api/console",        "api/resources", "api/server",      "projections/fleet",
       "projections/people", "api/scim",      "api/budgets",     "api/export",
       "projections/scim",   "api/evidence",  "api/controller"};
-  return folder == other || (folder == "engine/file" && other == "engine/sqlite") ||
+  // The tests of the commands `import`, `export` and `doctor` run the programs.
+  static const std::set<std::pair<std::string, std::string>> kParts = {
+      {"engine/file", "engine/sqlite"},
+      {"api/main", "api/import"},
+      {"api/main", "engine/postgres"},
+      {"api/cli/doctor", "engine/postgres"}};
+  return folder == other || kParts.contains({folder, other}) ||
          (kBehindServer.contains(folder) && kBehindServer.contains(other));
 }
 

@@ -114,6 +114,15 @@ std::string Importing::Import(const std::vector<std::string>& more) const {
   return Outcome(Command(more));
 }
 
+std::string Importing::Server(const std::string& command, const std::vector<std::string>& other_end,
+                              const std::vector<std::string>& more) const {
+  std::vector<std::string> argv = {support::Program("halo-server"), command};
+  for (const auto* args : {&other_end, &store->flags(), &more}) {
+    argv.insert(argv.end(), args->begin(), args->end());
+  }
+  return Outcome({argv});
+}
+
 std::string Importing::Halo(std::vector<std::string> args) const {
   args.insert(args.end(), store->flags().begin(), store->flags().end());
   const auto run = Must(support::RunHalo(args));

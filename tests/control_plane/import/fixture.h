@@ -22,6 +22,9 @@ class Importing : public Plane {
   // Returns the exit code and then the report or the error: "0 copied ...".
   static std::string Outcome(const support::ProcessOptions& command);
   std::string Import(const std::vector<std::string>& more = {}) const;
+  // Returns the outcome of a command of `halo-server` on the plane's store.
+  std::string Server(const std::string& command, const std::vector<std::string>& other_end,
+                     const std::vector<std::string>& more) const;
   // Runs `halo` on the target, expects success and returns the output.
   std::string Halo(std::vector<std::string> args) const;
   void ExpectVerified() const;

@@ -1,0 +1,24 @@
+// Imports and exports the resources of a HyperFleet database (docs/import.md). Calls block.
+
+#pragma once
+
+#include "api/import/import.h"
+#include "engine/sql.h"
+#include "projections/registry.h"
+#include "projections/statuses/state.h"
+
+namespace api::importing {
+
+// The arguments must outlive the source. The registry orders conditions, which rows do not.
+Source HyperFleetSource(engine::SqlTransaction& database, const projections::Registry& registry);
+
+// Fills empty tables with the resources of `store`, reads them back, and commits unless this is a
+// dry run.
+absl::StatusOr<Report> ExportToHyperFleet(const Source& store, engine::SqlTransaction& database,
+                                          const projections::Registry& registry, bool is_dry_run);
+
+// Puts conditions into the order in which a server shows them.
+void SortConditions(const projections::EntityDescriptor* kind,
+                    projections::ConditionStates& conditions);
+
+}  // namespace api::importing

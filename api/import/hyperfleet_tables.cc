@@ -1,0 +1,117 @@
+#include "api/import/hyperfleet_tables.h"
+
+#include <charconv>
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/status_macros.h"
+
+namespace api::importing {
+namespace {
+
+constexpr char kResourcesSql[] = R"sql(select ((to_jsonb(r) - 'spec') || jsonb_build_object(
+  'labels', (select jsonb_object_agg(key, value) from resource_labels where resource_id = r.id),
+  'conditions', (select jsonb_agg(c) from resource_conditions c where resource_id = r.id),
+  'references', (select jsonb_agg(f) from resource_references f where source_id = r.id)))::text,
+  spec::text
+from resources r order by created_time, id collate "C")sql";
+
+constexpr char kReportsSql[] = R"sql(select (to_jsonb(s) - 'data')::text, data::text
+from adapter_statuses s
+where exists (select 1 from resources r where r.id = s.resource_id and r.kind = s.resource_type)
+order by resource_id collate "C", adapter collate "C")sql";
+
+constexpr char kOtherTablesSql[] = R"sql(select relname::text, oid::regclass::text,
+  has_table_privilege(oid, 'select')::text
+from pg_class where relkind = 'r' and relname not like 'halo\_%' and relname <> 'migrations'
+  and relnamespace = (select relnamespace from pg_class where oid = 'resources'::regclass))sql";
+
+absl::StatusOr<std::int64_t> CountOf(engine::SqlTransaction& database, const std::string& rows) {
+  ASSIGN_OR_RETURN(const auto answer, database.Run("select count(*)::text from " + rows, {}));
+  const std::string& text = answer[0][0];
+  std::int64_t count = 0;
+  std::from_chars(text.data(), text.data() + text.size(), count);
+  return count;
+}
+
+template <class Row>
+absl::Status ForEachRowOf(engine::SqlTransaction& database, const char* query,
+                          const std::function<absl::Status(const Row&)>& take) {
+  RETURN_IF_ERROR(
+      database.Run(std::string("declare page no scroll cursor for ") + query, {}).status());
+  while (true) {
+    ASSIGN_OR_RETURN(const auto rows, database.Run("fetch 250 from page", {}));
+    if (rows.empty()) {
+      return database.Run("close page", {}).status();
+    }
+    for (const engine::SqlRow& row : rows) {
+      RETURN_IF_ERROR(take({row[0], row[1]}));
+    }
+  }
+}
+
+absl::Status CheckTablesExist(engine::SqlTransaction& database) {
+  for (const std::string table : kHyperFleetTables) {
+    ASSIGN_OR_RETURN(const auto found, database.Run("select to_regclass($1::text)::text", {table}));
+    if (found[0][0].empty()) {
+      return absl::FailedPreconditionError("the HyperFleet database has no table " + table +
+                                           "; check its URL, or run `hyperfleet-api migrate`");
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<TableCounts> CountHyperFleetRows(engine::SqlTransaction& database) {
+  RETURN_IF_ERROR(CheckTablesExist(database));
+  TableCounts counts;
+  for (std::size_t i = 0; i < counts.size(); ++i) {
+    ASSIGN_OR_RETURN(const std::int64_t count, CountOf(database, kHyperFleetTables[i]));
+    counts[i] = static_cast<std::uint64_t>(count);
+  }
+  return counts;
+}
+
+absl::StatusOr<std::map<std::string, std::int64_t>> CountOtherTables(
+    engine::SqlTransaction& database) {
+  ASSIGN_OR_RETURN(const auto tables, database.Run(kOtherTablesSql, {}));
+  std::map<std::string, std::int64_t> counts;
+  for (const engine::SqlRow& table : tables) {
+    if (std::ranges::find(kHyperFleetTables, table[0]) == kHyperFleetTables.end()) {
+      ASSIGN_OR_RETURN(counts[table[0]], table[2] == "true" ? CountOf(database, table[1]) : -1);
+    }
+  }
+  return counts;
+}
+
+absl::StatusOr<std::int64_t> CountOtherSessions(engine::SqlTransaction& database) {
+  return CountOf(database,
+                 "pg_stat_activity where datname = current_database() and usename is not null and "
+                 "application_name <> current_setting('application_name')");
+}
+
+absl::Status ForEachResourceRow(engine::SqlTransaction& database,
+                                const std::function<absl::Status(const ResourceRow&)>& take) {
+  return ForEachRowOf(database, kResourcesSql, take);
+}
+
+absl::Status ForEachReportRow(engine::SqlTransaction& database,
+                              const std::function<absl::Status(const ReportRow&)>& take) {
+  return ForEachRowOf(database, kReportsSql, take);
+}
+
+absl::Status LockHyperFleetTables(engine::SqlTransaction& database) {
+  RETURN_IF_ERROR(CheckTablesExist(database));
+  return database.Run("lock table resources, adapter_statuses in exclusive mode", {}).status();
+}
+
+absl::Status InsertHyperFleetRows(engine::SqlTransaction& database, HyperFleetTable table,
+                                  const std::string& rows) {
+  const std::string sql = absl::StrFormat(
+      "insert into %1$s select * from jsonb_populate_recordset(null::%1$s, $1::text::jsonb)",
+      kHyperFleetTables[table]);
+  return database.Run(sql, {rows}).status();
+}
+
+}  // namespace api::importing

@@ -1,0 +1,118 @@
+#include "engine/postgres/dump.h"
+
+#include <algorithm>
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/postgres/long_transaction.h"
+#include "engine/postgres/schema.h"
+
+namespace engine::postgres {
+namespace {
+
+const Statement kUsedStreamsSql{"", R"sql(select stream_id, name from halo_streams s
+where exists (select 1 from halo_journal where stream_id = s.stream_id))sql"};
+
+absl::StatusOr<std::string> SchemaToDump(Connection& connection) {
+  std::optional<std::string> schema;
+  RETURN_IF_ERROR(connection.WithPqxx([&schema](pqxx::nontransaction& work) -> absl::Status {
+    ASSIGN_OR_RETURN(schema, FindSchema(work));
+    const auto applied = schema ? ReadApplied(work, *schema) : std::vector<AppliedMigration>();
+    return applied.size() <= EmbeddedMigrations().size()
+               ? CheckApplied(EmbeddedMigrations(), applied)
+               : absl::FailedPreconditionError(
+                     "the schema is newer than this release, which would leave data out");
+  }));
+  return *schema;
+}
+
+absl::Status CheckStreamsAreKnown(LongTransaction& transaction, const Catalogue& known) {
+  ASSIGN_OR_RETURN(const Result used, transaction.Run(kUsedStreamsSql));
+  for (int row = 0; row < used.rows(); ++row) {
+    const std::string name(used.Bytes(row, 1));
+    if (!GUARD("export.known-streams",
+               std::ranges::find(known, name, &StreamSpec::name) != known.end())) {
+      return absl::FailedPreconditionError("this release does not know the stream " + name);
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Optional migrations may be pending.
+absl::StatusOr<bool> TableExists(LongTransaction& transaction, const std::string& name) {
+  ASSIGN_OR_RETURN(const Result found,
+                   transaction.Run({"", "select pg_catalog.to_regclass($1::text) is not null"},
+                                   Params().Text(name)));
+  return found.Bool(0, 0);
+}
+
+SideRow SideRowAt(const Result& page, int row, const SideTable& table) {
+  SideRow cells;
+  for (const SideTable::Column& column : table.columns) {
+    const int index = static_cast<int>(cells.size());
+    if (page.IsNull(row, index)) {
+      cells.emplace_back();
+    } else if (column.type == SideTable::kInteger) {
+      cells.emplace_back(page.Int64(row, index));
+    } else if (column.type == SideTable::kTime) {
+      cells.emplace_back(page.Time(row, index).micros);
+    } else {
+      cells.emplace_back(std::string(page.Bytes(row, index)));
+    }
+  }
+  return cells;
+}
+
+absl::Status DumpSideTable(LongTransaction& transaction, const SideTable& table, LoadSink& sink) {
+  const std::string declare = absl::StrFormat(
+      "declare %1$s no scroll cursor for select %2$s from %1$s", table.name, table.ColumnList());
+  RETURN_IF_ERROR(transaction.Run({"", declare}).status());
+  while (true) {
+    ASSIGN_OR_RETURN(const Result page,
+                     transaction.Run({"", std::string("fetch 200 from ") + table.name}));
+    if (page.rows() == 0) {
+      return absl::OkStatus();
+    }
+    std::vector<SideRow> rows;
+    rows.reserve(static_cast<std::size_t>(page.rows()));
+    for (int row = 0; row < page.rows(); ++row) {
+      rows.push_back(SideRowAt(page, row, table));
+    }
+    RETURN_IF_ERROR(sink.AddRows(table, rows));
+  }
+}
+
+absl::StatusOr<DumpRemarks> ReadRemarks(LongTransaction& transaction) {
+  ASSIGN_OR_RETURN(const bool has_pairs, TableExists(transaction, "halo_shadow_pairs"));
+  const std::string sql = absl::StrFormat(
+      "select count(*), %s from halo_heartbeat where at > now() - interval '3 seconds'",
+      has_pairs ? "(select count(*) from halo_shadow_pairs)" : "0::int8");
+  ASSIGN_OR_RETURN(const Result counts, transaction.Run({"", sql}));
+  return DumpRemarks{counts.Int64(0, 0), counts.Int64(0, 1)};
+}
+
+}  // namespace
+
+absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& options,
+                                         LoadSink& sink) {
+  ASSIGN_OR_RETURN(auto connection, ConnectToFirst(options));
+  ASSIGN_OR_RETURN(const std::string schema, SchemaToDump(*connection));
+  const Statements statements(schema);
+  LongTransaction transaction(std::move(connection));
+  RETURN_IF_ERROR(transaction.Begin(statements.scan_begin));
+  RETURN_IF_ERROR(transaction
+                      .Run({"", "select pg_catalog.set_config('search_path', $1::text, true)"},
+                           Params().Text(statements.schema_path))
+                      .status());
+  RETURN_IF_ERROR(CheckStreamsAreKnown(transaction, known));
+  RETURN_IF_ERROR(transaction.ReadJournal(statements, known, sink));
+  for (const SideTable& table : SideTables()) {
+    ASSIGN_OR_RETURN(const bool exists, TableExists(transaction, table.name));
+    RETURN_IF_ERROR(exists ? DumpSideTable(transaction, table, sink) : absl::OkStatus());
+  }
+  return ReadRemarks(transaction);
+}
+
+}  // namespace engine::postgres

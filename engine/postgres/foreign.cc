@@ -1,0 +1,51 @@
+#include "engine/postgres/foreign.h"
+
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/postgres/long_transaction.h"
+
+namespace engine::postgres {
+namespace {
+
+struct ForeignTransaction final : SqlTransaction {
+  explicit ForeignTransaction(std::unique_ptr<Connection> connection)
+      : transaction(std::move(connection)) {}
+
+  absl::StatusOr<std::vector<SqlRow>> Run(const std::string& sql,
+                                          const SqlRow& parameters) override {
+    Params params;
+    for (const std::string& parameter : parameters) {
+      params.Text(parameter);
+    }
+    ASSIGN_OR_RETURN(const Result result, transaction.Run({"", sql}, std::move(params)));
+    std::vector<SqlRow> rows(static_cast<std::size_t>(result.rows()));
+    for (int row = 0; row < result.rows(); ++row) {
+      for (int column = 0; column < result.columns(); ++column) {
+        rows[static_cast<std::size_t>(row)].emplace_back(result.Bytes(row, column));
+      }
+    }
+    return rows;
+  }
+
+  absl::Status Commit() override { return transaction.Commit(); }
+
+  LongTransaction transaction;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<SqlTransaction>> BeginForeign(const Options& options, bool writes) {
+  ASSIGN_OR_RETURN(auto connection, ConnectToFirst(options));
+  auto foreign = std::make_unique<ForeignTransaction>(std::move(connection));
+  const std::string begin = "begin isolation level repeatable read";
+  RETURN_IF_ERROR(foreign->transaction.Begin({"", writes ? begin : begin + " read only"}));
+  for (const char* setting : {"set local time zone 'UTC'", "set local jit = off"}) {
+    RETURN_IF_ERROR(foreign->Run(setting, {}).status());
+  }
+  if (!GUARD("import.row-security", false)) {
+    RETURN_IF_ERROR(foreign->Run("set local row_security = off", {}).status());
+  }
+  return foreign;
+}
+
+}  // namespace engine::postgres

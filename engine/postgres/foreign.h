@@ -1,0 +1,14 @@
+// Opens another program's database. Blocks.
+
+#pragma once
+
+#include "engine/postgres/postgres.h"
+#include "engine/sql.h"
+
+namespace engine::postgres {
+
+// The transaction sees one snapshot, prints times in UTC, and fails where row security would hide a
+// row. Unless it `writes`, it is read-only and works on a standby.
+absl::StatusOr<std::unique_ptr<SqlTransaction>> BeginForeign(const Options& options, bool writes);
+
+}  // namespace engine::postgres

@@ -1,0 +1,34 @@
+// LongTransaction runs an import or an export on a connection of its own. Each statement has ten
+// minutes, and the whole has no limit. One thread; calls block. Destruction rolls it back.
+
+#pragma once
+
+#include "engine/load.h"
+#include "engine/postgres/rows.h"
+#include "engine/postgres/statements.h"
+
+namespace engine::postgres {
+
+// Connects once to the first server of the URL that answers, even to a standby or an old version.
+absl::StatusOr<std::unique_ptr<Connection>> ConnectToFirst(const Options& options);
+
+class LongTransaction {
+ public:
+  explicit LongTransaction(std::unique_ptr<Connection> connection)
+      : connection_(std::move(connection)) {}
+
+  Connection& connection() { return *connection_; }
+
+  // Runs `begin`, and lifts the role's timeouts.
+  absl::Status Begin(const Statement& begin);
+  absl::StatusOr<Result> Run(const Statement& statement, Params params = {});
+  absl::StatusOr<AllTails> ReadTails(const Statements& statements, const Catalogue& catalogue);
+  absl::Status ReadJournal(const Statements& statements, const Catalogue& catalogue,
+                           LoadSink& sink);
+  absl::Status Commit();
+
+ private:
+  const std::unique_ptr<Connection> connection_;
+};
+
+}  // namespace engine::postgres
