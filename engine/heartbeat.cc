@@ -104,6 +104,10 @@ void Heartbeat::BeatOnce() {
     feature_level_ = level;
     ++counters_.beats;
     counters_.replicas = pulse->replicas.size();
+    counters_.names.clear();
+    for (const Replica& replica : pulse->replicas) {
+      counters_.names.push_back(replica.name);
+    }
     counters_.epoch = pulse->life.epoch;
   } else {
     MutexLock lock(mutex_);

@@ -60,10 +60,11 @@ class Heartbeat {
   struct Counters {
     std::uint64_t beats = 0;  // Acknowledged.
     std::uint64_t failed = 0;
-    std::uint64_t replicas = 0;    // Alive at the last beat, this one included.
-    std::uint64_t differing = 0;   // Streams of other replicas that are another state now.
-    std::uint64_t mismatches = 0;  // How often one became so.
-    std::uint64_t epoch = 0;       // Of the life that acknowledged last; 0 before.
+    std::uint64_t replicas = 0;           // Alive at the last beat, this one included.
+    std::uint64_t differing = 0;          // Streams of other replicas that are another state now.
+    std::uint64_t mismatches = 0;         // How often one became so.
+    std::uint64_t epoch = 0;              // Of the life that acknowledged last; 0 before.
+    std::vector<std::string> names = {};  // Of the replicas that are alive.
   };
   Counters counters() const;
 

@@ -49,6 +49,7 @@ void SetRules(CURL* curl, const TransferRequest& request) {
   curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, static_cast<long>(timeout.count()));
   curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, long{request.connect_timeout.count()});
   curl_easy_setopt(curl, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
+  curl_easy_setopt(curl, CURLOPT_CERTINFO, request.wants_certificate ? 1L : 0L);
   curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 1L);
   curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 2L);
   curl_easy_setopt(curl, CURLOPT_USERAGENT, "halo-server");
@@ -99,6 +100,20 @@ std::string ChallengeOf(CURL* curl) {
   return joined;
 }
 
+std::string CertificateOf(CURL* curl) {
+  constexpr std::string_view kField = "Cert:";
+  curl_certinfo* chain = nullptr;
+  curl_easy_getinfo(curl, CURLINFO_CERTINFO, &chain);
+  const bool has_one = chain != nullptr && chain->num_of_certs > 0;
+  for (const curl_slist* field = has_one ? chain->certinfo[0] : nullptr; field != nullptr;
+       field = field->next) {
+    if (std::string_view(field->data).starts_with(kField)) {
+      return field->data + kField.size();
+    }
+  }
+  return "";
+}
+
 TransferAnswer AnswerOf(CURL* curl, std::string body) {
   long status = 0;
   curl_off_t wait = 0;
@@ -107,9 +122,12 @@ TransferAnswer AnswerOf(CURL* curl, std::string body) {
   const char* location = nullptr;
   curl_easy_getinfo(curl, CURLINFO_REDIRECT_URL, &location);
   constexpr curl_off_t kMaxWaitSeconds = 1'000'000'000;  // More would overflow a Duration.
-  return {static_cast<int>(status), std::move(body),
+  return {static_cast<int>(status),
+          std::move(body),
           std::chrono::seconds(std::clamp<curl_off_t>(wait, 0, kMaxWaitSeconds)),
-          location == nullptr ? "" : location, ChallengeOf(curl)};
+          location == nullptr ? "" : location,
+          ChallengeOf(curl),
+          CertificateOf(curl)};
 }
 
 }  // namespace

@@ -40,6 +40,7 @@ struct TransferRequest {
   // With zero, only `timeout` applies.
   std::chrono::milliseconds connect_timeout = {};
   engine::Duration header_timeout = {};
+  bool wants_certificate = false;
 };
 
 struct TransferAnswer {
@@ -51,6 +52,8 @@ struct TransferAnswer {
   std::string location = {};
   // The `WWW-Authenticate` headers, joined with commas.
   std::string challenge = {};
+  // The server's certificate in PEM, if the request wanted it and used TLS.
+  std::string certificate = {};
 };
 
 // The server that Transfer would contact for a URL.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/replica_name.h"
 #include "engine/history.h"
 
 namespace api {
@@ -50,6 +51,10 @@ void AddHeartbeat(const engine::Heartbeat::Counters& counters, std::uint32_t fea
   samples.Counter("halo_heartbeats_failed_total", "Heartbeats that failed.", counters.failed);
   samples.Gauge("halo_replicas", "Replicas that were alive at the last heartbeat.",
                 counters.replicas);
+  for (const auto& [version, count] : CountByVersion(counters.names)) {
+    samples.Gauge("halo_replica_versions", "Those replicas by version.", count,
+                  {{"version", version}});
+  }
   samples.Gauge("halo_epoch",
                 "The epoch of the store incarnation that acknowledged the last heartbeat.",
                 counters.epoch);

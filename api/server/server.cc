@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/policy/watcher.h"
+#include "api/replica_name.h"
 #include "api/server/core_metrics.h"
 #include "api/server/process_metrics.h"
 #include "api/server/tracing.h"
@@ -79,6 +80,7 @@ absl::Status Server::OpenListeners() {
 absl::Status Server::Serve(engine::Engine& engine) {
   has_engine_ = true;
   StoreOptions store;
+  store.heartbeat.replica = NewReplicaName();
   store.heartbeat.feature_level = schemas::OwnFeatureLevel();
   store.max_queue = options_.transport.max_queue;
   store.snapshots.dir = options_.snapshot_dir;

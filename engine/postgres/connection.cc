@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <absl/strings/str_format.h>
+#include <openssl/ssl.h>
 #include <poll.h>
 
 #include "engine/base/clock.h"
@@ -471,6 +472,18 @@ RunOutcome Connection::EndStart(absl::StatusOr<Result> result) {
   RunOutcome outcome;
   Take(statement, std::move(result), outcome);
   return outcome;
+}
+
+std::string Connection::ServerCertificate() const {
+  const auto* tls = static_cast<const SSL*>(PQsslStruct(raw_, "OpenSSL"));
+  const X509* certificate = tls == nullptr ? nullptr : SSL_get0_peer_certificate(tls);
+  const std::unique_ptr<BIO, decltype(&BIO_free)> pem(BIO_new(BIO_s_mem()), BIO_free);
+  if (certificate == nullptr || PEM_write_bio_X509(pem.get(), certificate) != 1) {
+    return "";
+  }
+  char* text = nullptr;
+  const long size = BIO_get_mem_data(pem.get(), &text);
+  return {text, static_cast<std::size_t>(size)};
 }
 
 }  // namespace engine::postgres

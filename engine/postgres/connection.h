@@ -104,6 +104,8 @@ class Connection {
   bool CheckOpen();
 
   // The process that the server told us at connect; a pooler makes it up.
+  // Returns the server's certificate in PEM, or nothing without TLS.
+  std::string ServerCertificate() const;
   int backend_pid() const { return PQbackendPID(raw_); }
   bool pooled() const { return pooled_; }
   void set_pooled(bool pooled) { pooled_ = pooled; }

@@ -10,7 +10,7 @@ engine_postgres_lib = static_library('engine_postgres',
         'reconnect.cc', 'result.cc', 'rows.cc', 'scan.cc', 'schema.cc', 'server_facts.cc',
         'server_picker.cc', 'session.cc', 'socket_wait.cc', 'sqlstate.cc', 'statements.cc',
         'transaction.cc', 'url_source.cc', 'write.cc', 'budgets.cc', 'loader.cc', 'shadow.cc',
-        'dump.cc', 'foreign.cc', 'long_transaction.cc'),
+        'dump.cc', 'foreign.cc', 'inspect.cc', 'long_transaction.cc'),
   link_with: migrations_lib,
   kwargs: engine_part,
   dependencies: [pch_dep, engine_dep, pq_dep, pqxx_dep, ssl_dep])

@@ -14,6 +14,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/postgres/address.h"
+#include "engine/postgres/rights.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
 
@@ -96,25 +97,6 @@ absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schem
   }
   return CheckApplied(migrations, ReadApplied(work, schema));
 }
-
-// What a serving process does to each table. Only compaction removes rows of the journal and
-// raises floors.
-constexpr std::pair<const char*, const char*> kRights[] = {
-    {"select", "halo_schema_migrations"},
-    {"select, insert, update", "halo_streams"},
-    {"select, insert, delete", "halo_journal"},
-    {"select, insert, update, delete", "halo_kv"},
-    {"select, insert, update", "halo_leases"},
-    {"select, insert, delete", "halo_idempotency"},
-    {"select, insert", "halo_epoch"},
-    {"select, insert, update, delete", "halo_heartbeat"},
-    {"select, insert, update, delete", "halo_budget_buckets"},
-    {"select, insert, update, delete", "halo_budget_batches"},
-    {"select, insert, update, delete", "halo_budget_reservations"},
-    {"select, insert, update", "halo_shadow_budgets"},
-    {"select, insert, update, delete", "halo_shadow_jobs"},
-    {"select, insert, delete", "halo_shadow_pairs"},
-};
 
 absl::Status Grant(pqxx::transaction_base& work, const std::string& schema,
                    const std::string& role) {

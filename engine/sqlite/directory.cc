@@ -76,23 +76,6 @@ bool IsNetworkFileSystem(std::uint64_t type) {
   };
   return std::ranges::find(kTypes, type) != std::end(kTypes);
 }
-absl::Status CheckFileSystem(const std::string& path, std::uint64_t type) {
-  // FUSE serves local and remote filesystems alike, and the type does not tell which.
-  constexpr std::uint64_t kFuse = 0x65735546;
-  if (type == kFuse) {
-    Log(Severity::kWarning,
-        "the data directory is on a FUSE filesystem: acknowledged writes are safe only if it "
-        "honours locks and syncs",
-        {{"path", path}});
-  }
-  if (GUARD("file.local-disk", !IsNetworkFileSystem(type))) {
-    return absl::OkStatus();
-  }
-  return absl::FailedPreconditionError(absl::StrFormat(
-      "data directory %s is on a network filesystem (type %#x): its locks and syncs cannot be "
-      "relied on",
-      path, type));
-}
 
 // This works by name, because closing a descriptor of the database would drop SQLite's locks.
 absl::Status TightenMode(const std::string& path) {
@@ -159,6 +142,24 @@ absl::Status CheckLayout(int fd, const std::string& path) {
 }
 
 }  // namespace
+
+absl::Status CheckFileSystem(const std::string& path, std::uint64_t type) {
+  // FUSE serves local and remote filesystems alike, and the type does not tell which.
+  constexpr std::uint64_t kFuse = 0x65735546;
+  if (type == kFuse) {
+    Log(Severity::kWarning,
+        "the data directory is on a FUSE filesystem: acknowledged writes are safe only if it "
+        "honours locks and syncs",
+        {{"path", path}});
+  }
+  if (GUARD("file.local-disk", !IsNetworkFileSystem(type))) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrFormat(
+      "data directory %s is on a network filesystem (type %#x): its locks and syncs cannot be "
+      "relied on",
+      path, type));
+}
 
 absl::StatusOr<Directory> Directory::OpenForWriting(const std::string& path, Disk& disk) {
   if (path.empty()) {

@@ -17,6 +17,9 @@ inline constexpr char kLockName[] = "lock";
 // A store is built under this name. A server that finds only this file starts again.
 inline constexpr char kNewName[] = "halo.db.new";
 
+// Refuses a network filesystem. `type` is the f_type of statfs.
+absl::Status CheckFileSystem(const std::string& path, std::uint64_t type);
+
 class Directory {
  public:
   // Creates the directory if it is missing, and takes its lock. `disk` must outlive the object.

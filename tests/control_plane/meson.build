@@ -7,7 +7,7 @@ plane_lib = static_library('plane', files('plane.cc'), link_with: text_file_lib,
 # Each folder is one program, and lists its sources in `cases`.
 foreach area : ['fleet', 'kill', 'policy', 'portal', 'releases', 'shadow',
                 'people', 'requests', 'tokens', 'commands', 'console_api', 'scim', 'budgets',
-                'export', 'import', 'controller']
+                'export', 'import', 'controller', 'doctor']
   needs = []
   subdir(area)
   program = executable(area + '_cases_test', cases, link_with: plane_lib,

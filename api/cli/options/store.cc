@@ -1,5 +1,6 @@
 // The options of the commands that inspect a store.
 
+#include "api/cli/doctor/doctor.h"
 #include "api/cli/options/command_line.h"
 
 namespace api::cli {
@@ -173,11 +174,35 @@ void AddBackup(CLI::App& app, CommandLine& line) {
   backup.add_option("--database-url-file", flags.store.database_url_file)->group("");
 }
 
+// It reads the server's own variables, so that it needs no flags beside one.
+void AddDoctor(CLI::App& app, CommandLine& line) {
+  CLI::App& doctor =
+      AddCommand(app, "doctor", "check an installation and say what to do, worst first",
+                 "halo doctor --server https://halo.example.com --database-url-file url.txt");
+  auto& flags = line.Bind(doctor, Doctor);
+  doctor.add_option("--server", flags.servers, "a running server; repeat it for each replica")
+      ->envname("HALO_SERVER")
+      ->allow_extra_args(false);
+  doctor.add_option("--ca-file", flags.ca_file, "further CA certificates to trust, in PEM");
+  AddStorageFlags(doctor, flags.store);
+  doctor.get_option("--data-dir")->envname("HALO_DATA_DIR");
+  doctor.get_option("--database-url-file")->envname("HALO_DATABASE_URL_FILE");
+  doctor.get_option("--database-insecure-tls")->envname("HALO_DATABASE_INSECURE_TLS");
+  doctor.add_option("--policy-dir", flags.policy_dir, "the policy directory")
+      ->envname("HALO_POLICY_DIR");
+  doctor.add_option("--audit-config", flags.audit_config, "the file with the audit's sinks")
+      ->envname("HALO_AUDIT_CONFIG");
+  doctor.add_option("--cert-file", flags.cert_files, "a certificate in PEM; repeat it for more")
+      ->envname("HALO_SERVER_HTTPS_CERT_FILE")
+      ->allow_extra_args(false);
+}
+
 }  // namespace
 
 void AddStoreCommands(CLI::App& app, CommandLine& line) {
   AddAudit(app, line);
   AddBackup(app, line);
+  AddDoctor(app, line);
   AddJournal(app, line);
   AddReplay(app, line);
 }

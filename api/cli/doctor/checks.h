@@ -1,0 +1,55 @@
+// The checks of `halo doctor`. Each adds what it finds. They block.
+
+#pragma once
+
+#include <map>
+
+#include "api/cli/doctor/doctor.h"
+
+namespace api::cli::doctor {
+
+enum class Grade { kFail, kWarn, kSkip, kOk };
+
+struct Finding {
+  Grade grade;
+  std::string area;
+  std::string what;
+  std::string advice = {};
+};
+
+struct Findings {
+  void Fail(const char* area, std::string what, std::string advice);
+  void Warn(const char* area, std::string what, std::string advice);
+  // The report shows it only if the area has nothing worse.
+  void Ok(const char* area, std::string what);
+
+  std::vector<Finding> all;
+  std::map<std::string, std::string> policy_digests;  // The keys are URLs and directories.
+};
+
+// database.cc: it returns whether the journal can be read, and whether servers run on it.
+struct StoreAccess {
+  bool is_readable = false;
+  bool is_served = false;
+};
+StoreAccess CheckDatabase(const StorageFlags& store, Findings& findings);
+
+// store.cc
+StoreAccess CheckDataDirectory(const std::string& dir, Findings& findings);
+void CheckJournal(const DoctorFlags& flags, bool is_served, Findings& findings);
+
+// server.cc
+void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& findings);
+
+// files.cc
+void CheckFiles(const DoctorFlags& flags, Findings& findings);
+
+// rules.cc has the rules that hold wherever a fact came from.
+void JudgeCertificates(const std::string& name, const std::string& pem, Findings& findings);
+void JudgeClock(const std::string& name, double store_ahead_seconds, Findings& findings);
+void JudgeOrderTime(double ahead_seconds, Findings& findings);
+void JudgeVersions(const std::map<std::string, int>& replicas, Findings& findings);
+void JudgeSink(const std::string& name, std::uint64_t lag, const std::string& error,
+               Findings& findings);
+
+}  // namespace api::cli::doctor

@@ -1,0 +1,113 @@
+// Checks Postgres: its settings, the schema, the role's rights and the replicas on it.
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/doctor/checks.h"
+#include "api/replica_name.h"
+#include "api/text_file.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "engine/postgres/inspect.h"
+
+namespace api::cli::doctor {
+namespace {
+
+using engine::postgres::Inspection;
+
+absl::StatusOr<Inspection> InspectDatabase(const StorageFlags& store) {
+  engine::postgres::Options options;
+  ASSIGN_OR_RETURN(options.url, ReadTextFile(store.database_url_file));
+  options.insecure_tls = store.insecure_tls;
+  options.application_name = "halo";
+  return engine::postgres::Inspect(options);
+}
+
+std::string Listed(const std::vector<std::string>& items) {
+  std::string list;
+  for (const std::string& item : items) {
+    list.append(list.empty() ? "" : ", ").append(item);
+  }
+  return list;
+}
+
+void JudgeSettings(const Inspection& found, Findings& findings) {
+  constexpr char kMigrate[] = "Run `halo-server migrate` of the newest release that you use.";
+  const std::pair<bool, Finding> rules[] = {
+      {!found.server_fit.ok(),
+       {Grade::kFail, "database", engine::MessageOf(found.server_fit),
+        "No server starts until you change that."}},
+      {!found.takes_writes,
+       {Grade::kFail, "database", "the database takes no writes",
+        "Name the primary in the URL, or turn default_transaction_read_only off."}},
+      {!found.schema_fit.ok() && found.missing_rights.empty(),
+       {Grade::kFail, "database", engine::MessageOf(found.schema_fit), kMigrate}},
+      {!found.is_durable,
+       {Grade::kFail, "database", "fsync or full_page_writes is off, so a crash can destroy data",
+        "Turn both on in postgresql.conf."}},
+      {found.is_synchronous && found.standbys == 0,
+       {Grade::kFail, "database", "commits wait for a synchronous standby, and none is connected",
+        "Start the standby, or empty synchronous_standby_names."}},
+      {found.transaction_id_age > 1'000'000'000,
+       {Grade::kFail, "database", "half of the transaction ids are used up",
+        "Run VACUUM FREEZE in each database before Postgres stops all writes."}},
+      {!found.is_synchronous && found.standbys > 0,
+       {Grade::kWarn, "database", "the standbys are asynchronous, so a failover can undo a kill",
+        "Set synchronous_standby_names, and start servers with --require-synchronous."}},
+      {!found.pending_migrations.empty(),
+       {Grade::kWarn, "database", "migrations are pending: " + Listed(found.pending_migrations),
+        kMigrate}},
+      {!found.vacuums,
+       {Grade::kWarn, "database", "autovacuum is off, so heartbeats and leases bloat their tables",
+        "Turn autovacuum on."}},
+      {5 * found.connections > 4 * found.max_connections,
+       {Grade::kWarn, "database",
+        absl::StrFormat("%d of %d connections are in use", found.connections,
+                        found.max_connections),
+        "Lower --database-max-conns, raise max_connections, or use a pooler."}},
+      {found.oldest_transaction_seconds > 3600,
+       {Grade::kWarn, "database", "a transaction has been open for over an hour",
+        "Find it in pg_stat_activity and end it, so that vacuum can work."}},
+      {found.inactive_slots > 0,
+       {Grade::kWarn, "disk", "an inactive replication slot keeps WAL on the database's disk",
+        "Start its consumer, or drop it with pg_drop_replication_slot."}},
+      {!found.missing_rights.empty(),
+       {Grade::kFail, "rights", "the role lacks " + Listed(found.missing_rights),
+        "Run `halo-server migrate --grant-to ROLE` as the owner."}},
+      {found.can_edit_journal,
+       {Grade::kWarn, "rights", "the role may update halo_journal, which a server never does",
+        "Serve with a role that has only what `halo-server migrate --grant-to ROLE` gives."}}};
+  for (const auto& [applies, finding] : rules) {
+    if (applies) {
+      findings.all.push_back(finding);
+    }
+  }
+}
+
+}  // namespace
+
+StoreAccess CheckDatabase(const StorageFlags& store, Findings& findings) {
+  const absl::StatusOr<Inspection> found = InspectDatabase(store);
+  if (!found.ok()) {
+    findings.Fail("database", engine::MessageOf(found.status()),
+                  "Check the URL file, the password, and that Postgres runs.");
+    return {};
+  }
+  JudgeSettings(*found, findings);
+  findings.Ok("database", absl::StrFormat("%s is on Postgres %s with %d standbys", found->server,
+                                          found->version, found->standbys));
+  findings.Ok("disk",
+              absl::StrFormat("the database has %d MiB; Postgres does not tell its free space",
+                              found->database_bytes >> 20));
+  JudgeClock("this machine", std::chrono::duration<double>(found->clock_ahead).count(), findings);
+  if (!found->certificate.empty()) {
+    JudgeCertificates("the database's certificate", found->certificate, findings);
+  }
+  if (!found->schema_fit.ok() || !found->missing_rights.empty()) {
+    return {};
+  }
+  findings.Ok("rights", "the role has what a server needs");
+  JudgeVersions(CountByVersion(found->replicas), findings);
+  return {found->takes_writes && found->server_fit.ok(), !found->replicas.empty()};
+}
+
+}  // namespace api::cli::doctor

@@ -1,0 +1,144 @@
+#include "api/cli/doctor/doctor.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/doctor/checks.h"
+#include "api/cli/report.h"
+#include "api/cli/terminal.h"
+#include "api/policy/document.h"
+#include "engine/base/logging.h"
+#include "engine/base/status_macros.h"
+
+namespace api::cli {
+namespace doctor {
+namespace {
+
+// Among findings of one grade, an earlier area comes first, because it may cause the later ones.
+constexpr std::pair<const char*, const char*> kAreas[] = {
+    {"database", ""},
+    {"rights", ""},
+    {"journal", "give --data-dir or --database-url-file"},
+    {"disk", "give --data-dir or --database-url-file"},
+    {"server", "give --server"},
+    {"clocks", "give --server, --data-dir or --database-url-file"},
+    {"versions", "give --server or --database-url-file"},
+    {"certificates", "give --cert-file, or --server with an https URL"},
+    {"policy", "give --policy-dir, or --server if that has a policy"},
+    {"sinks", "give --audit-config and the store, or --server and HALO_TOKEN"}};
+
+void CheckPoliciesAgree(Findings& findings) {
+  const auto& digests = findings.policy_digests;
+  for (const auto& [place, digest] : digests) {
+    if (digest != digests.begin()->second) {
+      findings.Warn(
+          "policy",
+          absl::StrFormat("%s and %s have different policies", digests.begin()->first, place),
+          "If this lasts, check how the policy directory is synchronised.");
+      return;
+    }
+  }
+}
+
+JsonArray WorstFirst(const Findings& findings) {
+  constexpr const char* kGradeNames[] = {"fail", "warn", "skip", "ok"};
+  std::vector<Finding> shown;
+  for (const auto& [area, how] : kAreas) {
+    const auto has_at_least = [&findings, name = area](Grade grade) {
+      return std::ranges::any_of(findings.all, [&](const Finding& other) {
+        return other.area == name && other.grade <= grade;
+      });
+    };
+    for (const Finding& finding : findings.all) {
+      const bool is_repeated =
+          std::ranges::find(shown, finding.what, &Finding::what) != shown.end();
+      if (finding.area == area && !is_repeated &&
+          (finding.grade != Grade::kOk || !has_at_least(Grade::kWarn))) {
+        shown.push_back(finding);
+      }
+    }
+    if (*how != '\0' && !has_at_least(Grade::kOk)) {
+      shown.push_back({Grade::kSkip, area, std::string("not checked; ") + how});
+    }
+  }
+  JsonArray list;
+  for (const Grade grade : {Grade::kFail, Grade::kWarn, Grade::kSkip, Grade::kOk}) {
+    for (const Finding& finding : shown) {
+      if (finding.grade == grade) {
+        list.push_back(JsonObject{{"grade", kGradeNames[static_cast<int>(grade)]},
+                                  {"area", finding.area},
+                                  {"what", Printable(finding.what)},
+                                  {"advice", finding.advice}});
+      }
+    }
+  }
+  return list;
+}
+
+void PrintFindings(const JsonValue& result, std::ostream& out) {
+  for (const JsonValue& finding : policy::ListAt(result, "findings")) {
+    out << absl::StrFormat("%-5s %-13s %s\n", Cell(finding, "grade"), Cell(finding, "area"),
+                           Cell(finding, "what"));
+    if (const std::string advice = Cell(finding, "advice"); !advice.empty()) {
+      out << std::string(20, ' ') << advice << "\n";
+    }
+  }
+}
+
+}  // namespace
+
+void Findings::Fail(const char* area, std::string what, std::string advice) {
+  all.push_back({Grade::kFail, area, std::move(what), std::move(advice)});
+}
+
+void Findings::Warn(const char* area, std::string what, std::string advice) {
+  all.push_back({Grade::kWarn, area, std::move(what), std::move(advice)});
+}
+
+void Findings::Ok(const char* area, std::string what) {
+  all.push_back({Grade::kOk, area, std::move(what)});
+}
+
+}  // namespace doctor
+
+absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) {
+  DoctorFlags flags = given;
+  StorageFlags& store = flags.store;
+  if (!store.data_dir.empty() && !store.database_url_file.empty()) {
+    return absl::InvalidArgumentError("name only one of --data-dir and --database-url-file");
+  }
+  if (flags.servers.empty() && flags.cert_files.empty() &&
+      (store.data_dir + store.database_url_file + flags.policy_dir + flags.audit_config).empty()) {
+    if (std::error_code error; !std::filesystem::exists("halo-data", error)) {
+      return absl::InvalidArgumentError("name --server, --data-dir or --database-url-file");
+    }
+    store.data_dir = "./halo-data";
+  }
+  engine::SetLogLevel(engine::Severity::kError);  // The report has what the warnings would say.
+  doctor::Findings findings;
+  doctor::StoreAccess access;
+  if (!store.database_url_file.empty()) {
+    access = doctor::CheckDatabase(store, findings);
+  } else if (!store.data_dir.empty()) {
+    access = doctor::CheckDataDirectory(store.data_dir, findings);
+  }
+  if (access.is_readable) {
+    doctor::CheckJournal(flags, access.is_served, findings);
+  }
+  for (const std::string& url : flags.servers) {
+    doctor::CheckServer(url, flags, findings);
+  }
+  doctor::CheckFiles(flags, findings);
+  doctor::CheckPoliciesAgree(findings);
+  const JsonArray list = doctor::WorstFirst(findings);
+  const auto failures = std::ranges::count_if(
+      list, [](const JsonValue& finding) { return policy::TextAt(finding, "grade") == "fail"; });
+  RETURN_IF_ERROR(PrintResult(JsonObject{{"healthy", failures == 0}, {"findings", list}}, format,
+                              out, doctor::PrintFindings));
+  return failures == 0 ? absl::OkStatus()
+                       : absl::AbortedError(absl::StrFormat("%d of the checks failed", failures));
+}
+
+}  // namespace api::cli

@@ -1,0 +1,21 @@
+// `halo doctor` looks at an installation and says what to do, worst first (docs/doctor.md).
+
+#pragma once
+
+#include "api/cli/commands.h"
+
+namespace api::cli {
+
+struct DoctorFlags {
+  std::vector<std::string> servers;
+  std::string ca_file;
+  StorageFlags store;
+  std::string policy_dir;
+  std::string audit_config;
+  std::vector<std::string> cert_files;
+};
+
+// Changes nothing. Fails with kAborted after its report if a check has failed.
+absl::Status Doctor(const DoctorFlags& flags, Format format, std::ostream& out);
+
+}  // namespace api::cli

@@ -1,0 +1,70 @@
+// Checks the files that a server would be given: certificates, the policy and the sinks.
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/client.h"
+#include "api/cli/doctor/checks.h"
+#include "api/cli/local_policy.h"
+#include "api/export/config.h"
+#include "api/text_file.h"
+#include "engine/base/status_message.h"
+
+namespace api::cli::doctor {
+namespace {
+
+void CheckCertificateFile(const std::string& path, Findings& findings) {
+  if (const absl::StatusOr<std::string> pem = ReadTextFile(path); pem.ok()) {
+    JudgeCertificates(path, *pem, findings);
+  } else {
+    findings.Fail("certificates", engine::MessageOf(pem.status()),
+                  "Check the path and its rights.");
+  }
+}
+
+void CheckPolicyDirectory(const std::string& directory, Findings& findings) {
+  constexpr char kAdvice[] = "Run `halo policy check` on it, and correct what that names.";
+  const auto loaded = LoadAccepted(directory);
+  if (!loaded.ok()) {
+    findings.Fail("policy", "a server would refuse the policy in " + directory, kAdvice);
+    return;
+  }
+  findings.policy_digests[directory] = (*loaded)->digest;
+  if (const auto issues = (*loaded)->IssuesAt(engine::SystemClock().Now()); !issues.empty()) {
+    findings.Warn("policy",
+                  absl::StrFormat("the policy in %s has %d issues", directory, issues.size()),
+                  kAdvice);
+  }
+  findings.Ok("policy", "the policy in " + directory + " is valid");
+}
+
+void CheckAuditConfig(const std::string& path, Findings& findings) {
+  const auto config = ReadAuditConfig(
+      path, [](std::string_view name) { return TrimmedVariable(std::string(name).c_str()); });
+  if (!config.ok()) {
+    findings.Fail("sinks", engine::MessageOf(config.status()),
+                  "Correct the file, or set the variables that it names.");
+    return;
+  }
+  findings.Ok("sinks", absl::StrFormat("%s names %d sinks", path, config->sinks.size()));
+  for (const SinkConfig& sink : config->sinks) {
+    if (!sink.cert_file.empty()) {
+      CheckCertificateFile(sink.cert_file, findings);
+    }
+  }
+}
+
+}  // namespace
+
+void CheckFiles(const DoctorFlags& flags, Findings& findings) {
+  for (const std::string& path : flags.cert_files) {
+    CheckCertificateFile(path, findings);
+  }
+  if (!flags.policy_dir.empty()) {
+    CheckPolicyDirectory(flags.policy_dir, findings);
+  }
+  if (!flags.audit_config.empty()) {
+    CheckAuditConfig(flags.audit_config, findings);
+  }
+}
+
+}  // namespace api::cli::doctor

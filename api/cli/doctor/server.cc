@@ -1,0 +1,142 @@
+// Checks a running server through its probe, its metrics and, with a token, its sinks.
+
+#include <charconv>
+#include <sstream>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/client.h"
+#include "api/cli/doctor/checks.h"
+#include "api/http_client/transfer.h"
+#include "api/policy/document.h"
+#include "engine/base/status_message.h"
+
+namespace api::cli::doctor {
+namespace {
+
+// The keys are series with their labels.
+using Series = std::map<std::string, double>;
+
+Series ParseSeries(const std::string& text) {
+  Series series;
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    if (const std::size_t blank = line.rfind(' ');
+        line.starts_with("halo_") && blank != std::string::npos) {
+      std::from_chars(line.data() + blank + 1, line.data() + line.size(),
+                      series[line.substr(0, blank)]);
+    }
+  }
+  return series;
+}
+
+void JudgeMetrics(const std::string& name, Series series, Findings& findings) {
+  const std::pair<const char*, Finding> alarms[] = {
+      {"halo_replica_digest_mismatch",
+       {Grade::kFail, "journal", name + " has another state than a second replica",
+        "Compare both with `halo replay`, and restart the one that is wrong."}},
+      {"halo_audit_entries_owed",
+       {Grade::kFail, "journal", "kills or revocations wait for their audit entries",
+        "Run `halo audit verify`, and repair what keeps the audit from being written."}},
+      {"halo_history_changes_total",
+       {Grade::kWarn, "journal", name + " saw the store lose acknowledged writes",
+        "Repeat the kills and revocations from just before the failover or restore."}}};
+  for (const auto& [metric, finding] : alarms) {
+    if (series[metric] > 0) {
+      findings.all.push_back(finding);
+    }
+  }
+  JudgeClock(name, series["halo_clock_skew_seconds"], findings);
+  JudgeOrderTime(series["halo_order_time_ahead_seconds"], findings);
+  constexpr std::string_view kVersions = "halo_replica_versions{version=\"";
+  std::map<std::string, int> versions;
+  for (const auto& [key, count] : series) {
+    if (key.starts_with(kVersions)) {
+      versions[key.substr(kVersions.size(), key.rfind('"') - kVersions.size())] =
+          static_cast<int>(count);
+    }
+  }
+  if (!versions.empty()) {
+    JudgeVersions(versions, findings);
+  }
+}
+
+void JudgeReadiness(const std::string& name, const JsonValue& ready, Findings& findings) {
+  if (policy::TextAt(ready, "status") == "ok") {
+    findings.Ok("server", name + " is ready");
+  } else {
+    findings.Fail("server", name + " is not ready: " + policy::TextAt(ready, "reason"),
+                  "Its log has the cause. Add its store's flag here to check that too.");
+  }
+  if (policy::TextAt(ready, "store.fsync") == "off" ||
+      policy::TextAt(ready, "store.full_page_writes") == "off") {
+    findings.Fail("database", "fsync or full_page_writes is off, so a crash can destroy data",
+                  "Turn both on in postgresql.conf.");
+  }
+  if (const std::string digest = policy::TextAt(ready, "policy.digest"); !digest.empty()) {
+    findings.policy_digests[name] = digest;
+    findings.Ok("policy", name + " serves the policy " + digest.substr(0, 19));
+  }
+  if (policy::FlagAt(ready, "policy.stale")) {
+    findings.Fail("policy", name + " refused its directory and serves an older policy",
+                  "Run `halo policy check` on the directory, and correct what that names.");
+  }
+}
+
+void CheckSinksOfServer(const ServerFlags& server, Findings& findings) {
+  const auto answer = CallServer(server, "audit/sinks");
+  if (!answer.ok()) {
+    findings.Warn("sinks", "the sinks cannot be listed: " + engine::MessageOf(answer.status()),
+                  "Use a token or a session that may read the audit.");
+    return;
+  }
+  const JsonArray& sinks = policy::ListAt(*answer, "sinks");
+  for (const JsonValue& sink : sinks) {
+    JudgeSink(policy::TextAt(sink, "name"),
+              static_cast<std::uint64_t>(policy::NumberAt(sink, "lag")),
+              policy::TextAt(sink, "lastError"), findings);
+  }
+  if (sinks.empty()) {
+    findings.Ok("sinks", "the server has no sink");
+  }
+}
+
+}  // namespace
+
+void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& findings) {
+  const UrlOrigin origin = OriginOfUrl(url);
+  // A URL can hold a password, so no message quotes it.
+  if (origin.host.empty() || url.find_first_of("@?#") != std::string::npos) {
+    findings.Fail("server", "--server is not a plain http or https URL", "Give https://HOST:PORT.");
+    return;
+  }
+  const std::string name = origin.host + ":" + origin.port;
+  const auto get = [&](const char* path) {
+    return Transfer({.url = url.substr(0, url.find_last_not_of('/') + 1) + path,
+                     .ca_file = flags.ca_file,
+                     .max_answer_bytes = std::size_t{16} << 20,
+                     .wants_certificate = true},
+                    std::atomic<bool>(false));
+  };
+  const absl::StatusOr<TransferAnswer> probe = get("/readyz");
+  const JsonValue ready = ParseJson(probe.ok() ? probe->body : "").value.value_or(nullptr);
+  if (policy::TextAt(ready, "status").empty()) {
+    findings.Fail(
+        "server",
+        probe.ok() ? name + " does not answer as Halo does" : engine::MessageOf(probe.status()),
+        "Check the URL, that the server runs, and its certificate (--ca-file).");
+    return;
+  }
+  JudgeReadiness(name, ready, findings);
+  if (!probe->certificate.empty()) {
+    JudgeCertificates("the certificate of " + name, probe->certificate, findings);
+  }
+  if (const auto metrics = get("/metrics"); metrics.ok() && metrics->status == 200) {
+    JudgeMetrics(name, ParseSeries(metrics->body), findings);
+  }
+  if (!(TrimmedVariable("HALO_TOKEN") + TrimmedVariable("HALO_SESSION")).empty()) {
+    CheckSinksOfServer({url, flags.ca_file}, findings);
+  }
+}
+
+}  // namespace api::cli::doctor

@@ -1,0 +1,155 @@
+// Checks a data directory, and the journal of either backend.
+
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+#include <absl/strings/str_format.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include "api/cli/client.h"
+#include "api/cli/doctor/checks.h"
+#include "api/export/forwarder.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "engine/follower.h"
+#include "engine/sqlite/directory.h"
+#include "engine/sqlite/load.h"
+#include "projections/all.h"
+#include "schemas/streams.h"
+
+namespace api::cli::doctor {
+namespace {
+
+namespace fs = std::filesystem;
+
+void CheckSpace(const std::string& dir, Findings& findings) {
+  constexpr std::uintmax_t kLeast = 64 << 20;
+  std::error_code error;
+  const fs::space_info space = fs::space(dir, error);
+  const std::uintmax_t size = fs::file_size(fs::path(dir) / engine::sqlite::kDatabaseName, error);
+  const std::uintmax_t used = error ? 0 : size;
+  const std::string what = absl::StrFormat("the store has %d MiB, and %d of %d MiB are free",
+                                           used >> 20, space.available >> 20, space.capacity >> 20);
+  constexpr char kAdvice[] =
+      "Enlarge the volume, or shorten --retention. A full disk stops all writes.";
+  if (space.available < kLeast) {
+    findings.Fail("disk", what, kAdvice);
+  } else if (space.available < std::max(used, std::min(space.capacity / 10, 64 * kLeast))) {
+    findings.Warn("disk", what, kAdvice);
+  } else {
+    findings.Ok("disk", what);
+  }
+}
+
+void CheckOwners(const std::string& dir, Findings& findings) {
+  struct stat database = {};
+  stat((fs::path(dir) / engine::sqlite::kDatabaseName).c_str(), &database);
+  std::error_code error;
+  for (const fs::path& entry : fs::directory_iterator(dir, error)) {
+    struct stat file = {};
+    if (stat(entry.c_str(), &file) != 0 || !S_ISREG(file.st_mode) || database.st_mode == 0) {
+      continue;
+    }
+    if (file.st_uid != database.st_uid) {
+      findings.Warn("rights", entry.string() + " has another owner than the store",
+                    "Give all files to the server's user with chown.");
+    } else if ((file.st_mode & S_IRWXO) != 0) {
+      findings.Warn("rights", entry.string() + " is open to all users", "Run chmod 600 on it.");
+    }
+  }
+  findings.Ok("rights", "the files of the store are private");
+}
+
+// Taking the lock, even for a moment, could keep a server from starting.
+bool IsLocked(const std::string& dir) {
+  struct stat lock = {};
+  std::ifstream locks("/proc/locks");
+  const std::string held(std::istreambuf_iterator<char>(locks), {});
+  return stat((fs::path(dir) / engine::sqlite::kLockName).c_str(), &lock) == 0 &&
+         held.find(absl::StrFormat(":%d ", lock.st_ino)) != std::string::npos;
+}
+
+absl::Status CheckSinks(const std::string& config_file, engine::Journal& journal,
+                        std::uint64_t audit_total, Findings& findings) {
+  const auto config = ReadAuditConfig(config_file, [](std::string_view name) {
+    return TrimmedVariable(std::string(name).c_str());
+  });
+  if (!config.ok()) {
+    return absl::OkStatus();  // CheckFiles reports it.
+  }
+  auto documents = projections::MainProjections();
+  std::erase_if(documents,
+                [](const auto& one) { return one->stream() != schemas::kDocumentsStream; });
+  engine::Follower follower(std::move(documents));
+  RETURN_IF_ERROR(follower.Replay(journal, std::nullopt, engine::Deadline::Infinite()));
+  for (const SinkConfig& sink : config->sinks) {
+    ASSIGN_OR_RETURN(const SinkState state, ReadSinkState(*follower.view(), sink.name));
+    JudgeSink(sink.name, state.LagBehind(audit_total), state.error, findings);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadJournal(const DoctorFlags& flags, bool is_served, Findings& findings) {
+  ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store));
+  ASSIGN_OR_RETURN(const auto tails,
+                   store->journal().Tails(engine::Deadline::After(std::chrono::seconds(30))));
+  engine::Timestamp newest;
+  std::uint64_t audit_total = 0;
+  for (const engine::StreamTail& tail : tails) {
+    newest = std::max(newest, tail.at);
+    audit_total = tail.stream == schemas::kAuditStream ? Raw(tail.position) : audit_total;
+  }
+  JudgeOrderTime(static_cast<double>(newest.micros - engine::SystemClock().Now().micros) / 1e6,
+                 findings);
+  if (!flags.audit_config.empty()) {
+    RETURN_IF_ERROR(CheckSinks(flags.audit_config, store->journal(), audit_total, findings));
+  }
+  if (!is_served) {
+    std::ostringstream unused;
+    AuditVerifyFlags audit;
+    audit.store = flags.store;
+    RETURN_IF_ERROR(JournalVerify({flags.store}, Format::kText, unused));
+    RETURN_IF_ERROR(AuditVerify(audit, Format::kText, unused));
+  }
+  findings.Ok("journal", absl::StrFormat("the audit has %d entries; %s", audit_total,
+                                         is_served ? "the running server verifies what it reads"
+                                                   : "all records and the chain verify"));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+StoreAccess CheckDataDirectory(const std::string& dir, Findings& findings) {
+  const engine::Fd folder(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (folder.get() < 0) {
+    findings.Fail("disk", engine::MessageOf(engine::DiskError("cannot open " + dir)),
+                  "Check the path, and run this as the server's user.");
+    return {};
+  }
+  const absl::Status local =
+      engine::sqlite::CheckFileSystem(dir, engine::SystemDisk().FileSystemType(folder.get()));
+  if (!local.ok()) {
+    findings.Fail("disk", engine::MessageOf(local), "Move it to a local disk, or use Postgres.");
+  }
+  CheckSpace(dir, findings);
+  if (!engine::sqlite::HoldsStore(dir)) {
+    findings.Fail("journal", dir + " holds no Halo store",
+                  "Check the path. The files of Halos' own server need `halo-server import`.");
+    return {};
+  }
+  CheckOwners(dir, findings);
+  return {true, IsLocked(dir)};
+}
+
+void CheckJournal(const DoctorFlags& flags, bool is_served, Findings& findings) {
+  if (const absl::Status status = ReadJournal(flags, is_served, findings); !status.ok()) {
+    findings.Fail("journal", engine::MessageOf(status),
+                  absl::IsDataLoss(status)
+                      ? "Keep a copy, and restore a backup (docs/operations.md)."
+                      : "Run this as the server's user, with its release.");
+  }
+}
+
+}  // namespace api::cli::doctor

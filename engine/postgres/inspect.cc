@@ -1,0 +1,111 @@
+#include "engine/postgres/inspect.h"
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/status_macros.h"
+#include "engine/postgres/rights.h"
+#include "engine/postgres/schema.h"
+#include "engine/postgres/server_facts.h"
+
+namespace engine::postgres {
+namespace {
+
+// A role without pg_read_all_stats sees the transactions of its own sessions only.
+const Statement kActivitySql{"", R"sql(select clock_timestamp(),
+  current_user || '@' || current_database(),
+  current_setting('autovacuum') = 'on',
+  (select count(*) from pg_catalog.pg_stat_replication),
+  (select coalesce(sum(numbackends), 0)::int8 from pg_catalog.pg_stat_database),
+  current_setting('max_connections')::int8,
+  (select max(age(datfrozenxid))::int8 from pg_catalog.pg_database),
+  (select coalesce(extract(epoch from now() - min(xact_start)), 0)::int8
+   from pg_catalog.pg_stat_activity where backend_type = 'client backend'),
+  (select count(*) from pg_catalog.pg_replication_slots where not active),
+  pg_catalog.pg_database_size(current_database()))sql"};
+
+constexpr char kMissingRightsSql[] = R"sql(select r || ' on ' || $2::text
+from unnest(string_to_array($3::text, ', ')) r, pg_catalog.pg_class c
+  join pg_catalog.pg_namespace n on n.oid = c.relnamespace
+where nspname = $1::text and relname = $2::text and not has_table_privilege(c.oid, r))sql";
+
+absl::Status InspectServer(Connection& connection, Inspection& found) {
+  const Deadline deadline = Deadline::After(std::chrono::seconds(30));
+  ASSIGN_OR_RETURN(const ServerFacts facts, ReadFacts(connection, deadline));
+  found.version = absl::StrFormat("%d.%d", facts.version / 10000, facts.version % 10000);
+  found.certificate = connection.ServerCertificate();
+  found.server_fit = CheckFacts(facts, /*require_synchronous=*/false);
+  found.takes_writes = !facts.in_recovery && facts.default_transaction_read_only != "on";
+  found.is_durable = facts.fsync == "on" && facts.full_page_writes == "on";
+  found.is_synchronous = facts.has_synchronous_standby();
+  const Timestamp sent = SystemClock().Now();
+  const RunOutcome outcome = connection.Run({{kActivitySql, {}}}, deadline);
+  RETURN_IF_ERROR(outcome.status);
+  const Result& row = outcome.results[0];
+  found.clock_ahead = std::chrono::microseconds(row.Time(0, 0).micros - sent.micros);
+  found.server = row.Bytes(0, 1);
+  found.vacuums = row.Bool(0, 2);
+  int column = 3;
+  for (std::int64_t* number :
+       {&found.standbys, &found.connections, &found.max_connections, &found.transaction_id_age,
+        &found.oldest_transaction_seconds, &found.inactive_slots, &found.database_bytes}) {
+    *number = row.Int64(0, column++);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status InspectSchema(pqxx::nontransaction& work, Inspection& found) {
+  ASSIGN_OR_RETURN(const auto schema, FindSchema(work));
+  if (!schema) {
+    return CheckApplied(EmbeddedMigrations(), {});
+  }
+  for (const auto& [rights, table] : kRights) {
+    for (const auto& row : Exec(work, kMissingRightsSql, *schema, table, rights)) {
+      found.missing_rights.push_back(row[0].as<std::string>());
+    }
+  }
+  const std::vector<AppliedMigration> applied = ReadApplied(work, *schema);
+  RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), applied));
+  for (std::size_t i = applied.size(); i < EmbeddedMigrations().size(); ++i) {
+    found.pending_migrations.push_back(EmbeddedMigrations()[i].name);
+  }
+  const std::string in = work.quote_name(*schema);
+  found.can_edit_journal = Exec(work, "select pg_catalog.has_table_privilege($1::text, 'update')",
+                                in + ".halo_journal")[0][0]
+                               .as<bool>();
+  if (found.missing_rights.empty()) {
+    for (const auto& row : work.exec("select replica from " + in +
+                                     ".halo_heartbeat where at > now() - interval '10 seconds'")) {
+      found.replicas.push_back(row[0].as<std::string>());
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<Inspection> Inspect(const Options& options) {
+  ASSIGN_OR_RETURN(const auto servers,
+                   ParseAddress(options.url, options.insecure_tls, options.application_name));
+  absl::StatusOr<Inspection> best = absl::UnavailableError("the URL names no server");
+  for (const ServerParams& server : servers) {
+    const auto connection = Connection::Connect(server, Deadline::After(std::chrono::seconds(5)),
+                                                std::make_shared<Stats>());
+    Inspection found;
+    const absl::Status status =
+        connection.ok() ? InspectServer(**connection, found) : connection.status();
+    if (!status.ok()) {
+      best = best.ok() ? best : status;
+      continue;
+    }
+    found.schema_fit = (*connection)->WithPqxx([&found](pqxx::nontransaction& work) {
+      return InspectSchema(work, found);
+    });
+    if (found.takes_writes) {
+      return found;
+    }
+    best = found;
+  }
+  return best;
+}
+
+}  // namespace engine::postgres

@@ -1,0 +1,42 @@
+// Looks at a database for `halo doctor`, even one that a server would refuse. It writes nothing.
+
+#pragma once
+
+#include <optional>
+
+#include "engine/postgres/postgres.h"
+
+namespace engine::postgres {
+
+struct Inspection {
+  std::string server;       // It is `role@database`.
+  std::string version;      // For example `15.4`.
+  std::string certificate;  // It is the server's, in PEM, or empty without TLS.
+  // They say why a server would refuse this Postgres, and why its schema.
+  absl::Status server_fit;
+  absl::Status schema_fit;
+
+  bool takes_writes = false;
+  bool is_durable = false;  // Both fsync and full_page_writes are on.
+  bool is_synchronous = false;
+  bool vacuums = false;
+  std::int64_t standbys = 0;
+  std::int64_t connections = 0;
+  std::int64_t max_connections = 0;
+  std::int64_t transaction_id_age = 0;
+  std::int64_t oldest_transaction_seconds = 0;
+  std::int64_t inactive_slots = 0;
+  std::int64_t database_bytes = 0;
+  Duration clock_ahead = {};  // It compares the database's clock with this machine's.
+
+  // The rest is known only if the schema fits.
+  std::vector<std::string> pending_migrations;
+  std::vector<std::string> missing_rights;  // For example `insert on halo_journal`.
+  bool can_edit_journal = false;
+  std::vector<std::string> replicas;  // They sent a heartbeat in the last ten seconds.
+};
+
+// Blocks. Fails if it cannot connect.
+absl::StatusOr<Inspection> Inspect(const Options& options);
+
+}  // namespace engine::postgres

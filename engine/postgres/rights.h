@@ -1,0 +1,28 @@
+// The privileges of the serving role, which `migrate` grants and `halo doctor` checks.
+
+#pragma once
+
+#include <utility>
+
+namespace engine::postgres {
+
+// What a serving process does to each table. Only compaction removes rows of the journal and
+// raises floors.
+inline constexpr std::pair<const char*, const char*> kRights[] = {
+    {"select", "halo_schema_migrations"},
+    {"select, insert, update", "halo_streams"},
+    {"select, insert, delete", "halo_journal"},
+    {"select, insert, update, delete", "halo_kv"},
+    {"select, insert, update", "halo_leases"},
+    {"select, insert, delete", "halo_idempotency"},
+    {"select, insert", "halo_epoch"},
+    {"select, insert, update, delete", "halo_heartbeat"},
+    {"select, insert, update, delete", "halo_budget_buckets"},
+    {"select, insert, update, delete", "halo_budget_batches"},
+    {"select, insert, update, delete", "halo_budget_reservations"},
+    {"select, insert, update", "halo_shadow_budgets"},
+    {"select, insert, update, delete", "halo_shadow_jobs"},
+    {"select, insert, delete", "halo_shadow_pairs"},
+};
+
+}  // namespace engine::postgres

@@ -1,0 +1,202 @@
+// `halo doctor` on healthy and broken installations.
+
+#include "api/cli/doctor/doctor.h"
+
+#include <filesystem>
+#include <sstream>
+
+#include "tests/control_plane/plane.h"
+#include "tests/support/certificate.h"
+
+namespace plane {
+namespace {
+
+using testing::AllOf;
+using testing::ContainsRegex;
+using testing::StartsWith;
+
+class Doctor : public Plane {
+ protected:
+  // Returns the exit code and the report, whose columns are one blank apart.
+  static std::string Check(std::vector<std::string> args,
+                           const std::vector<std::string>& env = {}) {
+    args.insert(args.begin(), {support::Program("halo"), "doctor"});
+    const auto run =
+        Must(support::RunProcess({.argv = args, .env = env}, engine::Deadline::Infinite()));
+    std::string report = std::to_string(run.exit.code) + " " + run.out;
+    report.erase(
+        std::ranges::unique(report, [](char a, char b) { return a == ' ' && b == ' '; }).begin(),
+        report.end());
+    return report;
+  }
+
+  std::string CheckStore(std::vector<std::string> more = {},
+                         const std::vector<std::string>& env = {}) const {
+    more.insert(more.end(), store->flags().begin(), store->flags().end());
+    return Check(more, env);
+  }
+
+  void Run(const std::string& sql) const {
+    if (GetParam() == "Files") {
+      Must(support::RunProcess({{"sqlite3", store->data_dir() + "/halo.db", sql}},
+                               engine::Deadline::Infinite()));
+    } else {
+      Must(support::Sql(store->owner_url(), sql));
+    }
+  }
+
+  void Kill() {
+    ASSERT_EQ(a().Post("/api/v1/experiments/opus-canary/kill", R"({"reason":"r"})").Said(), "200");
+  }
+};
+
+class DoctorTest : public Doctor {};
+class DoctorOnFilesTest : public Doctor {};
+class DoctorOnPostgresTest : public Doctor {};
+ON_BOTH_STORES(DoctorTest);
+ON_STORES(DoctorOnFilesTest, "Files");
+ON_STORES(DoctorOnPostgresTest, "Postgres");
+
+TEST(DoctorFlagsTest, TwoStoresAreRefusedBeforeAnyCheck) {
+  api::cli::DoctorFlags flags;
+  flags.store.data_dir = "data";
+  flags.store.database_url_file = "url.txt";
+  std::ostringstream out;
+  EXPECT_TRUE(absl::IsInvalidArgument(api::cli::Doctor(flags, api::cli::Format::kText, out)));
+  EXPECT_EQ(out.str(), "");
+}
+
+TEST_P(DoctorTest, AHealthyInstallationPassesRunningAndStopped) {
+  Start();
+  Kill();
+  EXPECT_THAT(CheckStore({"--server", a().server->url(), "--policy-dir", PathOf("policy")}),
+              AllOf(StartsWith("0 "), HasSubstr("is ready"),
+                    HasSubstr("ok versions replicas: 1 of version"), HasSubstr("ok rights"),
+                    HasSubstr("ok clocks"), HasSubstr("skip certificates not checked"),
+                    Not(HasSubstr("different policies"))));
+  const std::string url = a().server->url();
+  Must(a().server->Stop());
+  const std::string streams =
+      Must(support::RunHalo({"journal", "streams", store->flags()[0], store->flags()[1]})).out;
+  EXPECT_THAT(CheckStore({"--output", "json"}),
+              AllOf(StartsWith("0 "), HasSubstr(R"("healthy":true)")));
+  EXPECT_EQ(
+      Must(support::RunHalo({"journal", "streams", store->flags()[0], store->flags()[1]})).out,
+      streams);
+  EXPECT_THAT(Check({"--server", url}), StartsWith("1 fail server"));
+}
+
+TEST_P(DoctorTest, DamageInAStoppedStoreComesBeforeWarnings) {
+  Start();
+  Kill();
+  Must(a().server->Stop());
+  Run("update halo_journal set digest = 1 where stream_id = 1; delete from halo_heartbeat");
+  const std::string certificate = Write("tls.crt", Must(support::MakeCertificate()).certificate);
+  EXPECT_THAT(
+      CheckStore({"--cert-file", certificate}),
+      AllOf(StartsWith("1 fail journal"), ContainsRegex("restore a backup.*\nwarn certificates")));
+}
+
+TEST_P(DoctorTest, ASinkThatRefusesIsNamed) {
+  // The receiver speaks no TLS.
+  const auto elsewhere = Must(support::TestStore::OnFiles());
+  const auto receiver = Must(support::HaloServer::Start(*elsewhere));
+  flags["audit-config"] =
+      Write("audit.json", R"({"export":{"sinks":[{"name":"siem","type":"webhook","url":"https)" +
+                              receiver->url().substr(4) + R"("}]}})");
+  Start();
+  Kill();
+  const std::string token = "HALO_TOKEN=" + support::HaloServer::Admin()[0].second.substr(7);
+  const std::string finding = "1 fail sinks sink siem is 1 entries behind: ";
+  EXPECT_TRUE(Eventually(
+      [&] { return Check({"--server", a().server->url()}, {token}).starts_with(finding); }));
+  Must(a().server->Stop());
+  EXPECT_THAT(CheckStore({"--audit-config", flags["audit-config"]}), StartsWith(finding));
+}
+
+TEST_P(DoctorOnFilesTest, CertificatesAreJudgedByTheirDates) {
+  const support::Certificate made = Must(support::MakeCertificate());
+  const std::vector<std::string> args = {"--cert-file", Write("tls.crt", made.certificate)};
+  EXPECT_THAT(Check(args),
+              AllOf(StartsWith("0 warn certificates"), HasSubstr("tls.crt expires at 20")));
+  EXPECT_THAT(Check(args, ClockOffBy("+25h")),
+              AllOf(StartsWith("1 fail"), HasSubstr("expired at")));
+  EXPECT_THAT(Check(args, ClockOffBy("-2h")),
+              AllOf(StartsWith("1 fail"), HasSubstr("not valid yet")));
+  EXPECT_THAT(Check({"--cert-file", Write("tls.key", made.key)}),
+              HasSubstr("has no certificate in PEM"));
+
+  flags["server-https-enabled"] = "";
+  flags["server-https-cert-file"] = PathOf("tls.crt");
+  flags["server-https-key-file"] = PathOf("tls.key");
+  Start();
+  EXPECT_THAT(Check({"--server", a().server->url()}), StartsWith("1 fail server"));
+  EXPECT_THAT(Check({"--server", a().server->url(), "--ca-file", PathOf("tls.crt")}),
+              StartsWith("0 warn certificates the certificate of 127.0.0.1"));
+}
+
+TEST_P(DoctorOnFilesTest, AnOlderOrRefusedPolicyIsNamed) {
+  Start();
+  std::filesystem::copy(PathOf("policy"), PathOf("next"));
+  Replace("next/policy.yaml", "percent: 50", "percent: 51");
+  EXPECT_THAT(Check({"--server", a().server->url(), "--policy-dir", PathOf("next")}),
+              HasSubstr("have different policies"));
+  Write("policy/broken.yaml", "kind: [");
+  EXPECT_THAT(Check({}, {"HALO_POLICY_DIR=" + PathOf("policy")}),
+              StartsWith("1 fail policy a server would refuse"));
+  EXPECT_TRUE(Eventually([&] {
+    return Check({"--server", a().server->url()}).find("serves an older policy") !=
+           std::string::npos;
+  }));
+}
+
+TEST_P(DoctorOnFilesTest, AMissingStoreAndOpenFilesAreNamed) {
+  EXPECT_THAT(CheckStore(), StartsWith("1 fail disk cannot open"));
+  EXPECT_FALSE(std::filesystem::exists(store->data_dir()));
+  EXPECT_THAT(Check({"--data-dir", PathOf("policy")}), HasSubstr("holds no Halo store"));
+  Start();
+  std::filesystem::permissions(store->data_dir() + "/halo.db", std::filesystem::perms::all);
+  EXPECT_THAT(CheckStore(), ContainsRegex("warn rights .*halo.db is open to all users"));
+  EXPECT_THAT(Check({"--server", "https://user:secret@localhost"}),
+              AllOf(StartsWith("1 "), Not(HasSubstr("secret"))));
+}
+
+TEST_P(DoctorOnPostgresTest, MissingAndSurplusRightsAreNamed) {
+  Run("do $$ begin execute (select format('revoke insert on halo_journal from %I', grantee) from "
+      "information_schema.table_privileges where table_name = 'halo_journal' and grantee <> "
+      "current_user limit 1); end $$");
+  EXPECT_THAT(CheckStore(),
+              AllOf(StartsWith("1 fail rights the role lacks"), HasSubstr("halo_journal")));
+  EXPECT_THAT(Check({"--database-url-file", Write("owner", store->owner_url())}),
+              StartsWith("0 warn rights the role may update halo_journal"));
+}
+
+TEST_P(DoctorOnPostgresTest, ClocksAndVersionsOfAllReplicasAreCompared) {
+  Start();
+  EXPECT_THAT(CheckStore({}, ClockOffBy("+5m")),
+              ContainsRegex("^1 fail clocks the clock of this machine is (299|300).* ahead of"));
+  const Replica late = StartAnother(ClockOffBy("-45"));
+  EXPECT_TRUE(Eventually(
+      [&] { return Check({"--server", late.server->url()}).starts_with("0 warn clocks"); }));
+  Run("insert into halo_heartbeat select (jsonb_populate_record(r, '{\"replica\":\"old-1\"}')).* "
+      "from halo_heartbeat r limit 1");
+  EXPECT_THAT(CheckStore(), ContainsRegex("warn versions the replicas differ: 2 of version"));
+  EXPECT_TRUE(Eventually([&] {
+    return Check({"--server", a().server->url()}).find("the replicas differ") != std::string::npos;
+  }));
+}
+
+TEST_P(DoctorOnPostgresTest, UnsafeSettingsAndAnEmptyOrAbsentDatabaseAreNamed) {
+  const auto cluster = Must(
+      support::PostgresCluster::Start({.settings = {{"fsync", "off"}, {"autovacuum", "off"}}}));
+  const std::vector<std::string> args = {"--database-url-file",
+                                         Write("url", cluster->Url("postgres"))};
+  EXPECT_THAT(Check(args), AllOf(StartsWith("1 fail database"), HasSubstr("halo-server migrate"),
+                                 HasSubstr("fsync or full_page_writes is off"),
+                                 HasSubstr("warn database autovacuum is off")));
+  Must(cluster->Stop(support::StopMode::kImmediate));
+  EXPECT_THAT(Check(args), AllOf(StartsWith("1 fail database"), HasSubstr("that Postgres runs")));
+}
+
+}  // namespace
+}  // namespace plane

@@ -1,0 +1,2 @@
+cases = files('doctor_test.cc')
+needs = [cli_dep]
