@@ -1,8 +1,9 @@
 """Finds the test programs that a name selects, before any of them is built.
 
-usage: programs.py BUILD_DIR [NAME]    prints the ninja targets that they need
+usage: programs.py BUILD_DIR [SUITE] [NAME]    prints the ninja targets that they need
 
 NAME is a program, a suite, or a part of a test's name; `*` matches anything, `:` separates names.
+After a SUITE, it selects among the tests of that suite.
 """
 
 import fnmatch
@@ -66,13 +67,16 @@ def has_test(build: str, program: Program, pattern: str) -> bool:
                for found in [names, *instances]) or pattern == "*"
 
 
-def select(build: str, name: str) -> tuple[list[Program], str]:
-    """The programs to run, and their --gtest_filter. The suite `deploy` runs only by its name."""
-    programs: list[Program] = introspect(build, "tests")
+def select(build: str, *words: str) -> tuple[list[Program], str]:
+    """The programs and the --gtest_filter for `[SUITE] [NAME]`. `deploy` runs only by its name."""
+    suite, name = ["", "", *words][-2:]
+    programs: list[Program] = [program for program in introspect(build, "tests")
+                               if not suite or suite in suites(program)]
     named = [program for program in programs if name in {program["name"], *suites(program)}]
     if named:
         return named, "*"
-    programs = [program for program in programs if "deploy" not in suites(program)]
+    if not suite:
+        programs = [program for program in programs if "deploy" not in suites(program)]
     if not name:
         return programs, ""
     if not name.startswith("Mutants"):
@@ -91,9 +95,11 @@ def targets(build: str, programs: list[Program]) -> list[str]:
 
 
 def main() -> None:
-    build, name = [*sys.argv, ""][1:3]
-    programs, test_filter = select(build, name)
-    if name and [program["name"] for program in programs] == ["mutants"]:
+    if not 2 <= len(sys.argv) <= 4:
+        sys.exit("usage: ./dev test [KIND] [SUITE] [NAME]")
+    build, *words = sys.argv[1:]
+    programs, test_filter = select(build, *words)
+    if any(words) and [program["name"] for program in programs] == ["mutants"]:
         # A guard needs the program of the test that fails without it.
         tests = subprocess.check_output(
             [*programs[0]["cmd"], f"--gtest_filter={test_filter}", "--list-killers"], text=True)

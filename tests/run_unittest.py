@@ -2,6 +2,7 @@
 
 import argparse
 import fnmatch
+import re
 import sys
 import unittest
 from collections.abc import Iterator
@@ -18,6 +19,14 @@ def name(test: unittest.TestCase) -> str:
     return getattr(test, "test_case", test).id().split(".", 1)[-1]
 
 
+def affected(reported: unittest.TestCase, tests: list[unittest.TestCase]) -> list[str]:
+    """The tests that an outcome stands for: all of a class or module, if its set-up ended early."""
+    scope = re.fullmatch(r"setUp(?:Class|Module) \((.+)\)", reported.id())
+    if scope:
+        return [name(test) for test in tests if test.id().startswith(scope[1] + ".")]
+    return [name(reported)]
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("folder")
@@ -25,20 +34,28 @@ def main() -> int:
     parser.add_argument("--gtest_output")
     parser.add_argument("--gtest_list_tests", action="store_true")
     options = parser.parse_args()
-    tests = [test for test in cases(unittest.TestLoader().discover(options.folder, "*_test.py"))
+    loader = unittest.TestLoader()
+    found = loader.discover(options.folder, "*_test.py")
+    if loader.errors:
+        # No filter may hide a file that does not load.
+        print(*loader.errors, sep="\n", file=sys.stderr)
+        return 1
+    tests = [test for test in cases(found)
              if any(fnmatch.fnmatch(name(test), part) for part in options.gtest_filter.split(":"))]
     if options.gtest_list_tests:
         print("\n".join(map(name, tests)))
         return 0
     result = unittest.TextTestRunner(verbosity=2).run(unittest.TestSuite(tests))
-    outcomes = {name(test): "passed" for test in tests}
-    outcomes.update({name(test): "skipped" for test, _ in result.skipped})
-    outcomes.update({name(test): "failure" for test, _ in result.failures + result.errors})
+    outcomes = {name(test): ("passed", "") for test in tests}
+    for reported, reason in result.skipped:
+        outcomes.update(dict.fromkeys(affected(reported, tests), ("skipped", reason)))
+    for reported, _ in result.failures + result.errors:
+        outcomes.update(dict.fromkeys(affected(reported, tests), ("failure", "")))
     report = ElementTree.Element("testsuites")
-    for test, outcome in outcomes.items():
+    for test, (outcome, message) in outcomes.items():
         suite, _, case = test.partition(".")
-        ElementTree.SubElement(
-            ElementTree.SubElement(report, "testcase", classname=suite, name=case), outcome)
+        element = ElementTree.SubElement(report, "testcase", classname=suite, name=case)
+        ElementTree.SubElement(element, outcome, message=message)
     if options.gtest_output:
         ElementTree.ElementTree(report).write(options.gtest_output.removeprefix("xml:"))
     return 0 if result.wasSuccessful() else 1
