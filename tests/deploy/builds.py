@@ -1,11 +1,14 @@
 """Builds of the last commit and of a release, from clones outside the checkout."""
 
+import contextlib
+import fcntl
 import functools
 import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "halo")
@@ -30,23 +33,51 @@ def clone(commit: str) -> pathlib.Path:
     return SCRATCH / commit
 
 
+@contextlib.contextmanager
+def workshop() -> Iterator[pathlib.Path]:
+    """A fresh clone of the last commit, always at one path, and for one build at a time.
+
+    Meson writes absolute paths into its unity files, so ccache knows only what was compiled at the
+    same path. Here a build compiles just what no earlier build or run has.
+    """
+    CACHE.mkdir(parents=True, exist_ok=True)
+    source = CACHE.resolve() / "workshop"
+    with (CACHE / "workshop.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        run("rm", "-rf", source)
+        run("git", "clone", clone("HEAD").as_uri(), source)
+        try:
+            yield source
+        finally:
+            shutil.rmtree(source)
+
+
 @functools.cache
 def installed() -> pathlib.Path:
     """The prefix that `meson install` filled. Its build folder is gone."""
-    prefix, source = SCRATCH / "prefix", clone("HEAD")
-    run("meson", "setup", "build-release", "--buildtype=release", "-Dtests=false",
-        f"--prefix={prefix}", cwd=source)
-    run("meson", "install", "-C", "build-release", cwd=source)
-    shutil.rmtree(source / "build-release")
+    prefix = SCRATCH / "prefix"
+    with workshop() as source:
+        # The folder and the base are those of `./dev package`, so the two share every object.
+        run("meson", "setup", "build-release", "--buildtype=release", "-Dtests=false",
+            f"--prefix={prefix}", cwd=source)
+        run("env", f"CCACHE_BASEDIR={source}", "ninja", JOBS, "-C", "build-release", cwd=source)
+        run("meson", "install", "-C", "build-release", cwd=source)
     return prefix
 
 
 @functools.cache
 def package() -> pathlib.Path:
-    source = clone("HEAD")
-    built = run("./dev", "package", cwd=source).splitlines()[-1]
-    shutil.move(source / "build-release", SCRATCH / "build-release")
+    with workshop() as source:
+        built = run("./dev", "package", cwd=source).splitlines()[-1]
+        shutil.move(source / "build-release", SCRATCH / "build-release")
     return SCRATCH / built
+
+
+@functools.cache
+def image() -> pathlib.Path:
+    """The OCI layout of the package. It has one tag."""
+    run(clone("HEAD") / "deploy/image/build", package(), SCRATCH)
+    return SCRATCH / "image"
 
 
 def released_programs(commit: str) -> pathlib.Path:

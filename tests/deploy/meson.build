@@ -1,4 +1,6 @@
 # Builds the last commit for release and installs it. Slow, so it runs only when it is named.
-test('deploy', python, args: [files('../run_unittest.py'), meson.current_source_dir()],
+# The tests import modules that apt installs, which another python3 on PATH would not find.
+test('deploy', find_program('/usr/bin/python3', 'python3'),
+  args: [files('../run_unittest.py'), meson.current_source_dir()],
   protocol: 'gtest', suite: 'deploy', is_parallel: false, timeout: 3600)
 add_test_setup('default', exclude_suites: 'deploy', is_default: true)
