@@ -23,7 +23,8 @@ def serving(*command: str | pathlib.Path) -> Iterator[Shell]:
         stdout=subprocess.PIPE, text=True,
     ) as server:
         try:
-            assert server.stdout and server.stdout.readline().startswith("listening on ")
+            # A configuration can send the log here too.
+            assert server.stdout and any(line.startswith("listening on ") for line in server.stdout)
             yield lambda script: run("nsenter", f"-t{server.pid}", "--net", "bash", "-ec", script)
         finally:
             server.terminate()
