@@ -129,12 +129,12 @@ groups:
           summary: 'Too many requests end with a 5xx status.'
           runbook_url: docs/operations.md#haloservererrorratehigh
       - alert: HaloServerGatewayLookupErrors
-        expr: 'sum by (job, kind) (rate(halo_server_gateway_lookups_total{job=~".+",outcome="error"}[5m])) > 0'
+        expr: 'sum by (job) (rate(halo_server_gateway_lookups_total{job=~".+",outcome="error"}[5m]) or rate(halo_server_requests_total{job=~".+",route="GET /api/v1/gateway/killswitch",status="5xx"}[5m])) > 0'
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: 'Gateways get errors for their {{ $labels.kind }} lookups.'
+          summary: 'Gateways get errors for their lookups.'
           runbook_url: docs/operations.md#haloservergatewaylookuperrors
       - alert: HaloAuditExportStalled
         expr: '(max by (job, sink) (halo_server_audit_forward_lag_entries{job=~".+"}) unless sum by (job, sink) (increase(halo_server_audit_forward_sent_total{job=~".+"}[5m])) != 0) > 0'
