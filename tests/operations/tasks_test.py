@@ -1,0 +1,151 @@
+"""The runbook's tasks on a data directory and on Postgres."""
+
+import contextlib
+import re
+import shutil
+import unittest
+
+import runbook
+from machine import CLUSTERS, Folder, until
+from postgres import PRIMARY, STANDBY, Postgres, move_to_postgres
+from runbook import ROOT, blocks
+
+LIST = "/api/v1/gateway/killswitch"
+
+
+class TasksTest(unittest.TestCase):
+    def setUp(self):
+        self.cleanup = self.enterContext(contextlib.ExitStack())
+        self.machine = Folder(self.cleanup)
+        self.machine.configure()
+        self.backups = self.machine.root / "var/backups/halo"
+
+    def test_check_fails_on_a_server_that_is_not_there(self):
+        [check] = blocks("Check a server")
+        self.machine.run(check)
+        self.machine.run("systemctl stop halo")
+        with self.assertRaisesRegex(AssertionError, "exited with 1:"):
+            self.machine.run("ready() { true; }\n" + check)
+
+    def test_keys_sign_the_kill_list_and_the_audit(self):
+        machine = self.machine
+        machine.add_cluster("audited")
+        make, name = blocks("Make the keys")
+        machine.run(make)
+        machine.run(name)
+        token = (machine.etc / "gateway-token").read_text().strip()
+        self.assertIn("signature", machine.call(LIST, header=f"Authorization: Bearer {token}"))
+        until(lambda: "audit.checkpoint" in machine.request("/api/v1/audit")[1], "a head is signed")
+        self.assertEqual(machine.run('stat -c%a "$etc"/{kill.pem,halo.env}'), "640\n640\n")
+
+    def test_data_directory_is_restored_in_place_and_on_a_new_machine(self):
+        machine = self.machine
+        machine.add_cluster("before")
+        [back_up] = blocks("Back up a data directory")
+        machine.run(back_up)
+        [backup] = self.backups.iterdir()
+        machine.add_cluster("after")
+        stop, restore = blocks("Restore a data directory")
+        replacement = Folder(self.cleanup)
+        replacement.configure()
+        for target in (machine, replacement):
+            target.run(stop)
+            target.run(restore, backup=backup)
+            self.assertEqual(target.clusters(), {"before"})
+            target.add_cluster("again")
+        self.assertRegex(machine.call("/metrics"), r"\nhalo_history_changes_total [1-9]")
+        self.assertIn("after", machine.run(
+            'halo journal cat --stream resources --data-dir "$backups"/replaced-*'))
+        machine.configure()
+        self.assertIn("\nhalo_history_changes_total 0\n", machine.call("/metrics"))
+
+    def test_life_on_postgres(self):
+        # One test, because making a cluster and its standby takes most of the time.
+        self.machine.add_cluster("imported")
+        self.postgres = Postgres(self.cleanup, self.machine)
+        move_to_postgres(self.machine)
+        self.assertEqual(self.machine.clusters(), {"imported"})
+        self.assertEqual(self.machine.run('stat -c%a "$etc"/{owner,database}-url'), "600\n640\n")
+        self.add_replica()
+        self.restore()
+        self.change_passwords()
+        self.fail_over()
+
+    def add_replica(self):
+        with contextlib.ExitStack() as cleanup:
+            replica = Folder(cleanup)
+            for name in ("admin-tokens", "database-url"):
+                shutil.copy(self.machine.etc / name, replica.etc)
+            replica.run(blocks("Move to Postgres")[-1])
+            self.assertEqual(replica.clusters(), {"imported"})
+
+    def restore(self):
+        machine = self.machine
+        machine.add_cluster("dumped")
+        [back_up] = blocks("Back up Postgres")
+        machine.run(back_up)
+        [backup] = self.backups.iterdir()
+        machine.add_cluster("undone")
+        stop, restore, start = blocks("Restore Postgres")
+        for block in (stop, restore, start):
+            machine.run(block, backup=backup)
+        self.assertEqual(machine.clusters(), {"imported", "dumped"})
+        self.assertIn("halo_replaced_", self.postgres.sql(PRIMARY, "table pg_database"))
+
+    def change_passwords(self):
+        machine = self.machine
+        log_in = 'psql -wAt "$url" -c "select 1" 2>&1 || true'
+        files = [machine.etc / "database-url", machine.etc / "owner-url"]
+        old = [file.read_text().strip() for file in files]
+        servers, owners, end_sessions = blocks("Database passwords")
+        machine.run(servers)
+        machine.run(owners)
+        self.assertIn(" t\n", machine.run(end_sessions))
+        for url, file in zip(old, files):
+            self.assertIn("password authentication failed", machine.run(log_in, url=url))
+            self.assertEqual(machine.run(log_in, url=file.read_text().strip()), "1\n")
+        self.add_cluster_soon("rotated")
+
+    def add_cluster_soon(self, name):
+        """A write that meets a dead connection gets 503, and its retry may find it done."""
+        cluster = {"kind": "Cluster", "name": name, "spec": {}}
+        until(lambda: self.machine.request(CLUSTERS, cluster)[0] in (201, 409), "a write succeeds")
+
+    def fail_over(self):
+        """The standby lags, so the runbook has a loss to find."""
+        machine, postgres = self.machine, self.postgres
+        postgres.copy_to_standby()
+        postgres.start(STANDBY)
+        machine.add_cluster("replicated")
+        position = postgres.sql(PRIMARY, "select pg_current_wal_lsn()")
+        until(lambda: postgres.sql(STANDBY, f"select pg_last_wal_replay_lsn() >= '{position}'")
+              == "t", "the standby has caught up")
+        postgres.crash(STANDBY)
+        machine.add_cluster("lost")
+        is_down, promote, count = blocks("Fail over Postgres")
+        self.assertEqual(machine.run(count), "halo_history_changes_total 0\n")
+        with self.assertRaisesRegex(AssertionError, "exited with 1:"):
+            machine.run(is_down)
+        postgres.crash(PRIMARY)
+        postgres.start(STANDBY)
+        machine.run(is_down)
+        machine.run(promote)
+        self.assertRegex(machine.run(count), r"^halo_history_changes_total [1-9]")
+        self.add_cluster_soon("promoted")
+        self.assertEqual(machine.clusters(),
+                         {"imported", "dumped", "rotated", "replicated", "promoted"})
+
+
+class PageTest(unittest.TestCase):
+    def test_each_section_with_commands_has_a_test(self):
+        sources = "".join(file.read_text() for file in [
+            *ROOT.glob("tests/operations/*.py"), ROOT / "tests/deploy/runbook_test.py"])
+        self.assertEqual({heading for heading in runbook.sections(runbook.TEXT) if blocks(heading)},
+                         set(re.findall(r'blocks\("(.+?)"\)', sources)))
+
+    def test_links_lead_to_headings(self):
+        links = re.findall(r"\]\(([\w.-]*)#(.+?)\)", runbook.TEXT)
+        self.assertTrue(links)
+        for page, anchor in links:
+            headings = runbook.sections((ROOT / "docs" / (page or "operations.md")).read_text())
+            self.assertIn(anchor, [runbook.anchor(heading) for heading in headings], page)
