@@ -114,7 +114,7 @@ class RunbookTest(unittest.TestCase):
 
     def test_upgrades_and_goes_back_on_postgres(self):
         self.install(released_package(LAST_RELEASE))
-        postgres = Postgres(self.cleanup, self.machine, self.network)
+        postgres = Postgres(self.cleanup, self.machine, self.network, fsync="on")
         move_to_postgres(self.machine)
         migrate, _ = blocks("Upgrade")
         self.follow(migrate, package())

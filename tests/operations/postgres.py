@@ -25,9 +25,9 @@ class Postgres:
     """Starts the primary and points the machine's shell at it. `enter` joins its network."""
 
     def __init__(self, cleanup: contextlib.ExitStack, machine: Machine,
-                 enter: Sequence[Word] = ()) -> None:
+                 enter: Sequence[Word] = (), fsync: str = "off") -> None:
         self.cleanup, self.folder, self.port = cleanup, scratch(cleanup), free_port()
-        self.prefix = [*enter]
+        self.prefix, self.fsync = [*enter], fsync
         self.servers: dict[str, subprocess.Popen[bytes]] = {}
         if os.geteuid() == 0:
             shutil.chown(self.folder, "postgres")
@@ -59,7 +59,7 @@ class Postgres:
     def start(self, host: str) -> None:
         settings = {"listen_addresses": host, "port": self.port, "unix_socket_directories": "",
                     "ssl": "on", "ssl_cert_file": "../tls.crt", "ssl_key_file": "../tls.key",
-                    "fsync": "off", "shared_buffers": "16MB"}
+                    "fsync": self.fsync, "shared_buffers": "16MB"}
         with (self.folder / f"{host}.log").open("w") as log:
             server = self.servers[host] = subprocess.Popen(
                 [*self.prefix, programs() / "postgres", "-D", host,
