@@ -1,0 +1,18 @@
+#!/bin/sh
+# usage: import.sh VOLUME DATA_DIRECTORY
+# Imports the files of Halos' own server once. A volume without such files is left alone.
+set -eu
+if [ -e "$2" ]; then
+  exit 0
+fi
+for file in "$1"/*.json* "$1"/rollouts; do
+  if [ -e "$file" ]; then
+    # The import writes only outside its source, and the rename makes the copy all or nothing.
+    rm -rf /tmp/imported "$1/.imported"
+    halo-server import --from-data-dir "$1" --data-dir /tmp/imported
+    cp -R /tmp/imported "$1/.imported"
+    sync -f "$1"
+    mv "$1/.imported" "$2"
+    exec rm -r /tmp/imported
+  fi
+done

@@ -1,0 +1,85 @@
+{{/* (list DIRECTION PEERS PORTS) is one rule. A rule without peers would allow all, so there is none. */}}
+{{- define "halo.network.rule" -}}
+{{- if index . 1 }}
+- {{ first . }}: {{- index . 1 | toYaml | nindent 4 }}
+  {{- with last . }}
+  ports:
+    {{- range . }}
+    - {protocol: TCP, port: {{ toJson . }}}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* (list SETTINGS COMPONENT) is a list with one peer: those pods of the release. */}}
+{{- define "halo.network.pods" -}}
+- podSelector:
+    matchLabels: {{- include "halo.selector" . | nindent 6 }}
+{{- end -}}
+
+{{- define "halo.network.dns" }}
+- to:
+    - namespaceSelector:
+        matchLabels: {{- default dict .networkPolicy.dnsNamespaceSelector | toYaml | nindent 10 }}
+  ports: [{protocol: UDP, port: 53}, {protocol: TCP, port: 53}]
+{{- end -}}
+
+{{- define "halo.network.database" -}}
+  {{- include "halo.network.rule" (list "to" .networkPolicy.databaseEgress.to .networkPolicy.databaseEgress.ports) -}}
+{{- end -}}
+
+{{/* (list SETTINGS KEY PART). A gateway that an upgrade has kept still needs its way in. */}}
+{{- define "halo.network.ingress" -}}
+  {{- $h := first . -}}{{- $key := index . 1 -}}{{- $part := last . -}}
+  {{- $clients := default list (get $h.networkPolicy.ingressFrom $key) -}}
+  {{- if and $h.proxy.enabled (or (eq $key "shadow") $h.proxy.killSwitch.enabled) -}}
+    {{- $clients = concat $clients (include "halo.network.pods" (list $h "proxy") | fromYamlArray) -}}
+  {{- end -}}
+  {{- include "halo.network.rule" (list "from" $clients (list (int $part.values.port))) -}}
+  {{- with $part.metricsPort -}}
+    {{- include "halo.network.rule" (list "from" $h.networkPolicy.metricsFrom (list (int .))) -}}
+  {{- end -}}
+{{- end -}}
+
+{{/* (list SETTINGS KEY) */}}
+{{- define "halo.network.egress" -}}
+  {{- $h := first . -}}
+  {{- if eq (last .) "server" -}}
+    {{- include "halo.network.serverEgress" $h -}}
+  {{- else if $h.shadow.database.existingSecret -}}
+    {{- include "halo.network.database" $h -}}
+  {{- end -}}
+  {{- with get $h.networkPolicy.egress (last .) }}
+{{ toYaml . }}
+  {{- end -}}
+{{- end -}}
+
+{{- define "halo.network.serverEgress" -}}
+  {{- if .hasDatabase -}}{{- include "halo.network.database" . -}}{{- end -}}
+  {{- if .database.postgresql.enabled -}}
+    {{- $postgres := include "halo.network.pods" (list . "postgresql") | fromYamlArray -}}
+    {{- include "halo.network.rule" (list "to" $postgres (list .database.postgresql.port)) -}}
+  {{- end -}}
+  {{- range $name, $target := .networkPolicy.controllerEgress -}}
+    {{- if or $.server.controller.enabled (and $.hasClone (eq $name "git")) -}}
+      {{- include "halo.network.rule" (list "to" $target.to $target.ports) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+
+{{/* (list SETTINGS NAME COMPONENT INGRESS EGRESS MORE_METADATA) denies all that its rules do not allow. */}}
+{{- define "halo.network.policy" -}}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+{{ include "halo.metadata" (list (first .) (index . 1) (index . 2) (last .)) }}
+spec:
+  podSelector:
+    matchLabels: {{- include "halo.selector" (list (first .) (index . 2)) | nindent 6 }}
+  policyTypes: [Ingress, Egress]
+  {{- with index . 3 | trim }}
+  ingress: {{- nindent 4 . }}
+  {{- end }}
+  {{- with index . 4 | trim }}
+  egress: {{- nindent 4 . }}
+  {{- end }}
+{{- end -}}

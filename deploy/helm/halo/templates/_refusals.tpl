@@ -1,0 +1,177 @@
+{{/* Each of these prints one line for each thing that is wrong. */}}
+
+{{- define "halo.refusals.store" -}}
+  {{- $s := .server -}}{{- $job := $s.database.migrateJob -}}{{- $external := .database.external -}}
+  {{- if and (include "halo.isReplicated" $s) (not .hasDatabase) }}
+server.replicas above 1 and server.autoscaling need a database: set server.database.existingSecret
+  {{- end }}
+  {{- if and .hasDatabase $s.persistence.enabled }}
+server.database.existingSecret or database.* replaces the volume: set server.persistence.enabled to false
+  {{- end }}
+  {{- if and (eq .store "url") $external.enabled (ne (toString $external.secretName) (toString $s.database.existingSecret)) }}
+server.database.existingSecret and database.external.secretName both name a database; set only one of them
+  {{- end }}
+  {{- if and (eq .store "url") .database.postgresql.enabled }}
+server.database.existingSecret and database.postgresql.enabled both name a database; set only one of them
+  {{- end }}
+  {{- if and (eq .store "url") (.config.database).host }}
+server.database.existingSecret and config.database.host both name a database; set only one of them
+  {{- end }}
+  {{- range $s.extraEnv }}
+    {{- if and (eq $.store "url") (regexMatch "^HYPERFLEET_DATABASE_(HOST|PORT|NAME|USERNAME|PASSWORD)(_FILE)?$" .name) }}
+server.database.existingSecret and {{ .name }} in extraEnv both name a database; set only one of them
+    {{- end }}
+  {{- end }}
+  {{- if and $job.enabled (ne .store "url") (not (and $external.enabled $external.secretName)) }}
+server.database.migrateJob needs a database that exists before the release: set server.database.existingSecret or database.external
+  {{- end }}
+  {{- if and .hasDatabase ($s.audit).rotation }}
+server.audit.rotation is for a volume; remove it when server.database.existingSecret or database.* keeps the audit
+  {{- end }}
+  {{- $durable := dict "server.controller" $s.controller.enabled "server.killSwitch" $s.killSwitch.existingSecret
+        "server.audit" $s.audit "halo.scimTokens" .halo.scimTokens.existingSecret
+        "halo.auditSigningKey" .halo.auditSigningKey.existingSecret }}
+  {{- range $key, $isOn := $durable }}
+    {{- if and $isOn (eq $.store "memory") }}
+{{ $key }} must survive a restart: set server.persistence.enabled or server.database.existingSecret
+    {{- end }}
+  {{- end }}
+  {{- $forDatabase := dict "halo.cache" .halo.cache.enabled "halo.directDatabase" .halo.directDatabase.existingSecret }}
+  {{- range $key, $isOn := $forDatabase }}
+    {{- if and $isOn (not $.hasDatabase) }}
+{{ $key }} needs a database: set server.database.existingSecret or database.external
+    {{- end }}
+  {{- end }}
+  {{- if and .halo.importHalosData (ne .store "volume") }}
+halo.importHalosData needs server.persistence.enabled; run halo-server import yourself to fill a database
+  {{- end }}
+  {{- if and .hasDatabase $s.database.leaseTTL (lt (include "halo.seconds" $s.database.leaseTTL | int) 3) }}
+server.database.leaseTTL must be a duration of at least 3s
+  {{- end }}
+{{- end -}}
+
+{{- define "halo.refusals.pooler" -}}
+  {{- if not .partsSecret }}
+halo.pooler needs the Secret of database.external or database.postgresql; with a URL, point that at a pooler of your own
+  {{- end }}
+  {{- if .config.existingConfigMap }}
+halo.pooler takes its TLS mode from config.database.ssl, which config.existingConfigMap hides
+  {{- end }}
+  {{- $image := .halo.pooler.image }}
+  {{- if not (and $image.repository (or $image.tag $image.digest)) }}
+halo.pooler.image needs a repository, and a tag or a digest
+  {{- end }}
+{{- end -}}
+
+{{- define "halo.refusals.control" -}}
+  {{- $s := .server -}}{{- $c := $s.controller -}}
+  {{- if and $c.enabled (not $c.clickhouse.url) }}
+server.controller needs server.controller.clickhouse.url
+  {{- end }}
+  {{- if and $c.enabled (lt (include "halo.seconds" $c.interval | int) 60) }}
+server.controller.interval must be a duration of at least 1m
+  {{- end }}
+  {{- if and (or $c.enabled .hasClone) (not .hasPolicy) }}
+server.controller and server.proposals need policy.gitSync.repo
+  {{- end }}
+  {{- $files := include "halo.server.secrets" . | fromYaml }}
+  {{- if and (hasKey $files "killswitch-key") (not (pick $files "gateway-token" "gateway-killswitch-token")) }}
+server.killSwitch needs a token for gateways: set server.killSwitch.gatewayToken or server.gatewayTokens.killswitch
+  {{- end }}
+  {{- if and (omit (default dict $s.gatewayTokens) "existingSecret" | values | compact) (not $s.gatewayTokens.existingSecret) }}
+server.gatewayTokens names keys but no existingSecret
+  {{- end }}
+{{- end -}}
+
+{{/* Only HyperFleet's own default, which stays behind no Ingress, may open the resource API unasked. */}}
+{{- define "halo.refusals.resources" -}}
+  {{- $isAsked := hasKey (default dict (.given.config.server).jwt) "enabled" -}}
+  {{- $isMixed := or (not .isHyperfleet) .server.ingress.enabled .hasPolicy -}}
+  {{- if and (include "halo.isOpen" .) $isMixed (not $isAsked) }}
+these values (compat: {{ .compat }}) would serve resources without tokens: set config.server.jwt.enabled, to false if you mean that, or set compat to halos and leave out config.entities
+  {{- end }}
+  {{- if not .config.existingConfigMap }}
+    {{- range .ignored }}
+      {{- if regexMatch `^config\.server\.(jwt|tenant)\.` . }}
+{{ . }} is unknown, and the chart ignores no key that may be meant to restrict access
+      {{- end }}
+    {{- end }}
+    {{- $ports := dict "server" .server.port "health" .ports.health "metrics" (and .server.metrics.enabled .server.metrics.port) }}
+    {{- range $section, $port := $ports }}
+      {{- if and $port (ne (int $port) (dig $section "port" 0 $.file | int)) (not (or $.server.sidecars $.server.nativeSidecars)) }}
+config.{{ $section }}.port and ports.{{ replace "server" "api" $section }} differ, and no sidecar forwards from one to the other
+      {{- end }}
+    {{- end }}
+  {{- end }}
+  {{- $schema := .validationSchema }}
+  {{- if and $schema.enabled (not $schema.existingConfigMap) (not (include "halo.text" $schema.content | trim)) }}
+validationSchema.content is required unless validationSchema.existingConfigMap names a ConfigMap
+  {{- end }}
+{{- end -}}
+
+{{- define "halo.refusals.shadow" -}}
+  {{- $s := .shadow -}}
+  {{- $policy := include "halo.shadow.policy" . | fromYaml -}}
+  {{- if and (include "halo.isReplicated" $s) (not $s.database.existingSecret) }}
+shadow.replicas above 1 and shadow.autoscaling need a database: set shadow.database.existingSecret
+  {{- end }}
+  {{- if and $s.database.existingSecret $s.persistence.enabled }}
+shadow.database.existingSecret replaces the volume: set shadow.persistence.enabled to false
+  {{- end }}
+  {{- if not (has $policy.source (list "configMap" "gitSync")) }}
+shadow.policy.source and proxy.policy.source must be configMap or gitSync
+  {{- else if or (and $policy.isOurs (not .proxy.enabled)) (and $policy.isSynced (not .hasPolicy)) }}
+shadow needs a policy: set shadow.policy.existingConfigMap, or shadow.policy.source to gitSync with policy.gitSync.repo
+  {{- end }}
+  {{- if le (float64 $s.budgetUSD) 0.0 }}
+shadow.budgetUSD must be above 0
+  {{- end }}
+  {{- if not $s.token.existingSecret }}
+shadow needs shadow.token.existingSecret
+  {{- end }}
+{{- end -}}
+
+{{- define "halo.refusals.pods" -}}
+  {{- $auth := .policy.gitSync.auth -}}
+  {{- if not (has $auth.type (list "none" "ssh" "token")) }}
+policy.gitSync.auth.type must be none, ssh or token
+  {{- else if and (ne $auth.type "none") (not $auth.existingSecret) }}
+policy.gitSync.auth.type {{ $auth.type }} needs policy.gitSync.auth.existingSecret
+  {{- end }}
+  {{- range $key := list "podSecurityContext" "securityContext" }}
+    {{- if and (not $.isHyperfleet) (ne (toJson (default dict (get $ $key)).runAsNonRoot) "true") }}
+{{ $key }}.runAsNonRoot must be true
+    {{- end }}
+  {{- end }}
+  {{- $images := dict "halo" .halo "halo.pooler" .halo.pooler "policy.gitSync" .policy.gitSync "server" .server
+        "server.controller.policyRepo" .server.controller.policyRepo "shadow" .shadow "proxy" .proxy "otel" .otel }}
+  {{- range $key, $owner := $images }}
+    {{- if not (regexMatch "^(sha256:[0-9a-f]{64})?$" (include "halo.text" ($owner.image).digest)) }}
+{{ $key }}.image.digest must be sha256: and 64 hexadecimal digits
+    {{- end }}
+  {{- end }}
+  {{- if not (has .podAntiAffinity.mode (list "preferred" "required")) }}
+podAntiAffinity.mode must be preferred or required
+  {{- end }}
+  {{- $isExternal := and .server.enabled .hasDatabase (or .database.external.enabled (not .database.postgresql.enabled)) }}
+  {{- $needsEgress := or $isExternal (and .shadow.enabled .shadow.database.existingSecret) }}
+  {{- if and .networkPolicy.enabled $needsEgress (not .networkPolicy.databaseEgress.to) }}
+the network policies would block the database: set networkPolicy.databaseEgress.to
+  {{- end }}
+{{- end -}}
+
+{{/* (list SETTINGS KUBERNETES_VERSION) */}}
+{{- define "halo.refusals.cluster" -}}
+  {{- $h := first . -}}
+  {{- if and (or $h.server.nativeSidecars $h.halo.pooler.enabled) (semverCompare "<1.28.0-0" (last .)) }}
+nativeSidecars and halo.pooler need Kubernetes 1.28 or newer, not {{ last . }}
+  {{- end }}
+  {{- $kinds := dict "Deployment" "apps/v1" "Service" "v1" "ConfigMap" "v1" "NetworkPolicy" "networking.k8s.io/v1" }}
+  {{- range $kind, $version := $h.isHyperfleet | ternary (pick $kinds "Deployment") $kinds }}
+    {{- with lookup $version $kind $h.release.namespace $h.names.proxy }}
+      {{- if ne (dig "metadata" "annotations" "helm.sh/resource-policy" "" .) "keep" }}
+this chart has no gateway, so an upgrade would delete the {{ $kind }} {{ $h.names.proxy }}: annotate it with helm.sh/resource-policy=keep, or delete it
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end -}}

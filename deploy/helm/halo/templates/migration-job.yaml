@@ -1,0 +1,36 @@
+{{- $h := include "halo.settings" . | fromJson }}
+{{- if and $h.server.enabled $h.server.database.migrateJob.enabled }}
+{{- $hook := include "halo.job.hook" (list 0 "before-hook-creation,hook-succeeded") | fromYaml }}
+{{- $storage := include "halo.job.storage" $h | fromYaml }}
+apiVersion: batch/v1
+kind: Job
+{{ include "halo.metadata" (list $h $h.names.migrate "migrate" $hook) }}
+spec:
+  activeDeadlineSeconds: 600
+  backoffLimit: 3
+  template:
+    metadata:
+      labels: {{- include "halo.selector" (list $h "migrate") | nindent 8 }}
+    spec:
+      restartPolicy: Never
+      {{- /* The first installation creates the chart's account only after its hooks. */}}
+      {{- if or .Release.IsUpgrade (not $h.serviceAccount.create) }}
+      serviceAccountName: {{ quote $h.names.account }}
+      {{- end }}
+      automountServiceAccountToken: false
+      {{- include "halo.pod.security" $h | nindent 6 }}
+      {{- include "halo.fields" (list $h.server "nodeSelector" "tolerations") | nindent 6 }}
+      {{- with $h.server.nativeSidecars }}
+      initContainers: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      containers:
+        {{- include "halo.container" (list $h "migrate" $h.halo.image $h.server.resources) | nindent 8 }}
+          args:
+            - migrate
+            {{- include "halo.arguments" (list (include "halo.job.flags" $h) list) | trim | nindent 12 }}
+          {{- if not (include "halo.job.url" $h | fromYaml) }}
+          env: {{- include "halo.database.env" $h.partsSecret | trim | nindent 12 }}
+          {{- end }}
+          volumeMounts: {{- toYaml $storage.mounts | nindent 12 }}
+      volumes: {{- toYaml $storage.volumes | nindent 8 }}
+{{- end }}

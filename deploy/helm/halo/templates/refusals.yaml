@@ -1,0 +1,9 @@
+{{- /* Renders nothing, and fails with all that is wrong with the values. */}}
+{{- $h := include "halo.settings" . | fromJson }}
+{{- $checks := dict "store" $h.server.enabled "control" $h.server.enabled "resources" $h.server.enabled
+      "pooler" $h.halo.pooler.enabled "shadow" $h.shadow.enabled "pods" true }}
+{{- $lines := include "halo.refusals.cluster" (list $h .Capabilities.KubeVersion.Version) }}
+{{- range $name, $applies := $checks }}
+  {{- if $applies }}{{ $lines = print $lines (include (print "halo.refusals." $name) $h) }}{{ end }}
+{{- end }}
+{{- with trim $lines }}{{ fail . }}{{ end }}

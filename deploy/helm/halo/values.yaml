@@ -1,0 +1,48 @@
+# This file has only Halo's own keys. The chart also takes every key of the charts `halos` and
+# `hyperfleet-api`. Their defaults are in defaults/, because they depend on `compat`.
+# docs/kubernetes.md is the manual.
+
+# Whose names, selectors, ports and defaults apply: halos, hyperfleet, or auto to tell by the keys.
+compat: auto
+
+halo:
+  # The image with halo-server and halo-shadow. The tag defaults to the chart's appVersion, and a
+  # digest wins over it. global.imageRegistry replaces the registry.
+  image: {registry: "", repository: halo, tag: "", digest: ""}
+
+  # Each of these names a key of a Secret. An empty name leaves the feature off.
+  # Operators' tokens, one name:token a line.
+  adminTokens: {existingSecret: "", key: tokens}
+  # The SHA-256 of each SCIM token, one a line.
+  scimTokens: {existingSecret: "", key: sha256}
+  # Ed25519 keys in PEM, for the head of the audit log and for the credentials of workloads.
+  auditSigningKey: {existingSecret: "", key: signing-key}
+  workloadKey: {existingSecret: "", key: signing-key}
+  # The URL of the same database without the pooler, for leases, wake-ups and migrations.
+  directDatabase: {existingSecret: "", key: url}
+
+  # PgBouncer in transaction mode, as a native sidecar of each server. The server detects any other
+  # pooler by itself.
+  pooler:
+    enabled: false
+    # Any image with sh, sed and pgbouncer 1.18 or newer on its PATH.
+    image: {registry: "", repository: "", tag: "", digest: ""}
+    port: 6432
+    # Each pod opens at most this many connections to Postgres through the pooler.
+    poolSize: 10
+    resources:
+      requests: {cpu: 20m, memory: 16Mi}
+      limits: {memory: 128Mi}
+
+  # The role that migrations grant a server's rights to.
+  grantTo: ""
+
+  # With a database, snapshots let a restarted container skip most of the replay.
+  cache: {enabled: false, sizeLimit: ""}
+
+  # Imports the files that Halos' own server left on the volume. `helm upgrade` sees the need by
+  # itself; tools that render without a cluster cannot.
+  importHalosData: false
+
+  # The address of a copy of this repository. Alerts link to docs/operations.md below it.
+  runbookBaseURL: ""
