@@ -1,0 +1,155 @@
+"""The chart in a real API server: installations, upgrades in place, and a roll under load."""
+
+import json
+import sys
+import threading
+import unittest
+
+from builds import released_programs
+from chart_secrets import OPERATOR, Namespace
+from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, Refused, own_values, parse, pod_spec,
+                         programs, published_values, render)
+from kube_load import Load, kill_experiment, make_cluster
+from kube_machine import ApiServer, Machine, api_server_programs, wait_for
+from kube_pod import Pod
+
+LAST_RELEASE = "f0c5b2e"
+# A node goes on sending new connections to a pod for this long after its deletion.
+ENDPOINT_LAG_SECONDS = 2
+
+
+class ChartClusterTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        api_server_programs()
+        cls.images = {"last": released_programs(LAST_RELEASE), "this": programs()}
+        cls.machine = cls.enterClassContext(Machine())
+        cls.api = ApiServer(cls.machine)
+        cls.namespace = Namespace(cls.machine)
+
+    def apply(self, version, namespace, *values):
+        """Installs or upgrades, and returns Helm's notes."""
+        return self.api.helm(version, namespace, "upgrade", "--install", "--create-namespace",
+                             "--no-hooks", "halo", CHART, values=values)
+
+    def get(self, version, namespace, what):
+        return parse(self.api.helm(version, namespace, "get", what, "halo"))
+
+    def install_each(self, prefix, files):
+        for version in HELM_VERSIONS:
+            for number, file in enumerate(files):
+                with self.subTest(helm=version, file=file.name):
+                    namespace = f"{prefix}-{version}-{number}"
+                    self.apply(version, namespace, file)
+                    objects = self.get(version, namespace, "manifest")
+                    self.assertTrue(objects)
+                    for thing in objects.values():
+                        self.api.stored(thing)
+                    # Helm 3 lets the server drop unknown fields, and hooks were not sent at all.
+                    for thing in (objects | self.get(version, namespace, "hooks")).values():
+                        thing["metadata"]["name"] += "-copy"
+                        self.api.create(thing, "dryRun=All")
+
+    def test_installs_each_published_file(self):
+        self.install_each("published", published_values())
+
+    def test_installs_each_own_file(self):
+        self.install_each("own", own_values())
+
+    def test_notes_say_what_has_no_effect(self):
+        notes = self.apply(4, "notes", OWN_VALUES / "hyperfleet-tls.yaml", {"otel": {"enabled": 1}})
+        for text in ("WARNING: whoever reaches the Service", "proxy, otel and kong render nothing",
+                     "config.adapters, config.database.password", "200 instead of 500"):
+            self.assertIn(text, notes)
+
+    def test_upgrade_waits_until_the_gateway_is_kept(self):
+        for version in HELM_VERSIONS:
+            namespace = f"gateway-{version}"
+            self.apply(version, namespace)
+            gateway = render()["Deployment/halo-halos-server"]
+            gateway["metadata"] = {"name": "halo-halos-proxy", "namespace": namespace}
+            self.api.create(gateway)
+            with self.assertRaisesRegex(Refused, "would delete the Deployment halo-halos-proxy"):
+                self.apply(version, namespace)
+            self.api.call("PATCH", self.api.path(gateway),
+                          {"metadata": {"annotations": {"helm.sh/resource-policy": "keep"}}})
+            self.apply(version, namespace)
+
+    def test_upgrade_from_halos_imports_its_volume(self):
+        def first_container():
+            return pod_spec(self.api.stored(server))["initContainers"][0]["name"]
+
+        self.apply(3, "import")
+        server = self.get(3, "import", "manifest")["Deployment/halo-halos-server"]
+        self.assertEqual(first_container(), "git-sync-init")
+        self.api.call("PATCH", self.api.path(server),
+                      {"metadata": {"labels": {"helm.sh/chart": "halos-0.1.0"}}})
+        # The import may have failed, so a second upgrade must not drop it.
+        for _ in range(2):
+            self.apply(3, "import")
+            self.assertEqual(first_container(), "import-halos")
+
+    def release(self, version, namespace, file, tag, around):
+        """Runs the migration job, if there is one, then applies. Returns the stored Deployment."""
+        values = (file, {"halo": {"image": {"tag": tag}}})
+        for thing in render(*values, version=version).values():
+            if thing["kind"] == "Job":
+                Pod(self.machine, thing, around).complete()
+        self.apply(version, namespace, *values)
+        objects = {name: self.api.stored(thing)
+                   for name, thing in self.get(version, namespace, "manifest").items()}
+        around.objects = objects
+        (deployment,) = (one for one in objects.values() if one["kind"] == "Deployment")
+        return deployment
+
+    def ready_pod(self, deployment, around):
+        pod = Pod(self.machine, deployment, around)
+        self.addCleanup(pod.close)
+        pod.start()
+        pod.wait_until_ready()
+        return pod
+
+    def schema_version(self):
+        query = "SELECT max(version) FROM halo_schema_migrations"
+        return int(self.namespace.postgres.sql(r"\c halo", query))
+
+    def roll(self, version, file, work, clients):
+        """Replaces the last release's pods one by one. Returns the load and a new pod."""
+        around = self.namespace.empty_database({})
+        around.image = self.images.__getitem__
+        deployment = self.release(version, file.stem, file, "last", around)
+        old = [self.ready_pod(deployment, around) for _ in range(deployment["spec"]["replicas"])]
+        old_schema = self.schema_version()
+        load = Load(list(old), work, clients)
+        self.addCleanup(load.stop)
+
+        def serve(pods):
+            wait_for("requests", lambda: load.failures or
+                     all(load.answered[pod.address] > 50 for pod in pods))
+
+        serve(old)
+        deployment = self.release(version, file.stem, file, "this", around)
+        self.assertEqual(deployment["spec"]["strategy"]["rollingUpdate"],
+                         {"maxSurge": 1, "maxUnavailable": 0})
+        for pod in old:
+            load.endpoints.append(self.ready_pod(deployment, around))
+            removal = threading.Timer(ENDPOINT_LAG_SECONDS, load.endpoints.remove, [pod])
+            removal.start()
+            pod.terminate()
+            removal.join()
+        serve(load.endpoints)
+        load.stop()
+        self.assertEqual(load.failures[:5], [])
+        self.assertGreater(self.schema_version(), old_schema)
+        print(f"{load.answered.total()} requests, none failed", file=sys.stderr)
+        return load, load.endpoints[0]
+
+    def test_hyperfleet_rolls_through_the_pooler_without_a_failed_request(self):
+        load, pod = self.roll(4, OWN_VALUES / "hyperfleet-pooler.yaml", make_cluster, 4)
+        listed = json.loads(pod.get("http", "/api/hyperfleet/v1/clusters?size=1")[1])
+        self.assertEqual(listed["total"], load.rounds)
+
+    def test_halos_rolls_after_its_job_without_a_failed_request(self):
+        load, pod = self.roll(3, OWN_VALUES / "halos-on-postgres.yaml", kill_experiment, 2)
+        listed = json.loads(pod.get("http", "/api/v1/killswitch", OPERATOR)[1])
+        self.assertEqual((listed["version"], listed["killed"]), (2 * load.rounds, []))

@@ -1,0 +1,119 @@
+"""The rendered pods start as processes, and do what their values say."""
+
+import json
+import unittest
+
+import yaml
+
+from builds import ROOT
+from chart_secrets import OPERATOR, Namespace
+from chart_tools import OWN_VALUES, own_values, programs, published, published_values, render
+from kube_machine import Machine, wait_for
+from kube_pod import Pod
+
+CLUSTERS = "/api/hyperfleet/v1/clusters"
+MIGRATES = {"server": {"database": {"autoMigrate": True}}}
+
+
+class ChartPodsTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        programs()
+        cls.machine = cls.enterClassContext(Machine())
+        cls.namespace = Namespace(cls.machine)
+
+    def start(self, *values, prepare=lambda around: None):
+        """Runs the job and one pod of each Deployment of ours. Returns them by container."""
+        objects = render(*values)
+        around = self.namespace.empty_database(objects)
+        prepare(around)
+        pods = {}
+        for kind in ("Job", "Deployment"):
+            for name, workload in sorted(objects.items(), reverse=True):
+                if workload["kind"] != kind or name.endswith("-postgresql"):
+                    continue
+                pod = Pod(self.machine, workload, around)
+                self.addCleanup(pod.close)
+                if kind == "Job":
+                    pod.complete()
+                    continue
+                pod.start()
+                pod.wait_until_ready()
+                pods[pod.main["name"]] = pod
+        return pods
+
+    def check_starts(self, file, *more):
+        pods = self.start(file, *more)
+        self.assertTrue(pods)
+        if server := pods.get("halo-server"):
+            self.assertEqual(server.get("http", CLUSTERS)[0], 404)
+        for pod in pods.values():
+            if any(port["name"] == "metrics" for port in pod.main["ports"]):
+                self.assertEqual(pod.get("metrics", "/metrics")[0], 200)
+        return pods
+
+    def test_each_published_file_starts(self):
+        with_tokens = {"production", "scaled", "operator-guide"}
+        for file in published_values():
+            with self.subTest(f"{file.parent.name}/{file.name}"):
+                # This file leaves the migration to its user.
+                more = [MIGRATES] if file.stem == "monitoring-values" else []
+                pods = self.check_starts(file, *more)
+                if file.parent.name == "hyperfleet":
+                    self.assertEqual(pods["hyperfleet-api"].get("http", CLUSTERS)[0],
+                                     401 if file.stem in with_tokens else 200)
+            self.doCleanups()
+
+    def test_each_own_file_starts(self):
+        for file in own_values():
+            with self.subTest(file.name):
+                self.check_starts(file)
+            self.doCleanups()
+
+    def test_the_manuals_values_start(self):
+        manual = (ROOT / "docs/kubernetes.md").read_text()
+        server = self.start(yaml.safe_load(manual.split("```yaml")[1].split("```")[0]))
+        self.assertEqual(server["halo-server"].get("http", "/api/v1/audit", OPERATOR)[0], 200)
+
+    def test_poolers_carry_the_requests(self):
+        for name in ("hyperfleet-pooler", "hyperfleet-sidecar"):
+            server = self.start(OWN_VALUES / f"{name}.yaml")["hyperfleet-api"]
+            self.assertEqual(server.get("http", CLUSTERS)[0], 200)
+            (pooler,) = (process for one, process in server.running if one is not server.main)
+            pooler.kill()
+            wait_for("the probe to notice", lambda: not server.passes("readiness"))
+            self.assertTrue(server.passes("liveness"))
+            self.doCleanups()
+
+    def test_odd_text_reaches_the_programs_unchanged(self):
+        server = self.start(OWN_VALUES / "halos-odd-text.yaml")["halo-server"]
+        self.assertIn('it\'s \\"$(HOME)\\"; `exit 1` #.git',
+                      (server.volumes["policy-writer"] / "repo/.git/config").read_text())
+        ((_, process),) = server.running
+        with open(f"/proc/{process.pid}/cmdline") as file:
+            self.assertIn("--verdicts-file=/tmp/a: b #$(PATH).json", file.read().split("\0"))
+        ask = "printf 'url=https://git.example.com\\n' | git credential fill >/tmp/answer"
+        self.assertEqual(server.spawn(server.main, ["sh", "-c", ask]).wait(), 0, server.log())
+        self.assertIn(f"username=a: {{b}}, $(HOME)\npassword={self.namespace.usual['password']}\n",
+                      (server.volumes["tmp"] / "answer").read_text())
+
+    def test_kills_on_a_volume_of_halos_survive_the_move(self):
+        kill = {"experiment": "harmful", "killed": True, "by": "operator", "reason": "errors",
+                "at": "2026-01-02T03:04:05Z"}
+
+        def leave_files(around):
+            volume = around.claims / "halo-halos-server-data"
+            (volume / "lost+found").mkdir(0o700, parents=True)
+            (volume / "killswitch.jsonl").write_text(json.dumps(kill) + "\n")
+
+        values = {"halo": {"importHalosData": True, "adminTokens": {"existingSecret": "operators"}}}
+        first = self.start(values, prepare=leave_files)["halo-server"]
+        first.terminate()
+        second = Pod(self.machine, {"spec": {"template": {"spec": first.spec}}}, first.around)
+        self.addCleanup(second.close)
+        second.start()
+        second.wait_until_ready()
+        self.assertIn('"harmful"', second.get("http", "/api/v1/killswitch", OPERATOR)[1])
+
+    def test_shadow_stops_within_its_grace_period(self):
+        self.start(published() / "halos/values-uat.yaml")["halo-shadow"].terminate()

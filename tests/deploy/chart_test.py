@@ -1,0 +1,231 @@
+"""What the chart renders and what it refuses, with Helm 3 and Helm 4."""
+
+import re
+import shutil
+import sys
+import unittest
+
+import yaml
+
+from builds import ROOT, SCRATCH, run
+from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, Refused, helm, helm_program, own_values,
+                         pod_spec, published, published_values, render)
+
+DATABASE = ("server.database.existingSecret=db,server.persistence.enabled=false,"
+            "networkPolicy.enabled=false")
+MEMORY = "server.persistence.enabled=false"
+CONTROLLER = "server.controller.enabled=true,server.controller.clickhouse.url=http://localhost"
+HYPERFLEET = "image.repository=old/api"
+# Values in the form of --set, and a part of the message.
+REFUSALS = [
+    ("server.replicas=2", "server.replicas above 1"),
+    ("server.autoscaling.enabled=true", "server.autoscaling need a database"),
+    ("shadow.enabled=true,shadow.replicas=2", "shadow.replicas above 1"),
+    ("shadow.enabled=true,shadow.autoscaling.enabled=true", "shadow.autoscaling need a database"),
+    (f"{DATABASE},server.persistence.enabled=true", "server.persistence.enabled to false"),
+    ("shadow.enabled=true,shadow.database.existingSecret=db", "shadow.persistence.enabled to"),
+    (f"{DATABASE},networkPolicy.enabled=true", "networkPolicy.databaseEgress.to"),
+    ("shadow.enabled=true,shadow.database.existingSecret=db", "networkPolicy.databaseEgress.to"),
+    ("server.database.migrateJob.enabled=true", "migrateJob needs a database"),
+    (f"{DATABASE},server.audit.rotation.maxBytes=1", "server.audit.rotation is for a volume"),
+    ("server.controller.enabled=true", "server.controller.clickhouse.url"),
+    (f"{CONTROLLER},server.controller.interval=59s", "at least 1m"),
+    (f"{MEMORY},{CONTROLLER}", "server.controller must survive"),
+    (f"{MEMORY},server.killSwitch.existingSecret=k", "server.killSwitch must survive"),
+    (f"{MEMORY},server.audit.export.batchSize=1", "server.audit must survive"),
+    ("shadow.enabled=true,proxy.enabled=false", "shadow needs a policy"),
+    ("shadow.enabled=true,shadow.budgetUSD=0", "shadow.budgetUSD"),
+    ("policy.gitSync.auth.type=ssh", "ssh needs policy.gitSync.auth.existingSecret"),
+    ("policy.gitSync.auth.type=token", "token needs policy.gitSync.auth.existingSecret"),
+    ("podSecurityContext.runAsNonRoot=false", "podSecurityContext.runAsNonRoot"),
+    ("securityContext.runAsNonRoot=null", "securityContext.runAsNonRoot"),
+    ("server.image.digest=latest", "server.image.digest"),
+    ("halo.image.digest=sha256:abc", "halo.image.digest"),
+    ("halo.adminToken.existingSecret=a", "adminToken"),
+    (f"{DATABASE},server.replicas=2,replicaCount=3", "server.replicas and replicaCount"),
+    ("server.resources.limits.cpu=1,resources.limits.cpu=2",
+     "server.resources.limits.cpu and resources.limits.cpu"),
+    ("serviceMonitor.enabled=true,monitoring.serviceMonitor.enabled=false",
+     "serviceMonitor.enabled and monitoring.serviceMonitor.enabled"),
+    (f"{DATABASE},database.external.enabled=true,database.external.secretName=other",
+     "server.database.existingSecret and database.external.secretName"),
+    (f"{DATABASE},config.database.host=db", "existingSecret and config.database.host"),
+    (f"{DATABASE},extraEnv[0].name=HYPERFLEET_DATABASE_HOST", "DATABASE_HOST in extraEnv"),
+    (f"{DATABASE},server.database.leaseTTL=2s", "at least 3s"),
+    (f"{DATABASE},halo.pooler.enabled=true", "halo.pooler needs the Secret"),
+    ("halo.cache.enabled=true", "halo.cache needs a database"),
+    (f"{HYPERFLEET},validationSchema.enabled=true", "validationSchema.content is required"),
+    (f"{HYPERFLEET},config.server.port=9000", "config.server.port and ports.api differ"),
+    (f"{HYPERFLEET},config.server.jwt.enable=true", "config.server.jwt.enable is unknown"),
+    (f"{HYPERFLEET},server.ingress.enabled=true", "would serve resources without tokens"),
+    (f"{HYPERFLEET},policy.gitSync.repo=git://x", "would serve resources without tokens"),
+    ("compat=halos,config.entities[0].kind=A,config.entities[0].plural=as",
+     "would serve resources without tokens"),
+    (f"{HYPERFLEET},config.database.ssl.mode=on", "verify-full"),
+]
+
+
+def with_set(settings, *flags, version=4):
+    return render(version=version, flags=(f"--set={settings}", *flags))
+
+
+def names(containers):
+    return [one["name"] for one in containers]
+
+
+def alerts(rule):
+    return {one["alert"]: one for group in rule["spec"]["groups"] for one in group["rules"]}
+
+
+class ChartTest(unittest.TestCase):
+    def lint(self, files):
+        for version in HELM_VERSIONS:
+            for file in files:
+                with self.subTest(helm=version, file=file.name):
+                    # Lint only logs a refusal, so nothing but the remark on the icon may appear.
+                    said = helm(version, "lint", "--strict", CHART, values=(file,))
+                    self.assertNotRegex(said, r"\[(WARNING|ERROR)\]|Fail")
+
+    def test_published_files_pass_lint(self):
+        self.lint(published_values())
+
+    def test_own_files_pass_lint_and_render_alike_with_both_helms(self):
+        self.lint(own_values())
+        for file in own_values():
+            self.assertEqual(render(file, version=3), render(file, version=4), file.name)
+
+    def test_published_files_give_what_their_charts_gave(self):
+        for version in HELM_VERSIONS:
+            said = run(sys.executable, published() / "check.py", CHART,
+                       "--helm", helm_program(version))
+            self.assertEqual(said, f"{len(published_values())} passed, 0 failed\n")
+
+    def test_refusals_name_the_keys(self):
+        for version in HELM_VERSIONS:
+            for settings, message in REFUSALS:
+                with self.subTest(settings, helm=version):
+                    with self.assertRaises(Refused) as refusal:
+                        with_set(settings, version=version)
+                    self.assertIn(message, str(refusal.exception))
+
+    def test_kc29_replicas_on_a_database_get_a_budget_and_no_claim(self):
+        objects = render({
+            "server": {"replicas": 3, "persistence": {"enabled": False},
+                       "database": {"existingSecret": "acme-pg", "key": "url"}},
+            "networkPolicy": {"databaseEgress": {"to": [{"ipBlock": {"cidr": "10.1.0.0/24"}}]}}})
+        self.assertEqual(objects["Deployment/halo-halos-server"]["spec"]["replicas"], 3)
+        budget = objects["PodDisruptionBudget/halo-halos-server"]
+        self.assertEqual(budget["spec"]["maxUnavailable"], 1)
+        self.assertNotIn("PersistentVolumeClaim", {one["kind"] for one in objects.values()})
+        self.assertRaisesRegex(Refused, "need a database", with_set, "server.replicas=2")
+
+    def test_kc30_hyperfleet_keeps_its_service_and_starts_native_sidecars_first(self):
+        values = (published() / "hyperfleet/values.yaml",
+                  {"image": {"registry": "example.com", "repository": "api", "tag": "1"},
+                   "nativeSidecars": [{"name": "proxy", "image": "p", "restartPolicy": "Always"}],
+                   "sidecars": [{"name": "logs", "image": "l"}]})
+        objects = render(*values)
+        ports = objects["Service/hyperfleet-api"]["spec"]["ports"]
+        self.assertEqual([one["port"] for one in ports], [8000, 8080, 9090])
+        pod = pod_spec(objects["Deployment/halo-hyperfleet-api"])
+        self.assertEqual(names(pod["initContainers"]), ["proxy", "wait-for-db", "db-migrate"])
+        self.assertEqual(names(pod["containers"]), ["hyperfleet-api", "logs"])
+        with self.assertRaisesRegex(Refused, "Kubernetes 1.28"):
+            render(*values, flags=("--kube-version=1.27.16",))
+
+    def test_compat_follows_the_keys(self):
+        for settings, service in [("labels.a=b", "halo-halos-server"),
+                                  ("replicaCount=1", "hyperfleet-api"),
+                                  ("ports.api=1", "hyperfleet-api"),
+                                  ("replicaCount=1,shadow.queue=1", "halo-halos-server"),
+                                  (f"{HYPERFLEET},server.replicas=2", "hyperfleet-api"),
+                                  (f"{HYPERFLEET},compat=halos", "halo-halos-server")]:
+            self.assertIn(f"Service/{service}", with_set(settings), settings)
+
+    def test_either_name_of_a_setting_counts(self):
+        for settings in ("replicaCount=4", "server.replicas=4", "replicaCount=4,server.replicas=4"):
+            objects = with_set(f"{DATABASE},{settings}")
+            self.assertEqual(objects["Deployment/halo-halos-server"]["spec"]["replicas"], 4)
+
+    def test_null_removes_a_default(self):
+        for version in HELM_VERSIONS:
+            objects = render(OWN_VALUES / "hyperfleet-sidecar.yaml",
+                             {"podSecurityContext": {"runAsUser": None}}, version=version)
+            self.assertEqual(pod_spec(objects["Deployment/halo-hyperfleet-api"])["securityContext"],
+                             {"fsGroup": 65532, "runAsNonRoot": True})
+            budget = objects["PodDisruptionBudget/halo-hyperfleet-api"]["spec"]
+            self.assertEqual((budget.get("minAvailable"), budget["maxUnavailable"]), (None, "25%"))
+
+    def test_a_mirror_has_every_image_and_the_old_keys_name_none(self):
+        objects = with_set("global.imageRegistry=mirror.example,halo.image.tag=7,"
+                           "server.image.repository=old,shadow.enabled=true")
+        pods = [pod_spec(one) for one in objects.values() if one["kind"] == "Deployment"]
+        self.assertEqual({one["image"] for pod in pods for one in pod["containers"]},
+                         {"mirror.example/halo:7", "mirror.example/git-sync/git-sync:v4.4.0"})
+
+    def test_default_image_has_the_projects_version(self):
+        version = re.search(r"\bversion: '(.+?)'", (ROOT / "meson.build").read_text())[1]
+        server = pod_spec(render()["Deployment/halo-halos-server"])["containers"][0]
+        self.assertEqual(server["image"], f"halo:{version}")
+
+    def test_config_file_has_no_password(self):
+        objects = render(OWN_VALUES / "hyperfleet-tls.yaml")
+        config = yaml.safe_load(objects["ConfigMap/halo-fleet-config"]["data"]["config.yaml"])
+        self.assertEqual(set(config["database"]), {"host", "pool"})
+
+    def test_traces_go_to_the_http_port(self):
+        objects = render(OWN_VALUES / "hyperfleet-sidecar.yaml")
+        server = pod_spec(objects["Deployment/halo-hyperfleet-api"])["containers"][0]
+        self.assertIn({"name": "OTEL_EXPORTER_OTLP_ENDPOINT", "value": "http://localhost:4318"},
+                      server["env"])
+
+    def test_network_policies_allow_only_the_named_peers(self):
+        objects = render(OWN_VALUES / "halos-on-postgres.yaml")
+        database = {"to": [{"ipBlock": {"cidr": "10.77.0.0/24"}}],
+                    "ports": [{"protocol": "TCP", "port": 5432}]}
+        server = objects["NetworkPolicy/halo-halos-server"]["spec"]
+        self.assertEqual((server.get("ingress"), server["egress"]), (None, [database]))
+        self.assertIn(database, objects["NetworkPolicy/halo-halos-migrate"]["spec"]["egress"])
+        for file in published_values():
+            for policy in (one for one in render(file).values() if one["kind"] == "NetworkPolicy"):
+                for rule in policy["spec"].get("ingress", []) + policy["spec"].get("egress", []):
+                    self.assertTrue(rule.get("from") or rule.get("to"), file)
+
+    def test_job_has_the_charts_account_only_once_that_exists(self):
+        for flags, account in [((), None), (("--is-upgrade",), "halo-halos")]:
+            objects = render(OWN_VALUES / "halos-on-postgres.yaml", flags=flags)
+            job = objects["Job/halo-halos-migrate"]
+            self.assertEqual(pod_spec(job).get("serviceAccountName"), account)
+
+    def test_alerts_take_the_values_of_hyperfleet(self):
+        rule = render(OWN_VALUES / "hyperfleet-sidecar.yaml")["PrometheusRule/halo-hyperfleet-api"]
+        self.assertEqual(rule["metadata"]["labels"]["release"], "prometheus")
+        warning = alerts(rule)["HyperFleetResourceReconciliationStuckWarning"]
+        self.assertEqual((warning["for"], warning["annotations"]["runbook_url"]),
+                         ("7m", "https://wiki.example.com/stuck"))
+        self.assertRegex(alerts(rule)["HyperFleetResourceReconciliationStuckCritical"]["expr"],
+                         r'\{job=~"hyperfleet-api",namespace="halo"\}\) > 3600000$')
+        if not shutil.which("promtool"):
+            self.skipTest("promtool is missing")
+        (SCRATCH / "rules.yaml").write_text(yaml.safe_dump(rule["spec"]))
+        run("promtool", "check", "rules", "rules.yaml")
+
+    def test_alerts_take_the_values_of_halos(self):
+        settings = ("server.metrics.enabled=true,halo.runbookBaseURL=https://git.example.com/halo/,"
+                    "monitoring.prometheusRule.enabled=true,"
+                    "monitoring.prometheusRule.additionalRuleLabels.team=platform,"
+                    "monitoring.prometheusRule.disabledAlerts={HaloPolicyRefused}")
+        self.assertNotIn("PrometheusRule/halo-halos", with_set(settings))
+        objects = with_set(settings, "--api-versions=monitoring.coreos.com/v1/PrometheusRule")
+        found = alerts(objects["PrometheusRule/halo-halos"])
+        self.assertEqual(found["HaloServerDown"]["labels"]["team"], "platform")
+        self.assertEqual(found["HaloServerDown"]["annotations"]["runbook_url"],
+                         "https://git.example.com/halo/docs/operations.md#haloserverdown")
+        self.assertNotRegex(" ".join(found), "PolicyRefused|HaloController|Shadow|HyperFleet")
+
+    def test_dashboards_are_the_files(self):
+        objects = render(OWN_VALUES / "hyperfleet-sidecar.yaml")
+        found = objects["ConfigMap/halo-hyperfleet-api-grafana-dashboard"]["data"]
+        files = {one.name: one.read_text() for one in CHART.glob("monitoring/dashboards/*.json")}
+        self.assertEqual({name: text.strip() for name, text in found.items()},
+                         {name: text.strip() for name, text in files.items()})
