@@ -50,18 +50,34 @@ absl::Status ForEachRowOf(engine::SqlTransaction& database, const char* query,
   }
 }
 
-absl::Status CheckTablesExist(engine::SqlTransaction& database) {
+absl::StatusOr<std::optional<std::string>> FindMissingTable(engine::SqlTransaction& database) {
   for (const std::string table : kHyperFleetTables) {
     ASSIGN_OR_RETURN(const auto found, database.Run("select to_regclass($1::text)::text", {table}));
     if (found[0][0].empty()) {
-      return absl::FailedPreconditionError("the HyperFleet database has no table " + table +
-                                           "; check its URL, or run `hyperfleet-api migrate`");
+      return table;
     }
   }
-  return absl::OkStatus();
+  return std::nullopt;
+}
+
+absl::Status CheckTablesExist(engine::SqlTransaction& database) {
+  ASSIGN_OR_RETURN(const auto missing, FindMissingTable(database));
+  return missing
+             ? absl::FailedPreconditionError("the HyperFleet database has no table " + *missing +
+                                             "; check its URL, or run `hyperfleet-api migrate`")
+             : absl::OkStatus();
 }
 
 }  // namespace
+
+absl::StatusOr<bool> HasHyperFleetResources(engine::SqlTransaction& database) {
+  ASSIGN_OR_RETURN(const auto missing, FindMissingTable(database));
+  if (missing) {
+    return false;
+  }
+  ASSIGN_OR_RETURN(const auto first, database.Run("select id from resources limit 1", {}));
+  return !first.empty();
+}
 
 absl::StatusOr<TableCounts> CountHyperFleetRows(engine::SqlTransaction& database) {
   RETURN_IF_ERROR(CheckTablesExist(database));

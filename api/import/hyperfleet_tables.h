@@ -18,6 +18,7 @@ inline constexpr std::array<const char*, 5> kHyperFleetTables = {
     "adapter_statuses"};
 using TableCounts = std::array<std::uint64_t, kHyperFleetTables.size()>;
 
+absl::StatusOr<bool> HasHyperFleetResources(engine::SqlTransaction& database);
 // Fails with kFailedPrecondition if a table is missing.
 absl::StatusOr<TableCounts> CountHyperFleetRows(engine::SqlTransaction& database);
 // Counts the rows of the tables beside those five, apart from the ledger of migrations and Halo's

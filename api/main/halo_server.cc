@@ -21,6 +21,7 @@
 #include "api/main/settings.h"
 #include "api/main/shutdown_limit.h"
 #include "api/main/signals.h"
+#include "api/main/unimported.h"
 #include "api/server/async_log.h"
 #include "api/server/server.h"
 #include "api/version.h"
@@ -144,11 +145,13 @@ void ShareDatabaseStats(ServeConfig& config) {
   };
 }
 
-absl::StatusOr<std::unique_ptr<engine::Engine>> OpenEngine(const ServeConfig& config) {
+absl::StatusOr<std::unique_ptr<engine::Engine>> OpenEngine(const Settings& settings,
+                                                           const ServeConfig& config) {
   switch (config.backend) {
     case Backend::kMemory:
       return engine::memory::Open(schemas::Streams());
     case Backend::kFile: {
+      RETURN_IF_ERROR(CheckNoHalosDataBeside(config.data_dir));
       engine::file::Options options;
       options.dir = config.data_dir;
       return engine::file::Open(schemas::Streams(), std::move(options));
@@ -157,7 +160,9 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenEngine(const ServeConfig& co
       break;
   }
   RETURN_IF_ERROR(MigrateFirst(config));
-  return engine::postgres::Open(schemas::Streams(), config.database);
+  ASSIGN_OR_RETURN(auto engine, engine::postgres::Open(schemas::Streams(), config.database));
+  RETURN_IF_ERROR(HandleHyperFleetTables(settings, config.direct_database, engine->journal()));
+  return engine;
 }
 
 // How many connections may be open at once. Each takes a file of the process, of which it may have
@@ -238,7 +243,7 @@ int Serve(const Settings& settings, Signals& signals) {
     return Fail(server.status(), kFailure);
   }
   LogListeners(**server);
-  engine = OpenEngine(*config);
+  engine = OpenEngine(settings, *config);
   if (!engine.ok()) {
     return Fail(engine.status(), kFailure);
   }

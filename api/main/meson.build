@@ -10,7 +10,7 @@ main_lib = static_library('main_config',
   dependencies: [pch_dep, engine_postgres_dep, server_dep, yaml_dep])
 main_dep = declare_dependency(link_with: main_lib, dependencies: [engine_postgres_dep, server_dep])
 
-copy_commands = files('copy_ends.cc', 'export_command.cc', 'import_command.cc')
+copy_commands = files('copy_ends.cc', 'export_command.cc', 'import_command.cc', 'unimported.cc')
 halo_server = executable('halo-server', files('halo_server.cc'), copy_commands,
   install: true,
   include_directories: root_inc,

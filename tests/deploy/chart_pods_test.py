@@ -115,5 +115,19 @@ class ChartPodsTest(unittest.TestCase):
         second.wait_until_ready()
         self.assertIn('"harmful"', second.get("http", "/api/v1/killswitch", OPERATOR)[1])
 
+    def test_the_resources_of_hyperfleet_survive_the_move(self):
+        scripts = ROOT / "tests/control_plane/import"
+
+        def leave_rows(_):
+            self.namespace.postgres.sql(
+                r"\connect halo", "set role owner; set test.resources = 20",
+                (scripts / "hyperfleet_schema.sql").read_text(),
+                (scripts / "hyperfleet_rows.sql").read_text())
+
+        server = self.start(OWN_VALUES / "hyperfleet-pooler.yaml",
+                            {"halo": {"importHyperFleetData": True}},
+                            prepare=leave_rows)["hyperfleet-api"]
+        self.assertEqual(json.loads(server.get("http", CLUSTERS)[1])["total"], 6)
+
     def test_shadow_stops_within_its_grace_period(self):
         self.start(published() / "halos/values-uat.yaml")["halo-shadow"].terminate()

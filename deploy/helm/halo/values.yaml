@@ -43,6 +43,8 @@ halo:
   # Imports the files that Halos' own server left on the volume. `helm upgrade` sees the need by
   # itself; tools that render without a cluster cannot.
   importHalosData: false
+  # The first start imports HyperFleet's tables from the same database. Stop HyperFleet before.
+  importHyperFleetData: false
 
   # The address of a copy of this repository. Alerts link to docs/operations.md below it.
   runbookBaseURL: ""

@@ -1,7 +1,6 @@
 // A HyperFleet database as the source of an import and as the target of an export.
 
 #include <cstdlib>
-#include <filesystem>
 
 #include <absl/strings/str_format.h>
 
@@ -94,7 +93,9 @@ class HyperFleet : public Importing {
 class HyperFleetTest : public HyperFleet {};
 class HyperFleetToFilesTest : public HyperFleet {};
 ON_BOTH_STORES(HyperFleetTest);
+class HyperFleetInPlaceTest : public HyperFleet {};
 ON_STORES(HyperFleetToFilesTest, "Files");
+ON_STORES(HyperFleetInPlaceTest, "Postgres", "Pooler");
 
 // HALO_TEST_RESOURCES sets the size, for the figures in docs/import.md.
 TEST_P(HyperFleetTest, AnswersEqualTheRowsAndSoDoesAnExport) {
@@ -204,6 +205,31 @@ TEST_P(HyperFleetToFilesTest, ASourceThatHidesRowsOrLacksATableIsRefused) {
   Run("drop table resource_labels");
   EXPECT_THAT(ImportRows(), HasSubstr("has no table resource_labels"));
   EXPECT_TRUE(IsTargetEmpty());
+}
+
+TEST_P(HyperFleetInPlaceTest, AServerDoesNotStartEmptyInItsPlace) {
+  source = store->owner_url();
+  Run(Script("schema"));
+  flags["config"] = Write("config.yaml", "server: {jwt: {enabled: false}}\n");
+  Run("grant select on all tables in schema public to public");
+  Start();  // Empty tables are no obstacle.
+  Must(a().server->Stop());
+  Run("delete from halo_kv");
+  Fill();
+  Run("grant select on all tables in schema public to public");
+  ASSERT_THAT([this] { Start(); },
+              testing::ThrowsMessage<std::runtime_error>(HasSubstr("would serve none of them")));
+
+  flags["hyperfleet-tables"] = "import";
+  const auto other = Must(support::Process::Start(
+      {{support::Program("halo-server"), "serve", "--listen=127.0.0.1:0",
+        "--hyperfleet-tables=import", store->flags()[0], store->flags()[1]}}));
+  Start();
+  Must(other->WaitForLine("listening on ", engine::Deadline::Infinite()));
+  ExpectAnswersOf(source);
+  flags.erase("hyperfleet-tables");
+  Start();
+  ExpectVerified();
 }
 
 TEST_P(HyperFleetTest, AnExportHasWhatWasWrittenSinceTheImport) {

@@ -49,6 +49,15 @@ TEST_P(ImportToFilesTest, AnEmptySourceFillsAnExistingDirectory) {
   ExpectVerified();
 }
 
+TEST_P(ImportToFilesTest, AServerMakesNoEmptyStoreOnAVolumeOfHalos) {
+  Write("killswitch.jsonl", "");
+  ASSERT_THAT([this] { Start(); },
+              testing::ThrowsMessage<std::runtime_error>(HasSubstr("is data of Halos")));
+  EXPECT_TRUE(IsTargetEmpty());
+  std::filesystem::create_directory(store->data_dir());
+  Start();
+}
+
 TEST_P(ImportTest, ADryRunWritesNothing) {
   WriteExample();
   EXPECT_THAT(Import({"--dry-run"}), StartsWith("0 would copy audit"));

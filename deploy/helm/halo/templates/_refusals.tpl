@@ -36,7 +36,8 @@ server.audit.rotation is for a volume; remove it when server.database.existingSe
 {{ $key }} must survive a restart: set server.persistence.enabled or server.database.existingSecret
     {{- end }}
   {{- end }}
-  {{- $forDatabase := dict "halo.cache" .halo.cache.enabled "halo.directDatabase" .halo.directDatabase.existingSecret }}
+  {{- $forDatabase := dict "halo.cache" .halo.cache.enabled "halo.directDatabase" .halo.directDatabase.existingSecret
+        "halo.importHyperFleetData" .halo.importHyperFleetData }}
   {{- range $key, $isOn := $forDatabase }}
     {{- if and $isOn (not $.hasDatabase) }}
 {{ $key }} needs a database: set server.database.existingSecret or database.external

@@ -70,6 +70,9 @@ auto-migrate: {{ or $isAlone (not (empty $database.autoMigrate)) }}
 database-insecure-tls: {{ include "halo.database.isInsecure" . }}
 database-max-conns: {{ include "halo.database.maxConns" . }}
 lease-ttl: {{ toJson $database.leaseTTL }}
+  {{- if .halo.importHyperFleetData }}
+hyperfleet-tables: import
+  {{- end }}
   {{- if .halo.cache.enabled }}
 cache-dir: /cache/halo
   {{- end }}
