@@ -33,7 +33,8 @@ async function runLane() {
     const start = Date.now();
     const outcome = await outcomeOf(test);
     console.log(`${outcome} ${suite}.${name} (${Date.now() - start} ms)`);
-    cases.push(`<testcase classname="${suite}" name="${name}"><${outcome}/></testcase>`);
+    const why = outcome === 'skipped' ? ' message="it needs Chromium and the npm packages"' : '';
+    cases.push(`<testcase classname="${suite}" name="${name}"><${outcome}${why}/></testcase>`);
     if (outcome === 'failure') process.exitCode = 1;
   }
 }
