@@ -51,7 +51,7 @@ absl::Status ForEachRowOf(engine::SqlTransaction& database, const char* query,
 }
 
 absl::StatusOr<std::optional<std::string>> FindMissingTable(engine::SqlTransaction& database) {
-  for (const std::string table : kHyperFleetTables) {
+  for (const char* table : kHyperFleetTables) {
     ASSIGN_OR_RETURN(const auto found, database.Run("select to_regclass($1::text)::text", {table}));
     if (found[0][0].empty()) {
       return table;
