@@ -106,6 +106,7 @@ absl::Status Controller::JudgeAndDeliver(TermStore& store, const policy::Policy&
   ASSIGN_OR_RETURN(const engine::ViewPtr view, store.CatchUp());
   ASSIGN_OR_RETURN(auto effects, ReadEffects(*view));
   Records records(store, view);
+  RETURN_IF_ERROR(policy_order_.Admit(records, policy, *setup_.clock));
   Outbox outbox(setup_, records, policy.digest, std::move(effects), unrecorded_);
   Tick tick{setup_, policy, records, outbox};
 

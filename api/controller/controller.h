@@ -4,6 +4,7 @@
 
 #include <atomic>
 
+#include "api/controller/policy_order.h"
 #include "api/controller/tick.h"
 
 namespace api::controller {
@@ -38,6 +39,7 @@ class Controller {
   const Setup setup_;
   Counters counters_;
   Entries unrecorded_;
+  PolicyOrder policy_order_;
 };
 
 // Returns the pause before the next tick, after `failures` ticks in a row have failed.

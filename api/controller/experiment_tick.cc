@@ -103,7 +103,7 @@ absl::Status ForgetEndedRuns(Tick& tick) {
                    ListDocuments(tick.records.view(), Stream::kControllerState, {kind, ""}));
   std::map<std::string, Writes> removals;
   for (const auto& [key, body] : actions) {
-    const std::string name = key.substr(0, key.find('/'));
+    const std::string name = Action::From(JsonFields(body)).experiment;
     const policy::Experiment* experiment = tick.policy.FindExperiment(name);
     if (!GUARD("controller.forgets", experiment != nullptr && experiment->status == "running")) {
       removals[name].push_back({Stream::kControllerState, {kind, key}, std::nullopt});

@@ -48,6 +48,7 @@ absl::StatusOr<std::shared_ptr<const Policy>> LoadContents(const Contents& conte
   auto policy = std::make_shared<Policy>();
   RETURN_IF_ERROR(Assemble(*contents.root, std::move(documents), *policy));
   policy->issues = Validate(*policy, contents);
+  policy->loaded_at = engine::SystemClock().Now();
   return policy;
 }
 

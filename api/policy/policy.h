@@ -112,7 +112,8 @@ struct Unit : Document {
 struct Policy {
   std::string org;
   std::string digest;  // `sha256:<hex>`, as in the snapshot. Comments and layout do not change it.
-  Document root;       // halos.yaml
+  engine::Timestamp loaded_at;
+  Document root;  // halos.yaml
   Identity identity;
   SelfService self_service;
   std::optional<Document> gateway;

@@ -239,6 +239,12 @@ NextAction DecideNext(const Rollout& rollout, const std::vector<StepGate>& gates
   if (!GUARD("rollout.needs-report", IsRingWide(step) || known.report)) {
     return {"hold", "the experiment's primary metric is unknown"};
   }
+  // The advance would set it to `running`, against a person's decision.
+  const std::string status = rollout.experiment == nullptr ? "" : rollout.experiment->status;
+  if (!GUARD("rollout.stopped-experiment",
+             IsRingWide(step) || (status != "paused" && status != "concluded"))) {
+    return {"hold", "the experiment is " + status};
+  }
   if (!GUARD("rollout.approval", !needs_approval)) {
     return {"hold",
             absl::StrFormat("step %s waits for approval: run `halo rollout advance %s` and merge "

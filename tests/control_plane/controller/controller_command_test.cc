@@ -24,6 +24,7 @@ TEST_P(ControllerCommandTest, KC1BadSettingsAreRefusedByName) {
   // The first word is expected in the error.
   const std::vector<std::string> refusals[] = {
       {"--clickhouse-url"},
+      {"--data-dir", url},
       {"--data-dir", url, "--memory"},
       {"--interval", url, "--interval=30s"},
       {"needs --notify-webhook-url-file", url, "--notify-webhook-secret-file=ftp"},
@@ -35,6 +36,9 @@ TEST_P(ControllerCommandTest, KC1BadSettingsAreRefusedByName) {
     std::vector<std::string> argv = {support::Program("halo-server"), "serve", "--controller",
                                      "--listen=127.0.0.1:0"};
     argv.insert(argv.end(), words.begin() + 1, words.end());
+    if (words[0] != "--data-dir") {
+      argv.emplace_back("--data-dir=halo-data");
+    }
     const auto run = Must(support::RunProcess({argv, {}, PathOf("")},
                                               engine::Deadline::After(std::chrono::seconds(30))));
     EXPECT_NE(run.exit.code, 0);

@@ -122,6 +122,38 @@ TEST_P(OutboxTest, C43AStaleLeaderStoresAndSendsNothing) {
   EXPECT_EQ(Must(CatchUp())->tx, engine::Tx::kBeforeFirst);
 }
 
+TEST_P(OutboxTest, ALeaderWithAnOlderPolicyWaitsButARevertCounts) {
+  const auto set_status = [this](const std::string& from, const std::string& to) {
+    Replace("policy/a.yaml", "status: " + from, "status: " + to);
+  };
+  Write("policy/a.yaml", GuardedExperiment("a"));
+  MakeBetter("a");
+  set_status("running", "draft");
+  const auto lagging = Must(api::policy::Load(PathOf("policy")));
+  EXPECT_EQ(NextTick(), "");
+  set_status("draft", "running");
+  EXPECT_EQ(NextTick(), "pr a; event a; ");
+  EXPECT_THAT(controller->RunTick(*this, lagging.get()).ToString(), HasSubstr("newer policy"));
+  ASSERT_EQ(NextTick(), "");
+
+  set_status("running", "draft");
+  EXPECT_EQ(NextTick(), "");
+  EXPECT_TRUE(status.ok()) << status;
+  set_status("draft", "running");
+  EXPECT_EQ(NextTick(), "pr a; event a; ");
+
+  EXPECT_FALSE(controller->RunTick(*this, lagging.get()).ok());
+  clock.Advance(std::chrono::minutes(6));
+  EXPECT_TRUE(controller->RunTick(*this, lagging.get()).ok());
+}
+
+TEST_P(OutboxTest, ANameWithASlashIsActedOnOnce) {
+  Write("policy/a.yaml", GuardedExperiment("team/a"));
+  MakeBetter("team/a");
+  EXPECT_EQ(NextTick(), "pr team/a; event team/a; ");
+  EXPECT_EQ(NextTick(), "");
+}
+
 TEST_P(OutboxTest, AHangingForgeDelaysNoKillAndStarvesNoPullRequest) {
   MakeWorse("a");
   MakeWorse("b");
@@ -244,7 +276,7 @@ TEST_P(OutboxTest, AStepBakesFromTheTickThatSawIt) {
 TEST_P(OutboxTest, AHaltIsStoredEvenIfItsKillFails) {
   Write("policy/a.yaml", CanaryRollout("r"));
   MakeWorse("r-exp");
-  failing_commit = 2;
+  failing_commit = 3;  // The digest of the policy and the step come first.
   EXPECT_EQ(NextTick(), "pr r; event r-exp; ");
   EXPECT_EQ(event.At("/killOutcome"), "failed");
   MakeBetter("r-exp");

@@ -102,6 +102,15 @@ TEST_P(RolloutTest, KC17EachMergedStepIsEnteredAndGetsOnePullRequest) {
   EXPECT_EQ(Events().Count(), 3);
 }
 
+TEST_P(RolloutOnFilesTest, APausedExperimentHoldsItsStep) {
+  Write("policy/r.yaml", CanaryRollout("r1"));
+  Replace("policy/r.yaml", "status: running", "status: paused");
+  MakeBetter("r1-exp");
+  EXPECT_EQ(RunTick(), 0);
+  EXPECT_EQ(View().At("/state/last/reason"), "the experiment is paused");
+  EXPECT_EQ(Events().Count(), 0);
+}
+
 TEST_P(RolloutTest, C50ABreachHaltsKillsAndProposesOnceAcrossRestarts) {
   Write("policy/r.yaml", CanaryRollout("r1", ", bake: 14d"));
   UseForge();
