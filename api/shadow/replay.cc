@@ -24,9 +24,14 @@ Side SideOf(const TransferAnswer& answer) {
   Side side{.status = answer.status};
   if (CheckJson(answer.body).ok()) {
     side.response = CompactJson(answer.body);
-    const RawObject usage(RawObject(side.response).Find("usage"));
-    side.input_tokens = usage.Largest({"input_tokens", "prompt_tokens", "inputTokens"});
-    side.output_tokens = usage.Largest({"output_tokens", "completion_tokens", "outputTokens"});
+    const RawObject response(side.response);
+    const RawObject usage(response.Find("usage"));
+    const RawObject gemini(response.Find("usageMetadata"));
+    side.input_tokens = usage.Largest({"input_tokens", "prompt_tokens", "inputTokens"}) +
+                        gemini.Largest({"promptTokenCount"});
+    side.output_tokens = usage.Largest({"output_tokens", "completion_tokens", "outputTokens"}) +
+                         gemini.Largest({"candidatesTokenCount"}) +
+                         gemini.Largest({"thoughtsTokenCount"});
   } else {
     engine::AppendJsonText(answer.body, side.response);
   }
@@ -105,10 +110,15 @@ std::int64_t Prices::Cost(double input_tokens, double output_tokens) const {
 
 std::int64_t Prices::Reservation(const Job& job) const {
   constexpr double kBytesPerToken = 3;
-  constexpr double kDefaultOutputTokens = 8192;
-  const std::int64_t limit = RawObject(job.body).Largest({"max_tokens", "max_output_tokens"});
+  constexpr std::int64_t kDefaultOutputTokens = 8192;
+  const RawObject body(job.body);
+  const std::int64_t named = body.Largest({"max_tokens", "max_output_tokens"});
+  const std::int64_t limit =
+      std::max({named > 0 ? named : kDefaultOutputTokens, body.Largest({"max_completion_tokens"}),
+                RawObject(body.Find("generationConfig")).Largest({"maxOutputTokens"}),
+                RawObject(body.Find("inferenceConfig")).Largest({"maxTokens"})});
   return Cost(2 * static_cast<double>(job.body.size()) / kBytesPerToken,
-              2 * (limit > 0 ? static_cast<double>(limit) : kDefaultOutputTokens));
+              2 * static_cast<double>(limit));
 }
 
 Sides Replay(const Plan& plan, const UpstreamHeaders& credentials, const std::atomic<bool>& stop) {

@@ -51,11 +51,20 @@ TEST_P(ShadowTest, TheChargeIsTheLargerOfCostAndReservation) {
     worker.Accept();
     worker.AwaitMetric("spend_usd", spend);
   }
+  provider.Respond(
+      api::JsonResponse(200, R"({"usageMetadata":{"promptTokenCount":500000,)"
+                             R"("candidatesTokenCount":60000,"thoughtsTokenCount":40000}})"));
+  worker.Accept();
+  worker.AwaitMetric("spend_usd", 24.060312);
   provider.Respond(std::nullopt);
   worker.Accept(MirrorJob(R"("body":{"model":"fast"})"));
   EXPECT_EQ(worker.Metric("reserved_usd"), 0.245792);
-  EXPECT_EQ(worker.Post(MirrorJob(R"("body":{"model":"fast","max_output_tokens":1e30})")),
-            "503 budget exhausted");
+  for (const std::string limit : {R"("max_output_tokens":1e30)", R"("max_completion_tokens":1e9)",
+                                  R"("generationConfig":{"maxOutputTokens":1e9})",
+                                  R"("inferenceConfig":{"maxTokens":1e9})"}) {
+    EXPECT_EQ(worker.Post(MirrorJob(R"("body":{"model":"fast",)" + limit + "}")),
+              "503 budget exhausted");
+  }
 }
 
 TEST_P(ShadowFileTest, AFullQueueReservesNothingAndIsCheckedAfterTheBudget) {
