@@ -6,6 +6,7 @@
 #include <fnmatch.h>
 #include <sys/stat.h>
 
+#include "api/evidence/verdicts_file.h"
 #include "api/import/halos_files.h"
 #include "api/import/lines.h"
 #include "engine/audit_text.h"
@@ -93,6 +94,12 @@ bool MayHoldData(const std::string& name, const SourceEntry& entry) {
           NameMatches("*.@(json*|ndjson*|db|sqlite*|gz|tgz|tar|zip|zst)", lower));
 }
 
+// The file of --verdicts-file may lie here under any name. The next tick judges again.
+bool IsVerdictsFile(const std::string& dir, const std::string& name) {
+  return name.ends_with(".json") &&
+         !evidence::ReadVerdicts(dir + "/" + name).value_or(evidence::ReportsByName()).empty();
+}
+
 absl::Status ReadHalosDirectory(const std::string& dir, const SourceListing& listing, Covers covers,
                                 engine::LoadSink& sink, engine::Timestamp now, Report& report) {
   // Rotated segments have numbers of equal width, and `-` sorts before the `.` of the newest.
@@ -151,7 +158,8 @@ absl::StatusOr<Source> OpenHalosDirectory(const std::string& dir, Covers covers)
     if (IsImportable(name) && !S_ISREG(entry.type)) {
       return absl::FailedPreconditionError(name + " is not a regular file");
     }
-    if (!GUARD("import.known-files", IsImportable(name) || !MayHoldData(name, entry))) {
+    if (!GUARD("import.known-files",
+               IsImportable(name) || !MayHoldData(name, entry) || IsVerdictsFile(dir, name))) {
       refused.append(refused.empty() ? "" : ", ").append(name);
     }
   }

@@ -75,6 +75,12 @@ absl::StatusOr<bool> HasHyperFleetResources(engine::SqlTransaction& database) {
   if (missing) {
     return false;
   }
+  ASSIGN_OR_RETURN(const auto may_read,
+                   database.Run("select has_table_privilege('resources', 'select')::text", {}));
+  if (may_read[0][0] != "true") {
+    return absl::FailedPreconditionError(
+        "this role may not read HyperFleet's tables; grant it select on them, or choose `ignore`");
+  }
   ASSIGN_OR_RETURN(const auto first, database.Run("select id from resources limit 1", {}));
   return !first.empty();
 }
@@ -119,6 +125,14 @@ absl::Status ForEachReportRow(engine::SqlTransaction& database,
 
 absl::Status LockHyperFleetTables(engine::SqlTransaction& database) {
   RETURN_IF_ERROR(CheckTablesExist(database));
+  ASSIGN_OR_RETURN(const auto newest_column,
+                   database.Run("select attname::text from pg_attribute where attrelid = "
+                                "'resources'::regclass and attname = 'tenancy'",
+                                {}));
+  if (newest_column.empty()) {
+    return absl::FailedPreconditionError(
+        "the table resources has no column tenancy; run `hyperfleet-api migrate`");
+  }
   return database.Run("lock table resources, adapter_statuses in exclusive mode", {}).status();
 }
 

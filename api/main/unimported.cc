@@ -61,11 +61,16 @@ absl::Status HandleHyperFleetTables(const Settings& settings,
   RETURN_IF_ERROR(
       ReadChoice(settings, "hyperfleet-tables", {"refuse", "import", "ignore"}, choice));
   if (choice == kIgnore || HasRecords(journal).value_or(false)) {
+    if (choice == kImport) {
+      engine::Log(engine::Severity::kInfo,
+                  "HyperFleet's tables are not imported, because the journal has records", {});
+    }
     return absl::OkStatus();
   }
   ASSIGN_OR_RETURN(const auto tables, engine::postgres::BeginForeign(database, /*writes=*/false));
-  ASSIGN_OR_RETURN(const bool has_resources, importing::HasHyperFleetResources(*tables));
-  if (GUARD("start.hyperfleet-beside", !has_resources)) {
+  const absl::StatusOr<bool> has_resources = importing::HasHyperFleetResources(*tables);
+  RETURN_IF_ERROR(importing::At("--hyperfleet-tables", has_resources.status()));
+  if (GUARD("start.hyperfleet-beside", !*has_resources)) {
     return absl::OkStatus();
   }
   const absl::Status status =

@@ -158,11 +158,13 @@ TEST_P(ImportToFilesTest, TornAndForeignLinesAreCounted) {
     Append(log + ".jsonl", "[1]\r\n\r\n{\"other\":1}\r\n{\"seq\":3,\"ti");
   }
   Append("notes.txt", "Ask Alice.");
+  Append("seen.json", R"([{"experiment":"exp-a","verdict":"continue","evaluatedAt":"$T"}])");
   const std::string report = Import();
   for (const std::string& log : logs) {
     EXPECT_THAT(report, HasSubstr("skipped 3 torn or undecodable lines in " + log + ".jsonl\n"));
   }
-  EXPECT_THAT(report, AllOf(HasSubstr(kExampleHead), HasSubstr("ignored \"notes.txt\"")));
+  EXPECT_THAT(report, AllOf(HasSubstr(kExampleHead), HasSubstr("ignored \"notes.txt\""),
+                            HasSubstr("ignored \"seen.json\"")));
 }
 
 TEST_P(ImportToFilesTest, WhatCannotBeImportedIsNamed) {

@@ -211,6 +211,8 @@ TEST_P(HyperFleetInPlaceTest, AServerDoesNotStartEmptyInItsPlace) {
   source = store->owner_url();
   Run(Script("schema"));
   flags["config"] = Write("config.yaml", "server: {jwt: {enabled: false}}\n");
+  EXPECT_THAT([this] { Start(); },
+              testing::ThrowsMessage<std::runtime_error>(HasSubstr("grant it select")));
   Run("grant select on all tables in schema public to public");
   Start();  // Empty tables are no obstacle.
   Must(a().server->Stop());
@@ -265,6 +267,8 @@ TEST_P(HyperFleetToFilesTest, AnExportCommitsOnlyAFaithfulCopyIntoEmptyTables) {
   EXPECT_THAT(ExportRows(back), HasSubstr("export: verify: the rows of"));
   EXPECT_EQ(Must(support::SqlValue(back, "select count(*) from resources")), "0");
   EXPECT_THAT(ExportRows(source), HasSubstr("not empty"));
+  Must(support::Sql(back, "alter table resources drop tenancy"));
+  EXPECT_THAT(ExportRows(back), HasSubstr("has no column tenancy"));
 }
 
 }  // namespace
