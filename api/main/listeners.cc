@@ -74,6 +74,7 @@ absl::Status ReadListeners(const Settings& settings, ServerOptions& server) {
   RETURN_IF_ERROR(ReadAddress(settings, "listen", server.listen));
   RETURN_IF_ERROR(ReadListener(settings, "metrics", "localhost", 9090, server.metrics_listen));
   RETURN_IF_ERROR(ReadAddress(settings, "metrics-listen", server.metrics_listen));
+  RETURN_IF_ERROR(ReadBool(settings, "metrics-on-main-listener", server.metrics_on_main));
   RETURN_IF_ERROR(ReadListener(settings, "health", "localhost", 8080, server.health_listen));
   return ReadAddress(settings, "health-listen", server.health_listen);
 }

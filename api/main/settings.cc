@@ -24,6 +24,7 @@ constexpr unsigned kAll = kServeCommand | kMigrateCommand | kCopying;
 constexpr auto kFlags = std::to_array<Setting>({
     {"config", "", "", "FILE", "YAML configuration file", kAll},
     {"listen", "", "", "HOST:PORT", "where to serve (127.0.0.1:8080); port 0 picks one"},
+    {"metrics-on-main-listener", "", "", "BOOL", "serve /metrics beside the API too (true)"},
     {"metrics-listen", "", "", "HOST:PORT", "a further listener for /metrics (off)"},
     {"health-listen", "", "", "HOST:PORT", "a further listener for /healthz and /readyz (off)"},
     {"data-dir", "", "halo.data_dir", "DIR",

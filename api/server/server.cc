@@ -159,7 +159,9 @@ void Server::AddProbesAndMetrics() {
         host_->Find<policy::Watcher>());
   }
   AddMetricsRoute(metrics_router_, metrics_);
-  AddMetricsRoute(router_, metrics_);
+  if (options_.metrics_on_main) {
+    AddMetricsRoute(router_, metrics_);
+  }
   metrics_.AddSource([this](Samples& samples) {
     AddProcess(samples);
     AddIdleCounters(samples);

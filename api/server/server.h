@@ -38,6 +38,7 @@ struct ServerOptions {
   // Further listeners, served by a thread of their own also while the main one drains.
   std::string metrics_listen = {};
   std::string health_listen = {};
+  bool metrics_on_main = true;
   // Of each of the three; null: in the clear.
   std::shared_ptr<TlsContext> tls = {};
   std::shared_ptr<TlsContext> metrics_tls = {};

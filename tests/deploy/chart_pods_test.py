@@ -75,6 +75,11 @@ class ChartPodsTest(unittest.TestCase):
         server = self.start(yaml.safe_load(manual.split("```yaml")[1].split("```")[0]))
         self.assertEqual(server["halo-server"].get("http", "/api/v1/audit", OPERATOR)[0], 200)
 
+    def test_an_ingress_does_not_lead_to_the_metrics(self):
+        server = self.start(published() / "halos/all-values.yaml")["halo-server"]
+        self.assertEqual([server.get(port, "/metrics")[0] for port in ("http", "metrics")],
+                         [404, 200])
+
     def test_poolers_carry_the_requests(self):
         for name in ("hyperfleet-pooler", "hyperfleet-sidecar"):
             server = self.start(OWN_VALUES / f"{name}.yaml")["hyperfleet-api"]

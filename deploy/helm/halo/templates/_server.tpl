@@ -47,6 +47,9 @@ policy-dir: {{ print "/policy/current/" (include "halo.text" $s.policySubdir) | 
 {{- if include "halo.portal" . }}
 portal-config: /etc/halos/portal.json
 {{- end }}
+{{- if $s.ingress.enabled }}
+metrics-on-main-listener: "false"
+{{- end }}
 {{- if $s.audit }}
 audit-config: /etc/halos/audit.json
 {{- end }}
