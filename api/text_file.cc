@@ -63,6 +63,9 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
       break;
     }
   }
+  if (path.find("://") != std::string::npos) {  // It may hold a password.
+    return absl::NotFoundError("the path of a file is needed here, not a URL");
+  }
   return absl::NotFoundError(absl::StrFormat("cannot read %s: %s", path, std::strerror(errno)));
 }
 

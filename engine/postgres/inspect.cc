@@ -72,9 +72,12 @@ absl::Status InspectSchema(pqxx::nontransaction& work, Inspection& found) {
   found.can_edit_journal = Exec(work, "select pg_catalog.has_table_privilege($1::text, 'update')",
                                 in + ".halo_journal")[0][0]
                                .as<bool>();
-  if (found.missing_rights.empty()) {
-    for (const auto& row : work.exec("select replica from " + in +
-                                     ".halo_heartbeat where at > now() - interval '10 seconds'")) {
+  const std::string since =
+      "select replica from " + in + ".halo_heartbeat where at > now() - interval ";
+  if (found.missing_rights.empty() && !work.exec(since + "'10 seconds'").empty()) {
+    // A stopped replica's row stays for a while. A live one renews its row twice a second.
+    work.exec("select pg_catalog.pg_sleep(2)");
+    for (const auto& row : work.exec(since + "'2 seconds'")) {
       found.replicas.push_back(row[0].as<std::string>());
     }
   }

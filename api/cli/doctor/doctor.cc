@@ -20,14 +20,14 @@ namespace {
 constexpr std::pair<const char*, const char*> kAreas[] = {
     {"database", ""},
     {"rights", ""},
-    {"journal", "give --data-dir or --database-url-file"},
-    {"disk", "give --data-dir or --database-url-file"},
-    {"server", "give --server"},
-    {"clocks", "give --server, --data-dir or --database-url-file"},
-    {"versions", "give --server or --database-url-file"},
-    {"certificates", "give --cert-file, or --server with an https URL"},
-    {"policy", "give --policy-dir, or --server if that has a policy"},
-    {"sinks", "give --audit-config and the store, or --server and HALO_TOKEN"}};
+    {"journal", "a readable store in --data-dir or --database-url-file"},
+    {"disk", "--data-dir or --database-url-file"},
+    {"server", "--server"},
+    {"clocks", "a readable store, or a --server with /metrics"},
+    {"versions", "a migrated database, or a --server with /metrics"},
+    {"certificates", "--cert-file, or --server with an https URL"},
+    {"policy", "--policy-dir, or a --server that has a policy"},
+    {"sinks", "--audit-config and the store, or the API's --server and HALO_TOKEN"}};
 
 void CheckPoliciesAgree(Findings& findings) {
   const auto& digests = findings.policy_digests;
@@ -60,7 +60,7 @@ JsonArray WorstFirst(const Findings& findings) {
       }
     }
     if (*how != '\0' && !has_at_least(Grade::kOk)) {
-      shown.push_back({Grade::kSkip, area, std::string("not checked; ") + how});
+      shown.push_back({Grade::kSkip, area, std::string("not checked; it needs ") + how});
     }
   }
   JsonArray list;

@@ -87,7 +87,7 @@ void CheckSinksOfServer(const ServerFlags& server, Findings& findings) {
   const auto answer = CallServer(server, "audit/sinks");
   if (!answer.ok()) {
     findings.Warn("sinks", "the sinks cannot be listed: " + engine::MessageOf(answer.status()),
-                  "Use a token or a session that may read the audit.");
+                  "Name the API's port, and use a token or a session that may read the audit.");
     return;
   }
   const JsonArray& sinks = policy::ListAt(*answer, "sinks");

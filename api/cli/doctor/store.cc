@@ -59,6 +59,10 @@ void CheckOwners(const std::string& dir, Findings& findings) {
       findings.Warn("rights", entry.string() + " is open to all users", "Run chmod 600 on it.");
     }
   }
+  const std::string path = fs::path(dir) / engine::sqlite::kDatabaseName;
+  if ((database.st_mode & S_IWUSR) == 0) {
+    findings.Fail("rights", path + " is read-only", "Run chmod 600 on it.");
+  }
   findings.Ok("rights", "the files of the store are private");
 }
 
@@ -145,10 +149,13 @@ StoreAccess CheckDataDirectory(const std::string& dir, Findings& findings) {
 
 void CheckJournal(const DoctorFlags& flags, bool is_served, Findings& findings) {
   if (const absl::Status status = ReadJournal(flags, is_served, findings); !status.ok()) {
-    findings.Fail("journal", engine::MessageOf(status),
-                  absl::IsDataLoss(status)
-                      ? "Keep a copy, and restore a backup (docs/operations.md)."
-                      : "Run this as the server's user, with its release.");
+    const char* advice = "Run this as the server's user, with its release.";
+    if (absl::IsDataLoss(status)) {
+      advice = "Keep a copy, and restore a backup (docs/operations.md).";
+    } else if (absl::IsDeadlineExceeded(status) || absl::IsUnavailable(status)) {
+      advice = "Look for a session that locks the journal, in pg_stat_activity on Postgres.";
+    }
+    findings.Fail("journal", engine::MessageOf(status), advice);
   }
 }
 

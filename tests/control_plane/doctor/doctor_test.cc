@@ -69,11 +69,11 @@ TEST(DoctorFlagsTest, TwoStoresAreRefusedBeforeAnyCheck) {
 TEST_P(DoctorTest, AHealthyInstallationPassesRunningAndStopped) {
   Start();
   Kill();
-  EXPECT_THAT(CheckStore({"--server", a().server->url(), "--policy-dir", PathOf("policy")}),
-              AllOf(StartsWith("0 "), HasSubstr("is ready"),
-                    HasSubstr("ok versions replicas: 1 of version"), HasSubstr("ok rights"),
-                    HasSubstr("ok clocks"), HasSubstr("skip certificates not checked"),
-                    Not(HasSubstr("different policies"))));
+  EXPECT_THAT(
+      CheckStore({"--server", a().server->url(), "--policy-dir", PathOf("policy")}),
+      AllOf(StartsWith("0 "), HasSubstr("is ready"), HasSubstr("replicas: 1 of version"),
+            HasSubstr("ok rights"), HasSubstr("ok clocks"),
+            HasSubstr("skip certificates not checked"), Not(HasSubstr("different policies"))));
   const std::string url = a().server->url();
   Must(a().server->Stop());
   const std::string streams =
@@ -90,7 +90,7 @@ TEST_P(DoctorTest, DamageInAStoppedStoreComesBeforeWarnings) {
   Start();
   Kill();
   Must(a().server->Stop());
-  Run("update halo_journal set digest = 1 where stream_id = 1; delete from halo_heartbeat");
+  Run("update halo_journal set digest = 1 where stream_id = 1");
   const std::string certificate = Write("tls.crt", Must(support::MakeCertificate()).certificate);
   EXPECT_THAT(
       CheckStore({"--cert-file", certificate}),
@@ -150,6 +150,14 @@ TEST_P(DoctorOnFilesTest, AnOlderOrRefusedPolicyIsNamed) {
   }));
 }
 
+TEST_P(DoctorOnFilesTest, AListenerWithoutMetricsSkipsTheirChecks) {
+  flags["metrics-on-main-listener=false"] = "";
+  Start();
+  EXPECT_EQ(a().Get("/metrics").status, 404);
+  EXPECT_THAT(Check({"--server", a().server->url()}),
+              AllOf(StartsWith("0 "), HasSubstr("skip clocks")));
+}
+
 TEST_P(DoctorOnFilesTest, AMissingStoreAndOpenFilesAreNamed) {
   EXPECT_THAT(CheckStore(), StartsWith("1 fail disk cannot open"));
   EXPECT_FALSE(std::filesystem::exists(store->data_dir()));
@@ -157,6 +165,10 @@ TEST_P(DoctorOnFilesTest, AMissingStoreAndOpenFilesAreNamed) {
   Start();
   std::filesystem::permissions(store->data_dir() + "/halo.db", std::filesystem::perms::all);
   EXPECT_THAT(CheckStore(), ContainsRegex("warn rights .*halo.db is open to all users"));
+  std::filesystem::permissions(store->data_dir() + "/halo.db", std::filesystem::perms::owner_read);
+  EXPECT_THAT(CheckStore(), ContainsRegex("^1 fail rights .*halo.db is read-only"));
+  EXPECT_THAT(Check({"--database-url-file", "postgresql://app:secret@localhost/halo"}),
+              AllOf(HasSubstr("not a URL"), Not(HasSubstr("secret"))));
   EXPECT_THAT(Check({"--server", "https://user:secret@localhost"}),
               AllOf(StartsWith("1 "), Not(HasSubstr("secret"))));
 }
@@ -178,9 +190,12 @@ TEST_P(DoctorOnPostgresTest, ClocksAndVersionsOfAllReplicasAreCompared) {
   const Replica late = StartAnother(ClockOffBy("-45"));
   EXPECT_TRUE(Eventually(
       [&] { return Check({"--server", late.server->url()}).starts_with("0 warn clocks"); }));
-  Run("insert into halo_heartbeat select (jsonb_populate_record(r, '{\"replica\":\"old-1\"}')).* "
-      "from halo_heartbeat r limit 1");
-  EXPECT_THAT(CheckStore(), ContainsRegex("warn versions the replicas differ: 2 of version"));
+  Run("insert into halo_heartbeat select (jsonb_populate_record(r, jsonb_build_object("
+      "'replica', 'old-1', 'at', now() + '50 s'))).* from halo_heartbeat r limit 1");
+  EXPECT_TRUE(Eventually([&] {
+    return CheckStore().find("warn versions the replicas differ: 2 of version") !=
+           std::string::npos;
+  }));
   EXPECT_TRUE(Eventually([&] {
     return Check({"--server", a().server->url()}).find("the replicas differ") != std::string::npos;
   }));
