@@ -97,10 +97,10 @@ def read_commands(argv: list[str]) -> list[Command]:
     name = " ".join([os.path.basename(argv[0]), *argv[1:]])
     command = Command(name, head[0], head[-1].removeprefix("Usage: "), [], [], [])
     for block in blocks:
-        if block[0] == "Subcommands:":
-            command.subcommands = [entry.names[0] for entry in read_entries(block[1:])]
-        elif block[0] in ("Options:", "Positionals:"):
+        if block[0] in ("Options:", "Positionals:"):
             command.options += read_entries(block[1:])
+        elif re.fullmatch(r"[A-Z]\w+:", block[0]):  # "Subcommands:", or a group of them.
+            command.subcommands += [entry.names[0] for entry in read_entries(block[1:])]
         else:
             command.notes += block
     if not command.options:
