@@ -94,6 +94,7 @@ def released_programs(commit: str) -> pathlib.Path:
     return kept
 
 
+@functools.cache
 def released_package(commit: str) -> pathlib.Path:
     """Today's packaging around the programs of a release."""
     tree = shutil.copytree(package().with_name("installed"), SCRATCH / f"installed-{commit}")

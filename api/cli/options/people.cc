@@ -13,7 +13,7 @@ void AddOwnCommands(CLI::App& app, CommandLine& line) {
         AddCommand(app, name, what, "halo " + name + " --server http://127.0.0.1:8080");
     AddServerFlags(command, line.Bind(command, function));
   };
-  add("effects", "list the pull requests that people asked the server for", EffectsList);
+  add("effects", "list the pull requests and notifications of the server", EffectsList);
   CLI::App& me = AddCommand(app, "me", "show your roles, ring, tools and variants", "halo me");
   ServerFlags& server = line.Bind(me, MeShow);
   AddServerFlags(me, server);
