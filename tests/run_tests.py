@@ -2,10 +2,10 @@
 
 usage: run_tests.py BUILD_DIR [SUITE] [NAME]
 
-Programs and their suites come from meson; programs.py says what NAME selects. Three programs run
-at a time, first those that start servers, which take longest. Mutants run alone. The output names
-what was skipped, and why. The last line is `N passed, N failed[, N skipped]`; the exit code is 0
-only when a test ran and none failed.
+Programs and their suites come from meson; programs.py says what NAME selects. Three programs run at
+a time, longest first: by meson's priority, then those that start servers. Mutants run alone. The
+output names what was skipped, and why. The last line is `N passed, N failed[, N skipped]`; the exit
+code is 0 only when a test ran and none failed.
 """
 
 import concurrent.futures
@@ -189,7 +189,8 @@ def main() -> int:
     pattern = " ".join(words)
     chosen, test_filter = select(build, *words)
     serial = [t for t in chosen if suites(t) & SERIAL_SUITES]
-    parallel = sorted((t for t in chosen if t not in serial), key=lambda t: bool(t["is_parallel"]))
+    parallel = sorted((t for t in chosen if t not in serial),
+                      key=lambda t: (-t.get("priority", 0), bool(t["is_parallel"])))
     signal.signal(signal.SIGINT, interrupted)
     signal.signal(signal.SIGTERM, interrupted)
     results = []

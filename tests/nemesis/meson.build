@@ -6,7 +6,7 @@ nemesis_test = executable('nemesis_test',
   override_options: unoptimised,
   dependencies: [server_support_dep, json_dep, curl_dep])
 test('nemesis', nemesis_test, protocol: 'gtest', suite: 'nemesis', is_parallel: false,
-  timeout: 600, depends: [halo_server, halo])
+  timeout: 600, priority: 1, depends: [halo_server, halo])
 
 nemesis_leader_test = executable('nemesis_leader_test', files('paused_leader_test.cc'),
   override_options: unoptimised,

@@ -18,4 +18,4 @@ postgres_test = executable('postgres_test',
   override_options: unoptimised,
   dependencies: [conformance_dep, postgres_support_dep, engine_postgres_dep, ssl_dep])
 test('postgres', postgres_test, protocol: 'gtest', suite: 'postgres', is_parallel: false,
-     timeout: 600)
+     timeout: 600, priority: 2)
