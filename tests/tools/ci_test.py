@@ -24,7 +24,7 @@ class CiTest(unittest.TestCase):
     def test_each_failed_step_shows_in_the_last_line_and_the_exit_code(self):
         for steps, code, line in [
             ({}, 0, "7 passed, 0 failed, 2 skipped"),
-            ({"build": "false"}, 1, "0 passed, 1 failed"),
+            ({"build": "false"}, 1, "7 passed, 1 failed, 2 skipped"),
             ({"lint": "exit(1)"}, 1, "7 passed, 1 failed, 2 skipped"),
             ({"test": "echo 4 passed, 3 failed; false"}, 1, "4 passed, 3 failed"),
             ({"test": f"{PASSING}; false"}, 1, "7 passed, 1 failed, 2 skipped"),
