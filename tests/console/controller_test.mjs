@@ -96,7 +96,7 @@ export async function AVerdictGatesAndEffectsFollowTheController() {
   await tab.server.stop();
   await tab.server.start();
   await tab.sees('Done 3');
-  await tab.follow('smart-everyone');
+  await tab.go('rollouts/smart-everyone');
   await tab.sees('It halted for a rollback.', '.say');
   await tab.has('.iv.bad');
   await tab.sees('Killed its experiment', '.tl');
