@@ -92,14 +92,14 @@ export async function AVerdictGatesAndEffectsFollowTheController() {
   await tab.sees('The webhook answered 500.');
   await look(tab, 'effects');
   tab.expected = /ERR_|EventSource/;
-  Object.assign(tab.server, { means: { 'halo.api.error_rate': 130 }, hookStatus: 200 });
   await tab.server.stop();
+  Object.assign(tab.server, { means: { 'halo.api.error_rate': 130 }, hookStatus: 200 });
   await tab.server.start();
-  await tab.sees('Done 3');
   await tab.go('rollouts/smart-everyone');
   await tab.sees('It halted for a rollback.', '.say');
   await tab.has('.iv.bad');
   await tab.sees('Killed its experiment', '.tl');
   await look(tab, 'halt');
+  await (await tab.go('effects')).sees('Done 3');
   await (await tab.go('')).sees('The rollout smart-everyone has stopped.');
 }
