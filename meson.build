@@ -25,7 +25,7 @@ if get_option('buildtype') == 'debugoptimized' and not meson.is_subproject()
   project_args += '-g1'
 endif
 if get_option('buildtype') == 'release'
-  project_args += ['-fstack-protector-strong', '-fstack-clash-protection']
+  project_args += ['-fstack-protector-strong', '-fstack-clash-protection', '-fno-plt']
   add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'cpp')
 endif
 if cpp.get_id() == 'gcc'

@@ -32,13 +32,16 @@ void AppendMemberUnlessEmpty(std::string_view name, std::string_view value, std:
 
 // Keys are replaced before they are sorted, and of keys that become equal the first one stays.
 void AppendDetails(const std::map<std::string, std::string>& details, std::string& out) {
-  std::map<std::string, std::string_view> valid;
-  for (const auto& [key, value] : details) {
-    valid.emplace(ValidAuditText(key), value);
+  if (!std::ranges::all_of(details, [](const auto& detail) { return IsUtf8(detail.first); })) {
+    std::map<std::string, std::string> valid;
+    for (const auto& [key, value] : details) {
+      valid.emplace(ValidAuditText(key), value);
+    }
+    return AppendDetails(valid, out);
   }
   char separator = '{';
   out += ",\"details\":";
-  for (const auto& [key, value] : valid) {
+  for (const auto& [key, value] : details) {
     out.push_back(separator);
     separator = ',';
     AppendAuditText(key, out);

@@ -37,7 +37,7 @@ class JsonObject {
     end = std::copy(name.begin(), name.end(), end);
     *end++ = '"';
     *end++ = ':';
-    return out_.append(text.data(), end);
+    return out_.append(text.data(), static_cast<std::size_t>(end - text.data()));
   }
   void Text(std::string_view name, std::string_view value) {
     engine::AppendJsonString(value, Member(name));

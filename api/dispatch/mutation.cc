@@ -1,8 +1,7 @@
 #include "api/dispatch/mutation.h"
 
+#include <string>
 #include <utility>
-
-#include <absl/strings/str_format.h>
 
 #include "api/dispatch/idempotency.h"
 #include "engine/base/logging.h"
@@ -143,7 +142,8 @@ std::unique_ptr<engine::Command> MakeCommand(Store& store, Call call,
 }
 
 std::string EntityTag(engine::Position resource, engine::Position status) {
-  return absl::StrFormat("\"%d-%d\"", engine::Raw(resource), engine::Raw(status));
+  return '"' + std::to_string(engine::Raw(resource)) + '-' + std::to_string(engine::Raw(status)) +
+         '"';
 }
 
 }  // namespace api

@@ -75,6 +75,10 @@ Method MethodFromName(std::string_view name) {
 }
 
 std::optional<std::string> PercentDecode(std::string_view text, bool plus_is_space) {
+  const auto is_plain = [](char c) { return c > '+' && c <= '~'; };
+  if (std::ranges::all_of(text, is_plain)) {
+    return std::string(text);
+  }
   std::string out;
   out.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {

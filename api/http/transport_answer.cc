@@ -64,7 +64,9 @@ std::string_view Reason(int status) {
 
 // A header that would end its line, and with it let its value write further headers, is not sent.
 bool IsOneLine(std::string_view text) {
-  return text.find_first_of(std::string_view("\r\n\0", 3)) == std::string_view::npos;
+  // find_first_of would call memchr once for every character of the text.
+  constexpr auto kNone = std::string_view::npos;
+  return text.find('\r') == kNone && text.find('\n') == kNone && text.find('\0') == kNone;
 }
 
 void AppendNumber(std::size_t number, std::string& out) {

@@ -434,7 +434,9 @@ void Connection::Flush() {
     const std::array<asio::const_buffer, 2> buffers = {asio::buffer(out_) + from_out,
                                                        asio::buffer(tail_) + (written_ - from_out)};
     boost::system::error_code error;
-    written_ += socket_.write_some(buffers, error);
+    // One buffer goes out with send(), which costs less than sendmsg().
+    written_ +=
+        tail_.empty() ? socket_.write_some(buffers[0], error) : socket_.write_some(buffers, error);
     if (error && error != asio::error::would_block && error != asio::error::try_again) {
       return Close();
     }

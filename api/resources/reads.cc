@@ -37,7 +37,11 @@ ReadAnswer ShowOne(const ResourceApi& api, RouteScope scope, const Call& call,
   std::string document;
   projections::AppendResourceDocument(
       found.entry->table(), status == nullptr ? nullptr : &status->table(), registry, document);
-  std::get<FieldSelection>(fields).Append(document, response.body);
+  if (const auto& selection = std::get<FieldSelection>(fields); selection.is_all()) {
+    response.body = std::move(document);
+  } else {
+    selection.Append(document, response.body);
+  }
   response.With("ETag",
                 EntityTag(found.entry->position(),
                           status == nullptr ? engine::Position::kBeforeFirst : status->position()));

@@ -139,6 +139,9 @@ std::size_t Utf8SequenceLength(std::string_view text) {
 }
 
 bool IsUtf8(std::string_view text) {
+  while (text.size() >= 8 && (ReadU64(text) & 0x8080808080808080) == 0) {
+    text.remove_prefix(8);  // Most text is ASCII.
+  }
   while (!text.empty()) {
     const std::size_t length = Utf8SequenceLength(text);
     if (length == 0) {

@@ -1,8 +1,10 @@
 #include "engine/base/clock.h"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <ctime>
+#include <utility>
 
 #include <absl/time/time.h>
 
@@ -56,7 +58,8 @@ bool LooksLikeRfc3339(std::string_view text) {
 }
 
 // Writes the last `count` digits; returns where they end.
-char* PutDigits(std::int64_t number, int count, char* at) {
+char* PutDigits(std::int64_t value, int count, char* at) {
+  auto number = static_cast<std::uint32_t>(value);  // It divides faster.
   for (int place = count - 1; place >= 0; --place) {
     at[place] = static_cast<char>('0' + number % 10);
     number /= 10;
@@ -106,7 +109,13 @@ void AppendTimestamp(Timestamp time, std::string& out) {
   std::array<char, 32> text;
   char* end = text.data();
   if (second >= kFirst && second <= kLast) {
-    end = PutSecond(second, end);
+    // The times of one answer mostly share their second.
+    thread_local std::int64_t known_second = kFirst - 1;
+    thread_local std::array<char, 19> known_text;
+    if (std::exchange(known_second, second) != second) {
+      PutSecond(second, known_text.data());
+    }
+    end = std::ranges::copy(known_text, end).out;
   } else {
     out +=
         absl::FormatTime("%E4Y-%m-%dT%H:%M:%S", absl::FromUnixSeconds(second), absl::UTCTimeZone());
@@ -119,7 +128,7 @@ void AppendTimestamp(Timestamp time, std::string& out) {
     }
   }
   *end++ = 'Z';
-  out.append(text.data(), end);
+  out.append(text.data(), static_cast<std::size_t>(end - text.data()));
 }
 
 std::optional<Timestamp> ParseTimestamp(std::string_view text) {

@@ -50,9 +50,13 @@ std::string NewUuidV7(Timestamp now, Random& random) {
   }
   bytes[6] = static_cast<unsigned char>((bytes[6] & 0x0F) | 0x70);
   bytes[8] = static_cast<unsigned char>((bytes[8] & 0x3F) | 0x80);
-  std::string text = ToHex({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
-  for (const std::size_t at : {8, 13, 18, 23}) {
-    text.insert(at, 1, '-');
+  std::string text(36, '-');
+  char* digit = text.data();
+  for (std::size_t i = 0; i < bytes.size(); ++i) {
+    constexpr char kHex[] = "0123456789abcdef";
+    digit += i == 4 || i == 6 || i == 8 || i == 10 ? 1 : 0;
+    *digit++ = kHex[bytes[i] >> 4];
+    *digit++ = kHex[bytes[i] & 0xF];
   }
   return text;
 }

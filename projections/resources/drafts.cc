@@ -151,8 +151,6 @@ Target ParentIn(std::string_view id, std::string_view kind, const TenantScope& t
 
 FoundTarget FindTarget(const Target& target, const Registry& registry, const ResourcesImage& image,
                        engine::Footprint* footprint) {
-  engine::Footprint unused;
-  TrackedResources resources(image, footprint == nullptr ? unused : *footprint);
   if (!target.parent_id.empty()) {
     const EntityDescriptor* descriptor = registry.FindKind(target.kind);
     ENGINE_CHECK(descriptor != nullptr);
@@ -163,7 +161,9 @@ FoundTarget FindTarget(const Target& target, const Registry& registry, const Res
       return {nullptr, Refusal{RefusalReason::kParentNotFound, parent.refusal->detail, {}}};
     }
   }
-  const ResourceEntry* entry = resources.Find(target.id);
+  const ResourceEntry* entry = footprint == nullptr
+                                   ? image.Find(target.id)
+                                   : TrackedResources(image, *footprint).Find(target.id);
   const bool matches = entry != nullptr && (target.kind.empty() || entry->kind() == target.kind) &&
                        (target.parent_id.empty() || entry->owner_id() == target.parent_id);
   if (!matches || !GUARD("tenant.target", target.tenant.Sees(*entry))) {

@@ -16,6 +16,7 @@ enum class MarkOf : std::uint8_t { kLabel = 1, kName = 2, kTenancy = 3 };
 class Hash {
  public:
   Hash(MarkOf what, std::string_view kind) {
+    bytes_.reserve(128);
     engine::AppendU8(static_cast<std::uint8_t>(what), bytes_);
     Add(kind);
   }
