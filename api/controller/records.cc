@@ -60,7 +60,7 @@ absl::StatusOr<Entries> ListDocuments(const engine::View& view, Stream stream,
   Entries found;
   for (auto row = rows.LowerBound(std::string_view(start));
        row != rows.end() && row->key.starts_with(start); ++row) {
-    found[row->key.substr(start.size())] = row->entry->body;
+    found[std::string(row->key.substr(start.size()))] = row->entry->body;
   }
   return found;
 }

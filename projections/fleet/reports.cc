@@ -65,7 +65,7 @@ class ReportsProjection final : public engine::Projection {
       digest_ -= old->entry->digest();
     }
     digest_ += entry->digest();
-    hosts_.Insert({report.host()->str(), entry});
+    hosts_.Insert(ByRecordKey<HostEntry>::RowOf(schemas::Text(report.host()), entry));
     return *entry;
   }
 

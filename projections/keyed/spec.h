@@ -28,13 +28,16 @@ using IndexKeys = absl::InlinedVector<Key, 4>;
 // The default order of a table: by the record's key.
 template <class Entry>
 struct ByRecordKey {
+  // A write copies whole nodes of the tree, so `entry` owns the key's text and copies share it.
   struct Key {
-    std::string key;
+    std::string_view key;
     std::shared_ptr<const Entry> entry;
   };
   static std::string_view ProbeOf(std::string_view key) { return key; }
   static Key RowOf(std::string_view key, std::shared_ptr<const Entry> entry) {
-    return {std::string(key), std::move(entry)};
+    const auto row = std::make_shared<std::pair<std::string, std::shared_ptr<const Entry>>>(
+        key, std::move(entry));
+    return {row->first, std::shared_ptr<const Entry>(row, row->second.get())};
   }
   bool operator()(const Key& a, const Key& b) const { return a.key < b.key; }
   bool operator()(const Key& a, std::string_view b) const { return a.key < b; }
