@@ -78,6 +78,8 @@ re2_dep = dependency('re2', include_type: 'system')
 icu_dep = dependency('icu-uc', include_type: 'system')
 zlib_dep = dependency('zlib', include_type: 'system')
 curl_dep = dependency('libcurl', include_type: 'system')
+# The server's allocator. Sanitizers bring their own.
+allocator_dep = get_option('b_sanitize') == 'none' ? cpp.find_library('mimalloc') : []
 flatc = find_program('flatc')
 
 subdir('engine/base/json')

@@ -15,8 +15,8 @@ halo_server = executable('halo-server', files('halo_server.cc'), copy_commands,
   install: true,
   include_directories: root_inc,
   override_options: quick_to_compile,
-  dependencies: [pch_dep, cli11_dep, engine_postgres_dep, file_dep, import_dep, main_dep,
-                 memory_dep])
+  dependencies: [allocator_dep, pch_dep, cli11_dep, engine_postgres_dep, file_dep, import_dep,
+                 main_dep, memory_dep])
 
 halo_shadow = executable('halo-shadow', files('halo_shadow.cc'), install: true,
   override_options: quick_to_compile, dependencies: [pch_dep, main_dep, shadow_dep])
