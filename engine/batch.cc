@@ -25,6 +25,26 @@ Timestamp StoreClockOf(const LockedState& state) {
 
 }  // namespace
 
+void Batch::MakeOptimistic(const Batch* earlier) {
+  is_optimistic_ = true;
+  earlier_ = earlier;
+}
+
+bool Batch::Conflicts(const Footprint& footprint) const {
+  return changed_.Touch(footprint) ||
+         !GUARD("committer.earlier-batch",
+                earlier_ == nullptr || !earlier_->changed_.Touch(footprint));
+}
+
+Batch::Verdict Batch::Refuse(PendingCommand& pending, const CommandOutcome& outcome) const {
+  if (!GUARD("committer.refusal-under-lock", !is_optimistic_)) {
+    pending.needs_lock = true;
+    return Verdict::kDeferred;
+  }
+  pending.command->Finish(outcome);
+  return Verdict::kFinished;
+}
+
 Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const LockedState& state) {
   if (!GUARD("committer.deadline", !pending.command->deadline().HasPassed())) {
     Fail(*pending.command, absl::DeadlineExceededError("the deadline passed in the queue"));
@@ -36,25 +56,23 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
   if (kept_.size() >= limits_.commands || bytes_ >= limits_.bytes) {
     return Verdict::kDeferred;
   }
-  if (changed_.Touch(pending.last)) {
+  if (Conflicts(pending.last)) {
     return Verdict::kDeferred;
   }
   Footprint footprint;
   Proposal proposal = pending.command->Decide({view, state.now, footprint, StoreClockOf(state)});
   // A refusal rests on the view, which is committed state, only while nothing it read was changed
   // by an earlier command of this batch.
-  if (!GUARD("committer.conflict", !changed_.Touch(footprint))) {
+  if (!GUARD("committer.conflict", !Conflicts(footprint))) {
     pending.last = std::move(footprint);
     return Verdict::kDeferred;
   }
   if (proposal.records.empty() && !(proposal.audits_alone && proposal.audit) &&
       (!proposal.seals_debts || OpenDebts(view, 1).empty())) {
-    pending.command->Finish({.kind = CommandOutcome::Kind::kNothing});
-    return Verdict::kFinished;
+    return Refuse(pending, {.kind = CommandOutcome::Kind::kNothing});
   }
   if (absl::Status may = CheckMayWrite(*pending.command, proposal); !may.ok()) {
-    Fail(*pending.command, std::move(may));
-    return Verdict::kFinished;
+    return Refuse(pending, {.kind = CommandOutcome::Kind::kFailed, .why = std::move(may)});
   }
   const Verdict verdict = Keep(pending, std::move(proposal), view, state);
   if (verdict == Verdict::kKept) {
@@ -142,8 +160,7 @@ Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const Vie
     // Nor will it ever fit: whoever sent it must not think that it is a matter of waiting.
     sealed = absl::InvalidArgumentError(std::string(sealed.message()));
   }
-  Fail(*pending.command, std::move(sealed));
-  return Verdict::kFinished;
+  return Refuse(pending, {.kind = CommandOutcome::Kind::kFailed, .why = std::move(sealed)});
 }
 
 absl::Status Batch::AddAnswer(Command& command, std::size_t first_row) {

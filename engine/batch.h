@@ -36,6 +36,8 @@ struct PendingCommand {
   Footprint last = {};
   // Why the store refused its audit entry in the last transaction, which it had alone.
   absl::Status audit_refusal = absl::OkStatus();
+  Duration arrived = {};    // By Clock::SinceBoot.
+  bool needs_lock = false;  // An optimistic transaction could not finish it.
 };
 
 // One thread; never blocks.
@@ -52,6 +54,10 @@ class Batch {
         audit_health_(std::move(audit_health)),
         limits_(limits),
         debts_(debts) {}
+
+  // Makes this the batch of an optimistic transaction. Its view is a guess, so Judge defers what it
+  // would refuse. `earlier`, if not null, has committed, but the view may not show its rows yet.
+  void MakeOptimistic(const Batch* earlier);
 
   // Judges `pending` and keeps it, or hands it back:
   //   kept      it proposed records; they are rows now
@@ -92,6 +98,8 @@ class Batch {
   std::optional<Verdict> JudgeTerms(Command& command, const LockedState& state);
   absl::Status JudgeFence(const Command& command, const LockedState& state) const;
   std::optional<Verdict> JudgeKey(Command& command, const LockedState& state);
+  Verdict Refuse(PendingCommand& pending, const CommandOutcome& outcome) const;
+  bool Conflicts(const Footprint& footprint) const;
   absl::Status CheckMayWrite(const Command& command, const Proposal& proposal) const;
   Verdict Keep(PendingCommand& pending, Proposal proposal, const View& view,
                const LockedState& state);
@@ -112,6 +120,8 @@ class Batch {
   const absl::Status audit_health_;
   const BatchLimits limits_;
   const AuditDebts* const debts_;
+  bool is_optimistic_ = false;
+  const Batch* earlier_ = nullptr;  // Only Judge looks at it.
   ChangedFacts changed_;
   std::vector<StreamTail> tails_;  // As the rows so far leave them.
   std::vector<Record> rows_;

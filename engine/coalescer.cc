@@ -345,8 +345,12 @@ absl::StatusOr<Coalescer::Landing> Coalescer::Fly(Handed handed) {
     }
     complete = news.complete;
     landing = LandingOf(handed.flight, asked, news);
+    std::uint64_t backlog = 0;
+    if (!complete) {
+      ASSIGN_OR_RETURN(backlog, follower_.FoldBacklog(journal_, deadline));
+    }
     MutexLock lock(state_->mutex);
-    state_->counters.rows += news.rows.size();
+    state_->counters.rows += news.rows.size() + backlog;
   }
   return landing;
 }

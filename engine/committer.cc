@@ -23,10 +23,12 @@ constexpr Duration kSettleInterval = std::chrono::milliseconds(50);
 News OwnNews(const std::vector<Record>& rows, const LockedState& state) {
   News news;
   news.origin = state.news.origin;
-  news.rows = rows;
-  std::ranges::stable_sort(news.rows, {}, &Record::stream);
+  news.rows.reserve(rows.size());
   for (const StreamTail& tail : state.tails) {
-    if (std::ranges::find(rows, tail.stream, &Record::stream) != rows.end()) {
+    const std::size_t before = news.rows.size();
+    std::ranges::copy_if(rows, std::back_inserter(news.rows),
+                         [&tail](const Record& row) { return row.stream == tail.stream; });
+    if (news.rows.size() > before) {
       news.after.push_back({tail.stream, tail.position, tail.digest});
     }
   }
@@ -59,6 +61,16 @@ void ConfirmAnew(Journal& journal, Follower& follower, Deadline patience) {
 // Whether another try of the same commands may well succeed.
 bool IsTheStoresFault(const absl::Status& why) {
   return absl::IsUnavailable(why) || absl::IsDeadlineExceeded(why) || absl::IsAborted(why);
+}
+
+bool HasKeyOrFence(const PendingCommand& pending) {
+  return pending.command->retry_key() != nullptr || pending.command->fence() != nullptr;
+}
+
+// Only a transaction that reads under the lock learns of answers and fences, and why one failed.
+bool NeedsLock(const PendingCommand& pending) {
+  return pending.needs_lock || pending.failures > 0 ||
+         !GUARD("committer.terms-under-lock", !HasKeyOrFence(pending));
 }
 
 void FailAll(std::deque<PendingCommand>& commands, const absl::Status& why) {
@@ -97,7 +109,106 @@ Committer::Counters Committer::counters() const {
 
 void Committer::CommitUntilStopped() {
   while (const std::optional<Deadline> patience = WaitForCommands()) {
-    RunTransaction(*patience);
+    Leftovers left;
+    if (!RunOptimistic(left)) {
+      RunTransaction(*patience);
+      continue;
+    }
+    while (RunOptimistic(left)) {
+    }
+    FinishAll(left);
+  }
+}
+
+bool Committer::RunOptimistic(Leftovers& left) {
+  static const Question no_question;
+  const Duration began = SystemClock().SinceBoot();
+  // The commands are taken first, so that the transaction's clock is not before their arrival.
+  Commands commands = TakeWaitingForGuess();
+  const auto transaction = commands.empty() ? nullptr : journal_.BeginOptimistic();
+  const ViewPtr view = follower_.view();
+  if (transaction == nullptr || !MayGuess(transaction->expected(), *view, left.last.get())) {
+    PutBack(std::move(commands));
+    return AnswerLast(left);
+  }
+  Batch batch = NewBatch(no_question, absl::OkStatus());
+  batch.MakeOptimistic(left.last ? &left.last->batch : nullptr);
+  JudgeAll(commands, *view, transaction->expected(), batch);
+  PutBack(std::move(commands));
+  if (batch.empty()) {
+    AnswerLast(left);
+  } else {
+    CommitOptimistic(*transaction, std::move(batch), began, left);
+  }
+  return true;
+}
+
+// The view must be the expected state, or lack exactly the rows of the last batch.
+bool Committer::MayGuess(const LockedState& expected, const View& view, const Unanswered* last) {
+  const bool lacks_last = last != nullptr && last->state.news.origin == expected.news.origin &&
+                          last->batch.rows().front().tx == expected.last_tx &&
+                          CheckTails(view, last->state).ok();
+  const bool owes = options_.debts != nullptr && !options_.debts->Oldest(view, 1).empty();
+  return !owes && AuditHealth(expected).ok() && follower_.Deliver(expected.news) &&
+         GUARD("committer.expected-view", lacks_last || CheckTails(view, expected).ok());
+}
+
+void Committer::CommitOptimistic(OptimisticTransaction& transaction, Batch batch, Duration began,
+                                 Leftovers& left) {
+  const Duration sent = SystemClock().SinceBoot();
+  const CommitOutcome outcome =
+      transaction.Commit(batch.rows(), batch.EarliestDeadline(), [&] { FinishAll(left); });
+  FinishAll(left);
+  switch (outcome.kind) {
+    case CommitOutcome::Kind::kCommitted: {
+      NoteCommit(transaction.expected().news.origin, began, sent);
+      left.last = std::make_unique<Unanswered>(std::move(batch), transaction.expected());
+      MutexLock lock(mutex_);
+      ++counters_.optimistic;
+      return;
+    }
+    case CommitOutcome::Kind::kFailed: {
+      Commands again;
+      for (PendingCommand& pending : batch.TakeBack()) {
+        pending.needs_lock = true;
+        again.push_back(std::move(pending));
+      }
+      {
+        MutexLock lock(mutex_);
+        ++counters_.missed;
+        counters_.commands -= again.size();  // They are judged again.
+      }
+      return PutBack(std::move(again));
+    }
+    case CommitOutcome::Kind::kUnknown:
+      return Settle(std::move(batch), transaction.expected(), transaction.expires());
+  }
+}
+
+bool Committer::AnswerLast(Leftovers& left) {
+  const std::unique_ptr<Unanswered> last = std::move(left.last);
+  if (last == nullptr) {
+    return false;
+  }
+  follower_.Deliver(left.audit.emplace_back(OwnNews(last->batch.rows(), last->state)));
+  Answer(last->batch);
+  return true;
+}
+
+void Committer::FinishAll(Leftovers& left) {
+  AnswerLast(left);
+  for (const News& own : std::exchange(left.audit, {})) {
+    if (audit_ != nullptr) {
+      audit_->Deliver(own);
+    }
+  }
+}
+
+void Committer::NoteCommit(const Origin& origin, Duration began, Duration sent) const {
+  const Duration ended = SystemClock().SinceBoot();
+  CommitTimes::OfProcess().Add(ended - began, ended);
+  if (options_.proof != nullptr) {
+    options_.proof->Acknowledged(origin, sent);
   }
 }
 
@@ -122,7 +233,8 @@ void Committer::RunTransaction(Deadline patience) {
     FailWaiting(fits);
     return ConfirmAnew(journal_, follower_, patience);
   }
-  Batch batch = JudgeAll(session, *view);
+  Batch batch = NewBatch(session.question, AuditHealth(session.state));
+  JudgeAll(session.commands, *view, session.state, batch);
   PutBack(std::move(session.commands));
   if (batch.empty()) {
     return;  // Dropping the transaction rolls it back: nothing to flush.
@@ -134,13 +246,9 @@ void Committer::RunTransaction(Deadline patience) {
     outcome = (*transaction)->Commit(batch.EarliestDeadline());
   }
   transaction->reset();
-  const Duration ended = SystemClock().SinceBoot();
   switch (outcome.kind) {
     case CommitOutcome::Kind::kCommitted:
-      CommitTimes::OfProcess().Add(ended - began, ended);
-      if (options_.proof != nullptr) {
-        options_.proof->Acknowledged(session.state.news.origin, sent);
-      }
+      NoteCommit(session.state.news.origin, began, sent);
       return Committed(batch, session.state);
     case CommitOutcome::Kind::kFailed:
       return Failed(batch, outcome.why);
@@ -155,7 +263,7 @@ void Committer::RunTransaction(Deadline patience) {
 absl::StatusOr<std::unique_ptr<Transaction>> Committer::BeginCaughtUp(Deadline patience,
                                                                       Session& session) {
   while (true) {
-    ASSIGN_OR_RETURN(std::unique_ptr<Transaction> transaction, journal_.Begin(patience));
+    ASSIGN_OR_RETURN(std::unique_ptr<Transaction> transaction, Begin(patience));
     session.commands = TakeWaiting();
     if (session.commands.empty()) {
       return transaction;
@@ -165,6 +273,7 @@ absl::StatusOr<std::unique_ptr<Transaction>> Committer::BeginCaughtUp(Deadline p
     const bool delivered = follower_.Deliver(session.state.news);
     const bool believed = GUARD("committer.origin", delivered);
     if (believed && session.state.news.complete) {
+      PutBackLate(session);
       return transaction;
     }
     transaction.reset();
@@ -176,11 +285,33 @@ absl::StatusOr<std::unique_ptr<Transaction>> Committer::BeginCaughtUp(Deadline p
     }
     bool complete = false;
     while (!complete) {
+      RETURN_IF_ERROR(follower_.FoldBacklog(journal_, patience).status());
       ASSIGN_OR_RETURN(const News news, journal_.ReadAfter(follower_.cursors(), patience));
       // Not believed: the lock will tell.
       complete = !follower_.Deliver(news) || news.complete;
     }
   }
+}
+
+absl::StatusOr<std::unique_ptr<Transaction>> Committer::Begin(Deadline patience) {
+  bool needs_more_than_news = false;
+  {
+    MutexLock lock(mutex_);
+    needs_more_than_news = std::ranges::any_of(waiting_, HasKeyOrFence);
+  }
+  return needs_more_than_news ? journal_.Begin(patience)
+                              : journal_.BeginReading(follower_.cursors(), patience);
+}
+
+// No command may be judged at a time before its arrival: a revocation would miss what was issued
+// in between.
+void Committer::PutBackLate(Session& session) {
+  const Duration read_after = session.state.read_after.value_or(Duration::max());
+  const auto late = std::ranges::stable_partition(session.commands, [&](const auto& pending) {
+    return GUARD("committer.clock-after-arrival", pending.arrived <= read_after);
+  });
+  PutBack({std::make_move_iterator(late.begin()), std::make_move_iterator(late.end())});
+  session.commands.erase(late.begin(), late.end());
 }
 
 // Under the lock, with the news folded, every followed stream must end where the store says.
@@ -222,22 +353,26 @@ absl::Status Committer::AuditHealth(const LockedState& state) const {
   return absl::IsDataLoss(health) ? WithReason(Reason::kAuditUnavailable, health) : health;
 }
 
-// Leaves in the session what belongs to a later batch.
-Batch Committer::JudgeAll(Session& session, const View& view) {
-  Batch batch(journal_.catalogue(), session.question, options_.audit_stream,
-              AuditHealth(session.state), options_.limits, options_.debts);
+Batch Committer::NewBatch(const Question& question, absl::Status audit_health) const {
+  return {journal_.catalogue(),    question,        options_.audit_stream,
+          std::move(audit_health), options_.limits, options_.debts};
+}
+
+// Leaves in `commands` what belongs to a later batch.
+void Committer::JudgeAll(Commands& commands, const View& view, const LockedState& state,
+                         Batch& batch) {
   Commands later;
   std::uint64_t judged = 0;
   std::uint64_t deferred = 0;
-  while (!session.commands.empty()) {
-    PendingCommand pending = std::move(session.commands.front());
-    session.commands.pop_front();
+  while (!commands.empty()) {
+    PendingCommand pending = std::move(commands.front());
+    commands.pop_front();
     const bool alone = pending.alone;
     if (alone && !batch.empty()) {
       later.push_back(std::move(pending));
       continue;
     }
-    if (batch.Judge(pending, view, session.state) == Batch::Verdict::kDeferred) {
+    if (batch.Judge(pending, view, state) == Batch::Verdict::kDeferred) {
       later.push_back(std::move(pending));
       ++deferred;
     } else {
@@ -247,15 +382,14 @@ Batch Committer::JudgeAll(Session& session, const View& view) {
       break;
     }
   }
-  std::ranges::move(session.commands, std::back_inserter(later));
-  session.commands.swap(later);
+  std::ranges::move(commands, std::back_inserter(later));
+  commands.swap(later);
   MutexLock lock(mutex_);
   counters_.commands += judged;
   counters_.deferred += deferred;
   counters_.repeated += batch.repeated();
   counters_.key_reused += batch.key_reused();
   counters_.audit_errors += batch.audit_errors();
-  return batch;
 }
 
 void Committer::Committed(Batch& batch, const LockedState& state) {
@@ -264,6 +398,10 @@ void Committer::Committed(Batch& batch, const LockedState& state) {
   if (audit_ != nullptr) {
     audit_->Deliver(own);
   }
+  Answer(batch);
+}
+
+void Committer::Answer(Batch& batch) {
   {
     MutexLock lock(mutex_);
     ++counters_.batches;
@@ -294,7 +432,7 @@ void Committer::Failed(Batch& batch, const absl::Status& why) {
   PutBack(std::move(again));
 }
 
-void Committer::Settle(Batch batch, const LockedState& state) {
+void Committer::Settle(Batch batch, const LockedState& state, std::optional<Timestamp> expires) {
   {
     MutexLock lock(mutex_);
     ++counters_.unknown;
@@ -307,7 +445,7 @@ void Committer::Settle(Batch batch, const LockedState& state) {
       return;
     }
     const Deadline deadline = batch.EarliestDeadline();
-    const absl::StatusOr<bool> present = IsInJournal(batch.rows().front(), deadline);
+    const absl::StatusOr<bool> present = IsInJournal(batch.rows().front(), expires, deadline);
     if (present.ok()) {
       Log(Severity::kInfo, "commit outcome resolved", {{"committed", *present}});
       return *present ? Committed(batch, state)
@@ -323,14 +461,20 @@ void Committer::Settle(Batch batch, const LockedState& state) {
 }
 
 // Whether exactly this row is in the journal. Asked under the lock: a transaction of ours that
-// still runs holds it, so once it is ours that transaction has ended, one way or the other.
-absl::StatusOr<bool> Committer::IsInJournal(const Record& record, Deadline deadline) {
+// still runs holds it, so once it is ours that transaction has ended, one way or the other. An
+// optimistic one may still be on its way to the lock until it expires.
+absl::StatusOr<bool> Committer::IsInJournal(const Record& record, std::optional<Timestamp> expires,
+                                            Deadline deadline) {
   ASSIGN_OR_RETURN(const std::unique_ptr<Transaction> lock, journal_.Begin(deadline));
   // Read through the transaction: another connection could be to another server.
   const Position before{Raw(record.position) - 1};
   ASSIGN_OR_RETURN(const LockedState state,
                    lock->Read({.after = {{record.stream, before, Digest::kEmpty}}}));
   const std::vector<Record>& found = state.news.rows;
+  if (found.empty() && !GUARD("committer.settle-after-expiry",
+                              !expires || *expires < state.clock.value_or(state.now))) {
+    return absl::UnavailableError("the transaction may still arrive");
+  }
   return !GUARD("committer.settle", found.empty() || found.front().digest != record.digest);
 }
 
@@ -345,7 +489,7 @@ void Committer::Submit(std::unique_ptr<Command> command) {
       refusal = absl::ResourceExhaustedError("too many writers wait for the journal");
     } else {
       sooner = command->deadline() < watched_;
-      waiting_.push_back({.command = std::move(command)});
+      waiting_.push_back({.command = std::move(command), .arrived = SystemClock().SinceBoot()});
     }
   }
   if (!refusal.ok()) {
@@ -378,6 +522,12 @@ std::optional<Deadline> Committer::WaitForCommands() {
 Committer::Commands Committer::TakeWaiting() {
   MutexLock lock(mutex_);
   return std::exchange(waiting_, {});
+}
+
+Committer::Commands Committer::TakeWaitingForGuess() {
+  MutexLock lock(mutex_);
+  return stopping_ || std::ranges::any_of(waiting_, NeedsLock) ? Commands()
+                                                               : std::exchange(waiting_, {});
 }
 
 void Committer::PutBack(Commands commands) {

@@ -21,6 +21,11 @@
 // before that. If its outcome is unknown, the committer takes the lock again (which waits for a
 // transaction that still runs) and compares digests at its positions: equal means committed,
 // anything else means it never can be.
+//
+// While the journal offers optimistic transactions (engine/journal.h), a batch is judged without
+// the lock and committed only if nobody else has written. The committer then also folds and
+// answers each batch while the store writes the next. Refusals, retry keys, fences and every
+// failure still go through the lock.
 
 #pragma once
 
@@ -86,6 +91,8 @@ class Committer {
     std::uint64_t repeated = 0;      // Commands that were answered with what was kept.
     std::uint64_t key_reused = 0;    // Commands whose key was another request's.
     std::uint64_t audit_errors = 0;  // Commands whose audit entry could not be appended.
+    std::uint64_t optimistic = 0;    // Of `batches`, those that were judged without the lock.
+    std::uint64_t missed = 0;        // Optimistic transactions that wrote nothing.
   };
   Counters counters() const;
 
@@ -99,21 +106,49 @@ class Committer {
     LockedState state;
   };
 
+  struct Unanswered {
+    Batch batch;
+    LockedState state;
+  };
+  // What is left to do for optimistic transactions that have committed. It is done while the store
+  // writes the next one, or when there is no next one.
+  struct Leftovers {
+    std::unique_ptr<Unanswered> last;  // Not folded or answered yet.
+    std::vector<News> audit;           // Answered, but not folded by the audit's follower.
+  };
+
   void CommitUntilStopped();
   // Blocks until there is a command; the latest deadline of all. Empty: stopping.
   std::optional<Deadline> WaitForCommands();
   // The commands that wait, in their order; they wait no longer.
   Commands TakeWaiting();
+  // The same, but none if one of them needs the lock or the committer stops.
+  Commands TakeWaitingForGuess();
   // To the head of the line.
   void PutBack(Commands commands);
+  // Commits the next batch or answers the last one. False if it can do neither.
+  bool RunOptimistic(Leftovers& left);
+  void CommitOptimistic(OptimisticTransaction& transaction, Batch batch, Duration began,
+                        Leftovers& left);
+  bool MayGuess(const LockedState& expected, const View& view, const Unanswered* last);
+  // False if there is no such batch.
+  bool AnswerLast(Leftovers& left);
+  void FinishAll(Leftovers& left);
+  void NoteCommit(const Origin& origin, Duration began, Duration sent) const;
   void RunTransaction(Deadline patience);
   absl::StatusOr<std::unique_ptr<Transaction>> BeginCaughtUp(Deadline patience, Session& session);
+  absl::StatusOr<std::unique_ptr<Transaction>> Begin(Deadline patience);
+  void PutBackLate(Session& session);
   absl::Status CheckTails(const View& view, const LockedState& state) const;
   absl::Status AuditHealth(const LockedState& state) const;
-  Batch JudgeAll(Session& session, const View& view);
-  void Settle(Batch batch, const LockedState& state);
-  absl::StatusOr<bool> IsInJournal(const Record& record, Deadline deadline);
+  Batch NewBatch(const Question& question, absl::Status audit_health) const;
+  void JudgeAll(Commands& commands, const View& view, const LockedState& state, Batch& batch);
+  // `expires` is that of an optimistic transaction.
+  void Settle(Batch batch, const LockedState& state, std::optional<Timestamp> expires = {});
+  absl::StatusOr<bool> IsInJournal(const Record& record, std::optional<Timestamp> expires,
+                                   Deadline deadline);
   void Committed(Batch& batch, const LockedState& state);
+  void Answer(Batch& batch);
   void Failed(Batch& batch, const absl::Status& why);
   void FailWaiting(const absl::Status& why);
   // Tells those who wait and whose deadline is not later than `given_up`; `why` has the reason, if

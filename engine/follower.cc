@@ -45,12 +45,43 @@ void Follower::SetObserver(Observer observer, ViewObserver view_observer) {
 }
 
 bool Follower::Deliver(const News& news) {
+  return Deliver(news, Publishes::kNow);
+}
+
+// Every page ends with a whole transaction, so another thread may publish between two of them.
+absl::StatusOr<std::uint64_t> Follower::FoldBacklog(Journal& journal, Deadline deadline) {
+  // A view costs a copy of every changed node, but observers keep rows until the next one.
+  constexpr std::size_t kUnpublishedBytes = 4 * kNewsPageBytes;
+  std::uint64_t rows = 0;
+  std::size_t bytes = 0;
+  const auto fold = [&](const News& page) {
+    bytes += CostOf(page.rows);
+    const bool is_due = bytes >= kUnpublishedBytes;
+    if (!Deliver(page, is_due ? Publishes::kNow : Publishes::kLater)) {
+      return absl::CancelledError("the history has to be confirmed first");
+    }
+    rows += page.rows.size();
+    bytes = is_due ? 0 : bytes;
+    return absl::OkStatus();
+  };
+  const absl::Status status = journal.ReadBacklog(cursors(), fold, deadline);
+  MutexLock lock(door_);
+  if (!GUARD("follower.backlog-published", bytes == 0)) {
+    Publish();
+  }
+  if (!status.ok() && !absl::IsCancelled(status)) {
+    return status;
+  }
+  return rows;
+}
+
+bool Follower::Deliver(const News& news, Publishes publishes) {
   std::function<void()> on_rebuild;
   bool believed = false;
   {
     MutexLock lock(door_);
     const std::uint64_t rebuilds = rebuilds_;
-    believed = Take(news);
+    believed = Take(news, publishes);
     on_rebuild = rebuilds == rebuilds_ ? std::function<void()>() : on_rebuild_;
   }
   if (on_rebuild) {
@@ -65,7 +96,7 @@ bool Follower::Confirm(const News& news) {
       !door_.TryLock()) {
     return false;
   }
-  const bool believed = Take(news);
+  const bool believed = Take(news, Publishes::kNow);
   door_.Unlock();
   return believed;
 }
@@ -84,7 +115,7 @@ std::vector<StreamId> Follower::BelowFloor(const News& news) {
   return below;
 }
 
-bool Follower::Take(const News& news) {
+bool Follower::Take(const News& news, Publishes publishes) {
   // Every history begins with nothing.
   const bool is_empty = std::ranges::none_of(streams_, [](const Followed& followed) {
     return followed.cursor.position != Position::kBeforeFirst;
@@ -116,7 +147,7 @@ bool Follower::Take(const News& news) {
     changed = changed || followed->changed;
   }
   changed = ShowRefolded(news) || changed;
-  if (changed) {
+  if (changed && publishes == Publishes::kNow) {
     Publish();
   }
   return true;

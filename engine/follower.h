@@ -26,6 +26,7 @@
 #include <vector>
 
 #include <absl/status/status.h>
+#include <absl/status/statusor.h>
 
 #include "engine/base/mutex.h"
 #include "engine/floor_proof.h"
@@ -37,7 +38,7 @@
 namespace engine {
 
 // Thread-safe. Deliver holds a lock while records are folded, never across a call of the store;
-// view() and cursors() wait for no one. Replay and Refold block on the store.
+// view() and cursors() wait for no one. Replay, Refold and FoldBacklog block on the store.
 class Follower {
  public:
   // Called with every row as it is folded, in the order of its stream, under the door's lock.
@@ -86,6 +87,11 @@ class Follower {
   // The same for an event loop: never blocks and folds nothing. True: the news had nothing that the
   // view does not show, and is believed. False, and nothing is done: call Deliver.
   bool Confirm(const News& news);
+
+  // Folds what Journal::ReadBacklog hands over while the rest arrives, and returns the number of
+  // rows. It stops at news that Deliver would not believe. Blocks on the store, and fails as
+  // ReadBacklog does; the rows that were folded by then are published.
+  absl::StatusOr<std::uint64_t> FoldBacklog(Journal& journal, Deadline deadline);
 
   // Believes `origin` from now on: `compared` are cursors whose rows were found in its history
   // with their digests, `differing` the streams among them where it was another one; those are
@@ -148,7 +154,9 @@ class Follower {
   static void Clear(Followed& followed);
   void StopFollowed(Followed& followed, const absl::Status& why)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
-  bool Take(const News& news) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
+  enum class Publishes { kNow, kLater };
+  bool Deliver(const News& news, Publishes publishes);
+  bool Take(const News& news, Publishes publishes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   std::vector<StreamId> BelowFloor(const News& news) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   bool ShowRefolded(const News& news) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   void Forget(std::span<const StreamId> streams, const absl::Status& why)

@@ -1,28 +1,60 @@
 #include "engine/journal.h"
 
-#include "engine/base/bytes.h"
+#include <algorithm>
+#include <array>
+#include <cstring>
+
 #include "engine/base/checksum.h"
 
 namespace engine {
 
+namespace {
+
+std::size_t RowSize(const Record& record) {
+  return 46 + record.key.size() + record.payload.size();
+}
+
+// The build requires little-endian. REQUIRES: `out` has room for RowSize bytes.
+void WriteRow(const Record& record, char* out) {
+  const auto put = [&out](auto number) {
+    std::memcpy(out, &number, sizeof(number));
+    out += sizeof(number);
+  };
+  put(static_cast<std::uint32_t>(record.stream));
+  put(Raw(record.position));
+  put(Raw(record.tx));
+  put(static_cast<std::uint32_t>(record.key.size()));
+  out = std::ranges::copy(record.key, out).out;
+  put(Raw(record.previous));
+  put(record.flags);
+  put(record.at.micros);
+  put(static_cast<std::uint32_t>(record.payload.size()));
+  std::ranges::copy(record.payload.view(), out);
+}
+
+}  // namespace
+
+std::size_t CostOf(std::span<const Record> rows) {
+  std::size_t bytes = 0;
+  for (const Record& row : rows) {
+    bytes += RowCost(row.key.size(), row.payload.size());
+  }
+  return bytes;
+}
+
 std::string RowBytes(const Record& record) {
-  std::string bytes;
-  bytes.reserve(46 + record.key.size() + record.payload.size());
-  AppendU32(static_cast<std::uint32_t>(record.stream), bytes);
-  AppendU64(Raw(record.position), bytes);
-  AppendU64(Raw(record.tx), bytes);
-  AppendU32(static_cast<std::uint32_t>(record.key.size()), bytes);
-  bytes += record.key;
-  AppendU64(Raw(record.previous), bytes);
-  AppendU16(record.flags, bytes);
-  AppendU64(static_cast<std::uint64_t>(record.at.micros), bytes);
-  AppendU32(static_cast<std::uint32_t>(record.payload.size()), bytes);
-  bytes += record.payload.view();
+  std::string bytes(RowSize(record), '\0');
+  WriteRow(record, bytes.data());
   return bytes;
 }
 
 std::uint64_t RowChecksum(const Record& record) {
-  return Checksum64(RowBytes(record));
+  std::array<char, 4096> bytes;  // Most rows fit, and then need no allocation.
+  if (RowSize(record) > bytes.size()) {
+    return Checksum64(RowBytes(record));
+  }
+  WriteRow(record, bytes.data());
+  return Checksum64({bytes.data(), RowSize(record)});
 }
 
 Digest ChainDigest(Digest before, std::uint64_t checksum) {

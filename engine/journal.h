@@ -93,11 +93,14 @@ struct Record {
   // removes what it names.
   Position previous = Position::kBeforeFirst;
   std::uint16_t flags = 0;         // RecordFlag bits.
-  Timestamp at;                    // The store's clock under the lock; never falls.
+  Timestamp at;                    // The store's clock before the commit; never falls.
   std::uint64_t checksum = 0;      // RowChecksum of all fields above and the payload.
   Digest digest = Digest::kEmpty;  // ChainDigest(digest of position - 1, checksum).
   Payload payload;                 // Opaque to the engine.
 };
+
+// The sum of their RowCost.
+std::size_t CostOf(std::span<const Record> rows);
 
 enum RecordFlag : std::uint16_t {
   // The record removes its key: no state is left of it.
@@ -191,6 +194,8 @@ struct News {
   std::optional<Timestamp> clock = {};
 };
 
+using NewsSink = std::function<absl::Status(const News& news)>;
+
 // What a writer wants to know under the lock.
 struct Question {
   Cursors after = {};                     // News of these streams.
@@ -210,6 +215,8 @@ struct LockedState {
   std::vector<absl::Status> fences = {};
   // The store's clock, read under the lock. If a backend leaves it empty, `now` is used instead.
   std::optional<Timestamp> clock = {};
+  // Set if `clock` was read before Read was called: it was read after this time (Clock::SinceBoot).
+  std::optional<Duration> read_after = {};
 };
 
 // The end of a transaction is never a bool.
@@ -256,6 +263,25 @@ class Transaction {
   virtual CommitOutcome Commit(Deadline deadline) = 0;
 };
 
+// A transaction that is decided before it has the lock, on the guess that the journal still ends
+// with this process's last commit. That saves waiting for Begin and Read. Dropping it leaves no
+// trace. One thread.
+class OptimisticTransaction {
+ public:
+  virtual ~OptimisticTransaction() = default;
+
+  // What Read would return if the guess is right, without news, answers or fences. `clock` is not
+  // before the store's clock at the start of this transaction, and not after it at the commit.
+  virtual const LockedState& expected() const = 0;
+  // The transaction cannot commit if it gets the lock after this time on the store's clock.
+  virtual Timestamp expires() const = 0;
+
+  // Takes the lock and commits `rows` if the guess is right. Otherwise the outcome is kFailed, and
+  // an ordinary transaction finds the cause. Calls `meanwhile` before each wait for the store.
+  virtual CommitOutcome Commit(std::span<const Record> rows, Deadline deadline,
+                               const std::function<void()>& meanwhile) = 0;
+};
+
 struct ScanOptions {
   Cursors after;                   // The streams to read, and from where.
   std::optional<Tx> through = {};  // Stop after this transaction.
@@ -291,7 +317,8 @@ class PendingNews {
   virtual ~PendingNews() = default;
   // Poll may have more to say whenever it can be read. Stays open as long as this is there.
   virtual int descriptor() const = 0;
-  // The answer, as ReadAfter's, or nothing yet. Not called again after an answer.
+  // The answer, as ReadAfter's, or nothing yet. Not called again after an answer. To a reader that
+  // is far behind, it may be an incomplete page without rows.
   virtual std::optional<absl::StatusOr<News>> Poll() = 0;
 };
 
@@ -311,6 +338,16 @@ class Journal {
   // Waits for the journal's lock and opens a transaction.
   virtual absl::StatusOr<std::unique_ptr<Transaction>> Begin(Deadline deadline) = 0;
 
+  // The same for a caller that will probably ask only for the news after `after`. A backend may
+  // then read it in the round trip of the lock; LockedState::read_after tells of that.
+  virtual absl::StatusOr<std::unique_ptr<Transaction>> BeginReading(const Cursors& /*after*/,
+                                                                    Deadline deadline) {
+    return Begin(deadline);
+  }
+
+  // Null unless the guess is likely to be right; then call Begin. Never blocks.
+  virtual std::unique_ptr<OptimisticTransaction> BeginOptimistic() { return nullptr; }
+
   // The news after `after` from a snapshot taken after this call began (a flight).
   virtual absl::StatusOr<News> ReadAfter(const Cursors& after, Deadline deadline) = 0;
   // The same without waiting, if that can be had right now: the question is sent when this returns.
@@ -318,6 +355,13 @@ class Journal {
   virtual std::unique_ptr<PendingNews> AskAfter(const Cursors& after) {
     static_cast<void>(after);
     return nullptr;
+  }
+
+  // Hands a long backlog to `sink` while it arrives, as incomplete pages that follow each other.
+  // It may end early or hand over nothing, so call ReadAfter next. An error of `sink` ends it.
+  virtual absl::Status ReadBacklog(const Cursors& /*after*/, const NewsSink& /*sink*/,
+                                   Deadline /*deadline*/) {
+    return absl::OkStatus();
   }
 
   // Up to `limit` rows of one stream from `from` on, oldest first; fewer at the end and when the

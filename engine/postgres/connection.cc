@@ -162,7 +162,7 @@ absl::Status Connection::Wait(short events, Deadline deadline) {
 // A server that ends a session says why, lets go of its locks and then hangs up; it may tell of
 // changed settings at any time: read on until there is nothing left.
 bool Connection::CheckOpen() {
-  while (!closed_ && WaitForSocket(raw_, POLLIN, Deadline::After(Duration::zero()))) {
+  while (HasInput()) {
     const bool read = ConsumeInput(raw_);
     PQfreemem(PQnotifies(raw_));  // Takes what was read apart.
     if (!read || ended_ || PQstatus(raw_) != CONNECTION_OK) {
@@ -181,7 +181,7 @@ bool Connection::Send(const Step& step) {
     pointers[i] = step.params.values()[i].data();
     lengths[i] = static_cast<int>(step.params.values()[i].size());
   }
-  if (prepared_.contains(step.statement.name)) {
+  if (IsPrepared(step.statement)) {
     return PQsendQueryPrepared(raw_, step.statement.name.c_str(), count, pointers.data(),
                                lengths.data(), formats.data(), 1) == 1;
   }
@@ -256,7 +256,8 @@ absl::Status Connection::FinishPipeline(Deadline deadline) {
 
 Duration Connection::Note(const Statement& statement, Duration begin) const {
   const Duration now = SystemClock().SinceBoot();
-  const SqlKind kind = KindOfSql(statement.sql);
+  const auto prepared = prepared_.find(statement.name);
+  const SqlKind kind = prepared == prepared_.end() ? KindOfSql(statement.sql) : prepared->second;
   stats_->queries.Observe(kind, now - begin);
   const bool is_slow = now - begin >= kSlowStatement && stats_->queries.MayTellOfSlow(now);
   if (is_slow || stats_->log_statements.load(std::memory_order_relaxed)) {
@@ -295,25 +296,37 @@ void Connection::Take(const Statement& statement, absl::StatusOr<Result> result,
 }
 
 RunOutcome Connection::Run(const std::vector<Step>& steps, Deadline deadline) {
-  RunOutcome outcome;
+  Submit(steps);
+  return Collect(deadline);
+}
+
+void Connection::Submit(const std::vector<Step>& steps) {
+  submitted_.clear();
   if (closed_ || PQenterPipelineMode(raw_) != 1) {
-    outcome.status = Lost("not usable");
-    return outcome;
+    submit_status_ = Lost("not usable");
+    return;
   }
   warnings_.clear();
   bool sent = true;
   for (const Step& step : steps) {
     sent = sent && Send(step);
+    submitted_.push_back(&step.statement);
   }
-  if (!sent || PQpipelineSync(raw_) != 1) {
-    outcome.status = Lost("sending");
-    return outcome;
-  }
+  submit_status_ = sent && PQpipelineSync(raw_) == 1 ? absl::OkStatus() : Lost("sending");
+}
+
+bool Connection::HasInput() const {
+  return !closed_ && WaitForSocket(raw_, POLLIN, Deadline::After(Duration::zero()));
+}
+
+RunOutcome Connection::Collect(Deadline deadline) {
+  RunOutcome outcome;
+  outcome.status = submit_status_;
   Duration before = SystemClock().SinceBoot();
-  for (std::size_t i = 0; i < steps.size() && outcome.status.ok(); ++i) {
+  for (std::size_t i = 0; i < submitted_.size() && outcome.status.ok(); ++i) {
     absl::StatusOr<Result> result = NextOfStep(deadline);
-    before = Note(steps[i].statement, before);
-    Take(steps[i].statement, std::move(result), outcome);
+    before = Note(*submitted_[i], before);
+    Take(*submitted_[i], std::move(result), outcome);
   }
   if (!closed_) {
     const absl::Status finished = FinishPipeline(deadline);
@@ -328,7 +341,7 @@ absl::Status Connection::Prepare(const std::vector<const Statement*>& statements
                                  Deadline deadline) {
   std::vector<const Statement*> missing;
   std::ranges::copy_if(statements, std::back_inserter(missing), [this](const Statement* statement) {
-    return !pooled_ && !prepared_.contains(statement->name);
+    return !pooled_ && !IsPrepared(*statement);
   });
   if (missing.empty()) {
     return absl::OkStatus();
@@ -349,7 +362,7 @@ absl::Status Connection::Prepare(const std::vector<const Statement*>& statements
     if (!result.ok()) {
       return CloseOnError(Fail(result));
     }
-    prepared_.insert(statement->name);
+    prepared_.emplace(statement->name, KindOfSql(statement->sql));
   }
   return FinishPipeline(deadline);
 }

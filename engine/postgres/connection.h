@@ -10,9 +10,9 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -65,6 +65,11 @@ class Connection {
   Connection& operator=(const Connection&) = delete;
 
   RunOutcome Run(const std::vector<Step>& steps, Deadline deadline);
+  // The two halves of Run, for a caller with other work in between. Submit never blocks, and
+  // Collect reports its errors. Call nothing else in between but Close.
+  void Submit(const std::vector<Step>& steps);
+  RunOutcome Collect(Deadline deadline);
+  bool HasInput() const;  // Whether the server has begun to answer. Never blocks.
 
   // One statement without waiting: Start sends it; then Poll, each time that `descriptor` can be
   // read, until it says how it went. No other call in between but Close. What cannot be sent at
@@ -77,6 +82,8 @@ class Connection {
   // Does nothing behind a pooler. The server looks at the tables then, as if they were run: it
   // waits for whoever keeps one of them to itself.
   absl::Status Prepare(const std::vector<const Statement*>& statements, Deadline deadline);
+
+  bool IsPrepared(const Statement& statement) const { return prepared_.contains(statement.name); }
 
   // Starts `COPY ... TO STDOUT`; then NextCopyRow until it returns an empty view. A row's bytes
   // are valid until the next call.
@@ -116,6 +123,14 @@ class Connection {
   std::optional<bool> has_timeline() const { return has_timeline_; }
   void set_has_timeline(bool has) { has_timeline_ = has; }
   Duration connected_at() const { return connected_at_; }
+  // The last catch-up on this connection that found nothing. A snapshot means something on one
+  // server only, which is why it is kept here.
+  struct Quiet {
+    Cursors after;
+    std::string snapshot;
+    bool is_steady = false;  // The catch-up before it had the same snapshot.
+  };
+  Quiet& quiet() { return quiet_; }
 
  private:
   Connection(PGconn* raw, std::shared_ptr<Stats> stats);
@@ -145,9 +160,13 @@ class Connection {
   bool pooled_ = true;
   bool must_be_synchronous_ = false;
   std::optional<bool> has_timeline_;
-  std::set<std::string, std::less<>> prepared_;
+  Quiet quiet_;
+  std::map<std::string, SqlKind, std::less<>> prepared_;  // By name.
   bool ended_ = false;  // The server said goodbye while nobody asked.
   char* copy_row_ = nullptr;
+  // Of Submit.
+  std::vector<const Statement*> submitted_;
+  absl::Status submit_status_;
   // Of Start.
   const Statement* started_ = nullptr;
   Duration started_at_{};

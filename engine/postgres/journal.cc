@@ -5,7 +5,9 @@
 #include "engine/base/check.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/postgres/backlog.h"
 #include "engine/postgres/compaction.h"
+#include "engine/postgres/optimistic.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/scan.h"
 #include "engine/postgres/transaction.h"
@@ -20,20 +22,19 @@ absl::StatusOr<News> Judged(absl::StatusOr<News> news, Lives& lives, Connection&
   return news;
 }
 
-absl::StatusOr<News> NoNews(const Cursors& after, const Result& result) {
+absl::StatusOr<News> PageWithoutRows(const Cursors& after, const Result& result) {
   ASSIGN_OR_RETURN(Origin origin, OriginOf(result, kServerStart));
   return News{.after = after,
               .rows = {},
-              .complete = true,
+              .complete = result.IsNull(0, kLongestBacklog),
               .origin = std::move(origin),
               .clock = result.Time(0, kAnyNewsClock)};
 }
 
-Params AllNewsParams(const Cursors& after) {
-  return NewsParams(after, kNewsRowLimit, static_cast<std::int64_t>(kNewsPageBytes));
-}
-
-// Asks whether there is any news, and for it if there is.
+// Asks up to three questions, each only if the one before leaves it open:
+//   1. on a quiet server, whether any transaction has ended: equal snapshots show the same rows;
+//   2. how much news there is;
+//   3. for the news, unless it is a case for ReadBacklog.
 class PostgresPendingNews final : public PendingNews {
  public:
   PostgresPendingNews(Cursors after, Pool::Lease lease, const Statements& statements, Lives& lives)
@@ -47,7 +48,12 @@ class PostgresPendingNews final : public PendingNews {
     }
   }
 
-  absl::Status Ask() { return lease_->Start({statements_.any_news, AnyNewsParams(after_)}); }
+  absl::Status AskFirst() {
+    const Connection::Quiet& quiet = lease_->quiet();
+    return quiet.is_steady && GUARD("postgres.quiet-cursors", quiet.after == after_)
+               ? Ask({statements_.snapshot, {}})
+               : AskHowMuch();
+  }
   int descriptor() const override { return lease_->descriptor(); }
 
   std::optional<absl::StatusOr<News>> Poll() override {
@@ -55,29 +61,56 @@ class PostgresPendingNews final : public PendingNews {
     if (!outcome) {
       return std::nullopt;
     }
-    absl::Status status = outcome->status;
-    if (status.ok() && !is_there_any_ && outcome->results[0].Bool(0, kAnyNews)) {
-      is_there_any_ = true;
-      status = lease_->Start({statements_.news, AllNewsParams(after_)});
-      if (status.ok()) {
-        return std::nullopt;
-      }
+    const std::optional<absl::Status> asked =
+        outcome->status.ok() ? AskNext(outcome->results[0]) : outcome->status;
+    if (asked && asked->ok()) {
+      return std::nullopt;
     }
     is_answered_ = true;
-    if (!status.ok()) {
-      return status;
+    if (asked) {
+      return *asked;
     }
-    absl::StatusOr<News> news =
-        is_there_any_ ? NewsOf(after_, outcome->results[0]) : NoNews(after_, outcome->results[0]);
-    return Judged(std::move(news), lives_, *lease_);
+    const Result& result = outcome->results[0];
+    return Judged(
+        asked_ == &statements_.news ? NewsOf(after_, result) : PageWithoutRows(after_, result),
+        lives_, *lease_);
   }
 
  private:
+  absl::Status Ask(const Step& step) {
+    asked_ = &step.statement;
+    return lease_->Start(step);
+  }
+  absl::Status AskHowMuch() { return Ask({statements_.any_news, AnyNewsParams(after_)}); }
+
+  // Empty if `result` is the answer.
+  std::optional<absl::Status> AskNext(const Result& result) {
+    if (asked_ == &statements_.news) {
+      return std::nullopt;
+    }
+    Connection::Quiet& quiet = lease_->quiet();
+    const std::string_view snapshot = result.Bytes(0, kAnyNewsSnapshot);
+    if (asked_ == &statements_.snapshot) {
+      return GUARD("postgres.quiet-snapshot", snapshot == quiet.snapshot)
+                 ? std::nullopt
+                 : std::optional(AskHowMuch());
+    }
+    if (result.IsNull(0, kLongestBacklog)) {
+      quiet = {after_, std::string(snapshot), snapshot == quiet.snapshot};
+      return std::nullopt;
+    }
+    quiet = {};
+    if (result.Int64(0, kLongestBacklog) >= kBacklogRows) {
+      return std::nullopt;
+    }
+    return Ask({statements_.news, AllNewsParams(after_)});
+  }
+
   const Cursors after_;
   const Pool::Lease lease_;
   const Statements& statements_;
   Lives& lives_;
-  bool is_there_any_ = false;
+  const Statement* asked_ = nullptr;
   bool is_answered_ = false;
 };
 
@@ -101,10 +134,23 @@ absl::StatusOr<Result> AskOn(Connection& connection, const Statements& statement
 }
 
 absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::Begin(Deadline deadline) {
+  return Open(nullptr, deadline);
+}
+
+absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::BeginReading(const Cursors& after,
+                                                                           Deadline deadline) {
+  return Open(&after, deadline);
+}
+
+absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::Open(const Cursors* after,
+                                                                   Deadline deadline) {
   const Deadline bounded = Bounded(deadline);
   ASSIGN_OR_RETURN(Pool::Lease lease, pool_.Acquire(Lane::kCommit, bounded));
-  return PostgresTransaction::Begin(catalogue_, statements_, std::move(lease), lives_, notifier_,
-                                    bounded);
+  return PostgresTransaction::Begin(writes_, std::move(lease), after, bounded);
+}
+
+std::unique_ptr<OptimisticTransaction> PostgresJournal::BeginOptimistic() {
+  return BeginOptimisticOn(pool_, writes_);
 }
 
 absl::StatusOr<News> PostgresJournal::ReadAfter(const Cursors& after, Deadline deadline) {
@@ -123,7 +169,15 @@ std::unique_ptr<PendingNews> PostgresJournal::AskAfter(const Cursors& after) {
   auto pending =
       std::make_unique<PostgresPendingNews>(after, *std::move(lease), statements_, lives_);
   // What could not be sent is closed; ReadAfter gets another connection.
-  return pending->Ask().ok() ? std::move(pending) : nullptr;
+  return pending->AskFirst().ok() ? std::move(pending) : nullptr;
+}
+
+absl::Status PostgresJournal::ReadBacklog(const Cursors& after, const NewsSink& sink,
+                                          Deadline deadline) {
+  const Deadline bounded = Bounded(deadline);
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kFlight, bounded));
+  return lease->CloseOnError(
+      ReadBacklogOn({*lease, statements_, lives_, bounded}, catalogue_, after, sink));
 }
 
 absl::StatusOr<std::vector<Record>> PostgresJournal::ReadStream(StreamId stream, Position from,

@@ -9,6 +9,7 @@
 #include "engine/postgres/notifier.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/statements.h"
+#include "engine/postgres/transaction.h"
 
 namespace engine::postgres {
 
@@ -17,19 +18,23 @@ class PostgresJournal final : public Journal {
  public:
   // `statements`, `pool`, `lives` and `notifier`, which can be null, must outlive it.
   PostgresJournal(Catalogue catalogue, const Statements& statements, Pool& pool, Lives& lives,
-                  Notifier* notifier, Duration request_timeout)
+                  Notifier* notifier, Duration request_timeout, Duration streak_pause)
       : catalogue_(std::move(catalogue)),
         statements_(statements),
         pool_(pool),
         lives_(lives),
-        notifier_(notifier),
-        request_timeout_(request_timeout) {}
+        streak_(catalogue_, streak_pause),
+        writes_{catalogue_, statements, lives, streak_, notifier, request_timeout} {}
 
   const Catalogue& catalogue() const override { return catalogue_; }
   absl::StatusOr<std::unique_ptr<Transaction>> Begin(Deadline deadline) override;
+  absl::StatusOr<std::unique_ptr<Transaction>> BeginReading(const Cursors& after,
+                                                            Deadline deadline) override;
+  std::unique_ptr<OptimisticTransaction> BeginOptimistic() override;
   absl::StatusOr<News> ReadAfter(const Cursors& after, Deadline deadline) override;
   // Null behind a pooler, too: there a question is a transaction.
   std::unique_ptr<PendingNews> AskAfter(const Cursors& after) override;
+  absl::Status ReadBacklog(const Cursors& after, const NewsSink& sink, Deadline deadline) override;
   absl::StatusOr<std::vector<Record>> ReadStream(StreamId stream, Position from, int limit,
                                                  Deadline deadline) override;
   absl::StatusOr<std::vector<StreamTail>> Tails(Deadline deadline) override;
@@ -38,16 +43,15 @@ class PostgresJournal final : public Journal {
   absl::StatusOr<Floor> Compact(const CompactionStep& step, Deadline deadline) override;
 
  private:
-  Deadline Bounded(Deadline deadline) const {
-    return deadline.EarlierOf(Deadline::After(request_timeout_));
-  }
+  absl::StatusOr<std::unique_ptr<Transaction>> Open(const Cursors* after, Deadline deadline);
+  Deadline Bounded(Deadline deadline) const { return deadline.EarlierOf(writes_.Patience()); }
 
   const Catalogue catalogue_;
   const Statements& statements_;
   Pool& pool_;
   Lives& lives_;
-  Notifier* const notifier_;
-  const Duration request_timeout_;
+  Streak streak_;
+  const WriteContext writes_;
 };
 
 // One read-only statement: alone on a direct connection, whose session has our settings, else in

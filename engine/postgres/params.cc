@@ -18,6 +18,7 @@ void AppendBigEndian(T value, std::string& out) {
 }  // namespace
 
 ArrayParam::ArrayParam(std::uint32_t element_oid, std::size_t size) {
+  bytes_.reserve(20 + 12 * size);
   AppendBigEndian(std::uint32_t{size == 0 ? 0U : 1U}, bytes_);  // Dimensions.
   AppendBigEndian(std::uint32_t{1}, bytes_);                    // There may be nulls.
   AppendBigEndian(element_oid, bytes_);

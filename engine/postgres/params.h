@@ -26,6 +26,9 @@ class ArrayParam {
   // `size` elements will follow.
   ArrayParam(std::uint32_t element_oid, std::size_t size);
 
+  // Makes room for elements of this many bytes in all, beyond 8 bytes each.
+  void Reserve(std::size_t bytes) { bytes_.reserve(bytes_.capacity() + bytes); }
+
   void AddInt16(std::int16_t value);
   void AddInt32(std::int32_t value);
   void AddInt64(std::int64_t value);

@@ -54,7 +54,7 @@ class PostgresEngine final : public Engine {
         notifier_(options.wake_ups ? std::make_unique<Notifier>([this] { return Notify(); })
                                    : nullptr),
         journal_(std::move(catalogue), statements_, pool_, lives_, notifier_.get(),
-                 options.request_timeout),
+                 options.request_timeout, options.streak_pause),
         key_value_(statements_, pool_, options.request_timeout),
         leases_(statements_, pool_),
         presence_(statements_, pool_, lives_),

@@ -115,6 +115,9 @@ struct Options {
   UrlReader read_direct_url = {};
   // Whether this engine notifies others of its commits and can be woken by theirs.
   bool wake_ups = true;
+  // Commits of this engine alone that follow each other within this time lead to optimistic
+  // transactions (engine/journal.h). Zero switches those off.
+  Duration streak_pause = std::chrono::milliseconds(10);
 };
 
 // Connects, checks that the schema is one that this binary can work with, and inserts the streams

@@ -122,6 +122,10 @@ Params NewsParams(const Cursors& after, std::int64_t rows, std::int64_t bytes) {
   return params;
 }
 
+Params AllNewsParams(const Cursors& after) {
+  return NewsParams(after, kNewsRowLimit, static_cast<std::int64_t>(kNewsPageBytes));
+}
+
 absl::StatusOr<Origin> OriginOf(const Result& result, int first_column) {
   if (result.rows() == 0) {
     return absl::UnavailableError("the database returned no start time");
@@ -204,6 +208,9 @@ absl::StatusOr<AllTails> TailsOf(const Catalogue& catalogue, const Result& resul
   ASSIGN_OR_RETURN(all.origin, OriginOf(result, kTailServerStart));
   all.clock = result.Time(0, kTailNow);
   all.now = all.clock;
+  all.server_start = result.Time(0, kTailServerStart);
+  all.journal_oid = result.Int32(0, kTailJournalOid);
+  all.has_unknown_streams = std::cmp_greater(result.rows(), catalogue.size());
   for (int row = 0; row < result.rows(); ++row) {
     StreamTail tail = TailAt(result, row);
     all.last_tx = std::max(all.last_tx, tail.tx);
@@ -219,12 +226,13 @@ absl::StatusOr<AllTails> TailsOf(const Catalogue& catalogue, const Result& resul
   return all;
 }
 
-Params InsertParams(const std::vector<Record>& rows, std::optional<Timestamp> latest) {
+Params InsertParams(std::span<const Record> rows, std::optional<Timestamp> latest) {
   const std::size_t size = rows.size();
   ArrayParam streams(kInt4Oid, size), positions(kInt8Oid, size), txs(kInt8Oid, size),
       keys(kByteaOid, size), previous(kInt8Oid, size), flags(kInt2Oid, size),
       ats(kTimestamptzOid, size), checksums(kInt8Oid, size), digests(kInt8Oid, size),
       records(kByteaOid, size);
+  records.Reserve(CostOf(rows));
   for (const Record& row : rows) {
     streams.AddInt32(Signed(row.stream));
     positions.AddInt64(Signed(Raw(row.position)));

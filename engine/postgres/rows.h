@@ -5,6 +5,8 @@
 #pragma once
 
 #include <optional>
+#include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -21,6 +23,7 @@ namespace engine::postgres {
 inline constexpr std::int64_t kNewsRowLimit = static_cast<std::int64_t>(kNewsPageBytes / 128) + 1;
 
 Params NewsParams(const Cursors& after, std::int64_t rows, std::int64_t bytes);
+Params AllNewsParams(const Cursors& after);  // For one whole page.
 Params AnyNewsParams(const Cursors& after);
 
 // Who answered. Fails with kUnavailable for a standby, whose answer counts for nothing, and when
@@ -42,6 +45,9 @@ struct AllTails {
   Timestamp now;                  // Not before any row's.
   Timestamp clock;                // As the database has it.
   Origin origin;
+  Timestamp server_start;  // This and the next make up the origin.
+  std::int32_t journal_oid = 0;
+  bool has_unknown_streams = false;
 };
 Params TailsParams(const Catalogue& catalogue);
 // Fails with kUnavailable as OriginOf does, and with kFailedPrecondition when a stream of the
@@ -49,7 +55,7 @@ Params TailsParams(const Catalogue& catalogue);
 absl::StatusOr<AllTails> TailsOf(const Catalogue& catalogue, const Result& result);
 
 // The rows of a transaction as parameters of `insert`, which fails after `latest`; none: never.
-Params InsertParams(const std::vector<Record>& rows, std::optional<Timestamp> latest);
+Params InsertParams(std::span<const Record> rows, std::optional<Timestamp> latest);
 
 Params AnswersParams(const std::vector<std::string>& keys);
 std::vector<KeptAnswer> AnswersOf(const Result& result);

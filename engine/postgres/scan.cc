@@ -23,14 +23,13 @@ constexpr std::int16_t kColumns = kNewsColumns - kPosition;
 constexpr std::int16_t kTrailer = -1;
 
 // COPY takes no parameters; what is put into the text are numbers of ours.
-std::string CopySql(const Statements& statements, const StreamCursor& cursor,
-                    std::optional<Tx> through) {
-  const std::string until =
-      through.has_value() ? absl::StrFormat(" and tx <= %d", Raw(*through)) : "";
+std::string CopySql(const Statements& statements, const CopyRange& range) {
+  std::string until = range.through ? absl::StrFormat(" and tx <= %d", Raw(*range.through)) : "";
+  until += range.last ? absl::StrFormat(" and position <= %d", Raw(*range.last)) : "";
   return absl::StrFormat(
       "copy (select position, tx, key, previous, flags, at, checksum, digest, record from %s"
       " where stream_id = %d and position > %d%s order by position) to stdout (format binary)",
-      statements.journal, Raw(cursor.stream), Raw(cursor.position), until);
+      statements.journal, Raw(range.after.stream), Raw(range.after.position), until);
 }
 
 // Gathers rows into slices.
@@ -101,9 +100,8 @@ absl::Status CopyStream(Connection& connection, StreamId stream, Slicer& slicer,
 
 }  // namespace
 
-absl::Status ScanOn(Connection& connection, const Statements& statements,
-                    const Catalogue& catalogue, const ScanOptions& options, const RowSink& sink,
-                    Deadline deadline) {
+absl::StatusOr<AllTails> BeginScan(Connection& connection, const Statements& statements,
+                                   const Catalogue& catalogue, Deadline deadline) {
   const Statement no_idle_limit{
       "", "select pg_catalog.set_config('idle_in_transaction_session_timeout', '0', true)"};
   const RunOutcome begun = connection.Run({{statements.scan_begin, {}},
@@ -112,14 +110,25 @@ absl::Status ScanOn(Connection& connection, const Statements& statements,
                                            {statements.tails, TailsParams(catalogue)}},
                                           deadline);
   RETURN_IF_ERROR(begun.status);
-  ASSIGN_OR_RETURN(const AllTails ends, TailsOf(catalogue, begun.results[3]));
+  return TailsOf(catalogue, begun.results[3]);
+}
+
+absl::Status CopyRows(Connection& connection, const Statements& statements, const CopyRange& range,
+                      const RowSink& sink, Deadline deadline) {
+  RETURN_IF_ERROR(connection.StartCopy(CopySql(statements, range), deadline));
+  Slicer slicer(sink);
+  return CopyStream(connection, range.after.stream, slicer, deadline);
+}
+
+absl::Status ScanOn(Connection& connection, const Statements& statements,
+                    const Catalogue& catalogue, const ScanOptions& options, const RowSink& sink,
+                    Deadline deadline) {
+  ASSIGN_OR_RETURN(const AllTails ends, BeginScan(connection, statements, catalogue, deadline));
   if (options.on_tails) {
     RETURN_IF_ERROR(options.on_tails(ends.tails));
   }
-  Slicer slicer(sink);
   for (const StreamCursor& cursor : options.after) {
-    RETURN_IF_ERROR(connection.StartCopy(CopySql(statements, cursor, options.through), deadline));
-    RETURN_IF_ERROR(CopyStream(connection, cursor.stream, slicer, deadline));
+    RETURN_IF_ERROR(CopyRows(connection, statements, {cursor, options.through}, sink, deadline));
   }
   return connection.Run({{statements.commit, {}}}, deadline).status;
 }

@@ -4,6 +4,7 @@
 
 #include "engine/journal.h"
 #include "engine/postgres/connection.h"
+#include "engine/postgres/rows.h"
 #include "engine/postgres/statements.h"
 
 namespace engine::postgres {
@@ -13,5 +14,18 @@ namespace engine::postgres {
 absl::Status ScanOn(Connection& connection, const Statements& statements,
                     const Catalogue& catalogue, const ScanOptions& options, const RowSink& sink,
                     Deadline deadline);
+
+// The two parts of a scan. BeginScan opens a read-only transaction and returns the ends of its cut.
+absl::StatusOr<AllTails> BeginScan(Connection& connection, const Statements& statements,
+                                   const Catalogue& catalogue, Deadline deadline);
+
+struct CopyRange {
+  StreamCursor after;
+  std::optional<Tx> through = {};
+  std::optional<Position> last = {};
+};
+// `sink` never gets an empty slice.
+absl::Status CopyRows(Connection& connection, const Statements& statements, const CopyRange& range,
+                      const RowSink& sink, Deadline deadline);
 
 }  // namespace engine::postgres

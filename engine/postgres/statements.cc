@@ -53,16 +53,24 @@ constexpr std::string_view kSettingsSql =
     "pg_catalog.current_setting('transaction_read_only'),"
     "pg_catalog.set_config('lock_timeout', $1, true),"
     "pg_catalog.set_config('statement_timeout', $2, true),"
-    "pg_catalog.set_config('search_path', $3, true),"
+    "pg_catalog.set_config('search_path', $3, true), @WRITER@, @PINS@";
+constexpr std::string_view kWriterSql =
     "pg_catalog.set_config('idle_in_transaction_session_timeout', '5s', true),"
     "pg_catalog.set_config('synchronous_commit',"
     " case pg_catalog.current_setting('synchronous_commit')"
-    " when 'remote_apply' then 'remote_apply' else 'on' end, true), @PINS@";
+    " when 'remote_apply' then 'remote_apply' else 'on' end, true)";
 
 // In a statement of its own: one that reads as well would have its snapshot from before the wait.
 constexpr std::string_view kLockSql =
-    "select pg_catalog.int8(o.id), pg_catalog.pg_advisory_xact_lock(o.id::int4, 0)"
+    "select pg_catalog.int8(o.id), pg_catalog.transaction_timestamp(),"
+    " pg_catalog.pg_advisory_xact_lock(o.id::int4, 0)"
     " from (select '@JOURNAL@'::pg_catalog.regclass::pg_catalog.oid as id) o";
+
+// Settings and lock in one statement, for a direct session, which has the pins already.
+constexpr std::string_view kLockBrieflySql =
+    "select pg_catalog.transaction_timestamp(), pg_catalog.set_config('lock_timeout', $1, true),"
+    " pg_catalog.set_config('statement_timeout', $2, true), @WRITER@,"
+    " pg_catalog.pg_advisory_xact_lock('@JOURNAL@'::pg_catalog.regclass::pg_catalog.oid::int4, 0)";
 
 // What is left of the time, less the wait for the lock, and never more than ten seconds.
 constexpr std::string_view kLockedSql =
@@ -104,9 +112,12 @@ constexpr std::string_view kNewsSql =
 constexpr std::string_view kAnyNewsSql =
     "select pg_catalog.pg_postmaster_start_time(),"
     " pg_catalog.to_regclass('@JOURNAL@')::pg_catalog.oid, pg_catalog.pg_is_in_recovery(),"
-    " exists(select from unnest($1::int4[], $2::int8[]) c(stream_id, position),"
-    "  lateral (select from @JOURNAL@ j where j.stream_id = c.stream_id"
-    "   and j.position > c.position limit 1) n), pg_catalog.transaction_timestamp()";
+    " pg_catalog.transaction_timestamp(), pg_catalog.pg_current_snapshot(), @BACKLOG@";
+constexpr std::string_view kLongestBacklogSql =
+    "(select max(n.position - c.position)"
+    " from (select unnest($1::int4[]), unnest($2::int8[])) c(stream_id, position),"
+    " lateral (select j.position from @JOURNAL@ j where j.stream_id = c.stream_id"
+    "  and j.position > c.position order by j.position desc limit 1) n)";
 
 constexpr std::string_view kTailsSql =
     "select s.stream_id, s.floor, s.floor_digest, s.floor_rows, s.floor_sum, t.position, t.tx, "
@@ -124,12 +135,35 @@ constexpr std::string_view kTailsSql =
 // held up on its way for longer than its client waits. (Division by zero is the only error that
 // plain SQL can raise.)
 constexpr std::string_view kInsertSql =
-    "with inserted as (insert into @JOURNAL@"
-    " (stream_id, position, tx, key, previous, flags, at, checksum, digest, record)"
-    " select * from unnest($1::int4[], $2::int8[], $3::int8[], $4::bytea[], $5::int8[],"
-    " $6::int2[], $7::timestamptz[], $8::int8[], $9::int8[], $10::bytea[]) returning 1)"
+    "with inserted as (@INSERT@ returning 1)"
     " select 1 / (count(*) >= $11::int8 and pg_catalog.clock_timestamp() <= $12::timestamptz)::int4"
     " from inserted";
+// In FROM, unnest would copy every array into a tuple store first.
+constexpr std::string_view kInsertRowsSql =
+    "insert into @JOURNAL@"
+    " (stream_id, position, tx, key, previous, flags, at, checksum, digest, record)"
+    " select unnest($1::int4[]), unnest($2::int8[]), unnest($3::int8[]), unnest($4::bytea[]),"
+    " unnest($5::int8[]), unnest($6::int2[]), unnest($7::timestamptz[]), unnest($8::int8[]),"
+    " unnest($9::int8[]), unnest($10::bytea[])";
+
+// Inserts all rows or none. Writers get their xid under the lock, so if ours follows that of our
+// last commit, nobody has appended since, and the tails need not be read.
+constexpr std::string_view kInsertIfUnchangedSql =
+    "with inserted as (@INSERT@ where @IN_TIME@ and @SAME_SERVER@ and @SAME_STANDBYS@"
+    " and (pg_catalog.pg_current_xact_id() = $17::pg_catalog.xid8 or @SAME_TAILS@) returning 1)"
+    " select count(*), pg_catalog.pg_current_xact_id(), 1 / (count(*) in (0, $11::int8))::int4"
+    " from inserted";
+constexpr std::string_view kInTimeSql = "@NOW@ between $13::timestamptz and $12::timestamptz";
+constexpr std::string_view kSameServerSql =
+    "pg_catalog.pg_postmaster_start_time() = $14::timestamptz"
+    " and '@JOURNAL@'::pg_catalog.regclass::pg_catalog.oid::int4 = $15::int4";
+constexpr std::string_view kSameStandbysSql =
+    "pg_catalog.current_setting('synchronous_standby_names') = $16::text";
+constexpr std::string_view kSameTailsSql =
+    "$18::int8[] = array(select coalesce((select case when j.stream_id <> all($19::int4[])"
+    "   or j.record = any($20::bytea[]) then j.digest else -1 end from @JOURNAL@ j"
+    "  where j.stream_id = s.stream_id order by j.position desc limit 1), 0)"
+    " from @SCHEMA@.halo_streams s order by s.stream_id)";
 
 constexpr std::string_view kAnswersSql =
     "select a.key, a.request, a.answer, a.tx, a.at from @SCHEMA@.halo_idempotency a"
@@ -368,6 +402,18 @@ std::string WithPins(std::string_view sql, std::string_view local) {
                  Replace(kPinsSql, "@LOCAL@", local) + "," + NoTransactionTimeoutSql(local));
 }
 
+std::string InsertIfUnchangedSql() {
+  std::string sql = Replace(kInsertIfUnchangedSql, "@INSERT@", kInsertRowsSql);
+  const auto put = [&sql](std::string_view name, std::string_view condition, bool is_left_out) {
+    sql = Replace(sql, name, "(" + std::string(condition) + (is_left_out ? " or true)" : ")"));
+  };
+  put("@IN_TIME@", kInTimeSql, GUARD("postgres.guess-in-time", false));
+  put("@SAME_SERVER@", kSameServerSql, GUARD("postgres.guess-server", false));
+  put("@SAME_STANDBYS@", kSameStandbysSql, GUARD("postgres.guess-standbys", false));
+  put("@SAME_TAILS@", kSameTailsSql, GUARD("postgres.guess-tails", false));
+  return sql;
+}
+
 EpochStatements EpochsWith(std::string_view timeline, const std::string& quoted_schema) {
   const auto make = [&](std::string_view sql) {
     return Statement{"", Replace(ForSchema(Lease(sql), quoted_schema), "@TIMELINE@", timeline)};
@@ -395,18 +441,23 @@ Statements::Statements(const std::string& schema_name)
   begin_read = {"", std::string(kBeginReadSql)};
   scan_begin = {"", std::string(kScanBeginSql)};
   pins = {"", WithPins(kTransactionPinsSql, "true")};
-  settings = {"halo_settings", WithPins(kSettingsSql, "true")};
+  settings = {"halo_settings", WithPins(Replace(kSettingsSql, "@WRITER@", kWriterSql), "true")};
   lock = {"halo_lock", ForSchema(kLockSql, quoted)};
   locked = {"halo_locked", std::string(kLockedSql)};
   const std::string news_sql = ForSchema(kNewsSql, quoted);
   news = {"halo_news", Replace(news_sql, "@GONE@", "s.floor > c.position + 1")};
   rows = {"halo_rows", Replace(news_sql, "@GONE@", "false")};
-  any_news = {"halo_any_news", ForSchema(kAnyNewsSql, quoted)};
+  any_news = {"halo_any_news",
+              ForSchema(Replace(kAnyNewsSql, "@BACKLOG@", kLongestBacklogSql), quoted)};
+  snapshot = {"halo_snapshot", ForSchema(Replace(kAnyNewsSql, "@BACKLOG@", "null::int8"), quoted)};
   lock_floor = {"", ForSchema(kLockFloorSql, quoted)};
   remove = {"", ForSchema(kRemoveSql, quoted)};
   raise_floor = {"", ForSchema(kRaiseFloorSql, quoted)};
   tails = {"halo_tails", ForSchema(kTailsSql, quoted)};
-  insert = {"halo_insert", ForSchema(kInsertSql, quoted)};
+  insert = {"halo_insert", ForSchema(Replace(kInsertSql, "@INSERT@", kInsertRowsSql), quoted)};
+  lock_briefly = {"halo_lock_briefly",
+                  ForSchema(Replace(kLockBrieflySql, "@WRITER@", kWriterSql), quoted)};
+  insert_if_unchanged = {"halo_insert_if_unchanged", ForSchema(InsertIfUnchangedSql(), quoted)};
   answers = {"halo_answers", ForSchema(kAnswersSql, quoted)};
   keep = {"halo_keep", ForSchema(kKeepSql, quoted)};
   prune = {"", ForSchema(kPruneSql, quoted)};

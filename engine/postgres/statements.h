@@ -32,11 +32,13 @@ enum NewsColumn {
   kNewsColumns,
 };
 
-// Of `any_news`, behind who answers.
-inline constexpr int kAnyNews = kInRecovery + 1;
-// The last column of both holds News::clock.
+// The last column of `news` holds News::clock.
 inline constexpr int kNewsClock = kNewsColumns;
-inline constexpr int kAnyNewsClock = kAnyNews + 1;
+// Of `any_news` and `snapshot`, behind who answers. The last is null unless there is news.
+enum AnyNewsColumn { kAnyNewsClock = kInRecovery + 1, kAnyNewsSnapshot, kLongestBacklog };
+
+// Of `insert_if_unchanged`.
+enum InsertedColumn { kInsertedRows, kInsertedXid };
 
 // Of `lock_floor`.
 enum FloorColumn { kFloor, kFloorDigest, kFloorRows, kFloorSum, kFloorEnd };
@@ -58,6 +60,7 @@ enum TailColumn {
   kTailInRecovery,
 };
 
+inline constexpr int kSettingsStandbyNames = 0;
 // Of `settings`: "on" on a standby and in a frozen database.
 inline constexpr int kSettingsReadOnly = 1;
 
@@ -102,15 +105,21 @@ struct Statements {
   Statement pins;  // Parameters as `session`: for one transaction.
   // $1 lock_timeout, $2 statement_timeout, $3 search_path: for a transaction that writes.
   Statement settings;
-  Statement lock;    // Answers the journal's oid, 64 bits wide.
+  Statement lock;    // Answers the journal's oid, 64 bits wide, and the time of BEGIN.
   Statement locked;  // $1 statement_timeout as at first: from now on statements must be quick.
   // Both: $1 streams, $2 positions, $3 rows a stream, $4 bytes a stream.
   Statement news;      // A stream whose floor lies above its position: one row without a position.
   Statement rows;      // With the gaps that compaction left.
-  Statement any_news;  // $1, $2 as `news`: whether it would answer anything; takes half the time.
+  Statement any_news;  // $1, $2 as `news`: how many rows are new, in half the time.
+  Statement snapshot;  // The same columns without reading a table.
   Statement tails;     // $1 streams whose last record is wanted.
   // $1..$10 columns as arrays, $11 how many rows at least, $12 until when on the server's clock.
   Statement insert;
+  Statement lock_briefly;  // $1 lock_timeout, $2 statement_timeout; answers the time of BEGIN.
+  // As `insert`, then what is expected: $13 from when, $14 server start, $15 journal's oid,
+  // $16 synchronous_standby_names, $17 next xid, $18 digests, $19 chained streams, $20 their
+  // last records.
+  Statement insert_if_unchanged;
   Statement answers;      // $1 keys: key, request, answer, tx, at.
   Statement keep;         // $1..$5 columns of answers as arrays, $6 how many rows at least.
   Statement prune;        // $1 age in microseconds, $2 how many at most: the oldest answers.

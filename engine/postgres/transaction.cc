@@ -30,27 +30,34 @@ CommitOutcome Unknown(std::string_view why) {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Transaction>> PostgresTransaction::Begin(
-    const Catalogue& catalogue, const Statements& statements, Pool::Lease lease, Lives& lives,
-    Notifier* notifier, Deadline deadline) {
+absl::StatusOr<std::unique_ptr<Transaction>> PostgresTransaction::Begin(const WriteContext& context,
+                                                                        Pool::Lease lease,
+                                                                        const Cursors* after,
+                                                                        Deadline deadline) {
   std::unique_ptr<PostgresTransaction> transaction(
-      new PostgresTransaction(catalogue, statements, std::move(lease), lives, notifier, deadline));
-  RETURN_IF_ERROR(transaction->TakeLock());
+      new PostgresTransaction(context, std::move(lease), deadline));
+  RETURN_IF_ERROR(transaction->TakeLock(after));
   return transaction;
 }
 
-absl::Status PostgresTransaction::TakeLock() {
-  RETURN_IF_ERROR(lease_->Prepare({&statements_.insert, &statements_.keep}, deadline_));
+absl::Status PostgresTransaction::TakeLock(const Cursors* after) {
+  RETURN_IF_ERROR(lease_->Prepare({&statements_.insert, &statements_.keep,
+                                   &statements_.lock_briefly, &statements_.insert_if_unchanged},
+                                  deadline_));
   const Limits limits = LimitsFor(deadline_);
   Params settings;
   settings.Text(limits.LockText()).Text(limits.StatementText()).Text(statements_.schema_path);
   open_ = true;
-  const RunOutcome outcome =
-      lease_->Run({{statements_.begin, {}},
-                   {statements_.settings, std::move(settings)},
-                   {statements_.lock, {}},
-                   {statements_.locked, Params().Int64(limits.statement_ms)}},
-                  deadline_);
+  std::vector<Step> steps = {{statements_.begin, {}},
+                             {statements_.settings, std::move(settings)},
+                             {statements_.lock, {}},
+                             {statements_.locked, Params().Int64(limits.statement_ms)}};
+  if (after != nullptr) {
+    steps.push_back({statements_.tails, TailsParams(catalogue_)});
+    steps.push_back({statements_.news, AllNewsParams(*after)});
+  }
+  const Duration sent = SystemClock().SinceBoot();
+  const RunOutcome outcome = lease_->Run(steps, deadline_);
   if (ReasonOf(outcome.status) == Reason::kLockBusy) {
     lease_->CountTimeout();
   }
@@ -63,8 +70,44 @@ absl::Status PostgresTransaction::TakeLock() {
             "the store takes no writes: it is a standby, or default_transaction_read_only is on"));
   }
   RETURN_IF_ERROR(CheckStillSynchronous(*lease_, outcome.results[1]));
+  standby_names_ = outcome.results[1].Bytes(0, kSettingsStandbyNames);
   locked_oid_ = static_cast<std::uint32_t>(outcome.results[2].Int64(0, 0));
+  if (after == nullptr) {
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(TakeEnds(outcome.results[4], sent));
+  // The server read the clock this long after it had received the request.
+  const std::chrono::microseconds waited(ends_.clock.micros - outcome.results[2].Time(0, 1).micros);
+  clock_.sent = std::clamp<Duration>(sent + waited - waited / 1000, sent, clock_.replied);
+  ASSIGN_OR_RETURN(early_news_, NewsOf(*after, outcome.results[5]));
   return absl::OkStatus();
+}
+
+absl::Status PostgresTransaction::TakeEnds(const Result& tails, Duration sent) {
+  absl::StatusOr<AllTails> ends = TailsOf(catalogue_, tails);
+  RETURN_IF_ERROR(
+      lease_->CloseOnError(ends.ok() ? context_.lives.Judge(ends->origin) : ends.status()));
+  if (!GUARD("postgres.locked-table",
+             static_cast<std::uint32_t>(ends->journal_oid) == locked_oid_)) {
+    // The table was replaced while we waited: its lock is another one.
+    lease_->Close();
+    return absl::UnavailableError("halo_journal was replaced while we waited for its lock");
+  }
+  ends_ = *std::move(ends);
+  clock_ = {sent, ends_.clock, SystemClock().SinceBoot()};
+  read_ = true;
+  return absl::OkStatus();
+}
+
+// The caller's cursors may have advanced while it waited for the lock.
+bool PostgresTransaction::HasEarlyNewsFor(const Question& question) const {
+  const auto covers = [](const StreamCursor& early, const StreamCursor& asked) {
+    return early.stream == asked.stream && early.position <= asked.position;
+  };
+  return early_news_ && early_news_->complete && early_news_->compacted.empty() &&
+         GUARD("postgres.early-news",
+               question.answers.empty() && question.fences.empty() &&
+                   std::ranges::equal(early_news_->after, question.after, covers));
 }
 
 PostgresTransaction::~PostgresTransaction() {
@@ -102,24 +145,17 @@ absl::Status PostgresTransaction::Ask(const Question& question, LockedState* sta
   std::vector<Step> steps;
   steps.push_back({statements_.tails, TailsParams(catalogue_)});
   if (state != nullptr) {
-    steps.push_back({statements_.news, NewsParams(question.after, kNewsRowLimit,
-                                                  static_cast<std::int64_t>(kNewsPageBytes))});
+    steps.push_back({statements_.news, AllNewsParams(question.after)});
   }
   const std::size_t answers = steps.size();
   if (!question.answers.empty()) {
     steps.push_back({statements_.answers, AnswersParams(question.answers)});
   }
   const std::size_t fences = AddFenceSteps(question.fences, steps);
+  const Duration sent = SystemClock().SinceBoot();
   const RunOutcome outcome = lease_->Run(steps, deadline_);
   RETURN_IF_ERROR(outcome.status);
-  absl::StatusOr<AllTails> ends = TailsOf(catalogue_, outcome.results[0]);
-  RETURN_IF_ERROR(lease_->CloseOnError(ends.ok() ? lives_.Judge(ends->origin) : ends.status()));
-  const auto oid = static_cast<std::uint32_t>(outcome.results[0].Int32(0, kTailJournalOid));
-  if (!GUARD("postgres.locked-table", oid == locked_oid_)) {
-    // The table was replaced while we waited: its lock is another one.
-    lease_->Close();
-    return absl::UnavailableError("halo_journal was replaced while we waited for its lock");
-  }
+  RETURN_IF_ERROR(TakeEnds(outcome.results[0], sent));
   if (state != nullptr) {
     ASSIGN_OR_RETURN(state->news, NewsOf(question.after, outcome.results[1]));
     if (!question.answers.empty()) {
@@ -129,15 +165,22 @@ absl::Status PostgresTransaction::Ask(const Question& question, LockedState* sta
       state->fences = FencesOf(question.fences, outcome.results[fences]);
     }
   }
-  ends_ = *std::move(ends);
-  read_at_ = SystemClock().SinceBoot();
-  read_ = true;
   return absl::OkStatus();
 }
 
 absl::StatusOr<LockedState> PostgresTransaction::Read(const Question& question) {
   LockedState state;
-  RETURN_IF_ERROR(Ask(question, &state));
+  if (HasEarlyNewsFor(question)) {
+    state.news = *std::exchange(early_news_, std::nullopt);
+    state.news.after = question.after;
+    std::erase_if(state.news.rows, [&question](const Record& row) {
+      return row.position <=
+             std::ranges::find(question.after, row.stream, &StreamCursor::stream)->position;
+    });
+    state.read_after = clock_.sent;
+  } else {
+    RETURN_IF_ERROR(Ask(question, &state));
+  }
   state.tails = ends_.tails;
   state.last_tx = ends_.last_tx;
   state.now = ends_.now;
@@ -160,7 +203,7 @@ std::optional<Timestamp> PostgresTransaction::OnServer(Deadline deadline) const 
   if (GUARD("postgres.commit-deadline", deadline.IsInfinite())) {
     return std::nullopt;
   }
-  const Duration left = SystemClock().SinceBoot() + deadline.Remaining() - read_at_;
+  const Duration left = SystemClock().SinceBoot() + deadline.Remaining() - clock_.replied;
   return Timestamp{ends_.clock.micros +
                    std::chrono::duration_cast<std::chrono::microseconds>(left).count()};
 }
@@ -183,7 +226,7 @@ CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
     steps.push_back({statements_.keep, KeepParams(answers_)});
   }
   steps.push_back({statements_.commit, {}});
-  CommitOutcome outcome = Judge(lease_->Run(steps, deadline));
+  CommitOutcome outcome = JudgeCommit(*lease_, lease_->Run(steps, deadline));
   if (outcome.kind == CommitOutcome::Kind::kFailed) {
     if (deadline.HasPassed()) {
       outcome.why = absl::DeadlineExceededError("the deadline passed before the commit");
@@ -193,8 +236,13 @@ CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
         RefusesOnlyTheAudit()) {
       outcome.why = WithReason(Reason::kAuditUnavailable, outcome.why);
     }
-  } else if (notifier_ != nullptr && !GUARD("postgres.notify", rows_.empty())) {
-    notifier_->Request();  // An unknown outcome may be a commit too.
+  } else if (context_.notifier != nullptr && !GUARD("postgres.notify", rows_.empty())) {
+    context_.notifier->Request();  // An unknown outcome may be a commit too.
+  }
+  if (outcome.kind != CommitOutcome::Kind::kCommitted) {
+    context_.streak.End();
+  } else if (!rows_.empty()) {
+    context_.streak.Committed({std::move(ends_), std::move(standby_names_)}, rows_, clock_);
   }
   open_ = false;
   return outcome;
@@ -230,7 +278,7 @@ bool PostgresTransaction::RefusesOnlyTheAudit() {
   return only_audit;
 }
 
-CommitOutcome PostgresTransaction::Judge(const RunOutcome& outcome) {
+CommitOutcome JudgeCommit(Connection& connection, const RunOutcome& outcome) {
   if (!outcome.status.ok()) {
     // Only an error that left the session sound says for certain that the COMMIT did not happen:
     // a server that goes down can tell so after it wrote it.
@@ -244,7 +292,7 @@ CommitOutcome PostgresTransaction::Judge(const RunOutcome& outcome) {
   // Waiting for a synchronous standby was cut short: committed here, perhaps nowhere else. Any
   // other warning would be as strange.
   if (!GUARD("postgres.sync-warning", commit.warnings().empty())) {
-    lease_->Close();
+    connection.Close();
     return Unknown(commit.warnings().front());
   }
   return {CommitOutcome::Kind::kCommitted, absl::OkStatus()};

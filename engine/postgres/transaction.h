@@ -1,7 +1,7 @@
-// PostgresTransaction: a transaction of the journal, in two round trips and one to open it.
+// PostgresTransaction: a transaction of the journal, in two or three round trips.
 //
 //   1. BEGIN, settings, the lock
-//   2. tails, the time, news, answers, fences
+//   2. tails, the time, news, answers, fences; part of 1 if the cursors are known and enough
 //   3. all rows in one INSERT, the answers in another, COMMIT
 //
 // See engine/journal.h for what it promises.
@@ -9,6 +9,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "engine/journal.h"
@@ -17,17 +18,33 @@
 #include "engine/postgres/pool.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/statements.h"
+#include "engine/postgres/streak.h"
 
 namespace engine::postgres {
+
+// What the transactions of one journal share. It must outlive them.
+struct WriteContext {
+  const Catalogue& catalogue;
+  const Statements& statements;
+  Lives& lives;
+  Streak& streak;
+  Notifier* notifier;  // Null: commits wake nobody.
+  Duration request_timeout;
+
+  Deadline Patience() const { return Deadline::After(request_timeout); }
+};
+
+// The outcome of a pipeline that ends with COMMIT.
+CommitOutcome JudgeCommit(Connection& connection, const RunOutcome& outcome);
 
 class PostgresTransaction final : public Transaction {
  public:
   // Opens a transaction on `lease` and waits for the lock. Fails with kDeadlineExceeded when it
-  // is held too long, and as a connection fails; the lease is given back then.
-  static absl::StatusOr<std::unique_ptr<Transaction>> Begin(const Catalogue& catalogue,
-                                                            const Statements& statements,
-                                                            Pool::Lease lease, Lives& lives,
-                                                            Notifier* notifier, Deadline deadline);
+  // is held too long, and as a connection fails; the lease is given back then. With `after`, it
+  // reads the news too.
+  static absl::StatusOr<std::unique_ptr<Transaction>> Begin(const WriteContext& context,
+                                                            Pool::Lease lease, const Cursors* after,
+                                                            Deadline deadline);
   ~PostgresTransaction() override;
 
   absl::StatusOr<LockedState> Read(const Question& question) override;
@@ -35,35 +52,32 @@ class PostgresTransaction final : public Transaction {
   CommitOutcome Commit(Deadline deadline) override;
 
  private:
-  PostgresTransaction(const Catalogue& catalogue, const Statements& statements, Pool::Lease lease,
-                      Lives& lives, Notifier* notifier, Deadline deadline)
-      : catalogue_(catalogue),
-        statements_(statements),
-        lease_(std::move(lease)),
-        lives_(lives),
-        notifier_(notifier),
-        deadline_(deadline) {}
+  PostgresTransaction(const WriteContext& context, Pool::Lease lease, Deadline deadline)
+      : context_(context), lease_(std::move(lease)), deadline_(deadline) {}
 
-  absl::Status TakeLock();
+  absl::Status TakeLock(const Cursors* after = nullptr);
+  absl::Status TakeEnds(const Result& tails, Duration sent);
+  bool HasEarlyNewsFor(const Question& question) const;
   absl::Status Ask(const Question& question, LockedState* state);
-  std::size_t AddFenceSteps(const std::vector<Fence>& fences, std::vector<Step>& steps) const;
-  CommitOutcome Judge(const RunOutcome& outcome);
+  std::size_t AddFenceSteps(const std::vector<engine::Fence>& fences,
+                            std::vector<Step>& steps) const;
   // The deadline on the server's clock; never later, however long an answer took.
   std::optional<Timestamp> OnServer(Deadline deadline) const;
   void RollBack();
   bool RefusesOnlyTheAudit();
 
-  const Catalogue& catalogue_;
-  const Statements& statements_;
+  const WriteContext& context_;
+  const Catalogue& catalogue_ = context_.catalogue;
+  const Statements& statements_ = context_.statements;
   Pool::Lease lease_;
-  Lives& lives_;
-  Notifier* const notifier_;  // Null: commits wake nobody.
   const Deadline deadline_;
   std::uint32_t locked_oid_ = 0;
-  bool open_ = false;   // The server has a transaction that must be ended.
-  AllTails ends_;       // Filled by the first read,
-  Duration read_at_{};  // and since boot when its answer was there.
+  std::string standby_names_;
+  bool open_ = false;  // The server has a transaction that must be ended.
+  AllTails ends_;      // Filled by the first read, like the sample.
+  ClockSample clock_;
   bool read_ = false;
+  std::optional<News> early_news_;  // What came with the lock.
   std::vector<Record> rows_;
   std::vector<KeptAnswer> answers_;
 };

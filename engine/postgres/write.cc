@@ -15,7 +15,6 @@ namespace engine::postgres {
 namespace {
 
 constexpr std::size_t kStepsBefore = 2;
-constexpr Duration kRollBackTime = std::chrono::seconds(1);
 
 absl::Status CheckCommit(Connection& connection, const Result& commit) {
   if (commit.tag() != "COMMIT") {

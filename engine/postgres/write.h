@@ -13,6 +13,8 @@
 
 namespace engine::postgres {
 
+inline constexpr Duration kRollBackTime = std::chrono::seconds(1);
+
 // Begin, our settings, `steps`, commit, in one round trip; the results of `steps`. No statement of
 // it waits for a lock longer than `lock_timeout`.
 //

@@ -18,6 +18,11 @@ namespace support {
 struct JournalHooks {
   // Before the lock is asked for; an error is the answer.
   std::function<absl::Status()> before_begin;
+  // These answer in place of the journal's defaults, which are Begin and no optimistic transaction.
+  std::function<absl::StatusOr<std::unique_ptr<engine::Transaction>>(const engine::Cursors& after,
+                                                                     engine::Deadline deadline)>
+      begin_reading;
+  std::function<std::unique_ptr<engine::OptimisticTransaction>()> begin_optimistic;
   // After a flight's snapshot was taken, before its rows are handed back; an error is the answer.
   std::function<absl::Status()> after_read;
   // Answers AskAfter. Empty: it has nothing at hand.
@@ -47,6 +52,13 @@ class HookedJournal final : public engine::Journal {
 
   const engine::Catalogue& catalogue() const override { return behind_->catalogue(); }
   absl::StatusOr<std::unique_ptr<engine::Transaction>> Begin(engine::Deadline deadline) override;
+  absl::StatusOr<std::unique_ptr<engine::Transaction>> BeginReading(
+      const engine::Cursors& after, engine::Deadline deadline) override {
+    return hooks.begin_reading ? hooks.begin_reading(after, deadline) : Begin(deadline);
+  }
+  std::unique_ptr<engine::OptimisticTransaction> BeginOptimistic() override {
+    return hooks.begin_optimistic ? hooks.begin_optimistic() : nullptr;
+  }
   absl::StatusOr<engine::News> ReadAfter(const engine::Cursors& after,
                                          engine::Deadline deadline) override;
   std::unique_ptr<engine::PendingNews> AskAfter(const engine::Cursors& after) override {

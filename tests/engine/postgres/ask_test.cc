@@ -3,6 +3,7 @@
 #include <poll.h>
 
 #include "engine/journal.h"
+#include "engine/postgres/session.h"
 #include "tests/conformance/conformance.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/row_builder.h"
@@ -59,6 +60,35 @@ TEST_F(AskTest, AnswersAsReadAfterDoes) {
   }
   ASSERT_OK_AND_ASSIGN(const News all, AskAndWait(FromTheStart()));
   EXPECT_EQ(all.rows.size(), 3U);
+}
+
+TEST_F(AskTest, AQuietServersFirstCommitIsSeen) {
+  // Other databases of a shared cluster would disturb the snapshot.
+  ASSERT_OK_AND_ASSIGN(const auto cluster, support::PostgresCluster::Start());
+  UseCluster(*cluster);
+  const Record first = AppendOne(journal(), kThings, "a", "1");
+  Cursors after = FromTheStart();
+  after.back() = {kThings, first.position, first.digest};
+  const auto settle = [&] {
+    Pause(std::chrono::milliseconds(50));  // The commit's notification is a transaction too.
+    for (int i = 0; i < 3; ++i) {
+      EXPECT_TRUE(AskAndWait(after).value().rows.empty());
+    }
+  };
+  settle();
+  EXPECT_EQ(AskAndWait(FromTheStart()).value().rows.size(), 1U) << "other cursors";
+  settle();
+  AppendOne(journal(), kThings, "a", "2");
+  EXPECT_EQ(AskAndWait(after).value().rows.size(), 1U) << "a commit";
+  OpenAgain();
+}
+
+TEST_F(AskTest, AReaderThatIsFarBehindGetsAnIncompletePageWithoutRows) {
+  Run("insert into halo_journal select 2, n, n, null, null, 0, now(), 0, 0, 'x'"
+      " from generate_series(1, 1000) n");
+  ASSERT_OK_AND_ASSIGN(const News news, AskAndWait(FromTheStart()));
+  EXPECT_FALSE(news.complete);
+  EXPECT_TRUE(news.rows.empty());
 }
 
 TEST_F(AskTest, SeesWhatWasAcknowledgedBeforeItWasAsked) {

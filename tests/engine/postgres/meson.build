@@ -1,6 +1,7 @@
 postgres_unit_test = executable('postgres_unit_test',
   files('address_test.cc', 'lives_test.cc', 'migration_file_test.cc', 'nested_limits_test.cc',
-        'notifier_test.cc', 'query_times_test.cc', 'reconnect_test.cc', 'sqlstate_test.cc'),
+        'notifier_test.cc', 'query_times_test.cc', 'reconnect_test.cc', 'sqlstate_test.cc',
+        'clock_estimate_test.cc', 'read_ahead_test.cc'),
   override_options: unoptimised,
   dependencies: [support_dep, engine_postgres_dep])
 test('postgres_unit', postgres_unit_test, protocol: 'gtest', suite: 'unit')
@@ -14,7 +15,7 @@ postgres_test = executable('postgres_test',
         'plan_test.cc', 'pool_test.cc', 'presence_test.cc', 'server_facts_test.cc',
         'sqlstate_fault_test.cc', 'stranger_test.cc', 'transaction_test.cc',
         'listener_test.cc', 'provider_test.cc', 'server_picker_test.cc', 'socket_wait_test.cc',
-        'url_source_test.cc'),
+        'url_source_test.cc', 'backlog_test.cc', 'optimistic_test.cc', 'streak_test.cc'),
   override_options: unoptimised,
   dependencies: [conformance_dep, postgres_support_dep, engine_postgres_dep, ssl_dep])
 test('postgres', postgres_test, protocol: 'gtest', suite: 'postgres', is_parallel: false,

@@ -1,0 +1,17 @@
+// The optimistic transaction of the Postgres journal. It sends BEGIN, the lock, an INSERT and
+// COMMIT together, and the INSERT writes nothing unless the guess holds under the lock.
+// docs/journal.md explains why that is safe.
+
+#pragma once
+
+#include <memory>
+
+#include "engine/journal.h"
+#include "engine/postgres/transaction.h"
+
+namespace engine::postgres {
+
+// Null unless there is a streak and a direct connection is at hand. Never blocks.
+std::unique_ptr<OptimisticTransaction> BeginOptimisticOn(Pool& pool, const WriteContext& context);
+
+}  // namespace engine::postgres
