@@ -9,9 +9,8 @@ project('halo', 'cpp',
                     'unity_size=1000'])
 
 cpp = meson.get_compiler('cpp')
-# The build of `./dev run` and `./dev test`, which is tuned for the time it takes to compile.
-everyday_build = (get_option('buildtype') == 'debugoptimized' and
-                  get_option('b_sanitize') == 'none' and not meson.is_subproject())
+# The builds of `./dev run` and `./dev test`, which are tuned for the time they take to compile.
+everyday_build = get_option('buildtype') == 'debugoptimized' and not meson.is_subproject()
 # For code that no request runs through. -Og compiles faster than -O0 does.
 quick_to_compile = everyday_build ? ['optimization=g'] : []
 
@@ -20,7 +19,7 @@ project_args = ['-DBOOST_ASIO_SEPARATE_COMPILATION', '-DBOOST_ASIO_NO_DEPRECATED
 if get_option('mutants')
   project_args += '-DHALO_MUTANTS=1'
 endif
-if get_option('buildtype') == 'debugoptimized' and not meson.is_subproject()
+if everyday_build
   # Lines for traces of the stack; variables are what --debug is for. A fifth less to compile.
   project_args += '-g1'
 endif

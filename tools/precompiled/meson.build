@@ -3,6 +3,7 @@
 # on. Only the everyday build uses them, so every source still includes what it needs.
 precompiled = {'product': declare_dependency(), 'tests': declare_dependency()}
 if everyday_build and cpp.get_id() == 'gcc'
+  sanitizer = get_option('b_sanitize') == 'none' ? [] : ['-fsanitize=' + get_option('b_sanitize')]
   foreach name, extra : {'product': [], 'tests': ['-g0', '-DGTEST_HAS_PTHREAD=1']}
     # g++ takes a precompiled header only where these match; otherwise it warns and reads the text.
     flags = ['-pthread', '-DNOMINMAX', '-DBOOST_ALL_NO_LIB', '-fpch-deps'] + extra
@@ -10,8 +11,9 @@ if everyday_build and cpp.get_id() == 'gcc'
       configuration: {'NAME': name})
     compiled = custom_target(name + '_entry.h.gch',
       input: header, output: name + '_entry.h.gch', depfile: name + '.d',
-      command: [cpp.cmd_array(), get_option('cpp_args'), project_args, flags, '-std=c++20', '-O2',
-                '-fPIE', '-D_FILE_OFFSET_BITS=64', '-I@SOURCE_ROOT@', '-MD', '-MF', '@DEPFILE@',
+      command: [cpp.cmd_array(), get_option('cpp_args'), project_args, flags, sanitizer,
+                '-std=c++20', '-O2', '-fPIE',
+                '-D_FILE_OFFSET_BITS=64', '-I@SOURCE_ROOT@', '-MD', '-MF', '@DEPFILE@',
                 '-Wpedantic', '-x', 'c++-header', '-c', '@INPUT@', '-o', '@OUTPUT@'])
     precompiled += {name: declare_dependency(sources: compiled,
       compile_args: flags + ['-Wno-error=invalid-pch', '-include',
