@@ -92,5 +92,6 @@ if get_option('tests')
   subdir('tests')
   if get_option('benchmarks')
     subdir('bench')
+    subdir('tests/bench')
   endif
 endif

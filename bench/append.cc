@@ -1,9 +1,8 @@
-// Appending through the committer: commands that each write a record and an audit entry, judged,
-// sealed and committed, against one transaction a record.
+// Appending to a data directory through the committer: commands that each write a record and an
+// audit entry, judged, sealed and committed. bench/targets does the same on Postgres.
 
 #include <benchmark/benchmark.h>
 
-#include "bench/floors/postgres.h"
 #include "bench/support/kills.h"
 #include "bench/support/loop.h"
 #include "bench/support/report.h"
@@ -31,32 +30,15 @@ void Append(benchmark::State& state, Backend backend) {
   }
 }
 
-void Floor(benchmark::State& state) {
-  const int writers = static_cast<int>(state.range(0));
-  for (auto _ : state) {
-    const std::string url = NewDatabase();
-    Laps laps(2'000);
-    const engine::Duration began = Now();
-    OneTransactionARecord(url, writers, laps);
-    laps.Report(state, began);
-  }
-}
-
 void Shape(benchmark::internal::Benchmark* bench) {
   bench->Arg(1)->Arg(16)->Arg(64)->UseManualTime()->Iterations(1)->Repetitions(5);
 }
 
-BENCHMARK_CAPTURE(Append, postgres, Backend::kPostgres)->Apply(Shape);
 BENCHMARK_CAPTURE(Append, file, Backend::kFile)->Apply(Shape);
-BENCHMARK(Floor)->Name("OneTransactionARecord")->Apply(Shape);
 
 }  // namespace
 }  // namespace bench
 
 int main(int argc, char** argv) {
-  return bench::RunAll(argc, argv,
-                       {{"Append/postgres/1", "OneTransactionARecord/1"},
-                        {"Append/postgres/16", "OneTransactionARecord/16"},
-                        {"Append/postgres/64", "OneTransactionARecord/64"},
-                        {"Append/file/64", "OneTransactionARecord/64"}});
+  return bench::RunAll(argc, argv, {});
 }

@@ -10,7 +10,6 @@
 
 #include <absl/strings/str_format.h>
 #include <benchmark/benchmark.h>
-#include <sys/resource.h>
 
 #include "bench/support/fleet.h"
 #include "bench/support/loop.h"
@@ -79,9 +78,6 @@ BENCHMARK_CAPTURE(KillPush, pooler, true)->UseRealTime()->Iterations(1);
 
 int main(int argc, char** argv) {
   unsetenv(bench::kFleetVariable);  // The servers would refuse it.
-  if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
-    files.rlim_cur = files.rlim_max;
-    setrlimit(RLIMIT_NOFILE, &files);
-  }
+  bench::AllowManyConnections();
   return bench::RunAll(argc, argv, {});
 }

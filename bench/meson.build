@@ -3,7 +3,7 @@ benchmark_dep = dependency('benchmark', include_type: 'system')
 
 bench_support_lib = static_library('bench_support',
   files('floors/postgres.cc', 'support/fleet.cc', 'support/kills.cc', 'support/loop.cc',
-        'support/report.cc', 'support/stores.cc'),
+        'support/report.cc', 'support/stores.cc', 'support/wrk.cc'),
   include_directories: root_inc,
   dependencies: [benchmark_dep, pq_dep, projections_dep, file_dep, engine_postgres_dep,
                  postgres_support_dep],
@@ -16,10 +16,6 @@ foreach name : ['append', 'codec', 'memory', 'read', 'replay', 'search', 'strang
   executable(name + '_bench', files(name + '.cc'), dependencies: [bench_dep],
     override_options: quick_to_compile)
 endforeach
-
-executable('http_bench', files('floors/nginx.cc', 'http.cc', '../tests/e2e/fleet.cc'),
-  dependencies: [bench_dep, server_support_dep, json_dep],
-  override_options: quick_to_compile)
 
 executable('audit_filter_bench', files('audit_filter.cc'), dependencies: [bench_dep, control_dep],
   override_options: quick_to_compile)
@@ -36,19 +32,24 @@ executable('controller_bench',
   override_options: quick_to_compile)
 
 replicas_lib = static_library('bench_replicas',
-  files('support/replicas.cc', '../tests/e2e/watcher.cc'),
+  files('catch_up/history.cc', 'support/replicas.cc', '../tests/e2e/watcher.cc'),
   dependencies: [bench_dep, server_support_dep, curl_dep],
   override_options: quick_to_compile)
 replicas_dep = declare_dependency(link_with: replicas_lib,
   dependencies: [bench_dep, server_support_dep])
+
+targets_bench = executable('targets_bench',
+  files('floors/etcd.cc', 'floors/nginx.cc', 'targets/catch_up.cc', 'targets/http.cc',
+        'targets/main.cc', 'targets/table.cc', 'targets/writers.cc', '../tests/e2e/fleet.cc'),
+  dependencies: [allocator_dep, replicas_dep, json_dep], override_options: quick_to_compile)
 
 executable('wake_up_bench', files('wake_up.cc'), dependencies: [replicas_dep],
   override_options: quick_to_compile)
 executable('kill_push_bench', files('kill_push.cc'),
   override_options: quick_to_compile, dependencies: [replicas_dep, kill_client_dep])
 executable('catch_up_bench',
-  files('catch_up/cases.cc', 'catch_up/history.cc', 'catch_up/main.cc', 'catch_up/output.cc'),
-  dependencies: [replicas_dep],
+  files('catch_up/cases.cc', 'catch_up/main.cc', 'catch_up/output.cc'),
+  dependencies: [allocator_dep, replicas_dep],
   override_options: quick_to_compile)
 
 peers_lib = static_library('bench_peers',
@@ -64,7 +65,7 @@ executable('peers_bench', files('peers/halo.cc', 'peers/resources.cc'),
 
 # Both sides as servers.
 peers_http_lib = static_library('bench_peers_http',
-  files('peers/background.cc', 'peers/front.cc', 'peers/http_sides.cc', 'support/wrk.cc'),
+  files('peers/background.cc', 'peers/front.cc', 'peers/http_sides.cc'),
   include_directories: root_inc, dependencies: [peers_dep, dispatch_dep, server_support_dep],
   override_options: quick_to_compile)
 foreach name, main : {'peers_http': 'peers/over_http.cc', 'peers_writes': 'peers/beside_writes.cc'}
@@ -73,14 +74,20 @@ foreach name, main : {'peers_http': 'peers/over_http.cc', 'peers_writes': 'peers
     override_options: quick_to_compile)
 endforeach
 
-executable('directory_bench', files('directory.cc', 'support/wrk.cc'),
+executable('directory_bench', files('directory.cc'),
   dependencies: [bench_dep, identity_dep, server_support_dep],
   override_options: quick_to_compile)
 
-executable('devices_bench', files('devices/main.cc', 'devices/site.cc', 'support/wrk.cc'),
+executable('devices_bench', files('devices/main.cc', 'devices/site.cc'),
   cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [bench_dep, server_dep, server_support_dep],
   override_options: quick_to_compile)
+
+executable('growth_bench',
+  files('devices/site.cc', 'growth/cases.cc', 'growth/main.cc', 'growth/series.cc',
+        'support/writers.cc'),
+  cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
+  dependencies: [replicas_dep, kill_client_dep], override_options: quick_to_compile)
 
 executable('budgets_bench', files('budgets.cc', '../tests/nemesis/budget_site.cc'),
   dependencies: [bench_dep, server_support_dep, json_dep],

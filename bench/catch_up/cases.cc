@@ -3,9 +3,9 @@
 #include <deque>
 
 #include <absl/strings/str_format.h>
-#include <poll.h>
 
 #include "bench/floors/postgres.h"
+#include "bench/support/event_loop.h"
 #include "engine/base/check.h"
 #include "engine/coalescer.h"
 #include "engine/history.h"
@@ -14,44 +14,6 @@
 
 namespace bench {
 namespace {
-
-// Stands in for the server's event loop, so that the coalescer sends the queries that it does
-// there.
-class EventLoop {
- public:
-  engine::FlightLoop Hooks() {
-    const auto when_readable = [this](int descriptor, const std::function<void()>& task) {
-      Post([descriptor, task] {
-        pollfd socket{descriptor, POLLIN, 0};
-        ENGINE_CHECK(poll(&socket, 1, 30'000) != 0);
-        task();
-      });
-      return true;
-    };
-    return {std::bind_front(&EventLoop::Post, this), when_readable};
-  }
-
-  std::function<void()> NextTask() {
-    engine::MutexLock lock(mutex_);
-    while (tasks_.empty()) {
-      posted_.Wait(mutex_);
-    }
-    auto task = std::move(tasks_.front());
-    tasks_.pop_front();
-    return task;
-  }
-
- private:
-  void Post(std::function<void()> task) {
-    engine::MutexLock lock(mutex_);
-    tasks_.push_back(std::move(task));
-    posted_.Signal();
-  }
-
-  engine::Mutex mutex_;
-  engine::CondVar posted_;
-  std::deque<std::function<void()>> tasks_ ABSL_GUARDED_BY(mutex_);
-};
 
 void AddStatements(const engine::postgres::Stats& stats, double sign, Timings& timings) {
   for (const auto& series : stats.queries.Collect()) {

@@ -6,21 +6,18 @@
 // The names lack HALO_, because the servers inherit them and refuse unknown HALO_ variables.
 
 #include <cstdlib>
-#include <fstream>
 #include <iostream>
 
 #include <absl/strings/str_format.h>
 
 #include "bench/catch_up/cases.h"
 #include "bench/catch_up/output.h"
+#include "bench/support/figures.h"
 #include "bench/support/fleet.h"
+#include "bench/support/plot.h"
 
 namespace bench {
 namespace {
-
-std::string WithCommas(std::size_t n) {
-  return n < 1000 ? std::to_string(n) : absl::StrFormat("%s,%03d", WithCommas(n / 1000), n % 1000);
-}
 
 // The cases must run in this order: the history only grows, and commits end its known backlog.
 void RegisterCases(History& history, std::size_t records, engine::Duration length,
@@ -87,9 +84,5 @@ int main(int argc, char** argv) {
                "history is mostly kills.\n\"Behind\" cases run in process, \"commit\" cases over "
                "HTTP. The floor is one tail query for the same rows.\n"
             << bench::MarkdownTable(results);
-  const char* const wanted = std::getenv("BENCH_PLOT");
-  const std::string path = wanted != nullptr ? wanted : std::string(argv[0]) + ".svg";
-  const bool written = (std::ofstream(path) << bench::SvgPlot(results)).flush().good();
-  std::cerr << (written ? "\nThe plot is in " : "\nCannot write the plot to ") << path << "\n";
-  return written ? 0 : 1;
+  return bench::SavePlot(bench::SvgPlot(results), argv[0]) ? 0 : 1;
 }

@@ -15,6 +15,7 @@
 #include "api/fleet/handlers.h"
 #include "api/server/server.h"
 #include "bench/devices/site.h"
+#include "bench/support/figures.h"
 #include "bench/support/fleet.h"
 #include "bench/support/loop.h"
 #include "bench/support/or_die.h"
@@ -33,11 +34,6 @@ bool IsSmoke() {
 const Site& LargeSite() {
   static const Site site(IsSmoke() ? 1000 : 100'000);
   return site;
-}
-
-double Median(std::vector<double> values) {
-  std::ranges::sort(values);
-  return values[values.size() / 2];
 }
 
 void EnrollAndRevoke(benchmark::State& state) {

@@ -1,29 +1,24 @@
 #include "bench/floors/nginx.h"
 
-#include <cstdio>
-#include <cstdlib>
-
 #include <absl/strings/str_format.h>
 
-#include "tests/support/http_client.h"
+#include "bench/support/loop.h"
+#include "bench/support/or_die.h"
 #include "tests/support/poll.h"
 
 namespace bench {
-namespace {
 
-constexpr int kPort = 18'321;
-
-}  // namespace
-
-Nginx::Nginx(const std::string& body) : url_(absl::StrFormat("http://127.0.0.1:%d/", kPort)) {
-  auto directory = support::PrivateDirectory::Make();
-  if (!directory.ok()) {
-    std::exit(1);
+Nginx::Nginx(const support::HttpResponse& like)
+    : directory_(OrDie(support::PrivateDirectory::Make())) {
+  std::string headers;
+  for (const auto& [name, value] : like.headers) {
+    if (name != "date" && !name.starts_with("content-")) {  // nginx writes those itself.
+      headers += absl::StrFormat("add_header %s '%s';", name, value);
+    }
   }
-  directory_ = *std::move(directory);
   const std::string& dir = directory_->path();
   // One process: a worker would outlive its master, which is killed in the end.
-  const auto config = directory_->Write(
+  const std::string config = OrDie(directory_->Write(
       "nginx.conf",
       absl::StrFormat(
           "daemon off; master_process off; pid %s/pid; error_log %s/error.log;\n"
@@ -31,22 +26,16 @@ Nginx::Nginx(const std::string& body) : url_(absl::StrFormat("http://127.0.0.1:%
           "http { access_log off; keepalive_requests 100000000;\n"
           "  client_body_temp_path %s/b; proxy_temp_path %s/p; fastcgi_temp_path %s/f;\n"
           "  uwsgi_temp_path %s/u; scgi_temp_path %s/s;\n"
-          "  server { listen 127.0.0.1:%d; default_type application/json;\n"
-          "    location / { return 200 '%s'; } } }\n",
-          dir, dir, dir, dir, dir, dir, dir, kPort, body));
-  auto process = support::Process::Start({.argv = {"nginx", "-c", *config, "-p", dir}});
-  if (!process.ok()) {
-    std::fprintf(stderr, "nginx: %s\n", process.status().ToString().c_str());
-    std::exit(1);
-  }
-  process_ = *std::move(process);
-  const auto answers = [] {
-    support::HttpClient client("127.0.0.1", kPort);
-    return client.Get("/").ok();
+          "  server { listen %s; default_type application/json;\n"
+          "    location / { %s return 200 '%s'; } } }\n",
+          dir, dir, dir, dir, dir, dir, dir, address_.text(), headers, like.body)));
+  process_ = OrDie(support::Process::Start({.argv = {"nginx", "-c", config, "-p", dir}}));
+  const auto answers = [&] {
+    const auto response = support::HttpClient(url()).Get("/");
+    return response.ok() && response->body == like.body;
   };
-  if (!support::WaitFor(answers, engine::Deadline::After(std::chrono::seconds(10)))) {
-    std::fprintf(stderr, "nginx does not answer: %s\n", process_->Stderr().c_str());
-    std::exit(1);
+  if (!support::WaitFor(answers, StepDeadline())) {
+    OrDie(absl::InternalError("nginx does not answer: " + process_->Stderr()));
   }
 }
 

@@ -1,27 +1,29 @@
-// The floor of HTTP: nginx with one worker that answers `return 200` with a body of about the size
-// of one resource.
+// The floor of HTTP: nginx with one worker that answers `return 200` with a given response.
 
 #pragma once
 
 #include <memory>
 #include <string>
 
+#include "tests/support/http_client.h"
 #include "tests/support/private_directory.h"
 #include "tests/support/process.h"
+#include "tests/support/reserved_address.h"
 
 namespace bench {
 
 class Nginx {
  public:
-  // Starts it on a free loopback port. Ends the program when it cannot.
-  explicit Nginx(const std::string& body);
+  // Starts it on a free loopback port. Its responses have the body and the headers of `like`. Ends
+  // the program when it cannot.
+  explicit Nginx(const support::HttpResponse& like);
 
-  const std::string& url() const { return url_; }
+  std::string url() const { return address_.url(); }
 
  private:
+  const support::ReservedAddress address_;
   std::unique_ptr<support::PrivateDirectory> directory_;
   std::unique_ptr<support::Process> process_;
-  std::string url_;
 };
 
 }  // namespace bench

@@ -1,7 +1,9 @@
 #include "bench/floors/postgres.h"
 
+#include <atomic>
 #include <cstdio>
 #include <cstdlib>
+#include <deque>
 #include <memory>
 #include <vector>
 
@@ -87,12 +89,13 @@ void RunClients(int clients, const std::function<void()>& client) {
 
 }  // namespace
 
-void OneTransactionARecord(const std::string& url, int clients, Laps& laps) {
+double OneTransactionARecord(const std::string& url, int clients, engine::Duration length) {
   Connection(url).Run(
-      "create table if not exists floor_journal (stream int, position bigint, record bytea,"
+      "create table floor_journal (stream int, position bigint, record bytea,"
       " primary key (stream, position))");
-  RunClients(clients, [&] {
-    Connection connection(url);
+  std::deque<Connection> connections;
+  for (int i = 0; i < clients; ++i) {
+    Connection& connection = connections.emplace_back(url);
     connection.Run("set enable_seqscan = off");
     connection.Prepare("b", "begin isolation level read committed");
     connection.Prepare("l", "select pg_advisory_xact_lock(4711, 0)");
@@ -101,12 +104,18 @@ void OneTransactionARecord(const std::string& url, int clients, Laps& laps) {
                        " floor_journal where stream = 1 order by position desc limit 1), 0) + 1,"
                        " decode(repeat('ab', 300), 'hex')");
     connection.Prepare("c", "commit");
-    while (laps.Take()) {
-      const engine::Duration began = Now();
+    connection.RunPipeline({"b", "l", "i", "c"});
+  }
+  std::atomic<std::size_t> next = 0;
+  std::atomic<int> records = 0;
+  const engine::Duration began = Now();
+  RunClients(clients, [&] {
+    Connection& connection = connections[next++];
+    for (; Now() < began + length; ++records) {
       connection.RunPipeline({"b", "l", "i", "c"});
-      laps.Done(began);
     }
   });
+  return records * 1e6 / MicrosSince(began);
 }
 
 void DirectTail(const std::string& url, int clients, Laps& laps) {
@@ -145,6 +154,27 @@ TimedTail ConnectTail(const std::string& url, bool pooled) {
     }
     ENGINE_CHECK(static_cast<std::size_t>(PQntuples(result)) == rows);
     PQclear(result);
+    return micros;
+  };
+}
+
+TimedTail ConnectCopy(const std::string& url) {
+  const auto connection = std::make_shared<Connection>(url);
+  connection->Run("set enable_sort = off");
+  return [connection](std::uint64_t after, std::size_t rows) {
+    const std::string sql = "copy (select * from halo_journal where stream_id = 3 and position > " +
+                            std::to_string(after) + " order by position) to stdout (format binary)";
+    const engine::Duration began = Now();
+    PQclear(PQexec(connection->get(), sql.c_str()));
+    std::size_t messages = 0;
+    for (char* row = nullptr; PQgetCopyData(connection->get(), &row, 0) > 0; ++messages) {
+      PQfreemem(row);
+    }
+    while (PGresult* const result = PQgetResult(connection->get())) {
+      PQclear(result);
+    }
+    const double micros = MicrosSince(began);
+    ENGINE_CHECK(messages == rows + 1);  // The last one is the trailer.
     return micros;
   };
 }

@@ -11,8 +11,8 @@
 namespace bench {
 
 // One transaction a record: begin, advisory lock, insert after the last position, commit, sent in
-// one round trip. Makes its table when it is not there.
-void OneTransactionARecord(const std::string& url, int clients, Laps& laps);
+// one round trip. Makes its table, connects, and returns the records a second from then on.
+double OneTransactionARecord(const std::string& url, int clients, engine::Duration length);
 
 // The tail query of one stream, prepared, with nothing new.
 void DirectTail(const std::string& url, int clients, Laps& laps);
@@ -21,6 +21,8 @@ void DirectTail(const std::string& url, int clients, Laps& laps);
 // microseconds taken. The query is prepared unless it goes through a pooler.
 using TimedTail = std::function<double(std::uint64_t after, std::size_t rows)>;
 TimedTail ConnectTail(const std::string& url, bool pooled);
+// The same by binary COPY; the rows are dropped as they arrive.
+TimedTail ConnectCopy(const std::string& url);
 
 // `psql` copies all rows of the journal in binary to nowhere, stream by stream in order.
 void CopyToNowhere(const std::string& url);

@@ -11,5 +11,7 @@ class Laps;
 
 // Lets `writers` clients run until the laps are taken; returns when all are over.
 void RunWriters(engine::Committer& committer, int writers, Laps& laps);
+// The same until `end` on the boot clock; returns how many commands had committed by then.
+std::size_t RunWritersUntil(engine::Committer& committer, int writers, engine::Duration end);
 
 }  // namespace bench

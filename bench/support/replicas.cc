@@ -1,6 +1,7 @@
 #include "bench/support/replicas.h"
 
 #include <absl/strings/str_format.h>
+#include <sys/resource.h>
 
 #include "bench/support/loop.h"
 #include "bench/support/or_die.h"
@@ -33,6 +34,13 @@ std::unique_ptr<e2e::Watcher> StartWatch(const std::string& url, const std::stri
 
 void PauseBetweenWrites() {
   Pause(std::chrono::microseconds(engine::SystemRandom().Below(40'000)));
+}
+
+void AllowManyConnections() {
+  if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &files);
+  }
 }
 
 }  // namespace bench

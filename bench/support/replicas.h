@@ -19,5 +19,7 @@ std::unique_ptr<support::HaloServer> StartReplica(const support::TestStore& stor
 std::unique_ptr<e2e::Watcher> StartWatch(const std::string& url, const std::string& stream);
 // Random pauses meet every phase of the polling, and sometimes the notifier's interval.
 void PauseBetweenWrites();
+// Raises the limit of open files, for this process and those that it starts.
+void AllowManyConnections();
 
 }  // namespace bench

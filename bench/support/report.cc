@@ -6,15 +6,12 @@
 
 #include <benchmark/benchmark.h>
 
+#include "bench/support/figures.h"
+
 namespace bench {
 namespace {
 
 using Values = std::map<std::string, std::vector<double>>;  // Of each counter.
-
-double Median(std::vector<double> values) {
-  std::ranges::sort(values);
-  return values[values.size() / 2];
-}
 
 class RatioReporter final : public benchmark::ConsoleReporter {
  public:

@@ -4,7 +4,7 @@
 // interleaved does not. Each program names its pairs:
 //
 //   int main(int argc, char** argv) {
-//     return bench::RunAll(argc, argv, {{"Append/postgres/64", "OneTransactionARecord/64"}});
+//     return bench::RunAll(argc, argv, {{"Replay/postgres", "CopyToNowhere"}});
 //   }
 
 #pragma once

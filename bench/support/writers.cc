@@ -7,13 +7,13 @@
 #include "bench/support/loop.h"
 #include "engine/base/check.h"
 #include "engine/base/thread.h"
-#include "tests/support/exposition.h"
 
 namespace bench {
 
-double ServerMetric(const support::HaloServer& server, const std::string& name) {
+double ServerMetric(const support::HaloServer& server, const std::string& name,
+                    const support::MetricLabels& labels) {
   const std::string text = support::HttpClient(server.url()).Get("/metrics").value().body;
-  return support::Exposition::Parse(text).value().Value(name).value();
+  return support::Exposition::Parse(text).value().Value(name, labels).value();
 }
 
 void WriteWhile(const support::HaloServer& server, engine::Duration period,

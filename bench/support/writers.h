@@ -6,11 +6,13 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/exposition.h"
 #include "tests/support/halo_server.h"
 
 namespace bench {
 
-double ServerMetric(const support::HaloServer& server, const std::string& name);
+double ServerMetric(const support::HaloServer& server, const std::string& name,
+                    const support::MetricLabels& labels = {});
 
 // Lets 16 clients make audited writes until `wait` returns, and adds each latency to `micros`.
 // Each client sends once a `period`, or without a pause if that is zero.

@@ -13,7 +13,7 @@ namespace bench {
 namespace {
 
 // Requests are made before the load begins; what was measured is printed on a line of its own.
-constexpr char kScript[] = R"(
+constexpr char kPathsScript[] = R"(
 local requests, n = {}, 0
 init = function(args)
   for line in io.lines(PATHS) do
@@ -26,6 +26,8 @@ request = function()
   n = n % #requests + 1
   return requests[n]
 end
+)";
+constexpr char kDoneScript[] = R"(
 done = function(summary, latency)
   local e = summary.errors
   io.write(string.format('measured %d %d %d %d %d\n', summary.requests, summary.duration,
@@ -34,12 +36,20 @@ done = function(summary, latency)
 end
 )";
 
-std::string Script(const std::string& paths, const support::HttpHeaders& headers) {
+std::string Script(const std::string& paths, const WrkOptions& options) {
+  if (!options.request.empty()) {
+    return absl::StrFormat("local n = 0\nrequest = function() n = n + 1 return %s end%s",
+                           options.request, kDoneScript);
+  }
+  if (options.paths.empty()) {
+    return kDoneScript;
+  }
   std::string table;
-  for (const auto& [name, value] : headers) {
+  for (const auto& [name, value] : options.headers) {
     table += absl::StrFormat("['%s']='%s',", name, value);
   }
-  return absl::StrFormat("local PATHS, HEADERS = '%s', {%s}\n%s", paths, table, kScript);
+  return absl::StrFormat("local PATHS, HEADERS = '%s', {%s}\n%s%s", paths, table, kPathsScript,
+                         kDoneScript);
 }
 
 }  // namespace
@@ -50,7 +60,7 @@ WrkResult RunWrk(const WrkOptions& options, const support::PrivateDirectory& dir
     lines += path + "\n";
   }
   const std::string paths = OrDie(directory.Write("paths", lines));
-  const std::string script = OrDie(directory.Write("load.lua", Script(paths, options.headers)));
+  const std::string script = OrDie(directory.Write("load.lua", Script(paths, options)));
   // A timeout is only counted by wrk; what it is also sizes the table of its latencies.
   const std::vector<std::string> argv = {"wrk",
                                          "--threads=1",
@@ -75,7 +85,7 @@ WrkResult RunWrk(const WrkOptions& options, const support::PrivateDirectory& dir
     std::exit(1);
   }
   return {static_cast<double>(requests) * 1e6 / static_cast<double>(micros),
-          static_cast<double>(p50), static_cast<double>(p99)};
+          static_cast<double>(p50), static_cast<double>(p99), static_cast<std::size_t>(requests)};
 }
 
 }  // namespace bench

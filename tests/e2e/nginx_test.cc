@@ -1,15 +1,14 @@
 // The server behind a real nginx.
 
 #include <atomic>
+#include <deque>
 
 #include <absl/strings/str_format.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 
-#include "engine/base/disk.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/thread.h"
 #include "tests/e2e/deployment.h"
+#include "tests/support/reserved_address.h"
 
 namespace deployment {
 namespace {
@@ -44,20 +43,7 @@ http {
 
 class NginxTest : public DeploymentTest {
  protected:
-  // Returns HOST:PORT. The port stays bound without listening, so a server can take it again and
-  // again, and the kernel gives it to nobody else.
-  std::string ReserveAddress() {
-    const int fd = reserved_.emplace_back(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)).get();
-    const int on = 1;
-    sockaddr_in address = {};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof(address);
-    EXPECT_EQ(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)), 0);
-    EXPECT_EQ(bind(fd, reinterpret_cast<sockaddr*>(&address), size), 0);
-    EXPECT_EQ(getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size), 0);
-    return absl::StrFormat("127.0.0.1:%d", ntohs(address.sin_port));
-  }
+  std::string ReserveAddress() { return reserved_.emplace_back().text(); }
 
   absl::Status StartNginx(const std::vector<std::string>& upstream_urls) {
     std::string servers;
@@ -75,7 +61,7 @@ class NginxTest : public DeploymentTest {
     return is_up ? absl::OkStatus() : absl::InternalError(nginx_->Stderr());
   }
 
-  std::vector<engine::Fd> reserved_;
+  std::deque<support::ReservedAddress> reserved_;
   std::unique_ptr<support::Process> nginx_;
   std::string proxy_;
 };

@@ -1,0 +1,39 @@
+// The table that `./dev bench` prints. Pure functions.
+
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace bench {
+
+// Rates are per second, and more is better. Times are in microseconds, and less is better.
+enum class Measure { kRate, kTime };
+
+// Halo and its baseline, measured one right after the other.
+struct Round {
+  double halo = 0;
+  double baseline = 0;
+};
+
+struct Target {
+  std::string work;
+  std::string baseline;
+  Measure measure = Measure::kRate;
+  // Bounds on Halo's figure divided by the baseline's. A row without them only informs.
+  std::optional<double> must = {};
+  std::optional<double> aim = {};
+};
+
+// REQUIRES for both functions: every row has a round.
+struct Row {
+  Target target;
+  std::vector<Round> rounds;
+};
+
+// Judges the median of the rounds' ratios.
+bool MissesMust(const Row& row);
+std::string TableOf(const std::vector<Row>& rows);
+
+}  // namespace bench

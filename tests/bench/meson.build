@@ -1,0 +1,7 @@
+bench_test = executable('bench_test',
+  files('series_test.cc', 'table_test.cc', 'targets_test.cc', '../../bench/growth/series.cc',
+        '../../bench/targets/table.cc'),
+  cpp_args: '-DHALO_TARGETS_BENCH="' + targets_bench.full_path() + '"',
+  override_options: unoptimised, dependencies: support_dep)
+test('bench', bench_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 300,
+  depends: [targets_bench, halo_server, halo])
