@@ -98,15 +98,17 @@ struct Metrics::Impl {
           .Name("halo_server_request_duration_seconds")
           .Help("Request duration, from arrival to response.")
           .Register(registry);
-  std::map<SeriesKey, std::vector<Series>> series;  // Of the observing thread.
+  // Only the observing thread uses it. It owns the labels, because the router of the early probes
+  // ends before it does.
+  std::map<std::tuple<std::string, Method, int>, std::vector<Series>, std::less<>> series;
   std::vector<std::function<void(Samples&)>> sources;
 
   const std::vector<Series>& SeriesOf(const Request& request, int status) {
     const SeriesKey key{request.route_label(), request.method(), status};
-    std::vector<Series>& found = series[key];
-    if (!found.empty()) {
-      return found;
+    if (const auto known = series.find(key); known != series.end()) {
+      return known->second;
     }
+    std::vector<Series>& found = series[{std::string(std::get<0>(key)), request.method(), status}];
     prometheus::Labels labels = {
         {"route", request.route().empty() ? "unmatched" : RouteLabel(request)},
         {"status", absl::StrFormat("%dxx", status / 100)}};
