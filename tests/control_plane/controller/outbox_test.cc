@@ -314,7 +314,9 @@ TEST(TickScheduleTest, ThePauseDoublesAfterEachFailedTick) {
 
 TEST(SlackTextTest, ALongEventFitsIntoOneSection) {
   api::JsonObject event;
-  event["reason"] = event["killError"] = event["prError"] = std::string(5000, '&');
+  for (const char* member : {"reason", "killError", "prError"}) {
+    event[member] = std::string(5000, '&');
+  }
   EXPECT_LT(api::controller::SlackText(event).size(), 3000U);
 }
 
