@@ -130,7 +130,7 @@ void Coalescer::TakeOffIfDue(State& state) {
 
 bool Coalescer::AskByLoop(State& state, std::uint64_t flight) {
   state.pending_view = follower_.view();
-  state.pending = journal_.AskAfter(state.pending_view->cursors());
+  state.pending = journal_.AskAfterUnlessFarBehind(state.pending_view->cursors());
   state.pending_until = Deadline::After(options().flight_timeout);
   if (state.pending != nullptr && !WatchPending(state, flight)) {
     state.pending = nullptr;

@@ -317,8 +317,7 @@ class PendingNews {
   virtual ~PendingNews() = default;
   // Poll may have more to say whenever it can be read. Stays open as long as this is there.
   virtual int descriptor() const = 0;
-  // The answer, as ReadAfter's, or nothing yet. Not called again after an answer. To a reader that
-  // is far behind, it may be an incomplete page without rows.
+  // The answer, as ReadAfter's, or nothing yet. Not called again after an answer.
   virtual std::optional<absl::StatusOr<News>> Poll() = 0;
 };
 
@@ -355,6 +354,12 @@ class Journal {
   virtual std::unique_ptr<PendingNews> AskAfter(const Cursors& after) {
     static_cast<void>(after);
     return nullptr;
+  }
+
+  // The same for a caller that goes on with ReadBacklog: if it is far behind, the answer may be an
+  // incomplete page without rows.
+  virtual std::unique_ptr<PendingNews> AskAfterUnlessFarBehind(const Cursors& after) {
+    return AskAfter(after);
   }
 
   // Hands a long backlog to `sink` while it arrives, as incomplete pages that follow each other.

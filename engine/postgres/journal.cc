@@ -1,5 +1,6 @@
 #include "engine/postgres/journal.h"
 
+#include <limits>
 #include <utility>
 
 #include "engine/base/check.h"
@@ -37,8 +38,10 @@ absl::StatusOr<News> PageWithoutRows(const Cursors& after, const Result& result)
 //   3. for the news, unless it is a case for ReadBacklog.
 class PostgresPendingNews final : public PendingNews {
  public:
-  PostgresPendingNews(Cursors after, Pool::Lease lease, const Statements& statements, Lives& lives)
+  PostgresPendingNews(Cursors after, std::int64_t too_far, Pool::Lease lease,
+                      const Statements& statements, Lives& lives)
       : after_(std::move(after)),
+        too_far_(too_far),
         lease_(std::move(lease)),
         statements_(statements),
         lives_(lives) {}
@@ -100,13 +103,14 @@ class PostgresPendingNews final : public PendingNews {
       return std::nullopt;
     }
     quiet = {};
-    if (result.Int64(0, kLongestBacklog) >= kBacklogRows) {
+    if (result.Int64(0, kLongestBacklog) >= too_far_) {
       return std::nullopt;
     }
     return Ask({statements_.news, AllNewsParams(after_)});
   }
 
   const Cursors after_;
+  const std::int64_t too_far_;
   const Pool::Lease lease_;
   const Statements& statements_;
   Lives& lives_;
@@ -162,12 +166,20 @@ absl::StatusOr<News> PostgresJournal::ReadAfter(const Cursors& after, Deadline d
 }
 
 std::unique_ptr<PendingNews> PostgresJournal::AskAfter(const Cursors& after) {
+  return Ask(after, std::numeric_limits<std::int64_t>::max());
+}
+
+std::unique_ptr<PendingNews> PostgresJournal::AskAfterUnlessFarBehind(const Cursors& after) {
+  return Ask(after, kBacklogRows);
+}
+
+std::unique_ptr<PendingNews> PostgresJournal::Ask(const Cursors& after, std::int64_t too_far) {
   std::optional<Pool::Lease> lease = pool_.TryAcquire(Lane::kFlight);
   if (!lease || (*lease)->pooled()) {
     return nullptr;
   }
   auto pending =
-      std::make_unique<PostgresPendingNews>(after, *std::move(lease), statements_, lives_);
+      std::make_unique<PostgresPendingNews>(after, too_far, *std::move(lease), statements_, lives_);
   // What could not be sent is closed; ReadAfter gets another connection.
   return pending->AskFirst().ok() ? std::move(pending) : nullptr;
 }

@@ -34,6 +34,7 @@ class PostgresJournal final : public Journal {
   absl::StatusOr<News> ReadAfter(const Cursors& after, Deadline deadline) override;
   // Null behind a pooler, too: there a question is a transaction.
   std::unique_ptr<PendingNews> AskAfter(const Cursors& after) override;
+  std::unique_ptr<PendingNews> AskAfterUnlessFarBehind(const Cursors& after) override;
   absl::Status ReadBacklog(const Cursors& after, const NewsSink& sink, Deadline deadline) override;
   absl::StatusOr<std::vector<Record>> ReadStream(StreamId stream, Position from, int limit,
                                                  Deadline deadline) override;
@@ -43,6 +44,8 @@ class PostgresJournal final : public Journal {
   absl::StatusOr<Floor> Compact(const CompactionStep& step, Deadline deadline) override;
 
  private:
+  // The answer has no rows if a stream is `too_far` rows behind.
+  std::unique_ptr<PendingNews> Ask(const Cursors& after, std::int64_t too_far);
   absl::StatusOr<std::unique_ptr<Transaction>> Open(const Cursors* after, Deadline deadline);
   Deadline Bounded(Deadline deadline) const { return deadline.EarlierOf(writes_.Patience()); }
 

@@ -83,10 +83,13 @@ TEST_F(AskTest, AQuietServersFirstCommitIsSeen) {
   OpenAgain();
 }
 
-TEST_F(AskTest, AReaderThatIsFarBehindGetsAnIncompletePageWithoutRows) {
+TEST_F(AskTest, AReaderThatIsFarBehindGetsRowsUnlessItDeclinesThem) {
   Run("insert into halo_journal select 2, n, n, null, null, 0, now(), 0, 0, 'x'"
       " from generate_series(1, 1000) n");
-  ASSERT_OK_AND_ASSIGN(const News news, AskAndWait(FromTheStart()));
+  EXPECT_EQ(AskAndWait(FromTheStart()).value().rows.size(), 1000U);
+  const std::unique_ptr<PendingNews> pending = journal().AskAfterUnlessFarBehind(FromTheStart());
+  ASSERT_NE(pending, nullptr);
+  ASSERT_OK_AND_ASSIGN(const News news, Answer(*pending));
   EXPECT_FALSE(news.complete);
   EXPECT_TRUE(news.rows.empty());
 }
