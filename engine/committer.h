@@ -110,8 +110,8 @@ class Committer {
     Batch batch;
     LockedState state;
   };
-  // What is left to do for optimistic transactions that have committed. It is done while the store
-  // writes the next one, or when there is no next one.
+  // The committer does this work for committed optimistic transactions while the store writes the
+  // next one, or when there is no next one.
   struct Leftovers {
     std::unique_ptr<Unanswered> last;  // Not folded or answered yet.
     std::vector<News> audit;           // Answered, but not folded by the audit's follower.

@@ -270,7 +270,7 @@ class OptimisticTransaction {
  public:
   virtual ~OptimisticTransaction() = default;
 
-  // What Read would return if the guess is right, without news, answers or fences. `clock` is not
+  // Returns the state that the guess assumes, without news, answers or fences. `clock` is not
   // before the store's clock at the start of this transaction, and not after it at the commit.
   virtual const LockedState& expected() const = 0;
   // The transaction cannot commit if it gets the lock after this time on the store's clock.
@@ -344,7 +344,7 @@ class Journal {
     return Begin(deadline);
   }
 
-  // Null unless the guess is likely to be right; then call Begin. Never blocks.
+  // Returns null unless the guess is likely to be right; call Begin in that case. Never blocks.
   virtual std::unique_ptr<OptimisticTransaction> BeginOptimistic() { return nullptr; }
 
   // The news after `after` from a snapshot taken after this call began (a flight).

@@ -1,4 +1,4 @@
-// What the growth benchmark measured, and how it is shown. Pure functions.
+// Holds the results of the growth benchmark, judges them and formats them. Pure functions.
 
 #pragma once
 

@@ -164,7 +164,7 @@ class Connection {
   std::map<std::string, SqlKind, std::less<>> prepared_;  // By name.
   bool ended_ = false;  // The server said goodbye while nobody asked.
   char* copy_row_ = nullptr;
-  // Of Submit.
+  // Submit leaves these for Collect.
   std::vector<const Statement*> submitted_;
   absl::Status submit_status_;
   // Of Start.

@@ -34,10 +34,10 @@ enum NewsColumn {
 
 // The last column of `news` holds News::clock.
 inline constexpr int kNewsClock = kNewsColumns;
-// Of `any_news` and `snapshot`, behind who answers. The last is null unless there is news.
+// `any_news` and `snapshot` return these after the origin. The last is null unless there is news.
 enum AnyNewsColumn { kAnyNewsClock = kInRecovery + 1, kAnyNewsSnapshot, kLongestBacklog };
 
-// Of `insert_if_unchanged`.
+// `insert_if_unchanged` returns these columns.
 enum InsertedColumn { kInsertedRows, kInsertedXid };
 
 // Of `lock_floor`.

@@ -22,7 +22,7 @@
 
 namespace engine::postgres {
 
-// What the transactions of one journal share. It must outlive them.
+// The transactions of one journal share this context, which must outlive them.
 struct WriteContext {
   const Catalogue& catalogue;
   const Statements& statements;
