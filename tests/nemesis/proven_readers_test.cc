@@ -1,8 +1,6 @@
 // A thousand readers of the kill list, who must not be told what was true before a kill that they
 // could have heard of, however late the database's answers are.
 
-#include <fstream>
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -32,8 +30,10 @@ class LateFlightTest : public testing::Test {
     auto direct = Replicas::Start(*store_, 1);
     ASSERT_OK(direct);
     direct_ = std::make_unique<Replicas>(*std::move(direct));
-    std::ofstream(store_->flags()[1]) << proxy_->Through(store_->url());
-    auto late = Replicas::Start(*store_, 1);
+    // A file of its own, because the other server reads its file again for each new connection.
+    ASSERT_OK_AND_ASSIGN(const std::string url_file,
+                         store_->directory().Write("late-url", proxy_->Through(store_->url())));
+    auto late = Replicas::Start(*store_, 1, {"--database-url-file", url_file});
     ASSERT_OK(late);
     late_ = std::make_unique<Replicas>(*std::move(late));
   }
