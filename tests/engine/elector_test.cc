@@ -315,7 +315,7 @@ TEST_F(ElectorTest, TheCancelSignalAbortsARunningChild) {
     aborted = exit.ok() && exit->signal == SIGTERM;
   });
   ASSERT_TRUE(Eventually([&] { return begun.load(); }));
-  EXPECT_TRUE(child->Running());
+  EXPECT_EQ(kill(child->pid(), 0), 0) << "the child has ended already";
   clock_.Advance(kTtl);
   EXPECT_TRUE(Eventually([&] { return aborted.load(); }));
 }
