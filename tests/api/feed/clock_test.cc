@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "api/json.h"
+#include "api/maintenance/capability.h"
 #include "api/maintenance/order_time.h"
 #include "api/server/server.h"
 #include "engine/compactor.h"
@@ -31,6 +32,8 @@ class ClockAheadTest : public testing::TestWithParam<int> {
     clock_.Advance(-std::chrono::hours(GetParam()));
     ServerOptions options;
     options.of<CredentialsCapability>().tokens = *AdminTokens::Parse("ops:token");
+    // A first compaction that ran while the clock is ahead would remove the history.
+    options.of<MaintenanceCapability>().compaction.retentions = {};
     ASSERT_OK_AND_ASSIGN(server_, Server::Start(*engine_, std::move(options)));
     cluster_ = Create("before");
     start_ = Tick();
