@@ -27,8 +27,8 @@ SERIAL_SUITES = {"mutation"}
 TIMEOUT_FACTOR = 10
 NO_TIMEOUT_LIMIT = 3600
 TAIL_LINES = 60
-# What a sanitizer reports is far from the end when a program goes on after it.
-REPORT = re.compile(r"(?:WARNING|ERROR): \w+Sanitizer:|: runtime error: ")
+# A failure or a sanitizer's report is far from the end when a program goes on after it.
+REPORT = re.compile(r"(?:WARNING|ERROR): \w+Sanitizer:|: runtime error: |: Failure$")
 REPORT_LINES = 120
 # For programs that are built with a sanitizer, and those that they start.
 SANITIZERS = {
