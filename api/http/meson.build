@@ -1,6 +1,6 @@
 http_lib = static_library('http',
-  files('gzip.cc', 'host_and_port.cc', 'problem.cc', 'request.cc', 'response.cc', 'router.cc',
-        'scim_error.cc', 'tls.cc', 'trace.cc', 'transport.cc', 'transport_answer.cc',
+  files('gzip.cc', 'host_and_port.cc', 'id_random.cc', 'problem.cc', 'request.cc', 'response.cc',
+        'router.cc', 'scim_error.cc', 'tls.cc', 'trace.cc', 'transport.cc', 'transport_answer.cc',
         'transport_connection.cc', 'transport_drain.cc', 'transport_parser.cc',
         'transport_stream.cc', 'transport_tls.cc'),
   include_directories: root_inc,

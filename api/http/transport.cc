@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstring>
 #include <ctime>
 #include <exception>
 #include <optional>
@@ -63,32 +62,11 @@ std::string ShowEndpoint(const tcp::endpoint& endpoint) {
                                     : absl::StrFormat("%s:%d", address, endpoint.port());
 }
 
-// Random bytes for request ids, fetched many at a time: ids need to differ, they are no secrets.
-class TransportCore::CheapRandom final : public engine::Random {
- public:
-  void Fill(char* out, std::size_t size) override {
-    if (size > buffer_.size()) {
-      return engine::SystemRandom().Fill(out, size);
-    }
-    if (buffer_.size() - used_ < size) {
-      engine::SystemRandom().Fill(buffer_.data(), buffer_.size());
-      used_ = 0;
-    }
-    std::memcpy(out, buffer_.data() + used_, size);
-    used_ += size;
-  }
-
- private:
-  std::array<char, 4096> buffer_{};
-  std::size_t used_ = buffer_.size();
-};
-
 TransportCore::TransportCore(TransportOptions options)
     : options_(options),
       clock_(options.clock == nullptr ? engine::SystemClock() : *options.clock),
       tick_(TickOf(options)),
-      date_(HttpDate(clock_.Now())),
-      random_(std::make_unique<CheapRandom>()) {}
+      date_(HttpDate(clock_.Now())) {}
 
 TransportCore::~TransportCore() = default;
 

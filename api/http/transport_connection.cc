@@ -9,6 +9,7 @@
 #include <boost/asio/error.hpp>
 
 #include "api/http/gzip.h"
+#include "api/http/id_random.h"
 #include "api/http/trace.h"
 #include "api/http/transport_answer.h"
 #include "engine/base/guard.h"
@@ -322,7 +323,7 @@ void Connection::Dispatch() {
   RequestParts parts = parser_->TakeParts();
   parser_.reset();
   parts.remote_address = remote_address_;
-  parts.id = RequestId(FindHeader(parts, "X-Request-ID"), core_.random());
+  parts.id = RequestId(FindHeader(parts, "X-Request-ID"), IdRandom());
   parts.deadline = engine::Deadline::After(core_.options().request_timeout, core_.clock());
   const auto request = std::make_shared<Request>(std::move(parts));
   exchange_ = std::make_shared<Exchange>(core_.shared_from_this(), weak_from_this(), request);
@@ -383,7 +384,7 @@ void Connection::Refuse(Refusal refusal, std::string detail) {
   RequestParts parts = parser_->TakeParts();
   parser_.reset();
   parts.remote_address = remote_address_;
-  parts.id = RequestId(FindHeader(parts, "X-Request-ID"), core_.random());
+  parts.id = RequestId(FindHeader(parts, "X-Request-ID"), IdRandom());
   const Request request(std::move(parts));
   was_full_ = false;
   keeps_alive_ = false;

@@ -20,7 +20,6 @@
 
 #include "api/http/transport.h"
 #include "engine/base/mutex.h"
-#include "engine/base/random.h"
 #include "engine/base/thread.h"
 
 namespace api {
@@ -64,7 +63,6 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   const engine::Clock& clock() const { return clock_; }
   // `Mon, 30 Nov 2026 15:36:58 GMT`
   const std::string& date() const { return date_; }
-  engine::Random& random() { return *random_; }
   bool draining() const { return draining_; }
   bool keeps_alive() const { return keeps_alive_; }
   // As Router::Dispatch; before Start the early handler decides.
@@ -98,7 +96,6 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
     std::shared_ptr<Request> request;
     Responder responder;
   };
-  class CheapRandom;
 
   void StartThread();
   void DispatchHeld();
@@ -125,7 +122,6 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   std::unordered_set<std::shared_ptr<Connection>> connections_;
   std::size_t settled_ = 0;  // Of these, how many only wait for the peer to close.
   std::string date_;
-  std::unique_ptr<engine::Random> random_;
   EarlyHandler early_;  // Empty from Start on.
   std::vector<HeldRequest> held_;
   bool started_early_ = false;  // Used by the thread that calls Start.

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "api/http/id_random.h"
 #include "api/http/trace.h"
 #include "api/resources/bodies.h"
 #include "api/resources/problems.h"
@@ -45,7 +46,7 @@ Prepared PrepareCreate(const ResourceApi& api, RouteScope scope, const Call& cal
     return ProblemResponse(*call.request, ChildNeedsParent(*body.kind, api.registry));
   }
   projections::CreateRequest create;
-  create.id = engine::NewUuidV7(engine::SystemClock().Now(), engine::SystemRandom());
+  create.id = engine::NewUuidV7(engine::SystemClock().Now(), IdRandom());
   create.kind = body.kind->kind;
   create.name = std::move(body.name);
   create.parent_id = call.request->PathParameter("parent_id");
