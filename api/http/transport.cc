@@ -110,6 +110,27 @@ void TransportCore::RunTasks() {
   }
 }
 
+// Answers go out in bursts, so that a proxy with many connections is woken once for several. The
+// limit bounds how many handlers the first answer waits for.
+void TransportCore::SendSoon(std::shared_ptr<Connection> connection) {
+  constexpr std::size_t kLongestBurst = 24;
+  due_.push_back(std::move(connection));
+  if (due_.size() >= kLongestBurst) {
+    SendDue();
+  } else if (!std::exchange(is_send_posted_, true)) {
+    asio::post(io_, [this] {
+      is_send_posted_ = false;
+      SendDue();
+    });
+  }
+}
+
+void TransportCore::SendDue() {
+  for (const auto& connection : std::exchange(due_, {})) {
+    connection->SendDue();
+  }
+}
+
 // A processor that has nothing to do takes longer to wake up than a database near by to answer. So
 // while something is awaited the thread looks for it a little longer, and lets whoever has work go
 // first. Where that was in vain several times, it looks but now and then.
@@ -361,6 +382,7 @@ void TransportCore::Stop() {
     connection->Abort();
   }
   held_.clear();
+  due_.clear();
   connections_.clear();
   listeners_.clear();
 }

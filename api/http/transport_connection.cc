@@ -110,6 +110,7 @@ void Connection::SetWait(Wait wait) {
 }
 
 void Connection::OnTick(engine::Duration now) {
+  SendDue();
   Pump();
   if (now < wait_until_ || is_closed_) {
     return;
@@ -247,6 +248,9 @@ void Connection::OnRead(const boost::system::error_code& error, std::size_t size
 // tell that from a client that is gone, so the place it takes is given back.
 void Connection::OnEnd() {
   has_ended_ = true;
+  if (GUARD("http.due-before-end", true)) {
+    SendDue();
+  }
   if (exchange_ != nullptr) {
     exchange_->SetGone();
     Unpark();
@@ -268,6 +272,21 @@ void Connection::Advance() {
       Flush();
     }
   }
+  if (out_.empty() || is_writing_ || is_closed_) {
+    SendAndRead();
+  } else if (!std::exchange(is_due_, true)) {
+    core_.SendSoon(shared_from_this());
+  }
+}
+
+void Connection::SendDue() {
+  // A connection whose handler is running comes back to Advance.
+  if (std::exchange(is_due_, false) && !is_dispatching_) {
+    SendAndRead();
+  }
+}
+
+void Connection::SendAndRead() {
   Flush();
   Pump();
   if (is_closed_ || is_settled_) {

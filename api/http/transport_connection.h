@@ -55,6 +55,8 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   void Start();
   // From the exchange. An empty response means that the handler dropped its responder.
   void OnAnswer(const Exchange& exchange, std::optional<Response> response);
+  // Sends the answers that were left for TransportCore::SendSoon, and reads on.
+  void SendDue();
   // Closes what has waited too long. Called about once a second.
   void OnTick(engine::Duration now);
   // Closes after a grace period when idle, else after the answer in flight.
@@ -78,6 +80,7 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   void OnEnd();
   void MakeRoom();
   void Advance();
+  void SendAndRead();
   bool MayParse() const;
   bool ParseOne();
   void Dispatch();
@@ -137,6 +140,7 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   engine::Duration wait_until_{};
   bool is_reading_ = false;
   bool is_writing_ = false;
+  bool is_due_ = false;  // The core will call SendDue.
   bool sent_continue_ = false;
   bool has_ended_ = false;   // The client has sent its last byte.
   bool is_closing_ = false;  // After what is on its way out.

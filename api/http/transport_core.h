@@ -68,6 +68,8 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   // As Router::Dispatch; before Start the early handler decides.
   void Dispatch(const Router& router, const std::shared_ptr<Request>& request, Responder responder,
                 bool is_full);
+  // Calls the connection's SendDue behind what the loop has at hand, or at once if many are due.
+  void SendSoon(std::shared_ptr<Connection> connection);
   bool IsFull() const { return parked_.load(std::memory_order_relaxed) >= options_.max_queue; }
   void CountPark() { parked_.fetch_add(1, std::memory_order_relaxed); }
   void CountUnpark() { parked_.fetch_sub(1, std::memory_order_relaxed); }
@@ -102,6 +104,7 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   void RunIo();
   bool LookForAnswer();
   void RunTasks();
+  void SendDue();
   void Accept(Listener& listener);
   void OnAccept(const Listener& listener, TcpSocket socket);
   void StartTick();
@@ -121,6 +124,8 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   std::vector<std::unique_ptr<Listener>> listeners_;
   std::unordered_set<std::shared_ptr<Connection>> connections_;
   std::size_t settled_ = 0;  // Of these, how many only wait for the peer to close.
+  std::vector<std::shared_ptr<Connection>> due_;
+  bool is_send_posted_ = false;
   std::string date_;
   EarlyHandler early_;  // Empty from Start on.
   std::vector<HeldRequest> held_;

@@ -153,6 +153,20 @@ TEST_F(TransportParkTest, ClientThatOnlyEndsSendingGetsItsAnswers) {
   EXPECT_TRUE(client.IsClosedByPeer());
 }
 
+TEST_F(TransportParkTest, AnAnswerThatIsNotSentYetSurvivesTheEndOfInput) {
+  Start();
+  RawClient client = Connect();
+  client.Request("GET", "/park/1");
+  const auto responder = std::make_shared<Responder>(std::move(lot_.Take(1).front().second));
+  // The loop finds the end of input in the turn in which it gets the answer.
+  transport_->Post([&client, responder, this] {
+    client.EndSending();
+    transport_->Post([responder] { responder->Answer(TextResponse(200, "late")); });
+  });
+  EXPECT_EQ(client.Read().body, "late");
+  EXPECT_TRUE(client.IsClosedByPeer());
+}
+
 TEST_F(TransportParkTest, UnansweredRequestsAre500) {
   support::ExpectErrorLogs();
   router_.Handle(Method::kPost, "/api/hyperfleet/v1/throw",
