@@ -323,6 +323,9 @@ absl::Status PostgresCluster::Set(const std::string& name, const std::string& va
 void PostgresCluster::Reload() {
   if (server_ != nullptr) {
     server_->Signal(SIGHUP);
+    // Commits wait for a standby only once the checkpointer has read the file, which it does before
+    // its next checkpoint. A server that takes no connection has no commits either.
+    Sql(Url("postgres"), "checkpoint").IgnoreError();
   }
 }
 
