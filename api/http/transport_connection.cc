@@ -248,7 +248,7 @@ void Connection::OnRead(const boost::system::error_code& error, std::size_t size
 // tell that from a client that is gone, so the place it takes is given back.
 void Connection::OnEnd() {
   has_ended_ = true;
-  if (GUARD("http.due-before-end", true)) {
+  if (!GUARD("http.due-before-end", !is_due_)) {
     SendDue();
   }
   if (exchange_ != nullptr) {
