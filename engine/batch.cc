@@ -45,12 +45,21 @@ Batch::Verdict Batch::Refuse(PendingCommand& pending, const CommandOutcome& outc
   return Verdict::kFinished;
 }
 
+Batch::Verdict Batch::AnswerFromState(PendingCommand& pending, const CommandOutcome& outcome,
+                                      const LockedState& state) {
+  if (GUARD("committer.held-answers", !state.may_lack_standby)) {
+    return Refuse(pending, outcome);
+  }
+  held_.push_back({std::move(pending), outcome.kind, outcome.tx, std::string(outcome.answer)});
+  return Verdict::kFinished;
+}
+
 Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const LockedState& state) {
   if (!GUARD("committer.deadline", !pending.command->deadline().HasPassed())) {
     Fail(*pending.command, absl::DeadlineExceededError("the deadline passed in the queue"));
     return Verdict::kFinished;
   }
-  if (const std::optional<Verdict> plain = JudgeTerms(*pending.command, state)) {
+  if (const std::optional<Verdict> plain = JudgeTerms(pending, state)) {
     return *plain;
   }
   if (kept_.size() >= limits_.commands || bytes_ >= limits_.bytes) {
@@ -69,7 +78,7 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
   }
   if (proposal.records.empty() && !(proposal.audits_alone && proposal.audit) &&
       (!proposal.seals_debts || OpenDebts(view, 1).empty())) {
-    return Refuse(pending, {.kind = CommandOutcome::Kind::kNothing});
+    return AnswerFromState(pending, {.kind = CommandOutcome::Kind::kNothing}, state);
   }
   if (absl::Status may = CheckMayWrite(*pending.command, proposal); !may.ok()) {
     return Refuse(pending, {.kind = CommandOutcome::Kind::kFailed, .why = std::move(may)});
@@ -81,12 +90,13 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
   return verdict;
 }
 
-std::optional<Batch::Verdict> Batch::JudgeTerms(Command& command, const LockedState& state) {
+std::optional<Batch::Verdict> Batch::JudgeTerms(PendingCommand& pending, const LockedState& state) {
+  Command& command = *pending.command;
   if (absl::Status fence = JudgeFence(command, state); !fence.ok()) {
     Fail(command, std::move(fence));
     return Verdict::kFinished;
   }
-  return JudgeKey(command, state);
+  return JudgeKey(pending, state);
 }
 
 absl::Status Batch::JudgeFence(const Command& command, const LockedState& state) const {
@@ -113,7 +123,8 @@ absl::Status Batch::CheckMayWrite(const Command& command, const Proposal& propos
   return absl::OkStatus();
 }
 
-std::optional<Batch::Verdict> Batch::JudgeKey(Command& command, const LockedState& state) {
+std::optional<Batch::Verdict> Batch::JudgeKey(PendingCommand& pending, const LockedState& state) {
+  const Command& command = *pending.command;
   if (command.retry_key() == nullptr) {
     return std::nullopt;
   }
@@ -127,10 +138,12 @@ std::optional<Batch::Verdict> Batch::JudgeKey(Command& command, const LockedStat
   }
   const bool same = GUARD("committer.key-reused", command.Repeats(*kept));
   ++(same ? repeated_ : key_reused_);
-  command.Finish({.kind = same ? CommandOutcome::Kind::kRepeated : CommandOutcome::Kind::kKeyReused,
-                  .tx = kept->tx,
-                  .answer = same ? std::string_view(kept->answer) : std::string_view()});
-  return Verdict::kFinished;
+  return AnswerFromState(
+      pending,
+      {.kind = same ? CommandOutcome::Kind::kRepeated : CommandOutcome::Kind::kKeyReused,
+       .tx = kept->tx,
+       .answer = same ? std::string_view(kept->answer) : std::string_view()},
+      state);
 }
 
 Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const View& view,
@@ -185,6 +198,9 @@ Deadline Batch::EarliestDeadline() const {
   Deadline earliest = Deadline::Infinite();
   for (const Kept& kept : kept_) {
     earliest = earliest.EarlierOf(kept.pending.command->deadline());
+  }
+  for (const Held& held : held_) {
+    earliest = earliest.EarlierOf(held.pending.command->deadline());
   }
   return earliest;
 }
@@ -323,6 +339,21 @@ std::vector<PendingCommand> Batch::TakeBack() {
     pending.push_back(std::move(kept.pending));
   }
   kept_.clear();
+  return pending;
+}
+
+void Batch::ReleaseAnswers() {
+  for (const Held& held : std::exchange(held_, {})) {
+    held.pending.command->Finish({.kind = held.kind, .tx = held.tx, .answer = held.answer});
+  }
+}
+
+std::vector<PendingCommand> Batch::TakeBackHeld() {
+  std::vector<PendingCommand> pending;
+  pending.reserve(held_.size());
+  for (Held& held : std::exchange(held_, {})) {
+    pending.push_back(std::move(held.pending));
+  }
   return pending;
 }
 

@@ -62,7 +62,8 @@ class Batch {
   // Judges `pending` and keeps it, or hands it back:
   //   kept      it proposed records; they are rows now
   //   finished  it was past its deadline, or its fence does not hold, or it was answered before,
-  //             or proposed nothing, or proposed what the journal's limits refuse: it was told
+  //             or proposed nothing, or proposed what the journal's limits refuse: it was told,
+  //             or its answer is held because the state may lack a standby
   //   deferred  it touches what an earlier command changed, or has its key, or there is no room:
   //             `pending` belongs to the next batch
   enum class Verdict { kKept, kFinished, kDeferred };
@@ -72,7 +73,8 @@ class Batch {
   const std::vector<KeptAnswer>& answers() const { return answers_; }
   bool empty() const { return kept_.empty(); }
   std::size_t size() const { return kept_.size(); }
-  // The earliest deadline of the kept commands. REQUIRES: not empty.
+  bool holds_answers() const { return !held_.empty(); }
+  // The earliest deadline of the kept commands and the held answers.
   Deadline EarliestDeadline() const;
   // How many were answered with what was kept, and refused because of it.
   std::uint64_t repeated() const { return repeated_; }
@@ -86,6 +88,10 @@ class Batch {
   void Finish(CommandOutcome::Kind kind, const absl::Status& why);
   // Gives the kept commands back, unfinished.
   std::vector<PendingCommand> TakeBack();
+  // Gives the held answers to their commands. REQUIRES: the transaction has committed.
+  void ReleaseAnswers();
+  // Discards the held answers and gives their commands back, unfinished.
+  std::vector<PendingCommand> TakeBackHeld();
 
  private:
   struct Kept {
@@ -94,10 +100,19 @@ class Batch {
     std::size_t rows;
   };
 
+  struct Held {
+    PendingCommand pending;
+    CommandOutcome::Kind kind;
+    Tx tx;
+    std::string answer;
+  };
+
   // Whether the command's end is plain before it is judged.
-  std::optional<Verdict> JudgeTerms(Command& command, const LockedState& state);
+  std::optional<Verdict> JudgeTerms(PendingCommand& pending, const LockedState& state);
   absl::Status JudgeFence(const Command& command, const LockedState& state) const;
-  std::optional<Verdict> JudgeKey(Command& command, const LockedState& state);
+  std::optional<Verdict> JudgeKey(PendingCommand& pending, const LockedState& state);
+  Verdict AnswerFromState(PendingCommand& pending, const CommandOutcome& outcome,
+                          const LockedState& state);
   Verdict Refuse(PendingCommand& pending, const CommandOutcome& outcome) const;
   bool Conflicts(const Footprint& footprint) const;
   absl::Status CheckMayWrite(const Command& command, const Proposal& proposal) const;
@@ -127,6 +142,7 @@ class Batch {
   std::vector<Record> rows_;
   std::vector<KeptAnswer> answers_;
   std::vector<Kept> kept_;
+  std::vector<Held> held_;
   std::uint64_t repeated_ = 0;
   std::uint64_t key_reused_ = 0;
   std::uint64_t audit_errors_ = 0;

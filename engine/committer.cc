@@ -10,6 +10,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
+#include "engine/commit_resolution.h"
 #include "engine/commit_times.h"
 #include "engine/history.h"
 
@@ -236,16 +237,22 @@ void Committer::RunTransaction(Deadline patience) {
   Batch batch = NewBatch(session.question, AuditHealth(session.state));
   JudgeAll(session.commands, *view, session.state, batch);
   PutBack(std::move(session.commands));
-  if (batch.empty()) {
+  if (batch.empty() && !batch.holds_answers()) {
     return;  // Dropping the transaction rolls it back: nothing to flush.
   }
   const Duration sent = SystemClock().SinceBoot();
   CommitOutcome outcome;
-  outcome.why = (*transaction)->Append(batch.rows(), batch.answers());
+  if (!batch.empty()) {
+    outcome.why = (*transaction)->Append(batch.rows(), batch.answers());
+  }
   if (outcome.why.ok()) {
     outcome = (*transaction)->Commit(batch.EarliestDeadline());
   }
   transaction->reset();
+  EndHeldAnswers(batch, outcome);
+  if (batch.empty()) {
+    return;
+  }
   switch (outcome.kind) {
     case CommitOutcome::Kind::kCommitted:
       NoteCommit(session.state.news.origin, began, sent);
@@ -254,6 +261,24 @@ void Committer::RunTransaction(Deadline patience) {
       return Failed(batch, outcome.why);
     case CommitOutcome::Kind::kUnknown:
       return Settle(std::move(batch), session.state);
+  }
+}
+
+// After a commit that was not acknowledged, each command is judged again, at most twice.
+void Committer::EndHeldAnswers(Batch& batch, const CommitOutcome& outcome) {
+  if (outcome.kind == CommitOutcome::Kind::kCommitted) {
+    return batch.ReleaseAnswers();
+  }
+  Commands again;
+  Commands failed;
+  for (PendingCommand& pending : batch.TakeBackHeld()) {
+    (++pending.failures > 2 ? failed : again).push_back(std::move(pending));
+  }
+  PutBack(std::move(again));
+  if (!failed.empty()) {
+    FailAll(failed, WithReasonOf(outcome.why,
+                                 absl::UnavailableError(
+                                     "no standby confirmed the state that the answer rests on")));
   }
 }
 
@@ -445,11 +470,15 @@ void Committer::Settle(Batch batch, const LockedState& state, std::optional<Time
       return;
     }
     const Deadline deadline = batch.EarliestDeadline();
-    const absl::StatusOr<bool> present = IsInJournal(batch.rows().front(), expires, deadline);
+    const absl::StatusOr<bool> present =
+        HasCommitted(journal_, {batch.rows(), batch.answers()}, expires, deadline);
     if (present.ok()) {
       Log(Severity::kInfo, "commit outcome resolved", {{"committed", *present}});
       return *present ? Committed(batch, state)
                       : Failed(batch, absl::UnavailableError("the commit failed"));
+    }
+    if (absl::IsOutOfRange(present.status())) {
+      break;
     }
     MutexLock lock(mutex_);
     if (stopping_) {
@@ -458,24 +487,6 @@ void Committer::Settle(Batch batch, const LockedState& state, std::optional<Time
     stopped_.WaitUntil(mutex_, Deadline::After(kSettleInterval).EarlierOf(deadline));
   }
   batch.Finish(CommandOutcome::Kind::kUnknown, unknown);
-}
-
-// Whether exactly this row is in the journal. Asked under the lock: a transaction of ours that
-// still runs holds it, so once it is ours that transaction has ended, one way or the other. An
-// optimistic one may still be on its way to the lock until it expires.
-absl::StatusOr<bool> Committer::IsInJournal(const Record& record, std::optional<Timestamp> expires,
-                                            Deadline deadline) {
-  ASSIGN_OR_RETURN(const std::unique_ptr<Transaction> lock, journal_.Begin(deadline));
-  // Read through the transaction: another connection could be to another server.
-  const Position before{Raw(record.position) - 1};
-  ASSIGN_OR_RETURN(const LockedState state,
-                   lock->Read({.after = {{record.stream, before, Digest::kEmpty}}}));
-  const std::vector<Record>& found = state.news.rows;
-  if (found.empty() && !GUARD("committer.settle-after-expiry",
-                              !expires || *expires < state.clock.value_or(state.now))) {
-    return absl::UnavailableError("the transaction may still arrive");
-  }
-  return !GUARD("committer.settle", found.empty() || found.front().digest != record.digest);
 }
 
 void Committer::Submit(std::unique_ptr<Command> command) {

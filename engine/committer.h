@@ -5,7 +5,8 @@
 // company. Under the journal's lock the news is folded first, then each command judges itself
 // against that newest state, reading through a footprint. A command that touches what an earlier
 // one of the batch changed moves to the head of the next batch, so every outcome is one that some
-// serial order gives. Refusals rest on committed state and are answered at once. What was
+// serial order gives. Refusals rest on committed state and are answered at once, or after
+// the transaction's commit if a synchronous standby may lack that state. What was
 // proposed is numbered, sealed (one audit entry a command) and committed together.
 //
 // The batch closes when the lock is granted: the store is asked about the fences and the retry
@@ -19,8 +20,8 @@
 // If the transaction fails through the fault of a command, each is tried alone, once, so that only
 // the guilty one gets the error; if the store was at fault, they are tried together once more
 // before that. If its outcome is unknown, the committer takes the lock again (which waits for a
-// transaction that still runs) and compares digests at its positions: equal means committed,
-// anything else means it never can be.
+// transaction that still runs) and compares the digest of the batch's last row in every
+// stream: equal means committed, anything else means it never can be.
 //
 // While the journal offers optimistic transactions (engine/journal.h), a batch is judged without
 // the lock and committed only if nobody else has written. The committer then also folds and
@@ -142,11 +143,10 @@ class Committer {
   absl::Status CheckTails(const View& view, const LockedState& state) const;
   absl::Status AuditHealth(const LockedState& state) const;
   Batch NewBatch(const Question& question, absl::Status audit_health) const;
+  void EndHeldAnswers(Batch& batch, const CommitOutcome& outcome);
   void JudgeAll(Commands& commands, const View& view, const LockedState& state, Batch& batch);
   // `expires` is that of an optimistic transaction.
   void Settle(Batch batch, const LockedState& state, std::optional<Timestamp> expires = {});
-  absl::StatusOr<bool> IsInJournal(const Record& record, std::optional<Timestamp> expires,
-                                   Deadline deadline);
   void Committed(Batch& batch, const LockedState& state);
   void Answer(Batch& batch);
   void Failed(Batch& batch, const absl::Status& why);

@@ -217,6 +217,9 @@ struct LockedState {
   std::optional<Timestamp> clock = {};
   // Set if `clock` was read before Read was called: it was read after this time (Clock::SinceBoot).
   std::optional<Duration> read_after = {};
+  // The journal may end with a commit that no synchronous standby has. An answer that rests on this
+  // state survives a failover only once this transaction has committed, with or without rows.
+  bool may_lack_standby = false;
 };
 
 // The end of a transaction is never a bool.
@@ -277,7 +280,7 @@ class OptimisticTransaction {
   virtual Timestamp expires() const = 0;
 
   // Takes the lock and commits `rows` if the guess is right. Otherwise the outcome is kFailed, and
-  // an ordinary transaction finds the cause. Calls `meanwhile` before each wait for the store.
+  // an ordinary transaction finds the cause. Calls `meanwhile` before it waits for the store.
   virtual CommitOutcome Commit(std::span<const Record> rows, Deadline deadline,
                                const std::function<void()>& meanwhile) = 0;
 };

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "engine/compactor.h"
 #include "tests/engine/committer_fixture.h"
 
 namespace engine {
@@ -82,6 +83,52 @@ TEST_F(UnknownOutcomeTest, AForeignWriterThatComesFirstIsNotTakenForIt) {
   EXPECT_EQ(WaitForAll().front().kind, Kind::kFailed);
   Submit(Increment("counter"));
   EXPECT_EQ(WaitForAll().back().answer, "42");
+}
+
+// While the store's clock stands still, the same command on another replica makes the same rows.
+TEST_F(UnknownOutcomeTest, AnotherReplicasCopyOfItsFirstRowsIsNotTakenForTheWholeBatch) {
+  std::vector<Record> copy;
+  journal_.hooks.on_commit = [&copy, first = true](const auto& rows, const auto& commit) mutable {
+    if (!std::exchange(first, false)) {
+      return commit();
+    }
+    copy.assign(rows.begin(), rows.begin() + 2);
+    return CommitOutcome{CommitOutcome::Kind::kUnknown, absl::UnknownError("cut")};
+  };
+  const auto hold = journal_.hooks.before_begin;
+  journal_.hooks.before_begin = [&] {
+    if (!copy.empty()) {
+      const auto other = store_->journal().Begin(support::Soon()).value();
+      EXPECT_OK(other->Read({}));
+      EXPECT_OK(other->Append(std::exchange(copy, {}), {}));
+      EXPECT_OK(other->Commit(support::Soon()).why);
+    }
+    return hold();
+  };
+  Open();
+  Hold();
+  Submit(PutIfAbsent("x", "killed"));
+  Submit(PutIfAbsent("y", "killed"));
+  Release();
+  EXPECT_EQ(WaitForAll().back().kind, Kind::kCommitted);
+  EXPECT_EQ(std::ranges::count(AllRows(), "y", &Record::key), 1);
+}
+
+TEST_F(UnknownOutcomeTest, ACommitWhoseRowWasCompactedMeanwhileIsNotReportedAsFailed) {
+  LoseFirstAnswer(true);
+  int begins = 0;
+  journal_.hooks.before_begin = [this, &begins] {
+    if (++begins == 2) {
+      const Record second = AppendOne(store_->journal(), kThings, "a", "1");
+      AppendOne(store_->journal(), kThings, "b", "2");
+      EXPECT_OK(Compactor(store_->journal(), {})
+                    .RaiseTo(kThings, second.position, std::chrono::seconds(30)));
+    }
+    return absl::OkStatus();
+  };
+  Open();
+  Submit(Increment("counter"));
+  EXPECT_EQ(WaitForAll().front().kind, Kind::kUnknown);
 }
 
 TEST_F(UnknownOutcomeTest, ThatIsSettledAfterForeignRowsIsStillACommit) {
