@@ -68,8 +68,8 @@ const StreamTail* FurthestAhead(const AllTails& ends, const Cursors& after) {
   return furthest;
 }
 
-absl::Status CopyBacklog(const BacklogSource& source, const AllTails& ends,
-                         const StreamTail& copied, const Cursors& after, const NewsSink& sink) {
+absl::Status CopyBacklog(const Source& source, const AllTails& ends, const StreamTail& copied,
+                         const Cursors& after, const NewsSink& sink) {
   const auto& [connection, statements, lives, deadline] = source;
   Cursors others = after;
   const auto place = std::ranges::find(others, copied.stream, &StreamCursor::stream);
@@ -105,11 +105,11 @@ absl::Status CopyBacklog(const BacklogSource& source, const AllTails& ends,
 
 }  // namespace
 
-absl::Status ReadBacklogOn(const BacklogSource& source, const Catalogue& catalogue,
-                           const Cursors& after, const NewsSink& sink) {
+absl::Status ReadBacklogOn(const Source& source, const Catalogue& catalogue, const Cursors& after,
+                           const NewsSink& sink) {
   const auto& [connection, statements, lives, deadline] = source;
   ASSIGN_OR_RETURN(const AllTails ends, BeginScan(connection, statements, catalogue, deadline));
-  RETURN_IF_ERROR(lives.Judge(ends.origin));
+  RETURN_IF_ERROR(CheckIncarnation(source, ends.origin));
   if (const StreamTail* copied = FurthestAhead(ends, after)) {
     const auto copy = [&](const NewsSink& pages) {
       return CopyBacklog(source, ends, *copied, after, pages);

@@ -5,7 +5,7 @@
 
 #include "engine/journal.h"
 #include "engine/postgres/connection.h"
-#include "engine/postgres/lives.h"
+#include "engine/postgres/incarnation.h"
 #include "engine/postgres/statements.h"
 
 namespace engine::postgres {
@@ -13,15 +13,8 @@ namespace engine::postgres {
 // Below this many rows of one stream, a page of news is quicker than the round trips of a COPY.
 inline constexpr std::int64_t kBacklogRows = 1000;
 
-struct BacklogSource {
-  Connection& connection;
-  const Statements& statements;
-  Lives& lives;
-  Deadline deadline;
-};
-
 // Blocks. After an error the connection is in a transaction; close it.
-absl::Status ReadBacklogOn(const BacklogSource& source, const Catalogue& catalogue,
-                           const Cursors& after, const NewsSink& sink);
+absl::Status ReadBacklogOn(const Source& source, const Catalogue& catalogue, const Cursors& after,
+                           const NewsSink& sink);
 
 }  // namespace engine::postgres

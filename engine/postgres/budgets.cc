@@ -1,4 +1,4 @@
-// Each write is one round trip, so no lock is held while the database waits for a replica.
+// Each write is one round trip.
 
 #include "engine/postgres/budgets.h"
 
@@ -12,14 +12,14 @@
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 #include "engine/budget_check.h"
+#include "engine/postgres/incarnation.h"
 #include "engine/postgres/journal.h"
-#include "engine/postgres/write.h"
 
 namespace engine::postgres {
 namespace {
 
 const Statement kHasBudgetsSql{"", "select to_regclass('halo_budget_buckets') is not null"};
-const Statement kBudgetClockSql{"", "select statement_timestamp(), pg_is_in_recovery()"};
+const Statement kBudgetClockSql{"", "select statement_timestamp()"};
 
 // This locks the batch's id, then the buckets in the given order, and waits for no reservation, so
 // it cannot deadlock. A duplicate also locks the id's row. Its commit therefore waits for the
@@ -144,16 +144,11 @@ Step LockCounters(const std::vector<BudgetRange>& counters) {
 
 class PostgresBudgets final : public Budgets {
  public:
-  PostgresBudgets(const Statements& statements, Pool& pool, Duration request_timeout)
-      : statements_(statements), pool_(pool), timeout_(request_timeout) {}
+  PostgresBudgets(const Statements& statements, Pool& pool, Lives& lives, Duration request_timeout)
+      : statements_(statements), pool_(pool), lives_(lives), timeout_(request_timeout) {}
 
   absl::StatusOr<Timestamp> Now(Deadline deadline) override {
-    ASSIGN_OR_RETURN(const Pool::Lease lease, Acquire(deadline));
-    ASSIGN_OR_RETURN(const Result row, AskOn(*lease, statements_, {kBudgetClockSql, {}}, deadline));
-    if (row.Bool(0, 1)) {
-      lease->Close();
-      return WithReason(Reason::kReadOnly, absl::UnavailableError("the database is a standby"));
-    }
+    ASSIGN_OR_RETURN(const Result row, Ask({kBudgetClockSql, {}}, deadline));
     return row.Time(0, 0);
   }
 
@@ -238,9 +233,9 @@ class PostgresBudgets final : public Budgets {
  private:
   // Also shortens `deadline` to the request timeout. Asking for the tables first keeps an
   // unmigrated database from counting errors and losing connections.
-  absl::StatusOr<Pool::Lease> Acquire(Deadline& deadline) {
+  absl::StatusOr<Pool::Lease> Acquire(Deadline& deadline, Lane lane = Lane::kShared) {
     deadline = deadline.EarlierOf(Deadline::After(timeout_));
-    ASSIGN_OR_RETURN(Pool::Lease lease, pool_.Acquire(Lane::kShared, deadline));
+    ASSIGN_OR_RETURN(Pool::Lease lease, pool_.Acquire(lane, deadline));
     if (!GUARD("postgres.budget-tables", has_tables_)) {
       ASSIGN_OR_RETURN(const Result row,
                        AskOn(*lease, statements_, {kHasBudgetsSql, {}}, deadline));
@@ -256,14 +251,15 @@ class PostgresBudgets final : public Budgets {
   // After a failure these two look for the tables again, which a restore may have removed.
   absl::StatusOr<Result> Ask(const Step& step, Deadline deadline) {
     ASSIGN_OR_RETURN(const Pool::Lease lease, Acquire(deadline));
-    auto result = AskOn(*lease, statements_, step, deadline);
+    auto result = AskPresent({*lease, statements_, lives_, deadline}, step);
     has_tables_ = result.ok();
     return result;
   }
 
   absl::StatusOr<std::vector<Result>> Write(std::vector<Step> steps, Deadline deadline) {
-    ASSIGN_OR_RETURN(const Pool::Lease lease, Acquire(deadline));
-    auto results = WriteOn(*lease, statements_, std::move(steps), timeout_, deadline);
+    ASSIGN_OR_RETURN(const Pool::Lease lease, Acquire(deadline, Lane::kWrite));
+    auto results =
+        WritePresent({*lease, statements_, lives_, deadline}, std::move(steps), timeout_);
     has_tables_ = results.ok();
     if (ReasonOf(results.status()) == Reason::kLockBusy) {
       lease->CountTimeout();
@@ -273,15 +269,16 @@ class PostgresBudgets final : public Budgets {
 
   const Statements& statements_;
   Pool& pool_;
+  Lives& lives_;
   const Duration timeout_;
   std::atomic<bool> has_tables_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<Budgets> MakeBudgets(const Statements& statements, Pool& pool,
+std::unique_ptr<Budgets> MakeBudgets(const Statements& statements, Pool& pool, Lives& lives,
                                      Duration request_timeout) {
-  return std::make_unique<PostgresBudgets>(statements, pool, request_timeout);
+  return std::make_unique<PostgresBudgets>(statements, pool, lives, request_timeout);
 }
 
 }  // namespace engine::postgres

@@ -5,12 +5,13 @@
 #include <memory>
 
 #include "engine/budgets.h"
+#include "engine/postgres/lives.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/statements.h"
 
 namespace engine::postgres {
 
-std::unique_ptr<Budgets> MakeBudgets(const Statements& statements, Pool& pool,
+std::unique_ptr<Budgets> MakeBudgets(const Statements& statements, Pool& pool, Lives& lives,
                                      Duration request_timeout);
 
 }  // namespace engine::postgres

@@ -1,5 +1,6 @@
 #include "engine/postgres/compaction.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -12,12 +13,13 @@
 #include "engine/postgres/params.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/server_facts.h"
+#include "engine/postgres/write.h"
 
 namespace engine::postgres {
 namespace {
 
 // Compaction is never in a hurry.
-constexpr char kCompactionLockTimeout[] = "5000";
+constexpr std::int64_t kCompactionLockMs = 5000;
 
 Params RemoveParams(const CompactionStep& step) {
   ArrayParam positions(kInt8Oid, step.remove.size());
@@ -56,13 +58,12 @@ absl::Status CheckStep(const Catalogue& catalogue, const CompactionStep& step,
 absl::StatusOr<Floor> CompactOn(Connection& connection, const Statements& statements,
                                 const Catalogue& catalogue, const CompactionStep& step,
                                 Deadline deadline) {
-  Params settings;
-  const Limits limits = LimitsFor(deadline);
-  settings.Text(kCompactionLockTimeout).Text(limits.StatementText()).Text(statements.schema_path);
+  Limits limits = LimitsFor(deadline);
+  limits.lock_ms = std::min(limits.lock_ms, kCompactionLockMs);
   const Params stream = Params().Int32(Signed(step.stream));
   const RunOutcome removed =
       connection.Run({{statements.begin, {}},
-                      {statements.settings, std::move(settings)},
+                      statements.Settings(connection, limits),
                       {statements.locked, Params().Int64(limits.statement_ms)},
                       {statements.lock_floor, stream},
                       {statements.remove, RemoveParams(step)}},
@@ -89,6 +90,7 @@ absl::StatusOr<Floor> CompactOn(Connection& connection, const Statements& statem
         "the database answered the end of a compaction with %s and %s",
         std::string(raised.results[0].tag()), std::string(raised.results[1].tag())));
   }
+  RETURN_IF_ERROR(CheckCommit(connection, raised.results[1]));
   return floor;
 }
 

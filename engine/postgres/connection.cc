@@ -10,6 +10,7 @@
 
 #include "engine/base/clock.h"
 #include "engine/base/logging.h"
+#include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/socket_wait.h"
@@ -54,6 +55,8 @@ DbError KindOf(std::string_view sqlstate) {
 
 // How long a statement may take before the log tells of it.
 constexpr Duration kSlowStatement = std::chrono::milliseconds(200);
+
+constexpr Duration kOverdue = std::chrono::milliseconds(500);
 
 SqlFailure FailureOf(std::string_view sqlstate) {
   if (sqlstate.starts_with("23")) {
@@ -101,7 +104,8 @@ Connection::Connection(PGconn* raw, std::shared_ptr<Stats> stats)
     : pqxx_(Adopt(raw)),
       raw_(raw),
       stats_(std::move(stats)),
-      connected_at_(SystemClock().SinceBoot()) {
+      connected_at_(SystemClock().SinceBoot()),
+      mark_(kMarkClass << 32 | Signed(SystemRandom().Below(std::uint64_t{1} << 32))) {
   PQsetnonblocking(raw_, 1);
   PQsetNoticeReceiver(raw_, &Connection::OnNotice, this);
   ++stats_->connects;
@@ -151,12 +155,17 @@ absl::Status Connection::Lost(std::string_view what) {
 }
 
 absl::Status Connection::Wait(short events, Deadline deadline) {
-  if (WaitForSocket(raw_, events, deadline)) {
-    return absl::OkStatus();
+  while (!WaitForSocket(raw_, events, deadline.EarlierOf(Deadline::After(kOverdue)))) {
+    if (deadline.HasPassed()) {
+      Close();
+      stats_->CountError(DbError::kTimeout);
+      return absl::DeadlineExceededError("the database did not answer in time");
+    }
+    if (on_blocked_) {
+      on_blocked_();
+    }
   }
-  Close();
-  stats_->CountError(DbError::kTimeout);
-  return absl::DeadlineExceededError("the database did not answer in time");
+  return absl::OkStatus();
 }
 
 // A server that ends a session says why, lets go of its locks and then hangs up; it may tell of
@@ -189,6 +198,11 @@ bool Connection::Send(const Step& step) {
                            lengths.data(), formats.data(), 1) == 1;
 }
 
+bool Connection::SendSync() {
+  ++open_syncs_;
+  return PQpipelineSync(raw_) == 1;
+}
+
 absl::StatusOr<Result> Connection::Next(Deadline deadline) {
   int unsent = PQflush(raw_);
   while (PQisBusy(raw_) == 1) {
@@ -204,13 +218,17 @@ absl::StatusOr<Result> Connection::Next(Deadline deadline) {
   }
   Result result(PQgetResult(raw_));
   if (result) {
-    result.set_warnings(std::exchange(warnings_, {}));
+    result.set_warnings(TakeWarnings());
+    open_syncs_ -= result.status() == PGRES_PIPELINE_SYNC ? 1 : 0;
   }
   return result;
 }
 
 absl::StatusOr<Result> Connection::NextOfStep(Deadline deadline) {
   ASSIGN_OR_RETURN(Result result, Next(deadline));
+  if (result && result.status() == PGRES_PIPELINE_SYNC) {
+    ASSIGN_OR_RETURN(result, Next(deadline));
+  }
   if (!result) {
     return Lost("no answer");
   }
@@ -229,6 +247,8 @@ absl::Status Connection::Fail(const Result& result) {
   const absl::Status status = ErrorFor(result.sqlstate(), "the database refused", result.message());
   if (ReasonOf(status) != Reason::kLockBusy) {
     stats_->CountError(KindOf(result.sqlstate()));
+  } else if (on_blocked_) {
+    on_blocked_();
   }
   const bool drop = MeaningOf(result.sqlstate()).after == AfterError::kDrop ||
                     result.severity() != "ERROR" || PQstatus(raw_) == CONNECTION_BAD;
@@ -242,15 +262,13 @@ absl::Status Connection::Fail(const Result& result) {
 }
 
 absl::Status Connection::FinishPipeline(Deadline deadline) {
-  for (;;) {
-    ASSIGN_OR_RETURN(const Result result, Next(deadline));
-    if (result && result.status() == PGRES_PIPELINE_SYNC) {
-      break;
-    }
-    if (PQstatus(raw_) == CONNECTION_BAD) {
+  while (open_syncs_ > 0) {
+    RETURN_IF_ERROR(Next(deadline).status());
+    if (open_syncs_ > 0 && PQstatus(raw_) == CONNECTION_BAD) {
       return Lost("no end of the pipeline");
     }
   }
+  has_open_commit_ = false;
   return PQexitPipelineMode(raw_) == 1 ? absl::OkStatus() : Lost("leaving the pipeline");
 }
 
@@ -309,10 +327,11 @@ void Connection::Submit(const std::vector<Step>& steps) {
   warnings_.clear();
   bool sent = true;
   for (const Step& step : steps) {
-    sent = sent && Send(step);
+    sent = sent && Send(step) && (!step.is_followed_by_sync || SendSync());
+    has_open_commit_ = has_open_commit_ || step.statement.sql == "commit";
     submitted_.push_back(&step.statement);
   }
-  submit_status_ = sent && PQpipelineSync(raw_) == 1 ? absl::OkStatus() : Lost("sending");
+  submit_status_ = sent && SendSync() ? absl::OkStatus() : Lost("sending");
 }
 
 bool Connection::HasInput() const {
@@ -354,7 +373,7 @@ absl::Status Connection::Prepare(const std::vector<const Statement*>& statements
       return Lost("sending");
     }
   }
-  if (PQpipelineSync(raw_) != 1) {
+  if (!SendSync()) {
     return Lost("sending");
   }
   for (const Statement* statement : missing) {

@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <absl/status/status.h>
@@ -42,7 +43,14 @@ struct Statement {
 struct Step {
   const Statement& statement;
   Params params;
+  // The server then answers at once and starts its idle timeout, as if the request ended here.
+  // After an error it skips only the steps up to here, so the later ones need an open transaction.
+  bool is_followed_by_sync = false;
 };
+
+// Each writing transaction takes a shared advisory lock on its connection's mark, by which the
+// watchdog finds it on the server. The high half of a mark is this number, "halo" in ASCII.
+inline constexpr std::int64_t kMarkClass = 1751215215;
 
 // How a pipeline went.
 struct RunOutcome {
@@ -69,7 +77,6 @@ class Connection {
   // Collect reports its errors. Call nothing else in between but Close.
   void Submit(const std::vector<Step>& steps);
   RunOutcome Collect(Deadline deadline);
-  bool HasInput() const;  // Whether the server has begun to answer. Never blocks.
 
   // One statement without waiting: Start sends it; then Poll, each time that `descriptor` can be
   // read, until it says how it went. No other call in between but Close. What cannot be sent at
@@ -97,6 +104,9 @@ class Connection {
   // Runs `body` with libpqxx, without a deadline, and turns what it throws into a status.
   absl::Status WithPqxx(const std::function<absl::Status(pqxx::nontransaction&)>& body);
 
+  // Returns the server's warnings since the last call. For use inside WithPqxx.
+  std::vector<std::string> TakeWarnings() { return std::exchange(warnings_, {}); }
+
   // A lock that is not granted in time is no error in itself: a campaign for a lease that somebody
   // writes under tries again. Whoever fails a request because of it says so.
   void CountTimeout() { stats_->CountError(DbError::kTimeout); }
@@ -106,6 +116,11 @@ class Connection {
   // Closes it if `status` is an error, and returns `status`.
   absl::Status CloseOnError(absl::Status status);
   bool broken() const { return closed_; }
+  // Whether it was closed while a COMMIT was unanswered. The session may then live on.
+  bool left_a_commit() const { return closed_ && has_open_commit_; }
+  std::int64_t mark() const { return mark_; }
+  // `on_blocked` is called when a reply is overdue or a lock was not granted. It must not block.
+  void set_on_blocked(std::function<void()> on_blocked) { on_blocked_ = std::move(on_blocked); }
   // Looks, without waiting, whether the server has closed it while nobody asked; then it is closed
   // here too.
   bool CheckOpen();
@@ -136,7 +151,9 @@ class Connection {
   Connection(PGconn* raw, std::shared_ptr<Stats> stats);
   static void OnNotice(void* self, const PGresult* notice);
 
+  bool HasInput() const;
   bool Send(const Step& step);
+  bool SendSync();
   void Take(const Statement& statement, absl::StatusOr<Result> result, RunOutcome& outcome);
   RunOutcome EndStart(absl::StatusOr<Result> result);
   // The next result; an empty one between statements.
@@ -156,7 +173,11 @@ class Connection {
   PGconn* raw_;
   const std::shared_ptr<Stats> stats_;
   const Duration connected_at_;
+  const std::int64_t mark_;
+  std::function<void()> on_blocked_;
   bool closed_ = false;
+  bool has_open_commit_ = false;
+  int open_syncs_ = 0;
   bool pooled_ = true;
   bool must_be_synchronous_ = false;
   std::optional<bool> has_timeline_;

@@ -8,18 +8,21 @@
 #include "engine/base/status_macros.h"
 #include "engine/postgres/backlog.h"
 #include "engine/postgres/compaction.h"
+#include "engine/postgres/incarnation.h"
 #include "engine/postgres/optimistic.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/scan.h"
 #include "engine/postgres/transaction.h"
+#include "engine/postgres/write.h"
 
 namespace engine::postgres {
 namespace {
 
 // The answer of a connection, judged: a standby, or one without our table, is not the server that
-// we want.
-absl::StatusOr<News> Judged(absl::StatusOr<News> news, Lives& lives, Connection& connection) {
-  RETURN_IF_ERROR(connection.CloseOnError(news.ok() ? lives.Judge(news->origin) : news.status()));
+// we want. Blocks only behind a pooler.
+absl::StatusOr<News> Judged(absl::StatusOr<News> news, const Source& source) {
+  RETURN_IF_ERROR(source.connection.CloseOnError(news.status()));
+  RETURN_IF_ERROR(CheckIncarnation(source, news->origin));
   return news;
 }
 
@@ -76,7 +79,7 @@ class PostgresPendingNews final : public PendingNews {
     const Result& result = outcome->results[0];
     return Judged(
         asked_ == &statements_.news ? NewsOf(after_, result) : PageWithoutRows(after_, result),
-        lives_, *lease_);
+        {*lease_, statements_, lives_, Deadline::After(Duration::zero())});
   }
 
  private:
@@ -122,19 +125,29 @@ class PostgresPendingNews final : public PendingNews {
 
 absl::StatusOr<Result> AskOn(Connection& connection, const Statements& statements, Step step,
                              Deadline deadline) {
+  ASSIGN_OR_RETURN(std::vector<Result> results,
+                   AskAllOn(connection, statements, {std::move(step)}, deadline));
+  return std::move(results[0]);
+}
+
+absl::StatusOr<std::vector<Result>> AskAllOn(Connection& connection, const Statements& statements,
+                                             const std::vector<Step>& steps, Deadline deadline) {
   if (!connection.pooled()) {
-    RunOutcome outcome = connection.Run({std::move(step)}, deadline);
+    RunOutcome outcome = connection.Run(steps, deadline);
     RETURN_IF_ERROR(outcome.status);
-    return std::move(outcome.results[0]);
+    return std::move(outcome.results);
   }
-  RunOutcome outcome = connection.Run({{statements.begin_read, {}},
-                                       statements.Pins(deadline),
-                                       std::move(step),
-                                       {statements.commit, {}}},
-                                      deadline);
+  std::vector<Step> all = {{statements.begin_read, {}}, statements.Pins(deadline)};
+  for (const Step& step : steps) {
+    all.push_back(step);
+  }
+  all.push_back({statements.commit, {}});
+  RunOutcome outcome = connection.Run(all, deadline);
   // An error may leave it in a failed transaction.
   RETURN_IF_ERROR(connection.CloseOnError(outcome.status));
-  return std::move(outcome.results[2]);
+  outcome.results.pop_back();
+  outcome.results.erase(outcome.results.begin(), outcome.results.end() - std::ssize(steps));
+  return std::move(outcome.results);
 }
 
 absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::Begin(Deadline deadline) {
@@ -162,7 +175,7 @@ absl::StatusOr<News> PostgresJournal::ReadAfter(const Cursors& after, Deadline d
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kFlight, bounded));
   ASSIGN_OR_RETURN(const Result result,
                    AskOn(*lease, statements_, {statements_.news, AllNewsParams(after)}, bounded));
-  return Judged(NewsOf(after, result), lives_, *lease);
+  return Judged(NewsOf(after, result), {*lease, statements_, lives_, bounded});
 }
 
 std::unique_ptr<PendingNews> PostgresJournal::AskAfter(const Cursors& after) {
@@ -205,7 +218,8 @@ absl::StatusOr<std::vector<Record>> PostgresJournal::ReadStream(StreamId stream,
             {statements_.rows, NewsParams(after, limit, static_cast<std::int64_t>(kNewsPageBytes))},
             bounded));
   const absl::StatusOr<Origin> origin = OriginOf(result, kServerStart);
-  RETURN_IF_ERROR(lease->CloseOnError(origin.ok() ? lives_.Judge(*origin) : origin.status()));
+  RETURN_IF_ERROR(lease->CloseOnError(origin.status()));
+  RETURN_IF_ERROR(CheckIncarnation({*lease, statements_, lives_, bounded}, *origin));
   return NewsRows(result);
 }
 
@@ -216,13 +230,15 @@ absl::StatusOr<std::vector<StreamTail>> PostgresJournal::Tails(Deadline deadline
       const Result result,
       AskOn(*lease, statements_, {statements_.tails, TailsParams(catalogue_)}, bounded));
   absl::StatusOr<AllTails> all = TailsOf(catalogue_, result);
-  RETURN_IF_ERROR(lease->CloseOnError(all.ok() ? lives_.Judge(all->origin) : all.status()));
+  RETURN_IF_ERROR(lease->CloseOnError(all.status()));
+  RETURN_IF_ERROR(CheckIncarnation({*lease, statements_, lives_, bounded}, all->origin));
+  lives_.NoteLastTx(all->origin, all->last_tx);
   return std::move(all->tails);
 }
 
 absl::StatusOr<Floor> PostgresJournal::Compact(const CompactionStep& step, Deadline deadline) {
   const Deadline bounded = Bounded(deadline);
-  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, bounded));
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, bounded));
   absl::StatusOr<Floor> floor = CompactOn(*lease, statements_, catalogue_, step, bounded);
   if (!floor.ok()) {
     lease->Close();  // It is in a transaction that must not be committed.
@@ -239,17 +255,11 @@ absl::Status PostgresJournal::Scan(const ScanOptions& options, const RowSink& si
 absl::StatusOr<int> PostgresJournal::PruneAnswers(Duration age, int limit, Deadline deadline) {
   ENGINE_CHECK(limit > 0);
   const Deadline bounded = Bounded(deadline);
-  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, bounded));
-  Params oldest;
-  oldest.Micros(age).Int64(limit);
-  const RunOutcome outcome = lease->Run({{statements_.begin, {}},
-                                         statements_.Pins(bounded),
-                                         {statements_.prune, std::move(oldest)},
-                                         {statements_.commit, {}}},
-                                        bounded);
-  // An error may leave it in a failed transaction.
-  RETURN_IF_ERROR(lease->CloseOnError(outcome.status));
-  return static_cast<int>(outcome.results[2].Int64(0, 0));
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, bounded));
+  const Step prune{statements_.prune, Params().Micros(age).Int64(limit)};
+  ASSIGN_OR_RETURN(const std::vector<Result> results,
+                   WriteOn(*lease, statements_, {prune}, writes_.request_timeout, bounded));
+  return static_cast<int>(results[0].Int64(0, 0));
 }
 
 }  // namespace engine::postgres

@@ -24,7 +24,7 @@ class PostgresJournal final : public Journal {
         pool_(pool),
         lives_(lives),
         streak_(catalogue_, streak_pause),
-        writes_{catalogue_, statements, lives, streak_, notifier, request_timeout} {}
+        writes_{catalogue_, statements, lives, streak_, last_commit_, notifier, request_timeout} {}
 
   const Catalogue& catalogue() const override { return catalogue_; }
   absl::StatusOr<std::unique_ptr<Transaction>> Begin(Deadline deadline) override;
@@ -54,6 +54,7 @@ class PostgresJournal final : public Journal {
   Pool& pool_;
   Lives& lives_;
   Streak streak_;
+  LastCommit last_commit_;
   const WriteContext writes_;
 };
 
@@ -61,5 +62,8 @@ class PostgresJournal final : public Journal {
 // a transaction that has them, in one round trip all the same.
 absl::StatusOr<Result> AskOn(Connection& connection, const Statements& statements, Step step,
                              Deadline deadline);
+// The same for several statements, which one server answers.
+absl::StatusOr<std::vector<Result>> AskAllOn(Connection& connection, const Statements& statements,
+                                             const std::vector<Step>& steps, Deadline deadline);
 
 }  // namespace engine::postgres

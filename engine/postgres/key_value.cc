@@ -6,16 +6,13 @@
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
-#include "engine/postgres/journal.h"
-#include "engine/postgres/write.h"
+#include "engine/postgres/incarnation.h"
 
 namespace engine::postgres {
 namespace {
 
 // Rows are locked for a moment only; whoever holds one longer is in trouble.
 constexpr Duration kLockTimeout = std::chrono::seconds(5);
-
-enum GetColumn { kGetInRecovery, kGetValue, kGetNumber };
 
 // The statements take zero for no expiry.
 constexpr Duration kNoExpiry = Duration::zero();
@@ -24,14 +21,21 @@ Params RowParams(const std::string& key, const std::string& value, TimeToLive tt
   return Params().Text(key).Text(value).Micros(ttl.value_or(kNoExpiry));
 }
 
+std::optional<Entry> EntryOf(const Result& result) {
+  if (result.rows() == 0) {
+    return std::nullopt;
+  }
+  return Entry{std::string(result.Bytes(0, 0)), result.Int64(0, 1)};
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<Result>> PostgresKeyValue::Run(std::vector<Step> steps,
                                                           Deadline deadline) {
   const Deadline bounded = deadline.EarlierOf(Deadline::After(request_timeout_));
-  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, bounded));
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, bounded));
   absl::StatusOr<std::vector<Result>> results =
-      WriteOn(*lease, statements_, std::move(steps), kLockTimeout, bounded);
+      WritePresent({*lease, statements_, lives_, bounded}, std::move(steps), kLockTimeout);
   if (ReasonOf(results.status()) == Reason::kLockBusy) {
     lease->CountTimeout();
   }
@@ -75,16 +79,9 @@ absl::StatusOr<std::optional<Entry>> PostgresKeyValue::Get(const std::string& ke
   RETURN_IF_ERROR(CheckKey(key));
   const Deadline bounded = deadline.EarlierOf(Deadline::After(request_timeout_));
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, bounded));
-  ASSIGN_OR_RETURN(const Result result,
-                   AskOn(*lease, statements_, {statements_.kv_get, Params().Text(key)}, bounded));
-  if (!GUARD("postgres.key-value-standby", !result.Bool(0, kGetInRecovery))) {
-    lease->Close();
-    return WithReason(Reason::kReadOnly, absl::UnavailableError("the database is a standby"));
-  }
-  if (result.IsNull(0, kGetValue)) {
-    return std::optional<Entry>();
-  }
-  return std::optional(Entry{std::string(result.Bytes(0, kGetValue)), result.Int64(0, kGetNumber)});
+  ASSIGN_OR_RETURN(const Result result, AskPresent({*lease, statements_, lives_, bounded},
+                                                   {statements_.kv_get, Params().Text(key)}));
+  return EntryOf(result);
 }
 
 absl::StatusOr<std::optional<Entry>> PostgresKeyValue::Take(const std::string& key,
@@ -92,15 +89,17 @@ absl::StatusOr<std::optional<Entry>> PostgresKeyValue::Take(const std::string& k
   RETURN_IF_ERROR(CheckKey(key));
   ASSIGN_OR_RETURN(const Result result,
                    WriteLocked(statements_.kv_take, key, Params().Text(key), deadline));
-  if (result.rows() == 0) {
-    return std::optional<Entry>();
-  }
-  return std::optional(Entry{std::string(result.Bytes(0, 0)), result.Int64(0, 1)});
+  return EntryOf(result);
 }
 
 absl::Status PostgresKeyValue::Delete(const std::string& key, Deadline deadline) {
   RETURN_IF_ERROR(CheckKey(key));
-  return Write(statements_.kv_delete, Params().Text(key), deadline).status();
+  // The row may be missing only because of a delete that no standby has.
+  std::vector<Step> steps = {{statements_.kv_delete, Params().Text(key)}};
+  if (!GUARD("postgres.delete-awaits-standby", false)) {
+    steps.push_back({statements_.await_standby, {}});
+  }
+  return Run(std::move(steps), deadline).status();
 }
 
 absl::StatusOr<bool> PostgresKeyValue::Unlock(const std::string& key, const std::string& owner,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "engine/key_value.h"
+#include "engine/postgres/lives.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/statements.h"
 
@@ -14,9 +15,9 @@ namespace engine::postgres {
 // Thread-safe; its calls block. Each is one round trip.
 class PostgresKeyValue final : public KeyValue {
  public:
-  // `statements` and `pool` must outlive it.
-  PostgresKeyValue(const Statements& statements, Pool& pool, Duration request_timeout)
-      : statements_(statements), pool_(pool), request_timeout_(request_timeout) {}
+  // `statements`, `pool` and `lives` must outlive it.
+  PostgresKeyValue(const Statements& statements, Pool& pool, Lives& lives, Duration request_timeout)
+      : statements_(statements), pool_(pool), lives_(lives), request_timeout_(request_timeout) {}
 
   absl::Status Put(const std::string& key, const std::string& value, TimeToLive ttl,
                    Deadline deadline) override;
@@ -43,6 +44,7 @@ class PostgresKeyValue final : public KeyValue {
 
   const Statements& statements_;
   Pool& pool_;
+  Lives& lives_;
   const Duration request_timeout_;
 };
 

@@ -5,7 +5,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/postgres/write.h"
+#include "engine/postgres/incarnation.h"
 
 namespace engine::postgres {
 namespace {
@@ -36,7 +36,7 @@ Params TermParams(const Fence& term) {
 absl::StatusOr<std::vector<Result>> PostgresLeases::Write(std::vector<Step> steps, Duration ttl,
                                                           Deadline deadline) {
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kLease, deadline));
-  return WriteOn(*lease, statements_, std::move(steps), ttl / 6, deadline);
+  return WritePresent({*lease, statements_, lives_, deadline}, std::move(steps), ttl / 6);
 }
 
 absl::StatusOr<LeaseAnswer> PostgresLeases::Acquire(const std::string& name,
@@ -50,8 +50,9 @@ absl::StatusOr<LeaseAnswer> PostgresLeases::Acquire(const std::string& name,
   std::vector<Step> steps = {{epochs->note, {}},
                              {epochs->lease_acquire, std::move(acquire)},
                              {statements_.lease_read, Params().Text(name)}};
-  ASSIGN_OR_RETURN(const std::vector<Result> results,
-                   WriteOn(*lease, statements_, std::move(steps), ttl / 6, deadline));
+  ASSIGN_OR_RETURN(
+      const std::vector<Result> results,
+      WritePresent({*lease, statements_, lives_, deadline}, std::move(steps), ttl / 6));
   return AnswerOf(results[1], results[2]);
 }
 

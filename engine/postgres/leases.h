@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "engine/lease.h"
+#include "engine/postgres/lives.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/statements.h"
 
@@ -13,8 +14,9 @@ namespace engine::postgres {
 // Thread-safe; its calls block. Each is one round trip on a connection that nothing else can take.
 class PostgresLeases final : public Leases {
  public:
-  // `statements` and `pool` must outlive it.
-  PostgresLeases(const Statements& statements, Pool& pool) : statements_(statements), pool_(pool) {}
+  // `statements`, `pool` and `lives` must outlive it.
+  PostgresLeases(const Statements& statements, Pool& pool, Lives& lives)
+      : statements_(statements), pool_(pool), lives_(lives) {}
 
   absl::StatusOr<LeaseAnswer> Acquire(const std::string& name, const std::string& holder,
                                       Duration ttl, Deadline deadline) override;
@@ -28,6 +30,7 @@ class PostgresLeases final : public Leases {
 
   const Statements& statements_;
   Pool& pool_;
+  Lives& lives_;
 };
 
 // Inside a transaction: `fence_lock` locks the rows of the leases (ascending, so that two cannot

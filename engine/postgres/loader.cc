@@ -76,7 +76,7 @@ class PostgresLoader final : public Loader {
   }
 
   absl::Status AddRecords(const std::vector<Record>& records) override {
-    return Run(statements_.insert, InsertParams(records, std::nullopt)).status();
+    return Run(statements_.insert, InsertParams(records)).status();
   }
 
   absl::Status AddRows(const SideTable& table, std::span<const SideRow> rows) override {

@@ -1,3 +1,7 @@
+// Every request here is a simple query. That is one message, so the server's idle timeout runs
+// whenever the server waits for us. Between the messages of a query with parameters it does not,
+// and the replicas' watchdogs may not end a session of the tables' owner.
+
 #include "engine/postgres/migrate.h"
 
 #include <algorithm>
@@ -25,16 +29,6 @@ namespace {
 // ASCII, as two 32-bit numbers.
 constexpr char kMigrationLockSql[] =
     "select pg_catalog.pg_advisory_xact_lock(1751215215, 1835624306)";
-constexpr char kWaitForRunnersSql[] =
-    "select pg_catalog.set_config('lock_timeout', $1, true),"
-    " pg_catalog.set_config('statement_timeout', '0', true),"
-    " pg_catalog.set_config('idle_in_transaction_session_timeout', '0', true),"
-    " pg_catalog.set_config('synchronous_commit', 'on', true),"
-    " pg_catalog.set_config('client_min_messages', 'warning', true)";
-constexpr char kWaitForTablesSql[] =
-    "select pg_catalog.set_config('lock_timeout', $1, true),"
-    " pg_catalog.set_config('statement_timeout', $2, true)";
-
 // Between two attempts: a random part of it at least, so that several runners spread.
 constexpr Duration kPause = std::chrono::seconds(1);
 
@@ -43,6 +37,11 @@ constexpr char kStatementTimeout[] = "57014";
 std::string Milliseconds(Duration time) {
   return std::to_string(std::max<std::int64_t>(
       1, std::chrono::duration_cast<std::chrono::milliseconds>(time).count()));
+}
+
+void SetLocal(pqxx::transaction_base& work, const char* name, const std::string& value) {
+  work.exec(
+      absl::StrFormat("select pg_catalog.set_config('%s', %s, true)", name, work.quote(value)));
 }
 
 absl::StatusOr<std::string> SchemaToUse(pqxx::transaction_base& work) {
@@ -59,7 +58,7 @@ absl::StatusOr<std::string> SchemaToUse(pqxx::transaction_base& work) {
 
 bool HasTable(pqxx::transaction_base& work, const std::string& schema, const char* name) {
   const std::string table = work.quote_name(schema) + "." + name;
-  return !Exec(work, "select pg_catalog.to_regclass($1)", table)[0][0].is_null();
+  return !work.exec("select pg_catalog.to_regclass(" + work.quote(table) + ")")[0][0].is_null();
 }
 
 // To try again what takes too long would only keep everybody out again.
@@ -89,10 +88,11 @@ absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schem
       continue;
     }
     RETURN_IF_ERROR(Apply(work, migration));
-    Exec(work,
-         "insert into " + work.quote_name(schema) +
-             ".halo_schema_migrations (version, name, min_binary_schema) values ($1, $2, $3)",
-         migration.version, migration.name, migration.min_binary_schema);
+    work.exec(
+        absl::StrFormat("insert into %s.halo_schema_migrations (version, name, min_binary_schema) "
+                        "values (%d, %s, %d)",
+                        work.quote_name(schema), migration.version, work.quote(migration.name),
+                        migration.min_binary_schema));
     names.push_back(migration.name);
   }
   return CheckApplied(migrations, ReadApplied(work, schema));
@@ -100,7 +100,7 @@ absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schem
 
 absl::Status Grant(pqxx::transaction_base& work, const std::string& schema,
                    const std::string& role) {
-  if (Exec(work, "select 1 from pg_catalog.pg_roles where rolname = $1", role).empty()) {
+  if (work.exec("select 1 from pg_catalog.pg_roles where rolname = " + work.quote(role)).empty()) {
     return absl::InvalidArgumentError(absl::StrFormat("role %s does not exist", role));
   }
   const std::string in = work.quote_name(schema);
@@ -119,25 +119,46 @@ struct Run {
   const std::string& grant_to;
   const MigrationLimits& limits;
   const Deadline deadline;
+  // What an earlier attempt may have committed, perhaps on the primary alone.
+  std::vector<std::string> in_doubt = {};
 };
 
-absl::Status RunAll(pqxx::transaction_base& work, const Run& run, std::vector<std::string>& names) {
+absl::Status CommitMigrations(Connection& connection, pqxx::transaction_base& work, Run& run,
+                              std::vector<std::string>& names) {
+  if (names.empty()) {
+    names = run.in_doubt;
+  }
+  run.in_doubt = names;
+  if (!GUARD("postgres.migration-awaits-standby", names.empty())) {
+    work.exec("select 1 from halo_schema_migrations limit 1 for key share");
+  }
+  connection.TakeWarnings();
+  work.exec("commit");
+  const std::vector<std::string> warnings = connection.TakeWarnings();
+  return warnings.empty() ? absl::OkStatus()
+                          : absl::UnavailableError("the commit outcome is unknown: " + warnings[0]);
+}
+
+absl::Status RunAll(Connection& connection, pqxx::transaction_base& work, Run& run,
+                    std::vector<std::string>& names) {
   work.exec("begin isolation level read committed");
   work.exec("select " + NoTransactionTimeoutSql("true"));
-  Exec(work, kWaitForRunnersSql, Milliseconds(run.deadline.Remaining()));
+  work.exec(StallLimitSql());
+  SetLocal(work, "statement_timeout", "0");
+  SetLocal(work, "client_min_messages", "warning");
+  SetLocal(work, "lock_timeout", Milliseconds(run.deadline.Remaining()));
   work.exec(kMigrationLockSql);
   const Duration lock =
       GUARD("postgres.ddl-makes-way", false) ? run.limits.patience : run.limits.lock;
-  Exec(work, kWaitForTablesSql, Milliseconds(lock), Milliseconds(run.limits.statement));
+  SetLocal(work, "lock_timeout", Milliseconds(lock));
+  SetLocal(work, "statement_timeout", Milliseconds(run.limits.statement));
   ASSIGN_OR_RETURN(const std::string schema, SchemaToUse(work));
-  Exec(work, "select pg_catalog.set_config('search_path', $1, true)",
-       work.quote_name(schema) + ", pg_temp");
+  SetLocal(work, "search_path", work.quote_name(schema) + ", pg_temp");
   RETURN_IF_ERROR(ApplyPending(work, schema, run.migrations, names));
   if (!run.grant_to.empty()) {
     RETURN_IF_ERROR(Grant(work, schema, run.grant_to));
   }
-  work.exec("commit");
-  return absl::OkStatus();
+  return CommitMigrations(connection, work, run, names);
 }
 
 // A COMMIT whose answer was lost is tried again too: what was applied is not pending then.
@@ -158,13 +179,13 @@ absl::StatusOr<std::vector<std::string>> MigrateTo(const std::vector<Migration>&
   ASSIGN_OR_RETURN(std::vector<ServerParams> servers,
                    ParseAddress(options.url, options.insecure_tls, options.application_name));
   const Connector connector(std::move(servers), options.pooler, options, options.read_url);
-  const Run run{migrations, grant_to, limits, Deadline::After(limits.patience)};
+  Run run{migrations, grant_to, limits, Deadline::After(limits.patience)};
   for (;;) {
     ASSIGN_OR_RETURN(const std::unique_ptr<Connection> connection,
                      connector.ConnectPatiently(options));
     std::vector<std::string> names;
-    absl::Status status =
-        connection->WithPqxx([&](pqxx::nontransaction& work) { return RunAll(work, run, names); });
+    absl::Status status = connection->WithPqxx(
+        [&](pqxx::nontransaction& work) { return RunAll(*connection, work, run, names); });
     if (status.ok()) {
       return names;
     }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -17,10 +16,6 @@ namespace {
 
 // A guess holds this long, in multiples of the streak's pause. That also limits the wait for locks.
 constexpr int kLifetimeInPauses = 5;
-// libpq sends a request in one piece only below 8 KiB. Postgres times out an idle holder of the
-// lock only after a reply, so a process that froze between two pieces could keep it for ever.
-// Longer rows therefore follow a request of its own for the lock.
-constexpr std::size_t kOnePieceBytes = 6 << 10;
 constexpr std::int64_t kLongestStatementMs = 10'000;
 
 enum OptimisticStep { kBeginStep, kLockStep, kInsertStep };
@@ -37,16 +32,6 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
     expected_.last_tx = guess_.ends.last_tx;
     expected_.now = std::max(clock_, guess_.ends.now);
     expected_.clock = clock_;
-    // Batches resemble each other. Asking now hides the round trip behind the caller's work.
-    if (guess_.last_bytes > kOnePieceBytes) {
-      AskForLock(context_.Patience());
-    }
-  }
-  ~PostgresOptimisticTransaction() override {
-    if (is_lock_asked_) {
-      lease_->Collect(Deadline::After(kRollBackTime));
-      RollBackOn(*lease_, context_.statements);
-    }
   }
 
   const LockedState& expected() const override { return expected_; }
@@ -69,17 +54,6 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
  private:
   Duration lifetime() const { return kLifetimeInPauses * context_.streak.pause(); }
 
-  std::vector<Step> LockSteps(Deadline deadline) {
-    sent_ = SystemClock().SinceBoot();
-    return {{context_.statements.begin, {}},
-            {context_.statements.lock_briefly, LockParams(deadline)}};
-  }
-
-  void AskForLock(Deadline deadline) {
-    lease_->Submit(LockSteps(deadline));
-    is_lock_asked_ = true;
-  }
-
   CommitOutcome Try(std::span<const Record> rows, Deadline deadline,
                     const std::function<void()>& meanwhile) {
     const absl::Status fits =
@@ -87,35 +61,28 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
     if (!fits.ok()) {
       return {CommitOutcome::Kind::kFailed, fits};
     }
-    if (!is_lock_asked_ && !GUARD("postgres.guess-one-piece", CostOf(rows) <= kOnePieceBytes)) {
-      AskForLock(deadline);
-    }
-    Params insert = InsertIfUnchangedParams(rows, deadline);
-    const bool has_lock = std::exchange(is_lock_asked_, false);
-    if (has_lock && !GUARD("postgres.guess-meanwhile", lease_->HasInput())) {
-      meanwhile();
-    }
-    RunOutcome locked = has_lock ? lease_->Collect(deadline) : RunOutcome();
-    if (!locked.status.ok()) {
-      RollBackOn(*lease_, context_.statements);
-      return {CommitOutcome::Kind::kFailed, locked.status};
-    }
-    std::vector<Step> steps = has_lock ? std::vector<Step>() : LockSteps(deadline);
-    steps.push_back({context_.statements.insert_if_unchanged, std::move(insert)});
-    steps.push_back({context_.statements.commit, {}});
+    const Statements& statements = context_.statements;
+    const Timestamp latest =
+        GUARD("postgres.guess-deadline", false)
+            ? expires()
+            : guess_.clock.Earliest(SystemClock().SinceBoot() + deadline.Remaining());
+    // The Sync lets the server's idle timeout run while the rows are on their way.
+    std::vector<Step> steps = {
+        {statements.begin, {}},
+        {statements.lock_briefly, LockParams(deadline), !GUARD("postgres.guess-sync", false)}};
+    steps.push_back({statements.insert_if_unchanged, InsertIfUnchangedParams(rows, latest)});
+    const std::size_t commit_step = AddCommit(statements, latest, steps);
+    sent_ = SystemClock().SinceBoot();
     lease_->Submit(steps);
     meanwhile();
-    RunOutcome run = lease_->Collect(deadline);
-    run.results.insert(run.results.begin(), std::make_move_iterator(locked.results.begin()),
-                       std::make_move_iterator(locked.results.end()));
-    return Conclude(run, rows);
+    return Conclude(lease_->Collect(deadline), commit_step, rows);
   }
 
-  CommitOutcome Conclude(RunOutcome& run, std::span<const Record> rows) {
+  CommitOutcome Conclude(RunOutcome run, std::size_t commit_step, std::span<const Record> rows) {
     // This error closes the connection, but only the INSERT can raise it.
     run.failed_cleanly |=
         !GUARD("postgres.guess-read-only", ReasonOf(run.status) != Reason::kReadOnly);
-    CommitOutcome outcome = JudgeCommit(*lease_, run);
+    CommitOutcome outcome = JudgeCommit(*lease_, run, commit_step);
     if (outcome.kind == CommitOutcome::Kind::kFailed) {
       RollBackOn(*lease_, context_.statements);
     }
@@ -123,10 +90,9 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
       return outcome;
     }
     const Result& insert = run.results[kInsertStep];
-    if (!GUARD("postgres.guess-inserted", insert.Int64(0, kInsertedRows) > 0)) {
+    if (!GUARD("postgres.guess-inserted", insert.Int64(0, 0) > 0)) {
       return {CommitOutcome::Kind::kFailed, absl::AbortedError("the journal is not as expected")};
     }
-    guess_.xid = insert.Int64(0, kInsertedXid);
     context_.streak.Committed(
         std::move(guess_), rows,
         {sent_, run.results[kLockStep].Time(0, 0), SystemClock().SinceBoot()});
@@ -138,14 +104,14 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
     const std::int64_t lifetime_ms = lifetime() / std::chrono::milliseconds(1);
     Params params;
     params.Text(std::to_string(std::clamp<std::int64_t>(lifetime_ms, 1, limits.lock_ms)))
-        .Text(std::to_string(std::min(limits.statement_ms, kLongestStatementMs)));
+        .Text(std::to_string(std::min(limits.statement_ms, kLongestStatementMs)))
+        .Int64(lease_->mark());
     return params;
   }
 
-  Params InsertIfUnchangedParams(std::span<const Record> rows, Deadline deadline) const {
-    const Timestamp last = guess_.clock.Earliest(SystemClock().SinceBoot() + deadline.Remaining());
-    Params params = InsertParams(
-        rows, GUARD("postgres.guess-deadline", false) ? expires() : std::min(expires(), last));
+  Params InsertIfUnchangedParams(std::span<const Record> rows, Timestamp latest) const {
+    Params params = InsertParams(rows);
+    params.Time(std::min(expires(), latest));
     const std::vector<StreamTail>& tails = expected_.tails;
     ArrayParam digests(kInt8Oid, tails.size());
     const auto is_chained = [](const StreamTail& tail) { return tail.last_payload.size() > 0; };
@@ -160,7 +126,7 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
       }
     }
     params.Time(clock_).Time(guess_.ends.server_start).Int32(guess_.ends.journal_oid);
-    params.Text(guess_.standby_names).Int64(guess_.xid + 1);
+    params.Text(guess_.standby_names);
     params.Array(std::move(digests)).Array(std::move(streams)).Array(std::move(records));
     return params;
   }
@@ -170,8 +136,7 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
   Guess guess_;
   Timestamp clock_;
   LockedState expected_;
-  Duration sent_ = {};          // When BEGIN was.
-  bool is_lock_asked_ = false;  // The reply is still to be collected.
+  Duration sent_ = {};  // When BEGIN was.
 };
 
 }  // namespace

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <limits>
 #include <optional>
 #include <span>
 #include <string>
@@ -54,7 +53,6 @@ class Params {
   Params& Int64(std::int64_t value);
   Params& Micros(Duration value) { return Int64(value / std::chrono::microseconds(1)); }
   Params& Time(Timestamp value) { return Int64(value.micros - kPostgresEpochMicros); }
-  Params& EndOfTime() { return Int64(std::numeric_limits<std::int64_t>::max()); }  // `infinity`
   Params& Text(std::string value);
   Params& Array(ArrayParam array) { return Text(std::move(array).Take()); }
 

@@ -1,9 +1,11 @@
 #include "engine/postgres/pool.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/postgres/watchdog.h"
 
 namespace engine::postgres {
 namespace {
@@ -17,21 +19,33 @@ bool HasItsOwn(Lane lane) {
   return lane == Lane::kReady || lane == Lane::kLease;
 }
 
+bool Writes(Lane lane) {
+  return lane == Lane::kCommit || lane == Lane::kLease || lane == Lane::kWrite;
+}
+
+// The places that a lane may take, the preferred one first.
+std::array<Lane, 2> PlacesFor(Lane lane) {
+  if (lane == Lane::kWatch) {
+    return {Lane::kShared, Lane::kReady};
+  }
+  return {lane, HasItsOwn(lane) ? lane : Lane::kShared};
+}
+
 Lane KeeperOf(Lane lane) {
   return GUARD("postgres.own-connection", !HasItsOwn(lane)) ? Lane::kShared : lane;
 }
 
 }  // namespace
 
-Pool::Lease::Lease(Pool* pool, Lane place, std::unique_ptr<Connection> connection)
-    : pool_(pool), place_(place), connection_(std::move(connection)) {
+Pool::Lease::Lease(Pool* pool, Lane lane, Lane place, std::unique_ptr<Connection> connection)
+    : pool_(pool), lane_(lane), place_(place), connection_(std::move(connection)) {
   ++pool_->stats_->used_connections;
 }
 
 Pool::Lease::~Lease() {
   if (pool_ != nullptr) {
     --pool_->stats_->used_connections;
-    pool_->GiveBack(place_, std::move(connection_));
+    pool_->GiveBack(lane_, place_, std::move(connection_));
   }
 }
 
@@ -42,19 +56,70 @@ Pool::Pool(const Options& options, Connector connector)
       max_lifetime_(options.conn_max_lifetime),
       max_idle_time_(options.conn_max_idle_time),
       gate_(SystemRandom()),
-      places_{1, 1, options.max_conns > 5 ? 2 : 1,
-              options.max_conns > 5 ? options.max_conns - 5 : 1, 1} {}
+      places_{
+          1, 1, options.max_conns > 5 ? 2 : 1, options.max_conns > 5 ? options.max_conns - 5 : 1, 1,
+          0, 0},
+      max_writes_(std::max(1, places_[Index(Lane::kShared)] * 3 / 4)),
+      watchdog_(std::make_unique<Watchdog>(*this)) {}
+
+Pool::~Pool() {
+  watchdog_->Stop();
+}
 
 bool Pool::TakePlace(Lane lane, Lane* place) {
-  for (const Lane candidate : {lane, Lane::kShared}) {
-    const bool allowed = candidate == lane || !HasItsOwn(lane);
-    if (allowed && places_[Index(candidate)] > 0) {
+  if (!GUARD("postgres.places-for-reads", lane != Lane::kWrite || writes_ < max_writes_)) {
+    return false;
+  }
+  for (const Lane candidate : PlacesFor(lane)) {
+    if (places_[Index(candidate)] > 0) {
       --places_[Index(candidate)];
+      writes_ += lane == Lane::kWrite ? 1 : 0;
       *place = candidate;
       return true;
     }
   }
   return false;
+}
+
+void Pool::FreePlace(Lane lane, Lane place) {
+  ++places_[Index(place)];
+  writes_ -= lane == Lane::kWrite ? 1 : 0;
+  freed_.SignalAll();
+}
+
+bool Pool::IsAllAbandoned(Lane lane) const {
+  const auto abandoned = std::ranges::count(abandoned_, lane, &Abandoned::lane);
+  return lane == Lane::kWrite ? abandoned >= max_writes_ : lane == Lane::kLease && abandoned > 0;
+}
+
+void Pool::WakeWatchdog() {
+  watchdog_->Wake();
+}
+
+std::vector<std::int64_t> Pool::AbandonedCommits() {
+  MutexLock lock(mutex_);
+  std::vector<std::int64_t> marks(abandoned_.size());
+  std::ranges::transform(abandoned_, marks.begin(), &Abandoned::mark);
+  return marks;
+}
+
+void Pool::ForgetCommit(std::int64_t mark) {
+  MutexLock lock(mutex_);
+  const auto ended = std::ranges::find(abandoned_, mark, &Abandoned::mark);
+  FreePlace(ended->lane, ended->place);
+  abandoned_.erase(ended);
+}
+
+void Pool::SetAbandonedStatus(absl::Status status) {
+  MutexLock lock(mutex_);
+  abandoned_status_ = abandoned_.empty() ? absl::OkStatus() : std::move(status);
+  freed_.SignalAll();
+}
+
+Pool::Lease Pool::Ready(Lease lease) {
+  lease->set_on_blocked(Writes(lease.lane_) ? std::function<void()>([this] { WakeWatchdog(); })
+                                            : nullptr);
+  return lease;
 }
 
 // Connections that were made together, when a database came back perhaps, do not all end together:
@@ -90,12 +155,15 @@ absl::StatusOr<Pool::Lease> Pool::Acquire(Lane lane, Deadline deadline) {
   {
     MutexLock lock(mutex_);
     while (!TakePlace(lane, &place)) {
+      if (!abandoned_status_.ok() && IsAllAbandoned(lane)) {
+        return abandoned_status_;
+      }
       if (!freed_.WaitUntil(mutex_, deadline) && deadline.HasPassed()) {
         return absl::DeadlineExceededError("all database connections are in use");
       }
     }
   }
-  Lease lease(this, place, TakeIdle(lane));
+  Lease lease(this, lane, place, TakeIdle(place));
   if (lease.connection_ == nullptr) {
     RETURN_IF_ERROR(gate_.Run(
         [&]() -> absl::Status {
@@ -104,7 +172,7 @@ absl::StatusOr<Pool::Lease> Pool::Acquire(Lane lane, Deadline deadline) {
         },
         deadline));
   }
-  return lease;
+  return Ready(std::move(lease));
 }
 
 std::optional<Pool::Lease> Pool::TryAcquire(Lane lane) {
@@ -115,8 +183,9 @@ std::optional<Pool::Lease> Pool::TryAcquire(Lane lane) {
       return std::nullopt;
     }
   }
-  Lease lease(this, place, TakeIdle(lane));
-  return lease.connection_ == nullptr ? std::nullopt : std::optional<Lease>(std::move(lease));
+  Lease lease(this, lane, place, TakeIdle(place));
+  return lease.connection_ == nullptr ? std::nullopt
+                                      : std::optional<Lease>(Ready(std::move(lease)));
 }
 
 void Pool::MoveStale(Duration now, IdleOnes& closing) {
@@ -134,18 +203,23 @@ void Pool::MoveStale(Duration now, IdleOnes& closing) {
   }
 }
 
-void Pool::GiveBack(Lane place, std::unique_ptr<Connection> connection) {
+void Pool::GiveBack(Lane lane, Lane place, std::unique_ptr<Connection> connection) {
+  if (!GUARD("postgres.abandoned-commits",
+             connection == nullptr || !Writes(lane) || !connection->left_a_commit())) {
+    {
+      MutexLock lock(mutex_);
+      abandoned_.push_back({connection->mark(), lane, place});
+    }
+    return WakeWatchdog();
+  }
   IdleOnes closing;
   const Duration now = SystemClock().SinceBoot();
-  {
-    MutexLock lock(mutex_);
-    ++places_[Index(place)];
-    if (connection != nullptr && !connection->broken()) {
-      idle_[Index(KeeperOf(place))].push_back({std::move(connection), now});
-    }
-    MoveStale(now, closing);
-    freed_.SignalAll();
+  MutexLock lock(mutex_);
+  if (connection != nullptr && !connection->broken()) {
+    idle_[Index(KeeperOf(place))].push_back({std::move(connection), now});
   }
+  MoveStale(now, closing);
+  FreePlace(lane, place);
 }
 
 }  // namespace engine::postgres

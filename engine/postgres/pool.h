@@ -5,6 +5,10 @@
 // two lanes also have a connection of their own. All others are alike. When the database is away,
 // one connect at a time is tried (reconnect.h). Wake-up notifications borrow the connection of the
 // readiness ping for one statement.
+//
+// A commit that waits for a synchronous standby does not notice that its client has left. A
+// connection that is closed during a commit therefore keeps its place, as an abandoned commit,
+// until the watchdog (watchdog.h) sees that the transaction has ended.
 
 #pragma once
 
@@ -23,7 +27,11 @@
 
 namespace engine::postgres {
 
-enum class Lane { kReady, kCommit, kFlight, kShared, kLease };
+class Watchdog;
+
+// The last two have no places of their own. kWrite, for writes outside the journal, gets up to
+// three quarters of the shared ones. kWatch gets a shared one, or else that of the readiness ping.
+enum class Lane { kReady, kCommit, kFlight, kShared, kLease, kWrite, kWatch };
 
 // Thread-safe. Acquire blocks until there is a place and, when none is idle, a connection.
 class Pool {
@@ -33,9 +41,10 @@ class Pool {
   // Gives its place back on destruction, and the connection if it is still good.
   class Lease {
    public:
-    Lease(Pool* pool, Lane place, std::unique_ptr<Connection> connection);
+    Lease(Pool* pool, Lane lane, Lane place, std::unique_ptr<Connection> connection);
     Lease(Lease&& other) noexcept
         : pool_(std::exchange(other.pool_, nullptr)),
+          lane_(other.lane_),
           place_(other.place_),
           connection_(std::move(other.connection_)) {}
     Lease& operator=(Lease&&) = delete;
@@ -48,24 +57,41 @@ class Pool {
     friend class Pool;
 
     Pool* pool_;
+    Lane lane_;
     Lane place_;
     std::unique_ptr<Connection> connection_;
   };
 
   // REQUIRES: options.max_conns >= 5 and options.stats.
   Pool(const Options& options, Connector connector);
+  ~Pool();
 
   // A connection that was sound a moment ago. A place of another lane is never taken; when the
   // own ones of kCommit or kFlight are gone, one of kShared is.
   //
   // Fails with kDeadlineExceeded (no place in time) and as connecting does, with an earlier
-  // attempt's error perhaps.
+  // attempt's error perhaps. If abandoned commits hold all the lane's places, it fails at once with
+  // the reason that the watchdog gave.
   absl::StatusOr<Lease> Acquire(Lane lane, Deadline deadline);
   // The same without waiting: nothing when there is no place, or no connection at hand.
   std::optional<Lease> TryAcquire(Lane lane);
 
+  // Makes the watchdog look soon. Never blocks, like the next two, which the watchdog calls.
+  void WakeWatchdog();
+  // Returns the marks of the abandoned commits.
+  std::vector<std::int64_t> AbandonedCommits();
+  // Frees the place of a commit that has ended.
+  void ForgetCommit(std::int64_t mark);
+  // An error means that waiting for the abandoned commits is in vain for now.
+  void SetAbandonedStatus(absl::Status status);
+
  private:
-  static constexpr std::size_t kLanes = 5;
+  static constexpr std::size_t kLanes = 7;
+  struct Abandoned {
+    std::int64_t mark;
+    Lane lane;
+    Lane place;
+  };
   struct Idle {
     std::unique_ptr<Connection> connection;
     Duration since;
@@ -73,8 +99,11 @@ class Pool {
   using IdleOnes = std::vector<Idle>;
 
   bool TakePlace(Lane lane, Lane* place) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void FreePlace(Lane lane, Lane place) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool IsAllAbandoned(Lane lane) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Lease Ready(Lease lease);
   std::unique_ptr<Connection> TakeIdle(Lane lane);
-  void GiveBack(Lane place, std::unique_ptr<Connection> connection);
+  void GiveBack(Lane lane, Lane place, std::unique_ptr<Connection> connection);
   bool IsStale(const Idle& idle, Duration now) const;
   void MoveStale(Duration now, IdleOnes& closing) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
@@ -89,6 +118,11 @@ class Pool {
   std::array<int, kLanes> places_ ABSL_GUARDED_BY(mutex_);
   // By lane; those of kShared are for all lanes without connections of their own.
   std::array<IdleOnes, kLanes> idle_ ABSL_GUARDED_BY(mutex_);
+  const int max_writes_;
+  int writes_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::vector<Abandoned> abandoned_ ABSL_GUARDED_BY(mutex_);
+  absl::Status abandoned_status_ ABSL_GUARDED_BY(mutex_);
+  const std::unique_ptr<Watchdog> watchdog_;  // Its thread uses all other members.
 };
 
 }  // namespace engine::postgres

@@ -10,6 +10,7 @@
 #include "engine/postgres/address.h"
 #include "engine/postgres/append_probe.h"
 #include "engine/postgres/budgets.h"
+#include "engine/postgres/incarnation.h"
 #include "engine/postgres/journal.h"
 #include "engine/postgres/key_value.h"
 #include "engine/postgres/leases.h"
@@ -48,17 +49,16 @@ class PostgresEngine final : public Engine {
         statements_(schema),
         pool_(PoolOptions(options, listens),
               [this](Lane lane, Deadline deadline) {
-                const Connector& way = lane == Lane::kLease ? direct_ : connector_;
-                return way.Connect(statements_, deadline);
+                return Connect(lane == Lane::kLease ? direct_ : connector_, deadline);
               }),
         notifier_(options.wake_ups ? std::make_unique<Notifier>([this] { return Notify(); })
                                    : nullptr),
         journal_(std::move(catalogue), statements_, pool_, lives_, notifier_.get(),
                  options.request_timeout, options.streak_pause),
-        key_value_(statements_, pool_, options.request_timeout),
-        leases_(statements_, pool_),
+        key_value_(statements_, pool_, lives_, options.request_timeout),
+        leases_(statements_, pool_, lives_),
         presence_(statements_, pool_, lives_),
-        budgets_(MakeBudgets(statements_, pool_, options.request_timeout)) {}
+        budgets_(MakeBudgets(statements_, pool_, lives_, options.request_timeout)) {}
 
   Journal& journal() override { return journal_; }
   KeyValue& key_value() override { return key_value_; }
@@ -82,9 +82,7 @@ class PostgresEngine final : public Engine {
     }
     ListenerBackend backend;
     if (listens_) {
-      backend.connect = [this](Deadline deadline) {
-        return direct_.Connect(statements_, deadline);
-      };
+      backend.connect = [this](Deadline deadline) { return Connect(direct_, deadline); };
     }
     backend.check = std::bind_front(&PostgresEngine::CheckIsCurrent, this);
     backend.notify = [this] { notifier_->Request(); };
@@ -95,11 +93,19 @@ class PostgresEngine final : public Engine {
   std::string backend() const override { return "postgres"; }
 
  private:
+  absl::StatusOr<std::unique_ptr<Connection>> Connect(const Connector& way, Deadline deadline) {
+    return way.Connect(statements_, deadline, [this](Connection& connection, Deadline share) {
+      return AdmitServer({connection, statements_, lives_, share});
+    });
+  }
+
   absl::Status Ping(Deadline deadline) {
     ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kReady, deadline));
     ASSIGN_OR_RETURN(const Result result,
                      AskOn(*lease, statements_, {statements_.ping, {}}, deadline));
-    RETURN_IF_ERROR(lease->CloseOnError(OriginOf(result, 0).status()));
+    const absl::StatusOr<Origin> origin = OriginOf(result, 0);
+    RETURN_IF_ERROR(lease->CloseOnError(origin.status()));
+    RETURN_IF_ERROR(CheckIncarnation({*lease, statements_, lives_, deadline}, *origin));
     return append_probe_.Check(*lease, statements_, deadline);
   }
 
@@ -107,7 +113,7 @@ class PostgresEngine final : public Engine {
     ASSIGN_OR_RETURN(const Result result,
                      AskOn(connection, statements_, {statements_.ping, {}}, deadline));
     ASSIGN_OR_RETURN(const Origin origin, OriginOf(result, 0));
-    return lives_.Judge(origin);
+    return CheckIncarnation({connection, statements_, lives_, deadline}, origin);
   }
 
   absl::Status Notify() {
@@ -125,8 +131,8 @@ class PostgresEngine final : public Engine {
   const Connector connector_;
   const Connector direct_;
   const Statements statements_;
-  Pool pool_;
   Lives lives_;
+  Pool pool_;
   std::atomic<int> notifying_pid_ = 0;
   const std::unique_ptr<Notifier> notifier_;  // Null: wake-ups are off.
   PostgresJournal journal_;
@@ -153,6 +159,7 @@ absl::StatusOr<std::string> PrepareSchema(Connection& connection, const Catalogu
   const absl::Status status = connection.WithPqxx([&](pqxx::nontransaction& work) -> absl::Status {
     work.exec("begin isolation level read committed");
     work.exec("select " + NoTransactionTimeoutSql("true"));
+    work.exec(StallLimitSql());
     ASSIGN_OR_RETURN(const std::optional<std::string> found, FindSchema(work));
     if (!found.has_value()) {
       return absl::FailedPreconditionError(
@@ -236,9 +243,13 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options&
   Connector direct = has_direct ? Connector(std::move(direct_servers), Pooler::kNone, options,
                                             options.read_direct_url)
                                 : connector;
+  std::string schema;
+  const auto prepare = [&](Connection& connection) -> absl::Status {
+    ASSIGN_OR_RETURN(schema, PrepareSchema(connection, catalogue));
+    return absl::OkStatus();
+  };
   ASSIGN_OR_RETURN(const std::unique_ptr<Connection> connection,
-                   connector.ConnectPatiently(options));
-  ASSIGN_OR_RETURN(const std::string schema, PrepareSchema(*connection, catalogue));
+                   connector.ConnectPatiently(options, prepare));
   if (has_direct) {
     RETURN_IF_ERROR(CheckDirect(direct, options, *connection, schema));
   }

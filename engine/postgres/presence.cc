@@ -5,6 +5,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/postgres/incarnation.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/write.h"
 
@@ -107,7 +108,9 @@ absl::StatusOr<PostgresPresence::Written> PostgresPresence::Write(std::vector<St
   ASSIGN_OR_RETURN(std::vector<Result> results,
                    WriteOn(*lease, statements_, std::move(all), kPresenceLockTimeout, deadline));
   const absl::StatusOr<Origin> origin = OriginOf(results[0], 0);
-  absl::Status status = origin.ok() ? lives_.Judge(*origin) : origin.status();
+  absl::Status status = origin.ok()
+                            ? CheckIncarnation({*lease, statements_, lives_, deadline}, *origin)
+                            : origin.status();
   if (status.ok() && results[epoch_step].rows() != 1) {
     status = absl::UnavailableError("the database incarnation has no epoch");
   }
@@ -124,6 +127,7 @@ absl::StatusOr<Life> PostgresPresence::NoteLife(Deadline deadline) {
 }
 
 absl::StatusOr<Pulse> PostgresPresence::Beat(const Replica& self, Deadline deadline) {
+  pool_.WakeWatchdog();  // A stalled transaction then ends even while nobody waits for it.
   std::vector<Step> steps = {{kBeatSql, BeatParams(self)}, {kSweepSql, {}}, {kReadSql, {}}};
   ASSIGN_OR_RETURN(const Written written, Write(std::move(steps), deadline));
   Pulse pulse;

@@ -226,7 +226,7 @@ absl::StatusOr<AllTails> TailsOf(const Catalogue& catalogue, const Result& resul
   return all;
 }
 
-Params InsertParams(std::span<const Record> rows, std::optional<Timestamp> latest) {
+Params InsertParams(std::span<const Record> rows) {
   const std::size_t size = rows.size();
   ArrayParam streams(kInt4Oid, size), positions(kInt8Oid, size), txs(kInt8Oid, size),
       keys(kByteaOid, size), previous(kInt8Oid, size), flags(kInt2Oid, size),
@@ -252,7 +252,6 @@ Params InsertParams(std::span<const Record> rows, std::optional<Timestamp> lates
   params.Array(std::move(ats)).Array(std::move(checksums)).Array(std::move(digests));
   params.Array(std::move(records));
   params.Int64(GUARD("postgres.row-count", false) ? 0 : static_cast<std::int64_t>(size));
-  latest.has_value() ? params.Time(*latest) : params.EndOfTime();
   return params;
 }
 

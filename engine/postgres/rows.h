@@ -54,8 +54,8 @@ Params TailsParams(const Catalogue& catalogue);
 // catalogue has no row any more.
 absl::StatusOr<AllTails> TailsOf(const Catalogue& catalogue, const Result& result);
 
-// The rows of a transaction as parameters of `insert`, which fails after `latest`; none: never.
-Params InsertParams(std::span<const Record> rows, std::optional<Timestamp> latest);
+// The rows of a transaction as parameters of `insert`.
+Params InsertParams(std::span<const Record> rows);
 
 Params AnswersParams(const std::vector<std::string>& keys);
 std::vector<KeptAnswer> AnswersOf(const Result& result);

@@ -102,8 +102,11 @@ absl::Status CopyStream(Connection& connection, StreamId stream, Slicer& slicer,
 
 absl::StatusOr<AllTails> BeginScan(Connection& connection, const Statements& statements,
                                    const Catalogue& catalogue, Deadline deadline) {
+  // A reader may take its time, for example in front of a pager.
   const Statement no_idle_limit{
-      "", "select pg_catalog.set_config('idle_in_transaction_session_timeout', '0', true)"};
+      "",
+      "select pg_catalog.set_config('idle_in_transaction_session_timeout', '0', true),"
+      " pg_catalog.set_config('tcp_user_timeout', '0', true)"};
   const RunOutcome begun = connection.Run({{statements.scan_begin, {}},
                                            statements.Pins(deadline),
                                            {no_idle_limit, {}},

@@ -73,22 +73,23 @@ absl::Status CheckApplied(const std::vector<Migration>& known,
   return absl::OkStatus();
 }
 
+// Sends simple queries only, for the reason that migrate.cc gives.
 absl::Status InsertCatalogue(pqxx::transaction_base& work, const std::string& schema,
                              const Catalogue& catalogue) {
   const std::string table = work.quote_name(schema) + ".halo_streams";
   for (const StreamSpec& spec : catalogue) {
     const int id = static_cast<int>(spec.id);
     const auto find = [&] {
-      return Exec(work,
-                  "select stream_id, name from " + table + " where stream_id = $1 or name = $2", id,
-                  spec.name);
+      return work.exec(
+          absl::StrFormat("select stream_id, name from %s where stream_id = %d or name = %s", table,
+                          id, work.quote(spec.name)));
     };
     pqxx::result found = find();
     if (found.empty()) {
       // Another replica may do the same; whoever is second finds the row.
-      Exec(work,
-           "insert into " + table + " (stream_id, name) values ($1, $2) on conflict do nothing", id,
-           spec.name);
+      work.exec(
+          absl::StrFormat("insert into %s (stream_id, name) values (%d, %s) on conflict do nothing",
+                          table, id, work.quote(spec.name)));
       found = find();
     }
     if (found.empty()) {

@@ -29,10 +29,6 @@ const Statement kFactsSql{
     " (extract(epoch from pg_catalog.current_setting('statement_timeout')::pg_catalog.interval)"
     " * 1000)::int4, pg_catalog.pg_is_in_recovery()"};
 
-bool HasNames(std::string_view synchronous_standby_names) {
-  return synchronous_standby_names.find_first_not_of(" \t") != std::string_view::npos;
-}
-
 // Ours are never weaker than `on`; see Statements.
 std::string OurCommit(const ServerFacts& facts) {
   return facts.synchronous_commit == "remote_apply" ? "remote_apply" : "on";
@@ -40,8 +36,12 @@ std::string OurCommit(const ServerFacts& facts) {
 
 }  // namespace
 
+bool NamesAStandby(std::string_view synchronous_standby_names) {
+  return synchronous_standby_names.find_first_not_of(" \t") != std::string_view::npos;
+}
+
 bool ServerFacts::has_synchronous_standby() const {
-  return HasNames(synchronous_standby_names);
+  return NamesAStandby(synchronous_standby_names);
 }
 
 absl::StatusOr<ServerFacts> ReadFacts(Connection& connection, Deadline deadline) {
@@ -97,7 +97,7 @@ absl::Status CheckFacts(const ServerFacts& facts, bool require_synchronous) {
 
 absl::Status CheckStillSynchronous(const Connection& connection, const Result& settings) {
   if (!connection.must_be_synchronous() ||
-      GUARD("postgres.still-synchronous", HasNames(settings.Bytes(0, 0)))) {
+      GUARD("postgres.still-synchronous", NamesAStandby(settings.Bytes(0, 0)))) {
     return absl::OkStatus();
   }
   return WithReason(Reason::kNotSynchronous,

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -34,6 +35,8 @@ struct ServerFacts {
 
   bool has_synchronous_standby() const;
 };
+
+bool NamesAStandby(std::string_view synchronous_standby_names);
 
 absl::StatusOr<ServerFacts> ReadFacts(Connection& connection, Deadline deadline);
 

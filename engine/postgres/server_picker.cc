@@ -46,8 +46,10 @@ absl::StatusOr<std::vector<std::string>> ResolveHost(const std::string& name) {
 // The state of one call of Pick.
 struct ServerPicker::Search {
   std::optional<ServerParams> last_writable;
+  Admit admit;
   bool has_one_host = false;
   std::optional<PickedServer> frozen;
+  ServerParams frozen_server;
   absl::StatusCode code = absl::StatusCode::kUnavailable;
   Reason reason = Reason::kNone;
   std::string messages;
@@ -71,6 +73,14 @@ struct ServerPicker::Search {
                                 MessageOf(failure));
   }
 
+  bool Admits(const ServerParams& server, const PickedServer& picked, Deadline deadline) {
+    const absl::Status admitted = admit ? admit(*picked.connection, deadline) : absl::OkStatus();
+    if (!admitted.ok()) {
+      Note(server, admitted);
+    }
+    return admitted.ok();
+  }
+
   void NoteReadOnly(const ServerParams& server, const std::string& why) {
     reason = Reason::kReadOnly;
     Note(server, absl::UnavailableError("the store takes no writes: " + why));
@@ -78,8 +88,9 @@ struct ServerPicker::Search {
 };
 
 absl::StatusOr<PickedServer> ServerPicker::Pick(const std::vector<ServerParams>& hosts,
-                                                Deadline deadline) {
+                                                Deadline deadline, const Admit& admit) {
   Search search;
+  search.admit = admit;
   search.has_one_host = hosts.size() == 1;
   {
     MutexLock lock(mutex_);
@@ -91,7 +102,7 @@ absl::StatusOr<PickedServer> ServerPicker::Pick(const std::vector<ServerParams>&
       return *std::move(picked);
     }
   }
-  if (search.frozen.has_value()) {
+  if (search.frozen.has_value() && search.Admits(search.frozen_server, *search.frozen, deadline)) {
     return *std::move(search.frozen);
   }
   return WithReason(search.reason, absl::Status(search.code, search.messages));
@@ -124,7 +135,8 @@ std::optional<PickedServer> ServerPicker::TryHost(const ServerParams& host, Dead
   const bool is_only_server = search.has_one_host && servers->size() == 1;
   std::size_t left = servers->size();
   for (const ServerParams& server : search.InOrder(*servers)) {
-    absl::StatusOr<PickedServer> asked = Ask(server, ShareOf(deadline, left--));
+    const Deadline share = ShareOf(deadline, left--);
+    absl::StatusOr<PickedServer> asked = Ask(server, share);
     if (!asked.ok()) {
       search.Note(server, asked.status());
     } else if (!GUARD("postgres.skip-standby", !asked->facts.in_recovery)) {
@@ -135,8 +147,9 @@ std::optional<PickedServer> ServerPicker::TryHost(const ServerParams& host, Dead
       const bool is_current = is_only_server || !search.last_writable || search.WasWritable(server);
       if (GUARD("postgres.frozen-copy", is_current) && !search.frozen.has_value()) {
         search.frozen = *std::move(asked);
+        search.frozen_server = server;
       }
-    } else {
+    } else if (search.Admits(server, *asked, share)) {
       MutexLock lock(mutex_);
       last_writable_ = server;
       return *std::move(asked);

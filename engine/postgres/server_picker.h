@@ -36,17 +36,21 @@ struct PickedServer {
 class ServerPicker {
  public:
   using Resolver = std::function<decltype(ResolveHost)>;
+  // Returns an error for a server that must not be used. May block until the deadline.
+  using Admit = std::function<absl::Status(Connection& connection, Deadline deadline)>;
 
   explicit ServerPicker(std::shared_ptr<Stats> stats, Resolver resolver = ResolveHost)
       : stats_(std::move(stats)), resolver_(std::move(resolver)) {}
 
   // Tries the server that took writes last, then the others in order, each with an equal share of
   // the remaining time. It never returns a standby. If no server takes writes, it returns a frozen
-  // primary (default_transaction_read_only), which can still serve reads.
+  // primary (default_transaction_read_only), which can still serve reads. It skips the servers
+  // that `admit` refuses.
   //
   // Fails with the code of the last attempt and the messages of all. The reason is kReadOnly if a
   // server answered that takes no writes.
-  absl::StatusOr<PickedServer> Pick(const std::vector<ServerParams>& hosts, Deadline deadline);
+  absl::StatusOr<PickedServer> Pick(const std::vector<ServerParams>& hosts, Deadline deadline,
+                                    const Admit& admit = {});
 
  private:
   struct Search;

@@ -17,14 +17,29 @@
 namespace engine::postgres {
 namespace {
 
-// Ends the statement of a dead client soon. Some platforms and providers refuse the setting.
-absl::Status EnableClientCheck(Connection& connection, Deadline deadline) {
-  const Statement enable{
-      .name = "",
-      .sql = "select pg_catalog.set_config('client_connection_check_interval', '500ms', false)",
-      .is_optional = !GUARD("postgres.client-check-optional", false)};
-  const absl::Status status = connection.Run({{enable, {}}}, deadline).status;
+// Some platforms and providers refuse these settings.
+absl::Status SetIfAllowed(Connection& connection, const char* sql, Deadline deadline) {
+  const Statement set{
+      .name = "", .sql = sql, .is_optional = !GUARD("postgres.client-check-optional", false)};
+  const absl::Status status = connection.Run({{set, {}}}, deadline).status;
   return absl::IsUnimplemented(status) ? absl::OkStatus() : status;
+}
+
+// Ends the statement of a dead client soon.
+absl::Status EnableClientCheck(Connection& connection, Deadline deadline) {
+  return SetIfAllowed(
+      connection,
+      "select pg_catalog.set_config('client_connection_check_interval', '500ms', false)", deadline);
+}
+
+// Ends the session of a machine that has vanished after 9 s. The default is over two hours.
+absl::Status EnableKeepalives(Connection& connection, Deadline deadline) {
+  return SetIfAllowed(connection,
+                      "select pg_catalog.set_config('tcp_keepalives_idle', '5', false),"
+                      " pg_catalog.set_config('tcp_keepalives_interval', '1', false),"
+                      " pg_catalog.set_config('tcp_keepalives_count', '4', false),"
+                      " pg_catalog.set_config('tcp_user_timeout', '9000', false)",
+                      deadline);
 }
 
 absl::Status CheckSchema(Connection& connection, const Statements& statements, Deadline deadline) {
@@ -57,19 +72,21 @@ void Pause(Duration time) {
   }
 }
 
-absl::StatusOr<PickedServer> Connector::ConnectToAny(Deadline deadline) const {
+absl::StatusOr<PickedServer> Connector::ConnectToAny(Deadline deadline,
+                                                     const ServerPicker::Admit& admit) const {
   const std::vector<ServerParams> hosts = url_->Read();
-  absl::StatusOr<PickedServer> picked = picker_->Pick(hosts, deadline);
+  absl::StatusOr<PickedServer> picked = picker_->Pick(hosts, deadline, admit);
   if (picked.ok() || deadline.HasPassed()) {
     return picked;
   }
   // The credentials may have been rotated during the attempt.
   const std::vector<ServerParams> newer = url_->Read();
-  return newer == hosts ? std::move(picked) : picker_->Pick(newer, deadline);
+  return newer == hosts ? std::move(picked) : picker_->Pick(newer, deadline, admit);
 }
 
-absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectBare(Deadline deadline) const {
-  ASSIGN_OR_RETURN(PickedServer picked, ConnectToAny(deadline));
+absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectBare(
+    Deadline deadline, const ServerPicker::Admit& admit) const {
+  ASSIGN_OR_RETURN(PickedServer picked, ConnectToAny(deadline, admit));
   std::unique_ptr<Connection> connection = std::move(picked.connection);
   const ServerFacts& facts = picked.facts;
   connection->set_pooled(IsPooled(*connection, facts, pooler_));
@@ -80,12 +97,15 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectBare(Deadline dead
     stats_->SetFacts(shown);
   }
   RETURN_IF_ERROR(CheckFacts(facts, require_synchronous_));
+  if (!GUARD("postgres.keepalives", connection->pooled())) {
+    RETURN_IF_ERROR(EnableKeepalives(*connection, deadline));
+  }
   return connection;
 }
 
-absl::StatusOr<std::unique_ptr<Connection>> Connector::Connect(const Statements& statements,
-                                                               Deadline deadline) const {
-  ASSIGN_OR_RETURN(std::unique_ptr<Connection> connection, ConnectBare(deadline));
+absl::StatusOr<std::unique_ptr<Connection>> Connector::Connect(
+    const Statements& statements, Deadline deadline, const ServerPicker::Admit& admit) const {
+  ASSIGN_OR_RETURN(std::unique_ptr<Connection> connection, ConnectBare(deadline, admit));
   RETURN_IF_ERROR(CheckSchema(*connection, statements, deadline));
   if (connection->pooled()) {
     return connection;
@@ -107,10 +127,19 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::Connect(const Statements&
 }
 
 absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectPatiently(
-    const Options& options) const {
+    const Options& options, const std::function<absl::Status(Connection&)>& first_use) const {
   for (int attempt = 1;; ++attempt) {
     absl::StatusOr<std::unique_ptr<Connection>> connection = ConnectBare(
         Deadline::After(kConnectAttempt * static_cast<Duration::rep>(url_->Read().size())));
+    if (const absl::Status used =
+            connection.ok() && first_use ? first_use(**connection) : absl::OkStatus();
+        !used.ok()) {
+      // An error with a reason comes from a database that answers.
+      if (GUARD("postgres.open-again", false) || ReasonOf(used) != Reason::kNone) {
+        return used;
+      }
+      connection = used;
+    }
     const absl::StatusCode code = connection.status().code();
     if (connection.ok() ||
         (code != absl::StatusCode::kUnavailable && code != absl::StatusCode::kDeadlineExceeded)) {

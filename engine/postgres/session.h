@@ -4,6 +4,7 @@
 
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -36,18 +37,22 @@ class Connector {
         stats_(options.stats) {}
 
   // Only connected, and asked who is there: fails with kFailedPrecondition as CheckFacts does.
-  absl::StatusOr<std::unique_ptr<Connection>> ConnectBare(Deadline deadline) const;
+  absl::StatusOr<std::unique_ptr<Connection>> ConnectBare(
+      Deadline deadline, const ServerPicker::Admit& admit = {}) const;
 
   // Ready for our statements. Fails with kFailedPrecondition also when the schema does not fit.
   absl::StatusOr<std::unique_ptr<Connection>> Connect(const Statements& statements,
-                                                      Deadline deadline) const;
+                                                      Deadline deadline,
+                                                      const ServerPicker::Admit& admit = {}) const;
 
   // As ConnectBare, again and again: an unreachable database is waited for, with a warning each
-  // time. Other errors end it at once.
-  absl::StatusOr<std::unique_ptr<Connection>> ConnectPatiently(const Options& options) const;
+  // time. Other errors end it at once. `first_use` is part of each attempt.
+  absl::StatusOr<std::unique_ptr<Connection>> ConnectPatiently(
+      const Options& options, const std::function<absl::Status(Connection&)>& first_use = {}) const;
 
  private:
-  absl::StatusOr<PickedServer> ConnectToAny(Deadline deadline) const;
+  absl::StatusOr<PickedServer> ConnectToAny(Deadline deadline,
+                                            const ServerPicker::Admit& admit) const;
 
   const std::shared_ptr<UrlSource> url_;
   const std::shared_ptr<ServerPicker> picker_;

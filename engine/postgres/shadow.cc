@@ -126,7 +126,7 @@ struct ShadowDatabase {
 
   // Returns the result of the last step.
   absl::StatusOr<Result> Write(std::vector<Step> steps, Deadline deadline,
-                               Lane lane = Lane::kShared) {
+                               Lane lane = Lane::kWrite) {
     ASSIGN_OR_RETURN(const Pool::Lease lease, pool.Acquire(lane, deadline));
     ASSIGN_OR_RETURN(auto results,
                      WriteOn(*lease, statements, std::move(steps), kShadowTimeout, deadline));

@@ -3,7 +3,6 @@
 #include <string_view>
 
 #include "engine/base/guard.h"
-#include "engine/postgres/nested_limits.h"
 
 namespace engine::postgres {
 namespace {
@@ -53,7 +52,8 @@ constexpr std::string_view kSettingsSql =
     "pg_catalog.current_setting('transaction_read_only'),"
     "pg_catalog.set_config('lock_timeout', $1, true),"
     "pg_catalog.set_config('statement_timeout', $2, true),"
-    "pg_catalog.set_config('search_path', $3, true), @WRITER@, @PINS@";
+    "pg_catalog.set_config('search_path', $3, true),"
+    "pg_catalog.pg_advisory_xact_lock_shared($4::int8), @WRITER@, @PINS@";
 constexpr std::string_view kWriterSql =
     "pg_catalog.set_config('idle_in_transaction_session_timeout', '5s', true),"
     "pg_catalog.set_config('synchronous_commit',"
@@ -70,6 +70,8 @@ constexpr std::string_view kLockSql =
 constexpr std::string_view kLockBrieflySql =
     "select pg_catalog.transaction_timestamp(), pg_catalog.set_config('lock_timeout', $1, true),"
     " pg_catalog.set_config('statement_timeout', $2, true), @WRITER@,"
+    " pg_catalog.pg_advisory_xact_lock_shared($3::int8),"
+    " pg_catalog.set_config('halo.has_lock', 'on', true),"
     " pg_catalog.pg_advisory_xact_lock('@JOURNAL@'::pg_catalog.regclass::pg_catalog.oid::int4, 0)";
 
 // What is left of the time, less the wait for the lock, and never more than ten seconds.
@@ -131,13 +133,10 @@ constexpr std::string_view kTailsSql =
     " order by s.stream_id";
 
 // Fails, and with it the transaction, when fewer rows went in than were sent: a trigger, a rule
-// or a policy can drop one without a word; and when it is too late: the statement can have been
-// held up on its way for longer than its client waits. (Division by zero is the only error that
-// plain SQL can raise.)
+// or a policy can drop one without a word. (Only arithmetic lets plain SQL raise an error.)
 constexpr std::string_view kInsertSql =
     "with inserted as (@INSERT@ returning 1)"
-    " select 1 / (count(*) >= $11::int8 and pg_catalog.clock_timestamp() <= $12::timestamptz)::int4"
-    " from inserted";
+    " select 1 / (count(*) >= $11::int8)::int4 from inserted";
 // In FROM, unnest would copy every array into a tuple store first.
 constexpr std::string_view kInsertRowsSql =
     "insert into @JOURNAL@"
@@ -146,13 +145,11 @@ constexpr std::string_view kInsertRowsSql =
     " unnest($5::int8[]), unnest($6::int2[]), unnest($7::timestamptz[]), unnest($8::int8[]),"
     " unnest($9::int8[]), unnest($10::bytea[])";
 
-// Inserts all rows or none. Writers get their xid under the lock, so if ours follows that of our
-// last commit, nobody has appended since, and the tails need not be read.
+// Inserts all rows or none. A Sync precedes it, so it would run even if BEGIN had failed.
 constexpr std::string_view kInsertIfUnchangedSql =
-    "with inserted as (@INSERT@ where @IN_TIME@ and @SAME_SERVER@ and @SAME_STANDBYS@"
-    " and (pg_catalog.pg_current_xact_id() = $17::pg_catalog.xid8 or @SAME_TAILS@) returning 1)"
-    " select count(*), pg_catalog.pg_current_xact_id(), 1 / (count(*) in (0, $11::int8))::int4"
-    " from inserted";
+    "with inserted as (@INSERT@ where pg_catalog.current_setting('halo.has_lock', true) = 'on'"
+    " and @IN_TIME@ and @SAME_SERVER@ and @SAME_STANDBYS@ and @SAME_TAILS@ returning 1)"
+    " select count(*), 1 / (count(*) in (0, $11::int8))::int4 from inserted";
 constexpr std::string_view kInTimeSql = "@NOW@ between $13::timestamptz and $12::timestamptz";
 constexpr std::string_view kSameServerSql =
     "pg_catalog.pg_postmaster_start_time() = $14::timestamptz"
@@ -160,10 +157,21 @@ constexpr std::string_view kSameServerSql =
 constexpr std::string_view kSameStandbysSql =
     "pg_catalog.current_setting('synchronous_standby_names') = $16::text";
 constexpr std::string_view kSameTailsSql =
-    "$18::int8[] = array(select coalesce((select case when j.stream_id <> all($19::int4[])"
-    "   or j.record = any($20::bytea[]) then j.digest else -1 end from @JOURNAL@ j"
+    "$17::int8[] = array(select coalesce((select case when j.stream_id <> all($18::int4[])"
+    "   or j.record = any($19::bytea[]) then j.digest else -1 end from @JOURNAL@ j"
     "  where j.stream_id = s.stream_id order by j.position desc limit 1), 0)"
     " from @SCHEMA@.halo_streams s order by s.stream_id)";
+
+// Any message can be the last to arrive in time, so the COMMIT itself has to check the clock.
+// Postgres runs the query of a cursor WITH HOLD when it commits, and an error there rolls back.
+constexpr std::string_view kSetDeadlineSql =
+    "declare halo_deadline no scroll cursor with hold for"
+    " select (case when @NOW@ <= $1::timestamptz then 0 else 32768 end)::int2";
+
+// A commit waits only if its transaction has written to the log, which locking a row does. This
+// lock conflicts with none that Halo takes.
+constexpr std::string_view kAwaitStandbySql =
+    "select 1 from @SCHEMA@.halo_streams order by stream_id limit 1 for key share";
 
 constexpr std::string_view kAnswersSql =
     "select a.key, a.request, a.answer, a.tx, a.at from @SCHEMA@.halo_idempotency a"
@@ -207,6 +215,10 @@ constexpr std::string_view kAppliedSql =
 constexpr std::string_view kPingSql =
     "select pg_catalog.pg_postmaster_start_time(),"
     " pg_catalog.to_regclass('@JOURNAL@')::pg_catalog.oid, pg_catalog.pg_is_in_recovery()";
+
+constexpr std::string_view kLastTxSql =
+    "select coalesce(max(t.tx), 0) from @SCHEMA@.halo_streams s, lateral (select j.tx"
+    " from @JOURNAL@ j where j.stream_id = s.stream_id order by j.position desc limit 1) t";
 
 // The life of the server that answers: this cluster, on this history of its log, since this start.
 // (The control file shows a new timeline only after the next checkpoint.)
@@ -303,8 +315,7 @@ constexpr std::string_view kKvPutSql =
     " expires_at = @NOW@ + @TTL@";
 constexpr std::string_view kKvAddSql = " where not @LIVE@ returning 1";
 constexpr std::string_view kKvGetSql =
-    "select pg_catalog.pg_is_in_recovery(), k.value, k.number from (select 1) o"
-    " left join @SCHEMA@.halo_kv k on k.key = $1::bytea and @LIVE@";
+    "select k.value, k.number from @SCHEMA@.halo_kv k where k.key = $1::bytea and @LIVE@";
 constexpr std::string_view kKvTakeSql =
     "delete from @SCHEMA@.halo_kv k where k.key = $1::bytea and @LIVE@"
     " returning k.value, k.number";
@@ -418,7 +429,9 @@ EpochStatements EpochsWith(std::string_view timeline, const std::string& quoted_
   const auto make = [&](std::string_view sql) {
     return Statement{"", Replace(ForSchema(Lease(sql), quoted_schema), "@TIMELINE@", timeline)};
   };
-  return {make(kNoteEpochSql), make(kNoteRestoreSql), make(kEpochSql), make(kLeaseAcquireSql)};
+  return {make(kNoteEpochSql), make(kNoteRestoreSql), make(kEpochSql),
+          make(std::string(kPingSql) + ", l.system_identifier, l.timeline from @LIFE@ l"),
+          make(kLeaseAcquireSql)};
 }
 
 }  // namespace
@@ -428,6 +441,10 @@ std::string NoTransactionTimeoutSql(std::string_view local) {
       "case when pg_catalog.current_setting('transaction_timeout', true) <> '0'"
       " then pg_catalog.set_config('transaction_timeout', '0', @LOCAL@) end";
   return GUARD("postgres.transaction-timeout", false) ? "0" : Replace(kSql, "@LOCAL@", local);
+}
+
+std::string StallLimitSql() {
+  return GUARD("postgres.stall-limit", false) ? "select 1" : "select " + std::string(kWriterSql);
 }
 
 Statements::Statements(const std::string& schema_name)
@@ -458,6 +475,9 @@ Statements::Statements(const std::string& schema_name)
   lock_briefly = {"halo_lock_briefly",
                   ForSchema(Replace(kLockBrieflySql, "@WRITER@", kWriterSql), quoted)};
   insert_if_unchanged = {"halo_insert_if_unchanged", ForSchema(InsertIfUnchangedSql(), quoted)};
+  set_deadline = {"halo_set_deadline", ForSchema(kSetDeadlineSql, quoted)};
+  clear_deadline = {"halo_clear_deadline", "close halo_deadline"};
+  await_standby = {"", ForSchema(kAwaitStandbySql, quoted)};
   answers = {"halo_answers", ForSchema(kAnswersSql, quoted)};
   keep = {"halo_keep", ForSchema(kKeepSql, quoted)};
   prune = {"", ForSchema(kPruneSql, quoted)};
@@ -465,6 +485,7 @@ Statements::Statements(const std::string& schema_name)
   commit = {"", "commit"};
   rollback = {"", "rollback"};
   ping = {"halo_ping", ForSchema(kPingSql, quoted)};
+  last_tx = {"", ForSchema(kLastTxSql, quoted)};
   SetLeases(quoted);
   SetKeyValue(quoted);
 }
@@ -512,6 +533,12 @@ void Statements::SetKeyValue(const std::string& quoted) {
   kv_raise = {"", kv(kKvRaiseSql)};
   kv_count = {"", kv(kKvCountSql)};
   kv_sweep = {"", kv(kKvSweepSql)};
+}
+
+Step Statements::Settings(const Connection& connection, const Limits& limits) const {
+  Params params;
+  params.Text(limits.LockText()).Text(limits.StatementText()).Text(schema_path);
+  return {settings, std::move(params.Int64(connection.mark()))};
 }
 
 Step Statements::Pins(Deadline deadline) const {

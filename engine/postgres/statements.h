@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "engine/postgres/connection.h"
+#include "engine/postgres/nested_limits.h"
 
 namespace engine::postgres {
 
@@ -36,9 +37,6 @@ enum NewsColumn {
 inline constexpr int kNewsClock = kNewsColumns;
 // `any_news` and `snapshot` return these after the origin. The last is null unless there is news.
 enum AnyNewsColumn { kAnyNewsClock = kInRecovery + 1, kAnyNewsSnapshot, kLongestBacklog };
-
-// `insert_if_unchanged` returns these columns.
-enum InsertedColumn { kInsertedRows, kInsertedXid };
 
 // Of `lock_floor`.
 enum FloorColumn { kFloor, kFloorDigest, kFloorRows, kFloorSum, kFloorEnd };
@@ -71,6 +69,9 @@ std::string NoTransactionTimeoutSql(std::string_view local);
 inline const Statement kListenSql{"", "listen halo_journal"};
 inline const Statement kNotifySql{"", "notify halo_journal"};
 
+// Returns the statement that limits a transaction of simple queries whose client has stalled.
+std::string StallLimitSql();
+
 // The statements that identify the server's current incarnation.
 struct EpochStatements {
   // Gives the incarnation a row in halo_epoch if it has none.
@@ -80,6 +81,7 @@ struct EpochStatements {
   Statement note_restore;
   // Returns the epoch. It is a separate statement, because another replica may just have noted it.
   Statement read;
+  Statement identify;       // As `ping`, then the system identifier and the timeline.
   Statement lease_acquire;  // $1 name, $2 holder, $3 microseconds to live; after `note`.
 };
 
@@ -92,6 +94,8 @@ struct Statements {
   absl::StatusOr<const EpochStatements*> EpochsFor(Connection& connection, Deadline deadline) const;
   // Returns `pins` with the limits for a wait that ends at `deadline`.
   Step Pins(Deadline deadline) const;
+  // Returns `settings` for a transaction on `connection` that writes.
+  Step Settings(const Connection& connection, const Limits& limits) const;
 
   std::string schema;       // As given.
   std::string schema_path;  // For search_path: the quoted schema, temporary tables last.
@@ -103,7 +107,7 @@ struct Statements {
   Statement begin_read;  // For a flight behind a pooler.
   Statement scan_begin;
   Statement pins;  // Parameters as `session`: for one transaction.
-  // $1 lock_timeout, $2 statement_timeout, $3 search_path: for a transaction that writes.
+  // $1 lock_timeout, $2 statement_timeout, $3 search_path, $4 mark: for a transaction that writes.
   Statement settings;
   Statement lock;    // Answers the journal's oid, 64 bits wide, and the time of BEGIN.
   Statement locked;  // $1 statement_timeout as at first: from now on statements must be quick.
@@ -113,13 +117,18 @@ struct Statements {
   Statement any_news;  // $1, $2 as `news`: how many rows are new, in half the time.
   Statement snapshot;  // The same columns without reading a table.
   Statement tails;     // $1 streams whose last record is wanted.
-  // $1..$10 columns as arrays, $11 how many rows at least, $12 until when on the server's clock.
+  // $1..$10 columns as arrays, $11 how many rows at least.
   Statement insert;
-  Statement lock_briefly;  // $1 lock_timeout, $2 statement_timeout; answers the time of BEGIN.
-  // As `insert`, then what is expected: $13 from when, $14 server start, $15 journal's oid,
-  // $16 synchronous_standby_names, $17 next xid, $18 digests, $19 chained streams, $20 their
-  // last records.
+  // $1 lock_timeout, $2 statement_timeout, $3 mark; answers the time of BEGIN.
+  Statement lock_briefly;
+  // As `insert`, then what is expected: $12 until when, $13 from when, $14 server start, $15
+  // journal's oid, $16 synchronous_standby_names, $17 digests, $18 chained streams, $19 their last
+  // records. Answers the number of rows.
   Statement insert_if_unchanged;
+  Statement set_deadline;    // $1 a time on the server's clock. A later COMMIT fails.
+  Statement clear_deadline;  // Follows that COMMIT.
+  // Makes the COMMIT of a transaction that changed nothing wait for the synchronous standbys.
+  Statement await_standby;
   Statement answers;      // $1 keys: key, request, answer, tx, at.
   Statement keep;         // $1..$5 columns of answers as arrays, $6 how many rows at least.
   Statement prune;        // $1 age in microseconds, $2 how many at most: the oldest answers.
@@ -130,6 +139,7 @@ struct Statements {
   Statement commit;
   Statement rollback;
   Statement ping;  // Server start, journal's oid, in recovery.
+  Statement last_tx;
 
   EpochStatements epochs;
   EpochStatements epochs_without_timeline;  // For servers that refuse the WAL functions.
@@ -144,7 +154,7 @@ struct Statements {
   Statement kv_lock;
   Statement kv_put;   // $2 value.
   Statement kv_add;   // $2 value.
-  Statement kv_get;   // In recovery, value, number.
+  Statement kv_get;   // Value, number.
   Statement kv_take;  // Value, number.
   Statement kv_delete;
   Statement kv_unlock;  // $2 owner.

@@ -20,7 +20,6 @@ void Streak::Committed(Guess before, std::span<const Record> rows, const ClockSa
   ends.tails = TailsAfter(catalogue_, std::move(ends.tails), rows);
   ends.last_tx = rows.back().tx;
   ends.now = rows.back().at;
-  before.last_bytes = CostOf(rows);
   guess_ = std::move(before);
 }
 

@@ -5,7 +5,6 @@
 
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -19,9 +18,7 @@ namespace engine::postgres {
 struct Guess {
   AllTails ends;
   std::string standby_names;  // The value of synchronous_standby_names that was last checked.
-  std::int64_t xid = 0;       // Of the last commit; 0 if it is not known.
   ClockEstimate clock = {};
-  std::size_t last_bytes = 0;  // CostOf the last commit's rows.
 };
 
 class Streak {

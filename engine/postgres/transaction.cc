@@ -11,6 +11,7 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/postgres/incarnation.h"
 #include "engine/postgres/leases.h"
 #include "engine/postgres/nested_limits.h"
 #include "engine/postgres/server_facts.h"
@@ -41,15 +42,14 @@ absl::StatusOr<std::unique_ptr<Transaction>> PostgresTransaction::Begin(const Wr
 }
 
 absl::Status PostgresTransaction::TakeLock(const Cursors* after) {
-  RETURN_IF_ERROR(lease_->Prepare({&statements_.insert, &statements_.keep,
-                                   &statements_.lock_briefly, &statements_.insert_if_unchanged},
-                                  deadline_));
+  RETURN_IF_ERROR(lease_->Prepare(
+      {&statements_.insert, &statements_.keep, &statements_.lock_briefly,
+       &statements_.insert_if_unchanged, &statements_.set_deadline, &statements_.clear_deadline},
+      deadline_));
   const Limits limits = LimitsFor(deadline_);
-  Params settings;
-  settings.Text(limits.LockText()).Text(limits.StatementText()).Text(statements_.schema_path);
   open_ = true;
   std::vector<Step> steps = {{statements_.begin, {}},
-                             {statements_.settings, std::move(settings)},
+                             statements_.Settings(*lease_, limits),
                              {statements_.lock, {}},
                              {statements_.locked, Params().Int64(limits.statement_ms)}};
   if (after != nullptr) {
@@ -85,8 +85,10 @@ absl::Status PostgresTransaction::TakeLock(const Cursors* after) {
 
 absl::Status PostgresTransaction::TakeEnds(const Result& tails, Duration sent) {
   absl::StatusOr<AllTails> ends = TailsOf(catalogue_, tails);
+  RETURN_IF_ERROR(lease_->CloseOnError(ends.status()));
   RETURN_IF_ERROR(
-      lease_->CloseOnError(ends.ok() ? context_.lives.Judge(ends->origin) : ends.status()));
+      CheckIncarnation({*lease_, statements_, context_.lives, deadline_}, ends->origin));
+  context_.lives.NoteLastTx(ends->origin, ends->last_tx);
   if (!GUARD("postgres.locked-table",
              static_cast<std::uint32_t>(ends->journal_oid) == locked_oid_)) {
     // The table was replaced while we waited: its lock is another one.
@@ -185,7 +187,14 @@ absl::StatusOr<LockedState> PostgresTransaction::Read(const Question& question) 
   state.last_tx = ends_.last_tx;
   state.now = ends_.now;
   state.clock = ends_.clock;
+  state.may_lack_standby = MayLackStandby();
   return state;
+}
+
+// A commit whose wait for the standby was cut short is visible like any other.
+bool PostgresTransaction::MayLackStandby() const {
+  return read_ && NamesAStandby(standby_names_) &&
+         !GUARD("postgres.last-commit", context_.last_commit.Is(ends_.origin, ends_.last_tx));
 }
 
 absl::Status PostgresTransaction::Append(std::vector<Record> rows,
@@ -219,14 +228,17 @@ CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
     return Failed(absl::DeadlineExceededError("the deadline passed before the commit"));
   }
   std::vector<Step> steps;
+  const std::optional<Timestamp> latest = rows_.empty() ? std::nullopt : OnServer(deadline);
   if (!rows_.empty()) {
-    steps.push_back({statements_.insert, InsertParams(rows_, OnServer(deadline))});
+    steps.push_back({statements_.insert, InsertParams(rows_)});
+  } else if (!GUARD("postgres.await-standby", !MayLackStandby())) {
+    steps.push_back({statements_.await_standby, {}});
   }
   if (!answers_.empty()) {
     steps.push_back({statements_.keep, KeepParams(answers_)});
   }
-  steps.push_back({statements_.commit, {}});
-  CommitOutcome outcome = JudgeCommit(*lease_, lease_->Run(steps, deadline));
+  const std::size_t commit_step = AddCommit(statements_, latest, steps);
+  CommitOutcome outcome = JudgeCommit(*lease_, lease_->Run(steps, deadline), commit_step);
   if (outcome.kind == CommitOutcome::Kind::kFailed) {
     if (deadline.HasPassed()) {
       outcome.why = absl::DeadlineExceededError("the deadline passed before the commit");
@@ -241,11 +253,22 @@ CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
   }
   if (outcome.kind != CommitOutcome::Kind::kCommitted) {
     context_.streak.End();
-  } else if (!rows_.empty()) {
-    context_.streak.Committed({std::move(ends_), std::move(standby_names_)}, rows_, clock_);
+  } else {
+    NoteCommitted();
   }
   open_ = false;
   return outcome;
+}
+
+void PostgresTransaction::NoteCommitted() {
+  const Tx last_tx = rows_.empty() ? ends_.last_tx : rows_.back().tx;
+  if (NamesAStandby(standby_names_)) {
+    context_.last_commit.Set(ends_.origin, last_tx);
+  }
+  context_.lives.NoteLastTx(ends_.origin, last_tx);
+  if (!rows_.empty()) {
+    context_.streak.Committed({std::move(ends_), std::move(standby_names_)}, rows_, clock_);
+  }
 }
 
 // An error does not say which row a trigger or constraint refused. So the rows are inserted again,
@@ -268,8 +291,8 @@ bool PostgresTransaction::RefusesOnlyTheAudit() {
     }
     const Statement immediate{"", "set constraints all immediate"};
     const RunOutcome outcome = lease_->Run({{immediate, {}},
-                                            {statements_.insert, InsertParams(others, {})},
-                                            {statements_.insert, InsertParams(entries, {})}},
+                                            {statements_.insert, InsertParams(others)},
+                                            {statements_.insert, InsertParams(entries)}},
                                            deadline_);
     only_audit =
         outcome.failed_cleanly && GUARD("postgres.only-audit", outcome.results.size() == 2);
@@ -278,13 +301,30 @@ bool PostgresTransaction::RefusesOnlyTheAudit() {
   return only_audit;
 }
 
-CommitOutcome JudgeCommit(Connection& connection, const RunOutcome& outcome) {
+std::size_t AddCommit(const Statements& statements, std::optional<Timestamp> latest,
+                      std::vector<Step>& steps) {
+  if (GUARD("postgres.deadline-at-commit", !latest.has_value())) {
+    steps.push_back({statements.commit, {}});
+    return steps.size() - 1;
+  }
+  steps.push_back({statements.set_deadline, Params().Time(*latest)});
+  steps.push_back({statements.commit, {}});
+  steps.push_back({statements.clear_deadline, {}});
+  return steps.size() - 2;
+}
+
+CommitOutcome JudgeCommit(Connection& connection, const RunOutcome& outcome,
+                          std::size_t commit_step) {
+  if (!outcome.status.ok() && outcome.results.size() > commit_step) {
+    connection.Close();  // The session may still have the deadline's cursor.
+    return Unknown(MessageOf(outcome.status));
+  }
   if (!outcome.status.ok()) {
     // Only an error that left the session sound says for certain that the COMMIT did not happen:
     // a server that goes down can tell so after it wrote it.
     return outcome.failed_cleanly ? Failed(outcome.status) : Unknown(MessageOf(outcome.status));
   }
-  const Result& commit = outcome.results.back();
+  const Result& commit = outcome.results[commit_step];
   if (!GUARD("postgres.commit-tag", commit.tag() == "COMMIT")) {
     return Failed(
         absl::AbortedError(absl::StrFormat("the database answered COMMIT with %s", commit.tag())));

@@ -2,7 +2,7 @@
 //
 //   1. BEGIN, settings, the lock
 //   2. tails, the time, news, answers, fences; part of 1 if the cursors are known and enough
-//   3. all rows in one INSERT, the answers in another, COMMIT
+//   3. all rows in one INSERT, the answers in another, a COMMIT that checks the deadline
 //
 // See engine/journal.h for what it promises.
 
@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "engine/journal.h"
+#include "engine/postgres/last_commit.h"
 #include "engine/postgres/lives.h"
 #include "engine/postgres/notifier.h"
 #include "engine/postgres/pool.h"
@@ -28,14 +29,19 @@ struct WriteContext {
   const Statements& statements;
   Lives& lives;
   Streak& streak;
+  LastCommit& last_commit;
   Notifier* notifier;  // Null: commits wake nobody.
   Duration request_timeout;
 
   Deadline Patience() const { return Deadline::After(request_timeout); }
 };
 
-// The outcome of a pipeline that ends with COMMIT.
-CommitOutcome JudgeCommit(Connection& connection, const RunOutcome& outcome);
+// Adds a COMMIT that fails after `latest` on the server's clock, and returns its index.
+std::size_t AddCommit(const Statements& statements, std::optional<Timestamp> latest,
+                      std::vector<Step>& steps);
+// The outcome of a pipeline whose step `commit_step` is COMMIT.
+CommitOutcome JudgeCommit(Connection& connection, const RunOutcome& outcome,
+                          std::size_t commit_step);
 
 class PostgresTransaction final : public Transaction {
  public:
@@ -63,6 +69,8 @@ class PostgresTransaction final : public Transaction {
                             std::vector<Step>& steps) const;
   // The deadline on the server's clock; never later, however long an answer took.
   std::optional<Timestamp> OnServer(Deadline deadline) const;
+  bool MayLackStandby() const;
+  void NoteCommitted();
   void RollBack();
   bool RefusesOnlyTheAudit();
 

@@ -16,6 +16,8 @@ namespace {
 
 constexpr std::size_t kStepsBefore = 2;
 
+}  // namespace
+
 absl::Status CheckCommit(Connection& connection, const Result& commit) {
   if (commit.tag() != "COMMIT") {
     return absl::AbortedError(
@@ -29,8 +31,6 @@ absl::Status CheckCommit(Connection& connection, const Result& commit) {
   return absl::OkStatus();
 }
 
-}  // namespace
-
 void RollBackOn(Connection& connection, const Statements& statements) {
   if (!connection.broken() &&
       !connection.Run({{statements.rollback, {}}}, Deadline::After(kRollBackTime)).status.ok()) {
@@ -41,14 +41,10 @@ void RollBackOn(Connection& connection, const Statements& statements) {
 absl::StatusOr<std::vector<Result>> WriteOn(Connection& connection, const Statements& statements,
                                             std::vector<Step> steps, Duration lock_timeout,
                                             Deadline deadline) {
-  const Limits limits = LimitsFor(deadline);
-  const std::int64_t lock_ms =
-      std::chrono::duration_cast<std::chrono::milliseconds>(lock_timeout).count();
-  Params settings;
-  settings.Text(std::to_string(std::clamp<std::int64_t>(lock_ms, 1, limits.lock_ms)))
-      .Text(limits.StatementText())
-      .Text(statements.schema_path);
-  std::vector<Step> all = {{statements.begin, {}}, {statements.settings, std::move(settings)}};
+  Limits limits = LimitsFor(deadline);
+  limits.lock_ms =
+      std::clamp<std::int64_t>(lock_timeout / std::chrono::milliseconds(1), 1, limits.lock_ms);
+  std::vector<Step> all = {{statements.begin, {}}, statements.Settings(connection, limits)};
   for (Step& step : steps) {
     all.push_back({step.statement, std::move(step.params)});
   }

@@ -26,6 +26,9 @@ absl::StatusOr<std::vector<Result>> WriteOn(Connection& connection, const Statem
                                             std::vector<Step> steps, Duration lock_timeout,
                                             Deadline deadline);
 
+// Fails unless `commit`, the answer to COMMIT, says that it is durable.
+absl::Status CheckCommit(Connection& connection, const Result& commit);
+
 // Ends a failed transaction. If that takes more than a second, it closes the connection instead.
 void RollBackOn(Connection& connection, const Statements& statements);
 

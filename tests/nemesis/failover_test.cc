@@ -164,6 +164,45 @@ TEST_F(FailoverTest, ADatabaseThatIsPutBackIsNoticedAndACopyElsewhereIsTheSame) 
   ASSERT_NO_FATAL_FAILURE(ExpectAllEqualAFreshOne());
 }
 
+TEST_F(FailoverTest, AFormerPrimaryThatBootsWhileTheNewOneIsAwayServesNobody) {
+  ASSERT_NO_FATAL_FAILURE(Open(true));
+  ASSERT_TRUE(replicas_->Kill(0, "before"));
+  ASSERT_OK(primary_->Stop(support::StopMode::kFast));
+  ASSERT_OK(standby_->Promote());
+  ASSERT_TRUE(Becomes([&] { return replicas_->Kill(0, "after"); }));
+  ASSERT_NO_FATAL_FAILURE(ExpectAllThere({"before", "after"}));
+  ASSERT_OK(standby_->Stop(support::StopMode::kFast));
+  ASSERT_OK(primary_->StartAgain());
+  for (std::size_t i = 0; i < replicas_->size(); ++i) {
+    ASSERT_TRUE(Becomes([&] {
+      return replicas_->Killed(i).ok() ||
+             replicas_->process(i).Stderr().find("it is a former primary") != std::string::npos;
+    }));
+    EXPECT_FALSE(replicas_->Killed(i).ok());
+    EXPECT_FALSE(replicas_->Kill(i, "never"));
+  }
+  ASSERT_OK(standby_->StartAgain());
+  ASSERT_NO_FATAL_FAILURE(ExpectAllThere({"before", "after"}));
+}
+
+TEST_F(FailoverTest, ABackupFromBeforeAFailoverIsAcceptedWithoutARestart) {
+  ASSERT_NO_FATAL_FAILURE(Open(true));
+  ASSERT_TRUE(replicas_->Kill(0, "kept"));
+  ASSERT_OK_AND_ASSIGN(const auto backup, PostgresCluster::Restore(*primary_));
+  ASSERT_TRUE(replicas_->Kill(0, "lost"));
+  ASSERT_TRUE(replicas_->Kill(1, "lost-too"));
+  ASSERT_OK(primary_->Stop(support::StopMode::kFast));
+  ASSERT_OK(standby_->Promote());
+  ASSERT_NO_FATAL_FAILURE(ExpectAllThere({"kept", "lost"}));
+  standby_->Kill();
+  ASSERT_OK(primary_->TakeDataOf(*backup));
+  ASSERT_OK(primary_->StartAgain());
+  for (std::size_t i = 0; i < replicas_->size(); ++i) {
+    ASSERT_TRUE(Becomes([&] { return replicas_->Killed(i).ok(); }));
+    EXPECT_THAT(replicas_->Killed(i).value_or(Names()), testing::ElementsAre("kept"));
+  }
+}
+
 TEST_F(FailoverTest, ADumpRestoredIntoANewDatabaseIsTheSameHistory) {
   ASSERT_NO_FATAL_FAILURE(Open(false));
   ASSERT_TRUE(replicas_->Kill(0, "kept"));

@@ -114,6 +114,63 @@ TEST_F(SynchronousStandbyTest, WithoutTheStandbyNothingIsAcknowledgedAndAllIsRea
   EXPECT_FALSE(killed.contains("behind"));
 }
 
+TEST_F(SynchronousStandbyTest, AKillThatOnlyThePrimaryHasIsAcknowledgedByNoReplica) {
+  ASSERT_NO_FATAL_FAILURE(Serve({"--require-synchronous"}));
+  standby_->Kill();
+  {
+    const engine::Thread first("kill", [&] { EXPECT_FALSE(replicas_->Kill(0, "perhaps")); });
+    ASSERT_TRUE(Becomes([&] {
+      return support::SqlValue(
+                 primary_->Url("postgres"),
+                 "select pg_cancel_backend(pid) from pg_locks join pg_stat_activity using (pid)"
+                 " where locktype = 'advisory' and objsubid = 2 and granted and wait_event = "
+                 "'SyncRep'")
+          .ok();
+    }));
+  }
+  ASSERT_OK(primary_->Stop(support::StopMode::kFast));
+  ASSERT_OK(primary_->StartAgain());
+  ASSERT_TRUE(
+      Becomes([&] { return replicas_->Get(1, "/api/hyperfleet/v1/clusters")->status == 200; }));
+  EXPECT_FALSE(replicas_->Kill(1, "perhaps"));
+  ASSERT_OK(standby_->StartAgain());
+  ASSERT_TRUE(replicas_->WaitUntilReady());
+  ASSERT_OK_AND_ASSIGN(const support::HttpResponse repeated, replicas_->TryKill(1, "perhaps"));
+  EXPECT_THAT(repeated.body, HasSubstr(R"("changed":false)"));
+}
+
+TEST_F(SynchronousStandbyTest, WrongTokensFromManyAddressesStayWithinTheLimitOfSessions) {
+  ASSERT_NO_FATAL_FAILURE(Serve({"--require-synchronous", "--trusted-proxy-cidrs", "127.0.0.1/32",
+                                 "--database-max-conns", "10"}));
+  standby_->Kill();
+  std::vector<engine::Thread> guessers;
+  guessers.reserve(24);
+  for (int i = 0; i < 24; ++i) {
+    guessers.emplace_back("guesser", [this, i] {
+      support::HttpClient client(replicas_->url(0));
+      for (int round = 0; round < 2; ++round) {
+        const support::HttpHeaders guess = {
+            {"Authorization", "Bearer wrong"},
+            {"X-Forwarded-For", absl::StrFormat("192.0.2.%d", 2 * i + round)}};
+        EXPECT_OK(client.Get(kKillList, guess));
+      }
+    });
+  }
+  guessers.clear();
+  const auto sessions = [this](const std::string& condition) {
+    return std::stoi(
+        support::SqlValue(
+            primary_->Url("postgres"),
+            "select count(*) from pg_stat_activity where application_name = 'halo-server' and " +
+                condition)
+            .value());
+  };
+  EXPECT_GT(sessions("wait_event = 'SyncRep'"), 2) << "more than the two heartbeats";
+  EXPECT_LE(sessions("true"), 2 * 10);
+  ASSERT_OK_AND_ASSIGN(const auto resources, replicas_->Get(0, "/api/hyperfleet/v1/clusters"));
+  EXPECT_EQ(resources.status, 200) << resources.body;
+}
+
 // An administrator takes the names away under open connections: what is written from then on could
 // be lost, so nothing is.
 TEST_F(SynchronousStandbyTest, AServerThatDemandsAStandbyWritesNothingWhileThereAreNoNames) {

@@ -16,7 +16,7 @@ class CoordinationPlanTest : public PostgresTest {
   // As WriteOn runs it.
   absl::StatusOr<std::string> PlanOf(const Statement& statement, Params params) {
     Params settings;
-    settings.Text("5000").Text("10000").Text(statements_.schema_path);
+    settings.Text("5000").Text("10000").Text(statements_.schema_path).Int64(0);
     std::vector<Step> first;
     first.push_back({statements_.settings, std::move(settings)});
     return postgres::PlanOf(url(), statements_, Pooler::kTransaction, std::move(first), statement,

@@ -2,6 +2,7 @@
 
 #include "tests/support/fault_proxy.h"
 
+#include "tests/engine/postgres/fixture.h"
 #include "tests/engine/postgres/litmus.h"
 #include "tests/support/poll.h"
 
@@ -138,6 +139,19 @@ TEST_F(FaultProxyTest, EveryConnectionIsCutAndNewOnesAreServed) {
   EXPECT_FALSE(first.Run(kCount).ok);
   EXPECT_FALSE(second.Run(kCount).ok);
   EXPECT_EQ(Session(proxied_).Run(kCount).Value(), "0");
+}
+
+TEST(OpenThroughAProxyTest, AConnectionThatBreaksWhileTheSchemaIsCheckedCountsAsOneAttempt) {
+  const support::PostgresCluster& cluster = support::SharedCluster();
+  ASSERT_OK_AND_ASSIGN(const std::string url, cluster.CreateDatabase("open"));
+  ASSERT_OK(engine::postgres::Migrate(engine::postgres::OptionsFor(url)));
+  ASSERT_OK_AND_ASSIGN(const auto proxy,
+                       support::FaultProxy::Start(cluster.socket_directory(), cluster.port()));
+  engine::postgres::Options options = engine::postgres::OptionsFor(proxy->Through(url));
+  options.connect_attempts = 2;
+  proxy->CutNextCommit(support::FaultProxy::Cut::kBefore);
+  EXPECT_OK(engine::postgres::Open(support::Streams(), options));
+  EXPECT_EQ(proxy->cuts(), 1);
 }
 
 }  // namespace

@@ -120,6 +120,23 @@ TEST_F(PostgresKeyValueTest, AStandbysAnswerCountsForNothing) {
   EXPECT_THAT(engine().leases().Acquire("free", "h", minutes(10), Soon()), unavailable);
 }
 
+TEST_F(PostgresKeyValueTest, AnOpenConnectionToAReplacedServerAnswersNothing) {
+  ASSERT_OK_AND_ASSIGN(const auto replaced, support::PostgresCluster::Start());
+  UseCluster(*replaced);
+  ASSERT_OK_AND_ASSIGN(const auto successor, support::PostgresCluster::Restore(*replaced));
+  const std::string new_url = successor->Url(Value("select current_database()"));
+  std::atomic<bool> has_moved = false;
+  Options options = OptionsFor(url());
+  options.read_url = [&] { return has_moved ? new_url : url(); };
+  ASSERT_OK_AND_ASSIGN(const auto store, Open(conformance::Streams(), options));
+  ASSERT_OK(store->key_value().Put("k", "outdated", minutes(10), Soon()));
+  has_moved = true;
+  ASSERT_OK(store->presence().NoteLife(Soon()));
+  EXPECT_THAT(store->key_value().Get("k", Soon()),
+              support::StatusIs(absl::StatusCode::kUnavailable));
+  EXPECT_FALSE(store->key_value().Get("k", Soon()).value().has_value());
+}
+
 // A single-use token that was taken here and nowhere else could be taken again after a failover.
 TEST_F(PostgresKeyValueTest, ATakeWhoseWaitForTheStandbyWasCutIsNoTake) {
   ASSERT_OK_AND_ASSIGN(const auto cluster, support::PostgresCluster::Start());

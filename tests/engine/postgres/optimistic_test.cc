@@ -2,7 +2,6 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/base/thread.h"
 #include "engine/postgres/session.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/fault_proxy.h"
@@ -77,7 +76,6 @@ class OptimisticTest : public PostgresTest {
   }
   std::string Things() { return Value("select count(*) from halo_journal where stream_id = 3"); }
 
-  // The first guess lets the second know the last transaction id.
   void ExpectAMissAfter(const std::function<void()>& change) {
     ASSERT_EQ(Commit(Guess()), CommitOutcome::Kind::kCommitted);
     Optimistic transaction = Guess();
@@ -122,7 +120,6 @@ TEST_F(OptimisticTest, ARightGuessCommitsShortAndLongRows) {
   OpenOurs(url());
   for (const std::size_t bytes : {1, 1, 100'000, 100'000, 1}) {
     ASSERT_EQ(Commit(Guess(), bytes), CommitOutcome::Kind::kCommitted);
-    Run(bytes == 1 ? "select 1" : "select pg_current_xact_id()");  // Then the tails are compared.
   }
   const LockedState expected = Guess()->expected();
   const LockedState found = journal().Begin(Soon()).value()->Read({}).value();
@@ -135,6 +132,20 @@ TEST_F(OptimisticTest, ARightGuessCommitsShortAndLongRows) {
 TEST_F(OptimisticTest, ItMissesAfterAnotherWritersCommitToAnotherStream) {
   OpenOurs(url());
   ExpectAMissAfter([this] { support::AppendOne(journal(), support::kEvents, "", "theirs"); });
+}
+
+TEST_F(OptimisticTest, ItMissesAfterADeleteByATransactionThatBeganEarlier) {
+  OpenOurs(url());
+  support::Session administrator(url());
+  ASSERT_TRUE(administrator.Run("begin; select pg_current_xact_id()").ok);
+  ASSERT_EQ(Commit(Guess()), CommitOutcome::Kind::kCommitted);
+  const Optimistic transaction = Guess();
+  ASSERT_TRUE(administrator
+                  .Run("select pg_advisory_xact_lock('halo_journal'::regclass::oid::int4, 0);"
+                       " delete from halo_journal where stream_id = 3; commit")
+                  .ok);
+  EXPECT_EQ(Commit(transaction), CommitOutcome::Kind::kFailed);
+  EXPECT_EQ(Things(), "0");
 }
 
 TEST_F(OptimisticTest, ItMissesAfterTheLastAuditEntryWasEdited) {
@@ -213,24 +224,6 @@ TEST_F(OptimisticTest, ARequestThatArrivesAfterItsDeadlineWritesNothing) {
   EXPECT_EQ(Things(), "0");
 }
 
-TEST_F(OptimisticTest, LongRowsAreSentOnlyAfterTheServerGrantedTheLock) {
-  OpenThroughProxy();
-  const Optimistic transaction = Guess();
-  proxy().Hold(support::FaultProxy::Direction::kToClient);
-  const Thread writer("writer", [&] { Commit(transaction, 100'000); });
-  // Only in this state does the server's timeout take the lock from a writer that has frozen.
-  const auto is_idle_or_done = [this] {
-    return Things() == "1" ||
-           Value(
-               "select count(*) from pg_stat_activity join pg_locks using (pid) where granted"
-               " and datname = current_database() and locktype = 'advisory'"
-               " and state = 'idle in transaction'") == "1";
-  };
-  EXPECT_TRUE(support::WaitFor(is_idle_or_done, Soon()));
-  EXPECT_EQ(Things(), "0");
-  proxy().Release();
-}
-
 TEST_F(OptimisticTest, TheCallerWorksBeforeItWaitsForTheLock) {
   OpenOurs(url());
   const Optimistic transaction = Guess();
@@ -239,14 +232,6 @@ TEST_F(OptimisticTest, TheCallerWorksBeforeItWaitsForTheLock) {
   EXPECT_EQ(Commit(transaction, 100'000, Deadline::After(std::chrono::seconds(5)),
                    [&holder] { holder.Run("rollback"); }),
             CommitOutcome::Kind::kCommitted);
-}
-
-TEST_F(OptimisticTest, DroppingItFreesALockThatItAskedForEarly) {
-  OpenOurs(url());
-  ASSERT_EQ(Commit(Guess(), 100'000), CommitOutcome::Kind::kCommitted);
-  Guess();
-  EXPECT_EQ(Value("select pg_try_advisory_xact_lock('halo_journal'::regclass::oid::int4, 0)"), "t");
-  EXPECT_EQ(Commit(Guess()), CommitOutcome::Kind::kCommitted);
 }
 
 }  // namespace

@@ -78,6 +78,14 @@ TEST_F(PoolTest, NobodyElseGetsTheConnectionOfThePing) {
   EXPECT_EQ(options_.stats->connects, 2U) << "the ping does not connect again and again";
 }
 
+TEST_F(PoolTest, TheServerProbesASessionWhoseMachineMayHaveVanished) {
+  const Pool::Lease lease = Take(Lane::kShared);
+  // On a unix socket the values read as zero, but the server tells where they came from.
+  const Statement own{
+      "", "select count(*) from pg_settings where name like 'tcp\\_%' and source = 'session'"};
+  EXPECT_EQ(lease->Run({{own, {}}}, Soon()).results.at(0).Int64(0, 0), 4);
+}
+
 TEST_F(PoolTest, SpareIdleConnectionsAreClosed) {
   options_.max_idle_conns = 2;
   {

@@ -100,8 +100,7 @@ class StrangerTest : public PostgresTest {
       state = *(*transaction)->Read({.after = cursors_});
     }
     const auto insert = PlanOf(
-        statements_.insert,
-        InsertParams(RowBuilder(state).Add(kThings, "key", "one more").rows(), std::nullopt));
+        statements_.insert, InsertParams(RowBuilder(state).Add(kThings, "key", "one more").rows()));
     EXPECT_OK(insert);
     for (const auto* plan : {&news, &tails, &insert}) {
       EXPECT_EQ((*plan)->find("Seq Scan on halo_journal"), std::string::npos) << **plan;

@@ -1,0 +1,74 @@
+#include "engine/postgres/incarnation.h"
+
+#include <utility>
+
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/postgres/journal.h"
+#include "engine/postgres/rows.h"
+#include "engine/postgres/write.h"
+
+namespace engine::postgres {
+namespace {
+
+enum IdentifyColumn { kSystemIdentifier = kInRecovery + 1, kTimeline };
+
+absl::StatusOr<Result> AskSource(const Source& source, const Statement& statement) {
+  RunOutcome outcome = source.connection.Run({{statement, {}}}, source.deadline);
+  RETURN_IF_ERROR(outcome.status);
+  return std::move(outcome.results[0]);
+}
+
+// Takes the answer to `ping` from the end of `results`.
+absl::Status CheckPing(const Source& source, std::vector<Result>& results) {
+  const absl::StatusOr<Origin> origin = OriginOf(results.back(), kServerStart);
+  results.pop_back();
+  RETURN_IF_ERROR(source.connection.CloseOnError(origin.status()));
+  return GUARD("postgres.ask-present", false) ? absl::OkStatus()
+                                              : CheckIncarnation(source, *origin);
+}
+
+}  // namespace
+
+absl::Status AdmitServer(const Source& source) {
+  ASSIGN_OR_RETURN(const EpochStatements* epochs,
+                   source.statements.EpochsFor(source.connection, source.deadline));
+  ASSIGN_OR_RETURN(const Result row, AskSource(source, epochs->identify));
+  ASSIGN_OR_RETURN(Origin origin, OriginOf(row, kServerStart));
+  const auto read_last_tx = [&source]() -> absl::StatusOr<Tx> {
+    ASSIGN_OR_RETURN(const Result last, AskSource(source, source.statements.last_tx));
+    return Tx{static_cast<std::uint64_t>(last.Int64(0, 0))};
+  };
+  return source.lives.Admit({std::move(origin), row.Int64(0, kSystemIdentifier),
+                             row.Int32(0, kJournalOid), row.Int32(0, kTimeline)},
+                            read_last_tx);
+}
+
+absl::Status CheckIncarnation(const Source& source, const Origin& origin) {
+  absl::Status judged = source.lives.Judge(origin);
+  if (!judged.ok() && source.connection.pooled()) {
+    judged = AdmitServer(source);
+    judged = judged.ok() ? source.lives.Judge(origin) : judged;
+  }
+  return source.connection.CloseOnError(judged);
+}
+
+absl::StatusOr<Result> AskPresent(const Source& source, Step step) {
+  ASSIGN_OR_RETURN(std::vector<Result> results,
+                   AskAllOn(source.connection, source.statements,
+                            {std::move(step), {source.statements.ping, {}}}, source.deadline));
+  RETURN_IF_ERROR(CheckPing(source, results));
+  return std::move(results[0]);
+}
+
+absl::StatusOr<std::vector<Result>> WritePresent(const Source& source, std::vector<Step> steps,
+                                                 Duration lock_timeout) {
+  steps.push_back({source.statements.ping, {}});
+  ASSIGN_OR_RETURN(std::vector<Result> results,
+                   WriteOn(source.connection, source.statements, std::move(steps), lock_timeout,
+                           source.deadline));
+  RETURN_IF_ERROR(CheckPing(source, results));
+  return results;
+}
+
+}  // namespace engine::postgres

@@ -1,0 +1,132 @@
+#include "engine/postgres/watchdog.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/reason.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+
+namespace engine::postgres {
+namespace {
+
+constexpr Duration kLookInterval = std::chrono::milliseconds(200);
+constexpr Duration kLookTimeout = std::chrono::seconds(2);
+
+// The wait of another role's session is null.
+const std::string kMarkedSql = absl::StrFormat(
+    "(select l.pid, l.pid || '/' || l.virtualtransaction as name,"
+    " l.classid::int8 << 32 | l.objid::int8 as mark,"
+    " coalesce(a.wait_event in ('ClientRead', 'ClientWrite'), false) as waits_for_client,"
+    " coalesce(a.wait_event = 'SyncRep', false) as waits_for_standby"
+    " from pg_catalog.pg_locks l left join lateral pg_catalog.pg_stat_get_activity(l.pid) a on true"
+    " where l.locktype = 'advisory' and l.classid = %d and l.objsubid = 1"
+    " and l.database = (select d.oid from pg_catalog.pg_database d"
+    "  where d.datname = pg_catalog.current_database())) t",
+    kMarkClass);
+
+enum MarkedColumn { kMarkedName, kMarkedMark, kWaitsForClient, kWaitsForStandby };
+const Statement kListMarkedSql{
+    "", "select t.name, t.mark, t.waits_for_client, t.waits_for_standby from " + kMarkedSql};
+const Statement kEndSessionSql{.name = "",
+                               .sql = "select pg_catalog.pg_terminate_backend(t.pid) from " +
+                                      kMarkedSql +
+                                      " where t.name = $1::text and t.waits_for_client",
+                               .is_optional = true};
+
+}  // namespace
+
+Watchdog::Watchdog(Pool& pool)
+    : pool_(pool), thread_("db-watchdog", [this] { WatchUntilStopped(); }) {}
+
+void Watchdog::Wake() {
+  MutexLock lock(mutex_);
+  is_woken_ = true;
+  changed_.Signal();
+}
+
+void Watchdog::Stop() {
+  {
+    MutexLock lock(mutex_);
+    is_stopping_ = true;
+    changed_.Signal();
+  }
+  thread_.Join();
+}
+
+void Watchdog::WatchUntilStopped() {
+  Deadline next = Deadline::Infinite();
+  while (true) {
+    {
+      MutexLock lock(mutex_);
+      while (!is_stopping_ && !is_woken_ && !next.HasPassed()) {
+        changed_.WaitUntil(mutex_, next);
+      }
+      if (is_stopping_) {
+        return;
+      }
+      is_woken_ = false;
+    }
+    pool_.SetAbandonedStatus(Look());
+    const bool is_done = stalled_.empty() && pool_.AbandonedCommits().empty();
+    next = is_done ? Deadline::Infinite() : Deadline::After(kLookInterval);
+  }
+}
+
+absl::Status Watchdog::Look() {
+  // They are listed before the query, so each had begun when the server was asked.
+  const std::vector<std::int64_t> abandoned = pool_.AbandonedCommits();
+  const Deadline deadline = Deadline::After(kLookTimeout);
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWatch, deadline));
+  const RunOutcome listed = lease->Run({{kListMarkedSql, {}}}, deadline);
+  RETURN_IF_ERROR(listed.status);
+  const Result& rows = listed.results[0];
+  const Duration now = SystemClock().SinceBoot();
+  const std::map<std::string, Duration> before = std::exchange(stalled_, {});
+  std::set<std::int64_t> ended(abandoned.begin(), abandoned.end());
+  absl::Status status;
+  for (int row = 0; row < rows.rows(); ++row) {
+    const bool is_abandoned = ended.erase(rows.Int64(row, kMarkedMark)) > 0;
+    if (is_abandoned && rows.Bool(row, kWaitsForStandby)) {
+      status = WithReason(Reason::kStandbyAway,
+                          absl::UnavailableError("earlier commits wait for a synchronous standby"));
+    }
+    if (!rows.Bool(row, kWaitsForClient)) {
+      continue;
+    }
+    const std::string name(rows.Bytes(row, kMarkedName));
+    const Duration since = before.contains(name) ? before.at(name) : now;
+    stalled_[name] = since;
+    if (!GUARD("postgres.end-stalled", !is_abandoned && now - since < kStallLimit)) {
+      RETURN_IF_ERROR(EndSession(*lease, name, deadline));
+    }
+  }
+  for (const std::int64_t mark : ended) {
+    pool_.ForgetCommit(mark);
+  }
+  return status;
+}
+
+absl::Status Watchdog::EndSession(Connection& connection, const std::string& transaction,
+                                  Deadline deadline) {
+  const RunOutcome outcome =
+      connection.Run({{kEndSessionSql, Params().Text(transaction)}}, deadline);
+  if (absl::IsUnimplemented(outcome.status)) {
+    if (!std::exchange(has_warned_, true)) {
+      Log(Severity::kWarning, "cannot end a stalled database session",
+          {{"transaction", transaction}, {"error", MessageOf(outcome.status)}});
+    }
+    return absl::OkStatus();
+  }
+  if (outcome.status.ok() && outcome.results[0].rows() > 0) {
+    Log(Severity::kWarning, "stalled database session ended", {{"transaction", transaction}});
+  }
+  return outcome.status;
+}
+
+}  // namespace engine::postgres

@@ -1,0 +1,74 @@
+// What the backend does when a commit's wait for a synchronous standby is cut short. The sweep
+// (tests/nemesis/sweep) tries every kind of work; these tests pin single rules.
+
+#include "engine/base/reason.h"
+#include "engine/base/thread.h"
+#include "tests/engine/postgres/fixture.h"
+#include "tests/support/poll.h"
+
+namespace engine::postgres {
+namespace {
+
+class StandbyWaitTest : public PostgresTest {
+ protected:
+  void SetUp() override {
+    cluster_ = support::PostgresCluster::Start({.settings = {{"fsync", "off"}}}).value();
+    UseCluster(*cluster_);
+  }
+  void TearDown() override { OpenAgain(); }
+
+  void NameStandby(const std::string& name) {
+    ASSERT_OK(cluster_->Set("synchronous_standby_names", name));
+    cluster_->Reload();
+  }
+  // Returns whether a commit was waiting.
+  bool CancelWait() {
+    return Value(
+               "select count(pg_cancel_backend(pid)) from pg_stat_activity where wait_event = "
+               "'SyncRep'") != "0";
+  }
+
+ private:
+  std::unique_ptr<support::PostgresCluster> cluster_;
+};
+
+TEST_F(StandbyWaitTest, AMigrationIsNotReportedAsAppliedBeforeTheStandbyHasIt) {
+  std::vector<Migration> migrations = EmbeddedMigrations();
+  migrations.push_back(
+      {static_cast<int>(migrations.size()) + 1, "more.sql", 1, "create table halo_more (a int);"});
+  NameStandby("absent");
+  std::atomic<bool> has_ended = false;
+  const Thread runner("runner", [&] {
+    EXPECT_THAT(MigrateTo(migrations, OptionsFor(url()), "").value(),
+                testing::ElementsAre("more.sql"));
+    has_ended = true;
+  });
+  EXPECT_TRUE(support::WaitFor([this] { return CancelWait(); }, Soon()));
+  const auto waits_again = [&] {
+    return has_ended || Value(
+                            "select count(*) from pg_stat_activity where wait_event = 'SyncRep'"
+                            " and to_regclass('halo_more') is not null") == "1";
+  };
+  EXPECT_TRUE(support::WaitFor(waits_again, Soon()));
+  EXPECT_FALSE(has_ended);
+  NameStandby("");
+}
+
+TEST_F(StandbyWaitTest, TheLanesOfAbandonedCommitsWorkAgainOnceThoseHaveEnded) {
+  ASSERT_OK(engine().key_value().Put("warm", "up", {}, Soon()));
+  NameStandby("absent");
+  const auto briefly = [] { return Deadline::After(std::chrono::milliseconds(200)); };
+  int keys = 0;
+  const auto is_refused = [&] {
+    return ReasonOf(engine().key_value().Put(std::to_string(++keys), "", {}, briefly())) ==
+           Reason::kStandbyAway;
+  };
+  EXPECT_TRUE(support::WaitFor(is_refused, Soon()));
+  EXPECT_OK(journal().Tails(Soon()));
+  NameStandby("");
+  EXPECT_TRUE(support::WaitFor([&] { return engine().key_value().Put("key", "", {}, Soon()).ok(); },
+                               Soon()));
+}
+
+}  // namespace
+}  // namespace engine::postgres
