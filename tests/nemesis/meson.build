@@ -15,6 +15,7 @@ test('nemesis_leader', nemesis_leader_test, protocol: 'gtest', suite: 'nemesis',
   is_parallel: false, timeout: 300)
 
 subdir('next')
+subdir('sweep')
 
 nemesis_migration_test = executable('nemesis_migration_test', files('migration_test.cc'),
   override_options: unoptimised,

@@ -172,8 +172,10 @@ absl::StatusOr<std::unique_ptr<PostgresCluster>> PostgresCluster::StartStandby(
   cluster->settings_["primary_conninfo"] = absl::StrFormat(
       "host=%s port=%d user=postgres application_name=%s", primary.socket_directory(), kPort, name);
   cluster->settings_["hot_standby"] = "on";
-  if (const auto fsync = primary.settings_.find("fsync"); fsync != primary.settings_.end()) {
-    cluster->settings_.insert(*fsync);
+  for (const char* shared : {"fsync", "max_connections"}) {
+    if (const auto setting = primary.settings_.find(shared); setting != primary.settings_.end()) {
+      cluster->settings_.insert(*setting);
+    }
   }
   RETURN_IF_ERROR(cluster->CopyFrom(primary));
   RETURN_IF_ERROR(cluster->directory_->Write("data/standby.signal", "").status());

@@ -1,0 +1,50 @@
+#include "tests/nemesis/sweep/replica.h"
+
+#include "engine/base/status_macros.h"
+
+namespace sweep {
+
+std::vector<std::unique_ptr<engine::Projection>> Projections(
+    const std::vector<engine::StreamId>& streams) {
+  std::vector<std::unique_ptr<engine::Projection>> projections;
+  projections.reserve(streams.size());
+  for (const engine::StreamId stream : streams) {
+    projections.push_back(std::make_unique<support::ToyProjection>(stream));
+  }
+  return projections;
+}
+
+absl::StatusOr<std::unique_ptr<Replica>> Replica::Open(const std::string& name,
+                                                       const std::string& url,
+                                                       const std::string& empty_url) {
+  engine::postgres::Options options;
+  options.url = url;
+  options.application_name = name;
+  options.max_conns = kMaxSessions;
+  options.connect_attempts = 1;
+  options.wake_ups = false;
+  options.streak_pause = std::chrono::seconds(2);  // A slow machine then ends no streak.
+  options.migration_patience = std::chrono::seconds(10);
+  ASSIGN_OR_RETURN(auto store, engine::postgres::Open(support::Streams(), options));
+  options.url = empty_url;
+  return std::unique_ptr<Replica>(new Replica(std::move(store), std::move(options)));
+}
+
+Replica::Replica(std::unique_ptr<engine::Engine> store, engine::postgres::Options empty_database)
+    : empty_database_(std::move(empty_database)),
+      store_(std::move(store)),
+      follower_(Projections({support::kThings})),
+      rebuilder_(store_->journal(), follower_, {}),
+      committer_(store_->journal(), follower_, nullptr, {.audit_stream = support::kAudit}) {}
+
+support::Ended Replica::Commit(support::ToyBody body, support::ToyTerms terms) {
+  // The command may outlive a wait that gave up on it.
+  const auto outcomes = std::make_shared<support::Outcomes>();
+  const auto owning = [outcomes, body = std::move(body)](support::ToyWork& work) {
+    return body(work);
+  };
+  committer_.Submit(support::MakeToyCommand(owning, 0, *outcomes, std::move(terms)));
+  return outcomes->WaitFor(1).front();
+}
+
+}  // namespace sweep

@@ -1,0 +1,47 @@
+// Replica is the engine as a server runs it: a store, a follower and a committer. It uses the
+// public headers only, so the sweep also builds against an earlier release.
+
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "engine/committer.h"
+#include "engine/postgres/postgres.h"
+#include "engine/rebuilder.h"
+#include "tests/support/toy_commands.h"
+
+namespace sweep {
+
+inline constexpr int kMaxSessions = 10;
+
+// Thread-safe; calls block.
+class Replica {
+ public:
+  // `name` is its application_name. `empty_url` leads to a second database, for migrations.
+  static absl::StatusOr<std::unique_ptr<Replica>> Open(const std::string& name,
+                                                       const std::string& url,
+                                                       const std::string& empty_url);
+
+  const std::string& name() const { return empty_database_.application_name; }
+  engine::Engine& store() { return *store_; }
+  engine::Follower& follower() { return follower_; }
+  const engine::postgres::Options& empty_database() const { return empty_database_; }
+
+  support::Ended Commit(support::ToyBody body, support::ToyTerms terms = {});
+
+ private:
+  Replica(std::unique_ptr<engine::Engine> store, engine::postgres::Options empty_database);
+
+  const engine::postgres::Options empty_database_;
+  const std::unique_ptr<engine::Engine> store_;
+  engine::Follower follower_;
+  engine::Rebuilder rebuilder_;
+  engine::Committer committer_;
+};
+
+// Returns a toy projection for each stream.
+std::vector<std::unique_ptr<engine::Projection>> Projections(
+    const std::vector<engine::StreamId>& streams);
+
+}  // namespace sweep

@@ -1,0 +1,82 @@
+// The sweep of cuts (docs/testing.md). Plain runs take a sample; HALO_SWEEP=whole takes all.
+
+#include <algorithm>
+#include <cstdlib>
+#include <future>
+#include <random>
+
+#include <gtest/gtest.h>
+
+#include "tests/nemesis/sweep/network_cuts.h"
+#include "tests/nemesis/sweep/standby_cuts.h"
+#include "tests/support/poll.h"
+#include "tests/support/seeded_random.h"
+#include "tests/support/status_matchers.h"
+
+namespace sweep {
+namespace {
+
+constexpr std::size_t kSampleSize = 60;
+
+bool IsWhole() {
+  const char* size = std::getenv("HALO_SWEEP");
+  return size != nullptr && std::string(size) == "whole";
+}
+
+// Each run also has these, so that the guards have a test that fails whatever the seed.
+bool IsAlwaysMade(const PlannedCut& planned) {
+  const std::string& label = planned.cut.message.label;
+  const std::string& work = planned.work->name;
+  if (planned.cut.is_inside || planned.is_pooled || (label != "P commit" && label != "Q commit")) {
+    return false;
+  }
+  return planned.cut.way == Way::kLate
+             ? planned.work->is_never_late
+             : planned.cut.way == Way::kSilent &&
+                   (work == "write" || work == "lease" || work == "migration");
+}
+
+TEST(SweepTest, EveryAnswerIsTrueAndEveryLockComesFreeAfterACutConnection) {
+  support::SeededRandom random;
+  SweepNetwork([&random](std::vector<PlannedCut> cuts) {
+    std::ranges::shuffle(cuts, std::mt19937_64(random.seed()));
+    const auto others = std::ranges::stable_partition(cuts, IsAlwaysMade);
+    if (!IsWhole()) {
+      cuts.erase(others.begin() + kSampleSize, cuts.end());
+    }
+    return cuts;
+  });
+}
+
+TEST(SweepTest, EveryAnswerIsTrueOnThePromotedStandbyAfterItsWaitWasCut) {
+  SweepStandby(Ending::kCancelled, false);
+}
+
+TEST(SweepTest, TheSameHoldsForTheOtherWaysToEndThatWait) {
+  support::SeededRandom random;
+  const std::uint64_t sample = 1 + random.Below(2 * kEndingNames.size() - 1);
+  for (std::uint64_t i = 1; i < 2 * kEndingNames.size(); ++i) {
+    if (IsWhole() || i == sample) {
+      SweepStandby(static_cast<Ending>(i / 2), i % 2 == 1);
+    }
+  }
+}
+
+TEST(SweepTest, TheServersOwnTimeoutRunsWhileTheRowsOfAStreakAreOnTheirWay) {
+  ASSERT_OK_AND_ASSIGN(const Pair pair, Pair::Start());
+  ASSERT_OK_AND_ASSIGN(const auto site, Site::Open(pair, false));
+  const Work& work = WorkNamed("write in a streak");
+  const std::vector<Message> messages = RecordWork(*site, work);
+  const auto rows = std::ranges::find(messages, "B halo_insert_if_unchanged", &Message::label);
+  ASSERT_NE(rows, messages.end());
+  ASSERT_OK_AND_ASSIGN(const Task task, site->Prepare(work));
+  site->cutter().Record(Cut{*rows, true, Way::kSilent});
+  const auto answer = std::async(std::launch::async, work.run, std::ref(site->victim()), task,
+                                 engine::Deadline::After(std::chrono::seconds(4)));
+  EXPECT_TRUE(support::WaitFor([&] { return site->Sessions("state = 'idle in transaction'") == 1; },
+                               engine::Deadline::After(kStatedBound)));
+  site->cutter().Heal();
+}
+
+}  // namespace
+}  // namespace sweep

@@ -1,0 +1,299 @@
+#include "tests/nemesis/sweep/work.h"
+
+#include <algorithm>
+
+#include <poll.h>
+
+#include "engine/base/random.h"
+#include "engine/base/status_macros.h"
+#include "engine/budgets.h"
+#include "engine/compactor.h"
+#include "engine/postgres/migrate.h"
+#include "tests/nemesis/sweep/site.h"
+
+namespace sweep {
+namespace {
+
+using engine::Deadline;
+using support::Soon;
+using Kind = engine::CommandOutcome::Kind;
+
+constexpr char kRowsOfKey[] = "select count(*) from halo_journal where key = '@'";
+constexpr char kKeyIsGone[] = "select 1 - count(*) from halo_kv where key = '@'";
+constexpr char kKeyIsThere[] = "select count(*) from halo_kv where key = '@'";
+constexpr engine::Duration kHour = std::chrono::hours(1);
+
+Answer AnswerOf(const absl::Status& status) {
+  return status.ok() ? Answer::kSuccess : Answer::kUnknown;
+}
+
+Answer AnswerOf(const support::Ended& ended) {
+  if (ended.kind == Kind::kFailed) {
+    return Answer::kNone;
+  }
+  return ended.kind == Kind::kUnknown ? Answer::kUnknown : Answer::kSuccess;
+}
+
+support::ToyBody Put(const std::string& key) {
+  return [key](support::ToyWork& work) {
+    work.Put(key, "value");
+    return "put";
+  };
+}
+
+// Like a kill, it changes nothing when it is repeated.
+support::ToyBody PutOnce(const std::string& key) {
+  return [key](support::ToyWork& work) { return work.Get(key).empty() ? Put(key)(work) : "there"; };
+}
+
+absl::StatusOr<engine::Position> Append(Replica& replica, const std::string& key) {
+  const support::Ended ended = replica.Commit(Put(key));
+  if (ended.kind != Kind::kCommitted) {
+    return absl::UnavailableError("a preparing write failed: " + ended.why.ToString());
+  }
+  return ended.records.front().position;
+}
+
+Answer Write(Replica& replica, const Task& task, Deadline deadline) {
+  return AnswerOf(replica.Commit(PutOnce(task.id), {.deadline = deadline}));
+}
+
+absl::Status TakeLease(Site& site, Task& task) {
+  ASSIGN_OR_RETURN(const engine::LeaseAnswer lease,
+                   site.other().store().leases().Acquire(task.id, "holder", kHour, Soon()));
+  task.fence = {task.id, "holder", lease.token};
+  return absl::OkStatus();
+}
+
+absl::Status PutKey(Site& site, Task& task) {
+  return site.other().store().key_value().Put(task.id, "value", kHour, Soon());
+}
+
+absl::Status WriteElsewhere(Site& site, Task& task) {
+  RETURN_IF_ERROR(Append(site.victim(), "filler").status());
+  return Append(site.other(), task.id).status();
+}
+
+Answer Shows(const std::vector<engine::Record>& rows, const engine::View& view, const Task& task) {
+  const bool is_shown = (*engine::ImageIn<support::ToyImage>(view))->entries().contains(task.id) ||
+                        std::ranges::count(rows, task.id, &engine::Record::key) > 0;
+  return is_shown ? Answer::kSuccess : Answer::kStale;
+}
+
+Answer CatchUp(Replica& replica, const Task& task, Deadline deadline) {
+  const engine::ViewPtr view = replica.follower().view();
+  const auto news = replica.store().journal().ReadAfter(view->cursors(), deadline);
+  return news.ok() ? Shows(news->rows, *view, task) : Answer::kUnknown;
+}
+
+Answer CatchUpInEventLoop(Replica& replica, const Task& task, Deadline deadline) {
+  const engine::ViewPtr view = replica.follower().view();
+  const auto pending = replica.store().journal().AskAfter(view->cursors());
+  if (pending == nullptr) {
+    return CatchUp(replica, task, deadline);
+  }
+  while (!deadline.HasPassed()) {
+    pollfd entry{.fd = pending->descriptor(), .events = POLLIN, .revents = 0};
+    poll(&entry, 1, 50);
+    if (const auto news = pending->Poll()) {
+      return news->ok() ? Shows((*news)->rows, *view, task) : Answer::kUnknown;
+    }
+  }
+  return Answer::kUnknown;
+}
+
+Answer Replay(Replica& replica, const Task& task, Deadline deadline) {
+  const engine::ViewPtr view = replica.follower().view();
+  std::vector<engine::Record> rows;
+  const auto keep = [&rows](std::span<const engine::Record> more) {
+    rows.insert(rows.end(), more.begin(), more.end());
+    return absl::OkStatus();
+  };
+  const absl::Status scanned =
+      replica.store().journal().Scan({.after = view->cursors()}, keep, deadline);
+  return scanned.ok() ? Shows(rows, *view, task) : Answer::kUnknown;
+}
+
+std::vector<Work> JournalWork() {
+  const auto with_key = [](Replica& replica, const Task& task, Deadline deadline) {
+    return AnswerOf(
+        replica.Commit(Put(task.id), {.deadline = deadline, .key = support::ToyKey(task.id)}));
+  };
+  const auto fenced = [](Replica& replica, const Task& task, Deadline deadline) {
+    return AnswerOf(replica.Commit(PutOnce(task.id), {.deadline = deadline, .fence = task.fence}));
+  };
+  const auto end_streak = [](Site& site, Task&) {
+    RETURN_IF_ERROR(Append(site.other(), "filler").status());
+    return Append(site.victim(), "filler").status();
+  };
+  const auto build_streak = [](Site& site, Task&) {
+    absl::Status status;
+    for (int i = 0; i < 10 && status.ok(); ++i) {
+      status = Append(site.victim(), "filler").status();
+    }
+    return status;
+  };
+  const auto disconnect = [](Site& site, Task&) {
+    RETURN_IF_ERROR(Append(site.other(), "filler").status());
+    RETURN_IF_ERROR(Append(site.victim(), "filler").status());
+    site.cutter().CloseAll();
+    return absl::OkStatus();
+  };
+  std::vector<Work> all = {
+      {.name = "write", .prepare = end_streak, .run = Write, .stored = kRowsOfKey},
+      {.name = "write in a streak", .prepare = build_streak, .run = Write, .stored = kRowsOfKey},
+      {.name = "write on a new connection",
+       .prepare = disconnect,
+       .run = Write,
+       .stored = kRowsOfKey},
+      {.name = "write with a key", .run = with_key, .stored = kRowsOfKey},
+      {.name = "fenced write", .prepare = TakeLease, .run = fenced, .stored = kRowsOfKey}};
+  for (Work& work : all) {
+    work.is_never_late = true;
+  }
+  return all;
+}
+
+std::vector<Work> ReadingWork() {
+  std::vector<Work> all;
+  for (const auto& [name, run] : {std::pair{"catch-up", &CatchUp},
+                                  {"catch-up in an event loop", &CatchUpInEventLoop},
+                                  {"replay", &Replay}}) {
+    all.push_back({.name = name,
+                   .prepare = WriteElsewhere,
+                   .run = run,
+                   .stored = kRowsOfKey,
+                   .is_read = true});
+  }
+  return all;
+}
+
+std::vector<Work> LeaseWork() {
+  const auto acquire = [](Replica& replica, const Task& task, Deadline deadline) {
+    return AnswerOf(replica.store().leases().Acquire(task.id, "holder", kHour, deadline).status());
+  };
+  const auto renew = [](Replica& replica, const Task& task, Deadline deadline) {
+    return AnswerOf(replica.store().leases().Renew(task.fence, 20 * kHour, deadline).status());
+  };
+  const auto release = [](Replica& replica, const Task& task, Deadline deadline) {
+    return AnswerOf(replica.store().leases().Release(task.fence, deadline));
+  };
+  const auto beat = [](Replica& replica, const Task& task, Deadline deadline) {
+    return AnswerOf(replica.store().presence().Beat({task.id, {}, 1, {}}, deadline).status());
+  };
+  // A reply has a row for each replica, so only the task's own may be left.
+  const auto forget_replicas = [](Site& site, Task&) {
+    return site.Run("delete from halo_heartbeat");
+  };
+  const std::string lease = "select count(*) from halo_leases where name = '@'";
+  return {{.name = "lease", .run = acquire, .stored = lease},
+          {.name = "renewal",
+           .prepare = TakeLease,
+           .run = renew,
+           .stored = lease + " and expires_at > now() + interval '2 hours'"},
+          {.name = "release",
+           .prepare = TakeLease,
+           .run = release,
+           .stored = lease + " and expires_at <= clock_timestamp()"},
+          {.name = "heartbeat",
+           .prepare = forget_replicas,
+           .run = beat,
+           .stored = "select count(*) from halo_heartbeat where replica = '@'",
+           .is_lasting = false}};
+}
+
+std::vector<Work> KeyValueWork() {
+  const auto add = [](Replica& replica, const Task& task, Deadline deadline) {
+    return AnswerOf(replica.store().key_value().Add(task.id, "value", kHour, deadline).status());
+  };
+  const auto count = [](Replica& replica, const Task& task, Deadline deadline) {
+    return AnswerOf(replica.store().key_value().Count(task.id, kHour, 100, deadline).status());
+  };
+  const auto take = [](Replica& replica, const Task& task, Deadline deadline) {
+    const auto taken = replica.store().key_value().Take(task.id, deadline);
+    return taken.ok() && !taken->has_value() ? Answer::kNoClaim : AnswerOf(taken.status());
+  };
+  const auto remove = [](Replica& replica, const Task& task, Deadline deadline) {
+    return AnswerOf(replica.store().key_value().Delete(task.id, deadline));
+  };
+  return {{.name = "key-value add", .run = add, .stored = kKeyIsThere},
+          {.name = "key-value count", .run = count, .stored = kKeyIsThere},
+          {.name = "key-value take", .prepare = PutKey, .run = take, .stored = kKeyIsGone},
+          {.name = "key-value delete", .prepare = PutKey, .run = remove, .stored = kKeyIsGone}};
+}
+
+std::vector<Work> BudgetWork() {
+  const engine::Timestamp now = engine::SystemClock().Now();
+  const engine::Timestamp later{now.micros + 24 * engine::kBudgetBatchMemoryMicros};
+  const auto add = [=](Replica& replica, const Task& task, Deadline deadline) {
+    const engine::BudgetBucket bucket{"budget", task.id, now, later, {.tokens = 1}};
+    return AnswerOf(replica.store().budgets()->Add({task.id, {bucket}}, deadline).status());
+  };
+  const auto reserve = [=](Replica& replica, const Task& task, Deadline deadline) {
+    const engine::BudgetReservation reservation{std::to_string(engine::SystemRandom().NextU64()),
+                                                {{"budget", task.id}},
+                                                {.tokens = 1},
+                                                later};
+    return AnswerOf(replica.store().budgets()->Reserve(reservation, deadline).status());
+  };
+  return {{.name = "budget usage",
+           .run = add,
+           .stored = "select coalesce(sum(tokens), 0) from halo_budget_buckets where key = '@'"},
+          {.name = "budget reservation",
+           .run = reserve,
+           .stored = "select count(distinct key) from halo_budget_reservations where key = '@'"}};
+}
+
+std::vector<Work> MaintenanceWork() {
+  // The step that is cut then passes the same number of rows each time.
+  const auto replace_a_row = [](Site& site, Task& task) {
+    ASSIGN_OR_RETURN(const engine::Position before, Append(site.victim(), "filler"));
+    RETURN_IF_ERROR(Append(site.other(), task.id).status());
+    engine::Compactor compactor(site.other().store().journal(), {});
+    RETURN_IF_ERROR(compactor.RaiseTo(support::kThings, before, Soon().Remaining()).status());
+    ASSIGN_OR_RETURN(task.position, Append(site.other(), task.id));
+    return Append(site.victim(), "filler").status();
+  };
+  const auto compact = [](Replica& replica, const Task& task, Deadline deadline) {
+    const auto report = engine::Compactor(replica.store().journal(), {})
+                            .RaiseTo(support::kThings, task.position, deadline.Remaining());
+    return report.ok() && report->steps == 0 ? Answer::kNoClaim : AnswerOf(report.status());
+  };
+  const auto drop_tables = [](Site& site, Task&) {
+    return site.RunOnSecond("drop schema public cascade; create schema public");
+  };
+  const auto migrate = [](Replica& replica, const Task&, Deadline) {
+    const auto applied = engine::postgres::Migrate(replica.empty_database(), "postgres");
+    return applied.ok() && applied->empty() ? Answer::kNoClaim : AnswerOf(applied.status());
+  };
+  return {{.name = "compaction",
+           .prepare = replace_a_row,
+           .run = compact,
+           .stored = "select 2 - count(*) from halo_journal where key = '@'"},
+          {.name = "migration",
+           .prepare = drop_tables,
+           .run = migrate,
+           .stored = "select count(*) from pg_class where relname = 'halo_shadow_pairs'",
+           .is_lasting = false,
+           .is_migration = true}};
+}
+
+}  // namespace
+
+const std::vector<Work>& AllWork() {
+  static const std::vector<Work> all = [] {
+    std::vector<Work> joined;
+    for (const auto& part : {JournalWork(), ReadingWork(), LeaseWork(), KeyValueWork(),
+                             BudgetWork(), MaintenanceWork()}) {
+      joined.insert(joined.end(), part.begin(), part.end());
+    }
+    return joined;
+  }();
+  return all;
+}
+
+const Work& WorkNamed(const std::string& name) {
+  return *std::ranges::find(AllWork(), name, &Work::name);
+}
+
+}  // namespace sweep
