@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <set>
 #include <utility>
 
 #include <absl/strings/str_format.h>
@@ -13,6 +14,8 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/history.h"
+#include "engine/stream_name.h"
 
 namespace engine {
 namespace {
@@ -75,43 +78,144 @@ absl::Status WriteView(const View& view, Disk& disk, int fd) {
   return absl::OkStatus();
 }
 
-absl::Status Disagrees(const SavedStream& saved, std::string_view why) {
-  return absl::FailedPreconditionError(absl::StrFormat(
-      "stream %d position %d: %s", Raw(saved.cursor.stream), Raw(saved.cursor.position), why));
+// How one stream of a snapshot compares with the store.
+struct Standing {
+  enum class Kind { kAgrees, kUnknownStream, kCompacted, kEndsBefore, kDiffers };
+
+  bool IsLost() const { return kind == Kind::kEndsBefore || kind == Kind::kDiffers; }
+
+  StreamCursor saved;
+  Kind kind = Kind::kAgrees;
+  std::optional<Digest> stored = {};  // Of the store's row at that position.
+};
+
+absl::Status Disagreement(const Standing& standing) {
+  const auto because = [&saved = standing.saved](std::string_view why) {
+    return absl::FailedPreconditionError(
+        absl::StrFormat("stream %d position %d: %s", Raw(saved.stream), Raw(saved.position), why));
+  };
+  switch (standing.kind) {
+    case Standing::Kind::kUnknownStream:
+      return because("the store has no such stream");
+    case Standing::Kind::kCompacted:
+      return because("the store was compacted past it");
+    case Standing::Kind::kEndsBefore:
+      return because("the store ends before it");
+    case Standing::Kind::kDiffers:
+      return because("the store has another history");
+    case Standing::Kind::kAgrees:
+      break;
+  }
+  return absl::OkStatus();
 }
 
 // What the store has at the cursor. Nothing is read where the stream ends there: the row may lie
 // where nothing was read for long.
-absl::StatusOr<Digest> DigestAt(Journal& journal, const StreamCursor& cursor,
-                                const StreamTail& tail, Deadline deadline) {
+absl::StatusOr<std::optional<Digest>> StoredDigest(Journal& journal, const StreamCursor& cursor,
+                                                   const StreamTail& tail, Deadline deadline) {
   if (cursor.position == tail.position) {
     return tail.digest;
   }
   ASSIGN_OR_RETURN(const std::vector<Record> rows,
                    journal.ReadStream(cursor.stream, cursor.position, 1, deadline));
   const bool found = !rows.empty() && rows.front().position == cursor.position;
-  return found ? rows.front().digest : Digest::kEmpty;
+  return found ? std::optional(rows.front().digest) : std::nullopt;
 }
 
-absl::Status CheckStream(Journal& journal, const SavedStream& saved, const StreamTail& tail,
-                         Deadline deadline) {
-  const StreamCursor& cursor = saved.cursor;
-  if (cursor.position == Position::kBeforeFirst) {
-    return absl::OkStatus();
+// Reads the floor again, because another replica may have raised it since the tails were read.
+absl::StatusOr<bool> IsBelowFloor(Journal& journal, const StreamCursor& cursor, Deadline deadline) {
+  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
+  const auto tail = std::ranges::find(tails, cursor.stream, &StreamTail::stream);
+  return tail != tails.end() && cursor.position < tail->floor.position;
+}
+
+absl::StatusOr<Standing> StandingOf(Journal& journal, const StreamCursor& saved,
+                                    const std::vector<StreamTail>& tails, Deadline deadline) {
+  using enum Standing::Kind;
+  const auto tail = std::ranges::find(tails, saved.stream, &StreamTail::stream);
+  if (tail == tails.end()) {
+    return Standing{saved, kUnknownStream};
   }
-  if (cursor.position > tail.position) {
-    return Disagrees(saved, "the store ends before it");
+  if (saved.position == Position::kBeforeFirst) {
+    return Standing{saved, kAgrees};
   }
-  if (cursor.position < tail.floor.position) {
-    return Disagrees(saved, "the store was compacted past it");
+  if (saved.position > tail->position) {
+    return Standing{saved, kEndsBefore};
   }
-  ASSIGN_OR_RETURN(const Digest digest, DigestAt(journal, cursor, tail, deadline));
-  return GUARD("snapshot.agrees", digest == cursor.digest)
-             ? absl::OkStatus()
-             : Disagrees(saved, "the store has another history");
+  ASSIGN_OR_RETURN(const std::optional<Digest> stored,
+                   StoredDigest(journal, saved, *tail, deadline));
+  if (!stored.has_value()) {
+    ASSIGN_OR_RETURN(const bool is_compacted, IsBelowFloor(journal, saved, deadline));
+    return Standing{saved, is_compacted ? kCompacted : kDiffers};
+  }
+  if (!GUARD("snapshot.agrees", stored == saved.digest)) {
+    return Standing{saved, kDiffers, stored};
+  }
+  return Standing{saved, saved.position < tail->floor.position ? kCompacted : kAgrees};
+}
+
+// Returns one for each stream of the header, in its order.
+absl::StatusOr<std::vector<Standing>> StandingsOf(Journal& journal, const SnapshotHeader& header,
+                                                  Deadline deadline) {
+  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
+  std::vector<Standing> standings;
+  for (const SavedStream& saved : header.streams) {
+    ASSIGN_OR_RETURN(const Standing standing, StandingOf(journal, saved.cursor, tails, deadline));
+    standings.push_back(standing);
+  }
+  return standings;
+}
+
+// Loads the streams that can be used, and leaves the others empty for the replay.
+absl::StatusOr<SnapshotHeader> LoadUsableStreams(int fd, const std::vector<Standing>& standings,
+                                                 Follower& follower, const Catalogue& catalogue) {
+  ASSIGN_OR_RETURN(SnapshotReader reader, SnapshotReader::Open(fd));
+  SnapshotHeader header = reader.header();
+  const ViewPtr empty = follower.view();
+  std::set<StreamId> left_out;
+  for (SavedStream& saved : header.streams) {
+    const StreamId stream = saved.cursor.stream;
+    const StreamView* const ours = empty->Find(stream);
+    const auto standing = std::ranges::find(standings, saved.cursor, &Standing::saved);
+    if (ours == nullptr || standing == standings.end()) {
+      return absl::FailedPreconditionError("the snapshot is of other streams");
+    }
+    const bool is_compacted = standing->kind == Standing::Kind::kCompacted;
+    if (GUARD("snapshot.stream-alone", !is_compacted && saved.fold_version == ours->fold_version)) {
+      RETURN_IF_ERROR(Disagreement(*standing));
+      continue;
+    }
+    Log(Severity::kInfo, "one stream of a snapshot is replayed",
+        {{"stream", NameInCatalogue(catalogue, stream)},
+         {"why", is_compacted ? "the store was compacted past it" : "its projection has changed"}});
+    saved = {.cursor = {.stream = stream},
+             .at = {},
+             .fold_version = ours->fold_version,
+             .state_digest = ours->image->StateDigest()};
+    left_out.insert(stream);
+  }
+  const StatePartSink discard = [](std::string_view /*part*/) { return absl::OkStatus(); };
+  const auto read = [&](StreamId stream, const StatePartSink& sink) {
+    return reader.ReadStream(stream, left_out.contains(stream) ? discard : sink);
+  };
+  RETURN_IF_ERROR(follower.Restore(header, read, [&reader] { return reader.Finish(); }));
+  return header;
+}
+
+bool IsOutage(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
 }
 
 }  // namespace
+
+// A snapshot whose header was compared with the store.
+struct SnapshotDirectory::Candidate {
+  bool IsLost() const { return std::ranges::any_of(standings, &Standing::IsLost); }
+
+  absl::Status refusal;  // Why it could not be compared.
+  Fd file = {};
+  std::vector<Standing> standings = {};
+};
 
 absl::StatusOr<SnapshotDirectory> SnapshotDirectory::Open(const std::string& path, Disk& disk) {
   if (mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) {
@@ -190,44 +294,93 @@ absl::StatusOr<std::optional<SnapshotHeader>> SnapshotDirectory::Restore(const s
                                                                          Journal& journal,
                                                                          Deadline deadline) const {
   ASSIGN_OR_RETURN(std::vector<Tx> snapshots, List(lane));
+  std::set<StreamId> reported;
   for (auto tx = snapshots.rbegin(); tx != snapshots.rend(); ++tx) {
     const std::string name = NameOf(lane, *tx);
-    const absl::StatusOr<SnapshotHeader> header = RestoreFrom(name, follower, journal, deadline);
+    ASSIGN_OR_RETURN(const Candidate candidate, Examine(name, journal, deadline));
+    if (!GUARD("snapshot.lost-history", !candidate.IsLost())) {
+      for (const Standing& standing : candidate.standings) {
+        if (standing.IsLost() && reported.insert(standing.saved.stream).second) {
+          ReportHistoryChange(NameInCatalogue(journal.catalogue(), standing.saved.stream),
+                              standing.saved, standing.stored, {name});
+        }
+      }
+      Keep(name, candidate);
+      continue;
+    }
+    const absl::StatusOr<SnapshotHeader> header =
+        candidate.refusal.ok() ? LoadUsableStreams(candidate.file.get(), candidate.standings,
+                                                   follower, journal.catalogue())
+                               : candidate.refusal;
     if (header.ok()) {
       return *header;
     }
-    if (absl::IsUnavailable(header.status()) || absl::IsDeadlineExceeded(header.status())) {
-      // Nothing is known against it, but nothing of it was proved either.
-      Log(Severity::kWarning, "a snapshot could not be used",
-          {{"file", path_ + "/" + name}, {"why", header.status().ToString()}});
-      continue;
-    }
-    Log(Severity::kWarning, "refused a snapshot; it is not used",
+    // Nothing is known against a file that the disk cannot read.
+    Log(Severity::kWarning,
+        IsOutage(header.status()) ? "a snapshot could not be used"
+                                  : "refused a snapshot; it is not used",
         {{"file", path_ + "/" + name}, {"why", header.status().ToString()}});
   }
   return std::nullopt;
 }
 
-absl::StatusOr<SnapshotHeader> SnapshotDirectory::RestoreFrom(const std::string& name,
-                                                              Follower& follower, Journal& journal,
-                                                              Deadline deadline) const {
-  const Fd file(openat(fd_.get(), name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK));
-  if (file.get() < 0) {
-    return DiskError(absl::StrFormat("opening %s/%s", path_, name));
+absl::Status SnapshotDirectory::KeepLost(const std::string& lane, Journal& journal,
+                                         Deadline deadline) const {
+  ASSIGN_OR_RETURN(const std::vector<Tx> snapshots, List(lane));
+  for (const Tx tx : snapshots) {
+    const std::string name = NameOf(lane, tx);
+    ASSIGN_OR_RETURN(const Candidate candidate, Examine(name, journal, deadline));
+    if (candidate.IsLost()) {
+      Keep(name, candidate);
+    }
   }
-  ASSIGN_OR_RETURN(const SnapshotReader reader, SnapshotReader::Open(file.get()));
-  RETURN_IF_ERROR(CheckAgrees(journal, reader.header(), deadline));
-  return LoadSnapshot(file.get(), follower);
+  return absl::OkStatus();
+}
+
+// Fails only when the store cannot be asked: going on then would hide a loss.
+absl::StatusOr<SnapshotDirectory::Candidate> SnapshotDirectory::Examine(const std::string& name,
+                                                                        Journal& journal,
+                                                                        Deadline deadline) const {
+  Fd file(openat(fd_.get(), name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK));
+  if (file.get() < 0) {
+    return Candidate{DiskError(absl::StrFormat("opening %s/%s", path_, name))};
+  }
+  const absl::StatusOr<SnapshotReader> reader = SnapshotReader::Open(file.get());
+  if (!reader.ok()) {
+    return Candidate{reader.status()};
+  }
+  auto standings = StandingsOf(journal, reader->header(), deadline);
+  if (!GUARD("snapshot.compared", !IsOutage(standings.status()))) {
+    return standings.status();
+  }
+  if (!standings.ok()) {
+    return Candidate{standings.status()};
+  }
+  return Candidate{absl::OkStatus(), std::move(file), *std::move(standings)};
+}
+
+void SnapshotDirectory::Keep(const std::string& name, const Candidate& lost) const {
+  // Two lost histories can end at the same transaction, so the name has their digests too.
+  Digest history = Digest::kEmpty;
+  for (const Standing& standing : lost.standings) {
+    history = ChainDigest(history, Raw(standing.saved.digest));
+  }
+  const std::string kept = absl::StrFormat("lost-%s-%s", name, ToHex(Raw(history)));
+  if (disk_->Rename(fd_.get(), name, kept) != 0 || disk_->Sync(fd_.get()) != 0) {
+    const absl::Status error = DiskError(absl::StrFormat("renaming %s/%s", path_, name));
+    Log(Severity::kWarning, "a snapshot of the lost history could not be kept",
+        {{"why", error.ToString()}});
+    return;
+  }
+  const Standing& first = *std::ranges::find_if(lost.standings, &Standing::IsLost);
+  Log(Severity::kWarning, "kept a snapshot of the lost history",
+      {{"file", path_ + "/" + kept}, {"why", Disagreement(first).ToString()}});
 }
 
 absl::Status CheckAgrees(Journal& journal, const SnapshotHeader& header, Deadline deadline) {
-  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
-  for (const SavedStream& saved : header.streams) {
-    const auto tail = std::ranges::find(tails, saved.cursor.stream, &StreamTail::stream);
-    if (tail == tails.end()) {
-      return Disagrees(saved, "the store has no such stream");
-    }
-    RETURN_IF_ERROR(CheckStream(journal, saved, *tail, deadline));
+  ASSIGN_OR_RETURN(const std::vector<Standing> standings, StandingsOf(journal, header, deadline));
+  for (const Standing& standing : standings) {
+    RETURN_IF_ERROR(Disagreement(standing));
   }
   return absl::OkStatus();
 }

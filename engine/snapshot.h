@@ -4,7 +4,12 @@
 // A snapshot is a shortcut and never an authority. It is used only when every byte of it is
 // intact, it is of this program's fold versions, the store's journal has the same digest at each
 // of its positions, and what was loaded has the state digest that was saved; in every other case
-// the next older one is tried, and then the rows are read. Format: docs/formats/snapshot.md.
+// the next older one is tried, and then the rows are read. A stream that was compacted past its
+// position, or has another fold version, is left out and replayed alone.
+// Format: docs/formats/snapshot.md.
+//
+// A snapshot with rows that the store lacks proves that history was lost. It is renamed to
+// `lost-<its name>-<16 hex digits>`, and never used or removed again.
 //
 // Files are called `snapshot-<lane>-<tx, 16 hex digits>`; a lane is one follower (`main`,
 // `audit`). They are written under a name that ends in `.tmp`, synced and renamed. One replica has
@@ -48,20 +53,31 @@ class SnapshotDirectory {
   absl::StatusOr<std::vector<Tx>> List(const std::string& lane) const;
 
   // Puts the newest snapshot that holds into `follower`, which has folded nothing yet, and returns
-  // its header; empty when there is none, and the reason of each refusal is logged. Asks the store
-  // for one row a stream. Fails as Journal::Tails does.
+  // its header; empty when there is none, and the reason of each refusal is logged. A stream that
+  // was left out stands before its first row, in the follower and in the header.
+  //
+  // A snapshot of a lost history is kept, and each stream that differs is reported once
+  // (ReportHistoryChange). Asks the store for one row a stream. Fails with kUnavailable or
+  // kDeadlineExceeded when the store cannot be asked.
   absl::StatusOr<std::optional<SnapshotHeader>> Restore(const std::string& lane, Follower& follower,
                                                         Journal& journal, Deadline deadline) const;
+
+  // Keeps the lane's snapshots of a lost history, and reports nothing. Call it after a change of
+  // history was reported elsewhere, and before Save would remove them. Fails as Restore does.
+  absl::Status KeepLost(const std::string& lane, Journal& journal, Deadline deadline) const;
 
   const std::string& path() const { return path_; }
 
  private:
+  struct Candidate;
+
   SnapshotDirectory(std::string path, Disk& disk, Fd fd)
       : path_(std::move(path)), disk_(&disk), fd_(std::move(fd)) {}
 
   absl::Status Write(const std::string& name, const View& view) const;
-  absl::StatusOr<SnapshotHeader> RestoreFrom(const std::string& name, Follower& follower,
-                                             Journal& journal, Deadline deadline) const;
+  absl::StatusOr<Candidate> Examine(const std::string& name, Journal& journal,
+                                    Deadline deadline) const;
+  void Keep(const std::string& name, const Candidate& lost) const;
   void Prune(const std::string& lane, Tx newest) const;
 
   std::string path_;

@@ -3,14 +3,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/history.h"
 
 namespace api {
 namespace {
 
 // A page of the verification; a store that is slower is asked again.
 constexpr engine::Duration kPageTimeout = std::chrono::seconds(30);
+// Comparing the snapshots with the store may be the last thing that a stopping server does.
+constexpr engine::Duration kCompareTimeout = std::chrono::seconds(2);
+// A quiet lane is saved after this many intervals, long before compaction passes its snapshot.
+constexpr int kIntervalsBetweenSaves = 20;
 
 std::uint64_t RowsOf(const engine::View& view) {
   std::uint64_t rows = 0;
@@ -41,6 +47,11 @@ std::unique_ptr<Snapshots> Snapshots::Open(const SnapshotOptions& options) {
   return std::unique_ptr<Snapshots>(new Snapshots(*std::move(directory), options));
 }
 
+Snapshots::Snapshots(engine::SnapshotDirectory directory, const SnapshotOptions& options)
+    : directory_(std::move(directory)),
+      options_(options),
+      is_loss_known_(engine::HistoryChanges() > 0) {}
+
 Snapshots::~Snapshots() {
   verifier_.reset();
   if (saver_ != nullptr) {
@@ -53,7 +64,15 @@ Snapshots::~Snapshots() {
 
 absl::Status Snapshots::Restore(std::string name, engine::Follower& follower,
                                 engine::Journal& journal) {
-  Lane lane{.name = std::move(name), .follower = &follower, .unverified = {}, .verifier = {}};
+  Lane lane{.name = std::move(name),
+            .follower = &follower,
+            .journal = &journal,
+            .unverified = {},
+            .verifier = {}};
+  // A data directory notices a loss by itself, and Restore would count it again.
+  if (is_loss_known_) {
+    RETURN_IF_ERROR(directory_.KeepLost(lane.name, journal, engine::Deadline::Infinite()));
+  }
   ASSIGN_OR_RETURN(const std::optional<engine::SnapshotHeader> header,
                    directory_.Restore(lane.name, follower, journal, engine::Deadline::Infinite()));
   if (header.has_value()) {
@@ -65,6 +84,7 @@ absl::Status Snapshots::Restore(std::string name, engine::Follower& follower,
         engine::Severity::kInfo, "loaded a snapshot",
         {{"lane", lane.name}, {"tx", engine::Raw(header->tx)}, {"rows_left_out", lane.saved_rows}});
   }
+  lane.history_changes = engine::HistoryChanges();
   lanes_.push_back(std::move(lane));
   return absl::OkStatus();
 }
@@ -83,17 +103,38 @@ void Snapshots::Start(engine::Journal& journal) {
   }
   saver_ = std::make_unique<Ticker>("snapshots", options_.interval, [this] {
     for (Lane& lane : lanes_) {
-      SaveIfGrown(lane, options_.rows);
+      const engine::Duration age = engine::SystemClock().SinceBoot() - lane.saved_at;
+      const bool is_recent =
+          GUARD("snapshots.by-age", age < kIntervalsBetweenSaves * options_.interval);
+      SaveIfGrown(lane, is_recent ? options_.rows : 1);
     }
   });
   verifier_ =
       std::make_unique<Ticker>("verify-history", options_.verify_interval, [this] { Verify(); });
 }
 
+// A save would remove such snapshots, and the next start would report their loss again.
+void Snapshots::KeepLostHistory(Lane& lane) {
+  const std::uint64_t changes = engine::HistoryChanges();
+  const auto deadline = engine::Deadline::After(kCompareTimeout);
+  const absl::Status kept = directory_.KeepLost(lane.name, *lane.journal, deadline);
+  if (!kept.ok()) {
+    engine::Log(engine::Severity::kWarning, "the snapshots could not be compared with the store",
+                {{"lane", lane.name}, {"why", kept.ToString()}});
+    return;
+  }
+  lane.history_changes = changes;
+  lane.saved_rows = 0;  // The new history may be shorter.
+}
+
 void Snapshots::SaveIfGrown(Lane& lane, std::uint64_t rows) {
+  if (!GUARD("snapshots.keep-lost", lane.history_changes == engine::HistoryChanges())) {
+    KeepLostHistory(lane);
+  }
   const engine::ViewPtr view = lane.follower->view();
   const std::uint64_t now = RowsOf(*view);
-  if (now < lane.saved_rows + rows || !IsHealthy(*view)) {
+  if (now < lane.saved_rows + rows || !IsHealthy(*view) ||
+      lane.history_changes != engine::HistoryChanges()) {
     return;
   }
   const engine::Duration start = engine::SystemClock().SinceBoot();
@@ -103,6 +144,7 @@ void Snapshots::SaveIfGrown(Lane& lane, std::uint64_t rows) {
     return;
   }
   lane.saved_rows = now;
+  lane.saved_at = start;
   const engine::Duration took = engine::SystemClock().SinceBoot() - start;
   engine::Log(engine::Severity::kInfo, "saved a snapshot",
               {{"lane", lane.name},

@@ -1,5 +1,6 @@
 // Snapshots of a server's lanes: used at its start, saved now and then in the background and when
 // it stops. They only save time: whatever is wrong with them is logged, and the rows are read.
+// Those of a history that the store has lost are kept (engine/snapshot.h).
 
 #pragma once
 
@@ -19,7 +20,7 @@ struct SnapshotOptions {
   // Where they are kept; empty: there are none.
   std::string dir;
   // A lane is saved when it has folded this many rows since it was saved last, looked at this
-  // often.
+  // often. After 20 such intervals one row is enough.
   std::uint64_t rows = 20'000;
   engine::Duration interval = std::chrono::seconds(30);
   // Between two pages of the rows that a start left out, which are read and checked afterwards.
@@ -48,14 +49,18 @@ class Snapshots {
   struct Lane {
     std::string name;
     engine::Follower* follower;
-    std::uint64_t saved_rows = 0;  // Of the newest snapshot.
-    engine::Cursors unverified;    // What the snapshot said; empty: nothing was left out.
+    engine::Journal* journal;
+    // The value of engine::HistoryChanges() when its snapshots were last compared with the store.
+    std::uint64_t history_changes = 0;
+    engine::Duration saved_at = engine::SystemClock().SinceBoot();  // Or when it started.
+    std::uint64_t saved_rows = 0;                                   // Of the newest snapshot.
+    engine::Cursors unverified;  // What the snapshot said; empty: nothing was left out.
     std::unique_ptr<engine::HistoryVerifier> verifier;
   };
 
-  Snapshots(engine::SnapshotDirectory directory, const SnapshotOptions& options)
-      : directory_(std::move(directory)), options_(options) {}
+  Snapshots(engine::SnapshotDirectory directory, const SnapshotOptions& options);
 
+  void KeepLostHistory(Lane& lane);
   void SaveIfGrown(Lane& lane, std::uint64_t rows);
   void Verify();
 
@@ -64,6 +69,7 @@ class Snapshots {
   std::vector<Lane> lanes_;
   std::unique_ptr<Ticker> saver_;
   std::unique_ptr<Ticker> verifier_;
+  const bool is_loss_known_;  // The store reported a lost history when it was opened.
 };
 
 }  // namespace api

@@ -1,5 +1,6 @@
 #include "engine/snapshot.h"
 
+#include <filesystem>
 #include <fstream>
 #include <functional>
 #include <sstream>
@@ -7,6 +8,8 @@
 #include <fcntl.h>
 #include <gmock/gmock.h>
 
+#include "engine/compactor.h"
+#include "engine/history.h"
 #include "engine/history_verifier.h"
 #include "engine/memory/memory.h"
 #include "tests/support/hooked_journal.h"
@@ -69,6 +72,24 @@ class FaultyDisk final : public Disk {
     errno = ENOSPC;
     return true;
   }
+};
+
+class UnreachableJournal final : public Journal {
+ public:
+  const Catalogue& catalogue() const override { return catalogue_; }
+  absl::StatusOr<std::unique_ptr<Transaction>> Begin(Deadline) override { return away_; }
+  absl::StatusOr<News> ReadAfter(const Cursors&, Deadline) override { return away_; }
+  absl::StatusOr<std::vector<Record>> ReadStream(StreamId, Position, int, Deadline) override {
+    return away_;
+  }
+  absl::StatusOr<std::vector<StreamTail>> Tails(Deadline) override { return away_; }
+  absl::Status Scan(const ScanOptions&, const RowSink&, Deadline) override { return away_; }
+  absl::StatusOr<int> PruneAnswers(Duration, int, Deadline) override { return away_; }
+  absl::StatusOr<Floor> Compact(const CompactionStep&, Deadline) override { return away_; }
+
+ private:
+  const Catalogue catalogue_ = support::Streams();
+  const absl::Status away_ = absl::UnavailableError("no connection");
 };
 
 std::unique_ptr<Follower> MakeFollower(std::unique_ptr<Projection> projection) {
@@ -145,6 +166,23 @@ class SnapshotTest : public testing::Test {
   }
   static void WriteFile(const std::string& path, const std::string& bytes) {
     std::ofstream(path, std::ios::binary) << bytes;
+  }
+
+  // Returns the contents of the snapshots that were kept as proof of a loss.
+  std::vector<std::string> Lost() const {
+    std::vector<std::string> contents;
+    for (const auto& file : std::filesystem::directory_iterator(snapshots_->path())) {
+      if (file.path().filename().string().starts_with("lost-snapshot-main-")) {
+        contents.push_back(ReadFile(file.path()));
+      }
+    }
+    return contents;
+  }
+  // Starts on another store, and returns how many streams were reported as changed.
+  std::uint64_t ChangesAtStartOn(Journal& journal) {
+    const std::uint64_t before = HistoryChanges();
+    EXPECT_OK(snapshots_->Restore("main", *MakeFollower(), journal, Soon()));
+    return HistoryChanges() - before;
   }
 
   std::unique_ptr<support::PrivateDirectory> directory_;
@@ -228,9 +266,10 @@ TEST_F(SnapshotTest, ADamagedOneGivesWayToTheOlderOne) {
 }
 
 TEST_F(SnapshotTest, OneOfAnotherHistoryIsRefused) {
+  support::ExpectErrorLogs();
   Append(4);
-  Save();
   for (const int rows : {4, 6}) {  // As long as ours, and longer.
+    Save();
     const auto other = memory::Open(support::Streams());
     for (int i = 0; i < rows; ++i) {
       AppendOne(other->journal(), kThings, "key", "other");
@@ -245,6 +284,7 @@ TEST_F(SnapshotTest, OneOfAnotherHistoryIsRefused) {
 }
 
 TEST_F(SnapshotTest, OneThatIsAheadOfTheStoreIsRefused) {
+  support::ExpectErrorLogs();
   Append(4);
   Save();
   const auto other = memory::Open(support::Streams());
@@ -253,6 +293,105 @@ TEST_F(SnapshotTest, OneThatIsAheadOfTheStoreIsRefused) {
   ASSERT_OK(header);
   EXPECT_FALSE(header->has_value());
   EXPECT_THAT(support::LogLines(), Contains(HasSubstr("the store ends before it")));
+}
+
+TEST_F(SnapshotTest, ALostHistoryIsReportedOnceAndItsSnapshotsOutliveLaterSaves) {
+  support::ExpectErrorLogs();
+  Append(4);
+  Save();
+  Append(4);
+  Save();
+  const std::vector<std::string> proof = {ReadFile(PathOf(Tx{4})), ReadFile(PathOf(Tx{8}))};
+  const auto restored = memory::Open(support::Streams());
+  journal_.SwitchTo(restored->journal(), "restored");
+  EXPECT_EQ(ChangesAtStartOn(journal_), 1U);
+  EXPECT_THAT(support::LogLines(), Contains(HasSubstr("history changed")));
+  EXPECT_EQ(ChangesAtStartOn(journal_), 0U);
+  for (int i = 0; i < 3; ++i) {
+    Append(4);
+    Save();
+  }
+  EXPECT_THAT(Lost(), testing::UnorderedElementsAreArray(proof));
+
+  // The second history is lost too, and has a snapshot of the same transaction.
+  EXPECT_EQ(ChangesAtStartOn(memory::Open(support::Streams())->journal()), 1U);
+  EXPECT_EQ(Lost().size(), 4U);
+}
+
+TEST_F(SnapshotTest, AStoreThatCannotBeAskedEndsTheStart) {
+  Append(4);
+  Save();
+  UnreachableJournal away;
+  EXPECT_THAT(snapshots_->Restore("main", *MakeFollower(), away, Soon()),
+              StatusIs(absl::StatusCode::kUnavailable));
+  EXPECT_EQ(RowsToStart(), 0U);
+}
+
+class TwoStreamSnapshotTest : public SnapshotTest {
+ protected:
+  static std::unique_ptr<Follower> Both(
+      std::unique_ptr<Projection> things = std::make_unique<support::ToyProjection>(kThings)) {
+    std::vector<std::unique_ptr<Projection>> both;
+    both.push_back(std::make_unique<support::ToyProjection>(kEvents));
+    both.push_back(std::move(things));
+    return std::make_unique<Follower>(std::move(both));
+  }
+
+  // Saves 30 events and 4 things; 6 more things follow. Each thing replaces the one before.
+  void SetUp() override {
+    SnapshotTest::SetUp();
+    for (int i = 0; i < 30; ++i) {
+      AppendOne(journal_, kEvents, "", "event");
+    }
+    Replace(4);
+    const auto follower = Both();
+    ASSERT_OK(follower->Replay(journal_, std::nullopt, Soon()));
+    ASSERT_OK(snapshots_->Save("main", *follower->view()));
+    Replace(6);
+  }
+  void Replace(int count) {
+    for (int i = 0; i < count; ++i) {
+      ASSERT_OK_AND_ASSIGN(const auto transaction, journal_.Begin(Soon()));
+      ASSERT_OK_AND_ASSIGN(const auto state, transaction->Read({}));
+      support::RowBuilder rows(state);
+      rows.Add(kThings, "key", std::to_string(++values_), state.tails[2].position);
+      ASSERT_OK(transaction->Append(rows.rows(), {}));
+      ASSERT_OK(transaction->Commit(Soon()).why);
+    }
+  }
+  // Returns the number of rows that the replay read.
+  std::uint64_t Start(Follower& follower) {
+    EXPECT_TRUE(Restore(follower).has_value());
+    const std::uint64_t before = journal_.rows_scanned();
+    EXPECT_OK(follower.Replay(journal_, std::nullopt, Soon()));
+    const std::uint64_t rows = journal_.rows_scanned() - before;
+    EXPECT_EQ(follower.view()->Find(kEvents)->position, Position{30});
+    EXPECT_EQ(StateOf(follower), StateOf(*CaughtUp()));
+    return rows;
+  }
+};
+
+TEST_F(TwoStreamSnapshotTest, AStreamThatWasCompactedPastItIsReplayedAlone) {
+  Compactor compactor(journal_, {});
+  for (const auto& [floor, rows] : {std::pair(4U, 6U), {5U, 6U}, {9U, 2U}}) {
+    ASSERT_OK(compactor.RaiseTo(kThings, Position{floor}, std::chrono::seconds(30)));
+    EXPECT_EQ(Start(*Both()), rows) << "floor " << floor;
+  }
+  EXPECT_THAT(Lost(), IsEmpty());
+}
+
+TEST_F(TwoStreamSnapshotTest, AStreamOfAnotherFoldVersionIsReplayedAlone) {
+  EXPECT_EQ(Start(*Both(std::make_unique<NewerToy>())), 10U);
+}
+
+TEST_F(TwoStreamSnapshotTest, ACompactedStreamDoesNotHideTheLossOfAnother) {
+  support::ExpectErrorLogs();
+  const auto restored = memory::Open(support::Streams());
+  journal_.SwitchTo(restored->journal(), "restored");
+  Replace(10);
+  ASSERT_OK(Compactor(journal_, {}).RaiseTo(kThings, Position{9}, std::chrono::seconds(30)));
+  EXPECT_EQ(ChangesAtStartOn(journal_), 1U);
+  EXPECT_EQ(Lost().size(), 1U);
 }
 
 TEST_F(SnapshotTest, AfterAHistoryThatWentBackTheNewOnesAreKept) {
@@ -271,8 +410,10 @@ TEST_F(SnapshotTest, OneOfAnotherFoldVersionIsRefused) {
   Append(4);
   Save();
   auto follower = MakeFollower(std::make_unique<NewerToy>());
-  EXPECT_FALSE(Restore(*follower).has_value());
-  EXPECT_THAT(support::LogLines(), Contains(HasSubstr("saved by projection version 1")));
+  ASSERT_OK_AND_ASSIGN(const std::optional<Fd> file, OpenIfSnapshot(PathOf(Tx{4})));
+  EXPECT_THAT(
+      LoadSnapshot(file->get(), *follower),
+      StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("saved by projection version 1")));
 }
 
 TEST_F(SnapshotTest, OneThatLacksANewerStreamIsUsed) {

@@ -53,11 +53,23 @@ class TasksTest(unittest.TestCase):
             target.run(restore, backup=backup)
             self.assertEqual(target.clusters(), {"before"})
             target.add_cluster("again")
-        self.assertRegex(machine.call("/metrics"), r"\nhalo_history_changes_total [1-9]")
         self.assertIn("after", machine.run(
             'halo journal cat --stream resources --data-dir "$backups"/replaced-*'))
+        self.check_loss("var/lib/halo/snapshots", '--data-dir "$backups"/replaced-*')
+
+    def check_loss(self, cache, old_store):
+        """Each stream counts once, a restart ends the alert, and the snapshots remain."""
+        machine = self.machine
+        streams = re.findall(r'history changed.*?stream\W+([\w-]+)',
+                             (machine.root / "run/halo-service/log").read_text())
+        self.assertLessEqual({"resources", "audit"}, set(streams))
+        self.assertIn(f"\nhalo_history_changes_total {len(set(streams))}\n",
+                      machine.call("/metrics"))
         machine.configure()
         self.assertIn("\nhalo_history_changes_total 0\n", machine.call("/metrics"))
+        for lane in ("main", "audit"):
+            [kept] = (machine.root / cache).glob(f"lost-snapshot-{lane}-*")
+            machine.run(f'halo replay {old_store} --compare "$kept"', kept=kept)
 
     def test_life_on_postgres(self):
         # One test, because making a cluster and its standby takes most of the time.
@@ -90,7 +102,10 @@ class TasksTest(unittest.TestCase):
         for block in (stop, restore, start):
             machine.run(block, backup=backup)
         self.assertEqual(machine.clusters(), {"imported", "dumped"})
-        self.assertIn("halo_replaced_", self.postgres.sql(PRIMARY, "table pg_database"))
+        replaced = self.postgres.sql(
+            PRIMARY, "select datname from pg_database where datname like 'halo_replaced_%'")
+        machine.run('sed "s|/halo?|/$name?|" "$etc/owner-url" | put replaced-url', name=replaced)
+        self.check_loss("var/cache/halo", '--database-url-file "$etc/replaced-url"')
 
     def change_passwords(self):
         machine = self.machine

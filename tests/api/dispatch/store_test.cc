@@ -1,9 +1,11 @@
 #include "api/dispatch/store.h"
 
 #include <atomic>
+#include <filesystem>
 
 #include "api/dispatch/readiness.h"
 #include "engine/base/reason.h"
+#include "engine/history.h"
 #include "engine/memory/memory.h"
 #include "engine/snapshot.h"
 #include "schemas/codec.h"
@@ -175,6 +177,47 @@ TEST(StoreSnapshotTest, ALaneThatGrewIsSavedWhileItServes) {
   ASSERT_OK_AND_ASSIGN(const auto store, OpenAt(engine, options));
   ASSERT_OK_AND_ASSIGN(const auto snapshots, engine::SnapshotDirectory::Open(directory->path()));
   EXPECT_TRUE(support::WaitFor([&] { return !snapshots.List("main")->empty(); }, support::Soon()));
+}
+
+TEST(StoreSnapshotTest, AQuietLaneIsSavedByAge) {
+  HookedEngine engine;
+  ASSERT_OK_AND_ASSIGN(const auto directory, support::PrivateDirectory::Make());
+  AppendKills(engine.journal(), 1);
+  ASSERT_OK_AND_ASSIGN(const auto store, OpenAt(engine, WithSnapshots(directory->path())));
+  ASSERT_OK_AND_ASSIGN(const auto snapshots, engine::SnapshotDirectory::Open(directory->path()));
+  EXPECT_TRUE(support::WaitFor([&] { return !snapshots.List("main")->empty(); }, support::Soon()));
+  EXPECT_THAT(*snapshots.List("audit"), testing::IsEmpty()) << "This lane has not changed.";
+}
+
+TEST(StoreSnapshotTest, AHistoryThatIsLostWhileServingKeepsItsSnapshot) {
+  support::ExpectErrorLogs();
+  const auto lost = engine::memory::Open(schemas::Streams());
+  const auto restored = engine::memory::Open(schemas::Streams());
+  AppendKills(lost->journal(), 5);
+  AppendKills(restored->journal(), 2);
+  support::HookedJournal journal(lost->journal());
+  ASSERT_OK_AND_ASSIGN(const auto directory, support::PrivateDirectory::Make());
+  ASSERT_OK_AND_ASSIGN(const auto files, engine::SnapshotDirectory::Open(directory->path()));
+  engine::Follower follower(projections::MainProjections());
+  auto snapshots = Snapshots::Open({.dir = directory->path()});
+  ASSERT_OK(snapshots->Restore("main", follower, journal));
+  ASSERT_OK(follower.Replay(journal, std::nullopt, support::Soon()));
+  ASSERT_OK(files.Save("main", *follower.view()));
+
+  journal.SwitchTo(restored->journal(), "restored");
+  ASSERT_OK(engine::ConfirmHistory(journal, follower, support::Soon()));
+  ASSERT_OK(follower.Refold(journal, support::Soon()));
+  ASSERT_OK(engine::ConfirmHistory(journal, follower, support::Soon()));
+  ASSERT_TRUE(follower.Deliver(journal.ReadAfter(follower.cursors(), support::Soon()).value()));
+  snapshots->Start(journal);
+  snapshots.reset();
+
+  std::vector<std::string> names;
+  for (const auto& file : std::filesystem::directory_iterator(directory->path())) {
+    names.push_back(file.path().filename());
+  }
+  EXPECT_THAT(names, testing::Contains(HasSubstr("lost-snapshot-main-0000000000000005-")));
+  EXPECT_THAT(*files.List("main"), testing::ElementsAre(engine::Tx{2}));
 }
 
 TEST(StoreSnapshotTest, DamageBehindASnapshotIsFoundAfterTheStart) {
