@@ -26,6 +26,7 @@ struct SinkConfig {
   std::string cert_file;
   std::string key_file;
   engine::Duration timeout = {};
+  engine::Duration confirm_after = {};  // How long a syslog connection must outlive a write.
 };
 
 struct AuditConfig {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include <absl/strings/str_format.h>
 #include <unistd.h>
@@ -10,6 +11,7 @@
 #include "api/json.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/history.h"
 
 namespace api {
 namespace {
@@ -64,22 +66,69 @@ std::string RenderBatch(const SinkConfig& sink, const std::string& host,
   return sink.type == "webhook" ? "[" + body + "]" : body;
 }
 
-absl::Status DeliverBatch(const SinkConfig& sink, std::span<const ExportedEntry> entries,
-                          Uplink& uplink) {
-  const std::string body = RenderBatch(sink, PrintableHostName(), entries);
-  TransferRequest request{.url = sink.url,
-                          .ca_file = sink.ca_file,
-                          .timeout = sink.timeout,
-                          .headers = sink.headers,
+Delivery::Delivery(const SinkConfig& sink, std::function<bool()> is_wanted)
+    : sink_(sink),
+      uplink_(sink.cert_file, sink.key_file, std::move(is_wanted)),
+      history_changes_(engine::HistoryChanges()) {}
+
+AuditCursor Delivery::ResumeAfter(const AuditCursor& saved) {
+  // A cursor of a lost history would stop the sink for good.
+  const std::uint64_t known = std::exchange(history_changes_, engine::HistoryChanges());
+  if (!GUARD("export.same-history", known == history_changes_)) {
+    pending_.clear();
+  }
+  return pending_.empty() ? saved : pending_.back().batch.last;
+}
+
+absl::Status Delivery::Send(std::span<const ExportedEntry> entries) {
+  if (absl::Status sent = Transfer(entries); !sent.ok()) {
+    pending_.clear();
+    return sent;
+  }
+  const bool is_answered = GUARD("export.confirm-later", !IsSyslog());
+  pending_.push_back(
+      {{entries.size(), {entries.back().seq, entries.back().hash}},
+       engine::Deadline::After(is_answered ? engine::Duration::zero() : sink_.confirm_after)});
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Delivery::Confirmed> Delivery::TakeConfirmed() {
+  Confirmed confirmed;
+  for (; NextDue().HasPassed(); pending_.pop_front()) {
+    const Confirmed& batch = pending_.front().batch;
+    confirmed = {confirmed.entries + batch.entries, batch.last};
+  }
+  // The connection is checked after the clock, so it was open when those batches were due.
+  if (IsSyslog() && (confirmed.entries > 0 || HasPending())) {
+    if (absl::Status open = uplink_.CheckOpen(); !GUARD("export.still-open", open.ok())) {
+      pending_.clear();
+      return open;
+    }
+  }
+  return confirmed;
+}
+
+engine::Deadline Delivery::NextDue() const {
+  return pending_.empty() ? engine::Deadline::Infinite() : pending_.front().due;
+}
+
+absl::Status Delivery::Transfer(std::span<const ExportedEntry> entries) {
+  const std::string body = RenderBatch(sink_, PrintableHostName(), entries);
+  TransferRequest request{.url = sink_.url,
+                          .ca_file = sink_.ca_file,
+                          .timeout = sink_.timeout,
+                          .headers = sink_.headers,
                           .body = body};
-  if (sink.type == "syslog") {
-    return uplink.Write(request);
+  if (IsSyslog()) {
+    // A new connection says nothing about the batches of the old one.
+    return GUARD("export.same-connection", !HasPending()) ? uplink_.Write(request)
+                                                          : uplink_.WriteMore(request);
   }
   request.headers.emplace_back("Content-Type", "application/json");
-  if (!sink.hmac_secret.empty()) {
-    SignWebhook(sink.hmac_secret, engine::SystemClock().Now(), request);
+  if (!sink_.hmac_secret.empty()) {
+    SignWebhook(sink_.hmac_secret, engine::SystemClock().Now(), request);
   }
-  ASSIGN_OR_RETURN(const int status, uplink.Post(request));
+  ASSIGN_OR_RETURN(const int status, uplink_.Post(request));
   return GUARD("export.delivered", status / 100 == 2)
              ? absl::OkStatus()
              : absl::UnavailableError(absl::StrFormat("the receiver answered %d", status));

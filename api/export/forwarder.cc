@@ -70,9 +70,12 @@ absl::StatusOr<SinkState> ReadSinkState(const engine::View& view, const std::str
 struct Forwarder::Leadership {
   engine::Term& term;
   projections::DocumentWriter<projections::Documents> documents;
-  Uplink uplink;
+  Delivery delivery;
   int limit;  // After a failure it is the size of the failed batch, so the same one is sent again.
   bool has_backlog = false;  // The last step succeeded and left entries waiting.
+  std::size_t last_batch_size = 0;
+  // The last step confirmed entries, or had none to confirm. A write alone proves nothing.
+  bool is_working = false;
 };
 
 Forwarder::Forwarder(Store& store, const AuditConfig& config, const SinkConfig& sink,
@@ -92,21 +95,20 @@ Forwarder::Forwarder(Store& store, const AuditConfig& config, const SinkConfig& 
 void Forwarder::Lead(engine::Term& term) {
   engine::FencedWriter writer(store_.committer(), term.fence());
   Leadership leadership{term, projections::DocumentWriter<projections::Documents>(writer),
-                        Uplink(sink_.cert_file, sink_.key_file, [&term] { return term.valid(); }),
-                        config_.batch_size};
+                        Delivery(sink_, [&term] { return term.valid(); }), config_.batch_size};
   engine::Duration pause = {};
   engine::Duration backoff = kFirstSinkBackoff;
   while (!writer.ended() && !term.WaitUntilEnded(engine::Deadline::After(pause))) {
     const Pacer pacer(store_);
-    const std::uint64_t sent_before = sent_;
     const absl::StatusOr<bool> has_more = Step(leadership);
     if (has_more.value_or(false)) {
-      pacer.Rest(term, sent_ - sent_before);
+      pacer.Rest(term, leadership.last_batch_size);
     }
     leadership.has_backlog = has_more.value_or(false);
     if (has_more.ok()) {
-      pause = *has_more ? engine::Duration::zero() : config_.poll_interval;
-      backoff = kFirstSinkBackoff;
+      const engine::Duration until_due = leadership.delivery.NextDue().Remaining();
+      pause = *has_more ? engine::Duration::zero() : std::min(config_.poll_interval, until_due);
+      backoff = leadership.is_working ? kFirstSinkBackoff : backoff;
     } else if (term.valid()) {
       ++failed_;
       engine::Log(engine::Severity::kWarning, "audit export failed and will be retried",
@@ -126,27 +128,44 @@ absl::StatusOr<bool> Forwarder::Step(Leadership& leadership) {
   ASSIGN_OR_RETURN(const engine::ViewPtr main, view_of(store_.main()));
   ASSIGN_OR_RETURN(const SinkState state, ReadSinkState(*main, sink_.name));
   ASSIGN_OR_RETURN(const engine::ViewPtr audit, view_of(store_.audit()));
-  const auto batch = ReadChainAfter(state.cursor, leadership.limit, *audit, store_.journal());
+  const AuditCursor from = leadership.delivery.ResumeAfter(state.cursor);
+  const auto batch = ReadChainAfter(from, leadership.limit, *audit, store_.journal());
+  if (batch.ok() && !batch->empty() && leadership.term.valid()) {
+    leadership.limit = static_cast<int>(batch->size());
+    if (absl::Status sent = leadership.delivery.Send(*batch); !sent.ok()) {
+      return Record(std::move(sent), state, leadership);
+    }
+  }
+  // The entries before a damaged one are confirmed too.
+  RETURN_IF_ERROR(SaveConfirmed(state, leadership));
   if (!batch.ok()) {
     return absl::IsDataLoss(batch.status()) ? Record(batch.status(), state, leadership)
                                             : batch.status();
   }
-  if (!batch->empty() && leadership.term.valid()) {
-    leadership.limit = static_cast<int>(batch->size());
-    if (absl::Status sent = DeliverBatch(sink_, *batch, leadership.uplink); !sent.ok()) {
-      return Record(std::move(sent), state, leadership);
-    }
-    sent_ += batch->size();
-    // A clean stop keeps the lease until this has been saved.
-    const projections::DocumentWrite cursor{
-        {kSinkCursorKind, sink_.name},
-        state.cursor_version,
-        absl::StrFormat(R"({"seq":%d,"hash":"%s"})", batch->back().seq, batch->back().hash)};
-    RETURN_IF_ERROR(leadership.documents.Put(cursor, ExportDeadline()).status);
-  }
   leadership.limit = config_.batch_size;
-  RETURN_IF_ERROR(Record(absl::OkStatus(), state, leadership));
-  return state.LagBehind(AuditTotal(*audit)) > batch->size();
+  leadership.last_batch_size = batch->size();
+  if (GUARD("export.error-stays", leadership.is_working)) {
+    RETURN_IF_ERROR(Record(absl::OkStatus(), state, leadership));
+  }
+  return AuditTotal(*audit) > from.seq + batch->size();
+}
+
+absl::Status Forwarder::SaveConfirmed(const SinkState& state, Leadership& leadership) {
+  const absl::StatusOr<Delivery::Confirmed> confirmed = leadership.delivery.TakeConfirmed();
+  if (!confirmed.ok()) {
+    return Record(confirmed.status(), state, leadership);
+  }
+  leadership.is_working = confirmed->entries > 0 || !leadership.delivery.HasPending();
+  if (confirmed->entries == 0) {
+    return absl::OkStatus();
+  }
+  sent_ += confirmed->entries;
+  // A clean stop keeps the lease until this has been saved.
+  const projections::DocumentWrite cursor{
+      {kSinkCursorKind, sink_.name},
+      state.cursor_version,
+      absl::StrFormat(R"({"seq":%d,"hash":"%s"})", confirmed->last.seq, confirmed->last.hash)};
+  return leadership.documents.Put(cursor, ExportDeadline()).status;
 }
 
 absl::Status Forwarder::Record(absl::Status outcome, const SinkState& state,

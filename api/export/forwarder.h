@@ -36,8 +36,10 @@ class Forwarder {
   struct Leadership;
 
   void Lead(engine::Term& term);
-  // Delivers one batch and saves the outcome. Returns whether more entries were waiting.
+  // Sends one batch and saves the outcome. Returns whether more entries were waiting.
   absl::StatusOr<bool> Step(Leadership& leadership);
+  // Moves the sink's cursor past the entries that are confirmed.
+  absl::Status SaveConfirmed(const SinkState& state, Leadership& leadership);
   // Stores or clears the sink's error, if it has changed. Returns `outcome`.
   absl::Status Record(absl::Status outcome, const SinkState& state, Leadership& leadership) const;
 

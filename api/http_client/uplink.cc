@@ -1,6 +1,10 @@
 #include "api/http_client/uplink.h"
 
+#include <algorithm>
+
+#include <linux/sockios.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 
 #include "api/http_client/curl_rules.h"
 #include "engine/base/deadline.h"
@@ -11,13 +15,15 @@ namespace api {
 namespace {
 
 constexpr int kSliceMs = 50;
-// In TLS 1.3 a server refuses a client's certificate after the client has finished its handshake.
-constexpr engine::Duration kRefusalWait = std::chrono::milliseconds(300);
-// Firewalls drop idle connections silently, and a write to such a connection seems to succeed.
+// Firewalls drop idle connections silently, and a write to such a connection would time out.
 constexpr engine::Duration kMaxIdle = std::chrono::seconds(30);
 
 absl::Status CurlStatus(CURLcode code) {
   return code == CURLE_OK ? absl::OkStatus() : absl::UnavailableError(curl_easy_strerror(code));
+}
+
+absl::Status ConnectionClosed() {
+  return absl::UnavailableError("the server closed the connection");
 }
 
 std::size_t DiscardBytes(char* /*bytes*/, std::size_t size, std::size_t count, void* /*context*/) {
@@ -46,32 +52,37 @@ class Uplink::Channel {
     curl_easy_setopt(curl_.get(), CURLOPT_CONNECT_ONLY, 1L);
     curl_easy_setopt(curl_.get(), CURLOPT_SSL_ENABLE_ALPN, 0L);
     curl_easy_setopt(curl_.get(), CURLOPT_NOPROXY, "*");
-    RETURN_IF_ERROR(Perform(request));
-    const auto accepted = engine::Deadline::After(kRefusalWait);
-    while (!GUARD("uplink.refusal", accepted.HasPassed())) {
-      RETURN_IF_ERROR(WaitFor(POLLIN));
-      if (!IsOpen()) {
-        return absl::UnavailableError("the server closed the connection after the handshake");
-      }
-    }
-    return absl::OkStatus();
+    return Perform(request);
   }
 
   absl::Status Send(std::string_view bytes, engine::Deadline deadline) {
     while (!bytes.empty()) {
       std::size_t sent = 0;
       const CURLcode code = curl_easy_send(curl_.get(), bytes.data(), bytes.size(), &sent);
-      if (code == CURLE_AGAIN && deadline.HasPassed()) {
-        return CurlStatus(CURLE_OPERATION_TIMEDOUT);
+      if (code == CURLE_AGAIN) {
+        RETURN_IF_ERROR(WaitFor(POLLOUT, kSliceMs, deadline));
+      } else if (code != CURLE_OK) {
+        return ConnectionClosed();
       }
-      RETURN_IF_ERROR(code == CURLE_AGAIN ? WaitFor(POLLOUT) : CurlStatus(code));
       bytes.remove_prefix(sent);
+    }
+    // A write to a machine that has vanished succeeds too. No event tells of an acknowledgement.
+    for (int wait_ms = 1; !GUARD("uplink.acknowledged", UnacknowledgedBytes() == 0);
+         wait_ms = std::min(2 * wait_ms, kSliceMs)) {
+      RETURN_IF_ERROR(IsOpen() ? WaitFor(POLLIN, wait_ms, deadline) : ConnectionClosed());
     }
     stale_ = engine::Deadline::After(kMaxIdle);
     return absl::OkStatus();
   }
 
   bool IsReusable() { return !stale_.HasPassed() && GUARD("uplink.closed", IsOpen()); }
+
+  // The server has nothing to say, so anything but silence means that it is gone.
+  bool IsOpen() {
+    char byte = 0;
+    std::size_t size = 0;
+    return curl_easy_recv(curl_.get(), &byte, 1, &size) == CURLE_AGAIN;
+  }
 
  private:
   absl::Status CheckWanted() const {
@@ -102,18 +113,24 @@ class Uplink::Channel {
     return CurlStatus(done == nullptr ? CURLE_FAILED_INIT : done->data.result);
   }
 
-  absl::Status WaitFor(short events) {
-    pollfd socket{.fd = -1, .events = events, .revents = 0};
-    curl_easy_getinfo(curl_.get(), CURLINFO_ACTIVESOCKET, &socket.fd);
-    poll(&socket, 1, kSliceMs);
-    return CheckWanted();
+  curl_socket_t Socket() const {
+    curl_socket_t socket = CURL_SOCKET_BAD;
+    curl_easy_getinfo(curl_.get(), CURLINFO_ACTIVESOCKET, &socket);
+    return socket;
   }
 
-  // The server has nothing to say, so anything but silence means that it is gone.
-  bool IsOpen() {
-    char byte = 0;
-    std::size_t size = 0;
-    return curl_easy_recv(curl_.get(), &byte, 1, &size) == CURLE_AGAIN;
+  int UnacknowledgedBytes() const {
+    int bytes = 0;
+    return ioctl(Socket(), SIOCOUTQ, &bytes) == 0 ? bytes : 0;
+  }
+
+  absl::Status WaitFor(short events, int wait_ms, engine::Deadline deadline) const {
+    if (deadline.HasPassed()) {
+      return CurlStatus(CURLE_OPERATION_TIMEDOUT);
+    }
+    pollfd socket{.fd = Socket(), .events = events, .revents = 0};
+    poll(&socket, 1, wait_ms);
+    return CheckWanted();
   }
 
   const Uplink& uplink_;
@@ -160,6 +177,22 @@ absl::Status Uplink::Write(const TransferRequest& request) {
   RETURN_IF_ERROR(channel->Send(*request.body, deadline));
   channel_ = std::move(channel);
   return absl::OkStatus();
+}
+
+absl::Status Uplink::WriteMore(const TransferRequest& request) {
+  RETURN_IF_ERROR(CheckOpen());
+  std::unique_ptr<Channel> channel = std::move(channel_);
+  RETURN_IF_ERROR(channel->Send(*request.body, engine::Deadline::After(request.timeout)));
+  channel_ = std::move(channel);
+  return absl::OkStatus();
+}
+
+absl::Status Uplink::CheckOpen() {
+  if (channel_ != nullptr && channel_->IsOpen()) {
+    return absl::OkStatus();
+  }
+  channel_.reset();
+  return ConnectionClosed();
 }
 
 }  // namespace api

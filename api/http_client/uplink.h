@@ -23,8 +23,13 @@ class Uplink {
   absl::StatusOr<int> Post(const TransferRequest& request);
   // Returns the status and the body of the answer, which may have `max_answer_bytes`.
   absl::StatusOr<TransferAnswer> Fetch(const TransferRequest& request);
-  // Writes the body as it is to a TLS connection. The URL is `https://HOST:PORT`.
+  // Writes the body as it is to a TLS connection, and waits until the server's machine has
+  // acknowledged it. The URL is `https://HOST:PORT`.
   absl::Status Write(const TransferRequest& request);
+  // The same, but only to the connection of the last write.
+  absl::Status WriteMore(const TransferRequest& request);
+  // Fails if the connection of the last write has ended. Never blocks.
+  absl::Status CheckOpen();
 
  private:
   class Channel;

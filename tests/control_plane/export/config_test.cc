@@ -25,6 +25,7 @@ constexpr std::pair<const char*, const char*> kBadSinks[] = {
     {R"("token":{"env":"PATH"})", "only for splunk-hec"},
     {R"("type":"syslog","url":null,"address":"localhost")", "host:port"},
     {R"("type":"syslog","url":null,"address":"localhost:1","facility":24)", "at most 23"},
+    {R"("confirmSeconds":1)", "only for syslog"},
     {R"("caFile":"tls.key")", "no certificate"},
     {R"("certFile":"tls.crt")", "together"},
     {R"("timeoutSeconds":-1)", "negative"},

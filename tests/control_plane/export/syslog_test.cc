@@ -2,8 +2,12 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/export/delivery.h"
 #include "api/text_file.h"
+#include "engine/history.h"
 #include "tests/control_plane/export/fixture.h"
+#include "tests/control_plane/export/relay.h"
+#include "tests/support/logs.h"
 
 namespace plane {
 namespace {
@@ -46,12 +50,14 @@ TEST_P(SyslogTest, RsyslogGetsEveryEntryAcrossItsRestartAndRefusesAStranger) {
   AddSink("siem", {{"type", "syslog"},
                    {"address", "127.0.0.1:" + port},
                    {"facility", 16},
+                   {"confirmSeconds", 1},
                    {"certFile", tls.cert_file},
                    {"keyFile", tls.key_file}});
   AddSink("stranger", {{"type", "syslog"}, {"address", "127.0.0.1:" + port}});
   Start();
   ASSERT_TRUE(HasLines(4)) << Shown("") << rsyslog->Stderr();
   EXPECT_THAT(Read("syslog"), testing::StartsWith(R"(134 halo-server audit {"seq":1,)"));
+  ASSERT_TRUE(Reaches(4));
   rsyslog.reset();
   rsyslog = StartRsyslog(port);
   Act(1);
@@ -59,6 +65,95 @@ TEST_P(SyslogTest, RsyslogGetsEveryEntryAcrossItsRestartAndRefusesAStranger) {
   EXPECT_THAT(Shell("halo audit verify --file syslog"), HasSubstr("verified: entries 1 to 5"));
   EXPECT_TRUE(Eventually([&] { return Shown("/sinks/1/lastError") != "<absent>"; }));
   EXPECT_EQ(Shown("/sinks/1/cursor/seq"), "0");
+}
+
+TEST_P(SyslogTest, NothingIsLostBehindARelayWhoseBackendIsDown) {
+  Relay relay(tls);
+  relay.SetBackend(Relay::Backend::kDown);
+  Start();
+  Act(7);
+  AddSink("siem", {{"type", "syslog"}, {"address", relay.address()}});
+  Start();
+  ASSERT_TRUE(Eventually([&] { return relay.connections_ended() >= 2; })) << Shown("");
+  EXPECT_EQ(Shown("/sinks/0/lag"), "7");
+  EXPECT_THAT(Shown("/sinks/0/lastError"), HasSubstr("closed the connection"));
+
+  relay.SetBackend(Relay::Backend::kUp);
+  ASSERT_TRUE(Reaches(7));
+  Write("relayed", relay.Relayed());
+  EXPECT_THAT(Shell("halo audit verify --file relayed"), HasSubstr("verified: entries 1 to 7"));
+  EXPECT_TRUE(Eventually([&] { return Shown("/sinks/0/lastError") == "<absent>"; }));
+  EXPECT_EQ(Metric(a(), "halo_server_audit_forward_sent_total", "sink", "siem"), 7);
+  // The error was stored once and removed once, however often a write seemed to succeed.
+  EXPECT_EQ(Shell("halo journal cat $STORE --stream documents | grep -c audit-sink-error"),
+            "0 2\n");
+}
+
+// These drive a Delivery by hand, so that a connection ends between two given calls.
+class DeliveryTest : public ExportPlane {
+ protected:
+  void SetUp() override {
+    ExportPlane::SetUp();
+    relay = std::make_unique<Relay>(tls);
+    sink.type = "syslog";
+    sink.url = "https://" + relay->address();
+    sink.ca_file = tls.cert_file;
+    sink.timeout = std::chrono::seconds(30);
+    sink.confirm_after = std::chrono::hours(1);
+  }
+
+  absl::Status Send(std::uint64_t seq, std::size_t bytes = 1) {
+    api::ExportedEntry entry;
+    entry.seq = seq;
+    entry.line = std::string(bytes, 'x');
+    return delivery.Send({&entry, 1});
+  }
+  std::uint64_t LastPending() { return delivery.ResumeAfter({}).seq; }
+  void EndConnection() {
+    relay->Disconnect();
+    ASSERT_TRUE(Eventually([&] { return relay->connections_ended() == 1; }));
+  }
+
+  std::unique_ptr<Relay> relay;
+  api::SinkConfig sink;
+  api::Delivery delivery{sink, [] { return true; }};
+};
+ON_STORES(DeliveryTest, "Files");
+
+TEST_P(DeliveryTest, PendingBatchesEndWithTheirConnection) {
+  Must(Send(1));
+  Must(Send(2));
+  EXPECT_EQ(Must(delivery.TakeConfirmed()).entries, 0U);
+  EXPECT_EQ(LastPending(), 2U);
+  EndConnection();
+  EXPECT_FALSE(Send(3).ok());
+  EXPECT_EQ(LastPending(), 0U);
+}
+
+TEST_P(DeliveryTest, AConnectionMayEndAfterItsBatchesWereConfirmed) {
+  sink.confirm_after = {};
+  Must(Send(1));
+  EXPECT_EQ(Must(delivery.TakeConfirmed()).last.seq, 1U);
+  EndConnection();
+  EXPECT_EQ(Must(delivery.TakeConfirmed()).entries, 0U);
+  Must(Send(2));
+  EXPECT_EQ(Must(delivery.TakeConfirmed()).last.seq, 2U);
+}
+
+TEST_P(DeliveryTest, BytesThatTheOtherMachineNeverTookAreNotSent) {
+  relay->SetBackend(Relay::Backend::kStuck);
+  Must(Send(1));
+  sink.timeout = std::chrono::milliseconds(200);
+  // This is more than the relay's socket holds, and less than ours does.
+  EXPECT_THAT(Send(2, 16 << 10).ToString(), HasSubstr("Timeout"));
+  EXPECT_EQ(LastPending(), 0U);
+}
+
+TEST_P(DeliveryTest, PendingBatchesOfALostHistoryAreDropped) {
+  support::ExpectErrorLogs();
+  Must(Send(1));
+  engine::ReportHistoryChange("audit", {}, std::nullopt, {});
+  EXPECT_EQ(LastPending(), 0U);
 }
 
 }  // namespace
