@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <map>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -12,6 +13,7 @@
 #include <gtest/gtest.h>
 
 #include "api/json.h"
+#include "tests/control_plane/export/receiver.h"
 #include "tests/control_plane/plane.h"
 #include "tests/support/halo_server.h"
 #include "tests/support/paths.h"
@@ -55,6 +57,29 @@ std::vector<std::string> ReleasesWithCredentials() {
   return names;
 }
 
+std::vector<std::string> ReleasesWithKeptFiles() {
+  std::vector<std::string> names = Releases();
+  std::erase_if(names, [](const std::string& name) {
+    return !std::filesystem::exists(kFolder + name + "/kept.tar.gz");
+  });
+  return names;
+}
+
+void ReplaceAll(std::string& text, std::string_view from, const std::string& to) {
+  for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size())) {
+    text.replace(at, from.size(), to);
+  }
+}
+
+// Later releases have more streams, so projections are matched by name.
+api::JsonObject ByName(const JsonValue& replay) {
+  api::JsonObject projections;
+  for (const JsonValue& projection : replay.at("projections").as_array()) {
+    projections[projection.at("name").as_string()] = projection;
+  }
+  return projections;
+}
+
 // Expects everything of `before` in `now`, whose objects may have more members.
 void ExpectKept(const JsonValue& before, const JsonValue& now, const std::string& path) {
   if (before.is_object() && now.is_object()) {
@@ -76,61 +101,90 @@ void ExpectKept(const JsonValue& before, const JsonValue& now, const std::string
   }
 }
 
-// The parameters are the release and the backend.
+// The parameters are the release and the store: "files" or "postgres", or out of the kept files
+// "backup", "export" or "imported", which is the export imported into Postgres.
 class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, std::string>> {
  protected:
   void SetUp() override {
-    const auto& [release, backend] = GetParam();
-    const JsonValue expected = ExpectedOf(release);
-    if (const JsonValue* time = expected.as_object().if_contains("time")) {
+    const auto& [release, source] = GetParam();
+    expected_ = ExpectedOf(release);
+    if (const JsonValue* time = expected_.as_object().if_contains("time")) {
       const std::int64_t now = engine::SystemClock().Now().micros / 1'000'000;
       clock_ = plane::ClockOffBy(absl::StrFormat("%+d", time->as_int64() - now));
     }
-    answers_ = expected.at(backend);
-    digests_ = expected.at(backend + "_digests");
-    std::string unpack = "tar --no-same-owner -xzf files.tar.gz -C \"$0\"";
-    if (backend == "files") {
-      ASSERT_OK_AND_ASSIGN(store_, TestStore::OnFiles());
-    } else {
-      ASSERT_OK_AND_ASSIGN(cluster_, support::PostgresCluster::Start({.env = clock_}));
+    backend_ = source == "files" || source == "backup" ? "files" : "postgres";
+    answers_ = expected_.at(backend_);
+    if (source == "postgres" || source == "imported") {
+      ASSERT_OK_AND_ASSIGN(cluster_, support::PostgresCluster::Start(
+                                         {.settings = {{"fsync", "off"}}, .env = clock_}));
       ASSERT_OK_AND_ASSIGN(const std::string empty, cluster_->CreateDatabase("released"));
       ASSERT_OK_AND_ASSIGN(
           store_, TestStore::OnCluster(*cluster_, [&](const std::string&) { return empty; }));
-      // A psql from before August 2025 does not know \restrict.
-      unpack =
-          R"(zgrep -vE '^\\(un)?restrict ' postgres.sql.gz | psql -Xq -v ON_ERROR_STOP=1 "$1")";
       serve_flags_ = {"--auto-migrate"};
+    } else {
+      ASSERT_OK_AND_ASSIGN(store_, TestStore::OnFiles());
     }
-    ASSERT_OK(support::RunToSuccess({.argv = {"bash", "-o", "pipefail", "-c", unpack,
-                                              store_->directory().path(), store_->url()},
-                                     .working_directory = kFolder + release},
-                                    engine::Deadline::After(std::chrono::minutes(1))));
-    if (expected.as_object().contains("config")) {
-      Configure(expected);
+    ASSERT_NO_FATAL_FAILURE(Unpack(release, source));
+    if (expected_.as_object().contains("config")) {
+      Configure();
+    }
+  }
+
+  void Unpack(const std::string& release, const std::string& source) {
+    const std::map<std::string, std::string> scripts = {
+        {"files", R"(tar --no-same-owner -xzf "$0/files.tar.gz")"},
+        // A psql from before August 2025 does not know \restrict.
+        {"postgres", R"(zgrep -vE '^\\(un)?restrict ' "$0/postgres.sql.gz" |
+                        psql -Xq -v ON_ERROR_STOP=1 "$1")"},
+        {"backup", "mkdir -m 700 data; cp kept/backup.db data/halo.db"},
+        {"export", "mv kept/export data"},
+        {"imported", ""}};
+    const std::string kept =
+        R"([ ! -e "$0/kept.tar.gz" ] || tar --no-same-owner -xzf "$0/kept.tar.gz"; )";
+    ASSERT_OK(
+        support::RunToSuccess({.argv = {"bash", "-eo", "pipefail", "-c", kept + scripts.at(source),
+                                        kFolder + release, store_->url()},
+                               .working_directory = PathOf("")},
+                              engine::Deadline::After(std::chrono::minutes(1))));
+    if (source == "imported") {
+      Execute("halo-server",
+              OnStore({"import", "--auto-migrate", "--from-data-dir", "kept/export"}));
+    }
+  }
+
+  std::string PathOf(const std::string& name) const {
+    return store_->directory().path() + "/" + name;
+  }
+
+  // Puts this test's folder and receiver in the place of the recorded ones. The receiver answers
+  // 404 to other paths, as a registry without releases does.
+  std::string Expand(const JsonValue& value) const {
+    std::string text(value.as_string());
+    const std::string url = receiver_.url();
+    const std::size_t host = url.find("//") + 2;
+    ReplaceAll(text, "$DIR", store_->directory().path());
+    ReplaceAll(text, "http://127.0.0.1:1/audit", url);
+    ReplaceAll(text, "127.0.0.1:1/", url.substr(host, url.rfind('/') + 1 - host));
+    return text;
+  }
+
+  void AddFlags(const std::string& member) {
+    for (const JsonValue& flag : expected_.at(member).as_array()) {
+      serve_flags_.push_back(Expand(flag));
     }
   }
 
   // Gives the server the files and flags that the release had.
-  void Configure(const JsonValue& expected) {
+  void Configure() {
     const support::PrivateDirectory& directory = store_->directory();
-    const auto expand = [&directory](const JsonValue& value) {
-      constexpr std::string_view kMark = "$DIR";
-      std::string text(value.as_string());
-      for (auto at = text.find(kMark); at != std::string::npos; at = text.find(kMark, at + 1)) {
-        text.replace(at, kMark.size(), directory.path());
-      }
-      return text;
-    };
-    std::filesystem::create_directory(directory.path() + "/policy");
-    for (const auto& file : expected.at("config").as_object()) {
-      ASSERT_OK(directory.Write(std::string(file.key()), expand(file.value())));
+    std::filesystem::create_directory(PathOf("policy"));
+    for (const auto& file : expected_.at("config").as_object()) {
+      ASSERT_OK(directory.Write(std::string(file.key()), Expand(file.value())));
     }
-    for (const std::string key : {"kill", "workload"}) {
+    for (const std::string key : {"kill", "workload", "audit"}) {
       ASSERT_OK(directory.Write(key + ".pem", plane::PrivateKeyPem(key)));
     }
-    for (const JsonValue& flag : expected.at("flags").as_array()) {
-      serve_flags_.push_back(expand(flag));
-    }
+    AddFlags("flags");
   }
 
   void Start() {
@@ -151,23 +205,55 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
     for (const auto& recorded : answers_.as_object()) {
       answers[recorded.key()] = Call("GET", recorded.key());
     }
+    // This member is the present time.
+    if (JsonValue* budgets = answers.if_contains("/api/v1/budgets")) {
+      budgets->at(1).as_object().erase("at");
+    }
     return answers;
   }
 
-  // Runs `halo` on the store, expects success and returns the output.
-  std::string Halo(std::vector<std::string> args) {
-    args.insert(args.end(), store_->flags().begin(), store_->flags().end());
-    args.insert(args.begin(), support::Program("halo"));
+  // Runs a program in the test's folder, expects success and returns the output.
+  std::string Execute(const std::string& program, std::vector<std::string> args) {
+    args.insert(args.begin(), support::Program(program));
     const support::Finished done =
-        support::RunProcess({.argv = args, .env = clock_},
+        support::RunProcess({.argv = args, .env = clock_, .working_directory = PathOf("")},
                             engine::Deadline::After(std::chrono::minutes(1)))
             .value();
-    EXPECT_EQ(done.exit.code, 0) << done.err;
+    EXPECT_EQ(done.exit.code, 0) << testing::PrintToString(args) << done.out << done.err;
     return done.out;
   }
 
+  std::vector<std::string> OnStore(std::vector<std::string> args) const {
+    args.insert(args.end(), store_->flags().begin(), store_->flags().end());
+    return args;
+  }
+
+  std::string Halo(std::vector<std::string> args) {
+    return Execute("halo", OnStore(std::move(args)));
+  }
+
+  // Expects the recorded positions and digests. Returns whether all fold versions are the recorded
+  // ones, because a state digest holds only within its fold version.
+  bool ExpectRecordedReplay() {
+    api::JsonObject recorded = ByName(expected_.at(backend_ + "_digests"));
+    const api::JsonObject now = ByName(Parse(Halo({"replay", "--output", "json"})));
+    bool is_same_fold = true;
+    for (auto& projection : recorded) {
+      api::JsonObject& members = projection.value().as_object();
+      if (members.at("fold_version") != now.at(projection.key()).at("fold_version")) {
+        members.erase("fold_version");
+        members.erase("state_digest");
+        is_same_fold = false;
+      }
+    }
+    ExpectKept(recorded, now, "replay");
+    return is_same_fold;
+  }
+
+  JsonValue expected_;
+  std::string backend_;  // Whose recorded answers the store has to give.
   JsonValue answers_;
-  JsonValue digests_;
+  plane::Receiver receiver_;
   std::vector<std::string> clock_;
   std::unique_ptr<support::PostgresCluster> cluster_;
   std::unique_ptr<TestStore> store_;
@@ -176,22 +262,12 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
 };
 
 TEST_P(ReleasedStoreTest, AnswersAndReplaysAsItsReleaseDid) {
-  const JsonValue before_upgrade = Parse(Halo({"replay", "--output", "json"}));
+  ExpectRecordedReplay();
   ASSERT_NO_FATAL_FAILURE(Start());
   ASSERT_FALSE(answers_.as_object().empty());
   ExpectKept(answers_, ReadRecordedPaths(), "");
   ASSERT_OK(server_->Stop());
-
-  // Later releases have more streams, so projections are matched by name.
-  const auto by_name = [](const JsonValue& replay) {
-    api::JsonObject projections;
-    for (const JsonValue& projection : replay.at("projections").as_array()) {
-      projections[projection.at("name").as_string()] = projection;
-    }
-    return projections;
-  };
-  ExpectKept(by_name(digests_), by_name(before_upgrade), "replay before the upgrade");
-  ExpectKept(by_name(digests_), by_name(Parse(Halo({"replay", "--output", "json"}))), "replay");
+  ExpectRecordedReplay();
 }
 
 TEST_P(ReleasedStoreTest, TakesWritesAndOpensAgain) {
@@ -222,8 +298,7 @@ TEST_P(ReleasedStoreTest, TakesWritesAndOpensAgain) {
 class ReleasedCredentialsTest : public ReleasedStoreTest {
  protected:
   void ExpectRecordedAnswers() {
-    const auto& [release, backend] = GetParam();
-    const api::JsonObject requests = ExpectedOf(release).at(backend + "_requests").as_object();
+    const api::JsonObject& requests = expected_.at(backend_ + "_requests").as_object();
     ASSERT_FALSE(requests.empty());
     for (const auto& named : requests) {
       const api::JsonObject& recorded = named.value().as_object();
@@ -249,10 +324,83 @@ TEST_P(ReleasedCredentialsTest, LiveOnesWorkAndRevokedOnesDoNot) {
 TEST_P(ReleasedCredentialsTest, TheSameHoldsAfterACrashAndWithoutSnapshots) {
   ASSERT_NO_FATAL_FAILURE(Start());
   server_->Kill();
-  serve_flags_.push_back("--cache-dir=" + store_->directory().path() + "/empty-cache");
+  serve_flags_.push_back("--cache-dir=" + PathOf("empty-cache"));
   ASSERT_NO_FATAL_FAILURE(Start());
   ExpectKept(answers_, ReadRecordedPaths(), "");
   ExpectRecordedAnswers();
+}
+
+class ReleasedCopyTest : public ReleasedCredentialsTest {};
+
+TEST_P(ReleasedCopyTest, AnswersAndReplaysAsItsOriginalDid) {
+  ExpectRecordedReplay();
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ExpectKept(answers_, ReadRecordedPaths(), "");
+  ExpectRecordedAnswers();
+  ASSERT_OK(server_->Stop());
+  Halo({"journal", "verify"});
+  Halo({"audit", "verify", "--public-key-file", "audit.pub"});
+}
+
+class ReleasedKeptFilesTest : public ReleasedCredentialsTest {
+ protected:
+  std::string Kept(const std::string& name) const {
+    return absl::StrFormat("kept/%s-%s.jsonl", backend_, name);
+  }
+  const JsonValue& Recorded(const char* member) const {
+    return expected_.at(backend_ + "_audit").at(member);
+  }
+  api::JsonArray Received() const {
+    api::JsonArray entries;
+    for (const api::RequestPtr& request : receiver_.requests()) {
+      const JsonValue batch = Parse(std::string(request->body()));
+      entries.insert(entries.end(), batch.as_array().begin(), batch.as_array().end());
+    }
+    return entries;
+  }
+};
+
+TEST_P(ReleasedKeptFilesTest, SnapshotsMatchTheJournalAndAreUsed) {
+  const std::string cache =
+      PathOf(backend_ == "files" ? "data/snapshots" : "kept/postgres-snapshots");
+  const bool is_same_fold = ExpectRecordedReplay();
+  int snapshots = 0;
+  for (const auto& file : std::filesystem::directory_iterator(cache)) {
+    if (is_same_fold) {
+      Halo({"replay", "--compare", file.path()});
+    }
+    ++snapshots;
+  }
+  EXPECT_EQ(snapshots, 2);
+  serve_flags_.push_back("--cache-dir=" + cache);
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ExpectKept(answers_, ReadRecordedPaths(), "");
+  ExpectRecordedAnswers();
+  // The server warns of every snapshot that it does not use.
+  EXPECT_THAT(server_->process().Stderr(), testing::Not(testing::HasSubstr("snapshot")));
+}
+
+TEST_P(ReleasedKeptFilesTest, TheAuditCopiesVerifyAndTheSinkAndTheSignerContinueThem) {
+  for (const std::string copy : {"audit", "sink"}) {
+    Execute("halo", {"audit", "verify", "--file", Kept(copy), "--public-key-file", "audit.pub",
+                     "--expect-head", std::string(Recorded("head").as_string()), "--expect-total",
+                     api::CanonicalJson(Recorded("total"))});
+  }
+  Execute("halo", {"audit", "check", Kept("proof"), "--public-key-file", "audit.pub"});
+
+  AddFlags("audit_flags");
+  ASSERT_NO_FATAL_FAILURE(Start());
+  EXPECT_TRUE(Call("POST", "/api/v1/experiments/checkout/kill", R"({"reason":"test"})").at(0) ==
+              200);
+  ASSERT_TRUE(plane::Eventually([this] {
+    const api::JsonArray entries = Received();
+    return !entries.empty() && entries.back().at("action") == "audit.checkpoint";
+  }));
+  ASSERT_OK(server_->Stop());
+  const JsonValue next = Received().front();
+  EXPECT_EQ(next.at("seq").as_int64(), Recorded("total").as_int64() + 1);
+  ExpectKept(Recorded("head"), next.at("prev"), "prev");
+  Halo({"audit", "verify", "--public-key-file", "audit.pub", "--heads-from", Kept("sink")});
 }
 
 std::string NameOf(const testing::TestParamInfo<ReleasedStoreTest::ParamType>& store) {
@@ -267,6 +415,14 @@ INSTANTIATE_TEST_SUITE_P(Releases, ReleasedStoreTest,
                          NameOf);
 INSTANTIATE_TEST_SUITE_P(Releases, ReleasedCredentialsTest,
                          testing::Combine(testing::ValuesIn(ReleasesWithCredentials()),
+                                          testing::Values("files", "postgres")),
+                         NameOf);
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedCopyTest,
+                         testing::Combine(testing::ValuesIn(ReleasesWithKeptFiles()),
+                                          testing::Values("backup", "export", "imported")),
+                         NameOf);
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedKeptFilesTest,
+                         testing::Combine(testing::ValuesIn(ReleasesWithKeptFiles()),
                                           testing::Values("files", "postgres")),
                          NameOf);
 
