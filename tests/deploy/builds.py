@@ -15,6 +15,7 @@ CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / "
 # Removed when the tests end.
 _SCRATCH = tempfile.TemporaryDirectory(prefix="halo-deploy.")
 SCRATCH = pathlib.Path(_SCRATCH.name)
+LAST_RELEASE = "cd2696b"
 JOBS = f"-j{os.environ.get('HALO_JOBS') or os.cpu_count()}"
 
 

@@ -5,7 +5,7 @@ import sys
 import threading
 import unittest
 
-from builds import released_programs
+from builds import LAST_RELEASE, released_programs
 from chart_secrets import OPERATOR, Namespace
 from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, Refused, own_values, parse, pod_spec,
                          programs, published_values, render)
@@ -13,7 +13,6 @@ from kube_load import Load, kill_experiment, make_cluster
 from kube_machine import ApiServer, Machine, api_server_programs, wait_for
 from kube_pod import Pod
 
-LAST_RELEASE = "f0c5b2e"
 # A node goes on sending new connections to a pod for this long after its deletion.
 ENDPOINT_LAG_SECONDS = 2
 

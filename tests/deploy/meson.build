@@ -2,5 +2,7 @@
 # The tests import modules that apt installs, which another python3 on PATH would not find.
 test('deploy', find_program('/usr/bin/python3', 'python3'),
   args: [files('../run_unittest.py'), meson.current_source_dir()],
-  protocol: 'gtest', suite: 'deploy', is_parallel: false, timeout: 3600)
+  env: {'HALO_BUILT_PROGRAMS': ':'.join([halo_server.full_path(), halo.full_path()])},
+  depends: [halo_server, halo], protocol: 'gtest', suite: 'deploy',
+  is_parallel: false, timeout: 3600)
 add_test_setup('default', exclude_suites: 'deploy', is_default: true)

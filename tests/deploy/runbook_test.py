@@ -7,14 +7,12 @@ import subprocess
 import sys
 import unittest
 
-from builds import ROOT, package, released_package
+from builds import LAST_RELEASE, ROOT, package, released_package
 
 sys.path.append(str(ROOT / "tests/operations"))
 from machine import Machine, scratch, until  # noqa: E402
 from postgres import PRIMARY, Postgres, move_to_postgres  # noqa: E402
 from runbook import blocks  # noqa: E402
-
-LAST_RELEASE = "f0c5b2e"
 
 # This machine's files under a layer that takes all changes, with a network of its own. The
 # package's scripts start the service only if systemd seems to run and no policy forbids it.
@@ -79,7 +77,7 @@ class RunbookTest(unittest.TestCase):
         self.assertEqual(machine.run('stat -c"%U:%G %a" "$etc/kill.pem"'), "root:halo 640\n")
 
     def use_controller(self):
-        """Makes records that the last release never wrote. Its own port refuses the calls."""
+        """Makes records of the controller. Its own port refuses the calls."""
         machine = self.machine
         shutil.copytree(ROOT / "tools/demo/policy", machine.etc / "policy")
         (machine.etc / "policy/rollouts.yaml").unlink()

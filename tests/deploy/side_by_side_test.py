@@ -1,0 +1,194 @@
+"""The last release and this build serve one database, as they do during an upgrade."""
+
+import concurrent.futures
+import contextlib
+import datetime
+import hashlib
+import json
+import os
+import re
+import shutil
+import sys
+import unittest
+import urllib.error
+import urllib.request
+
+from builds import LAST_RELEASE, ROOT, released_programs
+
+sys.path.append(str(ROOT / "tests/operations"))
+from machine import CLUSTERS, Folder, until  # noqa: E402
+from portal import add_portal, session  # noqa: E402
+from postgres import Postgres, move_to_postgres  # noqa: E402
+from receiver import Receiver  # noqa: E402
+from runbook import blocks  # noqa: E402
+
+SCIM_TOKEN = "5c" * 32
+STORE = '--database-url-file "$etc/database-url"'
+DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def bearer(token):
+    return {"Authorization": f"Bearer {token}"}
+
+
+class SideBySideTest(unittest.TestCase):
+    def setUp(self):
+        cleanup = self.enterContext(contextlib.ExitStack())
+        old = self.old = Folder(cleanup, list(released_programs(LAST_RELEASE).iterdir()))
+        new = self.new = Folder(cleanup, os.environ["HALO_BUILT_PROGRAMS"].split(":"))
+        old.configure()
+        Postgres(cleanup, old)
+        move_to_postgres(old)
+        make, name = blocks("Make the keys")
+        old.run(make + name)
+        (old.etc / "scim-hashes").write_text(hashlib.sha256(SCIM_TOKEN.encode()).hexdigest())
+        old.configure(HALO_SCIM_TOKEN_SHA256_FILE=old.etc / "scim-hashes",
+                      **add_portal(old, Receiver(cleanup).address))
+
+        for file in ("admin-tokens", "database-url", "owner-url"):
+            shutil.copy(old.etc / file, new.etc)
+        (new.etc / "halo.env").write_text(
+            (old.etc / "halo.env").read_text().replace(f":{old.port}\n", f":{new.port}\n"))
+        new.run('halo-server migrate --database-url-file "$etc/owner-url" --grant-to halo_app')
+        new.run(blocks("Move to Postgres")[-1])
+        self.operator = bearer(old.run('echo "$HALO_TOKEN"').strip())
+        self.gateway = bearer((old.etc / "gateway-token").read_text().strip())
+
+    def call(self, server, path, body=None, headers=None, method=None, status=range(200, 300)):
+        """Sends the operator's token unless there are other headers. A body makes it a POST."""
+        request = urllib.request.Request(
+            f"http://127.0.0.1:{server.port}{path}",
+            None if body is None else json.dumps(body).encode(),
+            {"Content-Type": "application/json", **(self.operator if headers is None else headers)},
+            method=method)
+        try:
+            response = DIRECT.open(request, timeout=60)
+        except urllib.error.HTTPError as refusal:
+            response = refusal
+        with response:
+            text = response.read().decode()
+        self.assertIn(response.status, status, f"{path}: {text}\n{server.log()}")
+        return json.loads(text) if text.startswith(("{", "[")) else text
+
+    def test_both_write_and_each_sees_the_writes_of_the_other(self):
+        self.assertIn(f'commit="{LAST_RELEASE}', self.call(self.old, "/metrics"))
+        self.assertNotIn(f'commit="{LAST_RELEASE}', self.call(self.new, "/metrics"))
+        for name, writer, reader in (("old", self.old, self.new), ("new", self.new, self.old)):
+            for share in (self.share_resources, self.share_kills, self.share_devices,
+                          self.share_people, self.share_spend):
+                with self.subTest(writer=name, facts=share.__name__):
+                    share(name, writer, reader)
+        self.write_at_once()
+        self.check_agreement()
+
+    def share_resources(self, name, writer, reader):
+        cluster = {"kind": "Cluster", "name": f"by-{name}", "spec": {"nodes": 2**53 + 1}}
+        once = {**self.operator, "Idempotency-Key": name}
+        href = self.call(writer, CLUSTERS, cluster, once)["href"]
+        self.assertEqual(self.call(reader, href)["spec"], cluster["spec"])
+        self.assertEqual(self.call(reader, CLUSTERS, cluster, once)["href"], href)
+        self.call(reader, CLUSTERS, cluster, status=[409])
+        self.call(reader, href, {"spec": {"nodes": 3}}, method="PATCH")
+        self.call(writer, f"{href}/statuses", {
+            "adapter": "dns", "observed_generation": 2,
+            "observed_time": datetime.datetime.now(datetime.timezone.utc).isoformat(),
+            "conditions": [{"type": condition, "status": "True"}
+                           for condition in ("Available", "Applied", "Health")]})
+        [report] = self.call(reader, f"{href}/statuses")["items"]
+        self.assertEqual(report["observed_generation"], 2)
+
+    def share_kills(self, name, writer, reader):
+        self.call(writer, "/api/v1/experiments/medium-2/kill", {"reason": name})
+        [kill] = self.call(reader, "/api/v1/killswitch")["killed"]
+        self.assertEqual((kill["experiment"], kill["reason"]), ("medium-2", name))
+        self.assertIn("signature", self.call(reader, "/api/v1/gateway/killswitch",
+                                             headers=self.gateway))
+        self.call(reader, "/api/v1/experiments/medium-2/unkill", {"reason": name})
+        self.assertEqual(self.call(writer, "/api/v1/killswitch")["killed"], [])
+
+    def log_in(self, user):
+        return {"Cookie": f"halo_session={session(self.old, user)}"}
+
+    def share_devices(self, name, writer, reader):
+        owner = f"owner-{name}@example.com"
+        token = {"token": self.call(writer, "/api/v1/launch/laptop", {},
+                                    self.log_in(owner))["token"]}
+        config = self.call(reader, "/api/v1/enroll", token, {})
+        self.call(writer, "/api/v1/enroll", token, {}, status=[401])
+        laptop = bearer(re.findall(r"deviceToken: (\S+)", config)[0])
+        self.call(writer, "/api/v1/fleet/report", {"hostname": f"laptop-{name}"}, laptop)
+        self.assertIn(f"laptop-{name}", str(self.call(reader, "/api/v1/fleet")))
+        self.call(reader, "/api/v1/fleet/ring", headers=laptop)
+        [device] = [item for item in self.call(writer, "/api/v1/devices") if owner in str(item)]
+        self.call(writer, f"/api/v1/devices/{device['id']}/revoke", {"reason": "lost"})
+        self.call(reader, "/api/v1/fleet/ring", headers=laptop, status=[401])
+
+    def share_people(self, name, writer, reader):
+        user = f"user-{name}@example.com"
+        provider = {**bearer(SCIM_TOKEN), "Content-Type": "application/scim+json"}
+        added = self.call(writer, "/scim/v2/Users", {
+            "schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"], "userName": user}, provider)
+        self.assertEqual(
+            self.call(reader, f"/scim/v2/Users/{added['id']}", headers=provider)["userName"], user)
+
+        person = self.log_in(user)
+        asked = self.call(writer, "/api/v1/requests",
+                          {"kind": "model", "item": "large", "justification": "reviews"}, person)
+        self.call(reader, f"/api/v1/requests/{asked['id']}/deny", {})
+        self.call(writer, f"/api/v1/requests/{asked['id']}/deny", {}, status=[409])
+
+        self.call(reader, "/api/v1/me", headers=person)
+        self.call(writer, f"/api/v1/users/{user}/revoke-sessions", {})
+        self.call(reader, "/api/v1/me", headers=person, status=[401])
+
+        self.call(writer, "/api/v1/revocations", {"subject": f"agent:{name}", "reason": "retired"})
+        self.assertIn(f"agent:{name}", str(self.call(reader, "/api/v1/revocations")))
+
+    def share_spend(self, name, writer, reader):
+        user = f"spender-{name}@example.com"
+        batch = {"batch": name, "records": [{"subject": user, "usd": 1.5, "tokens": 7}]}
+        for server in (writer, reader):
+            self.call(server, "/api/v1/gateway/budget/usage", batch, self.gateway)
+        counters = self.call(reader, "/api/v1/budgets")["budgets"]
+        self.assertEqual({item["spentUSD"] for item in counters if item["key"] == f"user:{user}"},
+                         {1.5})
+
+    def write_at_once(self):
+        """Runs of writes let a server skip its catch-up, and then the other one interrupts it."""
+        def write(client):
+            writer, reader = (self.old, self.new) if client % 2 else (self.new, self.old)
+            for i in range(25):
+                cluster = {"kind": "Cluster", "name": f"load-{client}-{i}", "spec": {}}
+                self.call(reader, self.call(writer, CLUSTERS, cluster)["href"])
+
+        write(0)
+        write(1)
+        with concurrent.futures.ThreadPoolExecutor(4) as clients:
+            list(clients.map(write, range(2, 6)))
+
+    def check_agreement(self):
+        servers = (self.old, self.new)
+        for server in servers:
+            self.assertEqual(self.call(server, CLUSTERS)["total"], 2 + 6 * 25)
+            self.assertTrue(self.call(server, "/api/v1/audit")["verified"])
+            until(lambda: "\nhalo_replicas 2\n" in self.call(server, "/metrics"),
+                  "it sees the other replica")
+            for counter in ("halo_replica_digest_mismatch_total", "halo_history_changes_total"):
+                self.assertIn(f"\n{counter} 0\n", self.call(server, "/metrics"))
+        for server in servers:
+            server.run("systemctl stop halo")
+
+        replays = []
+        for server in servers:
+            server.run(f"halo journal verify {STORE}; halo audit verify {STORE}")
+            # A stop saves what the server had in memory.
+            for lane in ("main", "audit"):
+                newest = max(server.root.glob(f"var/cache/halo/snapshot-{lane}-*"))
+                server.run(f'halo replay {STORE} --compare "$file"', file=newest)
+            replay = json.loads(server.run(f"halo replay {STORE} --output json"))
+            replays.append({item["name"]: item for item in replay["projections"]})
+        for name, old in replays[0].items():
+            new = replays[1][name]
+            self.assertEqual(new["digest"], old["digest"], name)
+            if new["fold_version"] == old["fold_version"]:
+                self.assertEqual(new["state_digest"], old["state_digest"], name)
