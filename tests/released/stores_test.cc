@@ -308,7 +308,8 @@ class ReleasedCredentialsTest : public ReleasedStoreTest {
         request.headers.emplace_back(header.key(), api::ViewOf(header.value()));
       }
       ASSERT_OK_AND_ASSIGN(const auto response, support::HttpClient(server_->url()).Call(request));
-      ExpectKept(recorded.at("status"), response.status, named.key());
+      EXPECT_EQ(response.status, recorded.at("status").as_int64())
+          << named.key() << ": " << response.body << server_->process().Stderr();
       if (const JsonValue* answer = recorded.if_contains("answer")) {
         ExpectKept(*answer, Parse(response.body), named.key());
       }
