@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/http/problem.h"
+#include "api/identity/bearer.h"
 #include "api/identity/tenant_headers.h"
 #include "engine/base/guard.h"
 
@@ -112,6 +113,26 @@ std::string Admission::AddressOf(const Request& request) const {
   return authenticator_.options().trusted_proxies.ClientOf(request);
 }
 
+bool Admission::IsOpenTo(const Request& request) const {
+  return GUARD("open.forwarded",
+               authenticator_.options().is_open_to_forwarded || !IsForwarded(request));
+}
+
+Denial Admission::DenialOf(Access access, Call& call, Response refusal) const {
+  const std::string_view token = BearerToken(call.request->Header("Authorization").value_or(""));
+  // A client whose JWT has expired guesses nothing, and must be told to get a new one.
+  const bool is_for_issuer = authenticator_.enabled() &&
+                             !authenticator_.options().issuers.empty() &&
+                             std::ranges::count(token, '.') == 2;
+  const bool is_guess = refusal.status == 401 && !token.empty() &&
+                        (IsForPeople(access) || (access == Access::kResources && !is_for_issuer));
+  if (GUARD("admin.guesses", !is_guess) || !guess_limit_ || tokens().empty()) {
+    return {std::move(refusal)};
+  }
+  call.caller.address = AddressOf(*call.request);
+  return guess_limit_(call, std::move(refusal));
+}
+
 bool Admission::StillAdmits(const Call& call, const ProvenView& view) const {
   return call.gate != nullptr ? call.gate->StillAdmits(call, view)
                               : !call.caller.is_admin || OperatorOf(*call.request).has_value();
@@ -145,6 +166,10 @@ Admission::Verdict Admission::Authenticate(const Request& request, bool may_need
     return caller;
   }
   if (!authenticator_.enabled()) {
+    if (!IsOpenTo(request)) {
+      return RefuseCredentials(request, ProblemCode::kUnauthenticated,
+                               "a request through a proxy needs an operator's token or a session");
+    }
     return caller;
   }
   AuthVerdict verdict = authenticator_.Check(request, may_need_keys);

@@ -6,6 +6,7 @@
 
 #pragma once
 
+#include <functional>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -38,6 +39,8 @@ class Admission {
   // Returns the gate that judges the request in the place of Judge, or null.
   Gate* GateFor(Access access, const Request& request) const;
   std::string AddressOf(const Request& request) const;
+  // Whether the request may use what this server offers without a credential.
+  bool IsOpenTo(const Request& request) const;
   // Whether the credential of a long response, such as a stream of events, still holds.
   bool StillAdmits(const Call& call, const ProvenView& view) const;
 
@@ -45,6 +48,12 @@ class Admission {
   // once they have been asked for.
   using Verdict = std::variant<Caller, Response, NeedsKeys>;
   Verdict Judge(Access access, const Request& request, bool may_need_keys) const;
+
+  // Call it before the first request. `limit` gets each refusal of a wrong operator's token.
+  using GuessLimit = std::function<Denial(const Call&, Response)>;
+  void LimitGuesses(GuessLimit limit) { guess_limit_ = std::move(limit); }
+  // Makes the denial for a refusal of Judge.
+  Denial DenialOf(Access access, Call& call, Response refusal) const;
 
  private:
   std::optional<std::string> OperatorOf(const Request& request) const;
@@ -57,6 +66,7 @@ class Admission {
   AdminTokens tokens_ ABSL_GUARDED_BY(mutex_);
   const Authenticator& authenticator_;
   std::vector<Gate*> gates_;
+  GuessLimit guess_limit_;
 };
 
 inline bool IsMutation(const Request& request) {

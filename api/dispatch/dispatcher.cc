@@ -180,7 +180,7 @@ void Dispatcher::Run(const JobPtr& job) {
   }
   Admission::Verdict verdict = admission_.Judge(route.access, request, !job->has_fetched_keys);
   if (auto* refusal = std::get_if<Response>(&verdict)) {
-    return job->Refuse(std::move(*refusal));
+    return Deny(job, admission_.DenialOf(route.access, job->call, std::move(*refusal)));
   }
   if (const auto* keys = std::get_if<NeedsKeys>(&verdict)) {
     job->has_fetched_keys = true;

@@ -1,14 +1,19 @@
 #include "api/feed/capability.h"
 
 #include "api/feed/handlers.h"
+#include "engine/base/guard.h"
 
 namespace api {
 
 absl::Status FeedCapability::Install(Host& host) const {
   using std::bind_front, std::ref;
   Feed& feed = host.Keep<Feed>(host.store, host.workers, host.registry, options);
+  // A server without kinds serves no resources, so all that it can show is for admins.
+  const Access watchers = GUARD("watch.no-kinds", !host.registry.entities().empty())
+                              ? Access::kResources
+                              : Access::kAdmin;
   host.routes.Add({
-      {Method::kGet, "/api/v1/watch", Access::kResources,
+      {Method::kGet, "/api/v1/watch", watchers,
        Read{.show = bind_front(StartWatch, ref(feed), std::cref(host.admission)),
             .check = bind_front(CheckWatch, ref(feed)),
             .is_stream = true},

@@ -50,7 +50,10 @@ struct TenantOptions {
 
 struct IdentityOptions {
   bool jwt_enabled = false;
+  // With `jwt_enabled` and no issuer, only operators' tokens and sessions are let in.
   std::vector<IssuerOptions> issuers;
+  // Whether a forwarded request may use what needs no credential.
+  bool is_open_to_forwarded = true;
   TenantOptions tenant;
   // Headers of identity and tenancy count from these only; empty: from everybody.
   TrustedProxies trusted_proxies;

@@ -131,4 +131,16 @@ std::string TrustedProxies::ClientOf(const Request& request) const {
   return client;
 }
 
+bool IsForwarded(const Request& request) {
+  static constexpr std::string_view kFamily = "X-Forwarded-";
+  static constexpr std::string_view kNames[] = {"Forwarded", "Via", "X-Real-IP", "True-Client-IP",
+                                                "CF-Connecting-IP"};
+  return std::ranges::any_of(request.headers(), [](const HeaderField& field) {
+    const std::string_view name = field.name;
+    return EqualsIgnoreCase(name.substr(0, kFamily.size()), kFamily) ||
+           std::ranges::any_of(
+               kNames, [name](std::string_view known) { return EqualsIgnoreCase(name, known); });
+  });
+}
+
 }  // namespace api

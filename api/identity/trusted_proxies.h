@@ -50,4 +50,7 @@ class TrustedProxies {
   std::vector<Network> networks_;
 };
 
+// Whether the request has a header that proxies add, whoever sent it.
+bool IsForwarded(const Request& request);
+
 }  // namespace api

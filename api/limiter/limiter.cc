@@ -23,7 +23,8 @@ std::optional<Denial> Limiter::Check(FailureClass kind, const Call& call) {
   limited_.Add({{"route", RouteLabel(*call.request)}});
   const char* text =
       kind == FailureClass::kLogin ? "too many failed logins" : "too many failed attempts";
-  return Denial{ControlError(429, text).With("Retry-After", "60")};
+  return Denial{
+      RefuseRequest(*call.request, ProblemCode::kRateLimit, text).With("Retry-After", "60")};
 }
 
 void Limiter::Count(const char* flow, const char* reason) {

@@ -13,7 +13,7 @@
 namespace api {
 
 // A client has a budget for each class.
-enum class FailureClass { kDevice, kGateway, kLogin, kExchange, kDelegation, kScim };
+enum class FailureClass { kDevice, kGateway, kLogin, kExchange, kDelegation, kScim, kOperator };
 
 // Thread-safe; never blocks.
 class Limiter {
@@ -29,8 +29,8 @@ class Limiter {
   Denial Charge(FailureClass kind, const Call& call, Response response);
 
  private:
-  static constexpr std::array kNames = {"device",   "gateway",    "login",
-                                        "exchange", "delegation", "scim"};
+  static constexpr std::array kNames = {"device",     "gateway", "login",   "exchange",
+                                        "delegation", "scim",    "operator"};
 
   engine::KeyValue& shared_;
   std::array<FailureBudget, kNames.size()> budgets_;

@@ -194,8 +194,8 @@ void LogStart(const Settings& settings, const ServeConfig& config, const engine:
       engine::Log(engine::Severity::kWarning, "setting has no effect", {{"setting", setting}});
     }
   }
-  if (!config.warning.empty()) {
-    engine::Log(engine::Severity::kWarning, config.warning, {});
+  for (const std::string& warning : config.warnings) {
+    engine::Log(engine::Severity::kWarning, warning, {});
   }
   for (const std::string& schema : config.server.of<ResourcesCapability>().spec_schemas.missing()) {
     engine::Log(engine::Severity::kWarning, "spec schema is missing: any object is accepted",

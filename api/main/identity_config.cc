@@ -16,37 +16,77 @@
 namespace api {
 namespace {
 
+bool KnowsOfProxy(const Settings& settings, const ServeConfig& config) {
+  return settings.Find("trusted-proxy-cidrs").has_value() ||
+         config.server.of<PortalCapability>().portal.base_url.starts_with("https:");
+}
+
+bool ServesResources(const Settings& settings) {
+  return !settings.has_file() || !settings.file()->entities || !settings.file()->entities->empty();
+}
+
+// `said`: server.jwt.enabled was given.
+absl::Status ReadIssuers(const Settings& settings, bool said, ServeConfig& config) {
+  IdentityOptions& identity = config.server.identity;
+  if (settings.has_file()) {
+    identity.issuers = settings.file()->issuers;
+  }
+  const bool has_way_in = !config.server.of<CredentialsCapability>().token_file.empty() ||
+                          !config.server.of<PortalCapability>().portal.session_key.empty();
+  if (said && identity.issuers.empty() && has_way_in) {
+    return absl::OkStatus();
+  }
+  const absl::Status checked = CheckIssuers(identity.issuers);
+  if (!GUARD("serve.jwt", checked.ok())) {
+    return absl::FailedPreconditionError(engine::MessageOf(checked));
+  }
+  for (const IssuerOptions& issuer : identity.issuers) {
+    if (!issuer.jwk_cert_ca_file.empty()) {
+      RETURN_IF_ERROR(ReadFile(issuer.jwk_cert_ca_file).status());
+    }
+    if (!GUARD("serve.warn-audience", !issuer.audience.empty())) {
+      config.warnings.push_back(absl::StrFormat(
+          "the issuer %s has no audience, so its tokens for any other application are accepted: "
+          "set audience in server.jwt.configs",
+          issuer.issuer_url));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Nothing is configured, so only callers on this machine may come without a credential.
+absl::Status OpenToThisMachine(const Settings& settings, ServeConfig& config) {
+  if (!GUARD("serve.loopback", IsLoopback(config.server.listen))) {
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "to listen on %s, give --admin-token-file and set server.jwt.enabled to true "
+        "(--server-jwt-enabled), which lets in only operators' tokens, sessions and the issuers "
+        "that you name; false serves resources to everybody without authentication",
+        config.server.listen));
+  }
+  // A proxy may add no header, so its requests cannot be told from those of this machine.
+  const bool has_login = config.server.of<PeopleCapability>().dev_user.empty();
+  if (!GUARD("serve.behind-proxy", !(has_login && KnowsOfProxy(settings, config)))) {
+    config.server.identity.jwt_enabled = true;
+    config.warnings.emplace_back(
+        "resource routes need an operator's token or a session: the server is behind a proxy, "
+        "and server.jwt is not configured");
+  } else {
+    config.warnings.emplace_back(
+        "resource routes are open to everybody on this machine: no authentication is configured");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ReadTokens(const Settings& settings, ServeConfig& config) {
   IdentityOptions& identity = config.server.identity;
   identity.jwt_enabled = settings.has_file();
   const bool said = settings.Find("server-jwt-enabled").has_value();
   RETURN_IF_ERROR(ReadBool(settings, "server-jwt-enabled", identity.jwt_enabled));
+  identity.is_open_to_forwarded = said && !identity.jwt_enabled;
   if (identity.jwt_enabled) {
-    if (settings.has_file()) {
-      identity.issuers = settings.file()->issuers;
-    }
-    const absl::Status checked = CheckIssuers(identity.issuers);
-    if (!GUARD("serve.jwt", checked.ok())) {
-      return absl::FailedPreconditionError(engine::MessageOf(checked));
-    }
-    for (const IssuerOptions& issuer : identity.issuers) {
-      if (!issuer.jwk_cert_ca_file.empty()) {
-        RETURN_IF_ERROR(ReadFile(issuer.jwk_cert_ca_file).status());
-      }
-    }
-    return absl::OkStatus();
+    return ReadIssuers(settings, said, config);
   }
-  if (said) {
-    return absl::OkStatus();
-  }
-  if (!GUARD("serve.loopback", IsLoopback(config.server.listen))) {
-    return absl::FailedPreconditionError(
-        absl::StrFormat("to listen on %s without authentication, set server.jwt.enabled to false",
-                        config.server.listen));
-  }
-  config.warning =
-      "resource routes are open to everybody on this machine: no authentication is configured";
-  return absl::OkStatus();
+  return said ? absl::OkStatus() : OpenToThisMachine(settings, config);
 }
 
 absl::Status ReadTenants(const Settings& settings, ServeConfig& config) {
@@ -96,10 +136,25 @@ absl::Status ReadProxies(const Settings& settings, ServeConfig& config) {
   }
   const std::string_view told = ToldByHeaders(config.server.identity);
   if (!told.empty() && !IsLoopback(config.server.listen)) {
-    config.warning =
-        absl::StrFormat("%s: set --trusted-proxy-cidrs to the networks of the gateway", told);
+    config.warnings.push_back(
+        absl::StrFormat("%s: set --trusted-proxy-cidrs to the networks of the gateway", told));
   }
   return absl::OkStatus();
+}
+
+void WarnOfOpenResources(const Settings& settings, ServeConfig& config) {
+  const IdentityOptions& identity = config.server.identity;
+  // Only the gateway can name a tenant then, and a request without one is refused.
+  const bool is_behind_gateway = identity.tenant.enabled && !identity.trusted_proxies.empty();
+  const bool is_open = identity.is_open_to_forwarded && !is_behind_gateway &&
+                       ServesResources(settings) &&
+                       (!IsLoopback(config.server.listen) || KnowsOfProxy(settings, config));
+  if (!GUARD("serve.warn-open", !is_open)) {
+    config.server.of<CredentialsCapability>().are_resources_open = true;
+    config.warnings.emplace_back(
+        "whoever reaches this server can read and change resources: set server.jwt.enabled to "
+        "true, which lets in only operators' tokens, sessions and the issuers that you name");
+  }
 }
 
 }  // namespace
@@ -114,7 +169,9 @@ bool IsLoopback(std::string_view address) {
 absl::Status ReadIdentity(const Settings& settings, ServeConfig& config) {
   RETURN_IF_ERROR(ReadTokens(settings, config));
   RETURN_IF_ERROR(ReadTenants(settings, config));
-  return ReadProxies(settings, config);
+  RETURN_IF_ERROR(ReadProxies(settings, config));
+  WarnOfOpenResources(settings, config);
+  return absl::OkStatus();
 }
 
 }  // namespace api

@@ -12,8 +12,8 @@ namespace api {
 // Whether only this machine can reach a listener at HOST:PORT.
 bool IsLoopback(std::string_view address);
 
-// Fills in `config.server.identity`, and the warning where something is open to somebody.
-// REQUIRES: the listeners have been read.
+// Fills in `config.server.identity`, and the warnings where something is open to somebody.
+// REQUIRES: the listeners and the flags of the capabilities have been read.
 //
 // Without tokens to check there are two honest ways: nobody but this machine, or everybody because
 // somebody said so. Everything else fails with kFailedPrecondition, naming the setting (of a flag

@@ -35,8 +35,8 @@ struct ServeConfig {
   bool auto_migrate = false;
   engine::Duration shutdown_timeout = std::chrono::seconds(20);
   TracingConfig tracing;
-  // Said once at start: what is open to whom. Empty: nothing to warn of.
-  std::string warning;
+  // Said once at start: what is open to whom.
+  std::vector<std::string> warnings;
   // Of the file, which several servers may share: settings that do nothing where this one keeps
   // its data.
   std::vector<std::string> without_effect;

@@ -22,7 +22,7 @@ struct Refused {
   int status;
   std::string_view why;
 };
-constexpr std::array<Refused, 10> kRefused = {{
+constexpr std::array<Refused, 11> kRefused = {{
     {400, "The request is malformed or has an invalid value."},
     {401, "The token is missing or invalid, or it names no user and the request is a write."},
     {403,
@@ -36,6 +36,7 @@ constexpr std::array<Refused, 10> kRefused = {{
     {422,
      "The `Idempotency-Key` was used for another request, or a child is created without its "
      "parent."},
+    {429, "The address has sent too many wrong operators' tokens."},
     {503,
      "The store cannot be reached, or too many requests wait: nothing was done, or `outcome` "
      "is `unknown`."},
@@ -196,7 +197,7 @@ JsonObject ComponentResponses() {
     if (refused.status == 401) {
       headers["WWW-Authenticate"] = Ref("headers", "WWW-Authenticate");
     }
-    if (refused.status == 503) {
+    if (refused.status == 429 || refused.status == 503) {
       headers["Retry-After"] = Ref("headers", "Retry-After");
     }
     responses["Problem" + std::to_string(refused.status)] =

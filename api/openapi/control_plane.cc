@@ -23,11 +23,25 @@ void MergePart(const JsonObject& part, JsonObject& whole) {
   }
 }
 
+// Whatever refuses a credential also limits the attempts of an address.
+void AddAttemptLimits(JsonObject& paths) {
+  for (auto& path : paths) {
+    for (auto& operation : path.value().as_object()) {
+      JsonObject* fields = operation.value().if_object();
+      JsonValue* responses = fields == nullptr ? nullptr : fields->if_contains("responses");
+      if (responses != nullptr && responses->as_object().contains("401")) {
+        responses->as_object().emplace("429", JsonObject{{"$ref", "#/components/responses/Error"}});
+      }
+    }
+  }
+}
+
 JsonObject ControlPlaneDocument() {
   JsonObject document;
   for (const auto& file : control_plane::kEmbeddedFiles) {
     MergePart(JsonOfYaml(std::string(file.bytes)).value().as_object(), document);
   }
+  AddAttemptLimits(document["paths"].as_object());
   document["info"].as_object()["version"] = kVersion;
   return document;
 }

@@ -198,7 +198,7 @@ JsonObject OperationObject(const projections::Registry& registry,
                            UniqueNames& ids) {
   Described described = Describe(operation, names.Of(operation.scope.kind));
   // Who may not is told so before anything else is looked at.
-  described.refused.insert(described.refused.end(), {401, 403});
+  described.refused.insert(described.refused.end(), {401, 403, 429});
   std::ranges::sort(described.refused);
   JsonObject object{{"operationId", ids.Take(OperationId(operation, described.verb))},
                     {"summary", described.summary},

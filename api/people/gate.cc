@@ -43,6 +43,9 @@ std::optional<Cookie> PeopleGate::SessionOf(const Call& call) const {
 
 Gate::Verdict PeopleGate::Admit(Access access, Call& call) {
   const bool is_dev = !settings_.dev_user.empty();
+  if (is_dev && !admission_.IsOpenTo(*call.request)) {
+    return Denial{RefuseSession(*call.request, "--dev-insecure-user does not serve a proxy")};
+  }
   const std::optional<Cookie> session =
       is_dev ? Cookie{settings_.dev_user, settings_.dev_groups} : SessionOf(call);
   if (!session) {

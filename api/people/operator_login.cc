@@ -13,26 +13,36 @@ namespace {
 // `response` gets the cookie if an operator has the token.
 Response LogOperatorIn(Host& host, Call call, const std::string& token_hash, const char* refusal,
                        Response response) {
-  Limiter& limiter = *host.Find<Limiter>();
-  if (std::optional<Response> blocked = RefuseBlockedLogin(limiter, call)) {
-    return *std::move(blocked);
-  }
   const AdminTokens tokens = host.admission.tokens();
   const auto known = tokens.names_by_hash().find(token_hash);
   if (known == tokens.names_by_hash().end()) {
-    return FailLogin(limiter, call, ControlError(401, refusal));
+    Limiter& limiter = *host.Find<Limiter>();
+    std::optional<Response> blocked = RefuseBlockedLogin(limiter, call);
+    return blocked ? *std::move(blocked) : FailLogin(limiter, call, ControlError(401, refusal));
   }
   call.caller.actor = known->second;
   const absl::Status begun = host.Find<Sessions>()->Begin(call, token_hash, response);
   return begun.ok() ? std::move(response) : LoginUnavailable(begun);
 }
 
+std::string TokenInLogin(const Request& request) {
+  Body body(request, 4096);
+  return std::string(engine::Trim(body.Text("token"), " \t\r\n"));
+}
+
+// A valid token passes from a blocked address, so a neighbour cannot lock an operator out.
+std::optional<Response> RefuseBlockedGuess(Host& host, const Call& call) {
+  const bool is_valid = host.admission.tokens().names_by_hash().contains(
+      engine::Sha256Of(TokenInLogin(*call.request)));
+  return GUARD("login.valid-token", !is_valid) ? RefuseBlockedLogin(*host.Find<Limiter>(), call)
+                                               : std::nullopt;
+}
+
 Response LogInWithToken(Host& host, const Call& call) {
   if (!GUARD("login.same-origin", !IsCrossOrigin(*call.request))) {
     return ControlError(403, "cross-origin request rejected");
   }
-  Body body(*call.request, 4096);
-  const std::string token(engine::Trim(body.Text("token"), " \t\r\n"));
+  const std::string token = TokenInLogin(*call.request);
   if (token.empty()) {
     return ControlError(400, "token required");
   }
@@ -64,10 +74,8 @@ Response MakeLoginLink(Host& host, const Call& call) {
 
 Response FollowLoginLink(Host& host, const Call& call) {
   const Request& request = *call.request;
-  const bool is_forwarded = request.Header("X-Forwarded-For") || request.Header("Forwarded") ||
-                            request.Header("X-Real-IP");
   const bool is_local = TrustedProxies::Parse("127.0.0.0/8,::1")->Trust(request.remote_address());
-  if (!GUARD("login.link-local", is_local && !is_forwarded)) {
+  if (!GUARD("login.link-local", is_local && !IsForwarded(request))) {
     return ControlError(403, "a login link works only on the server's own machine");
   }
   const std::string_view code = request.Query("code").value_or("");
@@ -88,7 +96,8 @@ void AddOperatorLoginRoutes(Host& host, Workers& pool) {
   const auto blocked = bind_front(RefuseBlockedLogin, ref(*host.Find<Limiter>()));
   host.routes.Add({
       {Method::kPost, "/auth/token", Access::kPublic,
-       Blocking{&pool, bind_front(LogInWithToken, ref(host)), blocked}},
+       Blocking{&pool, bind_front(LogInWithToken, ref(host)),
+                bind_front(RefuseBlockedGuess, ref(host))}},
       {Method::kPost, "/api/v1/login-links", Access::kAdmin,
        Blocking{&pool, bind_front(MakeLoginLink, ref(host))}},
       {Method::kGet, "/auth/link", Access::kPublic,

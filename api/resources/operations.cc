@@ -5,6 +5,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/guard.h"
+
 namespace api {
 namespace {
 
@@ -70,7 +72,10 @@ std::vector<ResourceOperation> ResourceOperations(const projections::Registry& r
       operations.push_back({row.action, row.method, collection + std::string(row.suffix), scope});
     }
   };
-  add({});
+  // The routes for all kinds would serve whatever the store has from an earlier configuration.
+  if (GUARD("resources.no-kinds", !registry.entities().empty())) {
+    add({});
+  }
   for (const projections::EntityDescriptor& kind : registry.entities()) {
     add({&kind, nullptr});
     if (!kind.is_root()) {

@@ -45,7 +45,7 @@ std::string RolesText(const Caller& caller) {
 }
 
 Authorizer::Authorizer(Host& host)
-    : store_(host.store),
+    : refusals_(*host.Find<RefusalAudit>()),
       denied_(host, "halo_server_authz_denied_total", "Requests that lacked a permission.") {}
 
 void Authorizer::Grant(Call& call) {
@@ -87,9 +87,7 @@ std::optional<Denial> Authorizer::Check(Access access, const Call& call) {
                     {"roles", RolesText(call.caller)}});
   return Denial{
       RefuseRequest(request, ProblemCode::kPermissionDenied, need + " permission required"),
-      [this, entry](engine::Deadline deadline) {
-        CommitAudit(store_.committer(), entry, deadline).IgnoreError();
-      }};
+      [this, entry](engine::Deadline deadline) { refusals_.Record(entry, deadline); }};
 }
 
 }  // namespace api

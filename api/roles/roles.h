@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "api/capability/counter.h"
+#include "api/limiter/refusals.h"
 
 namespace api {
 
@@ -26,7 +27,7 @@ class Authorizer {
   std::optional<Denial> Check(Access access, const Call& call);
 
  private:
-  Store& store_;
+  RefusalAudit& refusals_;
   LabeledCounter denied_;
 };
 

@@ -3,12 +3,24 @@
 #include <filesystem>
 
 #include "api/limiter/limiter.h"
+#include "api/limiter/refusals.h"
 #include "api/roles/roles.h"
 #include "api/server/token_file.h"
 #include "api/text_file.h"
 #include "engine/base/status_message.h"
 
 namespace api {
+namespace {
+
+Denial ChargeOperatorGuess(Limiter& limiter, const Call& call, Response refusal) {
+  if (std::optional<Denial> blocked = limiter.Check(FailureClass::kOperator, call)) {
+    return *std::move(blocked);
+  }
+  limiter.Count("operator", "invalid");
+  return limiter.Charge(FailureClass::kOperator, call, std::move(refusal));
+}
+
+}  // namespace
 
 std::vector<Flag> CredentialsCapability::Flags() {
   const auto read_tokens = [this](const std::string& path) -> absl::Status {
@@ -27,7 +39,9 @@ std::vector<Flag> CredentialsCapability::Flags() {
 }
 
 absl::Status CredentialsCapability::Install(Host& host) const {
-  host.Keep<Limiter>(host);
+  host.admission.LimitGuesses(
+      std::bind_front(ChargeOperatorGuess, std::ref(host.Keep<Limiter>(host))));
+  host.Keep<RefusalAudit>(host.store.committer());
   host.Keep<Authorizer>(host);
   host.admission.SetTokens(tokens);
   // A pipe can be read only once.
@@ -39,6 +53,14 @@ absl::Status CredentialsCapability::Install(Host& host) const {
     };
     host.Keep<Ticker>("token-file", std::chrono::milliseconds(200), std::move(reload));
   }
+  const auto without_audience =
+      std::ranges::count(host.authenticator.options().issuers, "", &IssuerOptions::audience);
+  host.metrics.emplace_back([this, without_audience](Samples& samples) {
+    samples.Gauge("halo_resources_open", "1 if other machines need no credential for resources.",
+                  are_resources_open);
+    samples.Gauge("halo_issuers_without_audience",
+                  "Issuers whose tokens for any application are accepted.", without_audience);
+  });
   if (host.authenticator.enabled()) {
     host.metrics.emplace_back([&issuers = host.authenticator](Samples& samples) {
       samples.Counter("halo_jwks_fetches_total", "Key sets fetched from issuers.",

@@ -12,6 +12,8 @@ struct CredentialsCapability {
   AdminTokens tokens;
   // Changes of this file replace `tokens`; empty: they never change.
   std::string token_file;
+  // Whether other machines can use resources without a credential. A metric tells `halo doctor`.
+  bool are_resources_open = false;
 
   std::vector<Flag> Flags();
   absl::Status Install(Host& host) const;

@@ -85,7 +85,7 @@ TEST_F(NginxTest, TheAuditHasTheClientsAddress) {
 }
 
 TEST_F(NginxTest, APageOfTheSameOriginMayWriteThoughHostIsChanged) {
-  ASSERT_OK(Start());
+  ASSERT_OK(Start({"--server-jwt-enabled=false"}));
   ASSERT_OK(StartNginx({server_->url()}));
   EXPECT_EQ(Send(proxy_, NewCluster("one", {{"Origin", proxy_}})).status, 403);
   for (const std::string site : {"same-site", "cross-site", "none", "same-origin"}) {
@@ -107,8 +107,9 @@ TEST_F(NginxTest, RestartsUnderLoadFailNoRequest) {
   const auto write = [&] {
     support::HttpClient client(proxy_);
     while (!stop) {
-      ASSERT_OK_AND_ASSIGN(const HttpResponse made,
-                           client.Call(NewCluster(absl::StrFormat("new%d", ++sent))));
+      ASSERT_OK_AND_ASSIGN(
+          const HttpResponse made,
+          client.Call(NewCluster(absl::StrFormat("new%d", ++sent), HaloServer::Admin())));
       EXPECT_EQ(made.status, 201) << made.body;
     }
   };

@@ -76,7 +76,8 @@ class SecretsTest(unittest.TestCase):
         until(lambda: self.status("/api/v1/killswitch", new) == 200, "the new token works")
         self.assertEqual(self.status("/api/v1/killswitch", old), 200)
         self.machine.run(remove)
-        until(lambda: self.status("/api/v1/killswitch", old) == 401, "the old token is refused")
+        # The wait for the new token may have used up this address's failed attempts.
+        until(lambda: self.status("/api/v1/killswitch", old) in (401, 429), "the old token fails")
         self.machine.call("/api/v1/killswitch")
 
     def test_scim_token(self):

@@ -23,6 +23,7 @@ constexpr std::pair<const char*, const char*> kAreas[] = {
     {"journal", "a readable store in --data-dir or --database-url-file"},
     {"disk", "--data-dir or --database-url-file"},
     {"server", "--server"},
+    {"access", ""},
     {"clocks", "a readable store, or a --server with /metrics"},
     {"versions", "a migrated database, or a --server with /metrics"},
     {"certificates", "--cert-file, or --server with an https URL"},

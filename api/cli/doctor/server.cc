@@ -40,7 +40,13 @@ void JudgeMetrics(const std::string& name, Series series, Findings& findings) {
         "Run `halo audit verify`, and repair what keeps the audit from being written."}},
       {"halo_history_changes_total",
        {Grade::kWarn, "journal", name + " saw the store lose acknowledged writes",
-        "Repeat the kills and revocations from just before the failover or restore."}}};
+        "Repeat the kills and revocations from just before the failover or restore."}},
+      {"halo_resources_open",
+       {Grade::kWarn, "access", "whoever reaches " + name + " can read and change resources",
+        "Set server.jwt.enabled to true: operators' tokens and sessions need no issuer."}},
+      {"halo_issuers_without_audience",
+       {Grade::kWarn, "access", name + " accepts an issuer's tokens for any other application",
+        "Set audience for each issuer in server.jwt.configs."}}};
   for (const auto& [metric, finding] : alarms) {
     if (series[metric] > 0) {
       findings.all.push_back(finding);

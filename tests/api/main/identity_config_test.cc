@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <numeric>
 #include <string>
 
 #include <gmock/gmock.h>
@@ -44,6 +45,10 @@ class IdentityConfigTest : public testing::Test {
   std::unique_ptr<support::PrivateDirectory> directory_;
 };
 
+std::string WarningsOf(const ServeConfig& config) {
+  return std::accumulate(config.warnings.begin(), config.warnings.end(), std::string());
+}
+
 std::string Jwt(const std::string& configs) {
   return "server: {jwt: {configs: [" + configs + "]}}\n";
 }
@@ -59,7 +64,7 @@ TEST_F(IdentityConfigTest, TokensAreCheckedWhereThereIsAFile) {
   EXPECT_EQ(identity.issuers[0].header, "Authorization");
   EXPECT_EQ(identity.issuers[0].identity_claim, "email");
   EXPECT_FALSE(identity.tenant.enabled);
-  EXPECT_EQ(config.warning, "");
+  EXPECT_THAT(config.warnings, testing::ElementsAre(HasSubstr("has no audience")));
   ExpectRefused("logging: {level: info}\n", "no issuer is configured");
   ExpectRefused("server: {jwt: {enabled: true}}\n", "no issuer is configured");
   ExpectRefused(Jwt("{issuer_url: 'https://a.example'}"), "configs[0].jwk_cert_url");
@@ -125,7 +130,7 @@ TEST_F(IdentityConfigTest, StrangersWhoCanTellTenantsAreWarnedOf) {
   const auto warning = [this](Flags flags) {
     const auto config = Read(Tenants(kTenants), std::move(flags));
     EXPECT_OK(config);
-    return config.ok() ? config->warning : "";
+    return config.ok() ? WarningsOf(*config) : "";
   };
   EXPECT_EQ(warning({}), "");
   EXPECT_THAT(warning({{"listen", "0.0.0.0:80"}}), HasSubstr("--trusted-proxy-cidrs"));
@@ -136,11 +141,11 @@ TEST_F(IdentityConfigTest, StrangersWhoCanTellTenantsAreWarnedOf) {
 
 TEST_F(IdentityConfigTest, StrangersWhoCanSayWhoActsAreWarnedOf) {
   const std::string issuer =
-      "{issuer_url: 'https://a.example', jwk_cert_url: 'https://a.example/k'";
+      "{issuer_url: 'https://a.example', jwk_cert_url: 'https://a.example/k', audience: halo";
   const auto warning = [&](const std::string& more, Flags flags) {
     const auto config = Read(Jwt(issuer + more + "}"), std::move(flags));
     EXPECT_OK(config);
-    return config.ok() ? config->warning : "";
+    return config.ok() ? WarningsOf(*config) : "";
   };
   const std::string header = ", identity_header: X-HyperFleet-Identity";
   const Flags open = {{"listen", "0.0.0.0:80"}};

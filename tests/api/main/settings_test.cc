@@ -23,7 +23,7 @@ TEST_F(SettingsTest, DefaultsAreOpenOnLoopbackWithAWarning) {
   EXPECT_EQ(config.server.listen, "127.0.0.1:8080");
   EXPECT_EQ(config.backend, Backend::kFile);
   EXPECT_EQ(config.data_dir, "./halo-data");
-  EXPECT_THAT(config.warning, HasSubstr("open to everybody"));
+  EXPECT_THAT(config.warnings, ElementsAre(HasSubstr("open to everybody")));
   EXPECT_EQ(config.server.metrics_listen, "");
   EXPECT_EQ(config.server.transport.max_body, std::size_t{8} << 20);
 }
@@ -51,7 +51,9 @@ TEST_F(SettingsTest, StrangersNeedAnExplicitYes) {
   EXPECT_OK(Serve({{"listen", "[::1]:80"}}));
   EXPECT_OK(Serve({{"listen", "localhost:80"}}));
   ASSERT_OK_AND_ASSIGN(const ServeConfig open, Serve({{"listen", "0.0.0.0:80"}}, {}, kOpen));
-  EXPECT_EQ(open.warning, "");
+  EXPECT_THAT(open.warnings, ElementsAre(HasSubstr("can read and change resources")));
+  EXPECT_THAT(Serve({{"listen", "0.0.0.0:80"}}).status().ToString(),
+              testing::ContainsRegex("to true.*operators' tokens.*false"));
   EXPECT_OK(Serve({{"listen", "0.0.0.0:80"}}, {{"HYPERFLEET_SERVER_JWT_ENABLED", "false"}}));
 }
 

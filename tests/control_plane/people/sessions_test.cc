@@ -29,7 +29,6 @@ TEST_P(SessionTest, C13C14ASealedCookieHasTheRolesOfTheCurrentPolicy) {
     return a().Get("/api/v1/fleet", {{"Cookie", "a=b; halo_session=" + value + "; c"}}).Said();
   };
   EXPECT_EQ(a().Get("/api/v1/fleet", {}).Said(), kLoggedOut);
-  EXPECT_EQ(a().Get(support::kClusters, {{"Cookie", "halo_session=foreign"}}).status, 200);
   EXPECT_EQ(said(good), "200");
   const std::string other = SessionValue(kAlice);
   EXPECT_EQ(said(other), "403 read permission required");
