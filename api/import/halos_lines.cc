@@ -3,6 +3,7 @@
 #include <set>
 
 #include "api/identity/base64.h"
+#include "api/identity/user_id.h"
 #include "api/import/live_state.h"
 #include "api/json_fields.h"
 #include "api/rollouts/state.h"
@@ -82,13 +83,14 @@ JsonObject RevocationLine(const schemas::CredentialRevocation& revocation) {
   const std::string_view key = Text(revocation.key());
   const bool is_jti = key.starts_with(projections::kRevokedJti);
   const std::string_view prefix = is_jti ? projections::kRevokedJti : projections::kRevokedSubject;
+  const std::string target(key.substr(prefix.size()));
   const JsonObject note{{"by", Text(revocation.by())},
                         {"reason", Text(revocation.reason())},
                         {"at", TimeText(revocation.at())}};
   // Halos has whole seconds. Rounding down could bring a revoked credential back.
   constexpr std::int64_t kSecond = 1'000'000;
   return {{"Kind", is_jti ? "jti" : "subject"},
-          {"Key", key.substr(prefix.size())},
+          {"Key", is_jti ? target : CanonicalUser(target)},
           {"Epoch", (revocation.epoch() + kSecond - 1) / kSecond},
           {"Expires", TimeText(revocation.expires_at())},
           {"Record", EncodeBase64(CanonicalJson(note))}};

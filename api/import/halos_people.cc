@@ -22,9 +22,8 @@ projections::Revocation HalosRevocationIn(const JsonFields& line) {
     line.Fail("Kind or Epoch is invalid");
     return {};
   }
-  const bool is_person = !key.starts_with("agent:") && !key.starts_with("workload:");
   return {kind == "jti" ? projections::kRevokedJti + key
-                        : projections::kRevokedSubject + (is_person ? CanonicalUser(key) : key),
+                        : projections::kRevokedSubject + CanonicalUser(key),
           {seconds * 1'000'000},
           note.Time("at").value_or(engine::Timestamp()),
           note.Text("by"),

@@ -26,11 +26,11 @@ std::string OperatorMark(const std::string& key, const std::string& token_hash) 
 
 bool IsSessionAlive(const Cookie& session, const projections::SessionRevocations& revocations) {
   const projections::SessionEpoch epoch = revocations.Of(CanonicalUser(session.user));
-  if (session.generation) {
-    return GUARD("session.generation", std::cmp_equal(*session.generation, epoch.generation));
-  }
-  // Halos makes cookies without a generation.
-  return GUARD("session.epoch", epoch.generation == 0 || session.issued_nanos > epoch.nanos);
+  // The time decides where the generation cannot: Halos makes cookies without one, and imports and
+  // older releases write counts, which may repeat.
+  return GUARD("session.generation",
+               !session.generation || std::cmp_equal(*session.generation, epoch.generation)) &&
+         GUARD("session.epoch", epoch.generation == 0 || session.issued_nanos > epoch.nanos);
 }
 
 std::string Sessions::Key() const {

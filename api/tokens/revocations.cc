@@ -9,6 +9,7 @@
 #include "api/policy/policy.h"
 #include "api/portal/quoting.h"
 #include "api/roles/provisioning.h"
+#include "api/tokens/subjects.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 #include "engine/base/utf8.h"
@@ -23,8 +24,8 @@ using projections::kRevokedJti;
 using projections::kRevokedSubject;
 using projections::Revocation;
 
-// The names of agents and workloads keep their case. Every other subject is a person.
-std::string CanonicalSubject(std::string_view subject) {
+// Keeps the case of an agent's or a workload's name. Every other subject is a person.
+std::string SpelledSubject(std::string_view subject) {
   const std::string prefix = engine::LowerCase(subject.substr(0, subject.find(':') + 1));
   return prefix == "agent:" || prefix == "workload:"
              ? prefix + std::string(subject.substr(prefix.size()))
@@ -43,7 +44,8 @@ std::string RevocationTarget(std::string_view key) {
 std::string RevocationText(const Revocation& revocation) {
   std::string text;
   JsonWriter json(text);
-  json.BeginObject().Key(RevocationKind(revocation.key)).String(RevocationTarget(revocation.key));
+  json.BeginObject().Key(RevocationKind(revocation.key));
+  json.String(RevocationTarget(CanonicalRevocationKey(revocation.key)));
   if (revocation.key.starts_with(kRevokedSubject)) {
     json.Key("revokedBefore").String(FormatTimestamp(revocation.epoch));
   }
@@ -59,10 +61,11 @@ engine::Timestamp ClockOfView(const engine::View& view) {
                                                       : view.stamp->at;
 }
 
-absl::StatusOr<Decision> DecideCredentialRevocation(const std::string& key,
+absl::StatusOr<Decision> DecideCredentialRevocation(const std::string& spelled_key,
                                                     const std::string& reason, const Call& call,
                                                     const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* credentials, engine::ImageIn<Credentials>(context.view));
+  const std::string key = CanonicalRevocationKey(spelled_key);
   const std::string target = RevocationTarget(key);
   Revocation revocation{key, {}, context.clock, call.caller.actor, reason};
   engine::Proposal proposal;
@@ -71,7 +74,7 @@ absl::StatusOr<Decision> DecideCredentialRevocation(const std::string& key,
   } else if (key.starts_with(kRevokedSubject)) {
     ASSIGN_OR_RETURN(const auto* sessions,
                      engine::ImageIn<projections::SessionRevocations>(context.view));
-    revocation.epoch = {sessions->Of(target).Next(context.clock).nanos / 1000};
+    revocation.epoch = {sessions->Of(target).NextNanos(context.clock) / 1000};
     proposal.records.push_back(DraftSessionsEnd(*sessions, target, call.caller.actor, context));
   }
   auto record = DraftCredentialRevocation(*credentials, revocation, context);
@@ -79,6 +82,14 @@ absl::StatusOr<Decision> DecideCredentialRevocation(const std::string& key,
     return Decision{ControlError(409, "10000 revocations are live; try again when one has lapsed")};
   }
   proposal.records.push_back(*std::move(record));
+  // An older release on the same database looks a workload up as its credential spells it.
+  if (!GUARD("revocation.older-release", spelled_key == key)) {
+    Revocation spelled = revocation;
+    spelled.key = spelled_key;
+    if (auto copy = DraftCredentialRevocation(*credentials, spelled, context)) {
+      proposal.records.push_back(*std::move(copy));
+    }
+  }
   proposal.audit = AuditDraftOf(call, "credential.revoke", target,
                                 {{"kind", RevocationKind(key)},
                                  {"reason", reason},
@@ -97,11 +108,11 @@ const char* FaultOfSubject(const std::string& subject) {
   if (subject.size() > 256 || !RE2::FullMatch(subject, visible)) {
     return "subject must have 1 to 256 bytes, without spaces or control characters";
   }
-  const std::string canonical = CanonicalSubject(subject);
-  if (canonical.starts_with("agent:") && !policy::IsValidName(canonical.substr(6))) {
+  const std::string spelled = SpelledSubject(subject);
+  if (spelled.starts_with("agent:") && !policy::IsValidName(spelled.substr(6))) {
     return "subject must have a valid name after agent:";
   }
-  return canonical == "workload:" ? "subject must have a name after workload:" : nullptr;
+  return spelled == "workload:" ? "subject must have a name after workload:" : nullptr;
 }
 
 Prepared PrepareCredentialRevocation(const Call& call) {
@@ -125,7 +136,7 @@ Prepared PrepareCredentialRevocation(const Call& call) {
     return ControlError(400, fault);
   }
   const std::string key =
-      jti.empty() ? kRevokedSubject + CanonicalSubject(subject) : kRevokedJti + jti;
+      jti.empty() ? kRevokedSubject + SpelledSubject(subject) : kRevokedJti + jti;
   return std::bind_front(DecideCredentialRevocation, key, reason);
 }
 
@@ -138,7 +149,7 @@ ReadAnswer ListRevocations(const Call& /*call*/, const ProvenView& view) {
     std::string text;
     JsonWriter json(text);
     json.BeginObject().Key("revocations").BeginArray();
-    for (const auto* stored : (*credentials)->AllLive(ClockOfView(*view.ptr()))) {
+    for (const auto& [key, stored] : LiveRevocations(**credentials, ClockOfView(*view.ptr()))) {
       json.Raw(RevocationText(Revocation::From(*stored)));
     }
     json.EndArray().EndObject();
@@ -183,14 +194,14 @@ Response ShowGatewayDirectory(GatewayGate& gate, bool has_scim, const Call& call
   if (!credentials.ok()) {
     return DirectoryWithoutStore(gate);
   }
-  const auto live = (*credentials)->AllLive(ClockOfView(*view.ptr()));
+  const auto live = LiveRevocations(**credentials, ClockOfView(*view.ptr()));
   std::string text;
   JsonWriter json(text);
   json.BeginObject();
   for (const bool jtis : {true, false}) {
     json.Key(jtis ? "jtis" : "subjects").BeginObject();
-    for (const auto* stored : live) {
-      if (const auto key = schemas::Text(stored->key()); key.starts_with(kRevokedJti) == jtis) {
+    for (const auto& [key, stored] : live) {
+      if (key.starts_with(kRevokedJti) == jtis) {
         json.Key(RevocationTarget(key))
             .Int((jtis ? stored->expires_at() : stored->epoch()) / 1'000'000);
       }
@@ -220,8 +231,7 @@ Route GatewayDirectoryRoute(GatewayGate& gate, bool has_scim) {
 absl::StatusOr<JsonValue> SubjectRevocationJson(const engine::View& view,
                                                 std::string_view subject) {
   ASSIGN_OR_RETURN(const auto* credentials, engine::ImageIn<Credentials>(view));
-  const auto* stored =
-      credentials->FindLive(kRevokedSubject + CanonicalSubject(subject), ClockOfView(view));
+  const auto* stored = FindRevokedSubject(*credentials, subject, ClockOfView(view));
   return stored == nullptr ? JsonValue()
                            : ParseJson(RevocationText(Revocation::From(*stored))).value.value();
 }

@@ -4,6 +4,7 @@
 
 #include "api/dispatch/commit.h"
 #include "api/identity/user_id.h"
+#include "api/tokens/subjects.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "projections/people/credentials.h"
@@ -26,29 +27,47 @@ std::string AuditList(const std::vector<std::string>& names) {
   return text;
 }
 
+// A login after a logout is dated `ended + 1` until the clock passes that. A credential that is
+// dated later still, yet was issued earlier, comes from logouts that a restore has lost. A session
+// has no jti, and its generation tells the same.
+bool FollowsLogout(const Credential& credential, std::int64_t ended) {
+  return credential.auth_time > ended &&
+         GUARD("revoked.lost-login", credential.auth_time == ended + 1 ||
+                                         credential.issued_at > ended || credential.jti.empty());
+}
+
 }  // namespace
 
 TokenService::TokenService(Host& host, const Ed25519Key& workload_key)
     : key(workload_key),
       store(host.store),
       limiter(*host.Find<Limiter>()),
+      refusals(*host.Find<RefusalAudit>()),
       sessions(*host.Find<Sessions>()),
       provisioning(*host.Find<Provisioning>()) {}
 
 absl::StatusOr<std::optional<Response>> TokenService::Rule(const Call& call,
                                                            const Judge& judge) const {
   std::optional<Response> refusal;
+  std::optional<engine::AuditDraft> entry_of_refusal;
   const auto propose =
       [&](const engine::DecideContext& context) -> absl::StatusOr<engine::Proposal> {
     refusal.reset();
     ASSIGN_OR_RETURN(TokenRuling ruling, judge(context));
     refusal = std::move(ruling.refusal);
+    if (refusal) {
+      entry_of_refusal = std::move(ruling.proposal.audit);
+      return engine::Proposal();
+    }
     ruling.proposal.audits_alone = true;
     return std::move(ruling.proposal);
   };
   absl::Status status = Commit(store.committer(), propose, call.request->deadline());
   if (!GUARD("credential.audited", status.ok() || refusal.has_value())) {
     return status;
+  }
+  if (refusal && entry_of_refusal) {
+    refusals.Record(*entry_of_refusal, call.request->deadline());
   }
   return refusal;
 }
@@ -102,8 +121,10 @@ absl::StatusOr<std::string> WhyRevoked(const Credential& credential,
     context.footprint.Read(projections::FactOf(Credentials::kStream, key));
     return credentials->FindLive(key, context.clock);
   };
-  const auto covers = [&find](const std::string& subject, std::int64_t second) {
-    const auto* revocation = find(projections::kRevokedSubject + subject);
+  const auto covers = [&](const std::string& subject, std::int64_t second) {
+    context.footprint.Read(
+        projections::FactOf(Credentials::kStream, projections::kRevokedSubject + subject));
+    const auto* revocation = FindRevokedSubject(*credentials, subject, context.clock);
     return revocation != nullptr && revocation->epoch() / 1'000'000 >= second;
   };
   std::vector<std::string> lineage = credential.ancestors;
@@ -118,8 +139,7 @@ absl::StatusOr<std::string> WhyRevoked(const Credential& credential,
       return "agent:" + actor.name + " is revoked";
     }
   }
-  const std::string root =
-      credential.has_workload_root ? credential.subject : CanonicalUser(credential.subject);
+  const std::string root = CanonicalUser(credential.subject);
   if (!GUARD("revoked.root", !covers(root, credential.auth_time))) {
     return root + " is revoked";
   }
@@ -130,7 +150,7 @@ absl::StatusOr<std::string> WhyRevoked(const Credential& credential,
   context.footprint.Read(projections::FactOf(SessionRevocations::kStream, root));
   const projections::SessionEpoch epoch = sessions->Of(root);
   const bool is_logged_in =
-      epoch.generation == 0 || credential.auth_time > epoch.nanos / 1'000'000'000;
+      epoch.generation == 0 || FollowsLogout(credential, epoch.nanos / 1'000'000'000);
   return GUARD("revoked.login", is_logged_in) ? "" : kLoginRevoked;
 }
 

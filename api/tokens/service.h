@@ -8,6 +8,7 @@
 #include <string>
 
 #include "api/limiter/limiter.h"
+#include "api/limiter/refusals.h"
 #include "api/people/sessions.h"
 #include "api/tokens/issuers.h"
 #include "api/tokens/oauth.h"
@@ -47,6 +48,7 @@ struct TokenService {
   const CredentialKey key;
   Store& store;
   Limiter& limiter;
+  RefusalAudit& refusals;
   const Sessions& sessions;
   const Provisioning provisioning;
   Issuers issuers;

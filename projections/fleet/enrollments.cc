@@ -1,7 +1,7 @@
 #include "projections/fleet/enrollments.h"
 
 #include "engine/base/guard.h"
-#include "engine/base/text.h"
+#include "projections/id_stem.h"
 
 namespace projections {
 namespace {
@@ -16,21 +16,15 @@ std::string EncodeEnrollment(const NewEnrollment& enrollment, bool used) {
                                                          enrollment.expires_at.micros, used));
 }
 
-std::string StemOfUserId(std::string_view user) {
-  std::string stem = engine::LowerCase(user);
-  std::erase_if(stem, [](char c) { return !engine::IsDigit(c) && (c < 'a' || c > 'z'); });
-  return stem;
-}
-
 }  // namespace
 
 std::string EnrollmentTable::UserStem(const State& state) {
-  return StemOfUserId(schemas::Text(state.user()));
+  return StemOfId(schemas::Text(state.user()));
 }
 
 std::vector<const EnrollmentEntry*> Enrollments::UnusedOfUsersLike(std::string_view user) const {
   std::vector<const EnrollmentEntry*> unused;
-  for (const EnrollmentEntry* entry : EnrollmentTable::ByUser::Find(*this, StemOfUserId(user))) {
+  for (const EnrollmentEntry* entry : EnrollmentTable::ByUser::Find(*this, StemOfId(user))) {
     if (!entry->table().used()) {
       unused.push_back(entry);
     }

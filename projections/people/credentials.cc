@@ -1,6 +1,7 @@
 #include "projections/people/credentials.h"
 
 #include "engine/base/guard.h"
+#include "projections/id_stem.h"
 
 namespace projections {
 namespace {
@@ -29,10 +30,25 @@ engine::Timestamp Revocation::Expiry() const {
   return {std::max(epoch, at).micros + kLife.count()};
 }
 
+std::string CredentialRevocationTable::KeyStem(const State& state) {
+  return StemOfId(KeyOf(state));
+}
+
 const schemas::CredentialRevocation* Credentials::FindLive(std::string_view key,
                                                            engine::Timestamp now) const {
   const auto* entry = Lookup<CredentialRevocationTable>(key);
   return entry != nullptr && entry->table().expires_at() > now.micros ? &entry->table() : nullptr;
+}
+
+std::vector<const schemas::CredentialRevocation*> Credentials::LiveLike(
+    std::string_view key, engine::Timestamp now) const {
+  std::vector<const schemas::CredentialRevocation*> live;
+  for (const auto* entry : CredentialRevocationTable::ByStem::Find(*this, StemOfId(key))) {
+    if (entry->table().expires_at() > now.micros) {
+      live.push_back(&entry->table());
+    }
+  }
+  return live;
 }
 
 std::vector<const schemas::CredentialRevocation*> Credentials::AllLive(

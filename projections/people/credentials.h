@@ -3,6 +3,7 @@
 #pragma once
 
 #include "projections/keyed/drafts.h"
+#include "projections/keyed/text_index.h"
 #include "schemas/credential_generated.h"
 #include "schemas/streams.h"
 
@@ -26,6 +27,9 @@ struct Revocation {
 };
 
 struct CredentialRevocationTable : TableSpec<schemas::CredentialRevocation> {
+  static std::string KeyStem(const State& state);
+  using ByStem = TextIndex<State, &KeyStem>;
+  using Orders = std::tuple<ByRecordKey<Entry>, ByStem>;
   static std::string_view KeyOf(const State& state) { return schemas::Text(state.key()); }
 };
 struct UsedTokenTable : TableSpec<schemas::UsedToken> {
@@ -41,6 +45,9 @@ struct Credentials final : KeyedImage<CredentialStream> {
 
   // Returns null if there is no such revocation, or if it has lapsed.
   const schemas::CredentialRevocation* FindLive(std::string_view key, engine::Timestamp now) const;
+  // Returns those of this key, of its other spellings and of similar keys. The caller must compare.
+  std::vector<const schemas::CredentialRevocation*> LiveLike(std::string_view key,
+                                                             engine::Timestamp now) const;
   // Returns them in the order of their keys.
   std::vector<const schemas::CredentialRevocation*> AllLive(engine::Timestamp now) const;
 };

@@ -1,4 +1,4 @@
-// SessionRevocations: how often and when each user's sessions were ended.
+// SessionRevocations: when each user's sessions were ended.
 //
 // Sessions themselves are cookies, and the store has none of them. All ids here are canonical.
 
@@ -25,9 +25,9 @@ struct SessionEpoch {
   // Returns the time, in nanoseconds, that a login at `now` carries. Its whole second is after
   // the epoch, because delegated credentials keep only seconds.
   std::int64_t LoginTime(engine::Timestamp now) const;
-  // Returns the epoch after a revocation at `now`. It is a minute ahead, and covers every LoginTime
+  // Returns `nanos` after a revocation at `now`. It is a minute ahead, and covers every LoginTime
   // so far.
-  SessionEpoch Next(engine::Timestamp now) const;
+  std::int64_t NextNanos(engine::Timestamp now) const;
 };
 
 struct SessionRevocations final : KeyedImage<SessionRevocationStream> {
@@ -37,7 +37,7 @@ struct SessionRevocations final : KeyedImage<SessionRevocationStream> {
   SessionEpoch Of(std::string_view user) const;
 };
 
-// Moves the user to Of(user).Next(context.clock).
+// Gives the user a new generation and Of(user).NextNanos(context.clock).
 engine::RecordDraft DraftSessionsEnd(const SessionRevocations& revocations, std::string_view user,
                                      std::string_view by, const engine::DecideContext& context);
 
