@@ -244,7 +244,12 @@ void Dispatcher::Start(const JobPtr& job) {
   const Route& route = *job->route;
   const Request& request = job->request();
   if (const auto* immediate = std::get_if<Immediate>(&route.action)) {
-    return job->responder.Answer(immediate->show(job->call));
+    if (GUARD("cursor.gated", job->confirmed == nullptr)) {
+      return job->responder.Answer(immediate->show(job->call));
+    }
+    // The gate has used the store, so the answer has a cursor and honours one.
+    auto refusal = job->ParseRead(store_);
+    return refusal ? job->Refuse(*std::move(refusal)) : Park(job);
   }
   job->responder = ReportIgnored(request, route.parameters, std::move(job->responder));
   if (auto refusal = RefuseAmbiguous(request, route.parameters)) {
@@ -320,7 +325,9 @@ void Dispatcher::OnCaughtUp(const JobPtr& job, const absl::StatusOr<engine::View
 
 void Dispatcher::Answer(const JobPtr& job) {
   const Read* read = job->read();
-  if (read == nullptr) {
+  if (const auto* immediate = std::get_if<Immediate>(&job->route->action)) {
+    job->answer = immediate->show(job->call);
+  } else if (read == nullptr) {
     job->answer = std::get<ProvenRead>(job->route->action).show(job->call, ProvenView(job->view));
   } else if (read->lanes == Read::Lanes::kAuditThenMain && job->lane != &store_.main()) {
     job->lane = &store_.main();
@@ -391,8 +398,15 @@ void Dispatcher::RunBlocking(const JobPtr& job, const Blocking& action) {
     return job->Refuse(*std::move(refusal));
   }
   job->confirmed = nullptr;
-  const auto task = [job, &action] {
-    Contain(job->request(), [&] { job->responder.Answer(action.run(job->call)); });
+  const auto task = [this, job, &action] {
+    Contain(job->request(), [&] {
+      Response response = action.run(job->call);
+      if (!GUARD("cursor.blocking", response.status == 503)) {
+        const engine::ViewPtr view = store_.main().Last();
+        AddPosition(store_, job->call.caller, view->tx, *view, response);
+      }
+      job->responder.Answer(std::move(response));
+    });
   };
   const auto enqueue = [job, &action, task] {
     if (!action.pool->Run(task)) {

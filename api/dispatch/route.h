@@ -61,7 +61,7 @@ struct Mutate {
   const char* unavailable_text = nullptr;
 };
 
-// An answer that needs no store. Query parameters are not checked.
+// An answer that needs no store, though its gate may. Query parameters are not checked.
 struct Immediate {
   std::function<Response(const Call&)> show;
 };

@@ -87,9 +87,6 @@ absl::StatusOr<Response> RunStep(Store& store, const Call* call, const CommitSte
   if (!flight.response.ok()) {
     engine::Log(engine::Severity::kWarning, "store failed a decision or proposal",
                 {{"error", engine::MessageOf(flight.response.status())}});
-  } else if (call != nullptr) {
-    const engine::ViewPtr view = store.main().Last();
-    AddPosition(store, call->caller, view->tx, *view, *flight.response);
   }
   return flight.response;
 }
