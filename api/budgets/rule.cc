@@ -1,5 +1,6 @@
 #include "api/budgets/rule.h"
 
+#include "engine/base/check.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 
@@ -10,13 +11,14 @@ constexpr std::size_t kMaxBucketsInBatch = 250'000;
 // No window reaches back this far.
 constexpr std::int64_t kOldestUsageMicros = std::chrono::days(95) / std::chrono::microseconds(1);
 
-std::optional<BudgetRule> ParseBudgetRule(const JsonValue& budget) {
+bool IsZeroLimit(const JsonValue& budget, const char* field) {
+  return policy::ValueAt(budget, field).is_number() && policy::NumberAt(budget, field) == 0;
+}
+
+BudgetRule ParseBudgetRule(const JsonValue& budget) {
   const auto text = [&budget](const char* field) { return policy::TextAt(budget, field); };
   const auto window = BudgetWindow::Parse(text("window"), text("period"));
-  if (!window || text("name").empty() || text("name").size() > engine::kMaxBudgetNameBytes ||
-      !policy::NameSet{"user", "group", "ring", "org"}.contains(text("scope"))) {
-    return std::nullopt;
-  }
+  ENGINE_CHECK(window.has_value());
   const JsonArray& alerts = policy::ListAt(budget, "alertAt");
   BudgetRule rule{
       .name = text("name"),
@@ -27,9 +29,11 @@ std::optional<BudgetRule> ParseBudgetRule(const JsonValue& budget) {
       .window_name = text("window"),
       .period = text("window") == "rolling" ? text("period") : "",
       .limit = SpendOf(policy::ValueAt(budget, "limitUSD"), policy::ValueAt(budget, "limitTokens")),
+      .is_closed = !GUARD("budgets.zero",
+                          !IsZeroLimit(budget, "limitUSD") && !IsZeroLimit(budget, "limitTokens")),
       .enforces = text("action") == "enforce",
       .alerts_json = alerts.empty() ? "[0.8]" : CanonicalJson(alerts)};
-  // A tiny limit is the way to block all spending, and must not be rounded to no limit.
+  // A tiny limit must not be rounded to no limit.
   if (rule.limit.nano_usd == 0 && policy::NumberAt(budget, "limitUSD") > 0) {
     rule.limit.nano_usd = 1;
   }
@@ -91,14 +95,11 @@ BudgetRules BudgetRulesOf(const policy::Policy& policy) {
   if (!policy.gateway) {
     return rules;
   }
-  policy::NameSet names;
   for (const JsonValue& budget : policy::ListAt(policy.gateway->json, "budgets")) {
-    auto rule = ParseBudgetRule(budget);
-    if (rule && GUARD("budgets.unique-name", names.insert(rule->name).second)) {
-      rules.push_back(*std::move(rule));
-    } else {
-      engine::Log(engine::Severity::kWarning, "a budget is invalid and is not counted",
-                  {{"budget", policy::TextAt(budget, "name")}});
+    rules.push_back(ParseBudgetRule(budget));
+    if (rules.back().is_closed) {
+      engine::Log(engine::Severity::kWarning, "a budget has a limit of 0; see halo policy check",
+                  {{"budget", rules.back().name}});
     }
   }
   return rules;

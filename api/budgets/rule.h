@@ -17,6 +17,8 @@ struct BudgetRule {
   std::string window_name;
   std::string period;
   engine::Spend limit;
+  // In `limit`, zero means no limit. This says that the policy's limit is 0, so nothing is allowed.
+  bool is_closed = false;
   bool enforces = false;
   std::string alerts_json;
 
@@ -28,8 +30,7 @@ struct BudgetRule {
 
 using BudgetRules = std::vector<BudgetRule>;
 
-// A policy is served despite errors in its budgets. This skips, with a warning, each budget whose
-// name, scope or window is unusable.
+// Loading has given each faulty budget a usable name, scope and window (api/policy/faults.h).
 BudgetRules BudgetRulesOf(const policy::Policy& policy);
 
 // Fails with kInvalidArgument if the report would change too many buckets for one transaction.

@@ -44,10 +44,14 @@ absl::StatusOr<Response> BudgetService::Check(const Call& call, const BudgetRule
   std::vector<const BudgetRule*> owners;
   std::vector<engine::BudgetRange> ranges;
   std::vector<engine::BudgetRange> enforced;
+  std::vector<std::size_t> closed;
   for (const BudgetRule& rule : rules) {
     for (const std::string& key : rule.KeysFor(check.spender)) {
       owners.push_back(&rule);
       ranges.push_back({rule.name, key, rule.window.From(now), rule.limit});
+      if (rule.enforces && rule.is_closed) {
+        closed.push_back(enforced.size());
+      }
       if (rule.enforces) {
         enforced.push_back(ranges.back());
       }
@@ -57,11 +61,11 @@ absl::StatusOr<Response> BudgetService::Check(const Call& call, const BudgetRule
   std::string body;
   JsonWriter json(body);
   json.BeginObject().Key("budgets").BeginArray();
-  bool is_exhausted = false;
+  bool is_exhausted = !closed.empty();
   for (std::size_t i = 0; i < ranges.size(); ++i) {
     const engine::BudgetCounter& counter = found[i][ranges[i].key];
     is_exhausted |= owners[i]->enforces && counter.Spent().Reaches(ranges[i].limit);
-    WriteBudgetStatus(*owners[i], ranges[i].key, counter, now, json);
+    WriteBudgetStatus(*owners[i], ranges[i].key, counter, now, StatusReader::kGateway, json);
   }
   json.EndArray();
   // Reserving comes last, so that a failed read leaves nothing reserved.
@@ -71,7 +75,7 @@ absl::StatusOr<Response> BudgetService::Check(const Call& call, const BudgetRule
         .counters = std::move(enforced),
         .amount = *check.reserve,
         .expires_at = {now.micros + check.ttl_seconds * 1'000'000}};
-    ASSIGN_OR_RETURN(const JsonObject outcome, Reserve(wanted, deadline));
+    ASSIGN_OR_RETURN(const JsonObject outcome, Reserve(wanted, std::move(closed), deadline));
     json.Key("reservation").Value(outcome);
   }
   json.EndObject();
@@ -80,8 +84,11 @@ absl::StatusOr<Response> BudgetService::Check(const Call& call, const BudgetRule
 }
 
 absl::StatusOr<JsonObject> BudgetService::Reserve(const engine::BudgetReservation& reservation,
+                                                  std::vector<std::size_t> refusing,
                                                   engine::Deadline deadline) {
-  ASSIGN_OR_RETURN(const auto refusing, store_->Reserve(reservation, deadline));
+  if (refusing.empty()) {
+    ASSIGN_OR_RETURN(refusing, store_->Reserve(reservation, deadline));
+  }
   reservations_.Add({{"outcome", refusing.empty() ? "granted" : "refused"}});
   if (refusing.empty()) {
     return JsonObject{{"granted", true},
@@ -147,7 +154,7 @@ absl::StatusOr<Response> BudgetService::List(const Call& call, const BudgetRules
           key.starts_with(rule.scope) && (rule.scope != "group" || rule.groups.contains(name)) &&
           (rule.scope != "ring" || rule.rings.empty() || rule.rings.contains(name));
       if (applies && (only_key.empty() || key == only_key)) {
-        WriteBudgetStatus(*owners[i], key, counter, now, json);
+        WriteBudgetStatus(*owners[i], key, counter, now, StatusReader::kPerson, json);
       }
     }
   }

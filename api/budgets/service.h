@@ -24,8 +24,9 @@ class BudgetService {
 
  private:
   std::shared_ptr<const BudgetRules> RulesOf(const std::shared_ptr<const policy::Policy>& policy);
+  // `refusing` has the indexes of the counters that are known to refuse.
   absl::StatusOr<JsonObject> Reserve(const engine::BudgetReservation& reservation,
-                                     engine::Deadline deadline);
+                                     std::vector<std::size_t> refusing, engine::Deadline deadline);
   void NoteFailure(const absl::Status& status);
 
   engine::Budgets* const store_;

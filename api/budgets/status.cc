@@ -1,6 +1,10 @@
 #include "api/budgets/status.h"
 
+#include <algorithm>
+
 #include <absl/strings/str_format.h>
+
+#include "engine/base/guard.h"
 
 namespace api {
 namespace {
@@ -17,20 +21,26 @@ std::string ExactDollars(std::int64_t nanos) {
 
 void WriteBudgetStatus(const BudgetRule& rule, const std::string& key,
                        const engine::BudgetCounter& counter, engine::Timestamp now,
-                       JsonWriter& json) {
+                       StatusReader reader, JsonWriter& json) {
   json.BeginObject().Key("budget").String(rule.name).Key("scope").String(rule.scope);
   json.Key("key").String(key).Key("window").String(rule.window_name);
   if (!rule.period.empty()) {
     json.Key("period").String(rule.period);
   }
   json.Key("action").String(rule.enforces ? "enforce" : "warn");
-  if (rule.limit.nano_usd > 0) {
-    json.Key("limitUSD").Raw(ExactDollars(rule.limit.nano_usd));
+  engine::Spend limit = rule.is_closed ? engine::Spend() : rule.limit;
+  engine::Spend spent = counter.Spent();
+  // A gateway reads a limit of 0 as no limit, so it gets the smallest one, used up.
+  if (!GUARD("budgets.zero-for-gateways", !rule.is_closed || reader != StatusReader::kGateway)) {
+    limit.nano_usd = 1;
+    spent.nano_usd = std::max<std::int64_t>(spent.nano_usd, 1);
   }
-  if (rule.limit.tokens > 0) {
-    json.Key("limitTokens").Int(rule.limit.tokens);
+  if (limit.nano_usd > 0 || rule.is_closed) {
+    json.Key("limitUSD").Raw(ExactDollars(limit.nano_usd));
   }
-  const engine::Spend spent = counter.Spent();
+  if (limit.tokens > 0) {
+    json.Key("limitTokens").Int(limit.tokens);
+  }
   json.Key("spentUSD").Raw(ExactDollars(spent.nano_usd)).Key("spentTokens").Int(spent.tokens);
   json.Key("alertAt").Raw(rule.alerts_json);
   json.Key("resetAt").String(

@@ -6,8 +6,10 @@
 
 namespace api {
 
+enum class StatusReader { kGateway, kPerson };
+
 void WriteBudgetStatus(const BudgetRule& rule, const std::string& key,
                        const engine::BudgetCounter& counter, engine::Timestamp now,
-                       JsonWriter& json);
+                       StatusReader reader, JsonWriter& json);
 
 }  // namespace api

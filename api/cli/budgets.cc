@@ -14,8 +14,8 @@ namespace {
 // `unit` is `USD` or `Tokens`, as in the names of the counter's members.
 std::string SpendCell(const JsonValue& counter, const std::string& unit, int decimals) {
   std::string text = absl::StrFormat("%.*f", decimals, policy::NumberAt(counter, "spent" + unit));
-  if (const double limit = policy::NumberAt(counter, "limit" + unit); limit > 0) {
-    absl::StrAppendFormat(&text, " of %.*f", decimals, limit);
+  if (const JsonValue& limit = policy::ValueAt(counter, "limit" + unit); limit.is_number()) {
+    absl::StrAppendFormat(&text, " of %.*f", decimals, policy::NumberAt(limit, ""));
   }
   if (const double reserved = policy::NumberAt(counter, "reserved" + unit); reserved > 0) {
     absl::StrAppendFormat(&text, " (%.*f reserved)", decimals, reserved);
@@ -25,7 +25,11 @@ std::string SpendCell(const JsonValue& counter, const std::string& unit, int dec
 
 double SpentFraction(const JsonValue& counter, const std::string& unit) {
   const double limit = policy::NumberAt(counter, "limit" + unit);
-  return limit > 0 ? policy::NumberAt(counter, "spent" + unit) / limit : 0;
+  if (limit > 0) {
+    return policy::NumberAt(counter, "spent" + unit) / limit;
+  }
+  // A limit of 0 is always used up.
+  return policy::ValueAt(counter, "limit" + unit).is_number() ? 1 : 0;
 }
 
 void PrintBudgets(const JsonValue& result, std::ostream& out) {

@@ -11,6 +11,7 @@
 #include "api/cli/terminal.h"
 #include "api/policy/load.h"
 #include "api/policy/snapshot.h"
+#include "api/policy/unenforced.h"
 #include "api/policy_routes/views.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -46,8 +47,10 @@ struct CheckedPolicy {
 absl::StatusOr<CheckedPolicy> CheckDirectory(const std::string& directory) {
   const auto loaded = policy::Load(directory);
   if (loaded.ok()) {
-    return CheckedPolicy{GUARD("cli.refused-policy", !(*loaded)->Refusal()) ? *loaded : nullptr,
-                         (*loaded)->IssuesAt(engine::SystemClock().Now())};
+    CheckedPolicy checked{GUARD("cli.refused-policy", !(*loaded)->Refusal()) ? *loaded : nullptr,
+                          (*loaded)->IssuesAt(engine::SystemClock().Now())};
+    std::ranges::move(policy::UnenforcedSections(**loaded), std::back_inserter(checked.issues));
+    return checked;
   }
   if (!absl::IsInvalidArgument(loaded.status())) {
     return loaded.status();

@@ -10,6 +10,7 @@
 #include "api/policy/merge.h"
 #include "api/policy/messages.h"
 #include "api/policy/snapshot.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
 namespace api::policy {
@@ -53,7 +54,9 @@ void AddRing(Document& document, Policy& policy) {
   ring.order = ValueAt(ring.json, "order").get_int64();
   ring.profile = TextAt(ring.json, "profile");
   ring.release = TextAt(ring.json, "release");
-  ring.percent = NumberAt(ring.json, "membership.percent");
+  // A faulty percentage takes nobody. The document keeps it, so the API shows what was written.
+  const double percent = NumberAt(ring.json, "membership.percent");
+  ring.percent = GUARD("ring.percent", percent >= 0 && percent <= 100) ? percent : 0;
   ring.is_default = FlagAt(ring.json, "membership.default");
   ring.opt_in = FlagAt(ring.json, "membership.optIn");
   for (const std::string& user : NamesAt(ring.json, "membership.users")) {

@@ -200,6 +200,11 @@ class Decoder {
         if (is_shown || member.Has(Field::kKeptEmpty) || !IsEmptyValue(value)) {
           object[member.name] = std::move(value);
         }
+      } else if (entry != nullptr && member.Has(Field::kKeptBlank)) {
+        document_.lines.emplace(MemberPath(path, member.name), entry->line);
+        const bool is_list =
+            member.shape == Field::Shape::kList || member.type == Field::Type::kTextOrList;
+        object[member.name] = is_list ? JsonValue(JsonArray()) : JsonValue();
       } else if (is_shown) {
         object[member.name] = Value(member, YamlNode(), path);
       }

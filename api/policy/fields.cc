@@ -25,6 +25,11 @@ constexpr Field Any(std::string_view name, unsigned traits = 0) {
 constexpr Field Texts(std::string_view name, unsigned traits = 0) {
   return Text(name, traits).List();
 }
+// Leaving such a field out lifts a restriction, so a blank or empty value must not mean the same.
+constexpr unsigned kRestricts = kKeptEmpty | kKeptBlank;
+constexpr Field AllowList(std::string_view name) {
+  return Texts(name, kRestricts | kWarnsIfEmpty);
+}
 constexpr Field Record(std::string_view name, std::span<const Field> members, unsigned traits = 0) {
   return {name, Field::Type::kRecord, traits, members.data(), members.size()};
 }
@@ -45,6 +50,8 @@ constexpr TextFormat kIssuerUrl = {
 constexpr TextFormat kGlob = {R"(([^\[\\]|\\.|\[(\^([^\]\\-]|\\.)|[^\]\\^-]|\\.)(-([^\]\\-]|\\.))?)"
                               R"((([^\]\\-]|\\.)(-([^\]\\-]|\\.))?)*\])*)",
                               "a valid glob pattern"};
+constexpr TextFormat kClaimValue = {R"([^\x00- \x7f]{1,256})",
+                                    "1 to 256 characters without blanks"};
 constexpr TextFormat kSubject = {R"(workload:([^{}]|\{[^{}]+\})+)",
                                  "`workload:` followed by text with balanced braces"};
 
@@ -113,7 +120,7 @@ constexpr Field kExtensions[] = {
     Texts("artifacts").Naming("artifact"),
 };
 constexpr Field kAgentLimits[] = {Integer("maxDepth").UpTo(5),
-                                  Texts("remote").Naming("remote agent")};
+                                  AllowList("remote").Naming("remote agent")};
 constexpr Field kProfile[] = {
     Text("apiVersion"),
     Text("kind"),
@@ -152,19 +159,19 @@ constexpr Field kRing[] = {
 };
 
 // Experiment
-constexpr Field kVariant[] = {kName, Number("weight", kShown),
+constexpr Field kVariant[] = {kName, Number("weight", kShown | kKeptBlank),
                               Record("routes", kModelRoute, kRoute | kByAlias).Map(),
                               Text("profile").Naming("profile"), Flag("control")};
 constexpr Field kMetrics[] = {Record("primary", kGoal, kShown), Record("guardrails", kGoal).List()};
 constexpr Field kStopping[] = {Text("method", kShown).OneOf("msprt, fixed"),
-                               Number("alpha").UpTo(1), Integer("minSamples"), Integer("maxDays"),
-                               Number("maxSpendUSD")};
+                               Number("alpha").UpTo(1), Integer("minSamples", kKeptBlank),
+                               Integer("maxDays", kKeptBlank), Number("maxSpendUSD", kKeptBlank)};
 constexpr Field kExperiment[] = {
     Text("apiVersion"),
     Text("kind"),
     kName,
     Text("labels").Map(),
-    Text("type", kShown).OneOf("ab, canary, shadow"),
+    Text("type", kShown | kKeptBlank).OneOf("ab, canary, shadow"),
     kAxis,
     Text("status").OneOf("draft, running, paused, concluded"),
     Texts("rings", kRequired).Naming("ring"),
@@ -197,13 +204,13 @@ constexpr Field kPrice[] = {Number("inputPerMTok", kShown), Number("outputPerMTo
 constexpr Field kBudget[] = {
     kName,
     Text("scope", kRequired).OneOf("user, group, ring, org"),
-    Texts("groups"),
-    Texts("rings").Naming("ring"),
+    Texts("groups", kRestricts),
+    Texts("rings", kRestricts).Naming("ring"),
     Text("window", kRequired).OneOf("day, week, month, rolling"),
     Text("period"),
-    Number("limitUSD"),
-    Integer("limitTokens"),
-    Text("action").OneOf("warn, enforce"),
+    Number("limitUSD", kRestricts),
+    Integer("limitTokens", kRestricts),
+    Text("action", kRestricts).OneOf("warn, enforce"),
     Number("alertAt").UpTo(1).List(),
 };
 constexpr Field kGateway[] = {
@@ -224,8 +231,12 @@ constexpr Field kGateway[] = {
 
 // Toggle
 constexpr Field kToggleRule[] = {
-    Text("name"),   Texts("rings").Naming("ring"),           Texts("groups"),
-    Texts("users"), Number("percent", kKeptEmpty).UpTo(100), Text("effect").OneOf("on, off"),
+    Text("name"),
+    Texts("rings", kRestricts).Naming("ring"),
+    Texts("groups", kRestricts),
+    Texts("users", kRestricts),
+    Number("percent", kRestricts).UpTo(100),
+    Text("effect", kRestricts).OneOf("on, off"),
 };
 constexpr Field kPatch[] = {Record("mcpServers", kServer, kNamed).List(),
                             Record("hooks", kHook).List(), Text("env").Map(),
@@ -253,7 +264,7 @@ constexpr Field kBaseline[] = {Text("release")};
 constexpr Field kScorecard[] = {Text("file", kRequired), Text("variant", kShown),
                                 Number("minPass1").UpTo(1), Number("maxRegression", kKeptEmpty)};
 constexpr Field kGates[] = {Record("guardrails", kGoal).List(), Record("scorecard", kScorecard),
-                            Flag("approval")};
+                            Flag("approval", kKeptBlank)};
 constexpr Field kStep[] = {
     kName,
     Text("strategy", kRequired).OneOf("canary, holdout, dark-launch, progressive, blue-green"),
@@ -306,10 +317,21 @@ constexpr Field kUnit[] = {
 // halos.yaml
 constexpr Field kRoles[] = {Texts("viewer"), Texts("operator"), Texts("approver"), Texts("auditor"),
                             Texts("admin")};
+constexpr Field ClaimValues(std::string_view name) {
+  return Field{name, Field::Type::kTextOrList, kRestricts | kWarnsIfEmpty}.Like(kClaimValue);
+}
 constexpr Field kIdentity[] = {
-    Text("issuer"),      Text("clientID"),     Text("audience"),        Text("userClaim"),
-    Text("groupsClaim"), Texts("adminGroups"), Record("roles", kRoles), Any("groupsOverage"),
-    Any("requireAcr"),   Any("requireAmr"),    Any("roleBindings"),
+    Text("issuer"),
+    Text("clientID"),
+    Text("audience"),
+    Text("userClaim"),
+    Text("groupsClaim"),
+    Texts("adminGroups"),
+    Record("roles", kRoles),
+    Any("groupsOverage"),
+    ClaimValues("requireAcr"),
+    ClaimValues("requireAmr"),
+    Any("roleBindings"),
 };
 constexpr Field kSelfService[] = {
     Flag("enabled"), Texts("launchers").OneOf("devcontainer, codespaces, coder, laptop"),
@@ -328,23 +350,23 @@ constexpr Field kWorkloadRule[] = {
 constexpr Field kWorkloads[] = {
     Text("audience", kRequired), Record("issuers", kIssuer, kShown | kNamed).List(),
     Record("rules", kWorkloadRule, kShown | kNamed).List(), Flag("experiments")};
-constexpr Field kActor[] = {kName, Texts("harnesses").Naming("harness"), Texts("groups"),
-                            Texts("models").Naming("model alias")};
+constexpr Field kActor[] = {kName, AllowList("harnesses").Naming("harness"), AllowList("groups"),
+                            AllowList("models").Naming("model alias")};
 constexpr Field kRemote[] = {
     kName,
     Text("cardURL", kRequired).Like(kHttpsUrl),
     Text("digest", kRequired).Like(kDigest),
     Text("publicKey"),
     Text("jwksURL").Like(kHttpsUrl),
-    Texts("skills"),
-    Texts("rings").Naming("ring"),
-    Texts("units").Naming("unit"),
+    AllowList("skills"),
+    AllowList("rings").Naming("ring"),
+    AllowList("units").Naming("unit"),
 };
 constexpr Field kAgents[] = {
     Integer("maxDepth").UpTo(5),
     Integer("maxTTLSeconds").UpTo(3600),
     Flag("experiments"),
-    Texts("allowedModels").Naming("model alias"),
+    AllowList("allowedModels").Naming("model alias"),
     Texts("deniedTools"),
     Record("actors", kActor, kNamed).List(),
     Record("remote", kRemote, kNamed).List(),

@@ -27,15 +27,17 @@ struct Field {
   enum class Type { kText, kFlag, kInteger, kNumber, kRecord, kTextOrList, kAny };
   enum class Shape { kOne, kList, kMap };
   enum Trait : unsigned {
-    kShown = 1,       // The JSON has the field even if it is empty or missing.
-    kKeptEmpty = 2,   // An empty value differs from a missing one.
-    kRequired = 4,    // An empty value is an issue. The field is always shown.
-    kAddsUp = 8,      // A merge unites the lists.
-    kShorthand = 16,  // A scalar stands for the record's first member.
-    kNamed = 32,      // The records of the list have unique names.
-    kByHarness = 64,  // The keys of the mapping are harnesses.
-    kByAlias = 128,   // The keys of the mapping are model aliases.
-    kRoute = 256,     // The record is a model route.
+    kShown = 1,            // The JSON has the field even if it is empty or missing.
+    kKeptEmpty = 2,        // An empty value differs from a missing one.
+    kRequired = 4,         // An empty value is an issue. The field is always shown.
+    kAddsUp = 8,           // A merge unites the lists.
+    kShorthand = 16,       // A scalar stands for the record's first member.
+    kNamed = 32,           // The records of the list have unique names.
+    kByHarness = 64,       // The keys of the mapping are harnesses.
+    kByAlias = 128,        // The keys of the mapping are model aliases.
+    kRoute = 256,          // The record is a model route.
+    kKeptBlank = 512,      // A key without a value stays, as null or as an empty list.
+    kWarnsIfEmpty = 1024,  // The list gives a warning if it is written without entries.
   };
 
   std::string_view name;

@@ -6,6 +6,7 @@
 #include "api/policy/bounds.h"
 #include "api/policy/decode.h"
 #include "api/policy/directory.h"
+#include "api/policy/faults.h"
 #include "api/policy/simple.h"
 #include "api/policy/validate.h"
 #include "engine/base/status_macros.h"
@@ -45,9 +46,12 @@ absl::StatusOr<std::shared_ptr<const Policy>> LoadContents(const Contents& conte
   RETURN_IF_ERROR(contents.status);
   ASSIGN_OR_RETURN(std::vector<Document> documents, DecodeFiles(contents));
   RETURN_IF_ERROR(ExpandSimpleMode(*contents.root, documents));
+  Findings findings;
+  RETURN_IF_ERROR(CloseFaults(documents, findings));
   auto policy = std::make_shared<Policy>();
   RETURN_IF_ERROR(Assemble(*contents.root, std::move(documents), *policy));
-  policy->issues = Validate(*policy, contents);
+  Validate(*policy, contents, findings);
+  policy->issues = findings.issues();
   policy->loaded_at = engine::SystemClock().Now();
   return policy;
 }

@@ -33,7 +33,7 @@ void MergeField(const Field& field, const JsonValue& over, JsonValue& base) {
     }
   } else if (field.Has(Field::kAddsUp) && base.is_array()) {
     Unite(ListAt(over, ""), base.get_array());
-  } else if (base.is_null() || !IsEmptyValue(over) ||
+  } else if (base.is_null() || !IsEmptyValue(over) || field.Has(Field::kWarnsIfEmpty) ||
              (field.type == Field::Type::kAny && !over.is_null())) {
     base = over;
   }

@@ -71,6 +71,16 @@ void WriteRootMembers(const Policy& policy, std::span<const RootMember> members,
   }
 }
 
+// A gateway would put everybody into a ring of over 100 percent, which takes nobody here.
+std::vector<Ring> WithoutFaultyPercent(std::vector<Ring> rings) {
+  for (Ring& ring : rings) {
+    if (ring.percent == 0) {
+      ring.json.at("membership").get_object().stable_erase("percent");
+    }
+  }
+  return rings;
+}
+
 std::string OrgText(const Policy& policy) {
   std::string text;
   JsonWriter json(text);
@@ -82,7 +92,7 @@ std::string OrgText(const Policy& policy) {
     WriteInOrder(profile.json, json.Key(profile.name));
   }
   json.EndObject();
-  WriteDocuments("Rings", policy.rings, json);
+  WriteDocuments("Rings", WithoutFaultyPercent(policy.rings), json);
   WriteDocuments("Experiments", policy.experiments, json);
   WriteDocuments("Toggles", policy.toggles, json);
   WriteDocuments("Rollouts", policy.rollouts, json);

@@ -41,21 +41,6 @@ void CheckGateway(const Document& gateway, Findings& findings) {
       }
     }
   }
-  std::size_t index = 0;
-  for (const JsonValue& budget : ListAt(gateway.json, "budgets")) {
-    const std::string path = ElementPath("budgets", index++);
-    if (NumberAt(budget, "limitUSD") == 0 && NumberAt(budget, "limitTokens") == 0) {
-      findings.Error(gateway, path, "a budget needs limitUSD or limitTokens");
-    }
-    if (TextAt(budget, "scope") == "group" && ListAt(budget, "groups").empty()) {
-      findings.Error(gateway, path + ".groups", "the scope `group` needs groups");
-    }
-    const auto period = ParseBake(TextAt(budget, "period")).value_or(engine::Duration::zero());
-    if (TextAt(budget, "window") == "rolling" &&
-        (period < std::chrono::hours(1) || period > std::chrono::hours(2160))) {
-      findings.Error(gateway, path + ".period", "a rolling window needs a period of 1h to 2160h");
-    }
-  }
 }
 
 void CheckProfile(const Profile& profile, bool is_shipped, Findings& findings) {
@@ -202,8 +187,7 @@ NameSet ShippedProfiles(const Policy& policy) {
   return names;
 }
 
-std::vector<Issue> Validate(const Policy& policy, const Contents& contents) {
-  Findings findings;
+void Validate(const Policy& policy, const Contents& contents, Findings& findings) {
   CheckFields(policy, findings);
   CheckWorkloads(policy.root, findings);
   CheckAgents(policy.root, findings);
@@ -231,7 +215,6 @@ std::vector<Issue> Validate(const Policy& policy, const Contents& contents) {
   for (const Toggle& toggle : policy.toggles) {
     CheckToggle(toggle, findings);
   }
-  return findings.issues();
 }
 
 }  // namespace api::policy

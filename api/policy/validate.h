@@ -2,14 +2,12 @@
 
 #pragma once
 
-#include <vector>
-
 #include "api/policy/directory.h"
 #include "api/policy/findings.h"
 
 namespace api::policy {
 
-std::vector<Issue> Validate(const Policy& policy, const Contents& contents);
+void Validate(const Policy& policy, const Contents& contents, Findings& findings);
 
 // Returns the names of the profiles that rings and variants give to users.
 NameSet ShippedProfiles(const Policy& policy);

@@ -63,7 +63,13 @@ class FieldChecker {
     const bool is_blank = value.is_string() && engine::Trim(ViewOf(value)).empty();
     if (field.Has(Field::kRequired) && (is_blank || IsEmptyValue(value))) {
       Error(path, absl::StrFormat("%s is required and must not be empty", field.name));
-    } else if (field.shape == Field::Shape::kList) {
+    } else if (field.Has(Field::kWarnsIfEmpty) && value.is_array() && IsEmptyValue(value)) {
+      const bool is_requirement = field.type == Field::Type::kTextOrList;
+      findings_.Warn(*document_, path,
+                     absl::StrFormat("%s is empty, so it %s nothing", field.name,
+                                     is_requirement ? "requires" : "allows"));
+    } else if (field.shape == Field::Shape::kList ||
+               (field.shape == Field::Shape::kOne && value.is_array())) {
       List(field, value.get_array(), path);
     } else if (field.shape == Field::Shape::kMap) {
       for (const auto& entry : value.get_object()) {

@@ -6,6 +6,7 @@
 #include "api/policy/directory.h"
 #include "api/policy/file_events.h"
 #include "api/policy/load.h"
+#include "api/policy/unenforced.h"
 #include "api/policy/workloads.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -145,6 +146,10 @@ class Watcher::Loop {
                 {{"org", policy->org},
                  {"digest", policy->digest},
                  {"issues", policy->IssuesAt(engine::SystemClock().Now()).size()}});
+    for (const Issue& section : UnenforcedSections(*policy)) {
+      engine::Log(engine::Severity::kWarning, "a section of the policy is not enforced",
+                  {{"section", section.path}});
+    }
     const engine::MutexLock lock(mutex_);
     good_.swap(policy);  // The old policy is freed outside the lock.
     is_refused_ = false;

@@ -2,6 +2,7 @@
 
 #include "api/control/kill_key.h"
 #include "api/evidence/capability.h"
+#include "api/policy/unenforced.h"
 #include "api/policy/watcher.h"
 #include "api/policy_routes/handlers.h"
 #include "engine/base/guard.h"
@@ -42,6 +43,11 @@ void AddPolicyMetrics(policy::Watcher* watcher, Samples& samples) {
                   {{"digest", current.good->digest}});
     samples.Gauge("halo_server_policy_stale", "1 while the directory holds an unusable policy.",
                   current.is_stale);
+    for (const policy::Issue& section : policy::UnenforcedSections(*current.good)) {
+      samples.Gauge("halo_server_policy_unenforced",
+                    "A section that Halo carries and does not enforce; always 1.", 1,
+                    {{"section", section.path}});
+    }
   }
 }
 

@@ -1,6 +1,7 @@
 #include "api/policy_routes/views.h"
 
 #include "api/policy/secrets.h"
+#include "api/policy/unenforced.h"
 #include "engine/base/status_message.h"
 
 namespace api {
@@ -65,6 +66,10 @@ void WritePolicy(const policy::Policy& policy, engine::Timestamp now, JsonWriter
     json.Key("path").String(issue.path);
     json.Key("message").String(issue.message);
     json.EndObject();
+  }
+  json.EndArray().Key("unenforced").BeginArray();
+  for (const policy::Issue& section : policy::UnenforcedSections(policy)) {
+    json.String(section.path);
   }
   json.EndArray().EndObject();
 }

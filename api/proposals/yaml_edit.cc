@@ -149,7 +149,7 @@ class DocumentEditor {
       }
     }
     if (labels.size() == present.size()) {
-      return absl::InvalidArgumentError("the list would become empty and so restrict nobody");
+      return absl::InvalidArgumentError("the list would become empty");
     }
     std::vector<bool> is_removed;
     for (const JsonValue& entry : std::exchange(list, JsonArray())) {

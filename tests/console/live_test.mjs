@@ -92,6 +92,18 @@ export async function AnEditOfThePolicyChangesRolesAtOnce() {
   await tab.sees('web-search');
 }
 
+export async function ThePolicyPageNamesWhatIsNotEnforced() {
+  const tab = await open(company(), 'viewer', 'policy');
+  const file = `${tab.server.folder}/policy/halos.yaml`;
+  const before = readFileSync(file, 'utf8');
+  try {
+    writeFileSync(file, `${before}\ngovernance: {quorum: 2}\n`);
+    await tab.sees('Halo carries governance into the snapshot and does not enforce it.');
+  } finally {
+    writeFileSync(file, before);
+  }
+}
+
 export async function AKillWorksWhenOnlyTheStreamIsBlocked() {
   const tab = await newTab(await new Server('--memory').start());
   tab.expected = /changes$/;

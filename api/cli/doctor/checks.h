@@ -49,6 +49,7 @@ void JudgeCertificates(const std::string& name, const std::string& pem, Findings
 void JudgeClock(const std::string& name, double store_ahead_seconds, Findings& findings);
 void JudgeOrderTime(double ahead_seconds, Findings& findings);
 void JudgeVersions(const std::map<std::string, int>& replicas, Findings& findings);
+void JudgeUnenforced(const std::string& section, Findings& findings);
 void JudgeSink(const std::string& name, std::uint64_t lag, const std::string& error,
                Findings& findings);
 

@@ -6,6 +6,7 @@
 #include "api/cli/doctor/checks.h"
 #include "api/cli/local_policy.h"
 #include "api/export/config.h"
+#include "api/policy/unenforced.h"
 #include "api/text_file.h"
 #include "engine/base/status_message.h"
 
@@ -33,6 +34,9 @@ void CheckPolicyDirectory(const std::string& directory, Findings& findings) {
     findings.Warn("policy",
                   absl::StrFormat("the policy in %s has %d issues", directory, issues.size()),
                   kAdvice);
+  }
+  for (const policy::Issue& section : policy::UnenforcedSections(**loaded)) {
+    JudgeUnenforced(section.path, findings);
   }
   findings.Ok("policy", "the policy in " + directory + " is valid");
 }

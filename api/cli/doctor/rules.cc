@@ -81,6 +81,11 @@ void JudgeVersions(const std::map<std::string, int>& replicas, Findings& finding
   }
 }
 
+void JudgeUnenforced(const std::string& section, Findings& findings) {
+  findings.Warn("policy", "Halo carries " + section + " and does not enforce it",
+                "Make sure that another program enforces it, or remove it from the policy.");
+}
+
 void JudgeSink(const std::string& name, std::uint64_t lag, const std::string& error,
                Findings& findings) {
   constexpr std::uint64_t kLongBacklog = 10'000;

@@ -55,11 +55,15 @@ void JudgeMetrics(const std::string& name, Series series, Findings& findings) {
   JudgeClock(name, series["halo_clock_skew_seconds"], findings);
   JudgeOrderTime(series["halo_order_time_ahead_seconds"], findings);
   constexpr std::string_view kVersions = "halo_replica_versions{version=\"";
+  constexpr std::string_view kUnenforced = "halo_server_policy_unenforced{section=\"";
   std::map<std::string, int> versions;
   for (const auto& [key, count] : series) {
     if (key.starts_with(kVersions)) {
       versions[key.substr(kVersions.size(), key.rfind('"') - kVersions.size())] =
           static_cast<int>(count);
+    } else if (key.starts_with(kUnenforced)) {
+      JudgeUnenforced(key.substr(kUnenforced.size(), key.rfind('"') - kUnenforced.size()),
+                      findings);
     }
   }
   if (!versions.empty()) {

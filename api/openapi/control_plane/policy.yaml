@@ -164,7 +164,7 @@ components:
     Policy:
       type: object
       additionalProperties: false
-      required: [org, rings, profiles, experiments, issues]
+      required: [org, rings, profiles, experiments, issues, unenforced]
       properties:
         org: {type: string}
         gateway: {$ref: '#/components/schemas/PolicyGateway'}
@@ -172,6 +172,10 @@ components:
         profiles: {$ref: '#/components/schemas/Texts'}
         experiments: {type: array, items: {$ref: '#/components/schemas/Experiment'}}
         issues: {type: array, items: {$ref: '#/components/schemas/PolicyIssue'}}
+        unenforced:
+          description: The sections that Halo carries and does not enforce.
+          type: array
+          items: {type: string}
     PolicyIssue:
       type: object
       additionalProperties: false

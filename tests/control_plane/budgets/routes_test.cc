@@ -147,9 +147,6 @@ TEST_P(BudgetRulesTest, UsageLandsInTheWindowOfItsTime) {
 
 TEST_P(BudgetRulesTest, ThePolicyInForceMapsRecordsToCounters) {
   Edit("scope: org,", "scope: org, groups: [ml], rings: [ga],");
-  Edit("upstreams:", R"(  - {name: all, scope: org, window: day, limitUSD: 1}
-  - {name: broken, scope: org, window: rolling, limitUSD: 1}
-upstreams:)");
   Start();
   Use(a(), "one", R"({"subject":"al","groups":["ml"],"ring":"ga","usd":1},
                      {"groups":["ml"],"usd":2}, {"ring":"ga","usd":4})");
@@ -160,6 +157,38 @@ upstreams:)");
   Start();
   Edit("# {name: person", "- {name: person");
   EXPECT_TRUE(Eventually([&] { return Spent(Check(a())) == "user:al=1"; }));
+}
+
+TEST_P(BudgetRulesTest, ALimitOfZeroStopsSpending) {
+  Start();
+  const std::string call = R"({"subject":"al","reserve":{"tokens":1}})";
+  std::string written = "limitUSD: 10, action: enforce";
+  for (const char* closed : {"limitUSD: 0, limitTokens: 900, action: enforce",
+                             "limitUSD: 500, limitTokens: 0, action: Enforce",
+                             "limitUSD: -1, limitTokens: 900, action: block"}) {
+    Edit(std::exchange(written, closed), closed);
+    const Answer answer = Check(a(), call);
+    EXPECT_EQ(answer.At("/reservation/refusedBy"), R"([{"budget":"person","key":"user:al"}])");
+    // A gateway refuses a call if a positive limit is reached.
+    EXPECT_THAT(answer.body, HasSubstr(R"("action":"enforce","limitUSD":0.000000001,)"
+                                       R"("spentUSD":0.000000001,)"));
+  }
+  Use(a(), "one");
+  EXPECT_THAT(a().Get("/api/v1/budgets?budget=person").body,
+              HasSubstr(R"("limitUSD":0,"spentUSD":6,)"));
+  Edit(written, "limitUSD: 0");
+  EXPECT_EQ(Check(a(), call).At("/reservation/granted"), "true");
+}
+
+TEST_P(BudgetRulesTest, AFaultyBudgetRefusesCallsAndCountsNothingTwice) {
+  Edit("upstreams:", R"(  - {name: all, scope: org, window: day, limitUSD: 99, action: enforce}
+  - {name: odd, scope: person, window: daily, limitUSD: 99, action: enforce}
+upstreams:)");
+  Start();
+  Use(a(), "one");
+  EXPECT_EQ(Listed("?budget=all"), "org=6");
+  EXPECT_EQ(Check(a(), R"({"reserve":{"usd":1}})").At("/reservation/refusedBy"),
+            R"([{"budget":"faulty-1","key":"org"},{"budget":"odd","key":"org"}])");
 }
 
 TEST_P(BudgetRulesTest, AGroupThatLeftABudgetIsNotListed) {

@@ -79,7 +79,7 @@ const enforcement = (tools) =>
   );
 
 export async function load() {
-  const [{ org, rings, profiles, issues }, tools] = await Promise.all([
+  const [{ org, rings, profiles, issues, unenforced }, tools] = await Promise.all([
     get('policy'),
     get('harnesses'),
   ]);
@@ -87,7 +87,7 @@ export async function load() {
     head(
       'Policy',
       status(
-        issues.length ? 'warn' : 'ok',
+        issues.length || unenforced.length ? 'warn' : 'ok',
         `The policy of ${org} has `,
         `${count(rings.length, 'ring')}, ${count(profiles.length, 'profile')} and `,
         `${count(issues.length, 'problem')}.`,
@@ -104,6 +104,21 @@ export async function load() {
               'li',
               status(issue.severity === 'error' ? 'bad' : 'warn', capital(issue.severity)),
               h('p', sentence(issue.message), note(issue.path)),
+            ),
+          ),
+        ),
+      ),
+    unenforced.length > 0 &&
+      part(
+        'Not enforced',
+        null,
+        rows(
+          '96px 1fr',
+          unenforced.map((section) =>
+            h(
+              'li',
+              status('warn', 'Warning'),
+              h('p', `Halo carries ${section} into the snapshot and does not enforce it.`),
             ),
           ),
         ),

@@ -15,9 +15,12 @@ export const pollMs = 5000;
 export const readBudgets = async () =>
   /** @type {Budget[]} */ ((await get('policy')).gateway?.budgets ?? []);
 
+/** A limit of 0 is always used up. @param {number} spent @param {number} [limit] */
+const usedOf = (spent, limit) => (limit === 0 ? 1 : spent / (limit ?? Infinity));
+
 /** Returns the used fraction of the nearer limit. @param {Counter} counter */
 export const used = ({ spentUSD, spentTokens, limitUSD, limitTokens }) =>
-  Math.max(limitUSD ? spentUSD / limitUSD : 0, limitTokens ? spentTokens / limitTokens : 0);
+  Math.max(usedOf(spentUSD, limitUSD), usedOf(spentTokens, limitTokens));
 
 /** Returns the fullest counter first. @param {string} [budget] */
 export const readCounters = async (budget) =>
@@ -59,12 +62,12 @@ export function spend(counter) {
     meter(
       name,
       `${format(spent)} of ${format(limit)}`,
-      spent / limit,
-      toneOf(counter, spent / limit),
+      usedOf(spent, limit),
+      toneOf(counter, usedOf(spent, limit)),
     );
   return h(
     'div.stack',
-    limitUSD && use('Spend', spentUSD, limitUSD, dollars),
+    limitUSD !== undefined && use('Spend', spentUSD, limitUSD, dollars),
     limitTokens && use('Tokens', spentTokens, limitTokens),
     reserved && note(`Running calls have reserved ${reserved}.`),
   );
@@ -72,7 +75,7 @@ export function spend(counter) {
 
 /** @param {Budget} budget */
 export const limitText = ({ limitUSD, limitTokens, window, period }) =>
-  amounts(limitUSD, limitTokens).join(' or ') +
+  (limitUSD === 0 || limitTokens === 0 ? dollars(0) : amounts(limitUSD, limitTokens).join(' or ')) +
   (window === 'rolling' ? ` in any ${period}` : ` a ${window}`);
 
 /** @param {Budget} budget */

@@ -1,0 +1,14 @@
+// Names the sections of a policy that Halo carries and does not enforce. Thread-safe; never blocks.
+
+#pragma once
+
+#include <vector>
+
+#include "api/policy/policy.h"
+
+namespace api::policy {
+
+// Returns a warning for each such section that is not empty. Its `path` is the section's name.
+std::vector<Issue> UnenforcedSections(const Policy& policy);
+
+}  // namespace api::policy
