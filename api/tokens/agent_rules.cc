@@ -7,6 +7,7 @@
 #include "api/policy/assign.h"
 #include "api/policy/merge.h"
 #include "api/policy/messages.h"
+#include "api/tokens/credential_groups.h"
 #include "engine/base/guard.h"
 
 namespace api {
@@ -17,9 +18,14 @@ bool ListsAnyOf(const JsonValue& entry, const char* list, const policy::Names& n
   return std::ranges::any_of(names, [&](const std::string& name) { return listed.contains(name); });
 }
 
-// An empty list sets no limit.
+// A missing list sets no limit, and an empty one allows nothing.
+bool SetsNoLimit(const JsonValue& entry, const char* list) {
+  return policy::ListAt(entry, list).empty() &&
+         GUARD("agents.emptied", policy::ValueAt(entry, list).is_null());
+}
+
 bool AdmitsAnyOf(const JsonValue& entry, const char* list, const policy::Names& names) {
-  return policy::ListAt(entry, list).empty() || ListsAnyOf(entry, list, names);
+  return SetsNoLimit(entry, list) || ListsAnyOf(entry, list, names);
 }
 
 std::int64_t PositiveOr(const JsonValue& entry, const char* name, std::int64_t fallback) {
@@ -35,7 +41,7 @@ AgentRules::AgentRules(const policy::Policy& policy, const Credential& credentia
       agents_(policy::ValueAt(policy.root.json, "agents")),
       ring_(RingOf(policy, credential.subject, credential.groups)),
       unit_(UnitOf(policy, credential.subject, credential.groups)) {
-  if (ring_ != nullptr && !ring_->profile.empty()) {
+  if (ring_ != nullptr) {
     const policy::Profile* profile = policy.FindProfile(ring_->profile);
     has_broken_profile_ = profile == nullptr || !profile->resolved.ok();
     if (!has_broken_profile_) {
@@ -85,6 +91,9 @@ std::string AgentRules::ActorFault(const AgentActor& actor) const {
 }
 
 std::string AgentRules::ChainFault() const {
+  if (!GUARD("credential.narrowed", !MayLackNamedGroups(policy_, credential_))) {
+    return "the credential may lack a group that the policy names; delegate from the session again";
+  }
   for (const AgentActor& actor : credential_.actors) {
     if (std::string fault = ActorFault(actor); !fault.empty()) {
       return fault;
@@ -105,8 +114,7 @@ std::string AgentRules::ChainFault() const {
 }
 
 std::string AgentRules::RemoteFault(const JsonValue& remote, const std::string& skill) const {
-  const bool is_for_all =
-      policy::ListAt(remote, "rings").empty() && policy::ListAt(remote, "units").empty();
+  const bool is_for_all = SetsNoLimit(remote, "rings") && SetsNoLimit(remote, "units");
   if (!GUARD("egress.cohort", is_for_all || ListsAnyOf(remote, "rings", {ring()}) ||
                                   ListsAnyOf(remote, "units", units_))) {
     return "the remote agent is not listed for the subject's ring or unit";
@@ -134,15 +142,23 @@ absl::StatusOr<policy::Names> AgentRules::ModelsFor(const std::string& scope) co
     (word.starts_with("model:") ? wanted : groups).insert(word.substr(word.find(':') + 1));
   }
   // Groups decide the ring and the budgets, so an agent could escape a limit by dropping one.
-  if (!GUARD("scope.groups", groups.empty() || groups == NameSet(credential_.groups.begin(),
-                                                                 credential_.groups.end()))) {
+  const auto names_exactly = [&groups](const policy::Names& names) {
+    return groups == NameSet(names.begin(), names.end());
+  };
+  if (!GUARD("scope.groups", groups.empty() || names_exactly(credential_.groups) ||
+                                 names_exactly(NamedGroups(policy_, credential_.groups)))) {
     return absl::PermissionDeniedError("scope must name all groups of the subject, or none");
+  }
+  const JsonValue& actor = FindActor(credential_.actors.back().name);
+  for (const auto& [entry, list] : {std::pair(&agents_, "allowedModels"), {&actor, "models"}}) {
+    if (policy::ListAt(*entry, list).empty() && !SetsNoLimit(*entry, list)) {
+      return absl::PermissionDeniedError(absl::StrFormat("the policy's list %s is empty", list));
+    }
   }
   NameSet models;
   for (const NameSet& limit :
        {NameSet(credential_.models.begin(), credential_.models.end()),
-        policy::NameSetAt(agents_, "allowedModels"),
-        policy::NameSetAt(FindActor(credential_.actors.back().name), "models")}) {
+        policy::NameSetAt(agents_, "allowedModels"), policy::NameSetAt(actor, "models")}) {
     if (models.empty()) {
       models = limit;
     } else if (!limit.empty()) {

@@ -4,6 +4,7 @@
 
 #include "api/dispatch/commit.h"
 #include "api/tokens/agent_rules.h"
+#include "api/tokens/credential_groups.h"
 #include "api/tokens/routes.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
@@ -25,14 +26,15 @@ Credential ChildCredential(Credential parent, const ExchangeForm& form) {
 // little remains to be done under the journal's lock.
 class Delegation {
  public:
-  // `session` is null unless the parent stands for one.
+  // `session` is null unless the parent stands for one. `may_narrow` allows NarrowGroups.
   Delegation(const Call& call, const ExchangeForm& form, const Credential& parent,
-             const Cookie* session)
+             const Cookie* session, bool may_narrow)
       : call_(call),
         parent_(parent),
         session_(session),
         expires_in_(form.Get("expires_in")),
         child_(ChildCredential(parent, form)),
+        groups_mark_(may_narrow ? NarrowGroups(*call.policy.good, child_) : ""),
         rules_(*call.policy.good, child_),
         chain_fault_(rules_.ChainFault()),
         models_(rules_.ModelsFor(form.Get("scope"))) {}
@@ -66,9 +68,13 @@ class Delegation {
     if (!parent_.IsCurrent(now)) {
       return TokenRuling{SubjectTokenRejected()};
     }
-    const std::int64_t longest = std::min(rules_.MaxSeconds(), parent_.expires_at - now);
+    std::int64_t longest = std::min(rules_.MaxSeconds(), parent_.expires_at - now);
+    if (!GUARD("credential.narrowed-life", groups_mark_.empty())) {
+      longest = std::min(longest, kNarrowedCredentialSeconds);
+    }
     const auto seconds = ParseInteger(expires_in_, 1, longest);
     child_.Begin(now, seconds.value_or(longest));
+    child_.jti += groups_mark_;
     ASSIGN_OR_RETURN(const std::string dead, WhyDead(service, context));
     if (!dead.empty() || !chain_fault_.empty()) {
       return Deny("invalid_grant", dead.empty() ? chain_fault_ : dead);
@@ -114,6 +120,7 @@ class Delegation {
   const Cookie* const session_;
   const std::string expires_in_;
   Credential child_;
+  const std::string groups_mark_;
   const AgentRules rules_;
   const std::string chain_fault_;
   const absl::StatusOr<policy::Names> models_;
@@ -122,7 +129,8 @@ class Delegation {
 Response DelegateFrom(const TokenService& service, const Call& call, const ExchangeForm& form,
                       Credential parent, const Cookie* session) {
   const absl::Status refreshed = service.RefreshGroups(call, parent);
-  return refreshed.ok() ? Delegation(call, form, parent, session).Run(service)
+  const bool may_narrow = session != nullptr && !service.provisioning.is_authoritative;
+  return refreshed.ok() ? Delegation(call, form, parent, session, may_narrow).Run(service)
                         : OAuthFailure(*call.request, refreshed);
 }
 

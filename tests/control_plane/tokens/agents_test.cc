@@ -54,6 +54,58 @@ TEST_P(DelegationTest, GV17AChainHasListedActorsOnceUpToTheDepth) {
             "team");
 }
 
+class AgentPolicyTest : public TokenPlane {};
+ON_STORES(AgentPolicyTest, "Files");
+
+TEST_P(AgentPolicyTest, ACredentialThatCannotHoldAllGroupsFailsClosed) {
+  std::vector<std::string> groups = {"spenders"};
+  for (int i = 0; i < 520; ++i) {
+    groups.push_back("g" + std::to_string(i));
+  }
+  Replace("policy/policy.yaml", "upstreams:",
+          "budgets: [{name: b, scope: group, groups: [spenders], window: day, limitUSD: 5}]\n"
+          "upstreams:");
+  Start();
+  const std::string session = SessionValue(kAlice, groups);
+  const Answer narrowed = DelegateOn(a(), session, "planner");
+  EXPECT_EQ(narrowed.At("/groups") + narrowed.At("/expires_in"), R"(["spenders"]300)");
+  const std::string child = Agent(CredentialIn(narrowed), "reviewer");
+  EXPECT_EQ(EgressOn(a(), child).At("/allow"), "true");
+  const Answer whole =
+      DelegateOn(a(), SessionValue(kAlice, {"spenders", "g7"}), "planner&scope=group:spenders");
+  EXPECT_EQ(whole.At("/groups"), R"(["spenders","g7"])");
+
+  Replace("policy/policy.yaml", "[spenders]", "[spenders, g7]");
+  EXPECT_THAT(OAuthOutcome(DelegateOn(a(), CredentialIn(narrowed), "reviewer")),
+              HasSubstr("400 invalid_grant: the credential may lack a group"));
+  EXPECT_EQ(EgressOn(a(), child).At("/allow"), "false");
+  EXPECT_EQ(EgressOn(a(), CredentialIn(whole)).At("/allow"), "true");
+  EXPECT_EQ(DelegateOn(a(), session, "planner").At("/groups"), R"(["spenders","g7"])");
+  EXPECT_EQ(Revoke("jti", VerifiedClaims(CredentialIn(narrowed)).At("/jti")).status, 200);
+}
+
+TEST_P(AgentPolicyTest, AnEmptiedListAllowsNothing) {
+  Start();
+  const std::string session = SessionValue(kAlice);
+  const std::string planner = Agent(session, "planner");
+  for (const std::string emptied : {"groups: []", "harnesses: ", "models: []"}) {
+    Replace("policy/halos.yaml", "{name: reviewer}", "{name: reviewer, " + emptied + "}");
+    EXPECT_EQ(DelegateOn(a(), session, "reviewer").status, 400) << emptied;
+    EXPECT_THAT(a().Get("/api/v1/policy").At("/issues/0/message"), HasSubstr("allows nothing"));
+    Replace("policy/halos.yaml", "{name: reviewer, " + emptied + "}", "{name: reviewer}");
+  }
+  const std::string edits[][3] = {{"halos.yaml", "{name: search,", " rings: [],"},
+                                  {"halos.yaml", "{name: search,", " skills: [],"},
+                                  {"policy.yaml", "name: base", "\nagents: {remote: []}"},
+                                  {"policy.yaml", "order: 2\nprofile:", " #"}};
+  for (const auto& [file, place, more] : edits) {
+    Replace("policy/" + file, place, place + more);
+    EXPECT_EQ(EgressOn(a(), planner).At("/allow"), "false") << more;
+    Replace("policy/" + file, place + more, place);
+    EXPECT_EQ(EgressOn(a(), planner).At("/allow"), "true") << more;
+  }
+}
+
 TEST_P(DelegationTest, GV18ScopeAndLifetimeOnlyNarrow) {
   Start();
   const std::string session = SessionValue(kAlice, {"a", "b"});
