@@ -1,5 +1,6 @@
 #include "api/people/claims.h"
 
+#include <algorithm>
 #include <sstream>
 
 #include "api/identity/user_id.h"
@@ -9,30 +10,19 @@
 namespace api {
 namespace {
 
-policy::NameSet GroupsNamedBy(const policy::Policy& policy) {
-  policy::NameSet named;
-  const auto add = [&named](const policy::NameSet& groups) {
-    named.insert(groups.begin(), groups.end());
-  };
-  for (const auto& [role, groups] : policy.identity.roles) {
-    add(groups);
+// Returns the texts of a claim that is one text or a list.
+policy::Names TextsOfClaim(const JsonObject& claims, std::string_view name) {
+  const JsonValue* claim = Present(claims, name);
+  if (claim == nullptr) {
+    return {};
   }
-  for (const auto& [group, ring] : policy.index.ring_of_group) {
-    named.insert(group);
-  }
-  for (const policy::Toggle& toggle : policy.toggles) {
-    for (const policy::ToggleRule& rule : toggle.rules) {
-      add(rule.groups);
-    }
-  }
-  // Without these, a session would escape its unit's limits and could not delegate to an agent.
-  for (const policy::Unit& unit : policy.units) {
-    add(unit.groups);
-  }
-  for (const JsonValue& actor : policy::ListAt(policy.root.json, "agents.actors")) {
-    add(policy::NameSetAt(actor, "groups"));
-  }
-  return named;
+  return claim->is_string() ? policy::Names{std::string(ViewOf(*claim))}
+                            : policy::NamesAt(*claim, "");
+}
+
+bool HasAnyOf(const JsonObject& claims, std::string_view name, const policy::Names& required) {
+  const policy::Names given = TextsOfClaim(claims, name);
+  return required.empty() || std::ranges::find_first_of(given, required) != given.end();
 }
 
 }  // namespace
@@ -57,16 +47,46 @@ absl::StatusOr<std::string> UserInClaims(const JsonObject& claims,
   return user;
 }
 
-std::vector<std::string> GroupsInClaims(const JsonObject& claims, const policy::Policy& policy) {
-  const JsonValue* claim = Present(claims, policy.identity.groups_claim);
+std::vector<std::string> GroupsInClaims(const JsonObject& claims,
+                                        const policy::Identity& identity) {
+  const JsonValue* claim = Present(claims, identity.groups_claim);
   if (claim == nullptr) {
     return {};
   }
   std::vector<std::string> groups = claim->is_string() ? CommaSeparated(std::string(ViewOf(*claim)))
                                                        : policy::NamesAt(*claim, "");
-  policy::NameSet unseen = GroupsNamedBy(policy);
-  std::erase_if(groups, [&unseen](const std::string& group) { return unseen.erase(group) == 0; });
+  // An entry that is not a text reads as empty, and must not match a blank entry of the policy.
+  policy::NameSet seen;
+  std::erase_if(groups, [&seen](const std::string& group) {
+    return !GUARD("login.blank-group", !group.empty()) || !seen.insert(group).second;
+  });
   return groups;
+}
+
+// `_claim_names` is OpenID Connect's list of claims that are to be fetched elsewhere. Entra ID
+// puts `groups` there, or sends `hasgroups`, even if the application gets its groups as `roles`.
+bool WithholdsGroups(const JsonObject& claims, const policy::Identity& identity) {
+  if (!GroupsInClaims(claims, identity).empty()) {
+    return false;
+  }
+  const JsonValue* has_groups = Present(claims, "hasgroups");
+  if (has_groups != nullptr && (*has_groups == true || *has_groups == "true")) {
+    return true;
+  }
+  const JsonValue* elsewhere = Present(claims, "_claim_names");
+  return elsewhere != nullptr && (policy::MapAt(*elsewhere, "").contains(identity.groups_claim) ||
+                                  policy::MapAt(*elsewhere, "").contains("groups"));
+}
+
+std::string UnmetRequirement(const JsonObject& claims, const policy::Policy& policy) {
+  const JsonValue& root = policy.root.json;
+  if (!GUARD("login.acr", HasAnyOf(claims, "acr", policy::NamesAt(root, "identity.requireAcr")))) {
+    return "the ID token's acr is not in identity.requireAcr";
+  }
+  if (!GUARD("login.amr", HasAnyOf(claims, "amr", policy::NamesAt(root, "identity.requireAmr")))) {
+    return "the ID token's amr has no method of identity.requireAmr";
+  }
+  return "";
 }
 
 std::vector<std::string> CommaSeparated(const std::string& text) {

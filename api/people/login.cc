@@ -1,7 +1,9 @@
+#include "api/dispatch/commit.h"
 #include "api/identity/secrets.h"
 #include "api/people/claims.h"
 #include "api/people/provider.h"
 #include "api/people/routes.h"
+#include "api/portal/quoting.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
@@ -11,6 +13,19 @@ namespace api {
 namespace {
 
 constexpr std::chrono::seconds kLoginLifetime = std::chrono::minutes(10);
+
+constexpr char kGroupsWithheld[] =
+    "the identity provider left your groups out of the ID token, as Entra ID does above 200; an "
+    "admin must limit the claim to the application's groups, or use --scim-authoritative";
+
+// Asks the provider for one of the authentication classes that the policy requires.
+std::string AcrParameter(const policy::Policy& org) {
+  std::string values;
+  for (const std::string& value : policy::NamesAt(org.root.json, "identity.requireAcr")) {
+    values += (values.empty() ? "&acr_values=" : "+") + QueryEscape(value);
+  }
+  return values;
+}
 
 class ProviderLogin {
  public:
@@ -41,7 +56,7 @@ class ProviderLogin {
     if (!url.ok()) {
       return LoginUnavailable(url.status());
     }
-    Response response = RedirectTo(*url);
+    Response response = RedirectTo(*url + AcrParameter(*call.policy.good));
     sessions_.SetCookie(*call.request, "halo_oidc=" + SealCookie(login, sessions_.Key()), "/auth",
                         kLoginLifetime, response);
     return response;
@@ -59,8 +74,12 @@ class ProviderLogin {
       sessions_.SetCookie(*call.request, "halo_oidc=", "/auth", {}, response);
       return response;
     };
-    if (std::optional<Response> refusal = Identify(*login, call)) {
+    JsonObject claims;
+    if (std::optional<Response> refusal = Identify(*login, call, claims)) {
       return FailLogin(limiter_, call, cleared(*std::move(refusal)));
+    }
+    if (std::optional<Response> denial = ApplyPolicy(claims, call)) {
+      return cleared(*std::move(denial));
     }
     Response response = cleared(RedirectTo("/"));
     const absl::Status begun = sessions_.Begin(call, "", response);
@@ -71,8 +90,8 @@ class ProviderLogin {
   }
 
  private:
-  // Spends the state, then sets the call's actor and groups or refuses.
-  std::optional<Response> Identify(const Cookie& login, Call& call) {
+  // Spends the state, then sets the call's actor and groups and `verified`, or refuses.
+  std::optional<Response> Identify(const Cookie& login, Call& call, JsonObject& verified) {
     const Request& request = *call.request;
     const auto is_first = host_.store.engine().key_value().Add(
         "login-state/" + login.state, "", 2 * kLoginLifetime, request.deadline());
@@ -100,8 +119,33 @@ class ProviderLogin {
       return ControlError(403, engine::MessageOf(user.status()));
     }
     call.caller.actor = *user;
-    call.caller.groups = GroupsInClaims(*claims, org);
+    call.caller.groups = GroupsInClaims(*claims, org.identity);
+    verified = *claims;
     return std::nullopt;
+  }
+
+  std::optional<Response> ApplyPolicy(const JsonObject& claims, const Call& call) const {
+    const policy::Policy& org = *call.policy.good;
+    if (const std::string unmet = UnmetRequirement(claims, org); !unmet.empty()) {
+      return Deny(call, "authn_context", unmet + "; log in again with a stronger method");
+    }
+    if (!GUARD("login.overage", host_.Find<Provisioning>()->is_authoritative ||
+                                    !WithholdsGroups(claims, org.identity))) {
+      return Deny(call, "groups_overage", kGroupsWithheld);
+    }
+    return std::nullopt;
+  }
+
+  // The provider has vouched for the user, so this is no failed attempt of the address.
+  Response Deny(const Call& call, const char* reason, const std::string& message) const {
+    engine::Log(engine::Severity::kWarning, "login denied",
+                {{"user", call.caller.actor}, {"cause", message}});
+    limiter_.Count("login", "refused");
+    CommitAudit(host_.store.committer(),
+                AuditDraftOf(call, "login.denied", "", {{"reason", reason}}),
+                call.request->deadline())
+        .IgnoreError();
+    return ControlError(403, message);
   }
 
   Host& host_;

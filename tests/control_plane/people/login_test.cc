@@ -160,12 +160,12 @@ TEST_P(LoginTest, P04TenFailedLoginsBlockOnlyLogins) {
   EXPECT_EQ(a().Get("/api/v1/fleet/ring", Bearer(Enroll().token)).status, 200);
 }
 
-TEST_P(LoginTest, P07AGroupThatThePolicyNamesLaterCountsFromTheNextLogin) {
+TEST_P(LoginTest, P07AGroupThatThePolicyNamesLaterCountsAtOnce) {
   Start();
-  const HttpHeaders old = CookieOf(LogIn(a()));
+  const HttpHeaders session = CookieOf(LogIn(a()));
+  EXPECT_EQ(a().Get("/api/v1/audit", session).status, 403);
   Replace("policy/halos.yaml", "[auditors]", "[later]");
-  EXPECT_EQ(a().Get("/api/v1/audit", old).status, 403);
-  EXPECT_EQ(a().Get("/api/v1/audit", CookieOf(LogIn(a()))).status, 200);
+  EXPECT_EQ(a().Get("/api/v1/audit", session).status, 200);
 }
 
 TEST_P(LoginTest, C15ALogoutEndsEverySessionEverywhere) {
@@ -209,6 +209,91 @@ TEST_P(LoginTest, TheDirectoryDecidesWhoLogsIn) {
   EXPECT_EQ(LogIn(a(), {{"email", kCarol}}).Said(), "403 " + kTurnedAway);
   EXPECT_EQ(a().Get("/api/v1/audit?limit=1", CookieOf(LogIn(a()))).At("/entries/0/details/roles"),
             "auditor");
+}
+
+class LoginPolicyTest : public LoginTest {
+ protected:
+  void Require(const std::string& line) const {
+    Replace("policy/halos.yaml", "identity:", "identity:\n  " + line);
+  }
+};
+ON_STORES(LoginPolicyTest, "Files");
+
+TEST_P(LoginPolicyTest, AnAgentAndADeviceHaveTheGroupsThatThePolicyNamesLater) {
+  flags["workload-key-file"] = Write("workload.pem", PrivateKeyPem("workload"));
+  Replace("policy/halos.yaml", "selfService:", "agents: {actors: [{name: a}]}\nselfService:");
+  Start();
+  const HttpHeaders session = CookieOf(LogIn(a()));
+  const Answer agent =
+      a().Post("/api/v1/token/exchange",
+               "grant_type=urn:ietf:params:oauth:grant-type:token-exchange&actor_id=a"
+               "&subject_token_type=urn:halos:params:oauth:token-type:session&subject_token=" +
+                   session[0].second.substr(session[0].second.find('=') + 1),
+               {{"Content-Type", "application/x-www-form-urlencoded"}});
+  const std::string token = a().Post("/api/v1/launch/laptop", "", session).At("/token");
+  const Device device = DeviceIn(a().Post("/api/v1/enroll", R"({"token":")" + token + "\"}", {}));
+
+  Replace("policy/policy.yaml", "[platform]", "[later]");
+  Replace("policy/policy.yaml", "upstreams:",
+          "budgets: [{name: b, scope: group, groups: [later], window: day, limitUSD: 5, "
+          "action: enforce}]\nupstreams:");
+  EXPECT_EQ(AskRing(a(), device.token).At("/ring"), "team");
+  const std::string check =
+      R"({"subject":"al","reserve":{"usd":9},"groups":)" + agent.At("/groups") + "}";
+  EXPECT_EQ(a().Post("/api/v1/gateway/budget/check", check, Bearer(kGatewayToken))
+                .At("/reservation/refusedBy/0/key"),
+            "group:later");
+}
+
+TEST_P(LoginPolicyTest, ABlankGroupHoldsNoRole) {
+  Replace("policy/halos.yaml", "[admins]", "['']");
+  Start();
+  EXPECT_EQ(RolesOn(a(), CookieOf(LogIn(a(), {{"groups", api::JsonArray{7, ""}}}))), "[]");
+}
+
+TEST_P(LoginPolicyTest, ATokenThatWithholdsItsGroupsNeedsTheDirectory) {
+  const api::JsonObject overage{{"groups", nullptr},
+                                {"_claim_names", api::JsonObject{{"groups", "src1"}}}};
+  flags["scim-token-sha256-file"] = Write("scim", api::TokenHash(kScimToken));
+  Start();
+  ProvisionGroup(a(), "viewers", {ProvisionUser(a(), kAlice)});
+  for (const auto& claims : {overage, api::JsonObject{{"groups", nullptr}, {"hasgroups", true}}}) {
+    const Answer denied = LogIn(a(), claims);
+    EXPECT_THAT(denied.Said(), HasSubstr("403 the identity provider left your groups out"));
+    EXPECT_THAT(denied.Header("set-cookie"), Not(HasSubstr("halo_session")));
+  }
+  const Answer audit = a().Get("/api/v1/audit?action=login.denied");
+  EXPECT_EQ(audit.At("/entries/1/actor") + " " + audit.At("/entries/1/details/reason"),
+            "alice@example.com groups_overage");
+  EXPECT_EQ(
+      LogIn(a(), {{"groups", nullptr}, {"_claim_names", api::JsonObject{{"address", "a"}}}}).status,
+      302);
+
+  Require("groupsClaim: roles");
+  EXPECT_EQ(LogIn(a(), overage).status, 403);
+  EXPECT_EQ(RolesOn(a(), CookieOf(LogIn(a(), {{"roles", "viewers"}, {"hasgroups", true}}))),
+            kViewer);
+  flags["scim-authoritative"] = "";
+  Start();
+  EXPECT_EQ(RolesOn(a(), CookieOf(LogIn(a(), overage))), kViewer);
+}
+
+TEST_P(LoginPolicyTest, ALoginMeetsTheRequiredMethodAndClass) {
+  Require("requireAmr: [mfa, hwk]");
+  Start();
+  const api::JsonArray strong{"pwd", "hwk"};
+  for (const api::JsonValue& amr : {api::JsonValue(), api::JsonValue(api::JsonArray(1, "pwd"))}) {
+    EXPECT_THAT(LogIn(a(), {{"amr", amr}}).Said(), HasSubstr("403 the ID token's amr"));
+  }
+  EXPECT_EQ(RolesOn(a(), CookieOf(LogIn(a(), {{"amr", strong}}))), kViewer);
+
+  Require("requireAcr: ['urn:x:gold', 2]");
+  EXPECT_EQ(RedirectParameter(a().Get("/auth/login", {}), "acr_values"), "urn:x:gold 2");
+  EXPECT_THAT(LogIn(a(), {{"amr", strong}}).Said(), HasSubstr("403 the ID token's acr"));
+  EXPECT_EQ(LogIn(a(), {{"amr", strong}, {"acr", "1"}}).status, 403);
+  EXPECT_EQ(LogIn(a(), {{"acr", "2"}}).status, 403);
+  EXPECT_EQ(RolesOn(a(), CookieOf(LogIn(a(), {{"amr", strong}, {"acr", "2"}}))), kViewer);
+  EXPECT_EQ(a().Get("/api/v1/audit?action=login.denied").Count("/entries"), 5);
 }
 
 class SharedLoginTest : public LoginTest {};
