@@ -1,0 +1,38 @@
+// The faults of a soak, by name (docs/soak.md).
+//
+// A fault runs while the clients work. It blocks, and has undone its damage when it returns.
+
+#pragma once
+
+#include "tests/soak/checks.h"
+#include "tests/soak/pair.h"
+#include "tests/soak/patroni.h"
+
+namespace soak {
+
+struct Scene {
+  const Step& step;
+  Site& site;
+  Load& load;
+  Checks& checks;
+};
+
+template <class Servers>
+using Faults = std::map<std::string, std::function<void(const Scene&, Servers&)>>;
+
+const Faults<Pair>& PairFaults();
+const Faults<Patroni>& PatroniFaults();
+
+// Delays messages or cuts commits between all replicas and the database, while the object lives.
+class BadNetwork {
+ public:
+  BadNetwork(const Site& site, const Step& step);
+  ~BadNetwork();
+
+ private:
+  const Site& site_;
+  std::atomic<bool> stopping_ = false;
+  engine::Thread cutter_;
+};
+
+}  // namespace soak

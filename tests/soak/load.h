@@ -1,0 +1,53 @@
+// Load: three paced clients for each replica, from construction to destruction.
+//
+// One thread. Calls block, and throw the first Violation that any client found.
+
+#pragma once
+
+#include <exception>
+
+#include "engine/base/thread.h"
+#include "tests/soak/client.h"
+
+namespace soak {
+
+class Load {
+ public:
+  // The clients start paused. Together they begin `rate` turns a second, each of a few requests.
+  Load(const Site& site, std::uint64_t seed, double rate);
+  ~Load();
+
+  // Lets the clients work for this long.
+  void RunFor(engine::Duration duration);
+  void Resume();
+  // Returns when no request runs. REQUIRES: all replicas serve.
+  void Pause();
+  void ThrowIfViolated();
+
+  // All below require a pause.
+  // Reads every object on every replica.
+  void ReadEverything();
+  // Keeps a sample of the devices, so that memory and ReadEverything stay bounded.
+  void ForgetDevices();
+  // Takes the model back, and then revokes sessions again as the runbook says.
+  void Restore(const Checker::Backup& backup);
+
+  Shared& shared() { return shared_; }
+
+ private:
+  void Work(Client client, std::uint64_t seed);
+
+  const Site& site_;
+  const double rate_;
+  support::SeededRandom random_;
+  Shared shared_;
+  engine::Mutex mutex_;
+  engine::CondVar changed_;
+  bool paused_ ABSL_GUARDED_BY(mutex_) = true;
+  bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  int working_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::exception_ptr failure_ ABSL_GUARDED_BY(mutex_);
+  std::vector<engine::Thread> threads_;
+};
+
+}  // namespace soak

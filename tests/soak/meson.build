@@ -1,0 +1,28 @@
+# `./dev soak` (docs/soak.md), the tests of its checker, and a short run of it.
+soak_model_lib = static_library('soak_model', files('checker.cc', 'model.cc', 'schedule.cc'),
+  override_options: unoptimised, dependencies: [support_dep])
+
+stepped_clock = shared_module('stepped_clock', files('stepped_clock.cc'),
+  override_options: ['b_sanitize=none'])
+
+soak_site_lib = static_library('soak_site',
+  files('database.cc', 'pair.cc', 'patroni.cc', 'probes.cc', 'site.cc'),
+  cpp_args: [plane_args, '-DSOAK_STEPPED_CLOCK="' + stepped_clock.full_path() + '"'],
+  link_with: plane_lib, override_options: unoptimised, dependencies: plane_needs)
+soak_lib = static_library('soak',
+  files('checks.cc', 'client.cc', 'faults.cc', 'load.cc', 'soak.cc'),
+  link_with: [soak_model_lib, soak_site_lib], override_options: unoptimised,
+  dependencies: plane_needs)
+soak = executable('soak', files('main.cc'), link_with: soak_lib,
+  override_options: unoptimised, dependencies: [cli11_dep, plane_needs])
+alias_target('soak-programs', soak, stepped_clock, halo_server, halo)
+
+soak_checker_test = executable('soak_checker_test', files('checker_test.cc', 'schedule_test.cc'),
+  link_with: soak_model_lib, override_options: unoptimised, dependencies: [support_dep])
+test('soak_checker', soak_checker_test, protocol: 'gtest', suite: 'unit')
+
+soak_smoke_test = executable('soak_smoke_test', files('smoke_test.cc'),
+  cpp_args: '-DSOAK_PROGRAM="' + soak.full_path() + '"',
+  override_options: unoptimised, dependencies: [support_dep])
+test('soak_smoke', soak_smoke_test, protocol: 'gtest', suite: 'nemesis', is_parallel: false,
+  timeout: 360, depends: [soak, stepped_clock, halo_server, halo])

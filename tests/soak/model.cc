@@ -1,0 +1,168 @@
+#include "tests/soak/model.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <absl/strings/str_format.h>
+
+namespace soak::model {
+namespace {
+
+// The places in a resource's state.
+constexpr std::size_t kBorn = 0;
+constexpr std::size_t kGeneration = 1;
+constexpr std::size_t kValue = 2;
+
+const State kLaunched = {1};
+const State kEnrolled = {2};
+const State kRevoked = {3};
+
+std::string Shown(const State& resource) {
+  return resource.empty() ? kAbsent
+                          : ResourceText(resource[kBorn], resource[kGeneration], resource[kValue]);
+}
+
+Operation Assign(const std::string& object, const std::string& text, const State& next) {
+  return {object, text, true, [next](State& state) {
+            state = next;
+            return kDone;
+          }};
+}
+
+}  // namespace
+
+std::string ResourceText(Mark born, std::int64_t generation, Mark value) {
+  return absl::StrFormat("resource %d, generation %d, value %d", born, generation, value);
+}
+
+Operation Create(const std::string& name, Mark mark) {
+  return {name, absl::StrFormat("create %d", mark), true, [mark](State& state) -> std::string {
+            if (!state.empty()) {
+              return kNameTaken;
+            }
+            state = {mark, 1, mark};
+            return Shown(state);
+          }};
+}
+
+Operation Patch(const std::string& name, Mark born, std::optional<Mark> if_value, Mark mark) {
+  const std::string condition = if_value ? absl::StrFormat(" if it has %d", *if_value) : "";
+  return {name, absl::StrFormat("patch %d to %d%s", born, mark, condition), true,
+          [=](State& state) -> std::string {
+            if (state.empty() || state[kBorn] != born) {
+              return kAbsent;
+            }
+            if (if_value && state[kValue] != *if_value) {
+              return kOtherVersion;
+            }
+            state = {born, state[kGeneration] + 1, mark};
+            return Shown(state);
+          }};
+}
+
+Operation Delete(const std::string& name, Mark born) {
+  return {name, absl::StrFormat("delete %d", born), true, [born](State& state) -> std::string {
+            if (state.empty() || state[kBorn] != born) {
+              return kAbsent;
+            }
+            state.clear();
+            return kDone;
+          }};
+}
+
+Operation ReadResource(const std::string& name) {
+  return {name, "read", false, Shown};
+}
+
+Operation Kill(const std::string& toggle, Mark mark) {
+  return {toggle, absl::StrFormat("kill %d", mark), true, [mark](State& state) -> std::string {
+            if (!state.empty()) {
+              return kUnchanged;
+            }
+            state = {mark};
+            return kDone;
+          }};
+}
+
+Operation Unkill(const std::string& toggle) {
+  return {toggle, "unkill", true, [](State& state) -> std::string {
+            return std::exchange(state, {}).empty() ? kUnchanged : kDone;
+          }};
+}
+
+Operation ReadKill(const std::string& toggle) {
+  return {toggle, "read the kill list", false,
+          [](State& state) { return state.empty() ? kAbsent : std::to_string(state[0]); }};
+}
+
+Operation Launch(const std::string& device) {
+  return Assign(device, "launch", kLaunched);
+}
+
+Operation Enroll(const std::string& device) {
+  return {device, "enroll", true, [](State& state) -> std::string {
+            if (state != kLaunched) {
+              return kRefused;
+            }
+            state = kEnrolled;
+            return kDone;
+          }};
+}
+
+Operation RevokeDevice(const std::string& device) {
+  return {device, "revoke", true, [](State& state) -> std::string {
+            if (state != kEnrolled && state != kRevoked) {
+              return kAbsent;
+            }
+            state = kRevoked;
+            return kDone;
+          }};
+}
+
+Operation UseDevice(const std::string& device) {
+  return {device, "use the device's token", false,
+          [](State& state) -> std::string { return state == kEnrolled ? kDone : kRefused; }};
+}
+
+// The state lists the live sessions.
+Operation LogIn(const std::string& user, Mark session) {
+  return {user, absl::StrFormat("log in as session %d", session), true, [session](State& state) {
+            state.insert(std::ranges::lower_bound(state, session), session);
+            return kDone;
+          }};
+}
+
+Operation LogOut(const std::string& user, Mark session) {
+  return {user, absl::StrFormat("log out session %d", session), true, [session](State& state) {
+            if (std::ranges::binary_search(state, session)) {
+              state.clear();
+            }
+            return kDone;
+          }};
+}
+
+Operation RevokeSessions(const std::string& user) {
+  return Assign(user, "revoke all sessions", {});
+}
+
+Operation UseSession(const std::string& user, Mark session) {
+  return {user, absl::StrFormat("use session %d", session), false,
+          [session](State& state) -> std::string {
+            return std::ranges::binary_search(state, session) ? kDone : kRefused;
+          }};
+}
+
+Operation Spend(const std::string& subject, std::int64_t tokens) {
+  return {subject, absl::StrFormat("spend %d", tokens), true, [tokens](State& state) {
+            state.resize(1);
+            state[0] += tokens;
+            return kDone;
+          }};
+}
+
+Operation ReadSpent(const std::string& subject) {
+  return {subject, "read the counter", false,
+          [](State& state) { return std::to_string(state.empty() ? 0 : state[0]); }};
+}
+
+}  // namespace soak::model

@@ -1,0 +1,54 @@
+// The model: what one correct server answers to each operation of the soak.
+//
+// A mark is a number that only one write carries, so every state names the writes that made it.
+// Thread-safe; never blocks.
+
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "tests/soak/checker.h"
+
+namespace soak::model {
+
+using Mark = std::int64_t;
+
+inline constexpr char kDone[] = "done";
+inline constexpr char kUnchanged[] = "unchanged";
+inline constexpr char kAbsent[] = "absent";
+inline constexpr char kRefused[] = "refused";
+inline constexpr char kNameTaken[] = "name taken";
+inline constexpr char kOtherVersion[] = "other version";
+
+// The object is a name, which one resource after the other may have. A resource is known by the
+// mark of its create. With `if_value`, a patch applies only to the version that has this mark.
+std::string ResourceText(Mark born, std::int64_t generation, Mark value);
+Operation Create(const std::string& name, Mark mark);
+Operation Patch(const std::string& name, Mark born, std::optional<Mark> if_value, Mark mark);
+Operation Delete(const std::string& name, Mark born);
+Operation ReadResource(const std::string& name);
+
+// A read answers with the mark of the kill that is in force.
+Operation Kill(const std::string& toggle, Mark mark);
+Operation Unkill(const std::string& toggle);
+Operation ReadKill(const std::string& toggle);
+
+// The object is an enrollment token and the device that it makes.
+Operation Launch(const std::string& device);
+Operation Enroll(const std::string& device);
+Operation RevokeDevice(const std::string& device);
+Operation UseDevice(const std::string& device);
+
+// A session is known by the mark of its login.
+Operation LogIn(const std::string& user, Mark session);
+Operation LogOut(const std::string& user, Mark session);
+Operation RevokeSessions(const std::string& user);
+Operation UseSession(const std::string& user, Mark session);
+
+// A read answers with the sum.
+Operation Spend(const std::string& subject, std::int64_t tokens);
+Operation ReadSpent(const std::string& subject);
+
+}  // namespace soak::model

@@ -1,0 +1,116 @@
+#include "tests/soak/pair.h"
+
+#include <filesystem>
+#include <fstream>
+
+#include <absl/strings/str_format.h>
+
+#include "tests/control_plane/plane.h"
+#include "tests/soak/schedule.h"
+#include "tests/soak/violation.h"
+
+namespace soak {
+namespace {
+
+constexpr char kStandbyName[] = "follower";
+constexpr int kPoolerPort = 6432;
+
+}  // namespace
+
+using plane::Must;
+
+Pair::Pair() : clock_directory_(Must(support::PrivateDirectory::Make(support::ServerUser()))) {
+  clock_file_ = Must(clock_directory_->Write("offset", std::string(sizeof(std::int64_t), '\0')));
+  // The server's account may be unable to read the build folder.
+  const std::string library = clock_directory_->path() + "/stepped_clock.so";
+  std::filesystem::copy_file(SOAK_STEPPED_CLOCK, library);
+  std::filesystem::permissions(library, std::filesystem::perms::others_read,
+                               std::filesystem::perm_options::add);
+  const support::ClusterOptions options{
+      .settings = {{"shared_buffers", "16MB"},
+                   {"dynamic_shared_memory_type", "mmap"},
+                   {"wal_keep_size", "64MB"},
+                   {"wal_retrieve_retry_interval", "200ms"},
+                   {"synchronous_standby_names", kStandbyName}},
+      .env = {"LD_PRELOAD=" + library, "SOAK_CLOCK_FILE=" + clock_file_}};
+  support::PgBouncerOptions pooling{
+      .pool_size = 8, .roles = {}, .settings = {{"server_login_retry", "1"}}, .port = kPoolerPort};
+  for (int replica = 0; replica < kReplicas; ++replica) {
+    pooling.roles.push_back(RoleOf(replica));
+  }
+  for (std::size_t i = 0; i < servers_.size(); ++i) {
+    servers_[i] = Must(support::PostgresCluster::Start(options));
+    poolers_[i] = Must(support::PgBouncer::Start(*servers_[i], pooling));
+  }
+  RebuildStandby();
+}
+
+std::vector<Socket> Pair::Sockets(bool pooled) const {
+  std::vector<Socket> sockets;
+  for (std::size_t i = 0; i < servers_.size(); ++i) {
+    sockets.push_back(pooled ? Socket{poolers_[i]->socket_directory(), kPoolerPort}
+                             : Socket{servers_[i]->socket_directory(), servers_[i]->port()});
+  }
+  return sockets;
+}
+
+std::string Pair::Url(const std::string& database) const {
+  return servers_[primary_]->Url(database);
+}
+
+void Pair::Crash(support::PostgresCluster& server) {
+  if (server.postmaster_pid() != 0) {
+    SignalServer(server.postmaster_pid(), SIGSTOP);
+    server.Kill();
+  }
+}
+
+void Pair::FailOver() {
+  Crash(primary());
+  Must(standby().StartAgain());
+  primary_ = 1 - primary_;
+  Await("the standby is promoted", [this] {
+    primary().Promote().IgnoreError();
+    return support::SqlValue(Url("postgres"), "select pg_is_in_recovery()").value_or("") == "f";
+  });
+}
+
+void Pair::RebuildStandby() {
+  Crash(standby());
+  Must(standby().TakeDataOf(primary()));
+  std::ofstream(standby().data_directory() + "/standby.signal").close();
+  Must(
+      standby().Set("primary_conninfo",
+                    absl::StrFormat("host=%s port=%d user=postgres application_name=%s",
+                                    primary().socket_directory(), primary().port(), kStandbyName)));
+  Must(standby().StartAgain());
+  AwaitStandby();
+}
+
+std::unique_ptr<support::PostgresCluster> Pair::StartSpareStandby() {
+  return Must(support::PostgresCluster::StartStandby(primary(), kStandbyName));
+}
+
+void Pair::AwaitStandby() {
+  const std::string end = Must(support::SqlValue(Url("postgres"), "select pg_current_wal_lsn()"));
+  Await("the standby is synchronous", [&] {
+    return support::SqlValue(Url("postgres"),
+                             "select 1 from pg_stat_replication where sync_state = 'sync' and "
+                             "flush_lsn >= '" +
+                                 end + "'")
+        .ok();
+  });
+}
+
+void Pair::SetClock(std::chrono::seconds offset) {
+  const std::int64_t micros = std::chrono::microseconds(offset).count();
+  std::fstream(clock_file_, std::ios::in | std::ios::out | std::ios::binary)
+      .write(reinterpret_cast<const char*>(&micros), sizeof(micros));
+  const auto ahead = [&] {
+    const auto now = support::SqlValue(Url("postgres"), "select extract(epoch from now())::bigint");
+    return std::stoll(now.value_or("0")) - engine::SystemClock().Now().micros / 1'000'000;
+  };
+  Await("Postgres shows the new time", [&] { return std::abs(ahead() - offset.count()) <= 1; });
+}
+
+}  // namespace soak

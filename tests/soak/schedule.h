@@ -1,0 +1,49 @@
+// Schedule: the endless sequence of faults that a seed stands for (docs/soak.md).
+//
+// One thread; never blocks.
+
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "tests/support/seeded_random.h"
+
+namespace soak {
+
+inline constexpr int kReplicas = 3;
+
+// What the network does to all replicas during a fault.
+enum class Network { kSound, kSlow, kCutsCommits };
+
+struct Step {
+  int number = 0;
+  std::string fault;
+  int replica = 0;  // The victim, if the fault has one.
+  int variant = 0;  // Below 1,000. It picks a direction, an offset or a statement.
+  std::chrono::milliseconds duration = {};
+  Network network = Network::kSound;
+
+  std::string Text() const;
+};
+
+class Schedule {
+ public:
+  // Each round has every fault once. With `disturbs_network` false, the network is always sound.
+  // REQUIRES: there is a fault, and `longest` is positive.
+  Schedule(std::uint64_t seed, std::vector<std::string> faults, std::chrono::milliseconds longest,
+           bool disturbs_network);
+
+  Step Next();
+
+ private:
+  support::SeededRandom random_;
+  const std::vector<std::string> faults_;
+  const std::chrono::milliseconds longest_;
+  const bool disturbs_network_;
+  std::vector<std::string> round_;
+  int steps_ = 0;
+};
+
+}  // namespace soak

@@ -1,0 +1,37 @@
+#include "tests/soak/schedule.h"
+
+#include <gmock/gmock.h>
+
+namespace soak {
+namespace {
+
+Schedule ScheduleOf(std::uint64_t seed) {
+  return {seed, {"a", "b", "c"}, std::chrono::seconds(8), true};
+}
+
+std::string StepsOf(std::uint64_t seed, int count) {
+  Schedule schedule = ScheduleOf(seed);
+  std::string steps;
+  for (int i = 0; i < count; ++i) {
+    steps += schedule.Next().Text() + "\n";
+  }
+  return steps;
+}
+
+TEST(SoakScheduleTest, ASeedRepeatsItsSchedule) {
+  EXPECT_EQ(StepsOf(1, 100), StepsOf(1, 100));
+  EXPECT_NE(StepsOf(1, 100), StepsOf(2, 100));
+  // A seed from a bug report must mean the same on another machine.
+  EXPECT_EQ(StepsOf(1, 1), "step 1: c, replica 0, variant 930, 6640 ms\n");
+}
+
+TEST(SoakScheduleTest, EachRoundHasEveryFault) {
+  Schedule schedule = ScheduleOf(support::SeededRandom().seed());
+  for (int round = 0; round < 10; ++round) {
+    EXPECT_THAT((std::vector{schedule.Next().fault, schedule.Next().fault, schedule.Next().fault}),
+                testing::UnorderedElementsAre("a", "b", "c"));
+  }
+}
+
+}  // namespace
+}  // namespace soak

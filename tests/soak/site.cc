@@ -1,0 +1,268 @@
+#include "tests/soak/site.h"
+
+#include <filesystem>
+#include <iostream>
+
+#include <absl/strings/str_format.h>
+
+#include "api/identity/ed25519.h"
+#include "api/text_file.h"
+#include "engine/base/bytes.h"
+#include "engine/base/status_macros.h"
+#include "tests/soak/violation.h"
+
+namespace soak {
+namespace {
+
+constexpr char kBudgetsYaml[] =
+    "budgets: [{name: users, scope: user, window: rolling, period: 720h, limitUSD: 1000}]\n";
+constexpr char kToggleYaml[] = R"(---
+apiVersion: halos.dev/v1
+kind: Toggle
+name: %s
+owner: platform
+expires: 2999-01-01
+axis: client
+rules: [{name: half, percent: 50}]
+client: {harnesses: {claude-code: {env: {TOGGLE_%d: "1"}}}}
+)";
+
+void RunTool(std::vector<std::string> argv) {
+  plane::Must(support::RunToSuccess({.argv = std::move(argv)}, engine::Deadline::After(kPatience)));
+}
+
+// libfaketime leaves these behind, and fails in a later process that gets the same id.
+void RemoveFakeTimeFiles(pid_t pid) {
+  for (const char* name : {"faketime_shm_", "sem.faketime_sem_"}) {
+    std::error_code ignored;
+    std::filesystem::remove(absl::StrFormat("/dev/shm/%s%d", name, pid), ignored);
+  }
+}
+
+}  // namespace
+
+using plane::Must;
+
+Site::Site(const Database& database, std::string program, std::chrono::seconds request_timeout)
+    : database_(database),
+      program_(std::move(program)),
+      request_timeout_(request_timeout),
+      directory_(Must(support::PrivateDirectory::Make())) {
+  Must(support::Sql(database_.Url("postgres"), "create role halo_app"));
+  Must(support::Sql(database_.Url("postgres"), "create database halo"));
+  Migrate("halo");
+  WriteSettings();
+  for (int replica = 0; replica < kReplicas; ++replica) {
+    Connect(replica);
+    Start(replica);
+  }
+}
+
+std::string Site::Write(const std::string& name, const std::string& text) const {
+  return Must(directory_->Write(name, text));
+}
+
+void Site::WriteSettings() {
+  const std::string examples = HALO_SOURCE_ROOT "/tests/control_plane/";
+  std::string policy = kBudgetsYaml + Must(api::ReadTextFile(examples + "policy.yaml"));
+  for (int toggle = 0; toggle < kToggles; ++toggle) {
+    policy += absl::StrFormat(kToggleYaml, Numbered("toggle", toggle), toggle);
+  }
+  std::filesystem::create_directory(directory_->path() + "/policy");
+  Write("policy/policy.yaml", policy);
+  Write("policy/halos.yaml", Must(api::ReadTextFile(examples + "halos.yaml")));
+  std::string operators = "operator:" + engine::ToHex("operator") + "\n";
+  for (int user = 0; user < kUsers; ++user) {
+    operators += Numbered("user", user) + ":" + engine::ToHex(Numbered("user", user)) + "\n";
+  }
+  const auto release_key = Must(api::Ed25519Key::FromPrivatePem(plane::PrivateKeyPem("release")));
+  const api::JsonObject portal{
+      {"baseURL", "https://halo.example.com"},
+      {"registry", registry_.text() + "/halos"},
+      {"sessionKeyFile", Write("session-key", plane::kSessionKey)},
+      {"pubKeyFile", Write("release.pub", release_key.PublicPem())},
+      {"halodURL", "https://downloads.example.com/halod-{os}-{arch}"},
+      {"halodSHA256", api::JsonObject{{"linux-amd64", std::string(64, 'a')}}}};
+  flags_ = {"--log-level=warn",
+            "--shutdown-delay=0",
+            "--require-synchronous",
+            "--lease-ttl=3s",
+            "--retention=resources=1s,session-revocations=1s,reports=1s",
+            "--trusted-proxy-cidrs=127.0.0.1",
+            "--database-connect-attempts=1000",
+            "--database-connect-interval=250ms",
+            absl::StrFormat("--database-max-conns=%d", kMaxConnections),
+            absl::StrFormat("--database-request-timeout=%ds", request_timeout_.count()),
+            "--policy-dir=" + directory_->path() + "/policy",
+            "--admin-token-file=" + Write("admins", operators),
+            "--portal-config=" + Write("portal.json", api::CanonicalJson(portal)),
+            "--gateway-token-file=" + Write("gateway-token", plane::kGatewayToken),
+            "--killswitch-key-file=" + Write("kill.pem", plane::PrivateKeyPem("kill"))};
+}
+
+void Site::Connect(int replica) {
+  Must(support::Sql(database_.Url("postgres"),
+                    "create role " + RoleOf(replica) + " login in role halo_app"));
+  std::string hosts;
+  std::string ports;
+  for (const Socket& socket : database_.Sockets(replica == kPooledReplica)) {
+    const auto& proxy = replicas_[replica].proxies.emplace_back(
+        Must(support::FaultProxy::Start(socket.directory, socket.port)));
+    const std::string host = proxy->Through("host=&");
+    hosts += "," + host.substr(host.find('/'), host.find('&') - host.find('/'));
+    ports += "," + std::to_string(socket.port);
+  }
+  replicas_[replica].url_file = Write(
+      Numbered("url", replica), absl::StrFormat("postgresql:///halo?host=%s&port=%s&user=%s",
+                                                hosts.substr(1), ports.substr(1), RoleOf(replica)));
+}
+
+void Site::Migrate(const std::string& database) const {
+  RunTool({program_, "migrate", "--database-url-file", Write("owner-url", database_.Url(database)),
+           "--grant-to", "halo_app"});
+}
+
+absl::StatusOr<plane::Answer> Site::Call(int replica, const support::HttpRequest& request,
+                                         engine::Duration patience) const {
+  ASSIGN_OR_RETURN(support::HttpResponse response,
+                   support::HttpClient(replicas_[replica].address.url(), patience).Call(request));
+  plane::Answer answer{std::move(response), {}};
+  answer.json = api::ParseJson(answer.body).value.value_or(nullptr);
+  return answer;
+}
+
+bool Site::Writes(int replica, engine::Duration patience) const {
+  const auto answer =
+      Call(replica, {"POST", "/api/v1/users/probe/revoke-sessions", "", plane::As("operator")},
+           patience);
+  return answer.ok() && answer->status == 204;
+}
+
+bool Site::Proves(int replica, engine::Duration patience) const {
+  const auto answer =
+      Call(replica, {"GET", "/api/v1/killswitch", "", plane::As("operator")}, patience);
+  return answer.ok() && answer->status == 200;
+}
+
+void Site::AwaitService(int replica) {
+  Await<Violation>(Numbered("replica", replica) + " serves writes and proven reads", [&] {
+    if (!process(replica).Running()) {
+      RepeatStart(replica);
+    }
+    return Writes(replica, kPatience) && Proves(replica, kPatience);
+  });
+}
+
+// A start that fails with exit code 1 has served nothing, and systemd would repeat it.
+void Site::RepeatStart(int replica) {
+  support::Process& server = process(replica);
+  const int code = Must(server.Wait(engine::Deadline::Infinite())).code;
+  const std::string log = server.Stderr();
+  const std::size_t error = log.rfind("error: ");
+  if (code != 1 || error == std::string::npos || !server.Stdout().empty()) {
+    throw Violation(absl::StrFormat("replica-%d ended by itself with code %d", replica, code));
+  }
+  std::cout << "           replica-" << replica << " starts again after " << log.substr(error);
+  RemoveFakeTimeFiles(server.pid());
+  const std::string earlier = Log(replica);
+  Start(replica);
+  replicas_[replica].log_of_failed_starts = earlier;
+}
+
+std::string Site::Log(int replica) const {
+  return replicas_[replica].log_of_failed_starts + replicas_[replica].process->Stderr();
+}
+
+plane::Answer Site::Get(int replica, const std::string& path) const {
+  absl::StatusOr<plane::Answer> answer;
+  Await<Violation>(Numbered("replica", replica) + " answers " + path, [&] {
+    answer = Call(replica, {"GET", path, "", plane::As("operator")}, kPatience);
+    return answer.ok() && answer->status == 200;
+  });
+  return *answer;
+}
+
+std::int64_t Site::Metric(int replica, const std::string& name) const {
+  const std::string metrics = Get(replica, "/metrics").body;
+  const std::size_t line = metrics.find("\n" + name + " ");
+  if (line == std::string::npos) {
+    throw std::runtime_error("the server has no metric " + name);
+  }
+  return std::stoll(metrics.substr(line + name.size() + 2));
+}
+
+void Site::Start(int replica, const std::string& clock_offset) {
+  Replica& own = replicas_[replica];
+  if (own.process != nullptr && own.process->Running()) {
+    return;
+  }
+  support::ProcessOptions options{.argv = {program_, "serve", "--listen", own.address.text(),
+                                           "--database-url-file", own.url_file, "--cache-dir",
+                                           directory_->path() + Numbered("/cache", replica)}};
+  options.argv.insert(options.argv.end(), flags_.begin(), flags_.end());
+  if (!clock_offset.empty()) {
+    options.env = plane::ClockOffBy(clock_offset);
+  }
+  own.log_of_failed_starts.clear();
+  own.process = Must(support::Process::Start(options));
+}
+
+void Site::Stop(int replica, int signal) {
+  support::Process& server = process(replica);
+  if (!server.Running()) {
+    throw Violation(Numbered("replica", replica) + " ended by itself");
+  }
+  server.Signal(signal);
+  Await<Violation>(Numbered("replica", replica) + " ends", [&] { return !server.Running(); });
+  RemoveFakeTimeFiles(server.pid());
+}
+
+void Site::KillAll() {
+  for (Replica& replica : replicas_) {
+    if (replica.process != nullptr) {
+      replica.process->Signal(SIGKILL);
+      RemoveFakeTimeFiles(replica.process->pid());
+    }
+  }
+}
+
+std::string Site::Logs() const {
+  constexpr std::size_t kShownBytes = 3000;
+  std::string logs;
+  for (int replica = 0; replica < kReplicas; ++replica) {
+    const std::string log = Log(replica);
+    logs += "The log of " + Numbered("replica", replica) + " ends with:\n" +
+            log.substr(log.size() < kShownBytes ? 0 : log.find('\n', log.size() - kShownBytes) + 1);
+  }
+  return logs;
+}
+
+void Site::BackUp() {
+  RunTool({"pg_dump", "--format=custom", "--compress=0", "--file", directory_->path() + "/backup",
+           database_.Url("halo")});
+}
+
+void Site::Restore() {
+  const std::string postgres = database_.Url("postgres");
+  Must(support::Sql(postgres, "create database restored"));
+  RunTool({"pg_restore", "--single-transaction", "--dbname", database_.Url("restored"),
+           directory_->path() + "/backup"});
+  Migrate("restored");
+  // Both fail if a session takes more than five seconds to end.
+  for (const std::string statement :
+       {"drop database halo with (force)", "alter database restored rename to halo"}) {
+    Await("Postgres does: " + statement, [&] { return support::Sql(postgres, statement).ok(); });
+  }
+}
+
+std::string Site::Inspect(std::vector<std::string> command) const {
+  const std::string name = "halo " + command[0] + " " + command[1];
+  command.insert(command.end(), {"--database-url-file", Write("owner-url", database_.Url("halo"))});
+  const support::Finished finished = Must(support::RunHalo(command));
+  if (finished.exit.code != 0) {
+    throw Violation(name + " failed: " + finished.out + finished.err);
+  }
+  return finished.out;
+}
+
+}  // namespace soak

@@ -1,0 +1,20 @@
+#include <gmock/gmock.h>
+
+#include "tests/support/process.h"
+#include "tests/support/status_matchers.h"
+
+namespace soak {
+namespace {
+
+TEST(SoakSmokeTest, AShortSoakEndsClean) {
+  ASSERT_OK_AND_ASSIGN(
+      const support::Finished soak,
+      support::RunProcess({.argv = {SOAK_PROGRAM, "--steps=4", "--fault-seconds=1", "--rate=100",
+                                    "--faults=kill-replica,partition,step-clock,failover"}},
+                          engine::Deadline::After(std::chrono::minutes(5))));
+  EXPECT_EQ(soak.exit.code, 0) << soak.out << soak.err;
+  EXPECT_THAT(soak.out, testing::ContainsRegex("Operations: [1-9][0-9]+ answered"));
+}
+
+}  // namespace
+}  // namespace soak
