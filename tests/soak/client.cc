@@ -104,13 +104,11 @@ void Client::DoAnything() {
   }
 }
 
-void Client::Finish() {
-  Await<Violation>("a batch of usage is acknowledged", [this] {
-    if (batch_) {
-      Spend(batch_->ticket.object);
-    }
-    return !batch_;
-  });
+bool Client::Finish() {
+  if (batch_) {
+    Spend(batch_->ticket.object);
+  }
+  return !batch_;
 }
 
 void Client::ReadEverything() {

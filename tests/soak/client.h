@@ -52,8 +52,8 @@ class Client {
       : site_(site), shared_(shared), random_(seed), home_(home), roams_(roams) {}
 
   void DoAnything();
-  // Resends the batch of usage that is still unacknowledged, if any, until it is acknowledged.
-  void Finish();
+  // Resends the batch of usage that is unacknowledged, if any. Returns true when none is left.
+  bool Finish();
   // Reads every object at home, each until it gets an answer.
   void ReadEverything();
   void RevokeAllSessions();

@@ -29,10 +29,7 @@ class Database {
   virtual std::string Url(const std::string& database) const = 0;
 };
 
-// Each replica has a role of its own, so that its sessions can be counted.
-inline std::string RoleOf(int replica) {
-  return "replica_" + std::to_string(replica);
-}
+inline constexpr char kServingRole[] = "halo_app";
 
 // Sends a signal to a postmaster and all its children. SIGKILL stops them all first, as a power
 // cut does; otherwise some would serve on while the others are gone.

@@ -135,14 +135,16 @@ void StopStandby(const Scene& scene, Pair& pair) {
   Pair::Crash(pair.standby());
   // The pooler has a limit of its own.
   const int replica = scene.step.replica % kPooledReplica;
-  SendWrongTokens(scene.site, replica, 0);
-  Endure(scene);
-  SendWrongTokens(scene.site, replica, 1);
+  constexpr int kRounds = 3;
+  for (int round = 0; round < kRounds; ++round) {
+    SendWrongTokens(scene.site, replica, round);
+    scene.load.RunFor(scene.step.duration / kRounds);
+  }
   // Sessions that the replica has closed may need a moment to end.
   Await<Violation>(Numbered("replica", replica) + " keeps to --database-max-conns", [&] {
     const auto sessions = support::SqlValue(
-        pair.Url("postgres"),
-        "select count(*) from pg_stat_activity where usename = '" + RoleOf(replica) + "'");
+        pair.Url("postgres"), "select count(*) from pg_stat_activity where application_name = '" +
+                                  Numbered("replica", replica) + "'");
     return sessions.ok() && std::stoi(*sessions) <= kMaxConnections;
   });
   Must(pair.standby().StartAgain());

@@ -1,5 +1,7 @@
 #include "tests/soak/load.h"
 
+#include "tests/soak/violation.h"
+
 namespace soak {
 namespace {
 
@@ -55,12 +57,18 @@ void Load::Work(Client client, std::uint64_t seed) {
       client.DoAnything();
       continue;
     }
-    client.Finish();
+    Await<Violation>("a batch of usage is acknowledged",
+                     [&] { return client.Finish() || IsStopping(); });
     is_working = false;
     const engine::MutexLock lock(mutex_);
     --working_;
     changed_.SignalAll();
   }
+}
+
+bool Load::IsStopping() {
+  const engine::MutexLock lock(mutex_);
+  return stopping_;
 }
 
 void Load::RunFor(engine::Duration duration) {

@@ -36,6 +36,7 @@ class Load {
 
  private:
   void Work(Client client, std::uint64_t seed);
+  bool IsStopping();
 
   const Site& site_;
   const double rate_;

@@ -6,7 +6,6 @@
 #include <absl/strings/str_format.h>
 
 #include "tests/control_plane/plane.h"
-#include "tests/soak/schedule.h"
 #include "tests/soak/violation.h"
 
 namespace soak {
@@ -33,11 +32,10 @@ Pair::Pair() : clock_directory_(Must(support::PrivateDirectory::Make(support::Se
                    {"wal_retrieve_retry_interval", "200ms"},
                    {"synchronous_standby_names", kStandbyName}},
       .env = {"LD_PRELOAD=" + library, "SOAK_CLOCK_FILE=" + clock_file_}};
-  support::PgBouncerOptions pooling{
-      .pool_size = 8, .roles = {}, .settings = {{"server_login_retry", "1"}}, .port = kPoolerPort};
-  for (int replica = 0; replica < kReplicas; ++replica) {
-    pooling.roles.push_back(RoleOf(replica));
-  }
+  const support::PgBouncerOptions pooling{.pool_size = 8,
+                                          .roles = {kServingRole},
+                                          .settings = {{"server_login_retry", "1"}},
+                                          .port = kPoolerPort};
   for (std::size_t i = 0; i < servers_.size(); ++i) {
     servers_[i] = Must(support::PostgresCluster::Start(options));
     poolers_[i] = Must(support::PgBouncer::Start(*servers_[i], pooling));

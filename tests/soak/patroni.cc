@@ -5,6 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/random.h"
 #include "tests/control_plane/plane.h"
 #include "tests/soak/violation.h"
 

@@ -48,7 +48,8 @@ Site::Site(const Database& database, std::string program, std::chrono::seconds r
       program_(std::move(program)),
       request_timeout_(request_timeout),
       directory_(Must(support::PrivateDirectory::Make())) {
-  Must(support::Sql(database_.Url("postgres"), "create role halo_app"));
+  Must(support::Sql(database_.Url("postgres"),
+                    absl::StrFormat("create role %s login", kServingRole)));
   Must(support::Sql(database_.Url("postgres"), "create database halo"));
   Migrate("halo");
   WriteSettings();
@@ -101,8 +102,6 @@ void Site::WriteSettings() {
 }
 
 void Site::Connect(int replica) {
-  Must(support::Sql(database_.Url("postgres"),
-                    "create role " + RoleOf(replica) + " login in role halo_app"));
   std::string hosts;
   std::string ports;
   for (const Socket& socket : database_.Sockets(replica == kPooledReplica)) {
@@ -112,14 +111,16 @@ void Site::Connect(int replica) {
     hosts += "," + host.substr(host.find('/'), host.find('&') - host.find('/'));
     ports += "," + std::to_string(socket.port);
   }
-  replicas_[replica].url_file = Write(
-      Numbered("url", replica), absl::StrFormat("postgresql:///halo?host=%s&port=%s&user=%s",
-                                                hosts.substr(1), ports.substr(1), RoleOf(replica)));
+  replicas_[replica].url_file =
+      Write(Numbered("url", replica),
+            absl::StrFormat("postgresql:///halo?host=%s&port=%s&user=%s&application_name=%s",
+                            hosts.substr(1), ports.substr(1), kServingRole,
+                            Numbered("replica", replica)));
 }
 
 void Site::Migrate(const std::string& database) const {
   RunTool({program_, "migrate", "--database-url-file", Write("owner-url", database_.Url(database)),
-           "--grant-to", "halo_app"});
+           "--grant-to", kServingRole});
 }
 
 absl::StatusOr<plane::Answer> Site::Call(int replica, const support::HttpRequest& request,

@@ -19,7 +19,7 @@ namespace soak {
 // The policy has the toggles `toggle-N`, and the operators are `user-N`.
 inline constexpr int kToggles = 6;
 inline constexpr int kUsers = 3;
-inline constexpr int kMaxConnections = 10;
+inline constexpr int kMaxConnections = 8;
 inline constexpr int kPooledReplica = kReplicas - 1;
 
 inline std::string Numbered(const std::string& noun, std::int64_t number) {
