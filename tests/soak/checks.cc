@@ -114,7 +114,8 @@ std::int64_t Checks::StreamFigure(const std::string& stream, const std::string& 
   const plane::Answer answer = site_.Get(0, "/api/v1/streams");
   for (int i = 0; i < answer.Count("/streams"); ++i) {
     if (answer.At(absl::StrFormat("/streams/%d/name", i)) == stream) {
-      return std::atoll(answer.At(absl::StrFormat("/streams/%d/%s", i, member)).c_str());
+      const std::string figure = answer.At(absl::StrFormat("/streams/%d/%s", i, member));
+      return figure == "<absent>" ? 0 : std::stoll(figure);
     }
   }
   throw std::runtime_error("the server has no stream " + stream);

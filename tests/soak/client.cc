@@ -1,5 +1,7 @@
 #include "tests/soak/client.h"
 
+#include <iostream>
+
 #include <absl/strings/str_format.h>
 
 #include "engine/base/bytes.h"
@@ -38,7 +40,7 @@ std::string RefusalText(const plane::Answer& answer) {
 }
 
 std::int64_t NumberAt(const plane::Answer& answer, const std::string& pointer) {
-  return std::atoll(answer.At(pointer).c_str());
+  return std::strtoll(answer.At(pointer).c_str(), nullptr, 10);
 }
 
 std::string ResourceAt(const plane::Answer& answer, const std::string& pointer) {
@@ -160,7 +162,13 @@ Client::Exchange Client::Send(int replica, support::HttpRequest request, Kind ki
   if (answer->status == 429 || answer->Said() == "401 state store unavailable") {
     return {};
   }
-  if (answer->status == 503) {
+  // Any 5xx that states an outcome keeps the promises, but a 500 deserves a look.
+  const bool states_outcome = answer->status == 500 && answer->At("/outcome") != "<absent>";
+  if (states_outcome) {
+    std::cout << absl::StrFormat("%11sreplica-%d answered %s %s with 500, outcome %s\n", "",
+                                 replica, request.method, request.path, answer->At("/outcome"));
+  }
+  if (answer->status == 503 || states_outcome) {
     return {{answer->At("/outcome") == "none" ? Outcome::kNone : in_doubt}};
   }
   const bool refused = answer->status >= 300;

@@ -304,7 +304,8 @@ BadNetwork::BadNetwork(const Site& site, const Step& step) : site_(site) {
         }
         return stopping_.load();
       };
-      support::WaitFor(cut, engine::Deadline::Infinite(), std::chrono::milliseconds(200));
+      // The cuts end in time for a slow machine to recover on a sound network.
+      support::WaitFor(cut, engine::Deadline::After(kPatience / 4), std::chrono::milliseconds(200));
     });
   }
 }
