@@ -174,7 +174,7 @@ void FailOverAfterCutWaits(const Scene& scene, Pair& pair) {
 // The old primary boots again while no replica can reach the new one.
 void ReviveOldPrimary(const Scene& scene, Pair& pair) {
   pair.FailOver();
-  auto spare = pair.StartSpareStandby();
+  const auto spare = pair.StartSpareStandby();
   AwaitAll(scene);
   scene.load.RunFor(scene.step.duration / 2);
   Must(pair.standby().StartAgain());
@@ -188,7 +188,7 @@ void ReviveOldPrimary(const Scene& scene, Pair& pair) {
   scene.load.RunFor(scene.site.request_timeout() + scene.step.duration);
   OnEveryReplica([&](int replica) { link(replica).Release(); });
   AwaitAll(scene);
-  spare.reset();
+  Must(spare->Stop(support::StopMode::kImmediate));
   pair.RebuildStandby();
 }
 
