@@ -31,7 +31,7 @@ void RunTool(std::vector<std::string> argv) {
   plane::Must(support::RunToSuccess({.argv = std::move(argv)}, engine::Deadline::After(kPatience)));
 }
 
-// libfaketime leaves these behind, and fails in a later process that gets the same id.
+// libfaketime leaves these behind when its process is killed.
 void RemoveFakeTimeFiles(pid_t pid) {
   for (const char* name : {"faketime_shm_", "sem.faketime_sem_"}) {
     std::error_code ignored;
