@@ -1,6 +1,5 @@
 #include "tests/soak/client.h"
 
-#include <iostream>
 
 #include <absl/strings/str_format.h>
 
@@ -162,13 +161,7 @@ Client::Exchange Client::Send(int replica, support::HttpRequest request, Kind ki
   if (answer->status == 429 || answer->Said() == "401 state store unavailable") {
     return {};
   }
-  // Any 5xx that states an outcome keeps the promises, but a 500 deserves a look.
-  const bool states_outcome = answer->status == 500 && answer->At("/outcome") != "<absent>";
-  if (states_outcome) {
-    std::cout << absl::StrFormat("%11sreplica-%d answered %s %s with 500, outcome %s\n", "",
-                                 replica, request.method, request.path, answer->At("/outcome"));
-  }
-  if (answer->status == 503 || states_outcome) {
+  if (answer->status == 503) {
     return {{answer->At("/outcome") == "none" ? Outcome::kNone : in_doubt}};
   }
   const bool refused = answer->status >= 300;
