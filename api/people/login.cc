@@ -1,5 +1,6 @@
 #include "api/dispatch/commit.h"
 #include "api/identity/secrets.h"
+#include "api/limiter/refusals.h"
 #include "api/people/claims.h"
 #include "api/people/provider.h"
 #include "api/people/routes.h"
@@ -141,10 +142,8 @@ class ProviderLogin {
     engine::Log(engine::Severity::kWarning, "login denied",
                 {{"user", call.caller.actor}, {"cause", message}});
     limiter_.Count("login", "refused");
-    CommitAudit(host_.store.committer(),
-                AuditDraftOf(call, "login.denied", "", {{"reason", reason}}),
-                call.request->deadline())
-        .IgnoreError();
+    host_.Find<RefusalAudit>()->Record(AuditDraftOf(call, "login.denied", "", {{"reason", reason}}),
+                                       call.request->deadline());
     return ControlError(403, message);
   }
 

@@ -263,7 +263,7 @@ TEST_P(LoginPolicyTest, ATokenThatWithholdsItsGroupsNeedsTheDirectory) {
     EXPECT_THAT(denied.Header("set-cookie"), Not(HasSubstr("halo_session")));
   }
   const Answer audit = a().Get("/api/v1/audit?action=login.denied");
-  EXPECT_EQ(audit.At("/entries/1/actor") + " " + audit.At("/entries/1/details/reason"),
+  EXPECT_EQ(audit.At("/entries/0/actor") + " " + audit.At("/entries/0/details/reason"),
             "alice@example.com groups_overage");
   EXPECT_EQ(
       LogIn(a(), {{"groups", nullptr}, {"_claim_names", api::JsonObject{{"address", "a"}}}}).status,
@@ -293,7 +293,8 @@ TEST_P(LoginPolicyTest, ALoginMeetsTheRequiredMethodAndClass) {
   EXPECT_EQ(LogIn(a(), {{"amr", strong}, {"acr", "1"}}).status, 403);
   EXPECT_EQ(LogIn(a(), {{"acr", "2"}}).status, 403);
   EXPECT_EQ(RolesOn(a(), CookieOf(LogIn(a(), {{"amr", strong}, {"acr", "2"}}))), kViewer);
-  EXPECT_EQ(a().Get("/api/v1/audit?action=login.denied").Count("/entries"), 5);
+  EXPECT_EQ(a().Get("/api/v1/audit?action=login.denied").Count("/entries"), 1)
+      << "repeats are counted";
 }
 
 class SharedLoginTest : public LoginTest {};
