@@ -5,11 +5,13 @@
 #include <charconv>
 #include <cstdint>
 #include <cstdlib>
+#include <sstream>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include <absl/strings/str_format.h>
+#include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
 #include "api/text_file.h"
@@ -100,12 +102,48 @@ JsonValue ScalarValue(const YAML::Node& node, std::string_view key) {
   return is_plain ? PlainScalar(node.Scalar()) : JsonValue(boost::json::string(node.Scalar()));
 }
 
+// Stops the parser at the first value of a second document.
+class OneDocumentOnly final : public YAML::EventHandler {
+ public:
+  void OnDocumentStart(const YAML::Mark& /*mark*/) override { ++documents_; }
+  void OnDocumentEnd() override {}
+  void OnNull(const YAML::Mark& mark, YAML::anchor_t /*anchor*/) override { Check(mark); }
+  void OnAlias(const YAML::Mark& mark, YAML::anchor_t /*anchor*/) override { Check(mark); }
+  void OnScalar(const YAML::Mark& mark, const std::string& /*tag*/, YAML::anchor_t /*anchor*/,
+                const std::string& /*value*/) override {
+    Check(mark);
+  }
+  void OnSequenceStart(const YAML::Mark& mark, const std::string& /*tag*/,
+                       YAML::anchor_t /*anchor*/, YAML::EmitterStyle::value /*style*/) override {
+    Check(mark);
+  }
+  void OnSequenceEnd() override {}
+  void OnMapStart(const YAML::Mark& mark, const std::string& /*tag*/, YAML::anchor_t /*anchor*/,
+                  YAML::EmitterStyle::value /*style*/) override {
+    Check(mark);
+  }
+  void OnMapEnd() override {}
+
+ private:
+  void Check(const YAML::Mark& mark) const {
+    if (documents_ > 1) {
+      throw YAML::ParserException(mark, "there is more than one document, or a stray comma");
+    }
+  }
+
+  int documents_ = 0;
+};
+
 class Converter {
  public:
   absl::StatusOr<JsonValue> Convert(const YAML::Node& node, std::size_t depth,
                                     std::string_view key = {}) {
     if (!GUARD("yaml.values", ++values_ <= kMaxYamlValues)) {
       return At(node, absl::StrFormat("more than %d values", kMaxYamlValues));
+    }
+    text_bytes_ += key.size() + node.Scalar().size() + node.Tag().size();
+    if (!GUARD("yaml.text-bytes", text_bytes_ <= kMaxYamlTextBytes)) {
+      return At(node, absl::StrFormat("more than %d MiB of text", kMaxYamlTextBytes >> 20));
     }
     if (!GUARD("yaml.depth", depth <= kMaxJsonDepth)) {
       return At(node, absl::StrFormat("nested deeper than %d levels", kMaxJsonDepth));
@@ -153,17 +191,23 @@ class Converter {
   }
 
   std::size_t values_ = 0;
+  std::size_t text_bytes_ = 0;
 };
 
 }  // namespace
 
+YAML::Node LoadOneYamlDocument(const std::string& text) {
+  std::istringstream stream(text);
+  YAML::Parser parser(stream);
+  OneDocumentOnly handler;
+  while (parser.HandleNextDocument(handler)) {
+  }
+  return YAML::Load(text);
+}
+
 absl::StatusOr<JsonValue> JsonOfYaml(const std::string& text) {
   try {
-    const std::vector<YAML::Node> documents = YAML::LoadAll(text);
-    if (documents.size() > 1) {
-      return At(documents[1], "there is more than one document");
-    }
-    return Converter().Convert(documents.empty() ? YAML::Node() : documents.front(), 1);
+    return Converter().Convert(LoadOneYamlDocument(text), 1);
   } catch (const YAML::Exception& error) {
     return absl::InvalidArgumentError(
         absl::StrFormat("line %d: %s%s", error.mark.line + 1, error.msg, TabHint(text)));

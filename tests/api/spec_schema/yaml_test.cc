@@ -47,6 +47,22 @@ TEST(YamlTest, AliasesCannotMakeItHuge) {
   EXPECT_THAT(Read(bomb), HasSubstr("more than 200000 values"));
 }
 
+TEST(YamlTest, AliasesOfALongTextCannotMakeItHuge) {
+  const std::string text(1 << 16, 'x');
+  for (const std::string& named : {text, "{? " + text + " : 1}"}) {
+    std::string bomb = "- &a " + named + "\n";
+    for (int i = 0; i < 600; ++i) {
+      bomb += "- *a\n";
+    }
+    EXPECT_THAT(Read(bomb).substr(0, 100), HasSubstr("more than 32 MiB of text"));
+  }
+}
+
+TEST(YamlTest, AStrayCommaIsRefused) {
+  EXPECT_THAT(Read(","), HasSubstr("line 1: there is more than one document, or a stray comma"));
+  EXPECT_THAT(Read("# c\n{a: 1},\n"), HasSubstr("line 2: there is more"));
+}
+
 TEST(YamlTest, NestingHasAnEnd) {
   const auto nested = [](std::size_t levels) {
     return std::string(levels, '[') + std::string(levels, ']');
