@@ -9,6 +9,7 @@
 #include "api/main/identity_yaml.h"
 #include "api/main/settings.h"
 #include "api/main/yaml_reader.h"
+#include "api/spec_schema/yaml.h"
 #include "api/text_file.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -66,11 +67,7 @@ absl::Status ReadSection(const std::string& prefix, const YAML::Node& section, C
 
 absl::StatusOr<ConfigFile> ParseConfigYaml(const std::string& text) {
   try {
-    const std::vector<YAML::Node> documents = YAML::LoadAll(text);
-    if (documents.size() > 1) {
-      return AtLine(documents[1], "there is more than one document");
-    }
-    const YAML::Node root = documents.empty() ? YAML::Node() : documents.front();
+    const YAML::Node root = LoadOneYamlDocument(text);
     ConfigFile file;
     if (!root.IsNull()) {
       RETURN_IF_ERROR(ReadSection("", root, file));
