@@ -1,0 +1,64 @@
+# The targets make two programs: one that replays inputs in every test run, and the libFuzzer
+# program of `./dev fuzz` (docs/fuzzing.md).
+fuzz_targets = files('credentials.cc', 'languages.cc', 'policies.cc', 'requests.cc', 'stores.cc',
+                     'target.cc', 'transfers.cc')
+
+if not get_option('fuzzer')
+  fuzz_test = executable('fuzz_test', files('replay_test.cc'), fuzz_targets,
+    override_options: unoptimised,
+    cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
+    dependencies: [support_dep, cli_dep, import_dep, resource_routes_dep, shadow_dep])
+  test('fuzz', fuzz_test, protocol: 'gtest', suite: 'unit', timeout: 120)
+  subdir_done()
+endif
+
+# These parsers are small parts of large libraries, which are slow to compile with the sanitizers.
+# Functions that no target reaches may call what is not listed, so the linker must allow that.
+fuzzed_parts = {
+  'requests': {
+    'http': ['gzip', 'id_random', 'problem', 'request', 'response', 'router', 'scim_error', 'trace',
+             'transport_parser'],
+    'dispatch': ['parameters'],
+    'scim': ['change', 'group_change', 'group_name', 'input', 'representation', 'user_change'],
+  },
+  'credentials': {
+    'identity': ['base64', 'base64url', 'keys', 'secrets', 'signatures', 'token',
+                 'trusted_proxies', 'user_id'],
+    'dispatch': ['cursor', 'gcm', 'seal'],
+    'people': ['cookie'],
+    'resources': ['list_cursor'],
+  },
+  'texts': {
+    'proposals': ['yaml_edit', 'yaml_layout', 'yaml_splice'],
+    'releases': ['bundle'],
+    'shadow': ['raw_json'],
+    'export': ['entry', 'signed_head'],
+    'cli': ['audit_copy'],
+    '../engine/postgres': ['address'],
+  },
+  'import': {
+    'import': ['checker', 'halos', 'halos_audit', 'halos_controller', 'halos_fleet',
+               'halos_governance', 'halos_lines', 'halos_people', 'import', 'journal_builder',
+               'lines', 'live_state'],
+    'controller': ['actions', 'records'],
+    'evidence': ['report', 'verdicts_file'],
+    'portal': ['quoting'],
+    'rollouts': ['state'],
+  },
+}
+fuzzer_needs = [curl_dep, engine_sqlite_dep, icu_dep, policy_dep, pq_dep, re2_dep, spec_schema_dep,
+                third_party_dep, yaml_dep, zlib_dep]
+fuzzed_libs = [json_fields_lib, migrations_lib]
+foreach part, folders : fuzzed_parts
+  sources = []
+  foreach folder, names : folders
+    foreach name : names
+      sources += files('../../api' / folder / name + '.cc')
+    endforeach
+  endforeach
+  fuzzed_libs += static_library('fuzzed_' + part, sources, dependencies: fuzzer_needs)
+endforeach
+
+executable('fuzzer', files('fuzzer.cc', '../support/private_directory.cc'), fuzz_targets,
+  link_with: fuzzed_libs, link_args: ['-fsanitize=fuzzer', '-Wl,--unresolved-symbols=ignore-all'],
+  dependencies: fuzzer_needs)
