@@ -39,6 +39,15 @@ if cpp.get_id() == 'gcc'
   # g++ collects its garbage from 1 GiB on instead of 128 MiB, which saves a tenth of the time.
   project_args += '--param=ggc-min-heapsize=1048576'
 endif
+if get_option('fuzzer')
+  # The checks of libstdc++ find a bad index that stays within allocated memory.
+  project_args += ['-fsanitize=fuzzer-no-link', '-fno-sanitize-recover=all',
+                   '-D_GLIBCXX_ASSERTIONS', '-Wno-deprecated-declarations']
+  # These shorten the build. The address sanitizer still checks each use of a pointer.
+  project_args += ['-fno-sanitize=null,alignment,vptr,function,pointer-overflow,object-size',
+                   '-fsanitize-address-outline-instrumentation', '-gline-tables-only',
+                   '-fsanitize-address-use-after-return=never', '-mllvm=-fast-isel']
+endif
 add_project_arguments(project_args, language: 'cpp')
 
 root_inc = include_directories('.')
@@ -88,7 +97,9 @@ subdir('api')
 # The linter needs these of a build.
 alias_target('generated-headers', generated_headers)
 subdir('deploy')
-if get_option('tests')
+if get_option('fuzzer')
+  subdir('tests/fuzz')
+elif get_option('tests')
   subdir('tests')
   if get_option('benchmarks')
     subdir('bench')
