@@ -3,7 +3,7 @@ soak_model_lib = static_library('soak_model', files('checker.cc', 'model.cc', 's
   override_options: unoptimised, dependencies: [support_dep])
 
 stepped_clock = shared_module('stepped_clock', files('stepped_clock.cc'),
-  override_options: ['b_sanitize=none'])
+  include_directories: root_inc, override_options: ['b_sanitize=none'])
 
 soak_site_lib = static_library('soak_site',
   files('database.cc', 'pair.cc', 'patroni.cc', 'probes.cc', 'site.cc'),
