@@ -8,6 +8,7 @@
 #include "api/identity/bearer.h"
 #include "api/text_file.h"
 #include "engine/base/guard.h"
+#include "engine/base/logging.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
@@ -16,6 +17,8 @@ namespace api {
 namespace {
 
 constexpr std::size_t kMaxNameBytes = 255;
+// A valid token passes from a blocked address, so only its length protects it.
+constexpr std::size_t kShortestSafeToken = 16;
 
 // Removes the first line from `text` and returns it trimmed. Lines end in LF, CR LF or CR.
 std::string_view TakeTokenLine(std::string_view& text) {
@@ -84,6 +87,11 @@ absl::StatusOr<AdminTokens> AdminTokens::Parse(std::string_view text) {
     const std::string_view token =
         colon == std::string_view::npos ? std::string_view() : engine::Trim(line.substr(colon + 1));
     RETURN_IF_ERROR(CheckLine(name, token, number));
+    if (token.size() < kShortestSafeToken) {
+      engine::Log(engine::Severity::kWarning,
+                  "an operator's token is short enough to be guessed; use `openssl rand -hex 32`",
+                  {{"line", number}});
+    }
     const auto [place, inserted] =
         tokens.names_.emplace(engine::Sha256Of(token), std::string(name));
     if (!inserted && place->second != name) {

@@ -1,6 +1,7 @@
 #include "api/dispatch/caller.h"
 
 #include "tests/api/dispatch/hooked_engine.h"
+#include "tests/support/logs.h"
 
 namespace api {
 namespace {
@@ -21,6 +22,12 @@ TEST(AdminTokensTest, TokensHaveNames) {
   EXPECT_EQ(NameOf(tokens, "Bearer one"), "ann");
   EXPECT_EQ(NameOf(tokens, "Bearer two:with colon"), "bob");
   EXPECT_EQ(NameOf(tokens, "Bearer three"), "ann");
+}
+
+TEST(AdminTokensTest, AShortTokenCausesAWarning) {
+  ASSERT_TRUE(AdminTokens::Parse("ann:0123456789abcdef\nbob:abc").ok());
+  ASSERT_EQ(support::LogLines().size(), 1U);
+  EXPECT_NE(support::LogLines()[0].find(R"("line":2)"), std::string::npos);
 }
 
 TEST(AdminTokensTest, NothingElseIsATokenOfOurs) {
