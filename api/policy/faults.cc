@@ -132,9 +132,8 @@ class FaultCloser {
     constexpr char kNobody[] = "the rule matches nobody";
     const bool turns_on = CloseEffect(rule, path);
     if (!GUARD("toggle.percent", !HasFaultyPercent(rule))) {
-      const bool takes_all = !turns_on && !IsLeftBlank(rule, "percent");
-      Error(path, "percent", "percent must be 0 to 100", takes_all ? "it counts as 100" : kNobody);
-      rule.at("percent") = takes_all ? 100 : 0;
+      Error(path, "percent", "percent must be 0 to 100", turns_on ? kNobody : "it counts as 100");
+      rule.at("percent") = turns_on ? 0 : 100;
     }
     for (const std::string list : {"rings", "groups", "users"}) {
       if (!GUARD("toggle.emptied", !IsEmptiedList(rule, list))) {
@@ -213,10 +212,11 @@ class FaultCloser {
   // Returns false if it is unknown whose spending the budget counts, or over which time.
   bool CloseCounters(JsonValue& budget, const std::string& path) {
     JsonObject& fields = budget.get_object();
-    bool is_known = Choose(budget, path, "scope", "user, group, ring, org", "org", kNoSpending);
+    bool is_known =
+        Choose(budget, path, "scope", "user, group, ring, org", "org", kNoSpendingAtAll);
     if (TextAt(budget, "scope") == "group" &&
         (!fields.contains("groups") || IsEmptiedList(budget, "groups"))) {
-      Error(path, "groups", "the scope `group` needs groups", kNoSpending);
+      Error(path, "groups", "the scope `group` needs groups", kNoSpendingAtAll);
       fields["scope"] = "org";
       fields.stable_erase("groups");
       is_known = false;
@@ -256,7 +256,7 @@ class FaultCloser {
         fields[limit] = 0;
       } else if (fields.contains(limit) && NumberAt(budget, limit) == 0) {
         findings_.Warn(document_, MemberPath(path, limit),
-                       "a limit of 0 allows no spending; leave the field out for no limit");
+                       "a limit of 0 is used up from the start; leave the field out for no limit");
       }
     }
   }
@@ -280,6 +280,8 @@ class FaultCloser {
   }
 
   static constexpr char kNoSpending[] = "the budget has a limit of 0";
+  static constexpr char kNoSpendingAtAll[] =
+      "the budget has a limit of 0, for the whole organisation";
 
   Document& document_;
   const NameSet& rings_;

@@ -146,6 +146,12 @@ class Watcher::Loop {
                 {{"org", policy->org},
                  {"digest", policy->digest},
                  {"issues", policy->IssuesAt(engine::SystemClock().Now()).size()}});
+    for (const Issue& issue : policy->issues) {
+      if (issue.is_error) {
+        engine::Log(engine::Severity::kWarning, "the policy has an error",
+                    {{"issue", issue.ToString()}});
+      }
+    }
     for (const Issue& section : UnenforcedSections(*policy)) {
       engine::Log(engine::Severity::kWarning, "a section of the policy is not enforced",
                   {{"section", section.path}});

@@ -43,6 +43,8 @@ void AddPolicyMetrics(policy::Watcher* watcher, Samples& samples) {
                   {{"digest", current.good->digest}});
     samples.Gauge("halo_server_policy_stale", "1 while the directory holds an unusable policy.",
                   current.is_stale);
+    samples.Gauge("halo_server_policy_errors", "Errors in the policy that is served.",
+                  std::ranges::count(current.good->issues, true, &policy::Issue::is_error));
     for (const policy::Issue& section : policy::UnenforcedSections(*current.good)) {
       samples.Gauge("halo_server_policy_unenforced",
                     "A section that Halo carries and does not enforce; always 1.", 1,

@@ -32,7 +32,8 @@ void CheckPolicyDirectory(const std::string& directory, Findings& findings) {
   findings.policy_digests[directory] = (*loaded)->digest;
   if (const auto issues = (*loaded)->IssuesAt(engine::SystemClock().Now()); !issues.empty()) {
     findings.Warn("policy",
-                  absl::StrFormat("the policy in %s has %d issues", directory, issues.size()),
+                  absl::StrFormat("the policy in %s has %d %s", directory, issues.size(),
+                                  issues.size() == 1 ? "issue" : "issues"),
                   kAdvice);
   }
   for (const policy::Issue& section : policy::UnenforcedSections(**loaded)) {

@@ -32,6 +32,7 @@ TEST_F(PolicyFaultTest, NoFaultyRuleTurnsAToggleOn) {
         {"rules: [{effect: false}, {}]", "off "},
         {"rules: [{effect: Off}, {}]", "off "},
         {"rules: [{effect: no}, {}]", "off "},
+        {"rules: [{effect: off, percent: }, {}]", "off toggles[t].rules[0].percent"},
         {"rules: [{effect: off, percent: -5}, {}]", "off toggles[t].rules[0].percent"},
         {"rules: [{effect: off, rings: [GA]}, {}]", "off toggles[t].rules[0].rings[0]"},
         {"rules: [{effect: True}]", "on "},

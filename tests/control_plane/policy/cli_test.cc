@@ -33,6 +33,15 @@ ON_STORES(HaloCommandTest, "Files");
 
 using testing::StartsWith;
 
+TEST_P(HaloCommandTest, AServerThatServesAFaultyPolicySaysSo) {
+  Write("policy/faulty.yaml",
+        "{apiVersion: halos.dev/v1, kind: Toggle, name: faulty, rules: [{users: []}]}");
+  Start();
+  EXPECT_THAT(Halo({"doctor"}), HasSubstr("serves a policy with errors"));
+  EXPECT_THAT(a().server->process().Stderr(),
+              testing::ContainsRegex("has an error.*users is empty"));
+}
+
 TEST_P(HaloCommandTest, EverySectionThatIsNotEnforcedIsNamed) {
   Replace("policy/halos.yaml", "identity:",
           "governance: {quorum: 2}\nvendorAdmin: {a: b}\ncloudAgents: {a: b}\nmcp: {a: b}\n"
