@@ -72,9 +72,9 @@ absl::Status AppendProbe::Check(Connection& connection, const Statements& statem
     }
     well_at_.reset();
   }
-  std::vector<Step> steps = {{kTrySql, {}}, {kHolderSql, {}}};
+  const std::vector<Step> steps = {{kTrySql, {}}, {kHolderSql, {}}};
   const absl::StatusOr<std::vector<Result>> results =
-      WriteOn(connection, statements, std::move(steps), kTableLockTimeout, deadline);
+      WriteOn(connection, statements, steps, kTableLockTimeout, deadline);
   if (!GUARD("postgres.ready-append", results.ok())) {
     return results.status();
   }

@@ -162,7 +162,7 @@ absl::Status Connection::Wait(short events, Deadline deadline) {
       return absl::DeadlineExceededError("the database did not answer in time");
     }
     if (on_blocked_) {
-      on_blocked_();
+      RETURN_IF_ERROR(CloseOnError(on_blocked_()));
     }
   }
   return absl::OkStatus();
@@ -248,7 +248,7 @@ absl::Status Connection::Fail(const Result& result) {
   if (ReasonOf(status) != Reason::kLockBusy) {
     stats_->CountError(KindOf(result.sqlstate()));
   } else if (on_blocked_) {
-    on_blocked_();
+    on_blocked_().IgnoreError();
   }
   const bool drop = MeaningOf(result.sqlstate()).after == AfterError::kDrop ||
                     result.severity() != "ERROR" || PQstatus(raw_) == CONNECTION_BAD;

@@ -120,7 +120,9 @@ class Connection {
   bool left_a_commit() const { return closed_ && has_open_commit_; }
   std::int64_t mark() const { return mark_; }
   // `on_blocked` is called when a reply is overdue or a lock was not granted. It must not block.
-  void set_on_blocked(std::function<void()> on_blocked) { on_blocked_ = std::move(on_blocked); }
+  // Its error ends the wait for an overdue reply, and closes the connection.
+  using OnBlocked = std::function<absl::Status()>;
+  void set_on_blocked(OnBlocked on_blocked) { on_blocked_ = std::move(on_blocked); }
   // Looks, without waiting, whether the server has closed it while nobody asked; then it is closed
   // here too.
   bool CheckOpen();
@@ -174,7 +176,7 @@ class Connection {
   const std::shared_ptr<Stats> stats_;
   const Duration connected_at_;
   const std::int64_t mark_;
-  std::function<void()> on_blocked_;
+  OnBlocked on_blocked_;
   bool closed_ = false;
   bool has_open_commit_ = false;
   int open_syncs_ = 0;

@@ -64,9 +64,8 @@ absl::StatusOr<Result> AskPresent(const Source& source, Step step) {
 absl::StatusOr<std::vector<Result>> WritePresent(const Source& source, std::vector<Step> steps,
                                                  Duration lock_timeout) {
   steps.push_back({source.statements.ping, {}});
-  ASSIGN_OR_RETURN(std::vector<Result> results,
-                   WriteOn(source.connection, source.statements, std::move(steps), lock_timeout,
-                           source.deadline));
+  ASSIGN_OR_RETURN(std::vector<Result> results, WriteOn(source.connection, source.statements, steps,
+                                                        lock_timeout, source.deadline));
   RETURN_IF_ERROR(CheckPing(source, results));
   return results;
 }

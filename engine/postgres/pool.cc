@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/base/guard.h"
+#include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/watchdog.h"
 
@@ -23,12 +24,9 @@ bool Writes(Lane lane) {
   return lane == Lane::kCommit || lane == Lane::kLease || lane == Lane::kWrite;
 }
 
-// The places that a lane may take, the preferred one first.
-std::array<Lane, 2> PlacesFor(Lane lane) {
-  if (lane == Lane::kWatch) {
-    return {Lane::kShared, Lane::kReady};
-  }
-  return {lane, HasItsOwn(lane) ? lane : Lane::kShared};
+absl::Status StandbyAway() {
+  return WithReason(Reason::kStandbyAway,
+                    absl::UnavailableError("earlier commits wait for a synchronous standby"));
 }
 
 Lane KeeperOf(Lane lane) {
@@ -57,8 +55,8 @@ Pool::Pool(const Options& options, Connector connector)
       max_idle_time_(options.conn_max_idle_time),
       gate_(SystemRandom()),
       places_{
-          1, 1, options.max_conns > 5 ? 2 : 1, options.max_conns > 5 ? options.max_conns - 5 : 1, 1,
-          0, 0},
+          1, 1, options.max_conns > 5 ? 2 : 1, options.max_conns > 5 ? options.max_conns - 5 : 1,
+          1, 0},
       max_writes_(std::max(1, places_[Index(Lane::kShared)] * 3 / 4)),
       watchdog_(std::make_unique<Watchdog>(*this)) {}
 
@@ -70,7 +68,7 @@ bool Pool::TakePlace(Lane lane, Lane* place) {
   if (!GUARD("postgres.places-for-reads", lane != Lane::kWrite || writes_ < max_writes_)) {
     return false;
   }
-  for (const Lane candidate : PlacesFor(lane)) {
+  for (const Lane candidate : {lane, HasItsOwn(lane) ? lane : Lane::kShared}) {
     if (places_[Index(candidate)] > 0) {
       --places_[Index(candidate)];
       writes_ += lane == Lane::kWrite ? 1 : 0;
@@ -87,9 +85,20 @@ void Pool::FreePlace(Lane lane, Lane place) {
   freed_.SignalAll();
 }
 
-bool Pool::IsAllAbandoned(Lane lane) const {
+// Such a write could only add one more waiting session, and keep its caller's thread.
+absl::Status Pool::CheckStandby(Lane lane) const {
+  return GUARD("postgres.standby-away", lane != Lane::kWrite || !is_standby_away_)
+             ? absl::OkStatus()
+             : StandbyAway();
+}
+
+// Fails if waiting for a place is in vain for now.
+absl::Status Pool::CheckAbandoned(Lane lane) const {
   const auto abandoned = std::ranges::count(abandoned_, lane, &Abandoned::lane);
-  return lane == Lane::kWrite ? abandoned >= max_writes_ : lane == Lane::kLease && abandoned > 0;
+  if (lane == Lane::kWrite ? abandoned < max_writes_ : lane != Lane::kLease || abandoned == 0) {
+    return absl::OkStatus();
+  }
+  return is_standby_away_ ? StandbyAway() : look_;
 }
 
 void Pool::WakeWatchdog() {
@@ -110,15 +119,20 @@ void Pool::ForgetCommit(std::int64_t mark) {
   abandoned_.erase(ended);
 }
 
-void Pool::SetAbandonedStatus(absl::Status status) {
+void Pool::NoteLook(absl::Status look, bool is_standby_away) {
   MutexLock lock(mutex_);
-  abandoned_status_ = abandoned_.empty() ? absl::OkStatus() : std::move(status);
+  look_ = abandoned_.empty() ? absl::OkStatus() : std::move(look);
+  is_standby_away_ = is_standby_away;
   freed_.SignalAll();
 }
 
 Pool::Lease Pool::Ready(Lease lease) {
-  lease->set_on_blocked(Writes(lease.lane_) ? std::function<void()>([this] { WakeWatchdog(); })
-                                            : nullptr);
+  const auto on_blocked = [this, lane = lease.lane_] {
+    WakeWatchdog();
+    MutexLock lock(mutex_);
+    return CheckStandby(lane);
+  };
+  lease->set_on_blocked(Writes(lease.lane_) ? Connection::OnBlocked(on_blocked) : nullptr);
   return lease;
 }
 
@@ -154,16 +168,16 @@ absl::StatusOr<Pool::Lease> Pool::Acquire(Lane lane, Deadline deadline) {
   Lane place = lane;
   {
     MutexLock lock(mutex_);
+    RETURN_IF_ERROR(CheckStandby(lane));
     while (!TakePlace(lane, &place)) {
-      if (!abandoned_status_.ok() && IsAllAbandoned(lane)) {
-        return abandoned_status_;
-      }
+      RETURN_IF_ERROR(CheckStandby(lane));
+      RETURN_IF_ERROR(CheckAbandoned(lane));
       if (!freed_.WaitUntil(mutex_, deadline) && deadline.HasPassed()) {
         return absl::DeadlineExceededError("all database connections are in use");
       }
     }
   }
-  Lease lease(this, lane, place, TakeIdle(place));
+  Lease lease(this, lane, place, TakeIdle(lane));
   if (lease.connection_ == nullptr) {
     RETURN_IF_ERROR(gate_.Run(
         [&]() -> absl::Status {
@@ -183,7 +197,7 @@ std::optional<Pool::Lease> Pool::TryAcquire(Lane lane) {
       return std::nullopt;
     }
   }
-  Lease lease(this, lane, place, TakeIdle(place));
+  Lease lease(this, lane, place, TakeIdle(lane));
   return lease.connection_ == nullptr ? std::nullopt
                                       : std::optional<Lease>(Ready(std::move(lease)));
 }

@@ -3,8 +3,8 @@
 // A lane is a number of places. A commit does not wait behind flights, a flight not behind scans,
 // and neither a heartbeat or the renewal of a lease nor the readiness ping behind anything: these
 // two lanes also have a connection of their own. All others are alike. When the database is away,
-// one connect at a time is tried (reconnect.h). Wake-up notifications borrow the connection of the
-// readiness ping for one statement.
+// one connect at a time is tried (reconnect.h). Wake-up notifications and the watchdog borrow the
+// connection of the readiness ping.
 //
 // A commit that waits for a synchronous standby does not notice that its client has left. A
 // connection that is closed during a commit therefore keeps its place, as an abandoned commit,
@@ -29,9 +29,9 @@ namespace engine::postgres {
 
 class Watchdog;
 
-// The last two have no places of their own. kWrite, for writes outside the journal, gets up to
-// three quarters of the shared ones. kWatch gets a shared one, or else that of the readiness ping.
-enum class Lane { kReady, kCommit, kFlight, kShared, kLease, kWrite, kWatch };
+// kWrite, for writes outside the journal, has no places of its own. It gets up to three quarters of
+// the shared ones.
+enum class Lane { kReady, kCommit, kFlight, kShared, kLease, kWrite };
 
 // Thread-safe. Acquire blocks until there is a place and, when none is idle, a connection.
 class Pool {
@@ -70,23 +70,24 @@ class Pool {
   // own ones of kCommit or kFlight are gone, one of kShared is.
   //
   // Fails with kDeadlineExceeded (no place in time) and as connecting does, with an earlier
-  // attempt's error perhaps. If abandoned commits hold all the lane's places, it fails at once with
-  // the reason that the watchdog gave.
+  // attempt's error perhaps. kWrite fails at once while the standby is away, and so does a lane
+  // whose places abandoned commits hold for a reason that the watchdog gave.
   absl::StatusOr<Lease> Acquire(Lane lane, Deadline deadline);
   // The same without waiting: nothing when there is no place, or no connection at hand.
   std::optional<Lease> TryAcquire(Lane lane);
 
-  // Makes the watchdog look soon. Never blocks, like the next two, which the watchdog calls.
+  // Makes the watchdog look soon. Never blocks, like the next three, which the watchdog calls.
   void WakeWatchdog();
   // Returns the marks of the abandoned commits.
   std::vector<std::int64_t> AbandonedCommits();
   // Frees the place of a commit that has ended.
   void ForgetCommit(std::int64_t mark);
-  // An error means that waiting for the abandoned commits is in vain for now.
-  void SetAbandonedStatus(absl::Status status);
+  // `look` is how the watchdog's query went. `is_standby_away` says that a commit has waited for
+  // long.
+  void NoteLook(absl::Status look, bool is_standby_away);
 
  private:
-  static constexpr std::size_t kLanes = 7;
+  static constexpr std::size_t kLanes = 6;
   struct Abandoned {
     std::int64_t mark;
     Lane lane;
@@ -100,7 +101,8 @@ class Pool {
 
   bool TakePlace(Lane lane, Lane* place) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void FreePlace(Lane lane, Lane place) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool IsAllAbandoned(Lane lane) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status CheckStandby(Lane lane) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status CheckAbandoned(Lane lane) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Lease Ready(Lease lease);
   std::unique_ptr<Connection> TakeIdle(Lane lane);
   void GiveBack(Lane lane, Lane place, std::unique_ptr<Connection> connection);
@@ -121,7 +123,8 @@ class Pool {
   const int max_writes_;
   int writes_ ABSL_GUARDED_BY(mutex_) = 0;
   std::vector<Abandoned> abandoned_ ABSL_GUARDED_BY(mutex_);
-  absl::Status abandoned_status_ ABSL_GUARDED_BY(mutex_);
+  absl::Status look_ ABSL_GUARDED_BY(mutex_);
+  bool is_standby_away_ ABSL_GUARDED_BY(mutex_) = false;
   const std::unique_ptr<Watchdog> watchdog_;  // Its thread uses all other members.
 };
 

@@ -106,7 +106,7 @@ absl::StatusOr<PostgresPresence::Written> PostgresPresence::Write(std::vector<St
     all.push_back({step.statement, std::move(step.params)});
   }
   ASSIGN_OR_RETURN(std::vector<Result> results,
-                   WriteOn(*lease, statements_, std::move(all), kPresenceLockTimeout, deadline));
+                   WriteOn(*lease, statements_, all, kPresenceLockTimeout, deadline));
   const absl::StatusOr<Origin> origin = OriginOf(results[0], 0);
   absl::Status status = origin.ok()
                             ? CheckIncarnation({*lease, statements_, lives_, deadline}, *origin)

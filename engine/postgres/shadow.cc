@@ -125,11 +125,10 @@ struct ShadowDatabase {
   }
 
   // Returns the result of the last step.
-  absl::StatusOr<Result> Write(std::vector<Step> steps, Deadline deadline,
+  absl::StatusOr<Result> Write(const std::vector<Step>& steps, Deadline deadline,
                                Lane lane = Lane::kWrite) {
     ASSIGN_OR_RETURN(const Pool::Lease lease, pool.Acquire(lane, deadline));
-    ASSIGN_OR_RETURN(auto results,
-                     WriteOn(*lease, statements, std::move(steps), kShadowTimeout, deadline));
+    ASSIGN_OR_RETURN(auto results, WriteOn(*lease, statements, steps, kShadowTimeout, deadline));
     return std::move(results.back());
   }
 

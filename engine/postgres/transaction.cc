@@ -237,6 +237,11 @@ CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
   if (!answers_.empty()) {
     steps.push_back({statements_.keep, KeepParams(answers_)});
   }
+  // An error after an earlier COMMIT can have left its cursor in the pooler's session.
+  const Statement close_cursors{"", "close all"};
+  if (!GUARD("postgres.leftover-cursor", !lease_->pooled())) {
+    steps.push_back({close_cursors, {}});
+  }
   const std::size_t commit_step = AddCommit(statements_, latest, steps);
   CommitOutcome outcome = JudgeCommit(*lease_, lease_->Run(steps, deadline), commit_step);
   if (outcome.kind == CommitOutcome::Kind::kFailed) {

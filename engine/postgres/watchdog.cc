@@ -8,7 +8,6 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
-#include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 
@@ -23,7 +22,9 @@ const std::string kMarkedSql = absl::StrFormat(
     "(select l.pid, l.pid || '/' || l.virtualtransaction as name,"
     " l.classid::int8 << 32 | l.objid::int8 as mark,"
     " coalesce(a.wait_event in ('ClientRead', 'ClientWrite'), false) as waits_for_client,"
-    " coalesce(a.wait_event = 'SyncRep', false) as waits_for_standby"
+    " coalesce(a.wait_event = 'SyncRep'"
+    "  and a.query_start < pg_catalog.clock_timestamp() - interval '2 s', false) as "
+    "waits_for_standby"
     " from pg_catalog.pg_locks l left join lateral pg_catalog.pg_stat_get_activity(l.pid) a on true"
     " where l.locktype = 'advisory' and l.classid = %d and l.objsubid = 1"
     " and l.database = (select d.oid from pg_catalog.pg_database d"
@@ -72,8 +73,10 @@ void Watchdog::WatchUntilStopped() {
       }
       is_woken_ = false;
     }
-    pool_.SetAbandonedStatus(Look());
-    const bool is_done = stalled_.empty() && pool_.AbandonedCommits().empty();
+    is_standby_away_ = false;
+    const absl::Status look = Look();
+    pool_.NoteLook(look, is_standby_away_);
+    const bool is_done = !is_standby_away_ && stalled_.empty() && pool_.AbandonedCommits().empty();
     next = is_done ? Deadline::Infinite() : Deadline::After(kLookInterval);
   }
 }
@@ -82,20 +85,16 @@ absl::Status Watchdog::Look() {
   // They are listed before the query, so each had begun when the server was asked.
   const std::vector<std::int64_t> abandoned = pool_.AbandonedCommits();
   const Deadline deadline = Deadline::After(kLookTimeout);
-  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWatch, deadline));
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kReady, deadline));
   const RunOutcome listed = lease->Run({{kListMarkedSql, {}}}, deadline);
   RETURN_IF_ERROR(listed.status);
   const Result& rows = listed.results[0];
   const Duration now = SystemClock().SinceBoot();
   const std::map<std::string, Duration> before = std::exchange(stalled_, {});
   std::set<std::int64_t> ended(abandoned.begin(), abandoned.end());
-  absl::Status status;
   for (int row = 0; row < rows.rows(); ++row) {
     const bool is_abandoned = ended.erase(rows.Int64(row, kMarkedMark)) > 0;
-    if (is_abandoned && rows.Bool(row, kWaitsForStandby)) {
-      status = WithReason(Reason::kStandbyAway,
-                          absl::UnavailableError("earlier commits wait for a synchronous standby"));
-    }
+    is_standby_away_ = is_standby_away_ || rows.Bool(row, kWaitsForStandby);
     if (!rows.Bool(row, kWaitsForClient)) {
       continue;
     }
@@ -109,7 +108,7 @@ absl::Status Watchdog::Look() {
   for (const std::int64_t mark : ended) {
     pool_.ForgetCommit(mark);
   }
-  return status;
+  return absl::OkStatus();
 }
 
 absl::Status Watchdog::EndSession(Connection& connection, const std::string& transaction,

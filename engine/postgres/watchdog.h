@@ -5,7 +5,7 @@
 // reply. A client that vanishes just then would keep its locks. The watchdog ends a session whose
 // transaction has waited for its client for kStallLimit. It may do so for sessions of its own role.
 //
-// It also tells the pool when an abandoned commit has ended.
+// It also tells the pool when an abandoned commit has ended, and while the standby is away.
 //
 // It sleeps until it is woken, and then looks again and again until nothing is left to watch.
 
@@ -39,14 +39,15 @@ class Watchdog {
 
  private:
   void WatchUntilStopped();
-  // Returns the status for Pool::SetAbandonedStatus.
   absl::Status Look();
   absl::Status EndSession(Connection& connection, const std::string& transaction,
                           Deadline deadline);
 
   Pool& pool_;
-  // Since when each transaction has been seen waiting for its client. Of the thread, like the next.
+  // Since when each transaction has been seen waiting for its client. Of the thread, like the next
+  // two.
   std::map<std::string, Duration> stalled_;
+  bool is_standby_away_ = false;
   bool has_warned_ = false;
   Mutex mutex_;
   CondVar changed_;

@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/guard.h"
+#include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/nested_limits.h"
 #include "engine/postgres/server_facts.h"
@@ -15,6 +16,26 @@ namespace engine::postgres {
 namespace {
 
 constexpr std::size_t kStepsBefore = 2;
+// A waiter holds one of the pooler's server connections. It gives that back this often, so that
+// waiters cannot keep the watchdog and the readers out.
+constexpr Duration kLockSlice = std::chrono::milliseconds(500);
+
+RunOutcome RunWrite(Connection& connection, const Statements& statements,
+                    const std::vector<Step>& steps, Duration lock_timeout, Deadline deadline) {
+  Limits limits = LimitsFor(deadline);
+  limits.lock_ms =
+      std::clamp<std::int64_t>(lock_timeout / std::chrono::milliseconds(1), 1, limits.lock_ms);
+  std::vector<Step> all = {{statements.begin, {}}, statements.Settings(connection, limits)};
+  for (const Step& step : steps) {
+    all.push_back(step);
+  }
+  all.push_back({statements.commit, {}});
+  RunOutcome outcome = connection.Run(all, deadline);
+  if (!outcome.status.ok()) {
+    RollBackOn(connection, statements);
+  }
+  return outcome;
+}
 
 }  // namespace
 
@@ -39,21 +60,20 @@ void RollBackOn(Connection& connection, const Statements& statements) {
 }
 
 absl::StatusOr<std::vector<Result>> WriteOn(Connection& connection, const Statements& statements,
-                                            std::vector<Step> steps, Duration lock_timeout,
+                                            const std::vector<Step>& steps, Duration lock_timeout,
                                             Deadline deadline) {
-  Limits limits = LimitsFor(deadline);
-  limits.lock_ms =
-      std::clamp<std::int64_t>(lock_timeout / std::chrono::milliseconds(1), 1, limits.lock_ms);
-  std::vector<Step> all = {{statements.begin, {}}, statements.Settings(connection, limits)};
-  for (Step& step : steps) {
-    all.push_back({step.statement, std::move(step.params)});
+  const Deadline give_up = Deadline::After(lock_timeout).EarlierOf(deadline);
+  const bool is_sliced = !GUARD("postgres.lock-slices", !connection.pooled());
+  const auto run = [&] {
+    return RunWrite(connection, statements, steps,
+                    is_sliced ? std::min(give_up.Remaining(), kLockSlice) : lock_timeout, deadline);
+  };
+  RunOutcome outcome = run();
+  while (is_sliced && ReasonOf(outcome.status) == Reason::kLockBusy &&
+         give_up.Remaining() > kLockSlice) {
+    outcome = run();
   }
-  all.push_back({statements.commit, {}});
-  RunOutcome outcome = connection.Run(all, deadline);
-  if (!outcome.status.ok()) {
-    RollBackOn(connection, statements);
-    return outcome.status;
-  }
+  RETURN_IF_ERROR(outcome.status);
   RETURN_IF_ERROR(CheckStillSynchronous(connection, outcome.results[1]));
   RETURN_IF_ERROR(CheckCommit(connection, outcome.results.back()));
   outcome.results.pop_back();

@@ -23,7 +23,7 @@ inline constexpr Duration kRollBackTime = std::chrono::seconds(1);
 // the steps took effect is not known then, except after a clean error of the server. The connection
 // is closed when it is not sound.
 absl::StatusOr<std::vector<Result>> WriteOn(Connection& connection, const Statements& statements,
-                                            std::vector<Step> steps, Duration lock_timeout,
+                                            const std::vector<Step>& steps, Duration lock_timeout,
                                             Deadline deadline);
 
 // Fails unless `commit`, the answer to COMMIT, says that it is durable.

@@ -165,7 +165,6 @@ TEST_F(SynchronousStandbyTest, WrongTokensFromManyAddressesStayWithinTheLimitOfS
                 condition)
             .value());
   };
-  EXPECT_GT(sessions("wait_event = 'SyncRep'"), 2) << "more than the two heartbeats";
   EXPECT_LE(sessions("true"), 2 * 10);
   ASSERT_OK_AND_ASSIGN(const auto resources, replicas_->Get(0, "/api/hyperfleet/v1/clusters"));
   EXPECT_EQ(resources.status, 200) << resources.body;

@@ -16,7 +16,7 @@ postgres_test = executable('postgres_test',
         'sqlstate_fault_test.cc', 'stranger_test.cc', 'transaction_test.cc',
         'listener_test.cc', 'provider_test.cc', 'server_picker_test.cc', 'socket_wait_test.cc',
         'url_source_test.cc', 'backlog_test.cc', 'optimistic_test.cc', 'streak_test.cc',
-        'standby_wait_test.cc'),
+        'standby_wait_test.cc', 'small_pooler_test.cc'),
   override_options: unoptimised,
   dependencies: [conformance_dep, postgres_support_dep, engine_postgres_dep, ssl_dep])
 test('postgres', postgres_test, protocol: 'gtest', suite: 'postgres', is_parallel: false,

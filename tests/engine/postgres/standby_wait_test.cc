@@ -9,6 +9,8 @@
 namespace engine::postgres {
 namespace {
 
+constexpr char kWaiting[] = "select count(*) from pg_stat_activity where wait_event = 'SyncRep'";
+
 class StandbyWaitTest : public PostgresTest {
  protected:
   void SetUp() override {
@@ -54,20 +56,32 @@ TEST_F(StandbyWaitTest, AMigrationIsNotReportedAsAppliedBeforeTheStandbyHasIt) {
   NameStandby("");
 }
 
-TEST_F(StandbyWaitTest, TheLanesOfAbandonedCommitsWorkAgainOnceThoseHaveEnded) {
-  ASSERT_OK(engine().key_value().Put("warm", "up", {}, Soon()));
-  NameStandby("absent");
-  const auto briefly = [] { return Deadline::After(std::chrono::milliseconds(200)); };
+TEST_F(StandbyWaitTest, AbandonedCommitsKeepTheirPlacesUntilTheyHaveEnded) {
+  Options options = OptionsFor(url());
+  options.max_conns = 8;  // Two are shared, and writes get one of them.
+  ASSERT_OK_AND_ASSIGN(const auto store, Open(conformance::Streams(), options));
   int keys = 0;
+  const auto put = [&](Deadline deadline) {
+    return store->key_value().Put(std::to_string(++keys), "", {}, deadline);
+  };
+  ASSERT_OK(put(Soon()));
+  NameStandby("absent");
   const auto is_refused = [&] {
-    return ReasonOf(engine().key_value().Put(std::to_string(++keys), "", {}, briefly())) ==
-           Reason::kStandbyAway;
+    return ReasonOf(put(Deadline::After(std::chrono::milliseconds(500)))) == Reason::kStandbyAway;
   };
   EXPECT_TRUE(support::WaitFor(is_refused, Soon()));
-  EXPECT_OK(journal().Tails(Soon()));
+  EXPECT_EQ(Value(kWaiting), "1");
+  EXPECT_OK(store->journal().Tails(Soon()));
   NameStandby("");
-  EXPECT_TRUE(support::WaitFor([&] { return engine().key_value().Put("key", "", {}, Soon()).ok(); },
-                               Soon()));
+  EXPECT_TRUE(support::WaitFor([&] { return put(Soon()).ok(); }, Soon()));
+}
+
+TEST_F(StandbyWaitTest, WritesOutsideTheJournalGiveUpOnceACommitHasWaitedForLong) {
+  NameStandby("absent");
+  for (const char* key : {"waits", "is refused at once"}) {
+    EXPECT_EQ(ReasonOf(engine().key_value().Put(key, "", {}, Soon())), Reason::kStandbyAway);
+  }
+  EXPECT_EQ(Value(kWaiting), "1");
 }
 
 }  // namespace
