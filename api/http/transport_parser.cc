@@ -16,6 +16,7 @@ namespace http = boost::beast::http;
 
 // A chunk's header line, or the trailers, may be this long.
 constexpr std::size_t kMaxChunkHeader = 4096;
+constexpr std::size_t kMinLastChunk = 5;
 
 std::string ToString(boost::beast::string_view text) {
   return {text.data(), text.size()};
@@ -112,6 +113,12 @@ std::size_t WireParser::ScanHead(std::string_view bytes) {
 std::size_t WireParser::Put(std::string_view bytes) {
   std::size_t taken = 0;
   while (state_ != State::kComplete && state_ != State::kRefused) {
+    // Beast aborts if it sees the last chunk a second time with fewer bytes than `0\r\n\r\n` has.
+    const std::string_view rest = bytes.substr(taken);
+    if (head_is_done_ && chunked() && rest.starts_with('0') &&
+        !GUARD("http.last_chunk", rest.size() >= kMinLastChunk)) {
+      break;
+    }
     ErrorCode error;
     taken += put(boost::asio::buffer(bytes.data() + taken, bytes.size() - taken), error);
     if (state_ == State::kRefused || state_ == State::kComplete) {

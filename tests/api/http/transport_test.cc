@@ -74,6 +74,23 @@ TEST_F(TransportTest, RequestsMayComeByteByByte) {
   EXPECT_EQ(client.Read().body, "hello ");
 }
 
+TEST_F(TransportTest, AnEmptyChunkedBodyMayComeInPieces) {
+  Start();
+  RawClient client = Connect();
+  RawClient other = Connect();
+  for (const char* piece :
+       {"POST /api/hyperfleet/v1/echo HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n",
+        "0\r\n", "\r", "\n"}) {
+    ASSERT_TRUE(client.Send(piece));
+    // One thread serves both clients, so it has read the piece by the second answer.
+    for (int i = 0; i < 2; ++i) {
+      ASSERT_TRUE(other.Send("GET /hello HTTP/1.1\r\nHost: x\r\n\r\n"));
+      ASSERT_EQ(other.Read().status, 200);
+    }
+  }
+  EXPECT_EQ(client.Read().status, 200);
+}
+
 TEST_F(TransportTest, LargeBodiesPassBothWays) {
   Start();
   std::string body(std::size_t{8} << 20, 'x');
