@@ -148,13 +148,18 @@ std::string Decimal::ToText() const {
     return "0";
   }
   const std::int64_t exponent = point_ - static_cast<std::int64_t>(digits_.size());
-  std::string text = (negative_ ? "-" : "") + digits_;
-  if (exponent > 0 && point_ <= 20) {
-    text.append(static_cast<std::size_t>(exponent), '0');
-  } else if (exponent != 0) {
-    text += "e" + std::to_string(exponent);
+  // Zeros or a point make up for what the written exponent cannot say.
+  const std::int64_t written =
+      exponent > 0 && point_ <= 20 ? 0 : std::clamp(exponent, -kMaxExponent, kMaxExponent);
+  std::string text = digits_;
+  if (exponent >= written) {
+    text.append(static_cast<std::size_t>(exponent - written), '0');
+  } else {
+    const auto fraction = static_cast<std::size_t>(written - exponent);
+    text.insert(0, std::max(text.size(), fraction + 1) - text.size(), '0');
+    text.insert(text.size() - fraction, ".");
   }
-  return text;
+  return (negative_ ? "-" : "") + text + (written == 0 ? "" : "e" + std::to_string(written));
 }
 
 std::strong_ordering operator<=>(const Decimal& a, const Decimal& b) {
