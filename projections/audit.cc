@@ -45,9 +45,10 @@ absl::Status AuditTrail::Save(const engine::StatePartSink& sink) const {
   head += head_;
   RETURN_IF_ERROR(sink(head));
   // Load indexes the recent entries again, so blocks of only those are not saved.
-  for (std::uint64_t first = 1; first + recent_.size() <= total_;
-       first += AuditIndex::kBlockEntries) {
-    RETURN_IF_ERROR(sink(index_->SaveBlock(first, total_)));
+  for (const std::uint64_t first : index_->BlockStarts()) {
+    if (first <= total_ - recent_.size()) {
+      RETURN_IF_ERROR(sink(index_->SaveBlock(first, total_)));
+    }
   }
   for (const RecentEntry& entry : recent_) {
     std::string part;

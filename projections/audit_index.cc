@@ -128,6 +128,16 @@ std::uint64_t AuditIndex::SeqAt(engine::Timestamp time) const {
   return seq;
 }
 
+std::vector<std::uint64_t> AuditIndex::BlockStarts() const {
+  engine::MutexLock lock(mutex_);
+  std::vector<std::uint64_t> starts;
+  starts.reserve(blocks_.size());
+  for (const auto& [first, block] : blocks_) {
+    starts.push_back(first);
+  }
+  return starts;
+}
+
 std::string AuditIndex::SaveBlock(std::uint64_t first, std::uint64_t total) const {
   std::vector<Keys> entries;
   {

@@ -62,6 +62,8 @@ class AuditIndex {
   // later, and moves on until the next entry is later.
   std::uint64_t SeqAt(engine::Timestamp time) const;
 
+  // Returns the first `seq` of each block that has entries, ascending.
+  std::vector<std::uint64_t> BlockStarts() const;
   // Returns a snapshot part with the block that starts at `first`, cut off after entry `total`.
   std::string SaveBlock(std::uint64_t first, std::uint64_t total) const;
   // Fails with kDataLoss if SaveBlock cannot have made `part` for this `total`.
