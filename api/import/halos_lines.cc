@@ -24,7 +24,7 @@ namespace {
 
 using schemas::Text;
 
-// Go's zero time means never.
+// Go's zero time means never. Use this only where an import reads never as zero again.
 std::string TimeText(std::int64_t micros) {
   return micros == 0 ? rollouts::kNever : engine::FormatTimestamp({micros});
 }
@@ -92,7 +92,7 @@ JsonObject RevocationLine(const schemas::CredentialRevocation& revocation) {
   return {{"Kind", is_jti ? "jti" : "subject"},
           {"Key", is_jti ? target : CanonicalUser(target)},
           {"Epoch", (revocation.epoch() + kSecond - 1) / kSecond},
-          {"Expires", TimeText(revocation.expires_at())},
+          {"Expires", engine::FormatTimestamp({revocation.expires_at()})},
           {"Record", EncodeBase64(CanonicalJson(note))}};
 }
 
@@ -101,7 +101,9 @@ JsonObject ScimResourceOf(const auto& resource, const char* name) {
           {"externalId", Text(resource.external_id())},
           {name, Text(resource.name())},
           {"created", TimeText(resource.created_at())},
-          {"lastModified", TimeText(resource.modified_at())}};
+          {"lastModified", resource.created_at() == 0
+                               ? TimeText(resource.modified_at())
+                               : engine::FormatTimestamp({resource.modified_at()})}};
 }
 
 JsonObject ScimUserOf(const schemas::DirectoryUser& user) {
@@ -130,11 +132,12 @@ struct HalosRenderer {
       std::string line(record.payload.view());
       write("audit.jsonl", line.insert(line.size() - 2, engine::AuditHash(record.payload.view())));
     } else if (const auto kill = schemas::DecodeAs<schemas::Kill>(record.payload); kill.ok()) {
-      Line("killswitch.jsonl", {{"experiment", Text((*kill)->name())},
-                                {"killed", (*kill)->state() == schemas::KillState::kKilled},
-                                {"by", Text((*kill)->by())},
-                                {"reason", Text((*kill)->reason())},
-                                {"at", TimeText((*kill)->at().value_or(record.at.micros))}});
+      Line("killswitch.jsonl",
+           {{"experiment", Text((*kill)->name())},
+            {"killed", (*kill)->state() == schemas::KillState::kKilled},
+            {"by", Text((*kill)->by())},
+            {"reason", Text((*kill)->reason())},
+            {"at", engine::FormatTimestamp({(*kill)->at().value_or(record.at.micros)})}});
     }
   }
 
