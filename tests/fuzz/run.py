@@ -9,6 +9,7 @@ import dataclasses
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 
@@ -16,7 +17,7 @@ import seeds
 
 MAX_INPUT_BYTES = 8192
 # A finding's first line: from a property, a sanitizer, libFuzzer, or a check in Halo or libstdc++.
-CAUSE = re.compile(r".*(what\(\):|runtime error:|ERROR: |Assertion |check failed).*", re.IGNORECASE)
+CAUSE = re.compile(r"(?im)^.*(what\(\):|runtime error:|ERROR: |Assertion |check failed).*")
 
 
 @dataclasses.dataclass
@@ -46,8 +47,9 @@ def fuzz(program: pathlib.Path, build: pathlib.Path, target: str, seconds: int) 
     folder = build / "fuzz" / target
     seeds.write(target, folder / "seeds")
     (folder / "corpus").mkdir(exist_ok=True)
-    environment = {"UBSAN_OPTIONS": "print_stacktrace=1",
-                   "ASAN_OPTIONS": "quarantine_size_mb=32:malloc_context_size=8:allow_addr2line=1",
+    symbolizer = shutil.which("llvm-symbolizer") or shutil.which("addr2line") or ""
+    environment = {"UBSAN_OPTIONS": "print_stacktrace=1", "ASAN_SYMBOLIZER_PATH": symbolizer,
+                   "ASAN_OPTIONS": "quarantine_size_mb=32:malloc_context_size=8",
                    **os.environ, "HALO_FUZZ_TARGET": target}
     with (folder / "log").open("w") as log:
         process = subprocess.Popen(
