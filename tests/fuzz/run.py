@@ -70,7 +70,7 @@ def main() -> int:
     parser.add_argument("--build", type=pathlib.Path, required=True, help=argparse.SUPPRESS)
     options = parser.parse_intermixed_args()
     program = options.build / "tests/fuzz/fuzzer"
-    known = subprocess.check_output([program], text=True, env={}).split()
+    known = subprocess.check_output([program], text=True, env={"PATH": os.defpath}).split()
     if unknown := [name for name in options.names if name not in known]:
         parser.error(f"there is no target {unknown[0]}; the targets are {', '.join(known)}")
     if not 0 < options.minutes < 1e6 or options.jobs < 1:
