@@ -18,7 +18,8 @@ using engine::Deadline;
 using engine::Duration;
 
 constexpr Duration kVictimsTime = std::chrono::seconds(1);
-constexpr std::size_t kMaxSitesEachWay = 20;
+constexpr std::size_t kMaxDirectSites = 34;
+constexpr std::size_t kMaxPooledSites = 10;
 constexpr std::size_t kCutsForAnotherSite = 3;
 constexpr int kAttempts = 4;
 
@@ -31,14 +32,18 @@ std::vector<Message> RecordOnce(Site& site, const Work& work) {
   return site.cutter().recorded();
 }
 
+// A late reply finds no client, like a lost one. A pooler changes what the server sees of a cut
+// request, so the requests are cut again behind it.
 void PlanCuts(Site& site, std::vector<PlannedCut>& plan) {
   for (const Work& work : AllWork()) {
     for (const Message& message : RecordWork(site, work)) {
+      const bool is_request = message.place.direction == Direction::kRequest;
       for (const Way way : {Way::kClosed, Way::kSilent, Way::kLate}) {
-        // A late reply finds no client, like a lost one.
-        if (way != Way::kLate || message.place.direction == Direction::kRequest) {
-          plan.push_back({&work, site.is_pooled(), {message, false, way}});
-          plan.push_back({&work, site.is_pooled(), {message, true, way}});
+        if (site.is_pooled() && is_request) {
+          plan.push_back({&work, true, {message, false, way}});
+        } else if (!site.is_pooled() && (is_request || way != Way::kLate)) {
+          plan.push_back({&work, false, {message, false, way}});
+          plan.push_back({&work, false, {message, true, way}});
         }
       }
     }
@@ -156,7 +161,8 @@ void AddWorker(const Pair& pair, bool is_pooled, Crew& crew) {
 }
 
 void MakeCuts(const Pair& pair, bool is_pooled, Crew& crew) {
-  const std::size_t sites = std::min(kMaxSitesEachWay, crew.cuts.size() / kCutsForAnotherSite + 1);
+  const std::size_t sites = std::min(is_pooled ? kMaxPooledSites : kMaxDirectSites,
+                                     crew.cuts.size() / kCutsForAnotherSite + 1);
   for (std::size_t i = crew.workers.size(); i < sites; ++i) {
     AddWorker(pair, is_pooled, crew);
   }
