@@ -45,9 +45,10 @@ class PostgresLoader final : public Loader {
   absl::Status Begin(Duration lock_wait) {
     const Limits limits = LimitsFor(Deadline::After(lock_wait));
     RETURN_IF_ERROR(transaction_.Begin(statements_.begin));
-    RETURN_IF_ERROR(Run(statements_.settings,
-                        Params().Text(limits.LockText()).Text("0").Text(statements_.schema_path))
-                        .status());
+    // It takes no mark, because a watchdog would end an import that waits for its source.
+    Params settings;
+    settings.Text(limits.LockText()).Text("0").Text(statements_.schema_path).Int64(0);
+    RETURN_IF_ERROR(Run(statements_.settings, std::move(settings)).status());
     RETURN_IF_ERROR(Run({"", "set local idle_in_transaction_session_timeout = 0"}).status());
     if (!GUARD("import.lock", false)) {
       RETURN_IF_ERROR(Run(statements_.lock).status());
