@@ -1,6 +1,5 @@
 #include "tests/soak/client.h"
 
-
 #include <absl/strings/str_format.h>
 
 #include "engine/base/bytes.h"
@@ -165,7 +164,7 @@ Client::Exchange Client::Send(int replica, support::HttpRequest request, Kind ki
     return {{answer->At("/outcome") == "none" ? Outcome::kNone : in_doubt}};
   }
   const bool refused = answer->status >= 300;
-  const bool is_promised = kind == Kind::kProvenRead || (writes && !refused);
+  const bool is_promised = writes && !refused;
   return {{is_promised || !shared_.unreplicated ? Outcome::kAnswered : Outcome::kTentative,
            refused  ? RefusalText(*answer)
            : reader ? reader(*answer)
@@ -302,7 +301,7 @@ bool Client::ReadKills(int replica) {
     tickets.push_back(*Begin(model::ReadKill(Numbered("toggle", toggle)), replica));
   }
   const Exchange list =
-      Send(replica, {"GET", "/api/v1/killswitch", "", kOperator}, Kind::kProvenRead, {});
+      Send(replica, {"GET", "/api/v1/killswitch", "", kOperator}, Kind::kRead, {});
   for (const Checker::Ticket& ticket : tickets) {
     End(ticket, list.succeeded() ? Result{Outcome::kAnswered, KillIn(list.answer, ticket.object)}
                                  : list.result);
@@ -353,7 +352,7 @@ bool Client::UseDevice(const Shared::Device& device, int replica) {
       Below(4) == 0
           ? support::HttpRequest{"POST", "/api/v1/fleet/report", R"({"hostname":"laptop"})", token}
           : support::HttpRequest{"GET", "/api/v1/fleet/ring", "", token};
-  return Run(model::UseDevice(device.name), replica, request, Kind::kProvenRead).answered();
+  return Run(model::UseDevice(device.name), replica, request, Kind::kRead).answered();
 }
 
 void Client::ChangeSessions() {
@@ -388,7 +387,7 @@ bool Client::RevokeSessions(const std::string& user) {
 
 bool Client::UseSession(const Shared::Session& session, int replica) {
   return Run(model::UseSession(session.user, session.mark), replica,
-             {"GET", "/api/v1/capabilities", "", session.cookie}, Kind::kProvenRead)
+             {"GET", "/api/v1/capabilities", "", session.cookie}, Kind::kRead)
       .answered();
 }
 

@@ -71,7 +71,7 @@ class Client {
     }
     bool succeeded() const { return result.outcome == Outcome::kAnswered && answer.status < 300; }
   };
-  enum class Kind { kRead, kProvenRead, kWrite, kKeyedWrite };
+  enum class Kind { kRead, kWrite, kKeyedWrite };
   struct Batch {
     Checker::Ticket ticket;
     std::string body;
