@@ -76,6 +76,7 @@ TEST(SweepTest, TheServersOwnTimeoutRunsWhileTheRowsOfAStreakAreOnTheirWay) {
   EXPECT_TRUE(support::WaitFor([&] { return site->Sessions("state = 'idle in transaction'") == 1; },
                                engine::Deadline::After(kStatedBound)));
   site->cutter().Heal();
+  answer.wait();
 }
 
 }  // namespace
