@@ -303,8 +303,9 @@ bool Client::ReadKills(int replica) {
   const Exchange list =
       Send(replica, {"GET", "/api/v1/killswitch", "", kOperator}, Kind::kRead, {});
   for (const Checker::Ticket& ticket : tickets) {
-    End(ticket, list.succeeded() ? Result{Outcome::kAnswered, KillIn(list.answer, ticket.object)}
-                                 : list.result);
+    const bool is_list = list.answered() && list.answer.status == 200;
+    End(ticket,
+        is_list ? Result{list.result.outcome, KillIn(list.answer, ticket.object)} : list.result);
   }
   return list.answered();
 }

@@ -293,8 +293,8 @@ TEST_P(LoginPolicyTest, ALoginMeetsTheRequiredMethodAndClass) {
   EXPECT_EQ(LogIn(a(), {{"amr", strong}, {"acr", "1"}}).status, 403);
   EXPECT_EQ(LogIn(a(), {{"acr", "2"}}).status, 403);
   EXPECT_EQ(RolesOn(a(), CookieOf(LogIn(a(), {{"amr", strong}, {"acr", "2"}}))), kViewer);
-  EXPECT_EQ(a().Get("/api/v1/audit?action=login.denied").Count("/entries"), 1)
-      << "repeats are counted";
+  EXPECT_EQ(a().Get("/api/v1/audit?action=login.denied").Count("/entries"), 5)
+      << "each browser has its own address";
 }
 
 class SharedLoginTest : public LoginTest {};
