@@ -275,11 +275,8 @@ void Committer::EndHeldAnswers(Batch& batch, const CommitOutcome& outcome) {
     (++pending.failures > 2 ? failed : again).push_back(std::move(pending));
   }
   PutBack(std::move(again));
-  if (!failed.empty()) {
-    FailAll(failed, WithReasonOf(outcome.why,
-                                 absl::UnavailableError(
-                                     "no standby confirmed the state that the answer rests on")));
-  }
+  const absl::Status why = absl::UnavailableError("no standby confirmed what the answer rests on");
+  FailAll(failed, WithReasonOf(outcome.why, why));
 }
 
 // Opens a transaction whose news is folded, for the commands that wait when the lock is granted.
