@@ -10,6 +10,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/postgres/server_picker.h"
 
 namespace engine::postgres {
 namespace {
@@ -62,6 +63,7 @@ void Watchdog::Stop() {
 
 void Watchdog::WatchUntilStopped() {
   Deadline next = Deadline::Infinite();
+  bool was_ok = true;
   while (true) {
     {
       MutexLock lock(mutex_);
@@ -75,6 +77,9 @@ void Watchdog::WatchUntilStopped() {
     }
     is_standby_away_ = false;
     const absl::Status look = Look();
+    if (std::exchange(was_ok, look.ok()) && !look.ok()) {
+      Log(Severity::kInfo, "the watchdog cannot ask the database", {{"error", MessageOf(look)}});
+    }
     pool_.NoteLook(look, is_standby_away_);
     const bool is_done = !is_standby_away_ && stalled_.empty() && pool_.AbandonedCommits().empty();
     next = is_done ? Deadline::Infinite() : Deadline::After(kLookInterval);
@@ -84,8 +89,9 @@ void Watchdog::WatchUntilStopped() {
 absl::Status Watchdog::Look() {
   // They are listed before the query, so each had begun when the server was asked.
   const std::vector<std::int64_t> abandoned = pool_.AbandonedCommits();
+  ASSIGN_OR_RETURN(const Pool::Lease lease,
+                   pool_.Acquire(Lane::kReady, Deadline::After(kConnectAttempt)));
   const Deadline deadline = Deadline::After(kLookTimeout);
-  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kReady, deadline));
   const RunOutcome listed = lease->Run({{kListMarkedSql, {}}}, deadline);
   RETURN_IF_ERROR(listed.status);
   const Result& rows = listed.results[0];
