@@ -77,9 +77,10 @@ TEST_F(StandbyWaitTest, AbandonedCommitsKeepTheirPlacesUntilTheyHaveEnded) {
 }
 
 TEST_F(StandbyWaitTest, WritesOutsideTheJournalGiveUpOnceACommitHasWaitedForLong) {
+  KeyValue& rows = engine().key_value();  // The first Open writes too.
   NameStandby("absent");
   for (const char* key : {"waits", "is refused at once"}) {
-    EXPECT_EQ(ReasonOf(engine().key_value().Put(key, "", {}, Soon())), Reason::kStandbyAway);
+    EXPECT_EQ(ReasonOf(rows.Put(key, "", {}, Soon())), Reason::kStandbyAway);
   }
   EXPECT_EQ(Value(kWaiting), "1");
 }
