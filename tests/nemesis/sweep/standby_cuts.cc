@@ -12,8 +12,8 @@
 namespace sweep {
 namespace {
 
-constexpr engine::Duration kWaitersTime = std::chrono::seconds(4);
-constexpr engine::Duration kRepeatsTime = std::chrono::milliseconds(700);
+constexpr engine::Duration kWaitersTime = std::chrono::seconds(3);
+constexpr engine::Duration kRepeatsTime = std::chrono::milliseconds(600);
 constexpr std::size_t kWave = 6;
 constexpr std::size_t kCrowd = 3 * kWave;
 
@@ -21,7 +21,7 @@ constexpr std::size_t kCrowd = 3 * kWave;
 class Waiter {
  public:
   Waiter(const Work& work, std::unique_ptr<Site> site, Ending ending)
-      : work_(work), site_(std::move(site)), checker_(*site_) {
+      : work_(work), ending_(ending), site_(std::move(site)), checker_(*site_) {
     checker_.SetCut(absl::StrFormat("%s, the wait for the standby ends by %s", work.name,
                                     kEndingNames.at(static_cast<std::size_t>(ending))));
   }
@@ -52,6 +52,9 @@ class Waiter {
       return;
     }
     answer_.wait();
+    if (ending_ == Ending::kCancelled) {
+      CancelAgain();
+    }
     for (Replica* replica : {&site_->other(), &site_->victim()}) {
       checker_.Note(work_, task_,
                     work_.run(*replica, task_, engine::Deadline::After(kRepeatsTime)));
@@ -78,7 +81,17 @@ class Waiter {
   }
 
  private:
+  // A commit that resolves the first one waits too, and its lock would keep every repeat out.
+  void CancelAgain() {
+    const auto none_waits = [this] {
+      return site_->Sessions("case when wait_event = 'SyncRep' then pg_cancel_backend(pid) end") ==
+             0;
+    };
+    support::WaitFor(none_waits, support::Soon(), std::chrono::milliseconds(50));
+  }
+
   const Work& work_;
+  const Ending ending_;
   const std::unique_ptr<Site> site_;
   Checker checker_;
   Task read_;
