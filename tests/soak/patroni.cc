@@ -13,10 +13,11 @@ namespace soak {
 namespace {
 
 // The times are the least that Patroni's documentation allows for `ttl`, and fit into it.
+// With `etcd3`, a thawed leader of Patroni 3.0.2 can overwrite its successor's leader key.
 constexpr char kPatroniYaml[] = R"(scope: soak
 name: member%1$d
 restapi: {listen: "%2$s", connect_address: "%2$s"}
-etcd3: {host: "%3$s"}
+etcd: {host: "%3$s"}
 watchdog: {mode: "off"}
 bootstrap:
   dcs:
@@ -73,13 +74,13 @@ using plane::Must;
 Patroni::Patroni()
     : password_(std::to_string(engine::SystemRandom().NextU64())),
       etcd_directory_(Must(support::PrivateDirectory::Make())) {
-  etcd_ = Must(
-      support::Process::Start({.argv = {"etcd", "--data-dir=" + etcd_directory_->path() + "/data",
-                                        "--listen-client-urls=" + etcd_clients_.url(),
-                                        "--advertise-client-urls=" + etcd_clients_.url(),
-                                        "--listen-peer-urls=" + etcd_peers_.url(),
-                                        "--initial-advertise-peer-urls=" + etcd_peers_.url(),
-                                        "--initial-cluster=default=" + etcd_peers_.url()}}));
+  etcd_ = Must(support::Process::Start(
+      {.argv = {"etcd", "--enable-v2", "--data-dir=" + etcd_directory_->path() + "/data",
+                "--listen-client-urls=" + etcd_clients_.url(),
+                "--advertise-client-urls=" + etcd_clients_.url(),
+                "--listen-peer-urls=" + etcd_peers_.url(),
+                "--initial-advertise-peer-urls=" + etcd_peers_.url(),
+                "--initial-cluster=default=" + etcd_peers_.url()}}));
   Must(etcd_->WaitForErrorLine("ready to serve client", engine::Deadline::After(kPatience)));
   for (int member = 0; member < std::ssize(members_); ++member) {
     members_[member].directory = Must(support::PrivateDirectory::Make(support::ServerUser()));
