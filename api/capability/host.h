@@ -31,6 +31,8 @@ struct Host {
   Admission& admission;
   const Authenticator& authenticator;
   const projections::Registry& registry;
+  // All replicas give their leases this time to live.
+  engine::Duration lease_ttl;
   // These run at each scrape and must not block.
   std::vector<std::function<void(Samples&)>> metrics = {};
   // The server destroys these last to first: after requests have ended, and before the store.

@@ -3,7 +3,6 @@
 #include "api/control/kill_key.h"
 #include "api/controller/leader.h"
 #include "api/evidence/capability.h"
-#include "api/maintenance/capability.h"
 #include "api/policy/watcher.h"
 
 namespace api {
@@ -52,16 +51,15 @@ absl::Status ControllerCapability::Install(Host& host) const {
       .verdicts_file = settings.verdicts_file};
   RETURN_IF_ERROR(options.Apply(setup));
   auto& runner = host.Keep<controller::Controller>(std::move(setup));
-  const controller::Schedule schedule{options.interval,
-                                      host.Find<MaintenanceCapability>()->compaction.lease_ttl};
+  const auto tick = [&runner, watcher](controller::TermStore& store) {
+    const auto accepted = watcher == nullptr ? nullptr : watcher->Get().good;
+    return runner.RunTick(store, accepted.get());
+  };
   const auto& leader = host.Keep<controller::Leader>(
-      host.store, schedule, [&runner, watcher](controller::TermStore& store) {
-        const auto accepted = watcher == nullptr ? nullptr : watcher->Get().good;
-        return runner.RunTick(store, accepted.get());
-      });
+      host.store, controller::Schedule{options.interval, host.lease_ttl}, tick);
   host.metrics.emplace_back([&runner, &leader](Samples& samples) {
     AddControllerMetrics(runner.counters(), samples);
-    AddLeader(leader.elector(), samples);
+    leader.AddMetrics(samples);
   });
   return absl::OkStatus();
 }

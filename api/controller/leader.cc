@@ -1,6 +1,5 @@
 #include "api/controller/leader.h"
 
-#include "api/export/chain.h"
 #include "engine/base/status_macros.h"
 
 namespace api::controller {
@@ -23,25 +22,13 @@ absl::StatusOr<engine::ViewPtr> FencedStore::Commit(const engine::FencedWriter::
 }
 
 Leader::Leader(Store& store, Schedule schedule, std::function<absl::Status(TermStore&)> tick)
-    : store_(store),
-      interval_(schedule.interval),
-      tick_(std::move(tick)),
-      elector_(store.engine().leases(), {.lease = "controller", .ttl = schedule.lease_ttl},
-               [this](engine::Term& term) {
-                 // The threads that keep the lease must not inherit the lower priority.
-                 engine::Thread("controller", [&] {
-                   engine::GiveWay();
-                   Lead(term);
-                 }).Join();
-               }) {}
-
-void Leader::Lead(engine::Term& term) {
-  FencedStore store(store_, term);
-  int failures = 0;
-  do {
-    failures = tick_(store).ok() ? 0 : failures + 1;
-  } while (store.leads() &&
-           !term.WaitUntilEnded(engine::Deadline::After(PauseAfter(failures, interval_))));
-}
+    : LeaderJob(store, {"controller", schedule.lease_ttl, "controller"},
+                [&store, schedule, tick = std::move(tick)](engine::Term& term) {
+                  FencedStore fenced(store, term);
+                  int failures = 0;
+                  do {
+                    failures = tick(fenced).ok() ? 0 : failures + 1;
+                  } while (fenced.LeadsAfter(PauseAfter(failures, schedule.interval)));
+                }) {}
 
 }  // namespace api::controller

@@ -3,8 +3,7 @@
 #pragma once
 
 #include "api/controller/controller.h"
-#include "api/dispatch/store.h"
-#include "engine/elector.h"
+#include "api/dispatch/leader_job.h"
 
 namespace api::controller {
 
@@ -17,6 +16,7 @@ class FencedStore final : public TermStore {
   bool leads() const override { return term_.valid() && !writer_.ended(); }
   absl::StatusOr<engine::ViewPtr> CatchUp() override;
   absl::StatusOr<engine::ViewPtr> Commit(const engine::FencedWriter::Body& body) override;
+  bool LeadsAfter(engine::Duration pause) { return StillLeadsAfter(pause, term_, writer_); }
 
  private:
   Store& store_;
@@ -26,24 +26,14 @@ class FencedStore final : public TermStore {
 
 struct Schedule {
   engine::Duration interval;
-  engine::Duration lease_ttl = std::chrono::seconds(15);
+  engine::Duration lease_ttl = kDefaultLeaseTtl;
 };
 
-// Thread-safe. Destruction cancels a tick that is under way, and then releases the lease.
-class Leader {
+// Leader runs `tick` as soon as a term begins, and then as PauseAfter says. Destruction cancels a
+// tick that is under way.
+class Leader : public LeaderJob {
  public:
-  // `tick` runs as soon as a term begins, and then as PauseAfter says.
   Leader(Store& store, Schedule schedule, std::function<absl::Status(TermStore&)> tick);
-
-  const engine::Elector& elector() const { return elector_; }
-
- private:
-  void Lead(engine::Term& term);
-
-  Store& store_;
-  const engine::Duration interval_;
-  const std::function<absl::Status(TermStore&)> tick_;
-  engine::Elector elector_;  // It is last because its thread uses the other members.
 };
 
 }  // namespace api::controller

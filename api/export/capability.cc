@@ -4,7 +4,6 @@
 #include "api/export/signer.h"
 #include "api/identity/secrets.h"
 #include "api/json.h"
-#include "api/maintenance/capability.h"
 #include "engine/base/logging.h"
 
 namespace api {
@@ -85,14 +84,13 @@ absl::Status ExportCapability::Install(Host& host) const {
     engine::Log(engine::Severity::kWarning,
                 "audit rotation has no effect, because the store keeps the audit log");
   }
-  const engine::Duration lease_ttl = host.Find<MaintenanceCapability>()->compaction.lease_ttl;
   for (const SinkConfig& sink : config.sinks) {
-    const auto& forwarder = host.Keep<Forwarder>(host.store, config, sink, lease_ttl);
+    const auto& forwarder = host.Keep<Forwarder>(host.store, config, sink, host.lease_ttl);
     host.metrics.emplace_back([&forwarder](Samples& samples) { forwarder.AddMetrics(samples); });
   }
   if (signing_key) {
     const auto& signer =
-        host.Keep<HeadSigner>(host.store, *signing_key, checkpoint_interval, lease_ttl);
+        host.Keep<HeadSigner>(host.store, *signing_key, checkpoint_interval, host.lease_ttl);
     host.metrics.emplace_back([&signer](Samples& samples) { signer.AddMetrics(samples); });
   }
   const auto list = [this, &store = host.store](const Call& call, const LatestView& view) {

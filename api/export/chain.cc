@@ -12,28 +12,6 @@ namespace {
 
 constexpr std::size_t kMaxChainPageBytes = std::size_t{512} << 10;
 
-class AwaitedView {
- public:
-  void Set(const absl::StatusOr<engine::ViewPtr>& view) {
-    engine::MutexLock lock(mutex_);
-    view_ = view;
-    is_set_.Signal();
-  }
-
-  absl::StatusOr<engine::ViewPtr> Wait() {
-    engine::MutexLock lock(mutex_);
-    while (!view_) {
-      is_set_.Wait(mutex_);
-    }
-    return *view_;
-  }
-
- private:
-  engine::Mutex mutex_;
-  engine::CondVar is_set_;
-  std::optional<absl::StatusOr<engine::ViewPtr>> view_ ABSL_GUARDED_BY(mutex_);
-};
-
 absl::Status BrokenAfter(const AuditCursor& cursor) {
   return absl::DataLossError(absl::StrFormat(
       "audit entry %d is damaged or does not link to the entry before", cursor.seq + 1));
@@ -75,14 +53,6 @@ std::vector<ExportedEntry> SoundEntries(AuditCursor cursor, const std::vector<en
 
 engine::Deadline ExportDeadline() {
   return engine::Deadline::After(std::chrono::seconds(5));
-}
-
-absl::StatusOr<engine::ViewPtr> CatchUpInTerm(Lane& lane, engine::Term& term) {
-  const auto awaited = std::make_shared<AwaitedView>();
-  const engine::Term::Signal signal =
-      term.OnEnd([awaited] { awaited->Set(absl::CancelledError("the term has ended")); });
-  lane.coalescer().Join([awaited](const auto& view) { awaited->Set(view); });
-  return awaited->Wait();
 }
 
 std::uint64_t AuditTotal(const engine::View& audit) {

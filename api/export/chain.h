@@ -4,7 +4,6 @@
 
 #include "api/dispatch/store.h"
 #include "api/export/signed_head.h"
-#include "engine/elector.h"
 
 namespace api {
 
@@ -16,10 +15,6 @@ struct AuditCursor {
 
 // Returns the deadline for one call of the store.
 engine::Deadline ExportDeadline();
-
-// Returns a view with all that was committed before the call. Fails with kCancelled when the term
-// ends: catch-ups need the I/O thread, which stops before background work does.
-absl::StatusOr<engine::ViewPtr> CatchUpInTerm(Lane& lane, engine::Term& term);
 
 // Returns the number of verified entries in a view of the audit lane.
 std::uint64_t AuditTotal(const engine::View& audit);

@@ -3,7 +3,6 @@
 #include <absl/strings/str_format.h>
 
 #include "api/export/delivery.h"
-#include "api/maintenance/capability.h"
 #include "api/policy/document.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -83,14 +82,8 @@ Forwarder::Forwarder(Store& store, const AuditConfig& config, const SinkConfig& 
     : store_(store),
       config_(config),
       sink_(sink),
-      elector_(store.engine().leases(), {.lease = kSinkLeasePrefix + sink.name, .ttl = lease_ttl},
-               [this](engine::Term& term) {
-                 // The threads that keep the lease must not inherit the lower priority.
-                 engine::Thread("audit-sink", [&] {
-                   engine::GiveWay();
-                   Lead(term);
-                 }).Join();
-               }) {}
+      job_(store, {kSinkLeasePrefix + sink.name, lease_ttl, "audit-sink"},
+           std::bind_front(&Forwarder::Lead, this)) {}
 
 void Forwarder::Lead(engine::Term& term) {
   engine::FencedWriter writer(store_.committer(), term.fence());
@@ -98,7 +91,7 @@ void Forwarder::Lead(engine::Term& term) {
                         Delivery(sink_, [&term] { return term.valid(); }), config_.batch_size};
   engine::Duration pause = {};
   engine::Duration backoff = kFirstSinkBackoff;
-  while (!writer.ended() && !term.WaitUntilEnded(engine::Deadline::After(pause))) {
+  while (StillLeadsAfter(pause, term, writer)) {
     const Pacer pacer(store_);
     const absl::StatusOr<bool> has_more = Step(leadership);
     if (has_more.value_or(false)) {
@@ -184,7 +177,7 @@ absl::Status Forwarder::Record(absl::Status outcome, const SinkState& state,
 
 void Forwarder::AddMetrics(Samples& samples) const {
   const MetricLabels labels = {{"sink", sink_.name}};
-  AddLeader(elector_, samples);
+  job_.AddMetrics(samples);
   samples.Counter("halo_server_audit_forward_sent_total",
                   "Audit entries that this process delivered.", sent_.load(), labels);
   samples.Counter("halo_server_audit_forward_failed_total",

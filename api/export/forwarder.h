@@ -4,7 +4,7 @@
 
 #pragma once
 
-#include "api/capability/samples.h"
+#include "api/dispatch/leader_job.h"
 #include "api/export/chain.h"
 #include "api/export/config.h"
 
@@ -48,7 +48,7 @@ class Forwarder {
   const SinkConfig& sink_;
   std::atomic<std::uint64_t> sent_ = 0;
   std::atomic<std::uint64_t> failed_ = 0;
-  engine::Elector elector_;  // It is last because its thread uses the other members.
+  LeaderJob job_;  // It is last because its thread uses the other members.
 };
 
 }  // namespace api

@@ -1,7 +1,6 @@
 #include "api/export/signer.h"
 
 #include "api/identity/secrets.h"
-#include "api/maintenance/capability.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -20,13 +19,12 @@ HeadSigner::HeadSigner(Store& store, Ed25519Key key, engine::Duration interval,
     : store_(store),
       key_(std::move(key)),
       interval_(interval),
-      elector_(store.engine().leases(), {.lease = "audit-signing", .ttl = lease_ttl},
-               [this](engine::Term& term) { Lead(term); }) {}
+      job_(store, {"audit-signing", lease_ttl}, std::bind_front(&HeadSigner::Lead, this)) {}
 
 void HeadSigner::Lead(engine::Term& term) {
   engine::FencedWriter writer(store_.committer(), term.fence());
   engine::Duration pause = {};
-  while (!writer.ended() && !term.WaitUntilEnded(engine::Deadline::After(pause))) {
+  while (StillLeadsAfter(pause, term, writer)) {
     const absl::Status status = SignIfMoved(term, writer);
     pause = status.ok() ? interval_ : std::min(interval_, kSigningRetry);
     if (!status.ok() && term.valid()) {
@@ -81,7 +79,7 @@ absl::StatusOr<AuditCursor> HeadSigner::VerifyToEnd(AuditCursor cursor, const en
 }
 
 void HeadSigner::AddMetrics(Samples& samples) const {
-  AddLeader(elector_, samples);
+  job_.AddMetrics(samples);
   samples.Counter("halo_audit_heads_signed_total", "Audit heads that this process signed.",
                   signed_.load());
   samples.Counter("halo_audit_signing_errors_total", "Attempts to sign the audit head that failed.",

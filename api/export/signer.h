@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "api/capability/samples.h"
+#include "api/dispatch/leader_job.h"
 #include "api/export/chain.h"
 #include "engine/fenced.h"
 
@@ -27,7 +27,7 @@ class HeadSigner {
   const engine::Duration interval_;
   std::atomic<std::uint64_t> signed_ = 0;
   std::atomic<std::uint64_t> failed_ = 0;
-  engine::Elector elector_;  // It is last because its thread uses the other members.
+  LeaderJob job_;  // It is last because its thread uses the other members.
 };
 
 }  // namespace api

@@ -1,6 +1,7 @@
 #include "api/maintenance/capability.h"
 
 #include "api/dispatch/commit.h"
+#include "api/dispatch/leader_job.h"
 #include "api/maintenance/order_time.h"
 #include "api/maintenance/sweeper.h"
 #include "projections/expiry.h"
@@ -26,14 +27,6 @@ void RemoveLapsedKeys(Store& store, const engine::Elector& elector, engine::Dead
 }
 
 }  // namespace
-
-void AddLeader(const engine::Elector& elector, Samples& samples) {
-  const MetricLabels lease = {{"lease", elector.lease()}};
-  samples.Gauge("halo_leader", "1 while this process holds the lease.", elector.state().leading,
-                lease);
-  samples.Counter("halo_leader_changes_total", "Lease terms that this process saw begin.",
-                  elector.state().changes, lease);
-}
 
 void AddClockSkew(const engine::ClockSkew& skew, Samples& samples) {
   if (const std::optional<double> seconds = skew.seconds()) {

@@ -15,7 +15,6 @@ struct MaintenanceCapability {
   absl::Status Install(Host& host) const;
 };
 
-void AddLeader(const engine::Elector& elector, Samples& samples);
 // Adds nothing until the skew has been measured.
 void AddClockSkew(const engine::ClockSkew& skew, Samples& samples);
 

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstdint>
 
+#include "api/dispatch/leader_job.h"
 #include "engine/clock_skew.h"
 #include "engine/compactor.h"
 #include "engine/elector.h"
@@ -21,7 +22,7 @@ struct CompactionOptions {
   engine::Retentions retentions = {};
   // Between two runs.
   engine::Duration interval = std::chrono::minutes(1);
-  engine::Duration lease_ttl = std::chrono::seconds(15);
+  engine::Duration lease_ttl = kDefaultLeaseTtl;
 };
 
 // Thread-safe. Works on threads of its own.

@@ -100,8 +100,8 @@ absl::Status Server::Serve(engine::Engine& engine) {
   admission_ = std::make_unique<Admission>(AdminTokens(), *authenticator_);
   const auto post = [this](std::function<void()> task) { transport_.Post(std::move(task)); };
   dispatcher_ = std::make_unique<Dispatcher>(router_, *store_, *workers_, *admission_, post);
-  host_.emplace(
-      Host{*store_, *workers_, *dispatcher_, *admission_, *authenticator_, options_.registry});
+  host_.emplace(Host{*store_, *workers_, *dispatcher_, *admission_, *authenticator_,
+                     options_.registry, options_.of<MaintenanceCapability>().compaction.lease_ttl});
   absl::Status installed;
   ForEachCapability(options_.capabilities, [&](auto& capability) {
     host_->parts_by_type[typeid(capability)] = &capability;  // Others may read its settings.
