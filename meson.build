@@ -67,6 +67,7 @@ ssl_dep = dependency('libssl', include_type: 'system')
 pq_dep = dependency('libpq', include_type: 'system')
 pqxx_dep = dependency('libpqxx', include_type: 'system')
 python = find_program('python3')
+embed = files('tools/embed.py')
 
 subdir('tools/precompiled')
 subdir('migrations')

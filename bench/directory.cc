@@ -11,8 +11,8 @@
 #include <absl/strings/str_format.h>
 #include <benchmark/benchmark.h>
 
+#include "api/common/json.h"
 #include "api/identity/secrets.h"
-#include "api/json.h"
 #include "bench/support/fleet.h"
 #include "bench/support/loop.h"
 #include "bench/support/or_die.h"

@@ -30,7 +30,7 @@ endforeach
 # For reflection: records are shown as JSON (json.cc).
 embedded_schemas = custom_target('embedded_schemas.h',
   input: schema_binaries, output: 'embedded_schemas.h',
-  command: [python, files('../tools/embed.py'), '@OUTPUT@', 'schemas', '@INPUT@'])
+  command: [python, embed, '@OUTPUT@', 'schemas', '@INPUT@'])
 
 # A library of its own, so that tests/nemesis/next can link another level in its place.
 level_lib = static_library('own_level', files('own_level.cc'), include_directories: root_inc)

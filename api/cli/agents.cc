@@ -6,7 +6,7 @@
 #include "api/cli/local_policy.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
-#include "api/text_file.h"
+#include "api/common/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"

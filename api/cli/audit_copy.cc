@@ -5,8 +5,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/text_file.h"
 #include "api/policy/document.h"
-#include "api/text_file.h"
 #include "engine/audit_text.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"

@@ -4,7 +4,7 @@
 
 #include <functional>
 
-#include "api/export/entry.h"
+#include "api/control/export/entry.h"
 
 namespace api::cli {
 

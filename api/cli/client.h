@@ -10,7 +10,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 
 namespace api::cli {
 

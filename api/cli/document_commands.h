@@ -8,8 +8,8 @@
 #include <string>
 
 #include "api/cli/control_commands.h"
-#include "api/evidence/clickhouse.h"
-#include "api/rollouts/moves.h"
+#include "api/policy/evidence/clickhouse.h"
+#include "api/policy/rollouts/moves.h"
 
 namespace api::cli {
 

@@ -1,5 +1,5 @@
 cli_needs = [projections_dep, schemas_dep, file_dep, engine_postgres_dep, http_client_dep,
-             identity_dep, policy_views_dep, rollouts_dep, export_dep, crypto_dep]
+             identity_dep, policy_dep, rollouts_dep, export_dep, crypto_dep]
 cli_lib = static_library('cli',
   files('audit_copy.cc', 'audit_proof.cc', 'signed_chain.cc'),
   files('audit.cc', 'backup.cc', 'cat.cc', 'client.cc', 'devices.cc', 'diff.cc', 'journal.cc',
@@ -15,10 +15,7 @@ cli_lib = static_library('cli',
   dependencies: [pch_dep, cli_needs])
 cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_needs)
 
-halo = executable('halo', install: true,
-  sources: files('../main/halo.cc', 'options/documents.cc', 'options/people.cc',
-                 'options/governance.cc', 'options/server.cc', 'options/store.cc',
-                 '../main/controller_command.cc', '../main/signals.cc'),
-  cpp_args: '-DHALO_VERSION="' + meson.project_version() + '"',
-  override_options: quick_to_compile,
-  dependencies: [pch_dep, cli_dep, cli11_dep, controller_dep])
+cli_options_lib = static_library('cli_options',
+  files('options/documents.cc', 'options/governance.cc', 'options/people.cc', 'options/server.cc',
+        'options/store.cc'),
+  override_options: quick_to_compile, dependencies: [pch_dep, cli_dep, cli11_dep])

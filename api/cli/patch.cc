@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "api/proposals/process.h"
-#include "api/text_file.h"
+#include "api/common/text_file.h"
+#include "api/policy/proposals/process.h"
 #include "engine/base/disk.h"
 #include "engine/base/status_macros.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "api/proposals/policy_edit.h"
+#include "api/policy/proposals/policy_edit.h"
 
 namespace api::cli {
 

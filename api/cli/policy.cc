@@ -12,7 +12,7 @@
 #include "api/policy/load.h"
 #include "api/policy/snapshot.h"
 #include "api/policy/unenforced.h"
-#include "api/policy_routes/views.h"
+#include "api/policy/views.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"

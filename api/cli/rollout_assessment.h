@@ -3,7 +3,7 @@
 #pragma once
 
 #include "api/cli/document_commands.h"
-#include "api/rollouts/state.h"
+#include "api/policy/rollouts/state.h"
 
 namespace api::cli {
 

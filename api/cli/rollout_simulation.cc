@@ -6,8 +6,8 @@
 #include "api/cli/local_policy.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
-#include "api/policy_routes/timeline.h"
-#include "api/rollouts/gates.h"
+#include "api/policy/rollouts/gates.h"
+#include "api/policy/timeline.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli {

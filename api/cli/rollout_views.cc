@@ -7,8 +7,8 @@
 #include "api/cli/report.h"
 #include "api/cli/rollout_assessment.h"
 #include "api/cli/terminal.h"
-#include "api/policy_routes/views.h"
-#include "api/rollouts/gates.h"
+#include "api/policy/rollouts/gates.h"
+#include "api/policy/views.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli {

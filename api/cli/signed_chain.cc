@@ -6,8 +6,8 @@
 
 #include "api/cli/audit_copy.h"
 #include "api/cli/terminal.h"
-#include "api/json.h"
-#include "api/text_file.h"
+#include "api/common/json.h"
+#include "api/common/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

@@ -6,7 +6,7 @@
 #include <deque>
 #include <vector>
 
-#include "api/export/signed_head.h"
+#include "api/control/export/signed_head.h"
 
 namespace api::cli {
 

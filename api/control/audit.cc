@@ -1,9 +1,9 @@
 #include <string>
 #include <utility>
 
+#include "api/common/json.h"
 #include "api/control/audit_page.h"
 #include "api/control/handlers.h"
-#include "api/json.h"
 #include "engine/base/status_message.h"
 #include "schemas/streams.h"
 

@@ -2,8 +2,8 @@
 
 #include "api/control/expected_head.h"
 #include "api/control/handlers.h"
+#include "api/control/shared/gateway_gate.h"
 #include "api/control/signed_routes.h"
-#include "api/gateway/gate.h"
 #include "api/identity/secrets.h"
 #include "engine/base/text.h"
 #include "projections/audit_debts.h"

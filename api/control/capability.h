@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "api/capability/host.h"
-#include "api/control/kill_key.h"
+#include "api/control/shared/kill_key.h"
+#include "api/dispatch/host.h"
 
 namespace api {
 

@@ -6,10 +6,10 @@
 #include <absl/status/status.h>
 #include <absl/strings/str_format.h>
 
+#include "api/common/json.h"
 #include "api/control/handlers.h"
 #include "api/control/kill_room.h"
 #include "api/control/kill_signer.h"
-#include "api/json.h"
 #include "api/policy/policy.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

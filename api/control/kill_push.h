@@ -11,8 +11,8 @@
 #include <optional>
 #include <set>
 
-#include "api/capability/host.h"
 #include "api/control/kill_signer.h"
+#include "api/dispatch/host.h"
 
 namespace api {
 

@@ -2,9 +2,9 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/json.h"
 #include "api/control/handlers.h"
 #include "api/identity/base64.h"
-#include "api/json.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/kill_list.h"

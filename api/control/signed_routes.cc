@@ -1,8 +1,8 @@
 #include "api/control/signed_routes.h"
 
-#include "api/control/kill_key.h"
 #include "api/control/kill_push.h"
-#include "api/gateway/gate.h"
+#include "api/control/shared/gateway_gate.h"
+#include "api/control/shared/kill_key.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 

@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/common/json.h"
 #include "api/control/handlers.h"
-#include "api/json.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "api/common/json.h"
 #include "api/http/request.h"
-#include "api/json.h"
 
 namespace api {
 

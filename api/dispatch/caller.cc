@@ -5,8 +5,8 @@
 #include <absl/status/status.h>
 #include <absl/strings/str_format.h>
 
+#include "api/common/text_file.h"
 #include "api/identity/bearer.h"
-#include "api/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/sha256.h"

@@ -3,8 +3,8 @@
 #include <initializer_list>
 #include <utility>
 
+#include "api/common/json.h"
 #include "api/dispatch/parameters.h"
-#include "api/json.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "api/capability/samples.h"
+#include "api/dispatch/samples.h"
 #include "api/dispatch/store.h"
 #include "engine/elector.h"
 #include "engine/fenced.h"

@@ -1,6 +1,6 @@
 #include "api/dispatch/seal.h"
 
-#include "api/dispatch/gcm.h"
+#include "api/common/gcm.h"
 #include "api/identity/base64url.h"
 #include "engine/base/bytes.h"
 #include "engine/base/check.h"

@@ -11,10 +11,10 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/json.h"
 #include "api/dispatch/parameters.h"
 #include "api/feed/handlers.h"
 #include "api/http/problem.h"
-#include "api/json.h"
 #include "engine/base/guard.h"
 #include "engine/base/log_format.h"
 #include "engine/base/status_macros.h"

@@ -5,7 +5,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/resources/change_text.h"
 #include "engine/base/clock.h"
 #include "engine/base/guard.h"

@@ -3,8 +3,8 @@
 #include <array>
 #include <cstddef>
 
+#include "api/common/json.h"
 #include "api/http/trace.h"
-#include "api/json.h"
 #include "engine/base/clock.h"
 #include "engine/base/guard.h"
 

@@ -1,6 +1,6 @@
 #include "api/http/scim_error.h"
 
-#include "api/json.h"
+#include "api/common/json.h"
 
 namespace api {
 

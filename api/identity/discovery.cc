@@ -1,7 +1,7 @@
 #include "api/identity/discovery.h"
 
+#include "api/common/json.h"
 #include "api/identity/fetch.h"
-#include "api/json.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"

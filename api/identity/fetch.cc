@@ -6,9 +6,9 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/text_file.h"
 #include "api/http/request.h"
 #include "api/http_client/transfer.h"
-#include "api/text_file.h"
 #include "engine/base/deadline.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

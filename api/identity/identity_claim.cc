@@ -7,8 +7,8 @@
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
+#include "api/common/json.h"
 #include "api/identity/tenant_headers.h"
-#include "api/json.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 

@@ -9,9 +9,9 @@
 
 #include <absl/status/statusor.h>
 
+#include "api/common/json.h"
 #include "api/http/request.h"
 #include "api/identity/options.h"
-#include "api/json.h"
 
 namespace re2 {
 class RE2;

@@ -5,7 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/text_file.h"
+#include "api/common/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"

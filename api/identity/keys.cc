@@ -11,9 +11,9 @@
 #include <openssl/evp.h>
 #include <openssl/param_build.h>
 
+#include "api/common/json.h"
 #include "api/identity/base64url.h"
 #include "api/identity/signatures.h"
-#include "api/json.h"
 #include "engine/base/guard.h"
 
 namespace api {

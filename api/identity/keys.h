@@ -13,7 +13,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 
 struct evp_pkey_st;
 

@@ -1,8 +1,8 @@
 #include "api/identity/secrets.h"
 
+#include "api/common/text_file.h"
 #include "api/identity/base64url.h"
 #include "api/identity/bearer.h"
-#include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
 #include "engine/base/text.h"

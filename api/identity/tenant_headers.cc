@@ -5,7 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <variant>
 
+#include "api/common/json.h"
 #include "api/http/request.h"
 #include "api/identity/options.h"
-#include "api/json.h"
 #include "projections/resources/tenant_scope.h"
 
 namespace api {

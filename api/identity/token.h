@@ -15,8 +15,8 @@
 
 #include <absl/status/statusor.h>
 
+#include "api/common/json.h"
 #include "api/identity/keys.h"
-#include "api/json.h"
 #include "engine/base/clock.h"
 
 namespace api {

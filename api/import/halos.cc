@@ -6,9 +6,9 @@
 #include <fnmatch.h>
 #include <sys/stat.h>
 
-#include "api/evidence/verdicts_file.h"
 #include "api/import/halos_files.h"
 #include "api/import/lines.h"
+#include "api/policy/evidence/verdicts_file.h"
 #include "engine/audit_text.h"
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"

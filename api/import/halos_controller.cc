@@ -2,10 +2,10 @@
 
 #include <filesystem>
 
-#include "api/controller/actions.h"
+#include "api/common/text_file.h"
+#include "api/control/controller/actions.h"
 #include "api/import/halos_files.h"
-#include "api/rollouts/state.h"
-#include "api/text_file.h"
+#include "api/policy/rollouts/state.h"
 #include "engine/base/status_macros.h"
 #include "schemas/codec.h"
 #include "schemas/killswitch_generated.h"

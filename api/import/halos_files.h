@@ -2,9 +2,9 @@
 
 #pragma once
 
+#include "api/common/json_fields.h"
 #include "api/import/halos.h"
 #include "api/import/journal_builder.h"
-#include "api/json_fields.h"
 
 namespace api::importing {
 

@@ -6,10 +6,10 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/text_file.h"
+#include "api/control/scim/group_name.h"
 #include "api/identity/user_id.h"
 #include "api/import/halos_files.h"
-#include "api/scim/group_name.h"
-#include "api/text_file.h"
 #include "engine/budgets.h"
 #include "projections/scim/drafts.h"
 

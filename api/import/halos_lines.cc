@@ -2,11 +2,11 @@
 
 #include <set>
 
+#include "api/common/json_fields.h"
 #include "api/identity/base64.h"
 #include "api/identity/user_id.h"
 #include "api/import/live_state.h"
-#include "api/json_fields.h"
-#include "api/rollouts/state.h"
+#include "api/policy/rollouts/state.h"
 #include "engine/audit_chain.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

@@ -2,10 +2,10 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/json_fields.h"
 #include "api/import/hyperfleet.h"
 #include "api/import/hyperfleet_tables.h"
 #include "api/import/live_state.h"
-#include "api/json_fields.h"
 #include "engine/base/guard.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"

@@ -4,10 +4,10 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/json_fields.h"
 #include "api/import/hyperfleet.h"
 #include "api/import/hyperfleet_tables.h"
 #include "api/import/journal_builder.h"
-#include "api/json_fields.h"
 #include "api/resources/settling.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

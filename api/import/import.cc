@@ -4,8 +4,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/json_fields.h"
 #include "api/import/checker.h"
-#include "api/json_fields.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"

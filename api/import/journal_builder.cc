@@ -1,6 +1,6 @@
 #include "api/import/journal_builder.h"
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "schemas/codec.h"

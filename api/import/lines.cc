@@ -2,8 +2,8 @@
 
 #include <fcntl.h>
 
+#include "api/common/text_file.h"
 #include "api/import/import.h"
-#include "api/text_file.h"
 #include "engine/base/disk.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"

@@ -5,12 +5,12 @@
 #include <absl/strings/str_format.h>
 #include <yaml-cpp/yaml.h>
 
+#include "api/common/text_file.h"
 #include "api/main/entities.h"
 #include "api/main/identity_yaml.h"
 #include "api/main/settings.h"
 #include "api/main/yaml_reader.h"
 #include "api/spec_schema/yaml.h"
-#include "api/text_file.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 

@@ -4,8 +4,8 @@
 
 #include "api/cli/local_policy.h"
 #include "api/cli/report.h"
-#include "api/controller/leader.h"
-#include "api/controller/options.h"
+#include "api/control/controller/leader.h"
+#include "api/control/controller/options.h"
 #include "api/main/signals.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"

@@ -2,8 +2,8 @@
 
 #include <filesystem>
 
+#include "api/common/text_file.h"
 #include "api/main/values.h"
-#include "api/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/version.h"
+#include "api/common/version.h"
 
 namespace api {
 namespace {

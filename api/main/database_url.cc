@@ -9,8 +9,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/text_file.h"
 #include "api/main/values.h"
-#include "api/text_file.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 

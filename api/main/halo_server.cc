@@ -14,6 +14,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "api/common/version.h"
 #include "api/main/database_metrics.h"
 #include "api/main/export_command.h"
 #include "api/main/import_command.h"
@@ -24,7 +25,6 @@
 #include "api/main/unimported.h"
 #include "api/server/async_log.h"
 #include "api/server/server.h"
-#include "api/version.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/file/file.h"

@@ -4,9 +4,9 @@
 
 #include <unistd.h>
 
+#include "api/common/version.h"
 #include "api/main/serve_config.h"
 #include "api/main/values.h"
-#include "api/version.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 

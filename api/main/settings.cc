@@ -7,9 +7,9 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/text_file.h"
 #include "api/main/serve_config.h"
 #include "api/main/variables.h"
-#include "api/text_file.h"
 #include "engine/base/log_format.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"

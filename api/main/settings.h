@@ -15,7 +15,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/capability/flag.h"
+#include "api/dispatch/flag.h"
 #include "api/identity/options.h"
 #include "projections/registry.h"
 

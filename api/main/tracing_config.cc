@@ -8,9 +8,9 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/version.h"
 #include "api/http/request.h"
 #include "api/main/values.h"
-#include "api/version.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "api/capability/host.h"
+#include "api/dispatch/host.h"
 
 namespace api {
 

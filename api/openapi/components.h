@@ -8,7 +8,7 @@
 #include <span>
 #include <string_view>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "projections/registry.h"
 
 namespace api {

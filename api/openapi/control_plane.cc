@@ -3,9 +3,9 @@
 #include <boost/json/serialize.hpp>
 #include <yaml-cpp/yaml.h>
 
+#include "api/common/version.h"
 #include "api/openapi/control_plane_generated.h"
 #include "api/spec_schema/yaml.h"
-#include "api/version.h"
 #include "engine/base/check.h"
 
 namespace api {

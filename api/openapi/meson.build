@@ -6,13 +6,13 @@ foreach name : ['base', 'control', 'fleet', 'policy', 'portal', 'releases', 'peo
 endforeach
 control_plane_header = custom_target('control_plane_generated.h',
   input: control_plane_parts, output: 'control_plane_generated.h',
-  command: [python, files('../../tools/embed.py'), '@OUTPUT@', 'api::control_plane', '@INPUT@'])
+  command: [python, embed, '@OUTPUT@', 'api::control_plane', '@INPUT@'])
 generated_headers += control_plane_header
 openapi_lib = static_library('openapi',
   files('capability.cc', 'components.cc', 'control_plane.cc', 'document.cc', 'page.cc',
         'schemas.cc'),
   control_plane_header,
-  include_directories: root_inc,
+  include_directories: root_inc, link_with: version_lib,
   override_options: quick_to_compile,
   dependencies: [pch_dep, resource_routes_dep, yaml_dep])
 openapi_dep = declare_dependency(link_with: openapi_lib,

@@ -4,7 +4,7 @@
 
 #include <boost/json/serialize.hpp>
 
-#include "api/json.h"
+#include "api/common/json.h"
 
 namespace api {
 namespace {

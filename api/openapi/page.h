@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "api/json.h"
+#include "api/common/json.h"
 
 namespace api {
 

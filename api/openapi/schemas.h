@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "projections/registry.h"
 
 namespace api {

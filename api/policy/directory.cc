@@ -6,10 +6,10 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/text_file.h"
 #include "api/policy/bounds.h"
 #include "api/policy/decode.h"
 #include "api/policy/messages.h"
-#include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"

@@ -2,11 +2,16 @@
 policy_lib = static_library('policy',
   files('assemble.cc', 'assign.cc', 'decode.cc', 'directory.cc', 'document.cc', 'faults.cc',
         'fields.cc', 'file_events.cc', 'findings.cc', 'harnesses.cc', 'load.cc', 'merge.cc',
-        'messages.cc', 'policy.cc', 'secrets.cc', 'simple.cc', 'snapshot.cc', 'unenforced.cc',
-        'validate.cc', 'validate_agents.cc', 'validate_fields.cc', 'validate_overlays.cc',
-        'validate_units.cc', 'watcher.cc', 'workloads.cc', 'yaml_tree.cc'),
+        'messages.cc', 'policy.cc', 'secrets.cc', 'simple.cc', 'snapshot.cc', 'timeline.cc',
+        'unenforced.cc', 'validate.cc', 'validate_agents.cc', 'validate_fields.cc',
+        'validate_overlays.cc', 'validate_units.cc', 'views.cc', 'watcher.cc', 'workloads.cc',
+        'yaml_tree.cc'),
   override_options: quick_to_compile,
-  include_directories: root_inc, link_with: text_file_lib,
-  dependencies: [pch_dep, base_dep, crypto_dep, json_dep, re2_dep, yaml_dep])
+  include_directories: root_inc,
+  dependencies: [pch_dep, common_dep, crypto_dep, re2_dep, yaml_dep])
 policy_dep = declare_dependency(link_with: policy_lib, include_directories: root_inc,
-  dependencies: [base_dep, json_dep])
+  dependencies: common_dep)
+
+subdir('evidence')
+subdir('proposals')
+subdir('rollouts')

@@ -10,9 +10,9 @@
 #include <yaml-cpp/exceptions.h>
 #include <yaml-cpp/parser.h>
 
+#include "api/common/text_file.h"
 #include "api/policy/bounds.h"
 #include "api/policy/messages.h"
-#include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

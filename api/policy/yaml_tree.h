@@ -11,7 +11,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/policy/bounds.h"
 
 namespace api::policy {

@@ -4,7 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/resources/problems.h"
 #include "api/resources/spec_check.h"
 #include "engine/base/utf8.h"

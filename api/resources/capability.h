@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "api/capability/host.h"
+#include "api/dispatch/host.h"
 #include "api/spec_schema/spec_schemas.h"
 
 namespace api {

@@ -8,7 +8,7 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "engine/journal.h"
 #include "projections/registry.h"
 #include "schemas/resource_generated.h"

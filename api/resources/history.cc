@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
+#include "api/common/json.h"
 #include "api/dispatch/parameters.h"
-#include "api/json.h"
 #include "api/resources/change_text.h"
 #include "api/resources/changes.h"
 #include "api/resources/problems.h"

@@ -10,7 +10,7 @@
 
 #include <absl/base/thread_annotations.h>
 
-#include "api/capability/samples.h"
+#include "api/dispatch/samples.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "engine/view.h"

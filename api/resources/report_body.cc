@@ -9,7 +9,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/resources/problems.h"
 #include "engine/base/clock.h"
 #include "engine/base/guard.h"

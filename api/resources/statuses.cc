@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/resources/list_params.h"
 #include "api/resources/problems.h"
 #include "api/resources/routes.h"

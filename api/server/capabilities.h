@@ -1,30 +1,30 @@
-// The capabilities of the server (api/capability/host.h). A new one is added here.
+// The capabilities of the server (api/dispatch/host.h). A new one is added here.
 
 #pragma once
 
 #include <tuple>
 
-#include "api/budgets/capability.h"
-#include "api/console/capability.h"
+#include "api/control/budgets/capability.h"
 #include "api/control/capability.h"
-#include "api/controller/capability.h"
-#include "api/evidence/capability.h"
-#include "api/export/capability.h"
+#include "api/control/console/capability.h"
+#include "api/control/console/self_service.h"
+#include "api/control/controller/capability.h"
+#include "api/control/export/capability.h"
+#include "api/control/fleet/capability.h"
+#include "api/control/fleet/scripts.h"
+#include "api/control/people/capability.h"
+#include "api/control/policy/capability.h"
+#include "api/control/releases/capability.h"
+#include "api/control/requests/capability.h"
+#include "api/control/scim/capability.h"
+#include "api/control/shared/evidence_flags.h"
+#include "api/control/shared/gateway_flags.h"
+#include "api/control/tokens/capability.h"
 #include "api/feed/capability.h"
-#include "api/fleet/capability.h"
-#include "api/gateway/capability.h"
-#include "api/maintenance/capability.h"
 #include "api/openapi/capability.h"
-#include "api/people/capability.h"
-#include "api/policy_routes/capability.h"
-#include "api/portal/capability.h"
-#include "api/releases/capability.h"
-#include "api/requests/capability.h"
 #include "api/resources/capability.h"
-#include "api/scim/capability.h"
-#include "api/self_service/capability.h"
 #include "api/server/credentials.h"
-#include "api/tokens/capability.h"
+#include "api/server/maintenance/capability.h"
 
 namespace api {
 

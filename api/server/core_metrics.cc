@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "api/replica_name.h"
+#include "api/common/replica_name.h"
 #include "engine/history.h"
 
 namespace api {

@@ -2,11 +2,11 @@
 
 #include <filesystem>
 
-#include "api/limiter/limiter.h"
-#include "api/limiter/refusals.h"
-#include "api/roles/roles.h"
+#include "api/common/text_file.h"
+#include "api/control/shared/limiter.h"
+#include "api/control/shared/refusals.h"
+#include "api/control/shared/roles.h"
 #include "api/server/token_file.h"
-#include "api/text_file.h"
 #include "engine/base/status_message.h"
 
 namespace api {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "api/capability/host.h"
+#include "api/dispatch/host.h"
 
 namespace api {
 

@@ -12,8 +12,8 @@
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
-#include "api/capability/counter.h"
-#include "api/version.h"
+#include "api/common/version.h"
+#include "api/dispatch/counter.h"
 
 namespace api {
 namespace {

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/capability/samples.h"
+#include "api/dispatch/samples.h"
 #include "api/http/request.h"
 
 namespace api {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/common/replica_name.h"
 #include "api/policy/watcher.h"
-#include "api/replica_name.h"
 #include "api/server/core_metrics.h"
 #include "api/server/process_metrics.h"
 #include "api/server/tracing.h"

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/policy/policy.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"

@@ -1,6 +1,6 @@
 #include "api/server/token_file.h"
 
-#include "api/text_file.h"
+#include "api/common/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"

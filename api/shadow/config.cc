@@ -5,10 +5,10 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/capability/flag.h"
+#include "api/common/version.h"
+#include "api/dispatch/flag.h"
 #include "api/http/host_and_port.h"
 #include "api/identity/secrets.h"
-#include "api/version.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
 

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/shadow/pair_file.h"
 #include "api/shadow/raw_json.h"
 #include "engine/base/disk.h"

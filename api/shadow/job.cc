@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <optional>
 
+#include "api/common/json.h"
+#include "api/common/json_fields.h"
+#include "api/common/quoting.h"
 #include "api/http/request.h"
-#include "api/json.h"
-#include "api/json_fields.h"
 #include "api/policy/fields.h"
 #include "api/policy/messages.h"
-#include "api/portal/quoting.h"
 #include "api/shadow/raw_json.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

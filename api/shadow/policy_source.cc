@@ -3,8 +3,8 @@
 #include <absl/strings/str_format.h>
 #include <sys/stat.h>
 
+#include "api/common/text_file.h"
 #include "api/policy/snapshot.h"
-#include "api/text_file.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 

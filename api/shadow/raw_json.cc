@@ -5,7 +5,7 @@
 
 #include <boost/json/parse.hpp>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "engine/base/text.h"
 
 namespace api::shadow {

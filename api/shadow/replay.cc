@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cmath>
 
+#include "api/common/json.h"
+#include "api/common/quoting.h"
 #include "api/http_client/transfer.h"
-#include "api/json.h"
-#include "api/portal/quoting.h"
 #include "api/shadow/raw_json.h"
 #include "engine/base/status_message.h"
 #include "engine/base/thread.h"

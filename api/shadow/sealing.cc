@@ -8,11 +8,11 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/dispatch/gcm.h"
+#include "api/common/gcm.h"
+#include "api/common/json.h"
+#include "api/common/text_file.h"
 #include "api/identity/base64.h"
-#include "api/json.h"
 #include "api/policy/messages.h"
-#include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"

@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/capability/samples.h"
+#include "api/dispatch/samples.h"
 #include "api/identity/secrets.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"

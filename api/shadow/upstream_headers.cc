@@ -4,10 +4,10 @@
 
 #include <re2/re2.h>
 
+#include "api/common/text_file.h"
 #include "api/identity/options.h"
 #include "api/policy/messages.h"
 #include "api/policy/yaml_tree.h"
-#include "api/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"

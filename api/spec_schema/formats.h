@@ -8,7 +8,7 @@
 
 #include <string_view>
 
-#include "api/json.h"
+#include "api/common/json.h"
 
 namespace api {
 

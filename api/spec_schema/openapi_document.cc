@@ -4,10 +4,10 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/text_file.h"
 #include "api/spec_schema/compiler.h"
 #include "api/spec_schema/uri.h"
 #include "api/spec_schema/yaml.h"
-#include "api/text_file.h"
 #include "engine/base/status_macros.h"
 
 namespace api {

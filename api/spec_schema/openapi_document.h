@@ -16,7 +16,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/spec_schema/program.h"
 #include "api/spec_schema/schema_index.h"
 

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/spec_schema/formats.h"
 #include "api/spec_schema/pattern.h"
 

@@ -5,7 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/spec_schema/values.h"
 #include "engine/base/utf8.h"
 

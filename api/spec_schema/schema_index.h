@@ -13,7 +13,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/status/statusor.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 
 namespace api {
 

@@ -8,7 +8,7 @@
 #include <compare>
 #include <cstddef>
 
-#include "api/json.h"
+#include "api/common/json.h"
 
 namespace api {
 

@@ -14,7 +14,7 @@
 #include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
-#include "api/text_file.h"
+#include "api/common/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 

@@ -18,7 +18,7 @@
 #include <absl/status/statusor.h>
 #include <yaml-cpp/yaml.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 
 namespace api {
 

@@ -1,4 +1,4 @@
-#include "api/text_file.h"
+#include "api/common/text_file.h"
 
 #include <gmock/gmock.h>
 

@@ -1,7 +1,7 @@
 # The cases of the control plane, over real server processes.
 plane_needs = [people_dep, openapi_support_dep, server_support_dep]
 plane_args = ['-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"']
-plane_lib = static_library('plane', files('plane.cc'), link_with: text_file_lib,
+plane_lib = static_library('plane', files('plane.cc'), link_with: common_lib,
   override_options: unoptimised, cpp_args: plane_args, dependencies: plane_needs)
 
 # Each folder is one program, and lists its sources in `cases`.

@@ -4,10 +4,10 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "api/common/text_file.h"
+#include "api/control/people/cookie.h"
 #include "api/identity/base64.h"
 #include "api/identity/ed25519.h"
-#include "api/people/cookie.h"
-#include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
 #include "tests/support/openapi.h"

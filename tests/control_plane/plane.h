@@ -17,7 +17,7 @@
 
 #include <gmock/gmock.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "tests/support/halo_server.h"
 
 namespace plane {

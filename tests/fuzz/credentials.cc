@@ -1,12 +1,12 @@
 // The targets for tokens, cookies, cursors and database URLs. Each signs or seals its input, so
 // that it gets to the parser behind that check.
 
+#include "api/control/people/cookie.h"
 #include "api/dispatch/cursor.h"
 #include "api/identity/base64.h"
 #include "api/identity/base64url.h"
 #include "api/identity/token.h"
 #include "api/identity/user_id.h"
-#include "api/people/cookie.h"
 #include "api/resources/list_cursor.h"
 #include "engine/base/bytes.h"
 #include "engine/base/checksum.h"

@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/policy/policy.h"
 #include "api/shadow/raw_json.h"
 #include "api/spec_schema/compiler.h"

@@ -19,20 +19,20 @@ fuzzed_parts = {
     'http': ['gzip', 'id_random', 'problem', 'request', 'response', 'router', 'scim_error', 'trace',
              'transport_parser'],
     'dispatch': ['parameters'],
-    'scim': ['change', 'group_change', 'group_name', 'input', 'representation', 'user_change'],
+    'control/scim': ['change', 'group_change', 'group_name', 'input', 'representation', 'user_change'],
   },
   'credentials': {
     'identity': ['base64', 'base64url', 'keys', 'secrets', 'signatures', 'token',
                  'trusted_proxies', 'user_id'],
-    'dispatch': ['cursor', 'gcm', 'seal'],
-    'people': ['cookie'],
+    'dispatch': ['cursor', 'seal'],
+    'control/people': ['cookie'],
     'resources': ['list_cursor'],
   },
   'texts': {
-    'proposals': ['yaml_edit', 'yaml_layout', 'yaml_splice'],
-    'releases': ['bundle'],
+    'policy/proposals': ['yaml_edit', 'yaml_layout', 'yaml_splice'],
+    'control/releases': ['bundle'],
     'shadow': ['raw_json'],
-    'export': ['entry', 'signed_head'],
+    'control/export': ['entry', 'signed_head'],
     'cli': ['audit_copy'],
     '../engine/postgres': ['address'],
   },
@@ -40,15 +40,14 @@ fuzzed_parts = {
     'import': ['checker', 'halos', 'halos_audit', 'halos_controller', 'halos_fleet',
                'halos_governance', 'halos_lines', 'halos_people', 'import', 'journal_builder',
                'lines', 'live_state'],
-    'controller': ['actions', 'records'],
-    'evidence': ['report', 'verdicts_file'],
-    'portal': ['quoting'],
-    'rollouts': ['state'],
+    'control/controller': ['actions', 'records'],
+    'policy/evidence': ['report', 'verdicts_file'],
+    'policy/rollouts': ['state'],
   },
 }
 fuzzer_needs = [curl_dep, engine_sqlite_dep, icu_dep, policy_dep, pq_dep, re2_dep, spec_schema_dep,
                 third_party_dep, yaml_dep, zlib_dep]
-fuzzed_libs = [json_fields_lib, migrations_lib]
+fuzzed_libs = [migrations_lib]
 foreach part, folders : fuzzed_parts
   sources = []
   foreach folder, names : folders

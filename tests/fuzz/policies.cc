@@ -1,13 +1,13 @@
 // The targets for policies and for edits of their YAML.
 
+#include "api/common/text_file.h"
 #include "api/policy/assign.h"
 #include "api/policy/decode.h"
 #include "api/policy/directory.h"
 #include "api/policy/load.h"
+#include "api/policy/proposals/yaml_edit.h"
 #include "api/policy/secrets.h"
 #include "api/policy/snapshot.h"
-#include "api/proposals/yaml_edit.h"
-#include "api/text_file.h"
 #include "tests/fuzz/target.h"
 
 namespace fuzz {

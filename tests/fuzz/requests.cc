@@ -1,11 +1,11 @@
 // The targets for HTTP requests and SCIM.
 
+#include "api/control/scim/change.h"
 #include "api/http/gzip.h"
 #include "api/http/router.h"
 #include "api/http/trace.h"
 #include "api/http/transport_parser.h"
 #include "api/identity/trusted_proxies.h"
-#include "api/scim/change.h"
 #include "engine/base/bytes.h"
 #include "projections/keyed/projection.h"
 #include "tests/fuzz/target.h"

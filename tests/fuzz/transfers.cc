@@ -3,9 +3,9 @@
 #include <map>
 
 #include "api/cli/audit_copy.h"
+#include "api/control/releases/bundle.h"
 #include "api/import/halos.h"
 #include "api/import/halos_lines.h"
-#include "api/releases/bundle.h"
 #include "engine/audit_chain.h"
 #include "engine/base/status_macros.h"
 #include "tests/fuzz/target.h"

@@ -8,7 +8,7 @@
 #include <absl/strings/str_format.h>
 #include <gmock/gmock.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "tests/outside/outside.h"
 #include "tests/support/halo_server.h"
 #include "tests/support/poll.h"

@@ -7,7 +7,7 @@
 #include <boost/json/serialize.hpp>
 #include <gmock/gmock.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "tests/outside/outside.h"
 #include "tests/support/halo_server.h"
 #include "tests/support/status_matchers.h"

@@ -8,7 +8,7 @@
 #include <boost/json/serialize.hpp>
 #include <gtest/gtest.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "tests/outside/outside.h"
 #include "tests/support/halo_server.h"
 #include "tests/support/seeded_random.h"

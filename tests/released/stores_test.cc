@@ -12,7 +12,7 @@
 #include <absl/strings/str_format.h>
 #include <gtest/gtest.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "tests/control_plane/export/receiver.h"
 #include "tests/control_plane/plane.h"
 #include "tests/support/halo_server.h"

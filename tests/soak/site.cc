@@ -5,8 +5,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/text_file.h"
 #include "api/identity/ed25519.h"
-#include "api/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
 #include "tests/soak/violation.h"

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "api/common/json.h"
 #include "api/http/router.h"
 #include "api/http/transport.h"
-#include "api/json.h"
 #include "engine/base/mutex.h"
 
 namespace support {

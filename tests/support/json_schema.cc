@@ -9,7 +9,7 @@
 
 #include <regex.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 
 namespace support {
 namespace {

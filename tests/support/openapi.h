@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "tests/support/json_schema.h"
 
 namespace support {

@@ -267,7 +267,7 @@ TEST(SourcesHaveTestsTest, RoutesThroughTheServer) {
                   Tree({{"api/control/kill.cc", "#include \"api/control/routes.h\"\n"},
                         {"api/control/routes.h", ""},
                         {"api/json/parser.cc", ""},
-                        {"api/json.h", ""},
+                        {"api/common/json.h", ""},
                         {"api/server/server.cc",
                          "#include \"api/control/routes.h\"\n#include \"api/json/parser.h\"\n"},
                         {"api/server/server.h", ""},

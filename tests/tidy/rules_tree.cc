@@ -48,14 +48,33 @@ struct Covered {
 // Whether a unit of `folder` uses a header of `other` as a part of its own. The folders behind
 // api/server/server.h are one room: the tests of the routes go through that door.
 bool IsOnePlace(const std::string& folder, const std::string& other) {
-  static const std::set<std::string> kBehindServer = {
-      "api/control",        "api/dispatch",  "api/feed",        "api/fleet",
-      "api/gateway",        "api/limiter",   "api/maintenance", "api/people",
-      "api/policy_routes",  "api/portal",    "api/releases",    "api/roles",
-      "api/identity",       "api/requests",  "api/tokens",      "api/self_service",
-      "api/console",        "api/resources", "api/server",      "projections/fleet",
-      "projections/people", "api/scim",      "api/budgets",     "api/export",
-      "projections/scim",   "api/evidence",  "api/controller"};
+  static const std::set<std::string> kBehindServer = {"api/control",
+                                                      "api/dispatch",
+                                                      "api/feed",
+                                                      "api/control/fleet",
+                                                      "api/gateway",
+                                                      "api/limiter",
+                                                      "api/server/maintenance",
+                                                      "api/control/people",
+                                                      "api/control/policy",
+                                                      "api/control/fleet",
+                                                      "api/control/releases",
+                                                      "api/roles",
+                                                      "api/identity",
+                                                      "api/control/requests",
+                                                      "api/control/tokens",
+                                                      "api/control/console",
+                                                      "api/control/console",
+                                                      "api/resources",
+                                                      "api/server",
+                                                      "projections/fleet",
+                                                      "projections/people",
+                                                      "api/control/scim",
+                                                      "api/control/budgets",
+                                                      "api/control/export",
+                                                      "projections/scim",
+                                                      "api/policy/evidence",
+                                                      "api/control/controller"};
   // The tests of the commands `import`, `export` and `doctor` run the programs.
   static const std::set<std::pair<std::string, std::string>> kParts = {
       {"engine/file", "engine/sqlite"},

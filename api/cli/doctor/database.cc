@@ -3,8 +3,8 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/doctor/checks.h"
-#include "api/replica_name.h"
-#include "api/text_file.h"
+#include "api/common/replica_name.h"
+#include "api/common/text_file.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/postgres/inspect.h"

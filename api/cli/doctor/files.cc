@@ -5,9 +5,9 @@
 #include "api/cli/client.h"
 #include "api/cli/doctor/checks.h"
 #include "api/cli/local_policy.h"
-#include "api/export/config.h"
+#include "api/common/text_file.h"
+#include "api/control/export/config.h"
 #include "api/policy/unenforced.h"
-#include "api/text_file.h"
 #include "engine/base/status_message.h"
 
 namespace api::cli::doctor {

@@ -10,7 +10,7 @@
 
 #include "api/cli/client.h"
 #include "api/cli/doctor/checks.h"
-#include "api/export/forwarder.h"
+#include "api/control/export/forwarder.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/follower.h"

@@ -13,7 +13,7 @@
 #include <CLI/CLI.hpp>
 
 #include "api/cli/control_commands.h"
-#include "api/evidence/clickhouse.h"
+#include "api/policy/evidence/clickhouse.h"
 
 namespace api::cli {
 

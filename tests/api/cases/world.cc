@@ -2,7 +2,7 @@
 
 #include <atomic>
 
-#include "api/json.h"
+#include "api/common/json.h"
 
 namespace cases {
 namespace {

@@ -17,7 +17,7 @@
 
 #include <gtest/gtest.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "tests/support/openapi.h"
 
 namespace cases {

@@ -1,4 +1,4 @@
-#include "api/maintenance/compaction.h"
+#include "api/server/maintenance/compaction.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "api/maintenance/sweeper.h"
+#include "api/server/maintenance/sweeper.h"
 
 #include <atomic>
 

@@ -2,9 +2,9 @@
 
 #include <gmock/gmock.h>
 
-#include "api/json.h"
-#include "api/maintenance/capability.h"
-#include "api/maintenance/order_time.h"
+#include "api/common/json.h"
+#include "api/server/maintenance/capability.h"
+#include "api/server/maintenance/order_time.h"
 #include "api/server/server.h"
 #include "engine/compactor.h"
 #include "engine/memory/memory.h"

@@ -6,7 +6,7 @@
 
 #include <gmock/gmock.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "engine/base/thread.h"
 #include "engine/compactor.h"
 #include "tests/api/feed/feed_fixture.h"

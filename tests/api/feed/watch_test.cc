@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/server/server.h"
 #include "engine/base/thread.h"
 #include "engine/compactor.h"

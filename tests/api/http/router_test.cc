@@ -9,8 +9,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "api/common/json.h"
 #include "api/http/problem.h"
-#include "api/json.h"
 #include "tests/api/http/header_of.h"
 #include "tests/support/logs.h"
 

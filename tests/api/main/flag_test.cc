@@ -1,4 +1,4 @@
-#include "api/capability/flag.h"
+#include "api/dispatch/flag.h"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "api/common/text_file.h"
 #include "api/policy/assign.h"
 #include "api/policy/snapshot.h"
-#include "api/text_file.h"
 #include "tests/api/policy/fixture.h"
 
 namespace api::policy {

@@ -3,9 +3,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "api/maintenance/capability.h"
 #include "api/server/access_log.h"
 #include "api/server/async_log.h"
+#include "api/server/maintenance/capability.h"
 #include "api/server/metrics.h"
 #include "engine/base/logging.h"
 #include "engine/memory/memory.h"

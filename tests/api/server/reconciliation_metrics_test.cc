@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "api/server/server.h"
 #include "engine/memory/memory.h"
 #include "schemas/streams.h"

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "api/json.h"
+#include "api/common/json.h"
 
 namespace api {
 namespace {

@@ -1,6 +1,6 @@
 // The arithmetic of windows and amounts.
 
-#include "api/budgets/window.h"
+#include "api/control/budgets/window.h"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "api/text_file.h"
+#include "api/common/text_file.h"
 #include "tests/control_plane/console_api/fixture.h"
 
 namespace plane {
@@ -116,7 +116,7 @@ TEST_P(SelfServiceTest, TheConsoleWorksWithoutAPolicyDirectory) {
 
 TEST_P(SelfServiceTest, EachFileIsServedAsItIsAndRevalidated) {
   Start();
-  const std::string root = HALO_SOURCE_ROOT "/api/console/web";
+  const std::string root = HALO_SOURCE_ROOT "/api/control/console/web";
   const std::map<std::string, std::string> types = {{".html", "text/html"},
                                                     {".js", "text/javascript"},
                                                     {".css", "text/css"},

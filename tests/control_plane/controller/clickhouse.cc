@@ -1,6 +1,6 @@
 #include "tests/control_plane/controller/clickhouse.h"
 
-#include "api/json.h"
+#include "api/common/json.h"
 #include "engine/base/status_macros.h"
 
 namespace plane {

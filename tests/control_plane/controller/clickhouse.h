@@ -2,9 +2,9 @@
 
 #pragma once
 
-#include "api/evidence/source.h"
 #include "api/http/router.h"
 #include "api/http/transport.h"
+#include "api/policy/evidence/source.h"
 
 namespace plane {
 

@@ -2,9 +2,9 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/controller/leader.h"
+#include "api/control/controller/leader.h"
 #include "api/policy/load.h"
-#include "api/rollouts/state.h"
+#include "api/policy/rollouts/state.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/memory/memory.h"

@@ -1,7 +1,7 @@
 // Tests what the ClickHouse source sends, and how it reads answers.
 
-#include "api/evidence/clickhouse.h"
 #include "api/http_client/query.h"
+#include "api/policy/evidence/clickhouse.h"
 #include "tests/control_plane/controller/clickhouse.h"
 #include "tests/control_plane/plane.h"
 #include "tests/support/logs.h"

@@ -1,6 +1,6 @@
 // Sends known samples through ClickHouse, a controller and its store to the route.
 
-#include "api/evidence/report.h"
+#include "api/policy/evidence/report.h"
 #include "tests/control_plane/controller/site.h"
 #include "tests/control_plane/policy/helpers.h"
 

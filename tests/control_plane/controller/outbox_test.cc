@@ -2,9 +2,9 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/controller/actions.h"
-#include "api/controller/channels.h"
-#include "api/controller/leader.h"
+#include "api/control/controller/actions.h"
+#include "api/control/controller/channels.h"
+#include "api/control/controller/leader.h"
 #include "api/policy/load.h"
 #include "engine/base/status_macros.h"
 #include "engine/memory/memory.h"

@@ -2,10 +2,10 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/controller/leader.h"
-#include "api/controller/records.h"
-#include "api/portal/quoting.h"
-#include "api/rollouts/state.h"
+#include "api/common/quoting.h"
+#include "api/control/controller/leader.h"
+#include "api/control/controller/records.h"
+#include "api/policy/rollouts/state.h"
 #include "engine/base/bytes.h"
 #include "engine/file/file.h"
 #include "projections/all.h"

@@ -1,8 +1,8 @@
 // Tests the statistics and the order of the verdict's rules, in process.
 
-#include "api/evidence/statistics.h"
+#include "api/policy/evidence/statistics.h"
 
-#include "api/evidence/evaluate.h"
+#include "api/policy/evidence/evaluate.h"
 #include "tests/control_plane/controller/clickhouse.h"
 #include "tests/control_plane/plane.h"
 

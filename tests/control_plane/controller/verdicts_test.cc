@@ -5,8 +5,8 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
-#include "api/evidence/verdicts_file.h"
-#include "api/text_file.h"
+#include "api/common/text_file.h"
+#include "api/policy/evidence/verdicts_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/disk.h"
 #include "engine/base/thread.h"

@@ -1,4 +1,4 @@
-#include "api/export/config.h"
+#include "api/control/export/config.h"
 
 #include "tests/control_plane/export/fixture.h"
 

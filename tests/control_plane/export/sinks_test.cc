@@ -1,4 +1,4 @@
-#include "api/export/chain.h"
+#include "api/control/export/chain.h"
 #include "api/http_client/uplink.h"
 #include "engine/file/file.h"
 #include "projections/all.h"

@@ -2,8 +2,8 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/export/delivery.h"
-#include "api/text_file.h"
+#include "api/common/text_file.h"
+#include "api/control/export/delivery.h"
 #include "engine/history.h"
 #include "tests/control_plane/export/fixture.h"
 #include "tests/control_plane/export/relay.h"

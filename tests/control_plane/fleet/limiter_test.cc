@@ -1,4 +1,4 @@
-#include "api/gateway/gate.h"
+#include "api/control/shared/gateway_gate.h"
 #include "tests/control_plane/fleet/calls.h"
 #include "tests/support/clocks.h"
 

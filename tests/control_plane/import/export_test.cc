@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "api/text_file.h"
+#include "api/common/text_file.h"
 #include "tests/control_plane/import/fixture.h"
 
 namespace plane {

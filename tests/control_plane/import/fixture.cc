@@ -5,7 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/text_file.h"
+#include "api/common/text_file.h"
 #include "engine/audit_chain.h"
 #include "engine/file/file.h"
 #include "engine/postgres/postgres.h"

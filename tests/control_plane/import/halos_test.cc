@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "api/people/cookie.h"
+#include "api/control/people/cookie.h"
 #include "engine/base/bytes.h"
 #include "engine/budgets.h"
 #include "tests/control_plane/import/fixture.h"

@@ -4,7 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/text_file.h"
+#include "api/common/text_file.h"
 #include "tests/control_plane/import/fixture.h"
 
 namespace plane {

@@ -1,9 +1,9 @@
 // The parts of an import, without its command.
 
-#include "api/controller/actions.h"
+#include "api/common/json_fields.h"
+#include "api/control/controller/actions.h"
 #include "api/import/halos.h"
 #include "api/import/lines.h"
-#include "api/json_fields.h"
 #include "engine/postgres/loader.h"
 #include "schemas/streams.h"
 #include "tests/control_plane/import/fixture.h"

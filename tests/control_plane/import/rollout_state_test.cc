@@ -1,4 +1,4 @@
-#include "api/rollouts/state.h"
+#include "api/policy/rollouts/state.h"
 #include "tests/control_plane/plane.h"
 
 namespace plane {

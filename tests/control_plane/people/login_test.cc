@@ -1,7 +1,7 @@
 #include <future>
 
+#include "api/common/quoting.h"
 #include "api/http/transport.h"
-#include "api/portal/quoting.h"
 #include "tests/control_plane/fleet/calls.h"
 #include "tests/control_plane/people/browser.h"
 #include "tests/control_plane/scim/calls.h"

@@ -1,4 +1,4 @@
-#include "api/people/cookie.h"
+#include "api/control/people/cookie.h"
 #include "engine/base/bytes.h"
 #include "tests/control_plane/people/browser.h"
 #include "tests/support/paths.h"

@@ -1,6 +1,6 @@
 #include <filesystem>
 
-#include "api/text_file.h"
+#include "api/common/text_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
 #include "tests/control_plane/portal/web_server.h"

@@ -1,9 +1,9 @@
-#include "api/portal/launchers.h"
+#include "api/control/fleet/launchers.h"
 
 #include <gmock/gmock.h>
 
-#include "api/portal/agent_config.h"
-#include "api/portal/quoting.h"
+#include "api/common/quoting.h"
+#include "api/control/fleet/agent_config.h"
 
 namespace api {
 namespace {

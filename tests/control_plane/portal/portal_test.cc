@@ -1,7 +1,7 @@
-#include "api/portal/portal.h"
+#include "api/control/shared/portal.h"
 
-#include "api/portal/quoting.h"
-#include "api/text_file.h"
+#include "api/common/quoting.h"
+#include "api/common/text_file.h"
 #include "tests/control_plane/plane.h"
 
 namespace plane {

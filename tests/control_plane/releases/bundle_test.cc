@@ -1,4 +1,4 @@
-#include "api/releases/bundle.h"
+#include "api/control/releases/bundle.h"
 
 #include "tests/control_plane/releases/docker_registry.h"
 #include "tests/support/seeded_random.h"

@@ -1,4 +1,4 @@
-#include "api/releases/cache.h"
+#include "api/control/releases/cache.h"
 
 #include "tests/control_plane/plane.h"
 #include "tests/support/clocks.h"

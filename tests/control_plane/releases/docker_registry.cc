@@ -1,8 +1,8 @@
 #include "tests/control_plane/releases/docker_registry.h"
 
+#include "api/control/releases/registry.h"
 #include "api/identity/base64.h"
 #include "api/identity/ed25519.h"
-#include "api/releases/registry.h"
 
 namespace plane {
 namespace {

@@ -1,8 +1,8 @@
 // Hosted registries ask for tokens and redirect to storage. Stand-ins play those parts here.
 
-#include "api/releases/registry.h"
+#include "api/control/releases/registry.h"
 
-#include "api/portal/quoting.h"
+#include "api/common/quoting.h"
 #include "tests/control_plane/portal/web_server.h"
 #include "tests/support/seeded_random.h"
 

@@ -1,4 +1,4 @@
-#include "api/releases/registry.h"
+#include "api/control/releases/registry.h"
 #include "tests/control_plane/portal/web_server.h"
 #include "tests/control_plane/releases/docker_registry.h"
 

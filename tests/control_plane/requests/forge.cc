@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "api/text_file.h"
+#include "api/common/text_file.h"
 #include "tests/control_plane/plane.h"
 
 namespace plane {

@@ -1,10 +1,10 @@
-// The library api/proposals, without a server.
+// The library api/policy/proposals, without a server.
 
 #include <csignal>
 
 #include <fcntl.h>
 
-#include "api/proposals/pull_request.h"
+#include "api/policy/proposals/pull_request.h"
 #include "engine/base/disk.h"
 #include "tests/control_plane/requests/fixture.h"
 

@@ -1,6 +1,6 @@
-#include "api/proposals/yaml_edit.h"
+#include "api/policy/proposals/yaml_edit.h"
 
-#include "api/portal/quoting.h"
+#include "api/common/quoting.h"
 #include "engine/base/status_message.h"
 #include "tests/control_plane/plane.h"
 #include "tests/support/seeded_random.h"

@@ -3,9 +3,9 @@
 #include <filesystem>
 #include <sstream>
 
+#include "api/common/quoting.h"
 #include "api/policy/load.h"
 #include "api/policy/snapshot.h"
-#include "api/portal/quoting.h"
 #include "tests/support/exposition.h"
 #include "tests/support/postgres.h"
 

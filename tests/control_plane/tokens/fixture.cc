@@ -2,10 +2,10 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/quoting.h"
 #include "api/identity/base64url.h"
 #include "api/identity/ed25519.h"
 #include "api/identity/secrets.h"
-#include "api/portal/quoting.h"
 #include "engine/audit_cover.h"
 
 namespace plane {

@@ -1,10 +1,10 @@
 // What needs a fixed key, a clock that the test moves, or thousands of records.
 
+#include "api/control/tokens/capability.h"
+#include "api/control/tokens/credential.h"
+#include "api/control/tokens/issuers.h"
+#include "api/control/tokens/workload_rules.h"
 #include "api/identity/base64.h"
-#include "api/tokens/capability.h"
-#include "api/tokens/credential.h"
-#include "api/tokens/issuers.h"
-#include "api/tokens/workload_rules.h"
 #include "projections/keyed/projection.h"
 #include "projections/people/credentials.h"
 #include "tests/control_plane/tokens/fixture.h"

@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "api/people/cookie.h"
+#include "api/control/people/cookie.h"
 #include "engine/base/bytes.h"
 #include "tests/control_plane/people/browser.h"
 #include "tests/control_plane/tokens/fixture.h"

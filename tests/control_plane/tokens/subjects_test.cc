@@ -1,6 +1,6 @@
 // Revocations of subjects that have several spellings.
 
-#include "api/tokens/subjects.h"
+#include "api/control/tokens/subjects.h"
 
 #include "projections/keyed/projection.h"
 #include "tests/control_plane/tokens/fixture.h"

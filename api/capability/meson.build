@@ -1,2 +1,0 @@
-# Capabilities use these flags and metrics. Compiled into the library of api/dispatch.
-capability_sources = files('flag.cc')

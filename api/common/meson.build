@@ -1,0 +1,15 @@
+# Helpers that every folder of api may use.
+version_template = configure_file(input: 'version.cc.in', output: 'version.cc.with_version',
+  configuration: {'VERSION': meson.project_version(), 'COMMIT': '@COMMIT@', 'TIME': '@TIME@'})
+version_commit = vcs_tag(input: version_template, output: 'version.cc.with_commit',
+  command: ['git', 'rev-parse', '--short=12', 'HEAD'], replace_string: '@COMMIT@',
+  fallback: 'unknown')
+version_source = vcs_tag(input: version_commit, output: 'version.cc',
+  command: ['git', 'log', '-1', '--format=%cI'], replace_string: '@TIME@', fallback: 'unknown')
+version_lib = static_library('version', version_source, include_directories: root_inc)
+
+common_lib = static_library('common',
+  files('gcm.cc', 'json_fields.cc', 'quoting.cc', 'text_file.cc'),
+  include_directories: root_inc, dependencies: [pch_dep, base_dep, crypto_dep, json_dep])
+common_dep = declare_dependency(link_with: common_lib, include_directories: root_inc,
+  dependencies: [base_dep, json_dep])

@@ -1,0 +1,159 @@
+#include "api/control/budgets/bodies.h"
+
+#include <cmath>
+
+#include <absl/strings/str_format.h>
+
+#include "api/dispatch/body.h"
+#include "api/http/problem.h"
+#include "api/identity/user_id.h"
+#include "api/policy/document.h"
+
+namespace api {
+namespace {
+
+constexpr std::size_t kMaxBudgetCheckBytes = 64 << 10;
+constexpr std::size_t kMaxUsageBytes = 8 << 20;
+constexpr std::size_t kMaxUsageRecords = 5000;
+
+// A wrong type is a fault of the Body, and gets 400. A value out of range gets 422.
+class BudgetBody : public Body {
+ public:
+  // One odd subject must not block a gateway's whole batch, so NUL is accepted.
+  explicit BudgetBody(const Request& request) : Body(request, kMaxUsageBytes, true) {}
+
+  void Require(bool holds, const char* reason) {
+    if (!holds && invalid_.empty()) {
+      invalid_ = record_ < 0 ? reason : absl::StrFormat("records[%d]: %s", record_, reason);
+    }
+  }
+
+  std::string_view Bytes(const JsonObject& parent, std::string_view name) {
+    const JsonValue* value = Member(name, boost::json::kind::string, &parent);
+    return value == nullptr ? "" : ViewOf(*value);
+  }
+
+  JsonValue Number(const JsonObject& parent, std::string_view name) {
+    const JsonValue* value = Present(parent, name);
+    if (value != nullptr && !value->is_number()) {
+      Fail(absl::StrFormat("%s must be of type number", name));
+    }
+    return value != nullptr && value->is_number() ? *value : JsonValue(0);
+  }
+
+  Spender ReadSpender(const JsonObject& parent) {
+    const std::string_view subject = Bytes(parent, "subject");
+    Spender spender{CanonicalUser(subject), {}, std::string(Bytes(parent, "ring"))};
+    Require(subject.size() <= 256, "subject is over 256 bytes");
+    Require(spender.ring.size() <= 128, "ring is over 128 bytes");
+    if (const JsonValue* groups = Member("groups", boost::json::kind::array, &parent)) {
+      Require(groups->get_array().size() <= 512, "more than 512 groups");
+      for (const JsonValue& group : groups->get_array()) {
+        if (!group.is_string()) {
+          Fail("groups must hold strings");
+        } else if (invalid_.empty()) {
+          const std::string& name = spender.groups.emplace_back(ViewOf(group));
+          Require(!name.empty() && name.size() <= 256, "a group must have 1 to 256 bytes");
+        }
+      }
+    }
+    return spender;
+  }
+
+  engine::Spend ReadSpend(const JsonObject& parent) {
+    const JsonValue usd = Number(parent, "usd");
+    const JsonValue tokens = Number(parent, "tokens");
+    Require(usd.to_number<double>() >= 0 && tokens.to_number<double>() >= 0,
+            "usd and tokens must be finite and >= 0");
+    return SpendOf(usd, tokens);
+  }
+
+  void ReadRecord(const JsonValue& value, UsageReport& report) {
+    ++record_;
+    if (!value.is_object()) {
+      return Fail("records must hold objects");
+    }
+    const JsonObject& record = value.get_object();
+    report.records.push_back({ReadSpender(record), ReadSpend(record), ReadTime(record)});
+    if (const std::string_view id = Bytes(record, "reservation"); !id.empty()) {
+      Require(id.size() <= 64, "reservation is over 64 bytes");
+      report.reservations.emplace_back(id);
+    }
+  }
+
+  std::optional<Response> Refused() const {
+    if (!fault().empty()) {
+      return ControlError(400, "invalid JSON: " + fault());
+    }
+    return invalid_.empty() ? std::nullopt : std::optional(ControlError(422, invalid_));
+  }
+
+ private:
+  std::optional<engine::Timestamp> ReadTime(const JsonObject& record) {
+    const std::string_view text = Bytes(record, "at");
+    // Go writes this time for one that is not set.
+    if (Present(record, "at") == nullptr || text.starts_with("0001-01-01T00:00:00")) {
+      return std::nullopt;
+    }
+    const auto time = engine::ParseTimestamp(text);
+    if (!time) {
+      Fail(absl::StrFormat("records[%d]: at must be an RFC 3339 time", record_));
+    }
+    return time;
+  }
+
+  std::string invalid_;
+  int record_ = -1;
+};
+
+}  // namespace
+
+engine::Spend SpendOf(const JsonValue& usd, const JsonValue& tokens) {
+  engine::Spend spend{engine::NanoDollars(policy::NumberAt(usd, "")), 0};
+  const double count = std::ceil(policy::NumberAt(tokens, ""));
+  if (count > 0) {
+    spend.tokens = tokens.is_int64() ? tokens.get_int64()
+                   : count < 0x1p63  ? static_cast<std::int64_t>(count)
+                                     : engine::kMaxSpend;
+  }
+  return spend;
+}
+
+std::optional<Response> ReadBudgetCheck(const Request& request, BudgetCheck& check) {
+  if (request.body().size() > kMaxBudgetCheckBytes) {
+    return ControlError(413, "the body is over 64 KiB");
+  }
+  BudgetBody body(request);
+  check.spender = body.ReadSpender(body.root());
+  if (const JsonValue* reserve = body.Member("reserve", boost::json::kind::object)) {
+    check.reserve = body.ReadSpend(reserve->get_object());
+    if (const JsonValue* ttl =
+            body.Member("ttlSeconds", boost::json::kind::int64, &reserve->get_object())) {
+      check.ttl_seconds = ttl->get_int64();
+    }
+    body.Require(check.ttl_seconds >= 1 && check.ttl_seconds <= 3600,
+                 "ttlSeconds must be from 1 to 3600");
+    body.Require(check.reserve != engine::Spend(), "reserve needs usd or tokens");
+  }
+  return body.Refused();
+}
+
+std::optional<Response> ReadUsageReport(const Request& request, UsageReport& report) {
+  if (request.body().size() > kMaxUsageBytes) {
+    return ControlError(413, "the body is over 8 MiB");
+  }
+  BudgetBody body(request);
+  report.batch = body.Bytes(body.root(), "batch");
+  body.Require(!report.batch.empty() && report.batch.size() <= 64,
+               "batch id required (<=64 chars)");
+  if (const JsonValue* member = body.Member("records", boost::json::kind::array)) {
+    const JsonArray& records = member->get_array();
+    body.Require(records.size() <= kMaxUsageRecords, "more than 5000 records");
+    for (std::size_t i = 0; i < std::min(records.size(), kMaxUsageRecords); ++i) {
+      body.ReadRecord(records[i], report);
+    }
+  }
+  return body.Refused();
+}
+
+}  // namespace api

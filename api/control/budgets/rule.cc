@@ -1,0 +1,134 @@
+#include "api/control/budgets/rule.h"
+
+#include "engine/base/check.h"
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+
+namespace api {
+namespace {
+
+constexpr std::size_t kMaxBucketsInBatch = 250'000;
+// No window reaches back this far.
+constexpr std::int64_t kOldestUsageMicros = std::chrono::days(95) / std::chrono::microseconds(1);
+
+bool IsZeroLimit(const JsonValue& budget, const char* field) {
+  return policy::ValueAt(budget, field).is_number() && policy::NumberAt(budget, field) == 0;
+}
+
+BudgetRule ParseBudgetRule(const JsonValue& budget) {
+  const auto text = [&budget](const char* field) { return policy::TextAt(budget, field); };
+  const auto window = BudgetWindow::Parse(text("window"), text("period"));
+  ENGINE_CHECK(window.has_value());
+  const JsonArray& alerts = policy::ListAt(budget, "alertAt");
+  BudgetRule rule{
+      .name = text("name"),
+      .scope = text("scope"),
+      .groups = {},
+      .rings = policy::NameSetAt(budget, "rings"),
+      .window = *window,
+      .window_name = text("window"),
+      .period = text("window") == "rolling" ? text("period") : "",
+      .limit = SpendOf(policy::ValueAt(budget, "limitUSD"), policy::ValueAt(budget, "limitTokens")),
+      .is_closed = !GUARD("budgets.zero",
+                          !IsZeroLimit(budget, "limitUSD") && !IsZeroLimit(budget, "limitTokens")),
+      .enforces = text("action") == "enforce",
+      .alerts_json = alerts.empty() ? "[0.8]" : CanonicalJson(alerts)};
+  // A tiny limit must not be rounded to no limit.
+  if (rule.limit.nano_usd == 0 && policy::NumberAt(budget, "limitUSD") > 0) {
+    rule.limit.nano_usd = 1;
+  }
+  for (const std::string& group : policy::NamesAt(budget, "groups")) {
+    rule.groups.emplace(group, rule.groups.size());
+  }
+  return rule;
+}
+
+}  // namespace
+
+std::vector<std::string> BudgetRule::KeysFor(const Spender& spender) const {
+  std::map<std::size_t, std::string_view> matches;
+  for (const std::string& group : spender.groups) {
+    if (const auto found = groups.find(group); found != groups.end()) {
+      matches.emplace(found->second, group);
+    }
+  }
+  std::vector<std::string> keys;
+  if ((!rings.empty() && !rings.contains(spender.ring)) || (!groups.empty() && matches.empty())) {
+    return keys;
+  }
+  if (scope == "org") {
+    keys.emplace_back("org");
+  } else if (scope == "ring" && !spender.ring.empty()) {
+    keys.push_back("ring:" + spender.ring);
+  } else if (scope == "user" && !spender.user.empty()) {
+    keys.push_back("user:" + spender.user);
+  } else if (scope == "group" && !spender.user.empty()) {
+    for (const auto& [position, group] : matches) {
+      keys.push_back("group:" + std::string(group));
+    }
+  }
+  return keys;
+}
+
+std::vector<std::string> BudgetRule::StandingKeys(const policy::Policy& policy) const {
+  std::vector<std::string> keys;
+  if (scope == "org") {
+    keys.emplace_back("org");
+  } else if (scope == "group") {
+    for (const auto& [group, position] : groups) {
+      keys.push_back("group:" + group);
+    }
+  } else if (scope == "ring" && rings.empty()) {
+    for (const policy::Ring& ring : policy.rings) {
+      keys.push_back("ring:" + ring.name);
+    }
+  } else if (scope == "ring") {
+    for (const std::string& ring : rings) {
+      keys.push_back("ring:" + ring);
+    }
+  }
+  return keys;
+}
+
+BudgetRules BudgetRulesOf(const policy::Policy& policy) {
+  BudgetRules rules;
+  if (!policy.gateway) {
+    return rules;
+  }
+  for (const JsonValue& budget : policy::ListAt(policy.gateway->json, "budgets")) {
+    rules.push_back(ParseBudgetRule(budget));
+    if (rules.back().is_closed) {
+      engine::Log(engine::Severity::kWarning, "a budget has a limit of 0; see halo policy check",
+                  {{"budget", rules.back().name}});
+    }
+  }
+  return rules;
+}
+
+absl::StatusOr<engine::BudgetBatch> BatchOfUsage(const BudgetRules& rules,
+                                                 const UsageReport& report, engine::Timestamp now) {
+  engine::BudgetBatch batch{report.batch, {}, report.reservations};
+  for (const BudgetRule& rule : rules) {
+    std::map<std::pair<std::string, engine::Timestamp>, engine::Spend> sums;
+    for (const UsageRecord& record : report.records) {
+      const engine::Timestamp at = std::min(record.at.value_or(now), now);
+      if (record.spent == engine::Spend() || at.micros < now.micros - kOldestUsageMicros) {
+        continue;
+      }
+      for (std::string& key : rule.KeysFor(record.spender)) {
+        sums[{std::move(key), rule.window.BucketOf(at)}] += record.spent;
+      }
+      if (batch.increments.size() + sums.size() > kMaxBucketsInBatch) {
+        return absl::InvalidArgumentError(
+            "the batch changes more than 250000 buckets; send fewer records");
+      }
+    }
+    for (const auto& [place, sum] : sums) {
+      const auto& [key, start] = place;
+      batch.increments.push_back({rule.name, key, start, rule.window.ExpiryOf(start), sum});
+    }
+  }
+  return batch;
+}
+
+}  // namespace api

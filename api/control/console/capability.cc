@@ -1,0 +1,56 @@
+#include "api/control/console/capability.h"
+
+#include "api/control/console/changes.h"
+#include "api/control/console/handlers.h"
+
+namespace api {
+namespace {
+
+Read ConsoleRead(const Host& host, const std::function<ConsoleWriter>& write,
+                 Read::Lanes lanes = Read::Lanes::kMain) {
+  Read read = FleetRead(
+      [&host, write](const Call& call, const FleetView& fleet) -> absl::StatusOr<Response> {
+        const policy::Policy none;
+        const policy::Policy& org = call.policy.good == nullptr ? none : *call.policy.good;
+        Response response;
+        JsonWriter json(response.body);
+        const ConsoleCall console{host, call, *call.request, org, fleet, *fleet.view};
+        RETURN_IF_ERROR(write(console, json.BeginObject()));
+        json.EndObject();
+        return response;
+      },
+      *host.Find<Provisioning>());
+  read.lanes = lanes;
+  return read;
+}
+
+}  // namespace
+
+absl::Status ConsoleCapability::Install(Host& host) const {
+  AddConsolePages(host);
+  ChangeFeed& changes = host.Keep<ChangeFeed>(host);
+  host.Keep<Ticker>("changes", std::chrono::milliseconds(100), [&changes] { changes.Tick(); });
+  host.routes.Add({
+      {Method::kGet, "/api/v1/changes", Access::kSession,
+       ProvenRead{std::bind_front(&ChangeFeed::Listen, &changes)}},
+      {Method::kGet, "/api/v1/summary", Access::kRead, ConsoleRead(host, WriteConsoleSummary)},
+      {Method::kGet, "/api/v1/search", Access::kRead, ConsoleRead(host, WriteSearchResults),
+       KnownParameters{.single = {"q"}}},
+      {Method::kGet, "/api/v1/reach", Access::kRead, ConsoleRead(host, MakeReachWriter())},
+      {Method::kGet, "/api/v1/kinds", Access::kRead, ConsoleRead(host, WriteKindSummaries)},
+      {Method::kGet, "/api/v1/pending-resources", Access::kRead,
+       ConsoleRead(host, WritePendingResources),
+       Listing::Parameters({"kind", "adapter", "failed"})},
+      {Method::kGet, "/api/v1/users", Access::kRead, ConsoleRead(host, WriteUserList),
+       Listing::Parameters({"ring"})},
+      {Method::kGet, "/api/v1/users/{id}", Access::kRead,
+       ConsoleRead(host, WriteUserDetail, Read::Lanes::kAuditThenMain),
+       KnownParameters{.single = {"posture"}}},
+  });
+  host.metrics.emplace_back([&changes](Samples& samples) {
+    samples.Gauge("halo_change_streams", "Open streams of /api/v1/changes.", changes.listeners());
+  });
+  return absl::OkStatus();
+}
+
+}  // namespace api

@@ -1,0 +1,94 @@
+#include "api/control/console/changed_lists.h"
+
+#include "api/control/fleet/view.h"
+#include "api/identity/user_id.h"
+#include "api/policy/evidence/report.h"
+#include "api/policy/rollouts/state.h"
+#include "engine/base/guard.h"
+#include "projections/documents.h"
+#include "projections/people/requests.h"
+
+namespace api {
+namespace {
+
+struct ListStream {
+  const char* list;
+  Access access;
+  engine::StreamId stream;
+};
+constexpr ListStream kListStreams[] = {
+    {"audit/sinks", Access::kAudit, schemas::kDocumentsStream},
+    {"devices", Access::kRead, schemas::kDevicesStream},
+    {"devices", Access::kRead, schemas::kSightingsStream},
+    {"devices", Access::kRead, schemas::kDirectoryStream},  // It can decide their owners' rings.
+    {"directory", Access::kRead, schemas::kDirectoryStream},
+    {"effects", Access::kRead, schemas::kEffectsStream},
+    {"effects", Access::kRead, schemas::kControllerStateStream},
+    {"fleet", Access::kRead, schemas::kReportsStream},
+    {"killswitch", Access::kRead, schemas::kKillSwitchStream},
+    {"requests", Access::kApprove, schemas::kRequestsStream},
+    {"resources", Access::kRead, schemas::kResourcesStream},
+    {"resources", Access::kRead, schemas::kStatusesStream},
+    {"revocations", Access::kAdmin, schemas::kCredentialsStream},
+};
+
+std::uint64_t OwnDevicesVersion(const std::string& user, const engine::ViewPtr& view) {
+  std::uint64_t version = 0;
+  if (const auto fleet = FleetView::Of(view); fleet.ok()) {
+    for (const auto* device : projections::DeviceTable::ByUser::Find(*fleet->devices, user)) {
+      const std::string_view id = schemas::Text(device->table().id());
+      const projections::HostEntry* host = fleet->reports->OfDevice(id);
+      version += device->digest() + (fleet->devices->IsRevoked(id) ? 1 : 0) +
+                 (host == nullptr ? 0 : host->digest());
+    }
+  }
+  return version;
+}
+
+std::uint64_t OwnRequestsVersion(const std::string& user, const engine::View& view) {
+  std::uint64_t version = 0;
+  if (const auto requests = engine::ImageIn<projections::Requests>(view); requests.ok()) {
+    for (const auto* request : projections::AccessRequestTable::ByUser::Find(**requests, user)) {
+      version += request->digest();
+    }
+  }
+  return version;
+}
+
+// The stream's own digest would not do, because each audit sink moves it all the time.
+std::uint64_t DocumentsVersion(const char* kind, const engine::View& view) {
+  std::uint64_t version = 0;
+  if (const auto documents = engine::ImageIn<projections::Documents>(view); documents.ok()) {
+    const auto& rows = (*documents)->tree<projections::ByRecordKey<projections::Document>>();
+    const std::string start = engine::DocumentKey({kind, ""});
+    for (auto row = rows.LowerBound(std::string_view(start));
+         row != rows.end() && row->key.starts_with(start); ++row) {
+      version += engine::Raw(row->entry->version);
+    }
+  }
+  return version;
+}
+
+}  // namespace
+
+ListVersions VersionsFor(const Caller& caller, const ListSources& sources) {
+  const std::string user = CanonicalUser(caller.actor);
+  ListVersions versions{{"policy", sources.policy},
+                        {"me/devices", OwnDevicesVersion(user, sources.view)},
+                        {"requests", OwnRequestsVersion(user, *sources.view)}};
+  const auto add = [&](std::string_view list, Access access, std::uint64_t version) {
+    if (GUARD("changes.permission", caller.May(access))) {
+      versions[list] += version;
+    }
+  };
+  add("audit", Access::kAudit, sources.audit);
+  add("experiments", Access::kRead, DocumentsVersion(evidence::kVerdictKind, *sources.view));
+  add("rollouts", Access::kRead, DocumentsVersion(rollouts::kStateKind, *sources.view));
+  add("releases", Access::kRead, sources.releases);
+  for (const ListStream& row : kListStreams) {
+    add(row.list, row.access, engine::Raw(sources.view->Find(row.stream)->digest));
+  }
+  return versions;
+}
+
+}  // namespace api

@@ -1,0 +1,164 @@
+// The kinds of resources, and which resources wait for which adapter.
+
+#include "api/control/console/handlers.h"
+#include "projections/resources/document.h"
+#include "projections/resources/image.h"
+#include "projections/statuses/aggregate.h"
+#include "projections/statuses/image.h"
+
+namespace api {
+namespace {
+
+struct AdapterWait {
+  std::string_view adapter;
+  std::string_view state;
+  std::string_view message = {};
+
+  bool has_failed() const { return state == "failed"; }
+};
+
+struct WaitingResource {
+  const projections::ResourceEntry* resource;
+  const projections::StatusEntry* status;  // It is null if there are no conditions yet.
+  engine::Timestamp since;
+  std::vector<AdapterWait> waits = {};
+
+  bool has_failed() const { return std::ranges::any_of(waits, &AdapterWait::has_failed); }
+};
+
+// Returns nothing if the adapter is done with the resource.
+std::optional<AdapterWait> WaitForAdapter(const projections::ResourceEntry& resource,
+                                          std::string_view adapter,
+                                          const projections::ReportEntry* report) {
+  if (report == nullptr || report->table().observed_generation() != resource.table().generation()) {
+    return AdapterWait{adapter, report == nullptr ? "missing" : "behind"};
+  }
+  const auto goal = resource.is_deleting() ? projections::kFinalized : projections::kAvailable;
+  AdapterWait wait{adapter, "working"};
+  for (const schemas::ReportedCondition* condition : *report->table().conditions()) {
+    const std::string_view type = schemas::Text(condition->type());
+    if (type == goal && condition->status() == schemas::ConditionStatus::kTrue) {
+      return std::nullopt;
+    }
+    if (type == projections::kHealth && condition->status() == schemas::ConditionStatus::kFalse) {
+      wait.state = "failed";
+    } else if (type != goal || !wait.message.empty()) {
+      continue;
+    }
+    wait.message = condition->message() ? schemas::Text(condition->message()) : wait.message;
+  }
+  return wait;
+}
+
+// A kind without required adapters never waits.
+absl::StatusOr<std::vector<WaitingResource>> WaitingResources(const ConsoleCall& call) {
+  ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<projections::ResourcesImage>(call.view));
+  ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<projections::StatusesImage>(call.view));
+  std::vector<WaitingResource> waiting;
+  for (const projections::ResourceEntry* resource : *resources) {
+    const projections::EntityDescriptor* kind = call.host.registry.FindKind(resource->kind());
+    const projections::StatusEntry* status = statuses->Find(resource->id());
+    const auto* reconciled = status ? status->FindCondition(projections::kReconciled) : nullptr;
+    if (kind == nullptr || kind->required_adapters.empty() ||
+        (reconciled != nullptr && reconciled->status() == schemas::ConditionStatus::kTrue)) {
+      continue;
+    }
+    const auto since = reconciled ? reconciled->last_transition_time() : resource->created_micros();
+    waiting.push_back({resource, status, {since}});
+    for (const std::string& adapter : kind->required_adapters) {
+      const projections::ReportEntry* report = statuses->FindReport(resource->id(), adapter);
+      if (const auto wait = WaitForAdapter(*resource, adapter, report)) {
+        waiting.back().waits.push_back(*wait);
+      }
+    }
+  }
+  return waiting;
+}
+
+void WriteWaitingResource(const WaitingResource& item, const projections::Registry& registry,
+                          JsonWriter& json) {
+  std::string document;
+  projections::AppendResourceDocument(
+      item.resource->table(), item.status ? &item.status->table() : nullptr, registry, document);
+  json.BeginObject().Key("resource").Raw(document);
+  json.Key("since").String(engine::FormatTimestamp(item.since));
+  json.Key("waitsFor").BeginArray();
+  for (const AdapterWait& wait : item.waits) {
+    json.BeginObject().Key("adapter").String(wait.adapter).Key("state").String(wait.state);
+    WriteIfSet("message", wait.message, json);
+    json.EndObject();
+  }
+  json.EndArray().EndObject();
+}
+
+}  // namespace
+
+absl::Status WriteKindSummaries(const ConsoleCall& call, JsonWriter& json) {
+  ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<projections::ResourcesImage>(call.view));
+  ASSIGN_OR_RETURN(const auto waiting, WaitingResources(call));
+  struct Tally {
+    int pending = 0;
+    int failed = 0;
+    std::map<std::string_view, int> waits, failures;
+  };
+  std::map<std::string_view, Tally> tallies;
+  for (const WaitingResource& item : waiting) {
+    Tally& tally = tallies[item.resource->kind()];
+    ++tally.pending;
+    tally.failed += item.has_failed() ? 1 : 0;
+    for (const AdapterWait& wait : item.waits) {
+      ++tally.waits[wait.adapter];
+      tally.failures[wait.adapter] += wait.has_failed() ? 1 : 0;
+    }
+  }
+  json.Key("kinds").BeginArray();
+  for (const projections::EntityDescriptor& kind : call.host.registry.entities()) {
+    Tally& tally = tallies[kind.kind];
+    const std::size_t total = resources->Count({.kind = kind.kind});
+    json.BeginObject().Key("kind").String(kind.kind).Key("plural").String(kind.plural);
+    WriteIfSet("parent", kind.parent_kind, json);
+    json.Key("path").String(std::string(projections::kResourcesBase) + kind.plural);
+    json.Key("total").Uint(total).Key("reconciled").Uint(total - tally.pending);
+    json.Key("pending").Int(tally.pending).Key("failed").Int(tally.failed);
+    json.Key("adapters").BeginArray();
+    for (const std::string& adapter : kind.required_adapters) {
+      json.BeginObject().Key("name").String(adapter);
+      json.Key("condition").String(projections::AdapterConditionType(adapter));
+      json.Key("waiting").Int(tally.waits[adapter]);
+      json.Key("failed").Int(tally.failures[adapter]).EndObject();
+    }
+    json.EndArray().EndObject();
+  }
+  json.EndArray();
+  return absl::OkStatus();
+}
+
+absl::Status WritePendingResources(const ConsoleCall& call, JsonWriter& json) {
+  Listing listing(call.request, {"name", "since"});
+  const auto kind = listing.Filter("kind");
+  const auto adapter = listing.Filter("adapter");
+  const auto failed = listing.Flag("failed");
+  RETURN_IF_ERROR(listing.status());
+  if (kind && call.host.registry.FindKind(*kind) == nullptr) {
+    return absl::InvalidArgumentError("kind must be one that /api/v1/kinds lists");
+  }
+  ASSIGN_OR_RETURN(const auto waiting, WaitingResources(call));
+  for (std::size_t i = 0; i < waiting.size(); ++i) {
+    const WaitingResource& item = waiting[i];
+    const projections::ResourceEntry& resource = *item.resource;
+    if ((!kind || *kind == resource.kind()) && (!failed || *failed == item.has_failed()) &&
+        (!adapter || std::ranges::count(item.waits, *adapter, &AdapterWait::adapter) > 0) &&
+        listing.Matches({resource.name(), resource.id()})) {
+      listing.Add(
+          {listing.sort() == "since" ? item.since.micros : 0, resource.name(), resource.id(), i});
+    }
+  }
+  json.Key("items").BeginArray();
+  for (const Listing::Row& row : listing.TakePage()) {
+    WriteWaitingResource(waiting[row.index], call.host.registry, json);
+  }
+  listing.WritePlace(json.EndArray());
+  return absl::OkStatus();
+}
+
+}  // namespace api

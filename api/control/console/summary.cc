@@ -1,0 +1,90 @@
+// GET /api/v1/summary: the counts of the overview and the menu.
+
+#include "api/control/console/handlers.h"
+#include "engine/commit_times.h"
+#include "projections/kill_list.h"
+#include "projections/people/requests.h"
+
+namespace api {
+namespace {
+
+void WriteFleetCounts(const ConsoleCall& call, JsonWriter& json) {
+  std::map<std::string_view, int> states;
+  for (const schemas::Device* device : call.fleet.devices->All()) {
+    ++states[call.fleet.StateOf(*device, call.now)];
+  }
+  json.Key("devices").BeginObject();
+  for (const char* state : {"active", "unreported", "expired", "revoked"}) {
+    json.Key(state).Int(states[state]);
+  }
+  const std::vector<const schemas::HostReport*> hosts = call.fleet.reports->Newest();
+  int drifting = 0;
+  int silent = 0;
+  for (const schemas::HostReport* host : hosts) {
+    drifting += host->drift()->size() > 0 ? 1 : 0;
+    silent += IsSilent(*host, call.now) ? 1 : 0;
+  }
+  json.EndObject().Key("hosts").BeginObject().Key("total").Uint(hosts.size());
+  json.Key("drift").Int(drifting).Key("silent").Int(silent).EndObject();
+}
+
+void WriteKillCount(const projections::KillList& kills, JsonWriter& json) {
+  engine::Timestamp last;
+  for (const projections::KilledPtr& kill : kills.killed()) {
+    last = std::max(last, kill->at);
+  }
+  json.BeginObject().Key("total").Uint(kills.killed().size());
+  WriteIfSet("lastAt", last.micros == 0 ? "" : engine::FormatTimestamp(last), json);
+  json.EndObject();
+}
+
+void WriteRequestCount(const projections::Requests& requests, JsonWriter& json) {
+  int pending = 0;
+  std::int64_t oldest = INT64_MAX;
+  using ById = projections::ByRecordKey<projections::AccessRequestTable::Entry>;
+  for (const auto& row : requests.tree<ById>()) {
+    if (schemas::Text(row.entry->table().status()) == "pending") {
+      ++pending;
+      oldest = std::min(oldest, row.entry->table().created_at());
+    }
+  }
+  json.BeginObject().Key("pending").Int(pending);
+  WriteIfSet("oldestAt", pending == 0 ? "" : engine::FormatTimestamp({oldest}), json);
+  json.EndObject();
+}
+
+void WriteCommitPeriod(const engine::CommitTimes::Period& period, JsonWriter& json) {
+  using Milliseconds = std::chrono::duration<double, std::milli>;
+  json.BeginObject().Key("count").Uint(period.count);
+  if (period.count > 0) {
+    json.Key("p50Ms").Double(Milliseconds(period.p50).count());
+    json.Key("p99Ms").Double(Milliseconds(period.p99).count());
+  }
+  json.EndObject();
+}
+
+}  // namespace
+
+absl::Status WriteConsoleSummary(const ConsoleCall& call, JsonWriter& json) {
+  WriteFleetCounts(call, json);
+  ASSIGN_OR_RETURN(const auto* kills, engine::ImageIn<projections::KillList>(call.view));
+  WriteKillCount(*kills, json.Key("kills"));
+  json.Key("runningExperiments")
+      .Int(std::ranges::count(call.policy.experiments, std::string("running"),
+                              &policy::Experiment::status));
+  if (call.admitted.caller.May(Access::kApprove)) {
+    ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(call.view));
+    WriteRequestCount(*requests, json.Key("requests"));
+  }
+  json.Key("replicas").Uint(call.host.store.heartbeat().counters().replicas);
+  const auto hour = engine::CommitTimes::OfProcess().LastHour(engine::SystemClock().SinceBoot());
+  WriteCommitPeriod(hour.whole, json.Key("commits").BeginObject().Key("hour"));
+  json.Key("minutes").BeginArray();
+  for (const engine::CommitTimes::Period& minute : hour.minutes) {
+    WriteCommitPeriod(minute, json);
+  }
+  json.EndArray().EndObject();
+  return absl::OkStatus();
+}
+
+}  // namespace api

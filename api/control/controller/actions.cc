@@ -1,0 +1,32 @@
+#include "api/control/controller/actions.h"
+
+namespace api::controller {
+
+constexpr char kActionKind[] = "action";
+
+Action Action::From(const JsonFields& fields) {
+  return {fields.RequiredText("experiment"), fields.Text("verdict"), fields.RequiredText("action"),
+          fields.Text("detail"), fields.Time("at").value_or(engine::Timestamp())};
+}
+
+std::string Action::Encode() const {
+  std::string text;
+  JsonWriter json(text);
+  json.BeginObject().Key("experiment").String(experiment);
+  json.Key("verdict").String(verdict).Key("action").String(action);
+  if (!detail.empty()) {
+    json.Key("detail").String(detail);
+  }
+  json.Key("at").String(engine::FormatTimestamp(at)).EndObject();
+  return text;
+}
+
+engine::DocumentId Action::id() const {
+  return {kActionKind, experiment + "/" + verdict + "/" + action};
+}
+
+std::string ActionPrefix(const std::string& experiment) {
+  return engine::DocumentKey({kActionKind, experiment + "/"});
+}
+
+}  // namespace api::controller

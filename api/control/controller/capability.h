@@ -1,0 +1,20 @@
+// The controller, which judges experiments and rollouts on the replica that holds its lease.
+
+#pragma once
+
+#include "api/control/controller/options.h"
+#include "api/dispatch/host.h"
+
+namespace api {
+
+struct ControllerCapability {
+  bool is_enabled = false;
+  controller::Options options;
+
+  std::vector<Flag> Flags();
+  // Refuses a clone's settings before the store is opened. Fails as Options::Apply does.
+  absl::Status Check() const;
+  absl::Status Install(Host& host) const;
+};
+
+}  // namespace api

@@ -1,0 +1,65 @@
+#include "api/control/controller/effect.h"
+
+#include "api/common/json_fields.h"
+#include "engine/base/status_macros.h"
+
+namespace api::controller {
+namespace {
+
+constexpr std::pair<const char*, std::string Effect::*> kEffectTexts[] = {
+    {"noun", &Effect::noun},
+    {"target", &Effect::target},
+    {"verdict", &Effect::verdict},
+    {"channel", &Effect::channel},
+    {"policyDigest", &Effect::policy_digest},
+    {"state", &Effect::state},
+    {"lastError", &Effect::last_error},
+    {"url", &Effect::url},
+    {"follows", &Effect::follows},
+};
+
+}  // namespace
+
+Write Effect::ToWrite() const {
+  std::string text;
+  JsonWriter json(text);
+  json.BeginObject();
+  for (const auto& [name, member] : kEffectTexts) {
+    json.Key(name).String(this->*member);
+  }
+  json.Key("withdrawn").Bool(is_withdrawn).Key("urgent").Bool(is_urgent);
+  json.Key("attempts").Uint(attempts);
+  json.Key("createdAt").String(engine::FormatTimestamp(created_at));
+  if (is_pending()) {
+    json.Key("event").Raw(CanonicalJson(event));
+  } else {
+    json.Key("endedAt").String(engine::FormatTimestamp(ended_at));
+  }
+  json.EndObject();
+  return {Stream::kControllerState, {kEffectKind, id}, text};
+}
+
+absl::StatusOr<std::map<std::string, Effect>> ReadEffects(const engine::View& view) {
+  ASSIGN_OR_RETURN(const Entries documents,
+                   ListDocuments(view, Stream::kControllerState, {kEffectKind, ""}));
+  std::map<std::string, Effect> effects;
+  for (const auto& [id, body] : documents) {
+    const JsonFields fields(body);
+    Effect& effect = effects[id];
+    effect.id = id;
+    for (const auto& [name, member] : kEffectTexts) {
+      effect.*member = fields.Text(name);
+    }
+    effect.is_withdrawn = fields.Bool("withdrawn");
+    effect.is_urgent = fields.Bool("urgent");
+    effect.attempts = static_cast<std::uint32_t>(fields.Integer("attempts"));
+    effect.created_at = fields.Time("createdAt").value_or(engine::Timestamp());
+    effect.ended_at = fields.Time("endedAt").value_or(engine::Timestamp());
+    if (const JsonObject* event = fields.Value("event").if_object()) {
+      effect.event = *event;
+    }
+  }
+  return effects;
+}
+
+}  // namespace api::controller

@@ -1,0 +1,44 @@
+// An Effect is one pull request or notification of the controller. Never blocks.
+//
+// It is a document of `controller-state`. The stream `effects` cannot hold it, because every
+// replica retries what is pending there, while only the leader may act on this.
+
+#pragma once
+
+#include "api/control/controller/records.h"
+
+namespace api::controller {
+
+inline constexpr char kEffectKind[] = "effect";
+
+struct Effect {
+  bool is_pending() const { return state == "pending"; }
+  bool is_pull_request() const { return channel.empty(); }
+  // Returns `experiment.pr`, `experiment.notify`, `rollout.pr` or `rollout.notify`.
+  std::string kind() const { return noun + (is_pull_request() ? ".pr" : ".notify"); }
+  std::string subject() const { return noun + " " + target; }
+  Write ToWrite() const;
+
+  std::string id;    // It is the key of the intent.
+  std::string noun;  // It is `experiment` or `rollout`.
+  std::string target;
+  std::string verdict;
+  std::string channel;
+  std::string policy_digest;
+  std::string state = "pending";  // It ends as `done` or `abandoned`.
+  // It was abandoned because its verdict no longer held, and resumes if that verdict returns.
+  bool is_withdrawn = false;
+  bool is_urgent = false;
+  std::uint32_t attempts = 0;
+  std::string last_error;
+  std::string url;
+  engine::Timestamp created_at;
+  engine::Timestamp ended_at;
+  std::string follows;  // A notification names the effect of its pull request here.
+  JsonObject event;     // Only a pending notification has it.
+};
+
+// Returns the effects by id. Fails with kDataLoss if the stream is damaged.
+absl::StatusOr<std::map<std::string, Effect>> ReadEffects(const engine::View& view);
+
+}  // namespace api::controller

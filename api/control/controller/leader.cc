@@ -1,0 +1,34 @@
+#include "api/control/controller/leader.h"
+
+#include "engine/base/status_macros.h"
+
+namespace api::controller {
+
+// A takeover waits for a fenced transaction, so this is well below half of the default lease.
+constexpr std::chrono::seconds kFencedCommitTime(5);
+
+absl::StatusOr<engine::ViewPtr> FencedStore::CatchUp() {
+  return CatchUpInTerm(store_.main(), term_);
+}
+
+absl::StatusOr<engine::ViewPtr> FencedStore::Commit(const engine::FencedWriter::Body& body) {
+  const auto outcome = writer_.Write(body, engine::Deadline::After(kFencedCommitTime));
+  RETURN_IF_ERROR(outcome.status);
+  engine::ViewPtr view = store_.main().Last();
+  if (view->tx < outcome.tx) {
+    return CatchUp();
+  }
+  return view;
+}
+
+Leader::Leader(Store& store, Schedule schedule, std::function<absl::Status(TermStore&)> tick)
+    : LeaderJob(store, {"controller", schedule.lease_ttl, "controller"},
+                [&store, schedule, tick = std::move(tick)](engine::Term& term) {
+                  FencedStore fenced(store, term);
+                  int failures = 0;
+                  do {
+                    failures = tick(fenced).ok() ? 0 : failures + 1;
+                  } while (fenced.LeadsAfter(PauseAfter(failures, schedule.interval)));
+                }) {}
+
+}  // namespace api::controller

@@ -1,0 +1,27 @@
+// The settings that `halo-server serve --controller` and `halo controller run` share.
+
+#pragma once
+
+#include "api/dispatch/flag.h"
+
+namespace api::controller {
+
+struct Setup;
+
+struct Options {
+  // The setters read files. Their errors never quote a secret or a URL.
+  std::vector<Flag> Flags();
+  // Gives `setup` its channels, and a forge if there is a clone. Blocks on the disk. Fails with
+  // kFailedPrecondition and names the flag.
+  absl::Status Apply(Setup& setup) const;
+
+  engine::Duration interval = std::chrono::minutes(5);
+  std::string repo_directory;
+  std::string repo_subdirectory;
+  std::string repo_base = "main";
+  std::string slack_url;
+  std::string webhook_url;
+  std::string webhook_secret;
+};
+
+}  // namespace api::controller

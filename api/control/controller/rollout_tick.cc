@@ -1,0 +1,198 @@
+#include "api/control/controller/rollout_tick.h"
+
+#include <absl/strings/str_format.h>
+
+#include "api/policy/load.h"
+#include "api/policy/proposals/markdown.h"
+#include "api/policy/rollouts/moves.h"
+#include "api/policy/rollouts/state.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+
+namespace api::controller {
+namespace {
+
+using rollouts::HistoryEntry;
+using rollouts::Rollout;
+using rollouts::State;
+
+absl::StatusOr<State> LoadState(const Tick& tick, const std::string& name) {
+  ASSIGN_OR_RETURN(const auto text,
+                   tick.records.Find(Stream::kDocuments, {rollouts::kStateKind, name}));
+  return text ? State::Parse(name, *text) : State{name};
+}
+
+Write WriteOf(const State& state) {
+  return {Stream::kDocuments, {rollouts::kStateKind, state.rollout}, state.Encode()};
+}
+
+HistoryEntry EntryAt(const Tick& tick, const Rollout& rollout, const char* event,
+                     std::string detail = {}) {
+  return {engine::FormatTimestamp(tick.setup.clock->Now()), event, rollout.live,
+          policy::TextAt(rollout.step(rollout.live), "name"), std::move(detail)};
+}
+
+// Records what people have merged since the last tick.
+absl::Status FollowPolicy(Tick& tick, const Rollout& rollout, State& state) {
+  if (!GUARD("rollout.enters", state.IsAt(rollout))) {
+    state.Append(EntryAt(tick, rollout, "enter"));
+  } else if (!GUARD("rollout.resumes", state.halted.empty() || rollout.status == "active")) {
+    state.Append(EntryAt(tick, rollout, "resume", rollout.status));
+  } else {
+    return absl::OkStatus();
+  }
+  state.last = nullptr;
+  return tick.records.Commit({WriteOf(state)});
+}
+
+// The served policy can lag behind its repository. An advance must not undo a newer decision.
+absl::Status CheckBaseIsNotAhead(const Rollout& served, const std::string& directory) {
+  ASSIGN_OR_RETURN(const auto base, policy::Load(directory));
+  ASSIGN_OR_RETURN(const Rollout there, rollouts::ReadRollout(*base, served.name));
+  const bool is_ahead = there.has_ended() || there.status == "paused" || there.live > served.live;
+  return GUARD("rollout.base-ahead", !is_ahead)
+             ? absl::OkStatus()
+             : absl::FailedPreconditionError(
+                   "the rollout has moved on in the base branch, and this server has not loaded "
+                   "that yet");
+}
+
+// A Finding is what one tick concludes about the live step.
+struct Finding {
+  std::string verdict;  // It is the verdict of the event, or empty if none is due.
+  std::string reason;
+  std::string source = {};
+  std::vector<rollouts::StepGate> gates = {};
+  JsonValue decision = nullptr;
+
+  bool halts() const { return verdict == "rollback" || verdict == "pause"; }
+  bool moves() const { return halts() || verdict == "advance" || verdict == "complete"; }
+};
+
+absl::StatusOr<proposals::PullRequest> MovePullRequest(const Tick& tick, const Rollout& rollout,
+                                                       const Finding& finding) {
+  using rollouts::Verb;
+  const Verb stop = finding.verdict == "pause" ? Verb::kPause : Verb::kRollBack;
+  ASSIGN_OR_RETURN(const rollouts::Move move,
+                   PlanMove(rollout, finding.halts() ? stop : Verb::kAdvance));
+  proposals::PullRequest request{
+      .branch_prefix = move.branch_prefix,
+      .intent = {},
+      .title = move.title,
+      .body = absl::StrFormat("The controller proposes this change: %s\n\n%s%s\nPolicy: `%s`\n",
+                              proposals::CodeSpan(move.title),
+                              proposals::CodeBlock(finding.reason, "text"),
+                              MoveInMarkdown(move, finding.gates), tick.policy.digest),
+      .edits = move.edits};
+  if (finding.halts()) {
+    request.new_errors = proposals::NewErrors::kAllow;
+  } else {
+    request.check_base = std::bind_front(CheckBaseIsNotAhead, rollout);
+  }
+  return request;
+}
+
+// A new halt is written with the first actions, so that the kill and the intents commit with it.
+absl::StatusOr<Writes> RecordActions(const Tick& tick, const Rollout& rollout,
+                                     const Finding& finding, const Entries& entries) {
+  ASSIGN_OR_RETURN(State state, LoadState(tick, rollout.name));
+  const std::size_t known = state.history.size();
+  if (finding.halts() && GUARD("rollout.halts-once", state.halted.empty())) {
+    HistoryEntry halt = EntryAt(tick, rollout, "halt", finding.verdict);
+    halt.source = finding.source;
+    halt.reason = finding.reason;
+    state.last = finding.decision;
+    state.last_at = halt.at;
+    state.Append(std::move(halt));
+  }
+  for (const auto& [key, detail] : entries) {
+    HistoryEntry action = EntryAt(tick, rollout, "action", detail);
+    action.key = key;
+    state.Append(std::move(action));
+  }
+  return state.history.size() == known ? Writes() : Writes{WriteOf(state)};
+}
+
+absl::Status ReactToFinding(Tick& tick, const Rollout& rollout, const State& state,
+                            const Finding& finding) {
+  Reaction reaction{.rollout = rollout.name,
+                    .experiment = policy::TextAt(rollout.json, "experiment"),
+                    .axis = policy::TextAt(rollout.json, "axis"),
+                    .verdict = finding.verdict,
+                    .reason = finding.reason,
+                    .report = policy::MapAt(finding.decision, "report"),
+                    .is_urgent = finding.halts(),
+                    .pr_key = "pr:" + finding.verdict,
+                    .notify_key = "notify:" + finding.verdict,
+                    .done = state.DoneInStep(),
+                    .record = std::bind_front(RecordActions, std::cref(tick), rollout, finding)};
+  if (finding.moves()) {
+    reaction.pull_request = MovePullRequest(tick, rollout, finding);
+  }
+  if (rollout.experiment != nullptr &&
+      GUARD("rollout.kills-traffic", finding.verdict == "rollback" && reaction.axis == "traffic")) {
+    reaction.kill_source = finding.source;
+  }
+  return tick.outbox.Submit(std::move(reaction));
+}
+
+absl::Status ReadMetrics(const Tick& tick, const Rollout& rollout, rollouts::StepEvidence& known) {
+  ASSIGN_OR_RETURN(const auto plan, PlanOfLiveStep(rollout));
+  if (plan) {
+    ASSIGN_OR_RETURN(known.report, tick.Evaluate(*plan));
+  }
+  return absl::OkStatus();
+}
+
+// A scorecard can fail the step even if the metrics cannot be read. `metrics` gets that error.
+Finding JudgeGates(const Tick& tick, const Rollout& rollout, const State& state,
+                   absl::Status& metrics) {
+  rollouts::StepEvidence known{tick.setup.clock->Now(), engine::ParseTimestamp(state.entered_at)};
+  metrics = ReadMetrics(tick, rollout, known);
+  const auto gates = GatesOf(rollout, tick.setup.policy_directory, known);
+  rollouts::NextAction next = DecideNext(rollout, gates, known);
+  if (!metrics.ok() && next.action == "hold") {
+    next.reason = engine::MessageOf(metrics);
+  }
+  const rollouts::StepGate* failed = FailedGate(gates);
+  const char* waiting = next.awaits_approval ? "awaiting_approval" : "";
+  return {next.action == "hold" ? waiting : next.action, next.reason,
+          failed == nullptr ? "" : failed->source, gates, DecisionJson(next, gates, known)};
+}
+
+}  // namespace
+
+absl::Status TickRollout(Tick& tick, const std::string& name) {
+  ASSIGN_OR_RETURN(const Rollout rollout, rollouts::ReadRollout(tick.policy, name));
+  ASSIGN_OR_RETURN(State state, LoadState(tick, name));
+  RETURN_IF_ERROR(FollowPolicy(tick, rollout, state));
+  if (rollout.status != "active") {
+    return absl::OkStatus();
+  }
+  // This comes before the kill list, which may show the kill of this very halt.
+  if (!GUARD("rollout.halt-stands", state.halted.empty())) {
+    return ReactToFinding(tick, rollout, state,
+                          {state.halted, state.halt_reason, state.halt_source, {}, state.last});
+  }
+  ASSIGN_OR_RETURN(const auto kill_reason, tick.KillOf(policy::TextAt(rollout.json, "experiment")));
+  absl::Status status;
+  Finding finding;
+  if (GUARD("rollout.holds-killed", !kill_reason)) {
+    finding = JudgeGates(tick, rollout, state, status);
+  } else {
+    finding = {"killed", "the rollout holds while its experiment is killed: " + *kill_reason};
+    finding.decision = rollouts::DecisionJson({"hold", finding.reason});
+  }
+  if (!finding.halts()) {
+    state.last = finding.decision;
+    state.last_at = engine::FormatTimestamp(tick.setup.clock->Now());
+    tick.records.Defer(WriteOf(state));
+  }
+  if (!finding.verdict.empty()) {
+    status.Update(ReactToFinding(tick, rollout, state, finding));
+  }
+  return status;
+}
+
+}  // namespace api::controller

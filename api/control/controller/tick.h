@@ -1,0 +1,28 @@
+// Tick is what experiments and rollouts are judged with. One thread.
+//
+// A tick first judges and kills, and only then opens pull requests and notifies. A forge or a
+// receiver that hangs therefore delays no kill.
+
+#pragma once
+
+#include "api/control/controller/outbox.h"
+#include "api/policy/evidence/evaluate.h"
+
+namespace api::controller {
+
+struct Tick {
+  // Returns the reason of the kill if the experiment is killed and a kill switch is configured.
+  // Fails if the kill list is unreadable.
+  absl::StatusOr<std::optional<std::string>> KillOf(const std::string& experiment) const;
+  // Blocks on the evidence. Fails at once if the time for that is over.
+  absl::StatusOr<evidence::Report> Evaluate(const evidence::Plan& plan) const;
+
+  const Setup& setup;
+  const policy::Policy& policy;
+  Records& records;
+  Outbox& outbox;
+  // Bounds the queries for evidence. The next tick starts with what was left out.
+  proposals::Limit limit = {};
+};
+
+}  // namespace api::controller

@@ -1,0 +1,78 @@
+#include "api/control/fleet/capability.h"
+
+#include "api/control/fleet/device_gate.h"
+#include "api/control/fleet/enroll.h"
+#include "api/control/fleet/handlers.h"
+#include "api/control/fleet/posture.h"
+#include "api/control/shared/kill_key.h"
+#include "api/dispatch/listing.h"
+#include "api/identity/secrets.h"
+#include "engine/base/status_message.h"
+
+namespace api {
+
+Read FleetRead(const std::function<absl::StatusOr<Response>(const Call&, const FleetView&)>& show,
+               Provisioning provisioning) {
+  return {[show, provisioning](const Call& call, const LatestView& view) {
+    return LongRead([show, provisioning, call, view](const auto& /*gone*/) {
+      const absl::StatusOr<FleetView> state = FleetView::Of(view.ptr(), provisioning);
+      absl::StatusOr<Response> response = state.ok() ? show(call, *state) : state.status();
+      if (absl::IsInvalidArgument(response.status())) {
+        return ControlError(400, engine::MessageOf(response.status()));
+      }
+      return response.ok() ? *std::move(response) : StoreFailure(*call.request, response.status());
+    });
+  }};
+}
+
+std::vector<Flag> FleetCapability::Flags() {
+  const auto read_token = [this](const std::string& path) -> absl::Status {
+    ASSIGN_OR_RETURN(const std::string token, ReadSecretFile(path));
+    fleet_token_hash = TokenHash(token);
+    return absl::OkStatus();
+  };
+  return {
+      {{"fleet-token-file", "token-file", "halo.fleet_token_file", "FILE",
+        "a token with which hosts that are not enrolled may report"},
+       read_token},
+      {{"device-ttl", "", "halo.device_ttl", "DURATION",
+        "how long a newly enrolled device's token is valid (2160h)"},
+       DurationIn(device_ttl)},
+      {{"posture-max-age", "", "halo.posture_max_age", "DURATION",
+        "a device whose last report is older is not compliant; at least 1m (45m)"},
+       DurationIn(posture_max_age, "1m")},
+  };
+}
+
+absl::Status FleetCapability::Install(Host& host) const {
+  const Fleet& parts = host.Keep<Fleet>(Fleet{
+      *this, host.store, *host.Find<Limiter>(), *host.Find<GatewayGate>(), *host.Find<Portal>(),
+      host.Find<ReleaseCache>(), host.Find<KillKey>() != nullptr, *host.Find<Provisioning>()});
+  host.admission.AddGate(
+      host.Keep<DeviceGate>(host.store, parts.limiter, parts.provisioning, fleet_token_hash));
+  host.admission.AddGate(host.Keep<EnrollmentGate>(parts.limiter));
+  using std::bind_front;
+  const auto fleet = std::cref(parts);
+  host.routes.Add({
+      {Method::kPost, "/api/v1/launch/{launcher}", Access::kSession,
+       Mutate{.prepare = bind_front(PrepareLaunch, fleet), .answers_secret = true}},
+      {Method::kPost, "/api/v1/enroll", Access::kEnrollment,
+       Mutate{.prepare = bind_front(PrepareEnrollment, fleet), .answers_secret = true}},
+      {Method::kGet, "/api/v1/fleet/ring", Access::kDevice, Immediate{ShowRing}},
+      {Method::kPost, "/api/v1/fleet/report", Access::kFleetOrDevice, Mutate{PrepareHostReport}},
+      {Method::kGet, "/api/v1/fleet", Access::kRead, FleetRead(ShowFleet),
+       Listing::Parameters({"ring", "harness", "version", "drift", "silent"})},
+      {Method::kGet, "/api/v1/devices", Access::kRead, FleetRead(ListDevices),
+       Listing::Parameters({"state"})},
+      {Method::kGet, "/api/v1/devices/{id}", Access::kRead, Read{bind_front(ShowDevice, fleet)},
+       KnownParameters{.single = {"posture"}}},
+      {Method::kPost, "/api/v1/devices/{id}/revoke", Access::kAdmin,
+       Mutate{PrepareDeviceRevocation}},
+      {Method::kGet, "/api/v1/me/devices", Access::kSession,
+       ProvenRead{bind_front(ListOwnDevices, fleet)}, KnownParameters{.single = {"posture"}}},
+      PostureRoute(parts),
+  });
+  return absl::OkStatus();
+}
+
+}  // namespace api

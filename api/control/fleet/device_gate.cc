@@ -1,0 +1,62 @@
+#include "api/control/fleet/device_gate.h"
+
+#include "api/identity/secrets.h"
+#include "engine/base/guard.h"
+
+namespace api {
+
+Gate::Verdict DeviceGate::Admit(Access access, Call& call) {
+  if (std::optional<Denial> blocked = limiter_.Check(FailureClass::kDevice, call)) {
+    return *std::move(blocked);
+  }
+  if (GUARD("device.fleet-token", access == Access::kFleetOrDevice) &&
+      BearerHash(*call.request) == fleet_token_hash_) {
+    call.caller.actor = "fleet";
+    return Passed::kYes;
+  }
+  return Passed::kIfStoreConfirms;
+}
+
+std::optional<Denial> DeviceGate::Confirm(Access /*access*/, Call& call, const ProvenView& view) {
+  const auto devices = view.Get<projections::Devices>();
+  if (!devices.ok()) {
+    return Denial{StateUnavailable()};
+  }
+  const projections::DeviceEntry* entry = (*devices)->WithToken(BearerHash(*call.request));
+  if (entry == nullptr ||
+      !GUARD("device.revoked", !(*devices)->IsRevoked(schemas::Text(entry->table().id())))) {
+    limiter_.Count("device", entry == nullptr ? "invalid" : "revoked");
+    return limiter_.Charge(FailureClass::kDevice, call, Unauthorized("unauthorized"));
+  }
+  const schemas::Device& device = entry->table();
+  const engine::Timestamp now = engine::SystemClock().Now();
+  if (!GUARD("device.expired", !projections::HasExpired(device, now))) {
+    limiter_.Count("device", "expired");
+    return Denial{
+        Unauthorized("device enrollment expired: re-enroll", "Bearer error=\"invalid_token\"")};
+  }
+  call.caller.actor = schemas::Text(device.user());
+  call.caller.groups = projections::TextsOf(*device.groups());
+  const auto is_admitted =
+      provisioning_.Admits(*view.ptr(), call.caller.actor, &call.caller.groups);
+  if (!is_admitted.ok()) {
+    return Denial{StateUnavailable()};
+  }
+  if (!*is_admitted) {
+    limiter_.Count("device", "deactivated");
+    return Denial{Unauthorized(kNotProvisioned)};
+  }
+  call.caller.device = schemas::Text(device.id());
+  sightings_.Note(*entry, now);
+  return std::nullopt;
+}
+
+bool DeviceGate::StillAdmits(const Call& call, const ProvenView& view) const {
+  const auto devices = view.Get<projections::Devices>();
+  const auto* entry = devices.ok() ? (*devices)->Find(call.caller.device) : nullptr;
+  return entry != nullptr && !(*devices)->IsRevoked(call.caller.device) &&
+         !projections::HasExpired(entry->table(), engine::SystemClock().Now()) &&
+         provisioning_.Admits(*view.ptr(), call.caller.actor).value_or(false);
+}
+
+}  // namespace api

@@ -1,0 +1,78 @@
+#include "api/control/people/capability.h"
+
+#include "api/common/json.h"
+#include "api/control/people/claims.h"
+#include "api/control/people/gate.h"
+#include "api/control/people/routes.h"
+#include "api/control/shared/kill_key.h"
+#include "api/control/shared/roles.h"
+#include "engine/base/logging.h"
+
+namespace api {
+namespace {
+
+// `loggedIn` only tells the console which page to begin with, so any view will do.
+Response ShowLoginMethods(const Host& host, bool is_dev, const Call& call, const LatestView& view) {
+  const auto session = host.Find<Sessions>()->Open(CookieIn(*call.request, kSessionCookie));
+  const bool holds = session && host.Find<Sessions>()->Holds(*session, *view.ptr()).value_or(false);
+  const JsonObject methods{{"oidc", MissingForLogin(host, call) == nullptr},
+                           {"token", !host.admission.tokens().empty()},
+                           {"loggedIn", is_dev || holds}};
+  return JsonResponse(200, CanonicalJson(methods)).With("Cache-Control", "no-store");
+}
+
+Response ShowCapabilities(bool has_kill_key, const Call& call) {
+  return JsonResponse(
+      200, CanonicalJson(JsonObject{{"killSwitch", has_kill_key},
+                                    {"roles", JsonTexts(call.caller.roles)},
+                                    {"permissions", JsonTexts(PermissionNames(call.caller))}}));
+}
+
+}  // namespace
+
+std::vector<Flag> PeopleCapability::Flags() {
+  const auto set_groups = [this](const std::string& text) {
+    dev_groups = CommaSeparated(text);
+    return absl::OkStatus();
+  };
+  const auto set_roles = [this](const std::string& text) {
+    dev_roles = CommaSeparated(text);
+    return std::ranges::all_of(dev_roles, IsRole)
+               ? absl::OkStatus()
+               : absl::InvalidArgumentError(
+                     "must list viewer, operator, approver, auditor or admin");
+  };
+  return {
+      {{"dev-insecure-user", "", "", "NAME",
+        "for development: switch login off and act as this user"},
+       TextTo(dev_user)},
+      {{"dev-insecure-groups", "", "", "GROUP,...", "the groups of --dev-insecure-user"},
+       set_groups},
+      {{"dev-insecure-roles", "", "", "ROLE,...", "further roles of --dev-insecure-user"},
+       set_roles},
+      {{"dev-insecure-admin", "", "", "", "make --dev-insecure-user an admin"},
+       SwitchTo(dev_admin)},
+  };
+}
+
+absl::Status PeopleCapability::Install(Host& host) const {
+  if (!dev_user.empty()) {
+    engine::Log(engine::Severity::kWarning, "--dev-insecure-user switches login off",
+                {{"user", dev_user}});
+  }
+  host.Keep<Sessions>(host);
+  host.admission.AddGate(host.Keep<PeopleGate>(host, *this));
+  AddLoginRoutes(host);
+  // These wait for the store. A slow identity provider must not delay them.
+  auto& pool = host.Keep<Workers>(2, 256);
+  AddOperatorLoginRoutes(host, pool);
+  AddLogoutRoutes(host, pool);
+  host.routes.Add(
+      {{Method::kGet, "/auth/methods", Access::kPublic,
+        Read{std::bind_front(ShowLoginMethods, std::cref(host), !dev_user.empty())}},
+       {Method::kGet, "/api/v1/capabilities", Access::kSession,
+        Immediate{std::bind_front(ShowCapabilities, host.Find<KillKey>() != nullptr)}}});
+  return absl::OkStatus();
+}
+
+}  // namespace api

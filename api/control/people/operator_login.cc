@@ -1,0 +1,109 @@
+#include "api/control/people/routes.h"
+#include "api/dispatch/body.h"
+#include "api/identity/bearer.h"
+#include "api/identity/secrets.h"
+#include "engine/base/guard.h"
+#include "engine/base/sha256.h"
+#include "engine/base/text.h"
+#include "engine/key_value.h"
+
+namespace api {
+namespace {
+
+// `response` gets the cookie if an operator has the token.
+Response LogOperatorIn(Host& host, Call call, const std::string& token_hash, const char* refusal,
+                       Response response) {
+  const AdminTokens tokens = host.admission.tokens();
+  const auto known = tokens.names_by_hash().find(token_hash);
+  if (known == tokens.names_by_hash().end()) {
+    Limiter& limiter = *host.Find<Limiter>();
+    std::optional<Response> blocked = RefuseBlockedLogin(limiter, call);
+    return blocked ? *std::move(blocked) : FailLogin(limiter, call, ControlError(401, refusal));
+  }
+  call.caller.actor = known->second;
+  const absl::Status begun = host.Find<Sessions>()->Begin(call, token_hash, response);
+  return begun.ok() ? std::move(response) : LoginUnavailable(begun);
+}
+
+std::string TokenInLogin(const Request& request) {
+  Body body(request, 4096);
+  return std::string(engine::Trim(body.Text("token"), " \t\r\n"));
+}
+
+// A valid token passes from a blocked address, so a neighbour cannot lock an operator out.
+std::optional<Response> RefuseBlockedGuess(Host& host, const Call& call) {
+  const bool is_valid = host.admission.tokens().names_by_hash().contains(
+      engine::Sha256Of(TokenInLogin(*call.request)));
+  return GUARD("login.valid-token", !is_valid) ? RefuseBlockedLogin(*host.Find<Limiter>(), call)
+                                               : std::nullopt;
+}
+
+Response LogInWithToken(Host& host, const Call& call) {
+  if (!GUARD("login.same-origin", !IsCrossOrigin(*call.request))) {
+    return ControlError(403, "cross-origin request rejected");
+  }
+  const std::string token = TokenInLogin(*call.request);
+  if (token.empty()) {
+    return ControlError(400, "token required");
+  }
+  return LogOperatorIn(host, call, engine::Sha256Of(token), "invalid token", NoContent());
+}
+
+// The store has the token's hash only masked by the link's code, which it does not have. A reader
+// of the store therefore cannot sign a session. Masking twice gives the hash back.
+std::string MaskedByCode(std::string hash, std::string_view code) {
+  const std::string mask = engine::Sha256Of("mask " + std::string(code));
+  hash.resize(mask.size());
+  std::ranges::transform(hash, mask, hash.begin(), std::bit_xor<char>());
+  return hash;
+}
+
+Response MakeLoginLink(Host& host, const Call& call) {
+  const std::string_view token = BearerToken(call.request->Header("Authorization").value_or(""));
+  if (token.empty()) {
+    return ControlError(403, "a login link needs an operator's token");
+  }
+  const std::string code = RandomToken();
+  const absl::Status stored = host.store.engine().key_value().Put(
+      "login-link/" + TokenHash(code), MaskedByCode(engine::Sha256Of(token), code),
+      std::chrono::hours(1), call.request->deadline());
+  return stored.ok()
+             ? JsonResponse(200, CanonicalJson(JsonObject{{"path", "/auth/link?code=" + code}}))
+             : StateUnavailable();
+}
+
+Response FollowLoginLink(Host& host, const Call& call) {
+  const Request& request = *call.request;
+  const bool is_local = TrustedProxies::Parse("127.0.0.0/8,::1")->Trust(request.remote_address());
+  if (!GUARD("login.link-local", is_local && !IsForwarded(request))) {
+    return ControlError(403, "a login link works only on the server's own machine");
+  }
+  const std::string_view code = request.Query("code").value_or("");
+  const auto link =
+      host.store.engine().key_value().Take("login-link/" + TokenHash(code), request.deadline());
+  if (!link.ok()) {
+    return LoginUnavailable(link.status());
+  }
+  return LogOperatorIn(host, call, *link ? MaskedByCode((*link)->value, code) : "",
+                       "the link is unknown, used or expired; open / and log in with your token",
+                       RedirectTo("/"));
+}
+
+}  // namespace
+
+void AddOperatorLoginRoutes(Host& host, Workers& pool) {
+  using std::bind_front, std::ref;
+  const auto blocked = bind_front(RefuseBlockedLogin, ref(*host.Find<Limiter>()));
+  host.routes.Add({
+      {Method::kPost, "/auth/token", Access::kPublic,
+       Blocking{&pool, bind_front(LogInWithToken, ref(host)),
+                bind_front(RefuseBlockedGuess, ref(host))}},
+      {Method::kPost, "/api/v1/login-links", Access::kAdmin,
+       Blocking{&pool, bind_front(MakeLoginLink, ref(host))}},
+      {Method::kGet, "/auth/link", Access::kPublic,
+       Blocking{&pool, bind_front(FollowLoginLink, ref(host)), blocked},
+       KnownParameters{.single = {"code"}}},
+  });
+}
+
+}  // namespace api

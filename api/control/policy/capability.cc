@@ -1,0 +1,95 @@
+#include "api/control/policy/capability.h"
+
+#include "api/control/policy/handlers.h"
+#include "api/control/shared/evidence_flags.h"
+#include "api/control/shared/kill_key.h"
+#include "api/policy/unenforced.h"
+#include "api/policy/watcher.h"
+#include "engine/base/guard.h"
+
+namespace api {
+namespace {
+
+// Makes a read that needs a policy. A worker answers it, because a policy can be large.
+Read PolicyRead(const std::function<Response(const PolicyCall&)>& show,
+                Read::Lanes lanes = Read::Lanes::kMain) {
+  const auto check = [](const Call& call) {
+    return call.policy.good == nullptr ? std::optional(PolicyNotLoaded()) : std::nullopt;
+  };
+  const auto answer = [show](const Call& call, const LatestView& view) -> ReadAnswer {
+    return [show, call, view](const std::function<bool()>& /*gone*/) {
+      Response response = show({*call.request, call.caller, *call.policy.good, view, call});
+      if (!GUARD("policy.stale-header", !call.policy.is_stale)) {
+        response.With("X-Policy-Stale", "1");
+      }
+      return response;
+    };
+  };
+  return {answer, lanes, check};
+}
+
+void AddPolicyMetrics(policy::Watcher* watcher, Samples& samples) {
+  const policy::WatcherCounts counts = watcher ? watcher->counts() : policy::WatcherCounts();
+  samples.Counter("halo_server_policy_refused_total", "Policy loads that failed or were refused.",
+                  counts.refused_total);
+  samples.Counter("halo_server_policy_tightened_total",
+                  "Refused policies that stopped workload rules.", counts.tightened_total);
+  samples.Gauge("halo_server_workload_rules_skipped",
+                "Workload rules of the policy in force that are stopped.",
+                counts.workload_rules_skipped);
+  const policy::Current current = watcher ? watcher->Get() : policy::Current();
+  if (current.good != nullptr) {
+    samples.Gauge("halo_server_policy_info", "The digest of the policy in force; always 1.", 1,
+                  {{"digest", current.good->digest}});
+    samples.Gauge("halo_server_policy_stale", "1 while the directory holds an unusable policy.",
+                  current.is_stale);
+    samples.Gauge("halo_server_policy_errors", "Errors in the policy that is served.",
+                  std::ranges::count(current.good->issues, true, &policy::Issue::is_error));
+    for (const policy::Issue& section : policy::UnenforcedSections(*current.good)) {
+      samples.Gauge("halo_server_policy_unenforced",
+                    "A section that Halo carries and does not enforce; always 1.", 1,
+                    {{"section", section.path}});
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<Flag> PolicyCapability::Flags() {
+  return {{{"policy-dir", "", "halo.policy_dir", "DIR",
+            "the policy directory; it is read again when it changes and on SIGHUP"},
+           TextTo(directory)}};
+}
+
+absl::Status PolicyCapability::Install(Host& host) const {
+  if (!directory.empty()) {
+    host.routes.SetPolicy(&host.Keep<policy::Watcher>(directory));
+  }
+  using std::bind_front;
+  host.metrics.emplace_back(bind_front(AddPolicyMetrics, host.Find<policy::Watcher>()));
+  const std::string& verdicts_file = host.Find<EvidenceCapability>()->verdicts_file;
+  host.routes.Add({
+      {Method::kGet, "/api/v1/harnesses", Access::kSession, Immediate{ListHarnesses}},
+      {Method::kGet, "/api/v1/whoami", Access::kSession,
+       PolicyRead(bind_front(ShowAssignment, std::ref(*host.Find<Authorizer>()))),
+       KnownParameters{.single = {"user"}, .lists = {"groups"}}},
+      {Method::kGet, "/api/v1/policy", Access::kRead, PolicyRead(ShowPolicy)},
+      {Method::kGet, "/api/v1/experiments", Access::kRead,
+       PolicyRead(bind_front(ListExperiments, verdicts_file))},
+      {Method::kGet, "/api/v1/experiments/{name}", Access::kRead,
+       PolicyRead(bind_front(ShowExperiment, verdicts_file))},
+      {Method::kGet, "/api/v1/experiments/{name}/history", Access::kRead,
+       PolicyRead(bind_front(ShowExperimentHistory, std::ref(host.store)),
+                  Read::Lanes::kAuditThenMain)},
+      {Method::kGet, "/api/v1/rollouts", Access::kRead, PolicyRead(ListRollouts)},
+      {Method::kGet, "/api/v1/rollouts/{name}", Access::kRead, PolicyRead(ShowRollout)},
+      {Method::kGet, "/api/v1/toggles", Access::kRead,
+       PolicyRead(bind_front(ListToggles, host.Find<KillKey>() != nullptr))},
+      {Method::kGet, "/api/v1/toggles/{name}", Access::kRead,
+       PolicyRead(bind_front(ShowToggle, std::ref(host.store)), Read::Lanes::kAuditThenMain),
+       KnownParameters{.single = {"user", "ring"}, .lists = {"groups"}}},
+  });
+  return absl::OkStatus();
+}
+
+}  // namespace api

@@ -1,0 +1,75 @@
+#include "api/control/requests/items.h"
+#include "api/control/requests/routes.h"
+#include "api/dispatch/body.h"
+#include "api/dispatch/commit.h"
+#include "api/policy/assign.h"
+#include "api/policy/messages.h"
+#include "engine/base/guard.h"
+#include "engine/base/random.h"
+
+namespace api {
+namespace {
+
+// An id is part of a branch's name and an argument of commands, so it has no punctuation.
+std::string NewAccessRequestId() {
+  constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
+  std::string id(12, '0');
+  for (char& digit : id) {
+    digit = kDigits[engine::SystemRandom().Below(kDigits.size())];
+  }
+  return id;
+}
+
+absl::StatusOr<Decision> FileAccessRequest(projections::AccessRequest request, const Call& call,
+                                           const engine::DecideContext& context) {
+  ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(context.view));
+  if (!GUARD("requests.one-pending", !requests->HasPendingLike(request, context.footprint))) {
+    return Decision{ControlError(409, "you already have a pending request for this")};
+  }
+  request.created_at = context.now;
+  Decision decision{JsonResponse(201, "")};
+  decision.proposal = {
+      {requests->Draft(request, context.footprint)},
+      AuditDraftOf(call, "request.create", request.id,
+                   {{"kind", request.kind}, {"item", request.item}, {"ticket", ""}})};
+  JsonWriter json(decision.response.body);
+  WriteAccessRequest(request, json);
+  return decision;
+}
+
+}  // namespace
+
+Prepared PrepareAccessRequest(const Call& call) {
+  if (call.policy.good == nullptr) {
+    return PolicyNotLoaded();
+  }
+  const policy::Policy& org = *call.policy.good;
+  if (!org.self_service.enabled) {
+    return ControlError(403, "self-service is disabled");
+  }
+  Body body(*call.request, kMaxRequestBodyBytes);
+  projections::AccessRequest request{.id = NewAccessRequestId(),
+                                     .user = call.caller.actor,
+                                     .canonical_user = CanonicalUser(call.caller.actor),
+                                     .kind = body.Text("kind"),
+                                     .item = body.Text("item"),
+                                     .justification = TrimTyped(body.Text("justification"))};
+  if (!body.fault().empty()) {
+    return ControlError(400, "invalid JSON");
+  }
+  if (std::ranges::count(org.self_service.requestable, request.kind) == 0) {
+    return ControlError(422, "kind " + policy::Quoted(request.kind) + " is not requestable");
+  }
+  if (!RequestableItems(org, request.kind).contains(request.item)) {
+    return ControlError(422, "unknown item " + policy::Quoted(request.item));
+  }
+  if (request.justification.empty() || request.justification.size() > kMaxJustificationBytes) {
+    return ControlError(422, "justification required (at most 1000 bytes)");
+  }
+  if (const policy::Ring* ring = policy::RingOf(org, call.caller.actor, call.caller.groups)) {
+    request.ring = ring->name;
+  }
+  return std::bind_front(FileAccessRequest, request);
+}
+
+}  // namespace api

@@ -1,0 +1,90 @@
+#include <absl/strings/str_format.h>
+
+#include "api/control/requests/items.h"
+#include "api/control/requests/routes.h"
+#include "api/dispatch/body.h"
+#include "api/dispatch/commit.h"
+#include "api/policy/proposals/markdown.h"
+
+namespace api {
+namespace {
+
+// Fills in the pull request that grants a ring or an MCP server.
+absl::Status PlanGrant(const policy::Policy& org, const projections::AccessRequest& request,
+                       EffectWork& work) {
+  using proposals::CodeSpan;
+  ASSIGN_OR_RETURN(const proposals::Edit edit, GrantingEdit(org, request));
+  work.edits = {edit};
+  work.branch_prefix = "halos/request-" + request.id;
+  work.title = absl::StrFormat("Grant %s %s (request %s)", request.kind, request.item, request.id);
+  work.body = absl::StrFormat(
+      "%s asked for %s %s in request %s, and %s approved.\n\nJustification:\n\n%s",
+      CodeSpan(request.user), request.kind, CodeSpan(request.item), CodeSpan(request.id),
+      CodeSpan(work.audit.actor), proposals::InertText(request.justification));
+  if (!work.note.empty()) {
+    work.body += "\nNote of the approver:\n\n" + proposals::InertText(work.note);
+  }
+  if (request.kind == "mcp-server") {
+    work.body += "\n**Warning:** everyone on the profile " + CodeSpan(edit.name) +
+                 " gets this server, not only the requester.\n";
+  }
+  return absl::OkStatus();
+}
+
+Response DecideAccessRequest(const std::string& action, PolicyWriter& writer, const Call& call) {
+  const std::string id(call.request->PathParameter("id"));
+  std::optional<projections::AccessRequest> request;
+  const auto look = [&](const engine::DecideContext& context) -> absl::StatusOr<Decision> {
+    ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(context.view));
+    request = requests->Find(id);
+    return Decision{RefuseDecision(request, call.caller.actor).value_or(GoOn())};
+  };
+  if (auto end = EndOfRoute(RunStep(writer.store(), &call, look))) {
+    return *end;
+  }
+  Body body(*call.request, kMaxRequestBodyBytes);
+  EffectWork work{AuditDraftOf(call, action, id), TrimTyped(body.Text("note"))};
+  work.audit.details = {
+      {"user", request->user}, {"kind", request->kind}, {"item", request->item}, {"ticket", ""}};
+  if (const std::string_view text = engine::Trim(call.request->body(), " \t\r\n");
+      !body.fault().empty() && !text.empty() && text != "null") {
+    return ControlError(400, "invalid JSON");
+  }
+  if (work.note.size() > kMaxJustificationBytes) {
+    return ControlError(422, "note must have at most 1000 bytes");
+  }
+  if (action != kApproveAction) {
+    return writer.Run(call, work);
+  }
+  if (!writer.has_repository() || request->kind == "model" || request->kind == "harness") {
+    work.note += work.note.empty() ? "" : "\n";
+    work.note += "No pull request was opened: a policy owner must apply this change.";
+  } else if (call.policy.good == nullptr) {
+    return PolicyNotLoaded();
+  } else if (const absl::Status plan = PlanGrant(*call.policy.good, *request, work); !plan.ok()) {
+    return PullRequestFailure(plan);
+  }
+  return writer.Run(call, work);
+}
+
+// A decision and a requester never change, so an old view can refuse the requests that it has.
+std::optional<Response> RefuseKnownRequest(const PolicyWriter& writer, const Call& call) {
+  const engine::ViewPtr view = writer.store().main().Last();
+  const auto requests = engine::ImageIn<projections::Requests>(*view);
+  const auto request =
+      requests.ok() ? (*requests)->Find(call.request->PathParameter("id")) : std::nullopt;
+  return request ? RefuseDecision(request, call.caller.actor) : std::nullopt;
+}
+
+}  // namespace
+
+void AddDecisionRoutes(Host& host, PolicyWriter& writer) {
+  host.routes.Add({
+      {Method::kPost, "/api/v1/requests/{id}/approve", Access::kApprove,
+       writer.Action(RefuseKnownRequest, std::bind_front(DecideAccessRequest, kApproveAction))},
+      {Method::kPost, "/api/v1/requests/{id}/deny", Access::kApprove,
+       writer.Action(RefuseKnownRequest, std::bind_front(DecideAccessRequest, "request.deny"))},
+  });
+}
+
+}  // namespace api

@@ -1,0 +1,89 @@
+#include "api/control/requests/items.h"
+
+#include "api/policy/harnesses.h"
+#include "api/policy/messages.h"
+
+namespace api {
+
+policy::NameSet RequestableItems(const policy::Policy& org, std::string_view kind) {
+  policy::NameSet items;
+  if (kind == "mcp-server") {
+    for (const JsonValue& server : org.self_service.catalog) {
+      items.insert(policy::TextAt(server, "name"));
+    }
+  } else if (kind == "ring-opt-in") {
+    for (const policy::Ring& ring : org.rings) {
+      if (ring.opt_in) {
+        items.insert(ring.name);
+      }
+    }
+  } else if (kind == "model" && org.gateway) {
+    for (const auto& alias : policy::MapAt(org.gateway->json, "models")) {
+      if (!policy::TextAt(alias.value(), "model").empty() ||
+          !policy::ListAt(alias.value(), "targets").empty()) {
+        items.emplace(alias.key());
+      }
+    }
+  } else if (kind == "harness") {
+    for (const policy::Harness& harness : policy::Harnesses()) {
+      items.emplace(harness.name);
+    }
+  }
+  items.erase("");
+  return items;
+}
+
+absl::StatusOr<proposals::Edit> GrantingEdit(const policy::Policy& org,
+                                             const projections::AccessRequest& request) {
+  constexpr auto kAppend = proposals::Edit::Action::kAppend;
+  if (!RequestableItems(org, request.kind).contains(request.item)) {
+    return absl::NotFoundError("the policy no longer offers " + policy::Quoted(request.item));
+  }
+  if (request.kind == "ring-opt-in") {
+    return proposals::Edit{
+        "Ring", request.item, {"membership", "users"}, JsonTexts({request.user}), kAppend};
+  }
+  const policy::Ring* ring = org.FindRing(request.ring);
+  if (ring == nullptr) {
+    return absl::NotFoundError("the requester has no ring, so there is no profile to change");
+  }
+  const policy::Profile* profile = org.FindProfile(ring->profile);
+  if (profile != nullptr && profile->resolved.ok() &&
+      policy::NameSetAt(policy::ValueAt(*profile->resolved, "mcp"), "denied")
+          .contains(request.item)) {
+    return absl::FailedPreconditionError("the profile " + policy::Quoted(ring->profile) +
+                                         " lists " + policy::Quoted(request.item) +
+                                         " in mcp.denied");
+  }
+  JsonArray servers;
+  for (const JsonValue& server : org.self_service.catalog) {
+    if (policy::TextAt(server, "name") == request.item) {
+      servers.push_back(server);
+    }
+  }
+  return proposals::Edit{"Profile", ring->profile, {"mcp", "servers"}, servers, kAppend};
+}
+
+void WriteAccessRequest(const projections::AccessRequest& request, JsonWriter& json) {
+  const auto write = [&json](std::string_view key, std::string_view text) {
+    if (!text.empty()) {
+      json.Key(key).String(text);
+    }
+  };
+  json.BeginObject();
+  write("id", request.id);
+  write("user", request.user);
+  write("kind", request.kind);
+  write("item", request.item);
+  write("justification", request.justification);
+  write("ring", request.ring);
+  write("status", request.status);
+  write("createdAt", engine::FormatTimestamp(request.created_at));
+  write("decidedBy", request.decided_by);
+  write("decidedAt", request.is_pending() ? "" : engine::FormatTimestamp(request.decided_at));
+  write("prURL", request.pr_url);
+  write("note", request.note);
+  json.EndObject();
+}
+
+}  // namespace api

@@ -1,0 +1,21 @@
+// What users can ask for, and how a request is shown. Thread-safe; never blocks.
+
+#pragma once
+
+#include "api/policy/policy.h"
+#include "api/policy/proposals/yaml_edit.h"
+#include "projections/people/requests.h"
+
+namespace api {
+
+// Returns the valid items of a kind, whether or not `selfService.requestable` lists the kind.
+policy::NameSet RequestableItems(const policy::Policy& org, std::string_view kind);
+
+// Returns the edit that grants a ring or an MCP server, or why the policy does not allow it.
+absl::StatusOr<proposals::Edit> GrantingEdit(const policy::Policy& org,
+                                             const projections::AccessRequest& request);
+
+// Writes the schema `AccessRequest`.
+void WriteAccessRequest(const projections::AccessRequest& request, JsonWriter& json);
+
+}  // namespace api

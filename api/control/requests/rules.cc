@@ -1,0 +1,220 @@
+#include "api/control/requests/rules.h"
+
+#include "api/control/requests/items.h"
+#include "api/identity/user_id.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_message.h"
+#include "projections/people/credentials.h"
+
+namespace api {
+namespace {
+
+constexpr std::chrono::microseconds kUnansweredTime = std::chrono::hours(1);
+
+// If a retry opened the pull request, its caller saw only a failure and is likely to ask again.
+projections::Effect UnansweredOr(const projections::Effects& effects,
+                                 const projections::Effect& fresh) {
+  for (const schemas::Effect* record : effects.NewestFirst()) {
+    if (schemas::Text(record->target()) != fresh.target) {
+      continue;
+    }
+    auto last = projections::Effect::From(*record);
+    if (last.subject != fresh.subject || last.state != "done" || last.retry_at < fresh.created_at) {
+      break;
+    }
+    last.state = "pending";
+    return last;
+  }
+  return fresh;
+}
+
+absl::StatusOr<Decision> CountAttempt(const projections::Effects& effects,
+                                      projections::Effect& effect,
+                                      const engine::DecideContext& context) {
+  ++effect.attempts;
+  effect.ScheduleRetry(context.clock);
+  return Decision{GoOn(), {{effects.Draft(effect, context)}, {}}};
+}
+
+absl::StatusOr<Decision> RecordDecision(const EffectWork& work, const std::string& url,
+                                        const engine::DecideContext& context) {
+  ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(context.view));
+  auto request = requests->Find(work.audit.target);
+  if (auto refusal = RefuseDecision(request, work.audit.actor)) {
+    return Decision{*std::move(refusal)};
+  }
+  request->status = work.audit.action == kApproveAction ? "approved" : "denied";
+  request->decided_by = work.audit.actor;
+  request->decided_at = context.now;
+  request->pr_url = url;
+  request->note = work.note;
+  Decision decision{JsonResponse(200, ""), {{requests->Draft(*request, context.footprint)}, {}}};
+  JsonWriter json(decision.response.body);
+  WriteAccessRequest(*request, json);
+  return decision;
+}
+
+// Returns the empty text if the effect may go on without its person.
+absl::StatusOr<std::string> ObstacleToRetry(const policy::Policy& org,
+                                            const projections::Effect& effect,
+                                            const engine::DecideContext& context) {
+  using projections::Credentials;
+  const EffectWork work = EffectWork::FromJson(effect.work);
+  ASSIGN_OR_RETURN(const auto* credentials, engine::ImageIn<Credentials>(context.view));
+  const std::string key = projections::kRevokedSubject + CanonicalUser(work.audit.actor);
+  context.footprint.Read(projections::FactOf(Credentials::kStream, key));
+  const auto* revocation = credentials->FindLive(key, effect.created_at);
+  if (!GUARD("effects.revoked",
+             revocation == nullptr || revocation->at() < effect.created_at.micros)) {
+    return "the person who asked for the pull request was revoked";
+  }
+  ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(context.view));
+  const auto request = requests->Find(effect.target);
+  if (GUARD("effects.offered", !work.is_decision() || !request)) {
+    return "";
+  }
+  if (!org.self_service.enabled ||
+      std::ranges::count(org.self_service.requestable, request->kind) == 0) {
+    return "the policy no longer offers " + request->kind;
+  }
+  const auto edit = GrantingEdit(org, *request);
+  if (!edit.ok()) {
+    return engine::MessageOf(edit.status());
+  }
+  const bool is_same = std::ranges::any_of(work.edits, [&](const proposals::Edit& approved) {
+    return approved.name == edit->name &&
+           CanonicalJson(approved.value) == CanonicalJson(edit->value);
+  });
+  return is_same ? "" : "the catalog entry or the ring's profile has changed since the approval";
+}
+
+// Abandons the other proposals for a field of `work` that were made until `asked_at`.
+void AbandonSuperseded(const projections::Effects& effects, const EffectWork& work,
+                       engine::Timestamp asked_at, const engine::DecideContext& context,
+                       engine::Proposal& proposal) {
+  const std::string subject = work.Subject();
+  for (const schemas::Effect* record : effects.Pending()) {
+    auto other = projections::Effect::From(*record);
+    if (other.target == work.audit.target && other.subject != subject &&
+        other.created_at <= asked_at && work.Overlaps(EffectWork::FromJson(other.work))) {
+      other.state = "abandoned";
+      other.last_error = "a later proposal changes the same field";
+      proposal.records.push_back(effects.Draft(other, context));
+    }
+  }
+}
+
+}  // namespace
+
+std::optional<Response> RefuseDecision(const std::optional<projections::AccessRequest>& request,
+                                       const std::string& actor) {
+  if (!request) {
+    return ControlError(404, "request not found");
+  }
+  if (!GUARD("requests.decided-once", request->is_pending())) {
+    return ControlError(409, "request is " + request->status);
+  }
+  if (!GUARD("requests.not-own", request->canonical_user != CanonicalUser(actor))) {
+    return ControlError(403, "you cannot decide your own request");
+  }
+  return std::nullopt;
+}
+
+absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::Effect& effect,
+                                     const engine::DecideContext& context) {
+  ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
+  if (work.is_decision()) {
+    ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(context.view));
+    context.footprint.Read(projections::FactOf(projections::Requests::kStream, work.audit.target));
+    if (auto refusal = RefuseDecision(requests->Find(work.audit.target), work.audit.actor)) {
+      return Decision{*std::move(refusal)};
+    }
+  }
+  const projections::Effect fresh{.id = work.NewEffectId(),
+                                  .kind = work.audit.action,
+                                  .target = work.audit.target,
+                                  .subject = work.Subject(),
+                                  .created_at = context.clock};
+  const auto pending = effects->PendingFor(fresh.subject, context.footprint);
+  effect = pending ? *pending : work.is_decision() ? fresh : UnansweredOr(*effects, fresh);
+  if (const auto* earlier = effects->Lookup<projections::EffectTable>(effect.id)) {
+    // The attempts of an abandoned approval count, because one may have opened the pull request.
+    effect.attempts = earlier->table().attempts();
+  }
+  effect.work = work.ToJson();
+  return CountAttempt(*effects, effect, context);
+}
+
+absl::StatusOr<Decision> BeginRetry(const policy::Policy& org, projections::Effect& effect,
+                                    const engine::DecideContext& context) {
+  ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
+  const auto pending = effects->PendingFor(effect.subject, context.footprint);
+  if (!pending || pending->retry_at > context.clock) {
+    return Decision{NoContent()};
+  }
+  effect = *pending;
+  ASSIGN_OR_RETURN(const std::string obstacle, ObstacleToRetry(org, effect, context));
+  if (!obstacle.empty()) {
+    effect.last_error = obstacle;
+  } else if (GUARD("effects.overdue", !effect.IsOverdue(context.clock))) {
+    return CountAttempt(*effects, effect, context);
+  }
+  effect.state = "abandoned";
+  return Decision{NoContent(), {{effects->Draft(effect, context)}, {}}};
+}
+
+absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string& effect_id,
+                                      const std::string& url, bool is_retry,
+                                      const engine::DecideContext& context) {
+  ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
+  Decision decision{JsonResponse(200, CanonicalJson(JsonObject{{"prURL", url}}))};
+  if (work.is_decision()) {
+    ASSIGN_OR_RETURN(decision, RecordDecision(work, url, context));
+  }
+  auto effect = effects->PendingFor(work.Subject(), context.footprint);
+  if (const auto* own = effects->Lookup<projections::EffectTable>(effect_id);
+      own != nullptr && !work.is_decision()) {
+    const auto stored = projections::Effect::From(own->table());
+    if (!effect && stored.state == "abandoned") {
+      // Another replica superseded it during this attempt, but its pull request must be audited.
+      effect = stored;
+    } else if (!GUARD("effects.superseded", !effect)) {
+      AbandonSuperseded(*effects, work, is_retry ? stored.created_at : context.clock, context,
+                        decision.proposal);
+    }
+  }
+  if (!GUARD("effects.ended", !effect)) {
+    if (url.empty()) {
+      effect->state = "abandoned";
+      effect->last_error = "the request was decided without it; do not merge its branch";
+    } else {
+      effect->state = "done";
+      effect->last_error.clear();
+      effect->url = url;
+      effect->done_at = context.clock;
+      effect->retry_at = {is_retry ? context.clock.micros + kUnansweredTime.count() : 0};
+    }
+    decision.proposal.records.push_back(effects->Draft(*effect, context));
+  }
+  if (decision.response.status != 200 || decision.proposal.records.empty()) {
+    return Decision{decision.response};
+  }
+  decision.proposal.audit = work.audit;
+  decision.proposal.audit->details["prUrl"] = url;
+  return decision;
+}
+
+absl::StatusOr<Decision> FailEffect(projections::Effect effect, bool erase,
+                                    const engine::DecideContext& context) {
+  ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
+  Decision decision{GoOn()};
+  const auto pending = effects->PendingFor(effect.subject, context.footprint);
+  if (pending && pending->id == effect.id && pending->attempts == effect.attempts) {
+    effect.ScheduleRetry(context.clock);
+    decision.proposal.records = {erase ? effects->DraftErasure(effect, context.footprint)
+                                       : effects->Draft(effect, context)};
+  }
+  return decision;
+}
+
+}  // namespace api

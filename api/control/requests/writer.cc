@@ -1,0 +1,179 @@
+#include "api/control/requests/writer.h"
+
+#include <absl/cleanup/cleanup.h>
+
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/reason.h"
+#include "engine/base/status_message.h"
+
+namespace api {
+namespace {
+
+// These threads stay free for other decisions while every place at the clone holds a thread.
+constexpr int kDecisionThreads = 4;
+constexpr std::size_t kMaxWaitingDecisions = 1024;
+// A route has 150 seconds, and the rest is for cleaning up and for the last commit.
+constexpr std::chrono::seconds kWriterRouteTime(130);
+
+Response SubjectIsBusy(const EffectWork& work) {
+  return ControlError(
+      409, work.is_decision() ? "request is being decided" : "this change is being proposed");
+}
+
+Response NotRecorded(const EffectWork& work, const std::string& url, const absl::Status& why) {
+  const std::string open = url.empty() ? "" : "; the pull request is open: " + url;
+  if (absl::IsUnknown(why)) {
+    return ControlError(503, "state store unavailable" + open, Outcome::kUnknown)
+        .With("Retry-After", "1");
+  }
+  const std::string text(work.is_decision() ? "store failed: decision not recorded"
+                                            : engine::Sentence(engine::Reason::kAuditUnavailable));
+  return ControlError(500, text + open, Outcome::kNone);
+}
+
+}  // namespace
+
+Response PullRequestFailure(const absl::Status& why) {
+  return ControlError(502, "could not open policy PR: " + engine::MessageOf(why));
+}
+
+PolicyWriter::PolicyWriter(Store& store, proposals::Repository repository,
+                           const policy::Source* policy)
+    : store_(store),
+      repository_(std::move(repository)),
+      policy_(policy),
+      // Routes get half of a pool's threads.
+      pool_(2 * (kDecisionThreads + (has_repository() ? CloneTurns::kPlaces : 0)),
+            kMaxWaitingDecisions) {
+  if (has_repository()) {
+    retries_.emplace("effects", std::chrono::seconds(1), [this] { RetryDue(); });
+  }
+}
+
+Blocking PolicyWriter::Action(Check check, Handler handler) {
+  const auto run = std::bind_front(std::move(handler), std::ref(*this));
+  return {&pool_, run, [this, check](const Call& call) {
+            // The stored answer of a key comes before any refusal, and only the handler can get it.
+            const bool has_key = call.request->Header("Idempotency-Key").has_value();
+            return has_key ? std::nullopt : check(*this, call);
+          }};
+}
+
+Response PolicyWriter::Run(const Call& call, const EffectWork& work) {
+  const auto deadline = engine::Deadline::After(kWriterRouteTime);
+  if (work.edits.empty()) {
+    turns_.AwaitRetryOf(work.Subject());
+    return RunClaimed(call, work, deadline);
+  }
+  if (const absl::Status turn = turns_.Enter(work.Subject()); !turn.ok()) {
+    return absl::IsAlreadyExists(turn)
+               ? SubjectIsBusy(work)
+               : ControlError(503, engine::MessageOf(turn)).With("Retry-After", "5");
+  }
+  const absl::Cleanup leave = [this] { turns_.Leave(); };
+  return is_stopping_ ? StateUnavailable() : RunClaimed(call, work, deadline);
+}
+
+Response PolicyWriter::RunClaimed(const Call& call, const EffectWork& work,
+                                  engine::Deadline deadline) {
+  SubjectClaim claim(store_.engine(), dead_claims_, work.Subject());
+  const absl::StatusOr<bool> is_ours = claim.Take();
+  if (!is_ours.ok()) {
+    return StateUnavailable();
+  }
+  if (!*is_ours) {
+    return SubjectIsBusy(work);
+  }
+  if (work.edits.empty()) {
+    const auto done = RunStep(store_, &call, std::bind_front(CompleteWork, work, "", "", false));
+    return done.ok() ? *done : NotRecorded(work, "", done.status());
+  }
+  if (call.request->Header("Idempotency-Key")) {
+    // A call with the same key may have finished since the handler looked.
+    const auto look = [](const engine::DecideContext&) { return Decision{GoOn()}; };
+    if (auto stored = EndOfRoute(RunStep(store_, &call, look))) {
+      return *stored;
+    }
+  }
+  projections::Effect effect;
+  const auto end =
+      EndOfRoute(RunStep(store_, nullptr, std::bind_front(BeginEffect, work, std::ref(effect))));
+  return end ? *end : Attempt(&call, effect, claim, deadline);
+}
+
+Response PolicyWriter::Attempt(const Call* call, projections::Effect effect, SubjectClaim& claim,
+                               engine::Deadline deadline) {
+  const EffectWork work = EffectWork::FromJson(effect.work);
+  const proposals::Limit limit{
+      deadline.EarlierOf(engine::Deadline::After(proposals::kProposalTime)), [&] {
+        if (call == nullptr && turns_.MustRetryYield()) {
+          return absl::CancelledError("a person was waiting for this retry");
+        }
+        return is_stopping_ ? absl::CancelledError("the server is stopping") : claim.KeepAlive();
+      }};
+  if (const auto known = unrecorded_urls_.extract(effect.id)) {
+    effect.url = known.mapped();
+  }
+  proposals::PullRequest request = work.ToPullRequest(effect.id);
+  request.is_repeated = effect.attempts > 1;
+  const absl::StatusOr<std::string> url =
+      effect.url.empty() ? OpenPullRequest(repository_, request, limit) : effect.url;
+  Response response;
+  if (url.ok()) {
+    const auto done = RunStep(
+        store_, call, std::bind_front(CompleteWork, work, effect.id, *url, call == nullptr));
+    if (done.ok()) {
+      return *done;
+    }
+    effect.url = *url;
+    effect.last_error = "the pull request is open, but that could not be recorded";
+    response = NotRecorded(work, *url, done.status());
+  } else {
+    effect.last_error = engine::MessageOf(url.status());
+    response = PullRequestFailure(url.status());
+  }
+  if (absl::IsInvalidArgument(url.status()) || absl::IsAlreadyExists(url.status())) {
+    effect.state = "abandoned";
+    response = effect.kind == kToggleAction ? ControlError(422, effect.last_error) : response;
+  }
+  const bool is_bad_input = response.status == 422 && effect.attempts == 1;
+  if (!is_bad_input) {
+    engine::Log(engine::Severity::kWarning, "an effect failed",
+                {{"effect", effect.id}, {"state", effect.state}, {"error", effect.last_error}});
+  }
+  // If this fails too, the effect is retried as after a crash.
+  if (!RunStep(store_, nullptr, std::bind_front(FailEffect, effect, is_bad_input)).ok() &&
+      url.ok()) {
+    unrecorded_urls_[effect.id] = *url;
+  }
+  return response;
+}
+
+void PolicyWriter::RetryDue() {
+  std::vector<projections::Effect> due;
+  if (const engine::ViewPtr view = store_.main().Last();
+      const auto* effects = engine::ImageIn<projections::Effects>(*view).value_or(nullptr)) {
+    // Our clock only saves needless transactions; BeginRetry asks that of the store.
+    for (const schemas::Effect* record : effects->Pending()) {
+      if (record->retry_at() <= engine::SystemClock().Now().micros) {
+        due.push_back(projections::Effect::From(*record));
+      }
+    }
+  }
+  for (projections::Effect& effect : due) {
+    const auto org = policy_ == nullptr ? nullptr : policy_->Get().good;
+    if (org == nullptr || is_stopping_ || !turns_.EnterRetry(effect.subject)) {
+      return;
+    }
+    const absl::Cleanup leave = [this] { turns_.LeaveRetry(); };
+    SubjectClaim claim(store_.engine(), dead_claims_, effect.subject);
+    if (claim.Take().value_or(false) &&
+        !EndOfRoute(RunStep(store_, nullptr,
+                            std::bind_front(BeginRetry, std::cref(*org), std::ref(effect))))) {
+      Attempt(nullptr, effect, claim, engine::Deadline::Infinite());
+    }
+  }
+}
+
+}  // namespace api

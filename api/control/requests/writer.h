@@ -1,0 +1,51 @@
+// PolicyWriter: carries out decisions and proposals, and retries their pull requests.
+
+#pragma once
+
+#include "api/control/requests/claim.h"
+#include "api/control/requests/rules.h"
+#include "api/control/requests/turns.h"
+
+namespace api {
+
+// Thread-safe.
+class PolicyWriter {
+ public:
+  // The repository's directory is empty, and `policy` is null, if none is configured.
+  PolicyWriter(Store& store, proposals::Repository repository, const policy::Source* policy);
+  // Stops git and gh. Their effect stays pending.
+  ~PolicyWriter() { is_stopping_ = true; }
+
+  Store& store() const { return store_; }
+  bool has_repository() const { return !repository_.directory.empty(); }
+
+  using Handler = std::function<Response(PolicyWriter&, const Call&)>;
+  using Check = std::optional<Response> (*)(const PolicyWriter&, const Call&);
+  // Returns the action of a route that runs `handler` on the writer's pool.
+  Blocking Action(Check check, Handler handler);
+
+  // Does `work` under a claim, with a pull request if it has edits. Blocks.
+  Response Run(const Call& call, const EffectWork& work);
+
+ private:
+  Response RunClaimed(const Call& call, const EffectWork& work, engine::Deadline deadline);
+  // `call` is null in a retry.
+  Response Attempt(const Call* call, projections::Effect effect, SubjectClaim& claim,
+                   engine::Deadline deadline);
+  void RetryDue();
+
+  Store& store_;
+  const proposals::Repository repository_;
+  std::atomic<bool> is_stopping_ = false;
+  const policy::Source* policy_;
+  CloneTurns turns_;
+  DeadClaims dead_claims_;
+  // The pull requests that the store could not take, by effect. Whoever has the turn may use it.
+  std::map<std::string, std::string> unrecorded_urls_;
+  Workers pool_;
+  std::optional<Ticker> retries_;
+};
+
+Response PullRequestFailure(const absl::Status& why);
+
+}  // namespace api

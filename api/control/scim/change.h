@@ -1,0 +1,51 @@
+// ScimChange: one POST, PUT, PATCH or DELETE, as it is decided under the journal's lock.
+
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string>
+
+#include "api/control/scim/input.h"
+#include "api/control/scim/representation.h"
+
+namespace api {
+
+struct ScimOutcome {
+  std::vector<engine::RecordDraft> records;
+  // These two are for the audit entry.
+  std::string target;
+  std::map<std::string, std::string> details;
+  // These canonical ids lose their sessions, devices and enrollment tokens.
+  std::vector<std::string> deprovisioned;
+  // It runs after the commit, because the answer for a large group has megabytes.
+  std::function<Response(const ScimPresenter&)> show;
+};
+
+// One thread; never blocks.
+struct ScimChange {
+  // These fill in `outcome`, or return the refusal.
+  std::optional<Response> DecideUser();   // user_change.cc
+  std::optional<Response> DecideGroup();  // group_change.cc
+
+  bool Is(Method method) const { return request.method() == method; }
+  // Refuses with 404, then with 412. `old` is null if the request names no resource that exists.
+  std::optional<Response> CheckTarget(const projections::DirectoryResource* old) const;
+  // Gives `resource` its id and times, and applies all operations. `name` is the attribute that
+  // names it. `apply` gets the operations on other attributes than that and `externalId`, and
+  // returns false if it does not know the path.
+  void Edit(const projections::DirectoryResource* old, const std::string& name,
+            projections::DirectoryResource& resource,
+            const std::function<bool(const ScimOperation&)>& apply);
+  // Adds a detail with the first 200 names, unless there are none.
+  void AuditNames(const char* detail, const std::vector<std::string_view>& names);
+
+  const Request& request;
+  ScimInput& input;
+  const engine::DecideContext& context;
+  const projections::Directory& directory;
+  ScimOutcome& outcome;
+  projections::DirectoryDrafts drafts{directory, context.footprint, outcome.records};
+};
+
+}  // namespace api

@@ -1,0 +1,76 @@
+#include "api/control/shared/gateway_gate.h"
+
+#include <cctype>
+#include <cstdlib>
+#include <set>
+
+#include "api/identity/secrets.h"
+#include "engine/base/guard.h"
+
+namespace api {
+namespace {
+
+// Whether 8 characters in a row are equal, or count up or down.
+bool HasRun(std::string_view token) {
+  int length = 1;
+  int last_step = 0;
+  for (std::size_t i = 1; i < token.size(); ++i) {
+    const int step = token[i] - token[i - 1];
+    length = std::abs(step) > 1 ? 1 : step == last_step ? length + 1 : 2;
+    last_step = step;
+    if (length == 8) {
+      return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+absl::Status CheckTokenStrength(std::string_view token) {
+  const std::string_view digits = token.substr(0, token.find_last_not_of('=') + 1);
+  const std::set<unsigned char> used(digits.begin(), digits.end());
+  const bool is_hex = std::ranges::all_of(used, [](int c) { return std::isxdigit(c) != 0; });
+  const bool is_base64 =
+      token.size() - digits.size() <= 2 && std::ranges::all_of(used, [](int c) {
+        return std::isalnum(c) != 0 || c == '+' || c == '/' || c == '-' || c == '_';
+      });
+  if (GUARD("gateway.strength", is_base64 && (is_hex ? digits : token).size() >= 32 &&
+                                    used.size() >= (is_hex ? 8U : 16U) && !HasRun(digits))) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      "must hold at least 32 random characters of hex or base64 (openssl rand -hex 32)");
+}
+
+GatewayGate::GatewayGate(Host& host, GatewayTokens tokens)
+    : tokens_(std::move(tokens)),
+      limiter_(*host.Find<Limiter>()),
+      lookups_(host, "halo_server_gateway_lookups_total", "Answers given to gateways.") {}
+
+void GatewayGate::CountLookup(const char* kind, const char* outcome) {
+  lookups_.Add({{"kind", kind}, {"outcome", outcome}});
+}
+
+const std::string* GatewayGate::HashFor(std::string_view scope) const {
+  const auto token = tokens_.find(GUARD("gateway.scope", !tokens_.contains(scope)) ? "" : scope);
+  return token == tokens_.end() ? nullptr : &token->second;
+}
+
+// A valid token passes from a blocked address, so a neighbour cannot cut a gateway off from kills.
+Gate::Verdict GatewayGate::Admit(Access /*access*/, Call& call) {
+  constexpr std::string_view kGatewayRoutes = "/api/v1/gateway/";
+  const std::string_view rest = call.request->route().substr(kGatewayRoutes.size());
+  const std::string* hash = HashFor(rest.substr(0, rest.find('/')));
+  if (GUARD("gateway.token", hash != nullptr && *hash == BearerHash(*call.request))) {
+    call.caller.actor = "gateway";
+    return Passed::kYes;
+  }
+  if (std::optional<Denial> blocked = limiter_.Check(FailureClass::kGateway, call)) {
+    return *std::move(blocked);
+  }
+  limiter_.Count("gateway", "invalid");
+  return limiter_.Charge(FailureClass::kGateway, call, Unauthorized("gateway token required"));
+}
+
+}  // namespace api

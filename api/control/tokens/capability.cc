@@ -1,0 +1,73 @@
+#include "api/control/tokens/capability.h"
+
+#include "api/control/tokens/revocations.h"
+#include "api/control/tokens/routes.h"
+#include "api/identity/secrets.h"
+
+namespace api {
+namespace {
+
+constexpr char kNoWorkloadKey[] = "the server has no --workload-key-file";
+
+Response AnswerExchange(TokenService& service, const Call& call) {
+  if (call.policy.good == nullptr) {
+    return OAuthUnavailable("policy not loaded");
+  }
+  const ExchangeForm form(*call.request);
+  const std::string section = form.IsDelegation() ? "agents" : "workloads";
+  const JsonObject& root = policy::MapAt(call.policy.good->root.json, "");
+  const std::optional<Response> refusal = form.Refusal();
+  // A malformed form may have been meant as a delegation.
+  if (Present(root, section) == nullptr && !(refusal && Present(root, "agents") != nullptr)) {
+    return OAuthError(404, "unsupported_grant_type", "the policy has no " + section);
+  }
+  if (refusal) {
+    return form.IsDelegation() ? *refusal
+                               : service.SlowDown(FailureClass::kExchange, call).value_or(*refusal);
+  }
+  return form.IsDelegation() ? Delegate(service, call, form) : ExchangeCiToken(service, call, form);
+}
+
+void AddExchangeRoutes(Host& host, const Route::Action& action) {
+  host.routes.Add({{Method::kPost, "/api/v1/token/exchange", Access::kPublic, action},
+                   {Method::kPost, "/oauth/token", Access::kPublic, action}});
+}
+
+}  // namespace
+
+std::vector<Flag> TokensCapability::Flags() {
+  const auto read_key = [this](const std::string& path) -> absl::Status {
+    ASSIGN_OR_RETURN(const std::string pem, ReadSecretFile(path));
+    ASSIGN_OR_RETURN(workload_key, Ed25519Key::FromPrivatePem(pem));
+    return absl::OkStatus();
+  };
+  return {{{"workload-key-file", "", "halo.workload_key_file", "FILE",
+            "the Ed25519 key that signs the credentials of workloads and agents (PEM)"},
+           read_key}};
+}
+
+absl::Status TokensCapability::Install(Host& host) const {
+  AddRevocationRoutes(host);
+  if (!workload_key) {
+    const Immediate no_exchange{
+        [](const Call&) { return OAuthError(404, "unsupported_grant_type", kNoWorkloadKey); }};
+    const Immediate no_egress{[](const Call&) { return ControlError(404, kNoWorkloadKey); }};
+    AddExchangeRoutes(host, no_exchange);
+    host.routes.Add({{Method::kPost, kEgressPath, Access::kPublic, no_egress}});
+    return absl::OkStatus();
+  }
+  TokenService& service = host.Keep<TokenService>(host, *workload_key);
+  const auto answer = [&service](const Call& call) {
+    Response response = AnswerExchange(service, call);
+    // The transport adds this header to the answers under /api/.
+    return call.request->path().starts_with("/api/") ? response
+                                                     : response.With("Cache-Control", "no-store");
+  };
+  AddExchangeRoutes(host, Blocking{.pool = &service.pool,
+                                   .run = answer,
+                                   .park = std::bind_front(AwaitIssuerKeys, std::ref(service))});
+  AddEgressRoute(host, service);
+  return absl::OkStatus();
+}
+
+}  // namespace api

@@ -1,0 +1,80 @@
+#include "api/control/tokens/credential_groups.h"
+
+#include <algorithm>
+
+#include "api/identity/secrets.h"
+#include "api/policy/fields.h"
+#include "api/policy/findings.h"
+#include "engine/base/guard.h"
+
+namespace api {
+namespace {
+
+// A jti without a mark has 22 random characters.
+constexpr std::size_t kMarkPosition = 22;
+constexpr std::string_view kMarkPrefix = "-groups-";
+
+// Going by the key also finds the groups of sections that Halo only carries.
+void CollectGroups(const JsonValue& value, bool holds_groups, policy::NameSet& groups) {
+  if (holds_groups && value.is_string()) {
+    groups.emplace(ViewOf(value));
+  }
+  for (const JsonValue& element : policy::ListAt(value, "")) {
+    CollectGroups(element, holds_groups, groups);
+  }
+  for (const auto& member : policy::MapAt(value, "")) {
+    const std::string_view key = member.key();
+    CollectGroups(
+        member.value(),
+        holds_groups || key.ends_with("Groups") || policy::IsOneOf(key, "group, groups, roles"),
+        groups);
+  }
+}
+
+policy::NameSet GroupsNamedBy(const policy::Policy& policy) {
+  policy::NameSet groups;
+  CollectGroups(policy.root.json, /*holds_groups=*/false, groups);
+  for (const policy::Document* document : policy::DocumentsOf(policy)) {
+    CollectGroups(document->json, /*holds_groups=*/false, groups);
+  }
+  return groups;
+}
+
+std::string MarkOfNamedGroups(const policy::Policy& policy) {
+  const policy::NameSet named = GroupsNamedBy(policy);
+  const std::string text = CanonicalJson(JsonTexts(policy::Names(named.begin(), named.end())));
+  return std::string(kMarkPrefix) + TokenHash(text).substr(0, 16);
+}
+
+// The budget routes take 512 groups of 256 bytes. 8 KiB hold the 200 ids of an Entra token, and
+// leave room for the other claims in a credential of 16 KiB.
+bool FitInCredential(const policy::Names& groups) {
+  return groups.size() <= 512 && CanonicalJson(JsonTexts(groups)).size() <= 8192 &&
+         std::ranges::all_of(groups, [](const std::string& group) { return group.size() <= 256; });
+}
+
+}  // namespace
+
+policy::Names NamedGroups(const policy::Policy& policy, policy::Names groups) {
+  const policy::NameSet named = GroupsNamedBy(policy);
+  std::erase_if(groups, [&named](const std::string& group) { return !named.contains(group); });
+  return groups;
+}
+
+std::string NarrowGroups(const policy::Policy& policy, Credential& credential) {
+  if (GUARD("credential.groups-fit", FitInCredential(credential.groups))) {
+    return "";
+  }
+  const std::size_t count = credential.groups.size();
+  credential.groups = NamedGroups(policy, std::move(credential.groups));
+  return credential.groups.size() == count ? "" : MarkOfNamedGroups(policy);
+}
+
+bool MayLackNamedGroups(const policy::Policy& policy, const Credential& credential) {
+  const std::string& first =
+      credential.ancestors.empty() ? credential.jti : credential.ancestors.back();
+  const std::string mark = first.substr(std::min(first.size(), kMarkPosition));
+  return mark.starts_with(kMarkPrefix) && mark != MarkOfNamedGroups(policy);
+}
+
+}  // namespace api

@@ -1,0 +1,113 @@
+#include "api/dispatch/flag.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+
+#include <absl/strings/str_format.h>
+
+#include "api/http/request.h"
+
+namespace api {
+namespace {
+
+struct Unit {
+  std::string_view name;
+  double nanoseconds;
+};
+// Longer names first: `ms` before `m`.
+constexpr Unit kUnits[] = {{"ns", 1},     {"us", 1e3}, {"ms", 1e6},
+                           {"h", 3.6e12}, {"m", 6e10}, {"s", 1e9}};
+
+}  // namespace
+
+absl::StatusOr<std::int64_t> ParseInteger(std::string_view text, std::int64_t min,
+                                          std::int64_t max) {
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  if (error != std::errc() || end != text.end() || number < min || number > max) {
+    return absl::InvalidArgumentError(absl::StrFormat("must be %d to %d", min, max));
+  }
+  return number;
+}
+
+std::optional<engine::Duration> ParseDuration(std::string_view text) {
+  const std::optional<engine::Duration> duration = ParseDelay(text);
+  return duration == engine::Duration::zero() ? std::nullopt : duration;
+}
+
+std::optional<engine::Duration> ParseDelay(std::string_view text) {
+  if (text == "0") {
+    return engine::Duration::zero();
+  }
+  double total = 0;
+  if (text.empty()) {
+    return std::nullopt;
+  }
+  while (!text.empty()) {
+    double number = 0;
+    const auto [end, error] =
+        std::from_chars(text.data(), text.data() + text.size(), number, std::chars_format::fixed);
+    if (error != std::errc()) {
+      return std::nullopt;
+    }
+    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+    const auto unit = std::ranges::find_if(
+        kUnits, [text](const Unit& candidate) { return text.starts_with(candidate.name); });
+    if (unit == std::end(kUnits) || number < 0) {
+      return std::nullopt;
+    }
+    text.remove_prefix(unit->name.size());
+    total += number * unit->nanoseconds;
+  }
+  constexpr double kMax = 9e18;  // Nanoseconds that fit.
+  if (std::isnan(total) || total > kMax) {
+    return std::nullopt;
+  }
+  return engine::Duration(static_cast<std::int64_t>(total));
+}
+
+Flag::Setter DurationIn(engine::Duration& out, const char* min, const char* max) {
+  return [&out, min, max](const std::string& text) {
+    const auto duration = ParseDuration(min) ? ParseDuration(text) : ParseDelay(text);
+    if (!duration) {
+      return absl::InvalidArgumentError("must be a duration such as 30s or 5m");
+    }
+    if (duration < ParseDelay(min) || duration > ParseDelay(max)) {
+      return absl::InvalidArgumentError(absl::StrFormat("must be %s to %s", min, max));
+    }
+    out = *duration;
+    return absl::OkStatus();
+  };
+}
+
+std::optional<bool> ParseBool(std::string_view text) {
+  const auto is_one_of = [text](std::initializer_list<std::string_view> words) {
+    return std::ranges::any_of(
+        words, [text](std::string_view word) { return EqualsIgnoreCase(text, word); });
+  };
+  if (is_one_of({"true", "yes", "on", "t", "y", "1"})) {
+    return true;
+  }
+  if (is_one_of({"false", "no", "off", "f", "n", "0"})) {
+    return false;
+  }
+  return std::nullopt;
+}
+
+Flag::Setter SwitchTo(bool& out) {
+  return [&out](const std::string& text) {
+    const std::optional<bool> parsed = ParseBool(text);
+    out = parsed.value_or(out);
+    return parsed ? absl::OkStatus() : absl::InvalidArgumentError("must be true or false");
+  };
+}
+
+Flag::Setter TextTo(std::string& out) {
+  return [&out](const std::string& text) {
+    out = text;
+    return absl::OkStatus();
+  };
+}
+
+}  // namespace api

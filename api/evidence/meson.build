@@ -1,7 +1,0 @@
-# Evidence, statistics and verdicts. The server's flags are compiled with api/policy_routes.
-evidence_lib = static_library('evidence',
-  files('clickhouse.cc', 'evaluate.cc', 'plan.cc', 'queries.cc', 'report.cc', 'statistics.cc',
-        'verdicts_file.cc'),
-  override_options: quick_to_compile, link_with: json_fields_lib,
-  include_directories: root_inc, dependencies: [pch_dep, http_client_dep, policy_dep])
-evidence_dep = declare_dependency(link_with: evidence_lib, dependencies: policy_dep)

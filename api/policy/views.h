@@ -1,0 +1,34 @@
+// Renders parts of a policy as the routes and the command line show them. Thread-safe; never
+// blocks.
+
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "api/common/json.h"
+#include "api/policy/assign.h"
+#include "api/policy/policy.h"
+
+namespace api {
+
+// Secrets in the resolved profiles are masked.
+void WritePolicy(const policy::Policy& policy, engine::Timestamp now, JsonWriter& json);
+// `verdict` is an encoded report, or empty.
+void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json,
+                     std::string_view verdict = {});
+// Writes the document, its timeline and the controller's encoded `state`, unless that is empty.
+void WriteRollout(const policy::Policy& policy, const policy::Document& rollout, JsonWriter& json,
+                  const absl::StatusOr<std::string>& state = "");
+// Writes the user's ring and variants.
+void WriteAssignment(const policy::Policy& policy, std::string_view user, policy::Groups groups,
+                     JsonWriter& json);
+// Writes a row for each experiment. `ring` may be null.
+void WriteUserVariants(const policy::Policy& policy, std::string_view user,
+                       const policy::Ring* ring, JsonWriter& json);
+
+void WriteTexts(std::string_view key, std::span<const std::string> texts, JsonWriter& json);
+// Leaves the member out if `text` is empty.
+void WriteIfSet(std::string_view key, std::string_view text, JsonWriter& json);
+
+}  // namespace api

@@ -1,0 +1,21 @@
+// Background work on the store: compaction, removal of expired rows, and a check of its clock.
+
+#pragma once
+
+#include "api/dispatch/host.h"
+#include "api/server/maintenance/compaction.h"
+#include "schemas/streams.h"
+
+namespace api {
+
+struct MaintenanceCapability {
+  CompactionOptions compaction = {.retentions = *engine::ParseRetentions(schemas::Streams(), "")};
+
+  std::vector<Flag> Flags();
+  absl::Status Install(Host& host) const;
+};
+
+// Adds nothing until the skew has been measured.
+void AddClockSkew(const engine::ClockSkew& skew, Samples& samples);
+
+}  // namespace api
