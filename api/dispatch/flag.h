@@ -19,7 +19,7 @@ namespace api {
 // Commands that a flag belongs to.
 enum CommandBit : unsigned { kServeCommand = 1, kMigrateCommand = 2 };
 
-enum class Effect {
+enum class FlagEffect {
   kWorks,
   kNone,        // Accepted for files written for other servers; a warning says it does nothing.
   kOnDatabase,  // Works only where a database keeps the data; api/main/serve_config.cc refuses it
@@ -34,7 +34,7 @@ struct Setting {
   std::string_view value;  // `HOST:PORT`; empty: a switch.
   std::string_view help;
   unsigned commands = kServeCommand;
-  Effect effect = Effect::kWorks;
+  FlagEffect effect = FlagEffect::kWorks;
 };
 
 struct Flag {

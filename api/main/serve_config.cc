@@ -60,7 +60,7 @@ absl::Status ReadSpecSchemas(const Settings& settings, ServerOptions& server) {
 
 // What is asked for on the command line or in a HALO_ variable has to come true here, or it is a
 // mistake. A file, or the variables of another server, may serve several deployments.
-absl::Status CheckIdle(const Settings& settings, Effect effect, std::string_view why,
+absl::Status CheckIdle(const Settings& settings, FlagEffect effect, std::string_view why,
                        ServeConfig& config) {
   for (const Settings::Value& value : settings.Given(effect)) {
     const bool is_ours = value.from_flag || value.source.starts_with("HALO_");
@@ -87,12 +87,12 @@ absl::Status ReadBackend(const Settings& settings, ServeConfig& config) {
   RETURN_IF_ERROR(ReadBool(settings, "auto-migrate", config.auto_migrate));
   RETURN_IF_ERROR(ReadText(settings, "cache-dir", config.server.snapshot_dir));
   if (!postgres) {
-    RETURN_IF_ERROR(CheckIdle(settings, Effect::kOnDatabase,
+    RETURN_IF_ERROR(CheckIdle(settings, FlagEffect::kOnDatabase,
                               "does nothing without a database: give --database-url-file, or "
                               "leave it out",
                               config));
     if (memory) {
-      RETURN_IF_ERROR(CheckIdle(settings, Effect::kOnDisk,
+      RETURN_IF_ERROR(CheckIdle(settings, FlagEffect::kOnDisk,
                                 "does nothing with --memory, which keeps nothing", config));
     }
     config.backend = memory ? Backend::kMemory : Backend::kFile;

@@ -30,37 +30,39 @@ constexpr auto kFlags = std::to_array<Setting>({
     {"data-dir", "", "halo.data_dir", "DIR",
      "keep everything in this directory (serve: ./halo-data)", kServeCommand | kCopying},
     {"cache-dir", "", "halo.cache_dir", "DIR",
-     "keep snapshots for a quick start here (DATA_DIR/snapshots)", kServeCommand, Effect::kOnDisk},
+     "keep snapshots for a quick start here (DATA_DIR/snapshots)", kServeCommand,
+     FlagEffect::kOnDisk},
     {"memory", "", "", "", "keep data in memory only, for trying things out"},
     {"database-url-file", "", "halo.database_url_file", "FILE",
      "store data in Postgres; the file holds the connection URL", kAll},
     {"direct-database-url-file", "", "halo.direct_database_url_file", "FILE",
      "URL file for the same database without the pooler, for leases, notifications and migrations",
-     kAll, Effect::kOnDatabase},
+     kAll, FlagEffect::kOnDatabase},
     {"database-pooler", "", "", "auto|none|transaction",
      "whether connections go through a pooler (auto: detect it for each connection)", kAll,
-     Effect::kOnDatabase},
+     FlagEffect::kOnDatabase},
     {"auto-migrate", "", "halo.auto_migrate", "", "apply pending migrations first",
-     kServeCommand | kImportCommand, Effect::kOnDatabase},
+     kServeCommand | kImportCommand, FlagEffect::kOnDatabase},
     {"hyperfleet-tables", "", "", "refuse|import|ignore",
      "what an empty store does beside HyperFleet's rows (refuse with --config, else ignore)",
-     kServeCommand, Effect::kOnDatabase},
+     kServeCommand, FlagEffect::kOnDatabase},
     {"database-max-conns", "db-max-open-connections", "database.pool.max_connections", "N",
-     "maximum number of connections, at least 5 (16)", kServeCommand, Effect::kOnDatabase},
+     "maximum number of connections, at least 5 (16)", kServeCommand, FlagEffect::kOnDatabase},
     {"database-max-idle-conns", "db-max-idle-connections", "database.pool.max_idle_connections",
-     "N", "idle connections that are kept (10)", kServeCommand, Effect::kOnDatabase},
+     "N", "idle connections that are kept (10)", kServeCommand, FlagEffect::kOnDatabase},
     {"database-conn-max-lifetime", "db-conn-max-lifetime", "database.pool.conn_max_lifetime",
-     "DURATION", "older connections are closed (5m)", kServeCommand, Effect::kOnDatabase},
+     "DURATION", "older connections are closed (5m)", kServeCommand, FlagEffect::kOnDatabase},
     {"database-conn-max-idle-time", "db-conn-max-idle-time", "database.pool.conn_max_idle_time",
-     "DURATION", "connections idle for longer are closed (1m)", kServeCommand, Effect::kOnDatabase},
+     "DURATION", "connections idle for longer are closed (1m)", kServeCommand,
+     FlagEffect::kOnDatabase},
     {"database-connect-attempts", "db-conn-retry-attempts", "database.pool.conn_retry_attempts",
-     "N", "connection attempts at startup (10)", kAll, Effect::kOnDatabase},
+     "N", "connection attempts at startup (10)", kAll, FlagEffect::kOnDatabase},
     {"database-connect-interval", "db-conn-retry-interval", "database.pool.conn_retry_interval",
-     "DURATION", "pause between connection attempts (3s)", kAll, Effect::kOnDatabase},
+     "DURATION", "pause between connection attempts (3s)", kAll, FlagEffect::kOnDatabase},
     {"require-synchronous", "", "", "", "refuse a database whose commits do not wait for a standby",
-     kAll, Effect::kOnDatabase},
+     kAll, FlagEffect::kOnDatabase},
     {"database-insecure-tls", "", "", "", "allow other hosts without sslmode=verify-full", kAll,
-     Effect::kOnDatabase},
+     FlagEffect::kOnDatabase},
     {"server-openapi-schema-path", "", "server.openapi_schema_path", "FILE",
      "the OpenAPI document with the schemas of specs (openapi/openapi.yaml, if it is there)"},
     {"log-level", "l", "logging.level", "debug|info|warn|error", "what is logged (info)", kAll},
@@ -103,7 +105,7 @@ constexpr auto kKeys = std::to_array<Setting>({
     {"server-https-key-file", "", "server.tls.key_file", "FILE", "private key, PEM"},
     {"server-hostname", "", "server.hostname", "NAME", "host name in log lines (this machine's)"},
     {"db-dialect", "", "database.dialect", "postgres", "only postgres is supported", kAll,
-     Effect::kOnDatabase},
+     FlagEffect::kOnDatabase},
     {"db-host", "", "database.host", "HOST", "database host; the --db-* flags replace a URL file",
      kAll},
     {"db-port", "", "database.port", "PORT", "database port (5432)", kAll},
@@ -112,12 +114,12 @@ constexpr auto kKeys = std::to_array<Setting>({
     {"db-password", "", "database.password", "TEXT",
      "database password; other local users can see it, so prefer a file", kAll},
     {"db-ssl-mode", "", "database.ssl.mode", "MODE", "disable, require, verify-ca, verify-full",
-     kAll, Effect::kOnDatabase},
+     kAll, FlagEffect::kOnDatabase},
     {"db-root-cert-file", "", "database.ssl.root_cert_file", "FILE",
-     "CA certificates for verifying the database server", kAll, Effect::kOnDatabase},
+     "CA certificates for verifying the database server", kAll, FlagEffect::kOnDatabase},
     {"db-debug", "", "database.debug", "BOOL", "a log line for each statement", kServeCommand,
-     Effect::kOnDatabase},
-    {"", "", "database.pool.advisory_lock_timeout", "DURATION", "", 0, Effect::kOnDatabase},
+     FlagEffect::kOnDatabase},
+    {"", "", "database.pool.advisory_lock_timeout", "DURATION", "", 0, FlagEffect::kOnDatabase},
     {"log-format", "f", "logging.format", "json|text", "log format (json)", kAll},
     {"log-output", "", "logging.output", "stderr|stdout", "log destination (stderr)", kAll},
     {"log-masking-enabled", "", "logging.masking.enabled", "BOOL", "mask secrets in logs (true)",
@@ -135,7 +137,7 @@ constexpr auto kKeys = std::to_array<Setting>({
     {"metrics-tls-cert-file", "", "metrics.tls.cert_file", "FILE", "certificates, PEM"},
     {"metrics-tls-key-file", "", "metrics.tls.key_file", "FILE", "private key, PEM"},
     {"metrics-label-metrics-inclusion-duration", "", "metrics.label_metrics_inclusion_duration",
-     "DURATION", "has no effect", kServeCommand, Effect::kNone},
+     "DURATION", "has no effect", kServeCommand, FlagEffect::kNone},
     {"health-host", "", "health.host", "HOST", "host part of --health-listen"},
     {"health-port", "", "health.port", "PORT", "port part of --health-listen"},
     {"health-tls-enabled", "", "health.tls.enabled", "BOOL", "serve TLS"},
@@ -194,7 +196,7 @@ absl::StatusOr<Settings> Settings::Load(std::map<std::string, std::string, std::
     }
     settings.file_ = *std::move(file);
   }
-  for (const Value& value : settings.Given(Effect::kNone)) {
+  for (const Value& value : settings.Given(FlagEffect::kNone)) {
     if (value.text != "false") {
       settings.without_effect_.push_back(value.source);
     }
@@ -244,7 +246,7 @@ std::vector<Settings::Line> Settings::Dump() const {
   return lines;
 }
 
-std::vector<Settings::Value> Settings::Given(Effect effect) const {
+std::vector<Settings::Value> Settings::Given(FlagEffect effect) const {
   std::vector<Value> given;
   for (const Setting& setting : AllSettings()) {
     if (setting.effect == effect) {

@@ -66,9 +66,9 @@ class Settings {
   };
 
   // `flags` by the flag's name. The configuration file is read here: --config, HYPERFLEET_CONFIG,
-  // or the first of `usual_files` that is there (none need be); then its settings of Effect::kNone
-  // are listed in `without_effect`.
-  // A variable HALO_... that is no setting is refused too (api/main/variables.h).
+  // or the first of `usual_files` that is there (none need be); then its settings of
+  // FlagEffect::kNone are listed in `without_effect`. A variable HALO_... that is no setting is
+  // refused too (api/main/variables.h).
   static absl::StatusOr<Settings> Load(std::map<std::string, std::string, std::less<>> flags,
                                        Environment environment,
                                        std::span<const std::string_view> usual_files = {});
@@ -80,7 +80,7 @@ class Settings {
   std::string Variable(std::string_view name) const;
 
   // Settings of this effect that somebody gave.
-  std::vector<Value> Given(Effect effect) const;
+  std::vector<Value> Given(FlagEffect effect) const;
 
   // For the log.
   std::vector<Line> Dump() const;

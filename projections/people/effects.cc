@@ -12,18 +12,18 @@ constexpr std::chrono::microseconds kEffectRetention = std::chrono::days(30);
 
 }  // namespace
 
-Effect Effect::From(const schemas::Effect& record) {
+RequestedEffect RequestedEffect::From(const schemas::Effect& record) {
   return {TextOf(record.id()),    TextOf(record.kind()),       TextOf(record.target()),
           TextOf(record.state()), TextOf(record.subject()),    TextOf(record.work()),
           record.attempts(),      TextOf(record.last_error()), TextOf(record.url()),
           {record.created_at()},  {record.retry_at()},         {record.done_at()}};
 }
 
-bool Effect::IsOverdue(engine::Timestamp now) const {
+bool RequestedEffect::IsOverdue(engine::Timestamp now) const {
   return now.micros - created_at.micros >= kEffectRetryPeriod.count();
 }
 
-void Effect::ScheduleRetry(engine::Timestamp now) {
+void RequestedEffect::ScheduleRetry(engine::Timestamp now) {
   const int factor = 1 << (std::clamp(attempts, 1U, 10U) - 1);
   retry_at = {now.micros + std::min(kEffectFirstWait * factor, kEffectLongestWait).count()};
 }
@@ -46,18 +46,18 @@ std::vector<const schemas::Effect*> Effects::Pending() const {
   return found;
 }
 
-std::optional<Effect> Effects::PendingFor(std::string_view subject,
-                                          engine::Footprint& footprint) const {
+std::optional<RequestedEffect> Effects::PendingFor(std::string_view subject,
+                                                   engine::Footprint& footprint) const {
   footprint.Read(FactOf(kStream, subject));
   for (const schemas::Effect* record : Pending()) {
     if (schemas::Text(record->subject()) == subject) {
-      return Effect::From(*record);
+      return RequestedEffect::From(*record);
     }
   }
   return std::nullopt;
 }
 
-engine::RecordDraft Effects::Draft(const Effect& effect,
+engine::RecordDraft Effects::Draft(const RequestedEffect& effect,
                                    const engine::DecideContext& context) const {
   context.footprint.Write(FactOf(kStream, effect.subject));
   flatbuffers::FlatBufferBuilder body;
@@ -71,7 +71,7 @@ engine::RecordDraft Effects::Draft(const Effect& effect,
                   schemas::Encode(body, record), context.footprint);
 }
 
-engine::RecordDraft Effects::DraftErasure(const Effect& effect,
+engine::RecordDraft Effects::DraftErasure(const RequestedEffect& effect,
                                           engine::Footprint& footprint) const {
   footprint.Write(FactOf(kStream, effect.subject));
   return DraftRemoval(kStream, effect.id, PositionOf(Lookup<EffectTable>(effect.id)), footprint);

@@ -10,7 +10,7 @@
 namespace projections {
 
 // A copy of a record of schemas/effect.fbs.
-struct Effect {
+struct RequestedEffect {
   std::string id;
   std::string kind;
   std::string target;
@@ -24,7 +24,7 @@ struct Effect {
   engine::Timestamp retry_at = {};
   engine::Timestamp done_at = {};
 
-  static Effect From(const schemas::Effect& record);
+  static RequestedEffect From(const schemas::Effect& record);
   bool is_pending() const { return state == "pending"; }
   // Says whether 24 hours have passed since it was asked for.
   bool IsOverdue(engine::Timestamp now) const;
@@ -48,11 +48,14 @@ struct Effects final : KeyedImage<EffectStream> {
   std::vector<const schemas::Effect*> NewestFirst() const;
   std::vector<const schemas::Effect*> Pending() const;
   // A subject has at most one pending effect.
-  std::optional<Effect> PendingFor(std::string_view subject, engine::Footprint& footprint) const;
+  std::optional<RequestedEffect> PendingFor(std::string_view subject,
+                                            engine::Footprint& footprint) const;
 
   // Adds or replaces the effect. It lapses 30 days later.
-  engine::RecordDraft Draft(const Effect& effect, const engine::DecideContext& context) const;
-  engine::RecordDraft DraftErasure(const Effect& effect, engine::Footprint& footprint) const;
+  engine::RecordDraft Draft(const RequestedEffect& effect,
+                            const engine::DecideContext& context) const;
+  engine::RecordDraft DraftErasure(const RequestedEffect& effect,
+                                   engine::Footprint& footprint) const;
 };
 
 }  // namespace projections

@@ -73,8 +73,8 @@ JsonObject EventOf(const Reaction& reaction, const std::string& kill_outcome,
 
 // Effects with fewer attempts come first, so that one which hangs cannot starve the others. A
 // notification comes right after its pull request.
-std::vector<Effect*> InDeliveryOrder(std::map<std::string, Effect>& effects) {
-  std::multimap<std::string, Effect*> ranked;
+std::vector<OutboxEntry*> InDeliveryOrder(std::map<std::string, OutboxEntry>& effects) {
+  std::multimap<std::string, OutboxEntry*> ranked;
   for (auto& [id, effect] : effects) {
     if (effect.is_pending()) {
       const auto pull = effects.find(effect.follows);
@@ -84,7 +84,7 @@ std::vector<Effect*> InDeliveryOrder(std::map<std::string, Effect>& effects) {
                      &effect);
     }
   }
-  std::vector<Effect*> order;
+  std::vector<OutboxEntry*> order;
   order.reserve(ranked.size());
   for (const auto& [rank, effect] : ranked) {
     order.push_back(effect);
@@ -99,11 +99,11 @@ struct Outbox::Plan {
   std::shared_ptr<const Reaction> reaction;
   Entries entries = {};
   Writes writes = {};
-  std::vector<std::pair<Effect, Wanted>> effects = {};
+  std::vector<std::pair<OutboxEntry, Wanted>> effects = {};
 };
 
 Outbox::Outbox(const Setup& setup, Records& records, std::string policy_digest,
-               std::map<std::string, Effect> effects, Entries& unrecorded)
+               std::map<std::string, OutboxEntry> effects, Entries& unrecorded)
     : setup_(setup),
       records_(records),
       policy_digest_(std::move(policy_digest)),
@@ -134,7 +134,7 @@ absl::Status Outbox::CommitPlan(const std::shared_ptr<const Reaction>& reaction,
       kill = {reaction->experiment, "rollback: " + reaction->reason};
     }
   }
-  Effect effect;
+  OutboxEntry effect;
   effect.noun = reaction->rollout.empty() ? "experiment" : "rollout";
   effect.target = reaction->rollout.empty() ? reaction->experiment : reaction->rollout;
   effect.verdict = reaction->verdict;
@@ -168,7 +168,7 @@ absl::Status Outbox::CommitPlan(const std::shared_ptr<const Reaction>& reaction,
 }
 
 // Returns the effect's id.
-std::string Outbox::PlanEffect(const std::string& key, Effect effect, Plan& plan) const {
+std::string Outbox::PlanEffect(const std::string& key, OutboxEntry effect, Plan& plan) const {
   const auto intent = plan.reaction->done.find("intent:" + key);
   // An imported intent may lack a usable key.
   const bool is_new = intent == plan.reaction->done.end() ||
@@ -185,7 +185,7 @@ std::string Outbox::PlanEffect(const std::string& key, Effect effect, Plan& plan
     plan.writes.push_back(effect.ToWrite());
   } else {
     // A retry tells what is known by now, such as a kill that has succeeded since.
-    const Effect fresh = std::exchange(effect, stored->second);
+    const OutboxEntry fresh = std::exchange(effect, stored->second);
     effect.event = fresh.event;
     effect.follows = fresh.follows.empty() ? effect.follows : fresh.follows;
   }
@@ -199,7 +199,7 @@ std::string Outbox::PlanEffect(const std::string& key, Effect effect, Plan& plan
 void Outbox::Deliver(engine::Deadline deadline, const FailureSink& fail) {
   const auto forge_deadline =
       engine::Deadline::After(deadline.Remaining() - kNotificationReserve, *setup_.clock);
-  for (Effect* effect : InDeliveryOrder(effects_)) {
+  for (OutboxEntry* effect : InDeliveryOrder(effects_)) {
     if (!records_.leads()) {
       return;
     }
@@ -220,7 +220,7 @@ void Outbox::Deliver(engine::Deadline deadline, const FailureSink& fail) {
   }
 }
 
-absl::Status Outbox::Open(Effect& effect, engine::Deadline deadline) {
+absl::Status Outbox::Open(OutboxEntry& effect, engine::Deadline deadline) {
   const auto wanted = wanted_.find(effect.id);
   if (wanted == wanted_.end()) {
     if (!unjudged_.contains(effect.subject())) {
@@ -241,7 +241,7 @@ absl::Status Outbox::Open(Effect& effect, engine::Deadline deadline) {
 
 // Ends a pull request that nothing asks for any more. An earlier attempt may have opened it without
 // learning so, and then its event is still due.
-absl::Status Outbox::Retire(Effect& effect, engine::Deadline deadline) {
+absl::Status Outbox::Retire(OutboxEntry& effect, engine::Deadline deadline) {
   if (setup_.search && !GUARD("controller.last-look", effect.attempts == 0)) {
     bool is_absent = false;
     absl::Status status = Attempt(effect, deadline, [&](const proposals::Limit& limit) {
@@ -258,7 +258,7 @@ absl::Status Outbox::Retire(Effect& effect, engine::Deadline deadline) {
 }
 
 // A notification reports what has happened, so it is still sent after the policy has moved on.
-absl::Status Outbox::Notify(Effect& effect, engine::Deadline deadline) {
+absl::Status Outbox::Notify(OutboxEntry& effect, engine::Deadline deadline) {
   const auto channel = setup_.channels.find(effect.channel);
   if (channel == setup_.channels.end()) {
     return Withdraw(effect, "the channel is no longer configured");
@@ -267,7 +267,7 @@ absl::Status Outbox::Notify(Effect& effect, engine::Deadline deadline) {
   event["id"] = effect.id;
   event["at"] = engine::FormatTimestamp(effect.created_at);
   if (const auto found = effects_.find(effect.follows); found != effects_.end()) {
-    const Effect& pull = found->second;
+    const OutboxEntry& pull = found->second;
     if (!GUARD("controller.event-waits", effect.is_urgent || !pull.is_pending())) {
       return absl::OkStatus();
     }
@@ -283,7 +283,7 @@ absl::Status Outbox::Notify(Effect& effect, engine::Deadline deadline) {
   });
 }
 
-absl::Status Outbox::Attempt(Effect& effect, engine::Deadline deadline, const Call& call) {
+absl::Status Outbox::Attempt(OutboxEntry& effect, engine::Deadline deadline, const Call& call) {
   const engine::Duration patience = effect.is_pull_request() ? kForgePatience : kChannelPatience;
   engine::Duration& wasted = wasted_[effect.channel];
   if (deadline.HasPassed() || !GUARD("controller.patience", wasted < patience)) {
@@ -310,7 +310,7 @@ absl::Status Outbox::Attempt(Effect& effect, engine::Deadline deadline, const Ca
   return records_.leads() ? RecordFailure(effect, url.status()) : url.status();
 }
 
-absl::Status Outbox::RecordSuccess(Effect& effect) {
+absl::Status Outbox::RecordSuccess(OutboxEntry& effect) {
   effect.state = "done";
   effect.url = unrecorded_[effect.id];
   effect.last_error.clear();
@@ -325,7 +325,7 @@ absl::Status Outbox::RecordSuccess(Effect& effect) {
   return absl::OkStatus();
 }
 
-absl::Status Outbox::RecordFailure(Effect& effect, const absl::Status& why) {
+absl::Status Outbox::RecordFailure(OutboxEntry& effect, const absl::Status& why) {
   effect.last_error = engine::MessageOf(why);
   // The time that a notification waited for its pull request does not count against it.
   const auto pull = effects_.find(effect.follows);
@@ -340,7 +340,7 @@ absl::Status Outbox::RecordFailure(Effect& effect, const absl::Status& why) {
   return {why.code(), effect.last_error};
 }
 
-absl::Status Outbox::Withdraw(Effect& effect, const std::string& why) {
+absl::Status Outbox::Withdraw(OutboxEntry& effect, const std::string& why) {
   effect.state = "abandoned";
   effect.is_withdrawn = true;
   effect.last_error = why;

@@ -8,7 +8,7 @@
 
 #include <set>
 
-#include "api/control/controller/effect.h"
+#include "api/control/controller/outbox_entry.h"
 #include "api/control/controller/reaction.h"
 
 namespace api::controller {
@@ -20,7 +20,7 @@ class Outbox {
  public:
   // `unrecorded` outlives the tick. It holds the results of effects that the store did not take.
   Outbox(const Setup& setup, Records& records, std::string policy_digest,
-         std::map<std::string, Effect> effects, Entries& unrecorded);
+         std::map<std::string, OutboxEntry> effects, Entries& unrecorded);
 
   // Commits the decision, the kill and the intents in one transaction, and writes nothing if they
   // are all there. If the kill fails, it commits the rest and returns the kill's error.
@@ -41,22 +41,22 @@ class Outbox {
 
   absl::Status CommitPlan(const std::shared_ptr<const Reaction>& reaction,
                           const std::string& kill_outcome, const absl::Status& kill_error);
-  std::string PlanEffect(const std::string& key, Effect effect, Plan& plan) const;
+  std::string PlanEffect(const std::string& key, OutboxEntry effect, Plan& plan) const;
 
-  absl::Status Open(Effect& effect, engine::Deadline deadline);
-  absl::Status Retire(Effect& effect, engine::Deadline deadline);
-  absl::Status Notify(Effect& effect, engine::Deadline deadline);
+  absl::Status Open(OutboxEntry& effect, engine::Deadline deadline);
+  absl::Status Retire(OutboxEntry& effect, engine::Deadline deadline);
+  absl::Status Notify(OutboxEntry& effect, engine::Deadline deadline);
   using Call = std::function<absl::StatusOr<std::string>(const proposals::Limit&)>;
-  absl::Status Attempt(Effect& effect, engine::Deadline deadline, const Call& call);
-  absl::Status RecordSuccess(Effect& effect);
-  absl::Status RecordFailure(Effect& effect, const absl::Status& why);
-  absl::Status Withdraw(Effect& effect, const std::string& why);
+  absl::Status Attempt(OutboxEntry& effect, engine::Deadline deadline, const Call& call);
+  absl::Status RecordSuccess(OutboxEntry& effect);
+  absl::Status RecordFailure(OutboxEntry& effect, const absl::Status& why);
+  absl::Status Withdraw(OutboxEntry& effect, const std::string& why);
   bool IsOlder(engine::Timestamp time, std::chrono::microseconds age) const;
 
   const Setup& setup_;
   Records& records_;
   const std::string policy_digest_;
-  std::map<std::string, Effect> effects_;
+  std::map<std::string, OutboxEntry> effects_;
   Entries& unrecorded_;
   std::map<std::string, Wanted> wanted_;
   std::set<std::string> unjudged_;

@@ -1,4 +1,4 @@
-#include "api/control/controller/effect.h"
+#include "api/control/controller/outbox_entry.h"
 #include "api/control/requests/items.h"
 #include "api/control/requests/routes.h"
 #include "api/policy/fields.h"
@@ -66,7 +66,7 @@ Response AccessRequestPage(const Call& call, const LatestView& view) {
 }
 
 // Returns the schema `Effect`. Empty members of `more` are left out.
-std::string EffectJson(const projections::Effect& effect, controller::Entries more = {}) {
+std::string EffectJson(const projections::RequestedEffect& effect, controller::Entries more = {}) {
   std::string text;
   JsonWriter json(text);
   json.BeginObject().Key("id").String(effect.id).Key("kind").String(effect.kind);
@@ -95,18 +95,19 @@ Response EffectList(const LatestView& view) {
   }
   std::multimap<std::int64_t, std::string, std::greater<>> newest_first;
   for (const schemas::Effect* record : (*of_people)->NewestFirst()) {
-    newest_first.emplace(record->created_at(), EffectJson(projections::Effect::From(*record)));
+    newest_first.emplace(record->created_at(),
+                         EffectJson(projections::RequestedEffect::From(*record)));
   }
   for (const auto& [id, effect] : *of_controller) {
-    const projections::Effect common{.id = id,
-                                     .kind = effect.kind(),
-                                     .target = effect.target,
-                                     .state = effect.state,
-                                     .attempts = effect.attempts,
-                                     .last_error = effect.last_error,
-                                     .url = effect.url,
-                                     .created_at = effect.created_at,
-                                     .done_at = effect.ended_at};
+    const projections::RequestedEffect common{.id = id,
+                                              .kind = effect.kind(),
+                                              .target = effect.target,
+                                              .state = effect.state,
+                                              .attempts = effect.attempts,
+                                              .last_error = effect.last_error,
+                                              .url = effect.url,
+                                              .created_at = effect.created_at,
+                                              .done_at = effect.ended_at};
     newest_first.emplace(effect.created_at.micros,
                          EffectJson(common, {{"verdict", effect.verdict},
                                              {"channel", effect.channel},

@@ -12,13 +12,13 @@ namespace {
 constexpr std::chrono::microseconds kUnansweredTime = std::chrono::hours(1);
 
 // If a retry opened the pull request, its caller saw only a failure and is likely to ask again.
-projections::Effect UnansweredOr(const projections::Effects& effects,
-                                 const projections::Effect& fresh) {
+projections::RequestedEffect UnansweredOr(const projections::Effects& effects,
+                                          const projections::RequestedEffect& fresh) {
   for (const schemas::Effect* record : effects.NewestFirst()) {
     if (schemas::Text(record->target()) != fresh.target) {
       continue;
     }
-    auto last = projections::Effect::From(*record);
+    auto last = projections::RequestedEffect::From(*record);
     if (last.subject != fresh.subject || last.state != "done" || last.retry_at < fresh.created_at) {
       break;
     }
@@ -29,7 +29,7 @@ projections::Effect UnansweredOr(const projections::Effects& effects,
 }
 
 absl::StatusOr<Decision> CountAttempt(const projections::Effects& effects,
-                                      projections::Effect& effect,
+                                      projections::RequestedEffect& effect,
                                       const engine::DecideContext& context) {
   ++effect.attempts;
   effect.ScheduleRetry(context.clock);
@@ -56,7 +56,7 @@ absl::StatusOr<Decision> RecordDecision(const EffectWork& work, const std::strin
 
 // Returns the empty text if the effect may go on without its person.
 absl::StatusOr<std::string> ObstacleToRetry(const policy::Policy& org,
-                                            const projections::Effect& effect,
+                                            const projections::RequestedEffect& effect,
                                             const engine::DecideContext& context) {
   using projections::Credentials;
   const EffectWork work = EffectWork::FromJson(effect.work);
@@ -94,7 +94,7 @@ void AbandonSuperseded(const projections::Effects& effects, const EffectWork& wo
                        engine::Proposal& proposal) {
   const std::string subject = work.Subject();
   for (const schemas::Effect* record : effects.Pending()) {
-    auto other = projections::Effect::From(*record);
+    auto other = projections::RequestedEffect::From(*record);
     if (other.target == work.audit.target && other.subject != subject &&
         other.created_at <= asked_at && work.Overlaps(EffectWork::FromJson(other.work))) {
       other.state = "abandoned";
@@ -120,7 +120,7 @@ std::optional<Response> RefuseDecision(const std::optional<projections::AccessRe
   return std::nullopt;
 }
 
-absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::Effect& effect,
+absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::RequestedEffect& effect,
                                      const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
   if (work.is_decision()) {
@@ -130,11 +130,11 @@ absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::Effect
       return Decision{*std::move(refusal)};
     }
   }
-  const projections::Effect fresh{.id = work.NewEffectId(),
-                                  .kind = work.audit.action,
-                                  .target = work.audit.target,
-                                  .subject = work.Subject(),
-                                  .created_at = context.clock};
+  const projections::RequestedEffect fresh{.id = work.NewEffectId(),
+                                           .kind = work.audit.action,
+                                           .target = work.audit.target,
+                                           .subject = work.Subject(),
+                                           .created_at = context.clock};
   const auto pending = effects->PendingFor(fresh.subject, context.footprint);
   effect = pending ? *pending : work.is_decision() ? fresh : UnansweredOr(*effects, fresh);
   if (const auto* earlier = effects->Lookup<projections::EffectTable>(effect.id)) {
@@ -145,7 +145,7 @@ absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::Effect
   return CountAttempt(*effects, effect, context);
 }
 
-absl::StatusOr<Decision> BeginRetry(const policy::Policy& org, projections::Effect& effect,
+absl::StatusOr<Decision> BeginRetry(const policy::Policy& org, projections::RequestedEffect& effect,
                                     const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
   const auto pending = effects->PendingFor(effect.subject, context.footprint);
@@ -174,7 +174,7 @@ absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string&
   auto effect = effects->PendingFor(work.Subject(), context.footprint);
   if (const auto* own = effects->Lookup<projections::EffectTable>(effect_id);
       own != nullptr && !work.is_decision()) {
-    const auto stored = projections::Effect::From(own->table());
+    const auto stored = projections::RequestedEffect::From(own->table());
     if (!effect && stored.state == "abandoned") {
       // Another replica superseded it during this attempt, but its pull request must be audited.
       effect = stored;
@@ -204,7 +204,7 @@ absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string&
   return decision;
 }
 
-absl::StatusOr<Decision> FailEffect(projections::Effect effect, bool erase,
+absl::StatusOr<Decision> FailEffect(projections::RequestedEffect effect, bool erase,
                                     const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
   Decision decision{GoOn()};

@@ -17,12 +17,12 @@ std::optional<Response> RefuseDecision(const std::optional<projections::AccessRe
                                        const std::string& actor);
 
 // Stores the intent to do `work`, or takes up the pending one of its subject. Sets `effect`.
-absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::Effect& effect,
+absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::RequestedEffect& effect,
                                      const engine::DecideContext& context);
 
 // Counts another attempt of `effect` and goes on, if it is due. It is abandoned if it is overdue,
 // if its person was revoked, or if `org` no longer offers what it grants.
-absl::StatusOr<Decision> BeginRetry(const policy::Policy& org, projections::Effect& effect,
+absl::StatusOr<Decision> BeginRetry(const policy::Policy& org, projections::RequestedEffect& effect,
                                     const engine::DecideContext& context);
 
 // Stores the audit entry, the decision if it is one, and the end of the effect. `effect_id` and
@@ -32,7 +32,7 @@ absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string&
                                       const engine::DecideContext& context);
 
 // Stores `effect` after a failed attempt, or erases it, unless it has ended meanwhile.
-absl::StatusOr<Decision> FailEffect(projections::Effect effect, bool erase,
+absl::StatusOr<Decision> FailEffect(projections::RequestedEffect effect, bool erase,
                                     const engine::DecideContext& context);
 
 }  // namespace api

@@ -96,14 +96,14 @@ Response PolicyWriter::RunClaimed(const Call& call, const EffectWork& work,
       return *stored;
     }
   }
-  projections::Effect effect;
+  projections::RequestedEffect effect;
   const auto end =
       EndOfRoute(RunStep(store_, nullptr, std::bind_front(BeginEffect, work, std::ref(effect))));
   return end ? *end : Attempt(&call, effect, claim, deadline);
 }
 
-Response PolicyWriter::Attempt(const Call* call, projections::Effect effect, SubjectClaim& claim,
-                               engine::Deadline deadline) {
+Response PolicyWriter::Attempt(const Call* call, projections::RequestedEffect effect,
+                               SubjectClaim& claim, engine::Deadline deadline) {
   const EffectWork work = EffectWork::FromJson(effect.work);
   const proposals::Limit limit{
       deadline.EarlierOf(engine::Deadline::After(proposals::kProposalTime)), [&] {
@@ -151,17 +151,17 @@ Response PolicyWriter::Attempt(const Call* call, projections::Effect effect, Sub
 }
 
 void PolicyWriter::RetryDue() {
-  std::vector<projections::Effect> due;
+  std::vector<projections::RequestedEffect> due;
   if (const engine::ViewPtr view = store_.main().Last();
       const auto* effects = engine::ImageIn<projections::Effects>(*view).value_or(nullptr)) {
     // Our clock only saves needless transactions; BeginRetry asks that of the store.
     for (const schemas::Effect* record : effects->Pending()) {
       if (record->retry_at() <= engine::SystemClock().Now().micros) {
-        due.push_back(projections::Effect::From(*record));
+        due.push_back(projections::RequestedEffect::From(*record));
       }
     }
   }
-  for (projections::Effect& effect : due) {
+  for (projections::RequestedEffect& effect : due) {
     const auto org = policy_ == nullptr ? nullptr : policy_->Get().good;
     if (org == nullptr || is_stopping_ || !turns_.EnterRetry(effect.subject)) {
       return;

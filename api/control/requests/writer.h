@@ -30,7 +30,7 @@ class PolicyWriter {
  private:
   Response RunClaimed(const Call& call, const EffectWork& work, engine::Deadline deadline);
   // `call` is null in a retry.
-  Response Attempt(const Call* call, projections::Effect effect, SubjectClaim& claim,
+  Response Attempt(const Call* call, projections::RequestedEffect effect, SubjectClaim& claim,
                    engine::Deadline deadline);
   void RetryDue();
 

@@ -31,7 +31,7 @@ void ForCrashPoints(int stride, const std::function<bool(int point, int round)>&
 }
 
 TEST(EffectScheduleTest, TheWaitDoublesFrom15SecondsTo15Minutes) {
-  projections::Effect effect;
+  projections::RequestedEffect effect;
   std::string waits;
   for (const unsigned attempts : {1, 2, 6, 7, 100}) {
     effect.attempts = attempts;

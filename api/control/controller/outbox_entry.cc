@@ -1,4 +1,4 @@
-#include "api/control/controller/effect.h"
+#include "api/control/controller/outbox_entry.h"
 
 #include "api/common/json_fields.h"
 #include "engine/base/status_macros.h"
@@ -6,21 +6,21 @@
 namespace api::controller {
 namespace {
 
-constexpr std::pair<const char*, std::string Effect::*> kEffectTexts[] = {
-    {"noun", &Effect::noun},
-    {"target", &Effect::target},
-    {"verdict", &Effect::verdict},
-    {"channel", &Effect::channel},
-    {"policyDigest", &Effect::policy_digest},
-    {"state", &Effect::state},
-    {"lastError", &Effect::last_error},
-    {"url", &Effect::url},
-    {"follows", &Effect::follows},
+constexpr std::pair<const char*, std::string OutboxEntry::*> kEffectTexts[] = {
+    {"noun", &OutboxEntry::noun},
+    {"target", &OutboxEntry::target},
+    {"verdict", &OutboxEntry::verdict},
+    {"channel", &OutboxEntry::channel},
+    {"policyDigest", &OutboxEntry::policy_digest},
+    {"state", &OutboxEntry::state},
+    {"lastError", &OutboxEntry::last_error},
+    {"url", &OutboxEntry::url},
+    {"follows", &OutboxEntry::follows},
 };
 
 }  // namespace
 
-Write Effect::ToWrite() const {
+Write OutboxEntry::ToWrite() const {
   std::string text;
   JsonWriter json(text);
   json.BeginObject();
@@ -39,13 +39,13 @@ Write Effect::ToWrite() const {
   return {Stream::kControllerState, {kEffectKind, id}, text};
 }
 
-absl::StatusOr<std::map<std::string, Effect>> ReadEffects(const engine::View& view) {
+absl::StatusOr<std::map<std::string, OutboxEntry>> ReadEffects(const engine::View& view) {
   ASSIGN_OR_RETURN(const Entries documents,
                    ListDocuments(view, Stream::kControllerState, {kEffectKind, ""}));
-  std::map<std::string, Effect> effects;
+  std::map<std::string, OutboxEntry> effects;
   for (const auto& [id, body] : documents) {
     const JsonFields fields(body);
-    Effect& effect = effects[id];
+    OutboxEntry& effect = effects[id];
     effect.id = id;
     for (const auto& [name, member] : kEffectTexts) {
       effect.*member = fields.Text(name);

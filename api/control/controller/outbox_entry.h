@@ -1,4 +1,4 @@
-// An Effect is one pull request or notification of the controller. Never blocks.
+// An OutboxEntry is one pull request or notification of the controller. Never blocks.
 //
 // It is a document of `controller-state`. The stream `effects` cannot hold it, because every
 // replica retries what is pending there, while only the leader may act on this.
@@ -11,7 +11,7 @@ namespace api::controller {
 
 inline constexpr char kEffectKind[] = "effect";
 
-struct Effect {
+struct OutboxEntry {
   bool is_pending() const { return state == "pending"; }
   bool is_pull_request() const { return channel.empty(); }
   // Returns `experiment.pr`, `experiment.notify`, `rollout.pr` or `rollout.notify`.
@@ -39,6 +39,6 @@ struct Effect {
 };
 
 // Returns the effects by id. Fails with kDataLoss if the stream is damaged.
-absl::StatusOr<std::map<std::string, Effect>> ReadEffects(const engine::View& view);
+absl::StatusOr<std::map<std::string, OutboxEntry>> ReadEffects(const engine::View& view);
 
 }  // namespace api::controller
