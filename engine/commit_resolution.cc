@@ -65,7 +65,7 @@ absl::StatusOr<bool> HasCommitted(Journal& journal, const Appending& sent,
   if (!GUARD("committer.settle-compacted", state.news.compacted.empty())) {
     return absl::OutOfRangeError("the transaction's rows were compacted meanwhile");
   }
-  if (!GUARD("committer.settle-awaits-standby", !state.may_lack_standby)) {
+  if (GUARD_AGAINST("committer.settle-awaits-standby", state.may_lack_standby)) {
     if (const absl::Status confirmed = lock->Commit(deadline).why; !confirmed.ok()) {
       return absl::UnavailableError("no standby confirmed the commit: " + MessageOf(confirmed));
     }

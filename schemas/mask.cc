@@ -51,7 +51,8 @@ std::string MaskJson(std::string_view json, const SensitiveWords& words) {
   while (!json.empty()) {
     const std::string_view token = TakeJsonToken(json);
     masked += token;
-    if (json.starts_with(':') && !GUARD("schemas.sensitive", !engine::ContainsWord(token, words))) {
+    if (json.starts_with(':') &&
+        GUARD_AGAINST("schemas.sensitive", engine::ContainsWord(token, words))) {
       SkipMemberValue(json);
       masked.append(":").append(kMaskedValue);
     }

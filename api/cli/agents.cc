@@ -28,7 +28,7 @@ absl::StatusOr<std::string> GivenCredential(const std::optional<std::string>& fi
   }
   const std::string source = file.value_or(kCredentialVariable);
   // A failed delegation leaves it empty. The next one must not use the session, which allows more.
-  if (!GUARD("cli.empty-credential", !credential.empty())) {
+  if (GUARD_AGAINST("cli.empty-credential", credential.empty())) {
     return absl::FailedPreconditionError(source + " is empty");
   }
   if (credential.size() > 16'384 || Printable(credential) != credential) {

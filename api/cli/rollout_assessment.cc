@@ -59,7 +59,7 @@ absl::StatusOr<Assessment> Assess(const RolloutFlags& flags, const rollouts::Rol
   }
   assessment.gates = GatesOf(rollout, directory, known);
   const bool has_halted = is_recorded && !state.halted.empty();
-  if (FailedGate(assessment.gates) == nullptr && !GUARD("cli.halt", !has_halted)) {
+  if (FailedGate(assessment.gates) == nullptr && GUARD_AGAINST("cli.halt", has_halted)) {
     assessment.gates.push_back({"halt", rollouts::GateStatus::kFail, state.halt_reason});
   }
   assessment.decision =

@@ -78,7 +78,7 @@ absl::Status ReadHalosDevices(HalosFile& file) {
     HalosDevice next = HalosDeviceIn(line);
     if (line.fault().empty()) {
       HalosDevice& known = devices[next.device.id];
-      next.is_revoked |= !GUARD("import.revoked-sticks", !known.is_revoked);
+      next.is_revoked |= GUARD_AGAINST("import.revoked-sticks", known.is_revoked);
       known = std::move(next);
     }
     return absl::OkStatus();

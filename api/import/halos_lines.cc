@@ -158,7 +158,7 @@ struct HalosRenderer {
                              {"lastSeen", last_seen},
                              {"lastAuth", last_seen},
                              {"expiresAt", engine::FormatTimestamp({device.expires_at()})},
-                             {"revoked", !GUARD("export.revoked", !is_revoked)}});
+                             {"revoked", GUARD_AGAINST("export.revoked", is_revoked)}});
     });
     std::map<std::string_view, const schemas::HostReport*> newest;
     state.ForEach<schemas::HostReport>(schemas::kReportsStream, [&newest](const auto& report) {

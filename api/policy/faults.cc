@@ -131,12 +131,12 @@ class FaultCloser {
   void CloseToggleRule(JsonValue& rule, const std::string& path) {
     constexpr char kNobody[] = "the rule matches nobody";
     const bool turns_on = CloseEffect(rule, path);
-    if (!GUARD("toggle.percent", !HasFaultyPercent(rule))) {
+    if (GUARD_AGAINST("toggle.percent", HasFaultyPercent(rule))) {
       Error(path, "percent", "percent must be 0 to 100", turns_on ? kNobody : "it counts as 100");
       rule.at("percent") = turns_on ? 0 : 100;
     }
     for (const std::string list : {"rings", "groups", "users"}) {
-      if (!GUARD("toggle.emptied", !IsEmptiedList(rule, list))) {
+      if (GUARD_AGAINST("toggle.emptied", IsEmptiedList(rule, list))) {
         Error(path, list, list + " is empty", kNobody);
         // Other readers take an empty list for no condition, and 0 percent for nobody.
         rule.get_object()["percent"] = 0;
@@ -203,7 +203,7 @@ class FaultCloser {
   }
 
   void CloseStep(JsonValue& step, const std::string& path) {
-    if (!GUARD("rollout.blank-approval", !IsLeftBlank(step.at("gates"), "approval"))) {
+    if (GUARD_AGAINST("rollout.blank-approval", IsLeftBlank(step.at("gates"), "approval"))) {
       Error(path, "gates.approval", "approval must be true or false", "it counts as true");
       step.at("gates").at("approval") = true;
     }

@@ -152,7 +152,7 @@ class TreeBuilder final : public YAML::EventHandler {
   void Count(const YamlNode& node) {
     total_.values += node.size.values;
     total_.bytes += node.size.bytes;
-    if (!GUARD("policy.expanded_size", !total_.IsTooLarge())) {
+    if (GUARD_AGAINST("policy.expanded_size", total_.IsTooLarge())) {
       throw YamlFailure{
           line_, absl::StrFormat("the policy exceeds %d values or %d MiB with aliases expanded",
                                  kMaxPolicyValues, kMaxPolicyBytes / kMebibyte)};

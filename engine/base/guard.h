@@ -7,8 +7,14 @@
 //
 //   HALO_MUTANT=journal.dense ./dev test FollowerTest
 //
-// Write guards so that `true` means "carry on". Ids are `<room>.<what>` and appear once in the
-// tree; tests/tidy checks that.
+// Write guards so that `true` means "carry on". GUARD_AGAINST(id, fault) is for a check that names
+// the fault instead: it is the fault itself, and `false` when the guard is taken out.
+//
+//   if (GUARD_AGAINST("session.revoked", is_revoked)) {
+//     return Unauthorized();
+//   }
+//
+// Ids are `<room>.<what>` and appear once in the tree; tests/tidy checks that.
 //
 // Thread-safe. Never blocks. The environment is read once.
 
@@ -31,3 +37,5 @@ bool GuardRemoved(const char* id);
 #else
 #define GUARD(id, condition) (condition)
 #endif
+
+#define GUARD_AGAINST(id, fault) (!GUARD(id, !(fault)))

@@ -32,7 +32,7 @@ class Turn {
     }
     const bool is_ours = !taken_ && place == queue_.begin();
     queue_.erase(place);
-    taken_ = taken_ || !GUARD("memory.lock", !is_ours);
+    taken_ = taken_ || GUARD_AGAINST("memory.lock", is_ours);
     return Held(is_ours ? this : nullptr);
   }
 

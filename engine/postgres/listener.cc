@@ -81,7 +81,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Listener::Subscribe() {
   ASSIGN_OR_RETURN(
       const std::vector<int> senders,
       connection->WaitForNotifications(Deadline::After(kListenTimeout), stop_event_.get()));
-  if (!GUARD("postgres.listen-delivers", !senders.empty())) {
+  if (GUARD_AGAINST("postgres.listen-delivers", senders.empty())) {
     return absl::UnavailableError("the connection accepts LISTEN but delivers no notifications");
   }
   return connection;
@@ -106,7 +106,7 @@ absl::Status Listener::Receive(Connection& connection) {
 
 void Listener::PollUntilStopped() {
   while (WaitWhileListening()) {
-    if (!GUARD("postgres.wake-poll", !target_.has_watchers())) {
+    if (GUARD_AGAINST("postgres.wake-poll", target_.has_watchers())) {
       ++stats_->wake_ups_polled;
       target_.catch_up();
     }

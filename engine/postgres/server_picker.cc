@@ -139,7 +139,7 @@ std::optional<PickedServer> ServerPicker::TryHost(const ServerParams& host, Dead
     absl::StatusOr<PickedServer> asked = Ask(server, share);
     if (!asked.ok()) {
       search.Note(server, asked.status());
-    } else if (!GUARD("postgres.skip-standby", !asked->facts.in_recovery)) {
+    } else if (GUARD_AGAINST("postgres.skip-standby", asked->facts.in_recovery)) {
       search.NoteReadOnly(server, "the database is a standby");
     } else if (asked->facts.default_transaction_read_only == "on") {
       search.NoteReadOnly(server, "default_transaction_read_only is on");

@@ -74,7 +74,7 @@ class SqliteJournal::OpenTransaction final : public Transaction {
     if (rows_.empty()) {
       return absl::InvalidArgumentError("nothing was appended");
     }
-    if (!GUARD("sqlite.commit-deadline", !deadline_.HasPassed())) {
+    if (GUARD_AGAINST("sqlite.commit-deadline", deadline_.HasPassed())) {
       return absl::DeadlineExceededError("the deadline passed before the commit");
     }
     RETURN_IF_ERROR(journal_.RefreshFrom(writer));

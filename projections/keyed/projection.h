@@ -37,7 +37,7 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
     }
     RETURN_IF_ERROR(schemas::RefuseUnlessSkippable(view));
     // Compaction removes the key's older records, so a skipped record must not replace an entry.
-    if (!GUARD("keyed.skip", !(table<Tables>().Has(record.key) || ...))) {
+    if (GUARD_AGAINST("keyed.skip", table<Tables>().Has(record.key) || ...)) {
       return Corrupt(record, "a record of an unknown type takes its place");
     }
     return absl::OkStatus();

@@ -23,7 +23,7 @@ import xml.etree.ElementTree
 
 import sample
 
-GUARD = re.compile(r'\bGUARD\(\s*"([a-z0-9_.-]+)"')
+GUARD = re.compile(r'\bGUARD(?:_AGAINST)?\(\s*"([a-z0-9_.-]+)"')
 SECONDS = 120
 # Most of the time a test waits for a server that it starts.
 PARALLEL = 3

@@ -314,7 +314,6 @@ Violations CheckLoopsOutliveTheirRange(const SourceTree& tree) {
 }
 
 Violations CheckGuardIds(const SourceTree& tree) {
-  static constexpr std::string_view kGuard = "GUARD(";
   static constexpr std::string_view kCharacters = "abcdefghijklmnopqrstuvwxyz0123456789_.-";
   Violations violations;
   std::map<std::string, std::string> places;
@@ -323,13 +322,14 @@ Violations CheckGuardIds(const SourceTree& tree) {
       continue;
     }
     for (std::size_t i = 0; i < file.code.size(); ++i) {
-      const std::size_t at = FindWord(file.code[i], kGuard);
+      const std::size_t at =
+          std::min(FindWord(file.code[i], "GUARD("), FindWord(file.code[i], "GUARD_AGAINST("));
       if (at == std::string_view::npos) {
         continue;
       }
       const std::string place = absl::StrFormat("%s:%d", file.path, i + 1);
       std::string_view id = file.lines[i];
-      id.remove_prefix(at + kGuard.size());
+      id.remove_prefix(id.find('(', at) + 1);
       id = id.starts_with('"') ? id.substr(1, id.find('"', 1) - 1) : std::string_view();
       if (id.find('.') == std::string_view::npos ||
           id.find_first_not_of(kCharacters) != std::string_view::npos) {

@@ -152,7 +152,7 @@ TEST(BannedCallsTest, OneHeaderOfTheStringsLibraryIsAllowed) {
 
 TEST(GuardIdsTest, AreUniqueAndWellFormed) {
   EXPECT_THAT(CheckGuardIds(Tree({{"engine/a.cc", "if (GUARD(\"journal.dense\", a == b)) {\n"},
-                                  {"engine/b.cc", "\nreturn GUARD(\"journal.dense\", ok);\n"}})),
+                                  {"engine/b.cc", "\nGUARD_AGAINST(\"journal.dense\", x);\n"}})),
               ElementsAre("engine/b.cc:2: guard journal.dense is already at engine/a.cc:1"));
   EXPECT_THAT(CheckGuardIds(Tree({{"api/a.cc", "GUARD(\"Dense\", a);\n"}})),
               ElementsAre(HasSubstr("room.what")));

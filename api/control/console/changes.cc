@@ -196,7 +196,7 @@ void ChangeFeed::Publish(Sample sample, const absl::StatusOr<engine::ViewPtr>& v
   sample.is_store_away = !view.ok();
   engine::MutexLock lock(mutex_);
   const bool is_news = view.ok() ? HaveSourcesChanged(latest_.sources, sample.sources)
-                                 : !GUARD("changes.outage", !give_up_.HasPassed());
+                                 : GUARD_AGAINST("changes.outage", give_up_.HasPassed());
   due_ = engine::Deadline::After(is_news ? kPauseAfterChange : kPauseWithoutChange);
   if (view.ok() || is_news) {
     latest_ = std::move(sample);

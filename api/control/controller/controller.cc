@@ -32,7 +32,7 @@ struct Round {
 void Round::Run(Tick& tick, engine::Deadline tick_end, const FailureSink& fail) {
   const engine::DocumentId cursor{"tick-cursor", noun};
   const auto first = tick.records.Find(Stream::kControllerState, cursor).value_or(std::nullopt);
-  if (!GUARD("controller.takes-turns", !first)) {
+  if (GUARD_AGAINST("controller.takes-turns", first)) {
     std::rotate(names.begin(), std::lower_bound(names.begin(), names.end(), *first), names.end());
   }
   tick.limit = tick.records.LimitAt(deadline);

@@ -118,12 +118,12 @@ absl::Status ForgetEndedRuns(Tick& tick) {
 absl::Status TickExperiment(Tick& tick, const policy::Experiment& experiment,
                             std::vector<evidence::Report>& reports) {
   ASSIGN_OR_RETURN(const Entries done, ActionsAfter(tick, experiment.name, evidence::kRollback));
-  if (!GUARD("controller.rollback-stands", !done.contains("rollback"))) {
+  if (GUARD_AGAINST("controller.rollback-stands", done.contains("rollback"))) {
     return FinishRollback(tick, experiment, done.at("rollback"));
   }
   const engine::Timestamp now = tick.setup.clock->Now();
   ASSIGN_OR_RETURN(const auto kill_reason, tick.KillOf(experiment.name));
-  if (!GUARD("controller.holds-killed", !kill_reason)) {
+  if (GUARD_AGAINST("controller.holds-killed", kill_reason)) {
     return ReactToReport(
         tick, experiment,
         {.experiment = experiment.name,

@@ -234,7 +234,7 @@ absl::Status Outbox::Open(OutboxEntry& effect, engine::Deadline deadline) {
     ASSIGN_OR_RETURN(proposals::PullRequest request, *wanted->second.reaction->pull_request);
     request.intent = effect.id;
     request.has_marker = true;
-    request.is_repeated = !GUARD("controller.looks-up", !wanted->second.is_repeated);
+    request.is_repeated = GUARD_AGAINST("controller.looks-up", wanted->second.is_repeated);
     return setup_.forge(request, limit);
   });
 }

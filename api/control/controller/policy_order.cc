@@ -24,7 +24,7 @@ absl::Status PolicyOrder::Admit(Records& records, const policy::Policy& policy,
   // A revert has an earlier digest too, but it was loaded later.
   const bool lags = ours != digests.end() && ours != digests.begin() &&
                     policy.loaded_at.micros < stored.Integer("loadedAt");
-  if (!GUARD("controller.policy-order", !lags)) {
+  if (GUARD_AGAINST("controller.policy-order", lags)) {
     patience_ = patience_.value_or(engine::Deadline::After(kPatience, clock));
     if (!patience_->HasPassed()) {
       return absl::UnavailableError("the last leader had the newer policy " + digests.front() +

@@ -24,13 +24,13 @@ std::optional<Denial> DeviceGate::Confirm(Access /*access*/, Call& call, const P
   }
   const projections::DeviceEntry* entry = (*devices)->WithToken(BearerHash(*call.request));
   if (entry == nullptr ||
-      !GUARD("device.revoked", !(*devices)->IsRevoked(schemas::Text(entry->table().id())))) {
+      GUARD_AGAINST("device.revoked", (*devices)->IsRevoked(schemas::Text(entry->table().id())))) {
     limiter_.Count("device", entry == nullptr ? "invalid" : "revoked");
     return limiter_.Charge(FailureClass::kDevice, call, Unauthorized("unauthorized"));
   }
   const schemas::Device& device = entry->table();
   const engine::Timestamp now = engine::SystemClock().Now();
-  if (!GUARD("device.expired", !projections::HasExpired(device, now))) {
+  if (GUARD_AGAINST("device.expired", projections::HasExpired(device, now))) {
     limiter_.Count("device", "expired");
     return Denial{
         Unauthorized("device enrollment expired: re-enroll", "Bearer error=\"invalid_token\"")};

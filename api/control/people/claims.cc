@@ -58,7 +58,7 @@ std::vector<std::string> GroupsInClaims(const JsonObject& claims,
   // An entry that is not a text reads as empty, and must not match a blank entry of the policy.
   policy::NameSet seen;
   std::erase_if(groups, [&seen](const std::string& group) {
-    return !GUARD("login.blank-group", !group.empty()) || !seen.insert(group).second;
+    return GUARD_AGAINST("login.blank-group", group.empty()) || !seen.insert(group).second;
   });
   return groups;
 }

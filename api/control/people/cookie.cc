@@ -66,7 +66,7 @@ std::string SealCookie(const Cookie& cookie, std::string_view key) {
 std::optional<Cookie> OpenCookie(std::string_view value, std::string_view key,
                                  engine::Timestamp now) {
   const std::size_t dot = value.find('.');
-  if (!GUARD("cookie.has-key", !key.empty()) || dot == std::string_view::npos) {
+  if (GUARD_AGAINST("cookie.has-key", key.empty()) || dot == std::string_view::npos) {
     return std::nullopt;
   }
   const std::string mac = CookieMac(key, value.substr(0, dot));

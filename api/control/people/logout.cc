@@ -21,7 +21,7 @@ absl::StatusOr<engine::Proposal> ProposeLogout(const Call& call, const Cookie& s
 
 Response LogOut(Store& store, const Sessions& sessions, Call call) {
   const Request& request = *call.request;
-  if (!GUARD("logout.same-origin", !IsCrossOrigin(request))) {
+  if (GUARD_AGAINST("logout.same-origin", IsCrossOrigin(request))) {
     return ControlError(403, "cross-origin request rejected");
   }
   if (const std::optional<Cookie> session = sessions.Open(CookieIn(request, kSessionCookie))) {

@@ -39,7 +39,7 @@ std::optional<Response> RefuseBlockedGuess(Host& host, const Call& call) {
 }
 
 Response LogInWithToken(Host& host, const Call& call) {
-  if (!GUARD("login.same-origin", !IsCrossOrigin(*call.request))) {
+  if (GUARD_AGAINST("login.same-origin", IsCrossOrigin(*call.request))) {
     return ControlError(403, "cross-origin request rejected");
   }
   const std::string token = TokenInLogin(*call.request);

@@ -19,7 +19,7 @@ Read PolicyRead(const std::function<Response(const PolicyCall&)>& show,
   const auto answer = [show](const Call& call, const LatestView& view) -> ReadAnswer {
     return [show, call, view](const std::function<bool()>& /*gone*/) {
       Response response = show({*call.request, call.caller, *call.policy.good, view, call});
-      if (!GUARD("policy.stale-header", !call.policy.is_stale)) {
+      if (GUARD_AGAINST("policy.stale-header", call.policy.is_stale)) {
         response.With("X-Policy-Stale", "1");
       }
       return response;

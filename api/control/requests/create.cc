@@ -23,7 +23,7 @@ std::string NewAccessRequestId() {
 absl::StatusOr<Decision> FileAccessRequest(projections::AccessRequest request, const Call& call,
                                            const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(context.view));
-  if (!GUARD("requests.one-pending", !requests->HasPendingLike(request, context.footprint))) {
+  if (GUARD_AGAINST("requests.one-pending", requests->HasPendingLike(request, context.footprint))) {
     return Decision{ControlError(409, "you already have a pending request for this")};
   }
   request.created_at = context.now;

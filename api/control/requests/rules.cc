@@ -178,12 +178,12 @@ absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string&
     if (!effect && stored.state == "abandoned") {
       // Another replica superseded it during this attempt, but its pull request must be audited.
       effect = stored;
-    } else if (!GUARD("effects.superseded", !effect)) {
+    } else if (GUARD_AGAINST("effects.superseded", effect)) {
       AbandonSuperseded(*effects, work, is_retry ? stored.created_at : context.clock, context,
                         decision.proposal);
     }
   }
-  if (!GUARD("effects.ended", !effect)) {
+  if (GUARD_AGAINST("effects.ended", effect)) {
     if (url.empty()) {
       effect->state = "abandoned";
       effect->last_error = "the request was decided without it; do not merge its branch";

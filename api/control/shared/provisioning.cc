@@ -17,7 +17,7 @@ absl::StatusOr<bool> Provisioning::Admits(const engine::View& view, std::string_
   if (known == nullptr) {
     return GUARD("directory.unknown", !is_authoritative);
   }
-  if (groups != nullptr && !GUARD("directory.groups", !is_authoritative)) {
+  if (groups != nullptr && GUARD_AGAINST("directory.groups", is_authoritative)) {
     *groups = directory->GroupNamesOf(schemas::Text(known->id()));
   }
   return GUARD("directory.inactive", known->active());

@@ -74,7 +74,7 @@ const JsonValue& AgentRules::FindActor(const std::string& name) const {
 std::string AgentRules::ActorFault(const AgentActor& actor) const {
   const JsonValue& entry = FindActor(actor.name);
   const std::string agent = "agent " + policy::Quoted(actor.name);
-  if (!GUARD("agents.listed", !entry.is_null())) {
+  if (GUARD_AGAINST("agents.listed", entry.is_null())) {
     return "agents.actors does not list " + agent;
   }
   if (!GUARD("agents.harness", AdmitsAnyOf(entry, "harnesses", {actor.harness}))) {
@@ -91,7 +91,7 @@ std::string AgentRules::ActorFault(const AgentActor& actor) const {
 }
 
 std::string AgentRules::ChainFault() const {
-  if (!GUARD("credential.narrowed", !MayLackNamedGroups(policy_, credential_))) {
+  if (GUARD_AGAINST("credential.narrowed", MayLackNamedGroups(policy_, credential_))) {
     return "the credential may lack a group that the policy names; delegate from the session again";
   }
   for (const AgentActor& actor : credential_.actors) {
@@ -163,7 +163,7 @@ absl::StatusOr<policy::Names> AgentRules::ModelsFor(const std::string& scope) co
       models = limit;
     } else if (!limit.empty()) {
       std::erase_if(models, [&limit](const std::string& model) { return !limit.contains(model); });
-      if (!GUARD("scope.not-empty", !models.empty())) {
+      if (GUARD_AGAINST("scope.not-empty", models.empty())) {
         return absl::PermissionDeniedError("the parent, the policy and the actor share no model");
       }
     }

@@ -176,7 +176,8 @@ class CiExchange {
 bool AwaitIssuerKeys(TokenService& service, const Call& call, std::function<void()> resume) {
   const ExchangeForm form(*call.request);
   if (call.policy.good == nullptr || form.IsDelegation() || form.Refusal() ||
-      !GUARD("exchange.blocked-fetch", !service.limiter.Blocks(FailureClass::kExchange, call))) {
+      GUARD_AGAINST("exchange.blocked-fetch",
+                    service.limiter.Blocks(FailureClass::kExchange, call))) {
     return false;
   }
   const absl::StatusOr<CiToken> ci = ReadCiToken(form.Get("subject_token"), *call.policy.good);

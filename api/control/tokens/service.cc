@@ -135,12 +135,12 @@ absl::StatusOr<std::string> WhyRevoked(const Credential& credential,
     }
   }
   for (const AgentActor& actor : credential.actors) {
-    if (!GUARD("revoked.agent", !covers("agent:" + actor.name, credential.issued_at))) {
+    if (GUARD_AGAINST("revoked.agent", covers("agent:" + actor.name, credential.issued_at))) {
       return "agent:" + actor.name + " is revoked";
     }
   }
   const std::string root = CanonicalUser(credential.subject);
-  if (!GUARD("revoked.root", !covers(root, credential.auth_time))) {
+  if (GUARD_AGAINST("revoked.root", covers(root, credential.auth_time))) {
     return root + " is revoked";
   }
   if (credential.has_workload_root) {

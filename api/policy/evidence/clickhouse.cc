@@ -114,7 +114,7 @@ class ClickHouseSource : public Source {
   }
 
   absl::Status CheckLimits() const {
-    if (!GUARD("evidence.deadline", !limits_.deadline.HasPassed())) {
+    if (GUARD_AGAINST("evidence.deadline", limits_.deadline.HasPassed())) {
       return absl::DeadlineExceededError("the deadline has passed");
     }
     return limits_.is_wanted() ? absl::OkStatus() : absl::CancelledError("it was cancelled");

@@ -149,7 +149,7 @@ void AddMetricGates(const Rollout& rollout, const std::optional<evidence::Report
                                       absl::StrFormat("allows %g%% regression; %s",
                                                       100 * goal.max_regression, why_unknown)});
   }
-  if (report && !GUARD("rollout.primary", !report->IsPrimaryWorse())) {
+  if (report && GUARD_AGAINST("rollout.primary", report->IsPrimaryWorse())) {
     gates.push_back({"primary", GateStatus::kFail, report->reason, report->source});
   }
 }
@@ -245,7 +245,7 @@ NextAction DecideNext(const Rollout& rollout, const std::vector<StepGate>& gates
              IsRingWide(step) || (status != "paused" && status != "concluded"))) {
     return {"hold", "the experiment is " + status};
   }
-  if (!GUARD("rollout.approval", !needs_approval)) {
+  if (GUARD_AGAINST("rollout.approval", needs_approval)) {
     return {"hold",
             absl::StrFormat("step %s waits for approval: run `halo rollout advance %s` and merge "
                             "its pull request",
