@@ -2,7 +2,6 @@
 
 #include "api/control/expected_head.h"
 #include "api/control/handlers.h"
-#include "api/control/shared/gateway_gate.h"
 #include "api/control/signed_routes.h"
 #include "api/identity/secrets.h"
 #include "engine/base/text.h"
@@ -34,17 +33,15 @@ std::vector<Flag> ControlCapability::Flags() {
            set_head}};
 }
 
-absl::Status ControlCapability::Install(Host& host) const {
-  if (!expect_head.empty()) {
-    RETURN_IF_ERROR(FindAuditEntry(host.store.journal(), schemas::kAuditStream, expect_head,
-                                   engine::Deadline::Infinite()));
-  }
-  if (kill_key) {
-    host.Keep<KillKey>(*kill_key);
-  }
-  AddSignedKillRoutes(host);
-  const ControlSetup setup{kill_key.has_value(), host.Find<GatewayGate>()->HasTokens()};
-  host.Keep<ControlSetup>(setup);
+absl::Status ControlCapability::CheckHead(engine::Journal& journal) const {
+  return expect_head.empty() ? absl::OkStatus()
+                             : FindAuditEntry(journal, schemas::kAuditStream, expect_head,
+                                              engine::Deadline::Infinite());
+}
+
+void InstallKillsAndAudit(Host& host, const SharedParts& shared) {
+  AddSignedKillRoutes(host, shared);
+  const auto setup = ControlSetup::Of(shared);
   const auto monitor = std::ref(host.Keep<AuditMonitor>(host.store));
   using std::bind_front;
   const auto store = std::ref(host.store);
@@ -71,7 +68,6 @@ absl::Status ControlCapability::Install(Host& host) const {
     samples.Gauge("halo_audit_entries_owed", "Audit entries that wait for the log to recover.",
                   projections::CountAuditDebts(*store.main().Last()));
   });
-  return absl::OkStatus();
 }
 
 }  // namespace api

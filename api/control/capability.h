@@ -9,13 +9,18 @@
 
 namespace api {
 
+struct SharedParts;
+
 struct ControlCapability {
   // The server starts only if the audit has an entry of this hash, in lower case. Empty: any audit.
   std::string expect_head;
   std::optional<KillKey> kill_key;
 
   std::vector<Flag> Flags();
-  absl::Status Install(Host& host) const;
+  // Fails with kFailedPrecondition if the audit lacks `expect_head`. Blocks.
+  absl::Status CheckHead(engine::Journal& journal) const;
 };
+
+void InstallKillsAndAudit(Host& host, const SharedParts& shared);
 
 }  // namespace api

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "api/control/audit_monitor.h"
+#include "api/control/shared/parts.h"
 #include "api/dispatch/route.h"
 
 namespace api {
@@ -18,6 +19,10 @@ inline constexpr KillTarget kToggle{"toggle", "toggle:"};
 struct ControlSetup {
   bool has_kill_key = false;
   bool has_gateway_token = false;
+
+  static ControlSetup Of(const SharedParts& shared) {
+    return {shared.kill_key.has_value(), shared.gateways.HasTokens()};
+  }
 
   // A server without any setting for a fleet keeps a plain, unsigned list of any names.
   bool ServesFleet(const Call& call) const {

@@ -1,8 +1,6 @@
 #include "api/control/signed_routes.h"
 
 #include "api/control/kill_push.h"
-#include "api/control/shared/gateway_gate.h"
-#include "api/control/shared/kill_key.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 
@@ -33,9 +31,9 @@ Response RefuseSignedList(const Request& request, const absl::Status& why) {
 
 }  // namespace
 
-void AddSignedKillRoutes(Host& host) {
-  const KillKey* key = host.Find<KillKey>();
-  if (key == nullptr) {
+void AddSignedKillRoutes(Host& host, const SharedParts& shared) {
+  const std::optional<KillKey>& key = shared.kill_key;
+  if (!key) {
     const Immediate absent{
         [](const Call&) { return ControlError(404, "killswitch not configured"); }};
     host.routes.Add({{Method::kGet, kPublicKeyPath, Access::kPublic, absent}});
@@ -49,7 +47,7 @@ void AddSignedKillRoutes(Host& host) {
   host.routes.Add({{Method::kGet, kPublicKeyPath, Access::kPublic,
                     Immediate{[pem](const Call&) { return pem; }}}});
 
-  GatewayGate& gate = *host.Find<GatewayGate>();
+  GatewayGate& gate = shared.gateways;
   KillSigner& signer = host.Keep<KillSigner>(key->key);
   KillPush& push = host.Keep<KillPush>(host, signer);
   for (const SignedRoute& route : kSignedRoutes) {

@@ -2,11 +2,11 @@
 
 #pragma once
 
-#include "api/dispatch/host.h"
+#include "api/control/shared/parts.h"
 
 namespace api {
 
-// If the host has no KillKey, they answer 404 to everybody.
-void AddSignedKillRoutes(Host& host);
+// Without a kill key they answer 404 to everybody.
+void AddSignedKillRoutes(Host& host, const SharedParts& shared);
 
 }  // namespace api

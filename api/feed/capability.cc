@@ -5,7 +5,7 @@
 
 namespace api {
 
-absl::Status FeedCapability::Install(Host& host) const {
+void FeedCapability::Install(Host& host) const {
   using std::bind_front, std::ref;
   Feed& feed = host.Keep<Feed>(host.store, host.workers, host.registry, options);
   // A server without kinds serves no resources, so all that it can show is for admins.
@@ -33,7 +33,6 @@ absl::Status FeedCapability::Install(Host& host) const {
     samples.Counter("halo_watch_reads_total", "Reads of the journal for watches that were behind.",
                     counters.reads);
   });
-  return absl::OkStatus();
 }
 
 }  // namespace api

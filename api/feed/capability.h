@@ -10,7 +10,7 @@ namespace api {
 struct FeedCapability {
   FeedOptions options;
 
-  absl::Status Install(Host& host) const;
+  void Install(Host& host) const;
 };
 
 }  // namespace api

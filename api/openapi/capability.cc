@@ -29,7 +29,7 @@ Response ShowApi(const Call& call) {
 
 }  // namespace
 
-absl::Status OpenApiCapability::Install(Host& host) const {
+void InstallOpenApi(Host& host) {
   const JsonObject document = OpenApiDocument(host.registry, kVersion);
   Response json = JsonResponse(200, boost::json::serialize(document));
   Response page = TextResponse(200, OpenApiPage(document));
@@ -48,7 +48,6 @@ absl::Status OpenApiCapability::Install(Host& host) const {
          return Response{200, "application/yaml", {}, ControlPlaneYaml()};
        }}},
   });
-  return absl::OkStatus();
 }
 
 }  // namespace api

@@ -6,8 +6,6 @@
 
 namespace api {
 
-struct OpenApiCapability {
-  absl::Status Install(Host& host) const;
-};
+void InstallOpenApi(Host& host);
 
 }  // namespace api

@@ -21,7 +21,7 @@ std::vector<Flag> ResourcesCapability::Flags() {
            DurationIn(stuck_threshold, "1ns", "8760h")}};
 }
 
-absl::Status ResourcesCapability::Install(Host& host) const {
+void ResourcesCapability::Install(Host& host) const {
   const ResourceApi api{host.store, host.registry, spec_schemas};
   host.routes.Add(ResourceRoutes(api));
   host.Keep<Settling>(host.store, host.registry, *api.reconciliations);
@@ -39,7 +39,6 @@ absl::Status ResourcesCapability::Install(Host& host) const {
                     CountWithoutTenant(api.store));
     }
   });
-  return absl::OkStatus();
 }
 
 }  // namespace api

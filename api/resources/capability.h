@@ -14,7 +14,7 @@ struct ResourcesCapability {
   engine::Duration stuck_threshold = std::chrono::minutes(10);
 
   std::vector<Flag> Flags();
-  absl::Status Install(Host& host) const;
+  void Install(Host& host) const;
 };
 
 }  // namespace api

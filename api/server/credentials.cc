@@ -4,8 +4,7 @@
 
 #include "api/common/text_file.h"
 #include "api/control/shared/limiter.h"
-#include "api/control/shared/refusals.h"
-#include "api/control/shared/roles.h"
+#include "api/dispatch/ticker.h"
 #include "api/server/token_file.h"
 #include "engine/base/status_message.h"
 
@@ -38,11 +37,8 @@ std::vector<Flag> CredentialsCapability::Flags() {
            read_tokens}};
 }
 
-absl::Status CredentialsCapability::Install(Host& host) const {
-  host.admission.LimitGuesses(
-      std::bind_front(ChargeOperatorGuess, std::ref(host.Keep<Limiter>(host))));
-  host.Keep<RefusalAudit>(host.store.committer());
-  host.Keep<Authorizer>(host);
+void CredentialsCapability::Install(Host& host, Limiter& limiter) const {
+  host.admission.LimitGuesses(std::bind_front(ChargeOperatorGuess, std::ref(limiter)));
   host.admission.SetTokens(tokens);
   // A pipe can be read only once.
   if (std::error_code error; std::filesystem::is_regular_file(token_file, error)) {
@@ -69,7 +65,6 @@ absl::Status CredentialsCapability::Install(Host& host) const {
                       issuers.failed());
     });
   }
-  return absl::OkStatus();
 }
 
 }  // namespace api

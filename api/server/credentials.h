@@ -8,6 +8,8 @@
 
 namespace api {
 
+class Limiter;
+
 struct CredentialsCapability {
   AdminTokens tokens;
   // Changes of this file replace `tokens`; empty: they never change.
@@ -16,7 +18,7 @@ struct CredentialsCapability {
   bool are_resources_open = false;
 
   std::vector<Flag> Flags();
-  absl::Status Install(Host& host) const;
+  void Install(Host& host, Limiter& limiter) const;
 };
 
 }  // namespace api

@@ -3,9 +3,9 @@ capabilities_dep = [control_dep, feed_dep, openapi_dep, policy_routes_dep, relea
                     console_dep, tokens_dep, resource_routes_dep, scim_dep,
                     budgets_dep, export_dep, controller_dep]
 server_lib = static_library('server',
-  files('access_log.cc', 'async_log.cc', 'core_metrics.cc', 'credentials.cc', 'metrics.cc',
-        'process_metrics.cc', 'request_facts.cc', 'server.cc', 'service_routes.cc',
-        'token_file.cc', 'tracing.cc'),
+  files('access_log.cc', 'async_log.cc', 'capabilities.cc', 'core_metrics.cc', 'credentials.cc',
+        'metrics.cc', 'process_metrics.cc', 'request_facts.cc', 'server.cc',
+        'service_routes.cc', 'token_file.cc', 'tracing.cc'),
   files('maintenance/capability.cc', 'maintenance/compaction.cc', 'maintenance/order_time.cc',
         'maintenance/sweeper.cc'),
   include_directories: root_inc,

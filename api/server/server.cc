@@ -94,7 +94,11 @@ absl::Status Server::Serve(engine::Engine& engine) {
                     }};
   ASSIGN_OR_RETURN(store_, Store::Open(engine, projections::MainProjections(),
                                        projections::AuditProjections(), store));
-  workers_ = std::make_unique<Workers>(options_.workers, options_.transport.max_queue);
+  // No background work may change a store that is then refused.
+  RETURN_IF_ERROR(options_.of<ControlCapability>().CheckHead(store_->journal()));
+  const int long_workers = std::max(1, options_.workers / 2);
+  workers_ = std::make_unique<Workers>(std::max(1, options_.workers - long_workers),
+                                       options_.transport.max_queue, long_workers);
   ASSIGN_OR_RETURN(authenticator_, Authenticator::Make(options_.identity, engine::SystemClock(),
                                                        options_.key_pause));
   admission_ = std::make_unique<Admission>(AdminTokens(), *authenticator_);
@@ -102,14 +106,7 @@ absl::Status Server::Serve(engine::Engine& engine) {
   dispatcher_ = std::make_unique<Dispatcher>(router_, *store_, *workers_, *admission_, post);
   host_.emplace(Host{*store_, *workers_, *dispatcher_, *admission_, *authenticator_,
                      options_.registry, options_.of<MaintenanceCapability>().compaction.lease_ttl});
-  absl::Status installed;
-  ForEachCapability(options_.capabilities, [&](auto& capability) {
-    host_->parts_by_type[typeid(capability)] = &capability;  // Others may read its settings.
-  });
-  ForEachCapability(options_.capabilities, [&](auto& capability) {
-    installed = installed.ok() ? capability.Install(*host_) : installed;
-  });
-  RETURN_IF_ERROR(installed);
+  ASSIGN_OR_RETURN(policy_, InstallCapabilities(options_.capabilities, *host_));
 
   readiness_ = std::make_unique<Readiness>(*store_, options_.readiness);
   const bool has_none =
@@ -154,9 +151,7 @@ void Server::SetUpRouters() {
 
 void Server::AddProbesAndMetrics() {
   for (Router* router : {&router_, &metrics_router_, &health_router_}) {
-    AddHealthRoutes(
-        *router, [this] { return readiness_->Get(); }, options_.backend_facts,
-        host_->Find<policy::Watcher>());
+    AddHealthRoutes(*router, [this] { return readiness_->Get(); }, options_.backend_facts, policy_);
   }
   AddMetricsRoute(metrics_router_, metrics_);
   if (options_.metrics_on_main) {
@@ -198,8 +193,8 @@ void Server::RefreshCertificates() {
 }
 
 void Server::ReloadPolicy() {
-  if (auto* watcher = host_->Find<policy::Watcher>()) {
-    watcher->Reload();
+  if (policy_ != nullptr) {
+    policy_->Reload();
   } else {
     engine::Log(engine::Severity::kInfo, "nothing to reload", {});
   }

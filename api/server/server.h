@@ -149,6 +149,7 @@ class Server {
   std::unique_ptr<Dispatcher> dispatcher_;
   std::unique_ptr<Readiness> readiness_;
   std::optional<Host> host_;
+  policy::Watcher* policy_ = nullptr;  // A part of the host; null without a policy directory.
 };
 
 }  // namespace api

@@ -45,8 +45,8 @@ class Service {
   std::optional<Runner> runner_;
   Router router_;
   Router metrics_router_;
-  Workers intake_{8, 1024};
-  Workers probes_{2, 1024};
+  Workers intake_{4, 1024};
+  Workers probes_{1, 1024};
   Transport transport_{{.max_body = kMaxJobBytes}};
 };
 

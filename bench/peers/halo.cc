@@ -36,7 +36,7 @@ std::string PageBody(const projections::ListPage& page, const StatusesImage& sta
 }  // namespace
 
 HaloReaders::HaloReaders(Workbench& bench)
-    : workers_(4, kMaxQueue),
+    : workers_(2, kMaxQueue, 2),
       coalescer_(
           bench.store().journal(), bench.follower(),
           {.loop = {.run = [this](std::function<void()> task) { loop_.Post(std::move(task)); },

@@ -5,31 +5,29 @@
 
 namespace api {
 
-absl::Status BudgetsCapability::Install(Host& host) const {
+void InstallBudgets(Host& host, GatewayGate& gateways) {
   constexpr char kCheck[] = "/api/v1/gateway/budget/check";
   constexpr char kUsage[] = "/api/v1/gateway/budget/usage";
-  auto& service = host.Keep<BudgetService>(host);
-  // Each route has its own pool, so that checks never wait behind batches or lists. Half of a
-  // pool's threads serve Blocking routes.
+  auto& service = host.Keep<BudgetService>(host, gateways);
+  // Each route has its own pool, so that checks never wait behind batches or lists.
   const auto pooled = [&](BudgetService::Handler handler, int at_once, std::size_t waiting) {
-    return Blocking{&host.Keep<Workers>(2 * at_once, waiting),
+    return Blocking{&host.Keep<Workers>(at_once, waiting),
                     std::bind_front(&BudgetService::Serve, &service, handler)};
   };
   host.routes.Add(
       {{Method::kGet, "/api/v1/budgets", Access::kRead, pooled(&BudgetService::List, 1, 64),
         KnownParameters{.single = {"budget", "key"}}}});
-  if (!host.Find<GatewayGate>()->Opens("budget")) {
+  if (!gateways.Opens("budget")) {
     const Immediate off{[](const Call&) { return ControlError(404, "budgets not configured"); }};
     host.routes.Add({{Method::kPost, kCheck, Access::kPublic, off},
                      {Method::kPost, kUsage, Access::kPublic, off}});
-    return absl::OkStatus();
+    return;
   }
   host.routes.Add({
       {Method::kPost, kCheck, Access::kGateway, pooled(&BudgetService::Check, 4, 4096)},
       {Method::kPost, kUsage, Access::kGateway, pooled(&BudgetService::Usage, 2, 512)},
   });
   host.Keep<Ticker>("budget-pruner", std::chrono::minutes(1), [&service] { service.Prune(); });
-  return absl::OkStatus();
 }
 
 }  // namespace api

@@ -2,12 +2,10 @@
 
 #pragma once
 
-#include "api/dispatch/host.h"
+#include "api/control/shared/gateway_gate.h"
 
 namespace api {
 
-struct BudgetsCapability {
-  absl::Status Install(Host& host) const;
-};
+void InstallBudgets(Host& host, GatewayGate& gateways);
 
 }  // namespace api

@@ -7,9 +7,9 @@
 
 namespace api {
 
-BudgetService::BudgetService(Host& host)
+BudgetService::BudgetService(Host& host, GatewayGate& gateways)
     : store_(host.store.engine().budgets()),
-      gateways_(*host.Find<GatewayGate>()),
+      gateways_(gateways),
       batches_(host, "halo_server_budget_batches_total", "Batches of usage, by outcome."),
       records_(host, "halo_server_budget_records_total", "Records in counted batches."),
       reservations_(host, "halo_server_budget_reservations_total", "Reservations, by outcome."),

@@ -13,7 +13,7 @@ class BudgetService {
   // A handler returns the client's mistakes as responses, and the store's failures as errors.
   using Handler = absl::StatusOr<Response> (BudgetService::*)(const Call&, const BudgetRules&);
 
-  explicit BudgetService(Host& host);
+  BudgetService(Host& host, GatewayGate& gateways);
 
   Response Serve(Handler handler, const Call& call);
   absl::StatusOr<Response> Check(const Call& call, const BudgetRules& rules);

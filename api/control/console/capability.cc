@@ -6,51 +6,51 @@
 namespace api {
 namespace {
 
-Read ConsoleRead(const Host& host, const std::function<ConsoleWriter>& write,
+Read ConsoleRead(const Host& host, const Fleet& parts, const std::function<ConsoleWriter>& write,
                  Read::Lanes lanes = Read::Lanes::kMain) {
   Read read = FleetRead(
-      [&host, write](const Call& call, const FleetView& fleet) -> absl::StatusOr<Response> {
+      [&host, &parts, write](const Call& call, const FleetView& fleet) -> absl::StatusOr<Response> {
         const policy::Policy none;
         const policy::Policy& org = call.policy.good == nullptr ? none : *call.policy.good;
         Response response;
         JsonWriter json(response.body);
-        const ConsoleCall console{host, call, *call.request, org, fleet, *fleet.view};
+        const ConsoleCall console{host, parts, call, *call.request, org, fleet, *fleet.view};
         RETURN_IF_ERROR(write(console, json.BeginObject()));
         json.EndObject();
         return response;
       },
-      *host.Find<Provisioning>());
+      parts.provisioning);
   read.lanes = lanes;
   return read;
 }
 
 }  // namespace
 
-absl::Status ConsoleCapability::Install(Host& host) const {
+void InstallConsole(Host& host, const Fleet& fleet, policy::Source* policy) {
   AddConsolePages(host);
-  ChangeFeed& changes = host.Keep<ChangeFeed>(host);
+  ChangeFeed& changes = host.Keep<ChangeFeed>(host, policy, fleet.releases);
   host.Keep<Ticker>("changes", std::chrono::milliseconds(100), [&changes] { changes.Tick(); });
   host.routes.Add({
       {Method::kGet, "/api/v1/changes", Access::kSession,
        ProvenRead{std::bind_front(&ChangeFeed::Listen, &changes)}},
-      {Method::kGet, "/api/v1/summary", Access::kRead, ConsoleRead(host, WriteConsoleSummary)},
-      {Method::kGet, "/api/v1/search", Access::kRead, ConsoleRead(host, WriteSearchResults),
+      {Method::kGet, "/api/v1/summary", Access::kRead,
+       ConsoleRead(host, fleet, WriteConsoleSummary)},
+      {Method::kGet, "/api/v1/search", Access::kRead, ConsoleRead(host, fleet, WriteSearchResults),
        KnownParameters{.single = {"q"}}},
-      {Method::kGet, "/api/v1/reach", Access::kRead, ConsoleRead(host, MakeReachWriter())},
-      {Method::kGet, "/api/v1/kinds", Access::kRead, ConsoleRead(host, WriteKindSummaries)},
+      {Method::kGet, "/api/v1/reach", Access::kRead, ConsoleRead(host, fleet, MakeReachWriter())},
+      {Method::kGet, "/api/v1/kinds", Access::kRead, ConsoleRead(host, fleet, WriteKindSummaries)},
       {Method::kGet, "/api/v1/pending-resources", Access::kRead,
-       ConsoleRead(host, WritePendingResources),
+       ConsoleRead(host, fleet, WritePendingResources),
        Listing::Parameters({"kind", "adapter", "failed"})},
-      {Method::kGet, "/api/v1/users", Access::kRead, ConsoleRead(host, WriteUserList),
+      {Method::kGet, "/api/v1/users", Access::kRead, ConsoleRead(host, fleet, WriteUserList),
        Listing::Parameters({"ring"})},
       {Method::kGet, "/api/v1/users/{id}", Access::kRead,
-       ConsoleRead(host, WriteUserDetail, Read::Lanes::kAuditThenMain),
+       ConsoleRead(host, fleet, WriteUserDetail, Read::Lanes::kAuditThenMain),
        KnownParameters{.single = {"posture"}}},
   });
   host.metrics.emplace_back([&changes](Samples& samples) {
     samples.Gauge("halo_change_streams", "Open streams of /api/v1/changes.", changes.listeners());
   });
-  return absl::OkStatus();
 }
 
 }  // namespace api

@@ -6,8 +6,9 @@
 
 namespace api {
 
-struct ConsoleCapability {
-  absl::Status Install(Host& host) const;
-};
+struct Fleet;
+
+// `policy` is null without a policy directory.
+void InstallConsole(Host& host, const Fleet& fleet, policy::Source* policy);
 
 }  // namespace api

@@ -1,7 +1,6 @@
 #include "api/control/console/changes.h"
 
 #include "api/identity/user_id.h"
-#include "api/policy/watcher.h"
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "schemas/streams.h"
@@ -101,11 +100,8 @@ class ChangeFeed::Listener final : public BodySource {
   bool is_ending_ = false;
 };
 
-ChangeFeed::ChangeFeed(const Host& host)
-    : store_(host.store),
-      admission_(host.admission),
-      policy_(host.Find<policy::Watcher>()),
-      releases_(host.Find<ReleaseCache>()) {}
+ChangeFeed::ChangeFeed(const Host& host, policy::Source* policy, ReleaseCache* releases)
+    : store_(host.store), admission_(host.admission), policy_(policy), releases_(releases) {}
 
 Response ChangeFeed::Listen(const Call& call, const ProvenView& view) {
   const std::string user = CanonicalUser(call.caller.actor);

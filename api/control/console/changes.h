@@ -19,7 +19,7 @@ namespace api {
 // Thread-safe; never blocks. It must be owned by a shared_ptr, and outlive the I/O thread.
 class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
  public:
-  explicit ChangeFeed(const Host& host);
+  ChangeFeed(const Host& host, policy::Source* policy, ReleaseCache* releases);
 
   // Returns a stream of the changes after `view`, or the refusal if the caller gets no place.
   Response Listen(const Call& call, const ProvenView& view);

@@ -12,6 +12,7 @@ namespace api {
 // A read that runs on a worker.
 struct ConsoleCall {
   const Host& host;
+  const Fleet& fleet_parts;
   const Call& admitted;
   const Request& request;
   const policy::Policy& policy;  // It is empty if the server has none.

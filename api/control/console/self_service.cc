@@ -3,8 +3,6 @@
 #include "api/control/console/profile.h"
 #include "api/control/fleet/launchers.h"
 #include "api/control/handlers.h"
-#include "api/control/people/capability.h"
-#include "api/control/shared/roles.h"
 #include "api/policy/views.h"
 #include "engine/base/guard.h"
 
@@ -29,11 +27,12 @@ JsonArray WriteLaunchers(const Portal& portal, const policy::SelfService& offer,
   return unconfigured;
 }
 
-void WriteServerFeatures(const Host& host, const Call& call, JsonWriter& json) {
-  const Portal& portal = *host.Find<Portal>();
-  const ControlSetup& control = *host.Find<ControlSetup>();
+void WriteServerFeatures(const SharedParts& shared, bool is_login_off, const Call& call,
+                         JsonWriter& json) {
+  const Portal& portal = shared.portal;
+  const auto control = ControlSetup::Of(shared);
   WriteIfSet("supportURL", portal.support_url, json);
-  if (!host.Find<PeopleCapability>()->dev_user.empty()) {
+  if (is_login_off) {
     json.Key("devInsecure").Bool(true);
   }
   json.Key("features").BeginObject();
@@ -42,7 +41,7 @@ void WriteServerFeatures(const Host& host, const Call& call, JsonWriter& json) {
   json.Key("proposals").Bool(!portal.policy_repo_dir.empty()).EndObject();
 }
 
-Response ShowMe(const Host& host, const Call& call) {
+Response ShowMe(const SharedParts& shared, bool is_login_off, const Call& call) {
   if (call.policy.is_configured && call.policy.good == nullptr) {
     return PolicyNotLoaded();
   }
@@ -63,7 +62,7 @@ Response ShowMe(const Host& host, const Call& call) {
   WriteUserVariants(org, caller.actor, own.ring(), json.Key("variants"));
   own.WriteProfile(json);
   json.Key("selfService").Bool(offer.enabled);
-  const JsonArray unconfigured = WriteLaunchers(*host.Find<Portal>(), offer, json);
+  const JsonArray unconfigured = WriteLaunchers(shared.portal, offer, json);
   if (!unconfigured.empty() && GUARD("me.launcher-setup", caller.is_admin)) {
     json.Key("launcherSetup").Value(unconfigured);
   }
@@ -74,12 +73,12 @@ Response ShowMe(const Host& host, const Call& call) {
       json.String(ring.name);
     }
   }
-  WriteServerFeatures(host, call, json.EndArray());
+  WriteServerFeatures(shared, is_login_off, call, json.EndArray());
   json.EndObject();
   return response;
 }
 
-Response ShowCatalog(const Host& host, const Call& call) {
+Response ShowCatalog(const Portal& portal, const Call& call) {
   if (call.policy.good == nullptr) {
     return PolicyNotLoaded();
   }
@@ -87,26 +86,27 @@ Response ShowCatalog(const Host& host, const Call& call) {
   Response response;
   JsonWriter json(response.body);
   OwnProfile(org, call.caller.actor, call.caller.groups).WriteCatalog(json.BeginObject());
-  WriteLaunchers(*host.Find<Portal>(), org.self_service, json);
+  WriteLaunchers(portal, org.self_service, json);
   json.EndObject();
   return response;
 }
 
 // A worker answers, because a policy can be large.
-Read SelfServiceRead(const Host& host, Response (*show)(const Host&, const Call&)) {
-  return {[&host, show](const Call& call, const LatestView& /*view*/) {
-    return LongRead([&host, show, call](const auto& /*gone*/) { return show(host, call); });
+Read SelfServiceRead(const std::function<Response(const Call&)>& show) {
+  return {[show](const Call& call, const LatestView& /*view*/) {
+    return LongRead([show, call](const auto& /*gone*/) { return show(call); });
   }};
 }
 
 }  // namespace
 
-absl::Status SelfServiceCapability::Install(Host& host) const {
+void AddSelfServiceRoutes(Host& host, const SharedParts& shared, bool is_login_off) {
   host.routes.Add({
-      {Method::kGet, "/api/v1/me", Access::kSession, SelfServiceRead(host, ShowMe)},
-      {Method::kGet, "/api/v1/catalog", Access::kSession, SelfServiceRead(host, ShowCatalog)},
+      {Method::kGet, "/api/v1/me", Access::kSession,
+       SelfServiceRead(std::bind_front(ShowMe, shared, is_login_off))},
+      {Method::kGet, "/api/v1/catalog", Access::kSession,
+       SelfServiceRead(std::bind_front(ShowCatalog, std::cref(shared.portal)))},
   });
-  return absl::OkStatus();
 }
 
 }  // namespace api

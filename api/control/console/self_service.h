@@ -2,12 +2,10 @@
 
 #pragma once
 
-#include "api/dispatch/host.h"
+#include "api/control/shared/parts.h"
 
 namespace api {
 
-struct SelfServiceCapability {
-  absl::Status Install(Host& host) const;
-};
+void AddSelfServiceRoutes(Host& host, const SharedParts& shared, bool is_login_off);
 
 }  // namespace api

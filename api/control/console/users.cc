@@ -107,7 +107,7 @@ absl::Status WriteUserDetail(const ConsoleCall& call, JsonWriter& json) {
   // Only an enrollment records the groups on which the ring depends.
   json.Key("ring").String(owners.empty() ? "" : owners[0].RingIn(call.policy));
   WriteTexts("groups", owners.empty() ? policy::Names() : owners[0].Groups(), json);
-  WriteDevicesOfUser(*call.host.Find<Fleet>(), call.admitted, call.fleet, user, json);
+  WriteDevicesOfUser(call.fleet_parts, call.admitted, call.fleet, user, json);
   if (GUARD("user.requests", caller.May(Access::kApprove) || CanonicalUser(caller.actor) == user)) {
     ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(call.view));
     json.Key("requests").BeginArray();

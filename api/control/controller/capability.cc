@@ -2,7 +2,7 @@
 
 #include "api/control/controller/leader.h"
 #include "api/control/shared/evidence_flags.h"
-#include "api/control/shared/kill_key.h"
+#include "api/control/shared/parts.h"
 #include "api/policy/watcher.h"
 
 namespace api {
@@ -34,19 +34,19 @@ absl::Status ControllerCapability::Check() const {
   return options.Apply(unused);
 }
 
-absl::Status ControllerCapability::Install(Host& host) const {
+absl::Status ControllerCapability::Install(Host& host, const SharedParts& shared,
+                                           const EvidenceCapability& settings,
+                                           const policy::Watcher* watcher) const {
   if (!is_enabled) {
     host.metrics.emplace_back([](Samples& samples) { AddControllerMetrics({}, samples); });
     return absl::OkStatus();
   }
-  const auto& settings = *host.Find<EvidenceCapability>();
-  const auto* watcher = host.Find<policy::Watcher>();
   auto& source = host.Keep<std::unique_ptr<evidence::Source>>();
   ASSIGN_OR_RETURN(source, evidence::OpenClickHouse(settings.clickhouse));
   using controller::KillSwitch;
   controller::Setup setup{
       .evidence = source.get(),
-      .kill_switch = host.Find<KillKey>() ? KillSwitch::kServed : KillSwitch::kNotConfigured,
+      .kill_switch = shared.kill_key ? KillSwitch::kServed : KillSwitch::kNotConfigured,
       .policy_directory = watcher == nullptr ? "" : watcher->directory(),
       .verdicts_file = settings.verdicts_file};
   RETURN_IF_ERROR(options.Apply(setup));

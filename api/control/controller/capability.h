@@ -7,6 +7,12 @@
 
 namespace api {
 
+struct EvidenceCapability;
+struct SharedParts;
+namespace policy {
+class Watcher;
+}  // namespace policy
+
 struct ControllerCapability {
   bool is_enabled = false;
   controller::Options options;
@@ -14,7 +20,8 @@ struct ControllerCapability {
   std::vector<Flag> Flags();
   // Refuses a clone's settings before the store is opened. Fails as Options::Apply does.
   absl::Status Check() const;
-  absl::Status Install(Host& host) const;
+  absl::Status Install(Host& host, const SharedParts& shared, const EvidenceCapability& settings,
+                       const policy::Watcher* watcher) const;
 };
 
 }  // namespace api

@@ -79,7 +79,7 @@ std::vector<Flag> ExportCapability::Flags() {
            DurationIn(checkpoint_interval, "100ms", "24h")}};
 }
 
-absl::Status ExportCapability::Install(Host& host) const {
+void ExportCapability::Install(Host& host) const {
   if (config.rotates) {
     engine::Log(engine::Severity::kWarning,
                 "audit rotation has no effect, because the store keeps the audit log");
@@ -101,7 +101,6 @@ absl::Status ExportCapability::Install(Host& host) const {
   };
   host.routes.Add({{Method::kGet, "/api/v1/audit/sinks", Access::kAudit,
                     Read{list, Read::Lanes::kAuditThenMain}}});
-  return absl::OkStatus();
 }
 
 }  // namespace api

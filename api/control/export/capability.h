@@ -16,7 +16,7 @@ struct ExportCapability {
   engine::Duration checkpoint_interval = std::chrono::minutes(5);
 
   std::vector<Flag> Flags();
-  absl::Status Install(Host& host) const;
+  void Install(Host& host) const;
 };
 
 }  // namespace api

@@ -4,7 +4,7 @@
 #include "api/control/fleet/enroll.h"
 #include "api/control/fleet/handlers.h"
 #include "api/control/fleet/posture.h"
-#include "api/control/shared/kill_key.h"
+#include "api/control/shared/parts.h"
 #include "api/dispatch/listing.h"
 #include "api/identity/secrets.h"
 #include "engine/base/status_message.h"
@@ -44,10 +44,11 @@ std::vector<Flag> FleetCapability::Flags() {
   };
 }
 
-absl::Status FleetCapability::Install(Host& host) const {
-  const Fleet& parts = host.Keep<Fleet>(Fleet{
-      *this, host.store, *host.Find<Limiter>(), *host.Find<GatewayGate>(), *host.Find<Portal>(),
-      host.Find<ReleaseCache>(), host.Find<KillKey>() != nullptr, *host.Find<Provisioning>()});
+const Fleet& FleetCapability::Install(Host& host, const SharedParts& shared,
+                                      ReleaseCache* releases) const {
+  const Fleet& parts =
+      host.Keep<Fleet>(Fleet{*this, host.store, shared.limiter, shared.gateways, shared.portal,
+                             releases, shared.kill_key.has_value(), shared.provisioning});
   host.admission.AddGate(
       host.Keep<DeviceGate>(host.store, parts.limiter, parts.provisioning, fleet_token_hash));
   host.admission.AddGate(host.Keep<EnrollmentGate>(parts.limiter));
@@ -72,7 +73,7 @@ absl::Status FleetCapability::Install(Host& host) const {
        ProvenRead{bind_front(ListOwnDevices, fleet)}, KnownParameters{.single = {"posture"}}},
       PostureRoute(parts),
   });
-  return absl::OkStatus();
+  return parts;
 }
 
 }  // namespace api

@@ -8,6 +8,10 @@
 
 namespace api {
 
+class ReleaseCache;
+struct Fleet;
+struct SharedParts;
+
 struct FleetCapability {
   // Empty: only devices may report.
   std::string fleet_token_hash;
@@ -15,7 +19,7 @@ struct FleetCapability {
   engine::Duration posture_max_age = std::chrono::minutes(45);
 
   std::vector<Flag> Flags();
-  absl::Status Install(Host& host) const;
+  const Fleet& Install(Host& host, const SharedParts& shared, ReleaseCache* releases) const;
 };
 
 }  // namespace api

@@ -6,7 +6,6 @@
 #include "api/control/fleet/launchers.h"
 #include "api/control/fleet/scripts_generated.h"
 #include "api/http/problem.h"
-#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
@@ -36,23 +35,7 @@ void ServeFile(Host& host, const std::string& path, const Response& response) {
 
 }  // namespace
 
-std::vector<Flag> PortalCapability::Flags() {
-  const auto load = [this](const std::string& path) {
-    absl::StatusOr<Portal> loaded = LoadPortal(path);
-    if (!loaded.ok()) {
-      return absl::FailedPreconditionError("--portal-config: " +
-                                           engine::MessageOf(loaded.status()));
-    }
-    portal = *std::move(loaded);
-    return absl::OkStatus();
-  };
-  return {{{"portal-config", "", "halo.portal_config", "FILE",
-            "the public URL, the release registry and the downloads of halod (JSON)"},
-           load}};
-}
-
-absl::Status PortalCapability::Install(Host& host) const {
-  host.Keep<Portal>(portal);
+void AddEnrollmentScripts(Host& host, const Portal& portal) {
   for (const scripts::EmbeddedFile& script : scripts::kEmbeddedFiles) {
     ServeFile(host, "/" + std::string(script.name), ScriptResponse(portal, script));
   }
@@ -60,7 +43,6 @@ absl::Status PortalCapability::Install(Host& host) const {
             portal.release_key_pem.empty()
                 ? ControlError(404, "release key not configured")
                 : Response{200, "application/x-pem-file", {}, portal.release_key_pem});
-  return absl::OkStatus();
 }
 
 }  // namespace api

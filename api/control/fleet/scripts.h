@@ -1,4 +1,4 @@
-// The portal file, launchers and enrollment scripts.
+// The routes of the enrollment scripts and of the key that signs releases.
 
 #pragma once
 
@@ -7,12 +7,6 @@
 
 namespace api {
 
-// It always keeps a Portal in the host, which is empty without `--portal-config`.
-struct PortalCapability {
-  Portal portal;
-
-  std::vector<Flag> Flags();
-  absl::Status Install(Host& host) const;
-};
+void AddEnrollmentScripts(Host& host, const Portal& portal);
 
 }  // namespace api

@@ -4,19 +4,18 @@
 #include "api/control/people/claims.h"
 #include "api/control/people/gate.h"
 #include "api/control/people/routes.h"
-#include "api/control/shared/kill_key.h"
-#include "api/control/shared/roles.h"
 #include "engine/base/logging.h"
 
 namespace api {
 namespace {
 
 // `loggedIn` only tells the console which page to begin with, so any view will do.
-Response ShowLoginMethods(const Host& host, bool is_dev, const Call& call, const LatestView& view) {
-  const auto session = host.Find<Sessions>()->Open(CookieIn(*call.request, kSessionCookie));
-  const bool holds = session && host.Find<Sessions>()->Holds(*session, *view.ptr()).value_or(false);
-  const JsonObject methods{{"oidc", MissingForLogin(host, call) == nullptr},
-                           {"token", !host.admission.tokens().empty()},
+Response ShowLoginMethods(const LoginParts& parts, bool is_dev, const Call& call,
+                          const LatestView& view) {
+  const auto session = parts.sessions.Open(CookieIn(*call.request, kSessionCookie));
+  const bool holds = session && parts.sessions.Holds(*session, *view.ptr()).value_or(false);
+  const JsonObject methods{{"oidc", MissingForLogin(parts, call) == nullptr},
+                           {"token", !parts.host.admission.tokens().empty()},
                            {"loggedIn", is_dev || holds}};
   return JsonResponse(200, CanonicalJson(methods)).With("Cache-Control", "no-store");
 }
@@ -55,24 +54,26 @@ std::vector<Flag> PeopleCapability::Flags() {
   };
 }
 
-absl::Status PeopleCapability::Install(Host& host) const {
+const Sessions& PeopleCapability::Install(Host& host, const SharedParts& shared,
+                                          const policy::Source* policy) const {
   if (!dev_user.empty()) {
     engine::Log(engine::Severity::kWarning, "--dev-insecure-user switches login off",
                 {{"user", dev_user}});
   }
-  host.Keep<Sessions>(host);
-  host.admission.AddGate(host.Keep<PeopleGate>(host, *this));
-  AddLoginRoutes(host);
+  const auto& sessions = host.Keep<Sessions>(host, shared.portal, shared.provisioning);
+  host.admission.AddGate(
+      host.Keep<PeopleGate>(*this, sessions, host.admission, shared.authorizer, policy));
+  const LoginParts parts{host, shared, sessions};
+  AddLoginRoutes(parts);
   // These wait for the store. A slow identity provider must not delay them.
-  auto& pool = host.Keep<Workers>(2, 256);
-  AddOperatorLoginRoutes(host, pool);
-  AddLogoutRoutes(host, pool);
-  host.routes.Add(
-      {{Method::kGet, "/auth/methods", Access::kPublic,
-        Read{std::bind_front(ShowLoginMethods, std::cref(host), !dev_user.empty())}},
-       {Method::kGet, "/api/v1/capabilities", Access::kSession,
-        Immediate{std::bind_front(ShowCapabilities, host.Find<KillKey>() != nullptr)}}});
-  return absl::OkStatus();
+  auto& pool = host.Keep<Workers>(1, 256);
+  AddOperatorLoginRoutes(parts, pool);
+  AddLogoutRoutes(parts, pool);
+  host.routes.Add({{Method::kGet, "/auth/methods", Access::kPublic,
+                    Read{std::bind_front(ShowLoginMethods, parts, !dev_user.empty())}},
+                   {Method::kGet, "/api/v1/capabilities", Access::kSession,
+                    Immediate{std::bind_front(ShowCapabilities, shared.kill_key.has_value())}}});
+  return sessions;
 }
 
 }  // namespace api

@@ -9,6 +9,9 @@
 
 namespace api {
 
+class Sessions;
+struct SharedParts;
+
 struct PeopleCapability {
   // If `dev_user` is not empty, every request without a token acts as that user.
   std::string dev_user;
@@ -17,7 +20,8 @@ struct PeopleCapability {
   bool dev_admin = false;
 
   std::vector<Flag> Flags();
-  absl::Status Install(Host& host) const;
+  const Sessions& Install(Host& host, const SharedParts& shared,
+                          const policy::Source* policy) const;
 };
 
 }  // namespace api

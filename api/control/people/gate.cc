@@ -1,7 +1,6 @@
 #include "api/control/people/gate.h"
 
 #include "api/policy/assign.h"
-#include "api/policy/watcher.h"
 
 namespace api {
 namespace {
@@ -16,13 +15,6 @@ policy::Names RolesUnder(const policy::Current& policy, const policy::Names& gro
 }
 
 }  // namespace
-
-PeopleGate::PeopleGate(Host& host, const PeopleCapability& settings)
-    : settings_(settings),
-      sessions_(*host.Find<Sessions>()),
-      admission_(host.admission),
-      authorizer_(*host.Find<Authorizer>()),
-      policy_(host.Find<policy::Watcher>()) {}
 
 bool PeopleGate::Claims(Access access, const Request& request) const {
   if (request.Header("Authorization")) {

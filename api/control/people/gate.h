@@ -13,7 +13,13 @@ namespace api {
 
 class PeopleGate final : public Gate {
  public:
-  PeopleGate(Host& host, const PeopleCapability& settings);
+  PeopleGate(const PeopleCapability& settings, const Sessions& sessions, const Admission& admission,
+             Authorizer& authorizer, const policy::Source* policy)
+      : settings_(settings),
+        sessions_(sessions),
+        admission_(admission),
+        authorizer_(authorizer),
+        policy_(policy) {}
 
   bool Claims(Access access, const Request& request) const override;
   Verdict Admit(Access access, Call& call) override;

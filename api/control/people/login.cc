@@ -2,7 +2,6 @@
 #include "api/control/people/claims.h"
 #include "api/control/people/provider.h"
 #include "api/control/people/routes.h"
-#include "api/control/shared/refusals.h"
 #include "api/dispatch/commit.h"
 #include "api/identity/secrets.h"
 #include "engine/base/guard.h"
@@ -30,22 +29,18 @@ std::string AcrParameter(const policy::Policy& org) {
 
 class ProviderLogin {
  public:
-  explicit ProviderLogin(Host& host)
-      : host_(host),
-        sessions_(*host.Find<Sessions>()),
-        limiter_(*host.Find<Limiter>()),
-        provider_(*host.Find<Portal>()) {
-    if (!host.Find<Portal>()->base_url.empty()) {
-      pool_.emplace(8, 256);
-    }
-  }
+  explicit ProviderLogin(const LoginParts& parts)
+      : parts_(parts),
+        sessions_(parts.sessions),
+        limiter_(parts.shared.limiter),
+        provider_(parts.shared.portal) {}
   ~ProviderLogin() { provider_.Stop(); }
 
   // A slow provider must not hold up the server's own workers.
-  Workers* pool() { return pool_ ? &*pool_ : &host_.workers; }
+  Workers* pool() { return &pool_; }
 
   Response Start(const Call& call) {
-    if (const char* missing = MissingForLogin(host_, call)) {
+    if (const char* missing = MissingForLogin(parts_, call)) {
       return LoginUnavailable(absl::FailedPreconditionError(missing));
     }
     const Cookie login{
@@ -94,7 +89,7 @@ class ProviderLogin {
   // Spends the state, then sets the call's actor and groups and `verified`, or refuses.
   std::optional<Response> Identify(const Cookie& login, Call& call, JsonObject& verified) {
     const Request& request = *call.request;
-    const auto is_first = host_.store.engine().key_value().Add(
+    const auto is_first = parts_.host.store.engine().key_value().Add(
         "login-state/" + login.state, "", 2 * kLoginLifetime, request.deadline());
     if (!GUARD("login.state-once", is_first.value_or(false))) {
       return ControlError(400, "login state already used");
@@ -105,7 +100,7 @@ class ProviderLogin {
     if (const auto error = QueryValue(request, "error")) {
       return ControlError(401, "identity provider error: " + std::string(error->substr(0, 200)));
     }
-    if (const char* missing = MissingForLogin(host_, call)) {
+    if (const char* missing = MissingForLogin(parts_, call)) {
       return LoginUnavailable(absl::FailedPreconditionError(missing));
     }
     const policy::Policy& org = *call.policy.good;
@@ -130,7 +125,7 @@ class ProviderLogin {
     if (const std::string unmet = UnmetRequirement(claims, org); !unmet.empty()) {
       return Deny(call, "authn_context", unmet + "; log in again with a stronger method");
     }
-    if (!GUARD("login.overage", host_.Find<Provisioning>()->is_authoritative ||
+    if (!GUARD("login.overage", parts_.shared.provisioning.is_authoritative ||
                                     !WithholdsGroups(claims, org.identity))) {
       return Deny(call, "groups_overage", kGroupsWithheld);
     }
@@ -142,29 +137,29 @@ class ProviderLogin {
     engine::Log(engine::Severity::kWarning, "login denied",
                 {{"user", call.caller.actor}, {"cause", message}});
     limiter_.Count("login", "refused");
-    host_.Find<RefusalAudit>()->Record(AuditDraftOf(call, "login.denied", "", {{"reason", reason}}),
-                                       call.request->deadline());
+    parts_.shared.refusals.Record(AuditDraftOf(call, "login.denied", "", {{"reason", reason}}),
+                                  call.request->deadline());
     return ControlError(403, message);
   }
 
-  Host& host_;
+  const LoginParts parts_;
   const Sessions& sessions_;
   Limiter& limiter_;
   IdentityProvider provider_;
-  std::optional<Workers> pool_;
+  Workers pool_{4, 256};
 };
 
 }  // namespace
 
-const char* MissingForLogin(const Host& host, const Call& call) {
+const char* MissingForLogin(const LoginParts& parts, const Call& call) {
   const policy::Policy* org = call.policy.good.get();
   if (org == nullptr || org->identity.issuer.empty() || org->identity.client_id.empty()) {
     return "no policy with identity.issuer and identity.clientID is loaded";
   }
-  if (host.Find<Portal>()->base_url.empty()) {
+  if (parts.shared.portal.base_url.empty()) {
     return "the portal file has no baseURL";
   }
-  return host.Find<Sessions>()->Key().empty() ? "the portal file has no sessionKeyFile" : nullptr;
+  return parts.sessions.Key().empty() ? "the portal file has no sessionKeyFile" : nullptr;
 }
 
 std::optional<Response> RefuseBlockedLogin(Limiter& limiter, const Call& call) {
@@ -187,15 +182,15 @@ Response RedirectTo(std::string location) {
   return {302, "", {{"Location", std::move(location)}, {"Cache-Control", "no-store"}}, ""};
 }
 
-void AddLoginRoutes(Host& host) {
+void AddLoginRoutes(const LoginParts& parts) {
   using std::bind_front;
-  auto* login = &host.Keep<ProviderLogin>(host);
-  host.routes.Add({
+  auto* login = &parts.host.Keep<ProviderLogin>(parts);
+  parts.host.routes.Add({
       {Method::kGet, "/auth/login", Access::kPublic,
        Blocking{login->pool(), bind_front(&ProviderLogin::Start, login)}},
       {Method::kGet, "/auth/callback", Access::kPublic,
        Blocking{login->pool(), bind_front(&ProviderLogin::Finish, login),
-                bind_front(RefuseBlockedLogin, std::ref(*host.Find<Limiter>()))},
+                bind_front(RefuseBlockedLogin, std::ref(parts.shared.limiter))},
        KnownParameters{.single = {"state", "code", "error"}}},
   });
 }

@@ -59,11 +59,11 @@ Prepared PrepareSessionsEnd(const Call& call) {
 
 }  // namespace
 
-void AddLogoutRoutes(Host& host, Workers& pool) {
-  host.routes.Add({
+void AddLogoutRoutes(const LoginParts& parts, Workers& pool) {
+  parts.host.routes.Add({
       {Method::kPost, "/auth/logout", Access::kPublic,
        Blocking{&pool,
-                std::bind_front(LogOut, std::ref(host.store), std::cref(*host.Find<Sessions>()))}},
+                std::bind_front(LogOut, std::ref(parts.host.store), std::cref(parts.sessions))}},
       {Method::kPost, "/api/v1/users/{id}/revoke-sessions", Access::kAdmin,
        Mutate{PrepareSessionsEnd}},
   });

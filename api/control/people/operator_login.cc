@@ -11,17 +11,17 @@ namespace api {
 namespace {
 
 // `response` gets the cookie if an operator has the token.
-Response LogOperatorIn(Host& host, Call call, const std::string& token_hash, const char* refusal,
-                       Response response) {
-  const AdminTokens tokens = host.admission.tokens();
+Response LogOperatorIn(const LoginParts& parts, Call call, const std::string& token_hash,
+                       const char* refusal, Response response) {
+  const AdminTokens tokens = parts.host.admission.tokens();
   const auto known = tokens.names_by_hash().find(token_hash);
   if (known == tokens.names_by_hash().end()) {
-    Limiter& limiter = *host.Find<Limiter>();
+    Limiter& limiter = parts.shared.limiter;
     std::optional<Response> blocked = RefuseBlockedLogin(limiter, call);
     return blocked ? *std::move(blocked) : FailLogin(limiter, call, ControlError(401, refusal));
   }
   call.caller.actor = known->second;
-  const absl::Status begun = host.Find<Sessions>()->Begin(call, token_hash, response);
+  const absl::Status begun = parts.sessions.Begin(call, token_hash, response);
   return begun.ok() ? std::move(response) : LoginUnavailable(begun);
 }
 
@@ -31,14 +31,14 @@ std::string TokenInLogin(const Request& request) {
 }
 
 // A valid token passes from a blocked address, so a neighbour cannot lock an operator out.
-std::optional<Response> RefuseBlockedGuess(Host& host, const Call& call) {
-  const bool is_valid = host.admission.tokens().names_by_hash().contains(
+std::optional<Response> RefuseBlockedGuess(const LoginParts& parts, const Call& call) {
+  const bool is_valid = parts.host.admission.tokens().names_by_hash().contains(
       engine::Sha256Of(TokenInLogin(*call.request)));
-  return GUARD("login.valid-token", !is_valid) ? RefuseBlockedLogin(*host.Find<Limiter>(), call)
+  return GUARD("login.valid-token", !is_valid) ? RefuseBlockedLogin(parts.shared.limiter, call)
                                                : std::nullopt;
 }
 
-Response LogInWithToken(Host& host, const Call& call) {
+Response LogInWithToken(const LoginParts& parts, const Call& call) {
   if (GUARD_AGAINST("login.same-origin", IsCrossOrigin(*call.request))) {
     return ControlError(403, "cross-origin request rejected");
   }
@@ -46,7 +46,7 @@ Response LogInWithToken(Host& host, const Call& call) {
   if (token.empty()) {
     return ControlError(400, "token required");
   }
-  return LogOperatorIn(host, call, engine::Sha256Of(token), "invalid token", NoContent());
+  return LogOperatorIn(parts, call, engine::Sha256Of(token), "invalid token", NoContent());
 }
 
 // The store has the token's hash only masked by the link's code, which it does not have. A reader
@@ -58,13 +58,13 @@ std::string MaskedByCode(std::string hash, std::string_view code) {
   return hash;
 }
 
-Response MakeLoginLink(Host& host, const Call& call) {
+Response MakeLoginLink(const LoginParts& parts, const Call& call) {
   const std::string_view token = BearerToken(call.request->Header("Authorization").value_or(""));
   if (token.empty()) {
     return ControlError(403, "a login link needs an operator's token");
   }
   const std::string code = RandomToken();
-  const absl::Status stored = host.store.engine().key_value().Put(
+  const absl::Status stored = parts.host.store.engine().key_value().Put(
       "login-link/" + TokenHash(code), MaskedByCode(engine::Sha256Of(token), code),
       std::chrono::hours(1), call.request->deadline());
   return stored.ok()
@@ -72,36 +72,35 @@ Response MakeLoginLink(Host& host, const Call& call) {
              : StateUnavailable();
 }
 
-Response FollowLoginLink(Host& host, const Call& call) {
+Response FollowLoginLink(const LoginParts& parts, const Call& call) {
   const Request& request = *call.request;
   const bool is_local = TrustedProxies::Parse("127.0.0.0/8,::1")->Trust(request.remote_address());
   if (!GUARD("login.link-local", is_local && !IsForwarded(request))) {
     return ControlError(403, "a login link works only on the server's own machine");
   }
   const std::string_view code = request.Query("code").value_or("");
-  const auto link =
-      host.store.engine().key_value().Take("login-link/" + TokenHash(code), request.deadline());
+  const auto link = parts.host.store.engine().key_value().Take("login-link/" + TokenHash(code),
+                                                               request.deadline());
   if (!link.ok()) {
     return LoginUnavailable(link.status());
   }
-  return LogOperatorIn(host, call, *link ? MaskedByCode((*link)->value, code) : "",
+  return LogOperatorIn(parts, call, *link ? MaskedByCode((*link)->value, code) : "",
                        "the link is unknown, used or expired; open / and log in with your token",
                        RedirectTo("/"));
 }
 
 }  // namespace
 
-void AddOperatorLoginRoutes(Host& host, Workers& pool) {
+void AddOperatorLoginRoutes(const LoginParts& parts, Workers& pool) {
   using std::bind_front, std::ref;
-  const auto blocked = bind_front(RefuseBlockedLogin, ref(*host.Find<Limiter>()));
-  host.routes.Add({
+  const auto blocked = bind_front(RefuseBlockedLogin, ref(parts.shared.limiter));
+  parts.host.routes.Add({
       {Method::kPost, "/auth/token", Access::kPublic,
-       Blocking{&pool, bind_front(LogInWithToken, ref(host)),
-                bind_front(RefuseBlockedGuess, ref(host))}},
+       Blocking{&pool, bind_front(LogInWithToken, parts), bind_front(RefuseBlockedGuess, parts)}},
       {Method::kPost, "/api/v1/login-links", Access::kAdmin,
-       Blocking{&pool, bind_front(MakeLoginLink, ref(host))}},
+       Blocking{&pool, bind_front(MakeLoginLink, parts)}},
       {Method::kGet, "/auth/link", Access::kPublic,
-       Blocking{&pool, bind_front(FollowLoginLink, ref(host)), blocked},
+       Blocking{&pool, bind_front(FollowLoginLink, parts), blocked},
        KnownParameters{.single = {"code"}}},
   });
 }

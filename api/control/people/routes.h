@@ -1,21 +1,26 @@
-// The routes that begin and end sessions. Each function needs the host's part Sessions.
+// The routes that begin and end sessions.
 
 #pragma once
 
 #include "api/control/people/sessions.h"
-#include "api/control/shared/limiter.h"
-#include "api/dispatch/host.h"
+#include "api/control/shared/parts.h"
 
 namespace api {
 
+struct LoginParts {
+  Host& host;
+  const SharedParts& shared;
+  const Sessions& sessions;
+};
+
 // login.cc: with an identity provider.
-void AddLoginRoutes(Host& host);
+void AddLoginRoutes(const LoginParts& parts);
 // Says what such a login lacks; null if nothing.
-const char* MissingForLogin(const Host& host, const Call& call);
+const char* MissingForLogin(const LoginParts& parts, const Call& call);
 // operator_login.cc: with an operator's token, or a link made with one.
-void AddOperatorLoginRoutes(Host& host, Workers& pool);
+void AddOperatorLoginRoutes(const LoginParts& parts, Workers& pool);
 // logout.cc
-void AddLogoutRoutes(Host& host, Workers& pool);
+void AddLogoutRoutes(const LoginParts& parts, Workers& pool);
 
 // login.cc has these for both kinds of login.
 std::optional<Response> RefuseBlockedLogin(Limiter& limiter, const Call& call);

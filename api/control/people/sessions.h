@@ -21,11 +21,11 @@ bool IsSessionAlive(const Cookie& session, const projections::SessionRevocations
 // Thread-safe.
 class Sessions {
  public:
-  explicit Sessions(Host& host)
+  Sessions(Host& host, const Portal& portal, Provisioning provisioning)
       : store_(host.store),
         admission_(host.admission),
-        portal_(*host.Find<Portal>()),
-        provisioning_(*host.Find<Provisioning>()) {}
+        portal_(portal),
+        provisioning_(provisioning) {}
 
   // The key of `sessionKeyFile`, or one derived from all operators' tokens. It is empty if the
   // server has neither.

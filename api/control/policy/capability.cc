@@ -2,7 +2,7 @@
 
 #include "api/control/policy/handlers.h"
 #include "api/control/shared/evidence_flags.h"
-#include "api/control/shared/kill_key.h"
+#include "api/control/shared/parts.h"
 #include "api/policy/unenforced.h"
 #include "api/policy/watcher.h"
 #include "engine/base/guard.h"
@@ -61,17 +61,17 @@ std::vector<Flag> PolicyCapability::Flags() {
            TextTo(directory)}};
 }
 
-absl::Status PolicyCapability::Install(Host& host) const {
-  if (!directory.empty()) {
-    host.routes.SetPolicy(&host.Keep<policy::Watcher>(directory));
-  }
+policy::Watcher* PolicyCapability::Install(Host& host, const SharedParts& shared,
+                                           const EvidenceCapability& evidence) const {
+  auto* watcher = directory.empty() ? nullptr : &host.Keep<policy::Watcher>(directory);
+  host.routes.SetPolicy(watcher);
   using std::bind_front;
-  host.metrics.emplace_back(bind_front(AddPolicyMetrics, host.Find<policy::Watcher>()));
-  const std::string& verdicts_file = host.Find<EvidenceCapability>()->verdicts_file;
+  host.metrics.emplace_back(bind_front(AddPolicyMetrics, watcher));
+  const std::string& verdicts_file = evidence.verdicts_file;
   host.routes.Add({
       {Method::kGet, "/api/v1/harnesses", Access::kSession, Immediate{ListHarnesses}},
       {Method::kGet, "/api/v1/whoami", Access::kSession,
-       PolicyRead(bind_front(ShowAssignment, std::ref(*host.Find<Authorizer>()))),
+       PolicyRead(bind_front(ShowAssignment, std::ref(shared.authorizer))),
        KnownParameters{.single = {"user"}, .lists = {"groups"}}},
       {Method::kGet, "/api/v1/policy", Access::kRead, PolicyRead(ShowPolicy)},
       {Method::kGet, "/api/v1/experiments", Access::kRead,
@@ -84,12 +84,12 @@ absl::Status PolicyCapability::Install(Host& host) const {
       {Method::kGet, "/api/v1/rollouts", Access::kRead, PolicyRead(ListRollouts)},
       {Method::kGet, "/api/v1/rollouts/{name}", Access::kRead, PolicyRead(ShowRollout)},
       {Method::kGet, "/api/v1/toggles", Access::kRead,
-       PolicyRead(bind_front(ListToggles, host.Find<KillKey>() != nullptr))},
+       PolicyRead(bind_front(ListToggles, shared.kill_key.has_value()))},
       {Method::kGet, "/api/v1/toggles/{name}", Access::kRead,
        PolicyRead(bind_front(ShowToggle, std::ref(host.store)), Read::Lanes::kAuditThenMain),
        KnownParameters{.single = {"user", "ring"}, .lists = {"groups"}}},
   });
-  return absl::OkStatus();
+  return watcher;
 }
 
 }  // namespace api

@@ -6,12 +6,19 @@
 
 namespace api {
 
+struct EvidenceCapability;
+struct SharedParts;
+namespace policy {
+class Watcher;
+}  // namespace policy
+
 struct PolicyCapability {
   std::string directory;  // Empty: the server has no policy.
 
   std::vector<Flag> Flags();
-  // Keeps a policy::Watcher if there is a directory.
-  absl::Status Install(Host& host) const;
+  // Returns null if there is no directory.
+  policy::Watcher* Install(Host& host, const SharedParts& shared,
+                           const EvidenceCapability& evidence) const;
 };
 
 }  // namespace api

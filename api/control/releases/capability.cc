@@ -38,8 +38,7 @@ std::vector<Flag> ReleasesCapability::Flags() {
            DurationIn(cache_ttl, "0", "1h")}};
 }
 
-absl::Status ReleasesCapability::Install(Host& host) const {
-  const Portal& portal = *host.Find<Portal>();
+ReleaseCache* ReleasesCapability::Install(Host& host, const Portal& portal) const {
   ReleaseCache* cache = nullptr;
   if (!portal.registry.empty()) {
     auto& tracker = host.Keep<releases::Tracker>(portal, host.store.engine().key_value());
@@ -55,7 +54,7 @@ absl::Status ReleasesCapability::Install(Host& host) const {
     });
   };
   host.routes.Add({{Method::kGet, "/api/v1/releases", Access::kRead, Read{list}}});
-  return absl::OkStatus();
+  return cache;
 }
 
 }  // namespace api

@@ -6,12 +6,15 @@
 
 namespace api {
 
-// It keeps a ReleaseCache in the host if the portal names a registry.
+class ReleaseCache;
+struct Portal;
+
 struct ReleasesCapability {
   engine::Duration cache_ttl = std::chrono::seconds(30);
 
   std::vector<Flag> Flags();
-  absl::Status Install(Host& host) const;
+  // Returns null unless the portal names a registry.
+  ReleaseCache* Install(Host& host, const Portal& portal) const;
 };
 
 }  // namespace api

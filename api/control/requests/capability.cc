@@ -1,14 +1,10 @@
 #include "api/control/requests/capability.h"
 
 #include "api/control/requests/routes.h"
-#include "api/control/shared/portal.h"
-#include "api/policy/watcher.h"
 
 namespace api {
 
-absl::Status RequestsCapability::Install(Host& host) const {
-  const Portal& portal = *host.Find<Portal>();
-  const auto* watcher = host.Find<policy::Watcher>();
+absl::Status InstallRequests(Host& host, const Portal& portal, const policy::Watcher* watcher) {
   const proposals::Repository repository{
       .directory = portal.policy_repo_dir,
       .base = portal.policy_base,

@@ -2,12 +2,13 @@
 
 #pragma once
 
+#include "api/control/shared/portal.h"
 #include "api/dispatch/host.h"
+#include "api/policy/watcher.h"
 
 namespace api {
 
-struct RequestsCapability {
-  absl::Status Install(Host& host) const;
-};
+// `watcher` is null without a policy directory.
+absl::Status InstallRequests(Host& host, const Portal& portal, const policy::Watcher* watcher);
 
 }  // namespace api

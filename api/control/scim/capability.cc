@@ -6,8 +6,7 @@
 
 #include "api/common/text_file.h"
 #include "api/control/scim/routes.h"
-#include "api/control/shared/limiter.h"
-#include "api/control/shared/portal.h"
+#include "api/control/shared/parts.h"
 #include "api/identity/secrets.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
@@ -80,18 +79,16 @@ std::vector<Flag> ScimCapability::Flags() {
   };
 }
 
-absl::Status ScimCapability::Install(Host& host) const {
-  host.Keep<Provisioning>(Provisioning{!token_hashes.empty(), is_authoritative});
-  AddDirectoryListings(host);
+void ScimCapability::Install(Host& host, const SharedParts& shared) const {
+  AddDirectoryListings(host, shared.provisioning);
   if (token_hashes.empty()) {
-    return absl::OkStatus();
+    return;
   }
-  host.admission.AddGate(host.Keep<ScimGate>(token_hashes, *host.Find<Limiter>()));
-  const std::string base = host.Find<Portal>()->base_url + kScimPrefix;
+  host.admission.AddGate(host.Keep<ScimGate>(token_hashes, shared.limiter));
+  const std::string base = shared.portal.base_url + kScimPrefix;
   AddScimDiscovery(host, base);
   AddScimReads(host, base);
   AddScimWrites(host, base);
-  return absl::OkStatus();
 }
 
 Family ScimCapability::RouteFamily() const {

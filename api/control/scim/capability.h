@@ -5,9 +5,12 @@
 #include <set>
 #include <string>
 
+#include "api/control/shared/provisioning.h"
 #include "api/dispatch/host.h"
 
 namespace api {
+
+struct SharedParts;
 
 struct ScimCapability {
   // SCIM is off if there are none.
@@ -15,8 +18,8 @@ struct ScimCapability {
   bool is_authoritative = false;
 
   std::vector<Flag> Flags();
-  // Keeps the part Provisioning, also if SCIM is off.
-  absl::Status Install(Host& host) const;
+  Provisioning provisioning() const { return {!token_hashes.empty(), is_authoritative}; }
+  void Install(Host& host, const SharedParts& shared) const;
   // Makes the router's own refusals under /scim/v2 SCIM errors.
   Family RouteFamily() const;
 };

@@ -187,10 +187,10 @@ ReadAnswer ReadDirectoryListing(Provisioning mode, DirectoryListings::Show show,
 
 }  // namespace
 
-void AddDirectoryListings(Host& host) {
-  const auto add = [&host](const std::string& path, DirectoryListings::Show show,
-                           const KnownParameters& parameters) {
-    const Read read{std::bind_front(ReadDirectoryListing, *host.Find<Provisioning>(), show)};
+void AddDirectoryListings(Host& host, Provisioning provisioning) {
+  const auto add = [&](const std::string& path, DirectoryListings::Show show,
+                       const KnownParameters& parameters) {
+    const Read read{std::bind_front(ReadDirectoryListing, provisioning, show)};
     host.routes.Add({{Method::kGet, "/api/v1/directory" + path, Access::kRead, read, parameters}});
   };
   add("", &DirectoryListings::Counts, {});

@@ -17,6 +17,6 @@ void AddScimReads(Host& host, const std::string& base);
 // writes.cc
 void AddScimWrites(Host& host, const std::string& base);
 // listings.cc: /api/v1/directory, for the console and the command line.
-void AddDirectoryListings(Host& host);
+void AddDirectoryListings(Host& host, Provisioning provisioning);
 
 }  // namespace api

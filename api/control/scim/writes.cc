@@ -108,7 +108,7 @@ void AddScimWrites(Host& host, const std::string& base) {
                                                        {Method::kPut, "replace"},
                                                        {Method::kPatch, "patch"},
                                                        {Method::kDelete, "delete"}};
-  auto& pool = host.Keep<Workers>(8, 256);
+  auto& pool = host.Keep<Workers>(4, 256);
   for (const bool is_of_users : {true, false}) {
     const std::string path = std::string(kScimPrefix) + (is_of_users ? "Users" : "Groups");
     const std::string noun = is_of_users ? "scim.user." : "scim.group.";

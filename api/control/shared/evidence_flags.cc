@@ -24,9 +24,4 @@ std::vector<Flag> EvidenceCapability::Flags() {
   };
 }
 
-absl::Status EvidenceCapability::Install(Host& host) const {
-  host.Keep<EvidenceCapability>(*this);
-  return absl::OkStatus();
-}
-
 }  // namespace api

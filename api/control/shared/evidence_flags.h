@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "api/dispatch/host.h"
+#include "api/dispatch/flag.h"
 #include "api/policy/evidence/clickhouse.h"
 
 namespace api {
@@ -12,8 +12,6 @@ struct EvidenceCapability {
   std::string verdicts_file;  // Empty: there is none.
 
   std::vector<Flag> Flags();
-  // Keeps a copy of itself, so that later capabilities can find the settings.
-  absl::Status Install(Host& host) const;
 };
 
 }  // namespace api

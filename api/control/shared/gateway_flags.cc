@@ -35,9 +35,10 @@ std::vector<Flag> GatewayCapability::Flags() {
   };
 }
 
-absl::Status GatewayCapability::Install(Host& host) const {
-  host.admission.AddGate(host.Keep<GatewayGate>(host, tokens));
-  return absl::OkStatus();
+GatewayGate& GatewayCapability::Install(Host& host, Limiter& limiter) const {
+  auto& gate = host.Keep<GatewayGate>(host, limiter, tokens);
+  host.admission.AddGate(gate);
+  return gate;
 }
 
 }  // namespace api

@@ -10,7 +10,7 @@ struct GatewayCapability {
   GatewayTokens tokens;
 
   std::vector<Flag> Flags();
-  absl::Status Install(Host& host) const;
+  GatewayGate& Install(Host& host, Limiter& limiter) const;
 };
 
 }  // namespace api

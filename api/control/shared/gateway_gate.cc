@@ -43,9 +43,9 @@ absl::Status CheckTokenStrength(std::string_view token) {
       "must hold at least 32 random characters of hex or base64 (openssl rand -hex 32)");
 }
 
-GatewayGate::GatewayGate(Host& host, GatewayTokens tokens)
+GatewayGate::GatewayGate(Host& host, Limiter& limiter, GatewayTokens tokens)
     : tokens_(std::move(tokens)),
-      limiter_(*host.Find<Limiter>()),
+      limiter_(limiter),
       lookups_(host, "halo_server_gateway_lookups_total", "Answers given to gateways.") {}
 
 void GatewayGate::CountLookup(const char* kind, const char* outcome) {

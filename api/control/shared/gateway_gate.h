@@ -20,7 +20,7 @@ absl::Status CheckTokenStrength(std::string_view token);
 
 class GatewayGate final : public Gate {
  public:
-  GatewayGate(Host& host, GatewayTokens tokens);
+  GatewayGate(Host& host, Limiter& limiter, GatewayTokens tokens);
 
   bool HasTokens() const { return !tokens_.empty(); }
   // Whether any token opens the scope.

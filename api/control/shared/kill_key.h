@@ -1,4 +1,4 @@
-// KillKey: the key that signs the kill list. The host has this part only if one is configured.
+// KillKey: the key that signs the kill list.
 
 #pragma once
 

@@ -12,7 +12,7 @@ namespace api {
 inline constexpr char kNotProvisioned[] = "user is deactivated or not provisioned";
 inline constexpr char kScimIsOff[] = "SCIM provisioning is not enabled on this server";
 
-// A part of the host. Thread-safe; never blocks.
+// Thread-safe; never blocks.
 struct Provisioning {
   bool is_enabled = false;
   bool is_authoritative = false;

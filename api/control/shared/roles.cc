@@ -44,8 +44,8 @@ std::string RolesText(const Caller& caller) {
   return text;
 }
 
-Authorizer::Authorizer(Host& host)
-    : refusals_(*host.Find<RefusalAudit>()),
+Authorizer::Authorizer(Host& host, RefusalAudit& refusals)
+    : refusals_(refusals),
       denied_(host, "halo_server_authz_denied_total", "Requests that lacked a permission.") {}
 
 void Authorizer::Grant(Call& call) {

@@ -19,7 +19,7 @@ std::string RolesText(const Caller& caller);
 // Thread-safe; never blocks.
 class Authorizer {
  public:
-  explicit Authorizer(Host& host);
+  Authorizer(Host& host, RefusalAudit& refusals);
 
   // Adds the roles of the caller's groups in the call's policy, and the permissions of all roles.
   static void Grant(Call& call);

@@ -46,17 +46,18 @@ std::vector<Flag> TokensCapability::Flags() {
            read_key}};
 }
 
-absl::Status TokensCapability::Install(Host& host) const {
-  AddRevocationRoutes(host);
+void TokensCapability::Install(Host& host, const SharedParts& shared,
+                               const Sessions& sessions) const {
+  AddRevocationRoutes(host, shared);
   if (!workload_key) {
     const Immediate no_exchange{
         [](const Call&) { return OAuthError(404, "unsupported_grant_type", kNoWorkloadKey); }};
     const Immediate no_egress{[](const Call&) { return ControlError(404, kNoWorkloadKey); }};
     AddExchangeRoutes(host, no_exchange);
     host.routes.Add({{Method::kPost, kEgressPath, Access::kPublic, no_egress}});
-    return absl::OkStatus();
+    return;
   }
-  TokenService& service = host.Keep<TokenService>(host, *workload_key);
+  TokenService& service = host.Keep<TokenService>(host.store, shared, sessions, *workload_key);
   const auto answer = [&service](const Call& call) {
     Response response = AnswerExchange(service, call);
     // The transport adds this header to the answers under /api/.
@@ -67,7 +68,6 @@ absl::Status TokensCapability::Install(Host& host) const {
                                    .run = answer,
                                    .park = std::bind_front(AwaitIssuerKeys, std::ref(service))});
   AddEgressRoute(host, service);
-  return absl::OkStatus();
 }
 
 }  // namespace api

@@ -7,11 +7,14 @@
 
 namespace api {
 
+class Sessions;
+struct SharedParts;
+
 struct TokensCapability {
   std::optional<Ed25519Key> workload_key;
 
   std::vector<Flag> Flags();
-  absl::Status Install(Host& host) const;
+  void Install(Host& host, const SharedParts& shared, const Sessions& sessions) const;
 };
 
 }  // namespace api

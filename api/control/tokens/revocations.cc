@@ -236,14 +236,14 @@ absl::StatusOr<JsonValue> SubjectRevocationJson(const engine::View& view,
                            : ParseJson(RevocationText(Revocation::From(*stored))).value.value();
 }
 
-void AddRevocationRoutes(Host& host) {
+void AddRevocationRoutes(Host& host, const SharedParts& shared) {
   host.routes.Add({
       {Method::kPost, "/api/v1/revocations", Access::kAdmin,
        Mutate{.prepare = PrepareCredentialRevocation,
               .unavailable_text = "state store unavailable"}},
       {Method::kGet, "/api/v1/revocations", Access::kAdmin,
        ProvenRead{.show = ListRevocations, .is_stamped = true, .without_store = StateUnavailable}},
-      GatewayDirectoryRoute(*host.Find<GatewayGate>(), host.Find<Provisioning>()->is_enabled),
+      GatewayDirectoryRoute(shared.gateways, shared.provisioning.is_enabled),
   });
 }
 

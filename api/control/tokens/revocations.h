@@ -3,6 +3,7 @@
 #pragma once
 
 #include "api/common/json.h"
+#include "api/control/shared/parts.h"
 #include "api/dispatch/host.h"
 
 namespace api {
@@ -12,6 +13,6 @@ namespace api {
 // Thread-safe; never blocks.
 absl::StatusOr<JsonValue> SubjectRevocationJson(const engine::View& view, std::string_view subject);
 
-void AddRevocationRoutes(Host& host);
+void AddRevocationRoutes(Host& host, const SharedParts& shared);
 
 }  // namespace api

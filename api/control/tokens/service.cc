@@ -38,13 +38,14 @@ bool FollowsLogout(const Credential& credential, std::int64_t ended) {
 
 }  // namespace
 
-TokenService::TokenService(Host& host, const Ed25519Key& workload_key)
+TokenService::TokenService(Store& store, const SharedParts& shared, const Sessions& sessions,
+                           const Ed25519Key& workload_key)
     : key(workload_key),
-      store(host.store),
-      limiter(*host.Find<Limiter>()),
-      refusals(*host.Find<RefusalAudit>()),
-      sessions(*host.Find<Sessions>()),
-      provisioning(*host.Find<Provisioning>()) {}
+      store(store),
+      limiter(shared.limiter),
+      refusals(shared.refusals),
+      sessions(sessions),
+      provisioning(shared.provisioning) {}
 
 absl::StatusOr<std::optional<Response>> TokenService::Rule(const Call& call,
                                                            const Judge& judge) const {

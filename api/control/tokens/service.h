@@ -8,8 +8,7 @@
 #include <string>
 
 #include "api/control/people/sessions.h"
-#include "api/control/shared/limiter.h"
-#include "api/control/shared/refusals.h"
+#include "api/control/shared/parts.h"
 #include "api/control/tokens/issuers.h"
 #include "api/control/tokens/oauth.h"
 
@@ -26,7 +25,8 @@ struct TokenRuling {
 struct TokenService {
   using Judge = std::function<absl::StatusOr<TokenRuling>(const engine::DecideContext&)>;
 
-  TokenService(Host& host, const Ed25519Key& workload_key);
+  TokenService(Store& store, const SharedParts& shared, const Sessions& sessions,
+               const Ed25519Key& workload_key);
   // Fetches hand their requests to the pool, so they end first.
   ~TokenService() { issuers.Stop(); }
 
@@ -52,7 +52,7 @@ struct TokenService {
   const Sessions& sessions;
   const Provisioning provisioning;
   Issuers issuers;
-  Workers pool{8, 4096};
+  Workers pool{4, 4096};
 };
 
 // Returns the store's clock in seconds since 1970.

@@ -50,7 +50,7 @@ std::vector<Flag> MaintenanceCapability::Flags() {
   };
 }
 
-absl::Status MaintenanceCapability::Install(Host& host) const {
+void MaintenanceCapability::Install(Host& host) const {
   host.Keep<Sweeper>(host.store.engine().key_value());
   const auto& compactor = host.Keep<Compaction>(host.store.engine(), compaction);
   host.Keep<Ticker>("expiry", std::chrono::seconds(1),
@@ -67,7 +67,6 @@ absl::Status MaintenanceCapability::Install(Host& host) const {
     AddLeader(compactor.elector(), samples);
     AddClockSkew(compactor.clock_skew(), samples);
   });
-  return absl::OkStatus();
 }
 
 }  // namespace api

@@ -12,7 +12,7 @@ struct MaintenanceCapability {
   CompactionOptions compaction = {.retentions = *engine::ParseRetentions(schemas::Streams(), "")};
 
   std::vector<Flag> Flags();
-  absl::Status Install(Host& host) const;
+  void Install(Host& host) const;
 };
 
 // Adds nothing until the skew has been measured.

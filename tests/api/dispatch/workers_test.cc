@@ -1,6 +1,8 @@
 #include "api/dispatch/workers.h"
 
 #include <atomic>
+#include <filesystem>
+#include <fstream>
 #include <latch>
 #include <memory>
 #include <stdexcept>
@@ -10,6 +12,7 @@
 
 #include "api/dispatch/ticker.h"
 #include "tests/support/logs.h"
+#include "tests/support/poll.h"
 
 namespace api {
 namespace {
@@ -21,6 +24,26 @@ TEST(WorkersTest, RunsWhatItTakes) {
     ASSERT_TRUE(workers.Run([&done] { done.count_down(); }));
   }
   done.wait();
+}
+
+TEST(WorkersTest, ThreadsStartWithTheWorkAndEndWithoutIt) {
+  const auto running = [] {
+    return std::ranges::count_if(std::filesystem::directory_iterator("/proc/self/task"),
+                                 [](const auto& task) {
+                                   std::string name;
+                                   std::ifstream(task.path() / "comm") >> name;
+                                   return name == "worker";
+                                 });
+  };
+  Workers workers(3, 20, 1, std::chrono::milliseconds(10));
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_TRUE(support::Eventually([&] { return running() == 0; }));
+    const auto together = std::make_shared<std::latch>(4);
+    for (int i = 0; i < 3; ++i) {
+      ASSERT_TRUE(workers.Run([together] { together->arrive_and_wait(); }));
+    }
+    together->arrive_and_wait();
+  }
 }
 
 TEST(WorkersTest, AFullQueueRefuses) {

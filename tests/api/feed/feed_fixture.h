@@ -149,7 +149,7 @@ class Half {
   std::unique_ptr<api::Store> store_;
   const projections::Registry registry_ = projections::Registry::Stock();
   std::optional<api::Feed> feed_;
-  api::Workers workers_{2, 64};  // Ends first: its tasks use the rest.
+  api::Workers workers_{1, 64};  // Ends first: its tasks use the rest.
 };
 
 // The next events that say something, within half a minute: at least `count`, or up to the end.

@@ -85,7 +85,7 @@ class LongListTest : public testing::Test {
   const projections::Registry registry_ = projections::Registry::Stock();
   SpecSchemas schemas_;
   std::unique_ptr<Store> store_;
-  Workers workers_{2, 16};
+  Workers workers_{1, 16};
   std::optional<Dispatcher> dispatcher_;
 };
 

@@ -71,7 +71,7 @@ class Life {
   SpecSchemas schemas_;
   Reconciliations reconciliations_;
   std::unique_ptr<Store> store_;
-  Workers workers_{2, 16};
+  Workers workers_{1, 16};
   std::optional<Dispatcher> dispatcher_;
   std::unique_ptr<Settling> settling_;
 };

@@ -1,0 +1,58 @@
+#include "api/server/capabilities.h"
+
+#include "api/control/budgets/capability.h"
+#include "api/control/console/capability.h"
+#include "api/control/console/self_service.h"
+#include "api/control/fleet/scripts.h"
+#include "api/control/requests/capability.h"
+#include "api/control/shared/parts.h"
+#include "api/openapi/capability.h"
+
+namespace api {
+namespace {
+
+const SharedParts& InstallSharedParts(const Capabilities& settings, Host& host) {
+  using std::get;
+  auto& limiter = host.Keep<Limiter>(host);
+  auto& refusals = host.Keep<RefusalAudit>(host.store.committer());
+  auto& authorizer = host.Keep<Authorizer>(host, refusals);
+  get<CredentialsCapability>(settings).Install(host, limiter);
+  GatewayGate& gateways = get<GatewayCapability>(settings).Install(host, limiter);
+  return host.Keep<SharedParts>(SharedParts{
+      limiter, refusals, authorizer, gateways, get<PortalCapability>(settings).portal,
+      get<ControlCapability>(settings).kill_key, get<ScimCapability>(settings).provisioning()});
+}
+
+}  // namespace
+
+// Each line gets what it needs from the lines above it, so a wrong order does not compile.
+absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& settings, Host& host) {
+  using std::get;
+  const auto& evidence = get<EvidenceCapability>(settings);
+  const auto& people = get<PeopleCapability>(settings);
+
+  const SharedParts& shared = InstallSharedParts(settings, host);
+  InstallKillsAndAudit(host, shared);
+  policy::Watcher* policy = get<PolicyCapability>(settings).Install(host, shared, evidence);
+  AddEnrollmentScripts(host, shared.portal);
+  ReleaseCache* releases = get<ReleasesCapability>(settings).Install(host, shared.portal);
+  get<ScimCapability>(settings).Install(host, shared);
+  const Fleet& fleet = get<FleetCapability>(settings).Install(host, shared, releases);
+  const Sessions& sessions = people.Install(host, shared, policy);
+  RETURN_IF_ERROR(InstallRequests(host, shared.portal, policy));
+  get<TokensCapability>(settings).Install(host, shared, sessions);
+  InstallBudgets(host, shared.gateways);
+  get<ExportCapability>(settings).Install(host);
+  AddSelfServiceRoutes(host, shared, /*is_login_off=*/!people.dev_user.empty());
+  InstallConsole(host, fleet, policy);
+
+  get<ResourcesCapability>(settings).Install(host);
+  get<FeedCapability>(settings).Install(host);
+  InstallOpenApi(host);
+
+  get<MaintenanceCapability>(settings).Install(host);
+  RETURN_IF_ERROR(get<ControllerCapability>(settings).Install(host, shared, evidence, policy));
+  return policy;
+}
+
+}  // namespace api
