@@ -2,8 +2,10 @@
 //
 // The I/O thread never blocks, so a handler that has to ask the store for more than a flight
 // brings hands the rest of its work over here, with the responder in it. Long reads run here, too,
-// and may take seconds each: they have threads of their own, half of all, which get a processor
-// only where nobody else of the process wants it.
+// and may take seconds each: they have threads of their own, which get a processor only where
+// nobody else of the process wants it.
+//
+// A thread starts when a task finds none that is free, and ends after a while without work.
 
 #pragma once
 
@@ -25,17 +27,19 @@ enum class Work {
 // Thread-safe; Run never blocks.
 class Workers {
  public:
-  // At least one thread, and `max_queue` places to wait, for each sort of work. REQUIRES:
-  // threads > 0.
-  Workers(int threads, std::size_t max_queue);
+  // `threads` and `long_threads` are the most that run short and long work. Each sort has
+  // `max_queue` places to wait. REQUIRES: both numbers of threads are positive.
+  Workers(int threads, std::size_t max_queue, int long_threads = 1,
+          engine::Duration idle_time = std::chrono::seconds(30));
   // Finishes the tasks under way and drops those that wait: what they hold is destroyed, so a
   // responder in one answers 500.
   ~Workers();
   Workers(const Workers&) = delete;
   Workers& operator=(const Workers&) = delete;
 
-  // Queues the task. False when the queue is full or the workers are stopping; the task is
-  // dropped then.
+  // Queues the task. False when the queue is full, the workers are stopping, or the system gives
+  // them no thread; the task is dropped then. A new thread has the caller's priority, so long work
+  // must not queue short work.
   bool Run(std::function<void()> task, Work work = Work::kShort);
 
  private:
@@ -43,17 +47,21 @@ class Workers {
   struct Queue {
     std::deque<std::function<void()>> tasks;
     engine::CondVar arrived;
+    std::size_t idle = 0;  // Threads that wait for a task.
+    std::vector<engine::Thread> threads;
+    std::vector<std::size_t> vacant;  // The places in `threads` that have none running.
   };
 
   Queue& QueueOf(Work work) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Loop(Work work);
+  void StartThread(Queue& queue) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Loop(Queue& queue, std::size_t place);
 
   const std::size_t max_queue_;
+  const engine::Duration idle_time_;
   engine::Mutex mutex_;
   Queue short_ ABSL_GUARDED_BY(mutex_);
   Queue long_ ABSL_GUARDED_BY(mutex_);
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
-  std::vector<engine::Thread> threads_;
 };
 
 }  // namespace api
