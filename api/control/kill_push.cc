@@ -33,41 +33,35 @@ engine::Digest KillDigest(const engine::View& view) {
 
 }  // namespace
 
-class KillPush::Watcher final : public BodySource {
+class KillPush::Watcher final : public Stream {
  public:
-  Watcher(KillPush& push, Call call, SignedKillListPtr first, std::uint64_t outages)
-      : push_(push), call_(std::move(call)), outages_(outages), held_(std::move(first)) {}
-  ~Watcher() override { push_.Leave(this, call_.caller.device); }
-
-  void Start(std::function<void()> wake) override {
-    engine::MutexLock lock(push_.mutex_);
-    push_.wakes_[this] = std::move(wake);
-  }
+  Watcher(KillPush& push, const Call& call, SignedKillListPtr first, std::uint64_t outages)
+      : Stream(push, call, call.caller.device),
+        push_(push),
+        outages_(outages),
+        held_(std::move(first)) {}
 
   Piece Next() override {
-    if (!repeat_at_) {
-      return {"retry: 1000\n" + Event()};
+    if (!has_begun()) {
+      return {Event("killswitch", held_->envelope)};
     }
     const Latest latest = ReadLatest();
-    if (is_ending_ ||
+    if (is_ending() ||
         !GUARD("kill-push.outage", latest.outages == outages_ && !latest.answer_by.HasPassed())) {
       return {"", true};
     }
     if (latest.list == nullptr || latest.list->issued.at <= held_->issued.at) {
       return {};
     }
-    if (!GUARD("kill-push.credential",
-               push_.admission_.StillAdmits(call_, ProvenView(latest.view)))) {
+    if (!GUARD("kill-push.credential", IsStillAdmitted(latest.view))) {
       return {"", true};
     }
-    if (latest.list->digest == held_->digest && !repeat_at_->HasPassed()) {
+    if (latest.list->digest == held_->digest && !IsHeartbeatDue()) {
       return {};
     }
     held_ = latest.list;
-    return {Event()};
+    return {Event("killswitch", held_->envelope)};
   }
-
-  void End() override { is_ending_ = true; }
 
  private:
   Latest ReadLatest() const {
@@ -75,24 +69,24 @@ class KillPush::Watcher final : public BodySource {
     return push_.latest_;
   }
 
-  std::string Event() {
-    repeat_at_ = engine::Deadline::After(kPushRepeat);
-    return "event: killswitch\ndata: " + held_->envelope + "\n\n";
-  }
-
   KillPush& push_;
-  const Call call_;
   const std::uint64_t outages_;
   SignedKillListPtr held_;
-  std::optional<engine::Deadline> repeat_at_;  // Empty before the first event.
-  bool is_ending_ = false;
 };
 
 KillPush::KillPush(Host& host, KillSigner& signer)
-    : store_(host.store),
-      admission_(host.admission),
+    : EventFeed(
+          host.admission,
+          {.heartbeat = kPushRepeat,
+           .most = MaxKillWatchers(),
+           // A tenth of the places is kept for gateways.
+           .most_with_owner = MaxKillWatchers() * 9 / 10,
+           .most_of_owner = kMaxWatchesPerDevice,
+           .too_many_of_owner =
+               ControlError(429, "this device has too many open watches").With("Retry-After", "60"),
+           .too_many = "too many watchers; poll the kill list instead"}),
+      store_(host.store),
       signer_(signer),
-      max_watchers_(MaxKillWatchers()),
       thread_("kill-push", [this] {
         while (WaitUntilDue()) {
           store_.main().coalescer().JoinStamped(std::bind_front(&KillPush::Publish, this));
@@ -109,21 +103,11 @@ KillPush::~KillPush() {
 }
 
 Response KillPush::Watch(const Call& call, SignedKillListPtr first) {
-  const std::string& device = call.caller.device;
   engine::MutexLock lock(mutex_);
-  if (!GUARD("kill-push.per-device", devices_.count(device) < kMaxWatchesPerDevice)) {
-    return ControlError(429, "this device has too many open watches").With("Retry-After", "60");
+  if (std::optional<Response> refusal = RefuseIfFull(call.caller.device)) {
+    return *std::move(refusal);
   }
-  // A tenth of the places is kept for gateways.
-  const bool has_share = device.empty() || devices_.size() < max_watchers_ * 9 / 10;
-  if (!GUARD("kill-push.bounded", has_share && wakes_.size() < max_watchers_)) {
-    return ControlError(503, "too many watchers; poll the kill list instead")
-        .With("Retry-After", "10");
-  }
-  if (!device.empty()) {
-    devices_.insert(device);
-  }
-  if (wakes_.empty()) {
+  if (!HasStreams()) {
     // A subscriber also makes a replica behind a pooler poll for commits.
     subscription_ = store_.recent().Subscribe([weak = weak_from_this()] {
       if (const auto push = weak.lock()) {
@@ -132,30 +116,13 @@ Response KillPush::Watch(const Call& call, SignedKillListPtr first) {
     });
     changed_.Signal();
   }
-  const auto watcher = std::make_shared<Watcher>(*this, call, std::move(first), latest_.outages);
-  wakes_[watcher.get()] = [] {};
-  Response response;
-  response.content_type = "text/event-stream";
-  response.source = watcher;
-  return response.With("X-Accel-Buffering", "no");
+  return Open(std::make_shared<Watcher>(*this, call, std::move(first), latest_.outages));
 }
 
-void KillPush::Leave(Watcher* watcher, const std::string& device) {
-  engine::MutexLock lock(mutex_);
-  wakes_.erase(watcher);
-  if (!device.empty()) {
-    devices_.erase(devices_.find(device));
-  }
-  if (wakes_.empty()) {
-    store_.recent().Unsubscribe(subscription_);
-    latest_ = {};
-    give_up_.reset();
-  }
-}
-
-std::size_t KillPush::watchers() const {
-  engine::MutexLock lock(mutex_);
-  return wakes_.size();
+void KillPush::OnLastStreamClosed() {
+  store_.recent().Unsubscribe(subscription_);
+  latest_ = {};
+  give_up_.reset();
 }
 
 bool KillPush::IsOutdated() const {
@@ -165,7 +132,7 @@ bool KillPush::IsOutdated() const {
 // This runs under the follower's lock, where the coalescer must not be called.
 void KillPush::OnNewView() {
   engine::MutexLock lock(mutex_);
-  if (!wakes_.empty() && IsOutdated()) {
+  if (HasStreams() && IsOutdated()) {
     changed_.Signal();
   }
 }
@@ -173,7 +140,7 @@ void KillPush::OnNewView() {
 bool KillPush::WaitUntilDue() {
   engine::MutexLock lock(mutex_);
   while (!is_stopping_) {
-    const bool is_idle = wakes_.empty() || is_asking_;
+    const bool is_idle = !HasStreams() || is_asking_;
     if (!is_idle && (due_.HasPassed() || (!give_up_ && IsOutdated()))) {
       is_asking_ = true;
       latest_.answer_by = engine::Deadline::After(2 * kPushPatience).EarlierOf(latest_.answer_by);
@@ -186,7 +153,7 @@ bool KillPush::WaitUntilDue() {
 
 void KillPush::Publish(const absl::StatusOr<engine::ViewPtr>& view) {
   const auto list = view.ok() ? signer_.Sign(ProvenView(*view)) : view.status();
-  std::vector<std::function<void()>> wakes;
+  bool is_news = false;
   {
     engine::MutexLock lock(mutex_);
     is_asking_ = false;
@@ -194,13 +161,12 @@ void KillPush::Publish(const absl::StatusOr<engine::ViewPtr>& view) {
       latest_.answer_by = engine::Deadline::Infinite();
     }
     due_ = engine::Deadline::After(list.ok() ? kPushCheckInterval : kPushRetryInterval);
-    bool is_news = false;
     if (list.ok() && (*list)->digest == KillDigest(**view)) {
       is_news = latest_.list == nullptr || latest_.list->digest != (*list)->digest;
       latest_.list = *list;
       latest_.view = *view;
     }
-    if (list.ok() || wakes_.empty()) {
+    if (list.ok() || !HasStreams()) {
       give_up_.reset();
     } else if (!give_up_) {
       give_up_ = engine::Deadline::After(kPushPatience);
@@ -208,15 +174,10 @@ void KillPush::Publish(const absl::StatusOr<engine::ViewPtr>& view) {
       ++latest_.outages;
       is_news = true;
     }
-    if (is_news) {
-      for (const auto& [watcher, wake] : wakes_) {
-        wakes.push_back(wake);
-      }
-    }
   }
   changed_.Signal();
-  for (const std::function<void()>& wake : wakes) {
-    wake();
+  if (is_news) {
+    WakeAll();
   }
 }
 

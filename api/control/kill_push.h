@@ -5,26 +5,23 @@
 
 #pragma once
 
-#include <functional>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 
 #include "api/control/kill_signer.h"
+#include "api/dispatch/event_feed.h"
 #include "api/dispatch/host.h"
 
 namespace api {
 
-// Thread-safe; never blocks. It must be owned by a shared_ptr, and outlive the I/O thread.
-class KillPush : public std::enable_shared_from_this<KillPush> {
+// Thread-safe; never blocks. It must be owned by a shared_ptr.
+class KillPush : public EventFeed, public std::enable_shared_from_this<KillPush> {
  public:
   KillPush(Host& host, KillSigner& signer);
-  ~KillPush();
+  ~KillPush() override;
 
   // Returns a stream that begins with `first`, or the refusal if the caller gets no place.
   Response Watch(const Call& call, SignedKillListPtr first);
-  std::size_t watchers() const;
 
  private:
   class Watcher;
@@ -36,7 +33,7 @@ class KillPush : public std::enable_shared_from_this<KillPush> {
     engine::Deadline answer_by = engine::Deadline::Infinite();
   };
 
-  void Leave(Watcher* watcher, const std::string& device);
+  void OnLastStreamClosed() override;
   bool IsOutdated() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnNewView();
   // Returns false once the server stops.
@@ -44,13 +41,8 @@ class KillPush : public std::enable_shared_from_this<KillPush> {
   void Publish(const absl::StatusOr<engine::ViewPtr>& view);
 
   Store& store_;
-  const Admission& admission_;
   KillSigner& signer_;
-  const std::size_t max_watchers_;
-  mutable engine::Mutex mutex_;
   engine::CondVar changed_;
-  std::map<Watcher*, std::function<void()>> wakes_ ABSL_GUARDED_BY(mutex_);
-  std::multiset<std::string> devices_ ABSL_GUARDED_BY(mutex_);
   std::uint64_t subscription_ ABSL_GUARDED_BY(mutex_) = 0;
   Latest latest_ ABSL_GUARDED_BY(mutex_);
   engine::Deadline due_ ABSL_GUARDED_BY(mutex_) = engine::Deadline::After({});

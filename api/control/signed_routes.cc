@@ -65,7 +65,7 @@ void AddSignedKillRoutes(Host& host, const SharedParts& shared) {
         {{Method::kGet, route.path, route.access, ProvenRead{.show = show, .is_stamped = true}}});
   }
   host.metrics.emplace_back([&push](Samples& samples) {
-    samples.Gauge("halo_killswitch_watchers", "Open watches of the kill list.", push.watchers());
+    samples.Gauge("halo_killswitch_watchers", "Open watches of the kill list.", push.streams());
   });
 }
 

@@ -1,9 +1,9 @@
 # What a capability is made of: routes, flags, credentials, the store's lanes, background work.
 dispatch_lib = static_library('dispatch',
   files('admission.cc', 'body.cc', 'caller.cc', 'commit.cc', 'cursor.cc', 'dispatcher.cc',
-        'flag.cc', 'idempotency.cc', 'leader_job.cc', 'listing.cc', 'mutation.cc', 'parameters.cc',
-        'past.cc', 'readiness.cc', 'recent.cc', 'seal.cc', 'snapshots.cc', 'store.cc',
-        'store_response.cc', 'ticker.cc', 'workers.cc'),
+        'event_feed.cc', 'flag.cc', 'idempotency.cc', 'leader_job.cc', 'listing.cc',
+        'mutation.cc', 'parameters.cc', 'past.cc', 'readiness.cc', 'recent.cc', 'seal.cc',
+        'snapshots.cc', 'store.cc', 'store_response.cc', 'ticker.cc', 'workers.cc'),
   include_directories: root_inc, link_with: version_lib,
   dependencies: [pch_dep, engine_dep, http_dep, identity_dep, projections_dep, schemas_dep])
 dispatch_dep = declare_dependency(link_with: dispatch_lib, include_directories: root_inc,

@@ -49,7 +49,7 @@ void InstallConsole(Host& host, const Fleet& fleet, policy::Source* policy) {
        KnownParameters{.single = {"posture"}}},
   });
   host.metrics.emplace_back([&changes](Samples& samples) {
-    samples.Gauge("halo_change_streams", "Open streams of /api/v1/changes.", changes.listeners());
+    samples.Gauge("halo_change_streams", "Open streams of /api/v1/changes.", changes.streams());
   });
 }
 

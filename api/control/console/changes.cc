@@ -23,31 +23,20 @@ bool HaveSourcesChanged(const ListSources& before, const ListSources& now) {
 
 }  // namespace
 
-class ChangeFeed::Listener final : public BodySource {
+class ChangeFeed::Listener final : public Stream {
  public:
-  Listener(ChangeFeed& feed, Call call, const Sample& first)
-      : feed_(feed),
-        call_(std::move(call)),
+  Listener(ChangeFeed& feed, const Call& call, const std::string& user, const Sample& first)
+      : Stream(feed, call, user),
+        feed_(feed),
         seen_(first.number),
-        versions_(VersionsFor(call_.caller, first.sources)),
-        greeting_("retry: 1000\n" + Event({}, *first.sources.view)) {}
-
-  ~Listener() override {
-    engine::MutexLock lock(feed_.mutex_);
-    feed_.wakes_.erase(this);
-    feed_.users_.erase(feed_.users_.find(CanonicalUser(call_.caller.actor)));
-  }
-
-  void Start(std::function<void()> wake) override {
-    engine::MutexLock lock(feed_.mutex_);
-    feed_.wakes_[this] = std::move(wake);
-  }
+        versions_(VersionsFor(call.caller, first.sources)),
+        greeting_(Announce({}, *first.sources.view)) {}
 
   Piece Next() override {
     if (!greeting_.empty()) {
       return {std::exchange(greeting_, "")};
     }
-    if (is_ending_) {
+    if (is_ending()) {
       return LastEvent("shutdown");
     }
     const Sample sample = feed_.latest();
@@ -59,80 +48,74 @@ class ChangeFeed::Listener final : public BodySource {
       return LastEvent("store");
     }
     const engine::ViewPtr& view = sample.sources.view;
-    if (!GUARD("changes.session", feed_.admission_.StillAdmits(call_, ProvenView(view)))) {
+    if (!GUARD("changes.session", IsStillAdmitted(view))) {
       return LastEvent("session");
     }
     JsonArray lists;
-    for (const auto& [list, version] : VersionsFor(call_.caller, sample.sources)) {
+    for (const auto& [list, version] : VersionsFor(call().caller, sample.sources)) {
       if (std::exchange(versions_[list], version) != version) {
         lists.emplace_back(list);
       }
     }
-    return {!lists.empty() || heartbeat_.HasPassed() ? Event(lists, *view) : ""};
+    return {!lists.empty() || IsHeartbeatDue() ? Announce(lists, *view) : ""};
   }
-
-  void End() override { is_ending_ = true; }
 
  private:
-  static Piece LastEvent(const std::string& reason) {
-    return {"event: end\ndata: {\"reason\":\"" + reason + "\"}\n\n", true};
+  Piece LastEvent(const char* reason) {
+    return {Event("end", CanonicalJson(JsonObject{{"reason", reason}})), true};
   }
 
-  std::string Event(const JsonArray& lists, const engine::View& view) {
-    heartbeat_ = engine::Deadline::After(kChangesHeartbeat);
+  std::string Announce(const JsonArray& lists, const engine::View& view) {
     JsonObject data;
     if (!lists.empty()) {
       data["lists"] = lists;
     }
-    if (call_.caller.is_admin) {
+    if (call().caller.is_admin) {
       data["tx"] = engine::Raw(view.tx);
     }
-    const std::string name = lists.empty() ? "live" : "change";
-    return "event: " + name + "\ndata: " + CanonicalJson(data) + "\n\n";
+    return Event(lists.empty() ? "live" : "change", CanonicalJson(data));
   }
 
   ChangeFeed& feed_;
-  const Call call_;
   std::uint64_t seen_;
   ListVersions versions_;
-  engine::Deadline heartbeat_ = engine::Deadline::Infinite();
   std::string greeting_;
-  bool is_ending_ = false;
 };
 
 ChangeFeed::ChangeFeed(const Host& host, policy::Source* policy, ReleaseCache* releases)
-    : store_(host.store), admission_(host.admission), policy_(policy), releases_(releases) {}
+    : EventFeed(host.admission,
+                {.heartbeat = kChangesHeartbeat,
+                 .most = kMaxChangeStreams,
+                 .most_with_owner = kMaxChangeStreams,
+                 .most_of_owner = kMaxChangeStreamsPerUser,
+                 .too_many_of_owner =
+                     ControlError(429, "you have too many open pages").With("Retry-After", "10"),
+                 .too_many = "this server has too many open pages"}),
+      store_(host.store),
+      policy_(policy),
+      releases_(releases) {}
 
 Response ChangeFeed::Listen(const Call& call, const ProvenView& view) {
   const std::string user = CanonicalUser(call.caller.actor);
   Sample first{.sources = SourcesBesideView()};
   first.sources.view = view.ptr();
-  {
-    engine::MutexLock lock(mutex_);
-    if (!GUARD("changes.per-user", users_.count(user) < kMaxChangeStreamsPerUser)) {
-      return ControlError(429, "you have too many open pages").With("Retry-After", "10");
-    }
-    if (!GUARD("changes.bounded", users_.size() < kMaxChangeStreams)) {
-      return ControlError(503, "this server has too many open pages").With("Retry-After", "10");
-    }
-    users_.insert(user);
-    first.number = begun_;  // A sample that is under way may be older than `view`.
+  engine::MutexLock lock(mutex_);
+  if (std::optional<Response> refusal = RefuseIfFull(user)) {
+    return *std::move(refusal);
   }
-  Response response;
-  response.content_type = "text/event-stream";
-  response.source = std::make_shared<Listener>(*this, call, first);
-  return response.With("X-Accel-Buffering", "no");
+  first.number = begun_;  // A sample that is under way may be older than `view`.
+  return Open(std::make_shared<Listener>(*this, call, user, first));
 }
 
 void ChangeFeed::Tick() {
   Sample sample;
   {
     engine::MutexLock lock(mutex_);
-    if (users_.empty()) {
+    if (!HasStreams()) {
       latest_ = {};  // An old view would keep its state in memory.
       give_up_ = engine::Deadline::Infinite();
     }
-    if (users_.empty() || !due_.HasPassed()) {
+    if (!HasStreams() || !due_.HasPassed()) {
       return;
     }
     due_ = engine::Deadline::Infinite();
@@ -190,31 +173,27 @@ void ChangeFeed::CheckReleases() {
 void ChangeFeed::Publish(Sample sample, const absl::StatusOr<engine::ViewPtr>& view) {
   sample.sources.view = view.value_or(nullptr);
   sample.is_store_away = !view.ok();
-  engine::MutexLock lock(mutex_);
-  const bool is_news = view.ok() ? HaveSourcesChanged(latest_.sources, sample.sources)
-                                 : GUARD_AGAINST("changes.outage", give_up_.HasPassed());
-  due_ = engine::Deadline::After(is_news ? kPauseAfterChange : kPauseWithoutChange);
-  if (view.ok() || is_news) {
-    latest_ = std::move(sample);
-  }
-  if (view.ok()) {
-    give_up_ = engine::Deadline::Infinite();
+  bool is_news = false;
+  {
+    engine::MutexLock lock(mutex_);
+    is_news = view.ok() ? HaveSourcesChanged(latest_.sources, sample.sources)
+                        : GUARD_AGAINST("changes.outage", give_up_.HasPassed());
+    due_ = engine::Deadline::After(is_news ? kPauseAfterChange : kPauseWithoutChange);
+    if (view.ok() || is_news) {
+      latest_ = std::move(sample);
+    }
+    if (view.ok()) {
+      give_up_ = engine::Deadline::Infinite();
+    }
   }
   if (is_news) {
-    for (const auto& [listener, wake] : wakes_) {
-      wake();
-    }
+    WakeAll();
   }
 }
 
 ChangeFeed::Sample ChangeFeed::latest() const {
   engine::MutexLock lock(mutex_);
   return latest_;
-}
-
-std::size_t ChangeFeed::listeners() const {
-  engine::MutexLock lock(mutex_);
-  return users_.size();
 }
 
 }  // namespace api

@@ -1,23 +1,21 @@
 // ChangeFeed: tells open pages which lists have changed, as server-sent events.
 //
 // While anybody listens, it asks for a proven view a few times a second, which also works behind a
-// pooler. Listeners have no queues: each compares the newest sample with what it last announced.
+// pooler.
 
 #pragma once
 
-#include <map>
 #include <memory>
-#include <optional>
-#include <set>
 
 #include "api/control/console/changed_lists.h"
 #include "api/control/releases/cache.h"
+#include "api/dispatch/event_feed.h"
 #include "api/dispatch/host.h"
 
 namespace api {
 
-// Thread-safe; never blocks. It must be owned by a shared_ptr, and outlive the I/O thread.
-class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
+// Thread-safe; never blocks. It must be owned by a shared_ptr.
+class ChangeFeed : public EventFeed, public std::enable_shared_from_this<ChangeFeed> {
  public:
   ChangeFeed(const Host& host, policy::Source* policy, ReleaseCache* releases);
 
@@ -25,7 +23,6 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
   Response Listen(const Call& call, const ProvenView& view);
   // Takes a sample if one is due. Only one thread may call it.
   void Tick();
-  std::size_t listeners() const;
 
  private:
   class Listener;
@@ -41,15 +38,11 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
   Sample latest() const;
 
   Store& store_;
-  const Admission& admission_;
   policy::Source* const policy_;  // These two are null unless they are configured.
   ReleaseCache* const releases_;
   std::atomic<std::uint64_t> releases_version_ = 0;
   engine::Deadline releases_due_ = engine::Deadline::After({});
 
-  mutable engine::Mutex mutex_;
-  std::map<Listener*, std::function<void()>> wakes_ ABSL_GUARDED_BY(mutex_);
-  std::multiset<std::string> users_ ABSL_GUARDED_BY(mutex_);
   std::uint64_t begun_ ABSL_GUARDED_BY(mutex_) = 0;  // The number of the last sample asked for.
   Sample latest_ ABSL_GUARDED_BY(mutex_);
   engine::Deadline due_ ABSL_GUARDED_BY(mutex_) = engine::Deadline::After({});
