@@ -6,6 +6,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/text_file.h"
+#include "api/identity/discovery.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
@@ -51,9 +52,14 @@ KeySource::~KeySource() {
   thread_.Join();
 }
 
-std::shared_ptr<const KeySet> KeySource::Keys() const {
+bool KeySource::HaveKeysExpired() const {
+  return options_.workload_lifetime &&
+         GUARD_AGAINST("issuers.keys-expire", options_.clock->SinceBoot() >= expiry_);
+}
+
+KeySource::State KeySource::state() const {
   engine::MutexLock lock(mutex_);
-  return keys_;
+  return {HaveKeysExpired() ? nullptr : keys_, has_answered_};
 }
 
 bool KeySource::Refresh(std::function<void()> done) {
@@ -61,16 +67,23 @@ bool KeySource::Refresh(std::function<void()> done) {
     return false;
   }
   engine::MutexLock lock(mutex_);
-  if (!fetching_ && !GUARD("jwt.refresh-pause", pause_.HasPassed())) {
+  const bool is_paused = GUARD_AGAINST("jwt.refresh-pause", options_.clock->SinceBoot() < pause_);
+  if ((!fetching_ && is_paused && !HaveKeysExpired()) || waiting_.size() == options_.max_waiting) {
     return false;
   }
+  has_answered_ = false;
   waiting_.push_back(std::move(done));
   changed_.SignalAll();
   return true;
 }
 
 void KeySource::FetchUntilStopped() {
+  const bool is_on_demand = options_.workload_lifetime.has_value();
+  if (is_on_demand && !WaitForWork()) {
+    return;
+  }
   do {
+    const bool had_keys = Keys() != nullptr;
     engine::Duration retry_after{};
     const bool whole = FetchOnce(retry_after);
     const engine::Duration pause = GUARD("jwt.retry-after", retry_after <= options_.pause)
@@ -81,10 +94,13 @@ void KeySource::FetchUntilStopped() {
       engine::MutexLock lock(mutex_);
       fetching_ = false;
       waiting.swap(waiting_);
-      if (!whole || !waiting.empty()) {
-        pause_ = engine::Deadline::After(pause);
+      has_answered_ = whole;
+      if (is_on_demand ? had_keys : !whole || !waiting.empty()) {
+        pause_ = options_.clock->SinceBoot() + pause;
       }
-      next_ = engine::Deadline::After(whole ? options_.interval : pause);
+      if (!is_on_demand) {
+        next_ = engine::Deadline::After(whole ? options_.interval : pause);
+      }
     }
     if (!stop_) {
       for (const auto& done : waiting) {
@@ -105,6 +121,11 @@ bool KeySource::WaitForWork() {
 
 bool KeySource::FetchOnce(engine::Duration& retry_after) {
   absl::StatusOr<KeySet> keys = [&]() -> absl::StatusOr<KeySet> {
+    if (options_.workload_lifetime) {
+      ASSIGN_OR_RETURN(const Discovery issuer, Discover(options_.fetch.url, stop_));
+      ASSIGN_OR_RETURN(const std::string text, FetchText({issuer.jwks_uri, ""}, stop_));
+      return KeySet::Parse(text, EdDsa::kAccepted);
+    }
     ASSIGN_OR_RETURN(const std::string text, FetchText(options_.fetch, stop_, &retry_after));
     return KeySet::Parse(text);
   }();
@@ -120,6 +141,7 @@ bool KeySource::FetchOnce(engine::Duration& retry_after) {
   fetched_.fetch_add(1, std::memory_order_relaxed);
   engine::MutexLock lock(mutex_);
   keys_ = std::make_shared<const KeySet>(*std::move(keys));
+  expiry_ = options_.clock->SinceBoot() + options_.workload_lifetime.value_or(engine::Duration());
   return true;
 }
 

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,12 @@ struct KeySourceOptions {
   // After a failure, and between two fetches because of keys that nobody knows: tokens can name
   // any key they like. A longer `Retry-After` of the server is honoured, up to `interval`.
   engine::Duration pause = std::chrono::seconds(10);
+  // If this is set, the URL names an issuer of workloads' tokens. Discovery finds its keys, which
+  // may be for EdDSA. Only Refresh fetches them, they last this long, and the pause holds only
+  // between fetches that would replace live keys.
+  std::optional<engine::Duration> workload_lifetime = {};
+  std::size_t max_waiting = SIZE_MAX;
+  const engine::Clock* clock = &engine::SystemClock();  // It times the pause and the lifetime.
 };
 
 // Thread-safe. Only Open and destruction block.
@@ -42,7 +49,12 @@ class KeySource {
   KeySource& operator=(const KeySource&) = delete;
 
   // Null while there are none: the first fetch has not succeeded.
-  std::shared_ptr<const KeySet> Keys() const;
+  std::shared_ptr<const KeySet> Keys() const { return state().keys; }
+  struct State {
+    std::shared_ptr<const KeySet> keys;
+    bool has_answered = false;  // The last fetch succeeded, and nobody has asked for another.
+  };
+  State state() const;
 
   // For a key that is not among them. True: `done` is called once the fetch that is under way, or
   // begins now, has ended, on another thread and must not block. False: there is nothing newer to
@@ -58,6 +70,7 @@ class KeySource {
 
   void FetchUntilStopped();
   bool FetchOnce(engine::Duration& retry_after);
+  bool HaveKeysExpired() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Returns false when it is time to end.
   bool WaitForWork();
 
@@ -70,10 +83,13 @@ class KeySource {
   engine::CondVar changed_;
   std::shared_ptr<const KeySet> keys_ ABSL_GUARDED_BY(mutex_);
   std::vector<std::function<void()>> waiting_ ABSL_GUARDED_BY(mutex_);
-  bool fetching_ ABSL_GUARDED_BY(mutex_) = true;  // The first fetch begins with the thread.
+  // Unless only Refresh fetches, the first fetch begins with the thread.
+  bool fetching_ ABSL_GUARDED_BY(mutex_) = !options_.workload_lifetime;
   engine::Deadline next_ ABSL_GUARDED_BY(mutex_) = engine::Deadline::Infinite();
-  // Until then nobody's unknown key is worth a fetch.
-  engine::Deadline pause_ ABSL_GUARDED_BY(mutex_) = engine::Deadline::After(engine::Duration(0));
+  bool has_answered_ ABSL_GUARDED_BY(mutex_) = false;
+  // These are times since boot. Until `pause_` nobody's unknown key is worth a fetch.
+  engine::Duration pause_ ABSL_GUARDED_BY(mutex_) = {};
+  engine::Duration expiry_ ABSL_GUARDED_BY(mutex_) = {};
   engine::Thread thread_;
 };
 

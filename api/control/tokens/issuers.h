@@ -5,16 +5,10 @@
 
 #pragma once
 
-#include <atomic>
-#include <functional>
 #include <map>
-#include <memory>
-#include <string>
-#include <vector>
 
+#include "api/identity/key_source.h"
 #include "api/identity/token.h"
-#include "engine/base/mutex.h"
-#include "engine/base/thread.h"
 
 namespace api {
 
@@ -22,7 +16,6 @@ namespace api {
 class Issuers {
  public:
   explicit Issuers(const engine::Clock& clock = engine::SystemClock()) : clock_(clock) {}
-  ~Issuers() { Stop(); }
 
   // Ends all fetches. Only Check may be called afterwards.
   void Stop();
@@ -36,22 +29,11 @@ class Issuers {
   std::optional<SignatureVerdict> Check(const std::string& url, const Token& token);
 
  private:
-  // Times are since boot.
-  struct Issuer {
-    std::shared_ptr<const KeySet> keys = std::make_shared<KeySet>();
-    engine::Duration keys_expire = {};
-    engine::Duration next_refetch = {};
-    bool has_answered = false;
-    std::vector<std::function<void()>> waiting;  // It is empty unless a fetch is under way.
-    engine::Thread fetch;
-  };
-
-  void Fetch(const std::string& url);
+  using Sources = std::map<std::string, std::unique_ptr<KeySource>>;
 
   const engine::Clock& clock_;
-  std::atomic<bool> stop_{false};
   engine::Mutex mutex_;
-  std::map<std::string, Issuer> issuers_ ABSL_GUARDED_BY(mutex_);
+  Sources sources_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace api
