@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/terminal.h"
+#include "api/common/quoting.h"
 #include "api/http_client/transfer.h"
 #include "api/identity/fetch.h"
 #include "api/policy/document.h"
@@ -19,17 +20,6 @@ namespace {
 
 constexpr std::chrono::seconds kCallTime(15);
 constexpr std::chrono::seconds kPolicyWriterTime(150);
-
-std::string PercentEncoded(std::string_view text) {
-  std::string encoded;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain = std::isalnum(byte) != 0 || c == '-' || c == '_' || c == '.';
-    encoded +=
-        GUARD("cli.path-segment", is_plain) ? std::string(1, c) : absl::StrFormat("%%%02X", byte);
-  }
-  return encoded;
-}
 
 absl::Status AddCredential(const std::string& token, TransferRequest& request) {
   const std::string secret = token.empty() ? TrimmedVariable("HALO_SESSION") : token;
@@ -157,7 +147,7 @@ std::string EncodeForm(std::initializer_list<std::pair<const char*, std::string_
   std::string form;
   for (const auto& [name, value] : fields) {
     if (!value.empty()) {
-      absl::StrAppendFormat(&form, "%s%s=%s", form.empty() ? "" : "&", name, PercentEncoded(value));
+      absl::StrAppendFormat(&form, "%s%s=%s", form.empty() ? "" : "&", name, PercentEncode(value));
     }
   }
   return form;
@@ -167,7 +157,7 @@ absl::StatusOr<std::string> PathSegment(std::string_view text) {
   if (text.empty() || text == "." || text == "..") {
     return absl::InvalidArgumentError("a name or id must not be empty, `.` or `..`");
   }
-  return PercentEncoded(text);
+  return PercentEncode(text);
 }
 
 absl::StatusOr<JsonValue> HavingMember(const char* member, absl::StatusOr<JsonValue> answer) {

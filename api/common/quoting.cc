@@ -6,6 +6,7 @@
 #include <re2/re2.h>
 #include <yaml-cpp/emitter.h>
 
+#include "engine/base/guard.h"
 #include "engine/base/text.h"
 
 namespace api {
@@ -56,16 +57,17 @@ std::string YamlString(std::string_view text) {
   return emitter.c_str();
 }
 
-std::string QueryEscape(std::string_view text) {
+std::string PercentEncode(std::string_view text, std::string_view plain) {
   std::string out;
   for (const char c : text) {
-    if (IsWordWith({&c, 1}, "-_.~ ")) {
-      out += c == ' ' ? '+' : c;
-    } else {
-      absl::StrAppendFormat(&out, "%%%02X", static_cast<unsigned char>(c));
-    }
+    const bool is_plain = GUARD("quoting.percent", IsWordWith({&c, 1}, plain));
+    out += is_plain ? std::string(1, c) : absl::StrFormat("%%%02X", static_cast<unsigned char>(c));
   }
   return out;
+}
+
+std::string QueryEscape(std::string_view text) {
+  return Substitute(PercentEncode(text, "-_.~ "), {{" ", "+"}});
 }
 
 }  // namespace api

@@ -20,6 +20,8 @@ std::string ShellWord(std::string_view text);
 std::string PowerShellString(std::string_view text);
 // The result is one line of ASCII, and it is a string in both YAML 1.1 and 1.2.
 std::string YamlString(std::string_view text);
+// Writes each byte as `%XX`, except ASCII letters, digits and `plain`.
+std::string PercentEncode(std::string_view text, std::string_view plain = "-_.");
 // Escapes the value of a query parameter. A space becomes `+`.
 std::string QueryEscape(std::string_view text);
 

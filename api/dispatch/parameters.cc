@@ -9,6 +9,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/quoting.h"
 #include "api/http/problem.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
@@ -42,16 +43,6 @@ Response RefuseRepeated(const Request& request, std::string_view name) {
                        name, "unique");
 }
 
-std::string EncodeParameterName(std::string_view name) {
-  std::string encoded;
-  for (const char c : name) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain = std::isalnum(byte) != 0 || c == '_' || c == '-' || c == '.';
-    encoded += is_plain ? std::string(1, c) : absl::StrFormat("%%%02X", byte);
-  }
-  return encoded;
-}
-
 std::string IgnoredNames(const Request& request, const KnownParameters& known) {
   std::vector<std::string_view> named;
   std::string header;
@@ -64,7 +55,7 @@ std::string IgnoredNames(const Request& request, const KnownParameters& known) {
     }
     named.emplace_back(parameter.name);
     header += header.empty() ? "" : ", ";
-    const std::string name = EncodeParameterName(parameter.name);
+    const std::string name = PercentEncode(parameter.name);
     if (header.size() + name.size() > kMaxIgnoredBytes) {
       return header + "...";
     }

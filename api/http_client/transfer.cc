@@ -166,6 +166,18 @@ UrlOrigin OriginOfUrl(const std::string& url) {
   return {get(CURLUPART_SCHEME), get(CURLUPART_HOST), get(CURLUPART_PORT)};
 }
 
+bool IsHttpUrl(std::string_view url) {
+  if (!url.starts_with("http://") && !url.starts_with("https://")) {
+    return false;
+  }
+  const auto is_odd = [](unsigned char c) { return c <= ' ' || c == 0x7F || c == '\\'; };
+  // libcurl would skip a third slash, and take what precedes an `@` for a user.
+  const std::string_view rest = url.substr(url.find("://") + 3);
+  const std::size_t host_end = rest.find_first_of("/?#");
+  return std::ranges::none_of(url, is_odd) && host_end != 0 && rest.find('@') >= host_end &&
+         !OriginOfUrl(std::string(url)).host.empty();
+}
+
 absl::StatusOr<TransferAnswer> Transfer(const TransferRequest& request,
                                         const std::atomic<bool>& stop) {
   const Curl curl = NewCurl();

@@ -64,6 +64,8 @@ struct UrlOrigin {
 };
 // All parts are empty if `url` is not valid. Never blocks.
 UrlOrigin OriginOfUrl(const std::string& url);
+// Whether `url` is http or https, with a host and without user information, blanks or backslashes.
+bool IsHttpUrl(std::string_view url);
 
 // An answer of any status is a success: what it means is the caller's to say.
 //

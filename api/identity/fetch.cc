@@ -17,20 +17,6 @@
 namespace api {
 namespace {
 
-// `localhost` of `http://localhost:8080/keys`; empty when there is no host, or a user before it.
-std::string_view HostOf(std::string_view url, std::string_view scheme) {
-  std::string_view authority = url.substr(scheme.size());
-  authority = authority.substr(0, authority.find_first_of("/?#"));
-  if (authority.find('@') != std::string_view::npos) {
-    return {};
-  }
-  if (authority.starts_with('[')) {
-    const std::size_t end = authority.find(']');
-    return end == std::string_view::npos ? std::string_view() : authority.substr(0, end + 1);
-  }
-  return authority.substr(0, authority.find(':'));
-}
-
 // Points `request` at `location`, if keys may be taken from there.
 absl::Status FollowRedirect(const std::string& location, TransferRequest& request) {
   const UrlOrigin from = OriginOfUrl(request.url);
@@ -53,19 +39,9 @@ absl::Status FollowRedirect(const std::string& location, TransferRequest& reques
 }  // namespace
 
 bool IsSecureUrl(std::string_view url) {
-  for (const char c : url) {
-    if (static_cast<unsigned char>(c) <= ' ' || c == 0x7F || c == '\\') {
-      return false;
-    }
-  }
-  if (url.starts_with("https://")) {
-    return !HostOf(url, "https://").empty();
-  }
-  if (!url.starts_with("http://")) {
-    return false;
-  }
-  const std::string_view host = HostOf(url, "http://");
-  return host == "localhost" || host == "127.0.0.1" || host == "[::1]";
+  const auto [scheme, host, port] = OriginOfUrl(std::string(url));
+  return IsHttpUrl(url) &&
+         (scheme == "https" || host == "localhost" || host == "127.0.0.1" || host == "[::1]");
 }
 
 absl::StatusOr<std::string> ReadBearerFile(const std::string& path) {

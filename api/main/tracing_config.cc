@@ -10,6 +10,7 @@
 
 #include "api/common/version.h"
 #include "api/http/request.h"
+#include "api/http_client/transfer.h"
 #include "api/main/values.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
@@ -19,24 +20,6 @@ namespace api {
 namespace {
 
 using Pairs = std::vector<std::pair<std::string, std::string>>;
-
-// Where it is the host that would be sent to, and nothing that has to be kept out of logs.
-bool IsHttpUrl(std::string_view url) {
-  const std::size_t scheme = url.find("://");
-  if (scheme == std::string_view::npos ||
-      (url.substr(0, scheme) != "http" && url.substr(0, scheme) != "https")) {
-    return false;
-  }
-  for (const char c : url) {
-    if (static_cast<unsigned char>(c) <= ' ' || c == 0x7F || c == '\\') {
-      return false;
-    }
-  }
-  const std::string_view rest = url.substr(scheme + 3);
-  const std::string_view authority = rest.substr(0, rest.find_first_of("/?#"));
-  return !authority.empty() && authority.front() != ':' &&
-         authority.find('@') == std::string_view::npos;
-}
 
 bool IsPrintable(std::string_view text) {
   for (const char c : text) {

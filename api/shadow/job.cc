@@ -155,7 +155,7 @@ std::string Job::Alias() const {
 ModelCall Job::CallTo(const std::string& model) const {
   const CallForm form = MatchCall(*this)->form;
   if (!form.suffix.empty()) {
-    const std::string segment = Substitute(QueryEscape(model), {{"+", "%20"}});
+    const std::string segment = PercentEncode(model, "-_.~");
     return {std::string(form.prefix).append(segment).append(form.suffix), body};
   }
   std::string changed = R"({"model":)";

@@ -143,8 +143,7 @@ absl::Status ReadSinkSecrets(const JsonValue& json, const VariableReader& variab
 absl::Status ReadSinkUrl(const JsonValue& json, SinkConfig& sink) {
   const std::string address = TextAt(json, "address");
   sink.url = sink.type == "syslog" ? "https://" + address : TextAt(json, "url");
-  const bool is_valid =
-      GUARD("export.https", IsSecureUrl(sink.url)) && !OriginOfUrl(sink.url).host.empty();
+  const bool is_valid = GUARD("export.https", IsSecureUrl(sink.url));
   if (sink.type == "syslog") {
     return Require(
         is_valid && SplitHostAndPort(address) && address.find_first_of("/?#") == std::string::npos,

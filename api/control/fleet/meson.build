@@ -9,5 +9,5 @@ fleet_lib = static_library('fleet',
         'launch.cc', 'launchers.cc', 'owners.cc', 'posture.cc', 'report.cc', 'scripts.cc',
         'sighting_writer.cc', 'view.cc'),
   embedded_scripts,
-  include_directories: root_inc, dependencies: [pch_dep, re2_dep, releases_dep, yaml_dep])
+  include_directories: root_inc, dependencies: [pch_dep, releases_dep])
 fleet_dep = declare_dependency(link_with: fleet_lib, dependencies: releases_dep)

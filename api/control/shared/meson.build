@@ -4,6 +4,6 @@ control_shared_lib = static_library('control_shared',
   files('attempt_budget.cc', 'evidence_flags.cc', 'gateway_flags.cc', 'gateway_gate.cc',
         'limiter.cc', 'portal.cc', 'portal_flags.cc', 'provisioning.cc', 'refusals.cc', 'roles.cc'),
   include_directories: root_inc,
-  dependencies: [pch_dep, control_shared_needs, http_client_dep, re2_dep, yaml_dep])
+  dependencies: [pch_dep, control_shared_needs, http_client_dep])
 control_shared_dep = declare_dependency(link_with: control_shared_lib,
   dependencies: control_shared_needs)
