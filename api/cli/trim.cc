@@ -14,6 +14,7 @@
 #include "api/cli/commands.h"
 #include "api/cli/print.h"
 #include "api/cli/storage.h"
+#include "api/common/durable_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/disk.h"
 #include "engine/base/logging.h"
@@ -74,12 +75,8 @@ class ExportFile {
       return engine::DiskError("renaming " + aside_.string());
     }
     file_ = engine::Fd();
-    const std::string above = path_.has_parent_path() ? path_.parent_path().string() : ".";
-    const engine::Fd directory(open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (directory.get() < 0 || fsync(directory.get()) != 0) {
-      return engine::SyncError("syncing " + above);
-    }
-    return absl::OkStatus();
+    return SyncFolderOf(path_) ? absl::OkStatus()
+                               : engine::SyncError("syncing the folder of " + path_.string());
   }
 
  private:

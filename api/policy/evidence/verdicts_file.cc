@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/common/durable_file.h"
 #include "api/common/text_file.h"
 #include "api/policy/document.h"
 #include "api/policy/evidence/foreign_json.h"
@@ -92,23 +93,6 @@ absl::StatusOr<engine::Fd> LockVerdicts(const std::string& path, engine::Deadlin
   return lock;
 }
 
-// REQUIRES: the caller holds the lock.
-absl::Status ReplaceVerdicts(const std::string& path, const std::string& text) {
-  const std::string draft = path + ".halo-tmp";
-  unlink(draft.c_str());
-  const engine::Fd file(open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666));
-  if (struct stat old = {}; file.get() >= 0 && stat(path.c_str(), &old) == 0) {
-    fchmod(file.get(), old.st_mode);
-  }
-  if (file.get() < 0 || !engine::WriteAll(engine::SystemDisk(), file.get(), text, 0).ok() ||
-      fsync(file.get()) != 0 || rename(draft.c_str(), path.c_str()) != 0) {
-    absl::Status failure = engine::DiskError("cannot write the verdicts file " + path);
-    unlink(draft.c_str());
-    return failure;
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 absl::StatusOr<ReportsByName> ReadVerdicts(const std::string& path) {
@@ -136,8 +120,10 @@ absl::Status UpsertVerdicts(const std::string& path, const std::vector<Report>& 
   ASSIGN_OR_RETURN(const engine::Fd lock, LockVerdicts(target, deadline));
   ASSIGN_OR_RETURN(const JsonArray rows, ReadVerdictRows(target));
   const std::string text = MergeVerdictRows(rows, reports);
-  return std::ssize(text) > kMaxVerdictsBytes ? BadVerdictsFile(path, "would exceed 16 MiB")
-                                              : ReplaceVerdicts(target, text);
+  return std::ssize(text) > kMaxVerdictsBytes
+             ? BadVerdictsFile(path, "would exceed 16 MiB")
+             : ReplaceFile(target, target + ".halo-tmp", text,
+                           "cannot write the verdicts file " + target);
 }
 
 }  // namespace api::evidence

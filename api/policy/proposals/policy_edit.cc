@@ -8,6 +8,7 @@
 #include <re2/re2.h>
 #include <unistd.h>
 
+#include "api/common/durable_file.h"
 #include "api/common/text_file.h"
 #include "api/policy/directory.h"
 #include "api/policy/fields.h"
@@ -177,16 +178,7 @@ absl::Status WriteChanges(const std::string& directory, const std::vector<FileCh
     ASSIGN_OR_RETURN(const std::string bytes, EncodedLike(path, change.after));
     fs::create_directories(path.parent_path(), error);
     const std::string draft = absl::StrFormat("%s.%d.tmp", path.native(), getpid());
-    fs::remove(draft, error);
-    std::ofstream file(draft, std::ios::binary);
-    if (const fs::file_status old = fs::status(path, error); fs::exists(old)) {
-      fs::permissions(draft, old.permissions(), error);
-    }
-    if (!(file << bytes).flush() || std::rename(draft.c_str(), path.c_str()) != 0) {
-      absl::Status failure = engine::DiskError("cannot write " + change.path);
-      fs::remove(draft, error);
-      return failure;
-    }
+    RETURN_IF_ERROR(ReplaceFile(path, draft, bytes, "cannot write " + change.path));
   }
   return absl::OkStatus();
 }

@@ -1,0 +1,35 @@
+#include "api/common/durable_file.h"
+
+#include <filesystem>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "engine/base/disk.h"
+
+namespace api {
+
+absl::Status ReplaceFile(const std::string& path, const std::string& draft, std::string_view bytes,
+                         const std::string& what) {
+  unlink(draft.c_str());
+  const engine::Fd file(open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666));
+  if (struct stat old = {}; file.get() >= 0 && stat(path.c_str(), &old) == 0) {
+    fchmod(file.get(), old.st_mode);
+  }
+  if (file.get() < 0 || !engine::WriteAll(engine::SystemDisk(), file.get(), bytes, 0).ok() ||
+      fsync(file.get()) != 0 || rename(draft.c_str(), path.c_str()) != 0) {
+    absl::Status failure = engine::DiskError(what);
+    unlink(draft.c_str());
+    return failure;
+  }
+  return absl::OkStatus();
+}
+
+bool SyncFolderOf(const std::string& path) {
+  const std::string name = std::filesystem::path(path).parent_path() / ".";
+  const engine::Fd folder(open(name.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return folder.get() >= 0 && fsync(folder.get()) == 0;
+}
+
+}  // namespace api
