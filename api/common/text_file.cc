@@ -14,6 +14,8 @@
 #include <unistd.h>
 
 #include "engine/base/disk.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
 
 namespace api {
 namespace {
@@ -67,6 +69,15 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
     return absl::NotFoundError("the path of a file is needed here, not a URL");
   }
   return absl::NotFoundError(absl::StrFormat("cannot read %s: %s", path, std::strerror(errno)));
+}
+
+absl::StatusOr<std::string> ReadSecretFile(const std::string& path, const char* if_empty) {
+  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
+  const std::string_view secret = engine::Trim(text, " \t\r\n\v\f");
+  if (secret.empty() && if_empty != nullptr) {
+    return absl::InvalidArgumentError(if_empty);
+  }
+  return std::string(secret);
 }
 
 std::string TabHint(std::string_view yaml) {

@@ -1,9 +1,9 @@
 #include "api/control/capability.h"
 
+#include "api/common/text_file.h"
 #include "api/control/expected_head.h"
 #include "api/control/handlers.h"
 #include "api/control/signed_routes.h"
-#include "api/identity/secrets.h"
 #include "engine/base/text.h"
 #include "projections/audit_debts.h"
 #include "schemas/streams.h"

@@ -12,7 +12,6 @@
 #include "engine/base/deadline.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/text.h"
 
 namespace api {
 namespace {
@@ -45,13 +44,12 @@ bool IsSecureUrl(std::string_view url) {
 }
 
 absl::StatusOr<std::string> ReadBearerFile(const std::string& path) {
-  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
-  const std::string_view token = engine::Trim(text, " \t\r\n");
+  ASSIGN_OR_RETURN(std::string token, ReadSecretFile(path, nullptr));
   if (token.empty() || std::ranges::any_of(token, [](char c) { return c <= ' ' || c > '~'; })) {
     return absl::InvalidArgumentError(
         absl::StrFormat("%s must hold one token and nothing else", path));
   }
-  return std::string(token);
+  return token;
 }
 
 absl::StatusOr<std::string> FetchText(const FetchOptions& options, const std::atomic<bool>& stop,

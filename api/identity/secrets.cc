@@ -1,6 +1,5 @@
 #include "api/identity/secrets.h"
 
-#include "api/common/text_file.h"
 #include "api/identity/base64url.h"
 #include "api/identity/bearer.h"
 #include "engine/base/bytes.h"
@@ -25,18 +24,6 @@ std::string TokenHash(std::string_view token) {
 
 std::string BearerHash(const Request& request) {
   return TokenHash(BearerToken(request.Header("Authorization").value_or("")));
-}
-
-absl::StatusOr<std::string> ReadSecretFile(const std::string& path) {
-  const absl::StatusOr<std::string> text = ReadTextFile(path);
-  if (!text.ok()) {
-    return text.status();
-  }
-  const std::string_view secret = engine::Trim(*text, " \t\r\n\v\f");
-  if (secret.empty()) {
-    return absl::InvalidArgumentError("must be a file that is not empty");
-  }
-  return std::string(secret);
 }
 
 }  // namespace api

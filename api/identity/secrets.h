@@ -21,8 +21,4 @@ std::string TokenHash(std::string_view token);
 // Returns the hash of the request's bearer token, or of the empty text if it has none.
 std::string BearerHash(const Request& request);
 
-// Returns a file's text without surrounding white space. Blocks. Fails as ReadTextFile does, and
-// with kInvalidArgument if it is empty.
-absl::StatusOr<std::string> ReadSecretFile(const std::string& path);
-
 }  // namespace api

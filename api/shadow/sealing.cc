@@ -31,8 +31,8 @@ std::string KeyIdOf(const std::string& key) {
 }  // namespace
 
 absl::Status PairKeys::Add(const std::string& path) {
-  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
-  std::string key = DecodeBase64(engine::Trim(text, " \t\r\n")).value_or("");
+  ASSIGN_OR_RETURN(const std::string text, ReadSecretFile(path, nullptr));
+  std::string key = DecodeBase64(text).value_or("");
   if (key.size() != 32) {
     return absl::FailedPreconditionError("the pair key in " + path +
                                          " must be the base64 of 32 bytes");

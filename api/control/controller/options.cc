@@ -1,8 +1,8 @@
 #include "api/control/controller/options.h"
 
+#include "api/common/text_file.h"
 #include "api/control/controller/channels.h"
 #include "api/identity/fetch.h"
-#include "api/identity/secrets.h"
 #include "engine/base/status_message.h"
 
 namespace api::controller {

@@ -1,9 +1,9 @@
 #include "api/control/export/capability.h"
 
 #include "api/common/json.h"
+#include "api/common/text_file.h"
 #include "api/control/export/forwarder.h"
 #include "api/control/export/signer.h"
-#include "api/identity/secrets.h"
 #include "engine/base/logging.h"
 
 namespace api {

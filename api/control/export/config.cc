@@ -103,7 +103,7 @@ absl::Status ReadSinkSecret(const JsonValue& source, const VariableReader& varia
   const std::string file = TextAt(source, "file");
   RETURN_IF_ERROR(
       Require(env.empty() != file.empty(), "a secret needs exactly one of `env` and `file`"));
-  secret = engine::Trim(env.empty() ? ReadTextFile(file).value_or("") : variable(env), " \t\r\n");
+  secret = engine::Trim(env.empty() ? ReadSecretFile(file).value_or("") : variable(env), " \t\r\n");
   return Require(!secret.empty(), env.empty() ? "its file is empty or cannot be read"
                                               : "its variable is empty or not set");
 }

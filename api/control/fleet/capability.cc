@@ -1,5 +1,6 @@
 #include "api/control/fleet/capability.h"
 
+#include "api/common/text_file.h"
 #include "api/control/fleet/device_gate.h"
 #include "api/control/fleet/enroll.h"
 #include "api/control/fleet/handlers.h"

@@ -1,5 +1,6 @@
 #include "api/control/shared/gateway_flags.h"
 
+#include "api/common/text_file.h"
 #include "api/identity/secrets.h"
 
 namespace api {

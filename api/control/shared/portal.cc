@@ -63,12 +63,7 @@ absl::StatusOr<std::string> PublicKeyIn(const std::string& path) {
 }
 
 absl::StatusOr<std::string> SecretIn(const std::string& path) {
-  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
-  std::string secret(engine::Trim(text, " \t\r\n\v\f"));
-  if (secret.empty()) {
-    return absl::InvalidArgumentError("the file is empty");
-  }
-  return secret;
+  return ReadSecretFile(path, "the file is empty");
 }
 
 absl::StatusOr<std::string> SessionKeyIn(const std::string& path) {

@@ -1,8 +1,8 @@
 #include "api/control/tokens/capability.h"
 
+#include "api/common/text_file.h"
 #include "api/control/tokens/revocations.h"
 #include "api/control/tokens/routes.h"
-#include "api/identity/secrets.h"
 
 namespace api {
 namespace {

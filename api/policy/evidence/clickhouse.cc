@@ -209,8 +209,7 @@ absl::Status CheckClickHouseUrl(const std::string& url) {
 }
 
 absl::Status ClickHouseOptions::ReadPassword(const std::string& path) {
-  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
-  password = engine::Trim(text, " \t\r\n");
+  ASSIGN_OR_RETURN(password, ReadSecretFile(path, nullptr));
   return absl::OkStatus();
 }
 
