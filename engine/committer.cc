@@ -64,22 +64,6 @@ bool IsTheStoresFault(const absl::Status& why) {
   return absl::IsUnavailable(why) || absl::IsDeadlineExceeded(why) || absl::IsAborted(why);
 }
 
-bool HasKeyOrFence(const PendingCommand& pending) {
-  return pending.command->retry_key() != nullptr || pending.command->fence() != nullptr;
-}
-
-// Only a transaction that reads under the lock learns of answers and fences, and why one failed.
-bool NeedsLock(const PendingCommand& pending) {
-  return pending.needs_lock || pending.failures > 0 ||
-         !GUARD("committer.terms-under-lock", !HasKeyOrFence(pending));
-}
-
-void FailAll(std::deque<PendingCommand>& commands, const absl::Status& why) {
-  for (PendingCommand& pending : commands) {
-    pending.command->Finish({.kind = CommandOutcome::Kind::kFailed, .why = why});
-  }
-}
-
 }  // namespace
 
 Committer::Committer(Journal& journal, Follower& follower, Follower* audit,
@@ -316,13 +300,8 @@ absl::StatusOr<std::unique_ptr<Transaction>> Committer::BeginCaughtUp(Deadline p
 }
 
 absl::StatusOr<std::unique_ptr<Transaction>> Committer::Begin(Deadline patience) {
-  bool needs_more_than_news = false;
-  {
-    MutexLock lock(mutex_);
-    needs_more_than_news = std::ranges::any_of(waiting_, HasKeyOrFence);
-  }
-  return needs_more_than_news ? journal_.Begin(patience)
-                              : journal_.BeginReading(follower_.cursors(), patience);
+  return IsKeyOrFenceWaiting() ? journal_.Begin(patience)
+                               : journal_.BeginReading(follower_.cursors(), patience);
 }
 
 // No command may be judged at a time before its arrival: a revocation would miss what was issued
@@ -484,115 +463,6 @@ void Committer::Settle(Batch batch, const LockedState& state, std::optional<Time
     stopped_.WaitUntil(mutex_, Deadline::After(kSettleInterval).EarlierOf(deadline));
   }
   batch.Finish(CommandOutcome::Kind::kUnknown, unknown);
-}
-
-void Committer::Submit(std::unique_ptr<Command> command) {
-  absl::Status refusal;
-  bool sooner = false;
-  {
-    MutexLock lock(mutex_);
-    if (stopping_) {
-      refusal = absl::UnavailableError("shutting down");
-    } else if (!GUARD("committer.queue", waiting_.size() < options_.max_queue)) {
-      refusal = absl::ResourceExhaustedError("too many writers wait for the journal");
-    } else {
-      sooner = command->deadline() < watched_;
-      waiting_.push_back({.command = std::move(command), .arrived = SystemClock().SinceBoot()});
-    }
-  }
-  if (!refusal.ok()) {
-    // NOLINTNEXTLINE(bugprone-use-after-move): moved only if it was not refused.
-    command->Finish({.kind = CommandOutcome::Kind::kFailed, .why = refusal});
-    return;
-  }
-  arrived_.Signal();
-  if (sooner) {
-    watch_.Signal();
-  }
-}
-
-std::optional<Deadline> Committer::WaitForCommands() {
-  MutexLock lock(mutex_);
-  while (waiting_.empty() && !stopping_) {
-    arrived_.Wait(mutex_);
-  }
-  if (stopping_) {
-    return std::nullopt;
-  }
-  Deadline latest = waiting_.front().command->deadline();
-  for (const PendingCommand& pending : waiting_) {
-    const Deadline deadline = pending.command->deadline();
-    latest = latest < deadline ? deadline : latest;
-  }
-  return latest;
-}
-
-Committer::Commands Committer::TakeWaiting() {
-  MutexLock lock(mutex_);
-  return std::exchange(waiting_, {});
-}
-
-Committer::Commands Committer::TakeWaitingForGuess() {
-  MutexLock lock(mutex_);
-  return stopping_ || std::ranges::any_of(waiting_, NeedsLock) ? Commands()
-                                                               : std::exchange(waiting_, {});
-}
-
-void Committer::PutBack(Commands commands) {
-  bool sooner = false;
-  {
-    MutexLock lock(mutex_);
-    for (auto pending = commands.rbegin(); pending != commands.rend(); ++pending) {
-      sooner = sooner || pending->command->deadline() < watched_;
-      waiting_.push_front(std::move(*pending));
-    }
-  }
-  if (sooner) {
-    watch_.Signal();
-  }
-}
-
-void Committer::GiveUp(Deadline given_up, const absl::Status& why) {
-  Commands late;
-  {
-    MutexLock lock(mutex_);
-    const auto first = std::stable_partition(waiting_.begin(), waiting_.end(),
-                                             [given_up](const PendingCommand& pending) {
-                                               return given_up < pending.command->deadline();
-                                             });
-    std::move(first, waiting_.end(), std::back_inserter(late));
-    waiting_.erase(first, waiting_.end());
-  }
-  FailAll(late, WithReasonOf(why, absl::DeadlineExceededError("the journal's lock was not free")));
-}
-
-void Committer::WatchDeadlines() {
-  while (true) {
-    Deadline passed = Deadline::Infinite();
-    {
-      MutexLock lock(mutex_);
-      while (!stopping_) {
-        watched_ = Deadline::Infinite();
-        for (const PendingCommand& pending : waiting_) {
-          watched_ = watched_.EarlierOf(pending.command->deadline());
-        }
-        if (watched_.HasPassed()) {
-          passed = watched_;
-          break;
-        }
-        watch_.WaitUntil(mutex_, watched_);
-      }
-      if (stopping_) {
-        return;
-      }
-    }
-    GiveUp(passed, absl::OkStatus());
-  }
-}
-
-void Committer::FailWaiting(const absl::Status& why) {
-  Commands commands = TakeWaiting();
-  FailAll(commands, why);
 }
 
 }  // namespace engine

@@ -118,15 +118,24 @@ class Committer {
     std::vector<News> audit;           // Answered, but not folded by the audit's follower.
   };
 
-  void CommitUntilStopped();
+  // committer_queue.cc defines Submit and this group of functions.
   // Blocks until there is a command; the latest deadline of all. Empty: stopping.
   std::optional<Deadline> WaitForCommands();
+  bool IsKeyOrFenceWaiting() const;
   // The commands that wait, in their order; they wait no longer.
   Commands TakeWaiting();
   // The same, but none if one of them needs the lock or the committer stops.
   Commands TakeWaitingForGuess();
   // To the head of the line.
   void PutBack(Commands commands);
+  static void FailAll(Commands& commands, const absl::Status& why);
+  void FailWaiting(const absl::Status& why);
+  // Tells those who wait and whose deadline is not later than `given_up`; `why` has the reason, if
+  // one is known.
+  void GiveUp(Deadline given_up, const absl::Status& why);
+  void WatchDeadlines();
+
+  void CommitUntilStopped();
   // Commits the next batch or answers the last one. False if it can do neither.
   bool RunOptimistic(Leftovers& left);
   void CommitOptimistic(OptimisticTransaction& transaction, Batch batch, Duration began,
@@ -150,11 +159,6 @@ class Committer {
   void Committed(Batch& batch, const LockedState& state);
   void Answer(Batch& batch);
   void Failed(Batch& batch, const absl::Status& why);
-  void FailWaiting(const absl::Status& why);
-  // Tells those who wait and whose deadline is not later than `given_up`; `why` has the reason, if
-  // one is known.
-  void GiveUp(Deadline given_up, const absl::Status& why);
-  void WatchDeadlines();
 
   Journal& journal_;
   Follower& follower_;

@@ -14,12 +14,12 @@ subdir('base')
 engine_lib = static_library('engine',
   files('answer_table.cc', 'append_check.cc', 'audit_chain.cc', 'audit_cover.cc', 'audit_text.cc',
         'batch.cc', 'clock_skew.cc', 'coalescer.cc', 'commit_times.cc', 'committer.cc',
-        'budget_check.cc', 'budgets.cc', 'compaction_check.cc',
+        'committer_queue.cc', 'budget_check.cc', 'budgets.cc', 'compaction_check.cc',
         'compactor.cc', 'documents.cc', 'elector.cc', 'fence.cc', 'fenced.cc',
-        'file_head.cc', 'floor_proof.cc', 'follower.cc', 'footprint.cc', 'heartbeat.cc',
-        'history.cc', 'history_verifier.cc', 'journal.cc', 'key_value.cc', 'lease.cc',
-        'local_presence.cc', 'news_page.cc', 'proof.cc', 'rebuilder.cc', 'snapshot.cc',
-        'snapshot_format.cc', 'view.cc', 'load.cc', 'commit_resolution.cc'),
+        'file_head.cc', 'floor_proof.cc', 'follower.cc', 'follower_replay.cc', 'footprint.cc',
+        'heartbeat.cc', 'history.cc', 'history_verifier.cc', 'journal.cc', 'key_value.cc',
+        'lease.cc', 'local_presence.cc', 'news_page.cc', 'proof.cc', 'rebuilder.cc',
+        'snapshot.cc', 'snapshot_format.cc', 'view.cc', 'load.cc', 'commit_resolution.cc'),
   kwargs: engine_part,
   dependencies: [pch_dep, base_dep])
 engine_dep = declare_dependency(link_with: engine_lib, dependencies: [base_dep])

@@ -1,0 +1,148 @@
+// The committer's queue holds the commands that wait for a transaction. It refuses a command when
+// it is full, and a thread of its own fails those whose deadline passes while the committer's
+// thread waits for the store. Nothing in this file calls the store.
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "engine/base/guard.h"
+#include "engine/base/reason.h"
+#include "engine/committer.h"
+
+namespace engine {
+namespace {
+
+bool HasKeyOrFence(const PendingCommand& pending) {
+  return pending.command->retry_key() != nullptr || pending.command->fence() != nullptr;
+}
+
+// Only a transaction that reads under the lock learns of answers and fences, and why one failed.
+bool NeedsLock(const PendingCommand& pending) {
+  return pending.needs_lock || pending.failures > 0 ||
+         GUARD_AGAINST("committer.terms-under-lock", HasKeyOrFence(pending));
+}
+
+}  // namespace
+
+void Committer::Submit(std::unique_ptr<Command> command) {
+  absl::Status refusal;
+  bool sooner = false;
+  {
+    MutexLock lock(mutex_);
+    if (stopping_) {
+      refusal = absl::UnavailableError("shutting down");
+    } else if (!GUARD("committer.queue", waiting_.size() < options_.max_queue)) {
+      refusal = absl::ResourceExhaustedError("too many writers wait for the journal");
+    } else {
+      sooner = command->deadline() < watched_;
+      waiting_.push_back({.command = std::move(command), .arrived = SystemClock().SinceBoot()});
+    }
+  }
+  if (!refusal.ok()) {
+    // NOLINTNEXTLINE(bugprone-use-after-move): A refused command was not moved.
+    command->Finish({.kind = CommandOutcome::Kind::kFailed, .why = refusal});
+    return;
+  }
+  arrived_.Signal();
+  if (sooner) {
+    watch_.Signal();
+  }
+}
+
+std::optional<Deadline> Committer::WaitForCommands() {
+  MutexLock lock(mutex_);
+  while (waiting_.empty() && !stopping_) {
+    arrived_.Wait(mutex_);
+  }
+  if (stopping_) {
+    return std::nullopt;
+  }
+  Deadline latest = waiting_.front().command->deadline();
+  for (const PendingCommand& pending : waiting_) {
+    const Deadline deadline = pending.command->deadline();
+    latest = latest < deadline ? deadline : latest;
+  }
+  return latest;
+}
+
+bool Committer::IsKeyOrFenceWaiting() const {
+  MutexLock lock(mutex_);
+  return std::ranges::any_of(waiting_, HasKeyOrFence);
+}
+
+Committer::Commands Committer::TakeWaiting() {
+  MutexLock lock(mutex_);
+  return std::exchange(waiting_, {});
+}
+
+Committer::Commands Committer::TakeWaitingForGuess() {
+  MutexLock lock(mutex_);
+  return stopping_ || std::ranges::any_of(waiting_, NeedsLock) ? Commands()
+                                                               : std::exchange(waiting_, {});
+}
+
+void Committer::PutBack(Commands commands) {
+  bool sooner = false;
+  {
+    MutexLock lock(mutex_);
+    for (auto pending = commands.rbegin(); pending != commands.rend(); ++pending) {
+      sooner = sooner || pending->command->deadline() < watched_;
+      waiting_.push_front(std::move(*pending));
+    }
+  }
+  if (sooner) {
+    watch_.Signal();
+  }
+}
+
+void Committer::GiveUp(Deadline given_up, const absl::Status& why) {
+  Commands late;
+  {
+    MutexLock lock(mutex_);
+    const auto first = std::stable_partition(waiting_.begin(), waiting_.end(),
+                                             [given_up](const PendingCommand& pending) {
+                                               return given_up < pending.command->deadline();
+                                             });
+    std::move(first, waiting_.end(), std::back_inserter(late));
+    waiting_.erase(first, waiting_.end());
+  }
+  FailAll(late, WithReasonOf(why, absl::DeadlineExceededError("the journal's lock was not free")));
+}
+
+void Committer::WatchDeadlines() {
+  while (true) {
+    Deadline passed = Deadline::Infinite();
+    {
+      MutexLock lock(mutex_);
+      while (!stopping_) {
+        watched_ = Deadline::Infinite();
+        for (const PendingCommand& pending : waiting_) {
+          watched_ = watched_.EarlierOf(pending.command->deadline());
+        }
+        if (watched_.HasPassed()) {
+          passed = watched_;
+          break;
+        }
+        watch_.WaitUntil(mutex_, watched_);
+      }
+      if (stopping_) {
+        return;
+      }
+    }
+    GiveUp(passed, absl::OkStatus());
+  }
+}
+
+void Committer::FailWaiting(const absl::Status& why) {
+  Commands commands = TakeWaiting();
+  FailAll(commands, why);
+}
+
+void Committer::FailAll(Commands& commands, const absl::Status& why) {
+  for (PendingCommand& pending : commands) {
+    pending.command->Finish({.kind = CommandOutcome::Kind::kFailed, .why = why});
+  }
+}
+
+}  // namespace engine
