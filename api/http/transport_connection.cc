@@ -8,10 +8,6 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/error.hpp>
 
-#include "api/http/gzip.h"
-#include "api/http/id_random.h"
-#include "api/http/trace.h"
-#include "api/http/transport_answer.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 
@@ -23,19 +19,8 @@ constexpr std::size_t kFirstBuffer = 4096;
 constexpr std::size_t kMoreThanHead = std::size_t{32} << 10;
 // Answers to pipelined requests are gathered up to this size.
 constexpr std::size_t kGather = std::size_t{64} << 10;
-// Bodies up to this size are copied behind their head; larger ones are sent from where they are.
-constexpr std::size_t kSmallBody = std::size_t{16} << 10;
 // How long a closed connection is read on, so that the client gets the answer and no reset.
 constexpr engine::Duration kLingerTime = std::chrono::seconds(2);
-
-std::optional<std::string_view> FindHeader(const RequestParts& parts, std::string_view name) {
-  for (const HeaderField& field : parts.headers) {
-    if (EqualsIgnoreCase(field.name, name)) {
-      return field.value;
-    }
-  }
-  return std::nullopt;
-}
 
 std::string AddressOf(const TcpSocket& socket) {
   boost::system::error_code error;
@@ -44,27 +29,6 @@ std::string AddressOf(const TcpSocket& socket) {
 }
 
 }  // namespace
-
-// ---- Exchange -----------------------------------------------------------------------------------
-
-Exchange::Exchange(std::shared_ptr<TransportCore> core, std::weak_ptr<Connection> connection,
-                   std::shared_ptr<Request> request)
-    : core_(std::move(core)), connection_(std::move(connection)), request_(std::move(request)) {}
-
-void Exchange::Deliver(std::optional<Response> response) {
-  if (core_->OnIoThread()) {
-    if (const auto connection = connection_.lock()) {
-      connection->OnAnswer(*this, std::move(response));
-    }
-    return;
-  }
-  // The connection belongs to the I/O thread: not even its last reference may end here.
-  core_->Post([self = shared_from_this(), response = std::move(response)]() mutable {
-    if (const auto connection = self->connection_.lock()) {
-      connection->OnAnswer(*self, std::move(response));
-    }
-  });
-}
 
 // ---- Life ---------------------------------------------------------------------------------------
 
@@ -332,110 +296,6 @@ bool Connection::ParseOne() {
       break;
   }
   return false;
-}
-
-// ---- Answering ----------------------------------------------------------------------------------
-
-void Connection::Dispatch() {
-  keeps_alive_ = parser_->keeps_alive();
-  is_http_1_0_ = parser_->is_http_1_0();
-  RequestParts parts = parser_->TakeParts();
-  parser_.reset();
-  parts.remote_address = remote_address_;
-  parts.id = RequestId(FindHeader(parts, "X-Request-ID"), IdRandom());
-  parts.deadline = engine::Deadline::After(core_.options().request_timeout, core_.clock());
-  const auto request = std::make_shared<Request>(std::move(parts));
-  exchange_ = std::make_shared<Exchange>(core_.shared_from_this(), weak_from_this(), request);
-  is_answered_ = false;
-  was_full_ = !GUARD("http.max_queue", !core_.IsFull());
-  is_dispatching_ = true;
-  core_.Dispatch(router_, request, Responder(exchange_), was_full_);
-  is_dispatching_ = false;
-  if (is_answered_) {
-    return FinishExchange();
-  }
-  is_parked_ = true;
-  core_.CountPark();
-  SetWait(Wait::kAnswer);
-}
-
-void Connection::OnAnswer(const Exchange& exchange, std::optional<Response> response) {
-  if (is_closed_ || exchange_.get() != &exchange) {
-    return;
-  }
-  is_answered_ = true;
-  answer_ = std::move(response);
-  if (is_writing_) {
-    CountUnsent();  // It waits for the answers before it.
-  } else if (!is_dispatching_) {
-    FinishExchange();
-    Advance();
-  }
-}
-
-void Connection::FinishExchange() {
-  const std::shared_ptr<Exchange> exchange = std::exchange(exchange_, nullptr);
-  Unpark();
-  const Request& request = *exchange->request();
-  if (!answer_) {
-    if (!exchange->Gone()) {
-      engine::Log(engine::Severity::kError, "request was not answered",
-                  {{"method", request.method_name()},
-                   {"path", request.path()},
-                   {"request_id", request.id()},
-                   {"trace_id", TraceIdOf(request)}});
-    }
-    answer_ = router_.Refuse(request, Refusal::kUnanswered, "The request was not answered");
-  }
-  Render(request, *std::exchange(answer_, std::nullopt));
-}
-
-void Connection::Unpark() {
-  if (std::exchange(is_parked_, false)) {
-    core_.CountUnpark();
-  }
-}
-
-// What is wrong with the request came to light before a handler had it; what follows it on the
-// wire cannot be told from it any more.
-void Connection::Refuse(Refusal refusal, std::string detail) {
-  is_http_1_0_ = parser_->is_http_1_0();
-  RequestParts parts = parser_->TakeParts();
-  parser_.reset();
-  parts.remote_address = remote_address_;
-  parts.id = RequestId(FindHeader(parts, "X-Request-ID"), IdRandom());
-  const Request request(std::move(parts));
-  was_full_ = false;
-  keeps_alive_ = false;
-  Render(request, router_.Refuse(request, refusal, std::move(detail)));
-}
-
-void Connection::Render(const Request& request, Response response) {
-  has_answered_once_ = true;
-  keeps_alive_ = keeps_alive_ && GUARD("http.end-keep-alive", core_.keeps_alive()) &&
-                 response.source == nullptr;
-  is_closing_ = !keeps_alive_;
-  CompressFor(request, response);
-  AppendAnswerHead(request, response,
-                   {.date = core_.date(),
-                    .common_headers = router_.FamilyOf(request.path()).common_headers,
-                    .keeps_alive = keeps_alive_,
-                    .is_http_1_0 = is_http_1_0_},
-                   out_);
-  if (AnswerHasBody(request, response.status)) {
-    if (response.source != nullptr) {
-      BeginStream(std::move(response.source));
-    } else if (response.body.size() <= kSmallBody) {
-      out_ += response.body;
-    } else {
-      tail_ = std::move(response.body);
-    }
-  }
-  core_.CountAnswer(was_full_ && response.status == RefusalStatus(Refusal::kOverloaded));
-  if (router_.observer()) {
-    const std::chrono::duration<double> seconds = core_.Now() - arrival_;
-    router_.observer()(request, response.status, seconds.count());
-  }
 }
 
 // ---- Writing ------------------------------------------------------------------------------------

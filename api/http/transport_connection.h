@@ -83,12 +83,6 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   void SendAndRead();
   bool MayParse() const;
   bool ParseOne();
-  void Dispatch();
-  // `detail` by value: it mostly comes from the parser, which ends here.
-  void Refuse(Refusal refusal, std::string detail);
-  void FinishExchange();
-  void Unpark();
-  void Render(const Request& request, Response response);
   void Flush();
   void OnWritable(const boost::system::error_code& error);
   void BeginStream(std::shared_ptr<BodySource> source);
@@ -99,6 +93,13 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   void Close();
   void SetWait(Wait wait);
   engine::Duration IdleTimeout() const;
+  // transport_exchange.cc.
+  void Dispatch();
+  // `detail` by value: it mostly comes from the parser, which ends here.
+  void Refuse(Refusal refusal, std::string detail);
+  void FinishExchange();
+  void Unpark();
+  void Render(const Request& request, Response response);
   // transport_tls.cc.
   bool Decrypt(std::size_t size);
   void Encrypt();
