@@ -119,7 +119,7 @@ struct Run {
   const std::string& grant_to;
   const MigrationLimits& limits;
   const Deadline deadline;
-  // What an earlier attempt may have committed, perhaps on the primary alone.
+  // An earlier attempt may have committed these migrations, perhaps on the primary alone.
   std::vector<std::string> in_doubt = {};
 };
 
