@@ -1,12 +1,11 @@
 #include "api/http_client/uplink.h"
 
-#include <algorithm>
-
 #include <linux/sockios.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 
 #include "api/http_client/curl_rules.h"
+#include "engine/base/backoff.h"
 #include "engine/base/deadline.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -68,7 +67,7 @@ class Uplink::Channel {
     }
     // A write to a machine that has vanished succeeds too. No event tells of an acknowledgement.
     for (int wait_ms = 1; !GUARD("uplink.acknowledged", UnacknowledgedBytes() == 0);
-         wait_ms = std::min(2 * wait_ms, kSliceMs)) {
+         wait_ms = engine::NextPause(wait_ms, 1, kSliceMs)) {
       RETURN_IF_ERROR(IsOpen() ? WaitFor(POLLIN, wait_ms, deadline) : ConnectionClosed());
     }
     stale_ = engine::Deadline::After(kMaxIdle);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/tracing/otlp.h"
+#include "engine/base/backoff.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 
@@ -113,9 +114,8 @@ std::vector<Span> Tracer::Next() {
 
 void Tracer::SendBatch(const std::vector<Span>& batch) {
   const std::string json = OtlpJson(options_.resource, batch);
-  engine::Duration pause = options_.retry_pause;
   bool is_last = false;
-  for (int tries = 1; !stop_; ++tries, pause *= 2) {
+  for (int tries = 1; !stop_; ++tries) {
     const Posted posted = send_(json, stop_);
     if (posted.outcome == Posted::Outcome::kTaken) {
       const std::uint64_t rejected = std::min<std::uint64_t>(posted.rejected, batch.size());
@@ -132,7 +132,7 @@ void Tracer::SendBatch(const std::vector<Span>& batch) {
     if (posted.outcome == Posted::Outcome::kRefused || is_last) {
       break;
     }
-    is_last = !Pause(std::max(pause, posted.wait));
+    is_last = !Pause(std::max(engine::NthPause(tries, options_.retry_pause, kQuiet), posted.wait));
   }
   counters_.dropped_unsent += batch.size();
 }

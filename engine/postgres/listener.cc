@@ -6,6 +6,7 @@
 
 #include <sys/eventfd.h>
 
+#include "engine/base/backoff.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
@@ -64,7 +65,7 @@ void Listener::ListenUntilStopped() {
     if (pause == Duration::zero() && !IsStopping()) {
       Log(Severity::kWarning, "wake-ups fall back to polling", {{"error", MessageOf(failure)}});
     }
-    pause = std::clamp(2 * pause, kFirstListenPause, kLongestListenPause);
+    pause = NextPause(pause, kFirstListenPause, kLongestListenPause);
   }
 }
 

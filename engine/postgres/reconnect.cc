@@ -1,7 +1,6 @@
 #include "engine/postgres/reconnect.h"
 
-#include <algorithm>
-
+#include "engine/base/backoff.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
@@ -56,8 +55,7 @@ void ReconnectGate::Note(const absl::Status& status) {
   }
   failure_ = status;
   failed_ = begun_;
-  pause_ = pause_ == Duration::zero() ? options_.first_pause
-                                      : std::min(2 * pause_, options_.longest_pause);
+  pause_ = NextPause(pause_, options_.first_pause, options_.longest_pause);
   const auto half = static_cast<std::uint64_t>(pause_.count() / 2);
   next_ = Deadline::After(Duration(static_cast<std::int64_t>(half + random_.Below(half + 1))));
 }

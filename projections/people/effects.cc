@@ -1,5 +1,6 @@
 #include "projections/people/effects.h"
 
+#include "engine/base/backoff.h"
 #include "projections/record_fields.h"
 
 namespace projections {
@@ -24,8 +25,8 @@ bool RequestedEffect::IsOverdue(engine::Timestamp now) const {
 }
 
 void RequestedEffect::ScheduleRetry(engine::Timestamp now) {
-  const int factor = 1 << (std::clamp(attempts, 1U, 10U) - 1);
-  retry_at = {now.micros + std::min(kEffectFirstWait * factor, kEffectLongestWait).count()};
+  retry_at = {now.micros +
+              engine::NthPause(attempts, kEffectFirstWait, kEffectLongestWait).count()};
 }
 
 std::vector<const schemas::Effect*> Effects::NewestFirst() const {

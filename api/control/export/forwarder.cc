@@ -4,6 +4,7 @@
 
 #include "api/control/export/delivery.h"
 #include "api/policy/document.h"
+#include "engine/base/backoff.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
@@ -107,7 +108,7 @@ void Forwarder::Lead(engine::Term& term) {
       engine::Log(engine::Severity::kWarning, "audit export failed and will be retried",
                   {{"sink", sink_.name}, {"error", engine::MessageOf(has_more.status())}});
       pause = backoff;
-      backoff = std::min(2 * backoff, config_.max_backoff);
+      backoff = engine::NextPause(backoff, kFirstSinkBackoff, config_.max_backoff);
     }
   }
 }

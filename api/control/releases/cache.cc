@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "engine/base/backoff.h"
 #include "engine/base/guard.h"
 
 namespace api {
@@ -120,8 +121,8 @@ void ReleaseCache::FetchUntilStopped() {
     entry.state = std::move(state);
     entry.is_pending = false;
     entry.failed_slowly = failed && now - entry.queued_at >= kPatience;
-    entry.retry_delay = failed ? std::min(ttl_, std::max(kFirstRetryDelay, 2 * entry.retry_delay))
-                               : engine::Duration();
+    entry.retry_delay =
+        failed ? engine::NextPause(entry.retry_delay, kFirstRetryDelay, ttl_) : engine::Duration();
     entry.fresh_until = now + (failed ? entry.retry_delay : ttl_);
     changed_.SignalAll();
   }
