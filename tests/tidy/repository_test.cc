@@ -39,7 +39,8 @@ TEST_P(RepositoryTest, Keeps) {
 
 INSTANTIATE_TEST_SUITE_P(
     Rules, RepositoryTest,
-    testing::Values(Rule{"IncludeArrows", CheckIncludeArrows},
+    testing::Values(Rule{"IncludeArrows", CheckIncludeArrows}, Rule{"ApiLayers", CheckApiLayers},
+                    Rule{"ApiBuildFiles", CheckApiBuildFiles},
                     Rule{"SqlStaysInBackends", CheckSqlStaysInBackends},
                     Rule{"HttpLibraryStaysInTransport", CheckHttpLibraryStaysInTransport},
                     Rule{"BannedCalls", CheckBannedCalls},

@@ -33,6 +33,13 @@ Violations CheckLoopsOutliveTheirRange(const SourceTree& tree);
 // A guard's id names one place, or taking it out would prove nothing.
 Violations CheckGuardIds(const SourceTree& tree);
 
+// rules_api.cc: the floor plan of api (docs/architecture.md).
+
+// Every file lies in a known folder, and includes only what its path allows.
+Violations CheckApiLayers(const SourceTree& tree);
+// A folder compiles no source of a sibling, and depends only on folders whose headers it includes.
+Violations CheckApiBuildFiles(const SourceTree& tree);
+
 // rules_text.cc: what a reader meets.
 
 Violations CheckNoUnfinishedWork(const SourceTree& tree);

@@ -64,21 +64,6 @@ bool IsBackend(std::string_view room) {
   return std::find(kBackends.begin(), kBackends.end(), room) != kBackends.end();
 }
 
-// A folder of `api` may include those that come before it. One that is not listed is a capability:
-// it may use all below the server.
-std::ptrdiff_t LayerInApi(std::string_view path) {
-  static constexpr auto kLayers = std::to_array<std::string_view>(
-      {"api/http", "api/http_client", "api/tracing", "api/identity", "api/spec_schema",
-       "api/policy", "api/dispatch", "api/capability", "api/resources", "", "api/server", "api/cli",
-       "api/main"});
-  const std::string_view folder = path.substr(0, path.find('/', 4));
-  if (folder == path) {
-    return -1;  // A file at the top of `api` is for everybody.
-  }
-  const auto layer = std::ranges::find(kLayers, folder);
-  return (layer == kLayers.end() ? std::ranges::find(kLayers, "") : layer) - kLayers.begin();
-}
-
 std::optional<std::string> WrongArrow(const SourceFile& file, const Include& include) {
   const std::string_view from = RoomOf(file.path);
   const std::vector<std::string_view>* below = RoomsBelow(from);
@@ -88,9 +73,6 @@ std::optional<std::string> WrongArrow(const SourceFile& file, const Include& inc
   const std::string_view to = RoomOf(include.path);
   if (to.empty()) {
     return absl::StrFormat("include \"%s\" from the root of the tree", include.path);
-  }
-  if (from == "api" && to == "api" && LayerInApi(include.path) > LayerInApi(file.path)) {
-    return absl::StrFormat("%s is in a higher layer of api", include.path);
   }
   if (to == from || std::find(below->begin(), below->end(), to) != below->end()) {
     return std::nullopt;

@@ -52,10 +52,45 @@ TEST(IncludeArrowsTest, PointDownOnly) {
               IsEmpty());
 }
 
-TEST(IncludeArrowsTest, PointDownInsideApi) {
-  const std::string text = "#include \"api/feed/feed.h\"\n";
-  EXPECT_THAT(CheckIncludeArrows(Tree({{"api/dispatch/a.cc", text}, {"api/server/a.cc", text}})),
-              ElementsAre(StartsWith("api/dispatch/a.cc:1:")));
+TEST(ApiLayersTest, APathSaysWhatItsCodeMayInclude) {
+  const auto allows = [](const std::string& from, const std::string& to) {
+    const std::string text = "#include \"api/" + to + "/b.h\"\n";
+    return CheckApiLayers(Tree({{"api/" + from + "/a.cc", text}})).empty();
+  };
+  for (const auto& [from, to] : {std::pair("http", "common"),
+                                 {"identity", "http"},
+                                 {"feed", "resources"},
+                                 {"control/scim", "dispatch"},
+                                 {"control/scim", "control"},
+                                 {"control", "control/shared"},
+                                 {"control/fleet", "control/releases"},
+                                 {"control/console", "control/tokens"},
+                                 {"server", "control/scim"}}) {
+    EXPECT_TRUE(allows(from, to)) << from << " " << to;
+    EXPECT_FALSE(allows(to, from)) << to << " " << from;
+  }
+  EXPECT_FALSE(allows("control/scim", "resources"));
+  EXPECT_FALSE(allows("feed", "control"));
+  EXPECT_FALSE(allows("control/scim", "control/people"));
+  EXPECT_FALSE(allows("http", "common/../server"));
+}
+
+TEST(ApiLayersTest, ANewFolderNeedsAPlace) {
+  EXPECT_THAT(
+      CheckApiLayers(Tree({{"api/a.h", ""}, {"api/meson.build", ""}, {"api/new/a.cc", ""}})),
+      ElementsAre(StartsWith("api/a.h:1:"), StartsWith("api/new/a.cc:1:")));
+}
+
+TEST(ApiBuildFilesTest, AFolderBuildsItsOwnSourcesWithWhatTheyInclude) {
+  const auto check = [](const std::string& source, const std::string& build) {
+    return CheckApiBuildFiles(
+        Tree({{"api/feed/a.cc", source},
+              {"api/feed/meson.build", build},
+              {"api/http/meson.build", "http_dep = declare_dependency()\n"}}));
+  };
+  EXPECT_THAT(check("#include \"api/http/b.h\"\n", "x = [http_dep]\n"), IsEmpty());
+  EXPECT_THAT(check("", "x = [http_dep]\n"), ElementsAre(HasSubstr("no source includes")));
+  EXPECT_THAT(check("", "files('../http/b.cc')\n"), ElementsAre(HasSubstr("its own folder")));
 }
 
 TEST(IncludeArrowsTest, BackendsAreNamedByMainFilesOnly) {

@@ -48,41 +48,21 @@ struct Covered {
 // Whether a unit of `folder` uses a header of `other` as a part of its own. The folders behind
 // api/server/server.h are one room: the tests of the routes go through that door.
 bool IsOnePlace(const std::string& folder, const std::string& other) {
-  static const std::set<std::string> kBehindServer = {"api/control",
-                                                      "api/dispatch",
-                                                      "api/feed",
-                                                      "api/control/fleet",
-                                                      "api/gateway",
-                                                      "api/limiter",
-                                                      "api/server/maintenance",
-                                                      "api/control/people",
-                                                      "api/control/policy",
-                                                      "api/control/fleet",
-                                                      "api/control/releases",
-                                                      "api/roles",
-                                                      "api/identity",
-                                                      "api/control/requests",
-                                                      "api/control/tokens",
-                                                      "api/control/console",
-                                                      "api/control/console",
-                                                      "api/resources",
-                                                      "api/server",
-                                                      "projections/fleet",
-                                                      "projections/people",
-                                                      "api/control/scim",
-                                                      "api/control/budgets",
-                                                      "api/control/export",
-                                                      "projections/scim",
-                                                      "api/policy/evidence",
-                                                      "api/control/controller"};
+  const auto is_behind_server = [](const std::string& path) {
+    static const std::set<std::string> kBehindServer = {
+        "api/dispatch",  "api/feed",          "api/identity",       "api/policy/evidence",
+        "api/resources", "projections/fleet", "projections/people", "projections/scim"};
+    return path.starts_with("api/control") || path.starts_with("api/server") ||
+           kBehindServer.contains(path);
+  };
   // The tests of the commands `import`, `export` and `doctor` run the programs.
   static const std::set<std::pair<std::string, std::string>> kParts = {
       {"engine/file", "engine/sqlite"},
       {"api/main", "api/import"},
       {"api/main", "engine/postgres"},
       {"api/cli/doctor", "engine/postgres"}};
-  return folder == other || kParts.contains({folder, other}) ||
-         (kBehindServer.contains(folder) && kBehindServer.contains(other));
+  return folder == other || other == "api/common" || kParts.contains({folder, other}) ||
+         (is_behind_server(folder) && is_behind_server(other));
 }
 
 void AddPrivateParts(const SourceTree& tree, std::set<std::string>& headers) {

@@ -20,7 +20,13 @@ bool Other(bool condition) {
   return GUARD("test.other", condition);
 }
 
+bool Refuses(bool fault) {
+  return GUARD_AGAINST("test.checked", fault);
+}
+
 TEST(GuardTest, IsItsCondition) {
+  EXPECT_TRUE(Refuses(true));
+  EXPECT_FALSE(Refuses(false));
   EXPECT_TRUE(Checked(true));
   EXPECT_FALSE(Checked(false));
 }
@@ -29,8 +35,11 @@ TEST(GuardTest, IsItsCondition) {
 TEST(GuardDeathTest, IsTakenOutByItsIdAlone) {
   testing::FLAGS_gtest_death_test_style = "threadsafe";
   ASSERT_EQ(setenv("HALO_MUTANT", "test.checked", 1), 0);
-  EXPECT_EXIT(std::_Exit(Checked(false) && !Other(false) && GuardRemoved("test.checked") ? 0 : 1),
-              testing::ExitedWithCode(kMutants ? 0 : 1), "");
+  EXPECT_EXIT(
+      std::_Exit(Checked(false) && !Refuses(true) && !Other(false) && GuardRemoved("test.checked")
+                     ? 0
+                     : 1),
+      testing::ExitedWithCode(kMutants ? 0 : 1), "");
   unsetenv("HALO_MUTANT");
 }
 
