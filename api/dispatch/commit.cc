@@ -1,54 +1,87 @@
 #include "api/dispatch/commit.h"
 
 #include <memory>
-#include <optional>
+
+#include "api/dispatch/idempotency.h"
+#include "api/http/problem.h"
+#include "engine/base/check.h"
+#include "engine/base/status_macros.h"
 
 namespace api {
 namespace {
 
-struct CommitResult {
-  engine::Mutex mutex;
-  engine::CondVar finished;
-  std::optional<absl::Status> status ABSL_GUARDED_BY(mutex);
+// The waiting thread owns this, and reads `result` only once the command has finished.
+struct StepInFlight {
+  const CommitStep& step;
+  engine::Deadline deadline;
+  std::optional<engine::RetryKey> key;
+  StepResult result = std::nullopt;
+  engine::Mutex mutex = {};
+  engine::CondVar finished = {};
+  bool is_finished ABSL_GUARDED_BY(mutex) = false;
 };
 
 class AwaitedCommand final : public engine::Command {
  public:
-  AwaitedCommand(const Proposer& propose, engine::Deadline deadline, CommitResult& result)
-      : propose_(propose), deadline_(deadline), result_(result) {}
+  explicit AwaitedCommand(StepInFlight& flight) : flight_(flight) {}
 
-  engine::Deadline deadline() const override { return deadline_; }
+  engine::Deadline deadline() const override { return flight_.deadline; }
+  const engine::RetryKey* retry_key() const override {
+    return flight_.key ? &*flight_.key : nullptr;
+  }
 
   engine::Proposal Decide(const engine::DecideContext& context) override {
-    absl::StatusOr<engine::Proposal> proposal = propose_(context);
-    decided_ = proposal.status();
-    return std::move(proposal).value_or(engine::Proposal());
+    absl::StatusOr<StepDecision> decision = flight_.step(context);
+    if (!decision.ok()) {
+      flight_.result = decision.status();
+      return {};
+    }
+    flight_.result = std::move(decision->response);
+    return std::move(decision->proposal);
+  }
+
+  std::string AnswerToKeep(const engine::CommandOutcome& /*outcome*/) override {
+    ENGINE_CHECK(flight_.result->has_value());
+    return EncodeAnswer(Response(**flight_.result).With("Idempotent-Replayed", "true"));
   }
 
   void Finish(const engine::CommandOutcome& outcome) override {
-    engine::MutexLock lock(result_.mutex);
-    result_.status = outcome.why.ok() ? decided_ : outcome.why;
-    result_.finished.SignalAll();
+    engine::MutexLock lock(flight_.mutex);
+    if (!outcome.why.ok()) {
+      flight_.result = outcome.why;
+    } else if (outcome.kind == engine::CommandOutcome::Kind::kRepeated) {
+      flight_.result = DecodeAnswer(outcome.answer);
+    } else if (outcome.kind == engine::CommandOutcome::Kind::kKeyReused) {
+      flight_.result = ControlError(422, "this Idempotency-Key was used for another request");
+    }
+    flight_.is_finished = true;
+    flight_.finished.SignalAll();
   }
 
  private:
-  const Proposer& propose_;
-  const engine::Deadline deadline_;
-  CommitResult& result_;
-  absl::Status decided_;
+  StepInFlight& flight_;
 };
 
 }  // namespace
 
+StepResult RunStep(engine::Committer& committer, const CommitStep& step, engine::Deadline deadline,
+                   std::optional<engine::RetryKey> key) {
+  StepInFlight flight{step, deadline, std::move(key)};
+  committer.Submit(std::make_unique<AwaitedCommand>(flight));
+  engine::MutexLock lock(flight.mutex);
+  while (!flight.is_finished) {
+    flight.finished.Wait(flight.mutex);
+  }
+  return std::move(flight.result);
+}
+
 absl::Status Commit(engine::Committer& committer, const Proposer& propose,
                     engine::Deadline deadline) {
-  CommitResult result;
-  committer.Submit(std::make_unique<AwaitedCommand>(propose, deadline, result));
-  engine::MutexLock lock(result.mutex);
-  while (!result.status) {
-    result.finished.WaitUntil(result.mutex, engine::Deadline::Infinite());
-  }
-  return *result.status;
+  const auto step = [&](const engine::DecideContext& context) -> absl::StatusOr<StepDecision> {
+    ASSIGN_OR_RETURN(engine::Proposal proposal, propose(context));
+    return StepDecision{.proposal = std::move(proposal)};
+  };
+  return RunStep(committer, step, deadline).status();
 }
 
 absl::Status CommitAudit(engine::Committer& committer, const engine::AuditDraft& entry,

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 
 #include "api/dispatch/caller.h"
+#include "api/http/response.h"
 #include "engine/committer.h"
 
 namespace api {
@@ -12,9 +14,23 @@ namespace api {
 // Runs as a Mutation does. An error writes nothing.
 using Proposer = std::function<absl::StatusOr<engine::Proposal>(const engine::DecideContext&)>;
 
-// Blocks until the committer has finished with `propose`. Fails with its error, or the store's.
+// Blocks until the committer has finished with `propose`. Fails with its error, or with the
+// store's, which is kUnknown if it may have committed.
 absl::Status Commit(engine::Committer& committer, const Proposer& propose,
                     engine::Deadline deadline);
+
+// A step is one transaction of a route that commits several times.
+struct StepDecision {
+  std::optional<Response> response = {};  // Without one, the route goes on.
+  engine::Proposal proposal = {};
+};
+using CommitStep = std::function<absl::StatusOr<StepDecision>(const engine::DecideContext&)>;
+using StepResult = absl::StatusOr<std::optional<Response>>;
+
+// Runs `step` as Commit does, and returns its response. If `key` has an answer, that is returned
+// and the step is not run. Otherwise a step that writes must give the response that the key keeps.
+StepResult RunStep(engine::Committer& committer, const CommitStep& step, engine::Deadline deadline,
+                   std::optional<engine::RetryKey> key = {});
 
 // Appends an audit entry that has no records. Blocks.
 absl::Status CommitAudit(engine::Committer& committer, const engine::AuditDraft& entry,

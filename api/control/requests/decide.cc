@@ -34,12 +34,12 @@ absl::Status PlanGrant(const policy::Policy& org, const projections::AccessReque
 Response DecideAccessRequest(const std::string& action, PolicyWriter& writer, const Call& call) {
   const std::string id(call.request->PathParameter("id"));
   std::optional<projections::AccessRequest> request;
-  const auto look = [&](const engine::DecideContext& context) -> absl::StatusOr<Decision> {
+  const auto look = [&](const engine::DecideContext& context) -> absl::StatusOr<StepDecision> {
     ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(context.view));
     request = requests->Find(id);
-    return Decision{RefuseDecision(request, call.caller.actor).value_or(GoOn())};
+    return StepDecision{RefuseDecision(request, call.caller.actor)};
   };
-  if (auto end = EndOfRoute(RunStep(writer.store(), &call, look))) {
+  if (auto end = writer.EndAfter(&call, look)) {
     return *end;
   }
   Body body(*call.request, kMaxRequestBodyBytes);

@@ -158,10 +158,9 @@ Blocking ProposalAction(PolicyWriter& owner) {
   };
   return owner.Action(check, [](PolicyWriter& writer, const Call& call) {
     EffectWork work;
-    const Response verdict = PlanProposal(Plan, writer, call, work).value_or(GoOn());
+    const StepDecision verdict{PlanProposal(Plan, writer, call, work)};
     // The step finds the stored answer of an Idempotency-Key.
-    const auto end = EndOfRoute(RunStep(
-        writer.store(), &call, [&](const engine::DecideContext&) { return Decision{verdict}; }));
+    const auto end = writer.EndAfter(&call, [&](const engine::DecideContext&) { return verdict; });
     return end ? *end : writer.Run(call, work);
   });
 }

@@ -1,6 +1,7 @@
 #include "api/control/requests/rules.h"
 
 #include "api/control/requests/items.h"
+#include "api/dispatch/route.h"
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
@@ -28,28 +29,29 @@ projections::RequestedEffect UnansweredOr(const projections::Effects& effects,
   return fresh;
 }
 
-absl::StatusOr<Decision> CountAttempt(const projections::Effects& effects,
-                                      projections::RequestedEffect& effect,
-                                      const engine::DecideContext& context) {
+absl::StatusOr<StepDecision> CountAttempt(const projections::Effects& effects,
+                                          projections::RequestedEffect& effect,
+                                          const engine::DecideContext& context) {
   ++effect.attempts;
   effect.ScheduleRetry(context.clock);
-  return Decision{GoOn(), {{effects.Draft(effect, context)}, {}}};
+  return StepDecision{std::nullopt, {{effects.Draft(effect, context)}, {}}};
 }
 
-absl::StatusOr<Decision> RecordDecision(const EffectWork& work, const std::string& url,
-                                        const engine::DecideContext& context) {
+absl::StatusOr<StepDecision> RecordDecision(const EffectWork& work, const std::string& url,
+                                            const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(context.view));
   auto request = requests->Find(work.audit.target);
   if (auto refusal = RefuseDecision(request, work.audit.actor)) {
-    return Decision{*std::move(refusal)};
+    return StepDecision{std::move(refusal)};
   }
   request->status = work.audit.action == kApproveAction ? "approved" : "denied";
   request->decided_by = work.audit.actor;
   request->decided_at = context.now;
   request->pr_url = url;
   request->note = work.note;
-  Decision decision{JsonResponse(200, ""), {{requests->Draft(*request, context.footprint)}, {}}};
-  JsonWriter json(decision.response.body);
+  StepDecision decision{JsonResponse(200, ""),
+                        {{requests->Draft(*request, context.footprint)}, {}}};
+  JsonWriter json(decision.response->body);
   WriteAccessRequest(*request, json);
   return decision;
 }
@@ -120,14 +122,15 @@ std::optional<Response> RefuseDecision(const std::optional<projections::AccessRe
   return std::nullopt;
 }
 
-absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::RequestedEffect& effect,
-                                     const engine::DecideContext& context) {
+absl::StatusOr<StepDecision> BeginEffect(const EffectWork& work,
+                                         projections::RequestedEffect& effect,
+                                         const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
   if (work.is_decision()) {
     ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(context.view));
     context.footprint.Read(projections::FactOf(projections::Requests::kStream, work.audit.target));
     if (auto refusal = RefuseDecision(requests->Find(work.audit.target), work.audit.actor)) {
-      return Decision{*std::move(refusal)};
+      return StepDecision{std::move(refusal)};
     }
   }
   const projections::RequestedEffect fresh{.id = work.NewEffectId(),
@@ -145,12 +148,13 @@ absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::Reques
   return CountAttempt(*effects, effect, context);
 }
 
-absl::StatusOr<Decision> BeginRetry(const policy::Policy& org, projections::RequestedEffect& effect,
-                                    const engine::DecideContext& context) {
+absl::StatusOr<StepDecision> BeginRetry(const policy::Policy& org,
+                                        projections::RequestedEffect& effect,
+                                        const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
   const auto pending = effects->PendingFor(effect.subject, context.footprint);
   if (!pending || pending->retry_at > context.clock) {
-    return Decision{NoContent()};
+    return StepDecision{NoContent()};
   }
   effect = *pending;
   ASSIGN_OR_RETURN(const std::string obstacle, ObstacleToRetry(org, effect, context));
@@ -160,14 +164,14 @@ absl::StatusOr<Decision> BeginRetry(const policy::Policy& org, projections::Requ
     return CountAttempt(*effects, effect, context);
   }
   effect.state = "abandoned";
-  return Decision{NoContent(), {{effects->Draft(effect, context)}, {}}};
+  return StepDecision{NoContent(), {{effects->Draft(effect, context)}, {}}};
 }
 
-absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string& effect_id,
-                                      const std::string& url, bool is_retry,
-                                      const engine::DecideContext& context) {
+absl::StatusOr<StepDecision> CompleteWork(const EffectWork& work, const std::string& effect_id,
+                                          const std::string& url, bool is_retry,
+                                          const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
-  Decision decision{JsonResponse(200, CanonicalJson(JsonObject{{"prURL", url}}))};
+  StepDecision decision{JsonResponse(200, CanonicalJson(JsonObject{{"prURL", url}}))};
   if (work.is_decision()) {
     ASSIGN_OR_RETURN(decision, RecordDecision(work, url, context));
   }
@@ -196,18 +200,18 @@ absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string&
     }
     decision.proposal.records.push_back(effects->Draft(*effect, context));
   }
-  if (decision.response.status != 200 || decision.proposal.records.empty()) {
-    return Decision{decision.response};
+  if (decision.response->status != 200 || decision.proposal.records.empty()) {
+    return StepDecision{decision.response};
   }
   decision.proposal.audit = work.audit;
   decision.proposal.audit->details["prUrl"] = url;
   return decision;
 }
 
-absl::StatusOr<Decision> FailEffect(projections::RequestedEffect effect, bool erase,
-                                    const engine::DecideContext& context) {
+absl::StatusOr<StepDecision> FailEffect(projections::RequestedEffect effect, bool erase,
+                                        const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
-  Decision decision{GoOn()};
+  StepDecision decision;
   const auto pending = effects->PendingFor(effect.subject, context.footprint);
   if (pending && pending->id == effect.id && pending->attempts == effect.attempts) {
     effect.ScheduleRetry(context.clock);

@@ -4,8 +4,8 @@
 
 #pragma once
 
-#include "api/control/requests/step.h"
 #include "api/control/requests/work.h"
+#include "api/dispatch/commit.h"
 #include "api/policy/policy.h"
 #include "projections/people/effects.h"
 #include "projections/people/requests.h"
@@ -17,22 +17,24 @@ std::optional<Response> RefuseDecision(const std::optional<projections::AccessRe
                                        const std::string& actor);
 
 // Stores the intent to do `work`, or takes up the pending one of its subject. Sets `effect`.
-absl::StatusOr<Decision> BeginEffect(const EffectWork& work, projections::RequestedEffect& effect,
-                                     const engine::DecideContext& context);
+absl::StatusOr<StepDecision> BeginEffect(const EffectWork& work,
+                                         projections::RequestedEffect& effect,
+                                         const engine::DecideContext& context);
 
 // Counts another attempt of `effect` and goes on, if it is due. It is abandoned if it is overdue,
 // if its person was revoked, or if `org` no longer offers what it grants.
-absl::StatusOr<Decision> BeginRetry(const policy::Policy& org, projections::RequestedEffect& effect,
-                                    const engine::DecideContext& context);
+absl::StatusOr<StepDecision> BeginRetry(const policy::Policy& org,
+                                        projections::RequestedEffect& effect,
+                                        const engine::DecideContext& context);
 
 // Stores the audit entry, the decision if it is one, and the end of the effect. `effect_id` and
 // `url` are empty for a decision without a pull request. Superseded proposals are abandoned.
-absl::StatusOr<Decision> CompleteWork(const EffectWork& work, const std::string& effect_id,
-                                      const std::string& url, bool is_retry,
-                                      const engine::DecideContext& context);
+absl::StatusOr<StepDecision> CompleteWork(const EffectWork& work, const std::string& effect_id,
+                                          const std::string& url, bool is_retry,
+                                          const engine::DecideContext& context);
 
 // Stores `effect` after a failed attempt, or erases it, unless it has ended meanwhile.
-absl::StatusOr<Decision> FailEffect(projections::RequestedEffect effect, bool erase,
-                                    const engine::DecideContext& context);
+absl::StatusOr<StepDecision> FailEffect(projections::RequestedEffect effect, bool erase,
+                                        const engine::DecideContext& context);
 
 }  // namespace api

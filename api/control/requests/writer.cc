@@ -2,9 +2,11 @@
 
 #include <absl/cleanup/cleanup.h>
 
+#include "api/dispatch/idempotency.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
+#include "engine/base/sha256.h"
 #include "engine/base/status_message.h"
 
 namespace api {
@@ -15,6 +17,7 @@ constexpr int kDecisionThreads = 4;
 constexpr std::size_t kMaxWaitingDecisions = 1024;
 // A route has 150 seconds, and the rest is for cleaning up and for the last commit.
 constexpr std::chrono::seconds kWriterRouteTime(130);
+constexpr std::chrono::seconds kStepTime(10);
 
 Response SubjectIsBusy(const EffectWork& work) {
   return ControlError(
@@ -75,6 +78,29 @@ Response PolicyWriter::Run(const Call& call, const EffectWork& work) {
   return is_stopping_ ? StateUnavailable() : RunClaimed(call, work, deadline);
 }
 
+std::optional<Response> PolicyWriter::EndAfter(const Call* call, const CommitStep& step) {
+  return Commit(call, step).value_or(StateUnavailable());
+}
+
+StepResult PolicyWriter::Commit(const Call* call, const CommitStep& step) {
+  std::optional<engine::RetryKey> key;
+  if (call != nullptr) {
+    const auto given = RetryKeyOf(*call->request, call->caller);
+    if (!given.ok()) {
+      return ControlError(400, engine::MessageOf(given.status()));
+    }
+    if (given->has_value()) {
+      key = {(*given)->key, engine::Sha256Of(ContentHashOf(*call->request))};
+    }
+  }
+  StepResult result = RunStep(store_.committer(), step, engine::Deadline::After(kStepTime), key);
+  if (!result.ok()) {
+    engine::Log(engine::Severity::kWarning, "store failed a decision or proposal",
+                {{"error", engine::MessageOf(result.status())}});
+  }
+  return result;
+}
+
 Response PolicyWriter::RunClaimed(const Call& call, const EffectWork& work,
                                   engine::Deadline deadline) {
   SubjectClaim claim(store_.engine(), dead_claims_, work.Subject());
@@ -86,19 +112,18 @@ Response PolicyWriter::RunClaimed(const Call& call, const EffectWork& work,
     return SubjectIsBusy(work);
   }
   if (work.edits.empty()) {
-    const auto done = RunStep(store_, &call, std::bind_front(CompleteWork, work, "", "", false));
-    return done.ok() ? *done : NotRecorded(work, "", done.status());
+    const auto done = Commit(&call, std::bind_front(CompleteWork, work, "", "", false));
+    return done.ok() ? **done : NotRecorded(work, "", done.status());
   }
   if (call.request->Header("Idempotency-Key")) {
     // A call with the same key may have finished since the handler looked.
-    const auto look = [](const engine::DecideContext&) { return Decision{GoOn()}; };
-    if (auto stored = EndOfRoute(RunStep(store_, &call, look))) {
+    const auto look = [](const engine::DecideContext&) { return StepDecision(); };
+    if (auto stored = EndAfter(&call, look)) {
       return *stored;
     }
   }
   projections::RequestedEffect effect;
-  const auto end =
-      EndOfRoute(RunStep(store_, nullptr, std::bind_front(BeginEffect, work, std::ref(effect))));
+  const auto end = EndAfter(nullptr, std::bind_front(BeginEffect, work, std::ref(effect)));
   return end ? *end : Attempt(&call, effect, claim, deadline);
 }
 
@@ -121,10 +146,10 @@ Response PolicyWriter::Attempt(const Call* call, projections::RequestedEffect ef
       effect.url.empty() ? OpenPullRequest(repository_, request, limit) : effect.url;
   Response response;
   if (url.ok()) {
-    const auto done = RunStep(
-        store_, call, std::bind_front(CompleteWork, work, effect.id, *url, call == nullptr));
+    const auto done =
+        Commit(call, std::bind_front(CompleteWork, work, effect.id, *url, call == nullptr));
     if (done.ok()) {
-      return *done;
+      return **done;
     }
     effect.url = *url;
     effect.last_error = "the pull request is open, but that could not be recorded";
@@ -143,8 +168,7 @@ Response PolicyWriter::Attempt(const Call* call, projections::RequestedEffect ef
                 {{"effect", effect.id}, {"state", effect.state}, {"error", effect.last_error}});
   }
   // If this fails too, the effect is retried as after a crash.
-  if (!RunStep(store_, nullptr, std::bind_front(FailEffect, effect, is_bad_input)).ok() &&
-      url.ok()) {
+  if (!Commit(nullptr, std::bind_front(FailEffect, effect, is_bad_input)).ok() && url.ok()) {
     unrecorded_urls_[effect.id] = *url;
   }
   return response;
@@ -169,8 +193,7 @@ void PolicyWriter::RetryDue() {
     const absl::Cleanup leave = [this] { turns_.LeaveRetry(); };
     SubjectClaim claim(store_.engine(), dead_claims_, effect.subject);
     if (claim.Take().value_or(false) &&
-        !EndOfRoute(RunStep(store_, nullptr,
-                            std::bind_front(BeginRetry, std::cref(*org), std::ref(effect))))) {
+        !EndAfter(nullptr, std::bind_front(BeginRetry, std::cref(*org), std::ref(effect)))) {
       Attempt(nullptr, effect, claim, engine::Deadline::Infinite());
     }
   }

@@ -5,6 +5,7 @@
 #include "api/control/requests/claim.h"
 #include "api/control/requests/rules.h"
 #include "api/control/requests/turns.h"
+#include "api/dispatch/route.h"
 
 namespace api {
 
@@ -26,8 +27,12 @@ class PolicyWriter {
 
   // Does `work` under a claim, with a pull request if it has edits. Blocks.
   Response Run(const Call& call, const EffectWork& work);
+  // Commits `step`, and returns the answer with which the route ends, or nothing if it goes on.
+  std::optional<Response> EndAfter(const Call* call, const CommitStep& step);
 
  private:
+  // Runs `step` under the Idempotency-Key of `call`, if that is given. Blocks for up to 10 seconds.
+  StepResult Commit(const Call* call, const CommitStep& step);
   Response RunClaimed(const Call& call, const EffectWork& work, engine::Deadline deadline);
   // `call` is null in a retry.
   Response Attempt(const Call* call, projections::RequestedEffect effect, SubjectClaim& claim,
