@@ -4,6 +4,13 @@ namespace api::controller {
 
 constexpr char kActionKind[] = "action";
 
+std::string ActionKey::Name(const std::string& verdict) const {
+  constexpr const char* kNames[] = {"rollback", "hold", "kill", "pr", "notify"};
+  std::string name = std::string(is_intent ? "intent:" : "") + kNames[kind];
+  name += verdict.empty() || kind == kKill ? "" : ":" + verdict;
+  return channel.empty() ? name : name + ":" + channel;
+}
+
 Action Action::From(const JsonFields& fields) {
   return {fields.RequiredText("experiment"), fields.Text("verdict"), fields.RequiredText("action"),
           fields.Text("detail"), fields.Time("at").value_or(engine::Timestamp())};

@@ -10,6 +10,21 @@
 
 namespace api::controller {
 
+// An ActionKey names something that the controller does once after a verdict.
+struct ActionKey {
+  // The detail of a rollback is its report, and that of a pull request is its URL. The detail of a
+  // kill is its outcome, unless it is enforced.
+  enum Kind { kRollback, kHold, kKill, kPullRequest, kNotification };
+
+  // Returns the stored name, such as `intent:notify:slack`. A rollout's step has several verdicts,
+  // so it passes one, as in `pr:advance`.
+  std::string Name(const std::string& verdict = "") const;
+
+  Kind kind;
+  std::string channel = {};  // An imported notification without one stands for all channels.
+  bool is_intent = false;    // The detail of an intent is the id of its OutboxEntry.
+};
+
 struct Action {
   // Reads what Encode writes. `fields` gets a fault if it is something else.
   static Action From(const JsonFields& fields);
@@ -20,9 +35,7 @@ struct Action {
 
   std::string experiment;
   std::string verdict;
-  // It is `rollback`, `kill`, `pr`, `hold`, `notify:<channel>` or `intent:<action>`. An imported
-  // `notify` stands for all channels.
-  std::string action;
+  std::string action;  // It is the name of an ActionKey.
   std::string detail = {};
   engine::Timestamp at = {};
 };

@@ -1,7 +1,5 @@
 #include "api/control/controller/controller.h"
 
-#include "api/control/controller/experiment_tick.h"
-#include "api/control/controller/rollout_tick.h"
 #include "api/policy/evidence/verdicts_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -26,7 +24,7 @@ struct Round {
   std::string noun;
   policy::Names names;
   engine::Deadline deadline;
-  std::function<absl::Status(const std::string& name)> judge;
+  absl::Status (*judge)(Tick& tick, const std::string& name);
 };
 
 void Round::Run(Tick& tick, engine::Deadline tick_end, const FailureSink& fail) {
@@ -42,7 +40,7 @@ void Round::Run(Tick& tick, engine::Deadline tick_end, const FailureSink& fail) 
   for (const std::string& name : names) {
     const bool starts_late = deadline.Remaining() < fair_share;
     absl::Status status = tick.records.LimitAt(tick_end).Check();
-    status = status.ok() ? judge(name) : status;
+    status = status.ok() ? judge(tick, name) : status;
     if (!status.ok()) {
       const std::string subject = noun + " " + name;
       tick.outbox.Keep(subject);
@@ -104,20 +102,14 @@ absl::Status Controller::JudgeAndDeliver(TermStore& store, const policy::Policy&
   const auto experiments_end = engine::Deadline::After(kExperimentsEnd, *setup_.clock);
   const auto rollouts_end = engine::Deadline::After(kRolloutsEnd, *setup_.clock);
   ASSIGN_OR_RETURN(const engine::ViewPtr view, store.CatchUp());
-  ASSIGN_OR_RETURN(auto effects, ReadEffects(*view));
+  ASSIGN_OR_RETURN(auto entries, ReadOutbox(*view));
   Records records(store, view);
   RETURN_IF_ERROR(policy_order_.Admit(records, policy, *setup_.clock));
-  Outbox outbox(setup_, records, policy.digest, std::move(effects), unrecorded_);
+  Outbox outbox(setup_, records, policy.digest, std::move(entries), unrecorded_);
   Tick tick{setup_, policy, records, outbox};
 
-  std::vector<evidence::Report> reports;
-  Round experiments{"experiment", ExperimentsToJudge(policy), experiments_end,
-                    [&](const std::string& name) {
-                      return TickExperiment(tick, *policy.FindExperiment(name), reports);
-                    }};
-  Round rollouts{"rollout", {}, rollouts_end, [&](const std::string& name) {
-                   return TickRollout(tick, name);
-                 }};
+  Round experiments{"experiment", ExperimentsToJudge(policy), experiments_end, TickExperiment};
+  Round rollouts{"rollout", {}, rollouts_end, TickRollout};
   for (const auto& [name, index] : policy.index.rollouts) {
     rollouts.names.push_back(name);
   }
@@ -125,22 +117,21 @@ absl::Status Controller::JudgeAndDeliver(TermStore& store, const policy::Policy&
   experiments.Run(tick, end, fail);
   rollouts.Run(tick, end, fail);
   records.Flush();
-  fail("--verdicts-file", Publish(reports, store));
+  fail("--verdicts-file", Publish(tick));
   outbox.Deliver(end, fail);
   records.Flush();
   return records.flush_status();
 }
 
-absl::Status Controller::Publish(const std::vector<evidence::Report>& reports,
-                                 const TermStore& store) {
-  for (const evidence::Report& report : reports) {
+absl::Status Controller::Publish(const Tick& tick) {
+  for (const evidence::Report& report : tick.reports) {
     for (std::size_t i = 0; i < std::size(Counters::kVerdicts); ++i) {
       counters_.verdicts[i] += report.verdict == Counters::kVerdicts[i] ? 1 : 0;
     }
   }
-  return setup_.verdicts_file.empty() || reports.empty() || !store.leads()
+  return setup_.verdicts_file.empty() || tick.reports.empty() || !tick.records.leads()
              ? absl::OkStatus()
-             : evidence::UpsertVerdicts(setup_.verdicts_file, reports);
+             : evidence::UpsertVerdicts(setup_.verdicts_file, tick.reports);
 }
 
 engine::Duration PauseAfter(int failures, engine::Duration interval) {

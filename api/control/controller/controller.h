@@ -23,7 +23,7 @@ class Controller {
  public:
   explicit Controller(Setup setup) : setup_(std::move(setup)) {}
 
-  // Judges the experiments and then the rollouts, and delivers their effects. Blocks for up to two
+  // Judges the experiments and then the rollouts, and delivers the outbox. Blocks for up to two
   // minutes. A failure does not stop the rest; each is logged and counted, and the first is
   // returned. A null policy is a failure.
   absl::Status RunTick(TermStore& store, const policy::Policy* policy);
@@ -34,11 +34,11 @@ class Controller {
   absl::Status JudgeAndDeliver(TermStore& store, const policy::Policy& policy,
                                const FailureSink& fail);
   // Counts the verdicts and copies them to the verdicts file.
-  absl::Status Publish(const std::vector<evidence::Report>& reports, const TermStore& store);
+  absl::Status Publish(const Tick& tick);
 
   const Setup setup_;
   Counters counters_;
-  Entries unrecorded_;
+  TextMap unrecorded_;
   PolicyOrder policy_order_;
 };
 

@@ -1,8 +1,6 @@
-#include "api/control/controller/experiment_tick.h"
-
 #include <absl/strings/str_format.h>
 
-#include "api/control/controller/actions.h"
+#include "api/control/controller/tick.h"
 #include "api/policy/proposals/markdown.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -11,9 +9,9 @@ namespace api::controller {
 namespace {
 
 // Returns the details of the actions that were recorded for one verdict in this run.
-absl::StatusOr<Entries> ActionsAfter(const Tick& tick, const std::string& experiment,
+absl::StatusOr<TextMap> ActionsAfter(const Tick& tick, const std::string& experiment,
                                      const std::string& verdict) {
-  ASSIGN_OR_RETURN(Entries actions, ListDocuments(tick.records.view(), Stream::kControllerState,
+  ASSIGN_OR_RETURN(TextMap actions, ListDocuments(tick.records.view(), Stream::kControllerState,
                                                   Action{experiment, verdict, ""}.id()));
   for (auto& [action, text] : actions) {
     text = Action::From(JsonFields(text)).detail;
@@ -57,25 +55,17 @@ absl::Status ReactToReport(Tick& tick, const policy::Experiment& experiment,
                     .axis = experiment.axis,
                     .verdict = report.verdict,
                     .reason = report.reason,
-                    .report = report.ToJson()};
+                    .report = report.ToJson(),
+                    .source = report.source};
   ASSIGN_OR_RETURN(reaction.done, ActionsAfter(tick, experiment.name, report.verdict));
-  reaction.record = [&tick, &experiment, verdict = report.verdict](const Entries& entries) {
-    Writes writes;
-    for (const auto& [key, detail] : entries) {
-      const Action action{experiment.name, verdict, key, detail, tick.setup.clock->Now()};
-      writes.push_back({Stream::kControllerState, action.id(), action.Encode()});
-    }
-    return writes;
-  };
   if (report.verdict == "killed") {
-    reaction.decision["hold"] = "";
+    reaction.decision.emplace_back(ActionKey{ActionKey::kHold}, "");
   } else {
     reaction.pull_request = StatusPullRequest(tick, report);
   }
   if (report.verdict == evidence::kRollback) {
-    reaction.decision["rollback"] = report.Encode();
-    reaction.kill_source = report.source;
-    reaction.is_urgent = true;
+    reaction.decision.emplace_back(ActionKey{ActionKey::kRollback}, report.Encode());
+    reaction.asks_kill = reaction.halts = true;
   }
   return tick.outbox.Submit(std::move(reaction));
 }
@@ -99,7 +89,7 @@ absl::Status FinishRollback(Tick& tick, const policy::Experiment& experiment,
 
 absl::Status ForgetEndedRuns(Tick& tick) {
   const std::string kind = Action().id().kind;
-  ASSIGN_OR_RETURN(const Entries actions,
+  ASSIGN_OR_RETURN(const TextMap actions,
                    ListDocuments(tick.records.view(), Stream::kControllerState, {kind, ""}));
   std::map<std::string, Writes> removals;
   for (const auto& [key, body] : actions) {
@@ -115,27 +105,27 @@ absl::Status ForgetEndedRuns(Tick& tick) {
   return absl::OkStatus();
 }
 
-absl::Status TickExperiment(Tick& tick, const policy::Experiment& experiment,
-                            std::vector<evidence::Report>& reports) {
-  ASSIGN_OR_RETURN(const Entries done, ActionsAfter(tick, experiment.name, evidence::kRollback));
-  if (GUARD_AGAINST("controller.rollback-stands", done.contains("rollback"))) {
-    return FinishRollback(tick, experiment, done.at("rollback"));
+absl::Status TickExperiment(Tick& tick, const std::string& name) {
+  const policy::Experiment& experiment = *tick.policy.FindExperiment(name);
+  ASSIGN_OR_RETURN(const TextMap done, ActionsAfter(tick, name, evidence::kRollback));
+  const auto rollback = done.find(ActionKey{ActionKey::kRollback}.Name());
+  if (GUARD_AGAINST("controller.rollback-stands", rollback != done.end())) {
+    return FinishRollback(tick, experiment, rollback->second);
   }
   const engine::Timestamp now = tick.setup.clock->Now();
-  ASSIGN_OR_RETURN(const auto kill_reason, tick.KillOf(experiment.name));
+  ASSIGN_OR_RETURN(const auto kill_reason, tick.KillOf(name));
   if (GUARD_AGAINST("controller.holds-killed", kill_reason)) {
     return ReactToReport(
         tick, experiment,
-        {.experiment = experiment.name,
+        {.experiment = name,
          .verdict = "killed",
          .reason = "the experiment is not evaluated while it is killed: " + *kill_reason,
          .evaluated_at = now});
   }
   ASSIGN_OR_RETURN(const evidence::Plan plan, evidence::PlanOf(experiment));
   ASSIGN_OR_RETURN(const evidence::Report report, tick.Evaluate(plan));
-  reports.push_back(report);
-  tick.records.Defer(
-      {Stream::kDocuments, {evidence::kVerdictKind, experiment.name}, report.Encode()});
+  tick.reports.push_back(report);
+  tick.records.Defer({Stream::kDocuments, {evidence::kVerdictKind, name}, report.Encode()});
   return report.verdict == evidence::kContinue ? absl::OkStatus()
                                                : ReactToReport(tick, experiment, report);
 }

@@ -6,7 +6,7 @@
 namespace api::controller {
 namespace {
 
-constexpr std::pair<const char*, std::string OutboxEntry::*> kEffectTexts[] = {
+constexpr std::pair<const char*, std::string OutboxEntry::*> kEntryTexts[] = {
     {"noun", &OutboxEntry::noun},
     {"target", &OutboxEntry::target},
     {"verdict", &OutboxEntry::verdict},
@@ -24,7 +24,7 @@ Write OutboxEntry::ToWrite() const {
   std::string text;
   JsonWriter json(text);
   json.BeginObject();
-  for (const auto& [name, member] : kEffectTexts) {
+  for (const auto& [name, member] : kEntryTexts) {
     json.Key(name).String(this->*member);
   }
   json.Key("withdrawn").Bool(is_withdrawn).Key("urgent").Bool(is_urgent);
@@ -36,30 +36,30 @@ Write OutboxEntry::ToWrite() const {
     json.Key("endedAt").String(engine::FormatTimestamp(ended_at));
   }
   json.EndObject();
-  return {Stream::kControllerState, {kEffectKind, id}, text};
+  return {Stream::kControllerState, {kOutboxKind, id}, text};
 }
 
-absl::StatusOr<std::map<std::string, OutboxEntry>> ReadEffects(const engine::View& view) {
-  ASSIGN_OR_RETURN(const Entries documents,
-                   ListDocuments(view, Stream::kControllerState, {kEffectKind, ""}));
-  std::map<std::string, OutboxEntry> effects;
+absl::StatusOr<std::map<std::string, OutboxEntry>> ReadOutbox(const engine::View& view) {
+  ASSIGN_OR_RETURN(const TextMap documents,
+                   ListDocuments(view, Stream::kControllerState, {kOutboxKind, ""}));
+  std::map<std::string, OutboxEntry> entries;
   for (const auto& [id, body] : documents) {
     const JsonFields fields(body);
-    OutboxEntry& effect = effects[id];
-    effect.id = id;
-    for (const auto& [name, member] : kEffectTexts) {
-      effect.*member = fields.Text(name);
+    OutboxEntry& entry = entries[id];
+    entry.id = id;
+    for (const auto& [name, member] : kEntryTexts) {
+      entry.*member = fields.Text(name);
     }
-    effect.is_withdrawn = fields.Bool("withdrawn");
-    effect.is_urgent = fields.Bool("urgent");
-    effect.attempts = static_cast<std::uint32_t>(fields.Integer("attempts"));
-    effect.created_at = fields.Time("createdAt").value_or(engine::Timestamp());
-    effect.ended_at = fields.Time("endedAt").value_or(engine::Timestamp());
+    entry.is_withdrawn = fields.Bool("withdrawn");
+    entry.is_urgent = fields.Bool("urgent");
+    entry.attempts = static_cast<std::uint32_t>(fields.Integer("attempts"));
+    entry.created_at = fields.Time("createdAt").value_or(engine::Timestamp());
+    entry.ended_at = fields.Time("endedAt").value_or(engine::Timestamp());
     if (const JsonObject* event = fields.Value("event").if_object()) {
-      effect.event = *event;
+      entry.event = *event;
     }
   }
-  return effects;
+  return entries;
 }
 
 }  // namespace api::controller

@@ -1,4 +1,5 @@
-// An OutboxEntry is one pull request or notification of the controller. Never blocks.
+// An OutboxEntry is one pull request or notification of the controller. The API lists it as an
+// effect. Never blocks.
 //
 // It is a document of `controller-state`. The stream `effects` cannot hold it, because every
 // replica retries what is pending there, while only the leader may act on this.
@@ -9,7 +10,7 @@
 
 namespace api::controller {
 
-inline constexpr char kEffectKind[] = "effect";
+inline constexpr char kOutboxKind[] = "effect";
 
 struct OutboxEntry {
   bool is_pending() const { return state == "pending"; }
@@ -19,7 +20,7 @@ struct OutboxEntry {
   std::string subject() const { return noun + " " + target; }
   Write ToWrite() const;
 
-  std::string id;    // It is the key of the intent.
+  std::string id;    // The intent records it.
   std::string noun;  // It is `experiment` or `rollout`.
   std::string target;
   std::string verdict;
@@ -34,11 +35,11 @@ struct OutboxEntry {
   std::string url;
   engine::Timestamp created_at;
   engine::Timestamp ended_at;
-  std::string follows;  // A notification names the effect of its pull request here.
+  std::string follows;  // A notification names the entry of its pull request here.
   JsonObject event;     // Only a pending notification has it.
 };
 
-// Returns the effects by id. Fails with kDataLoss if the stream is damaged.
-absl::StatusOr<std::map<std::string, OutboxEntry>> ReadEffects(const engine::View& view);
+// Returns the entries by id. Fails with kDataLoss if the stream is damaged.
+absl::StatusOr<std::map<std::string, OutboxEntry>> ReadOutbox(const engine::View& view);
 
 }  // namespace api::controller

@@ -1,20 +1,24 @@
-// A Reaction says what should have happened after a verdict on an experiment or a rollout.
-//
-// Every tick states it again for as long as it holds, and the outbox does what `done` lacks. The
-// outbox records these keys:
-//
-//   kill                      empty if the kill is enforced, else the outcome
-//   <pr_key>                  the URL of the pull request
-//   <notify_key>:<channel>    empty; the key <notify_key> alone stands for all channels
-//   intent:<one of these two> the key of the effect, which is 24 hex digits
+// A Reaction says what should have happened after a verdict on an experiment or a rollout. Every
+// tick states it again for as long as it holds, and the outbox does what is not done. Never blocks.
 
 #pragma once
 
+#include "api/control/controller/actions.h"
 #include "api/control/controller/records.h"
+#include "api/policy/rollouts/state.h"
 
 namespace api::controller {
 
+// These are actions to record, each with its detail.
+using NewActions = std::vector<std::pair<ActionKey, std::string>>;
+
 struct Reaction {
+  // Returns the detail of the action if it is done.
+  std::optional<std::string> Done(const ActionKey& key) const;
+  // Returns the writes that add `actions` to what is stored now.
+  absl::StatusOr<Writes> Record(const NewActions& actions, const Records& records,
+                                const engine::Clock& clock) const;
+
   // These are the members of the event. `rollout` is empty for an experiment's own verdict.
   std::string rollout = {};
   std::string experiment = {};
@@ -23,24 +27,24 @@ struct Reaction {
   std::string reason = {};
   JsonValue report = JsonObject();
 
-  // Asks for a kill of `experiment` and names the source of the evidence. Only `gateway` kills.
-  std::optional<std::string> kill_source = {};
-
+  std::string source = {};  // It names the source of the evidence. Only `gateway` kills.
+  bool asks_kill = false;
   // The outbox fills in the intent and the marker. It ignores the request if there is no forge. An
   // error says why none could be planned, and counts as a failed attempt.
   std::optional<absl::StatusOr<proposals::PullRequest>> pull_request = {};
-  // An urgent event goes out even if its pull request failed. Others wait for the pull request.
-  bool is_urgent = false;
+  // The verdict stops its subject, so its event does not wait for the pull request.
+  bool halts = false;
 
-  std::string pr_key = "pr";
-  std::string notify_key = "notify";
-  Entries done = {};
-  // These entries are recorded in the transaction of the kill and the intents, unless they are
-  // done.
-  Entries decision = {};
-  // Returns the writes that add entries to `done` as it is stored now. It is called until the tick
-  // ends, and its writes may fail, so it must read from Records each time and keep no state.
-  std::function<absl::StatusOr<Writes>(const Entries&)> record = {};
+  TextMap done = {};  // It holds the details of the recorded actions by their stored names.
+  // These are recorded in the transaction of the kill and the intents, unless they are done.
+  NewActions decision = {};
+  // A rollout records its actions under its live step, and a halt with the evaluation behind it.
+  std::int64_t step_index = 0;
+  std::string step_name = {};
+  JsonValue evaluation = nullptr;
 };
+
+absl::StatusOr<rollouts::State> LoadState(const Records& records, const std::string& rollout);
+Write WriteOf(const rollouts::State& state);
 
 }  // namespace api::controller

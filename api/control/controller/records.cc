@@ -52,12 +52,12 @@ absl::StatusOr<engine::Proposal> ProposeControllerKill(const Kill& kill,
 
 }  // namespace
 
-absl::StatusOr<Entries> ListDocuments(const engine::View& view, Stream stream,
+absl::StatusOr<TextMap> ListDocuments(const engine::View& view, Stream stream,
                                       const engine::DocumentId& prefix) {
   ASSIGN_OR_RETURN(const auto* documents, DocumentsIn(view, stream));
   const auto& rows = documents->tree<projections::ByRecordKey<projections::Document>>();
   const std::string start = engine::DocumentKey(prefix);
-  Entries found;
+  TextMap found;
   for (auto row = rows.LowerBound(std::string_view(start));
        row != rows.end() && row->key.starts_with(start); ++row) {
     found[std::string(row->key.substr(start.size()))] = row->entry->body;

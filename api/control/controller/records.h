@@ -25,11 +25,11 @@ struct Kill {
 };
 
 // Maps names or keys to texts.
-using Entries = std::map<std::string, std::string>;
+using TextMap = std::map<std::string, std::string>;
 
 // Returns the documents whose names start with `prefix.name`, by the rest of their names. Fails if
 // the stream is damaged.
-absl::StatusOr<Entries> ListDocuments(const engine::View& view, Stream stream,
+absl::StatusOr<TextMap> ListDocuments(const engine::View& view, Stream stream,
                                       const engine::DocumentId& prefix);
 
 class Records {
@@ -49,7 +49,7 @@ class Records {
   // deferred ones of the same documents; other deferred writes are flushed first.
   absl::Status Commit(const Writes& writes, const std::optional<Kill>& kill = {});
 
-  // Queues a write on which no effect rests, so that hundreds share a transaction.
+  // Queues a write on which no delivery rests, so that hundreds share a transaction.
   void Defer(Write write);
   // Commits the deferred writes, or drops them if that fails. Blocks.
   void Flush();

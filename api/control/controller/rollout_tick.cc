@@ -1,11 +1,9 @@
-#include "api/control/controller/rollout_tick.h"
-
 #include <absl/strings/str_format.h>
 
+#include "api/control/controller/tick.h"
 #include "api/policy/load.h"
 #include "api/policy/proposals/markdown.h"
 #include "api/policy/rollouts/moves.h"
-#include "api/policy/rollouts/state.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -13,35 +11,18 @@
 namespace api::controller {
 namespace {
 
-using rollouts::HistoryEntry;
 using rollouts::Rollout;
 using rollouts::State;
 
-absl::StatusOr<State> LoadState(const Tick& tick, const std::string& name) {
-  ASSIGN_OR_RETURN(const auto text,
-                   tick.records.Find(Stream::kDocuments, {rollouts::kStateKind, name}));
-  return text ? State::Parse(name, *text) : State{name};
-}
-
-Write WriteOf(const State& state) {
-  return {Stream::kDocuments, {rollouts::kStateKind, state.rollout}, state.Encode()};
-}
-
-HistoryEntry EntryAt(const Tick& tick, const Rollout& rollout, const char* event,
-                     std::string detail = {}) {
-  return {engine::FormatTimestamp(tick.setup.clock->Now()), event, rollout.live,
-          policy::TextAt(rollout.step(rollout.live), "name"), std::move(detail)};
-}
-
 // Records what people have merged since the last tick.
 absl::Status FollowPolicy(Tick& tick, const Rollout& rollout, State& state) {
-  if (!GUARD("rollout.enters", state.IsAt(rollout))) {
-    state.Append(EntryAt(tick, rollout, "enter"));
-  } else if (!GUARD("rollout.resumes", state.halted.empty() || rollout.status == "active")) {
-    state.Append(EntryAt(tick, rollout, "resume", rollout.status));
-  } else {
+  const bool enters = GUARD_AGAINST("rollout.enters", !state.IsAt(rollout));
+  if (!enters && GUARD("rollout.resumes", state.halted.empty() || rollout.status == "active")) {
     return absl::OkStatus();
   }
+  state.Append({engine::FormatTimestamp(tick.setup.clock->Now()), enters ? "enter" : "resume",
+                rollout.live, policy::TextAt(rollout.step(rollout.live), "name"),
+                enters ? "" : rollout.status});
   state.last = nullptr;
   return tick.records.Commit({WriteOf(state)});
 }
@@ -93,27 +74,6 @@ absl::StatusOr<proposals::PullRequest> MovePullRequest(const Tick& tick, const R
   return request;
 }
 
-// A new halt is written with the first actions, so that the kill and the intents commit with it.
-absl::StatusOr<Writes> RecordActions(const Tick& tick, const Rollout& rollout,
-                                     const Finding& finding, const Entries& entries) {
-  ASSIGN_OR_RETURN(State state, LoadState(tick, rollout.name));
-  const std::size_t known = state.history.size();
-  if (finding.halts() && GUARD("rollout.halts-once", state.halted.empty())) {
-    HistoryEntry halt = EntryAt(tick, rollout, "halt", finding.verdict);
-    halt.source = finding.source;
-    halt.reason = finding.reason;
-    state.last = finding.decision;
-    state.last_at = halt.at;
-    state.Append(std::move(halt));
-  }
-  for (const auto& [key, detail] : entries) {
-    HistoryEntry action = EntryAt(tick, rollout, "action", detail);
-    action.key = key;
-    state.Append(std::move(action));
-  }
-  return state.history.size() == known ? Writes() : Writes{WriteOf(state)};
-}
-
 absl::Status ReactToFinding(Tick& tick, const Rollout& rollout, const State& state,
                             const Finding& finding) {
   Reaction reaction{.rollout = rollout.name,
@@ -122,18 +82,18 @@ absl::Status ReactToFinding(Tick& tick, const Rollout& rollout, const State& sta
                     .verdict = finding.verdict,
                     .reason = finding.reason,
                     .report = policy::MapAt(finding.decision, "report"),
-                    .is_urgent = finding.halts(),
-                    .pr_key = "pr:" + finding.verdict,
-                    .notify_key = "notify:" + finding.verdict,
+                    .source = finding.source,
+                    .halts = finding.halts(),
                     .done = state.DoneInStep(),
-                    .record = std::bind_front(RecordActions, std::cref(tick), rollout, finding)};
+                    .step_index = rollout.live,
+                    .step_name = policy::TextAt(rollout.step(rollout.live), "name"),
+                    .evaluation = finding.decision};
   if (finding.moves()) {
     reaction.pull_request = MovePullRequest(tick, rollout, finding);
   }
-  if (rollout.experiment != nullptr &&
-      GUARD("rollout.kills-traffic", finding.verdict == "rollback" && reaction.axis == "traffic")) {
-    reaction.kill_source = finding.source;
-  }
+  reaction.asks_kill =
+      rollout.experiment != nullptr &&
+      GUARD("rollout.kills-traffic", finding.verdict == "rollback" && reaction.axis == "traffic");
   return tick.outbox.Submit(std::move(reaction));
 }
 
@@ -165,13 +125,13 @@ Finding JudgeGates(const Tick& tick, const Rollout& rollout, const State& state,
 
 absl::Status TickRollout(Tick& tick, const std::string& name) {
   ASSIGN_OR_RETURN(const Rollout rollout, rollouts::ReadRollout(tick.policy, name));
-  ASSIGN_OR_RETURN(State state, LoadState(tick, name));
+  ASSIGN_OR_RETURN(State state, LoadState(tick.records, name));
   RETURN_IF_ERROR(FollowPolicy(tick, rollout, state));
   if (rollout.status != "active") {
     return absl::OkStatus();
   }
   // This comes before the kill list, which may show the kill of this very halt.
-  if (!GUARD("rollout.halt-stands", state.halted.empty())) {
+  if (GUARD_AGAINST("rollout.halt-stands", !state.halted.empty())) {
     return ReactToFinding(tick, rollout, state,
                           {state.halted, state.halt_reason, state.halt_source, {}, state.last});
   }

@@ -23,6 +23,16 @@ struct Tick {
   Outbox& outbox;
   // Bounds the queries for evidence. The next tick starts with what was left out.
   proposals::Limit limit = {};
+  std::vector<evidence::Report> reports = {};  // TickExperiment adds what it has evaluated.
 };
+
+// Removes the recorded actions of all experiments that do not run, so that a later run acts afresh.
+absl::Status ForgetEndedRuns(Tick& tick);
+
+// These judge a running experiment (docs/controller.md) or any rollout (docs/rollouts.md), and
+// submit its Reaction. After an error the subject's pending entries stay in the outbox. After a
+// success, those that it did not submit again are withdrawn.
+absl::Status TickExperiment(Tick& tick, const std::string& name);
+absl::Status TickRollout(Tick& tick, const std::string& name);
 
 }  // namespace api::controller

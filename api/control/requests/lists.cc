@@ -66,7 +66,7 @@ Response AccessRequestPage(const Call& call, const LatestView& view) {
 }
 
 // Returns the schema `Effect`. Empty members of `more` are left out.
-std::string EffectJson(const projections::RequestedEffect& effect, controller::Entries more = {}) {
+std::string EffectJson(const projections::RequestedEffect& effect, controller::TextMap more = {}) {
   std::string text;
   JsonWriter json(text);
   json.BeginObject().Key("id").String(effect.id).Key("kind").String(effect.kind);
@@ -89,7 +89,7 @@ std::string EffectJson(const projections::RequestedEffect& effect, controller::E
 
 Response EffectList(const LatestView& view) {
   const auto of_people = view.Get<projections::Effects>();
-  const auto of_controller = controller::ReadEffects(*view.ptr());
+  const auto of_controller = controller::ReadOutbox(*view.ptr());
   if (!of_people.ok() || !of_controller.ok()) {
     return StateUnavailable();
   }
@@ -98,20 +98,20 @@ Response EffectList(const LatestView& view) {
     newest_first.emplace(record->created_at(),
                          EffectJson(projections::RequestedEffect::From(*record)));
   }
-  for (const auto& [id, effect] : *of_controller) {
+  for (const auto& [id, entry] : *of_controller) {
     const projections::RequestedEffect common{.id = id,
-                                              .kind = effect.kind(),
-                                              .target = effect.target,
-                                              .state = effect.state,
-                                              .attempts = effect.attempts,
-                                              .last_error = effect.last_error,
-                                              .url = effect.url,
-                                              .created_at = effect.created_at,
-                                              .done_at = effect.ended_at};
-    newest_first.emplace(effect.created_at.micros,
-                         EffectJson(common, {{"verdict", effect.verdict},
-                                             {"channel", effect.channel},
-                                             {"policyDigest", effect.policy_digest}}));
+                                              .kind = entry.kind(),
+                                              .target = entry.target,
+                                              .state = entry.state,
+                                              .attempts = entry.attempts,
+                                              .last_error = entry.last_error,
+                                              .url = entry.url,
+                                              .created_at = entry.created_at,
+                                              .done_at = entry.ended_at};
+    newest_first.emplace(entry.created_at.micros,
+                         EffectJson(common, {{"verdict", entry.verdict},
+                                             {"channel", entry.channel},
+                                             {"policyDigest", entry.policy_digest}}));
   }
   Response response = JsonResponse(200, "");
   JsonWriter json(response.body);

@@ -66,7 +66,7 @@ class World : public api::controller::TermStore {
       text += absl::StrFormat("%d of %s\n", ids.size(), event);
     }
     const engine::ViewPtr view = journal_->main().Last();
-    for (const auto& [id, effect] : Must(api::controller::ReadEffects(*view))) {
+    for (const auto& [id, effect] : Must(api::controller::ReadOutbox(*view))) {
       text += effect.state == "done" ? "" : effect.state + " " + effect.subject() + "\n";
     }
     return text + absl::StrFormat("%d kills, %d needless repeats, %d entries of history\n",
@@ -131,7 +131,7 @@ class World : public api::controller::TermStore {
     RETURN_IF_ERROR(Point());
     const std::string id = api::policy::TextAt(event, "id");
     for (const auto& [other, effect] :
-         Must(api::controller::ReadEffects(*journal_->main().Last()))) {
+         Must(api::controller::ReadOutbox(*journal_->main().Last()))) {
       needless_repeats_ += other == id && !effect.is_pending() ? 1 : 0;
     }
     const auto arrive = [this, id, event] {

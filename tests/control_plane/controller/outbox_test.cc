@@ -60,7 +60,7 @@ class OutboxTest : public Site, public api::controller::TermStore, public api::e
   }
   int CountEffects(const std::string& state) {
     int count = 0;
-    for (const auto& [id, effect] : Must(api::controller::ReadEffects(*Must(CatchUp())))) {
+    for (const auto& [id, effect] : Must(api::controller::ReadOutbox(*Must(CatchUp())))) {
       count += effect.state == state ? 1 : 0;
     }
     return count;
