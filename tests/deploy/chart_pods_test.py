@@ -7,7 +7,7 @@ import yaml
 
 from builds import ROOT
 from chart_secrets import OPERATOR, Namespace
-from chart_tools import OWN_VALUES, own_values, programs, published, published_values, render
+from chart_tools import OWN_VALUES, own_values, programs, published_values, render
 from kube_machine import Machine, wait_for
 from kube_pod import Pod
 
@@ -76,9 +76,13 @@ class ChartPodsTest(unittest.TestCase):
         self.assertEqual(server["halo-server"].get("http", "/api/v1/audit", OPERATOR)[0], 200)
 
     def test_an_ingress_does_not_lead_to_the_metrics(self):
-        server = self.start(published() / "halos/all-values.yaml")["halo-server"]
+        server = self.start(OWN_VALUES / "halos-all-parts.yaml")["halo-server"]
         self.assertEqual([server.get(port, "/metrics")[0] for port in ("http", "metrics")],
                          [404, 200])
+
+    def test_an_issuer_closes_the_resources(self):
+        server = self.start(OWN_VALUES / "hyperfleet-tokens.yaml")["hyperfleet-api"]
+        self.assertEqual(server.get("http", CLUSTERS)[0], 401)
 
     def test_poolers_carry_the_requests(self):
         for name in ("hyperfleet-pooler", "hyperfleet-sidecar"):
@@ -135,4 +139,4 @@ class ChartPodsTest(unittest.TestCase):
         self.assertEqual(json.loads(server.get("http", CLUSTERS)[1])["total"], 6)
 
     def test_shadow_stops_within_its_grace_period(self):
-        self.start(published() / "halos/values-uat.yaml")["halo-shadow"].terminate()
+        self.start(OWN_VALUES / "halos-all-parts.yaml")["halo-shadow"].terminate()

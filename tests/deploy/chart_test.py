@@ -8,8 +8,8 @@ import unittest
 import yaml
 
 from builds import ROOT, SCRATCH, run
-from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, Refused, helm, helm_program, own_values,
-                         pod_spec, published, published_values, render)
+from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, PUBLISHED, Refused, helm, helm_program,
+                         own_values, pod_spec, published_values, render)
 
 DATABASE = ("server.database.existingSecret=db,server.persistence.enabled=false,"
             "networkPolicy.enabled=false")
@@ -95,10 +95,11 @@ class ChartTest(unittest.TestCase):
             self.assertEqual(render(file, version=3), render(file, version=4), file.name)
 
     def test_published_files_give_what_their_charts_gave(self):
+        files = published_values()
         for version in HELM_VERSIONS:
-            said = run(sys.executable, published() / "check.py", CHART,
+            said = run(sys.executable, PUBLISHED / "check.py", CHART,
                        "--helm", helm_program(version))
-            self.assertEqual(said, f"{len(published_values())} passed, 0 failed\n")
+            self.assertEqual(said, f"{len(files)} passed, 0 failed\n")
 
     def test_refusals_name_the_keys(self):
         for version in HELM_VERSIONS:
@@ -120,7 +121,8 @@ class ChartTest(unittest.TestCase):
         self.assertRaisesRegex(Refused, "need a database", with_set, "server.replicas=2")
 
     def test_kc30_hyperfleet_keeps_its_service_and_starts_native_sidecars_first(self):
-        values = (published() / "hyperfleet/values.yaml",
+        # The published chart's defaults, where they are present, change nothing of this.
+        values = (*PUBLISHED.glob("hyperfleet/values.yaml"),
                   {"image": {"registry": "example.com", "repository": "api", "tag": "1"},
                    "nativeSidecars": [{"name": "proxy", "image": "p", "restartPolicy": "Always"}],
                    "sidecars": [{"name": "logs", "image": "l"}]})
@@ -186,7 +188,7 @@ class ChartTest(unittest.TestCase):
         server = objects["NetworkPolicy/halo-halos-server"]["spec"]
         self.assertEqual((server.get("ingress"), server["egress"]), (None, [database]))
         self.assertIn(database, objects["NetworkPolicy/halo-halos-migrate"]["spec"]["egress"])
-        for file in published_values():
+        for file in [*own_values(), *PUBLISHED.glob("*/*.yaml")]:
             for policy in (one for one in render(file).values() if one["kind"] == "NetworkPolicy"):
                 for rule in policy["spec"].get("ingress", []) + policy["spec"].get("egress", []):
                     self.assertTrue(rule.get("from") or rule.get("to"), file)

@@ -14,6 +14,8 @@ from builds import CACHE, ROOT, installed, run
 
 CHART = ROOT / "deploy/helm/halo"
 OWN_VALUES = pathlib.Path(__file__).resolve().with_name("chart_values")
+# The values files of the two published charts, with what those made of them. It is optional.
+PUBLISHED = ROOT.parent / "shared/data/charts"
 HELM_VERSIONS = (3, 4)
 # PyYAML comes without types, which a plain import would need.
 yaml = importlib.import_module("yaml")
@@ -28,16 +30,11 @@ class Refused(Exception):
     """Helm failed; the text is its message."""
 
 
-def published() -> pathlib.Path:
-    """The values files of the two published charts, with what those made of them."""
-    folder = ROOT.parent / "shared/data/charts"
-    if not folder.is_dir():
-        raise unittest.SkipTest("../shared/data/charts is missing")
-    return folder
-
-
 def published_values() -> list[pathlib.Path]:
-    files = sorted(published().glob("*/*.yaml"))
+    """Skips the test if the published files are missing."""
+    if not PUBLISHED.is_dir():
+        raise unittest.SkipTest("../shared/data/charts is missing")
+    files = sorted(PUBLISHED.glob("*/*.yaml"))
     assert files
     return files
 
