@@ -43,10 +43,10 @@ void PrintAgents(const JsonValue& agents, std::ostream& out) {
     return;
   }
   PrintList(
-      policy::ListAt(agents, "actors"),
+      ListAt(agents, "actors"),
       {{"AGENT", "name"}, {"HARNESSES", "harnesses"}, {"GROUPS", "groups"}, {"MODELS", "models"}},
       "no agents to delegate to", out);
-  PrintList(policy::ListAt(agents, "remote"),
+  PrintList(ListAt(agents, "remote"),
             {{"REMOTE AGENT", "name"},
              {"SKILLS", "skills"},
              {"RINGS", "rings"},
@@ -79,7 +79,7 @@ void PrintEgress(const JsonValue& result, std::ostream& out) {
 
 absl::Status AgentsList(const PolicyFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
-  return PrintResult(policy::MapAt(loaded->root.json, "agents"), format, out, PrintAgents);
+  return PrintResult(MapAt(loaded->root.json, "agents"), format, out, PrintAgents);
 }
 
 absl::Status AgentsDelegate(const DelegateFlags& flags, Format format, std::ostream& out) {
@@ -126,7 +126,7 @@ absl::Status AgentsEgress(const EgressFlags& flags, Format format, std::ostream&
       const JsonValue decision,
       HavingMember("allow", CallWithBearer(flags.server, "agents/egress", question, credential)));
   RETURN_IF_ERROR(PrintResult(decision, format, out, PrintEgress));
-  if (!GUARD("cli.egress-exit", policy::FlagAt(decision, "allow"))) {
+  if (!GUARD("cli.egress-exit", FlagAt(decision, "allow"))) {
     return absl::PermissionDeniedError("the call is not allowed: " + Cell(decision, "reason"));
   }
   return absl::OkStatus();

@@ -5,8 +5,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/json_path.h"
 #include "api/common/text_file.h"
-#include "api/policy/document.h"
 #include "engine/audit_text.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
@@ -59,36 +59,35 @@ JsonValue ParseCopiedJson(std::string_view text) {
 
 // Restores the hashed bytes of an entry that a receiver has parsed and written in its own way.
 std::string CanonicalLine(const JsonValue& entry) {
-  std::string line = R"({"seq":)" + CanonicalJson(policy::ValueAt(entry, "seq"));
+  std::string line = R"({"seq":)" + CanonicalJson(ValueAt(entry, "seq"));
   const auto add = [&line](std::string_view before, std::string_view key, const JsonValue& text) {
     engine::AppendAuditText(key, line.append(before));
-    engine::AppendAuditText(policy::TextAt(text, ""), line.append(":"));
+    engine::AppendAuditText(TextAt(text, ""), line.append(":"));
   };
   for (const char* key : {"time", "actor", "action", "target", "ip", "requestId"}) {
-    if (const JsonValue& text = policy::ValueAt(entry, key); !text.is_null()) {
+    if (const JsonValue& text = ValueAt(entry, key); !text.is_null()) {
       add(",", key, text);
     }
   }
   std::map<std::string_view, const JsonValue*> details;
-  for (const auto& detail : policy::MapAt(entry, "details")) {
+  for (const auto& detail : MapAt(entry, "details")) {
     details[detail.key()] = &detail.value();
   }
   for (const auto& [key, text] : details) {
     add(key == details.begin()->first ? R"(,"details":{)" : ",", key, *text);
   }
-  add(details.empty() ? "," : "},", "prev", policy::ValueAt(entry, "prev"));
-  add(",", "hash", policy::ValueAt(entry, "hash"));
+  add(details.empty() ? "," : "},", "prev", ValueAt(entry, "prev"));
+  add(",", "hash", ValueAt(entry, "hash"));
   return line + "}";
 }
 
 absl::StatusOr<ExportedEntry> EntryOfEvent(const JsonValue& event) {
-  if (policy::TextAt(event, "stream") == "audit" && policy::ValueAt(event, "payload").is_string()) {
-    return ExportedEntry::FromPayload(
-        engine::FromHex(policy::TextAt(event, "payload")).value_or(""));
+  if (TextAt(event, "stream") == "audit" && ValueAt(event, "payload").is_string()) {
+    return ExportedEntry::FromPayload(engine::FromHex(TextAt(event, "payload")).value_or(""));
   }
-  const std::string raw_data = policy::TextAt(event, "raw_data");
+  const std::string raw_data = TextAt(event, "raw_data");
   const bool is_ocsf = !raw_data.empty();
-  if (!is_ocsf && policy::ValueAt(event, "seq").is_null()) {
+  if (!is_ocsf && ValueAt(event, "seq").is_null()) {
     return absl::DataLossError("the object is not an audit entry in valid JSON");
   }
   ASSIGN_OR_RETURN(auto entry, ExportedEntry::FromLine(is_ocsf ? raw_data : CanonicalLine(event)));
@@ -106,7 +105,7 @@ absl::StatusOr<ExportedEntry> EntryOfObject(std::string_view object) {
     return entry;
   }
   const JsonValue json = ParseCopiedJson(object);
-  const JsonValue& event = policy::ValueAt(json, "event");
+  const JsonValue& event = ValueAt(json, "event");
   if (event.is_null()) {
     return EntryOfEvent(json);
   }

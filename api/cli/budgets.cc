@@ -6,42 +6,42 @@
 
 #include "api/cli/governance_commands.h"
 #include "api/cli/report.h"
-#include "api/policy/document.h"
+#include "api/common/json_path.h"
 
 namespace api::cli {
 namespace {
 
 // `unit` is `USD` or `Tokens`, as in the names of the counter's members.
 std::string SpendCell(const JsonValue& counter, const std::string& unit, int decimals) {
-  std::string text = absl::StrFormat("%.*f", decimals, policy::NumberAt(counter, "spent" + unit));
-  if (const JsonValue& limit = policy::ValueAt(counter, "limit" + unit); limit.is_number()) {
-    absl::StrAppendFormat(&text, " of %.*f", decimals, policy::NumberAt(limit, ""));
+  std::string text = absl::StrFormat("%.*f", decimals, NumberAt(counter, "spent" + unit));
+  if (const JsonValue& limit = ValueAt(counter, "limit" + unit); limit.is_number()) {
+    absl::StrAppendFormat(&text, " of %.*f", decimals, NumberAt(limit, ""));
   }
-  if (const double reserved = policy::NumberAt(counter, "reserved" + unit); reserved > 0) {
+  if (const double reserved = NumberAt(counter, "reserved" + unit); reserved > 0) {
     absl::StrAppendFormat(&text, " (%.*f reserved)", decimals, reserved);
   }
   return text;
 }
 
 double SpentFraction(const JsonValue& counter, const std::string& unit) {
-  const double limit = policy::NumberAt(counter, "limit" + unit);
+  const double limit = NumberAt(counter, "limit" + unit);
   if (limit > 0) {
-    return policy::NumberAt(counter, "spent" + unit) / limit;
+    return NumberAt(counter, "spent" + unit) / limit;
   }
   // A limit of 0 is always used up.
-  return policy::ValueAt(counter, "limit" + unit).is_number() ? 1 : 0;
+  return ValueAt(counter, "limit" + unit).is_number() ? 1 : 0;
 }
 
 void PrintBudgets(const JsonValue& result, std::ostream& out) {
   JsonArray rows;
-  for (const JsonValue& counter : policy::ListAt(result, "budgets")) {
+  for (const JsonValue& counter : ListAt(result, "budgets")) {
     const double used = std::max(SpentFraction(counter, "USD"), SpentFraction(counter, "Tokens"));
-    JsonObject row = policy::MapAt(counter, "");
+    JsonObject row = MapAt(counter, "");
     row["usd"] = SpendCell(counter, "USD", 2);
     row["tokens"] = SpendCell(counter, "Tokens", 0);
     row["used"] = used >= 1 ? absl::StrFormat("%.0f%% exhausted", used * 100)
                             : absl::StrFormat("%.0f%%", std::min(used * 100, 99.0));
-    row["window"] = policy::TextOr(counter, "period", policy::TextAt(counter, "window"));
+    row["window"] = TextOr(counter, "period", TextAt(counter, "window"));
     rows.push_back(std::move(row));
   }
   PrintList(rows,

@@ -7,10 +7,10 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/terminal.h"
+#include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/http_client/transfer.h"
 #include "api/identity/fetch.h"
-#include "api/policy/document.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
@@ -42,12 +42,12 @@ absl::Status RefusalOf(int status, const JsonValue& body) {
     message += ": halo does not follow redirects";
   } else {
     for (const char* member : {"error", "error_description"}) {
-      if (const std::string text = policy::TextAt(body, member); !text.empty()) {
+      if (const std::string text = TextAt(body, member); !text.empty()) {
         message += ": " + Printable(text.substr(0, 1000));
       }
     }
   }
-  const std::string outcome = policy::TextAt(body, "outcome");
+  const std::string outcome = TextAt(body, "outcome");
   if (outcome == "done") {
     message += " (the change is in force)";
   } else if (outcome == "unknown") {
@@ -161,7 +161,7 @@ absl::StatusOr<std::string> PathSegment(std::string_view text) {
 }
 
 absl::StatusOr<JsonValue> HavingMember(const char* member, absl::StatusOr<JsonValue> answer) {
-  if (answer.ok() && policy::ValueAt(*answer, member).is_null()) {
+  if (answer.ok() && ValueAt(*answer, member).is_null()) {
     return absl::DataLossError(absl::StrFormat("the server's answer has no member %s", member));
   }
   return answer;

@@ -9,8 +9,6 @@
 namespace api::cli {
 namespace {
 
-using policy::TextAt;
-
 // The check keeps an id from changing the path of the request.
 absl::StatusOr<std::string> DevicePath(const std::string& id) {
   if (!policy::IsValidName(engine::LowerCase(id))) {
@@ -20,7 +18,7 @@ absl::StatusOr<std::string> DevicePath(const std::string& id) {
 }
 
 std::string DeviceState(const JsonValue& device) {
-  if (policy::FlagAt(device, "revoked")) {
+  if (FlagAt(device, "revoked")) {
     return "revoked";
   }
   const auto expiry = engine::ParseTimestamp(TextAt(device, "expiresAt"));
@@ -29,7 +27,7 @@ std::string DeviceState(const JsonValue& device) {
 
 std::string CommaList(const JsonValue& value, std::string_view path) {
   std::string list;
-  for (const std::string& item : policy::NamesAt(value, path)) {
+  for (const std::string& item : NamesAt(value, path)) {
     list += (list.empty() ? "" : ",") + item;
   }
   return list;
@@ -65,11 +63,11 @@ absl::Status DevicesShow(const DeviceFlags& flags, Format format, std::ostream& 
   PrintTable({{"id", TextAt(answer, "device.id")},
               {"user", TextAt(answer, "device.userID")},
               {"groups", CommaList(answer, "device.groups")},
-              {"state", DeviceState(policy::ValueAt(answer, "device"))},
+              {"state", DeviceState(ValueAt(answer, "device"))},
               {"enrolled", TextAt(answer, "device.createdAt")},
               {"expires", TextAt(answer, "device.expiresAt")},
               {"last seen", TextAt(answer, "device.lastSeen")},
-              {"reports", std::to_string(policy::ListAt(answer, "history").size())},
+              {"reports", std::to_string(ListAt(answer, "history").size())},
               {"hostname", TextAt(answer, "last.hostname")},
               {"ring", TextAt(answer, "last.ring")},
               {"release", TextAt(answer, "last.digest")},

@@ -64,9 +64,9 @@ void PrintVerdicts(const JsonValue& result, std::ostream& out) {
 void PrintGuardrailResults(const JsonArray& guardrails, std::ostream& out) {
   TableRows rows = {{"GUARDRAIL", "SOURCE", "RESULT", "REGRESSION", "INTERVAL", "LIMIT"}};
   for (const JsonValue& guardrail : guardrails) {
-    const bool is_absolute = policy::FlagAt(guardrail, "absolute");
+    const bool is_absolute = FlagAt(guardrail, "absolute");
     const auto figure = [&](const char* path) {
-      const double number = policy::NumberAt(guardrail, path);
+      const double number = NumberAt(guardrail, path);
       return is_absolute ? absl::StrFormat("%.4g", number)
                          : absl::StrFormat("%.4g%%", 100 * number);
     };
@@ -83,9 +83,7 @@ void PrintGuardrailResults(const JsonArray& guardrails, std::ostream& out) {
 }
 
 void PrintVerdict(const JsonValue& row, std::ostream& out) {
-  const auto primary = [&row](const std::string& name) {
-    return policy::NumberAt(row, "primary." + name);
-  };
+  const auto primary = [&row](const std::string& name) { return NumberAt(row, "primary." + name); };
   const std::string effect =
       absl::StrFormat("%+.4g (%g%% interval: %.4g to %.4g)", primary("effect"),
                       100 * primary("confidence"), primary("lower"), primary("upper"));
@@ -96,10 +94,10 @@ void PrintVerdict(const JsonValue& row, std::ostream& out) {
        {"source", Cell(row, "source")},
        {"samples", absl::StrFormat("%s %s, %s %s", Cell(row, "control"), Cell(row, "nControl"),
                                    Cell(row, "treatment"), Cell(row, "nTreatment"))},
-       {"effect", policy::ValueAt(row, "primary").is_null() ? "" : effect},
+       {"effect", ValueAt(row, "primary").is_null() ? "" : effect},
        {"evaluated", Cell(row, "evaluatedAt")}},
       out);
-  if (const JsonArray& guardrails = policy::ListAt(row, "guardrails"); !guardrails.empty()) {
+  if (const JsonArray& guardrails = ListAt(row, "guardrails"); !guardrails.empty()) {
     PrintGuardrailResults(guardrails, out << "\n");
   }
 }
@@ -115,7 +113,7 @@ void PrintExperiment(const JsonValue& result, std::ostream& out) {
                {"primary", "metrics.primary"},
                {"stopping", "stopping"}},
               out);
-  PrintList(policy::ListAt(result, "variants"),
+  PrintList(ListAt(result, "variants"),
             {{"VARIANT", "name"},
              {"WEIGHT", "weight"},
              {"CONTROL", "control"},
@@ -123,10 +121,10 @@ void PrintExperiment(const JsonValue& result, std::ostream& out) {
              {"ROUTES", "routes"}},
             "no variants", out << "\n");
   PrintList(
-      policy::ListAt(result, "metrics.guardrails"),
+      ListAt(result, "metrics.guardrails"),
       {{"GUARDRAIL", "metric"}, {"DIRECTION", "direction"}, {"MAX REGRESSION", "maxRegression"}},
       "no guardrails", out << "\n");
-  if (const JsonValue& verdict = policy::ValueAt(result, "verdict"); verdict.is_object()) {
+  if (const JsonValue& verdict = ValueAt(result, "verdict"); verdict.is_object()) {
     PrintVerdict(verdict, out << "\n");
   }
 }
@@ -182,7 +180,7 @@ absl::Status ExperimentSet(const ExperimentFlags& flags, Format format, std::ost
   const engine::Fd directory(open(flags.directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   flock(directory.get(), LOCK_EX);
   ASSIGN_OR_RETURN(const policy::Experiment experiment, LoadExperiment(flags));
-  const std::string from = policy::TextOr(experiment.json, "status", "draft");
+  const std::string from = TextOr(experiment.json, "status", "draft");
   if (!GUARD("cli.experiment-status", MayChangeStatus(from, flags.status))) {
     return absl::FailedPreconditionError(
         "experiment " + flags.name +

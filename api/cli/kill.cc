@@ -14,8 +14,6 @@
 namespace api::cli {
 namespace {
 
-using policy::TextAt;
-
 struct Target {
   std::string kind;  // `experiment` or `toggle`.
   std::string name;
@@ -48,7 +46,7 @@ absl::StatusOr<JsonValue> LookUp(const ServerFlags& server, const std::string& p
 
 absl::Status FindInKillList(const KillFlags& flags, std::set<Target>& found) {
   ASSIGN_OR_RETURN(const JsonValue list, CallServer(flags.server, "killswitch"));
-  for (const JsonValue& entry : policy::ListAt(list, "killed")) {
+  for (const JsonValue& entry : ListAt(list, "killed")) {
     if (const Target target = TargetOfKill(entry); target.name == flags.name) {
       found.insert(target);
     }
@@ -63,7 +61,7 @@ absl::Status FindInPolicy(const KillFlags& flags, std::set<Target>& found) {
   }
   // The list works while the audit is broken, which the route of one toggle does not.
   ASSIGN_OR_RETURN(const JsonValue toggles, LookUp(flags.server, "toggles"));
-  for (const JsonValue& toggle : policy::ListAt(toggles, "toggles")) {
+  for (const JsonValue& toggle : ListAt(toggles, "toggles")) {
     if (TextAt(toggle, "name") == flags.name) {
       found.insert({"toggle", flags.name});
     }
@@ -113,7 +111,7 @@ absl::Status Kill(const KillFlags& flags, Format format, std::ostream& out) {
   const std::string path =
       absl::StrFormat("%ss/%s/%s", target.kind, target.name, flags.unkill ? "unkill" : "kill");
   ASSIGN_OR_RETURN(const JsonValue answer, CallServer(flags.server, path, body));
-  if (policy::ValueAt(answer, "killed") != JsonValue(!flags.unkill)) {
+  if (ValueAt(answer, "killed") != JsonValue(!flags.unkill)) {
     return absl::DataLossError("the server's answer does not confirm the change");
   }
   if (format == Format::kJson) {
@@ -123,17 +121,17 @@ absl::Status Kill(const KillFlags& flags, Format format, std::ostream& out) {
   const char* changed = flags.unkill ? "is no longer killed" : "is now killed";
   const char* unchanged = flags.unkill ? "was not killed" : "was already killed";
   out << absl::StrFormat("%s %s %s\n", target.kind, target.name,
-                         policy::FlagAt(answer, "changed") ? changed : unchanged);
+                         FlagAt(answer, "changed") ? changed : unchanged);
   return absl::OkStatus();
 }
 
 absl::Status Kills(const ServerFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const JsonValue list, CallServer(flags, "killswitch"));
-  if (!policy::ValueAt(list, "killed").is_array()) {
+  if (!ValueAt(list, "killed").is_array()) {
     return absl::DataLossError("the server's answer is not a kill list");
   }
   TableRows rows = {{"KIND", "NAME", "BY", "AT", "REASON"}};
-  for (const JsonValue& entry : policy::ListAt(list, "killed")) {
+  for (const JsonValue& entry : ListAt(list, "killed")) {
     const Target target = TargetOfKill(entry);
     rows.push_back({target.kind, target.name, TextAt(entry, "by"), TextAt(entry, "at"),
                     TextAt(entry, "reason")});

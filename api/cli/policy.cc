@@ -156,12 +156,12 @@ absl::Status Whoami(const WhoamiFlags& flags, Format format, std::ostream& out) 
   }
   TableRows rows;
   for (const char* field : {"user", "ring", "profile", "release"}) {
-    rows.push_back({field, policy::TextAt(answer, field)});
+    rows.push_back({field, TextAt(answer, field)});
   }
-  for (const JsonValue& assignment : policy::ListAt(answer, "assignments")) {
-    rows.push_back({"experiment " + policy::TextAt(assignment, "experiment"),
-                    absl::StrFormat("%s (%s)", policy::TextOr(assignment, "variant", "no variant"),
-                                    policy::TextAt(assignment, "status"))});
+  for (const JsonValue& assignment : ListAt(answer, "assignments")) {
+    rows.push_back({"experiment " + TextAt(assignment, "experiment"),
+                    absl::StrFormat("%s (%s)", TextOr(assignment, "variant", "no variant"),
+                                    TextAt(assignment, "status"))});
   }
   PrintTable(std::move(rows), out);
   return absl::OkStatus();

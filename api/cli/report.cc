@@ -5,7 +5,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/terminal.h"
-#include "api/policy/document.h"
+#include "api/common/json_path.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli {
@@ -19,21 +19,21 @@ absl::Status PrintResult(const absl::StatusOr<JsonValue>& result, Format format,
 }
 
 std::string Cell(const JsonValue& value, std::string_view path) {
-  const JsonValue& field = policy::ValueAt(value, path);
+  const JsonValue& field = ValueAt(value, path);
   if (field.is_bool()) {
     return field.get_bool() ? "yes" : "no";
   }
   if (field.is_number()) {
-    return absl::StrFormat("%.15g", policy::NumberAt(field, ""));
+    return absl::StrFormat("%.15g", NumberAt(field, ""));
   }
-  std::string text = policy::TextAt(field, "");
+  std::string text = TextAt(field, "");
   if (const auto time = engine::ParseTimestamp(text)) {
     return engine::FormatTimestamp({time->micros - time->micros % 1'000'000});
   }
-  for (const JsonValue& item : policy::ListAt(field, "")) {
+  for (const JsonValue& item : ListAt(field, "")) {
     text += (text.empty() ? "" : ", ") + Cell(item, "");
   }
-  for (const auto& member : policy::MapAt(field, "")) {
+  for (const auto& member : MapAt(field, "")) {
     const std::string inner = Cell(member.value(), "");
     text.append(text.empty() ? "" : ", ").append(member.key());
     text += member.value().is_structured() ? " (" + inner + ")" : " " + inner;

@@ -3,7 +3,7 @@
 #include "api/cli/people_commands.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
-#include "api/policy/document.h"
+#include "api/common/json_path.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli {
@@ -24,7 +24,7 @@ void PrintRequest(const JsonValue& request, std::ostream& out) {
 }
 
 void PrintEffects(const JsonValue& result, std::ostream& out) {
-  PrintList(policy::ListAt(result, "effects"),
+  PrintList(ListAt(result, "effects"),
             {{"KIND", "kind"},
              {"TARGET", "target"},
              {"STATE", "state"},
@@ -48,14 +48,14 @@ absl::StatusOr<JsonValue> SendDecision(const RequestFlags& flags, bool approves)
 
 void PrintRequests(const JsonValue& requests, std::ostream& out) {
   JsonArray rows;
-  for (const JsonValue& request : policy::ListAt(requests, "")) {
+  for (const JsonValue& request : ListAt(requests, "")) {
     // A pending request shows why it was made, and a decided one what came of it.
-    const std::string url = policy::TextAt(request, "prURL");
-    const std::string note = policy::TextAt(request, "note");
+    const std::string url = TextAt(request, "prURL");
+    const std::string note = TextAt(request, "note");
     std::string outcome = url;
     outcome.append(url.empty() || note.empty() ? "" : " ").append(note);
-    JsonObject row = policy::MapAt(request, "");
-    row["detail"] = outcome.empty() ? policy::TextAt(request, "justification") : outcome;
+    JsonObject row = MapAt(request, "");
+    row["detail"] = outcome.empty() ? TextAt(request, "justification") : outcome;
     rows.push_back(std::move(row));
   }
   PrintList(rows,

@@ -12,7 +12,7 @@ namespace {
 absl::StatusOr<rollouts::State> RecordedState(const RolloutFlags& flags) {
   if (!flags.server.url.empty()) {
     ASSIGN_OR_RETURN(const JsonValue view, FetchRollout(flags));
-    if (const JsonValue& state = policy::ValueAt(view, "state"); state.is_object()) {
+    if (const JsonValue& state = ValueAt(view, "state"); state.is_object()) {
       return rollouts::State::Parse(flags.name, CanonicalJson(state));
     }
   } else if (!flags.data_dir.empty()) {
@@ -30,7 +30,7 @@ absl::StatusOr<JsonValue> FetchRollout(const RolloutFlags& flags) {
   ASSIGN_OR_RETURN(const std::string name, PathSegment(flags.name));
   ASSIGN_OR_RETURN(JsonValue view,
                    HavingMember("timeline", CallServer(flags.server, "rollouts/" + name)));
-  if (const std::string error = policy::TextAt(view, "stateError"); !error.empty()) {
+  if (const std::string error = TextAt(view, "stateError"); !error.empty()) {
     return absl::DataLossError("the state of rollout " + flags.name + " is damaged: " + error);
   }
   return view;
@@ -45,7 +45,7 @@ absl::StatusOr<Assessment> Assess(const RolloutFlags& flags, const rollouts::Rol
   rollouts::StepEvidence known{engine::SystemClock().Now()};
   if (is_recorded) {
     known.entered_at = engine::ParseTimestamp(state.entered_at);
-    const JsonValue& last = policy::ValueAt(state.last, "report");
+    const JsonValue& last = ValueAt(state.last, "report");
     if (const auto report = evidence::Report::Decode(CanonicalJson(last)); report.ok()) {
       known.report = *report;
     }

@@ -100,15 +100,15 @@ absl::StatusOr<std::string> PatchOfMove(const MoveFlags& flags, const CheckedMov
 
 void PrintMove(const JsonValue& result, std::ostream& out) {
   out << Cell(result, "title") << "\n\n";
-  if (const JsonArray& gates = policy::ListAt(result, "gates"); !gates.empty()) {
+  if (const JsonArray& gates = ListAt(result, "gates"); !gates.empty()) {
     PrintList(gates, {{"GATE", "name"}, {"STATUS", "status"}, {"DETAIL", "detail"}}, "", out);
     out << "\n";
   }
-  for (const std::string& task : policy::NamesAt(result, "manual")) {
+  for (const std::string& task : NamesAt(result, "manual")) {
     out << "left to a person: " << Printable(task) << "\n\n";
   }
   if (result.get_object().contains("patch")) {
-    out << PrintableLines(policy::TextAt(result, "patch"));
+    out << PrintableLines(TextAt(result, "patch"));
   } else {
     PrintPullRequest(result, out);
   }

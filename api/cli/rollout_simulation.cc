@@ -20,9 +20,8 @@ absl::StatusOr<int> BreachIndex(const rollouts::Rollout& rollout, const Simulate
     return -1;
   }
   for (int i = 0; i < rollout.step_count(); ++i) {
-    if (wanted.empty()
-            ? !rollouts::IsRingWide(rollout.step(i))
-            : wanted == policy::TextAt(rollout.step(i), "name") || wanted == std::to_string(i)) {
+    if (wanted.empty() ? !rollouts::IsRingWide(rollout.step(i))
+                       : wanted == TextAt(rollout.step(i), "name") || wanted == std::to_string(i)) {
       return i;
     }
   }
@@ -71,13 +70,13 @@ struct RolloutSimulation {
         return pauses ? "paused" : "aborted";
       }
       event["assumed"] = JsonTexts(GatesNotPassed(gates));
-      const auto bake = policy::ParseBake(policy::TextAt(rollout.step(i), "bake"));
+      const auto bake = policy::ParseBake(TextAt(rollout.step(i), "bake"));
       if (!bake) {
         return absl::FailedPreconditionError(
             absl::StrFormat("steps[%d].bake is not a duration", i));
       }
       Wait(*bake);
-      if (policy::FlagAt(rollout.step(i), "gates.approval")) {
+      if (FlagAt(rollout.step(i), "gates.approval")) {
         Wait(approval);
       }
     }
@@ -87,9 +86,9 @@ struct RolloutSimulation {
 };
 
 void PrintSimulation(const JsonValue& result, std::ostream& out) {
-  for (const JsonValue& event : policy::ListAt(result, "events")) {
+  for (const JsonValue& event : ListAt(result, "events")) {
     out << Cell(event, "at") << "  " << Cell(event, "title") << "\n";
-    for (const std::string& edit : policy::NamesAt(event, "edits")) {
+    for (const std::string& edit : NamesAt(event, "edits")) {
       out << "  " << Printable(edit) << "\n";
     }
     PrintFields(event,

@@ -18,7 +18,7 @@ JsonValue TimelineOf(const rollouts::Rollout& rollout) {
   const JsonValue view = WrittenJson([&rollout](JsonWriter& json) {
     WriteRollout(rollout.policy, *rollout.policy.FindRollout(rollout.name), json);
   });
-  return policy::ValueAt(view, "timeline");
+  return ValueAt(view, "timeline");
 }
 
 void PrintRollouts(const JsonValue& result, std::ostream& out) {
@@ -39,9 +39,9 @@ void PrintTimeline(const JsonValue& result, std::ostream& out) {
                {"takes at least", "timeline.minDuration"},
                {"left to a person", "manualOnComplete"}},
               out);
-  for (const JsonValue& step : policy::ListAt(result, "timeline.steps")) {
+  for (const JsonValue& step : ListAt(result, "timeline.steps")) {
     out << absl::StrFormat("\n%s  %s%s: %s\n", Cell(step, "earliestStart"), Cell(step, "name"),
-                           policy::FlagAt(step, "live") ? " (live)" : "", Cell(step, "exposure"));
+                           FlagAt(step, "live") ? " (live)" : "", Cell(step, "exposure"));
     PrintFields(step,
                 {{"  bake", "bake"},
                  {"  samples", "minSamples"},
@@ -60,12 +60,12 @@ void PrintRolloutStatus(const JsonValue& result, std::ostream& out) {
                {"entered", "state.enteredAt"},
                {"next step", "nextStep"}},
               out);
-  PrintList(policy::ListAt(result, "decision.gates"),
+  PrintList(ListAt(result, "decision.gates"),
             {{"GATE", "name"}, {"STATUS", "status"}, {"DETAIL", "detail"}}, "no gates apply",
             out << "\n");
   out << absl::StrFormat("\nnext action: %s (%s)\n", Cell(result, "decision.action"),
                          Cell(result, "decision.reason"));
-  if (const JsonArray& history = policy::ListAt(result, "state.history"); !history.empty()) {
+  if (const JsonArray& history = ListAt(result, "state.history"); !history.empty()) {
     PrintList(history,
               {{"SEQ", "seq"},
                {"AT", "at"},
@@ -78,28 +78,28 @@ void PrintRolloutStatus(const JsonValue& result, std::ostream& out) {
 }
 
 JsonObject StatusOfTimeline(const JsonValue& timeline) {
-  const std::string status = policy::TextAt(timeline, "status");
-  JsonObject result{{"rollout", policy::TextAt(timeline, "rollout")}, {"status", status}};
-  const JsonArray& steps = policy::ListAt(timeline, "steps");
-  const auto* live = std::ranges::find_if(
-      steps, [](const JsonValue& step) { return policy::FlagAt(step, "live"); });
+  const std::string status = TextAt(timeline, "status");
+  JsonObject result{{"rollout", TextAt(timeline, "rollout")}, {"status", status}};
+  const JsonArray& steps = ListAt(timeline, "steps");
+  const auto* live =
+      std::ranges::find_if(steps, [](const JsonValue& step) { return FlagAt(step, "live"); });
   const auto* next = live == steps.end() ? steps.begin() : live + 1;
   if (live != steps.end()) {
     result["step"] = *live;
   }
   if (next != steps.end() && status != "aborted" && status != "completed") {
-    result["nextStep"] = policy::TextAt(*next, "name");
+    result["nextStep"] = TextAt(*next, "name");
   }
   return result;
 }
 
 absl::StatusOr<JsonValue> StatusOnServer(const RolloutFlags& flags) {
   ASSIGN_OR_RETURN(const JsonValue view, FetchRollout(flags));
-  JsonObject result = StatusOfTimeline(policy::ValueAt(view, "timeline"));
+  JsonObject result = StatusOfTimeline(ValueAt(view, "timeline"));
   result["decision"] = rollouts::DecisionJson({"none", "the controller has not judged this step"});
-  if (const JsonValue& state = policy::ValueAt(view, "state"); state.is_object()) {
+  if (const JsonValue& state = ValueAt(view, "state"); state.is_object()) {
     result["state"] = state;
-    if (const JsonValue& last = policy::ValueAt(state, "last"); last.is_object()) {
+    if (const JsonValue& last = ValueAt(state, "last"); last.is_object()) {
       result["decision"] = last;
     }
   }
@@ -113,7 +113,7 @@ absl::Status RolloutList(const PolicyFlags& flags, Format format, std::ostream& 
   JsonArray documents;
   for (const policy::Document& rollout : loaded->rollouts) {
     documents.push_back(rollout.json);
-    documents.back().as_object()["status"] = policy::TextOr(rollout.json, "status", "draft");
+    documents.back().as_object()["status"] = TextOr(rollout.json, "status", "draft");
   }
   return PrintResult(documents, format, out, PrintRollouts);
 }

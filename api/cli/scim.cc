@@ -22,10 +22,10 @@ absl::StatusOr<JsonValue> FetchAllPages(const ScimFlags& flags, const std::strin
             {{"limit", "1000"}, {"q", flags.search}, {"active", flags.active}, {"cursor", cursor}});
     ASSIGN_OR_RETURN(const JsonValue page,
                      HavingMember(member, CallServer(flags.server, path + query)));
-    for (const JsonValue& item : policy::ListAt(page, member)) {
+    for (const JsonValue& item : ListAt(page, member)) {
       items.push_back(item);
     }
-    cursor = policy::TextAt(page, "next");
+    cursor = TextAt(page, "next");
     if (cursor.empty()) {
       return JsonValue(JsonObject{{member, std::move(items)}});
     }
@@ -46,7 +46,7 @@ void PrintScimStatus(const JsonValue& result, std::ostream& out) {
 }
 
 void PrintScimUsers(const JsonValue& result, std::ostream& out) {
-  PrintList(policy::ListAt(result, "users"),
+  PrintList(ListAt(result, "users"),
             {{"USER", "userName"},
              {"NAME", "displayName"},
              {"ACTIVE", "active"},
@@ -57,7 +57,7 @@ void PrintScimUsers(const JsonValue& result, std::ostream& out) {
 
 void PrintScimGroups(const JsonValue& result, std::ostream& out) {
   PrintList(
-      policy::ListAt(result, "groups"),
+      ListAt(result, "groups"),
       {{"GROUP", "displayName"}, {"MEMBERS", "members"}, {"CHANGED", "lastModified"}, {"ID", "id"}},
       "no groups", out);
 }

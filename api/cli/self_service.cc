@@ -5,7 +5,7 @@
 #include "api/cli/people_commands.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
-#include "api/policy/document.h"
+#include "api/common/json_path.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 
@@ -28,20 +28,19 @@ void PrintMe(const JsonValue& me, std::ostream& out) {
                {"may request", "requestable"},
                {"support", "supportURL"}},
               out);
-  PrintList(policy::ListAt(me, "variants"),
+  PrintList(ListAt(me, "variants"),
             {{"EXPERIMENT", "experiment"}, {"STATUS", "status"}, {"VARIANT", "variant"}},
             "no experiments", out << "\n");
 }
 
 void PrintCatalog(const JsonValue& catalog, std::ostream& out) {
-  PrintList(policy::ListAt(catalog, "items"),
-            {{"KIND", "kind"}, {"ITEM", "item"}, {"DESCRIPTION", "desc"}},
+  PrintList(ListAt(catalog, "items"), {{"KIND", "kind"}, {"ITEM", "item"}, {"DESCRIPTION", "desc"}},
             "there is nothing to request", out);
 }
 
 // A file or URL is printed alone, so that it can be redirected.
 void PrintLaunch(const JsonValue& launch, std::ostream& out) {
-  if (const std::string snippet = policy::TextAt(launch, "snippet"); !snippet.empty()) {
+  if (const std::string snippet = TextAt(launch, "snippet"); !snippet.empty()) {
     std::cerr << "save this as " << Cell(launch, "filename") << "\n";
     out << PrintableLines(engine::Trim(snippet, "\n")) << "\n";
   } else if (const std::string url = Cell(launch, "url"); !url.empty()) {
@@ -54,7 +53,7 @@ void PrintLaunch(const JsonValue& launch, std::ostream& out) {
 }
 
 void PrintLogout(const JsonValue& result, std::ostream& out) {
-  out << (policy::FlagAt(result, "wasAccepted")
+  out << (FlagAt(result, "wasAccepted")
               ? "you are logged out everywhere\n"
               : "the server did not accept this session, so your other sessions may still work\n");
 }
@@ -95,7 +94,7 @@ absl::Status ConsoleLink(const ServerFlags& flags, Format format, std::ostream& 
   ASSIGN_OR_RETURN(const std::string base, BaseUrl(flags));
   ASSIGN_OR_RETURN(const JsonValue link,
                    HavingMember("path", CallServer(flags, "login-links", "{}")));
-  return PrintResult(JsonObject{{"url", base + policy::TextAt(link, "path")}}, format, out,
+  return PrintResult(JsonObject{{"url", base + TextAt(link, "path")}}, format, out,
                      PrintConsoleLink);
 }
 

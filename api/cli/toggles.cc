@@ -20,11 +20,11 @@ absl::StatusOr<JsonValue> SummarizeToggles(const std::string& directory, bool on
     const bool is_stale = toggle.IsStale(engine::SystemClock().Now());
     if (is_stale || !only_stale) {
       rows.push_back(JsonObject{{"name", toggle.name},
-                                {"axis", policy::TextAt(toggle.json, "axis")},
-                                {"owner", policy::TextAt(toggle.json, "owner")},
+                                {"axis", TextAt(toggle.json, "axis")},
+                                {"owner", TextAt(toggle.json, "owner")},
                                 {"default", toggle.is_on_by_default},
                                 {"rules", toggle.rules.size()},
-                                {"expires", policy::TextAt(toggle.json, "expires")},
+                                {"expires", TextAt(toggle.json, "expires")},
                                 {"stale", is_stale},
                                 {"file", toggle.file}});
     }
@@ -33,7 +33,7 @@ absl::StatusOr<JsonValue> SummarizeToggles(const std::string& directory, bool on
 }
 
 void PrintToggles(const JsonValue& result, std::ostream& out) {
-  PrintList(policy::ListAt(result, "toggles"),
+  PrintList(ListAt(result, "toggles"),
             {{"NAME", "name"},
              {"AXIS", "axis"},
              {"ON BY DEFAULT", "default"},
@@ -45,7 +45,7 @@ void PrintToggles(const JsonValue& result, std::ostream& out) {
 }
 
 void PrintStaleToggles(const JsonValue& result, std::ostream& out) {
-  PrintList(policy::ListAt(result, "stale"),
+  PrintList(ListAt(result, "stale"),
             {{"NAME", "name"}, {"EXPIRED", "expires"}, {"OWNER", "owner"}, {"FILE", "file"}},
             "no stale toggles", out);
 }
@@ -54,12 +54,12 @@ void PrintToggleDecisions(const JsonValue& result, std::ostream& out) {
   PrintFields(result,
               {{"user", "subject.id"}, {"groups", "subject.groups"}, {"ring", "subject.ring"}},
               out);
-  out << (policy::ListAt(result, "toggles").empty() ? "\nno toggles\n" : "\n");
-  for (const JsonValue& toggle : policy::ListAt(result, "toggles")) {
-    out << (policy::FlagAt(toggle, "on") ? "on   " : "off  ") << Cell(toggle, "name") << "\n";
-    policy::Names lines = policy::NamesAt(toggle, "trace");
-    if (policy::NumberAt(toggle, "rule") < 0 && !policy::FlagAt(toggle, "killed")) {
-      lines.push_back(policy::TextAt(toggle, "why"));
+  out << (ListAt(result, "toggles").empty() ? "\nno toggles\n" : "\n");
+  for (const JsonValue& toggle : ListAt(result, "toggles")) {
+    out << (FlagAt(toggle, "on") ? "on   " : "off  ") << Cell(toggle, "name") << "\n";
+    policy::Names lines = NamesAt(toggle, "trace");
+    if (NumberAt(toggle, "rule") < 0 && !FlagAt(toggle, "killed")) {
+      lines.push_back(TextAt(toggle, "why"));
     }
     for (const std::string& line : lines) {
       out << "       " << Printable(line) << "\n";

@@ -2,7 +2,7 @@
 
 #include "api/cli/people_commands.h"
 #include "api/cli/report.h"
-#include "api/policy/document.h"
+#include "api/common/json_path.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 
@@ -11,10 +11,10 @@ namespace {
 
 void PrintRevocations(const JsonValue& result, std::ostream& out) {
   JsonArray rows;
-  for (const JsonValue& revocation : policy::ListAt(result, "revocations")) {
-    JsonObject row = policy::MapAt(revocation, "");
+  for (const JsonValue& revocation : ListAt(result, "revocations")) {
+    JsonObject row = MapAt(revocation, "");
     const std::string kind = row.contains("jti") ? "jti" : "subject";
-    row["what"] = kind + " " + policy::TextAt(revocation, kind);
+    row["what"] = kind + " " + TextAt(revocation, kind);
     rows.push_back(std::move(row));
   }
   PrintList(
@@ -29,7 +29,7 @@ void PrintNewRevocation(const JsonValue& revocation, std::ostream& out) {
 
 // The server leaves out the parts that the caller may not read.
 void PrintUser(const JsonValue& user, std::ostream& out) {
-  const JsonObject& parts = policy::MapAt(user, "");
+  const JsonObject& parts = MapAt(user, "");
   PrintFields(user,
               {{"user", "id"},
                {"groups", "groups"},
@@ -39,7 +39,7 @@ void PrintUser(const JsonValue& user, std::ostream& out) {
                {"sessions ended at", "sessions.revokedAt"},
                {"sessions ended by", "sessions.revokedBy"}},
               out);
-  PrintList(policy::ListAt(user, "devices"),
+  PrintList(ListAt(user, "devices"),
             {{"DEVICE", "device.id"},
              {"HOST", "last.hostname"},
              {"LAST SEEN", "device.lastSeen"},
@@ -49,7 +49,7 @@ void PrintUser(const JsonValue& user, std::ostream& out) {
             "no devices", out << "\n");
   if (parts.contains("sessions")) {
     const std::string error = Cell(user, "sessions.error");
-    PrintList(policy::ListAt(user, "sessions.logins"),
+    PrintList(ListAt(user, "sessions.logins"),
               {{"LOGIN", "at"}, {"UNTIL", "expiresAt"}, {"FROM", "ip"}},
               error.empty() ? "no recent logins" : "logins are unknown: " + error, out << "\n");
   }

@@ -1,16 +1,35 @@
 #include "api/common/json_fields.h"
 
+#include <algorithm>
+
 namespace api {
 
 using boost::json::kind;
 
-JsonFields::JsonFields(std::string_view text) : shared_(std::make_shared<Shared>()) {
-  JsonParse parsed = ParseJson(text, JsonNumbers::kNearest, /*allow_nul=*/true);
-  if (parsed.ok() && parsed.value->is_object()) {
+JsonFields::JsonFields(std::string_view text) {
+  Parse(text, /*allow_nul=*/true);
+}
+
+JsonFields JsonFields::OfBody(std::string_view body, std::size_t max_bytes, bool allow_nul) {
+  JsonFields fields;
+  fields.shared_->is_body = true;
+  if (body.size() > max_bytes) {
+    fields.Fail("the body is over " + std::to_string(max_bytes) + " bytes");
+  } else {
+    fields.Parse(body, allow_nul);
+  }
+  return fields;
+}
+
+void JsonFields::Parse(std::string_view text, bool allow_nul) {
+  JsonParse parsed = ParseJson(text, JsonNumbers::kNearest, allow_nul);
+  if (!parsed.ok()) {
+    Fail((shared_->is_body ? "" : "invalid JSON: ") + parsed.error.message);
+  } else if (!parsed.value->is_object()) {
+    Fail(shared_->is_body ? "expected an object" : "expected a JSON object");
+  } else {
     shared_->root = *std::move(parsed.value);
     object_ = shared_->root.if_object();
-  } else {
-    Fail(parsed.ok() ? "expected a JSON object" : "invalid JSON: " + parsed.error.message);
   }
 }
 
@@ -22,7 +41,8 @@ void JsonFields::Fail(const std::string& fault) const {
 
 bool JsonFields::Is(const JsonValue& value, kind wanted, std::string_view name) const {
   if (!value.is_null() && value.kind() != wanted) {
-    Fail(CanonicalJson(JsonValue(name)) + " must be of type " + std::string(to_string(wanted)));
+    const std::string shown = shared_->is_body ? std::string(name) : CanonicalJson(JsonValue(name));
+    Fail(shown + " must be of type " + std::string(to_string(wanted)));
   }
   return value.kind() == wanted;
 }
@@ -49,9 +69,22 @@ const JsonValue& JsonFields::Value(std::string_view name) const {
   return value == nullptr ? null : *value;
 }
 
-std::string JsonFields::Text(std::string_view name) const {
+const JsonValue* JsonFields::Member(std::string_view name, kind wanted) const {
   const JsonValue& value = Value(name);
-  return std::string(Is(value, kind::string, name) ? ViewOf(value) : "");
+  return Is(value, wanted, name) ? &value : nullptr;
+}
+
+std::string JsonFields::TextOf(const JsonValue& value) const {
+  std::string text(ViewOf(value));
+  if (shared_->is_body) {
+    std::ranges::replace(text, '\0', ' ');
+  }
+  return text;
+}
+
+std::string JsonFields::Text(std::string_view name) const {
+  const JsonValue* value = Member(name, kind::string);
+  return value == nullptr ? "" : TextOf(*value);
 }
 
 std::string JsonFields::RequiredText(std::string_view name) const {
@@ -91,7 +124,11 @@ std::vector<std::string> JsonFields::Texts(std::string_view name) const {
   std::vector<std::string> texts;
   if (Is(Value(name), kind::array, name)) {
     for (const JsonValue& item : Value(name).get_array()) {
-      texts.emplace_back(Is(item, kind::string, name) ? ViewOf(item) : "");
+      if (shared_->is_body && !item.is_string()) {
+        Fail(std::string(name) + " must hold strings");
+        break;
+      }
+      texts.push_back(Is(item, kind::string, name) ? TextOf(item) : "");
     }
   }
   return texts;

@@ -1,4 +1,4 @@
-// JsonFields reads the members of a stored JSON object. One thread; never blocks.
+// JsonFields reads the members of a JSON object strictly. One thread; never blocks.
 //
 // A missing or null member has its zero value, and unknown members are ignored. A member of another
 // type is a fault. An object and those inside it share the first fault, so a caller reads all
@@ -26,6 +26,9 @@ JsonObject JsonObjectOf(const auto& pairs) {
 class JsonFields {
  public:
   explicit JsonFields(std::string_view text);
+  // Reads the body of a request to the control plane, whose faults are worded for its client. With
+  // `allow_nul`, Text and Texts return a blank in the place of each NUL.
+  static JsonFields OfBody(std::string_view body, std::size_t max_bytes, bool allow_nul = false);
 
   // It is empty if nothing is wrong so far.
   const std::string& fault() const { return shared_->fault; }
@@ -34,6 +37,8 @@ class JsonFields {
   std::vector<std::string> Names() const;
   bool Has(std::string_view name) const { return !Value(name).is_null(); }
   const JsonValue& Value(std::string_view name) const;
+  // Returns null unless the member is there and has that type.
+  const JsonValue* Member(std::string_view name, boost::json::kind wanted) const;
 
   std::string Text(std::string_view name) const;
   // An empty text is a fault.
@@ -46,18 +51,23 @@ class JsonFields {
   std::vector<std::string> Texts(std::string_view name) const;
   std::map<std::string, std::string> TextMap(std::string_view name) const;
   JsonFields Object(std::string_view name) const { return Inner(Value(name), name); }
+  // `value` lies inside this object, under `name`.
+  JsonFields Inner(const JsonValue& value, std::string_view name) const;
   std::vector<JsonFields> Objects(std::string_view name) const;
 
  private:
   struct Shared {
     JsonValue root;
     std::string fault;
+    bool is_body = false;
   };
 
+  JsonFields() = default;
+  void Parse(std::string_view text, bool allow_nul);
+  std::string TextOf(const JsonValue& value) const;
   bool Is(const JsonValue& value, boost::json::kind wanted, std::string_view name) const;
-  JsonFields Inner(const JsonValue& value, std::string_view name) const;
 
-  std::shared_ptr<Shared> shared_;
+  std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
   const JsonObject* object_ = nullptr;
 };
 

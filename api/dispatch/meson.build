@@ -1,6 +1,6 @@
 # What a capability is made of: routes, flags, credentials, the store's lanes, background work.
 dispatch_lib = static_library('dispatch',
-  files('admission.cc', 'body.cc', 'caller.cc', 'commit.cc', 'cursor.cc', 'dispatcher.cc',
+  files('admission.cc', 'caller.cc', 'commit.cc', 'cursor.cc', 'dispatcher.cc',
         'event_feed.cc', 'flag.cc', 'idempotency.cc', 'leader_job.cc', 'listing.cc',
         'mutation.cc', 'parameters.cc', 'past.cc', 'readiness.cc', 'recent.cc', 'seal.cc',
         'snapshots.cc', 'store.cc', 'store_response.cc', 'ticker.cc', 'workers.cc'),

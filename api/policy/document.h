@@ -1,4 +1,4 @@
-// A policy document as JSON, and accessors for its fields. Thread-safe; never blocks.
+// A policy document as JSON. Thread-safe; never blocks.
 
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/common/json.h"
+#include "api/common/json_path.h"
 
 namespace api::policy {
 
@@ -29,17 +29,8 @@ struct Document {
   int LineOf(std::string_view path) const;
 };
 
-// `path` is member names joined by dots; the empty path is `value` itself. A field that is missing
-// or has another type reads as null, empty, zero or false.
-const JsonValue& ValueAt(const JsonValue& value, std::string_view path);
-const JsonObject& MapAt(const JsonValue& value, std::string_view path);
-const JsonArray& ListAt(const JsonValue& value, std::string_view path);
-std::string TextAt(const JsonValue& value, std::string_view path);
-std::string TextOr(const JsonValue& value, std::string_view path, std::string_view if_empty);
-Names NamesAt(const JsonValue& value, std::string_view path);
+// Reads as NamesAt does.
 NameSet NameSetAt(const JsonValue& value, std::string_view path);
-double NumberAt(const JsonValue& value, std::string_view path);
-bool FlagAt(const JsonValue& value, std::string_view path);
 
 // Whether `value` is null, false, zero, or an empty text, list or mapping.
 bool IsEmptyValue(const JsonValue& value);

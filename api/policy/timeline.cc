@@ -13,9 +13,6 @@
 namespace api {
 namespace {
 
-using policy::NumberAt;
-using policy::TextAt;
-
 // Keeps `sha256:` and twelve digits.
 std::string ShortRelease(const JsonValue& rollout, std::string_view path) {
   return TextAt(rollout, path).substr(0, 19);
@@ -48,7 +45,7 @@ void WriteExposure(const JsonValue& rollout, const JsonValue& step,
                    std::string_view experiment_rings, JsonWriter& json) {
   const std::string_view effect = EffectOnShare(TextAt(step, "strategy"));
   const bool moves_ring = effect.empty();
-  const std::string ring = policy::TextOr(step, "ring", moves_ring ? "" : experiment_rings);
+  const std::string ring = TextOr(step, "ring", moves_ring ? "" : experiment_rings);
   const double percent = NumberAt(step, "percent");
   json.Key("ring").String(ring);
   json.Key("percent").Double(moves_ring && percent == 0 ? 100 : percent);
@@ -59,17 +56,17 @@ void WriteExposure(const JsonValue& rollout, const JsonValue& step,
 
 void WriteGates(const JsonValue& step, JsonWriter& json) {
   json.Key("gates").BeginArray();
-  for (const JsonValue& guardrail : policy::ListAt(step, "gates.guardrails")) {
+  for (const JsonValue& guardrail : ListAt(step, "gates.guardrails")) {
     constexpr std::string_view kPrefix = "halo.";
     const std::string metric = TextAt(guardrail, "metric");
     json.String(absl::StrFormat("%s<=%g%%",
                                 metric.substr(metric.starts_with(kPrefix) ? kPrefix.size() : 0),
                                 100 * NumberAt(guardrail, "maxRegression")));
   }
-  if (policy::ValueAt(step, "gates.scorecard").is_object()) {
+  if (ValueAt(step, "gates.scorecard").is_object()) {
     json.String("eval:" + TextAt(step, "gates.scorecard.variant"));
   }
-  if (policy::FlagAt(step, "gates.approval")) {
+  if (FlagAt(step, "gates.approval")) {
     json.String("approval");
   }
   json.EndArray();
@@ -80,7 +77,7 @@ void WriteSteps(const JsonValue& rollout, std::string_view experiment_rings, Jso
   std::chrono::seconds start{0};
   std::int64_t index = 0;
   json.Key("steps").BeginArray();
-  for (const JsonValue& step : policy::ListAt(rollout, "steps")) {
+  for (const JsonValue& step : ListAt(rollout, "steps")) {
     json.BeginObject();
     json.Key("index").Int(index++);
     json.Key("name").String(TextAt(step, "name"));
@@ -88,10 +85,10 @@ void WriteSteps(const JsonValue& rollout, std::string_view experiment_rings, Jso
     WriteExposure(rollout, step, experiment_rings, json);
     WriteIfSet("bake", TextAt(step, "bake"), json);
     if (NumberAt(step, "minSamples") != 0) {
-      json.Key("minSamples").Value(policy::ValueAt(step, "minSamples"));
+      json.Key("minSamples").Value(ValueAt(step, "minSamples"));
     }
     WriteGates(step, json);
-    json.Key("onFailure").String(policy::TextOr(step, "onFailure", "rollback"));
+    json.Key("onFailure").String(TextOr(step, "onFailure", "rollback"));
     json.Key("earliestStart").String("T+" + InDays(start));
     if (!live.empty() && live == TextAt(step, "name")) {
       json.Key("live").Bool(true);
@@ -133,7 +130,7 @@ void WriteRollout(const policy::Policy& policy, const policy::Document& rollout,
   json.Key("timeline").BeginObject();
   json.Key("rollout").String(rollout.name);
   json.Key("axis").String(TextAt(rollout.json, "axis"));
-  json.Key("status").String(policy::TextOr(rollout.json, "status", "draft"));
+  json.Key("status").String(TextOr(rollout.json, "status", "draft"));
   json.Key("experiment").String(TextAt(rollout.json, "experiment"));
   json.Key("change").String(DescribeChange(rollout.json));
   WriteSteps(rollout.json, rings, json);

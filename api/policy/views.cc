@@ -13,7 +13,7 @@ void WriteRing(const policy::Policy& policy, const policy::Ring& ring, JsonWrite
   json.Key("order").Int(ring.order);
   json.Key("profile").String(ring.profile);
   WriteIfSet("release", ring.release, json);
-  json.Key("membership").Value(policy::MapAt(ring.json, "membership"));
+  json.Key("membership").Value(MapAt(ring.json, "membership"));
   const policy::Profile* profile = policy.FindProfile(ring.profile);
   if (profile == nullptr) {
     json.Key("error").String("profile \"" + ring.profile + "\" does not exist");
@@ -78,16 +78,16 @@ void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json,
                      std::string_view verdict) {
   json.BeginObject();
   json.Key("name").String(experiment.name);
-  json.Key("type").String(policy::TextAt(experiment.json, "type"));
+  json.Key("type").String(TextAt(experiment.json, "type"));
   json.Key("axis").String(experiment.axis);
-  json.Key("status").String(policy::TextOr(experiment.json, "status", "draft"));
+  json.Key("status").String(TextOr(experiment.json, "status", "draft"));
   WriteTexts("rings", experiment.rings, json);
-  json.Key("variants").Value(policy::ListAt(experiment.json, "variants"));
-  if (const double rate = policy::NumberAt(experiment.json, "sampleRate"); rate != 0) {
+  json.Key("variants").Value(ListAt(experiment.json, "variants"));
+  if (const double rate = NumberAt(experiment.json, "sampleRate"); rate != 0) {
     json.Key("sampleRate").Double(rate);
   }
-  json.Key("metrics").Value(policy::MapAt(experiment.json, "metrics"));
-  json.Key("stopping").Value(policy::MapAt(experiment.json, "stopping"));
+  json.Key("metrics").Value(MapAt(experiment.json, "metrics"));
+  json.Key("stopping").Value(MapAt(experiment.json, "stopping"));
   if (!verdict.empty()) {
     json.Key("verdict").Raw(verdict);
   }
@@ -115,7 +115,7 @@ void WriteUserVariants(const policy::Policy& policy, std::string_view user,
   for (const policy::Experiment& experiment : policy.experiments) {
     json.BeginObject();
     json.Key("experiment").String(experiment.name);
-    json.Key("status").String(policy::TextOr(experiment.json, "status", "draft"));
+    json.Key("status").String(TextOr(experiment.json, "status", "draft"));
     if (const auto* variant = ring ? policy::VariantOf(experiment, user, ring->name) : nullptr) {
       json.Key("variant").String(variant->name);
       if (variant->control) {

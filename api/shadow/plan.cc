@@ -11,12 +11,9 @@
 namespace api::shadow {
 namespace {
 
-using policy::MapAt;
-using policy::TextAt;
-
 absl::StatusOr<Target> TargetOf(const JsonValue& gateway, const JsonValue& route,
                                 const std::string& variant) {
-  const JsonArray& targets = policy::ListAt(route, "targets");
+  const JsonArray& targets = ListAt(route, "targets");
   const JsonValue& first = targets.empty() ? route : targets.front();
   const std::string name = TextAt(first, "upstream");
   const JsonValue* upstream = MapAt(gateway, "upstreams").if_contains(name);
@@ -55,9 +52,9 @@ absl::StatusOr<Plan> PlanJob(std::string_view text, const policy::Policy* policy
   const JsonValue& gateway = policy->gateway ? policy->gateway->json : none;
   const JsonValue* control = MapAt(gateway, "models").if_contains(alias);
   const JsonValue* candidate = nullptr;
-  for (const JsonValue& variant : policy::ListAt(experiment->json, "variants")) {
+  for (const JsonValue& variant : ListAt(experiment->json, "variants")) {
     const JsonValue* route = MapAt(variant, "routes").if_contains(alias);
-    if (policy::FlagAt(variant, "control")) {
+    if (FlagAt(variant, "control")) {
       control = route == nullptr ? control : route;
     } else if (TextAt(variant, "name") == job.variant) {
       candidate = route;

@@ -86,8 +86,8 @@ bool Policy(std::string_view input) {
   contents.root = DecodeRoot(root, contents.root_size);
   contents.files["f.yaml"] = documents;
   if (contents.root.ok()) {
-    for (const auto& artifact : policy::ListAt(contents.root->json, "supplyChain.artifacts")) {
-      contents.artifacts[policy::TextAt(artifact, "path")] = "sha256:00";
+    for (const auto& artifact : api::ListAt(contents.root->json, "supplyChain.artifacts")) {
+      contents.artifacts[api::TextAt(artifact, "path")] = "sha256:00";
     }
   }
   const auto loaded = LoadContents(contents);

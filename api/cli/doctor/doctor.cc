@@ -8,7 +8,7 @@
 #include "api/cli/doctor/checks.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
-#include "api/policy/document.h"
+#include "api/common/json_path.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 
@@ -79,7 +79,7 @@ JsonArray WorstFirst(const Findings& findings) {
 }
 
 void PrintFindings(const JsonValue& result, std::ostream& out) {
-  for (const JsonValue& finding : policy::ListAt(result, "findings")) {
+  for (const JsonValue& finding : ListAt(result, "findings")) {
     out << absl::StrFormat("%-5s %-13s %s\n", Cell(finding, "grade"), Cell(finding, "area"),
                            Cell(finding, "what"));
     if (const std::string advice = Cell(finding, "advice"); !advice.empty()) {
@@ -135,7 +135,7 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
   doctor::CheckPoliciesAgree(findings);
   const JsonArray list = doctor::WorstFirst(findings);
   const auto failures = std::ranges::count_if(
-      list, [](const JsonValue& finding) { return policy::TextAt(finding, "grade") == "fail"; });
+      list, [](const JsonValue& finding) { return TextAt(finding, "grade") == "fail"; });
   RETURN_IF_ERROR(PrintResult(JsonObject{{"healthy", failures == 0}, {"findings", list}}, format,
                               out, doctor::PrintFindings));
   return failures == 0 ? absl::OkStatus()

@@ -7,8 +7,8 @@
 
 #include "api/cli/client.h"
 #include "api/cli/doctor/checks.h"
+#include "api/common/json_path.h"
 #include "api/http_client/transfer.h"
-#include "api/policy/document.h"
 #include "engine/base/status_message.h"
 
 namespace api::cli::doctor {
@@ -75,22 +75,21 @@ void JudgeMetrics(const std::string& name, Series series, Findings& findings) {
 }
 
 void JudgeReadiness(const std::string& name, const JsonValue& ready, Findings& findings) {
-  if (policy::TextAt(ready, "status") == "ok") {
+  if (TextAt(ready, "status") == "ok") {
     findings.Ok("server", name + " is ready");
   } else {
-    findings.Fail("server", name + " is not ready: " + policy::TextAt(ready, "reason"),
+    findings.Fail("server", name + " is not ready: " + TextAt(ready, "reason"),
                   "Its log has the cause. Add its store's flag here to check that too.");
   }
-  if (policy::TextAt(ready, "store.fsync") == "off" ||
-      policy::TextAt(ready, "store.full_page_writes") == "off") {
+  if (TextAt(ready, "store.fsync") == "off" || TextAt(ready, "store.full_page_writes") == "off") {
     findings.Fail("database", "fsync or full_page_writes is off, so a crash can destroy data",
                   "Turn both on in postgresql.conf.");
   }
-  if (const std::string digest = policy::TextAt(ready, "policy.digest"); !digest.empty()) {
+  if (const std::string digest = TextAt(ready, "policy.digest"); !digest.empty()) {
     findings.policy_digests[name] = digest;
     findings.Ok("policy", name + " serves the policy " + digest.substr(0, 19));
   }
-  if (policy::FlagAt(ready, "policy.stale")) {
+  if (FlagAt(ready, "policy.stale")) {
     findings.Fail("policy", name + " refused its directory and serves an older policy",
                   "Run `halo policy check` on the directory, and correct what that names.");
   }
@@ -103,11 +102,10 @@ void CheckSinksOfServer(const ServerFlags& server, Findings& findings) {
                   "Name the API's port, and use a token or a session that may read the audit.");
     return;
   }
-  const JsonArray& sinks = policy::ListAt(*answer, "sinks");
+  const JsonArray& sinks = ListAt(*answer, "sinks");
   for (const JsonValue& sink : sinks) {
-    JudgeSink(policy::TextAt(sink, "name"),
-              static_cast<std::uint64_t>(policy::NumberAt(sink, "lag")),
-              policy::TextAt(sink, "lastError"), findings);
+    JudgeSink(TextAt(sink, "name"), static_cast<std::uint64_t>(NumberAt(sink, "lag")),
+              TextAt(sink, "lastError"), findings);
   }
   if (sinks.empty()) {
     findings.Ok("sinks", "the server has no sink");
@@ -133,7 +131,7 @@ void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& fin
   };
   const absl::StatusOr<TransferAnswer> probe = get("/readyz");
   const JsonValue ready = ParseJson(probe.ok() ? probe->body : "").value.value_or(nullptr);
-  if (policy::TextAt(ready, "status").empty()) {
+  if (TextAt(ready, "status").empty()) {
     findings.Fail(
         "server",
         probe.ok() ? name + " does not answer as Halo does" : engine::MessageOf(probe.status()),

@@ -4,10 +4,10 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/dispatch/body.h"
+#include "api/common/json_fields.h"
+#include "api/common/json_path.h"
 #include "api/http/problem.h"
 #include "api/identity/user_id.h"
-#include "api/policy/document.h"
 
 namespace api {
 namespace {
@@ -16,11 +16,12 @@ constexpr std::size_t kMaxBudgetCheckBytes = 64 << 10;
 constexpr std::size_t kMaxUsageBytes = 8 << 20;
 constexpr std::size_t kMaxUsageRecords = 5000;
 
-// A wrong type is a fault of the Body, and gets 400. A value out of range gets 422.
-class BudgetBody : public Body {
+// A wrong type is a fault of the fields, and gets 400. A value out of range gets 422.
+class BudgetBody : public JsonFields {
  public:
   // One odd subject must not block a gateway's whole batch, so NUL is accepted.
-  explicit BudgetBody(const Request& request) : Body(request, kMaxUsageBytes, true) {}
+  explicit BudgetBody(const Request& request)
+      : JsonFields(OfBody(request.body(), kMaxUsageBytes, true)) {}
 
   void Require(bool holds, const char* reason) {
     if (!holds && invalid_.empty()) {
@@ -28,25 +29,25 @@ class BudgetBody : public Body {
     }
   }
 
-  std::string_view Bytes(const JsonObject& parent, std::string_view name) {
-    const JsonValue* value = Member(name, boost::json::kind::string, &parent);
+  static std::string_view Bytes(const JsonFields& parent, std::string_view name) {
+    const JsonValue* value = parent.Member(name, boost::json::kind::string);
     return value == nullptr ? "" : ViewOf(*value);
   }
 
-  JsonValue Number(const JsonObject& parent, std::string_view name) {
-    const JsonValue* value = Present(parent, name);
-    if (value != nullptr && !value->is_number()) {
+  JsonValue Number(const JsonFields& parent, std::string_view name) {
+    const JsonValue& value = parent.Value(name);
+    if (!value.is_null() && !value.is_number()) {
       Fail(absl::StrFormat("%s must be of type number", name));
     }
-    return value != nullptr && value->is_number() ? *value : JsonValue(0);
+    return value.is_number() ? value : JsonValue(0);
   }
 
-  Spender ReadSpender(const JsonObject& parent) {
+  Spender ReadSpender(const JsonFields& parent) {
     const std::string_view subject = Bytes(parent, "subject");
     Spender spender{CanonicalUser(subject), {}, std::string(Bytes(parent, "ring"))};
     Require(subject.size() <= 256, "subject is over 256 bytes");
     Require(spender.ring.size() <= 128, "ring is over 128 bytes");
-    if (const JsonValue* groups = Member("groups", boost::json::kind::array, &parent)) {
+    if (const JsonValue* groups = parent.Member("groups", boost::json::kind::array)) {
       Require(groups->get_array().size() <= 512, "more than 512 groups");
       for (const JsonValue& group : groups->get_array()) {
         if (!group.is_string()) {
@@ -60,7 +61,7 @@ class BudgetBody : public Body {
     return spender;
   }
 
-  engine::Spend ReadSpend(const JsonObject& parent) {
+  engine::Spend ReadSpend(const JsonFields& parent) {
     const JsonValue usd = Number(parent, "usd");
     const JsonValue tokens = Number(parent, "tokens");
     Require(usd.to_number<double>() >= 0 && tokens.to_number<double>() >= 0,
@@ -73,7 +74,7 @@ class BudgetBody : public Body {
     if (!value.is_object()) {
       return Fail("records must hold objects");
     }
-    const JsonObject& record = value.get_object();
+    const JsonFields record = Inner(value, "records");
     report.records.push_back({ReadSpender(record), ReadSpend(record), ReadTime(record)});
     if (const std::string_view id = Bytes(record, "reservation"); !id.empty()) {
       Require(id.size() <= 64, "reservation is over 64 bytes");
@@ -89,10 +90,10 @@ class BudgetBody : public Body {
   }
 
  private:
-  std::optional<engine::Timestamp> ReadTime(const JsonObject& record) {
+  std::optional<engine::Timestamp> ReadTime(const JsonFields& record) {
     const std::string_view text = Bytes(record, "at");
     // Go writes this time for one that is not set.
-    if (Present(record, "at") == nullptr || text.starts_with("0001-01-01T00:00:00")) {
+    if (!record.Has("at") || text.starts_with("0001-01-01T00:00:00")) {
       return std::nullopt;
     }
     const auto time = engine::ParseTimestamp(text);
@@ -109,8 +110,8 @@ class BudgetBody : public Body {
 }  // namespace
 
 engine::Spend SpendOf(const JsonValue& usd, const JsonValue& tokens) {
-  engine::Spend spend{engine::NanoDollars(policy::NumberAt(usd, "")), 0};
-  const double count = std::ceil(policy::NumberAt(tokens, ""));
+  engine::Spend spend{engine::NanoDollars(NumberAt(usd, "")), 0};
+  const double count = std::ceil(NumberAt(tokens, ""));
   if (count > 0) {
     spend.tokens = tokens.is_int64() ? tokens.get_int64()
                    : count < 0x1p63  ? static_cast<std::int64_t>(count)
@@ -124,11 +125,11 @@ std::optional<Response> ReadBudgetCheck(const Request& request, BudgetCheck& che
     return ControlError(413, "the body is over 64 KiB");
   }
   BudgetBody body(request);
-  check.spender = body.ReadSpender(body.root());
-  if (const JsonValue* reserve = body.Member("reserve", boost::json::kind::object)) {
-    check.reserve = body.ReadSpend(reserve->get_object());
-    if (const JsonValue* ttl =
-            body.Member("ttlSeconds", boost::json::kind::int64, &reserve->get_object())) {
+  check.spender = body.ReadSpender(body);
+  if (body.Member("reserve", boost::json::kind::object) != nullptr) {
+    const JsonFields reserve = body.Object("reserve");
+    check.reserve = body.ReadSpend(reserve);
+    if (const JsonValue* ttl = reserve.Member("ttlSeconds", boost::json::kind::int64)) {
       check.ttl_seconds = ttl->get_int64();
     }
     body.Require(check.ttl_seconds >= 1 && check.ttl_seconds <= 3600,
@@ -143,7 +144,7 @@ std::optional<Response> ReadUsageReport(const Request& request, UsageReport& rep
     return ControlError(413, "the body is over 8 MiB");
   }
   BudgetBody body(request);
-  report.batch = body.Bytes(body.root(), "batch");
+  report.batch = body.Bytes(body, "batch");
   body.Require(!report.batch.empty() && report.batch.size() <= 64,
                "batch id required (<=64 chars)");
   if (const JsonValue* member = body.Member("records", boost::json::kind::array)) {

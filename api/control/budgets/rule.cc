@@ -12,32 +12,31 @@ constexpr std::size_t kMaxBucketsInBatch = 250'000;
 constexpr std::int64_t kOldestUsageMicros = std::chrono::days(95) / std::chrono::microseconds(1);
 
 bool IsZeroLimit(const JsonValue& budget, const char* field) {
-  return policy::ValueAt(budget, field).is_number() && policy::NumberAt(budget, field) == 0;
+  return ValueAt(budget, field).is_number() && NumberAt(budget, field) == 0;
 }
 
 BudgetRule ParseBudgetRule(const JsonValue& budget) {
-  const auto text = [&budget](const char* field) { return policy::TextAt(budget, field); };
+  const auto text = [&budget](const char* field) { return TextAt(budget, field); };
   const auto window = BudgetWindow::Parse(text("window"), text("period"));
   ENGINE_CHECK(window.has_value());
-  const JsonArray& alerts = policy::ListAt(budget, "alertAt");
-  BudgetRule rule{
-      .name = text("name"),
-      .scope = text("scope"),
-      .groups = {},
-      .rings = policy::NameSetAt(budget, "rings"),
-      .window = *window,
-      .window_name = text("window"),
-      .period = text("window") == "rolling" ? text("period") : "",
-      .limit = SpendOf(policy::ValueAt(budget, "limitUSD"), policy::ValueAt(budget, "limitTokens")),
-      .is_closed = !GUARD("budgets.zero",
-                          !IsZeroLimit(budget, "limitUSD") && !IsZeroLimit(budget, "limitTokens")),
-      .enforces = text("action") == "enforce",
-      .alerts_json = alerts.empty() ? "[0.8]" : CanonicalJson(alerts)};
+  const JsonArray& alerts = ListAt(budget, "alertAt");
+  BudgetRule rule{.name = text("name"),
+                  .scope = text("scope"),
+                  .groups = {},
+                  .rings = policy::NameSetAt(budget, "rings"),
+                  .window = *window,
+                  .window_name = text("window"),
+                  .period = text("window") == "rolling" ? text("period") : "",
+                  .limit = SpendOf(ValueAt(budget, "limitUSD"), ValueAt(budget, "limitTokens")),
+                  .is_closed = !GUARD("budgets.zero", !IsZeroLimit(budget, "limitUSD") &&
+                                                          !IsZeroLimit(budget, "limitTokens")),
+                  .enforces = text("action") == "enforce",
+                  .alerts_json = alerts.empty() ? "[0.8]" : CanonicalJson(alerts)};
   // A tiny limit must not be rounded to no limit.
-  if (rule.limit.nano_usd == 0 && policy::NumberAt(budget, "limitUSD") > 0) {
+  if (rule.limit.nano_usd == 0 && NumberAt(budget, "limitUSD") > 0) {
     rule.limit.nano_usd = 1;
   }
-  for (const std::string& group : policy::NamesAt(budget, "groups")) {
+  for (const std::string& group : NamesAt(budget, "groups")) {
     rule.groups.emplace(group, rule.groups.size());
   }
   return rule;
@@ -95,7 +94,7 @@ BudgetRules BudgetRulesOf(const policy::Policy& policy) {
   if (!policy.gateway) {
     return rules;
   }
-  for (const JsonValue& budget : policy::ListAt(policy.gateway->json, "budgets")) {
+  for (const JsonValue& budget : ListAt(policy.gateway->json, "budgets")) {
     rules.push_back(ParseBudgetRule(budget));
     if (rules.back().is_closed) {
       engine::Log(engine::Severity::kWarning, "a budget has a limit of 0; see halo policy check",

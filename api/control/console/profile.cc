@@ -10,11 +10,6 @@
 namespace api {
 namespace {
 
-using policy::ListAt;
-using policy::MapAt;
-using policy::NamesAt;
-using policy::TextAt;
-
 bool UpstreamSpeaks(const JsonValue& upstream, std::string_view protocol) {
   const std::string kind = TextAt(upstream, "kind");
   if (kind == "orchestrator") {
@@ -67,7 +62,7 @@ policy::Names OwnProfile::ModelsOf(std::string_view harness) const {
   }
   const JsonValue& gateway = org_.gateway->json;
   const std::string protocol =
-      policy::TextOr(gateway, policy::MemberPath("protocols", harness), known->protocol);
+      TextOr(gateway, policy::MemberPath("protocols", harness), known->protocol);
   policy::Names aliases = NamesAt(profile_, "models.allowed");
   if (aliases.empty()) {
     const policy::NameSet all = RequestableItems(org_, "model");
@@ -90,7 +85,7 @@ void OwnProfile::WriteProfile(JsonWriter& json) const {
   JsonObject defaults;
   for (const auto& [name, harness] : MapAt(profile_, "harnesses")) {
     const policy::Names reached = ModelsOf(name);
-    const std::string first = policy::TextOr(harness, "model", default_model);
+    const std::string first = TextOr(harness, "model", default_model);
     versions[name] = TextAt(harness, "version");
     models[name] = JsonTexts(reached);
     if (std::ranges::count(reached, first) > 0) {
@@ -103,8 +98,7 @@ void OwnProfile::WriteProfile(JsonWriter& json) const {
   WriteTexts("models", NamesAt(profile_, "models.allowed"), json);
   json.Key("defaultModel").String(default_model);
   WriteTexts("mcpServers", McpServers(), json);
-  WriteIfSet("sandbox",
-             policy::TextOr(profile_, "permissions.sandbox", TextAt(profile_, "sandbox.mode")),
+  WriteIfSet("sandbox", TextOr(profile_, "permissions.sandbox", TextAt(profile_, "sandbox.mode")),
              json);
   json.Key("harnessModels").Value(models);
   json.Key("harnessDefault").Value(defaults).EndObject();

@@ -99,8 +99,8 @@ Headcounts PeopleByMcpList(const policy::Policy& org, Headcounts& rings) {
     // A profile in a cycle does not resolve.
     while (profile != nullptr && profile->resolved.ok()) {
       people[profile->name] += rings[name];
-      profile = policy::ListAt(profile->json, "mcp.servers").empty()
-                    ? org.FindProfile(policy::TextAt(profile->json, "extends"))
+      profile = ListAt(profile->json, "mcp.servers").empty()
+                    ? org.FindProfile(TextAt(profile->json, "extends"))
                     : nullptr;
     }
   }

@@ -65,16 +65,15 @@ void SearchFleet(const FleetView& fleet, BestMatches& best, JsonWriter& json) {
 
 void SearchPolicy(const policy::Policy& org, BestMatches& best, JsonWriter& json) {
   for (const policy::Experiment& experiment : org.experiments) {
-    best.Offer(experiment.name, experiment.name,
-               policy::TextOr(experiment.json, "status", "draft"));
+    best.Offer(experiment.name, experiment.name, TextOr(experiment.json, "status", "draft"));
   }
   best.WriteAs("experiment", json);
   for (const policy::Toggle& toggle : org.toggles) {
-    best.Offer(toggle.name, toggle.name, policy::TextAt(toggle.json, "owner"));
+    best.Offer(toggle.name, toggle.name, TextAt(toggle.json, "owner"));
   }
   best.WriteAs("toggle", json);
   for (const policy::Document& rollout : org.rollouts) {
-    best.Offer(rollout.name, rollout.name, policy::TextOr(rollout.json, "status", "draft"));
+    best.Offer(rollout.name, rollout.name, TextOr(rollout.json, "status", "draft"));
   }
   best.WriteAs("rollout", json);
 }

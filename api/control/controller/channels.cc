@@ -2,9 +2,9 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/json_path.h"
 #include "api/http_client/uplink.h"
 #include "api/http_client/webhook_signature.h"
-#include "api/policy/document.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/base/utf8.h"
@@ -17,7 +17,7 @@ constexpr std::size_t kMaxSlackPartBytes = 800;
 
 std::string SlackPart(const JsonValue& event, const char* name) {
   std::string text;
-  for (const char c : policy::TextAt(event, name)) {
+  for (const char c : TextAt(event, name)) {
     if (text.size() >= kMaxSlackPartBytes && !engine::IsUtf8Continuation(c)) {
       return text + "...";
     }
@@ -28,10 +28,10 @@ std::string SlackPart(const JsonValue& event, const char* name) {
 
 TransferRequest EventRequest(const std::string& url, const JsonValue& event,
                              const std::string& body) {
-  return {.url = url,
-          .headers = {{"Content-Type", "application/json"},
-                      {"X-Halo-Event-Id", policy::TextAt(event, "id")}},
-          .body = body};
+  return {
+      .url = url,
+      .headers = {{"Content-Type", "application/json"}, {"X-Halo-Event-Id", TextAt(event, "id")}},
+      .body = body};
 }
 
 absl::Status PostEvent(const char* receiver, const TransferRequest& request,
@@ -49,7 +49,7 @@ absl::Status PostEvent(const char* receiver, const TransferRequest& request,
 }  // namespace
 
 std::string SlackText(const JsonValue& event) {
-  const char* noun = policy::TextAt(event, "rollout").empty() ? "experiment" : "rollout";
+  const char* noun = TextAt(event, "rollout").empty() ? "experiment" : "rollout";
   std::string text = absl::StrFormat("Halo %s `%s`: *%s*\n%s", noun, SlackPart(event, noun),
                                      SlackPart(event, "verdict"), SlackPart(event, "reason"));
   const auto add = [&](const char* label, const char* name) {
@@ -58,7 +58,7 @@ std::string SlackText(const JsonValue& event) {
   };
   add("\nKill: ", "killOutcome");
   add(": ", "killError");
-  if (!policy::TextAt(event, "killOutcome").empty() && !policy::FlagAt(event, "killed")) {
+  if (!TextAt(event, "killOutcome").empty() && !FlagAt(event, "killed")) {
     text += "\nUsers may still get the treatment until somebody kills or pauses it.";
   }
   add("\nPull request: ", "prURL");

@@ -63,8 +63,8 @@ void Round::Run(Tick& tick, engine::Deadline tick_end, const FailureSink& fail) 
 policy::Names ExperimentsToJudge(const policy::Policy& org) {
   policy::NameSet backing;
   for (const policy::Document& rollout : org.rollouts) {
-    if (policy::TextAt(rollout.json, "status") == "active") {
-      backing.insert(policy::TextAt(rollout.json, "experiment"));
+    if (TextAt(rollout.json, "status") == "active") {
+      backing.insert(TextAt(rollout.json, "experiment"));
     }
   }
   policy::Names names;

@@ -21,7 +21,7 @@ absl::Status FollowPolicy(Tick& tick, const Rollout& rollout, State& state) {
     return absl::OkStatus();
   }
   state.Append({engine::FormatTimestamp(tick.setup.clock->Now()), enters ? "enter" : "resume",
-                rollout.live, policy::TextAt(rollout.step(rollout.live), "name"),
+                rollout.live, TextAt(rollout.step(rollout.live), "name"),
                 enters ? "" : rollout.status});
   state.last = nullptr;
   return tick.records.Commit({WriteOf(state)});
@@ -77,16 +77,16 @@ absl::StatusOr<proposals::PullRequest> MovePullRequest(const Tick& tick, const R
 absl::Status ReactToFinding(Tick& tick, const Rollout& rollout, const State& state,
                             const Finding& finding) {
   Reaction reaction{.rollout = rollout.name,
-                    .experiment = policy::TextAt(rollout.json, "experiment"),
-                    .axis = policy::TextAt(rollout.json, "axis"),
+                    .experiment = TextAt(rollout.json, "experiment"),
+                    .axis = TextAt(rollout.json, "axis"),
                     .verdict = finding.verdict,
                     .reason = finding.reason,
-                    .report = policy::MapAt(finding.decision, "report"),
+                    .report = MapAt(finding.decision, "report"),
                     .source = finding.source,
                     .halts = finding.halts(),
                     .done = state.DoneInStep(),
                     .step_index = rollout.live,
-                    .step_name = policy::TextAt(rollout.step(rollout.live), "name"),
+                    .step_name = TextAt(rollout.step(rollout.live), "name"),
                     .evaluation = finding.decision};
   if (finding.moves()) {
     reaction.pull_request = MovePullRequest(tick, rollout, finding);
@@ -135,7 +135,7 @@ absl::Status TickRollout(Tick& tick, const std::string& name) {
     return ReactToFinding(tick, rollout, state,
                           {state.halted, state.halt_reason, state.halt_source, {}, state.last});
   }
-  ASSIGN_OR_RETURN(const auto kill_reason, tick.KillOf(policy::TextAt(rollout.json, "experiment")));
+  ASSIGN_OR_RETURN(const auto kill_reason, tick.KillOf(TextAt(rollout.json, "experiment")));
   absl::Status status;
   Finding finding;
   if (GUARD("rollout.holds-killed", !kill_reason)) {

@@ -21,8 +21,6 @@ namespace api {
 namespace {
 
 using boost::json::kind;
-using policy::TextAt;
-using policy::ValueAt;
 
 constexpr std::size_t kMaxSinks = 32;
 
@@ -68,7 +66,7 @@ absl::Status InField(const std::string& field, const absl::Status& status) {
 }
 
 absl::Status CheckFields(const JsonValue& object, std::span<const AuditField> fields) {
-  for (const auto& member : policy::MapAt(object, "")) {
+  for (const auto& member : MapAt(object, "")) {
     const std::string_view key = member.key();
     std::string name;
     engine::AppendJsonText(key, name);
@@ -91,7 +89,7 @@ absl::Status CheckFields(const JsonValue& object, std::span<const AuditField> fi
 }
 
 int SettingOr(const JsonValue& object, std::string_view path, int fallback) {
-  const auto number = static_cast<int>(policy::NumberAt(object, path));
+  const auto number = static_cast<int>(NumberAt(object, path));
   return number == 0 ? fallback : number;
 }
 
@@ -124,7 +122,7 @@ absl::Status ReadSinkSecrets(const JsonValue& json, const VariableReader& variab
     return InField(
         "token", AddSinkHeader("Authorization", "Splunk ", ValueAt(json, "token"), variable, sink));
   }
-  for (const auto& header : policy::MapAt(json, "headers")) {
+  for (const auto& header : MapAt(json, "headers")) {
     constexpr char kToken[] = "abcdefghijklmnopqrstuvwxyz0123456789!#$%&'*+-.^_`|~";
     const std::string name = header.key();
     const std::string key = engine::LowerCase(name);
@@ -205,13 +203,13 @@ absl::StatusOr<AuditConfig> ReadAuditConfig(const std::string& path,
   RETURN_IF_ERROR(CheckFields(ValueAt(root, "rotation"), kRotationFields));
   RETURN_IF_ERROR(CheckFields(ValueAt(root, "export"), kExportFields));
   AuditConfig config;
-  config.rotates = policy::NumberAt(root, "rotation.maxBytes") > 0 ||
-                   policy::NumberAt(root, "rotation.maxAgeSeconds") > 0;
+  config.rotates =
+      NumberAt(root, "rotation.maxBytes") > 0 || NumberAt(root, "rotation.maxAgeSeconds") > 0;
   config.batch_size = SettingOr(root, "export.batchSize", 100);
   config.poll_interval = std::chrono::seconds(SettingOr(root, "export.pollIntervalSeconds", 5));
   config.max_backoff = std::chrono::seconds(SettingOr(root, "export.maxBackoffSeconds", 300));
   std::set<std::string> names;
-  for (const JsonValue& json : policy::ListAt(root, "export.sinks")) {
+  for (const JsonValue& json : ListAt(root, "export.sinks")) {
     RETURN_IF_ERROR(Require(names.size() < kMaxSinks,
                             absl::StrFormat("there are more than %d sinks", kMaxSinks)));
     SinkConfig& sink = config.sinks.emplace_back();

@@ -2,8 +2,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/json_path.h"
 #include "api/control/export/delivery.h"
-#include "api/policy/document.h"
 #include "engine/base/backoff.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -50,9 +50,8 @@ absl::StatusOr<SinkState> ReadSinkState(const engine::View& view, const std::str
   SinkState state;
   if (const projections::Document* cursor = documents->Find({kSinkCursorKind, sink})) {
     const JsonValue body = ParseJson(cursor->body).value.value_or(nullptr);
-    const std::int64_t* seq = policy::ValueAt(body, "seq").if_int64();
-    state.cursor = {static_cast<std::uint64_t>(seq == nullptr ? 0 : *seq),
-                    policy::TextAt(body, "hash")};
+    const std::int64_t* seq = ValueAt(body, "seq").if_int64();
+    state.cursor = {static_cast<std::uint64_t>(seq == nullptr ? 0 : *seq), TextAt(body, "hash")};
     state.cursor_version = cursor->version;
     // The time of an imported cursor is not that of a delivery.
     if (cursor->lease.starts_with(kSinkLeasePrefix)) {

@@ -1,7 +1,7 @@
+#include "api/common/json_fields.h"
 #include "api/control/fleet/handlers.h"
 #include "api/control/fleet/posture.h"
 #include "api/control/fleet/view.h"
-#include "api/dispatch/body.h"
 #include "api/dispatch/listing.h"
 #include "api/identity/user_id.h"
 #include "api/policy/assign.h"
@@ -184,7 +184,8 @@ void WriteDevicesOfUser(const Fleet& fleet, const Call& call, const FleetView& s
 
 Prepared PrepareDeviceRevocation(const Call& call) {
   // The route accepts any body, so one without a readable reason does not stop the revocation.
-  const std::string reason(engine::Trim(Body(*call.request, 65536).Text("reason"), " \t\r\n"));
+  const std::string reason(
+      engine::Trim(JsonFields::OfBody(call.request->body(), 65536).Text("reason"), " \t\r\n"));
   if (engine::CountCharacters(reason) > 500) {
     return ControlError(422, "reason is too long (<=500 chars)");
   }

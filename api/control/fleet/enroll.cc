@@ -1,8 +1,8 @@
 #include "api/control/fleet/enroll.h"
 
+#include "api/common/json_fields.h"
 #include "api/control/fleet/agent_config.h"
 #include "api/control/fleet/launchers.h"
-#include "api/dispatch/body.h"
 #include "api/identity/secrets.h"
 #include "api/identity/user_id.h"
 #include "api/identity/uuid.h"
@@ -20,7 +20,7 @@ struct EnrollmentRequest {
 };
 
 EnrollmentRequest ReadEnrollment(const Request& request) {
-  Body body(request, 4096);
+  const auto body = JsonFields::OfBody(request.body(), 4096);
   const std::string token = body.Text("token");
   const std::string os = body.Text("os");
   return {token.empty() || !body.fault().empty() ? "" : TokenHash(token), os};

@@ -1,5 +1,5 @@
+#include "api/common/json_fields.h"
 #include "api/control/fleet/handlers.h"
-#include "api/dispatch/body.h"
 #include "engine/base/guard.h"
 #include "projections/fleet/reports.h"
 
@@ -8,8 +8,7 @@ namespace {
 
 constexpr std::size_t kMaxHostReportBytes = std::size_t{64} << 10;
 
-projections::NewReport ReadHostReport(Body& body) {
-  using Kind = boost::json::kind;
+projections::NewReport ReadHostReport(const JsonFields& body) {
   projections::NewReport report;
   report.time = body.Text("time");
   report.hostname = body.Text("hostname");
@@ -21,19 +20,14 @@ projections::NewReport ReadHostReport(Body& body) {
   report.error_code = body.Text("errorCode");
   report.experiment = body.Text("experiment");
   report.variant = body.Text("variant");
-  const JsonValue* killed = body.Member("killed", Kind::bool_);
-  report.killed = killed != nullptr && killed->get_bool();
+  report.killed = body.Bool("killed");
   if (!report.time.empty() && !engine::ParseTimestamp(report.time)) {
     body.Fail("time must be an RFC 3339 time");
   }
-  if (const JsonValue* harnesses = body.Member("harnesses", Kind::object)) {
-    for (const auto& harness : harnesses->get_object()) {
-      auto& versions = report.harnesses[harness.key()];
-      if (const auto* sent = body.Member(harness.key(), Kind::object, harnesses->if_object())) {
-        versions = {body.Text("want", sent->if_object()),
-                    body.Text("installed", sent->if_object())};
-      }
-    }
+  const JsonFields harnesses = body.Object("harnesses");
+  for (const std::string& name : harnesses.Names()) {
+    const JsonFields sent = harnesses.Object(name);
+    report.harnesses[name] = {sent.Text("want"), sent.Text("installed")};
   }
   return report;
 }
@@ -76,7 +70,8 @@ Prepared PrepareHostReport(const Call& call) {
     return ControlError(413, "report exceeds 64KB");
   }
   // An error text is some tool's raw output. It must not cost the report, which may tell of drift.
-  Body body(*call.request, kMaxHostReportBytes, /*allow_nul=*/true);
+  const auto body =
+      JsonFields::OfBody(call.request->body(), kMaxHostReportBytes, /*allow_nul=*/true);
   projections::NewReport report = ReadHostReport(body);
   if (!body.fault().empty()) {
     return ControlError(400, "invalid JSON: " + body.fault());

@@ -16,8 +16,7 @@ policy::Names TextsOfClaim(const JsonObject& claims, std::string_view name) {
   if (claim == nullptr) {
     return {};
   }
-  return claim->is_string() ? policy::Names{std::string(ViewOf(*claim))}
-                            : policy::NamesAt(*claim, "");
+  return claim->is_string() ? policy::Names{std::string(ViewOf(*claim))} : NamesAt(*claim, "");
 }
 
 bool HasAnyOf(const JsonObject& claims, std::string_view name, const policy::Names& required) {
@@ -53,8 +52,8 @@ std::vector<std::string> GroupsInClaims(const JsonObject& claims,
   if (claim == nullptr) {
     return {};
   }
-  std::vector<std::string> groups = claim->is_string() ? CommaSeparated(std::string(ViewOf(*claim)))
-                                                       : policy::NamesAt(*claim, "");
+  std::vector<std::string> groups =
+      claim->is_string() ? CommaSeparated(std::string(ViewOf(*claim))) : NamesAt(*claim, "");
   // An entry that is not a text reads as empty, and must not match a blank entry of the policy.
   policy::NameSet seen;
   std::erase_if(groups, [&seen](const std::string& group) {
@@ -74,16 +73,16 @@ bool WithholdsGroups(const JsonObject& claims, const policy::Identity& identity)
     return true;
   }
   const JsonValue* elsewhere = Present(claims, "_claim_names");
-  return elsewhere != nullptr && (policy::MapAt(*elsewhere, "").contains(identity.groups_claim) ||
-                                  policy::MapAt(*elsewhere, "").contains("groups"));
+  return elsewhere != nullptr && (MapAt(*elsewhere, "").contains(identity.groups_claim) ||
+                                  MapAt(*elsewhere, "").contains("groups"));
 }
 
 std::string UnmetRequirement(const JsonObject& claims, const policy::Policy& policy) {
   const JsonValue& root = policy.root.json;
-  if (!GUARD("login.acr", HasAnyOf(claims, "acr", policy::NamesAt(root, "identity.requireAcr")))) {
+  if (!GUARD("login.acr", HasAnyOf(claims, "acr", NamesAt(root, "identity.requireAcr")))) {
     return "the ID token's acr is not in identity.requireAcr";
   }
-  if (!GUARD("login.amr", HasAnyOf(claims, "amr", policy::NamesAt(root, "identity.requireAmr")))) {
+  if (!GUARD("login.amr", HasAnyOf(claims, "amr", NamesAt(root, "identity.requireAmr")))) {
     return "the ID token's amr has no method of identity.requireAmr";
   }
   return "";

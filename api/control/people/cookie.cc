@@ -2,8 +2,8 @@
 
 #include <openssl/crypto.h>
 
+#include "api/common/json_path.h"
 #include "api/identity/base64url.h"
-#include "api/policy/document.h"
 #include "engine/audit_text.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
@@ -77,16 +77,16 @@ std::optional<Cookie> OpenCookie(std::string_view value, std::string_view key,
   }
   const JsonValue json =
       ParseJson(DecodeBase64Url(value.substr(0, dot)).value_or("")).value.value_or(nullptr);
-  const auto text = [&json](const char* name) { return policy::TextAt(json, name); };
+  const auto text = [&json](const char* name) { return TextAt(json, name); };
   const auto number = [&json](const char* name) {
-    const std::int64_t* found = policy::ValueAt(json, name).if_int64();
+    const std::int64_t* found = ValueAt(json, name).if_int64();
     return found == nullptr ? std::nullopt : std::optional(*found);
   };
   if (!GUARD("cookie.expiry", number("e") >= now.micros / 1'000'000)) {
     return std::nullopt;
   }
   return Cookie{.user = text("s"),
-                .groups = policy::NamesAt(json, "g"),
+                .groups = NamesAt(json, "g"),
                 .state = text("st"),
                 .nonce = text("n"),
                 .verifier = text("v"),

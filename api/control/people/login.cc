@@ -21,7 +21,7 @@ constexpr char kGroupsWithheld[] =
 // Asks the provider for one of the authentication classes that the policy requires.
 std::string AcrParameter(const policy::Policy& org) {
   std::string values;
-  for (const std::string& value : policy::NamesAt(org.root.json, "identity.requireAcr")) {
+  for (const std::string& value : NamesAt(org.root.json, "identity.requireAcr")) {
     values += (values.empty() ? "&acr_values=" : "+") + QueryEscape(value);
   }
   return values;

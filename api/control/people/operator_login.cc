@@ -1,5 +1,5 @@
+#include "api/common/json_fields.h"
 #include "api/control/people/routes.h"
-#include "api/dispatch/body.h"
 #include "api/identity/bearer.h"
 #include "api/identity/secrets.h"
 #include "engine/base/guard.h"
@@ -26,7 +26,7 @@ Response LogOperatorIn(const LoginParts& parts, Call call, const std::string& to
 }
 
 std::string TokenInLogin(const Request& request) {
-  Body body(request, 4096);
+  const auto body = JsonFields::OfBody(request.body(), 4096);
   return std::string(engine::Trim(body.Text("token"), " \t\r\n"));
 }
 

@@ -81,8 +81,8 @@ absl::StatusOr<JsonValue> IdentityProvider::Exchange(const std::string& url,
   }
   JsonValue json = ParseJson(answer.body).value.value_or(nullptr);
   if (answer.status != 200) {
-    return absl::UnavailableError(absl::StrFormat("%s answered %d %.100s", url, answer.status,
-                                                  policy::TextAt(json, "error")));
+    return absl::UnavailableError(
+        absl::StrFormat("%s answered %d %.100s", url, answer.status, TextAt(json, "error")));
   }
   return json;
 }
@@ -102,7 +102,7 @@ absl::StatusOr<JsonObject> IdentityProvider::Verify(const std::string& id_token,
   const engine::Timestamp now = engine::SystemClock().Now();
   JsonObject claims = token.Claims().value_or(JsonObject());
   const ClaimVerdict verdict = CheckClaims(claims, {identity.issuer, identity.client_id}, now);
-  const bool is_late = policy::NumberAt(claims["exp"], "") * 1e6 <= static_cast<double>(now.micros);
+  const bool is_late = NumberAt(claims["exp"], "") * 1e6 <= static_cast<double>(now.micros);
   if (!GUARD("login.claims", verdict == ClaimVerdict::kGood && !is_late)) {
     return absl::InvalidArgumentError("its iss, aud, exp or nbf is wrong");
   }
@@ -122,9 +122,9 @@ void IdentityProvider::AddUserInfo(const std::string& url, const std::string& ac
                                stop_);
   const JsonValue info =
       ParseJson(answer.ok() && answer->status == 200 ? answer->body : "").value.value_or(nullptr);
-  if (claims.contains("sub") && policy::ValueAt(info, "sub") == claims["sub"]) {
+  if (claims.contains("sub") && ValueAt(info, "sub") == claims["sub"]) {
     claims.erase("email_verified");
-    for (const auto& [name, value] : policy::MapAt(info, "")) {
+    for (const auto& [name, value] : MapAt(info, "")) {
       claims.emplace(name, value);
     }
   }
@@ -141,7 +141,7 @@ absl::StatusOr<JsonObject> IdentityProvider::Redeem(const policy::Identity& iden
     return RefuseLogin("code exchange failed", tokens.status());
   }
   absl::StatusOr<JsonObject> claims =
-      Verify(policy::TextAt(*tokens, "id_token"), identity, endpoints.jwks_uri);
+      Verify(TextAt(*tokens, "id_token"), identity, endpoints.jwks_uri);
   if (!claims.ok()) {
     return RefuseLogin("id token invalid", claims.status());
   }
@@ -149,7 +149,7 @@ absl::StatusOr<JsonObject> IdentityProvider::Redeem(const policy::Identity& iden
     return absl::UnauthenticatedError("nonce mismatch");
   }
   if (!claims->contains(identity.user_claim) && !endpoints.userinfo_endpoint.empty()) {
-    AddUserInfo(endpoints.userinfo_endpoint, policy::TextAt(*tokens, "access_token"), *claims);
+    AddUserInfo(endpoints.userinfo_endpoint, TextAt(*tokens, "access_token"), *claims);
   }
   return claims;
 }

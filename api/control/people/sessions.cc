@@ -2,11 +2,11 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/json_path.h"
 #include "api/control/shared/roles.h"
 #include "api/dispatch/commit.h"
 #include "api/identity/secrets.h"
 #include "api/identity/user_id.h"
-#include "api/policy/document.h"
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
 #include "engine/key_value.h"
@@ -87,7 +87,7 @@ absl::Status Sessions::LoadGroups(Cookie& session, engine::Deadline deadline) co
   if (!row) {
     return absl::NotFoundError("the session's groups are gone");
   }
-  session.groups = policy::NamesAt(ParseJson(row->value).value.value_or(nullptr), "");
+  session.groups = NamesAt(ParseJson(row->value).value.value_or(nullptr), "");
   return absl::OkStatus();
 }
 

@@ -13,10 +13,6 @@
 namespace api {
 namespace {
 
-using policy::ListAt;
-using policy::MapAt;
-using policy::TextAt;
-
 constexpr std::size_t kHistoryEntries = 50;
 
 // Writes only names, because URLs, commands and values can hold secrets.

@@ -1,6 +1,6 @@
+#include "api/common/json_fields.h"
 #include "api/control/requests/items.h"
 #include "api/control/requests/routes.h"
-#include "api/dispatch/body.h"
 #include "api/dispatch/commit.h"
 #include "api/policy/assign.h"
 #include "api/policy/messages.h"
@@ -47,7 +47,7 @@ Prepared PrepareAccessRequest(const Call& call) {
   if (!org.self_service.enabled) {
     return ControlError(403, "self-service is disabled");
   }
-  Body body(*call.request, kMaxRequestBodyBytes);
+  const auto body = JsonFields::OfBody(call.request->body(), kMaxRequestBodyBytes);
   projections::AccessRequest request{.id = NewAccessRequestId(),
                                      .user = call.caller.actor,
                                      .canonical_user = CanonicalUser(call.caller.actor),

@@ -1,8 +1,8 @@
 #include <absl/strings/str_format.h>
 
+#include "api/common/json_fields.h"
 #include "api/control/requests/items.h"
 #include "api/control/requests/routes.h"
-#include "api/dispatch/body.h"
 #include "api/dispatch/commit.h"
 #include "api/policy/proposals/markdown.h"
 
@@ -42,7 +42,7 @@ Response DecideAccessRequest(const std::string& action, PolicyWriter& writer, co
   if (auto end = writer.EndAfter(&call, look)) {
     return *end;
   }
-  Body body(*call.request, kMaxRequestBodyBytes);
+  const auto body = JsonFields::OfBody(call.request->body(), kMaxRequestBodyBytes);
   EffectWork work{AuditDraftOf(call, action, id), TrimTyped(body.Text("note"))};
   work.audit.details = {
       {"user", request->user}, {"kind", request->kind}, {"item", request->item}, {"ticket", ""}};

@@ -9,7 +9,7 @@ policy::NameSet RequestableItems(const policy::Policy& org, std::string_view kin
   policy::NameSet items;
   if (kind == "mcp-server") {
     for (const JsonValue& server : org.self_service.catalog) {
-      items.insert(policy::TextAt(server, "name"));
+      items.insert(TextAt(server, "name"));
     }
   } else if (kind == "ring-opt-in") {
     for (const policy::Ring& ring : org.rings) {
@@ -18,9 +18,8 @@ policy::NameSet RequestableItems(const policy::Policy& org, std::string_view kin
       }
     }
   } else if (kind == "model" && org.gateway) {
-    for (const auto& alias : policy::MapAt(org.gateway->json, "models")) {
-      if (!policy::TextAt(alias.value(), "model").empty() ||
-          !policy::ListAt(alias.value(), "targets").empty()) {
+    for (const auto& alias : MapAt(org.gateway->json, "models")) {
+      if (!TextAt(alias.value(), "model").empty() || !ListAt(alias.value(), "targets").empty()) {
         items.emplace(alias.key());
       }
     }
@@ -49,15 +48,14 @@ absl::StatusOr<proposals::Edit> GrantingEdit(const policy::Policy& org,
   }
   const policy::Profile* profile = org.FindProfile(ring->profile);
   if (profile != nullptr && profile->resolved.ok() &&
-      policy::NameSetAt(policy::ValueAt(*profile->resolved, "mcp"), "denied")
-          .contains(request.item)) {
+      policy::NameSetAt(ValueAt(*profile->resolved, "mcp"), "denied").contains(request.item)) {
     return absl::FailedPreconditionError("the profile " + policy::Quoted(ring->profile) +
                                          " lists " + policy::Quoted(request.item) +
                                          " in mcp.denied");
   }
   JsonArray servers;
   for (const JsonValue& server : org.self_service.catalog) {
-    if (policy::TextAt(server, "name") == request.item) {
+    if (TextAt(server, "name") == request.item) {
       servers.push_back(server);
     }
   }

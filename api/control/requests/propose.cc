@@ -1,7 +1,7 @@
 #include <absl/strings/str_format.h>
 
+#include "api/common/json_fields.h"
 #include "api/control/requests/routes.h"
-#include "api/dispatch/body.h"
 #include "api/dispatch/commit.h"
 #include "api/policy/fields.h"
 #include "api/policy/messages.h"
@@ -19,7 +19,8 @@ using ProposalPlanner = std::optional<Response> (*)(const Call&, EffectWork&);
 
 std::optional<Response> PlanStatusChange(const Call& call, EffectWork& work) {
   const std::string name(call.request->PathParameter("name"));
-  const std::string status = Body(*call.request, kMaxRequestBodyBytes).Text("status");
+  const std::string status =
+      JsonFields::OfBody(call.request->body(), kMaxRequestBodyBytes).Text("status");
   if (status != "running" && status != "paused" && status != "concluded") {
     return ControlError(422, "status must be one of running, paused, concluded");
   }
@@ -46,7 +47,8 @@ std::optional<Response> PlanStatusChange(const Call& call, EffectWork& work) {
 // Turns the fields of a toggle proposal into edits. A wrong type is a fault of the body.
 class ToggleChange {
  public:
-  ToggleChange(std::string name, Body& body) : name_(std::move(name)), rule_(body.Text("rule")) {
+  ToggleChange(std::string name, const JsonFields& body)
+      : name_(std::move(name)), rule_(body.Text("rule")) {
     if (const JsonValue* value = body.Member("default", boost::json::kind::bool_)) {
       Add("default", {"default"}, *value);
     }
@@ -57,11 +59,11 @@ class ToggleChange {
       Add("expires", {"expires"}, *value);
     }
     const std::size_t without_rule = edits.size();
-    if (const JsonValue* value = Present(body.root(), "percent")) {
-      body.Fail(value->is_number() ? "" : "percent must be a number");
-      const double percent = policy::NumberAt(*value, "");
+    if (const JsonValue& value = body.Value("percent"); !value.is_null()) {
+      body.Fail(value.is_number() ? "" : "percent must be a number");
+      const double percent = NumberAt(value, "");
       Demand(percent >= 0 && percent <= 100, "percent must be from 0 to 100");
-      Add("percent", {"rules", rule_, "percent"}, *value);
+      Add("percent", {"rules", rule_, "percent"}, value);
     }
     // Adding comes first, so that the only entry of a list can be exchanged.
     for (const std::string list : {"Rings", "Groups", "Users"}) {
@@ -93,7 +95,8 @@ class ToggleChange {
     edits.push_back({"Toggle", name_, path, value, action});
   }
 
-  void AddList(Body& body, const std::string& field, const std::string& key, Action action) {
+  void AddList(const JsonFields& body, const std::string& field, const std::string& key,
+               Action action) {
     policy::Names entries = body.Texts(field);
     for (std::string& entry : entries) {
       const bool is_line = policy::Printable(entry) == entry;
@@ -112,7 +115,7 @@ class ToggleChange {
 
 std::optional<Response> PlanToggleChange(const Call& call, EffectWork& work) {
   const std::string name(call.request->PathParameter("name"));
-  Body body(*call.request, kMaxToggleProposalBytes);
+  const auto body = JsonFields::OfBody(call.request->body(), kMaxToggleProposalBytes);
   const std::string reason = TrimTyped(body.Text("reason"));
   const ToggleChange change(name, body);
   if (!body.fault().empty()) {

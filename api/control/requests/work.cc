@@ -2,8 +2,8 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "api/common/json_path.h"
 #include "api/identity/secrets.h"
-#include "api/policy/document.h"
 
 namespace api {
 namespace {
@@ -33,7 +33,7 @@ bool MayBeSameField(const proposals::Edit& a, const proposals::Edit& b) {
 }  // namespace
 
 EffectWork EffectWork::FromJson(std::string_view text) {
-  using policy::TextAt;
+  using TextAt;
   const JsonValue json = ParseJson(text, JsonNumbers::kNearest, true).value.value_or(nullptr);
   EffectWork work{{TextAt(json, "actor"),
                    TextAt(json, "action"),
@@ -45,13 +45,13 @@ EffectWork EffectWork::FromJson(std::string_view text) {
                   TextAt(json, "branchPrefix"),
                   TextAt(json, "title"),
                   TextAt(json, "body")};
-  for (const auto& detail : policy::MapAt(json, "details")) {
+  for (const auto& detail : MapAt(json, "details")) {
     work.audit.details[detail.key()] = TextAt(detail.value(), "");
   }
-  for (const JsonValue& edit : policy::ListAt(json, "edits")) {
-    work.edits.push_back({TextAt(edit, "kind"), TextAt(edit, "name"), policy::NamesAt(edit, "path"),
-                          policy::ValueAt(edit, "value"),
-                          static_cast<proposals::Edit::Action>(policy::NumberAt(edit, "action"))});
+  for (const JsonValue& edit : ListAt(json, "edits")) {
+    work.edits.push_back({TextAt(edit, "kind"), TextAt(edit, "name"), NamesAt(edit, "path"),
+                          ValueAt(edit, "value"),
+                          static_cast<proposals::Edit::Action>(NumberAt(edit, "action"))});
   }
   return work;
 }

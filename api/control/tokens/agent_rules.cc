@@ -20,8 +20,7 @@ bool ListsAnyOf(const JsonValue& entry, const char* list, const policy::Names& n
 
 // A missing list sets no limit, and an empty one allows nothing.
 bool SetsNoLimit(const JsonValue& entry, const char* list) {
-  return policy::ListAt(entry, list).empty() &&
-         GUARD("agents.emptied", policy::ValueAt(entry, list).is_null());
+  return ListAt(entry, list).empty() && GUARD("agents.emptied", ValueAt(entry, list).is_null());
 }
 
 bool AdmitsAnyOf(const JsonValue& entry, const char* list, const policy::Names& names) {
@@ -29,7 +28,7 @@ bool AdmitsAnyOf(const JsonValue& entry, const char* list, const policy::Names& 
 }
 
 std::int64_t PositiveOr(const JsonValue& entry, const char* name, std::int64_t fallback) {
-  const double number = policy::NumberAt(entry, name);
+  const double number = NumberAt(entry, name);
   return number > 0 ? static_cast<std::int64_t>(std::min(number, 1e9)) : fallback;
 }
 
@@ -38,20 +37,20 @@ std::int64_t PositiveOr(const JsonValue& entry, const char* name, std::int64_t f
 AgentRules::AgentRules(const policy::Policy& policy, const Credential& credential)
     : policy_(policy),
       credential_(credential),
-      agents_(policy::ValueAt(policy.root.json, "agents")),
+      agents_(ValueAt(policy.root.json, "agents")),
       ring_(RingOf(policy, credential.subject, credential.groups)),
       unit_(UnitOf(policy, credential.subject, credential.groups)) {
   if (ring_ != nullptr) {
     const policy::Profile* profile = policy.FindProfile(ring_->profile);
     has_broken_profile_ = profile == nullptr || !profile->resolved.ok();
     if (!has_broken_profile_) {
-      limits_.push_back(policy::ValueAt(*profile->resolved, "agents"));
+      limits_.push_back(ValueAt(*profile->resolved, "agents"));
     }
   }
   if (unit_ != nullptr) {
     for (const policy::Unit* unit : UnitChain(policy, *unit_)) {
       units_.push_back(unit->name);
-      limits_.push_back(policy::ValueAt(unit->json, "overlay.agents"));
+      limits_.push_back(ValueAt(unit->json, "overlay.agents"));
     }
   }
 }
@@ -63,8 +62,8 @@ std::int64_t AgentRules::MaxSeconds() const {
 // Returns null for an unknown name.
 const JsonValue& AgentRules::FindActor(const std::string& name) const {
   static const JsonValue none;
-  for (const JsonValue& actor : policy::ListAt(agents_, "actors")) {
-    if (policy::TextAt(actor, "name") == name) {
+  for (const JsonValue& actor : ListAt(agents_, "actors")) {
+    if (TextAt(actor, "name") == name) {
       return actor;
     }
   }
@@ -120,7 +119,7 @@ std::string AgentRules::RemoteFault(const JsonValue& remote, const std::string& 
     return "the remote agent is not listed for the subject's ring or unit";
   }
   for (const JsonValue& limit : limits_) {
-    if (!AdmitsAnyOf(limit, "remote", {policy::TextAt(remote, "name")})) {
+    if (!AdmitsAnyOf(limit, "remote", {TextAt(remote, "name")})) {
       return "the subject's profile or unit excludes the remote agent";
     }
   }
@@ -151,7 +150,7 @@ absl::StatusOr<policy::Names> AgentRules::ModelsFor(const std::string& scope) co
   }
   const JsonValue& actor = FindActor(credential_.actors.back().name);
   for (const auto& [entry, list] : {std::pair(&agents_, "allowedModels"), {&actor, "models"}}) {
-    if (policy::ListAt(*entry, list).empty() && !SetsNoLimit(*entry, list)) {
+    if (ListAt(*entry, list).empty() && !SetsNoLimit(*entry, list)) {
       return absl::PermissionDeniedError(absl::StrFormat("the policy's list %s is empty", list));
     }
   }
@@ -169,8 +168,7 @@ absl::StatusOr<policy::Names> AgentRules::ModelsFor(const std::string& scope) co
     }
   }
   for (const std::string& model : wanted) {
-    const bool exists =
-        !policy_.gateway || policy::MapAt(policy_.gateway->json, "models").contains(model);
+    const bool exists = !policy_.gateway || MapAt(policy_.gateway->json, "models").contains(model);
     if (!GUARD("scope.models", models.empty() ? exists : models.contains(model))) {
       return absl::PermissionDeniedError("the agent may not use model " + policy::Quoted(model));
     }

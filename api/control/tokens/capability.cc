@@ -15,7 +15,7 @@ Response AnswerExchange(TokenService& service, const Call& call) {
   }
   const ExchangeForm form(*call.request);
   const std::string section = form.IsDelegation() ? "agents" : "workloads";
-  const JsonObject& root = policy::MapAt(call.policy.good->root.json, "");
+  const JsonObject& root = MapAt(call.policy.good->root.json, "");
   const std::optional<Response> refusal = form.Refusal();
   // A malformed form may have been meant as a delegation.
   if (Present(root, section) == nullptr && !(refusal && Present(root, "agents") != nullptr)) {

@@ -28,7 +28,7 @@ struct CiToken {
   // Returns 0 unless the claim is a number. The bound keeps microseconds within 64 bits.
   double Seconds(const char* name) const {
     const JsonValue* claim = Present(claims(), name);
-    return claim == nullptr ? 0 : std::clamp(policy::NumberAt(*claim, ""), 0.0, 1e11);
+    return claim == nullptr ? 0 : std::clamp(NumberAt(*claim, ""), 0.0, 1e11);
   }
 
   // An issuer's clock may be ahead, but `exp` has no leeway.
@@ -53,12 +53,11 @@ absl::StatusOr<CiToken> ReadCiToken(const std::string& text, const policy::Polic
   // The hash leaves the signature out, because anybody can turn one ECDSA signature into another.
   const std::string hash =
       TokenHash(jti.empty() ? text.substr(0, text.rfind('.')) : url + " " + jti);
-  const JsonValue& workloads = policy::ValueAt(policy.root.json, "workloads");
-  for (const JsonValue& issuer : policy::ListAt(workloads, "issuers")) {
-    if (policy::TextAt(issuer, "url") == url) {
-      const std::string audience =
-          policy::TextOr(issuer, "audience", policy::TextAt(workloads, "audience"));
-      return CiToken{*token, policy::TextAt(issuer, "name"), {url, audience}, hash};
+  const JsonValue& workloads = ValueAt(policy.root.json, "workloads");
+  for (const JsonValue& issuer : ListAt(workloads, "issuers")) {
+    if (TextAt(issuer, "url") == url) {
+      const std::string audience = TextOr(issuer, "audience", TextAt(workloads, "audience"));
+      return CiToken{*token, TextAt(issuer, "name"), {url, audience}, hash};
     }
   }
   return absl::InvalidArgumentError("workloads.issuers does not list its issuer");
@@ -74,9 +73,9 @@ class CiExchange {
         match_(MatchWorkload(*call.policy.good, token.issuer_name, token.claims())) {
     if (match_) {
       credential_ = {.subject = match_->subject,
-                     .groups = policy::NamesAt(*match_->rule, "groups"),
+                     .groups = NamesAt(*match_->rule, "groups"),
                      .has_workload_root = true,
-                     .rule = policy::TextAt(*match_->rule, "name")};
+                     .rule = TextAt(*match_->rule, "name")};
       const policy::Ring* ring = RingOf(*call.policy.good, credential_.subject, credential_.groups);
       ring_ = ring == nullptr ? "" : ring->name;
     }
@@ -116,7 +115,7 @@ class CiExchange {
     if (!used) {
       return Deny("subject token already exchanged (replay)");
     }
-    const auto ttl = static_cast<std::int64_t>(policy::NumberAt(*match_->rule, "maxTTLSeconds"));
+    const auto ttl = static_cast<std::int64_t>(NumberAt(*match_->rule, "maxTTLSeconds"));
     credential_.Begin(StoreSeconds(context), ttl > 0 ? ttl : kDefaultCredentialSeconds);
     credential_.auth_time = credential_.issued_at;
     ASSIGN_OR_RETURN(const std::string revoked, WhyRevoked(credential_, context));
@@ -139,7 +138,7 @@ class CiExchange {
     if (const std::string jti = TextIn(token_.claims(), "jti"); !jti.empty()) {
       entry.details["jti"] = jti;
     }
-    for (const auto& match : policy::MapAt(*match_->rule, "match")) {
+    for (const auto& match : MapAt(*match_->rule, "match")) {
       entry.details["claim." + std::string(match.key())] =
           ScalarClaim(token_.claims(), match.key()).value_or("");
     }

@@ -51,20 +51,20 @@ JsonObject ClaimsOfCredential(const Credential& credential) {
 }
 
 Credential CredentialOfClaims(const JsonValue& claims) {
-  using policy::TextAt;
+  using TextAt;
   const auto seconds = [&claims](const char* name) {
-    const std::int64_t* number = policy::ValueAt(claims, name).if_int64();
+    const std::int64_t* number = ValueAt(claims, name).if_int64();
     return number != nullptr && *number > 0 ? *number : 0;
   };
   const bool is_workload = TextAt(claims, "kind") == "workload";
   Credential credential{
       .subject = TextAt(claims, "sub"),
-      .groups = policy::NamesAt(claims, "groups"),
+      .groups = NamesAt(claims, "groups"),
       .has_workload_root = is_workload || TextAt(claims, "root_kind") == "workload",
       .auth_time = seconds(is_workload ? "iat" : "auth_time"),
       .rule = TextAt(claims, "rule"),
-      .models = policy::NamesAt(claims, "models"),
-      .ancestors = policy::NamesAt(claims, "anc_jti"),
+      .models = NamesAt(claims, "models"),
+      .ancestors = NamesAt(claims, "anc_jti"),
       .issued_at = seconds("iat"),
       .not_before = seconds("nbf"),
       .expires_at = seconds("exp"),
@@ -72,8 +72,8 @@ Credential CredentialOfClaims(const JsonValue& claims) {
   if (const std::string parent = TextAt(claims, "parent_jti"); !parent.empty()) {
     credential.ancestors.insert(credential.ancestors.begin(), parent);
   }
-  for (const JsonValue* act = &policy::ValueAt(claims, "act"); act->is_object();
-       act = &policy::ValueAt(*act, "act")) {
+  for (const JsonValue* act = &ValueAt(claims, "act"); act->is_object();
+       act = &ValueAt(*act, "act")) {
     const std::string subject = TextAt(*act, "sub");
     credential.actors.push_back(
         {subject.substr(subject.find(':') + 1), TextAt(*act, "harness"), TextAt(*act, "session")});

@@ -19,10 +19,10 @@ void CollectGroups(const JsonValue& value, bool holds_groups, policy::NameSet& g
   if (holds_groups && value.is_string()) {
     groups.emplace(ViewOf(value));
   }
-  for (const JsonValue& element : policy::ListAt(value, "")) {
+  for (const JsonValue& element : ListAt(value, "")) {
     CollectGroups(element, holds_groups, groups);
   }
-  for (const auto& member : policy::MapAt(value, "")) {
+  for (const auto& member : MapAt(value, "")) {
     const std::string_view key = member.key();
     CollectGroups(
         member.value(),

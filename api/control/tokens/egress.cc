@@ -2,9 +2,9 @@
 
 #include <re2/re2.h>
 
+#include "api/common/json_fields.h"
 #include "api/control/tokens/agent_rules.h"
 #include "api/control/tokens/routes.h"
-#include "api/dispatch/body.h"
 #include "api/dispatch/commit.h"
 #include "api/http_client/transfer.h"
 #include "api/identity/bearer.h"
@@ -73,14 +73,13 @@ EgressDecision DecideEgress(const policy::Policy& policy, const AgentRules& rule
   }
   const std::string origin = EgressOrigin(question.url);
   EgressDecision decision{"agents.remote does not list the remote agent"};
-  for (const JsonValue& remote : policy::ListAt(policy.root.json, "agents.remote")) {
-    const std::string name = policy::TextAt(remote, "name");
+  for (const JsonValue& remote : ListAt(policy.root.json, "agents.remote")) {
+    const std::string name = TextAt(remote, "name");
     if ((question.agent.empty() || question.agent == name) &&
         (question.url.empty() ||
          GUARD("egress.origin",
-               !origin.empty() && origin == EgressOrigin(policy::TextAt(remote, "cardURL"))))) {
-      decision = {rules.RemoteFault(remote, question.skill), name,
-                  policy::TextAt(remote, "digest")};
+               !origin.empty() && origin == EgressOrigin(TextAt(remote, "cardURL"))))) {
+      decision = {rules.RemoteFault(remote, question.skill), name, TextAt(remote, "digest")};
       if (decision.fault.empty()) {
         break;
       }
@@ -145,7 +144,7 @@ Response AnswerEgress(const TokenService& service, const Call& call) {
   if (call.policy.good == nullptr) {
     return PolicyNotLoaded();
   }
-  Body body(*call.request, 4096);
+  const auto body = JsonFields::OfBody(call.request->body(), 4096);
   const EgressQuestion question{body.Text("agent"), body.Text("url"), body.Text("skill")};
   if (!body.fault().empty()) {
     return ControlError(400, "invalid JSON: " + body.fault());

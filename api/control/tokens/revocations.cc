@@ -2,11 +2,11 @@
 
 #include <re2/re2.h>
 
+#include "api/common/json_fields.h"
 #include "api/common/quoting.h"
 #include "api/control/shared/gateway_gate.h"
 #include "api/control/shared/provisioning.h"
 #include "api/control/tokens/subjects.h"
-#include "api/dispatch/body.h"
 #include "api/dispatch/commit.h"
 #include "api/identity/user_id.h"
 #include "api/policy/policy.h"
@@ -116,7 +116,7 @@ const char* FaultOfSubject(const std::string& subject) {
 }
 
 Prepared PrepareCredentialRevocation(const Call& call) {
-  Body body(*call.request, 4096);
+  const auto body = JsonFields::OfBody(call.request->body(), 4096);
   const std::string jti = body.Text("jti");
   const std::string subject = body.Text("subject");
   const std::string reason(engine::Trim(body.Text("reason"), " \t\r\n"));

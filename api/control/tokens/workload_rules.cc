@@ -65,12 +65,12 @@ std::optional<WorkloadMatch> MatchWorkload(const policy::Policy& policy, std::st
                                            const JsonObject& claims) {
   const auto holds = [&claims](const boost::json::key_value_pair& match) {
     const std::optional<std::string> claim = ScalarClaim(claims, match.key());
-    return claim && MatchesClaimPattern(policy::TextAt(match.value(), ""), *claim);
+    return claim && MatchesClaimPattern(TextAt(match.value(), ""), *claim);
   };
   for (const JsonValue& rule : policy.workload_rules) {
-    if (GUARD("workload.issuer", policy::TextAt(rule, "issuer") == issuer) &&
-        GUARD("workload.match", std::ranges::all_of(policy::MapAt(rule, "match"), holds))) {
-      if (auto subject = ExpandSubject(policy::TextAt(rule, "subject"), claims)) {
+    if (GUARD("workload.issuer", TextAt(rule, "issuer") == issuer) &&
+        GUARD("workload.match", std::ranges::all_of(MapAt(rule, "match"), holds))) {
+      if (auto subject = ExpandSubject(TextAt(rule, "subject"), claims)) {
         return WorkloadMatch{&rule, *std::move(subject)};
       }
     }

@@ -41,11 +41,11 @@ std::string EscapedParameter(std::string_view text) {
 // Depending on its settings, ClickHouse quotes 64-bit numbers, and prints NaN and infinities as
 // null or in quotes. Null reads as NaN.
 absl::StatusOr<double> NumberInRow(const JsonValue& row, const char* column) {
-  const JsonValue& value = policy::ValueAt(row, column);
+  const JsonValue& value = ValueAt(row, column);
   if (value.is_null() || value.is_number()) {
-    return value.is_null() ? std::nan("") : policy::NumberAt(value, "");
+    return value.is_null() ? std::nan("") : NumberAt(value, "");
   }
-  const std::string text = policy::TextAt(value, "");
+  const std::string text = TextAt(value, "");
   double number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc() || end != text.data() + text.size()) {
@@ -68,12 +68,12 @@ absl::Status TakeWindowRow(Window& window, const JsonValue& row) {
 }
 
 absl::Status TakeSampleRow(VariantSamples& samples, const JsonValue& row) {
-  if (!policy::ValueAt(row, "variant").is_string() || !row.get_object().contains("v")) {
+  if (!ValueAt(row, "variant").is_string() || !row.get_object().contains("v")) {
     return absl::UnavailableError("a row lacks the column variant or v");
   }
   ASSIGN_OR_RETURN(const double value, NumberInRow(row, "v"));
   if (GUARD("evidence.finite", std::isfinite(value))) {
-    samples[policy::TextAt(row, "variant")].push_back(value);
+    samples[TextAt(row, "variant")].push_back(value);
   }
   return absl::OkStatus();
 }

@@ -8,8 +8,7 @@
 namespace api::evidence {
 
 Goal GoalOf(const JsonValue& json) {
-  return {policy::TextAt(json, "metric"), policy::TextAt(json, "direction"),
-          policy::NumberAt(json, "maxRegression")};
+  return {TextAt(json, "metric"), TextAt(json, "direction"), NumberAt(json, "maxRegression")};
 }
 
 absl::StatusOr<Plan> PlanOf(const policy::Experiment& experiment) {
@@ -19,26 +18,25 @@ absl::StatusOr<Plan> PlanOf(const policy::Experiment& experiment) {
     return absl::FailedPreconditionError(
         "a verdict needs exactly two variants, one of which is the control");
   }
-  const JsonValue& stopping = policy::ValueAt(experiment.json, "stopping");
+  const JsonValue& stopping = ValueAt(experiment.json, "stopping");
   Plan plan{.experiment = experiment.name,
             .control = variants[variants[0].control ? 0 : 1].name,
             .treatment = variants[variants[0].control ? 1 : 0].name,
-            .primary = GoalOf(policy::ValueAt(experiment.json, "metrics.primary")),
-            .method = policy::TextAt(stopping, "method"),
-            .alpha = policy::NumberAt(stopping, "alpha"),
-            .min_samples = policy::NumberAt(stopping, "minSamples"),
-            .expiry = Expiry{policy::NumberAt(stopping, "maxDays"),
-                             policy::NumberAt(stopping, "maxSpendUSD")}};
-  for (const JsonValue& guardrail : policy::ListAt(experiment.json, "metrics.guardrails")) {
+            .primary = GoalOf(ValueAt(experiment.json, "metrics.primary")),
+            .method = TextAt(stopping, "method"),
+            .alpha = NumberAt(stopping, "alpha"),
+            .min_samples = NumberAt(stopping, "minSamples"),
+            .expiry = Expiry{NumberAt(stopping, "maxDays"), NumberAt(stopping, "maxSpendUSD")}};
+  for (const JsonValue& guardrail : ListAt(experiment.json, "metrics.guardrails")) {
     plan.guardrails.push_back(GoalOf(guardrail));
   }
   return plan;
 }
 
 std::vector<Goal> GuardrailsOfStep(const policy::Experiment* experiment, const JsonValue& step) {
-  JsonArray all = policy::ListAt(step, "gates.guardrails");
+  JsonArray all = ListAt(step, "gates.guardrails");
   if (experiment != nullptr) {
-    const JsonArray& inherited = policy::ListAt(experiment->json, "metrics.guardrails");
+    const JsonArray& inherited = ListAt(experiment->json, "metrics.guardrails");
     all.insert(all.begin(), inherited.begin(), inherited.end());
   }
   std::vector<Goal> goals;
@@ -46,7 +44,7 @@ std::vector<Goal> GuardrailsOfStep(const policy::Experiment* experiment, const J
   for (const JsonValue& guardrail : all) {
     const Goal goal = GoalOf(guardrail);
     // Only a dark launch produces the pairs that eval metrics are measured on.
-    if (IsEvalMetric(goal.metric) && policy::TextAt(step, "strategy") != "dark-launch") {
+    if (IsEvalMetric(goal.metric) && TextAt(step, "strategy") != "dark-launch") {
       continue;
     }
     if (places.emplace(goal.metric, goals.size()).second) {
@@ -60,7 +58,7 @@ std::vector<Goal> GuardrailsOfStep(const policy::Experiment* experiment, const J
 absl::StatusOr<Plan> PlanOfStep(const policy::Experiment& experiment, const JsonValue& step) {
   ASSIGN_OR_RETURN(Plan plan, PlanOf(experiment));
   plan.guardrails = GuardrailsOfStep(&experiment, step);
-  plan.min_samples = policy::NumberAt(step, "minSamples");
+  plan.min_samples = NumberAt(step, "minSamples");
   plan.expiry.reset();
   return plan;
 }

@@ -49,7 +49,7 @@ absl::StatusOr<JsonArray> ReadVerdictRows(const std::string& path) {
   if (!GUARD("verdicts.array", parsed.value->is_array() || parsed.value->is_null())) {
     return BadVerdictsFile(path, "must hold a JSON array");
   }
-  return policy::ListAt(*parsed.value, "");
+  return ListAt(*parsed.value, "");
 }
 
 std::string MergeVerdictRows(const JsonArray& rows, const std::vector<Report>& reports) {
@@ -65,7 +65,7 @@ std::string MergeVerdictRows(const JsonArray& rows, const std::vector<Report>& r
     }
   };
   for (const JsonValue& row : rows) {
-    const auto found = fresh.find(policy::TextAt(row, "experiment"));
+    const auto found = fresh.find(TextAt(row, "experiment"));
     append(found == fresh.end() ? CanonicalJson(row) : std::exchange(found->second, ""));
   }
   for (const auto& [name, row] : fresh) {

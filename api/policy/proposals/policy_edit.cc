@@ -45,9 +45,9 @@ void KeepInherited(const policy::Policy& org, const policy::Document& document, 
   const policy::Profile* profile = edit.kind == "Profile" ? org.FindProfile(edit.name) : nullptr;
   const JsonValue* value = profile && profile->resolved.ok() ? &*profile->resolved : &document.json;
   for (const std::string& step : edit.path) {
-    value = &policy::ValueAt(*value, step);
+    value = &ValueAt(*value, step);
   }
-  const JsonArray& inherited = policy::ListAt(*value, "");
+  const JsonArray& inherited = ListAt(*value, "");
   JsonArray& entries = edit.value.get_array();
   const policy::NameSet texts = policy::NameSetAt(*value, "");
   const bool adds_nothing = std::ranges::all_of(entries, [&](const JsonValue& entry) {
@@ -69,7 +69,7 @@ absl::Status ApplyEdit(const policy::Policy& org, Edit edit,
         absl::StrFormat("the policy has no %s %s", edit.kind, policy::Quoted(edit.name)));
   }
   if (edit.kind == "Toggle" && edit.path.size() > 1 && edit.path[0] == "rules" &&
-      policy::ListAt(document->json, "rules").empty()) {
+      ListAt(document->json, "rules").empty()) {
     return absl::InvalidArgumentError("the toggle has no rule " + policy::Quoted(edit.path[1]));
   }
   if (edit.action == Edit::Action::kAppend && edit.value.is_array()) {

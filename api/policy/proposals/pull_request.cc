@@ -43,23 +43,23 @@ absl::StatusOr<std::string> FindPullRequest(const Repository& repository,
   }
   // People and bots may append to a body, so a marker before its end is the second choice.
   std::string edited;
-  for (const JsonValue& found : policy::ListAt(listed, "")) {
+  for (const JsonValue& found : ListAt(listed, "")) {
     // A fork can have a branch of the same name, and a search also finds similar texts.
-    const std::string body = policy::TextOr(found, "body", branch);
+    const std::string body = TextOr(found, "body", branch);
     if (by_marker ? !engine::Trim(body, " \t\r\n").ends_with(IntentMarker(request))
                   : body.find(branch) == std::string::npos) {
       if (by_marker && body.find(IntentMarker(request)) != std::string::npos) {
-        edited = policy::TextAt(found, "url");
+        edited = TextAt(found, "url");
       }
       continue;
     }
-    const std::string state = engine::LowerCase(policy::TextOr(found, "state", "open"));
+    const std::string state = engine::LowerCase(TextOr(found, "state", "open"));
     if (request.must_be_open && state != "open") {
       return absl::FailedPreconditionError(
-          policy::Printable("the pull request " + policy::TextAt(found, "url") + " is " + state +
+          policy::Printable("the pull request " + TextAt(found, "url") + " is " + state +
                             "; give another reason to open a new one"));
     }
-    return policy::TextAt(found, "url");
+    return TextAt(found, "url");
   }
   return edited;
 }

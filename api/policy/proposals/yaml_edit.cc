@@ -46,7 +46,7 @@ absl::StatusOr<JsonArray> MeaningOfFile(const std::string& file, const std::stri
 
 // A mapping is known by its name, and a scalar by its text.
 std::string LabelOf(const JsonValue& entry) {
-  const JsonValue& label = entry.is_object() ? policy::ValueAt(entry, "name") : entry;
+  const JsonValue& label = entry.is_object() ? ValueAt(entry, "name") : entry;
   return label.is_string() ? std::string(ViewOf(label))
          : label.is_null() ? ""
                            : CanonicalJson(label);
@@ -128,7 +128,7 @@ class DocumentEditor {
       return Remove(list, present, span);
     }
     JsonArray added;
-    for (const JsonValue& entry : policy::ListAt(edit_.value, "")) {
+    for (const JsonValue& entry : ListAt(edit_.value, "")) {
       if (present.insert(LabelOf(entry)).second) {
         added.push_back(entry);
         list.push_back(entry);
@@ -186,7 +186,7 @@ absl::StatusOr<std::string> EditYaml(const std::string& file, const std::string&
                                      const Edit& edit) {
   ASSIGN_OR_RETURN(JsonArray documents, MeaningOfFile(file, text));
   for (std::size_t i = 0; i < documents.size(); ++i) {
-    if (policy::TextAt(documents[i], "kind") != edit.kind || LabelOf(documents[i]) != edit.name) {
+    if (TextAt(documents[i], "kind") != edit.kind || LabelOf(documents[i]) != edit.name) {
       continue;
     }
     const std::vector<Span> layout = LayoutOf(text);

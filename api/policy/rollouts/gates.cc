@@ -14,11 +14,6 @@
 namespace api::rollouts {
 namespace {
 
-using policy::ListAt;
-using policy::NumberAt;
-using policy::TextAt;
-using policy::ValueAt;
-
 absl::StatusOr<JsonValue> ReadScorecard(const std::string& directory, const std::string& file) {
   namespace fs = std::filesystem;
   const fs::path path = fs::path(directory) / file;
@@ -188,7 +183,7 @@ std::vector<StepGate> GatesOf(const Rollout& rollout, const std::string& directo
   if (const JsonValue& rule = ValueAt(step, "gates.scorecard"); rule.is_object()) {
     gates.push_back(ScorecardGate(rule, directory));
   }
-  if (policy::FlagAt(step, "gates.approval")) {
+  if (FlagAt(step, "gates.approval")) {
     gates.push_back({"approval", GateStatus::kPending, "a person approves by merging the advance"});
   }
   return gates;

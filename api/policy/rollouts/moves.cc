@@ -12,9 +12,6 @@
 namespace api::rollouts {
 namespace {
 
-using policy::ListAt;
-using policy::TextAt;
-
 absl::Status CannotMove(const Rollout& rollout, const std::string& why) {
   return absl::FailedPreconditionError("rollout " + rollout.name + " " + why);
 }
@@ -54,7 +51,7 @@ absl::StatusOr<std::size_t> TreatmentIndex(const Rollout& rollout) {
 absl::Status ExposeShare(const Rollout& rollout, const JsonValue& step, Move& move) {
   ASSIGN_OR_RETURN(const std::size_t treatment, TreatmentIndex(rollout));
   const std::string strategy = TextAt(step, "strategy");
-  const double percent = policy::NumberAt(step, "percent");
+  const double percent = NumberAt(step, "percent");
   if (percent <= 0 || percent > 100) {
     return CannotMove(rollout,
                       "needs a percent above 0 and up to 100 in step " + TextAt(step, "name"));
@@ -104,9 +101,8 @@ absl::Status MoveAlias(const Rollout& rollout, Move& move) {
   const JsonValue& treatment = ListAt(rollout.experiment->json, "variants")[index];
   const std::string alias = TextAt(rollout.json, "change.alias");
   const auto& gateway = rollout.policy.gateway;
-  const JsonValue* route = policy::MapAt(treatment, "routes").if_contains(alias);
-  const JsonValue* old =
-      gateway ? policy::MapAt(gateway->json, "models").if_contains(alias) : nullptr;
+  const JsonValue* route = MapAt(treatment, "routes").if_contains(alias);
+  const JsonValue* old = gateway ? MapAt(gateway->json, "models").if_contains(alias) : nullptr;
   if (route == nullptr || old == nullptr) {
     return CannotMove(rollout, "needs a change.alias that both gateway and treatment route");
   }

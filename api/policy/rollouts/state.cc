@@ -114,7 +114,7 @@ std::map<std::string, std::string> State::DoneInStep() const {
 }
 
 bool State::IsAt(const Rollout& live) const {
-  return step == live.live && step_name == policy::TextAt(live.step(live.live), "name");
+  return step == live.live && step_name == TextAt(live.step(live.live), "name");
 }
 
 std::string State::Encode() const {

@@ -129,15 +129,13 @@ class World : public api::controller::TermStore {
 
   absl::Status Post(const api::JsonValue& event, const api::proposals::Limit& limit) {
     RETURN_IF_ERROR(Point());
-    const std::string id = api::policy::TextAt(event, "id");
+    const std::string id = api::TextAt(event, "id");
     for (const auto& [other, effect] :
          Must(api::controller::ReadOutbox(*journal_->main().Last()))) {
       needless_repeats_ += other == id && !effect.is_pending() ? 1 : 0;
     }
     const auto arrive = [this, id, event] {
-      events_[api::policy::TextAt(event, "experiment") + " " +
-              api::policy::TextAt(event, "verdict")]
-          .insert(id);
+      events_[api::TextAt(event, "experiment") + " " + api::TextAt(event, "verdict")].insert(id);
     };
     const Manner manner = NextManner();
     if (manner == Manner::kArrivesLate || manner == Manner::kArrivesTwice) {

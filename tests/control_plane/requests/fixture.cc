@@ -71,9 +71,9 @@ std::string RequestsPlane::Story(const Replica& replica, const std::string& id) 
   std::string story = replica.Get("/api/v1/requests?q=" + id).At("/0/status");
   const auto add = [&](const std::string& path, const char* list, const char* field) {
     const Answer answer = replica.Get(path);
-    for (const api::JsonValue& entry : api::policy::ListAt(answer.json, list)) {
-      if (api::policy::TextAt(entry, "target") == id) {
-        story += " " + api::policy::TextAt(entry, field);
+    for (const api::JsonValue& entry : api::ListAt(answer.json, list)) {
+      if (api::TextAt(entry, "target") == id) {
+        story += " " + api::TextAt(entry, field);
       }
     }
   };
