@@ -1,6 +1,7 @@
 #include "api/control/controller/controller.h"
 
 #include "api/policy/evidence/verdicts_file.h"
+#include "engine/base/backoff.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
@@ -138,8 +139,8 @@ engine::Duration PauseAfter(int failures, engine::Duration interval) {
   if (failures == 0) {
     return interval;
   }
-  const engine::Duration backoff = std::chrono::seconds(15 << std::min(failures - 1, 6));
-  return std::min<engine::Duration>({interval, backoff, std::chrono::minutes(15)});
+  return std::min(interval, engine::NthPause<engine::Duration>(failures, std::chrono::seconds(15),
+                                                               std::chrono::minutes(15)));
 }
 
 }  // namespace api::controller
