@@ -1,9 +1,9 @@
-// `halo agents list`, `delegate` and `egress`.
+// `halo agents`.
 
 #include <cstdlib>
 
-#include "api/cli/governance_commands.h"
 #include "api/cli/local_policy.h"
+#include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
 #include "api/common/text_file.h"
@@ -15,6 +15,31 @@ namespace api::cli {
 namespace {
 
 constexpr char kCredentialVariable[] = "HALO_CREDENTIAL";
+
+struct DelegateFlags {
+  ServerFlags server;
+  std::optional<std::string> credential_file;
+  std::string actor;
+  std::string harness;
+  std::string session;
+  std::vector<std::string> models;
+  std::string expires_in;
+};
+
+struct EgressFlags {
+  ServerFlags server;
+  std::optional<std::string> credential_file;
+  std::string agent;
+  std::string url;
+  std::string skill;
+};
+
+struct RevokeFlags {
+  ServerFlags server;
+  std::string jti;
+  std::string subject;
+  std::string reason;
+};
 
 // Returns an empty text if there is neither a file nor the variable.
 absl::StatusOr<std::string> GivenCredential(const std::optional<std::string>& file) {
@@ -75,7 +100,9 @@ void PrintEgress(const JsonValue& result, std::ostream& out) {
               out);
 }
 
-}  // namespace
+void PrintNewRevocation(const JsonValue& revocation, std::ostream& out) {
+  PrintRevocations(JsonObject{{"revocations", JsonArray(1, revocation)}}, out);
+}
 
 absl::Status AgentsList(const PolicyFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
@@ -112,6 +139,7 @@ absl::Status AgentsDelegate(const DelegateFlags& flags, Format format, std::ostr
       PrintCredential);
 }
 
+// Prints the decision, and fails if the call is not allowed.
 absl::Status AgentsEgress(const EgressFlags& flags, Format format, std::ostream& out) {
   if (flags.agent.empty() && flags.url.empty()) {
     return absl::InvalidArgumentError("name the remote agent, or give its --url");
@@ -130,6 +158,93 @@ absl::Status AgentsEgress(const EgressFlags& flags, Format format, std::ostream&
     return absl::PermissionDeniedError("the call is not allowed: " + Cell(decision, "reason"));
   }
   return absl::OkStatus();
+}
+
+absl::Status AgentsRevoke(const RevokeFlags& flags, Format format, std::ostream& out) {
+  if (flags.jti.empty() == flags.subject.empty()) {
+    return absl::InvalidArgumentError("exactly one of --jti and --subject is required");
+  }
+  if (engine::Trim(flags.reason).empty()) {
+    return absl::InvalidArgumentError("--reason is required");
+  }
+  const char* kind = flags.jti.empty() ? "subject" : "jti";
+  const JsonObject body{{kind, flags.jti.empty() ? flags.subject : flags.jti},
+                        {"reason", flags.reason}};
+  return PrintResult(
+      HavingMember(kind, CallServer(flags.server, "revocations", CanonicalJson(body))), format, out,
+      PrintNewRevocation);
+}
+
+absl::Status AgentsRevocations(const ServerFlags& flags, Format format, std::ostream& out) {
+  return PrintResult(HavingMember("revocations", CallServer(flags, "revocations")), format, out,
+                     PrintRevocations);
+}
+
+template <class Flags>
+Flags& BindWithCredential(Command& command, CommandFunction<Flags> function) {
+  Flags& flags = command.Bind(function);
+  AddServerFlags(command, flags.server).help = "the server's URL (HALO_SERVER)";
+  command.Add("--credential-file", &flags.credential_file,
+              "a file with the credential of a workload or an agent (or set HALO_CREDENTIAL)");
+  return flags;
+}
+
+void AddAgentsDelegate(Command& agents) {
+  Command& command = agents.AddCommand(
+      "delegate", "print a credential for an agent, made from a credential or HALO_SESSION",
+      "halo agents delegate planner --harness codex --expires-in 300");
+  auto& flags = BindWithCredential(command, AgentsDelegate);
+  command.Add("AGENT,--actor", &flags.actor, "a name in agents.actors", {.required = true});
+  command.Add("--harness", &flags.harness, "the harness that the agent runs in");
+  command.Add("--actor-session", &flags.session, "an id for this run of the agent");
+  command.Add("--models", &flags.models, "allow only these model aliases", {.delimiter = ','});
+  command.Add("--expires-in", &flags.expires_in, "the credential's life in seconds");
+}
+
+void AddAgentsEgress(Command& agents) {
+  Command& command =
+      agents.AddCommand("egress", "check whether a credential may call a remote agent",
+                        "halo agents egress billing --skill quote --credential-file planner.jwt");
+  auto& flags = BindWithCredential(command, AgentsEgress);
+  command.Add("AGENT,--agent", &flags.agent, "a name in agents.remote");
+  command.Add("--url", &flags.url, "the URL to call");
+  command.Add("--skill", &flags.skill, "the skill to use");
+}
+
+}  // namespace
+
+void PrintRevocations(const JsonValue& result, std::ostream& out) {
+  JsonArray rows;
+  for (const JsonValue& revocation : policy::ListAt(result, "revocations")) {
+    JsonObject row = policy::MapAt(revocation, "");
+    const std::string kind = row.contains("jti") ? "jti" : "subject";
+    row["what"] = kind + " " + policy::TextAt(revocation, kind);
+    rows.push_back(std::move(row));
+  }
+  PrintList(
+      rows,
+      {{"REVOKED", "what"}, {"BY", "by"}, {"AT", "at"}, {"UNTIL", "expires"}, {"REASON", "reason"}},
+      "no active revocations", out);
+}
+
+void AddAgentCommands(Command& halo) {
+  Command& agents = halo.AddCommand("agents", "list agents, and make, check or revoke credentials",
+                                    "halo agents revocations");
+  BindLocal(agents.AddCommand("list", "list the agents that the policy allows",
+                              "halo agents list --policy-dir ./policy"),
+            AgentsList);
+  AddAgentsDelegate(agents);
+  AddAgentsEgress(agents);
+  Command& revoke =
+      agents.AddCommand("revoke", "revoke credentials; this cannot be undone",
+                        "halo agents revoke --subject agent:planner --reason compromised");
+  auto& flags = BindRemote(revoke, AgentsRevoke);
+  revoke.Add("--jti", &flags.jti, "one credential and all that were exchanged from it");
+  revoke.Add("--subject", &flags.subject, "agent:NAME, workload:SUBJECT or a user's id");
+  revoke.Add("--reason", &flags.reason, "the reason for the audit", {.required = true});
+  Command& list =
+      agents.AddCommand("revocations", "list the active revocations", "halo agents revocations");
+  AddServerFlags(list, list.Bind(AgentsRevocations));
 }
 
 }  // namespace api::cli

@@ -9,6 +9,7 @@
 
 #include "api/cli/audit_copy.h"
 #include "api/cli/commands.h"
+#include "api/cli/nouns.h"
 #include "api/cli/print.h"
 #include "api/cli/signed_chain.h"
 #include "api/cli/storage.h"
@@ -234,6 +235,25 @@ absl::Status AuditVerify(const AuditVerifyFlags& flags, Format format, std::ostr
     out << "to find a cut-off tail, compare with another copy: --heads-from FILE\n";
   }
   return absl::OkStatus();
+}
+
+void AddAuditCommands(Command& halo) {
+  Command& audit =
+      halo.AddCommand("audit", "the audit chain", "halo audit verify --data-dir ./halo-data");
+  Command& verify = audit.AddCommand("verify", "read and check the whole chain again",
+                                     "halo audit verify --data-dir ./halo-data --expect-total 12");
+  auto& flags = verify.Bind(AuditVerify);
+  AddStorageFlags(verify, flags.store);
+  verify.Add("--expect-head", &flags.expect_head, "fail unless the chain ends with this hash");
+  verify.Add("--expect-total", &flags.expect_total, "fail unless the chain has this many entries");
+  AddCopyFlag(verify, flags.files);
+  verify.Add("--partial", &flags.partial, "accept a copy that lacks the oldest entries",
+             {.needs = "--file"});
+  AddPublicKeyFlag(verify, flags.public_key_files);
+  verify.Add("--heads-from", &flags.heads_from,
+             "find a cut-off tail with the signed heads of this other copy",
+             {.needs = "--public-key-file"});
+  AddAuditProofs(audit);
 }
 
 }  // namespace api::cli

@@ -3,7 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/audit_copy.h"
-#include "api/cli/commands.h"
+#include "api/cli/nouns.h"
 #include "api/cli/signed_chain.h"
 #include "api/cli/terminal.h"
 #include "engine/base/status_macros.h"
@@ -11,6 +11,17 @@
 
 namespace api::cli {
 namespace {
+
+struct AuditProveFlags {
+  StorageFlags store;
+  std::vector<std::string> files;  // An exported copy is read instead of the store.
+  std::uint64_t seq = 0;
+};
+
+struct AuditCheckFlags {
+  std::string proof;
+  std::vector<std::string> public_key_files;  // REQUIRES: not empty.
+};
 
 // Visits entries from `flags.seq` on, or from an earlier one, until `visit` fails.
 absl::Status ReadForProof(const AuditProveFlags& flags, const EntryVisitor& visit) {
@@ -36,8 +47,8 @@ absl::Status ReadForProof(const AuditProveFlags& flags, const EntryVisitor& visi
   }
 }
 
-}  // namespace
-
+// Prints the entries from `seq` to the first signed head that covers it, one on each line. Prints
+// nothing if there is no such entry or head, or if the entries do not link.
 absl::Status AuditProve(const AuditProveFlags& flags, Format /*format*/, std::ostream& out) {
   if (flags.seq == 0 || flags.seq > INT64_MAX) {
     return absl::InvalidArgumentError("SEQ must be the number of an entry, from 1");
@@ -66,6 +77,7 @@ absl::Status AuditProve(const AuditProveFlags& flags, Format /*format*/, std::os
                                     : absl::UnavailableError("the proof could not be written");
 }
 
+// Fails with kDataLoss unless the first entry of the file leads to a head that a key has signed.
 absl::Status AuditCheck(const AuditCheckFlags& flags, Format format, std::ostream& out) {
   SignedChain chain;
   RETURN_IF_ERROR(chain.TrustKeys(flags.public_key_files));
@@ -87,6 +99,22 @@ absl::Status AuditCheck(const AuditCheckFlags& flags, Format format, std::ostrea
                            SignedHeadText(head));
   }
   return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddAuditProofs(Command& audit) {
+  Command& prove = audit.AddCommand("prove", "print a proof that a signed head covers an entry",
+                                    "halo audit prove 42 --data-dir ./halo-data > proof.jsonl");
+  auto& prove_flags = prove.Bind(AuditProve);
+  prove.Add("SEQ", &prove_flags.seq, "the entry's number", {.required = true});
+  AddStorageFlags(prove, prove_flags.store);
+  AddCopyFlag(prove, prove_flags.files).rules.one_at_a_time = true;
+  Command& check = audit.AddCommand("check", "check a proof without the store",
+                                    "halo audit check proof.jsonl --public-key-file audit.pub");
+  auto& check_flags = check.Bind(AuditCheck);
+  check.Add("PROOF", &check_flags.proof, "the output of halo audit prove", {.required = true});
+  AddPublicKeyFlag(check, check_flags.public_key_files).rules.required = true;
 }
 
 }  // namespace api::cli

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "engine/base/status_macros.h"
 #include "engine/file/file.h"
@@ -23,6 +24,16 @@ absl::Status Backup(const BackupFlags& flags, Format format, std::ostream& out) 
     text << "wrote and verified " << Cell(backup, "file") << ", up to transaction "
          << Cell(backup, "tx") << "\n";
   });
+}
+
+void AddBackupCommand(Command& halo) {
+  Command& backup = halo.AddCommand("backup", "copy a data directory's store, also while it serves",
+                                    "halo backup --data-dir ./halo-data monday.db");
+  auto& flags = backup.Bind(Backup);
+  backup.Add("FILE", &flags.file, "the file to create", {.required = true});
+  backup.Add("--data-dir", &flags.store.data_dir, "the data directory", {.shows_default = true});
+  // This option only leads to advice.
+  backup.Add("--database-url-file", &flags.store.database_url_file, "", {.hidden = true});
 }
 
 }  // namespace api::cli

@@ -4,12 +4,18 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/governance_commands.h"
+#include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/policy/document.h"
 
 namespace api::cli {
 namespace {
+
+struct BudgetFlags {
+  ServerFlags server;
+  std::string budget;
+  std::string key;
+};
 
 // `unit` is `USD` or `Tokens`, as in the names of the counter's members.
 std::string SpendCell(const JsonValue& counter, const std::string& unit, int decimals) {
@@ -56,12 +62,26 @@ void PrintBudgets(const JsonValue& result, std::ostream& out) {
             "no budget counters", out);
 }
 
-}  // namespace
-
 absl::Status BudgetsShow(const BudgetFlags& flags, Format format, std::ostream& out) {
   const std::string query = EncodeForm({{"budget", flags.budget}, {"key", flags.key}});
   return PrintResult(HavingMember("budgets", CallServer(flags.server, "budgets?" + query)), format,
                      out, PrintBudgets);
+}
+
+}  // namespace
+
+void AddBudgetCommands(Command& halo) {
+  Command& budget =
+      halo.AddCommand("budget", "show what was spent on models", "halo budget status");
+  auto& flags = budget.Bind(BudgetsShow);
+  Command& status = budget.AddCommand("status", "list each counter with its spend and limit",
+                                      "halo budget status --key user:alice@example.com");
+  status.Bind(BudgetsShow, flags);
+  for (Command* command : {&budget, &status}) {
+    command->Add("--budget", &flags.budget, "only this budget");
+    command->Add("--key", &flags.key, "only user:ID, group:NAME, ring:NAME or org");
+    AddServerFlags(*command, flags.server);
+  }
 }
 
 }  // namespace api::cli

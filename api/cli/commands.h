@@ -46,22 +46,6 @@ struct AuditVerifyFlags {
 // with kFailedPrecondition when the chain is sound but does not end as expected.
 absl::Status AuditVerify(const AuditVerifyFlags& flags, Format format, std::ostream& out);
 
-struct AuditProveFlags {
-  StorageFlags store;
-  std::vector<std::string> files;  // As in AuditVerifyFlags.
-  std::uint64_t seq = 0;
-};
-// Prints the entries from `seq` to the first signed head that covers it, one on each line. Prints
-// nothing if there is no such entry or head, or if the entries do not link.
-absl::Status AuditProve(const AuditProveFlags& flags, Format format, std::ostream& out);
-
-struct AuditCheckFlags {
-  std::string proof;
-  std::vector<std::string> public_key_files;  // REQUIRES: not empty.
-};
-// Fails with kDataLoss unless the first entry of the file leads to a head that a key has signed.
-absl::Status AuditCheck(const AuditCheckFlags& flags, Format format, std::ostream& out);
-
 struct StreamsFlags {
   StorageFlags store;
 };

@@ -1,6 +1,6 @@
 // `halo devices`.
 
-#include "api/cli/control_commands.h"
+#include "api/cli/nouns.h"
 #include "api/cli/terminal.h"
 #include "api/policy/policy.h"
 #include "engine/base/status_macros.h"
@@ -10,6 +10,11 @@ namespace api::cli {
 namespace {
 
 using policy::TextAt;
+
+struct DeviceFlags {
+  ServerFlags server;
+  std::string id;
+};
 
 // The check keeps an id from changing the path of the request.
 absl::StatusOr<std::string> DevicePath(const std::string& id) {
@@ -34,8 +39,6 @@ std::string CommaList(const JsonValue& value, std::string_view path) {
   }
   return list;
 }
-
-}  // namespace
 
 absl::Status DevicesList(const DeviceFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const JsonValue devices, CallServer(flags.server, "devices"));
@@ -88,6 +91,25 @@ absl::Status DevicesRevoke(const DeviceFlags& flags, Format format, std::ostream
     out << "device " << flags.id << " is revoked\n";
   }
   return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddDeviceCommands(Command& halo) {
+  Command& devices = halo.AddCommand("devices", "list, show or revoke enrolled devices",
+                                     "halo devices --server https://halo.example.com");
+  auto& flags = devices.Bind(DevicesList);
+  Command& list = devices.AddCommand("list", "list all devices", "halo devices list");
+  list.Bind(DevicesList, flags);
+  Command& show =
+      devices.AddCommand("show", "show a device and its last report", "halo devices show ID");
+  show.Add("ID", &show.Bind(DevicesShow, flags).id, "the device", {.required = true});
+  Command& revoke =
+      devices.AddCommand("revoke", "revoke a device's credential", "halo devices revoke ID");
+  revoke.Add("ID", &revoke.Bind(DevicesRevoke, flags).id, "the device", {.required = true});
+  for (Command* command : {&devices, &list, &show, &revoke}) {
+    AddServerFlags(*command, flags.server);
+  }
 }
 
 }  // namespace api::cli

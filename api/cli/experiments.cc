@@ -4,8 +4,8 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
-#include "api/cli/document_commands.h"
 #include "api/cli/local_policy.h"
+#include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
 #include "api/policy/evidence/evaluate.h"
@@ -18,6 +18,14 @@
 
 namespace api::cli {
 namespace {
+
+struct ExperimentFlags : PolicyFlags {
+  ServerFlags server;
+  std::string name;
+  std::string status;
+  std::string verdicts_file;
+  evidence::ClickHouseOptions clickhouse;
+};
 
 JsonValue ExperimentJson(const policy::Experiment& experiment,
                          const evidence::ReportsByName& verdicts) {
@@ -136,8 +144,6 @@ void PrintNewStatus(const JsonValue& result, std::ostream& out) {
                          Cell(result, "status"), Cell(result, "file"));
 }
 
-}  // namespace
-
 absl::Status ExperimentList(const ExperimentFlags& flags, Format format, std::ostream& out) {
   if (!flags.server.url.empty()) {
     ASSIGN_OR_RETURN(const JsonValue answer, CallServer(flags.server, "experiments"));
@@ -165,6 +171,7 @@ absl::Status ExperimentShow(const ExperimentFlags& flags, Format format, std::os
   return PrintResult(ExperimentJson(experiment, verdicts), format, out, PrintExperiment);
 }
 
+// Evaluates the experiment once, whatever its status, and acts on nothing.
 absl::Status ExperimentAnalyze(const ExperimentFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const policy::Experiment experiment, LoadExperiment(flags));
   ASSIGN_OR_RETURN(const evidence::Plan plan, evidence::PlanOf(experiment));
@@ -205,6 +212,47 @@ absl::Status ExperimentPropose(const ExperimentFlags& flags, Format format, std:
   const auto answer =
       CallPolicyWriter(flags.server, "experiments/" + name + "/status", {{"status", flags.status}});
   return PrintResult(HavingMember("prURL", answer), format, out, PrintPullRequest);
+}
+
+void AddVerdictSources(Command& command, ExperimentFlags& flags) {
+  command.Add("--verdicts-file", &flags.verdicts_file, "a JSON file with verdicts to show");
+  Option& server = AddServerFlags(command, flags.server);
+  server.help = "ask this server instead; set HALO_TOKEN or HALO_SESSION to log in";
+  server.rules.excludes = {"--verdicts-file", "--policy-dir"};
+}
+
+}  // namespace
+
+void AddExperimentCommands(Command& halo) {
+  Command& exp = halo.AddCommand("exp", "list, analyze, start, pause or conclude experiments",
+                                 "halo exp list");
+  Command& list =
+      exp.AddCommand("list", "list the experiments", "halo exp list --policy-dir ./policy");
+  AddVerdictSources(list, BindLocal(list, ExperimentList));
+  Command& show = exp.AddCommand("show", "show variants, metrics, stopping rule and verdict",
+                                 "halo exp show opus-canary");
+  AddVerdictSources(show, BindDocument(show, ExperimentShow));
+  Command& analyze =
+      exp.AddCommand("analyze", "evaluate the evidence once and print the verdict",
+                     "halo exp analyze opus-canary --clickhouse-url http://localhost:8123");
+  auto& analysis = BindDocument(analyze, ExperimentAnalyze);
+  AddClickHouseFlags(analyze, analysis.clickhouse);
+  analyze.Add("--verdicts-file", &analysis.verdicts_file, "a JSON file that gets the verdict");
+  const auto add_verb = [&exp](const std::string& verb, const std::string& status) {
+    Command& command = exp.AddCommand(verb, "set the status to " + status + " in the YAML file",
+                                      "halo exp " + verb + " opus-canary");
+    BindDocument(command, ExperimentSet).status = status;
+  };
+  add_verb("start", "running");
+  add_verb("pause", "paused");
+  add_verb("conclude", "concluded");
+  Command& propose =
+      exp.AddCommand("propose", "ask the server for a pull request that sets the status",
+                     "halo exp propose opus-canary --status paused");
+  auto& flags = BindRemote(propose, ExperimentPropose);
+  propose.Add("NAME", &flags.name, "the experiment", {.required = true});
+  propose.Add("--status", &flags.status, "the new status",
+              {.required = true, .choices = {"running", "paused", "concluded"}});
 }
 
 }  // namespace api::cli

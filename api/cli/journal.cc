@@ -1,4 +1,4 @@
-// `halo journal streams` and `verify`.
+// `halo journal`. It runs `streams` and `verify` here; cat.cc, diff.cc and trim.cc run the others.
 
 #include <algorithm>
 #include <map>
@@ -8,6 +8,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/commands.h"
+#include "api/cli/nouns.h"
 #include "api/cli/print.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
@@ -140,6 +141,47 @@ void PrintVerified(const Verifier& verifier, const engine::Catalogue& catalogue,
   out << document << "]}\n";
 }
 
+absl::Status PrintRecords(const CatFlags& flags, Format /*format*/, std::ostream& out) {
+  return JournalCat(flags, out);
+}
+
+void BindRecords(Command& command, bool is_tail) {
+  auto& flags = command.Bind(PrintRecords);
+  flags.tail = flags.follow = is_tail;
+  AddStorageFlags(command, flags.store);
+  AddMaskFlags(command, flags.mask);
+  command.Add("--stream", &flags.stream, "this stream only");
+  command.Add("--from", &flags.from, "first position");
+  command.Add("--to", &flags.to, "last position");
+  command.Add("--follow", &flags.follow, "wait for new records, up to --to if given");
+}
+
+void AddJournalExport(Command& journal) {
+  Command& exported = journal.AddCommand(
+      "export", "write a stream's records to a file, nothing masked",
+      "halo journal export --data-dir ./halo-data --stream resources --file resources.jsonl");
+  auto& flags = exported.Bind(JournalExport);
+  AddStorageFlags(exported, flags.store);
+  exported.Add("--stream", &flags.stream, "the stream", {.required = true});
+  exported.Add("--file", &flags.file, "the file to create", {.required = true});
+  exported.Add("--from", &flags.from, "first position");
+  exported.Add("--to", &flags.to, "last position");
+}
+
+void AddJournalTrim(Command& journal) {
+  Command& trim = journal.AddCommand(
+      "trim", "export a stream's old records, then compact it",
+      "halo journal trim --data-dir ./halo-data --stream resources --older-than 30d --file "
+      "old.jsonl");
+  auto& flags = trim.Bind(JournalTrim);
+  AddStorageFlags(trim, flags.store);
+  trim.Add("--stream", &flags.stream, "the stream to trim; the audit cannot be trimmed",
+           {.required = true});
+  trim.Add("--older-than", &flags.older_than, "records at least this old: 30d, 12h",
+           {.required = true});
+  trim.Add("--file", &flags.file, "the export file to create", {.required = true});
+}
+
 }  // namespace
 
 absl::Status JournalStreams(const StreamsFlags& flags, Format format, std::ostream& out) {
@@ -185,6 +227,33 @@ absl::Status JournalVerify(const VerifyFlags& flags, Format format, std::ostream
   }
   PrintVerified(verifier, journal.catalogue(), format, out);
   return absl::OkStatus();
+}
+
+void AddJournalCommands(Command& halo) {
+  Command& journal = halo.AddCommand("journal", "streams and their records",
+                                     "halo journal streams --data-dir ./halo-data");
+  Command& streams = journal.AddCommand("streams", "heads, floors and digests",
+                                        "halo journal streams --database-url-file url.txt");
+  AddStorageFlags(streams, streams.Bind(JournalStreams).store);
+  BindRecords(
+      journal.AddCommand("cat", "print records as JSON lines, secrets masked",
+                         "halo journal cat --data-dir ./halo-data --stream resources --follow"),
+      /*is_tail=*/false);
+  BindRecords(journal.AddCommand(
+                  "tail", "print records as they are written, like cat --follow from the end",
+                  "halo journal tail --data-dir ./halo-data --stream resources"),
+              /*is_tail=*/true);
+  AddJournalExport(journal);
+  AddJournalTrim(journal);
+  Command& diff =
+      journal.AddCommand("diff", "show the first difference between two journals, by stream",
+                         "halo journal diff --data-dir ./halo-data --compare ./backup");
+  auto& flags = diff.Bind(JournalDiff);
+  AddStorageFlags(diff, flags.store);
+  diff.Add("--compare", &flags.compare, "the other data directory or URL file", {.required = true});
+  Command& verify = journal.AddCommand("verify", "check checksums and digests, and look for gaps",
+                                       "halo journal verify --data-dir ./halo-data");
+  AddStorageFlags(verify, verify.Bind(JournalVerify).store);
 }
 
 }  // namespace api::cli

@@ -1,10 +1,10 @@
-// `halo kill`, `unkill` and `kills`.
+// `halo kill`, `unkill`, `kills` and `toggle kill`.
 
 #include <set>
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/control_commands.h"
+#include "api/cli/nouns.h"
 #include "api/cli/terminal.h"
 #include "api/policy/policy.h"
 #include "engine/base/guard.h"
@@ -15,6 +15,14 @@ namespace api::cli {
 namespace {
 
 using policy::TextAt;
+
+struct KillFlags {
+  ServerFlags server;
+  std::string name;
+  std::string kind;  // `experiment`, `toggle` or `rollout`. Empty: the server is asked.
+  std::string reason;
+  bool unkill = false;
+};
 
 struct Target {
   std::string kind;  // `experiment` or `toggle`.
@@ -98,8 +106,6 @@ absl::StatusOr<Target> FindTarget(const KillFlags& flags) {
   return found.empty() ? Target{"experiment", flags.name} : *found.begin();
 }
 
-}  // namespace
-
 absl::Status Kill(const KillFlags& flags, Format format, std::ostream& out) {
   if (!policy::IsValidName(flags.name)) {
     return absl::InvalidArgumentError("the name must match ^[a-z0-9][a-z0-9._-]{0,62}$");
@@ -146,6 +152,41 @@ absl::Status Kills(const ServerFlags& flags, Format format, std::ostream& out) {
     PrintTable(std::move(rows), out);
   }
   return absl::OkStatus();
+}
+
+KillFlags& BindKill(Command& command) {
+  auto& flags = BindRemote(command, Kill);
+  command.Add("NAME", &flags.name, "its name in the policy", {.required = true});
+  command.Add("--reason", &flags.reason, "the reason for the audit; a kill needs one");
+  return flags;
+}
+
+KillFlags& BindKillOfAnyKind(Command& command) {
+  KillFlags& flags = BindKill(command);
+  command.Add("--kind", &flags.kind, "what NAME is; by default halo asks the server",
+              {.choices = {"experiment", "toggle", "rollout"}});
+  return flags;
+}
+
+}  // namespace
+
+void AddToggleKill(Command& toggle) {
+  Command& kill = toggle.AddCommand("kill", "turn a toggle off for everybody",
+                                    "halo toggle kill github-mcp --reason 'it times out'");
+  KillFlags& flags = BindKill(kill);
+  flags.kind = "toggle";
+  kill.Add("--unkill", &flags.unkill, "lift the kill instead");
+}
+
+void AddKillCommands(Command& halo) {
+  Command& kill = halo.AddCommand("kill", "kill an experiment or a toggle",
+                                  "halo kill new-checkout --reason 'too many errors'");
+  kill.Add("--unkill", &BindKillOfAnyKind(kill).unkill, "lift the kill instead");
+  BindKillOfAnyKind(halo.AddCommand("unkill", "lift a kill", "halo unkill new-checkout")).unkill =
+      true;
+  Command& kills = halo.AddCommand("kills", "list what is killed",
+                                   "halo kills --server https://halo.example.com");
+  AddServerFlags(kills, kills.Bind(Kills));
 }
 
 }  // namespace api::cli

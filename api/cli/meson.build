@@ -5,17 +5,12 @@ cli_lib = static_library('cli',
   files('audit.cc', 'backup.cc', 'cat.cc', 'client.cc', 'devices.cc', 'diff.cc', 'journal.cc',
         'kill.cc', 'policy.cc', 'print.cc', 'replay.cc', 'state_json.cc', 'storage.cc',
         'terminal.cc', 'trim.cc'),
-  files('experiments.cc', 'patch.cc', 'report.cc', 'requests.cc', 'rollout_move.cc',
-        'rollout_simulation.cc', 'rollout_views.cc', 'self_service.cc', 'toggles.cc', 'users.cc'),
-  files('agents.cc', 'budgets.cc', 'rollout_assessment.cc', 'scim.cc'),
+  files('experiments.cc', 'patch.cc', 'report.cc', 'requests.cc', 'rollouts.cc',
+        'self_service.cc', 'toggles.cc', 'users.cc'),
+  files('agents.cc', 'budgets.cc', 'command.cc', 'scim.cc'),
   files('doctor/database.cc', 'doctor/doctor.cc', 'doctor/files.cc', 'doctor/rules.cc',
         'doctor/server.cc', 'doctor/store.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_needs])
 cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_needs)
-
-cli_options_lib = static_library('cli_options',
-  files('options/documents.cc', 'options/governance.cc', 'options/people.cc', 'options/server.cc',
-        'options/store.cc'),
-  override_options: quick_to_compile, dependencies: [pch_dep, cli_dep, cli11_dep])

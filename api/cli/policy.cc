@@ -6,8 +6,8 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/control_commands.h"
 #include "api/cli/local_policy.h"
+#include "api/cli/nouns.h"
 #include "api/cli/terminal.h"
 #include "api/policy/load.h"
 #include "api/policy/snapshot.h"
@@ -85,6 +85,55 @@ JsonObject CheckAsJson(const CheckedPolicy& checked, bool is_valid) {
   return result;
 }
 
+absl::Status PolicyCheck(const PolicyFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const CheckedPolicy checked, CheckDirectory(flags.directory));
+  const auto errors = std::ranges::count(checked.issues, true, &policy::Issue::is_error);
+  if (format == Format::kJson) {
+    PrintJsonLine(CheckAsJson(checked, errors == 0), out);
+  } else {
+    PrintIssues(checked, out);
+    if (errors == 0) {
+      out << "the policy is valid: " << checked.accepted->digest << "\n";
+    }
+  }
+  return errors == 0 ? absl::OkStatus()
+                     : absl::FailedPreconditionError(absl::StrFormat(
+                           "the policy has %d error%s; a server would %s it", errors,
+                           errors == 1 ? "" : "s", checked.accepted ? "still serve" : "refuse"));
+}
+
+absl::Status PolicyCompile(const PolicyFlags& flags, Format /*format*/, std::ostream& out) {
+  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
+  out << policy::WriteSnapshot(*loaded) << "\n" << std::flush;
+  return out.good() ? absl::OkStatus() : absl::DataLossError("the snapshot could not be written");
+}
+
+absl::Status Whoami(const UserFlags& flags, Format format, std::ostream& out) {
+  const std::string_view user = engine::Trim(flags.user);
+  if (user.empty()) {
+    return absl::InvalidArgumentError("--user must not be empty");
+  }
+  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
+  const JsonValue answer = WrittenJson([&](JsonWriter& json) {
+    WriteAssignment(*loaded, user, TrimmedEntries(flags.groups), json);
+  });
+  if (format == Format::kJson) {
+    PrintJsonLine(answer, out);
+    return absl::OkStatus();
+  }
+  TableRows rows;
+  for (const char* field : {"user", "ring", "profile", "release"}) {
+    rows.push_back({field, policy::TextAt(answer, field)});
+  }
+  for (const JsonValue& assignment : policy::ListAt(answer, "assignments")) {
+    rows.push_back({"experiment " + policy::TextAt(assignment, "experiment"),
+                    absl::StrFormat("%s (%s)", policy::TextOr(assignment, "variant", "no variant"),
+                                    policy::TextAt(assignment, "status"))});
+  }
+  PrintTable(std::move(rows), out);
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::shared_ptr<const policy::Policy>> LoadAccepted(const std::string& directory) {
@@ -118,53 +167,18 @@ absl::Status AsPolicyError(const absl::Status& status) {
   return absl::IsInvalidArgument(status) ? absl::FailedPreconditionError(status.message()) : status;
 }
 
-absl::Status PolicyCheck(const PolicyFlags& flags, Format format, std::ostream& out) {
-  ASSIGN_OR_RETURN(const CheckedPolicy checked, CheckDirectory(flags.directory));
-  const auto errors = std::ranges::count(checked.issues, true, &policy::Issue::is_error);
-  if (format == Format::kJson) {
-    PrintJsonLine(CheckAsJson(checked, errors == 0), out);
-  } else {
-    PrintIssues(checked, out);
-    if (errors == 0) {
-      out << "the policy is valid: " << checked.accepted->digest << "\n";
-    }
-  }
-  return errors == 0 ? absl::OkStatus()
-                     : absl::FailedPreconditionError(absl::StrFormat(
-                           "the policy has %d error%s; a server would %s it", errors,
-                           errors == 1 ? "" : "s", checked.accepted ? "still serve" : "refuse"));
-}
-
-absl::Status PolicyCompile(const PolicyFlags& flags, Format /*format*/, std::ostream& out) {
-  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
-  out << policy::WriteSnapshot(*loaded) << "\n" << std::flush;
-  return out.good() ? absl::OkStatus() : absl::DataLossError("the snapshot could not be written");
-}
-
-absl::Status Whoami(const WhoamiFlags& flags, Format format, std::ostream& out) {
-  const std::string_view user = engine::Trim(flags.user);
-  if (user.empty()) {
-    return absl::InvalidArgumentError("--user must not be empty");
-  }
-  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
-  const JsonValue answer = WrittenJson([&](JsonWriter& json) {
-    WriteAssignment(*loaded, user, TrimmedEntries(flags.groups), json);
-  });
-  if (format == Format::kJson) {
-    PrintJsonLine(answer, out);
-    return absl::OkStatus();
-  }
-  TableRows rows;
-  for (const char* field : {"user", "ring", "profile", "release"}) {
-    rows.push_back({field, policy::TextAt(answer, field)});
-  }
-  for (const JsonValue& assignment : policy::ListAt(answer, "assignments")) {
-    rows.push_back({"experiment " + policy::TextAt(assignment, "experiment"),
-                    absl::StrFormat("%s (%s)", policy::TextOr(assignment, "variant", "no variant"),
-                                    policy::TextAt(assignment, "status"))});
-  }
-  PrintTable(std::move(rows), out);
-  return absl::OkStatus();
+void AddPolicyCommands(Command& halo) {
+  Command& policy = halo.AddCommand("policy", "a policy directory", "halo policy check ./policy");
+  Command& check = policy.AddCommand("check", "list errors and warnings with file and line",
+                                     "halo policy check ./policy");
+  check.Add("DIR,--policy-dir", &check.Bind(PolicyCheck).directory, "the policy directory (.)");
+  Command& compile = policy.AddCommand("compile", "print the policy as one JSON snapshot",
+                                       "halo policy compile ./policy > snapshot.json");
+  compile.Add("DIR,--policy-dir", &compile.Bind(PolicyCompile).directory,
+              "the policy directory (.)");
+  Command& whoami = halo.AddCommand("whoami", "show a user's ring and variants",
+                                    "halo whoami --policy-dir ./policy --user alice@example.com");
+  AddUserFlags(whoami, BindLocal(whoami, Whoami));
 }
 
 }  // namespace api::cli

@@ -9,6 +9,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/commands.h"
+#include "api/cli/nouns.h"
 #include "api/cli/print.h"
 #include "api/cli/state_json.h"
 #include "engine/base/bytes.h"
@@ -207,6 +208,20 @@ absl::Status Replay(const ReplayFlags& flags, Format format, std::ostream& out) 
     }
   }
   return absl::OkStatus();
+}
+
+void AddReplayCommand(Command& halo) {
+  Command& replay =
+      halo.AddCommand("replay", "replay the journal and print state digests",
+                      "halo replay --data-dir ./halo-data --stream resources --print");
+  auto& flags = replay.Bind(Replay);
+  AddStorageFlags(replay, flags.store);
+  AddMaskFlags(replay, flags.mask);
+  replay.Add("--until", &flags.until, "stop after this transaction or time");
+  replay.Add("--stream", &flags.stream, "this stream's projection only");
+  replay.Add("--print", &flags.print, "print the state as JSON too");
+  replay.Add("--compare", &flags.compare,
+             "a data directory, URL file or snapshot that must have the same state");
 }
 
 }  // namespace api::cli

@@ -1,6 +1,6 @@
 // `halo requests` and `halo effects`.
 
-#include "api/cli/people_commands.h"
+#include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
 #include "api/policy/document.h"
@@ -8,6 +8,17 @@
 
 namespace api::cli {
 namespace {
+
+struct RequestFlags {
+  ServerFlags server;
+  std::string status;  // These two filter the list.
+  std::string user;
+  std::string kind;  // These three make a new request.
+  std::string item;
+  std::string justification;
+  std::string id;  // These two are for a decision.
+  std::string note;
+};
 
 void PrintRequest(const JsonValue& request, std::ostream& out) {
   PrintFields(request,
@@ -44,31 +55,6 @@ absl::StatusOr<JsonValue> SendDecision(const RequestFlags& flags, bool approves)
                     : CallServer(flags.server, "requests/" + id + "/deny", CanonicalJson(body)));
 }
 
-}  // namespace
-
-void PrintRequests(const JsonValue& requests, std::ostream& out) {
-  JsonArray rows;
-  for (const JsonValue& request : policy::ListAt(requests, "")) {
-    // A pending request shows why it was made, and a decided one what came of it.
-    const std::string url = policy::TextAt(request, "prURL");
-    const std::string note = policy::TextAt(request, "note");
-    std::string outcome = url;
-    outcome.append(url.empty() || note.empty() ? "" : " ").append(note);
-    JsonObject row = policy::MapAt(request, "");
-    row["detail"] = outcome.empty() ? policy::TextAt(request, "justification") : outcome;
-    rows.push_back(std::move(row));
-  }
-  PrintList(rows,
-            {{"REQUEST", "id"},
-             {"STATUS", "status"},
-             {"USER", "user"},
-             {"KIND", "kind"},
-             {"ITEM", "item"},
-             {"CREATED", "createdAt"},
-             {"DETAIL", "detail"}},
-            "no requests", out);
-}
-
 absl::Status RequestsList(const RequestFlags& flags, Format format, std::ostream& out) {
   std::string path = flags.status.empty() ? "requests" : "requests?status=" + flags.status;
   if (!flags.user.empty()) {
@@ -100,6 +86,71 @@ absl::Status RequestsDeny(const RequestFlags& flags, Format format, std::ostream
 absl::Status EffectsList(const ServerFlags& flags, Format format, std::ostream& out) {
   return PrintResult(HavingMember("effects", CallServer(flags, "effects")), format, out,
                      PrintEffects);
+}
+
+}  // namespace
+
+void PrintRequests(const JsonValue& requests, std::ostream& out) {
+  JsonArray rows;
+  for (const JsonValue& request : policy::ListAt(requests, "")) {
+    // A pending request shows why it was made, and a decided one what came of it.
+    const std::string url = policy::TextAt(request, "prURL");
+    const std::string note = policy::TextAt(request, "note");
+    std::string outcome = url;
+    outcome.append(url.empty() || note.empty() ? "" : " ").append(note);
+    JsonObject row = policy::MapAt(request, "");
+    row["detail"] = outcome.empty() ? policy::TextAt(request, "justification") : outcome;
+    rows.push_back(std::move(row));
+  }
+  PrintList(rows,
+            {{"REQUEST", "id"},
+             {"STATUS", "status"},
+             {"USER", "user"},
+             {"KIND", "kind"},
+             {"ITEM", "item"},
+             {"CREATED", "createdAt"},
+             {"DETAIL", "detail"}},
+            "no requests", out);
+}
+
+void AddRequestCommands(Command& halo) {
+  Command& requests = halo.AddCommand("requests", "list, create or decide access requests",
+                                      "halo requests --status pending");
+  auto& flags = requests.Bind(RequestsList);
+  Command& list = requests.AddCommand("list", "list your requests, or all if you may approve",
+                                      "halo requests list --status pending");
+  list.Bind(RequestsList, flags);
+  for (Command* command : {&requests, &list}) {
+    command->Add("--status", &flags.status, "only these requests",
+                 {.choices = {"pending", "approved", "denied", "decided"}});
+    command->Add("--user", &flags.user, "only this user's requests");
+  }
+  Command& create = requests.AddCommand(
+      "create", "ask for an item of the catalog",
+      "halo requests create ring-opt-in beta --justification 'I test the new model'");
+  create.Bind(RequestsCreate, flags);
+  create.Add("KIND,--kind", &flags.kind, "ring-opt-in, mcp-server, model or harness",
+             {.required = true});
+  create.Add("ITEM,--item", &flags.item, "an item that `halo catalog` lists", {.required = true});
+  create.Add("--justification,--reason", &flags.justification, "why you need it",
+             {.required = true});
+  Command& approve = requests.AddCommand("approve", "approve a request and open its pull request",
+                                         "halo requests approve q1w2e3r4t5y6");
+  approve.Bind(RequestsApprove, flags);
+  Command& deny = requests.AddCommand("deny", "deny a request",
+                                      "halo requests deny q1w2e3r4t5y6 --note 'the ring is full'");
+  deny.Bind(RequestsDeny, flags);
+  for (Command* command : {&approve, &deny}) {
+    command->Add("ID", &flags.id, "the request", {.required = true});
+    command->Add("--note,--reason", &flags.note, "a note that the requester sees");
+  }
+  for (Command* command : {&requests, &list, &create, &approve, &deny}) {
+    AddServerFlags(*command, flags.server);
+  }
+  Command& effects =
+      halo.AddCommand("effects", "list the pull requests and notifications of the server",
+                      "halo effects --server http://127.0.0.1:8080");
+  AddServerFlags(effects, effects.Bind(EffectsList));
 }
 
 }  // namespace api::cli

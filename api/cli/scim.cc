@@ -1,6 +1,6 @@
 // `halo scim`.
 
-#include "api/cli/governance_commands.h"
+#include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/identity/secrets.h"
 #include "api/policy/document.h"
@@ -8,6 +8,13 @@
 
 namespace api::cli {
 namespace {
+
+struct ScimFlags {
+  ServerFlags server;
+  std::string search;
+  std::string group;
+  std::string active;  // It is `true`, `false` or empty.
+};
 
 // Returns an object whose list `member` has the items of all pages.
 absl::StatusOr<JsonValue> FetchAllPages(const ScimFlags& flags, const std::string& path,
@@ -68,8 +75,6 @@ void PrintScimToken(const JsonValue& result, std::ostream& out) {
          "Add the hash to the file of --scim-token-sha256-file, and restart the servers.\n";
 }
 
-}  // namespace
-
 absl::Status ScimShow(const ScimFlags& flags, Format format, std::ostream& out) {
   return PrintResult(HavingMember("authoritative", CallServer(flags.server, "directory")), format,
                      out, PrintScimStatus);
@@ -93,6 +98,34 @@ absl::Status ScimTokenCreate(const ScimFlags& /*flags*/, Format format, std::ost
   const std::string token = RandomToken();
   return PrintResult(JsonObject{{"token", token}, {"sha256", TokenHash(token)}}, format, out,
                      PrintScimToken);
+}
+
+}  // namespace
+
+void AddScimCommands(Command& halo) {
+  Command& scim = halo.AddCommand("scim", "show provisioned users and groups, or make a token",
+                                  "halo scim status");
+  auto& flags = scim.Bind(ScimShow);
+  Command& status =
+      scim.AddCommand("status", "show the directory's mode and counts", "halo scim status");
+  status.Bind(ScimShow, flags);
+  Command& users = scim.AddCommand("users", "list the provisioned users",
+                                   "halo scim users --group platform --active true");
+  users.Bind(ScimUsersList, flags);
+  users.Add("--group", &flags.group, "only the members of this group, by name or id");
+  users.Add("--active", &flags.active, "only active or deactivated users",
+            {.choices = {"true", "false"}});
+  Command& groups = scim.AddCommand("groups", "list the provisioned groups", "halo scim groups");
+  groups.Bind(ScimGroupsList, flags);
+  for (Command* command : {&users, &groups}) {
+    command->Add("--search", &flags.search, "only entries with all of these words");
+  }
+  for (Command* command : {&scim, &status, &users, &groups}) {
+    AddServerFlags(*command, flags.server);
+  }
+  scim.AddCommand("token", "make a token for the identity provider, and its hash",
+                  "halo scim token")
+      .Bind(ScimTokenCreate, flags);
 }
 
 }  // namespace api::cli

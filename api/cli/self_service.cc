@@ -2,7 +2,7 @@
 
 #include <iostream>
 
-#include "api/cli/people_commands.h"
+#include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
 #include "api/policy/document.h"
@@ -11,6 +11,11 @@
 
 namespace api::cli {
 namespace {
+
+struct LaunchFlags {
+  ServerFlags server;
+  std::string name;
+};
 
 void PrintMe(const JsonValue& me, std::ostream& out) {
   PrintFields(me,
@@ -64,10 +69,13 @@ void PrintConsoleLink(const JsonValue& result, std::ostream& out) {
   out << Cell(result, "url") << "\n";
 }
 
-}  // namespace
-
 absl::Status MeShow(const ServerFlags& flags, Format format, std::ostream& out) {
   return PrintResult(HavingMember("id", CallServer(flags, "me")), format, out, PrintMe);
+}
+
+absl::Status MeDevices(const ServerFlags& flags, Format format, std::ostream& out) {
+  return PrintResult(HavingMember("devices", CallServer(flags, "me/devices?posture=true")), format,
+                     out, PrintUser);
 }
 
 absl::Status CatalogList(const ServerFlags& flags, Format format, std::ostream& out) {
@@ -75,7 +83,7 @@ absl::Status CatalogList(const ServerFlags& flags, Format format, std::ostream& 
                      PrintCatalog);
 }
 
-absl::Status LauncherRun(const NamedFlags& flags, Format format, std::ostream& out) {
+absl::Status LauncherRun(const LaunchFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const std::string name, PathSegment(flags.name));
   return PrintResult(CallServer(flags.server, "launch/" + name, "{}"), format, out, PrintLaunch);
 }
@@ -97,6 +105,30 @@ absl::Status ConsoleLink(const ServerFlags& flags, Format format, std::ostream& 
                    HavingMember("path", CallServer(flags, "login-links", "{}")));
   return PrintResult(JsonObject{{"url", base + policy::TextAt(link, "path")}}, format, out,
                      PrintConsoleLink);
+}
+
+}  // namespace
+
+void AddSelfServiceCommands(Command& halo) {
+  const auto add = [&halo](const std::string& name, const char* what,
+                           CommandFunction<ServerFlags> function) {
+    Command& command =
+        halo.AddCommand(name, what, "halo " + name + " --server http://127.0.0.1:8080");
+    AddServerFlags(command, command.Bind(function));
+  };
+  Command& me = halo.AddCommand("me", "show your roles, ring, tools and variants", "halo me");
+  ServerFlags& server = me.Bind(MeShow);
+  AddServerFlags(me, server);
+  Command& devices =
+      me.AddCommand("devices", "list your devices and why one is not compliant", "halo me devices");
+  AddServerFlags(devices, devices.Bind(MeDevices, server));
+  add("catalog", "list what you can request", CatalogList);
+  Command& launch =
+      halo.AddCommand("launch", "set up a laptop or another environment", "halo launch laptop");
+  launch.Add("LAUNCHER", &BindRemote(launch, LauncherRun).name,
+             "laptop, devcontainer, codespaces or coder", {.required = true});
+  add("console", "print a one-time link that logs an operator in", ConsoleLink);
+  add("logout", "end all sessions of the user of HALO_SESSION", SessionEnd);
 }
 
 }  // namespace api::cli

@@ -1,9 +1,10 @@
 // `halo toggle`.
 
 #include <algorithm>
+#include <map>
 
-#include "api/cli/document_commands.h"
 #include "api/cli/local_policy.h"
+#include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
 #include "api/policy/assign.h"
@@ -12,6 +13,21 @@
 
 namespace api::cli {
 namespace {
+
+struct ToggleEvalFlags : UserFlags {
+  std::string ring;  // Empty: the user's own.
+  policy::Names killed;
+};
+
+struct ToggleProposeFlags {
+  ServerFlags server;
+  std::string name;
+  std::string default_state;  // `on`, `off` or empty.
+  std::optional<double> percent;
+  // The keys are members of the request's body. Empty values are not sent.
+  std::map<std::string, std::string> texts;
+  std::map<std::string, policy::Names> lists;
+};
 
 absl::StatusOr<JsonValue> SummarizeToggles(const std::string& directory, bool only_stale) {
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(directory));
@@ -66,8 +82,6 @@ void PrintToggleDecisions(const JsonValue& result, std::ostream& out) {
     }
   }
 }
-
-}  // namespace
 
 absl::Status ToggleList(const PolicyFlags& flags, Format format, std::ostream& out) {
   return PrintResult(SummarizeToggles(flags.directory, /*only_stale=*/false), format, out,
@@ -139,6 +153,46 @@ absl::Status TogglePropose(const ToggleProposeFlags& flags, Format format, std::
   return PrintResult(
       HavingMember("prURL", CallPolicyWriter(flags.server, "toggles/" + name + "/propose", body)),
       format, out, PrintPullRequest);
+}
+
+void AddTogglePropose(Command& toggle) {
+  Command& propose = toggle.AddCommand(
+      "propose", "ask the server for a pull request that changes a toggle",
+      "halo toggle propose github-mcp --rule pilot --percent 25 --reason 'the pilot went well'");
+  auto& flags = BindRemote(propose, TogglePropose);
+  propose.Add("NAME", &flags.name, "the toggle", {.required = true});
+  propose.Add("--reason", &flags.texts["reason"], "the reason for the change", {.required = true});
+  propose.Add("--default", &flags.default_state, "the state if no rule matches",
+              {.choices = {"on", "off"}});
+  propose.Add("--expires", &flags.texts["expires"], "the last day: YYYY-MM-DD");
+  propose.Add("--rule", &flags.texts["rule"], "the rule's name, or its index from 0");
+  propose.Add("--percent", &flags.percent, "the rule's share of users: 0 to 100",
+              {.needs = "--rule"});
+  const OptionRules rules{.delimiter = ',', .needs = "--rule"};
+  for (const std::string list : {"Rings", "Groups", "Users"}) {
+    const std::string noun = engine::LowerCase(list);
+    propose.Add("--add-" + noun, &flags.lists["add" + list], noun + " to add: a,b", rules);
+    propose.Add("--remove-" + noun, &flags.lists["remove" + list], noun + " to remove: a,b", rules);
+  }
+}
+
+}  // namespace
+
+void AddToggleCommands(Command& halo) {
+  Command& toggle =
+      halo.AddCommand("toggle", "list, evaluate, change or kill toggles", "halo toggle list");
+  BindLocal(toggle.AddCommand("list", "list the toggles", "halo toggle list --policy-dir ./policy"),
+            ToggleList);
+  BindLocal(toggle.AddCommand("stale", "list the toggles that have expired", "halo toggle stale"),
+            ToggleStale);
+  Command& eval = toggle.AddCommand("eval", "explain each toggle's state for a user",
+                                    "halo toggle eval --user alice@example.com --groups eng");
+  auto& flags = BindLocal(eval, ToggleEval);
+  AddUserFlags(eval, flags);
+  eval.Add("--ring", &flags.ring, "another ring than the user's own");
+  eval.Add("--killed", &flags.killed, "toggles that count as killed: x,y", {.delimiter = ','});
+  AddTogglePropose(toggle);
+  AddToggleKill(toggle);
 }
 
 }  // namespace api::cli

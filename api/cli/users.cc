@@ -1,31 +1,36 @@
-// `halo users`, `halo agents revoke`, `halo agents revocations` and `halo me devices`.
+// `halo users`.
 
-#include "api/cli/people_commands.h"
+#include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/policy/document.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/text.h"
 
 namespace api::cli {
 namespace {
 
-void PrintRevocations(const JsonValue& result, std::ostream& out) {
-  JsonArray rows;
-  for (const JsonValue& revocation : policy::ListAt(result, "revocations")) {
-    JsonObject row = policy::MapAt(revocation, "");
-    const std::string kind = row.contains("jti") ? "jti" : "subject";
-    row["what"] = kind + " " + policy::TextAt(revocation, kind);
-    rows.push_back(std::move(row));
-  }
-  PrintList(
-      rows,
-      {{"REVOKED", "what"}, {"BY", "by"}, {"AT", "at"}, {"UNTIL", "expires"}, {"REASON", "reason"}},
-      "no active revocations", out);
+struct UserIdFlags {
+  ServerFlags server;
+  std::string id;
+};
+
+void PrintSessionsEnd(const JsonValue& result, std::ostream& out) {
+  out << "all sessions of " << Cell(result, "user") << " have ended\n";
 }
 
-void PrintNewRevocation(const JsonValue& revocation, std::ostream& out) {
-  PrintRevocations(JsonObject{{"revocations", JsonArray(1, revocation)}}, out);
+absl::Status UsersShow(const UserIdFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const std::string id, PathSegment(flags.id));
+  return PrintResult(HavingMember("id", CallServer(flags.server, "users/" + id)), format, out,
+                     PrintUser);
 }
+
+absl::Status UsersRevokeSessions(const UserIdFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const std::string id, PathSegment(flags.id));
+  RETURN_IF_ERROR(CallServer(flags.server, "users/" + id + "/revoke-sessions", "{}").status());
+  return PrintResult(JsonObject{{"user", flags.id}, {"revoked", true}}, format, out,
+                     PrintSessionsEnd);
+}
+
+}  // namespace
 
 // The server leaves out the parts that the caller may not read.
 void PrintUser(const JsonValue& user, std::ostream& out) {
@@ -61,48 +66,15 @@ void PrintUser(const JsonValue& user, std::ostream& out) {
   }
 }
 
-void PrintSessionsEnd(const JsonValue& result, std::ostream& out) {
-  out << "all sessions of " << Cell(result, "user") << " have ended\n";
-}
-
-}  // namespace
-
-absl::Status MeDevices(const ServerFlags& flags, Format format, std::ostream& out) {
-  return PrintResult(HavingMember("devices", CallServer(flags, "me/devices?posture=true")), format,
-                     out, PrintUser);
-}
-
-absl::Status UsersShow(const NamedFlags& flags, Format format, std::ostream& out) {
-  ASSIGN_OR_RETURN(const std::string id, PathSegment(flags.name));
-  return PrintResult(HavingMember("id", CallServer(flags.server, "users/" + id)), format, out,
-                     PrintUser);
-}
-
-absl::Status UsersRevokeSessions(const NamedFlags& flags, Format format, std::ostream& out) {
-  ASSIGN_OR_RETURN(const std::string id, PathSegment(flags.name));
-  RETURN_IF_ERROR(CallServer(flags.server, "users/" + id + "/revoke-sessions", "{}").status());
-  return PrintResult(JsonObject{{"user", flags.name}, {"revoked", true}}, format, out,
-                     PrintSessionsEnd);
-}
-
-absl::Status AgentsRevoke(const RevokeFlags& flags, Format format, std::ostream& out) {
-  if (flags.jti.empty() == flags.subject.empty()) {
-    return absl::InvalidArgumentError("exactly one of --jti and --subject is required");
-  }
-  if (engine::Trim(flags.reason).empty()) {
-    return absl::InvalidArgumentError("--reason is required");
-  }
-  const char* kind = flags.jti.empty() ? "subject" : "jti";
-  const JsonObject body{{kind, flags.jti.empty() ? flags.subject : flags.jti},
-                        {"reason", flags.reason}};
-  return PrintResult(
-      HavingMember(kind, CallServer(flags.server, "revocations", CanonicalJson(body))), format, out,
-      PrintNewRevocation);
-}
-
-absl::Status AgentsRevocations(const ServerFlags& flags, Format format, std::ostream& out) {
-  return PrintResult(HavingMember("revocations", CallServer(flags, "revocations")), format, out,
-                     PrintRevocations);
+void AddUserCommands(Command& halo) {
+  Command& users = halo.AddCommand("users", "show a user or end their sessions",
+                                   "halo users show alice@example.com");
+  Command& show = users.AddCommand("show", "show devices, logins, requests and revocations",
+                                   "halo users show alice@example.com");
+  show.Add("ID", &BindRemote(show, UsersShow).id, "the user", {.required = true});
+  Command& revoke = users.AddCommand("revoke-sessions", "log a user out everywhere",
+                                     "halo users revoke-sessions alice@example.com");
+  revoke.Add("ID", &BindRemote(revoke, UsersRevokeSessions).id, "the user", {.required = true});
 }
 
 }  // namespace api::cli

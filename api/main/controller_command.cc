@@ -16,12 +16,12 @@
 namespace api::cli {
 namespace {
 
-struct ControllerFlags {
-  std::string directory = ".";
+struct ControllerFlags : PolicyFlags {
   std::string data_dir;
   std::string verdicts_file;
   evidence::ClickHouseOptions clickhouse;
-  std::map<std::string_view, std::string> shared;  // These are the flags of controller::Options.
+  // These are the flags of controller::Options.
+  std::map<std::string_view, std::optional<std::string>> shared;
   bool once = false;
   bool no_pr = false;
   bool is_served = false;
@@ -30,11 +30,11 @@ struct ControllerFlags {
 absl::StatusOr<controller::Options> SharedOptionsOf(const ControllerFlags& flags) {
   controller::Options options;
   for (const Flag& flag : options.Flags()) {
-    const auto given = flags.shared.find(flag.setting.flag);
-    const auto status = given == flags.shared.end() ? absl::OkStatus() : flag.set(given->second);
+    const std::optional<std::string>& given = flags.shared.at(flag.setting.flag);
+    const auto status = given ? flag.set(*given) : absl::OkStatus();
     if (!status.ok()) {
-      return absl::Status(status.code(),
-                          absl::StrFormat("--%s: %s", given->first, engine::MessageOf(status)));
+      return absl::Status(
+          status.code(), absl::StrFormat("--%s: %s", flag.setting.flag, engine::MessageOf(status)));
     }
   }
   if (flags.no_pr) {
@@ -117,29 +117,25 @@ absl::Status ControllerRun(const ControllerFlags& flags, Format format, std::ost
 
 }  // namespace
 
-void AddControllerCommand(CLI::App& app, CommandLine& line) {
+void AddControllerCommand(Command& halo) {
   const std::string example =
       "halo controller run --once --data-dir ./halo-data --clickhouse-url http://localhost:8123";
-  CLI::App& parent = AddCommand(app, "controller", "judge experiments and rollouts", example);
-  parent.require_subcommand(1);
-  CLI::App& run = AddCommand(parent, "run", "run the controller without a server", example);
-  auto& flags = BindLocal(run, line, ControllerRun);
-  run.add_option("--data-dir", flags.data_dir,
-                 "a data directory that no server has open; a server takes --controller instead")
-      ->required();
-  run.add_flag("--once", flags.once, "run one tick, and exit with 1 if it fails");
-  run.add_flag("--no-pr", flags.no_pr, "open no pull requests");
-  run.add_flag("--killswitch-served", flags.is_served,
-               "report kills as enforced, because a server will serve this data directory");
-  run.add_option("--verdicts-file", flags.verdicts_file, "a JSON file that gets the verdicts");
+  Command& parent = halo.AddCommand("controller", "judge experiments and rollouts", example);
+  Command& run = parent.AddCommand("run", "run the controller without a server", example);
+  auto& flags = BindLocal(run, ControllerRun);
+  run.Add("--data-dir", &flags.data_dir,
+          "a data directory that no server has open; a server takes --controller instead",
+          {.required = true});
+  run.Add("--once", &flags.once, "run one tick, and exit with 1 if it fails");
+  run.Add("--no-pr", &flags.no_pr, "open no pull requests");
+  run.Add("--killswitch-served", &flags.is_served,
+          "report kills as enforced, because a server will serve this data directory");
+  run.Add("--verdicts-file", &flags.verdicts_file, "a JSON file that gets the verdicts");
   AddClickHouseFlags(run, flags.clickhouse);
   controller::Options unused;
   for (const Flag& flag : unused.Flags()) {
-    const std::string_view name = flag.setting.flag;
-    run.add_option("--" + std::string(name))
-        ->description(std::string(flag.setting.help))
-        ->type_name(std::string(flag.setting.value))
-        ->each([&flags, name](const std::string& text) { flags.shared[name] = text; });
+    run.Add("--" + std::string(flag.setting.flag), &flags.shared[flag.setting.flag],
+            std::string(flag.setting.help), {.value_name = std::string(flag.setting.value)});
   }
 }
 

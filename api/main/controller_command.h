@@ -2,10 +2,10 @@
 
 #pragma once
 
-#include "api/cli/options/command_line.h"
+#include "api/cli/command.h"
 
 namespace api::cli {
 
-void AddControllerCommand(CLI::App& app, CommandLine& line);
+void AddControllerCommand(Command& halo);
 
 }  // namespace api::cli

@@ -6,6 +6,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/doctor/checks.h"
+#include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
 #include "api/policy/document.h"
@@ -140,6 +141,27 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
                               out, doctor::PrintFindings));
   return failures == 0 ? absl::OkStatus()
                        : absl::AbortedError(absl::StrFormat("%d of the checks failed", failures));
+}
+
+// It reads the server's own variables, so that it needs no flags beside one.
+void AddDoctorCommand(Command& halo) {
+  Command& doctor =
+      halo.AddCommand("doctor", "check an installation and say what to do, worst first",
+                      "halo doctor --server https://halo.example.com --database-url-file url.txt");
+  auto& flags = doctor.Bind(Doctor);
+  doctor.Add("--server", &flags.servers, "a running server; repeat it for each replica",
+             {.one_at_a_time = true, .variable = "HALO_SERVER"});
+  doctor.Add("--ca-file", &flags.ca_file, "further CA certificates to trust, in PEM");
+  AddStorageFlags(doctor, flags.store);
+  doctor.Find("--data-dir").rules.variable = "HALO_DATA_DIR";
+  doctor.Find("--database-url-file").rules.variable = "HALO_DATABASE_URL_FILE";
+  doctor.Find("--database-insecure-tls").rules.variable = "HALO_DATABASE_INSECURE_TLS";
+  doctor.Add("--policy-dir", &flags.policy_dir, "the policy directory",
+             {.variable = "HALO_POLICY_DIR"});
+  doctor.Add("--audit-config", &flags.audit_config, "the file with the audit's sinks",
+             {.variable = "HALO_AUDIT_CONFIG"});
+  doctor.Add("--cert-file", &flags.cert_files, "a certificate in PEM; repeat it for more",
+             {.one_at_a_time = true, .variable = "HALO_SERVER_HTTPS_CERT_FILE"});
 }
 
 }  // namespace api::cli

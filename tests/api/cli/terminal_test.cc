@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "api/cli/control_commands.h"
+#include "api/cli/nouns.h"
 
 namespace api::cli {
 namespace {
@@ -20,8 +20,13 @@ TEST(TerminalTest, ColumnsAreAlignedByCharacters) {
 }
 
 TEST(TerminalTest, ARefusedServerUrlIsNotPrinted) {
+  Command halo;
+  AddKillCommands(halo);
+  Command& kills = halo.commands.back();
+  ASSERT_EQ(kills.name, "kills");
+  *std::get<std::string*>(kills.Find("--server").target) = "ftp://a:hunter2@localhost";
   std::ostringstream out;
-  const absl::Status status = Kills({"ftp://a:hunter2@localhost", ""}, Format::kText, out);
+  const absl::Status status = kills.action(Format::kText, out);
   EXPECT_NE(status.ToString().find("https"), std::string::npos);
   EXPECT_EQ((out.str() + status.ToString()).find("hunter2"), std::string::npos);
 }

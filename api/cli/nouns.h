@@ -1,0 +1,35 @@
+// Each noun of `halo` has a file that declares its commands and runs them (docs/cli.md). They print
+// and fail as the storage commands do. api/main/halo.cc lists the nouns in the order of the help.
+
+#pragma once
+
+#include "api/cli/command.h"
+
+namespace api::cli {
+
+void AddAgentCommands(Command& halo);
+void AddAuditCommands(Command& halo);
+void AddBackupCommand(Command& halo);
+void AddBudgetCommands(Command& halo);
+void AddDeviceCommands(Command& halo);
+void AddDoctorCommand(Command& halo);
+void AddExperimentCommands(Command& halo);
+void AddJournalCommands(Command& halo);
+void AddKillCommands(Command& halo);
+void AddPolicyCommands(Command& halo);
+void AddReplayCommand(Command& halo);
+void AddRequestCommands(Command& halo);
+void AddRolloutCommands(Command& halo);
+void AddScimCommands(Command& halo);
+void AddSelfServiceCommands(Command& halo);
+void AddToggleCommands(Command& halo);
+void AddUserCommands(Command& halo);
+
+// One file lends these to another.
+void AddAuditProofs(Command& audit);
+void AddToggleKill(Command& toggle);
+void PrintRequests(const JsonValue& requests, std::ostream& out);
+void PrintRevocations(const JsonValue& result, std::ostream& out);
+void PrintUser(const JsonValue& user, std::ostream& out);
+
+}  // namespace api::cli
