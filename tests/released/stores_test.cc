@@ -190,12 +190,33 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
   void Start() {
     ASSERT_OK_AND_ASSIGN(server_, HaloServer::Start(*store_, serve_flags_, "ops",
                                                     support::Program("halo-server"), clock_));
+    unproven_ = 0;
+    // A starved server listens before its policy has loaded and its store has answered.
+    ASSERT_TRUE(plane::Eventually([this] { return Get("/readyz").status == 200; }))
+        << Get("/readyz").body << server_->process().Stderr();
+  }
+
+  support::HttpResponse Get(const std::string& path) const {
+    return support::HttpClient(server_->url()).Get(path).value_or(support::HttpResponse());
+  }
+
+  // A heartbeat that takes over a second proves nothing, so the server refuses the request before
+  // it changes anything (docs/guarantees.md, P5). This repeats such a request, but no other 503.
+  absl::StatusOr<support::HttpResponse> Send(const support::HttpRequest& request) {
+    absl::StatusOr<support::HttpResponse> response;
+    plane::Eventually([&] {
+      response = support::HttpClient(server_->url()).Call(request);
+      return !response.ok() || response->status != 503 ||
+             Get("/metrics")
+                     .body.find(absl::StrFormat("\nhalo_unproven_reads_total %d\n", ++unproven_)) ==
+                 std::string::npos;
+    });
+    return response;
   }
 
   // Returns `[status, body]`.
   JsonValue Call(const std::string& method, const std::string& path, const std::string& body = "") {
-    const auto response =
-        support::HttpClient(server_->url()).Call({method, path, body, HaloServer::Admin()});
+    const auto response = Send({method, path, body, HaloServer::Admin()});
     EXPECT_OK(response);
     return response.ok() ? api::JsonArray{response->status, Parse(response->body)} : JsonValue();
   }
@@ -259,6 +280,7 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
   std::unique_ptr<TestStore> store_;
   std::vector<std::string> serve_flags_;
   std::unique_ptr<HaloServer> server_;
+  int unproven_ = 0;  // The running server has refused so many requests for lack of a proof.
 };
 
 TEST_P(ReleasedStoreTest, AnswersAndReplaysAsItsReleaseDid) {
@@ -307,7 +329,7 @@ class ReleasedCredentialsTest : public ReleasedStoreTest {
       for (const auto& header : recorded.at("headers").as_object()) {
         request.headers.emplace_back(header.key(), api::ViewOf(header.value()));
       }
-      ASSERT_OK_AND_ASSIGN(const auto response, support::HttpClient(server_->url()).Call(request));
+      ASSERT_OK_AND_ASSIGN(const auto response, Send(request));
       EXPECT_EQ(response.status, recorded.at("status").as_int64())
           << named.key() << ": " << response.body << server_->process().Stderr();
       if (const JsonValue* answer = recorded.if_contains("answer")) {
