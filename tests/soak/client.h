@@ -14,7 +14,7 @@
 
 namespace soak {
 
-// What all clients know. Thread-safe.
+// All clients share this knowledge. It is thread-safe.
 struct Shared {
   struct Resource {
     std::string id;

@@ -13,8 +13,8 @@ namespace soak {
 
 // The longest time between two successes.
 struct Outage {
-  engine::Duration postgres = {};  // Of commits on any server, without Halo.
-  // Of the replica where it was longest.
+  engine::Duration postgres = {};  // This counts commits on any server, without Halo.
+  // Each of these two comes from the replica with the longest outage.
   engine::Duration writes = {};
   engine::Duration proven_reads = {};
 };

@@ -14,7 +14,7 @@ namespace soak {
 
 inline constexpr int kReplicas = 3;
 
-// What the network does to all replicas during a fault.
+// The network treats all replicas in one of these ways during a fault.
 enum class Network { kSound, kSlow, kCutsCommits };
 
 struct Step {

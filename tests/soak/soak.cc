@@ -97,7 +97,7 @@ class Runner {
     const std::string where = absl::StrFormat(
         "seed %d, %s", options_.seed, step_.number == 0 ? "before the first step" : step_.Text());
     try {
-      // What a client found comes first, because it may be the cause of the other failure.
+      // A client's finding comes first, because it may be the cause of the other failure.
       load_.ThrowIfViolated();
       throw;
     } catch (const Violation& violation) {

@@ -1,4 +1,4 @@
-// What wrong tokens of operators and loops of refusals cost.
+// These tests pin the cost of wrong operator tokens and of repeated refusals.
 
 #include "engine/base/bytes.h"
 #include "tests/control_plane/tokens/fixture.h"

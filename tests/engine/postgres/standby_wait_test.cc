@@ -1,5 +1,5 @@
-// What the backend does when a commit's wait for a synchronous standby is cut short. The sweep
-// (tests/nemesis/sweep) tries every kind of work; these tests pin single rules.
+// These tests cut short a commit's wait for a synchronous standby, and each pins one rule of the
+// backend. The sweep (tests/nemesis/sweep) tries every kind of work.
 
 #include "engine/base/reason.h"
 #include "engine/base/thread.h"
