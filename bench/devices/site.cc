@@ -9,6 +9,7 @@
 #include "bench/support/or_die.h"
 #include "engine/base/check.h"
 #include "engine/base/thread.h"
+#include "tests/support/reserved_address.h"
 
 namespace bench {
 namespace {
@@ -60,11 +61,12 @@ Site::Site(std::size_t device_count)
                 {{"sh", "-c", "openssl genpkey -algorithm ed25519 | openssl pkey -pubout"}},
                 StepDeadline()))
           .out;
+  static const support::ReservedAddress registry;  // Nothing listens here.
   const std::string portal =
       absl::StrFormat(R"({"baseURL":"https://halo.example.com",
-      "registry":"127.0.0.1:1/unused","pubKeyFile":"%s","halodSHA256":{"linux-amd64":"%064d"},
+      "registry":"%s/unused","pubKeyFile":"%s","halodSHA256":{"linux-amd64":"%064d"},
       "halodURL":"https://downloads.example.com/halod-{os}-{arch}"})",
-                      OrDie(store->directory().Write("release.pub", key)), 0);
+                      registry.text(), OrDie(store->directory().Write("release.pub", key)), 0);
   // A short retention gives compaction work within the run.
   const std::vector<std::string> flags = {
       "--policy-dir=" + SitePolicy(), "--retention=reports=1m,sightings=1m",

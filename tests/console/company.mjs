@@ -15,6 +15,7 @@ import {
   listen,
   makeFolder,
   packages,
+  reserveUrl,
   start,
 } from './server.mjs';
 
@@ -63,8 +64,8 @@ class Company extends Server {
 
   async setUp() {
     const cwd = this.folder;
-    const [provider, reserved] = [await listen(), await listen()];
-    this.url = reserved.url;
+    const provider = await listen();
+    this.url = await reserveUrl();
     this.issuer = provider.url;
     await serveProvider(provider, this.url);
     const config = 'version: 0.1\nstorage: {inmemory: {}}\nhttp: {addr: "127.0.0.1:0"}\n';
@@ -99,7 +100,6 @@ class Company extends Server {
       }),
     );
     await this.serveSink();
-    reserved.server.close();
     await this.start();
     await this.populateGovernance();
     // A start signs the head. A short interval would add entries in the middle of other tests.

@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { Agent, createServer, request } from 'node:http';
 import { createRequire } from 'node:module';
+import { connect, createServer as createTcpServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 
 export const packages = createRequire(`${process.env.PACKAGES}/`);
@@ -66,6 +67,22 @@ export async function listen(server = createServer()) {
   return { server, url: `http://127.0.0.1:${server.address().port}` };
 }
 
+/**
+ * Returns a URL whose port is held until this process ends, as tests/support/reserved_address.h
+ * does. Node cannot just bind a socket, so the holder is one end of an idle connection. Only
+ * `localAddress` makes Node bind it first, with SO_REUSEADDR.
+ */
+export async function reserveUrl() {
+  const { server } = await listen(createTcpServer());
+  const { address, port } = server.address();
+  const holder = connect({ host: address, port, localAddress: address });
+  const [[peer]] = await Promise.all([once(server, 'connection'), once(holder, 'connect')]);
+  server.close();
+  peer.unref();
+  holder.unref();
+  return `http://${address}:${holder.localPort}`;
+}
+
 /** Seals a session of NAME@example.com. The test's policy maps each group to the same role. */
 export function session(name, groups = [name]) {
   const now = Date.now();
@@ -83,7 +100,6 @@ export const as = (...user) => ({ Cookie: `halo_session=${session(...user)}` });
 export const bearer = (token) => ({ Authorization: `Bearer ${token}` });
 
 export class Server {
-  url = 'http://127.0.0.1:0';
   folder = makeFolder({
     admins: `root:${TOKEN}`,
     fleet: FLEET_TOKEN,
@@ -96,7 +112,8 @@ export class Server {
 
   /** A second start uses the first one's port. */
   async start() {
-    ({ child: this.child, found: this.url } = await start(
+    this.url ??= await reserveUrl();
+    ({ child: this.child } = await start(
       [
         process.env.SERVER,
         'serve',
@@ -106,7 +123,7 @@ export class Server {
         '--fleet-token-file=fleet',
         ...this.flags,
       ],
-      /^listening on (\S+)\n/m,
+      /^listening on /m,
       { cwd: this.folder, env: { PATH: `${this.folder}:${process.env.PATH}`, HOME: this.folder } },
     ));
     return this;

@@ -12,6 +12,7 @@
 #include "engine/base/sha256.h"
 #include "tests/support/openapi.h"
 #include "tests/support/poll.h"
+#include "tests/support/reserved_address.h"
 
 namespace plane {
 namespace {
@@ -139,9 +140,9 @@ void Plane::SetUp() {
            {"killswitch-key-file", Write("kill.pem", PrivateKeyPem("kill"))},
            {"trusted-proxy-cidrs", "127.0.0.1"}};
   const auto release_key = Must(api::Ed25519Key::FromPrivatePem(PrivateKeyPem("release")));
-  // Nothing listens on the registry's port.
+  static const support::ReservedAddress registry;  // Nothing listens here.
   portal = {{"baseURL", "https://halo.example.com"},
-            {"registry", "127.0.0.1:1/halos"},
+            {"registry", registry.text() + "/halos"},
             {"sessionKeyFile", Write("session-key", kSessionKey)},
             {"pubKeyFile", Write("release.pub", release_key.PublicPem())},
             {"halodURL", "https://downloads.example.com/halod-{os}-{arch}"},

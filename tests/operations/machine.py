@@ -1,6 +1,7 @@
 """A machine on which the runbook's commands run."""
 
 import contextlib
+import errno
 import json
 import os
 import pathlib
@@ -21,9 +22,20 @@ CLUSTERS = "/api/hyperfleet/v1/clusters"
 Word = str | pathlib.Path
 
 
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
+def reserve_port(cleanup: contextlib.ExitStack, hosts: Sequence[str] = ("127.0.0.1",)) -> int:
+    """Holds one port on all hosts until the cleanup, as tests/support/reserved_address.h does."""
+    port = 0
+    for host in hosts:
+        holder = cleanup.enter_context(socket.socket())
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        try:
+            holder.bind((host, port))
+        except OSError as error:
+            if port == 0 or error.errno != errno.EADDRINUSE:
+                raise
+            return reserve_port(cleanup, hosts)
+        port = holder.getsockname()[1]
+    return port
 
 
 def until(condition: Callable[[], object], what: str) -> None:
@@ -102,7 +114,7 @@ class Folder(Machine):
 
     def __init__(self, cleanup: contextlib.ExitStack, programs: Sequence[Word] = ()) -> None:
         super().__init__(scratch(cleanup))
-        root, self.port = self.root, free_port()
+        root, self.port = self.root, reserve_port(cleanup)
         for folder in ("bin", "etc/halo", "lib/systemd/system", "var/lib"):
             (root / folder).mkdir(parents=True)
         for program in [*(programs or os.environ["HALO_TEST_PROGRAMS"].split(":")),

@@ -8,7 +8,7 @@ import signal
 import subprocess
 from collections.abc import Sequence
 
-from machine import Machine, Word, free_port, scratch, until
+from machine import Machine, Word, reserve_port, scratch, until
 from runbook import blocks
 
 # Both listen on the same port, as two machines would.
@@ -26,7 +26,8 @@ class Postgres:
 
     def __init__(self, cleanup: contextlib.ExitStack, machine: Machine,
                  enter: Sequence[Word] = (), fsync: str = "off") -> None:
-        self.cleanup, self.folder, self.port = cleanup, scratch(cleanup), free_port()
+        self.cleanup, self.folder = cleanup, scratch(cleanup)
+        self.port = reserve_port(cleanup, (PRIMARY, STANDBY))
         self.prefix, self.fsync = [*enter], fsync
         self.servers: dict[str, subprocess.Popen[bytes]] = {}
         if os.geteuid() == 0:

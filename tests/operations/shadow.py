@@ -4,7 +4,7 @@ import contextlib
 import subprocess
 from collections.abc import Iterator
 
-from machine import Machine, free_port, until
+from machine import Machine, reserve_port, until
 
 EXPERIMENT = """apiVersion: halos.dev/v1
 kind: Experiment
@@ -40,13 +40,15 @@ def shadow_token(machine: Machine) -> str:
 @contextlib.contextmanager
 def worker(machine: Machine) -> Iterator[str]:
     """Yields its address."""
-    address = f"127.0.0.1:{free_port()}"
-    with subprocess.Popen(
+    with contextlib.ExitStack() as cleanup:
+        address = f"127.0.0.1:{reserve_port(cleanup)}"
+        process = cleanup.enter_context(subprocess.Popen(
             ["env", *(machine.etc / "shadow.env").read_text().split(), "halo-shadow", "--listen",
              address, "--policy", "policy", "--pair-key-file", "pair.key", "--upstream-headers",
              "headers.yaml", "--out", machine.root / "pairs.jsonl"],
             cwd=machine.etc, env=machine.environment, stdout=subprocess.DEVNULL,
-            stderr=subprocess.PIPE, text=True) as process:
+            stderr=subprocess.PIPE, text=True))
+
         def is_ready() -> bool:
             assert process.poll() is None, process.communicate()[1]
             return "up" in machine.run(f"curl -fso /dev/null {address}/readyz && echo up || true")

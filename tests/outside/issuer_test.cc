@@ -12,6 +12,7 @@
 #include "tests/outside/outside.h"
 #include "tests/support/halo_server.h"
 #include "tests/support/poll.h"
+#include "tests/support/reserved_address.h"
 #include "tests/support/status_matchers.h"
 
 namespace outside {
@@ -61,7 +62,6 @@ class Issuer {
   }
 
   const std::string& url() const { return url_; }
-  int port() const { return std::stoi(url_.substr(url_.rfind(':') + 1)); }
 
   // Where it says that its keys are.
   std::string KeysUrl() const {
@@ -110,7 +110,8 @@ class OutsideIssuerTest : public testing::Test {
   // An issuer whose tokens are signed so, and a server that knows it.
   void StartBoth(const std::string& alg) {
     server_.reset();
-    ASSERT_OK_AND_ASSIGN(issuer_, Issuer::Start("one", 0, 0, alg));
+    issuer_.reset();
+    ASSERT_OK_AND_ASSIGN(issuer_, Issuer::Start("one", address_.port(), 0, alg));
     ASSERT_OK_AND_ASSIGN(store_, TestStore::OnFiles());
     ASSERT_OK_AND_ASSIGN(
         const std::string config,
@@ -135,6 +136,7 @@ class OutsideIssuerTest : public testing::Test {
   }
   int Status(const std::string& token) { return Ask(token).status; }
 
+  const support::ReservedAddress address_;
   std::unique_ptr<Issuer> issuer_;
   std::unique_ptr<TestStore> store_;
   std::unique_ptr<HaloServer> server_;
@@ -182,9 +184,8 @@ TEST_F(OutsideIssuerTest, OnlyWhatItSignedForUsAndNowIsTaken) {
 
 TEST_F(OutsideIssuerTest, AnOldTokenHasExpired) {
   // Its clock is an hour behind from here on, and its tokens last ten minutes.
-  const int port = issuer_->port();
   issuer_->Kill();
-  ASSERT_OK_AND_ASSIGN(issuer_, Issuer::Start("two", port, -3600));
+  ASSERT_OK_AND_ASSIGN(issuer_, Issuer::Start("two", address_.port(), -3600));
   const std::string token = issuer_->Token();
   // Its key is fetched first; until then the token is one of an unknown key.
   EXPECT_TRUE(support::WaitFor(
@@ -195,11 +196,10 @@ TEST_F(OutsideIssuerTest, AnOldTokenHasExpired) {
 TEST_F(OutsideIssuerTest, ItsNextKeyReplacesTheLastOne) {
   const std::string old_token = issuer_->Token();
   ASSERT_EQ(Status(old_token), 200);
-  const int port = issuer_->port();
   issuer_->Kill();
   // Known keys go on to be good while nobody can be asked, and what is unknown is not.
   EXPECT_EQ(Status(old_token), 200);
-  ASSERT_OK_AND_ASSIGN(issuer_, Issuer::Start("two", port));
+  ASSERT_OK_AND_ASSIGN(issuer_, Issuer::Start("two", address_.port()));
   const std::string new_token = issuer_->Token();
   // Asked for by the first token that names it; not more than once in ten seconds.
   EXPECT_TRUE(support::WaitFor([&] { return Status(new_token) == 200; }, Soon()));
@@ -211,14 +211,13 @@ TEST_F(OutsideIssuerTest, ItsNextKeyReplacesTheLastOne) {
 }
 
 TEST_F(OutsideIssuerTest, AServerThatStartsWithoutItServesNobodyUntilItIsThere) {
-  const int port = issuer_->port();
   const std::string config = store_->directory().path() + "/config.yaml";
   ASSERT_OK(server_->Stop());
   issuer_->Kill();
   ASSERT_OK_AND_ASSIGN(server_, HaloServer::Start(*store_, {"--config", config}));
   ASSERT_OK_AND_ASSIGN(const auto stranger, Issuer::Start("one"));
   EXPECT_NE(Status(stranger->Token()), 200);
-  ASSERT_OK_AND_ASSIGN(issuer_, Issuer::Start("three", port));
+  ASSERT_OK_AND_ASSIGN(issuer_, Issuer::Start("three", address_.port()));
   const std::string token = issuer_->Token();
   EXPECT_TRUE(support::WaitFor([&] { return Status(token) == 200; }, Soon()));
   EXPECT_NE(Status(stranger->Token()), 200);

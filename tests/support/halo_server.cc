@@ -83,8 +83,9 @@ absl::StatusOr<std::unique_ptr<HaloServer>> HaloServer::Start(const TestStore& s
   std::unique_ptr<HaloServer> server(new HaloServer);
   ASSIGN_OR_RETURN(const std::string admins,
                    store.directory().Write("admins", operator_name + ":" + kToken + "\n"));
-  std::vector<std::string> argv = {program,       "serve", "--listen",           "127.0.0.1:0",
-                                   "--log-level", "warn",  "--admin-token-file", admins};
+  std::vector<std::string> argv = {
+      program,       "serve", "--listen",           server->address_.text(),
+      "--log-level", "warn",  "--admin-token-file", admins};
   argv.insert(argv.end(), store.flags().begin(), store.flags().end());
   argv.insert(argv.end(), more.begin(), more.end());
   // Older builds, which some tests run, ignore this variable but would refuse the flag.

@@ -19,6 +19,7 @@
 #include "tests/support/postgres.h"
 #include "tests/support/private_directory.h"
 #include "tests/support/process.h"
+#include "tests/support/reserved_address.h"
 
 namespace support {
 
@@ -64,7 +65,8 @@ std::string Program(const std::string& name);
 // Runs `halo ARGS...` to its end.
 absl::StatusOr<Finished> RunHalo(const std::vector<std::string>& args);
 
-// One server on a port of its own. Thread-compatible; url() and headers are const.
+// One server on a port of its own, which stays reserved after Kill and Stop. Thread-compatible;
+// url() and headers are const.
 class HaloServer {
  public:
   // Blocks until it says where it listens. `more` are further flags. Admin() is the operator of
@@ -85,6 +87,7 @@ class HaloServer {
   absl::Status Stop();
 
  private:
+  ReservedAddress address_;
   std::unique_ptr<Process> process_;
   std::string url_;
 };

@@ -1,11 +1,16 @@
 #include "tests/support/http_client.h"
 
+#include <deque>
+#include <set>
+
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "engine/base/disk.h"
 #include "engine/base/thread.h"
+#include "tests/support/reserved_address.h"
 #include "tests/support/status_matchers.h"
 
 namespace support {
@@ -134,12 +139,8 @@ TEST(HttpClientTest, ContinueIsNotTheAnswer) {
 }
 
 TEST(HttpClientTest, RefusedConnectionSentNothing) {
-  int port = 0;
-  {
-    Script script({});
-    port = script.port();
-  }
-  HttpClient client("127.0.0.1", port);
+  const ReservedAddress closed;
+  HttpClient client(closed.url());
   EXPECT_THAT(client.Get("/"), StatusIs(absl::StatusCode::kUnavailable));
 }
 
@@ -178,6 +179,44 @@ TEST(HttpClientTest, RawBytesGoOutAsTheyAre) {
   ASSERT_OK_AND_ASSIGN(const HttpResponse got, client.Raw("nonsense\r\n\r\n"));
   EXPECT_EQ(got.status, 400);
   EXPECT_EQ(script.Finish(), std::vector<std::string>{"nonsense\r\n\r\n"});
+}
+
+// Returns a socket that listens as a server does.
+engine::Fd ListenOnLoopback(int port) {
+  engine::Fd fd(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const int on = 1;
+  sockaddr_in address = {};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  address.sin_port = htons(static_cast<std::uint16_t>(port));
+  EXPECT_EQ(setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)), 0);
+  EXPECT_EQ(bind(fd.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
+  EXPECT_EQ(listen(fd.get(), 1), 0);
+  return fd;
+}
+
+TEST(ReservedAddressTest, ServersComeAndGoAndConnectionsAreRefusedInBetween) {
+  const ReservedAddress address;
+  for (int start = 0; start < 3; ++start) {
+    EXPECT_FALSE(address.HasListener());
+    EXPECT_THAT(HttpClient(address.url()).Get("/"), StatusIs(absl::StatusCode::kUnavailable));
+    const engine::Fd server = ListenOnLoopback(address.port());
+    EXPECT_TRUE(address.HasListener());
+  }
+}
+
+// If the ports were given up, dozens of these picks would be one of them.
+TEST(ReservedAddressTest, TheKernelPicksOtherPortsAfterAServerHasLeft) {
+  const std::deque<ReservedAddress> reserved(200);
+  std::set<int> ports;
+  for (const ReservedAddress& address : reserved) {
+    ListenOnLoopback(address.port());
+    ports.insert(address.port());
+  }
+  EXPECT_EQ(ports.size(), reserved.size());
+  for (int pick = 0; pick < 2000; ++pick) {
+    ASSERT_FALSE(ports.contains(ReservedAddress().port()));
+  }
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "api/tracing/otlp.h"
 #include "tests/support/collector.h"
+#include "tests/support/reserved_address.h"
 
 namespace api {
 namespace {
@@ -55,10 +56,11 @@ TEST_F(PostTest, OverloadPassesAndRefusalsDoNot) {
 }
 
 TEST_F(PostTest, NobodyThereIsWorthAnotherTry) {
-  options_.url = "http://127.0.0.1:1/v1/traces";
+  const support::ReservedAddress closed;
+  options_.url = closed.url() + "/v1/traces";
   const Posted posted = Post();
   EXPECT_EQ(posted.outcome, Posted::Outcome::kTryAgain);
-  EXPECT_THAT(posted.why, HasSubstr("127.0.0.1:1"));
+  EXPECT_THAT(posted.why, HasSubstr(closed.text()));
 }
 
 TEST_F(PostTest, OtherWaysThanHttpAreNotGone) {

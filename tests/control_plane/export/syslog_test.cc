@@ -8,6 +8,7 @@
 #include "tests/control_plane/export/fixture.h"
 #include "tests/control_plane/export/relay.h"
 #include "tests/support/logs.h"
+#include "tests/support/reserved_address.h"
 
 namespace plane {
 namespace {
@@ -17,7 +18,7 @@ global(workDirectory="%1$s" defaultNetstreamDriverCAFile="%1$s/tls.crt"
        defaultNetstreamDriverCertFile="%1$s/tls.crt" defaultNetstreamDriverKeyFile="%1$s/tls.key")
 module(load="imtcp" streamDriver.name="gtls" streamDriver.mode="1"
        streamDriver.authMode="x509/certvalid")
-input(type="imtcp" address="127.0.0.1" port="%2$s" listenPortFileName="%1$s/port")
+input(type="imtcp" address="127.0.0.1" port="%2$d")
 template(name="parsed" type="string" string="%%pri%% %%app-name%% %%msgid%% %%msg%%\n")
 if $inputname == "imtcp" then action(type="omfile" file="%1$s/syslog" template="parsed")
 )";
@@ -26,7 +27,7 @@ class SyslogTest : public ExportPlane {
  protected:
   std::string Read(const std::string& name) { return api::ReadTextFile(PathOf(name)).value_or(""); }
 
-  std::unique_ptr<support::Process> StartRsyslog(const std::string& port) {
+  std::unique_ptr<support::Process> StartRsyslog(int port) {
     // Ubuntu's AppArmor profile is meant for the system's daemon and knows only its files.
     std::filesystem::copy_file("/usr/sbin/rsyslogd", PathOf("rsyslogd"),
                                std::filesystem::copy_options::skip_existing);
@@ -44,22 +45,22 @@ ON_STORES(SyslogTest, "Files");
 TEST_P(SyslogTest, RsyslogGetsEveryEntryAcrossItsRestartAndRefusesAStranger) {
   Start();
   Act(4);
-  auto rsyslog = StartRsyslog("0");
-  ASSERT_TRUE(Eventually([&] { return !Read("port").empty(); })) << rsyslog->Stderr();
-  const std::string port = Read("port");
+  const support::ReservedAddress address;
+  auto rsyslog = StartRsyslog(address.port());
+  ASSERT_TRUE(Eventually([&] { return address.HasListener(); })) << rsyslog->Stderr();
   AddSink("siem", {{"type", "syslog"},
-                   {"address", "127.0.0.1:" + port},
+                   {"address", address.text()},
                    {"facility", 16},
                    {"confirmSeconds", 1},
                    {"certFile", tls.cert_file},
                    {"keyFile", tls.key_file}});
-  AddSink("stranger", {{"type", "syslog"}, {"address", "127.0.0.1:" + port}});
+  AddSink("stranger", {{"type", "syslog"}, {"address", address.text()}});
   Start();
   ASSERT_TRUE(HasLines(4)) << Shown("") << rsyslog->Stderr();
   EXPECT_THAT(Read("syslog"), testing::StartsWith(R"(134 halo-server audit {"seq":1,)"));
   ASSERT_TRUE(Reaches(4));
   rsyslog.reset();
-  rsyslog = StartRsyslog(port);
+  rsyslog = StartRsyslog(address.port());
   Act(1);
   ASSERT_TRUE(HasLines(5)) << Shown("") << rsyslog->Stderr();
   EXPECT_THAT(Shell("halo audit verify --file syslog"), HasSubstr("verified: entries 1 to 5"));
