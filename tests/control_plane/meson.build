@@ -4,14 +4,20 @@ plane_args = ['-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"']
 plane_lib = static_library('plane', files('plane.cc'), link_with: common_lib,
   override_options: unoptimised, cpp_args: plane_args, dependencies: plane_needs)
 
-# Each folder is one program, and lists its sources in `cases`.
-foreach area : ['fleet', 'kill', 'policy', 'portal', 'releases', 'shadow',
-                'people', 'requests', 'tokens', 'commands', 'console_api', 'scim', 'budgets',
-                'export', 'import', 'controller', 'doctor']
+# The folders of a program add their sources to `cases` and their libraries to `needs`.
+foreach name, folders : {
+  'fleet_cases': ['fleet', 'kill', 'policy', 'portal', 'releases', 'budgets'],
+  'people_cases': ['people', 'tokens', 'console_api', 'scim'],
+  'controller_cases': ['requests', 'commands', 'controller'],
+  'data_cases': ['export', 'import', 'shadow', 'doctor'],
+}
+  cases = []
   needs = []
-  subdir(area)
-  program = executable(area + '_cases_test', cases, link_with: plane_lib,
+  foreach folder : folders
+    subdir(folder)
+  endforeach
+  program = executable(name + '_test', cases, link_with: plane_lib,
     override_options: unoptimised, cpp_args: plane_args, dependencies: [plane_needs, needs])
-  test(area + '_cases', program, protocol: 'gtest', suite: ['e2e', 'control_plane'],
-    is_parallel: false, timeout: 600, depends: [halo_server, halo, halo_shadow])
+  test(name, program, protocol: 'gtest', suite: ['e2e', 'control_plane'], is_parallel: false,
+    timeout: 600, env: {'HALO_TEST_SHARDS': '3'}, depends: [halo_server, halo, halo_shadow])
 endforeach

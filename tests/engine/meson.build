@@ -1,5 +1,4 @@
 subdir('base')
-subdir('base/json')
 subdir('postgres')
 subdir('memory')
 
@@ -12,7 +11,8 @@ engine_test = executable('engine_test', files(
     'lease_test.cc', 'news_page_test.cc', 'proof_test.cc', 'proven_test.cc', 'rebuild_test.cc',
     'retry_test.cc', 'serialisable_test.cc', 'snapshot_format_test.cc', 'snapshot_test.cc',
     'unknown_outcome_test.cc'),
+  memory_cases, postgres_unit_cases,
   override_options: unoptimised,
-  dependencies: [engine_support_dep, memory_dep])
+  dependencies: [conformance_dep, engine_postgres_dep, memory_dep])
 test('engine', engine_test, protocol: 'gtest', suite: 'unit')
 subdir('sqlite')

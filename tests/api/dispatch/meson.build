@@ -1,11 +1,5 @@
-api_dispatch_test = executable('api_dispatch_test',
-  files('admission_test.cc', 'caller_test.cc', 'compaction_test.cc', 'cursor_test.cc',
-        'dispatcher_test.cc', 'idempotency_test.cc', 'park_test.cc', 'past_test.cc',
-        'recent_test.cc', 'seal_test.cc',
-        'store_test.cc', 'sweeper_test.cc', 'workers_test.cc'),
-  cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
-  override_options: unoptimised,
-  include_directories: root_inc,
-  dependencies: [engine_support_dep, dispatch_dep, memory_dep, projections_dep,
-                 token_support_dep])
-test('api_dispatch', api_dispatch_test, protocol: 'gtest', suite: 'unit', timeout: 60)
+cases += files('admission_test.cc', 'caller_test.cc', 'compaction_test.cc', 'cursor_test.cc',
+               'dispatcher_test.cc', 'idempotency_test.cc', 'park_test.cc', 'past_test.cc',
+               'recent_test.cc', 'seal_test.cc', 'store_test.cc', 'sweeper_test.cc',
+               'workers_test.cc')
+needs += [engine_support_dep, dispatch_dep, memory_dep, projections_dep, token_support_dep]

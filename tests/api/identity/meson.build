@@ -1,8 +1,5 @@
-api_identity_test = executable('api_identity_test',
-  files('authenticator_test.cc', 'base64url_test.cc', 'fetch_test.cc', 'identity_claim_test.cc',
-        'key_source_test.cc', 'keys_test.cc', 'options_test.cc', 'tenant_headers_test.cc',
-        'token_test.cc', 'trusted_proxies_test.cc', 'token_changes_test.cc',
-        'token_rfc_test.cc', '../text_file_test.cc'),
-  override_options: unoptimised,
-  include_directories: root_inc, dependencies: [support_dep, token_support_dep, identity_dep])
-test('api_identity', api_identity_test, protocol: 'gtest', suite: 'unit', timeout: 60)
+cases += files('authenticator_test.cc', 'base64url_test.cc', 'fetch_test.cc',
+               'identity_claim_test.cc', 'key_source_test.cc', 'keys_test.cc', 'options_test.cc',
+               'tenant_headers_test.cc', 'token_test.cc', 'trusted_proxies_test.cc',
+               'token_changes_test.cc', 'token_rfc_test.cc', '../text_file_test.cc')
+needs += [support_dep, token_support_dep, identity_dep]

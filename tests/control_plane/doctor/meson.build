@@ -1,2 +1,2 @@
-cases = files('doctor_test.cc')
-needs = [cli_dep]
+cases += files('doctor_test.cc')
+needs += [cli_dep]

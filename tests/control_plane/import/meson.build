@@ -1,3 +1,3 @@
-cases = files('export_test.cc', 'fixture.cc', 'halos_test.cc', 'hyperfleet_test.cc',
-              'parts_test.cc', 'rollout_state_test.cc', 'target_test.cc')
-needs = [import_dep, file_dep, engine_postgres_dep]
+cases += files('export_test.cc', 'fixture.cc', 'halos_test.cc', 'hyperfleet_test.cc',
+               'parts_test.cc', 'rollout_state_test.cc', 'target_test.cc')
+needs += [import_dep, file_dep, engine_postgres_dep]

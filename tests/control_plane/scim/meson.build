@@ -1,2 +1,2 @@
-cases = files('access_test.cc', 'protocol_test.cc', 'rules_test.cc')
-needs = [kill_client_dep]
+cases += files('access_test.cc', 'protocol_test.cc', 'rules_test.cc')
+needs += [kill_client_dep]

@@ -1,6 +1,11 @@
+subdir('json')
+
+rapidcheck_dep = meson.get_compiler('cpp').find_library('rapidcheck')
 base_test = executable('base_test',
   files('bytes_test.cc', 'check_test.cc', 'checksum_test.cc', 'clock_test.cc', 'guard_test.cc',
         'log_format_test.cc', 'logging_test.cc', 'reason_test.cc'),
+  json_cases,
   override_options: unoptimised,
-  dependencies: [support_dep])
+  cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
+  dependencies: [support_dep, json_dep, rapidcheck_dep])
 test('base', base_test, protocol: 'gtest', suite: 'unit')

@@ -1,10 +1,8 @@
-postgres_unit_test = executable('postgres_unit_test',
-  files('address_test.cc', 'lives_test.cc', 'migration_file_test.cc', 'nested_limits_test.cc',
-        'notifier_test.cc', 'query_times_test.cc', 'reconnect_test.cc', 'sqlstate_test.cc',
-        'clock_estimate_test.cc', 'read_ahead_test.cc'),
-  override_options: unoptimised,
-  dependencies: [support_dep, engine_postgres_dep])
-test('postgres_unit', postgres_unit_test, protocol: 'gtest', suite: 'unit')
+# These need no server, and are a part of the program `engine`.
+postgres_unit_cases = files('address_test.cc', 'lives_test.cc', 'migration_file_test.cc',
+                            'nested_limits_test.cc', 'notifier_test.cc', 'query_times_test.cc',
+                            'reconnect_test.cc', 'sqlstate_test.cc', 'clock_estimate_test.cc',
+                            'read_ahead_test.cc')
 
 # Needs throwaway servers.
 postgres_test = executable('postgres_test',
@@ -20,4 +18,4 @@ postgres_test = executable('postgres_test',
   override_options: unoptimised,
   dependencies: [conformance_dep, postgres_support_dep, engine_postgres_dep, ssl_dep])
 test('postgres', postgres_test, protocol: 'gtest', suite: 'postgres', is_parallel: false,
-     timeout: 600, priority: 2)
+     timeout: 600, priority: 2, env: {'HALO_TEST_SHARDS': '2'})
