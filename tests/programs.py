@@ -7,6 +7,7 @@ After a SUITE, it selects among the tests of that suite.
 """
 
 import fnmatch
+import functools
 import json
 import os
 import pathlib
@@ -21,6 +22,7 @@ Program = dict[str, Any]
 TEST = re.compile(r"^(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)", re.MULTILINE)
 
 
+@functools.cache
 def introspect(build: str, what: str) -> Any:
     return json.loads(pathlib.Path(build, "meson-info", f"intro-{what}.json").read_text())
 
@@ -51,7 +53,8 @@ def script_tests(program: Program) -> list[str]:
         return [f"Console{file.name.split('_')[0].title()}.{name}"
                 for file in pathlib.Path(program["cmd"][-1]).parent.glob("*_test.mjs")
                 for name in re.findall(r"export (?:const|async function) (\w+)", file.read_text())]
-    return subprocess.check_output([*program["cmd"], "--gtest_list_tests"], text=True).split()
+    return subprocess.check_output(
+        [*program["cmd"], "--gtest_list_tests", "--gtest_filter=*"], text=True).split()
 
 
 def has_test(build: str, program: Program, pattern: str) -> bool:
@@ -87,11 +90,17 @@ def select(build: str, *words: str) -> tuple[list[Program], str]:
             ":".join(patterns))
 
 
-def targets(build: str, programs: list[Program]) -> list[str]:
-    """The programs themselves and those that they start."""
+def targets(build: str, program: Program, test_filter: str) -> list[str]:
+    """The program itself and those that it starts."""
+    programs = [program]
+    if program["name"] == "mutants":
+        # A guard needs the program of the test that fails without it.
+        killers = "" if test_filter in ("", "*") else subprocess.check_output(
+            [*program["cmd"], f"--gtest_filter={test_filter}", "--list-killers"], text=True)
+        programs, _ = select(build, ":".join(killers.split()))
     files = {target["id"]: target["filename"][0] for target in introspect(build, "targets")}
     return sorted({os.path.relpath(files[needed], build)
-                   for program in programs for needed in program["depends"]})
+                   for each in programs for needed in each["depends"]})
 
 
 def main() -> None:
@@ -99,12 +108,8 @@ def main() -> None:
         sys.exit("usage: ./dev test [KIND] [SUITE] [NAME]")
     build, *words = sys.argv[1:]
     programs, test_filter = select(build, *words)
-    if any(words) and [program["name"] for program in programs] == ["mutants"]:
-        # A guard needs the program of the test that fails without it.
-        tests = subprocess.check_output(
-            [*programs[0]["cmd"], f"--gtest_filter={test_filter}", "--list-killers"], text=True)
-        programs, _ = select(build, "" if test_filter == "*" else ":".join(tests.split()))
-    for target in targets(build, programs):
+    for target in sorted({target for program in programs
+                          for target in targets(build, program, test_filter)}):
         print(target)
 
 

@@ -1,28 +1,32 @@
 """Runs the test programs of a build folder and adds up what they report.
 
-usage: run_tests.py BUILD_DIR [SUITE] [NAME]
-
-Programs and their suites come from meson; programs.py says what NAME selects. Three programs run at
-a time, longest first: by meson's priority, then those that start servers. Mutants run alone. The
-output names what was skipped, and why. The last line is `N passed, N failed[, N skipped]`; the exit
-code is 0 only when a test ran and none failed.
+Programs and their suites come from meson; programs.py says what NAME selects. With --compile, each
+program joins the queue as soon as it and what it starts are linked. docs/testing.md describes the
+order. The output names what was skipped, and why. The last line is
+`N passed, N failed[, N skipped]`; the exit code is 0 only when a test ran and nothing failed.
 """
 
+import argparse
 import concurrent.futures
+import dataclasses
+import itertools
 import os
 import pathlib
+import queue
 import re
 import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import xml.etree.ElementTree
 
-from programs import Program, introspect, select, suites
+from compiling import Compiler
+from programs import Program, introspect, select, suites, targets
 
-PARALLEL = 3
-SERIAL_SUITES = {"mutation"}
+# Most of the time a test waits for a server that it starts.
+PARALLEL = int(os.environ.get("HALO_TEST_PARALLEL", "4"))
 # Meson's limits are for a quiet machine; a shared one is slower. Nothing may hang for ever.
 TIMEOUT_FACTOR = 10
 NO_TIMEOUT_LIMIT = 3600
@@ -30,6 +34,7 @@ TAIL_LINES = 60
 # A failure or a sanitizer's report is far from the end when a program goes on after it.
 REPORT = re.compile(r"(?:WARNING|ERROR): \w+Sanitizer:|: runtime error: |: Failure$")
 REPORT_LINES = 120
+STOP_SIGNALS = (signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
 # For programs that are built with a sanitizer, and those that they start.
 SANITIZERS = {
     "TSAN_OPTIONS": f"suppressions={pathlib.Path(__file__).resolve().parent}/thread_sanitizer.supp",
@@ -38,6 +43,20 @@ SANITIZERS = {
 PLACE = re.compile(r"\A\S+:\d+(: Skipped)?$", re.MULTILINE)
 
 running: set[subprocess.Popen[bytes]] = set()
+starting = threading.Lock()
+printing = threading.Lock()
+
+
+@dataclasses.dataclass(order=True)
+class Job:
+    """One process: a program, or a shard of its tests. The lowest job runs first."""
+
+    rank: tuple[int, bool]
+    name: str
+    program: Program = dataclasses.field(compare=False)
+    test_filter: str
+    # How many tests a shard must report.
+    expected: int = 0
 
 
 class Result:
@@ -51,6 +70,9 @@ class Result:
         self.skipped: list[tuple[str, str]] = []
         self.output = ""
         self.seconds = 0.0
+
+    def ran(self) -> int:
+        return self.passed + len(self.failed) + len(self.skipped)
 
 
 def reason(message: str) -> str:
@@ -93,33 +115,81 @@ def end(process: subprocess.Popen[bytes]) -> None:
         pass
 
 
-def interrupted(number: int, _frame: object) -> None:
-    """Takes the running programs along when this one is told to stop."""
-    for process in list(running):
-        end(process)
-    os._exit(128 + number)
+def interrupted(number: int, compiler: Compiler) -> None:
+    """Takes the compilers and the running programs along when this one is told to stop."""
+    for ignored in STOP_SIGNALS:
+        signal.signal(ignored, signal.SIG_IGN)
+    with starting:
+        # The killed programs have not failed, so their results are not shown.
+        printing.acquire(timeout=1)
+        for process in list(running):
+            end(process)
+        compiler.stop()
+        os._exit(128 + number)
 
 
-def run(test: Program, test_filter: str, scratch: str) -> Result:
-    """Runs one program to its end."""
-    result = Result(test["name"])
-    report = pathlib.Path(scratch) / f"{test['name']}.xml"
-    command = list(test["cmd"]) + [f"--gtest_output=xml:{report}"]
-    if test_filter:
-        command.append(f"--gtest_filter={test_filter}")
+def rank(program: Program) -> tuple[int, bool]:
+    """The longest come first: by meson's priority, then those that start servers."""
+    return -program.get("priority", 0), bool(program["is_parallel"])
+
+
+def listed_tests(program: Program, test_filter: str) -> list[str]:
+    """The tests that a program would run; none if it cannot list them."""
+    listing = subprocess.run(
+        [*program["cmd"], "--gtest_list_tests", *filter_flag(test_filter)],
+        stdout=subprocess.PIPE, text=True, errors="replace", check=False)
+    names = []
+    suite = ""
+    for line in listing.stdout.splitlines() if listing.returncode == 0 else []:
+        # GoogleTest indents the cases below their `Suite.`; scripts print whole names.
+        name = line.split("#")[0].strip()
+        if name.endswith("."):
+            suite = name
+        elif name:
+            names.append(suite + name)
+    return [name for name in names if "DISABLED_" not in name]
+
+
+def filter_flag(test_filter: str) -> list[str]:
+    return [f"--gtest_filter={test_filter}"] if test_filter else []
+
+
+def jobs_of(program: Program, test_filter: str) -> list[Job]:
+    """Deals the tests out to the program's shards.
+
+    GTEST_TOTAL_SHARDS would also reach the copies of itself that a test starts, so each shard
+    gets the names of its tests instead.
+    """
+    shards = int(program.get("env", {}).get("HALO_TEST_SHARDS", "1"))
+    names = listed_tests(program, test_filter) if shards > 1 else []
+    shards = min(shards, len(names))
+    if shards < 2:
+        return [Job(rank(program), program["name"], program, test_filter)]
+    return [Job(rank(program), f"{program['name']}.{at + 1}", program,
+                ":".join(names[at::shards]), len(names[at::shards])) for at in range(shards)]
+
+
+def run(job: Job, scratch: pathlib.Path) -> Result:
+    """Runs one job to its end."""
+    test = job.program
+    result = Result(job.name)
+    report = scratch / f"{job.name}.xml"
+    command = [*test["cmd"], f"--gtest_output=xml:{report}", *filter_flag(job.test_filter)]
     limit = (test.get("timeout") or 0) * TIMEOUT_FACTOR or NO_TIMEOUT_LIMIT
-    environment = {**SANITIZERS, **os.environ, **test.get("env", {})}
+    environment = {**SANITIZERS, **os.environ, **test.get("env", {}),
+                   "HALO_TEST_PASSED": str(scratch)}
     begin = time.monotonic()
-    process = subprocess.Popen(
-        command,
-        cwd=test.get("workdir"),
-        env=environment,
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        start_new_session=True,
-    )
-    running.add(process)
+    with starting:
+        process = subprocess.Popen(
+            command,
+            cwd=test.get("workdir"),
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            start_new_session=True,
+        )
+        running.add(process)
     ended = ""
     try:
         output, _ = process.communicate(timeout=limit)
@@ -137,14 +207,16 @@ def run(test: Program, test_filter: str, scratch: str) -> Result:
         ended = ended or "no report"
     if process.returncode < 0 and not ended:
         ended = f"signal {-process.returncode}"
+    if result.ran() < job.expected and not ended:
+        ended = f"{result.ran()} of {job.expected} tests ran"
     if (process.returncode != 0 or ended) and not result.failed:
-        result.failed.append(f"{test['name']} ({ended or f'exit code {process.returncode}'})")
+        result.failed.append(f"{job.name} ({ended or f'exit code {process.returncode}'})")
     return result
 
 
 def show(result: Result) -> None:
-    """One line a program; for a failed one also its failed tests and the end of its output."""
-    ran = result.passed + len(result.failed) + len(result.skipped)
+    """One line a job; for a failed one also its failed tests and the end of its output."""
+    ran = result.ran()
     if ran == 0:
         return
     verdict = "FAILED" if result.failed else "ok"
@@ -184,31 +256,93 @@ def show_left_out(build: str) -> None:
               "server\n  `./dev test deploy` runs it, as root")
 
 
+def say(line: str) -> None:
+    with printing:
+        print(line, flush=True)
+
+
+class Runner:
+    """Runs the programs that it is given, PARALLEL jobs at a time."""
+
+    def __init__(self, programs: list[Program], test_filter: str, scratch: pathlib.Path) -> None:
+        self.not_started = {program["name"]: program for program in programs}
+        self.test_filter = test_filter
+        self.scratch = scratch
+        self.waiting: queue.PriorityQueue[Job] = queue.PriorityQueue()
+        self.pool = concurrent.futures.ThreadPoolExecutor(PARALLEL)
+        self.results: list[concurrent.futures.Future[Result]] = []
+        # For each program, its jobs that have not passed.
+        self.not_passed: dict[str, set[str]] = {}
+
+    def start(self, name: str) -> None:
+        jobs = jobs_of(self.not_started.pop(name), self.test_filter)
+        self.not_passed[name] = {job.name for job in jobs}
+        for job in jobs:
+            self.waiting.put(job)
+            self.results.append(self.pool.submit(self.run_next))
+
+    def run_next(self) -> Result:
+        job = self.waiting.get()
+        result = run(job, self.scratch)
+        name = job.program["name"]
+        if not result.failed:
+            self.not_passed[name].remove(job.name)
+        if not self.not_passed[name] and not self.test_filter:
+            # This tells run_mutants.py that the program's tests pass with every guard in place.
+            (self.scratch / f"{name}.passed").touch()
+        with printing:
+            show(result)
+        return result
+
+    def wait(self) -> list[Result]:
+        self.pool.shutdown()
+        return [result.result() for result in self.results]
+
+
+def build_and_run(options: argparse.Namespace, scratch: pathlib.Path) -> list[Result]:
+    begin = time.monotonic()
+    chosen, test_filter = select(options.build, *options.words)
+    chosen.sort(key=rank)
+    runner = Runner(chosen, test_filter, scratch)
+    compiler = Compiler(options.build, options.compile, runner.start, say)
+    for number in STOP_SIGNALS:
+        # Under nohup, a run outlives its terminal.
+        if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:
+            signal.signal(number, lambda received, _: interrupted(received, compiler))
+    build = Result("the build")
+    times = ""
+    if options.compile:
+        batches = [{program["name"]: targets(options.build, program, test_filter)
+                    for program in batch} for _, batch in itertools.groupby(chosen, rank)]
+        if not compiler.compile(batches, os.environ.get("HALO_TEST_ALSO_BUILD", "").split()):
+            say("the build FAILED; only the programs that are linked still run")
+            left = ", ".join(runner.not_started)
+            build.failed.append("the build" + (f", so these did not run: {left}" if left else ""))
+        times = f"compiling ended after {time.monotonic() - begin:.0f} s, "
+    else:
+        for program in chosen:
+            runner.start(program["name"])
+    results = runner.wait()
+    print(f"\n{times}the tests ended after {time.monotonic() - begin:.0f} s")
+    return [*results, build]
+
+
 def main() -> int:
-    build, *words = sys.argv[1:]
-    pattern = " ".join(words)
-    chosen, test_filter = select(build, *words)
-    serial = [t for t in chosen if suites(t) & SERIAL_SUITES]
-    parallel = sorted((t for t in chosen if t not in serial),
-                      key=lambda t: (-t.get("priority", 0), bool(t["is_parallel"])))
-    signal.signal(signal.SIGINT, interrupted)
-    signal.signal(signal.SIGTERM, interrupted)
-    results = []
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--compile", type=int, default=0, metavar="JOBS",
+                        help="build what the tests need, with this many compilers")
+    parser.add_argument("build")
+    parser.add_argument("words", nargs="*", metavar="[SUITE] NAME")
+    options = parser.parse_args()
+    pattern = " ".join(options.words)
     with tempfile.TemporaryDirectory(prefix="halo-tests.") as scratch:
-        with concurrent.futures.ThreadPoolExecutor(PARALLEL) as pool:
-            jobs = [pool.submit(run, t, test_filter, scratch) for t in parallel]
-            for job in concurrent.futures.as_completed(jobs):
-                results.append(job.result())
-                show(results[-1])
-        for test in serial:
-            results.append(run(test, test_filter, scratch))
-            show(results[-1])
+        results = build_and_run(options, pathlib.Path(scratch))
     passed = sum(r.passed for r in results)
     failed = [name for r in results for name in r.failed]
     skipped = sum(len(r.skipped) for r in results)
     show_skipped(results)
     if not pattern:
-        show_left_out(build)
+        show_left_out(options.build)
     if failed:
         print("\nfailed tests:")
         for name in failed:

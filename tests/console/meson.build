@@ -2,5 +2,5 @@
 test('console', find_program('env'), args: ['node', files('run.mjs')],
   env: {'SERVER': halo_server.full_path(),
         'PACKAGES': meson.project_build_root() / 'tests/outside'},
-  protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 120, priority: 2,
+  protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 120, priority: 1,
   depends: [halo_server, outside_files])

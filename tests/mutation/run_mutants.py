@@ -9,9 +9,11 @@ flags and report format, so that it is one test program among the others: `Mutan
 
 Without a filter only a sample is taken out (sample.py); HALO_TEST_COMMITS (1) says how many
 commits count as recent. --list-killers prints the tests of the chosen guards and runs nothing.
+
+run_tests.py runs several shards of this program at once. Its folder HALO_TEST_PASSED has a file for
+each program that has passed as a whole; a test of such a program is not run as it is again.
 """
 
-import concurrent.futures
 import fnmatch
 import json
 import os
@@ -25,8 +27,6 @@ import sample
 
 GUARD = re.compile(r'\bGUARD(?:_AGAINST)?\(\s*"([a-z0-9_.-]+)"')
 SECONDS = 120
-# Most of the time a test waits for a server that it starts.
-PARALLEL = 3
 
 
 def guards_in_sources(source):
@@ -47,11 +47,15 @@ def guards_in_table(source):
 
 def programs(build):
     """Test programs that are GoogleTest's and are built, with what each needs to run."""
-    listing = subprocess.run(
-        ["meson", "introspect", "--tests", build], check=True, capture_output=True
-    )
-    tests = json.loads(listing.stdout)
+    tests = json.loads(pathlib.Path(build, "meson-info/intro-tests.json").read_text())
+    # No guard has its test in the suite deploy, whose program may be being linked right now.
+    tests = [t for t in tests if "halo:deploy" not in t["suite"]]
     return [t for t in tests if len(t["cmd"]) == 1 and os.path.exists(t["cmd"][0])]
+
+
+def has_passed(program):
+    folder = os.environ.get("HALO_TEST_PASSED")
+    return bool(folder) and pathlib.Path(folder, f"{program['name']}.passed").exists()
 
 
 def run(program, test_filter, mutant=None):
@@ -102,6 +106,8 @@ def judge(guard, test, where):
     for program in having.values():
         code, _ = run(program, test_filter, guard)
         if code != 0:
+            if has_passed(program):
+                return ""
             code, ran = run(program, test_filter)
             return "" if code == 0 and ran else f"{test} fails with the guard in place"
     return f"{test} passes without the guard"
@@ -127,15 +133,15 @@ def main():
     known = guards_in_sources(source)
     guards = sorted({*known, *rows})
     chosen = [g for g in guards if any(fnmatch.fnmatch(f"Mutants.{g}", p) for p in patterns)]
+    if "--gtest_filter" not in flags:
+        commits = int(os.environ.get("HALO_TEST_COMMITS", "1"))
+        chosen = sorted(sample.choose(source, known, commits) | (set(known) ^ set(rows)))
     if "--gtest_list_tests" in sys.argv:
         print("\n".join(f"Mutants.{guard}" for guard in chosen))
         return 0
     if "--list-killers" in sys.argv:
         print("\n".join(rows.get(guard, "") for guard in chosen))
         return 0
-    if "--gtest_filter" not in flags:
-        commits = int(os.environ.get("HALO_TEST_COMMITS", "1"))
-        chosen = sorted(sample.choose(source, known, commits) | (set(known) ^ set(rows)))
     where = holders(programs(build)) if chosen else {}
 
     def look_at(guard):
@@ -146,12 +152,12 @@ def main():
         return judge(guard, rows[guard], where)
 
     results = []
-    with concurrent.futures.ThreadPoolExecutor(PARALLEL) as pool:
-        for guard, problem in zip(chosen, pool.map(look_at, chosen)):
-            print(f"[ RUN      ] Mutants.{guard}", flush=True)
-            verdict = "[  FAILED  ]" if problem else "[       OK ]"
-            print(f"{verdict} Mutants.{guard} {problem}".rstrip(), flush=True)
-            results.append((guard, problem))
+    for guard in chosen:
+        print(f"[ RUN      ] Mutants.{guard}", flush=True)
+        problem = look_at(guard)
+        verdict = "[  FAILED  ]" if problem else "[       OK ]"
+        print(f"{verdict} Mutants.{guard} {problem}".rstrip(), flush=True)
+        results.append((guard, problem))
     output = flags.get("--gtest_output", "")
     if output.startswith("xml:"):
         report(output[4:], results)

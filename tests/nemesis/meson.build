@@ -12,7 +12,7 @@ nemesis_leader_test = executable('nemesis_leader_test', files('paused_leader_tes
   override_options: unoptimised,
   dependencies: [engine_support_dep, postgres_support_dep, engine_postgres_dep])
 test('nemesis_leader', nemesis_leader_test, protocol: 'gtest', suite: 'nemesis',
-  is_parallel: false, timeout: 300)
+  is_parallel: false, timeout: 300, priority: 2)
 
 subdir('next')
 subdir('sweep')

@@ -2,4 +2,5 @@
 test('operations', python, args: [files('../run_unittest.py'), meson.current_source_dir()],
   env: {'HALO_TEST_PROGRAMS': ':'.join([halo_server.full_path(), halo.full_path(),
                                         halo_shadow.full_path()])},
-  depends: [halo_server, halo, halo_shadow], protocol: 'gtest', suite: 'e2e', timeout: 300)
+  depends: [halo_server, halo, halo_shadow], protocol: 'gtest', suite: 'e2e',
+  is_parallel: false, timeout: 300, priority: 1)

@@ -4,4 +4,4 @@ sweep_test = executable('sweep_test',
   override_options: unoptimised,
   dependencies: [engine_support_dep, postgres_support_dep, engine_postgres_dep])
 test('sweep', sweep_test, protocol: 'gtest', suite: 'nemesis', is_parallel: false, timeout: 900,
-  priority: 1)
+  priority: 2)

@@ -1,0 +1,130 @@
+# shellcheck shell=bash
+# The apt packages that `./dev` needs, and how it installs them. `./dev` sources this file.
+# Names differ between releases; what is listed exists on all three.
+
+boost_package() {
+  local codename=
+  # shellcheck source=/dev/null
+  codename=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
+  case $codename in
+    bookworm) echo libboost1.81-dev ;;
+    *) echo libboost-dev ;;
+  esac
+}
+
+build_packages() {
+  echo g++ meson ninja-build pkgconf python3 ccache mold curl ca-certificates \
+    libpq-dev libpqxx-dev libssl-dev libabsl-dev libxxhash-dev libflatbuffers-dev \
+    flatbuffers-compiler "$(boost_package)" libyaml-cpp-dev prometheus-cpp-dev zlib1g-dev \
+    libspdlog-dev libfmt-dev libcli11-dev libgtest-dev libgmock-dev librapidcheck-dev \
+    libbenchmark-dev libcurl4-openssl-dev libre2-dev libicu-dev libsqlite3-dev libmimalloc-dev
+}
+postgres_packages() { echo postgresql postgresql-client; }
+# Debian 12 has promtool in the server's package; later releases give it one of its own.
+promtool_package() {
+  if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
+    echo prometheus
+  else
+    echo promtool
+  fi
+}
+test_packages() {
+  echo git pgbouncer nginx-light docker-registry libfaketime openssl sqlite3 rsyslog \
+    rsyslog-gnutls etcd-server wrk "$(promtool_package)"
+}
+patroni_packages() { echo patroni python3-etcd; }
+demo_packages() { echo docker-registry openssl; }
+deb_packages() { echo build-essential debhelper; }
+image_packages() { echo mmdebstrap umoci; }
+deploy_packages() { echo iproute2 python3-yaml zsh; }
+# clang-tidy 22 skips library headers and is several times faster. Not every release has it.
+clang_version() {
+  if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
+    echo 22
+  else
+    echo 19
+  fi
+}
+lint_packages() {
+  echo {clang,clang-tidy}-"$(clang_version)" clang-format-19 shellcheck flake8 mypy
+}
+fuzz_packages() { echo "clang-$(clang_version)" "libclang-rt-$(clang_version)-dev"; }
+outside_packages() { echo nodejs npm; }
+# Ubuntu has Chromium only as a snap. There the console's tests use a browser that is on PATH.
+console_packages() {
+  if grep -qx ID=debian /etc/os-release; then
+    echo chromium fonts-dejavu-core
+  fi
+}
+
+# Prints those of its arguments that are not installed. A command that is there by other means
+# counts for the package of its name: some machines bring a newer nginx or Node.js of their own.
+missing_packages() {
+  local installed package
+  installed=$(dpkg-query -W -f='${db:Status-Status} ${Package}\n' "$@" 2>/dev/null |
+    sed -n 's/^installed //p' || true)
+  for package in "$@"; do
+    if grep -qxF -- "$package" <<<"$installed"; then
+      continue
+    elif [[ $package == nginx-light ]] && command -v nginx >/dev/null; then
+      continue
+    elif [[ $package =~ ^(prometheus|promtool)$ ]] && command -v promtool >/dev/null; then
+      continue
+    elif [[ $package =~ ^(nodejs|npm)$ ]] && command -v npm >/dev/null; then
+      continue
+    fi
+    echo "$package"
+  done
+}
+
+# Installs what is missing of the packages named. Never touches apt when nothing is missing, so
+# that it is safe while servers run.
+setup() {
+  command -v dpkg-query >/dev/null ||
+    die "needs Debian 12, Debian 13 or Ubuntu 24.04: there is no dpkg here"
+  local missing
+  mapfile -t missing < <(missing_packages "$@")
+  if ((${#missing[@]} == 0)); then
+    return 0
+  fi
+  local as_root=()
+  if ((EUID != 0)); then
+    command -v sudo >/dev/null ||
+      die "these packages are missing, and installing needs root: ${missing[*]}"
+    as_root=(sudo)
+    [[ -t 0 ]] || as_root=(sudo -n)
+  fi
+  echo "dev: installing ${missing[*]}"
+  install_packages "${missing[@]}"
+}
+
+install_packages() {
+  # Packages of servers start them. Ours are private to a test or a run, so none may start: a
+  # policy-rc.d that says no is put in place for the time of the installation.
+  local policy=/usr/sbin/policy-rc.d status=0
+  local -a apt=("${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -q
+    -o DPkg::Lock::Timeout=600 -o Dpkg::Use-Pty=0)
+  if [[ ! -e $policy ]]; then
+    # shellcheck disable=SC2016
+    "${as_root[@]}" sh -c 'printf "#!/bin/sh\nexit 101\n" >"$1" && chmod 755 "$1"' sh "$policy"
+    # shellcheck disable=SC2064
+    trap "${as_root[*]} rm -f $policy" EXIT
+  fi
+  "${apt[@]}" update || echo "dev: apt-get update failed; going on with the lists there are" >&2
+  "${apt[@]}" install -y --no-install-recommends "$@" || status=$?
+  if [[ -n $(trap -p EXIT) ]]; then
+    "${as_root[@]}" rm -f "$policy"
+    trap - EXIT
+  fi
+  ((status == 0)) || die "apt could not install: $*"
+}
+
+# setup_for GROUP...: installs what is missing of each GROUP_packages.
+setup_for() {
+  local group packages=()
+  for group in "$@"; do
+    # shellcheck disable=SC2207
+    packages+=($("${group}_packages"))
+  done
+  setup "${packages[@]}"
+}
