@@ -1,7 +1,6 @@
 #include "api/cli/client.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdlib>
 
 #include <absl/strings/str_format.h>

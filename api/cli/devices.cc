@@ -2,6 +2,7 @@
 
 #include "api/cli/nouns.h"
 #include "api/cli/terminal.h"
+#include "api/common/quoting.h"
 #include "api/policy/policy.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
@@ -28,14 +29,6 @@ std::string DeviceState(const JsonValue& device) {
   }
   const auto expiry = engine::ParseTimestamp(TextAt(device, "expiresAt"));
   return expiry && *expiry < engine::SystemClock().Now() ? "expired" : "active";
-}
-
-std::string CommaList(const JsonValue& value, std::string_view path) {
-  std::string list;
-  for (const std::string& item : NamesAt(value, path)) {
-    list += (list.empty() ? "" : ",") + item;
-  }
-  return list;
 }
 
 absl::Status DevicesList(const DeviceFlags& flags, Format format, std::ostream& out) {
@@ -65,7 +58,7 @@ absl::Status DevicesShow(const DeviceFlags& flags, Format format, std::ostream& 
   }
   PrintTable({{"id", TextAt(answer, "device.id")},
               {"user", TextAt(answer, "device.userID")},
-              {"groups", CommaList(answer, "device.groups")},
+              {"groups", JoinTexts(NamesAt(answer, "device.groups"))},
               {"state", DeviceState(ValueAt(answer, "device"))},
               {"enrolled", TextAt(answer, "device.createdAt")},
               {"expires", TextAt(answer, "device.expiresAt")},
@@ -74,7 +67,7 @@ absl::Status DevicesShow(const DeviceFlags& flags, Format format, std::ostream& 
               {"hostname", TextAt(answer, "last.hostname")},
               {"ring", TextAt(answer, "last.ring")},
               {"release", TextAt(answer, "last.digest")},
-              {"drift", CommaList(answer, "last.drift")},
+              {"drift", JoinTexts(NamesAt(answer, "last.drift"))},
               {"last error", TextAt(answer, "last.lastError")}},
              out);
   return absl::OkStatus();

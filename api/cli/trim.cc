@@ -17,7 +17,6 @@
 #include "api/common/durable_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/disk.h"
-#include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/compactor.h"
 

@@ -32,6 +32,14 @@ std::string Substitute(
   return out;
 }
 
+std::string JoinTexts(const std::vector<std::string>& texts, std::string_view separator) {
+  std::string joined;
+  for (const std::string& text : texts) {
+    joined.append(joined.empty() ? "" : separator).append(text);
+  }
+  return joined;
+}
+
 std::string ShellWord(std::string_view text) {
   return IsWordWith(text, "-_.:/") ? std::string(text)
                                    : "'" + Substitute(text, {{"'", "'\\''"}}) + "'";

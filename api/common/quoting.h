@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace api {
 
@@ -15,6 +16,8 @@ bool IsWordWith(std::string_view text, std::string_view punctuation);
 // Replaces each placeholder by its value. A placeholder inside a value is left alone.
 std::string Substitute(std::string_view text,
                        std::initializer_list<std::pair<std::string_view, std::string_view>> values);
+
+std::string JoinTexts(const std::vector<std::string>& texts, std::string_view separator = ",");
 
 std::string ShellWord(std::string_view text);
 std::string PowerShellString(std::string_view text);

@@ -1,6 +1,5 @@
 #include "api/control/capability.h"
 
-#include "api/common/text_file.h"
 #include "api/control/expected_head.h"
 #include "api/control/handlers.h"
 #include "api/control/signed_routes.h"
@@ -19,15 +18,9 @@ std::vector<Flag> ControlCapability::Flags() {
                : absl::InvalidArgumentError(
                      "must be the hash of an audit entry, 64 hexadecimal digits");
   };
-  const auto read_key = [this](const std::string& path) -> absl::Status {
-    ASSIGN_OR_RETURN(const std::string pem, ReadSecretFile(path));
-    ASSIGN_OR_RETURN(const Ed25519Key key, Ed25519Key::FromPrivatePem(pem));
-    kill_key = {key};
-    return absl::OkStatus();
-  };
   return {{{"killswitch-key-file", "", "halo.killswitch_key_file", "FILE",
             "the Ed25519 key that signs the kill list (PEM)"},
-           read_key},
+           KeyFileTo(kill_key)},
           {{"expect-head", "", "", "HEX",
             "refuse to start unless the audit log has an entry with this hash"},
            set_head}};

@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "api/control/shared/kill_key.h"
 #include "api/dispatch/host.h"
+#include "api/identity/ed25519.h"
 
 namespace api {
 
@@ -14,7 +14,7 @@ struct SharedParts;
 struct ControlCapability {
   // The server starts only if the audit has an entry of this hash, in lower case. Empty: any audit.
   std::string expect_head;
-  std::optional<KillKey> kill_key;
+  std::optional<Ed25519Key> kill_key;
 
   std::vector<Flag> Flags();
   // Fails with kFailedPrecondition if the audit lacks `expect_head`. Blocks.

@@ -32,7 +32,7 @@ Response RefuseSignedList(const Request& request, const absl::Status& why) {
 }  // namespace
 
 void AddSignedKillRoutes(Host& host, const SharedParts& shared) {
-  const std::optional<KillKey>& key = shared.kill_key;
+  const std::optional<Ed25519Key>& key = shared.kill_key;
   if (!key) {
     const Immediate absent{
         [](const Call&) { return ControlError(404, "killswitch not configured"); }};
@@ -42,13 +42,13 @@ void AddSignedKillRoutes(Host& host, const SharedParts& shared) {
     }
     return;
   }
-  Response pem = TextResponse(200, key->key.PublicPem());
+  Response pem = TextResponse(200, key->PublicPem());
   pem.content_type = "application/x-pem-file";
   host.routes.Add({{Method::kGet, kPublicKeyPath, Access::kPublic,
                     Immediate{[pem](const Call&) { return pem; }}}});
 
   GatewayGate& gate = shared.gateways;
-  KillSigner& signer = host.Keep<KillSigner>(key->key);
+  KillSigner& signer = host.Keep<KillSigner>(*key);
   KillPush& push = host.Keep<KillPush>(host, signer);
   for (const SignedRoute& route : kSignedRoutes) {
     const auto show = [&gate, &signer, &push, route](const Call& call, const ProvenView& view) {

@@ -1,7 +1,6 @@
 #include "api/dispatch/parameters.h"
 
 #include <algorithm>
-#include <cctype>
 #include <functional>
 #include <memory>
 #include <string>

@@ -4,7 +4,6 @@
 #include "api/identity/bearer.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
-#include "engine/base/text.h"
 
 namespace api {
 

@@ -7,6 +7,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/quoting.h"
 #include "api/policy/views.h"
 #include "engine/base/status_message.h"
 
@@ -121,9 +122,7 @@ void WriteRollout(const policy::Policy& policy, const policy::Document& rollout,
                   const absl::StatusOr<std::string>& state) {
   std::string rings;
   if (const auto* experiment = policy.FindExperiment(TextAt(rollout.json, "experiment"))) {
-    for (const std::string& ring : experiment->rings) {
-      rings += (rings.empty() ? "" : ",") + ring;
-    }
+    rings = JoinTexts(experiment->rings);
   }
   json.BeginObject();
   json.Key("rollout").Value(rollout.json);

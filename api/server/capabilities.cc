@@ -2,8 +2,6 @@
 
 #include "api/control/budgets/capability.h"
 #include "api/control/console/capability.h"
-#include "api/control/console/self_service.h"
-#include "api/control/fleet/scripts.h"
 #include "api/control/requests/capability.h"
 #include "api/control/shared/parts.h"
 #include "api/openapi/capability.h"
@@ -18,9 +16,10 @@ const SharedParts& InstallSharedParts(const Capabilities& settings, Host& host) 
   auto& authorizer = host.Keep<Authorizer>(host, refusals);
   get<CredentialsCapability>(settings).Install(host, limiter);
   GatewayGate& gateways = get<GatewayCapability>(settings).Install(host, limiter);
-  return host.Keep<SharedParts>(SharedParts{
-      limiter, refusals, authorizer, gateways, get<PortalCapability>(settings).portal,
-      get<ControlCapability>(settings).kill_key, get<ScimCapability>(settings).provisioning()});
+  return host.Keep<SharedParts>(
+      SharedParts{limiter, refusals, authorizer, gateways, get<PortalCapability>(settings).portal,
+                  get<ControlCapability>(settings).kill_key, get<EvidenceCapability>(settings),
+                  get<ScimCapability>(settings).provisioning()});
 }
 
 }  // namespace
@@ -28,13 +27,11 @@ const SharedParts& InstallSharedParts(const Capabilities& settings, Host& host) 
 // Each line gets what it needs from the lines above it, so a wrong order does not compile.
 absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& settings, Host& host) {
   using std::get;
-  const auto& evidence = get<EvidenceCapability>(settings);
   const auto& people = get<PeopleCapability>(settings);
 
   const SharedParts& shared = InstallSharedParts(settings, host);
   InstallKillsAndAudit(host, shared);
-  policy::Watcher* policy = get<PolicyCapability>(settings).Install(host, shared, evidence);
-  AddEnrollmentScripts(host, shared.portal);
+  policy::Watcher* policy = get<PolicyCapability>(settings).Install(host, shared);
   ReleaseCache* releases = get<ReleasesCapability>(settings).Install(host, shared.portal);
   get<ScimCapability>(settings).Install(host, shared);
   const Fleet& fleet = get<FleetCapability>(settings).Install(host, shared, releases);
@@ -51,7 +48,7 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   InstallOpenApi(host);
 
   get<MaintenanceCapability>(settings).Install(host);
-  RETURN_IF_ERROR(get<ControllerCapability>(settings).Install(host, shared, evidence, policy));
+  RETURN_IF_ERROR(get<ControllerCapability>(settings).Install(host, shared, policy));
   return policy;
 }
 

@@ -48,7 +48,6 @@ class SchemaIndex {
  private:
   absl::Status AddNames(const JsonObject& schema, std::string& base, const SchemaPlace& place,
                         SchemaDialect dialect);
-  absl::Status AddParts(const JsonObject& schema, const SchemaPlace& place, SchemaDialect dialect);
 
   const JsonValue& document_;
   absl::flat_hash_map<std::string, SchemaPlace> named_;  // By URI, or URI # anchor.

@@ -3,6 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/doctor/checks.h"
+#include "api/common/quoting.h"
 #include "api/common/replica_name.h"
 #include "api/common/text_file.h"
 #include "engine/base/status_macros.h"
@@ -20,14 +21,6 @@ absl::StatusOr<Inspection> InspectDatabase(const StorageFlags& store) {
   options.insecure_tls = store.insecure_tls;
   options.application_name = "halo";
   return engine::postgres::Inspect(options);
-}
-
-std::string Listed(const std::vector<std::string>& items) {
-  std::string list;
-  for (const std::string& item : items) {
-    list.append(list.empty() ? "" : ", ").append(item);
-  }
-  return list;
 }
 
 void JudgeSettings(const Inspection& found, Findings& findings) {
@@ -54,8 +47,8 @@ void JudgeSettings(const Inspection& found, Findings& findings) {
        {Grade::kWarn, "database", "the standbys are asynchronous, so a failover can undo a kill",
         "Set synchronous_standby_names, and start servers with --require-synchronous."}},
       {!found.pending_migrations.empty(),
-       {Grade::kWarn, "database", "migrations are pending: " + Listed(found.pending_migrations),
-        kMigrate}},
+       {Grade::kWarn, "database",
+        "migrations are pending: " + JoinTexts(found.pending_migrations, ", "), kMigrate}},
       {!found.vacuums,
        {Grade::kWarn, "database", "autovacuum is off, so heartbeats and leases bloat their tables",
         "Turn autovacuum on."}},
@@ -71,7 +64,7 @@ void JudgeSettings(const Inspection& found, Findings& findings) {
        {Grade::kWarn, "disk", "an inactive replication slot keeps WAL on the database's disk",
         "Start its consumer, or drop it with pg_drop_replication_slot."}},
       {!found.missing_rights.empty(),
-       {Grade::kFail, "rights", "the role lacks " + Listed(found.missing_rights),
+       {Grade::kFail, "rights", "the role lacks " + JoinTexts(found.missing_rights, ", "),
         "Run `halo-server migrate --grant-to ROLE` as the owner."}},
       {found.can_edit_journal,
        {Grade::kWarn, "rights", "the role may update halo_journal, which a server never does",

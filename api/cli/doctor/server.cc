@@ -3,8 +3,6 @@
 #include <charconv>
 #include <sstream>
 
-#include <absl/strings/str_format.h>
-
 #include "api/cli/client.h"
 #include "api/cli/doctor/checks.h"
 #include "api/common/json_path.h"

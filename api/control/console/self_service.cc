@@ -1,5 +1,4 @@
-#include "api/control/console/self_service.h"
-
+#include "api/control/console/capability.h"
 #include "api/control/console/profile.h"
 #include "api/control/fleet/launchers.h"
 #include "api/control/handlers.h"

@@ -1,9 +1,7 @@
 #include "api/control/controller/capability.h"
 
 #include "api/control/controller/leader.h"
-#include "api/control/shared/evidence_flags.h"
 #include "api/control/shared/parts.h"
-#include "api/policy/watcher.h"
 
 namespace api {
 namespace {
@@ -35,20 +33,19 @@ absl::Status ControllerCapability::Check() const {
 }
 
 absl::Status ControllerCapability::Install(Host& host, const SharedParts& shared,
-                                           const EvidenceCapability& settings,
                                            const policy::Watcher* watcher) const {
   if (!is_enabled) {
     host.metrics.emplace_back([](Samples& samples) { AddControllerMetrics({}, samples); });
     return absl::OkStatus();
   }
   auto& source = host.Keep<std::unique_ptr<evidence::Source>>();
-  ASSIGN_OR_RETURN(source, evidence::OpenClickHouse(settings.clickhouse));
+  ASSIGN_OR_RETURN(source, evidence::OpenClickHouse(shared.evidence.clickhouse));
   using controller::KillSwitch;
   controller::Setup setup{
       .evidence = source.get(),
       .kill_switch = shared.kill_key ? KillSwitch::kServed : KillSwitch::kNotConfigured,
       .policy_directory = watcher == nullptr ? "" : watcher->directory(),
-      .verdicts_file = settings.verdicts_file};
+      .verdicts_file = shared.evidence.verdicts_file};
   RETURN_IF_ERROR(options.Apply(setup));
   auto& runner = host.Keep<controller::Controller>(std::move(setup));
   const auto tick = [&runner, watcher](controller::TermStore& store) {

@@ -4,14 +4,11 @@
 
 #include "api/control/controller/options.h"
 #include "api/dispatch/host.h"
+#include "api/policy/watcher.h"
 
 namespace api {
 
-struct EvidenceCapability;
 struct SharedParts;
-namespace policy {
-class Watcher;
-}  // namespace policy
 
 struct ControllerCapability {
   bool is_enabled = false;
@@ -20,8 +17,7 @@ struct ControllerCapability {
   std::vector<Flag> Flags();
   // Refuses a clone's settings before the store is opened. Fails as Options::Apply does.
   absl::Status Check() const;
-  absl::Status Install(Host& host, const SharedParts& shared, const EvidenceCapability& settings,
-                       const policy::Watcher* watcher) const;
+  absl::Status Install(Host& host, const SharedParts& shared, const policy::Watcher* watcher) const;
 };
 
 }  // namespace api

@@ -1,9 +1,9 @@
 #include "api/control/export/capability.h"
 
 #include "api/common/json.h"
-#include "api/common/text_file.h"
 #include "api/control/export/forwarder.h"
 #include "api/control/export/signer.h"
+#include "api/control/shared/flags.h"
 #include "engine/base/logging.h"
 
 namespace api {
@@ -64,16 +64,11 @@ std::vector<Flag> ExportCapability::Flags() {
     ASSIGN_OR_RETURN(config, ReadAuditConfig(path, variable));
     return absl::OkStatus();
   };
-  const auto read_key = [this](const std::string& path) -> absl::Status {
-    ASSIGN_OR_RETURN(const std::string pem, ReadSecretFile(path));
-    ASSIGN_OR_RETURN(signing_key, Ed25519Key::FromPrivatePem(pem));
-    return absl::OkStatus();
-  };
   return {{{"audit-config", "", "", "FILE", "the sinks that receive the audit log (JSON)"},
            read_config},
           {{"audit-signing-key-file", "", "", "FILE",
             "the Ed25519 key that signs the head of the audit log (PEM)"},
-           read_key},
+           KeyFileTo(signing_key)},
           {{"audit-checkpoint-interval", "", "", "DURATION",
             "how often the head is signed if it has moved, 100ms to 24h (5m)"},
            DurationIn(checkpoint_interval, "100ms", "24h")}};

@@ -53,6 +53,7 @@ const Fleet& FleetCapability::Install(Host& host, const SharedParts& shared,
   host.admission.AddGate(
       host.Keep<DeviceGate>(host.store, parts.limiter, parts.provisioning, fleet_token_hash));
   host.admission.AddGate(host.Keep<EnrollmentGate>(parts.limiter));
+  AddEnrollmentScripts(host, shared.portal);
   using std::bind_front;
   const auto fleet = std::cref(parts);
   host.routes.Add({

@@ -27,6 +27,8 @@ struct Fleet {
 Read FleetRead(const std::function<absl::StatusOr<Response>(const Call&, const FleetView&)>& show,
                Provisioning provisioning = {});
 
+// scripts.cc: the enrollment scripts, and the key that signs releases.
+void AddEnrollmentScripts(Host& host, const Portal& portal);
 // launch.cc
 Prepared PrepareLaunch(const Fleet& fleet, const Call& call);
 // report.cc

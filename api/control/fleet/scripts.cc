@@ -1,8 +1,7 @@
-#include "api/control/fleet/scripts.h"
-
 #include <absl/strings/str_format.h>
 
 #include "api/common/quoting.h"
+#include "api/control/fleet/handlers.h"
 #include "api/control/fleet/launchers.h"
 #include "api/control/fleet/scripts_generated.h"
 #include "api/http/problem.h"

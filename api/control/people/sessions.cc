@@ -3,6 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json_path.h"
+#include "api/common/quoting.h"
 #include "api/control/shared/roles.h"
 #include "api/dispatch/commit.h"
 #include "api/identity/secrets.h"
@@ -118,7 +119,7 @@ absl::Status Sessions::Stamp(Call& call, Cookie& session) const {
         .records = {},
         .audit = AuditDraftOf(call, "login", "",
                               {{"admin", call.caller.is_admin ? "true" : "false"},
-                               {"roles", RolesText(call.caller)}}),
+                               {"roles", JoinTexts(call.caller.roles)}}),
         .audits_alone = true};
   };
   const absl::Status status = Commit(store_.committer(), propose, call.request->deadline());

@@ -1,10 +1,8 @@
 #include "api/control/policy/capability.h"
 
 #include "api/control/policy/handlers.h"
-#include "api/control/shared/evidence_flags.h"
 #include "api/control/shared/parts.h"
 #include "api/policy/unenforced.h"
-#include "api/policy/watcher.h"
 #include "engine/base/guard.h"
 
 namespace api {
@@ -61,13 +59,12 @@ std::vector<Flag> PolicyCapability::Flags() {
            TextTo(directory)}};
 }
 
-policy::Watcher* PolicyCapability::Install(Host& host, const SharedParts& shared,
-                                           const EvidenceCapability& evidence) const {
+policy::Watcher* PolicyCapability::Install(Host& host, const SharedParts& shared) const {
   auto* watcher = directory.empty() ? nullptr : &host.Keep<policy::Watcher>(directory);
   host.routes.SetPolicy(watcher);
   using std::bind_front;
   host.metrics.emplace_back(bind_front(AddPolicyMetrics, watcher));
-  const std::string& verdicts_file = evidence.verdicts_file;
+  const std::string& verdicts_file = shared.evidence.verdicts_file;
   host.routes.Add({
       {Method::kGet, "/api/v1/harnesses", Access::kSession, Immediate{ListHarnesses}},
       {Method::kGet, "/api/v1/whoami", Access::kSession,

@@ -3,7 +3,6 @@
 #include <absl/cleanup/cleanup.h>
 
 #include "api/dispatch/idempotency.h"
-#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/sha256.h"

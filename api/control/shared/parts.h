@@ -2,9 +2,7 @@
 
 #pragma once
 
-#include "api/control/shared/gateway_gate.h"
-#include "api/control/shared/kill_key.h"
-#include "api/control/shared/portal.h"
+#include "api/control/shared/flags.h"
 #include "api/control/shared/provisioning.h"
 #include "api/control/shared/roles.h"
 
@@ -16,7 +14,8 @@ struct SharedParts {
   Authorizer& authorizer;
   GatewayGate& gateways;
   const Portal& portal;  // It is empty without `--portal-config`.
-  const std::optional<KillKey>& kill_key;
+  const std::optional<Ed25519Key>& kill_key;
+  const EvidenceCapability& evidence;
   Provisioning provisioning;
 };
 

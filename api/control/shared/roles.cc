@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "api/common/quoting.h"
 #include "api/dispatch/commit.h"
 #include "api/policy/assign.h"
 #include "engine/base/guard.h"
@@ -34,14 +35,6 @@ std::vector<std::string> PermissionNames(const Caller& caller) {
     }
   }
   return names;
-}
-
-std::string RolesText(const Caller& caller) {
-  std::string text;
-  for (const std::string& role : caller.roles) {
-    text += (text.empty() ? "" : ",") + role;
-  }
-  return text;
 }
 
 Authorizer::Authorizer(Host& host, RefusalAudit& refusals)
@@ -84,7 +77,7 @@ std::optional<Denial> Authorizer::Check(Access access, const Call& call) {
                    {{"route", route},
                     {"method", std::string(request.method_name())},
                     {"need", need},
-                    {"roles", RolesText(call.caller)}});
+                    {"roles", JoinTexts(call.caller.roles)}});
   return Denial{
       RefuseRequest(request, ProblemCode::kPermissionDenied, need + " permission required"),
       [this, entry](engine::Deadline deadline) { refusals_.Record(entry, deadline); }};

@@ -13,8 +13,6 @@ namespace api {
 bool IsRole(std::string_view name);
 // Returns the names of the caller's permissions.
 std::vector<std::string> PermissionNames(const Caller& caller);
-// Returns the caller's roles with commas, as the audit has them.
-std::string RolesText(const Caller& caller);
 
 // Thread-safe; never blocks.
 class Authorizer {

@@ -1,6 +1,5 @@
 #include "api/control/tokens/capability.h"
 
-#include "api/common/text_file.h"
 #include "api/control/tokens/revocations.h"
 #include "api/control/tokens/routes.h"
 
@@ -36,14 +35,9 @@ void AddExchangeRoutes(Host& host, const Route::Action& action) {
 }  // namespace
 
 std::vector<Flag> TokensCapability::Flags() {
-  const auto read_key = [this](const std::string& path) -> absl::Status {
-    ASSIGN_OR_RETURN(const std::string pem, ReadSecretFile(path));
-    ASSIGN_OR_RETURN(workload_key, Ed25519Key::FromPrivatePem(pem));
-    return absl::OkStatus();
-  };
   return {{{"workload-key-file", "", "halo.workload_key_file", "FILE",
             "the Ed25519 key that signs the credentials of workloads and agents (PEM)"},
-           read_key}};
+           KeyFileTo(workload_key)}};
 }
 
 void TokensCapability::Install(Host& host, const SharedParts& shared,

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/quoting.h"
 #include "api/control/tokens/subjects.h"
 #include "api/dispatch/commit.h"
 #include "api/identity/user_id.h"
@@ -17,14 +18,6 @@ std::string LifetimeText(std::int64_t seconds) {
   return (seconds < 3600 ? "" : absl::StrFormat("%dh", seconds / 3600)) +
          (seconds < 60 ? "" : absl::StrFormat("%dm", seconds / 60 % 60)) +
          absl::StrFormat("%ds", seconds % 60);
-}
-
-std::string AuditList(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) {
-    text.append(text.empty() ? "" : ",").append(name);
-  }
-  return text;
 }
 
 // A login after a logout is dated `ended + 1` until the clock passes that. A credential that is
@@ -158,10 +151,10 @@ absl::StatusOr<std::string> WhyRevoked(const Credential& credential,
 void DescribeIssued(const Credential& credential, engine::AuditDraft& entry) {
   entry.details["ttl"] = LifetimeText(credential.expires_at - credential.issued_at);
   entry.details["expires"] = engine::FormatTimestamp({credential.expires_at * 1'000'000});
-  entry.details["groups"] = AuditList(credential.groups);
+  entry.details["groups"] = JoinTexts(credential.groups);
   if (!credential.actors.empty()) {
     entry.details["jti"] = credential.jti;
-    entry.details["models"] = AuditList(credential.models);
+    entry.details["models"] = JoinTexts(credential.models);
   }
 }
 
