@@ -74,8 +74,8 @@ class ExportFile {
       return engine::DiskError("renaming " + aside_.string());
     }
     file_ = engine::Fd();
-    return SyncFolderOf(path_) ? absl::OkStatus()
-                               : engine::SyncError("syncing the folder of " + path_.string());
+    const std::string above = path_.has_parent_path() ? path_.parent_path().string() : ".";
+    return SyncFolder(above) ? absl::OkStatus() : engine::SyncError("syncing " + above);
   }
 
  private:

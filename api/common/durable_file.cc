@@ -1,7 +1,5 @@
 #include "api/common/durable_file.h"
 
-#include <filesystem>
-
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -26,10 +24,9 @@ absl::Status ReplaceFile(const std::string& path, const std::string& draft, std:
   return absl::OkStatus();
 }
 
-bool SyncFolderOf(const std::string& path) {
-  const std::string name = std::filesystem::path(path).parent_path() / ".";
-  const engine::Fd folder(open(name.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  return folder.get() >= 0 && fsync(folder.get()) == 0;
+bool SyncFolder(const std::string& folder) {
+  const engine::Fd file(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return file.get() >= 0 && fsync(file.get()) == 0;
 }
 
 }  // namespace api

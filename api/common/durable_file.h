@@ -14,7 +14,7 @@ namespace api {
 absl::Status ReplaceFile(const std::string& path, const std::string& draft, std::string_view bytes,
                          const std::string& what);
 
-// Makes the name of a new or renamed file durable. Sets errno if it returns false.
-bool SyncFolderOf(const std::string& path);
+// Makes the names of new or renamed files durable. Sets errno if it returns false.
+bool SyncFolder(const std::string& folder);
 
 }  // namespace api

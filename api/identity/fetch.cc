@@ -39,8 +39,10 @@ absl::Status FollowRedirect(const std::string& location, TransferRequest& reques
 
 bool IsSecureUrl(std::string_view url) {
   const auto [scheme, host, port] = OriginOfUrl(std::string(url));
-  return IsHttpUrl(url) &&
-         (scheme == "https" || host == "localhost" || host == "127.0.0.1" || host == "[::1]");
+  // libcurl also reads `127.1` as an address of this machine, which other parsers may not.
+  const bool is_local = (host == "localhost" || host == "127.0.0.1" || host == "[::1]") &&
+                        url.starts_with("http://" + host);
+  return IsHttpUrl(url) && (scheme == "https" || is_local);
 }
 
 absl::StatusOr<std::string> ReadBearerFile(const std::string& path) {

@@ -132,8 +132,12 @@ bool KeySource::FetchOnce(engine::Duration& retry_after) {
   if (!keys.ok()) {
     if (!stop_) {
       failed_.fetch_add(1, std::memory_order_relaxed);
-      engine::Log(engine::Severity::kWarning, "an issuer's keys could not be fetched",
-                  {{"url", options_.fetch.url}, {"error", engine::MessageOf(keys.status())}});
+      const bool is_of_workloads = options_.workload_lifetime.has_value();
+      engine::Log(engine::Severity::kWarning,
+                  is_of_workloads ? "the keys of a workload issuer cannot be fetched"
+                                  : "an issuer's keys could not be fetched",
+                  {{is_of_workloads ? "issuer" : "url", options_.fetch.url},
+                   {"error", engine::MessageOf(keys.status())}});
     }
     return false;
   }

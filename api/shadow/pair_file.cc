@@ -14,9 +14,9 @@
 namespace api::shadow {
 namespace {
 
-absl::Status SyncName(const std::string& path) {
-  return SyncFolderOf(path) ? absl::OkStatus()
-                            : engine::DiskError("cannot sync the folder of " + path);
+absl::Status SyncFolderOf(const std::string& path) {
+  const std::string name = std::filesystem::path(path).parent_path();
+  return SyncFolder(name) ? absl::OkStatus() : engine::DiskError("cannot sync " + name);
 }
 
 std::string TextInRow(const std::string& row, std::string_view name) {
@@ -33,7 +33,7 @@ absl::Status AppendLines(const std::string& path, std::string_view text) {
   ASSIGN_OR_RETURN(const std::uint64_t size, engine::FileSize(file.get()));
   char last = '\n';
   if (size == 0) {
-    RETURN_IF_ERROR(SyncName(path));
+    RETURN_IF_ERROR(SyncFolderOf(path));
   } else if (!text.empty()) {
     RETURN_IF_ERROR(engine::ReadAt(file.get(), &last, 1, size - 1).status());
   }
@@ -50,7 +50,7 @@ absl::Status AppendLines(const std::string& path, std::string_view text) {
 }
 
 absl::Status RenameDurably(const std::string& from, const std::string& to) {
-  return rename(from.c_str(), to.c_str()) == 0 ? SyncName(to)
+  return rename(from.c_str(), to.c_str()) == 0 ? SyncFolderOf(to)
                                                : engine::DiskError("cannot write " + to);
 }
 

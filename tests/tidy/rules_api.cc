@@ -59,13 +59,15 @@ std::string BuildFolderOf(const SourceTree& tree, const std::string& path) {
   return folder;
 }
 
-// Maps the name of each dependency that a folder of api declares to that folder.
+// Maps the name of each library and dependency that a folder of api declares to that folder.
 std::map<std::string, std::string> DeclaredInApi(const SourceTree& tree) {
   std::map<std::string, std::string> folders;
   for (const SourceFile& file : tree.files) {
     if (file.Folder().starts_with("api/") && file.FileName() == "meson.build") {
       for (const std::string& line : file.lines) {
-        if (const std::size_t end = line.find(" = declare_dependency("); end != std::string::npos) {
+        const std::size_t end =
+            std::min(line.find(" = declare_dependency("), line.find(" = static_library("));
+        if (end != std::string::npos) {
           folders[line.substr(0, end)] = file.Folder();
         }
       }
@@ -99,7 +101,8 @@ Violations CheckApiLayers(const SourceTree& tree) {
       continue;
     }
     const std::string folder = FolderAt(file.path, 1);
-    if (folder.empty() ? file.path.ends_with(".h") : std::ranges::count(kApiFolders, folder) == 0) {
+    if (folder.empty() ? file.IsCpp() && file.path != "api/third_party_net.cc"
+                       : std::ranges::count(kApiFolders, folder) == 0) {
       violations.push_back(file.path + ":1: it lies in no layer of api");
     }
     for (const Include& include : IncludesOf(file)) {

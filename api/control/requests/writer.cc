@@ -45,9 +45,7 @@ PolicyWriter::PolicyWriter(Store& store, proposals::Repository repository,
     : store_(store),
       repository_(std::move(repository)),
       policy_(policy),
-      // Routes get half of a pool's threads.
-      pool_(2 * (kDecisionThreads + (has_repository() ? CloneTurns::kPlaces : 0)),
-            kMaxWaitingDecisions) {
+      pool_(kDecisionThreads + (has_repository() ? CloneTurns::kPlaces : 0), kMaxWaitingDecisions) {
   if (has_repository()) {
     retries_.emplace("effects", std::chrono::seconds(1), [this] { RetryDue(); });
   }

@@ -75,7 +75,7 @@ TEST(IsSecureUrlTest, HttpIsForThisMachine) {
   for (const char* bad :
        {"", "https://", "http://a.example", "http://localhost.example", "http://127.0.0.1.example",
         "ftp://localhost", "https:///x", "http://localhost@a.example", "https://user@a.example",
-        "https://a b", "HTTPS://a.example", "http://localhost\\@a.example"}) {
+        "https://a b", "HTTPS://a.example", "http://127.1", "http://localhost\\@a.example"}) {
     EXPECT_FALSE(IsSecureUrl(bad)) << bad;
   }
 }
