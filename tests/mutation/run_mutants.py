@@ -59,7 +59,7 @@ def has_passed(program):
 
 
 def run(program, test_filter, mutant=None):
-    """The exit code, and whether any test ran."""
+    """The exit code, and whether any test ran to an end."""
     environment = {**os.environ, **program.get("env", {})}
     if mutant:
         environment["HALO_MUTANT"] = mutant
@@ -74,7 +74,7 @@ def run(program, test_filter, mutant=None):
             check=False,
         )
     except subprocess.TimeoutExpired:
-        return 1, True  # It hangs: that is a failure too.
+        return 1, False  # It hangs: that is a failure too.
     ran = re.search(rb"\[==========\] Running ([0-9]+) test", done.stdout)
     return done.returncode, bool(ran) and int(ran.group(1)) > 0
 
@@ -104,9 +104,9 @@ def judge(guard, test, where):
         return f"there is no test {test}"
     test_filter = f"*{test}*"
     for program in having.values():
-        code, _ = run(program, test_filter, guard)
+        code, ran = run(program, test_filter, guard)
         if code != 0:
-            if has_passed(program):
+            if ran and has_passed(program):
                 return ""
             code, ran = run(program, test_filter)
             return "" if code == 0 and ran else f"{test} fails with the guard in place"

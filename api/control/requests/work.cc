@@ -33,7 +33,6 @@ bool MayBeSameField(const proposals::Edit& a, const proposals::Edit& b) {
 }  // namespace
 
 EffectWork EffectWork::FromJson(std::string_view text) {
-  using TextAt;
   const JsonValue json = ParseJson(text, JsonNumbers::kNearest, true).value.value_or(nullptr);
   EffectWork work{{TextAt(json, "actor"),
                    TextAt(json, "action"),

@@ -51,7 +51,6 @@ JsonObject ClaimsOfCredential(const Credential& credential) {
 }
 
 Credential CredentialOfClaims(const JsonValue& claims) {
-  using TextAt;
   const auto seconds = [&claims](const char* name) {
     const std::int64_t* number = ValueAt(claims, name).if_int64();
     return number != nullptr && *number > 0 ? *number : 0;
