@@ -19,7 +19,8 @@ fuzzed_parts = {
     'http': ['gzip', 'id_random', 'problem', 'request', 'response', 'router', 'scim_error', 'trace',
              'transport_parser'],
     'dispatch': ['parameters'],
-    'control/scim': ['change', 'group_change', 'group_name', 'input', 'representation', 'user_change'],
+    'control/scim': ['change', 'group_change', 'group_name', 'input', 'representation',
+                     'user_change'],
   },
   'credentials': {
     'identity': ['base64', 'base64url', 'keys', 'secrets', 'signatures', 'token',

@@ -58,6 +58,7 @@ bool IsOnePlace(const std::string& folder, const std::string& other) {
   // The tests of the commands `import`, `export` and `doctor` run the programs.
   static const std::set<std::pair<std::string, std::string>> kParts = {
       {"engine/file", "engine/sqlite"},
+      {"api/control/policy", "api/policy"},
       {"api/main", "api/import"},
       {"api/main", "engine/postgres"},
       {"api/cli/doctor", "engine/postgres"}};
