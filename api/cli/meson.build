@@ -1,5 +1,5 @@
 cli_needs = [projections_dep, schemas_dep, file_dep, engine_postgres_dep, http_client_dep,
-             identity_dep, policy_dep, rollouts_dep, export_dep, crypto_dep]
+             identity_dep, policy_dep, policy_actions_dep, control_dep, crypto_dep]
 cli_lib = static_library('cli',
   files('audit_copy.cc', 'audit_proof.cc', 'signed_chain.cc'),
   files('audit.cc', 'backup.cc', 'cat.cc', 'client.cc', 'devices.cc', 'diff.cc', 'journal.cc',

@@ -1,20 +1,24 @@
 # The control plane. The kill switch and the audit are at its top.
-subdir('shared')
+foreach folder : ['shared', 'policy', 'releases', 'fleet', 'people', 'tokens', 'scim', 'budgets',
+                  'export', 'controller', 'requests', 'console']
+  subdir(folder)
+endforeach
+top_sources = files('audit.cc', 'audit_monitor.cc', 'audit_page.cc', 'capability.cc',
+  'expected_head.cc', 'kill.cc', 'kill_push.cc', 'kill_signer.cc', 'signed_routes.cc', 'streams.cc')
 
-control_lib = static_library('control',
-  files('audit.cc', 'audit_monitor.cc', 'audit_page.cc', 'capability.cc', 'expected_head.cc',
-        'kill.cc', 'kill_push.cc', 'kill_signer.cc', 'signed_routes.cc', 'streams.cc'),
-  include_directories: root_inc, dependencies: [pch_dep, control_shared_dep])
-control_dep = declare_dependency(link_with: control_lib, dependencies: control_shared_dep)
-
-subdir('policy')
-subdir('releases')
-subdir('fleet')
-subdir('people')
-subdir('tokens')
-subdir('scim')
-subdir('budgets')
-subdir('export')
-subdir('controller')
-subdir('requests')
-subdir('console')
+# A unit spends about five seconds on templates that all of these folders use, so they share three.
+# `halo` needs only the first.
+control_units = {
+  'control': [shared_sources, top_sources, policy_routes_sources, export_sources,
+              controller_sources],
+  'control_fleet': [releases_sources, fleet_sources, embedded_scripts, requests_sources,
+                    console_sources],
+  'control_people': [people_sources, tokens_sources, scim_sources, budgets_sources],
+}
+control_needs = [dispatch_dep, http_client_dep, policy_actions_dep]
+control_libs = [web_files_lib]
+foreach name, sources : control_units
+  control_libs += static_library(name, sources, override_options: quick_to_compile,
+    include_directories: root_inc, dependencies: [pch_dep, control_needs, icu_dep, re2_dep])
+endforeach
+control_dep = declare_dependency(link_with: control_libs, dependencies: control_needs)

@@ -1,5 +1,5 @@
 # `halo-server import` and `export`: foreign formats, and the checks of a copy.
-import_needs = [controller_dep, identity_dep, resource_routes_dep, scim_dep]
+import_needs = [control_dep, identity_dep, resource_routes_dep]
 import_lib = static_library('import',
   files('checker.cc', 'halos.cc', 'halos_audit.cc', 'halos_controller.cc', 'halos_fleet.cc',
         'halos_governance.cc', 'halos_people.cc', 'import.cc', 'journal_builder.cc', 'lines.cc'),

@@ -23,4 +23,4 @@ halo_shadow = executable('halo-shadow', files('halo_shadow.cc'), install: true,
 
 halo = executable('halo', files('controller_command.cc', 'halo.cc', 'signals.cc'), install: true,
   cpp_args: '-DHALO_VERSION="' + meson.project_version() + '"',
-  override_options: quick_to_compile, dependencies: [pch_dep, cli_dep, cli11_dep, controller_dep])
+  override_options: quick_to_compile, dependencies: [pch_dep, cli_dep, cli11_dep, control_dep])

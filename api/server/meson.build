@@ -1,7 +1,5 @@
 # The server as a class; main files and tests run it.
-capabilities_dep = [control_dep, feed_dep, openapi_dep, policy_routes_dep, releases_dep,
-                    console_dep, tokens_dep, resource_routes_dep, scim_dep,
-                    budgets_dep, export_dep, controller_dep]
+capabilities_dep = [control_dep, feed_dep, openapi_dep, resource_routes_dep]
 server_lib = static_library('server',
   files('access_log.cc', 'async_log.cc', 'capabilities.cc', 'core_metrics.cc', 'credentials.cc',
         'metrics.cc', 'process_metrics.cc', 'request_facts.cc', 'server.cc',

@@ -1,5 +1,5 @@
 # The cases of the control plane, over real server processes.
-plane_needs = [people_dep, openapi_support_dep, server_support_dep]
+plane_needs = [control_dep, openapi_support_dep, server_support_dep]
 plane_args = ['-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"']
 plane_lib = static_library('plane', files('plane.cc'), link_with: common_lib,
   override_options: unoptimised, cpp_args: plane_args, dependencies: plane_needs)

@@ -50,15 +50,6 @@ std::string WhyForbidden(const std::string& file, const std::string& header) {
   return "";
 }
 
-// Returns the nearest folder above `path` that has a meson.build.
-std::string BuildFolderOf(const SourceTree& tree, const std::string& path) {
-  std::filesystem::path folder = std::filesystem::path(path).parent_path();
-  while (!folder.empty() && !tree.Has((folder / "meson.build").string())) {
-    folder = folder.parent_path();
-  }
-  return folder;
-}
-
 // Maps the name of each library and dependency that a folder of api declares to that folder.
 std::map<std::string, std::string> DeclaredInApi(const SourceTree& tree) {
   std::map<std::string, std::string> folders;
@@ -68,7 +59,7 @@ std::map<std::string, std::string> DeclaredInApi(const SourceTree& tree) {
         const std::size_t end =
             std::min(line.find(" = declare_dependency("), line.find(" = static_library("));
         if (end != std::string::npos) {
-          folders[line.substr(0, end)] = file.Folder();
+          folders[line.substr(0, end)] = FolderAt(file.path, 1);
         }
       }
     }
@@ -76,15 +67,15 @@ std::map<std::string, std::string> DeclaredInApi(const SourceTree& tree) {
   return folders;
 }
 
-// Returns the pairs of a build folder and one whose headers its sources include.
+// Returns the pairs of a folder and one whose headers its sources include.
 std::set<std::pair<std::string, std::string>> IncludedInApi(const SourceTree& tree) {
   std::set<std::pair<std::string, std::string>> included;
   for (const SourceFile& file : tree.files) {
     if (file.IsUnder("api") && file.IsCpp()) {
-      const std::string from = BuildFolderOf(tree, file.path);
+      const std::string from = FolderAt(file.path, 1);
       for (const Include& include : IncludesOf(file)) {
         if (include.path.starts_with("api/")) {
-          included.emplace(from, BuildFolderOf(tree, include.path));
+          included.emplace(from, FolderAt(include.path, 1));
         }
       }
     }
@@ -127,14 +118,15 @@ Violations CheckApiBuildFiles(const SourceTree& tree) {
     if (!file.IsUnder("api") || file.FileName() != "meson.build") {
       continue;
     }
+    const std::string own = FolderAt(file.path, 1);
     for (std::size_t i = 0; i < file.lines.size(); ++i) {
       const std::string place = absl::StrFormat("%s:%d: ", file.path, i + 1);
       if (file.lines[i].find("../") != std::string::npos) {
         violations.push_back(place + "a source is compiled by its own folder or a parent");
       }
       for (const auto& [name, folder] : declared) {
-        if (FindWord(file.lines[i], name) != std::string::npos && folder != file.Folder() &&
-            !included.contains({file.Folder(), folder})) {
+        if (FindWord(file.lines[i], name) != std::string::npos && folder != own &&
+            !included.contains({own, folder})) {
           violations.push_back(absl::StrFormat("%sno source includes a header of %s", place, name));
         }
       }

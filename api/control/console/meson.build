@@ -1,3 +1,7 @@
+# The routes of the web console, and of what a user has and may ask for.
+console_sources = files('capability.cc', 'changed_lists.cc', 'changes.cc', 'kinds.cc', 'pages.cc',
+  'profile.cc', 'reach.cc', 'search.cc', 'self_service.cc', 'summary.cc', 'users.cc')
+
 # The pages have a library of their own, so that an edit of one compiles nothing else.
 web_header = custom_target('web_generated.h', output: 'web_generated.h', depfile: 'web.d',
   command: [python, embed, '@OUTPUT@', 'api::web',
@@ -5,13 +9,3 @@ web_header = custom_target('web_generated.h', output: 'web_generated.h', depfile
 generated_headers += web_header
 web_files_lib = static_library('web_files', files('web_files.cc'), web_header,
   include_directories: root_inc)
-
-# The routes of the web console, and of what a user has and may ask for.
-console_needs = [fleet_dep, people_dep, requests_dep, tokens_dep]
-console_lib = static_library('console',
-  files('capability.cc', 'changed_lists.cc', 'changes.cc', 'kinds.cc', 'pages.cc', 'reach.cc',
-        'profile.cc', 'search.cc', 'self_service.cc', 'summary.cc', 'users.cc'),
-  override_options: quick_to_compile,
-  include_directories: root_inc, dependencies: [pch_dep, console_needs])
-console_dep = declare_dependency(link_with: [console_lib, web_files_lib],
-  dependencies: console_needs)

@@ -1,2 +1,2 @@
 cases += files('routes_test.cc', 'store_test.cc', 'window_test.cc')
-needs += [budgets_dep]
+needs += [control_dep]

@@ -3,4 +3,4 @@ cases += files('clickhouse.cc', 'documents.cc', 'site.cc', '../export/receiver.c
                'crash_test.cc', 'evidence_test.cc', 'killed_leader_test.cc',
                'known_results_test.cc', 'leader_test.cc', 'outbox_test.cc', 'rollouts_test.cc',
                'statistics_test.cc', 'verdicts_test.cc')
-needs += [controller_dep, file_dep, memory_dep]
+needs += [control_dep, file_dep, memory_dep]

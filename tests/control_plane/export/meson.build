@@ -1,3 +1,3 @@
 cases += files('config_test.cc', 'fixture.cc', 'formats_test.cc', 'heads_test.cc', 'receiver.cc',
                'relay.cc', 'sinks_test.cc', 'syslog_test.cc', 'threads_test.cc')
-needs += [export_dep, file_dep, ssl_dep]
+needs += [control_dep, file_dep, ssl_dep]

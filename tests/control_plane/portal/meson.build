@@ -1,2 +1,2 @@
 cases += files('enroll_script_test.cc', 'launchers_test.cc', 'portal_test.cc')
-needs += [fleet_dep]
+needs += [control_dep]
