@@ -37,7 +37,7 @@ TEST(WorkersTest, ThreadsStartWithTheWorkAndEndWithoutIt) {
   };
   Workers workers(3, 20, 1, std::chrono::milliseconds(10));
   for (int round = 0; round < 2; ++round) {
-    ASSERT_TRUE(support::Eventually([&] { return running() == 0; }));
+    ASSERT_TRUE(support::WaitFor([&] { return running() == 0; }, support::Soon()));
     const auto together = std::make_shared<std::latch>(4);
     for (int i = 0; i < 3; ++i) {
       ASSERT_TRUE(workers.Run([together] { together->arrive_and_wait(); }));
