@@ -141,7 +141,10 @@ std::optional<Timestamp> ParseTimestamp(std::string_view text) {
                        &error)) {
     return std::nullopt;
   }
-  return Timestamp{absl::ToUnixMicros(time)};
+  constexpr std::int64_t kFirst = -62'167'219'200'000'000;  // The year 0 begins.
+  constexpr std::int64_t kLast = 253'402'300'799'999'999;   // The year 9999 ends.
+  // An offset or a leap second can lead into a year that RFC 3339 cannot write.
+  return Timestamp{std::clamp(absl::ToUnixMicros(time), kFirst, kLast)};
 }
 
 }  // namespace engine
