@@ -11,7 +11,7 @@ project('halo', 'cpp',
 cpp = meson.get_compiler('cpp')
 # The builds of `./dev run` and `./dev test`, which are tuned for the time they take to compile.
 everyday_build = get_option('buildtype') == 'debugoptimized' and not meson.is_subproject()
-# For code that no request runs through. -Og compiles faster than -O0 does.
+# For code whose speed the everyday build does not need. -Og compiles faster than -O0.
 quick_to_compile = everyday_build ? ['optimization=g'] : []
 
 project_args = ['-DBOOST_ASIO_SEPARATE_COMPILATION', '-DBOOST_ASIO_NO_DEPRECATED',

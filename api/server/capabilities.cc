@@ -24,7 +24,7 @@ const SharedParts& InstallSharedParts(const Capabilities& settings, Host& host) 
 
 }  // namespace
 
-// Each line gets what it needs from the lines above it, so a wrong order does not compile.
+// Each line gets what it needs from the lines above it, so it cannot come too early.
 absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& settings, Host& host) {
   using std::get;
   const auto& people = get<PeopleCapability>(settings);
