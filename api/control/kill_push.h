@@ -33,7 +33,7 @@ class KillPush : public EventFeed, public std::enable_shared_from_this<KillPush>
     engine::Deadline answer_by = engine::Deadline::Infinite();
   };
 
-  void OnLastStreamClosed() override;
+  void OnLastStreamClosed() override ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool IsOutdated() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnNewView();
   // Returns false once the server stops.

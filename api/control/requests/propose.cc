@@ -161,7 +161,7 @@ Blocking ProposalAction(PolicyWriter& owner) {
   };
   return owner.Action(check, [](PolicyWriter& writer, const Call& call) {
     EffectWork work;
-    const StepDecision verdict{PlanProposal(Plan, writer, call, work)};
+    StepDecision verdict{PlanProposal(Plan, writer, call, work)};
     // The step finds the stored answer of an Idempotency-Key.
     const auto end = writer.EndAfter(&call, [&](const engine::DecideContext&) { return verdict; });
     return end ? *end : writer.Run(call, work);
