@@ -8,6 +8,7 @@ After a SUITE, it selects among the tests of that suite.
 
 import fnmatch
 import functools
+import functools
 import json
 import os
 import pathlib
@@ -36,10 +37,11 @@ def is_script(program: Program) -> bool:
     return any(word.endswith((".py", ".mjs")) for word in program["cmd"])
 
 
-def sources(build: str, program: Program) -> list[str]:
+@functools.cache
+def sources(build: str, executable: str) -> list[str]:
     """The texts of the sources under tests/ that are linked into a program."""
     commands = subprocess.check_output(
-        ["ninja", "-C", build, "-t", "commands", os.path.relpath(program["cmd"][0], build)],
+        ["ninja", "-C", build, "-t", "commands", os.path.relpath(executable, build)],
         text=True)
     units = [pathlib.Path(build, unit).read_text()
              for unit in re.findall(r" -c (\S*tests/\S+)$", commands, re.MULTILINE)]
@@ -60,7 +62,7 @@ def script_tests(program: Program) -> list[str]:
 def has_test(build: str, program: Program, pattern: str) -> bool:
     if is_script(program):
         return bool(fnmatch.filter(script_tests(program), pattern))
-    texts = sources(build, program)
+    texts = sources(build, program["cmd"][0])
     names = [".".join(test) for text in texts for test in TEST.findall(text)]
     # A parameterised test is `Prefix/Suite.Case/Parameter`; the outer parts are made at run time.
     parts = [part for part in pattern.split("/") if "." in part] or pattern.split("/")
