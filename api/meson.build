@@ -3,6 +3,7 @@
 # Libraries that are headers only are compiled once.
 third_party_lib = static_library('third_party',
   files('third_party_net.cc'),
+  override_options: quick_to_compile,
   include_directories: root_inc, dependencies: [boost_dep, threads_dep])
 third_party_dep = declare_dependency(link_with: third_party_lib,
   dependencies: [boost_dep, threads_dep])

@@ -8,7 +8,6 @@ After a SUITE, it selects among the tests of that suite.
 
 import fnmatch
 import functools
-import functools
 import json
 import os
 import pathlib

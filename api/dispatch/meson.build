@@ -4,6 +4,7 @@ dispatch_lib = static_library('dispatch',
         'event_feed.cc', 'flag.cc', 'idempotency.cc', 'leader_job.cc', 'listing.cc',
         'mutation.cc', 'parameters.cc', 'past.cc', 'readiness.cc', 'recent.cc', 'seal.cc',
         'snapshots.cc', 'store.cc', 'store_response.cc', 'ticker.cc', 'workers.cc'),
+  override_options: quick_to_compile,
   include_directories: root_inc, link_with: version_lib,
   dependencies: [pch_dep, engine_dep, http_dep, identity_dep, projections_dep, schemas_dep])
 dispatch_dep = declare_dependency(link_with: dispatch_lib, include_directories: root_inc,

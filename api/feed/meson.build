@@ -2,6 +2,7 @@
 feed_lib = static_library('feed',
   files('backlog.cc', 'capability.cc', 'feed.cc', 'records.cc', 'watch.cc', 'watch_event.cc',
         'watch_stream.cc'),
+  override_options: quick_to_compile,
   include_directories: root_inc,
   dependencies: [pch_dep, dispatch_dep, projections_dep, resource_routes_dep])
 feed_dep = declare_dependency(link_with: feed_lib, include_directories: root_inc,

@@ -1,22 +1,22 @@
 # The programs, and how they are configured.
+main_needs = [engine_postgres_dep, file_dep, import_dep, server_dep]
 main_lib = static_library('main_config',
   files('config_file.cc', 'database_metrics.cc', 'database_url.cc',
         'entities.cc', 'flag_rules.cc',
         'identity_config.cc', 'identity_yaml.cc', 'listeners.cc', 'log_config.cc',
         'serve_config.cc', 'settings.cc', 'shutdown_limit.cc', 'signals.cc',
         'tracing_config.cc', 'values.cc', 'variables.cc', 'yaml_reader.cc'),
+  files('copy_ends.cc', 'export_command.cc', 'import_command.cc', 'unimported.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
-  dependencies: [pch_dep, engine_postgres_dep, server_dep, yaml_dep])
-main_dep = declare_dependency(link_with: main_lib, dependencies: [engine_postgres_dep, server_dep])
+  dependencies: [pch_dep, main_needs, yaml_dep])
+main_dep = declare_dependency(link_with: main_lib, dependencies: main_needs)
 
-copy_commands = files('copy_ends.cc', 'export_command.cc', 'import_command.cc', 'unimported.cc')
-halo_server = executable('halo-server', files('halo_server.cc'), copy_commands,
+halo_server = executable('halo-server', files('halo_server.cc'),
   install: true,
   include_directories: root_inc,
   override_options: quick_to_compile,
-  dependencies: [allocator_dep, pch_dep, cli11_dep, engine_postgres_dep, file_dep, import_dep,
-                 main_dep, memory_dep])
+  dependencies: [allocator_dep, pch_dep, cli11_dep, main_dep, memory_dep])
 
 halo_shadow = executable('halo-shadow', files('halo_shadow.cc'), install: true,
   override_options: quick_to_compile, dependencies: [pch_dep, main_dep, shadow_dep])

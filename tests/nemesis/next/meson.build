@@ -5,7 +5,6 @@ subdir('migrations')
 halo_server_next = executable('halo-server-next',
   files('../../../api/main/halo_server.cc', '../../../engine/postgres/migration_file.cc',
         'own_level.cc'),
-  copy_commands,
   next_migrations,
   include_directories: [include_directories('.'), root_inc],
   override_options: quick_to_compile,
