@@ -1,4 +1,4 @@
-# What a capability is made of: routes, flags, credentials, the store's lanes, background work.
+# Capabilities use this framework for routes, flags, credentials, the store and background work.
 dispatch_lib = static_library('dispatch',
   files('admission.cc', 'caller.cc', 'commit.cc', 'cursor.cc', 'dispatcher.cc',
         'event_feed.cc', 'flag.cc', 'idempotency.cc', 'leader_job.cc', 'listing.cc',
