@@ -209,7 +209,9 @@ def run(job: Job, scratch: pathlib.Path) -> Result:
         ended = f"signal {-process.returncode}"
     if result.ran() < job.expected and not ended:
         ended = f"{result.ran()} of {job.expected} tests ran"
-    if (process.returncode != 0 or ended) and not result.failed:
+    if ended and result.failed:
+        result.failed[-1] += f" ({ended})"
+    elif (process.returncode != 0 or ended) and not result.failed:
         result.failed.append(f"{job.name} ({ended or f'exit code {process.returncode}'})")
     return result
 

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <functional>
-#include <latch>
 #include <memory>
 #include <optional>
 #include <string>
@@ -97,6 +96,49 @@ class HookedEngine final : public engine::Engine {
   engine::Mutex on_rows_mutex_;
   std::function<void(std::vector<engine::Record>&)> on_rows_ ABSL_GUARDED_BY(on_rows_mutex_);
   HookedPresence presence_{*this};
+};
+
+// Holds every caller of a hook until it opens, which it does at the latest when it is destroyed.
+// The server's own threads call hooks too, also after a test has ended, so the hook shares the
+// state.
+class Gate {
+ public:
+  Gate() = default;
+  Gate(const Gate&) = delete;
+  Gate& operator=(const Gate&) = delete;
+  ~Gate() { Open(); }
+
+  HookedEngine::Hook Hook() const {
+    return [state = state_] {
+      engine::MutexLock lock(state->mutex);
+      state->has_caller = true;
+      state->changed.SignalAll();
+      while (!state->is_open) {
+        state->changed.Wait(state->mutex);
+      }
+      return absl::OkStatus();
+    };
+  }
+  void WaitForCaller() const {
+    engine::MutexLock lock(state_->mutex);
+    while (!state_->has_caller) {
+      state_->changed.Wait(state_->mutex);
+    }
+  }
+  void Open() const {
+    engine::MutexLock lock(state_->mutex);
+    state_->is_open = true;
+    state_->changed.SignalAll();
+  }
+
+ private:
+  struct State {
+    engine::Mutex mutex;
+    engine::CondVar changed;
+    bool has_caller ABSL_GUARDED_BY(mutex) = false;
+    bool is_open ABSL_GUARDED_BY(mutex) = false;
+  };
+  const std::shared_ptr<State> state_ = std::make_shared<State>();
 };
 
 // One answer, waited for.

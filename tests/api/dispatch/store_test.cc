@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <filesystem>
+#include <latch>
 
 #include "api/dispatch/readiness.h"
 #include "engine/base/reason.h"
@@ -327,17 +328,14 @@ TEST(ReadinessTest, AfterTheFirstProbeItKnows) {
 TEST(ReadinessTest, AProberThatIsStuckCountsForNothing) {
   HookedEngine engine;
   ASSERT_OK_AND_ASSIGN(const auto store, OpenStore(engine));
-  std::latch release(1);
-  engine.SetReady([&release] {
-    release.wait();
-    return absl::OkStatus();
-  });
+  const dispatch_test::Gate gate;
+  engine.SetReady(gate.Hook());
   ReadinessOptions options = Quick();
   options.max_age = std::chrono::milliseconds(1);
   Readiness readiness(*store, options);
   readiness.SetServing();
   EXPECT_EQ(readiness.Get().reason, "the store has not answered in time");
-  release.count_down();
+  gate.Open();
 }
 
 TEST(ReadinessTest, AStoreThatTakesNoWritesIsNotReady) {

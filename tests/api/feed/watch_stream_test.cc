@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <latch>
 
 #include <gmock/gmock.h>
 
@@ -88,15 +87,14 @@ TEST(WatchStreamTest, ABacklogTakesNoThreadOfWrites) {
   writer.Write(1, 1);
   Half half(engine);
   // What writes wait for has its only thread to itself; the backlog comes all the same.
-  std::latch release(1);
-  ASSERT_TRUE(half.workers().Run([&release] { release.wait(); }));
+  const dispatch_test::Gate gate;
+  ASSERT_TRUE(half.workers().Run([hold = gate.Hook()] { hold().IgnoreError(); }));
   const auto from_start = half.Watch(kBoth, half.StartToken());
   const auto has_record = [&] {
     return std::ranges::any_of(ParseEvents(from_start->Next().bytes),
                                [](const Event& event) { return !event.data.empty(); });
   };
   EXPECT_TRUE(support::WaitFor(has_record, engine::Deadline::After(std::chrono::seconds(5))));
-  release.count_down();
 }
 
 TEST(WatchStreamTest, OnlyOperatorsSeePlaces) {

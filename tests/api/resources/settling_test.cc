@@ -121,12 +121,12 @@ TEST(SettlingTest, TriesAgainWhatTheStoreRefused) {
     Fill(life);
   }
   Life more(engine, {"validation"});
-  std::atomic<int> begun = 0;
-  engine.SetBeforeBegin([&begun] {
-    return ++begun < 3 ? absl::UnavailableError("the store is away") : absl::OkStatus();
+  const auto begun = std::make_shared<std::atomic<int>>(0);
+  engine.SetBeforeBegin([begun] {
+    return ++*begun < 3 ? absl::UnavailableError("the store is away") : absl::OkStatus();
   });
   EXPECT_EQ(more.Settle(), 70U);
-  EXPECT_GE(begun, 3);
+  EXPECT_GE(*begun, 3);
 }
 
 }  // namespace

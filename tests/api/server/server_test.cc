@@ -2,7 +2,6 @@
 
 #include <filesystem>
 #include <fstream>
-#include <latch>
 #include <set>
 #include <vector>
 
@@ -19,6 +18,7 @@
 namespace api {
 namespace {
 
+using dispatch_test::Gate;
 using dispatch_test::HookedEngine;
 using dispatch_test::MakeRequest;
 using dispatch_test::Slot;
@@ -203,11 +203,8 @@ TEST_F(ServerTest, AForceDeleteIsLoggedBeforeAndAfter) {
 
 TEST_F(ServerTest, AThousandParkedReadsNeedNoThreads) {
   Start();
-  std::latch release(1);
-  engine_.SetAfterRead([&release] {
-    release.wait();
-    return absl::OkStatus();
-  });
+  const Gate gate;
+  engine_.SetAfterRead(gate.Hook());
   ASSERT_TRUE(support::WaitFor(HasAllThreads, support::Soon()));
   std::vector<Slot> slots(1000);
   const auto park = [&](std::size_t from, std::size_t to) {
@@ -220,20 +217,16 @@ TEST_F(ServerTest, AThousandParkedReadsNeedNoThreads) {
   park(10, 1000);
   EXPECT_EQ(ThreadsOfThisProcess(), threads);
   EXPECT_FALSE(slots.front().Answered());
-  release.count_down();
+  gate.Open();
   for (Slot& slot : slots) {
     EXPECT_EQ(slot.Wait().status, 200);
   }
-  engine_.SetAfterRead(nullptr);
 }
 
 TEST_F(ServerTest, AThousandParkedWritesNeedNoThreads) {
   Start();
-  std::latch release(1);
-  engine_.SetBeforeBegin([&release] {
-    release.wait();
-    return absl::OkStatus();
-  });
+  const Gate gate;
+  engine_.SetBeforeBegin(gate.Hook());
   ASSERT_TRUE(support::WaitFor(HasAllThreads, support::Soon()));
   std::vector<Slot> slots(1000);
   const auto park = [&](std::size_t from, std::size_t to) {
@@ -248,7 +241,7 @@ TEST_F(ServerTest, AThousandParkedWritesNeedNoThreads) {
   const std::size_t threads = ThreadsOfThisProcess();
   park(10, 1000);
   EXPECT_EQ(ThreadsOfThisProcess(), threads);
-  release.count_down();
+  gate.Open();
   for (Slot& slot : slots) {
     EXPECT_EQ(slot.Wait().status, 201);
   }
@@ -258,19 +251,11 @@ TEST_F(ServerTest, AThousandParkedWritesNeedNoThreads) {
 // Case 92.
 TEST_F(ServerTest, WhatIsInFlightIsAnsweredBeforeTheEnd) {
   Start({.health_listen = "127.0.0.1:0"});
-  std::latch in_flight(1);
-  std::latch release(1);
-  std::atomic<int> reads{0};
-  engine_.SetAfterRead([&] {
-    if (reads++ == 0) {
-      in_flight.count_down();
-    }
-    release.wait();
-    return absl::OkStatus();
-  });
+  const Gate gate;
+  engine_.SetAfterRead(gate.Hook());
   HttpResponse late;
   engine::Thread client("client", [&] { late = Get(kClusters); });
-  in_flight.wait();
+  gate.WaitForCaller();
   bool whole = false;
   engine::Thread drainer("drainer", [&] { whole = server_->Drain(support::Soon()); });
   ASSERT_TRUE(support::WaitFor(
@@ -279,7 +264,7 @@ TEST_F(ServerTest, WhatIsInFlightIsAnsweredBeforeTheEnd) {
                std::string::npos;
       },
       support::Soon()));
-  release.count_down();
+  gate.Open();
   client.Join();
   drainer.Join();
   EXPECT_TRUE(whole);
