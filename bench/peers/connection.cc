@@ -25,7 +25,8 @@ void Connection::Finish::operator()(pg_conn* connection) const {
   PQfinish(connection);
 }
 
-Connection::Connection(const std::string& url) : connection_(PQconnectdb(url.c_str())) {
+Connection::Connection(const std::string& url, Statements statements)
+    : connection_(PQconnectdb(url.c_str())), statements_(statements) {
   if (PQstatus(connection_.get()) != CONNECTION_OK) {
     Die();
   }
@@ -45,7 +46,7 @@ void Connection::Run(const std::string& sql) {
   PQclear(result);
 }
 
-Answer Connection::Ask(const std::string& sql, const std::vector<std::string>& parameters) {
+const std::string& Connection::PreparedName(const std::string& sql) {
   auto known = prepared_.find(sql);
   if (known == prepared_.end()) {
     const std::string name = absl::StrFormat("s%d", prepared_.size());
@@ -56,14 +57,21 @@ Answer Connection::Ask(const std::string& sql, const std::vector<std::string>& p
     PQclear(result);
     known = prepared_.emplace(sql, name).first;
   }
+  return known->second;
+}
+
+Answer Connection::Ask(const std::string& sql, const std::vector<std::string>& parameters) {
   std::vector<const char*> values;
   values.reserve(parameters.size());
   for (const std::string& parameter : parameters) {
     values.push_back(parameter.c_str());
   }
-  PGresult* const result =
-      PQexecPrepared(connection_.get(), known->second.c_str(), static_cast<int>(values.size()),
-                     values.data(), nullptr, nullptr, 0);
+  const int count = static_cast<int>(values.size());
+  PGresult* const result = statements_ == Statements::kPrepared
+                               ? PQexecPrepared(connection_.get(), PreparedName(sql).c_str(), count,
+                                                values.data(), nullptr, nullptr, 0)
+                               : PQexecParams(connection_.get(), sql.c_str(), count, nullptr,
+                                              values.data(), nullptr, nullptr, 0);
   const ExecStatusType status = PQresultStatus(result);
   if (status != PGRES_TUPLES_OK && status != PGRES_COMMAND_OK) {
     Die();

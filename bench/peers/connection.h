@@ -1,4 +1,4 @@
-// One connection of a relational program: prepared statements with text parameters.
+// One connection of a relational program: statements with text parameters.
 //
 // One thread. Blocks on the server; ends the program on any error.
 
@@ -31,13 +31,16 @@ class Answer {
   std::unique_ptr<pg_result, Clear> result_;
 };
 
+// A pooler in transaction mode keeps no prepared statements.
+enum class Statements { kPrepared, kUnprepared };
+
 class Connection {
  public:
-  explicit Connection(const std::string& url);
+  explicit Connection(const std::string& url, Statements statements = Statements::kPrepared);
 
   // Runs statements without parameters.
   void Run(const std::string& sql);
-  // Prepares the statement the first time it sees it. Without rows where it returns none.
+  // With kPrepared it prepares the statement the first time it sees it. The answer may lack rows.
   Answer Ask(const std::string& sql, const std::vector<std::string>& parameters);
   // Sends lines of COPY's text format to the table; `next` appends some to its argument, and
   // nothing once there are no more.
@@ -55,6 +58,7 @@ class Connection {
 
  private:
   [[noreturn]] void Die() const;
+  const std::string& PreparedName(const std::string& sql);
   void BeginCopy(const std::string& table);
   void SendLines(std::string_view lines);
   void EndCopy();
@@ -63,6 +67,7 @@ class Connection {
     void operator()(pg_conn* connection) const;
   };
   std::unique_ptr<pg_conn, Finish> connection_;
+  Statements statements_;
   std::map<std::string, std::string, std::less<>> prepared_;  // Names, by text.
 };
 

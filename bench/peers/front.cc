@@ -17,9 +17,16 @@ namespace {
 
 constexpr std::size_t kMaxQueue = 4096;
 
-std::string KindOf(std::string_view plural) {
+// Returns null if neither the fleet nor a stock server has such a kind.
+const projections::EntityDescriptor* FindKind(std::string_view plural) {
+  static const projections::Registry stock = projections::Registry::Stock();
   const auto kind = std::ranges::find(FleetKinds(), plural, &projections::EntityDescriptor::plural);
-  return kind == FleetKinds().end() ? "" : kind->kind;
+  return kind == FleetKinds().end() ? stock.FindPlural(plural) : &*kind;
+}
+
+std::string KindOf(std::string_view plural) {
+  const projections::EntityDescriptor* const kind = FindKind(plural);
+  return kind == nullptr ? "" : kind->kind;
 }
 
 std::string IdOf(const api::Request& request) {
@@ -61,11 +68,29 @@ api::Response Show(RelationalClient& client, const api::Request& request) {
   return document.empty() ? NotFound() : api::JsonResponse(200, std::move(document));
 }
 
-// Of `{"spec":...}`.
-api::Response Patch(RelationalClient& client, const api::Request& request) {
+// The spec is the last member of every body that we send.
+std::string SpecIn(std::string_view body) {
+  constexpr std::string_view kMember = "\"spec\":";
+  const std::size_t begin = body.find(kMember) + kMember.size();
+  return std::string(body.substr(begin, body.rfind('}') - begin));
+}
+
+api::Response Create(RelationalClient& client, const api::Request& request) {
+  const projections::EntityDescriptor* const kind = FindKind(request.PathParameter("plural"));
+  if (kind == nullptr) {
+    return NotFound();
+  }
+  constexpr std::string_view kLabels = "\"labels\":";
   const std::string_view body = request.body();
-  const std::size_t begin = body.find(':') + 1;
-  const std::string spec(body.substr(begin, body.rfind('}') - begin));
+  const std::string name(Between(body, "\"name\":\"", "\""));
+  const std::string labels(
+      body.find(kLabels) == std::string_view::npos ? "" : Between(body, kLabels, ",\"spec\":"));
+  const std::string id = client.Create(*kind, name, labels, SpecIn(body));
+  return api::JsonResponse(201, absl::StrFormat(R"({"id":"%s"})", id));
+}
+
+api::Response Patch(RelationalClient& client, const api::Request& request) {
+  const std::string spec = SpecIn(request.body());
   const std::int32_t generation =
       client.Patch(KindOf(request.PathParameter("plural")), IdOf(request), CallerOf(request), spec);
   return generation == 0
@@ -85,10 +110,11 @@ api::Response Report(RelationalClient& client, const api::Request& request) {
 
 }  // namespace
 
-ClientPool::ClientPool(const std::string& url, int connections) : workers_(connections, kMaxQueue) {
+ClientPool::ClientPool(const std::string& url, int connections, Statements statements)
+    : workers_(connections, kMaxQueue) {
   engine::MutexLock lock(mutex_);
   for (int i = 0; i < connections; ++i) {
-    idle_.push_back(std::make_unique<RelationalClient>(url));
+    idle_.push_back(std::make_unique<RelationalClient>(url, statements));
   }
 }
 
@@ -108,8 +134,8 @@ void ClientPool::Run(std::function<void(RelationalClient& client)> work) {
 
 RelationalFront::RelationalFront(const std::string& relational_url, const FrontOptions& options)
     : transport_(api::TransportOptions{}),
-      readers_(relational_url, options.readers),
-      writers_(relational_url, options.writers) {
+      readers_(relational_url, options.readers, options.statements),
+      writers_(relational_url, options.writers, options.statements) {
   for (const Workload& list : Workloads(FleetSize())) {
     searches_.emplace(list.search, list);
   }
@@ -131,6 +157,7 @@ void RelationalFront::AddRoutes() {
   Handle(api::Method::kGet, base + "{plural}", list);
   Handle(api::Method::kGet, base + "{parents}/{parent_id}/{plural}", list);
   Handle(api::Method::kGet, base + "{plural}/{id}", Show);
+  Handle(api::Method::kPost, base + "{plural}", Create);
   Handle(api::Method::kPatch, base + "{plural}/{id}", Patch);
   Handle(api::Method::kPut, base + "{plural}/{id}/statuses", Report);
 }

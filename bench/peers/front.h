@@ -4,8 +4,8 @@
 // connection each, which run the seed's statements (bench/peers/relational.h); writes have threads
 // of their own, so that they never wait for one behind lists. It does nothing else that a server
 // does: no credentials, no log, no metrics, no look at what it is sent; the searches of the
-// comparison are known to it beforehand, and answers to writes have the generation only. Each helps
-// the relational side.
+// comparison are known to it beforehand, and answers to writes have the generation or the id only.
+// Each helps the relational side.
 
 #pragma once
 
@@ -29,7 +29,7 @@ namespace bench {
 class ClientPool {
  public:
   // Ends the program when it cannot connect.
-  ClientPool(const std::string& url, int connections);
+  ClientPool(const std::string& url, int connections, Statements statements);
 
   // `work` gets a connection that nobody else uses.
   void Run(std::function<void(RelationalClient& client)> work);
@@ -43,13 +43,14 @@ class ClientPool {
 struct FrontOptions {
   int readers = 1;  // Connections.
   int writers = 1;
+  Statements statements = Statements::kPrepared;
 };
 
 // Serves from construction to destruction. Thread-safe.
 class RelationalFront {
  public:
   // Over the tables of this database; ends the program when it cannot. Routes and headers are those
-  // of a halo-server with FleetConfig().
+  // of a halo-server with FleetConfig(). It also creates and shows clusters.
   RelationalFront(const std::string& relational_url, const FrontOptions& options);
   ~RelationalFront();
   RelationalFront(const RelationalFront&) = delete;

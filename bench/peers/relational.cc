@@ -138,7 +138,8 @@ void AppendDocument(const Answer& resources, int row, const Related& related, st
 
 }  // namespace
 
-RelationalClient::RelationalClient(const std::string& url) : connection_(url) {
+RelationalClient::RelationalClient(const std::string& url, Statements statements)
+    : connection_(url, statements) {
   connection_.Run("set timezone = 'UTC'");
 }
 

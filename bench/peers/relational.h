@@ -10,10 +10,12 @@
 // A write is a transaction that locks the resource's row first, as it reads it, and reads what
 // belongs to it as a GET does; then a PATCH updates the row, a report adds or replaces that of its
 // adapter; then all reports give the resource's conditions, which are replaced where they change.
+// A POST is a transaction with one insert each for the resource, its labels and its conditions.
 //
-// In its favour here: statements are prepared, where it sends their text each time, documents are
-// put together from the rows' texts, where it decodes and encodes, an update writes only the
-// columns that change, and reports are not decoded again: each says that its adapter is available.
+// In its favour here: statements are prepared unless they pass a pooler, where it sends their text
+// each time, documents are put together from the rows' texts, where it decodes and encodes, an
+// update writes only the columns that change, a POST reads nothing, and reports are not decoded
+// again: each says that its adapter is available.
 
 #pragma once
 
@@ -22,6 +24,7 @@
 #include <vector>
 
 #include "bench/peers/connection.h"
+#include "projections/registry.h"
 #include "projections/statuses/aggregate.h"
 
 namespace bench {
@@ -35,13 +38,17 @@ struct RelationalList {
 // One thread, as its connection; every call blocks.
 class RelationalClient {
  public:
-  explicit RelationalClient(const std::string& url);
+  explicit RelationalClient(const std::string& url, Statements statements = Statements::kPrepared);
 
   // The document; empty when there is none. `tenancy` is the caller's as JSON, or empty: all.
   std::string Get(const std::string& kind, const std::string& id, const std::string& tenancy);
   // The first page of 20, newest first, in the envelope.
   std::string List(const RelationalList& list);
 
+  // Makes a resource without an owner or a tenant, and returns its id. `labels` is a JSON object,
+  // or empty. REQUIRES: the name is new.
+  std::string Create(const projections::EntityDescriptor& kind, const std::string& name,
+                     const std::string& labels, const std::string& spec);
   // Replaces the spec. Returns the generation that the resource has then; 0 when there is none.
   std::int32_t Patch(const std::string& kind, const std::string& id, const std::string& tenancy,
                      const std::string& spec);
@@ -56,6 +63,7 @@ class RelationalClient {
   Locked Lock(const std::string& kind, const std::string& id, const std::string& tenancy);
   Answer Reports(const Locked& locked);
   void SaveReport(const Locked& locked, const projections::AdapterView& report, bool is_first);
+  void InsertConditions(const std::string& id, const projections::ConditionStates& conditions);
   void SaveConditions(const Locked& locked, std::vector<projections::AdapterView> reports);
 
   // `where` says which of column $1 is asked for.

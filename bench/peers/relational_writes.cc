@@ -20,6 +20,7 @@ constexpr char kReported[] =
     R"({"type":"Applied","status":"True","reason":"Ok","message":"all is well"},)"
     R"({"type":"Health","status":"True","reason":"Ok","message":"all is well"}])";
 constexpr char kData[] = R"({"replicas":3})";
+constexpr char kAuthor[] = "system@hyperfleet.local";
 
 // `2026-05-28 20:26:40.5+00`.
 engine::Timestamp TimeOf(std::string_view text) {
@@ -149,9 +150,34 @@ void RelationalClient::SaveConditions(const Locked& locked,
   }
   connection_.Ask("select * from resource_conditions where resource_id = $1", {locked.id});
   connection_.Ask("delete from resource_conditions where resource_id = $1", {locked.id});
+  InsertConditions(locked.id, now);
+}
+
+void RelationalClient::InsertConditions(const std::string& id, const ConditionStates& conditions) {
   std::vector<std::string> parameters;
-  const std::string sql = InsertOf(locked.id, now, parameters);
+  const std::string sql = InsertOf(id, conditions, parameters);
   connection_.Ask(sql, parameters);
+}
+
+std::string RelationalClient::Create(const projections::EntityDescriptor& kind,
+                                     const std::string& name, const std::string& labels,
+                                     const std::string& spec) {
+  const engine::Timestamp now = engine::SystemClock().Now();
+  std::string id = engine::NewUuidV7(now, engine::SystemRandom());
+  connection_.Run("begin");
+  connection_.Ask(
+      "insert into resources (id, kind, name, href, created_by, updated_by, spec)"
+      " values ($1, $2, $3, $4, $5, $5, $6::jsonb)",
+      {id, kind.kind, name, kApi + kind.plural + "/" + id, kAuthor, spec});
+  if (!labels.empty()) {
+    connection_.Ask("insert into resource_labels select $1, * from jsonb_each_text($2::jsonb)",
+                    {id, labels});
+  }
+  InsertConditions(
+      id, projections::Aggregate(
+              {.required_adapters = kind.required_adapters, .updated_time = now, .previous = {}}));
+  connection_.Run("commit");
+  return id;
 }
 
 std::int32_t RelationalClient::Patch(const std::string& kind, const std::string& id,
@@ -166,7 +192,7 @@ std::int32_t RelationalClient::Patch(const std::string& kind, const std::string&
       "update resources set spec = $2::jsonb, generation = $3, updated_time = $4, updated_by = $5"
       " where id = $1",
       {id, spec, std::to_string(locked.generation), engine::FormatTimestamp(locked.updated_time),
-       "system@hyperfleet.local"});
+       kAuthor});
   const Answer reports = Reports(locked);
   SaveConditions(locked, ReportsOf(reports));
   connection_.Run("commit");
