@@ -32,7 +32,8 @@ executable('controller_bench',
   override_options: quick_to_compile)
 
 replicas_lib = static_library('bench_replicas',
-  files('catch_up/history.cc', 'support/replicas.cc', '../tests/e2e/watcher.cc'),
+  files('catch_up/history.cc', 'support/delay_proxy.cc', 'support/replicas.cc',
+        'support/route.cc', '../tests/e2e/watcher.cc'),
   dependencies: [bench_dep, server_support_dep, curl_dep],
   override_options: quick_to_compile)
 replicas_dep = declare_dependency(link_with: replicas_lib,

@@ -29,14 +29,14 @@ std::uint64_t ResourcesPosition(const engine::View& view) {
 
 }  // namespace
 
-Timings MeasureReads(History& history, bool pooled, std::size_t backlog, std::size_t readers,
+Timings MeasureReads(History& history, Route route, std::size_t backlog, std::size_t readers,
                      engine::Duration length) {
-  history.RunServers(0, pooled);
+  history.RunServers(0, route);
   engine::postgres::Options options;
-  options.url = history.Url(pooled);
+  options.url = history.Url(route);
   options.stats = std::make_shared<engine::postgres::Stats>();
   const auto store = OrDie(engine::postgres::Open(schemas::Streams(), options));
-  const TimedTail floor = ConnectTail(options.url, pooled);
+  const TimedTail floor = ConnectTail(options.url, route.is_pooled);
   const engine::ViewPtr head = history.Head();
   Timings timings;
   for (Rounds rounds(1, length); rounds.Next();) {
@@ -65,16 +65,16 @@ Timings MeasureReads(History& history, bool pooled, std::size_t backlog, std::si
   return timings;
 }
 
-Timings MeasureCommits(History& history, bool pooled, std::size_t replicas, bool watch,
+Timings MeasureCommits(History& history, Route route, std::size_t replicas, bool watch,
                        engine::Duration length) {
   std::deque<support::HttpClient> clients;  // The first one writes.
   std::vector<std::unique_ptr<e2e::Watcher>> watchers;
-  for (const auto& server : history.RunServers(replicas, pooled)) {
+  for (const auto& server : history.RunServers(replicas, route)) {
     OrDie(clients.emplace_back(server->url()).Get(kChannelsPath));  // Connects and catches up.
     watchers.push_back(watch && clients.size() > 1 ? StartWatch(server->url(), "resources")
                                                    : nullptr);
   }
-  const TimedTail floor = ConnectTail(history.Url(pooled), pooled);
+  const TimedTail floor = ConnectTail(history.Url(route), route.is_pooled);
   std::uint64_t position = ResourcesPosition(*history.Head());
   Timings timings;
   for (Rounds rounds(1, length); rounds.Next(); ++position) {

@@ -31,11 +31,12 @@ void History::GrowTo(std::size_t records) {
   servers_.clear();
   if (std::exchange(records_, records) == 0) {
     // Keeps the floor on the index behind the pooler too. Halo sets this for its own queries.
-    OrDie(support::Sql(Url(false), "alter role all set enable_sort = off"));
+    const std::string database = OrDie(support::SqlValue(Url(), "select current_database()"));
+    OrDie(support::Sql(Url(), "alter database " + database + " set enable_sort = off"));
     AppendFleet(writer_.store().journal(), kResources);
   }
   const std::size_t rows =
-      std::stoul(OrDie(support::SqlValue(Url(false), "select count(*) from halo_journal")));
+      std::stoul(OrDie(support::SqlValue(Url(), "select count(*) from halo_journal")));
   std::size_t missing = std::ranges::max(kBacklogs);
   ENGINE_CHECK(rows + missing <= records);
   AppendRecords(writer_.store().journal(), records - rows - missing, KillOrUnkill);
@@ -44,8 +45,8 @@ void History::GrowTo(std::size_t records) {
     OrDie(snapshots_.Save("behind" + std::to_string(*backlog), *Head()));
   }
   // Postgres would otherwise do both during a measurement.
-  OrDie(support::Sql(Url(false), "vacuum analyze"));
-  OrDie(support::Sql(Url(false), "checkpoint"));
+  OrDie(support::Sql(Url(), "vacuum analyze"));
+  OrDie(support::Sql(Url(), "checkpoint"));
 }
 
 void History::AppendUpdates(std::size_t count) {
@@ -76,15 +77,22 @@ std::unique_ptr<engine::Follower> History::FollowerBehind(std::size_t backlog) {
   return follower;
 }
 
+std::string History::Url(Route route) const {
+  if (route.is_delayed) {
+    return (route.is_pooled ? delayed_pooler_ : delayed_direct_).url();
+  }
+  return route.is_pooled ? store_->url() : store_->owner_url();
+}
+
 // The servers replay the journal. After a start from a snapshot they would verify the skipped rows
 // in the background, during the measurement.
-const History::Servers& History::RunServers(std::size_t count, bool pooled) {
-  servers_.resize(std::exchange(pooled_, pooled) == pooled ? std::min(count, servers_.size()) : 0);
+const History::Servers& History::RunServers(std::size_t count, Route route) {
+  servers_.resize(std::exchange(route_, route) == route ? std::min(count, servers_.size()) : 0);
   if (servers_.empty()) {
-    std::ofstream(store_->flags().back()) << Url(pooled);  // The file of --database-url-file.
+    std::ofstream(store_->flags().back()) << Url(route);  // The file of --database-url-file.
   }
   while (servers_.size() < count) {
-    servers_.push_back(StartReplica(*store_, pooled));
+    servers_.push_back(StartReplica(*store_, route.is_pooled));
   }
   return servers_;
 }

@@ -8,6 +8,7 @@
 
 #include "bench/support/or_die.h"
 #include "bench/support/replicas.h"
+#include "bench/support/route.h"
 #include "bench/support/stores.h"
 #include "engine/snapshot.h"
 
@@ -24,21 +25,23 @@ class History {
   // Returns a follower that lacks the last `backlog` records of GrowTo, one of kBacklogs.
   std::unique_ptr<engine::Follower> FollowerBehind(std::size_t backlog);
   // Leaves exactly `count` servers running, and reuses those that it can.
-  const Servers& RunServers(std::size_t count, bool pooled);
+  const Servers& RunServers(std::size_t count, Route route);
   // Returns the state at the end of the journal.
   engine::ViewPtr Head();
-  std::string Url(bool pooled) const { return pooled ? store_->url() : store_->owner_url(); }
+  std::string Url(Route route = {}) const;
 
  private:
   void AppendUpdates(std::size_t count);
 
   std::unique_ptr<support::TestStore> store_ = OrDie(support::TestStore::OnPostgres(true));
+  DelayedDatabase delayed_direct_{store_->owner_url()};
+  DelayedDatabase delayed_pooler_{store_->url()};
   Workbench writer_{store_->owner_url()};
   engine::SnapshotDirectory snapshots_ =
       OrDie(engine::SnapshotDirectory::Open(store_->directory().path() + "/snapshots"));
   std::size_t records_ = 0;
   Servers servers_;
-  bool pooled_ = false;
+  Route route_;
 };
 
 }  // namespace bench

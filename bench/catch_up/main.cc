@@ -1,4 +1,5 @@
 // Catch-up latency on Postgres, direct and through PgBouncer; cases.h describes the method.
+// The shorter history is also measured with 1 ms more for each round trip to the database.
 //
 //   BENCH_PLOT=FILE  where the plot goes (catch_up_bench.svg beside the program)
 //   BENCH_SMOKE=1    small histories and few samples
@@ -20,15 +21,16 @@ namespace bench {
 namespace {
 
 // The cases must run in this order: the history only grows, and commits end its known backlog.
-void RegisterCases(History& history, std::size_t records, engine::Duration length,
-                   std::vector<CaseResult>& results) {
-  const auto add = [&](bool pooled, const std::string& name, auto measure, auto... arguments) {
-    const std::string setting =
-        WithCommas(records) + " records, " + (pooled ? "PgBouncer" : "direct");
+void RegisterCases(History& history, std::size_t records, const std::vector<Route>& routes,
+                   engine::Duration length, std::vector<CaseResult>& results) {
+  const auto add = [&](Route route, const std::string& name, auto measure, auto... arguments) {
+    const std::string setting = WithCommas(records) + " records, " +
+                                (route.is_pooled ? "PgBouncer" : "direct") +
+                                (route.is_delayed ? ", 1 ms" : "");
     const auto run = [=, &history, &results](benchmark::State& state) {
       history.GrowTo(records);
       for (auto _ : state) {
-        Timings timings = measure(history, pooled, arguments...);
+        Timings timings = measure(history, route, arguments...);
         const auto reads = static_cast<double>(timings.halo_us.size());
         const std::string queries =
             absl::StrFormat("%.2g (%.2g)", timings.queries / reads, timings.statements / reads);
@@ -44,19 +46,19 @@ void RegisterCases(History& history, std::size_t records, engine::Duration lengt
         ->UseManualTime()
         ->Iterations(1);
   };
-  for (const bool pooled : {false, true}) {
+  for (const Route route : routes) {
     for (const std::size_t backlog : kBacklogs) {
       const std::string name = WithCommas(backlog) + " behind, ";
       const engine::Duration time = backlog > 100 ? 2 * length : length;
-      add(pooled, name + "1 reader", MeasureReads, backlog, 1U, time);
-      add(pooled, name + "64 readers", MeasureReads, backlog, 64U, time);
+      add(route, name + "1 reader", MeasureReads, backlog, 1U, time);
+      add(route, name + "64 readers", MeasureReads, backlog, 64U, time);
     }
   }
-  for (const bool pooled : {false, true}) {
+  for (const Route route : routes) {
     for (const std::size_t replicas : {2U, 8U}) {
       const std::string among = absl::StrFormat(", %d replicas", replicas);
-      add(pooled, "commit to read" + among, MeasureCommits, replicas, false, 2 * length);
-      add(pooled, "commit to watch" + among, MeasureCommits, replicas, true, 2 * length);
+      add(route, "commit to read" + among, MeasureCommits, replicas, false, 2 * length);
+      add(route, "commit to watch" + among, MeasureCommits, replicas, true, 2 * length);
     }
   }
 }
@@ -74,8 +76,11 @@ int main(int argc, char** argv) {
   const std::chrono::milliseconds length(smoke ? 100 : 1800);
   bench::History history;
   std::vector<bench::CaseResult> results;
-  bench::RegisterCases(history, smoke ? 15'000 : 100'000, length, results);
-  bench::RegisterCases(history, smoke ? 30'000 : 1'000'000, length, results);
+  const std::vector<bench::Route> near = {{}, {.is_pooled = true}};
+  std::vector<bench::Route> all = near;
+  all.insert(all.end(), {{.is_delayed = true}, {.is_pooled = true, .is_delayed = true}});
+  bench::RegisterCases(history, smoke ? 15'000 : 100'000, all, length, results);
+  bench::RegisterCases(history, smoke ? 30'000 : 1'000'000, near, length, results);
   benchmark::RunSpecifiedBenchmarks();
   if (results.empty()) {
     return 0;

@@ -55,7 +55,7 @@ struct Database {
   std::uint64_t end() const { return engine::Raw(head->Find(schemas::kResourcesStream)->position); }
 
   History history;
-  const std::string url = history.Url(/*pooled=*/false);
+  const std::string url = history.Url();
   engine::ViewPtr head;
   std::unique_ptr<engine::Engine> store;
 };

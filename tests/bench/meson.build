@@ -1,5 +1,6 @@
 bench_test = executable('bench_test',
-  files('series_test.cc', 'table_test.cc', 'targets_test.cc', '../../bench/growth/series.cc',
+  files('delay_proxy_test.cc', 'series_test.cc', 'table_test.cc', 'targets_test.cc',
+        '../../bench/growth/series.cc', '../../bench/support/delay_proxy.cc',
         '../../bench/targets/table.cc'),
   cpp_args: '-DHALO_TARGETS_BENCH="' + targets_bench.full_path() + '"',
   override_options: unoptimised, dependencies: support_dep)
