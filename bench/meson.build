@@ -32,24 +32,19 @@ executable('controller_bench',
   override_options: quick_to_compile)
 
 replicas_lib = static_library('bench_replicas',
-  files('catch_up/history.cc', 'support/delay_proxy.cc', 'support/replicas.cc',
-        'support/route.cc', '../tests/e2e/watcher.cc'),
+  files('catch_up/cases.cc', 'catch_up/history.cc', 'support/delay_proxy.cc',
+        'support/replicas.cc', 'support/route.cc', '../tests/e2e/watcher.cc'),
   dependencies: [bench_dep, server_support_dep, curl_dep],
   override_options: quick_to_compile)
 replicas_dep = declare_dependency(link_with: replicas_lib,
   dependencies: [bench_dep, server_support_dep])
-
-targets_bench = executable('targets_bench',
-  files('floors/etcd.cc', 'floors/nginx.cc', 'targets/catch_up.cc', 'targets/http.cc',
-        'targets/main.cc', 'targets/table.cc', 'targets/writers.cc', '../tests/e2e/fleet.cc'),
-  dependencies: [allocator_dep, replicas_dep, json_dep], override_options: quick_to_compile)
 
 executable('wake_up_bench', files('wake_up.cc'), dependencies: [replicas_dep],
   override_options: quick_to_compile)
 executable('kill_push_bench', files('kill_push.cc'),
   override_options: quick_to_compile, dependencies: [replicas_dep, kill_client_dep])
 executable('catch_up_bench',
-  files('catch_up/cases.cc', 'catch_up/main.cc', 'catch_up/output.cc'),
+  files('catch_up/main.cc', 'catch_up/output.cc'),
   dependencies: [allocator_dep, replicas_dep],
   override_options: quick_to_compile)
 
@@ -74,6 +69,14 @@ foreach name, main : {'peers_http': 'peers/over_http.cc', 'peers_writes': 'peers
     link_with: peers_http_lib, dependencies: [peers_dep, dispatch_dep, server_support_dep],
     override_options: quick_to_compile)
 endforeach
+
+targets_bench = executable('targets_bench',
+  files('floors/etcd.cc', 'floors/nginx.cc', 'targets/catch_up.cc', 'targets/http.cc',
+        'targets/main.cc', 'targets/table.cc', 'targets/writers.cc', 'targets/zones.cc',
+        '../tests/e2e/fleet.cc'),
+  link_with: peers_http_lib,
+  dependencies: [allocator_dep, replicas_dep, json_dep, peers_dep, dispatch_dep],
+  override_options: quick_to_compile)
 
 executable('directory_bench', files('directory.cc'),
   dependencies: [bench_dep, identity_dep, server_support_dep],

@@ -9,14 +9,27 @@
 
 namespace bench {
 
-Etcd::Etcd() : directory_(OrDie(support::PrivateDirectory::Make())) {
-  process_ = OrDie(support::Process::Start(
-      {.argv = {"etcd", "--data-dir=" + directory_->path() + "/data",
-                "--listen-client-urls=" + url(), "--advertise-client-urls=" + url(),
-                "--listen-peer-urls=" + peers_.url(),
-                "--initial-advertise-peer-urls=" + peers_.url(),
-                "--initial-cluster=default=" + peers_.url()}}));
-  OrDie(process_->WaitForErrorLine("ready to serve client requests", StepDeadline()));
+Etcd::Etcd(std::size_t members)
+    : directory_(OrDie(support::PrivateDirectory::Make())), members_(members) {
+  std::string cluster;
+  for (std::size_t i = 0; i < members; ++i) {
+    cluster += absl::StrFormat("%sm%d=%s", i == 0 ? "" : ",", i, members_[i].advertised.url());
+  }
+  for (std::size_t i = 0; i < members; ++i) {
+    Member& member = members_[i];
+    member.proxy.emplace(Endpoint::Loopback(member.advertised.port()),
+                         Endpoint::Loopback(member.peers.port()));
+    member.process = OrDie(support::Process::Start(
+        {.argv = {"etcd", absl::StrFormat("--name=m%d", i),
+                  absl::StrFormat("--data-dir=%s/m%d", directory_->path(), i),
+                  "--listen-client-urls=" + url(i), "--advertise-client-urls=" + url(i),
+                  "--listen-peer-urls=" + member.peers.url(),
+                  "--initial-advertise-peer-urls=" + member.advertised.url(),
+                  "--initial-cluster=" + cluster}}));
+  }
+  for (const Member& member : members_) {
+    OrDie(member.process->WaitForErrorLine("ready to serve client requests", StepDeadline()));
+  }
   ENGINE_CHECK(CountKeys() == 0);
 }
 

@@ -1,11 +1,14 @@
-// The peer for durable writes: one etcd with its default settings, on the disk that Postgres uses.
+// The peer for durable writes: etcd with its default settings, on the disk that Postgres uses.
 
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "bench/support/delay_proxy.h"
 #include "tests/support/private_directory.h"
 #include "tests/support/process.h"
 #include "tests/support/reserved_address.h"
@@ -15,18 +18,25 @@ namespace bench {
 // Calls block, and end the program on an error.
 class Etcd {
  public:
-  Etcd();
+  // A round trip between two members takes 1 ms more. Clients reach each without a delay.
+  explicit Etcd(std::size_t members = 1);
 
-  std::string url() const { return clients_.url(); }
+  std::string url(std::size_t member = 0) const { return members_[member].clients.url(); }
   // Returns Lua for WrkOptions::request that puts `value` under a new key each time.
   static std::string PutRequest(const std::string& value);
   std::size_t CountKeys() const;
 
  private:
-  const support::ReservedAddress clients_;
-  const support::ReservedAddress peers_;
+  struct Member {
+    support::ReservedAddress clients;
+    support::ReservedAddress peers;
+    support::ReservedAddress advertised;  // The proxy listens here, and forwards to `peers`.
+    std::optional<DelayProxy> proxy;
+    std::unique_ptr<support::Process> process;
+  };
+
   std::unique_ptr<support::PrivateDirectory> directory_;
-  std::unique_ptr<support::Process> process_;
+  std::deque<Member> members_;
 };
 
 }  // namespace bench

@@ -9,6 +9,7 @@
 
 #include <libpq-fe.h>
 
+#include "bench/support/figures.h"
 #include "engine/base/check.h"
 #include "engine/base/thread.h"
 
@@ -131,6 +132,17 @@ void DirectTail(const std::string& url, int clients, Laps& laps) {
       laps.Done(began);
     }
   });
+}
+
+double MedianSelectOne(const std::string& url, engine::Duration length) {
+  Connection connection(url);
+  std::vector<double> micros;
+  for (Rounds rounds(1, length); rounds.Next();) {
+    const engine::Duration began = Now();
+    connection.Run("select 1");
+    micros.push_back(MicrosSince(began));
+  }
+  return Median(micros);
 }
 
 TimedTail ConnectTail(const std::string& url, bool pooled) {

@@ -17,6 +17,9 @@ double OneTransactionARecord(const std::string& url, int clients, engine::Durati
 // The tail query of one stream, prepared, with nothing new.
 void DirectTail(const std::string& url, int clients, Laps& laps);
 
+// Sends `select 1` again and again for that long, and returns the median in microseconds.
+double MedianSelectOne(const std::string& url, engine::Duration length);
+
 // Fetches the `resources` records after a position, checks their number and returns the
 // microseconds taken. The query is prepared unless it goes through a pooler.
 using TimedTail = std::function<double(std::uint64_t after, std::size_t rows)>;

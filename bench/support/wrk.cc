@@ -38,8 +38,8 @@ end
 
 std::string Script(const std::string& paths, const WrkOptions& options) {
   if (!options.request.empty()) {
-    return absl::StrFormat("local n = 0\nrequest = function() n = n + 1 return %s end%s",
-                           options.request, kDoneScript);
+    return absl::StrFormat("local n = %d\nrequest = function() n = n + 1 return %s end%s",
+                           options.numbers_after, options.request, kDoneScript);
   }
   if (options.paths.empty()) {
     return kDoneScript;

@@ -16,7 +16,8 @@ struct WrkOptions {
   support::HttpHeaders headers = {};
   int connections = 1;
   int seconds = 1;
-  std::string request = {};  // A Lua expression for request number `n`, in place of `paths`.
+  std::string request = {};       // A Lua expression for request number `n`, in place of `paths`.
+  std::size_t numbers_after = 0;  // The first `n` follows it.
 };
 
 struct WrkResult {

@@ -1,5 +1,8 @@
 // A `latest` read through the server's follower and coalescer, in this process and without HTTP.
 
+#include <optional>
+
+#include "bench/catch_up/cases.h"
 #include "bench/catch_up/history.h"
 #include "bench/floors/postgres.h"
 #include "bench/support/event_loop.h"
@@ -104,6 +107,20 @@ std::vector<Round> CompareLongCatchUps(const Effort& effort) {
   return Interleave(effort, MedianOf(samples, catch_up), MedianOf(samples, [&] {
                       return copy(database.end() - kLongBacklog, kLongBacklog);
                     }));
+}
+
+// MeasureReads alternates the two sides itself, read by read.
+ShortCatchUps CompareShortCatchUps() {
+  const auto shared = std::make_shared<std::optional<Database>>();
+  return [shared](const Effort& effort, Route route, std::size_t backlog) {
+    History& history = (shared->has_value() ? **shared : shared->emplace(effort)).history;
+    std::vector<Round> rounds;
+    for (int i = 0; i < effort.rounds; ++i) {
+      const Timings timings = MeasureReads(history, route, backlog, 1, effort.length());
+      rounds.push_back({Median(timings.halo_us), Median(timings.floor_us)});
+    }
+    return rounds;
+  };
 }
 
 }  // namespace bench

@@ -13,19 +13,15 @@ namespace bench {
 namespace {
 
 constexpr int kConnections = 64;
-constexpr char kNewCluster[] = R"({"kind":"Cluster","name":"cluster-%d","spec":{"replicas":3}})";
 
 double PostToHalo(const Effort& effort) {
   const auto store = OrDie(support::TestStore::OnPostgres());
   const auto server = OrDie(support::HaloServer::Start(*store));
-  const WrkResult result =
-      RunWrk({.url = server->url(),
-              .connections = kConnections,
-              .seconds = effort.seconds(),
-              .request = absl::StrFormat("wrk.format('POST', '%s', {['Content-Type'] = "
-                                         "'application/json'}, string.format('%s', n))",
-                                         e2e::kClusters, kNewCluster)},
-             store->directory());
+  const WrkResult result = RunWrk({.url = server->url(),
+                                   .connections = kConnections,
+                                   .seconds = effort.seconds(),
+                                   .request = PostRequest(Keys::kWithout)},
+                                  store->directory());
   server->Kill();
   VerifyJournal(store->owner_url(), result.responses);
   // Postgres would otherwise write these pages during etcd's turn.
@@ -46,6 +42,27 @@ double PutToEtcd(const Effort& effort) {
 
 }  // namespace
 
+// A key looks like a random UUID, and ends with the request's number.
+std::string PostRequest(Keys keys) {
+  constexpr char kKey[] =
+      ", ['Idempotency-Key'] = string.format('%08x-0000-4000-8000-%012x', math.random(2^30), n)";
+  return absl::StrFormat(
+      "wrk.format('POST', '%s', {['Content-Type'] = 'application/json'%s}, string.format('%s', n))",
+      e2e::kClusters, keys == Keys::kWith ? kKey : "", kNewCluster);
+}
+
+std::string CreateClusters(const std::string& url, int count) {
+  support::HttpClient client(url);
+  std::string id;
+  for (int i = 0; i < count; ++i) {
+    const support::HttpResponse created = OrDie(
+        client.Post(e2e::kClusters, e2e::ClusterBody(absl::StrFormat("cluster-%d", i), i % 9)));
+    ENGINE_CHECK(created.status == 201);
+    id = e2e::Text(created.body, "id");
+  }
+  return absl::StrFormat("%s/%s", e2e::kClusters, id);
+}
+
 std::vector<Round> ComparePosts(const Effort& effort) {
   return Interleave(effort, [&] { return PostToHalo(effort); }, [&] { return PutToEtcd(effort); });
 }
@@ -53,17 +70,9 @@ std::vector<Round> ComparePosts(const Effort& effort) {
 std::vector<Round> CompareGets(const Effort& effort, const std::string& freshness) {
   const auto store = OrDie(support::TestStore::OnPostgres());
   const auto server = OrDie(support::HaloServer::Start(*store));
-  support::HttpClient client(server->url());
   const int clusters = effort.is_smoke ? 10 : 1000;
-  std::string path;
-  for (int i = 0; i < clusters; ++i) {
-    const support::HttpResponse created = OrDie(
-        client.Post(e2e::kClusters, e2e::ClusterBody(absl::StrFormat("cluster-%d", i), i % 9)));
-    ENGINE_CHECK(created.status == 201);
-    path = absl::StrFormat("%s/%s?freshness=%s", e2e::kClusters, e2e::Text(created.body, "id"),
-                           freshness);
-  }
-  const Nginx nginx(OrDie(client.Get(path)));
+  const std::string path = CreateClusters(server->url(), clusters) + "?freshness=" + freshness;
+  const Nginx nginx(OrDie(support::HttpClient(server->url()).Get(path)));
   const auto load = [&](const std::string& url) {
     return RunWrk({.url = url + path, .connections = kConnections, .seconds = effort.seconds()},
                   store->directory())

@@ -1,10 +1,12 @@
-// Measures Halo against its floors and peers, and prints one table (docs/performance.md).
+// Measures Halo against its floors and peers, and prints two tables (docs/performance.md).
 
 #include <algorithm>
 #include <cstdlib>
 #include <iostream>
+#include <utility>
 
 #include <absl/strings/numbers.h>
+#include <absl/strings/str_format.h>
 
 #include "bench/support/fleet.h"
 #include "bench/targets/comparisons.h"
@@ -28,15 +30,18 @@ struct Comparison {
 
 template <class... Arguments>
 auto With(auto compare, Arguments... arguments) {
-  return [=](const Effort& effort) { return compare(effort, arguments...); };
+  return [compare = std::move(compare), arguments...](const Effort& effort) {
+    return compare(effort, arguments...);
+  };
 }
 
-std::vector<Comparison> Comparisons() {
-  constexpr Measure kRate = Measure::kRate;
-  constexpr Measure kTime = Measure::kTime;
+constexpr Measure kRate = Measure::kRate;
+constexpr Measure kTime = Measure::kTime;
+constexpr char kTail[] = "the bare tail query";
+
+std::vector<Comparison> OnOneMachine() {
   const std::string locked = "one locked transaction a record";
   const std::string nginx = "nginx, the same response";
-  const std::string tail = "the bare tail query";
   return {
       {{"durable POST of a cluster, 64 connections", "etcd put over HTTP", kRate, 2, 4},
        ComparePosts},
@@ -47,12 +52,44 @@ std::vector<Comparison> Comparisons() {
        With(CompareWriters, 64, 3)},
       {{"GET at `latest`, 64 connections", nginx, kRate, 0.6, 0.8}, With(CompareGets, "latest")},
       {{"GET at `cached`, 64 connections", nginx, kRate, 0.8, 0.95}, With(CompareGets, "cached")},
-      {{"p50 of one reader's catch-up, nothing new", tail, kTime, 1.5, 1.1},
+      {{"p50 of one reader's catch-up, nothing new", kTail, kTime, 1.5, 1.1},
        With(CompareEmptyCatchUps, Server::kQuiet)},
-      {{"the same catch-up while other transactions commit", tail, kTime},
+      {{"the same catch-up while other transactions commit", kTail, kTime},
        With(CompareEmptyCatchUps, Server::kBusy)},
       {{"catch-up of 10,000 records", "binary COPY of the same rows", kTime, 2, 1.2},
        CompareLongCatchUps},
+  };
+}
+
+std::vector<Comparison> AcrossZones() {
+  const std::string pooled = " behind the pooler, 1 ms";
+  const std::string readers = "63 readers on 3 replicas" + pooled;
+  const std::string writers = "63 writers with keys on 3 replicas" + pooled;
+  const std::string select = "`select 1` by the same way";
+  const std::string hyperfleet = "HyperFleet's own tables";
+  const auto catch_up = [compare = CompareShortCatchUps()](std::size_t backlog, Route route,
+                                                           double must, double aim) {
+    const std::string work =
+        absl::StrFormat("p50 of a catch-up of %d record%s%s", backlog, backlog == 1 ? "" : "s",
+                        route.is_pooled ? " behind the pooler" : ", direct");
+    return Comparison{{work, kTail, kTime, must, aim}, With(compare, route, backlog)};
+  };
+  constexpr Route kStraight;
+  constexpr Route kPooled = {.is_pooled = true};
+  return {
+      {{"p50 of a lone GET at `latest`" + pooled, select, kTime, 1.3, 1.1}, CompareLoneGets},
+      {{readers, "the same, direct", kRate, 0.8, 0.95}, CompareReadersWithDirect},
+      {{writers, "direct, without keys", kRate, 0.85, 1}, CompareWritersWithDirect},
+      {{writers, "three etcd members", kRate, 1, 2}, CompareWritersWithEtcd},
+      {{writers, hyperfleet, kRate}, CompareWritersWithHyperFleet},
+      {{readers, hyperfleet, kRate}, CompareReadersWithHyperFleet},
+      {{"p50 of a lone POST with a key" + pooled, select, kTime}, CompareLonePosts},
+      catch_up(0, kStraight, 1.5, 1.1),
+      catch_up(1, kStraight, 2.5, 1.5),
+      catch_up(100, kStraight, 3, 1.5),
+      catch_up(0, kPooled, 2, 1.2),
+      catch_up(1, kPooled, 2.5, 1.5),
+      catch_up(100, kPooled, 3, 1.5),
   };
 }
 
@@ -87,26 +124,37 @@ absl::StatusOr<Flags> ParseFlags(const std::vector<std::string>& words) {
   return flags;
 }
 
-int Run(const Flags& flags) {
+std::vector<Row> MeasureRows(const std::vector<Comparison>& comparisons, const Flags& flags) {
   std::vector<Row> rows;
-  for (const auto& [target, run] : Comparisons()) {
+  for (const auto& [target, run] : comparisons) {
     if (target.work.find(flags.only) != std::string::npos) {
-      std::cerr << "measuring: " << target.work << "\n";
+      std::cerr << "measuring: " << target.work << ", against " << target.baseline << "\n";
       rows.push_back({target, run(flags.effort)});
     }
   }
-  if (rows.empty()) {
+  return rows;
+}
+
+int Run(const Flags& flags) {
+  std::string tables;
+  bool has_miss = false;
+  for (const auto comparisons : {OnOneMachine, AcrossZones}) {
+    const std::vector<Row> rows = MeasureRows(comparisons(), flags);
+    tables += rows.empty() ? "" : TableOf(rows) + "\n";
+    has_miss = has_miss || std::ranges::any_of(rows, MissesMust);
+  }
+  if (tables.empty()) {
     std::cerr << "error: no row's work contains \"" << flags.only << "\"\n";
     return 2;
   }
-  std::cout << "\n" << TableOf(rows) << "\n";
+  std::cout << "\n" << tables;
   if (flags.effort.is_smoke) {
     std::cout << "This was a smoke run; its figures mean nothing.";
   } else {
     std::cout << "Figures are medians of " << flags.effort.rounds << " interleaved rounds.";
   }
   std::cout << " Every journal was verified.\n";
-  return flags.checks && std::ranges::any_of(rows, MissesMust) ? 1 : 0;
+  return flags.checks && has_miss ? 1 : 0;
 }
 
 }  // namespace

@@ -18,7 +18,12 @@ support::Finished RunBench(std::vector<std::string> flags) {
 TEST(BenchSmokeTest, EveryComparisonRunsAndVerifiesItsJournal) {
   const support::Finished smoke = RunBench({"--smoke"});
   ASSERT_EQ(smoke.exit.code, 0) << smoke.err;
-  EXPECT_EQ(std::ranges::count(smoke.out, '|'), 12 * 10) << smoke.out;
+  // Each table has two lines above its rows, and each line has ten bars.
+  EXPECT_EQ(std::ranges::count(smoke.out, '|'), (2 + 10 + 2 + 13) * 10) << smoke.out;
+  for (const char* text : {"| three etcd members |", "| HyperFleet's own tables |",
+                           "catch-up of 100 records behind the pooler |"}) {
+    EXPECT_THAT(smoke.out, testing::HasSubstr(text));
+  }
   EXPECT_THAT(smoke.out, testing::HasSubstr("Every journal was verified"));
 }
 
