@@ -25,6 +25,16 @@ Timestamp StoreClockOf(const LockedState& state) {
 
 }  // namespace
 
+void AddTerms(const Command& command, Question& question) {
+  if (const RetryKey* key = command.retry_key(); key != nullptr) {
+    question.answers.push_back(key->key);
+  }
+  const Fence* fence = command.fence();
+  if (fence != nullptr && std::ranges::find(question.fences, *fence) == question.fences.end()) {
+    question.fences.push_back(*fence);
+  }
+}
+
 void Batch::MakeOptimistic(const Batch* earlier) {
   is_optimistic_ = true;
   earlier_ = earlier;
@@ -36,22 +46,29 @@ bool Batch::Conflicts(const Footprint& footprint) const {
                 earlier_ == nullptr || !earlier_->changed_.Touch(footprint));
 }
 
-Batch::Verdict Batch::Refuse(PendingCommand& pending, const CommandOutcome& outcome) const {
-  if (!GUARD("committer.refusal-under-lock", !is_optimistic_)) {
-    pending.needs_lock = true;
+Batch::Verdict Batch::Refuse(PendingCommand& pending, const CommandOutcome& outcome) {
+  if (GUARD_AGAINST("committer.unchecked-key", pending.is_key_unchecked)) {
     return Verdict::kDeferred;
+  }
+  if (GUARD_AGAINST("committer.refusal-under-lock", is_optimistic_)) {
+    return Hold(pending, outcome);
   }
   pending.command->Finish(outcome);
   return Verdict::kFinished;
 }
 
+Batch::Verdict Batch::Hold(PendingCommand& pending, const CommandOutcome& outcome) {
+  held_.push_back(
+      {std::move(pending), outcome.kind, outcome.why, outcome.tx, std::string(outcome.answer)});
+  return Verdict::kFinished;
+}
+
 Batch::Verdict Batch::AnswerFromState(PendingCommand& pending, const CommandOutcome& outcome,
                                       const LockedState& state) {
-  if (GUARD("committer.held-answers", !state.may_lack_standby)) {
-    return Refuse(pending, outcome);
-  }
-  held_.push_back({std::move(pending), outcome.kind, outcome.tx, std::string(outcome.answer)});
-  return Verdict::kFinished;
+  return GUARD_AGAINST("committer.held-answers", state.may_lack_standby) &&
+                 !pending.is_key_unchecked
+             ? Hold(pending, outcome)
+             : Refuse(pending, outcome);
 }
 
 Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const LockedState& state) {
@@ -100,7 +117,7 @@ std::optional<Batch::Verdict> Batch::JudgeTerms(PendingCommand& pending, const L
 }
 
 absl::Status Batch::JudgeFence(const Command& command, const LockedState& state) const {
-  if (GUARD("committer.fence", command.fence() == nullptr)) {
+  if (GUARD("committer.fence", command.fence() == nullptr) || is_optimistic_) {
     return absl::OkStatus();
   }
   const auto fence = std::ranges::find(question_.fences, *command.fence());
@@ -192,6 +209,19 @@ absl::Status Batch::AddAnswer(Command& command, std::size_t first_row) {
                       .tx = tx_,
                       .at = rows_.back().at});
   return absl::OkStatus();
+}
+
+void Batch::AddTermsTo(Question& question) const {
+  for (const Kept& kept : kept_) {
+    AddTerms(*kept.pending.command, question);
+  }
+  for (const Held& held : held_) {
+    AddTerms(*held.pending.command, question);
+  }
+}
+
+bool Batch::has_unchecked_keys() const {
+  return std::ranges::any_of(kept_, [](const Kept& kept) { return kept.pending.is_key_unchecked; });
 }
 
 Deadline Batch::EarliestDeadline() const {
@@ -344,7 +374,8 @@ std::vector<PendingCommand> Batch::TakeBack() {
 
 void Batch::ReleaseAnswers() {
   for (const Held& held : std::exchange(held_, {})) {
-    held.pending.command->Finish({.kind = held.kind, .tx = held.tx, .answer = held.answer});
+    held.pending.command->Finish(
+        {.kind = held.kind, .why = held.why, .tx = held.tx, .answer = held.answer});
   }
 }
 

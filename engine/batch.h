@@ -38,7 +38,14 @@ struct PendingCommand {
   absl::Status audit_refusal = absl::OkStatus();
   Duration arrived = {};    // By Clock::SinceBoot.
   bool needs_lock = false;  // An optimistic transaction could not finish it.
+  int misses = 0;           // Of optimistic transactions that it was in.
+  // It came after the store was asked for keys, so it may be a retry all the same.
+  bool is_key_unchecked = false;
+  bool has_met_kept_key = false;  // Such a command has failed its transaction.
 };
+
+// Adds the command's key, and its fence unless that is there.
+void AddTerms(const Command& command, Question& question);
 
 // One thread; never blocks.
 class Batch {
@@ -55,15 +62,16 @@ class Batch {
         limits_(limits),
         debts_(debts) {}
 
-  // Makes this the batch of an optimistic transaction. Its view is a guess, so Judge defers what it
-  // would refuse. `earlier`, if not null, has committed, but the view may not show its rows yet.
+  // Makes this the batch of an optimistic transaction. Its view is a guess, so Judge holds every
+  // answer, and assumes that fences hold. `earlier`, if not null, has committed, but the view may
+  // not show its rows yet.
   void MakeOptimistic(const Batch* earlier);
 
   // Judges `pending` and keeps it, or hands it back:
   //   kept      it proposed records; they are rows now
   //   finished  it was past its deadline, or its fence does not hold, or it was answered before,
   //             or proposed nothing, or proposed what the journal's limits refuse: it was told,
-  //             or its answer is held because the state may lack a standby
+  //             or its answer is held because the state is a guess or may lack a standby
   //   deferred  it touches what an earlier command changed, or has its key, or there is no room:
   //             `pending` belongs to the next batch
   enum class Verdict { kKept, kFinished, kDeferred };
@@ -74,6 +82,9 @@ class Batch {
   bool empty() const { return kept_.empty(); }
   std::size_t size() const { return kept_.size(); }
   bool holds_answers() const { return !held_.empty(); }
+  // Adds the keys and fences of the kept commands and the held answers.
+  void AddTermsTo(Question& question) const;
+  bool has_unchecked_keys() const;
   // The earliest deadline of the kept commands and the held answers.
   Deadline EarliestDeadline() const;
   // How many were answered with what was kept, and refused because of it.
@@ -103,6 +114,7 @@ class Batch {
   struct Held {
     PendingCommand pending;
     CommandOutcome::Kind kind;
+    absl::Status why;
     Tx tx;
     std::string answer;
   };
@@ -113,7 +125,8 @@ class Batch {
   std::optional<Verdict> JudgeKey(PendingCommand& pending, const LockedState& state);
   Verdict AnswerFromState(PendingCommand& pending, const CommandOutcome& outcome,
                           const LockedState& state);
-  Verdict Refuse(PendingCommand& pending, const CommandOutcome& outcome) const;
+  Verdict Refuse(PendingCommand& pending, const CommandOutcome& outcome);
+  Verdict Hold(PendingCommand& pending, const CommandOutcome& outcome);
   bool Conflicts(const Footprint& footprint) const;
   absl::Status CheckMayWrite(const Command& command, const Proposal& proposal) const;
   Verdict Keep(PendingCommand& pending, Proposal proposal, const View& view,

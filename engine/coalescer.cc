@@ -140,16 +140,17 @@ bool Coalescer::AskByLoop(State& state, std::uint64_t flight) {
 
 bool Coalescer::WatchPending(State& state, std::uint64_t flight) {
   return options().loop.when_readable(state.pending->descriptor(), [this, shared = state_, flight] {
-    Waitings landed;
-    absl::StatusOr<Landing> landing = absl::UnavailableError("");
+    std::optional<Handed> polled;
     {
       MutexLock lock(shared->mutex);
       // Else this object may be gone, or the flight was given up.
       if (!shared->is_stopping && shared->pending != nullptr && shared->sent == flight + 1) {
-        landed = LandByLoop(*shared, flight, landing);
+        polled = PollByLoop(*shared, flight);
       }
     }
-    Answer(shared, landed, landing);
+    if (polled) {
+      LandByLoop(shared, *std::move(polled));
+    }
   });
 }
 
@@ -174,22 +175,35 @@ Coalescer::Landing Coalescer::LandingOf(std::uint64_t flight, ViewPtr asked,
   return landing;
 }
 
-Coalescer::Waitings Coalescer::LandByLoop(State& state, std::uint64_t flight,
-                                          absl::StatusOr<Landing>& landing) {
+std::optional<Coalescer::Handed> Coalescer::PollByLoop(State& state, std::uint64_t flight) {
   std::optional<absl::StatusOr<News>> news = state.pending->Poll();
   if (!news && WatchPending(state, flight)) {
-    return {};
+    return std::nullopt;
   }
   state.pending = nullptr;
-  if (!news || !news->ok() || !follower_.Confirm(**news)) {
-    state.handed = Handed{flight, std::move(news), std::move(state.pending_view)};
-    state.changed.Signal();
-    return {};
+  state.is_loop_folding = true;
+  return Handed{flight, std::move(news), std::move(state.pending_view)};
+}
+
+// It folds without the mutex, because the follower's observers take mutexes of readers.
+void Coalescer::LandByLoop(const std::shared_ptr<State>& state, Handed polled) {
+  const bool is_taken = polled.news && polled.news->ok() && follower_.DeliverIfQuick(**polled.news);
+  Waitings landed;
+  absl::StatusOr<Landing> landing;
+  {
+    MutexLock lock(state->mutex);
+    state->is_loop_folding = false;
+    if (!is_taken || state->is_stopping) {
+      state->handed = std::move(polled);
+      state->changed.Signal();
+      return;
+    }
+    landing = LandingOf(polled.flight, std::move(polled.asked), **polled.news);
+    state->counters.rows += (*polled.news)->rows.size();
+    landed = Landed(*state, polled.flight, landing);
+    TakeOffIfDue(*state);  // The next query is on its way while these are answered.
   }
-  landing = LandingOf(flight, std::move(state.pending_view), **news);
-  Waitings landed = Landed(state, flight, landing);
-  TakeOffIfDue(state);  // The next query is on its way while these are answered.
-  return landed;
+  Answer(state, landed, landing);
 }
 
 void Coalescer::LandByThread(std::uint64_t flight, absl::StatusOr<Landing> landing) {
@@ -300,6 +314,9 @@ void Coalescer::FlyUntilStopped() {
   Waitings refused;
   {
     MutexLock lock(state_->mutex);
+    while (state_->is_loop_folding) {
+      state_->changed.Wait(state_->mutex);
+    }
     state_->pending = nullptr;
     refused.swap(state_->waiting);
   }

@@ -8,9 +8,9 @@
 // the readers of that flight and is not remembered.
 //
 // Where there is an event loop, the loop itself sends a flight's query and takes its answer, and
-// hands over to the flight's thread whatever may block: connecting, folding, comparing histories.
-// A flight without news so costs two changes of threads instead of four. It takes off behind what
-// the loop has at hand, so that readers whose requests came together fly together.
+// hands over to the flight's thread whatever may block: connecting, folding more than a few rows,
+// comparing histories. Most flights so cost two changes of threads instead of four. A flight takes
+// off behind what the loop has at hand, so that readers whose requests came together fly together.
 //
 // When another life of the store answers than last time (a restart, a failover, another database in
 // its place), its history is compared before its news is believed: see engine/history.h.
@@ -133,6 +133,7 @@ class Coalescer {
     std::unique_ptr<PendingNews> pending ABSL_GUARDED_BY(mutex);
     ViewPtr pending_view ABSL_GUARDED_BY(mutex);
     Deadline pending_until ABSL_GUARDED_BY(mutex) = Deadline::Infinite();
+    bool is_loop_folding ABSL_GUARDED_BY(mutex) = false;  // The coalescer must stay until it ends.
     std::optional<Handed> handed ABSL_GUARDED_BY(mutex);
     bool is_stopping ABSL_GUARDED_BY(mutex) = false;
     Duration succeeded_at ABSL_GUARDED_BY(mutex) = SystemClock().SinceBoot();
@@ -145,8 +146,10 @@ class Coalescer {
   void TakeOffIfDue(State& state) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex);
   bool AskByLoop(State& state, std::uint64_t flight) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex);
   bool WatchPending(State& state, std::uint64_t flight) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex);
-  Waitings LandByLoop(State& state, std::uint64_t flight, absl::StatusOr<Landing>& landing)
+  // Empty until the whole answer is there.
+  std::optional<Handed> PollByLoop(State& state, std::uint64_t flight)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex);
+  void LandByLoop(const std::shared_ptr<State>& state, Handed polled);
 
   void FlyUntilStopped();
   std::optional<Handed> NextHanded();

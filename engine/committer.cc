@@ -36,17 +36,21 @@ News OwnNews(const std::vector<Record>& rows, const LockedState& state) {
   return news;
 }
 
-// What has to be known to judge these commands.
+// What has to be known to judge these commands. Keys that came during the wait for the lock are
+// nearly always new, so the store need not look them up, unless that has just gone wrong.
 Question QuestionOf(const std::deque<PendingCommand>& commands, Cursors after) {
   Question question{.after = std::move(after)};
-  for (const PendingCommand& pending : commands) {
-    if (const RetryKey* key = pending.command->retry_key(); key != nullptr) {
-      question.answers.push_back(key->key);
+  for (const bool is_late : {false, true}) {
+    const std::size_t before = question.answers.size();
+    for (const PendingCommand& pending : commands) {
+      if (pending.is_key_unchecked == is_late) {
+        AddTerms(*pending.command, question);
+      }
     }
-    const Fence* fence = pending.command->fence();
-    if (fence != nullptr && std::ranges::find(question.fences, *fence) == question.fences.end()) {
-      question.fences.push_back(*fence);
-    }
+    question.optional_answers = question.answers.size() - before;
+  }
+  if (std::ranges::any_of(commands, &PendingCommand::has_met_kept_key)) {
+    question.optional_answers = 0;
   }
   return question;
 }
@@ -120,7 +124,7 @@ bool Committer::RunOptimistic(Leftovers& left) {
   batch.MakeOptimistic(left.last ? &left.last->batch : nullptr);
   JudgeAll(commands, *view, transaction->expected(), batch);
   PutBack(std::move(commands));
-  if (batch.empty()) {
+  if (batch.empty() && !batch.holds_answers()) {
     AnswerLast(left);
   } else {
     CommitOptimistic(*transaction, std::move(batch), began, left);
@@ -140,33 +144,53 @@ bool Committer::MayGuess(const LockedState& expected, const View& view, const Un
 
 void Committer::CommitOptimistic(OptimisticTransaction& transaction, Batch batch, Duration began,
                                  Leftovers& left) {
+  Question assumed{.after = follower_.cursors()};
+  batch.AddTermsTo(assumed);
   const Duration sent = SystemClock().SinceBoot();
-  const CommitOutcome outcome =
-      transaction.Commit(batch.rows(), batch.EarliestDeadline(), [&] { FinishAll(left); });
+  const auto [outcome, found] = transaction.CommitIf(
+      assumed, batch.rows(), batch.answers(), batch.EarliestDeadline(), [&] { FinishAll(left); });
   FinishAll(left);
-  switch (outcome.kind) {
-    case CommitOutcome::Kind::kCommitted: {
-      NoteCommit(transaction.expected().news.origin, began, sent);
-      left.last = std::make_unique<Unanswered>(std::move(batch), transaction.expected());
-      MutexLock lock(mutex_);
-      ++counters_.optimistic;
-      return;
-    }
-    case CommitOutcome::Kind::kFailed: {
-      Commands again;
-      for (PendingCommand& pending : batch.TakeBack()) {
-        pending.needs_lock = true;
-        again.push_back(std::move(pending));
-      }
-      {
-        MutexLock lock(mutex_);
-        ++counters_.missed;
-        counters_.commands -= again.size();  // They are judged again.
-      }
-      return PutBack(std::move(again));
-    }
-    case CommitOutcome::Kind::kUnknown:
-      return Settle(std::move(batch), transaction.expected(), transaction.expires());
+  if (outcome.kind == CommitOutcome::Kind::kFailed) {
+    return Missed(batch, assumed, found);
+  }
+  EndHeldAnswers(batch, outcome);
+  if (batch.empty()) {
+    return;
+  }
+  if (outcome.kind == CommitOutcome::Kind::kUnknown) {
+    return Settle(std::move(batch), transaction.expected(), transaction.expires());
+  }
+  NoteCommit(transaction.expected().news.origin, began, sent);
+  left.last = std::make_unique<Unanswered>(std::move(batch), transaction.expected());
+  MutexLock lock(mutex_);
+  ++counters_.optimistic;
+}
+
+void Committer::Missed(Batch& batch, const Question& assumed,
+                       const std::optional<LockedState>& found) {
+  std::vector<PendingCommand> taken = batch.TakeBack();
+  std::ranges::move(batch.TakeBackHeld(), std::back_inserter(taken));
+  std::ranges::stable_sort(taken, {}, &PendingCommand::arrived);
+  {
+    MutexLock lock(mutex_);
+    ++counters_.missed;
+    counters_.commands -= taken.size();  // They are judged again.
+  }
+  const bool is_caught_up = found && follower_.Deliver(found->news) && found->news.complete;
+  Commands again;
+  Commands retries;
+  for (PendingCommand& pending : taken) {
+    const RetryKey* key = pending.command->retry_key();
+    const bool is_retry = is_caught_up && !found->may_lack_standby && key != nullptr &&
+                          std::ranges::count(found->answers, key->key, &KeptAnswer::key) > 0;
+    ++pending.misses;
+    pending.needs_lock = !is_caught_up;
+    (is_retry ? retries : again).push_back(std::move(pending));
+  }
+  PutBack(std::move(again));
+  if (!retries.empty()) {
+    Batch answered = NewBatch(assumed, absl::OkStatus());
+    JudgeAll(retries, *follower_.view(), *found, answered);
   }
 }
 
@@ -269,13 +293,17 @@ void Committer::EndHeldAnswers(Batch& batch, const CommitOutcome& outcome) {
 absl::StatusOr<std::unique_ptr<Transaction>> Committer::BeginCaughtUp(Deadline patience,
                                                                       Session& session) {
   while (true) {
-    ASSIGN_OR_RETURN(std::unique_ptr<Transaction> transaction, Begin(patience));
+    ASSIGN_OR_RETURN(std::unique_ptr<Transaction> transaction,
+                     journal_.BeginAsking(QuestionOfWaiting(), patience));
     session.commands = TakeWaiting();
     if (session.commands.empty()) {
       return transaction;
     }
     session.question = QuestionOf(session.commands, follower_.cursors());
     ASSIGN_OR_RETURN(session.state, transaction->Read(session.question));
+    for (PendingCommand& pending : session.commands) {
+      pending.is_key_unchecked &= session.state.lacks_optional_answers;
+    }
     const bool delivered = follower_.Deliver(session.state.news);
     const bool believed = GUARD("committer.origin", delivered);
     if (believed && session.state.news.complete) {
@@ -297,11 +325,6 @@ absl::StatusOr<std::unique_ptr<Transaction>> Committer::BeginCaughtUp(Deadline p
       complete = !follower_.Deliver(news) || news.complete;
     }
   }
-}
-
-absl::StatusOr<std::unique_ptr<Transaction>> Committer::Begin(Deadline patience) {
-  return IsKeyOrFenceWaiting() ? journal_.Begin(patience)
-                               : journal_.BeginReading(follower_.cursors(), patience);
 }
 
 // No command may be judged at a time before its arrival: a revocation would miss what was issued
@@ -412,9 +435,19 @@ void Committer::Answer(Batch& batch) {
 }
 
 void Committer::Failed(Batch& batch, const absl::Status& why) {
+  const bool is_key_kept = absl::IsAborted(why) && batch.has_unchecked_keys();
   {
     MutexLock lock(mutex_);
-    ++counters_.failed;
+    ++(is_key_kept ? counters_.missed : counters_.failed);
+    counters_.commands -= is_key_kept ? batch.size() : 0;
+  }
+  if (GUARD_AGAINST("committer.late-retry", is_key_kept)) {
+    Commands again;
+    for (PendingCommand& pending : batch.TakeBack()) {
+      pending.has_met_kept_key = true;
+      again.push_back(std::move(pending));
+    }
+    return PutBack(std::move(again));
   }
   // A command whose own audit entry was refused is judged once more: it may outlive the audit.
   const bool is_entry_refused = batch.size() == 1 && ReasonOf(why) == Reason::kAuditUnavailable &&

@@ -9,9 +9,9 @@
 // the transaction's commit if a synchronous standby may lack that state. What was
 // proposed is numbered, sealed (one audit entry a command) and committed together.
 //
-// The batch closes when the lock is granted: the store is asked about the fences and the retry
-// keys of exactly its commands then. A command whose fence does not hold is refused, one whose
-// answer is kept gets that; the others are none the worse.
+// The batch closes when the lock is granted, and the store is asked about its fences and retry
+// keys. A command whose fence does not hold is refused, one whose answer is kept gets that; the
+// others are none the worse.
 //
 // While the lock is waited for, whoever's deadline passes is told so at once; the wait itself goes
 // on for as long as anyone has time who was there when it began. To give up with the first one
@@ -24,9 +24,10 @@
 // stream: equal means committed, anything else means it never can be.
 //
 // While the journal offers optimistic transactions (engine/journal.h), a batch is judged without
-// the lock and committed only if nobody else has written. The committer then also folds and
-// answers each batch while the store writes the next. Refusals, retry keys, fences and every
-// failure still go through the lock.
+// the lock, and committed only if nobody else has written, its fences hold and its keys are new.
+// Its refusals wait for the same check. The committer then also folds and answers each batch while
+// the store writes the next. A miss brings the news, and the batch is judged again; after a second
+// miss or any failure it takes the lock.
 
 #pragma once
 
@@ -93,7 +94,7 @@ class Committer {
     std::uint64_t key_reused = 0;    // Commands whose key was another request's.
     std::uint64_t audit_errors = 0;  // Commands whose audit entry could not be appended.
     std::uint64_t optimistic = 0;    // Of `batches`, those that were judged without the lock.
-    std::uint64_t missed = 0;        // Optimistic transactions that wrote nothing.
+    std::uint64_t missed = 0;  // Transactions that wrote nothing, because they assumed too much.
   };
   Counters counters() const;
 
@@ -121,7 +122,8 @@ class Committer {
   // committer_queue.cc defines Submit and this group of functions.
   // Blocks until there is a command; the latest deadline of all. Empty: stopping.
   std::optional<Deadline> WaitForCommands();
-  bool IsKeyOrFenceWaiting() const;
+  // Returns what the store must be asked to judge the commands that wait.
+  Question QuestionOfWaiting();
   // The commands that wait, in their order; they wait no longer.
   Commands TakeWaiting();
   // The same, but none if one of them needs the lock or the committer stops.
@@ -140,6 +142,9 @@ class Committer {
   bool RunOptimistic(Leftovers& left);
   void CommitOptimistic(OptimisticTransaction& transaction, Batch batch, Duration began,
                         Leftovers& left);
+  // Judges the commands of a batch again that wrote nothing. With `found`, retries get their
+  // answer.
+  void Missed(Batch& batch, const Question& assumed, const std::optional<LockedState>& found);
   bool MayGuess(const LockedState& expected, const View& view, const Unanswered* last);
   // False if there is no such batch.
   bool AnswerLast(Leftovers& left);
@@ -147,7 +152,6 @@ class Committer {
   void NoteCommit(const Origin& origin, Duration began, Duration sent) const;
   void RunTransaction(Deadline patience);
   absl::StatusOr<std::unique_ptr<Transaction>> BeginCaughtUp(Deadline patience, Session& session);
-  absl::StatusOr<std::unique_ptr<Transaction>> Begin(Deadline patience);
   void PutBackLate(Session& session);
   absl::Status CheckTails(const View& view, const LockedState& state) const;
   absl::Status AuditHealth(const LockedState& state) const;

@@ -13,14 +13,13 @@
 namespace engine {
 namespace {
 
-bool HasKeyOrFence(const PendingCommand& pending) {
-  return pending.command->retry_key() != nullptr || pending.command->fence() != nullptr;
-}
+// A command takes the lock after this many misses, so that no other replica can starve it.
+constexpr int kMostMisses = 2;
 
-// Only a transaction that reads under the lock learns of answers and fences, and why one failed.
+// Only a transaction that reads under the lock learns why one failed.
 bool NeedsLock(const PendingCommand& pending) {
   return pending.needs_lock || pending.failures > 0 ||
-         GUARD_AGAINST("committer.terms-under-lock", HasKeyOrFence(pending));
+         GUARD_AGAINST("committer.misses", pending.misses >= kMostMisses);
 }
 
 }  // namespace
@@ -36,7 +35,10 @@ void Committer::Submit(std::unique_ptr<Command> command) {
       refusal = absl::ResourceExhaustedError("too many writers wait for the journal");
     } else {
       sooner = command->deadline() < watched_;
-      waiting_.push_back({.command = std::move(command), .arrived = SystemClock().SinceBoot()});
+      const bool has_key = command->retry_key() != nullptr;
+      waiting_.push_back({.command = std::move(command),
+                          .arrived = SystemClock().SinceBoot(),
+                          .is_key_unchecked = has_key});
     }
   }
   if (!refusal.ok()) {
@@ -66,9 +68,14 @@ std::optional<Deadline> Committer::WaitForCommands() {
   return latest;
 }
 
-bool Committer::IsKeyOrFenceWaiting() const {
+Question Committer::QuestionOfWaiting() {
+  Question question{.after = follower_.cursors()};
   MutexLock lock(mutex_);
-  return std::ranges::any_of(waiting_, HasKeyOrFence);
+  for (PendingCommand& pending : waiting_) {
+    AddTerms(*pending.command, question);
+    pending.is_key_unchecked = false;
+  }
+  return question;
 }
 
 Committer::Commands Committer::TakeWaiting() {
@@ -78,8 +85,13 @@ Committer::Commands Committer::TakeWaiting() {
 
 Committer::Commands Committer::TakeWaitingForGuess() {
   MutexLock lock(mutex_);
-  return stopping_ || std::ranges::any_of(waiting_, NeedsLock) ? Commands()
-                                                               : std::exchange(waiting_, {});
+  if (stopping_ || std::ranges::any_of(waiting_, NeedsLock)) {
+    return {};
+  }
+  for (PendingCommand& pending : waiting_) {
+    pending.is_key_unchecked = false;  // The commit looks it up.
+  }
+  return std::exchange(waiting_, {});
 }
 
 void Committer::PutBack(Commands commands) {

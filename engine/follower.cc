@@ -91,9 +91,19 @@ bool Follower::Deliver(const News& news, Publishes publishes) {
 }
 
 bool Follower::Confirm(const News& news) {
-  if (!GUARD("follower.confirm-nothing-new",
-             news.rows.empty() && news.complete && news.compacted.empty()) ||
-      !door_.TryLock()) {
+  return GUARD("follower.confirm-nothing-new", news.rows.empty()) && TakeIfFree(news);
+}
+
+bool Follower::DeliverIfQuick(const News& news) {
+  constexpr std::size_t kQuickRows = 8;
+  constexpr std::size_t kQuickBytes = std::size_t{16} << 10;
+  return GUARD("follower.only-quick",
+               news.rows.size() <= kQuickRows && CostOf(news.rows) <= kQuickBytes) &&
+         TakeIfFree(news);
+}
+
+bool Follower::TakeIfFree(const News& news) {
+  if (!news.complete || !news.compacted.empty() || !door_.TryLock()) {
     return false;
   }
   const bool believed = Take(news, Publishes::kNow);

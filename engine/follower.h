@@ -87,6 +87,8 @@ class Follower {
   // The same for an event loop: never blocks and folds nothing. True: the news had nothing that the
   // view does not show, and is believed. False, and nothing is done: call Deliver.
   bool Confirm(const News& news);
+  // As Confirm, but it also folds a few short rows, which takes less than waking a thread.
+  bool DeliverIfQuick(const News& news);
 
   // Folds what Journal::ReadBacklog hands over while the rest arrives, and returns the number of
   // rows. It stops at news that Deliver would not believe. Blocks on the store, and fails as
@@ -156,6 +158,7 @@ class Follower {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   enum class Publishes { kNow, kLater };
   bool Deliver(const News& news, Publishes publishes);
+  bool TakeIfFree(const News& news);
   bool Take(const News& news, Publishes publishes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   std::vector<StreamId> BelowFloor(const News& news) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   bool ShowRefolded(const News& news) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);

@@ -201,6 +201,9 @@ struct Question {
   Cursors after = {};                     // News of these streams.
   std::vector<std::string> answers = {};  // Keys of answers.
   std::vector<Fence> fences = {};         // Terms that want to write in this transaction.
+  // A backend may leave out the last so many of `answers` to save a round trip. If one of those is
+  // kept after all, a commit under that key fails with kAborted.
+  std::size_t optional_answers = 0;
 };
 
 // What a writer sees under the lock.
@@ -220,6 +223,8 @@ struct LockedState {
   // The journal may end with a commit that no synchronous standby has. An answer that rests on this
   // state survives a failover only once this transaction has committed, with or without rows.
   bool may_lack_standby = false;
+  // The keys of Question::optional_answers may not have been looked up.
+  bool lacks_optional_answers = false;
 };
 
 // The end of a transaction is never a bool.
@@ -266,8 +271,15 @@ class Transaction {
   virtual CommitOutcome Commit(Deadline deadline) = 0;
 };
 
+struct OptimisticOutcome {
+  CommitOutcome commit;
+  // Set with kFailed if another optimistic transaction may succeed: what was true under the lock.
+  // All fences held then.
+  std::optional<LockedState> found = {};
+};
+
 // A transaction that is decided before it has the lock, on the guess that the journal still ends
-// with this process's last commit. That saves waiting for Begin and Read. Dropping it leaves no
+// where this process last saw it end. That saves waiting for Begin and Read. Dropping it leaves no
 // trace. One thread.
 class OptimisticTransaction {
  public:
@@ -283,6 +295,18 @@ class OptimisticTransaction {
   // an ordinary transaction finds the cause. Calls `meanwhile` before it waits for the store.
   virtual CommitOutcome Commit(std::span<const Record> rows, Deadline deadline,
                                const std::function<void()>& meanwhile) = 0;
+
+  // The same if also the fences of `assumed` hold and none of its answers is kept; its cursors say
+  // which news to return otherwise. Without rows, kCommitted says that all this was true under the
+  // lock, and that the synchronous standbys have that state.
+  virtual OptimisticOutcome CommitIf(const Question& assumed, std::span<const Record> rows,
+                                     std::span<const KeptAnswer> /*answers*/, Deadline deadline,
+                                     const std::function<void()>& meanwhile) {
+    if (rows.empty() || !assumed.answers.empty() || !assumed.fences.empty()) {
+      return {{CommitOutcome::Kind::kFailed, absl::UnimplementedError("this needs the lock")}};
+    }
+    return {Commit(rows, deadline, meanwhile)};
+  }
 };
 
 struct ScanOptions {
@@ -345,6 +369,14 @@ class Journal {
   virtual absl::StatusOr<std::unique_ptr<Transaction>> BeginReading(const Cursors& /*after*/,
                                                                     Deadline deadline) {
     return Begin(deadline);
+  }
+
+  // The same for a caller that will probably ask `question`.
+  virtual absl::StatusOr<std::unique_ptr<Transaction>> BeginAsking(const Question& question,
+                                                                   Deadline deadline) {
+    return question.answers.empty() && question.fences.empty()
+               ? BeginReading(question.after, deadline)
+               : Begin(deadline);
   }
 
   // Returns null unless the guess is likely to be right; call Begin in that case. Never blocks.

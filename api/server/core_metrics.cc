@@ -33,6 +33,13 @@ void AddCommitter(const engine::Committer::Counters& counters, Samples& samples)
                   counters.records);
   samples.Counter("halo_commit_deferred_total", "Mutations moved to a later batch.",
                   counters.deferred);
+  samples.Counter("halo_commit_optimistic_total",
+                  "Transactions that committed without reading under the lock first.",
+                  counters.optimistic);
+  samples.Counter(
+      "halo_commit_missed_total",
+      "Transactions that were tried again, because another writer or a retry came first.",
+      counters.missed);
   samples.Counter("halo_commit_failed_total", "Transactions that failed.", counters.failed);
   samples.Counter("halo_commit_unknown_total",
                   "Transactions whose commit outcome was unknown at first.", counters.unknown);

@@ -9,6 +9,7 @@
 #include <poll.h>
 
 #include "engine/base/clock.h"
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
@@ -226,9 +227,6 @@ absl::StatusOr<Result> Connection::Next(Deadline deadline) {
 
 absl::StatusOr<Result> Connection::NextOfStep(Deadline deadline) {
   ASSIGN_OR_RETURN(Result result, Next(deadline));
-  if (result && result.status() == PGRES_PIPELINE_SYNC) {
-    ASSIGN_OR_RETURN(result, Next(deadline));
-  }
   if (!result) {
     return Lost("no answer");
   }
@@ -305,7 +303,13 @@ void Connection::Take(const Statement& statement, absl::StatusOr<Result> result,
   } else if (statement.is_optional && MeansUnsupported(result->sqlstate())) {
     outcome.status = absl::UnimplementedError(std::string(result->message()));
   } else if (!result->ok()) {
+    if (GUARD("postgres.fatal-error", result->severity() == "ERROR")) {
+      outcome.sqlstate = result->sqlstate();
+    }
     outcome.status = Fail(*result);
+    if (statement.calls_routine && ReasonOf(outcome.status) == Reason::kForbidden) {
+      Close();  // The next connection finds out whether it may still call them.
+    }
     outcome.failed_cleanly = !closed_;
     NoteFailure(statement, FailureOf(result->sqlstate()));
   } else {
@@ -327,8 +331,9 @@ void Connection::Submit(const std::vector<Step>& steps) {
   warnings_.clear();
   bool sent = true;
   for (const Step& step : steps) {
-    sent = sent && Send(step) && (!step.is_followed_by_sync || SendSync());
-    has_open_commit_ = has_open_commit_ || step.statement.sql == "commit";
+    sent = sent && Send(step);
+    has_open_commit_ = has_open_commit_ || step.statement.sql == "commit" ||
+                       step.statement.sql.starts_with("call ");
     submitted_.push_back(&step.statement);
   }
   submit_status_ = sent && SendSync() ? absl::OkStatus() : Lost("sending");

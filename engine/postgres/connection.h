@@ -38,14 +38,12 @@ struct Statement {
   // Some servers lack or forbid what it uses. Their refusal is kUnimplemented, does not count as an
   // error and keeps the connection open.
   bool is_optional = false;
+  bool calls_routine = false;
 };
 
 struct Step {
   const Statement& statement;
   Params params;
-  // The server then answers at once and starts its idle timeout, as if the request ended here.
-  // After an error it skips only the steps up to here, so the later ones need an open transaction.
-  bool is_followed_by_sync = false;
 };
 
 // Each writing transaction takes a shared advisory lock on its connection's mark, by which the
@@ -59,6 +57,8 @@ struct RunOutcome {
   // An error of the server ended the pipeline and the session is sound: what came after the
   // failed step did not and will not run.
   bool failed_cleanly = false;
+  // Of that step's error. It is empty for FATAL and PANIC, which can follow a commit.
+  std::string sqlstate;
 };
 
 class Connection {
@@ -90,8 +90,6 @@ class Connection {
   // waits for whoever keeps one of them to itself.
   absl::Status Prepare(const std::vector<const Statement*>& statements, Deadline deadline);
 
-  bool IsPrepared(const Statement& statement) const { return prepared_.contains(statement.name); }
-
   // Starts `COPY ... TO STDOUT`; then NextCopyRow until it returns an empty view. A row's bytes
   // are valid until the next call.
   absl::Status StartCopy(const std::string& sql, Deadline deadline);
@@ -116,7 +114,7 @@ class Connection {
   // Closes it if `status` is an error, and returns `status`.
   absl::Status CloseOnError(absl::Status status);
   bool broken() const { return closed_; }
-  // Whether it was closed while a COMMIT was unanswered. The session may then live on.
+  // Whether it was closed while a COMMIT or a CALL was unanswered. The session may then live on.
   bool left_a_commit() const { return closed_ && has_open_commit_; }
   std::int64_t mark() const { return mark_; }
   // `on_blocked` is called when a reply is overdue or a lock was not granted. It must not block.
@@ -140,19 +138,15 @@ class Connection {
   std::optional<bool> has_timeline() const { return has_timeline_; }
   void set_has_timeline(bool has) { has_timeline_ = has; }
   Duration connected_at() const { return connected_at_; }
-  // The last catch-up on this connection that found nothing. A snapshot means something on one
-  // server only, which is why it is kept here.
-  struct Quiet {
-    Cursors after;
-    std::string snapshot;
-    bool is_steady = false;  // The catch-up before it had the same snapshot.
-  };
-  Quiet& quiet() { return quiet_; }
+  // Whether it may call the routines (routines.h).
+  bool has_routines() const { return has_routines_; }
+  void set_has_routines(bool has) { has_routines_ = has; }
 
  private:
   Connection(PGconn* raw, std::shared_ptr<Stats> stats);
   static void OnNotice(void* self, const PGresult* notice);
 
+  bool IsPrepared(const Statement& statement) const { return prepared_.contains(statement.name); }
   bool HasInput() const;
   bool Send(const Step& step);
   bool SendSync();
@@ -183,7 +177,7 @@ class Connection {
   bool pooled_ = true;
   bool must_be_synchronous_ = false;
   std::optional<bool> has_timeline_;
-  Quiet quiet_;
+  bool has_routines_ = false;
   std::map<std::string, SqlKind, std::less<>> prepared_;  // By name.
   bool ended_ = false;  // The server said goodbye while nobody asked.
   char* copy_row_ = nullptr;

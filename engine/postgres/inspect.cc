@@ -28,6 +28,11 @@ from unnest(string_to_array($3::text, ', ')) r, pg_catalog.pg_class c
   join pg_catalog.pg_namespace n on n.oid = c.relnamespace
 where nspname = $1::text and relname = $2::text and not has_table_privilege(c.oid, r))sql";
 
+constexpr char kForbiddenRoutineSql[] = R"sql(select 1 from pg_catalog.pg_proc p
+  join pg_catalog.pg_namespace n on n.oid = p.pronamespace
+where nspname = $1::text and proname = $2::text
+  and not has_function_privilege(p.oid, 'execute'))sql";
+
 absl::Status InspectServer(Connection& connection, Inspection& found) {
   const Deadline deadline = Deadline::After(std::chrono::seconds(30));
   ASSIGN_OR_RETURN(const ServerFacts facts, ReadFacts(connection, deadline));
@@ -61,6 +66,11 @@ absl::Status InspectSchema(pqxx::nontransaction& work, Inspection& found) {
   for (const auto& [rights, table] : kRights) {
     for (const auto& row : Exec(work, kMissingRightsSql, *schema, table, rights)) {
       found.missing_rights.push_back(row[0].as<std::string>());
+    }
+  }
+  for (const char* routine : kRoutines) {
+    if (!Exec(work, kForbiddenRoutineSql, *schema, routine).empty()) {
+      found.forbidden_routines.emplace_back(routine);
     }
   }
   const std::vector<AppliedMigration> applied = ReadApplied(work, *schema);

@@ -31,7 +31,8 @@ struct Inspection {
 
   // The rest is known only if the schema fits.
   std::vector<std::string> pending_migrations;
-  std::vector<std::string> missing_rights;  // For example `insert on halo_journal`.
+  std::vector<std::string> missing_rights;      // For example `insert on halo_journal`.
+  std::vector<std::string> forbidden_routines;  // They exist, and the role may not execute them.
   bool can_edit_journal = false;
   std::vector<std::string> replicas;  // They sent a heartbeat in the last ten seconds.
 };

@@ -1,10 +1,8 @@
 #include "engine/postgres/journal.h"
 
-#include <limits>
 #include <utility>
 
 #include "engine/base/check.h"
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/backlog.h"
 #include "engine/postgres/compaction.h"
@@ -16,112 +14,6 @@
 #include "engine/postgres/write.h"
 
 namespace engine::postgres {
-namespace {
-
-// The answer of a connection, judged: a standby, or one without our table, is not the server that
-// we want. Blocks only behind a pooler.
-absl::StatusOr<News> Judged(absl::StatusOr<News> news, const Source& source) {
-  RETURN_IF_ERROR(source.connection.CloseOnError(news.status()));
-  RETURN_IF_ERROR(CheckIncarnation(source, news->origin));
-  return news;
-}
-
-absl::StatusOr<News> PageWithoutRows(const Cursors& after, const Result& result) {
-  ASSIGN_OR_RETURN(Origin origin, OriginOf(result, kServerStart));
-  return News{.after = after,
-              .rows = {},
-              .complete = result.IsNull(0, kLongestBacklog),
-              .origin = std::move(origin),
-              .clock = result.Time(0, kAnyNewsClock)};
-}
-
-// Asks up to three questions, each only if the one before leaves it open:
-//   1. on a quiet server, whether any transaction has ended: equal snapshots show the same rows;
-//   2. how much news there is;
-//   3. for the news, unless it is a case for ReadBacklog.
-class PostgresPendingNews final : public PendingNews {
- public:
-  PostgresPendingNews(Cursors after, std::int64_t too_far, Pool::Lease lease,
-                      const Statements& statements, Lives& lives)
-      : after_(std::move(after)),
-        too_far_(too_far),
-        lease_(std::move(lease)),
-        statements_(statements),
-        lives_(lives) {}
-  ~PostgresPendingNews() override {
-    if (!GUARD("postgres.pending-answered", is_answered_)) {
-      lease_->Close();  // The next one who asks would get the answer.
-    }
-  }
-
-  absl::Status AskFirst() {
-    const Connection::Quiet& quiet = lease_->quiet();
-    return quiet.is_steady && GUARD("postgres.quiet-cursors", quiet.after == after_)
-               ? Ask({statements_.snapshot, {}})
-               : AskHowMuch();
-  }
-  int descriptor() const override { return lease_->descriptor(); }
-
-  std::optional<absl::StatusOr<News>> Poll() override {
-    std::optional<RunOutcome> outcome = lease_->Poll();
-    if (!outcome) {
-      return std::nullopt;
-    }
-    const std::optional<absl::Status> asked =
-        outcome->status.ok() ? AskNext(outcome->results[0]) : outcome->status;
-    if (asked && asked->ok()) {
-      return std::nullopt;
-    }
-    is_answered_ = true;
-    if (asked) {
-      return *asked;
-    }
-    const Result& result = outcome->results[0];
-    return Judged(
-        asked_ == &statements_.news ? NewsOf(after_, result) : PageWithoutRows(after_, result),
-        {*lease_, statements_, lives_, Deadline::After(Duration::zero())});
-  }
-
- private:
-  absl::Status Ask(const Step& step) {
-    asked_ = &step.statement;
-    return lease_->Start(step);
-  }
-  absl::Status AskHowMuch() { return Ask({statements_.any_news, AnyNewsParams(after_)}); }
-
-  // Empty if `result` is the answer.
-  std::optional<absl::Status> AskNext(const Result& result) {
-    if (asked_ == &statements_.news) {
-      return std::nullopt;
-    }
-    Connection::Quiet& quiet = lease_->quiet();
-    const std::string_view snapshot = result.Bytes(0, kAnyNewsSnapshot);
-    if (asked_ == &statements_.snapshot) {
-      return GUARD("postgres.quiet-snapshot", snapshot == quiet.snapshot)
-                 ? std::nullopt
-                 : std::optional(AskHowMuch());
-    }
-    if (result.IsNull(0, kLongestBacklog)) {
-      quiet = {after_, std::string(snapshot), snapshot == quiet.snapshot};
-      return std::nullopt;
-    }
-    quiet = {};
-    if (result.Int64(0, kLongestBacklog) >= too_far_) {
-      return std::nullopt;
-    }
-    return Ask({statements_.news, AllNewsParams(after_)});
-  }
-
-  const Cursors after_;
-  const std::int64_t too_far_;
-  const Pool::Lease lease_;
-  const Statements& statements_;
-  Lives& lives_;
-  const Statement* asked_ = nullptr;
-  bool is_answered_ = false;
-};
-
-}  // namespace
 
 absl::StatusOr<Result> AskOn(Connection& connection, const Statements& statements, Step step,
                              Deadline deadline) {
@@ -156,14 +48,19 @@ absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::Begin(Deadline dea
 
 absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::BeginReading(const Cursors& after,
                                                                            Deadline deadline) {
-  return Open(&after, deadline);
+  return BeginAsking({.after = after}, deadline);
 }
 
-absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::Open(const Cursors* after,
+absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::BeginAsking(const Question& question,
+                                                                          Deadline deadline) {
+  return Open(&question, deadline);
+}
+
+absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::Open(const Question* question,
                                                                    Deadline deadline) {
   const Deadline bounded = Bounded(deadline);
   ASSIGN_OR_RETURN(Pool::Lease lease, pool_.Acquire(Lane::kCommit, bounded));
-  return PostgresTransaction::Begin(writes_, std::move(lease), after, bounded);
+  return PostgresTransaction::Begin(writes_, std::move(lease), question, bounded);
 }
 
 std::unique_ptr<OptimisticTransaction> PostgresJournal::BeginOptimistic() {
@@ -171,38 +68,27 @@ std::unique_ptr<OptimisticTransaction> PostgresJournal::BeginOptimistic() {
 }
 
 absl::StatusOr<News> PostgresJournal::ReadAfter(const Cursors& after, Deadline deadline) {
-  const Deadline bounded = Bounded(deadline);
-  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kFlight, bounded));
-  ASSIGN_OR_RETURN(const Result result,
-                   AskOn(*lease, statements_, {statements_.news, AllNewsParams(after)}, bounded));
-  return Judged(NewsOf(after, result), {*lease, statements_, lives_, bounded});
+  return catch_ups_.Read(after, Bounded(deadline));
 }
 
 std::unique_ptr<PendingNews> PostgresJournal::AskAfter(const Cursors& after) {
-  return Ask(after, std::numeric_limits<std::int64_t>::max());
+  return catch_ups_.Ask(after, /*may_decline=*/false);
 }
 
 std::unique_ptr<PendingNews> PostgresJournal::AskAfterUnlessFarBehind(const Cursors& after) {
-  return Ask(after, kBacklogRows);
-}
-
-std::unique_ptr<PendingNews> PostgresJournal::Ask(const Cursors& after, std::int64_t too_far) {
-  std::optional<Pool::Lease> lease = pool_.TryAcquire(Lane::kFlight);
-  if (!lease || (*lease)->pooled()) {
-    return nullptr;
-  }
-  auto pending =
-      std::make_unique<PostgresPendingNews>(after, too_far, *std::move(lease), statements_, lives_);
-  // What could not be sent is closed; ReadAfter gets another connection.
-  return pending->AskFirst().ok() ? std::move(pending) : nullptr;
+  return catch_ups_.Ask(after, /*may_decline=*/true);
 }
 
 absl::Status PostgresJournal::ReadBacklog(const Cursors& after, const NewsSink& sink,
                                           Deadline deadline) {
   const Deadline bounded = Bounded(deadline);
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kFlight, bounded));
+  const auto note = [&](const News& page) {
+    guesser_.SawRows(page.origin, page.rows);
+    return sink(page);
+  };
   return lease->CloseOnError(
-      ReadBacklogOn({*lease, statements_, lives_, bounded}, catalogue_, after, sink));
+      ReadBacklogOn({*lease, statements_, lives_, bounded}, catalogue_, after, note));
 }
 
 absl::StatusOr<std::vector<Record>> PostgresJournal::ReadStream(StreamId stream, Position from,
@@ -226,6 +112,7 @@ absl::StatusOr<std::vector<Record>> PostgresJournal::ReadStream(StreamId stream,
 absl::StatusOr<std::vector<StreamTail>> PostgresJournal::Tails(Deadline deadline) {
   const Deadline bounded = Bounded(deadline);
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, bounded));
+  const Duration sent = SystemClock().SinceBoot();
   ASSIGN_OR_RETURN(
       const Result result,
       AskOn(*lease, statements_, {statements_.tails, TailsParams(catalogue_)}, bounded));
@@ -233,6 +120,8 @@ absl::StatusOr<std::vector<StreamTail>> PostgresJournal::Tails(Deadline deadline
   RETURN_IF_ERROR(lease->CloseOnError(all.status()));
   RETURN_IF_ERROR(CheckIncarnation({*lease, statements_, lives_, bounded}, all->origin));
   lives_.NoteLastTx(all->origin, all->last_tx);
+  guesser_.SawClock(all->origin, {sent, all->clock, SystemClock().SinceBoot()});
+  guesser_.SawEnds(*all);
   return std::move(all->tails);
 }
 

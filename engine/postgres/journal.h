@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "engine/journal.h"
+#include "engine/postgres/catch_ups.h"
 #include "engine/postgres/lives.h"
 #include "engine/postgres/notifier.h"
 #include "engine/postgres/pool.h"
@@ -18,18 +19,23 @@ class PostgresJournal final : public Journal {
  public:
   // `statements`, `pool`, `lives` and `notifier`, which can be null, must outlive it.
   PostgresJournal(Catalogue catalogue, const Statements& statements, Pool& pool, Lives& lives,
-                  Notifier* notifier, Duration request_timeout, Duration streak_pause)
+                  Notifier* notifier, Duration request_timeout, Duration guess_lifetime)
       : catalogue_(std::move(catalogue)),
         statements_(statements),
         pool_(pool),
         lives_(lives),
-        streak_(catalogue_, streak_pause),
-        writes_{catalogue_, statements, lives, streak_, last_commit_, notifier, request_timeout} {}
+        guesser_(catalogue_, guess_lifetime),
+        catch_ups_(statements, pool, lives, guesser_),
+        writes_{catalogue_, statements, lives, guesser_, last_commit_, notifier, request_timeout} {}
+
+  Guesser& guesser() { return guesser_; }
 
   const Catalogue& catalogue() const override { return catalogue_; }
   absl::StatusOr<std::unique_ptr<Transaction>> Begin(Deadline deadline) override;
   absl::StatusOr<std::unique_ptr<Transaction>> BeginReading(const Cursors& after,
                                                             Deadline deadline) override;
+  absl::StatusOr<std::unique_ptr<Transaction>> BeginAsking(const Question& question,
+                                                           Deadline deadline) override;
   std::unique_ptr<OptimisticTransaction> BeginOptimistic() override;
   absl::StatusOr<News> ReadAfter(const Cursors& after, Deadline deadline) override;
   // Null behind a pooler, too: there a question is a transaction.
@@ -44,16 +50,15 @@ class PostgresJournal final : public Journal {
   absl::StatusOr<Floor> Compact(const CompactionStep& step, Deadline deadline) override;
 
  private:
-  // The answer has no rows if a stream is `too_far` rows behind.
-  std::unique_ptr<PendingNews> Ask(const Cursors& after, std::int64_t too_far);
-  absl::StatusOr<std::unique_ptr<Transaction>> Open(const Cursors* after, Deadline deadline);
+  absl::StatusOr<std::unique_ptr<Transaction>> Open(const Question* question, Deadline deadline);
   Deadline Bounded(Deadline deadline) const { return deadline.EarlierOf(writes_.Patience()); }
 
   const Catalogue catalogue_;
   const Statements& statements_;
   Pool& pool_;
   Lives& lives_;
-  Streak streak_;
+  Guesser guesser_;
+  CatchUps catch_ups_;
   LastCommit last_commit_;
   const WriteContext writes_;
 };

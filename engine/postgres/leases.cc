@@ -11,7 +11,6 @@ namespace engine::postgres {
 namespace {
 
 constexpr Duration kReleaseLockTimeout = std::chrono::seconds(2);
-constexpr std::uint32_t kTextOid = 25;
 
 enum LeaseColumn { kLeaseToken, kLeaseExpiry, kLeaseNow };
 enum JudgeColumn { kJudgeOrdinal, kJudgeKnown, kJudgeTerm, kJudgeLive };

@@ -75,6 +75,11 @@ absl::Status Lives::Judge(const Origin& origin) {
   return absl::OkStatus();
 }
 
+bool Lives::IsPresent(const Origin& origin) {
+  MutexLock lock(mutex_);
+  return present_.has_value() && present_->origin == origin;
+}
+
 void Lives::NoteLastTx(const Origin& origin, Tx tx) {
   MutexLock lock(mutex_);
   if (present_.has_value() && present_->origin == origin) {

@@ -47,6 +47,9 @@ class Lives {
   // Judges an answer by who gave it. Fails with kUnavailable unless that is the present server.
   absl::Status Judge(const Origin& origin);
 
+  // Whether `origin` is the present server. Unlike Judge, this does not count as its answer.
+  bool IsPresent(const Origin& origin);
+
   // Notes where the journal of `origin` ended.
   void NoteLastTx(const Origin& origin, Tx tx);
 

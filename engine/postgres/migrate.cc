@@ -111,6 +111,12 @@ absl::Status Grant(pqxx::transaction_base& work, const std::string& schema,
       work.exec(absl::StrFormat("grant %s on %s.%s%s", rights, in, table, to));
     }
   }
+  for (const char* routine : kRoutines) {
+    const std::string name = in + "." + routine;
+    if (!work.exec("select pg_catalog.to_regproc(" + work.quote(name) + ")")[0][0].is_null()) {
+      work.exec(absl::StrFormat("grant execute on routine %s%s", name, to));
+    }
+  }
   return absl::OkStatus();
 }
 

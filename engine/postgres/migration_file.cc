@@ -6,6 +6,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/check.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 #include "migrations/embedded_migrations.h"
@@ -135,6 +136,25 @@ absl::StatusOr<int> MinBinarySchema(const MigrationSource& source, int version) 
   return Refuse(source.name, "the line `-- min-binary-schema: N` is missing");
 }
 
+// A mutant takes a check out of the routines' text. Other builds return the text as it is.
+std::string WithGuards(std::string sql) {
+  const auto take_out = [&sql](bool is_removed, std::string_view check, std::string_view instead) {
+    if (const std::size_t at = is_removed ? sql.find(check) : sql.npos; at != sql.npos) {
+      sql.replace(at, check.size(), instead);
+    }
+  };
+  take_out(GUARD("postgres.guess-tails", false), "is_done := is_expected and", "is_done :=");
+  take_out(GUARD("postgres.guess-server", false), "::integer <> journal", " is null");
+  take_out(GUARD("postgres.guess-isolation", false), "'read committed') then",
+           "'serializable') then");
+  take_out(GUARD("postgres.guess-not-early", false), "between not_before and expires;",
+           "<= expires;");
+  take_out(GUARD("postgres.guess-inserted", false), "inserted_rows >= new_rows", "true");
+  take_out(GUARD("postgres.quiet-snapshot", false), "snapshot = quiet_snapshot and", "");
+  take_out(GUARD("postgres.quiet-session", false), "pg_backend_pid(), ' ', ", "");
+  return sql;
+}
+
 absl::StatusOr<Migration> ParseMigration(const MigrationSource& source, int version) {
   const std::string start = absl::StrFormat("%04d_", version);
   const std::string_view name = source.name;
@@ -146,7 +166,8 @@ absl::StatusOr<Migration> ParseMigration(const MigrationSource& source, int vers
   }
   ASSIGN_OR_RETURN(const int min_binary_schema, MinBinarySchema(source, version));
   RETURN_IF_ERROR(CheckStatements(source));
-  return Migration{version, std::string(name), min_binary_schema, std::string(source.text),
+  return Migration{version, std::string(name), min_binary_schema,
+                   WithGuards(std::string(source.text)),
                    source.text.find("\n-- optional\n") != std::string_view::npos};
 }
 

@@ -7,18 +7,26 @@
 
 #include "engine/append_check.h"
 #include "engine/base/guard.h"
-#include "engine/base/reason.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "engine/postgres/catch_ups.h"
+#include "engine/postgres/leases.h"
 #include "engine/postgres/nested_limits.h"
-#include "engine/postgres/write.h"
+#include "engine/postgres/routines.h"
+#include "engine/postgres/sqlstate.h"
 
 namespace engine::postgres {
 namespace {
 
-// A guess holds this long, in multiples of the streak's pause. That also limits the wait for locks.
-constexpr int kLifetimeInPauses = 5;
-constexpr std::int64_t kLongestStatementMs = 10'000;
+enum AppendColumn { kIsDone, kAppendClock, kHasStandby, kFoundTails, kFoundNews, kFoundAnswers };
 
-enum OptimisticStep { kBeginStep, kLockStep, kInsertStep };
+// Mutants pass this for a limit.
+constexpr Timestamp kNever{std::int64_t{1} << 60};
+
+OptimisticOutcome Missed(std::optional<LockedState> found = {}) {
+  return {{CommitOutcome::Kind::kFailed, absl::AbortedError("the journal is not as expected")},
+          std::move(found)};
+}
 
 class PostgresOptimisticTransaction final : public OptimisticTransaction {
  public:
@@ -27,129 +35,164 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
     const Duration now = SystemClock().SinceBoot();
     clock_ = GUARD("postgres.guess-clock", false) ? guess_.clock.Earliest(now)
                                                   : guess_.clock.Latest(now);
-    expected_.news.origin = guess_.ends.origin;
+    expected_.news.origin = origin();
     expected_.tails = guess_.ends.tails;
     expected_.last_tx = guess_.ends.last_tx;
-    expected_.now = std::max(clock_, guess_.ends.now);
+    expected_.now = std::max(clock_, guess_.ends.last_at);
     expected_.clock = clock_;
   }
 
   const LockedState& expected() const override { return expected_; }
   Timestamp expires() const override {
-    return {clock_.micros + lifetime() / std::chrono::microseconds(1)};
+    return {clock_.micros + guess_.lifetime / std::chrono::microseconds(1)};
   }
 
   CommitOutcome Commit(std::span<const Record> rows, Deadline deadline,
                        const std::function<void()>& meanwhile) override {
-    CommitOutcome outcome = Try(rows, deadline.EarlierOf(context_.Patience()), meanwhile);
-    if (outcome.kind != CommitOutcome::Kind::kCommitted) {
-      context_.streak.End();
+    return CommitIf({}, rows, {}, deadline, meanwhile).commit;
+  }
+
+  OptimisticOutcome CommitIf(const Question& assumed, std::span<const Record> rows,
+                             std::span<const KeptAnswer> answers, Deadline deadline,
+                             const std::function<void()>& meanwhile) override {
+    if (!rows.empty()) {
+      const absl::Status fits =
+          CheckAppend(context_.catalogue, expected_.tails, expected_.last_tx, {rows, answers});
+      if (!fits.ok()) {
+        return {{CommitOutcome::Kind::kFailed, fits}};
+      }
     }
-    if (outcome.kind != CommitOutcome::Kind::kFailed && context_.notifier != nullptr) {
-      context_.notifier->Request();
+    deadline = deadline.EarlierOf(context_.Patience());
+    std::vector<Step> call;
+    call.push_back({context_.statements.append, Arguments(assumed, {rows, answers}, deadline)});
+    const Duration sent = SystemClock().SinceBoot();
+    lease_->Submit(call);
+    meanwhile();
+    const RunOutcome run = lease_->Collect(deadline);
+    OptimisticOutcome outcome =
+        run.results.empty() ? OutcomeOfError(run) : Conclude(run.results[0], assumed, rows, sent);
+    if (outcome.commit.kind != CommitOutcome::Kind::kFailed && !rows.empty() &&
+        context_.notifier != nullptr) {
+      context_.notifier->Request();  // An unknown outcome may be a commit too.
     }
     return outcome;
   }
 
  private:
-  Duration lifetime() const { return kLifetimeInPauses * context_.streak.pause(); }
+  const Origin& origin() const { return guess_.ends.origin; }
 
-  CommitOutcome Try(std::span<const Record> rows, Deadline deadline,
-                    const std::function<void()>& meanwhile) {
-    const absl::Status fits =
-        CheckAppend(context_.catalogue, expected_.tails, expected_.last_tx, {rows, {}});
-    if (!fits.ok()) {
-      return {CommitOutcome::Kind::kFailed, fits};
+  // The procedure commits before it returns, so an error can also follow its commit.
+  static OptimisticOutcome OutcomeOfError(const RunOutcome& run) {
+    if (GUARD("postgres.error-after-commit", PrecedesCommit(run.sqlstate))) {
+      return {{CommitOutcome::Kind::kFailed, run.status}};
     }
-    const Statements& statements = context_.statements;
-    const Timestamp latest =
-        GUARD("postgres.guess-deadline", false)
-            ? expires()
-            : guess_.clock.Earliest(SystemClock().SinceBoot() + deadline.Remaining());
-    // The Sync lets the server's idle timeout run while the rows are on their way.
-    std::vector<Step> steps = {
-        {statements.begin, {}},
-        {statements.lock_briefly, LockParams(deadline), !GUARD("postgres.guess-sync", false)}};
-    steps.push_back({statements.insert_if_unchanged, InsertIfUnchangedParams(rows, latest)});
-    const std::size_t commit_step = AddCommit(statements, latest, steps);
-    sent_ = SystemClock().SinceBoot();
-    lease_->Submit(steps);
-    meanwhile();
-    return Conclude(lease_->Collect(deadline), commit_step, rows);
+    return {UnknownOutcome(MessageOf(run.status))};
   }
 
-  CommitOutcome Conclude(RunOutcome run, std::size_t commit_step, std::span<const Record> rows) {
-    // This error closes the connection, but only the INSERT can raise it.
-    run.failed_cleanly |=
-        !GUARD("postgres.guess-read-only", ReasonOf(run.status) != Reason::kReadOnly);
-    CommitOutcome outcome = JudgeCommit(*lease_, run, commit_step);
-    if (outcome.kind == CommitOutcome::Kind::kFailed) {
-      RollBackOn(*lease_, context_.statements);
+  OptimisticOutcome Conclude(const Result& reply, const Question& assumed,
+                             std::span<const Record> rows, Duration sent) {
+    const Duration replied = SystemClock().SinceBoot();
+    const bool is_done = GUARD("postgres.guess-done", reply.Bool(0, kIsDone));
+    // The wait for a synchronous standby was cut short.
+    if (GUARD_AGAINST("postgres.append-warning", !reply.warnings().empty())) {
+      lease_->Close();
+      return is_done ? OptimisticOutcome{UnknownOutcome(reply.warnings().front())} : Missed();
     }
-    if (outcome.kind != CommitOutcome::Kind::kCommitted) {
-      return outcome;
+    if (!is_done && reply.IsNull(0, kFoundTails)) {
+      return Missed();
     }
-    const Result& insert = run.results[kInsertStep];
-    if (!GUARD("postgres.guess-inserted", insert.Int64(0, 0) > 0)) {
-      return {CommitOutcome::Kind::kFailed, absl::AbortedError("the journal is not as expected")};
+    context_.guesser.SawClock(origin(), {sent, reply.Time(0, kAppendClock), replied});
+    if (!is_done) {
+      absl::StatusOr<LockedState> found = TakeFound(reply, assumed);
+      if (!found.ok()) {
+        return Missed();
+      }
+      context_.guesser.NoteAttempt(found->last_tx != expected_.last_tx, replied - sent);
+      return Missed(*std::move(found));
     }
-    context_.streak.Committed(
-        std::move(guess_), rows,
-        {sent_, run.results[kLockStep].Time(0, 0), SystemClock().SinceBoot()});
-    return outcome;
+    context_.guesser.NoteAttempt(false, replied - sent);
+    context_.NoteCommit(origin(), expected_.last_tx, rows, reply.Bool(0, kHasStandby));
+    return {{CommitOutcome::Kind::kCommitted, absl::OkStatus()}};
   }
 
-  Params LockParams(Deadline deadline) const {
-    const Limits limits = LimitsFor(deadline);
-    const std::int64_t lifetime_ms = lifetime() / std::chrono::milliseconds(1);
-    Params params;
-    params.Text(std::to_string(std::clamp<std::int64_t>(lifetime_ms, 1, limits.lock_ms)))
-        .Text(std::to_string(std::min(limits.statement_ms, kLongestStatementMs)))
-        .Int64(lease_->mark());
+  absl::StatusOr<LockedState> TakeFound(const Result& reply, const Question& assumed) const {
+    ASSIGN_OR_RETURN(const Result tails, Result::OfRecords(reply.Bytes(0, kFoundTails)));
+    ASSIGN_OR_RETURN(const Result news, Result::OfRecords(reply.Bytes(0, kFoundNews)));
+    ASSIGN_OR_RETURN(const Result answers, Result::OfRecords(reply.Bytes(0, kFoundAnswers)));
+    ASSIGN_OR_RETURN(AllTails ends, TailsOf(context_.catalogue, tails));
+    LockedState found = StateOf(ends);
+    ASSIGN_OR_RETURN(found.news, CaughtUpOf(assumed.after, news));
+    found.answers = AnswersOf(answers);
+    found.fences.resize(assumed.fences.size());
+    found.may_lack_standby = reply.Bool(0, kHasStandby) && found.answers.empty();
+    context_.lives.NoteLastTx(origin(), ends.last_tx);
+    context_.guesser.SawLocked(std::move(ends));
+    return found;
+  }
+
+  // The order is that of halo_append's parameters.
+  Params Arguments(const Question& assumed, const Appending& appending, Deadline deadline) const {
+    const std::vector<Fence> no_fences;
+    const std::vector<std::string> no_keys;
+    Params params = InsertParams(appending.rows);
+    params.Append(KeepParams(appending.answers));
+    params.Append(
+        FenceJudgeParams(GUARD("postgres.guess-fences", false) ? no_fences : assumed.fences));
+    params.Append(AnswersParams(GUARD("postgres.guess-keys", false) ? no_keys : assumed.answers));
+    params.Time(guess_.ends.server_start).Int32(guess_.ends.journal_oid);
+    AddExpectedTails(params);
+    params.Time(clock_).Time(GUARD("postgres.guess-in-time", false) ? kNever : expires());
+    params.Time(GUARD("postgres.guess-deadline", false)
+                    ? kNever
+                    : guess_.clock.Earliest(SystemClock().SinceBoot() + deadline.Remaining()));
+    params.Bool(GUARD_AGAINST("postgres.guess-standbys", lease_->must_be_synchronous()));
+    params.Bool(
+        GUARD("postgres.guess-replicated", context_.last_commit.Is(origin(), expected_.last_tx)));
+    params.Int64(lease_->mark());
+    const std::int64_t lock_ms = std::clamp<std::int64_t>(
+        guess_.lifetime / std::chrono::milliseconds(1), 1, LimitsFor(deadline).lock_ms);
+    AddRoutineSettings(*lease_, context_.statements, lock_ms, params);
+    params.Append(CursorParams(assumed.after));
     return params;
   }
 
-  Params InsertIfUnchangedParams(std::span<const Record> rows, Timestamp latest) const {
-    Params params = InsertParams(rows);
-    params.Time(std::min(expires(), latest));
-    const std::vector<StreamTail>& tails = expected_.tails;
-    ArrayParam digests(kInt8Oid, tails.size());
-    const auto is_chained = [](const StreamTail& tail) { return tail.last_payload.size() > 0; };
-    const auto chained = static_cast<std::size_t>(std::ranges::count_if(tails, is_chained));
-    ArrayParam streams(kInt4Oid, chained);
-    ArrayParam records(kByteaOid, chained);
-    for (const StreamTail& tail : tails) {
-      digests.AddInt64(Signed(Raw(tail.digest)));
-      if (is_chained(tail)) {
-        streams.AddInt32(Signed(tail.stream));
-        records.AddBytes(tail.last_payload.view());
+  void AddExpectedTails(Params& params) const {
+    std::vector<const StreamTail*> tails;
+    for (const std::vector<StreamTail>* some : {&expected_.tails, &guess_.ends.unknown_tails}) {
+      for (const StreamTail& tail : *some) {
+        tails.push_back(&tail);
       }
     }
-    params.Time(clock_).Time(guess_.ends.server_start).Int32(guess_.ends.journal_oid);
-    params.Text(guess_.standby_names);
-    params.Array(std::move(digests)).Array(std::move(streams)).Array(std::move(records));
-    return params;
+    std::ranges::sort(tails, {}, &StreamTail::stream);
+    const auto has_record = [](const StreamTail* tail) { return tail->last_payload.size() > 0; };
+    ArrayParam digests(kInt8Oid, tails.size());
+    ArrayParam records(kByteaOid, std::ranges::count_if(tails, has_record));
+    for (const StreamTail* tail : tails) {
+      digests.AddInt64(Signed(Raw(tail->digest)));
+      if (has_record(tail)) {
+        records.AddBytes(tail->last_payload.view());
+      }
+    }
+    params.Array(std::move(digests)).Append(TailsParams(context_.catalogue));
+    params.Array(std::move(records));
   }
 
   const WriteContext& context_;
   Pool::Lease lease_;
-  Guess guess_;
+  const Guess guess_;
   Timestamp clock_;
   LockedState expected_;
-  Duration sent_ = {};  // When BEGIN was.
 };
 
 }  // namespace
 
 std::unique_ptr<OptimisticTransaction> BeginOptimisticOn(Pool& pool, const WriteContext& context) {
-  std::optional<Guess> guess = context.streak.Current();
-  if (!guess || !context.lives.Judge(guess->ends.origin).ok()) {
+  std::optional<Guess> guess = context.guesser.Current();
+  if (!guess || !context.lives.IsPresent(guess->ends.origin)) {
     return nullptr;
   }
   std::optional<Pool::Lease> lease = pool.TryAcquire(Lane::kCommit);
-  // An ordinary transaction prepares it, except behind a pooler. There, planning it each time would
-  // cost more than the round trips.
-  if (!lease || !(*lease)->IsPrepared(context.statements.insert_if_unchanged)) {
+  if (!lease || !(*lease)->has_routines()) {
     return nullptr;
   }
   return std::make_unique<PostgresOptimisticTransaction>(context, *std::move(lease),

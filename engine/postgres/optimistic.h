@@ -1,6 +1,5 @@
-// The optimistic transaction of the Postgres journal. It sends BEGIN, the lock, an INSERT and
-// COMMIT together, and the INSERT writes nothing unless the guess holds under the lock.
-// docs/journal.md explains why that is safe.
+// The optimistic transaction of the Postgres journal is one call of halo_append, which writes
+// nothing unless the guess holds under the lock. docs/journal.md explains why that is safe.
 
 #pragma once
 
@@ -11,7 +10,7 @@
 
 namespace engine::postgres {
 
-// Null unless there is a streak and a direct connection is at hand. Never blocks.
+// Null unless there is a guess and a connection with the routines is at hand. Never blocks.
 std::unique_ptr<OptimisticTransaction> BeginOptimisticOn(Pool& pool, const WriteContext& context);
 
 }  // namespace engine::postgres

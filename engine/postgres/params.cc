@@ -1,7 +1,9 @@
 #include "engine/postgres/params.h"
 
+#include <algorithm>
 #include <array>
 #include <bit>
+#include <iterator>
 #include <utility>
 
 #include <endian.h>
@@ -62,6 +64,11 @@ Params& Params::Int64(std::int64_t value) {
   std::string bytes;
   AppendBigEndian(static_cast<std::uint64_t>(value), bytes);
   return Text(std::move(bytes));
+}
+
+Params& Params::Append(Params more) {
+  std::ranges::move(more.values_, std::back_inserter(values_));
+  return *this;
 }
 
 Params& Params::Text(std::string value) {

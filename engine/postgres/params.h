@@ -45,16 +45,19 @@ inline constexpr std::uint32_t kInt2Oid = 21;
 inline constexpr std::uint32_t kInt4Oid = 23;
 inline constexpr std::uint32_t kInt8Oid = 20;
 inline constexpr std::uint32_t kByteaOid = 17;
+inline constexpr std::uint32_t kTextOid = 25;
 inline constexpr std::uint32_t kTimestamptzOid = 1184;
 
 class Params {
  public:
+  Params& Bool(bool value) { return Text(std::string(1, value ? 1 : 0)); }
   Params& Int32(std::int32_t value);
   Params& Int64(std::int64_t value);
   Params& Micros(Duration value) { return Int64(value / std::chrono::microseconds(1)); }
   Params& Time(Timestamp value) { return Int64(value.micros - kPostgresEpochMicros); }
   Params& Text(std::string value);
   Params& Array(ArrayParam array) { return Text(std::move(array).Take()); }
+  Params& Append(Params more);
 
   const std::vector<std::string>& values() const { return values_; }
 

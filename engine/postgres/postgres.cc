@@ -19,6 +19,7 @@
 #include "engine/postgres/notifier.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/presence.h"
+#include "engine/postgres/routines.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
@@ -30,6 +31,8 @@ namespace {
 constexpr int kLeastConnections = 5;
 // Short, because the readiness ping waits for the same connection.
 constexpr Duration kNotifyTimeout = std::chrono::milliseconds(500);
+
+constexpr int kLifetimeInPauses = 5;
 
 // The listener's connection counts towards max_conns.
 Options PoolOptions(Options options, bool listens) {
@@ -54,10 +57,10 @@ class PostgresEngine final : public Engine {
         notifier_(options.wake_ups ? std::make_unique<Notifier>([this] { return Notify(); })
                                    : nullptr),
         journal_(std::move(catalogue), statements_, pool_, lives_, notifier_.get(),
-                 options.request_timeout, options.streak_pause),
+                 options.request_timeout, kLifetimeInPauses * options.streak_pause),
         key_value_(statements_, pool_, lives_, options.request_timeout),
         leases_(statements_, pool_, lives_),
-        presence_(statements_, pool_, lives_),
+        presence_(statements_, pool_, lives_, journal_.guesser()),
         budgets_(MakeBudgets(statements_, pool_, lives_, options.request_timeout)) {}
 
   Journal& journal() override { return journal_; }
@@ -252,6 +255,12 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options&
                    connector.ConnectPatiently(options, prepare));
   if (has_direct) {
     RETURN_IF_ERROR(CheckDirect(direct, options, *connection, schema));
+  }
+  const absl::Status routines =
+      CheckRoutines(*connection, Statements(schema), Deadline::After(options.request_timeout));
+  if (absl::IsFailedPrecondition(routines)) {
+    Log(Severity::kWarning, "reads and writes are slower without the database's routines",
+        {{"cause", MessageOf(routines)}});
   }
   Log(Severity::kInfo, "database opened",
       {{"schema", schema}, {"pooler", connection->pooled()}, {"direct", has_direct}});

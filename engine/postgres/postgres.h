@@ -115,8 +115,8 @@ struct Options {
   UrlReader read_direct_url = {};
   // Whether this engine notifies others of its commits and can be woken by theirs.
   bool wake_ups = true;
-  // Commits of this engine alone that follow each other within this time lead to optimistic
-  // transactions (engine/journal.h). Zero switches those off.
+  // An optimistic transaction (engine/journal.h) expires after five times this and a round trip.
+  // Zero switches those off.
   Duration streak_pause = std::chrono::milliseconds(10);
 };
 

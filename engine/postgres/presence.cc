@@ -25,7 +25,7 @@ const Statement kBeatSql{
     " on conflict (replica) do update set at = excluded.at, server_start = excluded.server_start,"
     " feature_level = excluded.feature_level, streams = excluded.streams,"
     " positions = excluded.positions, fold_versions = excluded.fold_versions,"
-    " state_digests = excluded.state_digests returning h.at"};
+    " state_digests = excluded.state_digests returning h.at, pg_catalog.transaction_timestamp()"};
 
 // A row that somebody else removes or writes at this moment is left to them. A time that lies
 // ahead is from a server whose clock was ahead of this one's.
@@ -129,11 +129,13 @@ absl::StatusOr<Life> PostgresPresence::NoteLife(Deadline deadline) {
 absl::StatusOr<Pulse> PostgresPresence::Beat(const Replica& self, Deadline deadline) {
   pool_.WakeWatchdog();  // A stalled transaction then ends even while nobody waits for it.
   std::vector<Step> steps = {{kBeatSql, BeatParams(self)}, {kSweepSql, {}}, {kReadSql, {}}};
+  const Duration sent = SystemClock().SinceBoot();
   ASSIGN_OR_RETURN(const Written written, Write(std::move(steps), deadline));
   Pulse pulse;
   pulse.life = written.life;
   pulse.replicas = ReplicasOf(written.results[2], pulse.now);
   if (const Result& beat = written.results[0]; beat.rows() == 1) {
+    guesser_.SawClock(written.life.origin, {sent, beat.Time(0, 1), SystemClock().SinceBoot()});
     MutexLock lock(mutex_);
     last_beat_ = LastBeat{self.name, beat.Time(0, 0), written.journal_oid, written.life.epoch};
   }

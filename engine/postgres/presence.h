@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "engine/postgres/guesser.h"
 #include "engine/postgres/lives.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/statements.h"
@@ -19,8 +20,8 @@ namespace engine::postgres {
 class PostgresPresence final : public Presence {
  public:
   // All must outlive it.
-  PostgresPresence(const Statements& statements, Pool& pool, Lives& lives)
-      : statements_(statements), pool_(pool), lives_(lives) {}
+  PostgresPresence(const Statements& statements, Pool& pool, Lives& lives, Guesser& guesser)
+      : statements_(statements), pool_(pool), lives_(lives), guesser_(guesser) {}
 
   absl::StatusOr<Life> NoteLife(Deadline deadline) override;
   absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) override;
@@ -46,6 +47,7 @@ class PostgresPresence final : public Presence {
   const Statements& statements_;
   Pool& pool_;
   Lives& lives_;
+  Guesser& guesser_;
   Mutex mutex_;
   std::optional<LastBeat> last_beat_ ABSL_GUARDED_BY(mutex_);
 };

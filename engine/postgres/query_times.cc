@@ -40,6 +40,12 @@ SqlOperation OperationOf(std::string_view sql) {
 }  // namespace
 
 SqlKind KindOfSql(std::string_view sql) {
+  if (Contains(sql, ".halo_append(") || Contains(sql, ".halo_insert(")) {
+    return {SqlOperation::kCreate, TableOf("halo_journal")};
+  }
+  if (Contains(sql, ".halo_catch_up(") || Contains(sql, ".halo_tails(")) {
+    return {SqlOperation::kQuery, TableOf("halo_journal")};
+  }
   const bool is_lock = Contains(sql, "pg_advisory_xact_lock");
   const bool has_rows = sql.starts_with("select") || sql.starts_with("with") ||
                         sql.starts_with("insert") || sql.starts_with("update") ||

@@ -1,6 +1,7 @@
 #include "engine/postgres/result.h"
 
 #include <cstring>
+#include <utility>
 
 #include "engine/postgres/params.h"
 
@@ -26,6 +27,42 @@ std::int64_t WireInt64(const char* bytes) {
 
 Timestamp WireTimestamp(const char* bytes) {
   return {WireInt64(bytes) + kPostgresEpochMicros};
+}
+
+// A record is the number of its fields, and for each its type, its length or -1, and its bytes.
+absl::StatusOr<Result> Result::OfRecords(std::string_view bytes) {
+  Result result(PQmakeEmptyPGresult(nullptr, PGRES_TUPLES_OK));
+  PGresult* const raw = result.result_.get();
+  bool is_sound = raw != nullptr;
+  const auto take = [&](int size) {
+    is_sound = is_sound && std::cmp_less_equal(size, bytes.size());
+    const char* const start = bytes.data();
+    bytes.remove_prefix(is_sound ? size : 0);
+    return start;
+  };
+  const auto take_number = [&] {
+    const char* const number = take(4);
+    return is_sound ? WireInt32(number) : 0;
+  };
+  for (int row = 0; is_sound && !bytes.empty(); ++row) {
+    const int columns = take_number();
+    is_sound = is_sound && columns > 0 && std::cmp_less(columns, bytes.size());
+    if (is_sound && row == 0) {
+      std::vector<PGresAttDesc> descriptions(columns);
+      is_sound = PQsetResultAttrs(raw, columns, descriptions.data()) != 0;
+    }
+    is_sound = is_sound && columns == result.columns();
+    for (int column = 0; is_sound && column < columns; ++column) {
+      take_number();
+      const int size = take_number();
+      char* const value = size < 0 ? nullptr : const_cast<char*>(take(size));
+      is_sound = is_sound && PQsetvalue(raw, row, column, value, size) != 0;
+    }
+  }
+  if (!is_sound) {
+    return absl::InternalError("the database returned malformed records");
+  }
+  return result;
 }
 
 std::string_view Result::message() const {

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include <absl/status/statusor.h>
 #include <libpq-fe.h>
 
 #include "engine/base/clock.h"
@@ -26,6 +27,9 @@ class Result {
  public:
   Result() = default;
   explicit Result(PGresult* result) : result_(result) {}
+  // Makes a row of each record in `bytes`, which holds outputs of record_send one after another.
+  // Fails with kInternal for anything else.
+  static absl::StatusOr<Result> OfRecords(std::string_view bytes);
 
   explicit operator bool() const { return result_ != nullptr; }
   ExecStatusType status() const { return PQresultStatus(result_.get()); }

@@ -25,4 +25,8 @@ inline constexpr std::pair<const char*, const char*> kRights[] = {
     {"select, insert, delete", "halo_shadow_pairs"},
 };
 
+// It executes these.
+inline constexpr const char* kRoutines[] = {"halo_append", "halo_catch_up", "halo_insert",
+                                            "halo_tails"};
+
 }  // namespace engine::postgres

@@ -104,7 +104,7 @@ class FieldReader {
 
 }  // namespace
 
-Params AnyNewsParams(const Cursors& after) {
+Params CursorParams(const Cursors& after) {
   ArrayParam streams(kInt4Oid, after.size());
   ArrayParam positions(kInt8Oid, after.size());
   for (const StreamCursor& cursor : after) {
@@ -117,7 +117,7 @@ Params AnyNewsParams(const Cursors& after) {
 }
 
 Params NewsParams(const Cursors& after, std::int64_t rows, std::int64_t bytes) {
-  Params params = AnyNewsParams(after);
+  Params params = CursorParams(after);
   params.Int64(rows).Int64(bytes);
   return params;
 }
@@ -152,19 +152,18 @@ Floor FloorAt(const Result& result, int row, int first_column) {
 }
 
 std::vector<Record> NewsRows(const Result& result) {
-  std::vector<Record> rows;
-  rows.reserve(static_cast<std::size_t>(result.rows()));
+  std::vector<std::tuple<std::int32_t, std::int64_t, int>> order;
+  order.reserve(static_cast<std::size_t>(result.rows()));
   for (int row = 0; row < result.rows(); ++row) {
     if (!result.IsNull(row, kStream) && !result.IsNull(row, kPosition)) {
-      rows.push_back(RowAt(result, row));
+      order.emplace_back(result.Int32(row, kStream), result.Int64(row, kPosition), row);
     }
   }
-  // The plan gives them in this order; only a promise of SQL is missing.
-  const auto before = [](const Record& a, const Record& b) {
-    return std::tie(a.stream, a.position) < std::tie(b.stream, b.position);
-  };
-  if (!std::ranges::is_sorted(rows, before)) {
-    std::ranges::sort(rows, before);
+  std::ranges::sort(order);
+  std::vector<Record> rows;
+  rows.reserve(order.size());
+  for (const auto& [stream, position, row] : order) {
+    rows.push_back(RowAt(result, row));
   }
   return rows;
 }
@@ -207,23 +206,27 @@ absl::StatusOr<AllTails> TailsOf(const Catalogue& catalogue, const Result& resul
   AllTails all;
   ASSIGN_OR_RETURN(all.origin, OriginOf(result, kTailServerStart));
   all.clock = result.Time(0, kTailNow);
-  all.now = all.clock;
   all.server_start = result.Time(0, kTailServerStart);
   all.journal_oid = result.Int32(0, kTailJournalOid);
-  all.has_unknown_streams = std::cmp_greater(result.rows(), catalogue.size());
   for (int row = 0; row < result.rows(); ++row) {
     StreamTail tail = TailAt(result, row);
     all.last_tx = std::max(all.last_tx, tail.tx);
-    // The clock can have been set back, or be another machine's since a failover.
-    all.now = GUARD("postgres.time", false) ? all.now : std::max(all.now, tail.at);
-    if (std::ranges::find(catalogue, tail.stream, &StreamSpec::id) != catalogue.end()) {
-      all.tails.push_back(std::move(tail));
-    }
+    all.last_at = std::max(all.last_at, tail.at);
+    const bool is_known = std::ranges::count(catalogue, tail.stream, &StreamSpec::id) > 0;
+    (is_known ? all.tails : all.unknown_tails).push_back(std::move(tail));
   }
   if (all.tails.size() != catalogue.size()) {
     return absl::FailedPreconditionError("a stream of the catalogue is gone from halo_streams");
   }
   return all;
+}
+
+LockedState StateOf(const AllTails& ends) {
+  // The clock can have been set back, or be another machine's since a failover.
+  const Timestamp now =
+      GUARD("postgres.time", false) ? ends.clock : std::max(ends.clock, ends.last_at);
+  return {
+      .news = {}, .tails = ends.tails, .last_tx = ends.last_tx, .now = now, .clock = ends.clock};
 }
 
 Params InsertParams(std::span<const Record> rows) {
@@ -278,7 +281,7 @@ std::vector<KeptAnswer> AnswersOf(const Result& result) {
   return answers;
 }
 
-Params KeepParams(const std::vector<KeptAnswer>& answers) {
+Params KeepParams(std::span<const KeptAnswer> answers) {
   const std::size_t size = answers.size();
   ArrayParam keys(kByteaOid, size), requests(kByteaOid, size), bytes(kByteaOid, size),
       txs(kInt8Oid, size), ats(kTimestamptzOid, size);

@@ -22,9 +22,9 @@ namespace engine::postgres {
 // More rows than fit a page of bytes by the page's own count, so bytes always decide.
 inline constexpr std::int64_t kNewsRowLimit = static_cast<std::int64_t>(kNewsPageBytes / 128) + 1;
 
+Params CursorParams(const Cursors& after);  // The streams and the positions.
 Params NewsParams(const Cursors& after, std::int64_t rows, std::int64_t bytes);
 Params AllNewsParams(const Cursors& after);  // For one whole page.
-Params AnyNewsParams(const Cursors& after);
 
 // Who answered. Fails with kUnavailable for a standby, whose answer counts for nothing, and when
 // the journal's table is gone.
@@ -33,7 +33,7 @@ absl::StatusOr<Origin> OriginOf(const Result& result, int first_column);
 // A floor in four columns from `first_column` on: position, digest, rows, sum.
 Floor FloorAt(const Result& result, int row, int first_column);
 
-// The rows of `news` or `rows`, ascending by stream and position.
+// The rows of `news`, `rows` or `catch_up`, ascending by stream and position.
 std::vector<Record> NewsRows(const Result& result);
 
 // `news` cut to whole transactions.
@@ -42,13 +42,15 @@ absl::StatusOr<News> NewsOf(const Cursors& after, const Result& result);
 struct AllTails {
   std::vector<StreamTail> tails;  // Of the catalogue's streams, ascending.
   Tx last_tx = Tx::kBeforeFirst;  // Of all streams, also those of a newer catalogue.
-  Timestamp now;                  // Not before any row's.
+  Timestamp last_at;              // The latest time of a row.
   Timestamp clock;                // As the database has it.
   Origin origin;
   Timestamp server_start;  // This and the next make up the origin.
   std::int32_t journal_oid = 0;
-  bool has_unknown_streams = false;
+  std::vector<StreamTail> unknown_tails;  // Of the streams that only a newer release knows.
 };
+// Returns the state that has these ends, and nothing else yet.
+LockedState StateOf(const AllTails& ends);
 Params TailsParams(const Catalogue& catalogue);
 // Fails with kUnavailable as OriginOf does, and with kFailedPrecondition when a stream of the
 // catalogue has no row any more.
@@ -60,7 +62,7 @@ Params InsertParams(std::span<const Record> rows);
 Params AnswersParams(const std::vector<std::string>& keys);
 std::vector<KeptAnswer> AnswersOf(const Result& result);
 // The answers of a transaction as parameters of `keep`.
-Params KeepParams(const std::vector<KeptAnswer>& answers);
+Params KeepParams(std::span<const KeptAnswer> answers);
 
 // A row of `COPY (...) TO STDOUT (FORMAT binary)` with the columns from kPosition on, without
 // framing. Fails with kDataLoss.

@@ -11,6 +11,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/postgres/migration_file.h"
+#include "engine/postgres/routines.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/server_facts.h"
 
@@ -107,18 +108,27 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::Connect(
     const Statements& statements, Deadline deadline, const ServerPicker::Admit& admit) const {
   ASSIGN_OR_RETURN(std::unique_ptr<Connection> connection, ConnectBare(deadline, admit));
   RETURN_IF_ERROR(CheckSchema(*connection, statements, deadline));
+  const absl::Status routines = CheckRoutines(*connection, statements, deadline);
+  RETURN_IF_ERROR(absl::IsFailedPrecondition(routines) ? absl::OkStatus() : routines);
+  connection->set_has_routines(routines.ok());
   if (connection->pooled()) {
     return connection;
   }
-  Params params = statements.Pins(Deadline::After(request_timeout_)).params;
+  // A statement_timeout would end the append procedure's wait for a standby. The client check ends
+  // a read whose deadline has passed, and transactions set their own limit.
+  Params params;
+  params.Text(statements.schema_path).Text(LimitsFor(Deadline::After(request_timeout_)).LockText());
+  params.Text(GUARD("postgres.no-session-timeout", false) ? "1000" : "0");
   RETURN_IF_ERROR(connection->Run({{statements.session, std::move(params)}}, deadline).status);
   RETURN_IF_ERROR(EnableClientCheck(*connection, deadline));
   // What inserts is prepared by who inserts: a table that somebody keeps others from changing, to
   // make an index perhaps, can still be read.
   std::vector<const Statement*> prepared = {
-      &statements.begin,   &statements.settings, &statements.lock,    &statements.locked,
-      &statements.news,    &statements.any_news, &statements.rows,    &statements.tails,
-      &statements.answers, &statements.ping,     &statements.snapshot};
+      &statements.begin, &statements.settings, &statements.lock,    &statements.news,
+      &statements.rows,  &statements.tails,    &statements.answers, &statements.ping};
+  if (connection->has_routines()) {
+    prepared.insert(prepared.end(), {&statements.catch_up, &statements.append});
+  }
   if (GUARD("postgres.insert-at-first-use", false)) {
     prepared.push_back(&statements.insert);
   }

@@ -104,7 +104,6 @@ const Statement kPairPageSql{"", R"sql(select at, id, pair from (
 where bytes - octet_length(pair) < 4194304 order by at, id)sql"};
 
 Params JobIdParams(const std::vector<std::string>& ids) {
-  constexpr std::uint32_t kTextOid = 25;
   ArrayParam array(kTextOid, ids.size());
   for (const std::string& id : ids) {
     array.AddBytes(id);

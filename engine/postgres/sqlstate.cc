@@ -29,6 +29,7 @@ constexpr Entry kEntries[] = {
     {"42P05", {StatusCode::kUnavailable, AfterError::kDrop}},  // Prepared by someone else.
     {"42P01", {StatusCode::kUnavailable, AfterError::kDrop}},
     {"3F000", {StatusCode::kUnavailable, AfterError::kDrop}},
+    {"42883", {StatusCode::kUnavailable, AfterError::kDrop}},  // A routine is gone.
     {"42703", {StatusCode::kUnavailable, AfterError::kDrop}},
     {"42501", {StatusCode::kPermissionDenied, AfterError::kKeep}, Reason::kForbidden},
     // Rows that may not be.
@@ -90,6 +91,14 @@ bool MeansUnsupported(std::string_view sqlstate) {
   constexpr std::string_view kStates[] = {"0A000", "22023", "42501", "42704",
                                           "42883", "55000", "55P02"};
   return std::ranges::count(kStates, sqlstate) != 0;
+}
+
+bool PrecedesCommit(std::string_view sqlstate) {
+  // Data, constraints, a frozen database, conflicts, names and rights, a full disk, limits, locks,
+  // and a trigger's own error. A cancel, a timeout or a lack of memory can strike at any moment.
+  constexpr std::string_view kPrefixes[] = {"22", "23",    "25006", "40001", "40P01", "3F",
+                                            "42", "53100", "54",    "55",    "P0"};
+  return std::ranges::any_of(kPrefixes, [&](auto prefix) { return sqlstate.starts_with(prefix); });
 }
 
 absl::Status ErrorFor(std::string_view sqlstate, std::string_view what, std::string_view message) {

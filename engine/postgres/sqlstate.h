@@ -30,6 +30,9 @@ ErrorMeaning MeaningOf(std::string_view sqlstate);
 // Whether the error says that the server lacks or forbids a function or a setting.
 bool MeansUnsupported(std::string_view sqlstate);
 
+// Whether the append procedure can raise this error only before its commit.
+bool PrecedesCommit(std::string_view sqlstate);
+
 // A status of the code that `sqlstate` means. `what` says what was tried, `message` is the
 // server's, which never reaches a client; what a client may know is the Reason on it.
 absl::Status ErrorFor(std::string_view sqlstate, std::string_view what, std::string_view message);

@@ -2,29 +2,12 @@
 
 #include <string_view>
 
+#include <absl/strings/str_format.h>
+
 #include "engine/base/guard.h"
 
 namespace engine::postgres {
 namespace {
-
-// Sets planner and session settings; `true` in the place of @LOCAL@ ends them with the
-// transaction.
-//
-// With these only walks of the primary key are left to choose from, whatever the statistics say:
-// on a small, freshly analysed table a sequential scan would look cheaper, and a moment later the
-// table is large. Plans with parameters are made once: planning would cost more than running.
-//
-// A policy that hides rows from us is an error, not an empty journal.
-constexpr std::string_view kPinsSql =
-    "pg_catalog.set_config('enable_indexscan', 'on', @LOCAL@),"
-    "pg_catalog.set_config('enable_nestloop', 'on', @LOCAL@),"
-    "pg_catalog.set_config('enable_seqscan', 'off', @LOCAL@),"
-    "pg_catalog.set_config('enable_bitmapscan', 'off', @LOCAL@),"
-    "pg_catalog.set_config('enable_sort', 'off', @LOCAL@),"
-    "pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', @LOCAL@),"
-    "pg_catalog.set_config('jit', 'off', @LOCAL@),"
-    "pg_catalog.set_config('row_security', 'off', @LOCAL@),"
-    "pg_catalog.set_config('client_min_messages', 'warning', @LOCAL@)";
 
 // Timeouts of the role or the database are not meant for us; ours are set where they belong.
 constexpr std::string_view kSessionSql =
@@ -60,23 +43,15 @@ constexpr std::string_view kWriterSql =
     " case pg_catalog.current_setting('synchronous_commit')"
     " when 'remote_apply' then 'remote_apply' else 'on' end, true)";
 
-// In a statement of its own: one that reads as well would have its snapshot from before the wait.
+// It reads no table: such a statement would have its snapshot from before the wait.
 constexpr std::string_view kLockSql =
     "select pg_catalog.int8(o.id), pg_catalog.transaction_timestamp(),"
-    " pg_catalog.pg_advisory_xact_lock(o.id::int4, 0)"
+    " pg_catalog.pg_advisory_xact_lock(o.id::int4, 0), @LOCKED@"
     " from (select '@JOURNAL@'::pg_catalog.regclass::pg_catalog.oid as id) o";
-
-// Settings and lock in one statement, for a direct session, which has the pins already.
-constexpr std::string_view kLockBrieflySql =
-    "select pg_catalog.transaction_timestamp(), pg_catalog.set_config('lock_timeout', $1, true),"
-    " pg_catalog.set_config('statement_timeout', $2, true), @WRITER@,"
-    " pg_catalog.pg_advisory_xact_lock_shared($3::int8),"
-    " pg_catalog.set_config('halo.has_lock', 'on', true),"
-    " pg_catalog.pg_advisory_xact_lock('@JOURNAL@'::pg_catalog.regclass::pg_catalog.oid::int4, 0)";
 
 // What is left of the time, less the wait for the lock, and never more than ten seconds.
 constexpr std::string_view kLockedSql =
-    "select pg_catalog.set_config('statement_timeout', least(10000, greatest(1, $1::int8"
+    "pg_catalog.set_config('statement_timeout', least(10000, greatest(1, $1::int8"
     " - (extract(epoch from pg_catalog.clock_timestamp() - pg_catalog.transaction_timestamp())"
     " * 1000)::int8))::text, true)";
 
@@ -109,18 +84,6 @@ constexpr std::string_view kNewsSql =
     "   union all select null, null, null, null, null, null, null, null, null where f.gone"
     "  ) r) n on true";
 
-// Most flights bring nothing. No floor is asked for: its own row remains, and is above every
-// position that is below the floor. (A limit in a lateral query keeps to the index.)
-constexpr std::string_view kAnyNewsSql =
-    "select pg_catalog.pg_postmaster_start_time(),"
-    " pg_catalog.to_regclass('@JOURNAL@')::pg_catalog.oid, pg_catalog.pg_is_in_recovery(),"
-    " pg_catalog.transaction_timestamp(), pg_catalog.pg_current_snapshot(), @BACKLOG@";
-constexpr std::string_view kLongestBacklogSql =
-    "(select max(n.position - c.position)"
-    " from (select unnest($1::int4[]), unnest($2::int8[])) c(stream_id, position),"
-    " lateral (select j.position from @JOURNAL@ j where j.stream_id = c.stream_id"
-    "  and j.position > c.position order by j.position desc limit 1) n)";
-
 constexpr std::string_view kTailsSql =
     "select s.stream_id, s.floor, s.floor_digest, s.floor_rows, s.floor_sum, t.position, t.tx, "
     "t.at, t.digest,"
@@ -134,33 +97,14 @@ constexpr std::string_view kTailsSql =
 
 // Fails, and with it the transaction, when fewer rows went in than were sent: a trigger, a rule
 // or a policy can drop one without a word. (Only arithmetic lets plain SQL raise an error.)
-constexpr std::string_view kInsertSql =
-    "with inserted as (@INSERT@ returning 1)"
-    " select 1 / (count(*) >= $11::int8)::int4 from inserted";
 // In FROM, unnest would copy every array into a tuple store first.
-constexpr std::string_view kInsertRowsSql =
-    "insert into @JOURNAL@"
+constexpr std::string_view kInsertSql =
+    "with inserted as (insert into @JOURNAL@"
     " (stream_id, position, tx, key, previous, flags, at, checksum, digest, record)"
     " select unnest($1::int4[]), unnest($2::int8[]), unnest($3::int8[]), unnest($4::bytea[]),"
     " unnest($5::int8[]), unnest($6::int2[]), unnest($7::timestamptz[]), unnest($8::int8[]),"
-    " unnest($9::int8[]), unnest($10::bytea[])";
-
-// Inserts all rows or none. A Sync precedes it, so it would run even if BEGIN had failed.
-constexpr std::string_view kInsertIfUnchangedSql =
-    "with inserted as (@INSERT@ where pg_catalog.current_setting('halo.has_lock', true) = 'on'"
-    " and @IN_TIME@ and @SAME_SERVER@ and @SAME_STANDBYS@ and @SAME_TAILS@ returning 1)"
-    " select count(*), 1 / (count(*) in (0, $11::int8))::int4 from inserted";
-constexpr std::string_view kInTimeSql = "@NOW@ between $13::timestamptz and $12::timestamptz";
-constexpr std::string_view kSameServerSql =
-    "pg_catalog.pg_postmaster_start_time() = $14::timestamptz"
-    " and '@JOURNAL@'::pg_catalog.regclass::pg_catalog.oid::int4 = $15::int4";
-constexpr std::string_view kSameStandbysSql =
-    "pg_catalog.current_setting('synchronous_standby_names') = $16::text";
-constexpr std::string_view kSameTailsSql =
-    "$17::int8[] = array(select coalesce((select case when j.stream_id <> all($18::int4[])"
-    "   or j.record = any($19::bytea[]) then j.digest else -1 end from @JOURNAL@ j"
-    "  where j.stream_id = s.stream_id order by j.position desc limit 1), 0)"
-    " from @SCHEMA@.halo_streams s order by s.stream_id)";
+    " unnest($9::int8[]), unnest($10::bytea[]) returning 1)"
+    " select 1 / (count(*) >= $11::int8)::int4 from inserted";
 
 // Any message can be the last to arrive in time, so the COMMIT itself has to check the clock.
 // Postgres runs the query of a cursor WITH HOLD when it commits, and an error there rolls back.
@@ -408,21 +352,22 @@ std::string Kv(std::string_view sql) {
   return Replace(text, "@TTL@", kKvTtlSql);
 }
 
-std::string WithPins(std::string_view sql, std::string_view local) {
-  return Replace(sql, "@PINS@",
-                 Replace(kPinsSql, "@LOCAL@", local) + "," + NoTransactionTimeoutSql(local));
+// `local` is "true" to end the settings with the transaction.
+std::string WithPins(std::string_view sql, const std::string& local) {
+  std::string pins;
+  for (const Setting& pin : kPins) {
+    pins += absl::StrFormat("pg_catalog.set_config('%s', '%s', %s),", pin.name, pin.value, local);
+  }
+  return Replace(sql, "@PINS@", pins + NoTransactionTimeoutSql(local));
 }
 
-std::string InsertIfUnchangedSql() {
-  std::string sql = Replace(kInsertIfUnchangedSql, "@INSERT@", kInsertRowsSql);
-  const auto put = [&sql](std::string_view name, std::string_view condition, bool is_left_out) {
-    sql = Replace(sql, name, "(" + std::string(condition) + (is_left_out ? " or true)" : ")"));
-  };
-  put("@IN_TIME@", kInTimeSql, GUARD("postgres.guess-in-time", false));
-  put("@SAME_SERVER@", kSameServerSql, GUARD("postgres.guess-server", false));
-  put("@SAME_STANDBYS@", kSameStandbysSql, GUARD("postgres.guess-standbys", false));
-  put("@SAME_TAILS@", kSameTailsSql, GUARD("postgres.guess-tails", false));
-  return sql;
+// Returns "$1,$2" and so on.
+std::string Placeholders(int count) {
+  std::string list = "$1";
+  for (int i = 2; i <= count; ++i) {
+    list += absl::StrFormat(",$%d", i);
+  }
+  return list;
 }
 
 EpochStatements EpochsWith(std::string_view timeline, const std::string& quoted_schema) {
@@ -459,22 +404,16 @@ Statements::Statements(const std::string& schema_name)
   scan_begin = {"", std::string(kScanBeginSql)};
   pins = {"", WithPins(kTransactionPinsSql, "true")};
   settings = {"halo_settings", WithPins(Replace(kSettingsSql, "@WRITER@", kWriterSql), "true")};
-  lock = {"halo_lock", ForSchema(kLockSql, quoted)};
-  locked = {"halo_locked", std::string(kLockedSql)};
+  lock = {"halo_lock", ForSchema(Replace(kLockSql, "@LOCKED@", kLockedSql), quoted)};
+  locked = {"", "select " + std::string(kLockedSql)};
   const std::string news_sql = ForSchema(kNewsSql, quoted);
   news = {"halo_news", Replace(news_sql, "@GONE@", "s.floor > c.position + 1")};
   rows = {"halo_rows", Replace(news_sql, "@GONE@", "false")};
-  any_news = {"halo_any_news",
-              ForSchema(Replace(kAnyNewsSql, "@BACKLOG@", kLongestBacklogSql), quoted)};
-  snapshot = {"halo_snapshot", ForSchema(Replace(kAnyNewsSql, "@BACKLOG@", "null::int8"), quoted)};
   lock_floor = {"", ForSchema(kLockFloorSql, quoted)};
   remove = {"", ForSchema(kRemoveSql, quoted)};
   raise_floor = {"", ForSchema(kRaiseFloorSql, quoted)};
   tails = {"halo_tails", ForSchema(kTailsSql, quoted)};
-  insert = {"halo_insert", ForSchema(Replace(kInsertSql, "@INSERT@", kInsertRowsSql), quoted)};
-  lock_briefly = {"halo_lock_briefly",
-                  ForSchema(Replace(kLockBrieflySql, "@WRITER@", kWriterSql), quoted)};
-  insert_if_unchanged = {"halo_insert_if_unchanged", ForSchema(InsertIfUnchangedSql(), quoted)};
+  insert = {"halo_insert", ForSchema(kInsertSql, quoted)};
   set_deadline = {"halo_set_deadline", ForSchema(kSetDeadlineSql, quoted)};
   clear_deadline = {"halo_clear_deadline", "close halo_deadline"};
   await_standby = {"", ForSchema(kAwaitStandbySql, quoted)};
@@ -486,6 +425,7 @@ Statements::Statements(const std::string& schema_name)
   rollback = {"", "rollback"};
   ping = {"halo_ping", ForSchema(kPingSql, quoted)};
   last_tx = {"", ForSchema(kLastTxSql, quoted)};
+  SetRoutines(quoted);
   SetLeases(quoted);
   SetKeyValue(quoted);
 }
@@ -502,6 +442,23 @@ absl::StatusOr<const EpochStatements*> Statements::EpochsFor(Connection& connect
     connection.set_has_timeline(GUARD("postgres.timeline-optional", status.ok()));
   }
   return *connection.has_timeline() ? &epochs : &epochs_without_timeline;
+}
+
+void Statements::SetRoutines(const std::string& quoted) {
+  const auto call = [&quoted](std::string_view routine, int parameters,
+                              std::string_view more = "") {
+    return absl::StrFormat("%s.%s(%s%s)", quoted, routine, Placeholders(parameters), more);
+  };
+  catch_up = {"halo_catch_up", "select * from " + call("halo_catch_up", 5)};
+  catch_up_with_settings = {"", "select * from " + call("halo_catch_up", 7)};
+  // A call has a null for each output.
+  append = {"halo_append", "call " + call("halo_append", 36, ",null,null,null,null,null,null")};
+  tails_by_routine = {"", "select * from " + call("halo_tails", 1)};
+  insert_by_routine = {"", "select 1 / " + call("halo_insert", 17) + "::int4"};
+  for (Statement* statement :
+       {&catch_up, &catch_up_with_settings, &append, &tails_by_routine, &insert_by_routine}) {
+    statement->calls_routine = true;
+  }
 }
 
 void Statements::SetLeases(const std::string& quoted) {

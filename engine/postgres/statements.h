@@ -33,10 +33,9 @@ enum NewsColumn {
   kNewsColumns,
 };
 
-// The last column of `news` holds News::clock.
+// The last column of `news` holds News::clock. `catch_up` has the same columns, and one more.
 inline constexpr int kNewsClock = kNewsColumns;
-// `any_news` and `snapshot` return these after the origin. The last is null unless there is news.
-enum AnyNewsColumn { kAnyNewsClock = kInRecovery + 1, kAnyNewsSnapshot, kLongestBacklog };
+inline constexpr int kCatchUpSnapshot = kNewsClock + 1;
 
 // Of `lock_floor`.
 enum FloorColumn { kFloor, kFloorDigest, kFloorRows, kFloorSum, kFloorEnd };
@@ -61,6 +60,27 @@ enum TailColumn {
 inline constexpr int kSettingsStandbyNames = 0;
 // Of `settings`: "on" on a standby and in a frozen database.
 inline constexpr int kSettingsReadOnly = 1;
+
+struct Setting {
+  std::string_view name;
+  std::string_view value;
+};
+// Every statement on our tables runs with these settings.
+//
+// They leave only walks of the primary key to choose from, whatever the statistics say: on a small,
+// freshly analysed table a sequential scan would look cheaper, and a moment later the table is
+// large. Plans with parameters are made once: planning would cost more than running.
+//
+// A policy that hides rows from us is an error, not an empty journal.
+inline constexpr Setting kPins[] = {{"enable_indexscan", "on"},
+                                    {"enable_nestloop", "on"},
+                                    {"enable_seqscan", "off"},
+                                    {"enable_bitmapscan", "off"},
+                                    {"enable_sort", "off"},
+                                    {"plan_cache_mode", "force_generic_plan"},
+                                    {"jit", "off"},
+                                    {"row_security", "off"},
+                                    {"client_min_messages", "warning"}};
 
 // Returns an expression that switches transaction_timeout off on servers that have it (from 17 on).
 // `local` is "true" for the transaction, "false" for the session.
@@ -109,22 +129,21 @@ struct Statements {
   Statement pins;  // Parameters as `session`: for one transaction.
   // $1 lock_timeout, $2 statement_timeout, $3 search_path, $4 mark: for a transaction that writes.
   Statement settings;
-  Statement lock;    // Answers the journal's oid, 64 bits wide, and the time of BEGIN.
   Statement locked;  // $1 statement_timeout as at first: from now on statements must be quick.
+  Statement lock;  // Ends with `locked`. Answers the journal's oid, 64 bits wide, and BEGIN's time.
   // Both: $1 streams, $2 positions, $3 rows a stream, $4 bytes a stream.
-  Statement news;      // A stream whose floor lies above its position: one row without a position.
-  Statement rows;      // With the gaps that compaction left.
-  Statement any_news;  // $1, $2 as `news`: how many rows are new, in half the time.
-  Statement snapshot;  // The same columns without reading a table.
-  Statement tails;     // $1 streams whose last record is wanted.
+  Statement news;  // A stream whose floor lies above its position: one row without a position.
+  Statement rows;  // With the gaps that compaction left.
+  // These call the routines, whose parameters migrations/0005_routines.sql lists. The last two do
+  // what `tails`, `insert` and `keep` do, and need no planning behind a pooler.
+  Statement catch_up;
+  Statement catch_up_with_settings;
+  Statement append;
+  Statement tails_by_routine;
+  Statement insert_by_routine;
+  Statement tails;  // $1 streams whose last record is wanted.
   // $1..$10 columns as arrays, $11 how many rows at least.
   Statement insert;
-  // $1 lock_timeout, $2 statement_timeout, $3 mark; answers the time of BEGIN.
-  Statement lock_briefly;
-  // As `insert`, then what is expected: $12 until when, $13 from when, $14 server start, $15
-  // journal's oid, $16 synchronous_standby_names, $17 digests, $18 chained streams, $19 their last
-  // records. Answers the number of rows.
-  Statement insert_if_unchanged;
   Statement set_deadline;    // $1 a time on the server's clock. A later COMMIT fails.
   Statement clear_deadline;  // Follows that COMMIT.
   // Makes the COMMIT of a transaction that changed nothing wait for the synchronous standbys.
@@ -163,6 +182,7 @@ struct Statements {
   Statement kv_sweep;   // $1 limit.
 
  private:
+  void SetRoutines(const std::string& quoted);
   void SetLeases(const std::string& quoted);
   void SetKeyValue(const std::string& quoted);
 };

@@ -11,6 +11,7 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/postgres/catch_ups.h"
 #include "engine/postgres/incarnation.h"
 #include "engine/postgres/leases.h"
 #include "engine/postgres/nested_limits.h"
@@ -20,41 +21,94 @@
 namespace engine::postgres {
 namespace {
 
+bool IsFenceJudgedFirst() {
+  return GUARD("postgres.fence-judged-after-lock", false);
+}
+
 CommitOutcome Failed(absl::Status why) {
   return {CommitOutcome::Kind::kFailed, std::move(why)};
 }
 
-CommitOutcome Unknown(std::string_view why) {
-  return {CommitOutcome::Kind::kUnknown,
-          absl::UnknownError(absl::StrFormat("the outcome of the commit is unknown: %s", why))};
+// Adds a COMMIT that fails after `latest` on the server's clock, and returns its index.
+std::size_t AddCommit(const Statements& statements, std::optional<Timestamp> latest,
+                      std::vector<Step>& steps) {
+  if (GUARD("postgres.deadline-at-commit", !latest.has_value())) {
+    steps.push_back({statements.commit, {}});
+    return steps.size() - 1;
+  }
+  steps.push_back({statements.set_deadline, Params().Time(*latest)});
+  steps.push_back({statements.commit, {}});
+  steps.push_back({statements.clear_deadline, {}});
+  return steps.size() - 2;
+}
+
+// The outcome of a pipeline whose step `commit_step` is COMMIT.
+CommitOutcome JudgeCommit(Connection& connection, const RunOutcome& outcome,
+                          std::size_t commit_step) {
+  if (!outcome.status.ok() && outcome.results.size() > commit_step) {
+    connection.Close();  // The session may still have the deadline's cursor.
+    return UnknownOutcome(MessageOf(outcome.status));
+  }
+  if (!outcome.status.ok()) {
+    // Only an error that left the session sound says for certain that the COMMIT did not happen:
+    // a server that goes down can tell so after it wrote it.
+    return outcome.failed_cleanly ? Failed(outcome.status)
+                                  : UnknownOutcome(MessageOf(outcome.status));
+  }
+  const Result& commit = outcome.results[commit_step];
+  if (!GUARD("postgres.commit-tag", commit.tag() == "COMMIT")) {
+    return Failed(
+        absl::AbortedError(absl::StrFormat("the database answered COMMIT with %s", commit.tag())));
+  }
+  // Waiting for a synchronous standby was cut short: committed here, perhaps nowhere else. Any
+  // other warning would be as strange.
+  if (!GUARD("postgres.sync-warning", commit.warnings().empty())) {
+    connection.Close();
+    return UnknownOutcome(commit.warnings().front());
+  }
+  return {CommitOutcome::Kind::kCommitted, absl::OkStatus()};
 }
 
 }  // namespace
 
+CommitOutcome UnknownOutcome(std::string_view why) {
+  return {CommitOutcome::Kind::kUnknown,
+          absl::UnknownError(absl::StrFormat("the outcome of the commit is unknown: %s", why))};
+}
+
+void WriteContext::NoteCommit(const Origin& origin, Tx last_tx, std::span<const Record> rows,
+                              bool has_standby) const {
+  last_tx = rows.empty() ? last_tx : rows.back().tx;
+  if (has_standby) {
+    last_commit.Set(origin, last_tx);
+  }
+  lives.NoteLastTx(origin, last_tx);
+  guesser.SawRows(origin, rows);
+}
+
 absl::StatusOr<std::unique_ptr<Transaction>> PostgresTransaction::Begin(const WriteContext& context,
                                                                         Pool::Lease lease,
-                                                                        const Cursors* after,
+                                                                        const Question* question,
                                                                         Deadline deadline) {
   std::unique_ptr<PostgresTransaction> transaction(
       new PostgresTransaction(context, std::move(lease), deadline));
-  RETURN_IF_ERROR(transaction->TakeLock(after));
+  RETURN_IF_ERROR(transaction->TakeLock(question));
   return transaction;
 }
 
-absl::Status PostgresTransaction::TakeLock(const Cursors* after) {
-  RETURN_IF_ERROR(lease_->Prepare(
-      {&statements_.insert, &statements_.keep, &statements_.lock_briefly,
-       &statements_.insert_if_unchanged, &statements_.set_deadline, &statements_.clear_deadline},
-      deadline_));
+absl::Status PostgresTransaction::TakeLock(const Question* question) {
+  RETURN_IF_ERROR(lease_->Prepare({&statements_.insert, &statements_.keep,
+                                   &statements_.set_deadline, &statements_.clear_deadline},
+                                  deadline_));
   const Limits limits = LimitsFor(deadline_);
   open_ = true;
   std::vector<Step> steps = {{statements_.begin, {}},
                              statements_.Settings(*lease_, limits),
-                             {statements_.lock, {}},
-                             {statements_.locked, Params().Int64(limits.statement_ms)}};
-  if (after != nullptr) {
-    steps.push_back({statements_.tails, TailsParams(catalogue_)});
-    steps.push_back({statements_.news, AllNewsParams(*after)});
+                             {statements_.lock, Params().Int64(limits.statement_ms)}};
+  const std::size_t lock_steps = steps.size();
+  const bool by_function = lease_->has_routines();
+  if (question != nullptr) {
+    AddSteps(*question, by_function, steps);
   }
   const Duration sent = SystemClock().SinceBoot();
   const RunOutcome outcome = lease_->Run(steps, deadline_);
@@ -72,14 +126,16 @@ absl::Status PostgresTransaction::TakeLock(const Cursors* after) {
   RETURN_IF_ERROR(CheckStillSynchronous(*lease_, outcome.results[1]));
   standby_names_ = outcome.results[1].Bytes(0, kSettingsStandbyNames);
   locked_oid_ = static_cast<std::uint32_t>(outcome.results[2].Int64(0, 0));
-  if (after == nullptr) {
+  if (question == nullptr) {
     return absl::OkStatus();
   }
-  RETURN_IF_ERROR(TakeEnds(outcome.results[4], sent));
+  ASSIGN_OR_RETURN(early_state_,
+                   TakeAnswer(*question, by_function, outcome.results, lock_steps, sent));
+  early_question_ = *question;
+  std::ranges::sort(early_question_.answers);
   // The server read the clock this long after it had received the request.
   const std::chrono::microseconds waited(ends_.clock.micros - outcome.results[2].Time(0, 1).micros);
   clock_.sent = std::clamp<Duration>(sent + waited - waited / 1000, sent, clock_.replied);
-  ASSIGN_OR_RETURN(early_news_, NewsOf(*after, outcome.results[5]));
   return absl::OkStatus();
 }
 
@@ -97,23 +153,35 @@ absl::Status PostgresTransaction::TakeEnds(const Result& tails, Duration sent) {
   }
   ends_ = *std::move(ends);
   clock_ = {sent, ends_.clock, SystemClock().SinceBoot()};
+  context_.guesser.SawLocked(ends_);
   read_ = true;
   return absl::OkStatus();
 }
 
 // The caller's cursors may have advanced while it waited for the lock.
-bool PostgresTransaction::HasEarlyNewsFor(const Question& question) const {
+bool PostgresTransaction::HasEarlyStateFor(const Question& question) const {
   const auto covers = [](const StreamCursor& early, const StreamCursor& asked) {
     return early.stream == asked.stream && early.position <= asked.position;
   };
-  return early_news_ && early_news_->complete && early_news_->compacted.empty() &&
+  const auto needed =
+      std::span(question.answers).first(question.answers.size() - question.optional_answers);
+  const auto was_asked = [this](const std::string& key) {
+    return std::ranges::binary_search(early_question_.answers, key);
+  };
+  return early_state_ && early_state_->news.complete && early_state_->news.compacted.empty() &&
          GUARD("postgres.early-news",
-               question.answers.empty() && question.fences.empty() &&
-                   std::ranges::equal(early_news_->after, question.after, covers));
+               std::ranges::all_of(needed, was_asked) &&
+                   question.fences == early_question_.fences &&
+                   std::ranges::equal(early_question_.after, question.after, covers));
 }
 
 PostgresTransaction::~PostgresTransaction() {
   RollBack();
+  if (read_) {
+    context_.guesser.SawClock(ends_.origin, clock_);
+    context_.guesser.NoteLockedAttempt(ends_.last_tx != guessed_tx_,
+                                       SystemClock().SinceBoot() - began_);
+  }
 }
 
 void PostgresTransaction::RollBack() {
@@ -122,72 +190,66 @@ void PostgresTransaction::RollBack() {
   }
 }
 
-// The lock in one statement, the judgement, and with it the clock, in the next: in one, the fence
-// would be judged as of before the wait for the lock. Where the judgement's answer will be.
-std::size_t PostgresTransaction::AddFenceSteps(const std::vector<Fence>& fences,
-                                               std::vector<Step>& steps) const {
-  if (fences.empty()) {
-    return steps.size();
-  }
-  Step lock{statements_.fence_lock, FenceLockParams(fences)};
-  Step judge{statements_.fence_judge, FenceJudgeParams(fences)};
-  if (GUARD("postgres.fence-judged-after-lock", false)) {
-    steps.push_back(std::move(judge));
-    steps.push_back(std::move(lock));
-    return steps.size() - 2;
-  }
-  steps.push_back(std::move(lock));
-  steps.push_back(std::move(judge));
-  return steps.size() - 1;
-}
-
-// Several statements, and no third party between them: the lock is ours. Without `state` only
-// the tails are asked for.
-absl::Status PostgresTransaction::Ask(const Question& question, LockedState* state) {
-  std::vector<Step> steps;
-  steps.push_back({statements_.tails, TailsParams(catalogue_)});
-  if (state != nullptr) {
-    steps.push_back({statements_.news, AllNewsParams(question.after)});
-  }
-  const std::size_t answers = steps.size();
+// The leases are locked in one statement and judged in the next. In one statement, a fence would be
+// judged as of before the wait for its lease.
+void PostgresTransaction::AddSteps(const Question& question, bool by_function,
+                                   std::vector<Step>& steps) const {
+  steps.push_back({HasOnlyRoutinesPlanned() ? statements_.tails_by_routine : statements_.tails,
+                   TailsParams(catalogue_)});
+  steps.push_back(by_function ? CatchUpInTransaction(statements_, question.after)
+                              : Step{statements_.news, AllNewsParams(question.after)});
   if (!question.answers.empty()) {
     steps.push_back({statements_.answers, AnswersParams(question.answers)});
   }
-  const std::size_t fences = AddFenceSteps(question.fences, steps);
+  if (!question.fences.empty()) {
+    const Step lock{statements_.fence_lock, FenceLockParams(question.fences)};
+    const Step judge{statements_.fence_judge, FenceJudgeParams(question.fences)};
+    steps.push_back(IsFenceJudgedFirst() ? judge : lock);
+    steps.push_back(IsFenceJudgedFirst() ? lock : judge);
+  }
+}
+
+absl::StatusOr<LockedState> PostgresTransaction::TakeAnswer(const Question& question,
+                                                            bool by_function,
+                                                            const std::vector<Result>& results,
+                                                            std::size_t first, Duration sent) {
+  RETURN_IF_ERROR(TakeEnds(results[first], sent));
+  LockedState state = StateOf(ends_);
+  state.may_lack_standby = MayLackStandby();
+  ASSIGN_OR_RETURN(state.news, by_function ? CaughtUpOf(question.after, results[first + 1])
+                                           : NewsOf(question.after, results[first + 1]));
+  if (!question.answers.empty()) {
+    state.answers = AnswersOf(results[first + 2]);
+  }
+  if (!question.fences.empty()) {
+    state.fences =
+        FencesOf(question.fences, results[results.size() - (IsFenceJudgedFirst() ? 2 : 1)]);
+  }
+  return state;
+}
+
+// No other writer comes between these statements, because the lock is ours.
+absl::StatusOr<LockedState> PostgresTransaction::Ask(const Question& question) {
+  std::vector<Step> steps;
+  AddSteps(question, false, steps);
   const Duration sent = SystemClock().SinceBoot();
   const RunOutcome outcome = lease_->Run(steps, deadline_);
   RETURN_IF_ERROR(outcome.status);
-  RETURN_IF_ERROR(TakeEnds(outcome.results[0], sent));
-  if (state != nullptr) {
-    ASSIGN_OR_RETURN(state->news, NewsOf(question.after, outcome.results[1]));
-    if (!question.answers.empty()) {
-      state->answers = AnswersOf(outcome.results[answers]);
-    }
-    if (!question.fences.empty()) {
-      state->fences = FencesOf(question.fences, outcome.results[fences]);
-    }
-  }
-  return absl::OkStatus();
+  return TakeAnswer(question, false, outcome.results, 0, sent);
 }
 
 absl::StatusOr<LockedState> PostgresTransaction::Read(const Question& question) {
-  LockedState state;
-  if (HasEarlyNewsFor(question)) {
-    state.news = *std::exchange(early_news_, std::nullopt);
-    state.news.after = question.after;
-    std::erase_if(state.news.rows, [&question](const Record& row) {
-      return row.position <=
-             std::ranges::find(question.after, row.stream, &StreamCursor::stream)->position;
-    });
-    state.read_after = clock_.sent;
-  } else {
-    RETURN_IF_ERROR(Ask(question, &state));
+  if (!HasEarlyStateFor(question)) {
+    return Ask(question);
   }
-  state.tails = ends_.tails;
-  state.last_tx = ends_.last_tx;
-  state.now = ends_.now;
-  state.clock = ends_.clock;
-  state.may_lack_standby = MayLackStandby();
+  LockedState state = *std::exchange(early_state_, std::nullopt);
+  state.news.after = question.after;
+  std::erase_if(state.news.rows, [&question](const Record& row) {
+    return row.position <=
+           std::ranges::find(question.after, row.stream, &StreamCursor::stream)->position;
+  });
+  state.read_after = clock_.sent;
+  state.lacks_optional_answers = true;
   return state;
 }
 
@@ -200,7 +262,7 @@ bool PostgresTransaction::MayLackStandby() const {
 absl::Status PostgresTransaction::Append(std::vector<Record> rows,
                                          std::vector<KeptAnswer> answers) {
   if (!read_) {
-    RETURN_IF_ERROR(Ask({}, nullptr));
+    RETURN_IF_ERROR(Ask({}).status());
   }
   RETURN_IF_ERROR(CheckAppend(catalogue_, ends_.tails, ends_.last_tx, {rows, answers}));
   rows_ = std::move(rows);
@@ -217,6 +279,18 @@ std::optional<Timestamp> PostgresTransaction::OnServer(Deadline deadline) const 
                    std::chrono::duration_cast<std::chrono::microseconds>(left).count()};
 }
 
+void PostgresTransaction::AddInserts(std::vector<Step>& steps) const {
+  Params rows = InsertParams(rows_);
+  if (HasOnlyRoutinesPlanned()) {
+    steps.push_back({statements_.insert_by_routine, std::move(rows.Append(KeepParams(answers_)))});
+    return;
+  }
+  steps.push_back({statements_.insert, std::move(rows)});
+  if (!answers_.empty()) {
+    steps.push_back({statements_.keep, KeepParams(answers_)});
+  }
+}
+
 CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
   deadline = deadline.EarlierOf(deadline_);
   // A session that has ended already, idle for too long perhaps, rolled back.
@@ -230,12 +304,9 @@ CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
   std::vector<Step> steps;
   const std::optional<Timestamp> latest = rows_.empty() ? std::nullopt : OnServer(deadline);
   if (!rows_.empty()) {
-    steps.push_back({statements_.insert, InsertParams(rows_)});
+    AddInserts(steps);
   } else if (!GUARD("postgres.await-standby", !MayLackStandby())) {
     steps.push_back({statements_.await_standby, {}});
-  }
-  if (!answers_.empty()) {
-    steps.push_back({statements_.keep, KeepParams(answers_)});
   }
   // An error after an earlier COMMIT can have left its cursor in the pooler's session.
   const Statement close_cursors{"", "close all"};
@@ -256,24 +327,11 @@ CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
   } else if (context_.notifier != nullptr && !GUARD("postgres.notify", rows_.empty())) {
     context_.notifier->Request();  // An unknown outcome may be a commit too.
   }
-  if (outcome.kind != CommitOutcome::Kind::kCommitted) {
-    context_.streak.End();
-  } else {
-    NoteCommitted();
+  if (outcome.kind == CommitOutcome::Kind::kCommitted) {
+    context_.NoteCommit(ends_.origin, ends_.last_tx, rows_, NamesAStandby(standby_names_));
   }
   open_ = false;
   return outcome;
-}
-
-void PostgresTransaction::NoteCommitted() {
-  const Tx last_tx = rows_.empty() ? ends_.last_tx : rows_.back().tx;
-  if (NamesAStandby(standby_names_)) {
-    context_.last_commit.Set(ends_.origin, last_tx);
-  }
-  context_.lives.NoteLastTx(ends_.origin, last_tx);
-  if (!rows_.empty()) {
-    context_.streak.Committed({std::move(ends_), std::move(standby_names_)}, rows_, clock_);
-  }
 }
 
 // An error does not say which row a trigger or constraint refused. So the rows are inserted again,
@@ -285,7 +343,7 @@ bool PostgresTransaction::RefusesOnlyTheAudit() {
     return false;
   }
   bool only_audit = false;
-  if (TakeLock().ok() && Ask({}, nullptr).ok()) {
+  if (TakeLock().ok() && Ask({}).ok()) {
     std::vector<Record> entries;
     std::vector<Record> others;
     for (Record& row : rows_) {
@@ -304,43 +362,6 @@ bool PostgresTransaction::RefusesOnlyTheAudit() {
   }
   RollBack();
   return only_audit;
-}
-
-std::size_t AddCommit(const Statements& statements, std::optional<Timestamp> latest,
-                      std::vector<Step>& steps) {
-  if (GUARD("postgres.deadline-at-commit", !latest.has_value())) {
-    steps.push_back({statements.commit, {}});
-    return steps.size() - 1;
-  }
-  steps.push_back({statements.set_deadline, Params().Time(*latest)});
-  steps.push_back({statements.commit, {}});
-  steps.push_back({statements.clear_deadline, {}});
-  return steps.size() - 2;
-}
-
-CommitOutcome JudgeCommit(Connection& connection, const RunOutcome& outcome,
-                          std::size_t commit_step) {
-  if (!outcome.status.ok() && outcome.results.size() > commit_step) {
-    connection.Close();  // The session may still have the deadline's cursor.
-    return Unknown(MessageOf(outcome.status));
-  }
-  if (!outcome.status.ok()) {
-    // Only an error that left the session sound says for certain that the COMMIT did not happen:
-    // a server that goes down can tell so after it wrote it.
-    return outcome.failed_cleanly ? Failed(outcome.status) : Unknown(MessageOf(outcome.status));
-  }
-  const Result& commit = outcome.results[commit_step];
-  if (!GUARD("postgres.commit-tag", commit.tag() == "COMMIT")) {
-    return Failed(
-        absl::AbortedError(absl::StrFormat("the database answered COMMIT with %s", commit.tag())));
-  }
-  // Waiting for a synchronous standby was cut short: committed here, perhaps nowhere else. Any
-  // other warning would be as strange.
-  if (!GUARD("postgres.sync-warning", commit.warnings().empty())) {
-    connection.Close();
-    return Unknown(commit.warnings().front());
-  }
-  return {CommitOutcome::Kind::kCommitted, absl::OkStatus()};
 }
 
 }  // namespace engine::postgres

@@ -1,7 +1,7 @@
-// PostgresTransaction: a transaction of the journal, in two or three round trips.
+// PostgresTransaction: a transaction of the journal that holds the lock while its writer decides.
 //
 //   1. BEGIN, settings, the lock
-//   2. tails, the time, news, answers, fences; part of 1 if the cursors are known and enough
+//   2. tails, the time, news, answers, fences; part of 1 if the question is known by then
 //   3. all rows in one INSERT, the answers in another, a COMMIT that checks the deadline
 //
 // See engine/journal.h for what it promises.
@@ -13,13 +13,13 @@
 #include <vector>
 
 #include "engine/journal.h"
+#include "engine/postgres/guesser.h"
 #include "engine/postgres/last_commit.h"
 #include "engine/postgres/lives.h"
 #include "engine/postgres/notifier.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/statements.h"
-#include "engine/postgres/streak.h"
 
 namespace engine::postgres {
 
@@ -28,28 +28,27 @@ struct WriteContext {
   const Catalogue& catalogue;
   const Statements& statements;
   Lives& lives;
-  Streak& streak;
+  Guesser& guesser;
   LastCommit& last_commit;
   Notifier* notifier;  // Null: commits wake nobody.
   Duration request_timeout;
 
   Deadline Patience() const { return Deadline::After(request_timeout); }
+  // Notes that `origin` acknowledged a commit of `rows`, which can be none, on top of `last_tx`.
+  void NoteCommit(const Origin& origin, Tx last_tx, std::span<const Record> rows,
+                  bool has_standby) const;
 };
 
-// Adds a COMMIT that fails after `latest` on the server's clock, and returns its index.
-std::size_t AddCommit(const Statements& statements, std::optional<Timestamp> latest,
-                      std::vector<Step>& steps);
-// The outcome of a pipeline whose step `commit_step` is COMMIT.
-CommitOutcome JudgeCommit(Connection& connection, const RunOutcome& outcome,
-                          std::size_t commit_step);
+CommitOutcome UnknownOutcome(std::string_view why);
 
 class PostgresTransaction final : public Transaction {
  public:
   // Opens a transaction on `lease` and waits for the lock. Fails with kDeadlineExceeded when it
-  // is held too long, and as a connection fails; the lease is given back then. With `after`, it
-  // reads the news too.
+  // is held too long, and as a connection fails; the lease is given back then. With `question`, it
+  // reads the answer too.
   static absl::StatusOr<std::unique_ptr<Transaction>> Begin(const WriteContext& context,
-                                                            Pool::Lease lease, const Cursors* after,
+                                                            Pool::Lease lease,
+                                                            const Question* question,
                                                             Deadline deadline);
   ~PostgresTransaction() override;
 
@@ -61,16 +60,22 @@ class PostgresTransaction final : public Transaction {
   PostgresTransaction(const WriteContext& context, Pool::Lease lease, Deadline deadline)
       : context_(context), lease_(std::move(lease)), deadline_(deadline) {}
 
-  absl::Status TakeLock(const Cursors* after = nullptr);
+  absl::Status TakeLock(const Question* question = nullptr);
   absl::Status TakeEnds(const Result& tails, Duration sent);
-  bool HasEarlyNewsFor(const Question& question) const;
-  absl::Status Ask(const Question& question, LockedState* state);
-  std::size_t AddFenceSteps(const std::vector<engine::Fence>& fences,
-                            std::vector<Step>& steps) const;
+  bool HasEarlyStateFor(const Question& question) const;
+  absl::StatusOr<LockedState> Ask(const Question& question);
+  // `by_function` takes the news from halo_catch_up, which may decline.
+  void AddSteps(const Question& question, bool by_function, std::vector<Step>& steps) const;
+  // Takes the results of those steps, which begin at `first`.
+  absl::StatusOr<LockedState> TakeAnswer(const Question& question, bool by_function,
+                                         const std::vector<Result>& results, std::size_t first,
+                                         Duration sent);
+  void AddInserts(std::vector<Step>& steps) const;
+  // Behind a pooler any other statement is planned anew, while other writers wait for the lock.
+  bool HasOnlyRoutinesPlanned() const { return lease_->pooled() && lease_->has_routines(); }
   // The deadline on the server's clock; never later, however long an answer took.
   std::optional<Timestamp> OnServer(Deadline deadline) const;
   bool MayLackStandby() const;
-  void NoteCommitted();
   void RollBack();
   bool RefusesOnlyTheAudit();
 
@@ -85,7 +90,11 @@ class PostgresTransaction final : public Transaction {
   AllTails ends_;      // Filled by the first read, like the sample.
   ClockSample clock_;
   bool read_ = false;
-  std::optional<News> early_news_;  // What came with the lock.
+  // These were asked and answered with the lock.
+  Question early_question_;
+  std::optional<LockedState> early_state_;
+  const Duration began_ = SystemClock().SinceBoot();
+  const Tx guessed_tx_ = context_.guesser.last_tx();
   std::vector<Record> rows_;
   std::vector<KeptAnswer> answers_;
 };

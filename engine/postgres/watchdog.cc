@@ -18,11 +18,14 @@ namespace {
 constexpr Duration kLookInterval = std::chrono::milliseconds(200);
 constexpr Duration kLookTimeout = std::chrono::seconds(2);
 
-// The wait of another role's session is null.
+// The wait of another role's session is null. The append procedure cannot limit its own time, so
+// one that a trigger keeps busy counts as stalled too.
 const std::string kMarkedSql = absl::StrFormat(
     "(select l.pid, l.pid || '/' || l.virtualtransaction as name,"
     " l.classid::int8 << 32 | l.objid::int8 as mark,"
-    " coalesce(a.wait_event in ('ClientRead', 'ClientWrite'), false) as waits_for_client,"
+    " coalesce(a.wait_event in ('ClientRead', 'ClientWrite') or a.query like '%s'"
+    "  and a.wait_event is distinct from 'SyncRep'"
+    "  and a.query_start < pg_catalog.clock_timestamp() - interval '4 s', false) as is_stalled,"
     " coalesce(a.wait_event = 'SyncRep'"
     "  and a.query_start < pg_catalog.clock_timestamp() - interval '2 s', false) as "
     "waits_for_standby"
@@ -30,15 +33,14 @@ const std::string kMarkedSql = absl::StrFormat(
     " where l.locktype = 'advisory' and l.classid = %d and l.objsubid = 1"
     " and l.database = (select d.oid from pg_catalog.pg_database d"
     "  where d.datname = pg_catalog.current_database())) t",
-    kMarkClass);
+    GUARD("postgres.slow-call", false) ? "" : "call %", kMarkClass);
 
-enum MarkedColumn { kMarkedName, kMarkedMark, kWaitsForClient, kWaitsForStandby };
+enum MarkedColumn { kMarkedName, kMarkedMark, kIsStalled, kWaitsForStandby };
 const Statement kListMarkedSql{
-    "", "select t.name, t.mark, t.waits_for_client, t.waits_for_standby from " + kMarkedSql};
+    "", "select t.name, t.mark, t.is_stalled, t.waits_for_standby from " + kMarkedSql};
 const Statement kEndSessionSql{.name = "",
                                .sql = "select pg_catalog.pg_terminate_backend(t.pid) from " +
-                                      kMarkedSql +
-                                      " where t.name = $1::text and t.waits_for_client",
+                                      kMarkedSql + " where t.name = $1::text and t.is_stalled",
                                .is_optional = true};
 
 }  // namespace
@@ -101,7 +103,7 @@ absl::Status Watchdog::Look() {
   for (int row = 0; row < rows.rows(); ++row) {
     const bool is_abandoned = ended.erase(rows.Int64(row, kMarkedMark)) > 0;
     is_standby_away_ = is_standby_away_ || rows.Bool(row, kWaitsForStandby);
-    if (!rows.Bool(row, kWaitsForClient)) {
+    if (!rows.Bool(row, kIsStalled)) {
       continue;
     }
     const std::string name(rows.Bytes(row, kMarkedName));

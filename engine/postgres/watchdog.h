@@ -3,7 +3,8 @@
 //
 // Postgres runs no timeout while it waits for the next message of a request, or for room to send a
 // reply. A client that vanishes just then would keep its locks. The watchdog ends a session whose
-// transaction has waited for its client for kStallLimit. It may do so for sessions of its own role.
+// transaction has waited for its client for kStallLimit, or whose append procedure has worked for
+// nearly twice that. It may do so for sessions of its own role.
 //
 // It also tells the pool when an abandoned commit has ended, and while the standby is away.
 //
@@ -44,8 +45,7 @@ class Watchdog {
                           Deadline deadline);
 
   Pool& pool_;
-  // Since when each transaction has been seen waiting for its client. Of the thread, like the next
-  // two.
+  // Since when each transaction has been seen stalled. Of the thread, like the next two.
   std::map<std::string, Duration> stalled_;
   bool is_standby_away_ = false;
   bool has_warned_ = false;

@@ -187,9 +187,21 @@ TEST_F(CoalescerLoopTest, TheNextFlightTakesOffBeforeReadersAreAnswered) {
   EXPECT_EQ(asked_when_answered_, 3U);
 }
 
-TEST_F(CoalescerLoopTest, WhatHasToBeFoldedIsLeftToTheThread) {
+TEST_F(CoalescerLoopTest, TheLoopFoldsAShortRowItself) {
   Open();
   AppendOne(store_->journal(), kThings, "a", "1");
+  Join();
+  Turn();
+  Say();
+  TurnUntil([this] { return Joined(0).has_value(); });
+  EXPECT_EQ(Tx(0), 1U);
+  EXPECT_EQ(folded_by_, gettid());
+  EXPECT_EQ(coalescer_->counters().rows, 1U);
+}
+
+TEST_F(CoalescerLoopTest, WhatTakesLongToFoldIsLeftToTheThread) {
+  Open();
+  AppendOne(store_->journal(), kThings, "a", std::string(20'000, 'x'));
   Join();
   Turn();
   Say();

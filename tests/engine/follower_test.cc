@@ -81,6 +81,19 @@ TEST_F(FollowerTest, AnEventLoopConfirmsOnlyWhatNeedsNoFolding) {
   EXPECT_FALSE(follower_.Confirm(other)) << "no life is believed";
 }
 
+TEST_F(FollowerTest, AnEventLoopFoldsOnlyAFewShortRows) {
+  AppendOne(journal(), kThings, "a", "1");
+  EXPECT_TRUE(follower_.DeliverIfQuick(ReadNews()));
+  EXPECT_EQ(Value("a"), "1");
+  AppendOne(journal(), kThings, "a", std::string(20'000, 'x'));
+  EXPECT_FALSE(follower_.DeliverIfQuick(ReadNews()));
+  follower_.Deliver(ReadNews());
+  for (int i = 0; i < 9; ++i) {
+    AppendOne(journal(), kThings, "a", "2");
+  }
+  EXPECT_FALSE(follower_.DeliverIfQuick(ReadNews()));
+}
+
 TEST_F(FollowerTest, AnEventLoopDoesNotWaitForWhoFolds) {
   AppendOne(journal(), kThings, "a", "1");
   const News news = ReadNews();

@@ -87,8 +87,8 @@ TEST_F(MigratorsTest, OneThatIsKilledMidwayLeavesNothingAndTheNextOneDoesAll) {
   const std::unique_ptr<Process> last = Migrate(kNext);
   ASSERT_OK_AND_ASSIGN(const auto exit, last->Wait(Soon()));
   EXPECT_EQ(exit.code, 0) << last->Stderr();
-  EXPECT_EQ(last->Stdout(), "applied 0005_next.sql\ndatabase schema at v5\n");
-  EXPECT_EQ(Value("select count(*) from halo_schema_migrations"), "5");
+  EXPECT_EQ(last->Stdout(), "applied 0006_next.sql\ndatabase schema at v6\n");
+  EXPECT_EQ(Value("select count(*) from halo_schema_migrations"), "6");
 }
 
 TEST_F(MigratorsTest, OfManyAtOnceOneDoesTheWorkThoughOthersAreKilled) {
@@ -102,12 +102,12 @@ TEST_F(MigratorsTest, OfManyAtOnceOneDoesTheWorkThoughOthersAreKilled) {
   for (std::size_t i = 0; i < runners.size(); ++i) {
     ASSERT_OK_AND_ASSIGN(const auto exit, runners[i]->Wait(Soon()));
     EXPECT_TRUE(exit.code == 0 || exit.signal == SIGKILL) << runners[i]->Stderr();
-    applied += runners[i]->Stdout().find("0005_next.sql") != std::string::npos ? 1 : 0;
+    applied += runners[i]->Stdout().find("0006_next.sql") != std::string::npos ? 1 : 0;
   }
   EXPECT_LE(applied, 1);
   EXPECT_EQ(Value("select string_agg(version::text, ',' order by version)"
                   " from halo_schema_migrations"),
-            "1,2,3,4,5");
+            "1,2,3,4,5,6");
   ASSERT_OK_AND_ASSIGN(const auto exit, Migrate(kNext)->Wait(Soon()));
   EXPECT_EQ(exit.code, 0);
 }

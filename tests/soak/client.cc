@@ -14,7 +14,7 @@ namespace {
 constexpr int kResources = 6;
 constexpr int kSubjects = 4;
 constexpr std::size_t kRememberedSessions = 16;
-constexpr int kStreakLength = 30;
+constexpr int kBurstLength = 30;
 constexpr int kAttempts = 3;
 constexpr char kChannels[] = "/api/hyperfleet/v1/channels";
 
@@ -66,8 +66,8 @@ void Client::DoAnything() {
   switch (Below(6)) {
     case 0:
     case 1:
-      // A replica commits optimistically only in a quick run of writes without keys.
-      for (int left = Below(50) == 0 ? kStreakLength : 0; left > 0; --left) {
+      // In a quick run of writes a replica's guesses are mostly right.
+      for (int left = Below(50) == 0 ? kBurstLength : 0; left > 0; --left) {
         ChangeResource(resource, Kind::kWrite);
       }
       if (writes) {

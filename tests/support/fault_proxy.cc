@@ -96,6 +96,7 @@ struct FaultProxy::Connection {
   bool server_told = false;  // That the client has ended.
   bool server_ended = false;
   bool cut_at_end_of_request = false;
+  bool is_clients_turn = true;
 };
 
 FaultProxy::FaultProxy(std::unique_ptr<PrivateDirectory> directory, std::string server_path,
@@ -302,6 +303,9 @@ void FaultProxy::Forward(Connection& connection, const Faults& faults) {
   if (!connection.client_ended && !Read(connection.client, arrived)) {
     connection.client_ended = true;
   }
+  if (!arrived.empty() && std::exchange(connection.is_clients_turn, false)) {
+    ++round_trips_;
+  }
   for (PgMessage& message : connection.messages.Feed(arrived)) {
     if (Admits(message.bytes)) {
       connection.to_server.push_back({std::move(message), Clock() + faults.delay});
@@ -317,6 +321,7 @@ void FaultProxy::Forward(Connection& connection, const Faults& faults) {
   }
   if (connection.to_client.empty() && !connection.server_ended) {
     connection.server_ended = !Read(connection.server, connection.to_client);
+    connection.is_clients_turn |= !connection.to_client.empty();
   }
   const bool unread =
       connection.client < 0 || (!faults.hold_to_client && !connection.to_client.empty() &&

@@ -8,6 +8,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -56,6 +57,8 @@ class FaultProxy {
 
   // How many connections were cut by CutNextCommit so far.
   int cuts() const;
+  // How often a client has begun to send after it had connected or got a reply.
+  int round_trips() const { return round_trips_; }
   // Blocks until a client's message is held back or delayed; false when none was by `deadline`.
   bool WaitUntilHolding(engine::Deadline deadline) const;
 
@@ -101,6 +104,7 @@ class FaultProxy {
   mutable engine::Mutex mutex_;
   mutable engine::CondVar changed_;
   Faults faults_ ABSL_GUARDED_BY(mutex_);
+  std::atomic<int> round_trips_ = 0;
   engine::Thread thread_;
 };
 

@@ -19,9 +19,9 @@ struct JournalHooks {
   // Before the lock is asked for; an error is the answer.
   std::function<absl::Status()> before_begin;
   // These answer in place of the journal's defaults, which are Begin and no optimistic transaction.
-  std::function<absl::StatusOr<std::unique_ptr<engine::Transaction>>(const engine::Cursors& after,
-                                                                     engine::Deadline deadline)>
-      begin_reading;
+  std::function<absl::StatusOr<std::unique_ptr<engine::Transaction>>(
+      const engine::Question& question, engine::Deadline deadline)>
+      begin_asking;
   std::function<std::unique_ptr<engine::OptimisticTransaction>()> begin_optimistic;
   // After a flight's snapshot was taken, before its rows are handed back; an error is the answer.
   std::function<absl::Status()> after_read;
@@ -52,9 +52,9 @@ class HookedJournal final : public engine::Journal {
 
   const engine::Catalogue& catalogue() const override { return behind_->catalogue(); }
   absl::StatusOr<std::unique_ptr<engine::Transaction>> Begin(engine::Deadline deadline) override;
-  absl::StatusOr<std::unique_ptr<engine::Transaction>> BeginReading(
-      const engine::Cursors& after, engine::Deadline deadline) override {
-    return hooks.begin_reading ? hooks.begin_reading(after, deadline) : Begin(deadline);
+  absl::StatusOr<std::unique_ptr<engine::Transaction>> BeginAsking(
+      const engine::Question& question, engine::Deadline deadline) override {
+    return hooks.begin_asking ? hooks.begin_asking(question, deadline) : Begin(deadline);
   }
   std::unique_ptr<engine::OptimisticTransaction> BeginOptimistic() override {
     return hooks.begin_optimistic ? hooks.begin_optimistic() : nullptr;

@@ -86,7 +86,8 @@ void PgMessages::Note(PgMessage& message) {
       break;
     case 'P': {
       const std::string statement = TakeString(rest);
-      statements_[statement] = HasWordCommit(TakeString(rest));
+      const std::string sql = TakeString(rest);
+      statements_[statement] = HasWordCommit(sql) || sql.starts_with("call ");
       break;
     }
     case 'B': {

@@ -13,7 +13,7 @@ struct PgMessage {
   std::string bytes;
   // This message makes the server run a statement with the word COMMIT: a simple query, or the
   // Execute of a portal whose statement has it, prepared by name or not. Text in quotes counts too;
-  // `synchronous_commit` does not.
+  // `synchronous_commit` does not. The Execute of a CALL counts, because a procedure can commit.
   bool commits = false;
   // The server answers all it was sent so far: a simple query or a Sync.
   bool ends_request = false;

@@ -46,6 +46,7 @@ class PgBouncer {
   std::string Through(const std::string& cluster_url) const;
 
   const std::string& socket_directory() const { return directory_->path(); }
+  int port() const { return port_; }
   std::string Log() const { return process_ == nullptr ? "" : process_->Stderr(); }
 
  private:

@@ -66,6 +66,11 @@ void JudgeSettings(const Inspection& found, Findings& findings) {
       {!found.missing_rights.empty(),
        {Grade::kFail, "rights", "the role lacks " + JoinTexts(found.missing_rights, ", "),
         "Run `halo-server migrate --grant-to ROLE` as the owner."}},
+      {!found.forbidden_routines.empty(),
+       {Grade::kWarn, "rights",
+        "reads and writes are slower, because the role lacks execute on " +
+            JoinTexts(found.forbidden_routines, ", "),
+        "Run `halo-server migrate --grant-to ROLE` as the owner."}},
       {found.can_edit_journal,
        {Grade::kWarn, "rights", "the role may update halo_journal, which a server never does",
         "Serve with a role that has only what `halo-server migrate --grant-to ROLE` gives."}}};

@@ -69,7 +69,7 @@ TEST_F(AppendProbeTest, ALockThatOneTransactionKeepsIsNotReadyUntilItIsFree) {
   EXPECT_OK(Ready());
   Session other(url());
   ASSERT_TRUE(other.Run("begin").ok);
-  ASSERT_TRUE(other.Run(Statements("public").lock.sql).ok);
+  ASSERT_TRUE(other.Run(kLockTheJournal).ok);
   ASSERT_TRUE(BecomesReady(false));
   EXPECT_EQ(ReasonOf(Ready()), Reason::kLockBusy);
   ASSERT_TRUE(other.Run("rollback").ok);
@@ -88,7 +88,7 @@ TEST(AppendProbeOfAStandbyTest, ACommitThatWaitsForAStandbyIsTold) {
   ASSERT_TRUE(support::WaitFor(
       [&] { return other.Run("show synchronous_standby_names").Value() == "ghost"; }, Soon()));
   ASSERT_TRUE(other.Run("begin; create table forever (a int)").ok);
-  ASSERT_TRUE(other.Run(Statements("public").lock.sql).ok);
+  ASSERT_TRUE(other.Run(kLockTheJournal).ok);
   other.Send("commit");
   ASSERT_TRUE(support::WaitFor([&] { return !store->CheckReady(Soon()).ok(); }, Soon()));
   EXPECT_EQ(ReasonOf(store->CheckReady(Soon())), Reason::kStandbyAway);

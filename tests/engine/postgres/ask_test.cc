@@ -19,8 +19,8 @@ class AskTest : public PostgresTest {
  protected:
   // There has to be a connection at hand.
   std::unique_ptr<PendingNews> Ask(const Cursors& after) {
-    EXPECT_OK(journal().ReadAfter(FromTheStart(), Soon()));
-    std::unique_ptr<PendingNews> pending = journal().AskAfter(after);
+    EXPECT_OK(journal().Tails(Soon()));
+    std::unique_ptr<PendingNews> pending = journal().AskAfterUnlessFarBehind(after);
     EXPECT_NE(pending, nullptr);
     return pending;
   }
@@ -83,15 +83,53 @@ TEST_F(AskTest, AQuietServersFirstCommitIsSeen) {
   OpenAgain();
 }
 
+// A crash can repeat a snapshot on the same server, but it ends every session.
+TEST_F(AskTest, AQuietSnapshotCountsOnlyInItsOwnSession) {
+  ASSERT_OK_AND_ASSIGN(const auto cluster,
+                       support::PostgresCluster::Start({.settings = {{"autovacuum", "off"}}}));
+  UseCluster(*cluster);
+  Run("insert into halo_journal values (2, 1, 1, null, null, 0, now(), 0, 0, 'x')");
+  const std::string snapshot = "(select snapshot from halo_catch_up('{}', '{}', 0, null, null))";
+  const auto rows_since = [this](const std::string& quiet) {
+    return Value(
+        "select count(record) from halo_catch_up('{2}', '{0}', 0, pg_postmaster_start_time(), " +
+        quiet + ")");
+  };
+  EXPECT_EQ(rows_since(snapshot), "0");
+  EXPECT_EQ(rows_since("'" + Value(snapshot) + "'"), "1");
+}
+
 TEST_F(AskTest, AReaderThatIsFarBehindGetsRowsUnlessItDeclinesThem) {
   Run("insert into halo_journal select 2, n, n, null, null, 0, now(), 0, 0, 'x'"
-      " from generate_series(1, 1000) n");
-  EXPECT_EQ(AskAndWait(FromTheStart()).value().rows.size(), 1000U);
-  const std::unique_ptr<PendingNews> pending = journal().AskAfterUnlessFarBehind(FromTheStart());
-  ASSERT_NE(pending, nullptr);
-  ASSERT_OK_AND_ASSIGN(const News news, Answer(*pending));
-  EXPECT_FALSE(news.complete);
-  EXPECT_TRUE(news.rows.empty());
+      " from generate_series(1, 1001) n");
+  for (const bool has_routines : {true, false}) {
+    const News declined = AskAndWait(FromTheStart()).value();
+    EXPECT_FALSE(declined.complete) << has_routines;
+    EXPECT_TRUE(declined.rows.empty());
+    EXPECT_EQ(Answer(*journal().AskAfter(FromTheStart())).value().rows.size(), 1001U);
+    EXPECT_EQ(journal().ReadAfter(FromTheStart(), Soon()).value().rows.size(), 1001U);
+    EXPECT_EQ(AskAndWait({{support::kEvents, Position{2}}}).value().rows.size(), 999U);
+    Run("drop function if exists halo_catch_up");
+    OpenAgain();
+  }
+}
+
+TEST_F(AskTest, AStreamThatWasCompactedPastTheCursorIsDeclinedWithOrWithoutAGap) {
+  ASSERT_OK(journal().Tails(Soon()));  // Opening it fills halo_streams.
+  Run("insert into halo_journal select 2, n, n, null, null, 0, now(), 0, 0, 'x'"
+      " from generate_series(1, 3) n; update halo_streams"
+      " set floor = 2, floor_digest = 0, floor_rows = 0, floor_sum = 0 where stream_id = 2");
+  EXPECT_FALSE(AskAndWait(FromTheStart()).value().complete);
+  Run("delete from halo_journal where position = 1");
+  EXPECT_FALSE(AskAndWait(FromTheStart()).value().complete);
+  EXPECT_EQ(AskAndWait({{support::kEvents, Position{1}}}).value().rows.size(), 2U);
+}
+
+TEST_F(AskTest, MoreThanAPageOfBytesIsDeclined) {
+  Run("insert into halo_journal select 2, n, n, null, null, 0, now(), 0, 0,"
+      " repeat('x', 1000000)::bytea from generate_series(1, 9) n");
+  EXPECT_FALSE(AskAndWait(FromTheStart()).value().complete);
+  EXPECT_EQ(AskAndWait({{support::kEvents, Position{1}}}).value().rows.size(), 8U);
 }
 
 TEST_F(AskTest, SeesWhatWasAcknowledgedBeforeItWasAsked) {
@@ -114,13 +152,6 @@ TEST_F(AskTest, AnUnansweredQuestionLeavesNoAnswerForTheNext) {
   Ask(FromTheStart());
   ASSERT_OK_AND_ASSIGN(const std::vector<StreamTail> tails, journal().Tails(Soon()));
   EXPECT_EQ(tails.size(), conformance::Streams().size());
-  // In the middle, too: it knows that there is something and has asked what.
-  {
-    const std::unique_ptr<PendingNews> pending = Ask(FromTheStart());
-    pollfd entry{.fd = pending->descriptor(), .events = POLLIN, .revents = 0};
-    ASSERT_EQ(poll(&entry, 1, 20'000), 1);
-    EXPECT_FALSE(pending->Poll().has_value());
-  }
   ASSERT_OK_AND_ASSIGN(const News news, AskAndWait(FromTheStart()));
   EXPECT_EQ(news.rows.size(), 1U);
 }
@@ -145,7 +176,7 @@ TEST_F(AskTest, WithoutAConnectionAtHandThereIsNoQuestion) {
 TEST_F(AskTest, AJournalThatIsGoneIsUnavailable) {
   EXPECT_OK(AskAndWait(FromTheStart()));
   Run("drop table halo_journal cascade");
-  const std::unique_ptr<PendingNews> pending = journal().AskAfter(FromTheStart());
+  const std::unique_ptr<PendingNews> pending = journal().AskAfterUnlessFarBehind(FromTheStart());
   ASSERT_NE(pending, nullptr);
   EXPECT_FALSE(Answer(*pending).ok());
 }

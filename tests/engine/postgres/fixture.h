@@ -15,6 +15,9 @@
 
 namespace engine::postgres {
 
+inline constexpr char kLockTheJournal[] =
+    "select pg_advisory_xact_lock('halo_journal'::regclass::oid::int4, 0)";
+
 inline Options OptionsFor(const std::string& url) {
   Options options;
   options.url = url;

@@ -133,7 +133,7 @@ TEST_F(PostgresLeasesTest, ACampaignThatWaitedInVainIsNoErrorOfTheDatabase) {
   EXPECT_EQ(ReasonOf(vain.status()), Reason::kLockBusy);
   EXPECT_EQ(options.stats->errors(), 0U);
   ASSERT_TRUE(other.Run("rollback; begin").ok);
-  ASSERT_TRUE(other.Run(statements_.lock.sql).ok);
+  ASSERT_TRUE(other.Run(kLockTheJournal).ok);
   EXPECT_FALSE(store->journal().Begin(Deadline::After(std::chrono::seconds(1))).ok());
   EXPECT_EQ(options.stats->errors(DbError::kTimeout), 1U) << "a request has failed there";
 }

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/postgres/journal.h"
 #include "engine/postgres/session.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/fault_proxy.h"
@@ -13,19 +14,22 @@ namespace {
 
 using Optimistic = std::unique_ptr<OptimisticTransaction>;
 
-constexpr char kTakeTheLock[] =
-    "begin; select pg_advisory_xact_lock('halo_journal'::regclass::oid::int4, 0)";
+const std::string kTakeTheLock = std::string("begin; ") + kLockTheJournal;
 
 class OptimisticTest : public PostgresTest {
  protected:
-  // With the long default pause, a slow machine ends no streak.
+  // With the long default pause, a slow machine lets no guess expire.
   void OpenOurs(const std::string& at, Duration pause = std::chrono::seconds(20),
-                Pooler pooler = Pooler::kAuto) {
+                bool requires_standby = false) {
     Options options = OptionsFor(at);
     options.streak_pause = pause;
-    options.pooler = pooler;
+    options.require_synchronous = requires_standby;
     options.wake_ups = false;
     ours_ = Open(support::Streams(), options).value();
+    if (!requires_standby) {
+      support::AppendOne(ours(), support::kAudit, "", "entry");
+    }
+    ASSERT_OK(ours().Tails(Soon()));
   }
   Journal& ours() { return ours_->journal(); }
 
@@ -45,19 +49,10 @@ class OptimisticTest : public PostgresTest {
     ASSERT_TRUE(support::WaitFor([&] { return Value("show " + name) == value; }, Soon()));
   }
 
-  void CommitInARow(int commits) {
-    for (int i = 0; i < commits; ++i) {
-      support::AppendOne(ours(), support::kAudit, "", "entry");
-    }
-  }
-  // Commits until there is a streak. Its guess is right unless the test changes something.
+  // The guess is right unless the test changes something.
   Optimistic Guess() {
     Optimistic transaction = ours().BeginOptimistic();
-    for (const Deadline limit = Soon(); transaction == nullptr && !limit.HasPassed();) {
-      CommitInARow(1);
-      transaction = ours().BeginOptimistic();
-    }
-    WaitUntil(*transaction->expected().clock);
+    ENGINE_CHECK(transaction != nullptr);
     return transaction;
   }
   // The database runs on this machine's clock.
@@ -76,6 +71,11 @@ class OptimisticTest : public PostgresTest {
   }
   std::string Things() { return Value("select count(*) from halo_journal where stream_id = 3"); }
 
+  std::string Sessions(const std::string& condition) {
+    return Value("select count(*) filter (where " + condition +
+                 ") from pg_stat_activity where datname = current_database()");
+  }
+
   void ExpectAMissAfter(const std::function<void()>& change) {
     ASSERT_EQ(Commit(Guess()), CommitOutcome::Kind::kCommitted);
     Optimistic transaction = Guess();
@@ -83,7 +83,6 @@ class OptimisticTest : public PostgresTest {
     EXPECT_EQ(Commit(transaction), CommitOutcome::Kind::kFailed);
     transaction.reset();
     EXPECT_EQ(Things(), "1");
-    EXPECT_EQ(ours().BeginOptimistic(), nullptr);
   }
 
   support::FaultProxy& proxy() { return *proxy_; }
@@ -94,26 +93,18 @@ class OptimisticTest : public PostgresTest {
   std::unique_ptr<Engine> ours_;
 };
 
-TEST_F(OptimisticTest, AStreakNeedsCommitsOfOursAlone) {
-  OpenOurs(url());
-  CommitInARow(Streak::kLength - 1);
-  support::AppendOne(journal(), support::kEvents, "", "theirs");
-  CommitInARow(Streak::kLength - 1);
+TEST_F(OptimisticTest, ThereIsNoneWithoutAPause) {
+  OpenOurs(url(), Duration::zero());
   EXPECT_EQ(ours().BeginOptimistic(), nullptr);
-  CommitInARow(1);
-  EXPECT_NE(ours().BeginOptimistic(), nullptr);
 }
 
-TEST_F(OptimisticTest, ThereIsNoneWithoutAPauseBehindAPoolerOrBesideAnUnknownStream) {
-  const auto has_streak = [this](Duration pause, Pooler pooler) {
-    OpenOurs(url(), pause, pooler);
-    CommitInARow(Streak::kLength);
-    return ours().BeginOptimistic() != nullptr;
-  };
-  EXPECT_FALSE(has_streak(Duration::zero(), Pooler::kNone));
-  EXPECT_FALSE(has_streak(std::chrono::seconds(20), Pooler::kTransaction));
-  Run("insert into halo_streams (stream_id, name) values (99, 'newer')");
-  EXPECT_FALSE(has_streak(std::chrono::seconds(20), Pooler::kNone));
+TEST_F(OptimisticTest, AMissTeachesTheEndOfAStreamThatOnlyANewerReleaseKnows) {
+  OpenOurs(url());
+  Run("insert into halo_streams (stream_id, name) values (99, 'newer');"
+      " insert into halo_journal values (99, 1, 2, null, null, 0, now(), 7, 7, 'x')");
+  EXPECT_EQ(Commit(Guess()), CommitOutcome::Kind::kFailed);
+  EXPECT_EQ(Commit(Guess()), CommitOutcome::Kind::kCommitted);
+  EXPECT_EQ(Value("select tx from halo_journal where stream_id = 3"), "3");
 }
 
 TEST_F(OptimisticTest, ARightGuessCommitsShortAndLongRows) {
@@ -123,7 +114,7 @@ TEST_F(OptimisticTest, ARightGuessCommitsShortAndLongRows) {
   }
   const LockedState expected = Guess()->expected();
   const LockedState found = journal().Begin(Soon()).value()->Read({}).value();
-  EXPECT_EQ(found.last_tx, Tx{Streak::kLength + 5});
+  EXPECT_EQ(found.last_tx, Tx{6});
   EXPECT_EQ(expected.last_tx, found.last_tx);
   EXPECT_TRUE(std::ranges::equal(expected.tails, found.tails, {}, &StreamTail::digest,
                                  &StreamTail::digest));
@@ -163,14 +154,74 @@ TEST_F(OptimisticTest, ItMissesAfterTheTableWasReplacedByACopy) {
   });
 }
 
-TEST_F(OptimisticTest, ItMissesAfterTheSynchronousStandbysChanged) {
-  OpenOnOwnCluster();
+TEST_F(OptimisticTest, ItSeesACommitThatItWaitedForUnderAStricterDefaultIsolation) {
+  Run("alter database " + Value("select current_database()") +
+      " set default_transaction_isolation = 'repeatable read'");
+  OpenOurs(url());
   ASSERT_EQ(Commit(Guess()), CommitOutcome::Kind::kCommitted);
-  const Optimistic transaction = Guess();
+  support::Session holder(url());
+  ASSERT_TRUE(holder.Run(kTakeTheLock).ok);
+  const auto write_once_it_waits = [&] {
+    EXPECT_TRUE(
+        support::WaitFor([this] { return Sessions("wait_event = 'advisory'") == "1"; }, Soon()));
+    holder.Run(
+        "insert into halo_journal values (2, 1, 3, null, null, 0, now(), 7, 7, 'x'); commit");
+  };
+  EXPECT_EQ(Commit(Guess(), 1, Soon(), write_once_it_waits), CommitOutcome::Kind::kFailed);
+}
+
+TEST_F(OptimisticTest, ACancelledCallLeavesAnUnknownOutcome) {
+  OpenOurs(url());
+  support::Session holder(url());
+  ASSERT_TRUE(holder.Run(kTakeTheLock).ok);
+  const auto cancel = [this] {
+    const std::string cancelled =
+        "case when wait_event = 'advisory' then pg_cancel_backend(pid) end";
+    EXPECT_TRUE(support::WaitFor([&] { return Sessions(cancelled) == "1"; }, Soon()));
+  };
+  // Nothing in the error says that it came before the procedure's commit.
+  EXPECT_EQ(Commit(Guess(), 1, Soon(), cancel), CommitOutcome::Kind::kUnknown);
+}
+
+// A full disk is a PANIC if it strikes while the commit is flushed.
+TEST_F(OptimisticTest, AnErrorThatEndsTheSessionLeavesAnUnknownOutcome) {
+  Run("create function fail() returns trigger language plpgsql as $$ begin"
+      " perform set_config('exit_on_error', (length(new.record) = 2)::text, true);"
+      " raise 'no space' using errcode = '53100'; end $$");
+  OpenOurs(url());
+  Run("create trigger fail before insert on halo_journal for each row execute function fail()");
+  EXPECT_EQ(Commit(Guess(), 1), CommitOutcome::Kind::kFailed);
+  EXPECT_EQ(Commit(Guess(), 2), CommitOutcome::Kind::kUnknown);
+}
+
+TEST_F(OptimisticTest, ItGivesUpOnABusyLockWithoutAnError) {
+  OpenOurs(url(), std::chrono::milliseconds(100));
+  support::Session holder(url());
+  ASSERT_TRUE(holder.Run(kTakeTheLock).ok);
+  const OptimisticOutcome outcome = Guess()->CommitIf({}, {}, {}, Soon(), [] {});
+  EXPECT_THAT(outcome.commit.why, support::StatusIs(absl::StatusCode::kAborted));
+  EXPECT_FALSE(outcome.found.has_value());
+}
+
+TEST_F(OptimisticTest, TheWatchdogEndsACallThatATriggerKeepsBusy) {
+  OpenOurs(url());
+  Run("create function nap() returns trigger language plpgsql"
+      " as 'begin perform pg_sleep(60); return new; end';"
+      " create trigger nap before insert on halo_journal for each row execute function nap()");
+  const Deadline deadline = Soon();
+  EXPECT_EQ(Commit(Guess(), 1, deadline), CommitOutcome::Kind::kUnknown);
+  EXPECT_FALSE(deadline.HasPassed());
+  EXPECT_EQ(Things(), "0");
+}
+
+TEST_F(OptimisticTest, ItMissesOnceTheRequiredStandbyIsGone) {
+  OpenOnOwnCluster();
   Reconfigure("synchronous_standby_names", "absent");
-  EXPECT_EQ(Commit(transaction, 1, Deadline::After(std::chrono::seconds(5))),
-            CommitOutcome::Kind::kFailed);
-  EXPECT_EQ(Things(), "1");
+  OpenOurs(url(), std::chrono::seconds(20), /*requires_standby=*/true);
+  const Optimistic transaction = Guess();
+  Reconfigure("synchronous_standby_names", "");
+  EXPECT_EQ(Commit(transaction), CommitOutcome::Kind::kFailed);
+  EXPECT_EQ(Things(), "0");
 }
 
 TEST_F(OptimisticTest, AFrozenDatabaseLeavesNoUnknownOutcome) {
@@ -200,7 +251,6 @@ TEST_F(OptimisticTest, ItMissesOnceItHasExpired) {
 
 TEST_F(OptimisticTest, ItsClockIsNotBeforeTheStoresClockAtItsStart) {
   OpenOurs(url());
-  CommitInARow(Streak::kLength);
   Pause(std::chrono::milliseconds(200));  // The bounds of the estimate drift apart.
   for (int i = 0; i < 10; ++i) {
     const Timestamp before = SystemClock().Now();
@@ -208,17 +258,33 @@ TEST_F(OptimisticTest, ItsClockIsNotBeforeTheStoresClockAtItsStart) {
   }
 }
 
+// The samples say that the store's clock is ahead, as they do after it was set back.
+TEST_F(OptimisticTest, NoRowIsDatedAfterItsCommit) {
+  OpenOurs(url(), std::chrono::milliseconds(200));
+  for (const auto& [ahead_ms, expected] :
+       {std::pair(100, CommitOutcome::Kind::kCommitted), {60'000, CommitOutcome::Kind::kFailed}}) {
+    const Duration now = SystemClock().SinceBoot();
+    const Timestamp ahead{SystemClock().Now().micros + std::int64_t{ahead_ms} * 1000};
+    const Origin origin = Guess()->expected().news.origin;
+    dynamic_cast<PostgresJournal&>(ours()).guesser().SawClock(origin, {now, ahead, now});
+    EXPECT_EQ(Commit(Guess()), expected);
+    EXPECT_EQ(Value("select count(*) from halo_journal where at > now()"), "0");
+  }
+  EXPECT_EQ(Commit(Guess()), CommitOutcome::Kind::kCommitted) << "the miss has shown the clock";
+}
+
 TEST_F(OptimisticTest, ARequestThatArrivesAfterItsDeadlineWritesNothing) {
   OpenThroughProxy();
   const Optimistic transaction = Guess();
+  const std::string pid = Value(
+      "select pid from pg_stat_activity where datname = current_database() and query like 'select "
+      "s.stream_id%'");
   proxy().Hold(support::FaultProxy::Direction::kToServer);
   EXPECT_EQ(Commit(transaction, 1, Deadline::After(std::chrono::milliseconds(300))),
             CommitOutcome::Kind::kUnknown);
   proxy().Release();
-  const auto has_ended = [this] {
-    return Value(
-               "select count(*) from pg_stat_activity where datname = current_database()"
-               " and application_name = 'halo-server'") == "0";
+  const auto has_ended = [&] {
+    return Value("select count(*) from pg_stat_activity where pid = " + pid) == "0";
   };
   ASSERT_TRUE(support::WaitFor(has_ended, Soon()));
   EXPECT_EQ(Things(), "0");

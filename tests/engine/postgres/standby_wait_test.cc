@@ -3,6 +3,7 @@
 
 #include "engine/base/reason.h"
 #include "engine/base/thread.h"
+#include "engine/postgres/session.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/poll.h"
 
@@ -54,6 +55,27 @@ TEST_F(StandbyWaitTest, AMigrationIsNotReportedAsAppliedBeforeTheStandbyHasIt) {
   EXPECT_TRUE(support::WaitFor(waits_again, Soon()));
   EXPECT_FALSE(has_ended);
   NameStandby("");
+}
+
+TEST_F(StandbyWaitTest, NoTimeoutEndsTheProceduresWait) {
+  Run("alter role all set statement_timeout = '1s'");
+  Options options = OptionsFor(url());
+  options.streak_pause = std::chrono::seconds(20);
+  ASSERT_OK_AND_ASSIGN(const auto store, Open(conformance::Streams(), options));
+  ASSERT_OK(store->journal().Tails(Soon()));
+  NameStandby("absent");
+  ASSERT_TRUE(support::WaitFor(
+      [this] { return Value("show synchronous_standby_names") == "absent"; }, Soon()));
+  const auto transaction = store->journal().BeginOptimistic();
+  ASSERT_NE(transaction, nullptr);
+  support::RowBuilder rows(transaction->expected());
+  rows.Add(support::kEvents, "", "unreplicated");
+  const auto outlast_the_timeout = [this] {
+    Pause(std::chrono::milliseconds(1500));
+    EXPECT_EQ(Value("select count(*) from halo_journal"), "0");
+    NameStandby("");
+  };
+  EXPECT_OK(transaction->Commit(rows.rows(), Soon(), outlast_the_timeout).why);
 }
 
 TEST_F(StandbyWaitTest, AbandonedCommitsKeepTheirPlacesUntilTheyHaveEnded) {

@@ -23,7 +23,8 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Open(const std::string& name,
   options.max_conns = kMaxSessions;
   options.connect_attempts = 1;
   options.wake_ups = false;
-  options.streak_pause = std::chrono::seconds(2);  // A slow machine then ends no streak.
+  options.streak_pause =
+      std::chrono::milliseconds(50);  // A slow machine then lets few guesses expire.
   options.migration_patience = std::chrono::seconds(10);
   ASSIGN_OR_RETURN(auto store, engine::postgres::Open(support::Streams(), options));
   options.url = empty_url;
@@ -35,7 +36,20 @@ Replica::Replica(std::unique_ptr<engine::Engine> store, engine::postgres::Option
       store_(std::move(store)),
       follower_(Projections({support::kThings})),
       rebuilder_(store_->journal(), follower_, {}),
-      committer_(store_->journal(), follower_, nullptr, {.audit_stream = support::kAudit}) {}
+      hooked_(store_->journal()),
+      committer_(hooked_, follower_, nullptr, {.audit_stream = support::kAudit}) {
+  hooked_.hooks.begin_asking = std::bind_front(&engine::Journal::BeginAsking, &store_->journal());
+  hooked_.hooks.begin_optimistic = [this] {
+    return locked_commits_ > 0 ? nullptr : store_->journal().BeginOptimistic();
+  };
+}
+
+support::Ended Replica::CommitLocked(support::ToyBody body, support::ToyTerms terms) {
+  ++locked_commits_;
+  support::Ended ended = Commit(std::move(body), std::move(terms));
+  --locked_commits_;
+  return ended;
+}
 
 support::Ended Replica::Commit(support::ToyBody body, support::ToyTerms terms) {
   // The command may outlive a wait that gave up on it.

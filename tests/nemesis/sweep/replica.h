@@ -1,14 +1,15 @@
-// Replica is the engine as a server runs it: a store, a follower and a committer. It uses the
-// public headers only, so the sweep also builds against an earlier release.
+// Replica is the engine as a server runs it: a store, a follower and a committer.
 
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 
 #include "engine/committer.h"
 #include "engine/postgres/postgres.h"
 #include "engine/rebuilder.h"
+#include "tests/support/hooked_journal.h"
 #include "tests/support/toy_commands.h"
 
 namespace sweep {
@@ -29,6 +30,8 @@ class Replica {
   const engine::postgres::Options& empty_database() const { return empty_database_; }
 
   support::Ended Commit(support::ToyBody body, support::ToyTerms terms = {});
+  // The same without an optimistic transaction, as under contention.
+  support::Ended CommitLocked(support::ToyBody body, support::ToyTerms terms);
 
  private:
   Replica(std::unique_ptr<engine::Engine> store, engine::postgres::Options empty_database);
@@ -37,6 +40,8 @@ class Replica {
   const std::unique_ptr<engine::Engine> store_;
   engine::Follower follower_;
   engine::Rebuilder rebuilder_;
+  std::atomic<int> locked_commits_ = 0;
+  support::HookedJournal hooked_;
   engine::Committer committer_;
 };
 

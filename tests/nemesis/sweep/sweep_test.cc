@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <future>
 #include <random>
 
 #include <gtest/gtest.h>
@@ -27,13 +26,14 @@ bool IsWhole() {
 bool IsAlwaysMade(const PlannedCut& planned) {
   const std::string& label = planned.cut.message.label;
   const std::string& work = planned.work->name;
-  if (planned.cut.is_inside || planned.is_pooled || (label != "P commit" && label != "Q commit")) {
+  if (planned.cut.is_inside || planned.is_pooled ||
+      (label != "P commit" && label != "Q commit" && label != "B halo_append")) {
     return false;
   }
   return planned.cut.way == Way::kLate
              ? planned.work->is_never_late
              : planned.cut.way == Way::kSilent &&
-                   (work == "write" || work == "lease" || work == "migration");
+                   (work == "write under the lock" || work == "lease" || work == "migration");
 }
 
 TEST(SweepTest, EveryAnswerIsTrueAndEveryLockComesFreeAfterACutConnection) {
@@ -62,21 +62,25 @@ TEST(SweepTest, TheSameHoldsForTheOtherWaysToEndThatWait) {
   }
 }
 
-TEST(SweepTest, TheServersOwnTimeoutRunsWhileTheRowsOfAStreakAreOnTheirWay) {
+// No timeout or watchdog has to step in: the lock is free although the request never ends.
+TEST(SweepTest, NoNetworkHoldsTheLockOfAWriteInOneRoundTrip) {
   ASSERT_OK_AND_ASSIGN(const Pair pair, Pair::Start());
   ASSERT_OK_AND_ASSIGN(const auto site, Site::Open(pair, false));
-  const Work& work = WorkNamed("write in a streak");
-  const std::vector<Message> messages = RecordWork(*site, work);
-  const auto rows = std::ranges::find(messages, "B halo_insert_if_unchanged", &Message::label);
-  ASSERT_NE(rows, messages.end());
-  ASSERT_OK_AND_ASSIGN(const Task task, site->Prepare(work));
-  site->cutter().Record(Cut{*rows, true, Way::kSilent});
-  const auto answer = std::async(std::launch::async, work.run, std::ref(site->victim()), task,
-                                 engine::Deadline::After(std::chrono::seconds(4)));
-  EXPECT_TRUE(support::WaitFor([&] { return site->Sessions("state = 'idle in transaction'") == 1; },
-                               engine::Deadline::After(kStatedBound)));
-  site->cutter().Heal();
-  answer.wait();
+  const Work& work = WorkNamed("write with a key");
+  int cuts = 0;
+  for (const Message& message : RecordWork(*site, work)) {
+    ASSERT_OK_AND_ASSIGN(const Task task, site->Prepare(work));
+    site->cutter().Record(Cut{message, false, Way::kSilent});
+    work.run(site->victim(), task, engine::Deadline::After(std::chrono::milliseconds(200)));
+    const std::string call_has_lock =
+        "query like 'call %' and pid in (select pid from pg_locks where locktype = 'advisory')";
+    EXPECT_TRUE(support::WaitFor([&] { return site->Sessions(call_has_lock) == 0; },
+                                 engine::Deadline::After(std::chrono::seconds(3))))
+        << message.label;
+    site->cutter().Heal();
+    cuts += message.label == "B halo_append" ? 1 : 0;
+  }
+  EXPECT_EQ(cuts, 1);
 }
 
 }  // namespace

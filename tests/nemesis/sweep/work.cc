@@ -65,6 +65,12 @@ absl::Status TakeLease(Site& site, Task& task) {
   return absl::OkStatus();
 }
 
+// The victim's next write then takes one round trip.
+absl::Status BeCurrent(Site& site, Task& /*task*/) {
+  RETURN_IF_ERROR(Append(site.victim(), "filler").status());
+  return Append(site.victim(), "filler").status();
+}
+
 absl::Status PutKey(Site& site, Task& task) {
   return site.other().store().key_value().Put(task.id, "value", kHour, Soon());
 }
@@ -88,7 +94,7 @@ Answer CatchUp(Replica& replica, const Task& task, Deadline deadline) {
 
 Answer CatchUpInEventLoop(Replica& replica, const Task& task, Deadline deadline) {
   const engine::ViewPtr view = replica.follower().view();
-  const auto pending = replica.store().journal().AskAfter(view->cursors());
+  const auto pending = replica.store().journal().AskAfterUnlessFarBehind(view->cursors());
   if (pending == nullptr) {
     return CatchUp(replica, task, deadline);
   }
@@ -96,6 +102,9 @@ Answer CatchUpInEventLoop(Replica& replica, const Task& task, Deadline deadline)
     pollfd entry{.fd = pending->descriptor(), .events = POLLIN, .revents = 0};
     poll(&entry, 1, 50);
     if (const auto news = pending->Poll()) {
+      if (news->ok() && !(*news)->complete) {
+        return CatchUp(replica, task, deadline);
+      }
       return news->ok() ? Shows((*news)->rows, *view, task) : Answer::kUnknown;
     }
   }
@@ -122,16 +131,18 @@ std::vector<Work> JournalWork() {
   const auto fenced = [](Replica& replica, const Task& task, Deadline deadline) {
     return AnswerOf(replica.Commit(PutOnce(task.id), {.deadline = deadline, .fence = task.fence}));
   };
-  const auto end_streak = [](Site& site, Task&) {
-    RETURN_IF_ERROR(Append(site.other(), "filler").status());
-    return Append(site.victim(), "filler").status();
+  const auto fall_behind = [](Site& site, Task&) {
+    RETURN_IF_ERROR(Append(site.victim(), "filler").status());
+    return Append(site.other(), "filler").status();
   };
-  const auto build_streak = [](Site& site, Task&) {
-    absl::Status status;
-    for (int i = 0; i < 10 && status.ok(); ++i) {
-      status = Append(site.victim(), "filler").status();
-    }
-    return status;
+  const auto lease_and_be_current = [](Site& site, Task& task) {
+    RETURN_IF_ERROR(TakeLease(site, task));
+    return BeCurrent(site, task);
+  };
+  const auto locked = [](Replica& replica, const Task& task, Deadline deadline) {
+    return AnswerOf(replica.CommitLocked(
+        Put(task.id),
+        {.deadline = deadline, .key = support::ToyKey(task.id), .fence = task.fence}));
   };
   const auto disconnect = [](Site& site, Task&) {
     RETURN_IF_ERROR(Append(site.other(), "filler").status());
@@ -140,14 +151,21 @@ std::vector<Work> JournalWork() {
     return absl::OkStatus();
   };
   std::vector<Work> all = {
-      {.name = "write", .prepare = end_streak, .run = Write, .stored = kRowsOfKey},
-      {.name = "write in a streak", .prepare = build_streak, .run = Write, .stored = kRowsOfKey},
+      {.name = "write", .prepare = BeCurrent, .run = Write, .stored = kRowsOfKey},
+      {.name = "write on a stale view", .prepare = fall_behind, .run = Write, .stored = kRowsOfKey},
+      {.name = "write under the lock",
+       .prepare = lease_and_be_current,
+       .run = locked,
+       .stored = kRowsOfKey},
       {.name = "write on a new connection",
        .prepare = disconnect,
        .run = Write,
        .stored = kRowsOfKey},
-      {.name = "write with a key", .run = with_key, .stored = kRowsOfKey},
-      {.name = "fenced write", .prepare = TakeLease, .run = fenced, .stored = kRowsOfKey}};
+      {.name = "write with a key", .prepare = BeCurrent, .run = with_key, .stored = kRowsOfKey},
+      {.name = "fenced write",
+       .prepare = lease_and_be_current,
+       .run = fenced,
+       .stored = kRowsOfKey}};
   for (Work& work : all) {
     work.is_never_late = true;
   }

@@ -1,0 +1,219 @@
+#include "engine/postgres/catch_ups.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/postgres/backlog.h"
+#include "engine/postgres/incarnation.h"
+#include "engine/postgres/journal.h"
+#include "engine/postgres/routines.h"
+#include "engine/postgres/rows.h"
+
+namespace engine::postgres {
+namespace {
+
+// Behind a pooler, a catch-up that no thread waits for gives up on a locked table after this long.
+constexpr Duration kPendingLockTime = std::chrono::seconds(5);
+
+StreamId FirstStreamOf(const Cursors& after) {
+  return after.empty() ? StreamId::kInvalid : after.front().stream;
+}
+
+News Declined(News news) {
+  news.rows.clear();
+  news.compacted.clear();
+  news.complete = false;
+  return news;
+}
+
+bool HasGap(const News& news) {
+  StreamCursor end;
+  return std::ranges::any_of(news.rows, [&](const Record& row) {
+    if (row.stream != end.stream) {
+      end = *std::ranges::find(news.after, row.stream, &StreamCursor::stream);
+    }
+    return row.position != Next(std::exchange(end.position, row.position));
+  });
+}
+
+// A standby, or a server without our table, is not the server that we want.
+absl::StatusOr<News> Judged(absl::StatusOr<News> news, const Source& source) {
+  RETURN_IF_ERROR(source.connection.CloseOnError(news.status()));
+  RETURN_IF_ERROR(CheckIncarnation(source, news->origin));
+  return news;
+}
+
+}  // namespace
+
+class CatchUps::Pending final : public PendingNews {
+ public:
+  Pending(CatchUps& owner, Cursors after, Pool::Lease lease, bool may_decline)
+      : owner_(owner),
+        after_(std::move(after)),
+        lease_(std::move(lease)),
+        may_decline_(may_decline) {}
+  ~Pending() override {
+    if (!GUARD("postgres.pending-answered", is_answered_)) {
+      lease_->Close();  // The next one who asks would get the answer.
+    }
+  }
+
+  absl::Status Send() {
+    if (IsCall()) {
+      return lease_->Start(owner_.CallOn(*lease_, after_, Deadline::After(kPendingLockTime)));
+    }
+    const std::int64_t rows = may_decline_ ? kBacklogRows : kNewsRowLimit;
+    return lease_->Start({owner_.statements_.news, NewsParams(after_, rows, kNewsPageBytes)});
+  }
+  int descriptor() const override { return lease_->descriptor(); }
+
+  std::optional<absl::StatusOr<News>> Poll() override {
+    const std::optional<RunOutcome> outcome = lease_->Poll();
+    if (!outcome) {
+      return std::nullopt;
+    }
+    is_answered_ = true;
+    return outcome->status.ok() ? Take(outcome->results[0]) : outcome->status;
+  }
+
+ private:
+  bool IsCall() const { return may_decline_ && lease_->has_routines(); }
+
+  absl::StatusOr<News> Take(const Result& result) {
+    absl::StatusOr<News> news =
+        IsCall() ? owner_.TakeCall(after_, result, sent_) : owner_.TakePage(after_, result, sent_);
+    // Admitting another server behind the pooler would block. The caller's next read does that.
+    if (news.ok() && lease_->pooled() && !owner_.lives_.Judge(news->origin).ok()) {
+      return Declined(*std::move(news));
+    }
+    if (news.ok() && may_decline_ && !IsCall() &&
+        GUARD_AGAINST("postgres.cut-page", result.rows() >= kBacklogRows)) {
+      news = Declined(*std::move(news));
+    }
+    return Judged(std::move(news),
+                  {*lease_, owner_.statements_, owner_.lives_, Deadline::After(Duration::zero())});
+  }
+
+  CatchUps& owner_;
+  const Cursors after_;
+  const Pool::Lease lease_;
+  const bool may_decline_;
+  const Duration sent_ = SystemClock().SinceBoot();
+  bool is_answered_ = false;
+};
+
+absl::StatusOr<News> CatchUps::Read(const Cursors& after, Deadline deadline) {
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kFlight, deadline));
+  const Source source{*lease, statements_, lives_, deadline};
+  const Duration sent = SystemClock().SinceBoot();
+  if (lease->has_routines()) {
+    const RunOutcome outcome = lease->Run({CallOn(*lease, after, deadline)}, deadline);
+    RETURN_IF_ERROR(outcome.status);
+    ASSIGN_OR_RETURN(News news, Judged(TakeCall(after, outcome.results[0], sent), source));
+    if (news.complete) {
+      return news;
+    }
+  }
+  ASSIGN_OR_RETURN(const Result page,
+                   AskOn(*lease, statements_, {statements_.news, AllNewsParams(after)}, deadline));
+  return Judged(TakePage(after, page, sent), source);
+}
+
+std::unique_ptr<PendingNews> CatchUps::Ask(const Cursors& after, bool may_decline) {
+  std::optional<Pool::Lease> lease = pool_.TryAcquire(Lane::kFlight);
+  // Behind a pooler `news` needs a transaction with our settings.
+  if (!lease || ((*lease)->pooled() && !(may_decline && (*lease)->has_routines()))) {
+    return nullptr;
+  }
+  auto pending = std::make_unique<Pending>(*this, after, *std::move(lease), may_decline);
+  // What could not be sent is closed; ReadAfter gets another connection.
+  return pending->Send().ok() ? std::move(pending) : nullptr;
+}
+
+Step CatchUps::CallOn(const Connection& connection, const Cursors& after, Deadline deadline) const {
+  // The next write has to continue the audit, which its reader may not have read yet.
+  Cursors asked = after;
+  const std::optional<StreamCursor> chain = guesser_.ChainBeside(after);
+  if (chain) {
+    asked.push_back(*chain);
+  }
+  Params params = CursorParams(asked);
+  params.Int32(Signed(chain ? chain->stream : StreamId::kInvalid));
+  {
+    MutexLock lock(mutex_);
+    const auto quiet = quiet_.find(FirstStreamOf(after));
+    if (quiet != quiet_.end() && GUARD("postgres.quiet-cursors", quiet->second.after == after)) {
+      params.Time(quiet->second.server_start).Text(quiet->second.snapshot);
+    } else {
+      params.Time({}).Text("");
+    }
+  }
+  if (!connection.pooled()) {
+    return {statements_.catch_up, std::move(params)};
+  }
+  AddRoutineSettings(connection, statements_, LimitsFor(deadline).lock_ms, params);
+  return {statements_.catch_up_with_settings, std::move(params)};
+}
+
+absl::StatusOr<News> CatchUps::TakeCall(const Cursors& after, const Result& result, Duration sent) {
+  const Duration replied = SystemClock().SinceBoot();
+  std::vector<Record> chain_ends;
+  ASSIGN_OR_RETURN(News news, CaughtUpOf(after, result, &chain_ends));
+  guesser_.SawClock(news.origin, {sent, *news.clock, replied});
+  if (!news.complete) {
+    return news;
+  }
+  guesser_.SawRows(news.origin, news.rows);
+  guesser_.SawRows(news.origin, chain_ends);
+  MutexLock lock(mutex_);
+  Quiet& quiet = quiet_[FirstStreamOf(after)];
+  quiet.after = after;
+  for (const Record& row : news.rows) {
+    *std::ranges::find(quiet.after, row.stream, &StreamCursor::stream) = {row.stream, row.position,
+                                                                          row.digest};
+  }
+  quiet.server_start = result.Time(0, kServerStart);
+  quiet.snapshot = result.Bytes(0, kCatchUpSnapshot);
+  return news;
+}
+
+absl::StatusOr<News> CatchUps::TakePage(const Cursors& after, const Result& result, Duration sent) {
+  const Duration replied = SystemClock().SinceBoot();
+  ASSIGN_OR_RETURN(News news, NewsOf(after, result));
+  guesser_.SawClock(news.origin, {sent, *news.clock, replied});
+  guesser_.SawRows(news.origin, news.rows);
+  return news;
+}
+
+Step CatchUpInTransaction(const Statements& statements, const Cursors& after) {
+  Params params = CursorParams(after);
+  params.Int32(Signed(StreamId::kInvalid)).Time({}).Text("");
+  return {statements.catch_up, std::move(params)};
+}
+
+absl::StatusOr<News> CaughtUpOf(const Cursors& after, const Result& result,
+                                std::vector<Record>* others) {
+  ASSIGN_OR_RETURN(Origin origin, OriginOf(result, kServerStart));
+  News news{
+      .after = after, .rows = {}, .origin = std::move(origin), .clock = result.Time(0, kNewsClock)};
+  for (int row = 1; row < result.rows(); ++row) {
+    if (GUARD_AGAINST("postgres.declined", result.IsNull(row, kRecord))) {
+      return Declined(std::move(news));
+    }
+  }
+  news.rows = NewsRows(result);
+  const auto unasked = std::ranges::stable_partition(news.rows, [&after](const Record& row) {
+    return std::ranges::find(after, row.stream, &StreamCursor::stream) != after.end();
+  });
+  if (others != nullptr) {
+    others->assign(unasked.begin(), unasked.end());
+  }
+  news.rows.erase(unasked.begin(), unasked.end());
+  return GUARD_AGAINST("postgres.gap-declined", HasGap(news)) ? Declined(std::move(news))
+                                                              : std::move(news);
+}
+
+}  // namespace engine::postgres

@@ -1,0 +1,64 @@
+#include "engine/postgres/routines.h"
+
+#include <utility>
+#include <vector>
+
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/postgres/rights.h"
+
+namespace engine::postgres {
+namespace {
+
+// $1 schema, $2 the routines' names.
+const Statement kRoutinesSql{
+    "",
+    "select pg_catalog.count(*), pg_catalog.count(*) filter"
+    "  (where pg_catalog.has_function_privilege(p.oid, 'execute'))"
+    " from pg_catalog.pg_proc p join pg_catalog.pg_namespace n on n.oid = p.pronamespace"
+    " where n.nspname = $1::text and p.proname = any($2::text[])"};
+enum RoutinesColumn { kExisting, kExecutable };
+
+}  // namespace
+
+absl::Status CheckRoutines(Connection& connection, const Statements& statements,
+                           Deadline deadline) {
+  ArrayParam names(kTextOid, std::size(kRoutines));
+  for (const char* name : kRoutines) {
+    names.AddBytes(name);
+  }
+  const Params params = Params().Text(statements.schema).Array(std::move(names));
+  const RunOutcome outcome = connection.Run({{kRoutinesSql, params}}, deadline);
+  RETURN_IF_ERROR(outcome.status);
+  const Result& row = outcome.results[0];
+  if (row.Int64(0, kExisting) < std::ssize(kRoutines)) {
+    return absl::FailedPreconditionError(
+        "the database lacks the routines of 0005_routines.sql; run `halo-server migrate`");
+  }
+  if (GUARD_AGAINST("postgres.routines-right", row.Int64(0, kExecutable) < std::ssize(kRoutines))) {
+    return absl::FailedPreconditionError(
+        "the role lacks execute on Halo's routines; run `halo-server migrate "
+        "--grant-to ROLE` as the owner of the tables");
+  }
+  return absl::OkStatus();
+}
+
+void AddRoutineSettings(const Connection& connection, const Statements& statements,
+                        std::int64_t lock_ms, Params& params) {
+  const std::string lock_text = std::to_string(lock_ms);
+  std::vector<Setting> settings;
+  if (connection.pooled()) {
+    settings.push_back({"search_path", statements.schema_path});
+    settings.insert(settings.end(), std::begin(kPins), std::end(kPins));
+  }
+  settings.push_back({"lock_timeout", lock_text});
+  ArrayParam names(kTextOid, settings.size());
+  ArrayParam values(kTextOid, settings.size());
+  for (const Setting& setting : settings) {
+    names.AddBytes(setting.name);
+    values.AddBytes(setting.value);
+  }
+  params.Array(std::move(names)).Array(std::move(values));
+}
+
+}  // namespace engine::postgres

@@ -1,0 +1,103 @@
+// The journal works with the routines wherever a role may use them, and without them elsewhere.
+
+#include "engine/postgres/routines.h"
+
+#include "engine/postgres/inspect.h"
+#include "tests/engine/postgres/fixture.h"
+#include "tests/support/logs.h"
+#include "tests/support/pgbouncer.h"
+#include "tests/support/poll.h"
+
+namespace engine::postgres {
+namespace {
+
+class RoutinesTest : public PostgresTest {
+ protected:
+  // Writes and reads a row on a new engine, and returns whether that offers optimistic
+  // transactions.
+  static bool UsesRoutines(const std::string& at) {
+    Options options = OptionsFor(at);
+    options.streak_pause = std::chrono::seconds(20);
+    options.wake_ups = false;
+    const auto store = Open(support::Streams(), options).value();
+    const Record row = support::AppendOne(store->journal(), support::kEvents, "", "locked");
+    const Cursors before = {{support::kEvents, Position{Raw(row.position) - 1}}};
+    EXPECT_EQ(store->journal().ReadAfter(before, Soon()).value().rows.size(), 1U);
+    const auto transaction = store->journal().BeginOptimistic();
+    if (transaction != nullptr) {
+      support::RowBuilder rows(transaction->expected());
+      EXPECT_OK(transaction->Commit(rows.Add(support::kEvents, "", "x").rows(), Soon(), [] {}).why);
+    }
+    return transaction != nullptr;
+  }
+};
+
+TEST_F(RoutinesTest, ARoleWithoutExecuteServesAndIsToldWhatItLacks) {
+  const std::string role = Value("select current_database()") + "_server";
+  const std::string as_role = url() + "&user=" + role;
+  Run("create role " + role + " login");
+  ASSERT_OK(Migrate(OptionsFor(url()), role));
+  Run("revoke execute on all routines in schema public from public, " + role);
+  EXPECT_FALSE(UsesRoutines(as_role));
+  EXPECT_THAT(support::LogLines(),
+              testing::Contains(testing::HasSubstr("the role lacks execute on Halo's")));
+  EXPECT_THAT(Inspect(OptionsFor(as_role)).value().forbidden_routines,
+              testing::ElementsAre("halo_append", "halo_catch_up", "halo_insert", "halo_tails"));
+  ASSERT_OK(Migrate(OptionsFor(url()), role));
+  EXPECT_TRUE(UsesRoutines(as_role));
+  EXPECT_THAT(Inspect(OptionsFor(as_role)).value().forbidden_routines, testing::IsEmpty());
+}
+
+TEST_F(RoutinesTest, AnEngineThatLosesExecuteGoesOnWithoutThem) {
+  const std::string role = Value("select current_database()") + "_server";
+  Run("create role " + role + " login");
+  ASSERT_OK(Migrate(OptionsFor(url()), role));
+  Options options = OptionsFor(url() + "&user=" + role);
+  options.wake_ups = false;
+  const auto store = Open(support::Streams(), options).value();
+  ASSERT_OK(store->journal().ReadAfter({}, Soon()));
+  Run("revoke execute on all routines in schema public from public, " + role);
+  EXPECT_FALSE(store->journal().ReadAfter({}, Soon()).ok());
+  EXPECT_OK(store->journal().ReadAfter({}, Soon()));
+  support::AppendOne(store->journal(), support::kEvents, "", "written");
+}
+
+TEST_F(RoutinesTest, TheyFollowARenamedSchemaAndPassOverOtherTablesOfTheSameName) {
+  Run("alter schema public rename to \"odd \"\"name\"; create schema public;"
+      " create table public.halo_journal (a int)");
+  const auto pooler = support::PgBouncer::Start(support::SharedCluster()).value();
+  EXPECT_TRUE(UsesRoutines(url()));
+  EXPECT_TRUE(UsesRoutines(pooler->Through(url())));
+  EXPECT_EQ(Value("select count(*) from \"odd \"\"name\".halo_journal"), "4");
+}
+
+TEST_F(RoutinesTest, TheyLeaveNoSettingInThePoolersSession) {
+  const auto pooler = support::PgBouncer::Start(support::SharedCluster(), {.pool_size = 1}).value();
+  EXPECT_TRUE(UsesRoutines(pooler->Through(url())));
+  EXPECT_EQ(support::SqlValue(pooler->Through(url()),
+                              "select count(*) from pg_settings where source = 'session'"
+                              " and name <> 'application_name'")
+                .value(),
+            "0");
+}
+
+// Postgres plans a routine's statements when it first runs them, with the settings of that moment.
+TEST_F(RoutinesTest, TheyNeverScanTheJournal) {
+  Run("insert into halo_journal select 1, n, n, null, null, 0, now(), 0, 0, 'x'"
+      " from generate_series(1, 20) n; analyze halo_journal; alter database " +
+      Value("select current_database()") + " set enable_indexscan = off");
+  const std::string others_ended =
+      "select count(*) = 1 from pg_stat_activity where datname = current_database()";
+  const auto scans = [&] {
+    EXPECT_TRUE(support::WaitFor([&] { return Value(others_ended) == "t"; }, Soon()));
+    return Value("select seq_scan from pg_stat_user_tables where relname = 'halo_journal'");
+  };
+  const std::string before = scans();
+  EXPECT_TRUE(UsesRoutines(url()));
+  EXPECT_TRUE(
+      UsesRoutines(support::PgBouncer::Start(support::SharedCluster()).value()->Through(url())));
+  EXPECT_EQ(scans(), before);
+}
+
+}  // namespace
+}  // namespace engine::postgres
