@@ -41,7 +41,8 @@ std::size_t WholeLength(std::string_view buffer, bool has_type) {
   return buffer.size() < at + length ? 0 : at + length;
 }
 
-// Parse and Bind begin with an empty name here, and go on with the statement or its name.
+// Parse and Bind begin with an empty name here, and go on with the statement or its name. A label
+// ends before a quoted schema, because each site has its own.
 std::string LabelOf(std::string_view message, Direction direction) {
   const char type = message[0];
   if (type == '\0') {
@@ -52,8 +53,8 @@ std::string LabelOf(std::string_view message, Direction direction) {
   }
   std::string_view text = message.substr(5);
   text.remove_prefix(text.starts_with('\0') ? 1 : 0);
-  return absl::StrFormat("%c %s", type,
-                         std::string(text.substr(0, std::min<std::size_t>(text.find('\0'), 40))));
+  const std::size_t end = std::min({text.find('\0'), text.find('"'), std::size_t{40}});
+  return absl::StrFormat("%c %s", type, std::string(text.substr(0, end)));
 }
 
 void SendAll(int fd, std::string_view bytes) {

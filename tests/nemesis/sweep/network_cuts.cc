@@ -218,7 +218,9 @@ void SweepNetwork(const CutChoice& choose) {
   std::cout << absl::StrFormat(
       "made %d of %d chosen cuts, of %d in all; the other replica waited %.1f s at most\n", made,
       chosen.size(), possible, std::chrono::duration<double>(longest_wait).count());
-  EXPECT_GT(made * 10, chosen.size() * 9) << "the recordings do not repeat";
+  for (const Crew& crew : crews) {
+    EXPECT_LE(crew.missed, 1 + crew.cuts.size() / 50) << "the recordings do not repeat";
+  }
 }
 
 }  // namespace sweep

@@ -22,10 +22,14 @@ bool IsWhole() {
   return size != nullptr && std::string(size) == "whole";
 }
 
-// Each run also has these, so that the guards have a test that fails whatever the seed.
+// Each run also has these, so that the guards have a test that fails whatever the seed, and a
+// recording that does not repeat behind the pooler is noticed.
 bool IsAlwaysMade(const PlannedCut& planned) {
   const std::string& label = planned.cut.message.label;
   const std::string& work = planned.work->name;
+  if (planned.is_pooled && work == "write" && planned.cut.way == Way::kClosed) {
+    return true;
+  }
   if (planned.cut.is_inside || planned.is_pooled ||
       (label != "P commit" && label != "Q commit" && label != "B halo_append")) {
     return false;
