@@ -171,11 +171,6 @@ void Committer::Missed(Batch& batch, const Question& assumed,
   std::vector<PendingCommand> taken = batch.TakeBack();
   std::ranges::move(batch.TakeBackHeld(), std::back_inserter(taken));
   std::ranges::stable_sort(taken, {}, &PendingCommand::arrived);
-  {
-    MutexLock lock(mutex_);
-    ++counters_.missed;
-    counters_.commands -= taken.size();  // They are judged again.
-  }
   const bool is_caught_up = found && follower_.Deliver(found->news) && found->news.complete;
   Commands again;
   Commands retries;
@@ -186,6 +181,11 @@ void Committer::Missed(Batch& batch, const Question& assumed,
     ++pending.misses;
     pending.needs_lock = !is_caught_up;
     (is_retry ? retries : again).push_back(std::move(pending));
+  }
+  {
+    MutexLock lock(mutex_);
+    counters_.missed += again.empty() ? 0 : 1;
+    counters_.commands -= taken.size();  // They are judged again.
   }
   PutBack(std::move(again));
   if (!retries.empty()) {

@@ -171,6 +171,7 @@ TEST_P(RoundTripTest, ALoneWriteTakesOne) {
   Pause(std::chrono::milliseconds(600));  // This is longer than the time between two heartbeats.
   EXPECT_EQ(TripsOf(OutcomeKind::kCommitted, Increment), 1);
   EXPECT_EQ(StoredCounter(), 6);
+  EXPECT_EQ(committer().counters().missed, 0U);
 }
 
 TEST_P(RoundTripTest, AWriteAfterAnotherReplicasTakesOneMoreOnlyIfTheViewIsStale) {
