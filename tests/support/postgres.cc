@@ -224,8 +224,17 @@ absl::Status PostgresCluster::UseUpTransactionIds() {
   return StartAgain();
 }
 
+// The replay of a backlog cancels queries whose snapshots are in its way, so none of them waits.
 absl::Status PostgresCluster::Promote() {
-  return Sql(Url("postgres"), "select pg_promote(true, 60)").status();
+  bool has_asked = false;
+  const auto is_primary = [&] {
+    has_asked = has_asked || Sql(Url("postgres"), "select pg_promote(false)").ok();
+    return SqlValue(Url("postgres"), "select pg_is_in_recovery()").value_or("") == "f";
+  };
+  return WaitFor(is_primary, engine::Deadline::After(std::chrono::minutes(3)),
+                 std::chrono::milliseconds(50))
+             ? absl::OkStatus()
+             : absl::DeadlineExceededError("the standby was not promoted");
 }
 
 PostgresCluster::~PostgresCluster() {

@@ -37,11 +37,11 @@ class GuesserTest : public testing::Test {
 TEST_F(GuesserTest, RowsOfTheSameServerMoveTheEndsOnlyForward) {
   support::RowBuilder builder(StateOf(EndsAt(Tx{0})));
   builder.Add(support::kAudit, "", "first").Add(support::kAudit, "", "second");
-  const std::span<const Record> rows = builder.rows();
+  const std::vector<Record> rows = builder.rows();
   guesser().SawRows({"theirs"}, rows);
   EXPECT_EQ(guesser().last_tx(), Tx{0});
   guesser().SawRows({"ours"}, rows);
-  guesser().SawRows({"ours"}, rows.first(1));
+  guesser().SawRows({"ours"}, std::span(rows).first(1));
   EXPECT_EQ(guesser().Current().value().ends.tails[0].last_payload.view(), "second");
   EXPECT_EQ(guesser().ChainBeside({{support::kThings}}),
             (StreamCursor{support::kAudit, Position{2}, rows[1].digest}));
