@@ -51,8 +51,10 @@ class PostgresLoader final : public Loader {
     RETURN_IF_ERROR(Run(statements_.settings, std::move(settings)).status());
     RETURN_IF_ERROR(Run({"", "set local idle_in_transaction_session_timeout = 0"}).status());
     if (!GUARD("import.lock", false)) {
-      RETURN_IF_ERROR(Run(statements_.lock).status());
+      RETURN_IF_ERROR(Run(statements_.lock, Params().Int64(limits.statement_ms)).status());
     }
+    // The lock has limited the time of statements, and an import's may take long.
+    RETURN_IF_ERROR(Run({"", "set local statement_timeout = 0"}).status());
     RETURN_IF_ERROR(CheckEmpty("halo_journal"));
     for (const SideTable& table : SideTables()) {
       RETURN_IF_ERROR(table.is_transient ? absl::OkStatus() : CheckEmpty(table.name));
