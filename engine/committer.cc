@@ -435,13 +435,14 @@ void Committer::Answer(Batch& batch) {
 }
 
 void Committer::Failed(Batch& batch, const absl::Status& why) {
-  const bool is_key_kept = absl::IsAborted(why) && batch.has_unchecked_keys();
+  const bool is_key_kept =
+      GUARD_AGAINST("committer.late-retry", absl::IsAborted(why) && batch.has_unchecked_keys());
   {
     MutexLock lock(mutex_);
     ++(is_key_kept ? counters_.missed : counters_.failed);
     counters_.commands -= is_key_kept ? batch.size() : 0;
   }
-  if (GUARD_AGAINST("committer.late-retry", is_key_kept)) {
+  if (is_key_kept) {
     Commands again;
     for (PendingCommand& pending : batch.TakeBack()) {
       pending.has_met_kept_key = true;

@@ -146,7 +146,7 @@ std::string WithGuards(std::string sql) {
   take_out(GUARD("postgres.guess-tails", false), "is_done := is_expected and", "is_done :=");
   take_out(GUARD("postgres.guess-server", false), "::integer <> journal", " is null");
   take_out(GUARD("postgres.guess-isolation", false), "'read committed') then",
-           "'serializable') then");
+           "'repeatable read') then");
   take_out(GUARD("postgres.guess-not-early", false), "between not_before and expires;",
            "<= expires;");
   take_out(GUARD("postgres.guess-inserted", false), "inserted_rows >= new_rows", "true");
