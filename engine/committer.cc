@@ -36,8 +36,8 @@ News OwnNews(const std::vector<Record>& rows, const LockedState& state) {
   return news;
 }
 
-// What has to be known to judge these commands. Keys that came during the wait for the lock are
-// nearly always new, so the store need not look them up, unless that has just gone wrong.
+// Returns the question that these commands need. Keys that came during the wait for the lock are
+// nearly always new, so the store may skip them, unless such a key has just failed a batch.
 Question QuestionOf(const std::deque<PendingCommand>& commands, Cursors after) {
   Question question{.after = std::move(after)};
   for (const bool is_late : {false, true}) {

@@ -129,7 +129,7 @@ std::unique_ptr<PendingNews> CatchUps::Ask(const Cursors& after, bool may_declin
     return nullptr;
   }
   auto pending = std::make_unique<Pending>(*this, after, *std::move(lease), may_decline);
-  // What could not be sent is closed; ReadAfter gets another connection.
+  // A failed send closes the connection, and ReadAfter then gets another one.
   return pending->Send().ok() ? std::move(pending) : nullptr;
 }
 

@@ -57,7 +57,7 @@ struct RunOutcome {
   // An error of the server ended the pipeline and the session is sound: what came after the
   // failed step did not and will not run.
   bool failed_cleanly = false;
-  // Of that step's error. It is empty for FATAL and PANIC, which can follow a commit.
+  // The failed step gave this code. It is empty for FATAL and PANIC, which can follow a commit.
   std::string sqlstate;
 };
 
