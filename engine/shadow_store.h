@@ -57,8 +57,8 @@ class ShadowStore {
                                        Deadline deadline) = 0;
   // Returns false if this worker no longer holds the job. It may be repeated after an error.
   virtual absl::StatusOr<bool> Start(const std::string& id, Deadline deadline) = 0;
-  // Atomically stores the pair and charges the larger of its cost and its reservation. A job that
-  // was charged as lost adds only the excess. It may be repeated after an error.
+  // Atomically stores the pair, frees the reservation and charges the cost. For a job that was
+  // charged as lost, the cost replaces that charge. It may be repeated after an error.
   virtual absl::StatusOr<Settlement> Settle(const ShadowPair& pair, Deadline deadline) = 0;
 
   // Renews this worker's hold on the jobs. A job that is not renewed becomes abandoned.
@@ -67,8 +67,9 @@ class ShadowStore {
   virtual absl::Status HandOver(Deadline deadline) = 0;
   // Takes over one abandoned job that is still queued.
   virtual MaybeJob Adopt(Deadline deadline) = 0;
-  // Charges a reservation in full and records the job as lost. It takes this worker's job `id`, or
-  // if `id` is empty, one abandoned job that nobody will run.
+  // Records a job as lost, and charges its reservation if it was started; `reserved` of the result
+  // is the charge. It takes this worker's job `id`, or if `id` is empty, one abandoned job that
+  // nobody will run.
   virtual MaybeJob ChargeLost(const std::string& id, Deadline deadline) = 0;
 
   // Removes older pairs and records of lost jobs. Returns the number of pairs.

@@ -7,6 +7,7 @@
 
 #include "api/http_client/curl_rules.h"
 #include "api/http_client/head.h"
+#include "api/http_client/long_transfer.h"
 #include "engine/base/deadline.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
@@ -221,6 +222,15 @@ absl::StatusOr<TransferAnswer> TransferWith(const Curl& curl, const TransferRequ
 absl::StatusOr<TransferAnswer> Transfer(const TransferRequest& request,
                                         const std::atomic<bool>& stop) {
   return TransferWith(NewCurl(), request, stop);
+}
+
+LongTransfer TransferLong(const TransferRequest& request, const std::atomic<bool>& stop) {
+  const Curl curl = NewCurl();
+  curl_easy_setopt(curl.get(), CURLOPT_TCP_KEEPALIVE, 1L);
+  absl::StatusOr<TransferAnswer> answer = TransferWith(curl, request, stop);
+  long sent_bytes = 0;
+  curl_easy_getinfo(curl.get(), CURLINFO_REQUEST_SIZE, &sent_bytes);
+  return {std::move(answer), sent_bytes > 0};
 }
 
 absl::StatusOr<TransferAnswer> TransferHead(const TransferRequest& request, const char* name,

@@ -33,7 +33,7 @@ struct Config {
   std::size_t workers = 4;
   engine::Duration retention = std::chrono::hours(720);
   double budget_usd = 50;
-  Prices prices;
+  Prices prices;  // For the models that the policy has no price for.
 
   std::string input = "-";
   bool allow_plaintext = false;

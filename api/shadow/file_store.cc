@@ -103,6 +103,7 @@ class FileStore final : public engine::ShadowStore {
   absl::StatusOr<bool> Start(const std::string& id, Deadline) override {
     MutexLock lock(mutex_);
     RETURN_IF_ERROR(Move(id, ".started"));
+    open_.at(id).has_run = true;
     return true;
   }
 
@@ -112,7 +113,7 @@ class FileStore final : public engine::ShadowStore {
     MutexLock lock(mutex_);
     RETURN_IF_ERROR(AppendLines(path_, pair.row + "\n"));
     unlink(PathOf(pair.id, ".started").c_str());
-    Close(pair.id, std::max(pair.cost, open_.at(pair.id).job.reserved));
+    Close(pair.id, pair.cost);
     return Settlement::kCharged;
   }
 
@@ -141,6 +142,7 @@ class FileStore final : public engine::ShadowStore {
     ShadowJob job = open_.at(id.empty() ? *left_started_.begin() : id).job;
     left_started_.insert(job.id);  // A later call finds it there if this one fails.
     RETURN_IF_ERROR(Move(job.id, ".lost"));
+    job.reserved = open_.at(job.id).has_run ? job.reserved : 0;
     Close(job.id, job.reserved);
     return job;
   }
@@ -160,6 +162,7 @@ class FileStore final : public engine::ShadowStore {
   struct OpenJob {
     ShadowJob job;
     const char* state;
+    bool has_run = false;
   };
 
   std::string PathOf(const std::string& id, const char* state) const {
@@ -185,7 +188,7 @@ class FileStore final : public engine::ShadowStore {
       const RawObject head(CheckJson(line).ok() ? std::string_view(line) : "");
       const ShadowJob job{id, head.Text("experiment"), head.Largest({"reserved"})};
       if (head.members.empty() || job.reserved > engine::kMaxShadowAmount - totals_.reserved ||
-          !open_.emplace(id, OpenJob{job, state}).second) {
+          !open_.emplace(id, OpenJob{job, state, std::string_view(state) == ".started"}).second) {
         return absl::DataLossError(PathOf(id, state) + " is damaged; remove it to start");
       }
       totals_.reserved += job.reserved;

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <optional>
+#include <sstream>
+
+#include <absl/strings/str_format.h>
 
 #include "api/common/json.h"
 #include "api/common/json_fields.h"
@@ -9,6 +12,7 @@
 #include "api/http/request.h"
 #include "api/policy/fields.h"
 #include "api/policy/messages.h"
+#include "api/shadow/effects.h"
 #include "api/shadow/raw_json.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -36,20 +40,22 @@ constexpr CallForm kCallForms[] = {
 
 struct CallMatch {
   CallForm form;
-  std::string_view model;
+  std::string model;
 };
 
 std::optional<CallMatch> MatchCall(const Job& job) {
+  // Some clients escape the colon before Gemini's method.
+  const std::string path = Substitute(job.path, {{"%3A", ":"}, {"%3a", ":"}});
   for (const CallForm& form : kCallForms) {
-    if (form.protocol != job.protocol || !job.path.starts_with(form.prefix)) {
+    if (form.protocol != job.protocol || !path.starts_with(form.prefix)) {
       continue;
     }
-    const std::string_view rest = std::string_view(job.path).substr(form.prefix.size());
+    const std::string_view rest = std::string_view(path).substr(form.prefix.size());
     for (const std::string_view suffix : {form.suffix, form.streaming_suffix}) {
       const std::string_view model = rest.substr(0, rest.size() - suffix.size());
       if (rest.ends_with(suffix) && model.empty() == suffix.empty() &&
           model.find_first_of("/?#") == std::string_view::npos) {
-        return CallMatch{form, model};
+        return CallMatch{form, std::string(model)};
       }
     }
   }
@@ -99,6 +105,53 @@ absl::StatusOr<Headers> ReplayedHeaders(std::string_view json) {
   return headers;
 }
 
+std::string TextMember(std::string_view name, std::string_view text) {
+  std::string member = absl::StrFormat(R"("%s":)", name);
+  engine::AppendJsonText(text, member);
+  return member;
+}
+
+// Returns the members of the body that every replay carries, each as `"name":value`.
+std::vector<std::string> ReplayedMembers(const Job& job) {
+  // Besides the model and the way of answering, these choose what the policy has no price for.
+  std::string left_out =
+      "model, stream, stream_options, fallbacks, speed, serviceTier, performanceConfig";
+  const bool is_responses = job.protocol == "openai-responses";
+  const bool is_kept_nowhere = GUARD_AGAINST("shadow.no-store", is_responses);
+  left_out += is_kept_nowhere ? ", background, store, service_tier" : "";
+  std::vector<std::string> members;
+  const RawObject body(job.body);
+  for (const RawObject::Member& member : body.members) {
+    if (!policy::IsOneOf(member.name, left_out)) {
+      members.push_back(std::string(member.quoted_name) + ":" +
+                        (is_responses && member.name == "tools" ? WithoutWebSearch(member.value)
+                                                                : std::string(member.value)));
+    }
+  }
+  if (is_kept_nowhere) {
+    members.emplace_back(R"("store":false)");
+  }
+  return members;
+}
+
+// Bedrock and Vertex take the version of Anthropic's API in the body, and Bedrock the betas too.
+void AddCloudMembers(const Job& job, bool is_bedrock, std::vector<std::string>& members) {
+  const RawObject body(job.body);
+  if (body.Find("anthropic_version").empty()) {
+    members.push_back(
+        TextMember("anthropic_version", is_bedrock ? "bedrock-2023-05-31" : "vertex-2023-10-16"));
+  }
+  const auto header = job.headers.find("anthropic-beta");
+  if (is_bedrock && header != job.headers.end() && body.Find("anthropic_beta").empty()) {
+    std::vector<std::string> betas;
+    std::istringstream list(header->second);
+    for (std::string beta; std::getline(list, beta, ',');) {
+      engine::AppendJsonText(engine::Trim(beta), betas.emplace_back());
+    }
+    members.push_back(R"("anthropic_beta":[)" + JoinTexts(betas) + "]");
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<Job> Job::Parse(std::string_view text) {
@@ -131,6 +184,10 @@ absl::StatusOr<Job> Job::Parse(std::string_view text) {
   if (job.body.empty()) {
     return absl::InvalidArgumentError("the job has no body");
   }
+  if (!job.body.starts_with('{')) {
+    return BadJob("\"body\" must be an object");
+  }
+  RETURN_IF_ERROR(CheckForEffects(job.protocol, job.body));
   return job;
 }
 
@@ -147,26 +204,46 @@ std::string Job::Encode() const {
 }
 
 std::string Job::Alias() const {
-  const std::string_view in_path = MatchCall(*this)->model;
+  const std::string in_path = MatchCall(*this)->model;
   return in_path.empty() ? RawObject(body).Text("model")
                          : PercentDecode(in_path, /*plus_is_space=*/false).value_or("");
 }
 
-ModelCall Job::CallTo(const std::string& model) const {
+bool Job::Fits(std::string_view kind) const {
+  if (kind == "bedrock") {
+    return protocol == "anthropic-messages" || protocol == "bedrock-invoke";
+  }
+  // The gateway passes every protocol on to the kinds that are not named here.
+  return (kind != "vertex" || protocol == "anthropic-messages") &&
+         (kind != "azure-openai" || protocol == "openai-responses");
+}
+
+ModelCall Job::CallTo(const ModelPlace& place) const {
   const CallForm form = MatchCall(*this)->form;
+  const std::string segment = PercentEncode(place.model, "-_.~@");
+  std::vector<std::string> members = ReplayedMembers(*this);
+  ModelCall call;
   if (!form.suffix.empty()) {
-    const std::string segment = PercentEncode(model, "-_.~");
-    return {std::string(form.prefix).append(segment).append(form.suffix), body};
+    call.path = std::string(form.prefix).append(segment).append(form.suffix);
+  } else if (place.kind == "bedrock") {
+    call.path = "/model/" + segment + "/invoke";
+    AddCloudMembers(*this, /*is_bedrock=*/true, members);
+  } else if (place.kind == "vertex") {
+    call.path =
+        absl::StrFormat("/v1/projects/%s/locations/%s/publishers/anthropic/models/%s:rawPredict",
+                        PercentEncode(place.project, "-_.:"), PercentEncode(place.region), segment);
+    AddCloudMembers(*this, /*is_bedrock=*/false, members);
+  } else {
+    call.path = path;
+    members.insert(members.begin(), TextMember("model", place.model));
+    members.emplace_back(R"("stream":false)");
   }
-  std::string changed = R"({"model":)";
-  engine::AppendJsonText(model, changed);
-  const RawObject object(body);
-  for (const RawObject::Member& member : object.members) {
-    if (member.name != "model" && member.name != "stream") {
-      changed.append(",").append(member.quoted_name).append(":").append(member.value);
-    }
+  if (place.kind == "azure-openai") {
+    call.path = place.api_version.empty() ? "/openai/v1/responses" : "/openai/responses";
+    call.query = place.api_version.empty() ? "" : "api-version=" + QueryEscape(place.api_version);
   }
-  return {path, changed + R"(,"stream":false})"};
+  call.body = "{" + JoinTexts(members) + "}";
+  return call;
 }
 
 }  // namespace api::shadow

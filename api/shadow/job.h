@@ -15,21 +15,35 @@ namespace api::shadow {
 
 inline constexpr std::size_t kMaxJobBytes = std::size_t{8} << 20;
 
+// A model, and the members of its upstream in the policy that shape a call.
+struct ModelPlace {
+  std::string model;
+  std::string kind;
+  std::string project;
+  std::string region;
+  std::string api_version;
+};
+
 struct ModelCall {
   std::string path;
+  std::string query;
   std::string body;
 };
 
 struct Job {
-  // Fails with kInvalidArgument unless the text is a job with a model call of its protocol.
+  // Fails with kInvalidArgument unless the text is a job with a model call of its protocol that
+  // can be replayed without side effects.
   static absl::StatusOr<Job> Parse(std::string_view text);
   // Returns one line that Parse accepts.
   std::string Encode() const;
 
   // Returns the model that the client asked for, or "".
   std::string Alias() const;
-  // Returns the same call for another model, without streaming.
-  ModelCall CallTo(const std::string& model) const;
+  // Whether an upstream of that kind takes this job's protocol.
+  bool Fits(std::string_view kind) const;
+  // Returns the same call for another model, which neither streams nor leaves a stored response.
+  // REQUIRES: the job fits the kind.
+  ModelCall CallTo(const ModelPlace& place) const;
 
   std::string experiment;
   std::string variant;

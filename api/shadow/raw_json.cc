@@ -24,6 +24,22 @@ std::string_view PieceAt(std::string_view json, std::size_t start) {
   return json.substr(start, last + 1 - start);
 }
 
+// Calls `take` with each name and value inside an object or array, and the character that ends it.
+void ForEachJsonPart(std::string_view json, const auto& take) {
+  int depth = 0;
+  for (std::size_t at = 1, start = 1; at < json.size(); at += PieceAt(json, at).size()) {
+    const char c = json[at];
+    if (depth == 0 && (c == ':' || c == ',' || c == '}' || c == ']')) {
+      const std::string_view part = engine::Trim(json.substr(start, at - start), kJsonBlanks);
+      start = at + 1;
+      if (!part.empty()) {
+        take(part, c);
+      }
+    }
+    depth += static_cast<int>(c == '{' || c == '[') - static_cast<int>(c == '}' || c == ']');
+  }
+}
+
 }  // namespace
 
 absl::Status CheckJson(std::string_view text, std::size_t max_depth) {
@@ -62,26 +78,29 @@ std::string Unquote(std::string_view json) {
   return std::string(parsed.ok() ? ViewOf(*parsed.value) : "");
 }
 
+std::vector<std::string_view> RawElements(std::string_view json) {
+  std::vector<std::string_view> elements;
+  if (json.starts_with('[')) {
+    ForEachJsonPart(json, [&](std::string_view part, char) { elements.push_back(part); });
+  } else if (!json.empty() && json != "null") {
+    elements.push_back(json);
+  }
+  return elements;
+}
+
 RawObject::RawObject(std::string_view json) {
   json = engine::Trim(json, kJsonBlanks);
   if (!json.starts_with('{')) {
     return;
   }
   std::string_view name;
-  int depth = 0;
-  for (std::size_t at = 1, start = 1; at < json.size(); at += PieceAt(json, at).size()) {
-    const char c = json[at];
-    if (depth == 0 && (c == ':' || c == ',' || c == '}')) {
-      const std::string_view part = engine::Trim(json.substr(start, at - start), kJsonBlanks);
-      start = at + 1;
-      if (c == ':') {
-        name = part;
-      } else if (!part.empty()) {
-        members.push_back({Unquote(name), name, part});
-      }
+  ForEachJsonPart(json, [&](std::string_view part, char end) {
+    if (end == ':') {
+      name = part;
+    } else {
+      members.push_back({Unquote(name), name, part});
     }
-    depth += static_cast<int>(c == '{' || c == '[') - static_cast<int>(c == '}' || c == ']');
-  }
+  });
 }
 
 std::string_view RawObject::Find(std::string_view name) const {

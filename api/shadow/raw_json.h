@@ -24,6 +24,8 @@ absl::Status CheckJson(std::string_view text, std::size_t max_depth = kMaxBodyDe
 std::string CompactJson(std::string_view json);
 // Returns the content of a string, or "" for any other value.
 std::string Unquote(std::string_view json);
+// Returns the elements of an array. Null has none, and any other value is its own only element.
+std::vector<std::string_view> RawElements(std::string_view json);
 
 // The members point into the text. A value that is not an object has none.
 struct RawObject {

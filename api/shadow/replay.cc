@@ -1,69 +1,89 @@
 #include "api/shadow/replay.h"
 
 #include <algorithm>
-#include <cmath>
 
 #include "api/common/json.h"
 #include "api/common/quoting.h"
-#include "api/http_client/transfer.h"
+#include "api/http_client/long_transfer.h"
 #include "api/shadow/raw_json.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/base/thread.h"
 
 namespace api::shadow {
 namespace {
 
-std::string JoinUrl(std::string_view base, const std::string& path) {
-  const std::string_view front = base.substr(0, base.find_first_of("?#"));
-  return std::string(front.substr(0, front.find_last_not_of('/') + 1))
-      .append(path)
-      .append(base.substr(front.size()));
+std::string JoinUrl(std::string_view base, const ModelCall& call) {
+  base = base.substr(0, base.find('#'));
+  const std::string_view front = base.substr(0, base.find('?'));
+  std::string url(front.substr(0, front.find_last_not_of('/') + 1));
+  url.append(call.path).append(base.substr(front.size()));
+  return call.query.empty() ? url : url + (front == base ? "?" : "&") + call.query;
 }
 
-Side SideOf(const TransferAnswer& answer) {
-  Side side{.status = answer.status};
-  if (CheckJson(answer.body).ok()) {
-    side.response = CompactJson(answer.body);
-    const RawObject response(side.response);
-    const RawObject usage(response.Find("usage"));
-    const RawObject gemini(response.Find("usageMetadata"));
-    side.input_tokens = usage.Largest({"input_tokens", "prompt_tokens", "inputTokens"}) +
-                        gemini.Largest({"promptTokenCount"});
-    side.output_tokens = usage.Largest({"output_tokens", "completion_tokens", "outputTokens"}) +
-                         gemini.Largest({"candidatesTokenCount"}) +
-                         gemini.Largest({"thoughtsTokenCount"});
-  } else {
-    engine::AppendJsonText(answer.body, side.response);
+// A refusal may repeat the credentials that it refuses.
+std::string WithoutCredentials(std::string text, const Headers& own) {
+  constexpr std::size_t kShortestKey = 12;
+  for (const auto& [name, value] : own) {
+    const std::string key = value.substr(value.rfind(' ') + 1);  // It may follow a scheme.
+    if (GUARD_AGAINST("shadow.echoed-key", key.size() >= kShortestKey)) {
+      text = Substitute(text, {{key, "[hidden]"}});
+    }
   }
-  if (answer.status >= 300) {
+  return text;
+}
+
+Side SideOf(const TransferAnswer& answer, const Target& target, const Headers& own) {
+  Side side{.status = answer.status};
+  const bool is_refused = answer.status >= 300;
+  const std::string body = is_refused ? WithoutCredentials(answer.body, own) : answer.body;
+  if (CheckJson(body).ok()) {
+    side.response = CompactJson(body);
+  } else {
+    engine::AppendJsonText(body, side.response);
+  }
+  if (is_refused) {
     side.error = "upstream status " + std::to_string(answer.status);
+  }
+  // When a proxy gives up waiting, the model behind it still runs.
+  const bool is_timeout = answer.status == 504 || answer.status == 524;
+  if (const std::optional<Usage> usage = Usage::Of(side.response)) {
+    side.usage = *usage;
+    side.cost = target.prices.Cost(*usage);
+  } else if (GUARD_AGAINST("shadow.unknown-usage", !is_refused || is_timeout)) {
+    side.cost = target.reserved;
   }
   return side;
 }
 
 Side CallTarget(const Job& job, const Target& target, const UpstreamHeaders& credentials,
                 const std::atomic<bool>& stop) {
+  const auto found = credentials.find(target.upstream);
+  const Headers own = found == credentials.end() ? Headers() : found->second;
   // The first header of a name wins.
   Headers headers = {{"content-type", "application/json"}};
-  if (const auto own = credentials.find(target.upstream); own != credentials.end()) {
-    headers.insert(own->second.begin(), own->second.end());
-  }
+  headers.insert(own.begin(), own.end());
   headers.insert(job.headers.begin(), job.headers.end());
+  headers.emplace("accept", "application/json");
   headers.emplace("user-agent", "halo-shadow");
-  const ModelCall call = job.CallTo(target.model);
-  const TransferRequest request{.url = JoinUrl(target.url, call.path),
-                                .timeout = std::chrono::minutes(3),
+  if (job.protocol == "anthropic-messages") {
+    headers.emplace("anthropic-version", "2023-06-01");  // The API refuses a call without one.
+  }
+  const ModelCall call = job.CallTo(target.place);
+  // Without streaming, the headers come only when the whole reply is ready.
+  const TransferRequest request{.url = JoinUrl(target.url, call),
+                                .timeout = std::chrono::minutes(11),
                                 .max_answer_bytes = std::size_t{8} << 20,
                                 .headers = {headers.begin(), headers.end()},
                                 .body = call.body,
                                 .connect_timeout = std::chrono::seconds(10),
-                                .header_timeout = std::chrono::minutes(2)};
+                                .header_timeout = std::chrono::minutes(10)};
   const engine::Duration start = engine::SystemClock().SinceBoot();
-  const absl::StatusOr<TransferAnswer> answer = Transfer(request, stop);
+  const auto [answer, was_sent] = TransferLong(request, stop);
   const engine::Duration latency = engine::SystemClock().SinceBoot() - start;
-  Side side;
+  Side side{.cost = was_sent ? target.reserved : 0};
   if (answer.ok()) {
-    side = SideOf(*answer);
+    side = SideOf(*answer, target, own);
   } else if (stop) {
     side.error = "the worker stopped before the upstream answered";
   } else {
@@ -84,9 +104,13 @@ void WriteUnlessEmpty(std::string_view name, const std::string& text, JsonWriter
 void WriteSide(const Target& target, const Side& side, JsonWriter& json) {
   json.BeginObject().Key("target").BeginObject();
   WriteUnlessEmpty("variant", target.variant, json);
-  json.Key("upstream").String(target.upstream).Key("model").String(target.model).EndObject();
+  json.Key("upstream").String(target.upstream).Key("model").String(target.place.model).EndObject();
   json.Key("status").Int(side.status).Key("latency_ms").Int(side.latency_ms);
-  json.Key("input_tokens").Int(side.input_tokens).Key("output_tokens").Int(side.output_tokens);
+  json.Key("input_tokens").Int(side.usage.input).Key("output_tokens").Int(side.usage.output);
+  if (side.usage.cache_read > 0 || side.usage.cache_write > 0) {
+    json.Key("cache_read_tokens").Int(side.usage.cache_read);
+    json.Key("cache_write_tokens").Int(side.usage.cache_write);
+  }
   if (!side.response.empty()) {
     json.Key("response").Raw(side.response);
   }
@@ -95,31 +119,6 @@ void WriteSide(const Target& target, const Side& side, JsonWriter& json) {
 }
 
 }  // namespace
-
-std::int64_t NanoUsd(double usd) {
-  return std::llround(std::min(usd * 1e9, static_cast<double>(engine::kMaxShadowAmount)));
-}
-
-double Usd(std::int64_t amount) {
-  return static_cast<double>(amount) / 1e9;
-}
-
-std::int64_t Prices::Cost(double input_tokens, double output_tokens) const {
-  return NanoUsd((input_tokens * input + output_tokens * output) / 1e6);
-}
-
-std::int64_t Prices::Reservation(const Job& job) const {
-  constexpr double kBytesPerToken = 3;
-  constexpr std::int64_t kDefaultOutputTokens = 8192;
-  const RawObject body(job.body);
-  const std::int64_t named = body.Largest({"max_tokens", "max_output_tokens"});
-  const std::int64_t limit =
-      std::max({named > 0 ? named : kDefaultOutputTokens, body.Largest({"max_completion_tokens"}),
-                RawObject(body.Find("generationConfig")).Largest({"maxOutputTokens"}),
-                RawObject(body.Find("inferenceConfig")).Largest({"maxTokens"})});
-  return Cost(2 * static_cast<double>(job.body.size()) / kBytesPerToken,
-              2 * static_cast<double>(limit));
-}
 
 Sides Replay(const Plan& plan, const UpstreamHeaders& credentials, const std::atomic<bool>& stop) {
   Sides sides;
@@ -132,11 +131,9 @@ Sides Replay(const Plan& plan, const UpstreamHeaders& credentials, const std::at
 }
 
 engine::ShadowPair MakePair(const std::string& id, engine::Timestamp time, const Plan& plan,
-                            const Sides& sides, const Prices& prices) {
+                            const Sides& sides) {
   const auto& [control, candidate] = sides;
-  const std::int64_t cost =
-      prices.Cost(static_cast<double>(control.input_tokens + candidate.input_tokens),
-                  static_cast<double>(control.output_tokens + candidate.output_tokens));
+  const std::int64_t cost = std::min(control.cost + candidate.cost, engine::kMaxShadowAmount);
   std::string row;
   JsonWriter json(row);
   json.BeginObject().Key("id").String(id).Key("time").String(engine::FormatTimestamp(time));

@@ -55,7 +55,7 @@ Runner::~Runner() {
 
 absl::StatusOr<Runner::Intake> Runner::Submit(const std::string& id, Plan plan, Deadline deadline) {
   const std::int64_t cap = NanoUsd(config_.budget_usd);
-  engine::ShadowJob job{id, plan.job.experiment, config_.prices.Reservation(plan.job)};
+  engine::ShadowJob job{id, plan.job.experiment, plan.Reservation()};
   if (!Hold(id)) {
     // An exhausted budget is reported before a full queue.
     ASSIGN_OR_RETURN(const engine::ShadowTotals totals, store_.Totals(deadline));
@@ -146,7 +146,7 @@ void Runner::Run(const Task& task) {
            {"error", side->error}});
     }
   }
-  auto pair = MakePair(task.id, engine::SystemClock().Now(), task.plan, sides, config_.prices);
+  auto pair = MakePair(task.id, engine::SystemClock().Now(), task.plan, sides);
   pair.row = config_.keys.Seal(pair.id, pair.time, std::move(pair.row));
   Settle(pair);
 }
@@ -217,10 +217,16 @@ absl::StatusOr<bool> Runner::AdoptOne() {
   }
   const absl::StatusOr<std::string> text = config_.keys.Open(job->payload);
   absl::StatusOr<Plan> plan =
-      text.ok() ? PlanJob(*text, policy.get())
+      text.ok() ? PlanJob(*text, policy.get(), config_.prices)
                 : absl::DataLossError("it is damaged, or the pair key has changed");
   if (!plan.ok()) {
     return ChargeLost(job->id, MessageOf(plan.status()));
+  }
+  if (const std::int64_t more = plan->Reservation() - job->reserved; more > 0) {
+    ASSIGN_OR_RETURN(const engine::ShadowTotals totals, store_.Totals(StoreDeadline()));
+    if (!GUARD("shadow.adopt-dearer", totals.Admits(more, NanoUsd(config_.budget_usd)))) {
+      return ChargeLost(job->id, "its price has risen, and the budget has no room for that");
+    }
   }
   {
     MutexLock lock(mutex_);
@@ -238,7 +244,8 @@ absl::StatusOr<bool> Runner::ChargeLost(const std::string& id, const std::string
   ASSIGN_OR_RETURN(const auto job, store_.ChargeLost(id, StoreDeadline()));
   if (job) {
     ++counts_.lost;
-    Log(Severity::kError, "the job is lost and charged in full",
+    Log(Severity::kError,
+        job->reserved > 0 ? "the job is lost and charged in full" : "the job is lost at no charge",
         {{"job", job->id},
          {"experiment", job->experiment},
          {"usd", Usd(job->reserved)},

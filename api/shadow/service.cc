@@ -99,7 +99,7 @@ Response Service::Drop(Runner::Intake why) {
 }
 
 Response Service::Mirror(const Request& request, engine::Deadline deadline) {
-  absl::StatusOr<Plan> plan = PlanJob(request.body(), policy_.Get().get());
+  absl::StatusOr<Plan> plan = PlanJob(request.body(), policy_.Get().get(), config_.prices);
   if (const absl::Status& status = plan.status(); !status.ok()) {
     const std::string why = engine::MessageOf(status);
     engine::Log(engine::Severity::kWarning, "a job is refused", {{"error", why}});
@@ -134,7 +134,7 @@ Response Service::Metrics(const Request&, engine::Deadline deadline) {
   samples.Counter("dropped_total", "Jobs refused for the budget or the queue.", counts_.dropped);
   samples.Counter("errors_total", "Failed calls to upstreams and to the store.", counts_.errors);
   samples.Counter("adopted_total", "Jobs taken over from a stopped worker.", counts_.adopted);
-  samples.Counter("lost_total", "Accepted jobs that were charged without a pair.", counts_.lost);
+  samples.Counter("lost_total", "Accepted jobs that left no pair.", counts_.lost);
   // The spend is read last, so that it includes every pair that the counters show.
   if (const auto totals = store_.Totals(deadline); totals.ok()) {
     spent_ = totals->spent;

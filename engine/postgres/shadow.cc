@@ -52,10 +52,10 @@ values ($1::text, $2::timestamptz, $3::bytea) on conflict do nothing)sql"};
 
 const Statement kSettleJobSql{"", R"sql(with job as (
   delete from halo_shadow_jobs where id = $1::text
-  returning scope, lost_at, greatest($2::int8 - reserved, 0) as excess,
-    case when lost_at is null then reserved else 0 end as held)
+  returning scope, lost_at, case when lost_at is null then reserved else 0 end as held,
+    case when lost_at is null then 0 else reserved end as paid)
 update halo_shadow_budgets b
-set reserved = reserved - held, spent = least(spent + held + excess, $3::int8)
+set reserved = reserved - held, spent = least(greatest(spent - paid, 0) + $2::int8, $3::int8)
 from job where b.scope = job.scope returning lost_at is null)sql"};
 
 const Statement kRenewJobsSql{"", R"sql(update halo_shadow_jobs
@@ -84,10 +84,10 @@ const Statement kChargeLostSql{"", R"sql(with job as (
                                        kAbandonedAtSql + R"sql(
       else heartbeat_at <= statement_timestamp() - interval '15 minutes' end
     limit 1 for update skip locked)
-  returning *)
+  returning *, case when started then reserved else 0 end as charge)
 update halo_shadow_budgets b
-set reserved = b.reserved - job.reserved, spent = least(spent + job.reserved, $4::int8)
-from job where b.scope = job.scope returning id, experiment, job.reserved, payload)sql"};
+set reserved = b.reserved - job.reserved, spent = least(spent + charge, $4::int8)
+from job where b.scope = job.scope returning id, experiment, charge, payload)sql"};
 
 const Statement kPrunePairsSql{"", R"sql(delete from halo_shadow_pairs where id = any(array(
   select id from halo_shadow_pairs where at < $1::timestamptz order by at, id limit 200))

@@ -37,36 +37,6 @@ TEST_P(ShadowPoolerTest, KC26WorkersOfAScopeShareTheSpendAndANewScopeStartsAtZer
   EXPECT_EQ(fresh.Post(), "202");
 }
 
-TEST_P(ShadowTest, TheChargeIsTheLargerOfCostAndReservation) {
-  const ShadowWorker worker = Serve("-price-in 3 -price-out 15");
-  worker.Accept();
-  worker.AwaitMetric("spend_usd", 0.030156);
-  const std::pair<std::string, double> cases[] = {
-      {R"("input_tokens":500000,"output_tokens":100000)", 6.030156},
-      {R"("prompt_tokens":500000,"completion_tokens":100000)", 12.030156},
-      {R"("inputTokens":500000,"outputTokens":100000)", 18.030156},
-      {R"("input_tokens":-5,"output_tokens":"x")", 18.060312}};
-  for (const auto& [usage, spend] : cases) {
-    provider.Respond(api::JsonResponse(200, R"({"usage":{)" + usage + "}}"));
-    worker.Accept();
-    worker.AwaitMetric("spend_usd", spend);
-  }
-  provider.Respond(
-      api::JsonResponse(200, R"({"usageMetadata":{"promptTokenCount":500000,)"
-                             R"("candidatesTokenCount":60000,"thoughtsTokenCount":40000}})"));
-  worker.Accept();
-  worker.AwaitMetric("spend_usd", 24.060312);
-  provider.Respond(std::nullopt);
-  worker.Accept(MirrorJob(R"("body":{"model":"fast"})"));
-  EXPECT_EQ(worker.Metric("reserved_usd"), 0.245792);
-  for (const std::string limit : {R"("max_output_tokens":1e30)", R"("max_completion_tokens":1e9)",
-                                  R"("generationConfig":{"maxOutputTokens":1e9})",
-                                  R"("inferenceConfig":{"maxTokens":1e9})"}) {
-    EXPECT_EQ(worker.Post(MirrorJob(R"("body":{"model":"fast",)" + limit + "}")),
-              "503 budget exhausted");
-  }
-}
-
 TEST_P(ShadowFileTest, AFullQueueReservesNothingAndIsCheckedAfterTheBudget) {
   provider.Respond(std::nullopt);
   const ShadowWorker worker = Serve("-workers 1 -queue 1 -budget-usd 6");

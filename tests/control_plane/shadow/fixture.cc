@@ -3,6 +3,8 @@
 #include <filesystem>
 #include <sstream>
 
+#include <absl/strings/str_format.h>
+
 #include "api/common/quoting.h"
 #include "api/policy/load.h"
 #include "api/policy/snapshot.h"
@@ -20,7 +22,22 @@ baseURL: https://gateway.example.com
 upstreams:
   up-a: {url: "URL/a/", kind: anthropic}
   up-b: {url: "URL/b?v=1", kind: anthropic}
+  aws: {url: "URL/aws", kind: bedrock, region: us-east-1}
+  gcp: {url: "URL/gcp", kind: vertex, project: p, region: us-east5}
+  azure: {url: "URL/az", kind: azure-openai}
+  azure-dated: {url: "URL/az", kind: azure-openai, apiVersion: v+1}
+pricing:
+  small: {inputPerMTok: 1, outputPerMTok: 5}
+  large: {inputPerMTok: 15, outputPerMTok: 75, cacheReadPerMTok: 1.5, cacheWritePerMTok: 18.75}
 models:
+  priced: {upstream: up-a, model: small}
+  clouds: {upstream: aws, model: "us.claude-v1:0"}
+  azure: {upstream: azure, model: deployment}
+  tiers:
+    targets:
+      - {upstream: up-b, model: failover, priority: 2}
+      - {upstream: up-a, model: usual, priority: 1}
+      - {upstream: up-a, model: unused, priority: 1}
   fast: {upstream: up-a, model: m-1}
   deep: {upstream: up-a, model: unused}
   other: {upstream: up-a, model: m-1}
@@ -47,6 +64,11 @@ variants:
     weight: 50
     routes:
       fast: {upstream: up-b, model: m-2}
+      priced: {upstream: up-b, model: large}
+      clouds: {upstream: gcp, model: claude@1}
+      azure: {upstream: azure-dated, model: deployment}
+      tiers:
+        targets: [{upstream: up-a, model: unused, priority: 1}, {upstream: up-b, model: next}]
       deep: {targets: [{upstream: up-b, model: "a:b/c"}, {upstream: up-a, model: unused}]}
 metrics: {primary: {metric: error_rate, direction: decrease}}
 stopping: {method: msprt, alpha: 0.05, minSamples: 100}
@@ -74,17 +96,34 @@ std::string MirrorJob(const std::string& more) {
          (kShadowBody + (more.empty() ? "}" : "," + more + "}"));
 }
 
+std::string CallJob(const std::string& call, const std::string& alias, const std::string& members) {
+  const std::map<std::string, std::pair<std::string, std::string>> calls = {
+      {"messages", {"anthropic-messages", "/v1/messages"}},
+      {"responses", {"openai-responses", "/v1/responses"}},
+      {"gemini", {"gemini", "/v1beta/models/" + alias + ":generateContent"}},
+      {"invoke", {"bedrock-invoke", "/model/" + alias + "/invoke"}},
+      {"converse", {"bedrock-invoke", "/model/" + alias + "/converse"}}};
+  const auto& [protocol, path] = calls.at(call);
+  const std::string model = path.starts_with("/v1/") ? R"("model":")" + alias + "\"," : "";
+  return MirrorJob(absl::StrFormat(R"("protocol":"%s","path":"%s","body":{%s%s})", protocol, path,
+                                   model, members));
+}
+
 ModelProvider::ModelProvider() {
   const api::Handler take = [this](const api::RequestPtr& request, api::Responder responder) {
     engine::MutexLock lock(mutex_);
     calls_.push_back(request);
-    if (response_) {
+    if (reply_) {
+      responder.Answer(reply_(*request));
+    } else if (response_) {
       responder.Answer(*response_);
     } else {
       waiting_.push_back(std::move(responder));
     }
   };
-  for (const char* pattern : {"/{a}/{b}/{c}", "/{a}/{b}/{c}/{d}"}) {
+  std::string pattern;
+  for (char name = 'a'; name <= 'j'; ++name) {
+    pattern += {'/', '{', name, '}'};
     router_.Handle(api::Method::kPost, pattern, take);
     router_.Handle(api::Method::kGet, pattern, take);
   }
@@ -100,6 +139,11 @@ void ModelProvider::Respond(const std::optional<api::Response>& response) {
   }
 }
 
+void ModelProvider::RespondWith(std::function<api::Response(const api::Request&)> reply) {
+  engine::MutexLock lock(mutex_);
+  reply_ = std::move(reply);
+}
+
 int ModelProvider::count() {
   engine::MutexLock lock(mutex_);
   return static_cast<int>(calls_.size());
@@ -108,7 +152,7 @@ int ModelProvider::count() {
 api::RequestPtr ModelProvider::CallTo(const std::string& target) {
   engine::MutexLock lock(mutex_);
   for (auto call = calls_.rbegin(); call != calls_.rend(); ++call) {
-    if ((*call)->target() == target) {
+    if (target.empty() || (*call)->target() == target) {
       return *call;
     }
   }
@@ -160,13 +204,16 @@ void ShadowSite::SetUp() {
 }
 
 support::ProcessOptions ShadowSite::InShell(const std::string& command) {
-  return {.argv = {"/bin/sh", "-c", command},
-          .env = {"PATH=" + std::filesystem::path(HALO_SHADOW).parent_path().string() +
-                      ":/usr/bin:/bin",
-                  "HALO_SHADOW_TOKEN=mirror-token", "HALO_SHADOW_LISTEN=127.0.0.1:0",
-                  "HALO_SHADOW_POLICY=policy", "KEY_OF_A=a: #1\n",
-                  std::string("HALO_SHADOW_DATABASE_URL_FILE=") + (on_files ? "" : "database")},
-          .working_directory = PathOf("")};
+  support::ProcessOptions options{
+      .argv = {"/bin/sh", "-c", command},
+      .env = {"PATH=" + std::filesystem::path(HALO_SHADOW).parent_path().string() +
+                  ":/usr/bin:/bin",
+              "HALO_SHADOW_TOKEN=mirror-token", "HALO_SHADOW_LISTEN=127.0.0.1:0",
+              "HALO_SHADOW_POLICY=policy", "KEY_OF_A=a: #1\n",
+              std::string("HALO_SHADOW_DATABASE_URL_FILE=") + (on_files ? "" : "database")},
+      .working_directory = PathOf("")};
+  options.env.insert(options.env.end(), variables.begin(), variables.end());
+  return options;
 }
 
 ShadowWorker ShadowSite::Serve(const std::string& args) {

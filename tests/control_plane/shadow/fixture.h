@@ -14,6 +14,9 @@ inline const HttpHeaders kShadowToken = {{"X-Halo-Shadow-Token", "mirror-token"}
 
 // Returns a valid job. `more` are further members, which override earlier ones.
 std::string MirrorJob(const std::string& more = "");
+// Returns a job for `alias` whose body has `members`. The call is `messages`, `responses`,
+// `gemini`, `invoke` or `converse`.
+std::string CallJob(const std::string& call, const std::string& alias, const std::string& members);
 
 // Thread-safe.
 class ModelProvider {
@@ -22,8 +25,9 @@ class ModelProvider {
 
   // Sets the response, and gives it to the calls that wait. Without one, calls wait.
   void Respond(const std::optional<api::Response>& response);
+  void RespondWith(std::function<api::Response(const api::Request&)> reply);
   int count();
-  // Returns the last call with that path and query.
+  // Returns the last call with that path and query, or with any if `target` is empty.
   api::RequestPtr CallTo(const std::string& target);
 
   std::string url;
@@ -31,6 +35,7 @@ class ModelProvider {
  private:
   engine::Mutex mutex_;
   std::optional<api::Response> response_ = api::JsonResponse(200, "{}");
+  std::function<api::Response(const api::Request&)> reply_;
   std::vector<api::RequestPtr> calls_;
   std::vector<api::Responder> waiting_;
   api::Router router_;
@@ -71,6 +76,7 @@ class ShadowSite : public Plane {
 
   const bool on_files = GetParam() == "Files";
   ModelProvider provider;
+  std::vector<std::string> variables;  // Commands get these too.
 
  private:
   support::ProcessOptions InShell(const std::string& command);

@@ -17,7 +17,7 @@ TEST_P(ShadowTest, C55KC21EachBadJobGetsItsCodeAndCallsNoUpstream) {
   EXPECT_EQ(worker.Post(largest + " ", {}), "401 unauthorized");
   for (const std::string& job : std::vector<std::string>{
            "", "{", "[]", largest + " ", std::string(100'000, '['), MirrorJob(R"("upstream":"x")"),
-           MirrorJob(R"("ring":1)"), MirrorJob(R"("headers":[])"),
+           MirrorJob(R"("ring":1)"), MirrorJob(R"("headers":[])"), MirrorJob(R"("body":[])"),
            MirrorJob(R"("headers":{"openai-beta":"a\r\nb: c"})")}) {
     expect(job, "400 bad job: ");
   }
@@ -43,6 +43,7 @@ TEST_P(ShadowTest, C55KC21EachBadJobGetsItsCodeAndCallsNoUpstream) {
       {"running", "paused", "400 there is no running"},
       {"\"shadow\"", "\"canary\"", "400 there is no running"},
       {"\"up-b\":", "\"up-c\":", "500 the policy does not define"},
+      {"\"small\":", "\"m-1\":{\"inputPerMTok\":-1},\"small\":", "500 the policy has a negative"},
       {"http://", "ftp://", "500 the upstream"},
       {"http://", "http:///", "500 the upstream"},
       {"http://", "http://me:pass@", "500 the upstream"},
@@ -57,7 +58,7 @@ TEST_P(ShadowTest, C55KC21EachBadJobGetsItsCodeAndCallsNoUpstream) {
 }
 
 TEST_P(ShadowTest, KC22EachProtocolGetsTheTargetsModelAndDoesNotStream) {
-  const ShadowWorker worker = Serve("-budget-usd 1000");
+  const ShadowWorker worker = Serve("-price-out 0");
   const std::string kept = R"("z":[1.10,123456789012345678901234,"\ud83d \"}\\"])";
   const std::string body = R"({ "str\u0065am": true, )" + kept + R"(, "model": "deep" })";
   const std::string cases[][3] = {
@@ -73,10 +74,13 @@ TEST_P(ShadowTest, KC22EachProtocolGetsTheTargetsModelAndDoesNotStream) {
     worker.Accept(MirrorJob(
         absl::StrFormat(R"("protocol":"%s","path":"%s","body":%s)", protocol, path, body)));
     worker.AwaitMetric("mirrored_total", ++done);
-    EXPECT_EQ(provider.CallTo("/b" + sent + "?v=1")->body(),
-              path == sent ? R"({"model":"a:b/c",)" + kept + R"(,"stream":false})" : body);
+    const std::string end = protocol == "openai-responses" ? R"(,"store":false,"stream":false})"
+                                                           : R"(,"stream":false})";
+    EXPECT_EQ(
+        provider.CallTo("/b" + sent + "?v=1")->body(),
+        path == sent ? absl::StrFormat(R"({"model":"a:b/c",%s%s)", kept, end) : "{" + kept + "}");
   }
-  EXPECT_EQ(provider.CallTo("/a/model/m-3/converse")->body(), body);
+  EXPECT_EQ(provider.CallTo("/a/model/m-3/converse")->body(), "{" + kept + "}");
   EXPECT_THAT(Pairs().at(0).body, HasSubstr(":true," + kept + R"(,"model":"deep"},"control")"));
   Replace("policy/policy.yaml", "running", "paused");
   EXPECT_TRUE(Eventually([&] { return worker.Post().starts_with("400"); }));

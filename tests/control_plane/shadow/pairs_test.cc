@@ -24,10 +24,11 @@ struct CountingNonce final : engine::Random {
 
 TEST_P(ShadowFileTest, KC27TheSealedExampleDecryptsOnlyWithItsKey) {
   const auto policy = Must(api::policy::Load(PathOf("policy")));
-  const engine::ShadowPair pair = api::shadow::MakePair(
-      "00112233445566aa", *engine::ParseTimestamp("2026-10-22T09:00:00Z"),
-      Must(api::shadow::PlanJob(MirrorJob(), policy.get())),
-      {{200, 12, 3, 5, R"({"ok":true})"}, {503, 7, 0, 0, R"("busy")", "upstream status 503"}}, {});
+  const engine::ShadowPair pair =
+      api::shadow::MakePair("00112233445566aa", *engine::ParseTimestamp("2026-10-22T09:00:00Z"),
+                            Must(api::shadow::PlanJob(MirrorJob(), policy.get(), {})),
+                            {{200, 12, {3, 5}, 84'000, R"({"ok":true})"},
+                             {503, 7, {}, 0, R"("busy")", "upstream status 503"}});
   EXPECT_EQ(pair.row, kExamplePair);
   api::shadow::PairKeys keys;
   Must(keys.Add(PathOf("key")));

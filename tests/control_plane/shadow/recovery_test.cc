@@ -58,7 +58,7 @@ TEST_P(ShadowPoolerTest, AStoppedWorkerStoresItsRunningJobAndHandsItsQueueOver) 
   EXPECT_EQ(Query("select id from halo_shadow_jobs where now() - heartbeat_at > '15 s'"), queued);
   // The next worker does not run a job that the policy now refuses.
   Replace("policy/policy.yaml", "running", "paused");
-  EXPECT_THAT(Serve().AwaitLog(queued), HasSubstr("lost and charged"));
+  EXPECT_THAT(Serve().AwaitLog(queued), HasSubstr("lost at no charge"));
   EXPECT_EQ(provider.count(), 2);
 }
 
@@ -115,7 +115,13 @@ TEST_P(ShadowDatabaseTest, OnlyMissedHeartbeatsCostAWorkerItsJobsAndLateSettling
   EXPECT_EQ(Shell("halo-shadow export-pairs"), "0 row\n");
   Query("update halo_shadow_jobs set heartbeat_at = now() - interval '15 minutes'");
   EXPECT_EQ(Must(slow->ChargeLost("", soon)).value().id, "queued");
-  EXPECT_EQ(Query("select (spent, reserved) from halo_shadow_budgets"), "(33,0)");
+  EXPECT_EQ(Query("select (spent, reserved) from halo_shadow_budgets"), "(13,0)");
+  // A late pair that cost less than its reservation gets the rest back.
+  Must(slow->Reserve({"cheap", "exp-a", 50}, 100, soon));
+  Must(slow->Start("cheap", soon));
+  EXPECT_EQ(Must(slow->ChargeLost("cheap", soon)).value().reserved, 50);
+  Must(slow->Settle({"cheap", {}, "row", 2}, soon));
+  EXPECT_EQ(Must(slow->Totals(soon)).spent, 15);
 }
 
 TEST_P(ShadowDatabaseTest, AFailedWriteLeavesNeitherARefusedJobNorHalfASettlement) {
@@ -140,7 +146,7 @@ TEST_P(ShadowDatabaseTest, AFailedWriteLeavesNeitherARefusedJobNorHalfASettlemen
     Query("alter table " + table + " drop constraint broken");
   }
   Must(jobs->Settle({"accepted", {}, "row", 1}, soon));
-  EXPECT_EQ(state(), "(10,0,1)");
+  EXPECT_EQ(state(), "(1,0,1)");
 }
 
 }  // namespace

@@ -108,7 +108,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'halo-shadow charged jobs that left no pair.'
+          summary: 'halo-shadow accepted jobs that left no pair.'
           runbook_url: docs/operations.md#haloshadowjobslost
   - name: halos
     rules:
