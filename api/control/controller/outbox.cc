@@ -19,6 +19,9 @@ constexpr std::chrono::seconds kForgePatience(60);
 constexpr std::chrono::seconds kChannelPatience(20);
 // Pull requests leave the end of the tick to notifications.
 constexpr std::chrono::seconds kNotificationReserve(20);
+// An event waits for its pull request through this many failures, or this long.
+constexpr std::uint32_t kAwaitedAttempts = 3;
+constexpr std::chrono::minutes kAwaitedTime(15);
 constexpr std::size_t kIntentBytes = 12;
 
 bool IsKillWritten(const std::string& outcome) {
@@ -258,7 +261,12 @@ absl::Status Outbox::Notify(OutboxEntry& entry, engine::Deadline deadline) {
   event["at"] = engine::FormatTimestamp(entry.created_at);
   if (const auto found = entries_.find(entry.follows); found != entries_.end()) {
     const OutboxEntry& pull = found->second;
-    if (GUARD_AGAINST("controller.event-waits", !entry.is_urgent && pull.is_pending())) {
+    const bool has_waited_enough =
+        GUARD_AGAINST("controller.event-goes",
+                      wanted_.contains(entry.id) && (pull.attempts >= kAwaitedAttempts ||
+                                                     IsOlder(pull.created_at, kAwaitedTime)));
+    if (GUARD_AGAINST("controller.event-waits",
+                      !entry.is_urgent && pull.is_pending() && !has_waited_enough)) {
       return absl::OkStatus();
     }
     if (pull.is_withdrawn && !entry.is_urgent && !wanted_.contains(entry.id)) {
