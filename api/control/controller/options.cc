@@ -39,6 +39,13 @@ std::vector<Flag> Options::Flags() {
        TextTo(repo_subdirectory)},
       {{"policy-repo-base", "", "", "BRANCH", "the branch that those pull requests target (main)"},
        TextTo(repo_base)},
+      {{"forge", "", "", "KIND",
+        "what hosts that clone's origin: github, gitlab, gitea or forgejo"},
+       TextTo(forge.kind)},
+      {{"forge-url", "", "", "URL", "the forge's URL, if it does not follow from origin"},
+       TextTo(forge.url)},
+      {{"forge-token-file", "", "", "FILE", "holds the forge's token; without it, Halo runs gh"},
+       TextTo(forge.token_file)},
       {{"notify-slack-url-file", "", "", "FILE", "holds the Slack URL for the controller's events"},
        SecretFileTo(slack_url, true)},
       {{"notify-webhook-url-file", "", "", "FILE", "holds the URL that gets those events as JSON"},
@@ -46,6 +53,16 @@ std::vector<Flag> Options::Flags() {
       {{"notify-webhook-secret-file", "", "", "FILE", "holds the key that signs the webhook"},
        SecretFileTo(webhook_secret, false)},
   };
+}
+
+proposals::Repository Options::Clone(const std::string& served_directory) const {
+  return {.directory = repo_directory,
+          .base = repo_base,
+          .is_dedicated = true,
+          .subdirectory = repo_subdirectory,
+          .served_directory = served_directory,
+          .settings = {"--policy-repo-dir", "--policy-repo-subdir", "--policy-repo-base"},
+          .forge = forge};
 }
 
 absl::Status Options::Apply(Setup& setup) const {
@@ -61,13 +78,7 @@ absl::Status Options::Apply(Setup& setup) const {
   if (repo_directory.empty()) {
     return absl::OkStatus();
   }
-  const proposals::Repository repository{
-      .directory = repo_directory,
-      .base = repo_base,
-      .is_dedicated = true,
-      .subdirectory = repo_subdirectory,
-      .served_directory = setup.policy_directory,
-      .settings = {"--policy-repo-dir", "--policy-repo-subdir", "--policy-repo-base"}};
+  const proposals::Repository repository = Clone(setup.policy_directory);
   setup.forge = std::bind_front(proposals::OpenPullRequest, repository);
   setup.search = std::bind_front(proposals::FindByIntent, repository);
   return CheckRepository(repository);

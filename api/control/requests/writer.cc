@@ -3,6 +3,7 @@
 #include <absl/cleanup/cleanup.h>
 
 #include "api/dispatch/idempotency.h"
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/sha256.h"
@@ -17,6 +18,7 @@ constexpr std::size_t kMaxWaitingDecisions = 1024;
 // A route has 150 seconds, and the rest is for cleaning up and for the last commit.
 constexpr std::chrono::seconds kWriterRouteTime(130);
 constexpr std::chrono::seconds kStepTime(10);
+constexpr std::chrono::minutes kUpkeepInterval(1);
 
 Response SubjectIsBusy(const EffectWork& work) {
   return ControlError(
@@ -34,6 +36,56 @@ Response NotRecorded(const EffectWork& work, const std::string& url, const absl:
   return ControlError(500, text + open, Outcome::kNone);
 }
 
+// Finds the effects that are done or refused by the names of their branches.
+class EndedEffects {
+ public:
+  explicit EndedEffects(engine::ViewPtr view) : view_(std::move(view)) {
+    const auto effects = engine::ImageIn<projections::Effects>(*view_);
+    const auto requests = engine::ImageIn<projections::Requests>(*view_);
+    if (!effects.ok() || !requests.ok()) {
+      return;
+    }
+    for (const schemas::Effect* record : (*effects)->NewestFirst()) {
+      const std::string_view state = schemas::Text(record->state());
+      bool is_refused = state == "abandoned";
+      if (is_refused && schemas::Text(record->kind()) == kApproveAction) {
+        // A request that is still pending gets the same pull request at its next approval.
+        const auto request = (*requests)->Find(schemas::Text(record->target()));
+        is_refused = GUARD("upkeep.denied", request && request->status == "denied");
+      }
+      if (is_refused || state == "done") {
+        by_ending_.emplace(proposals::BranchEnding(std::string(schemas::Text(record->id()))),
+                           record);
+      }
+    }
+  }
+
+  bool empty() const { return by_ending_.empty(); }
+
+  proposals::BranchWish WishFor(const std::string& branch) const {
+    const std::size_t dash = std::min(branch.rfind('-'), branch.size());
+    const auto [first, last] = by_ending_.equal_range(branch.substr(dash));
+    for (auto found = first; found != last; ++found) {
+      const auto effect = projections::RequestedEffect::From(*found->second);
+      if (branch.find("-" + effect.target + "-") == std::string::npos) {
+        continue;
+      }
+      if (effect.state != "done") {
+        return {.is_refused = true};
+      }
+      // An earlier release did not keep the work.
+      if (!effect.work.empty()) {
+        return {.wanted = EffectWork::FromJson(effect.work).ToPullRequest(effect.id)};
+      }
+    }
+    return {};
+  }
+
+ private:
+  const engine::ViewPtr view_;
+  std::multimap<std::string, const schemas::Effect*> by_ending_;
+};
+
 }  // namespace
 
 Response PullRequestFailure(const absl::Status& why) {
@@ -46,9 +98,13 @@ PolicyWriter::PolicyWriter(Store& store, proposals::Repository repository,
       repository_(std::move(repository)),
       policy_(policy),
       provisioning_(provisioning),
+      next_upkeep_(engine::Deadline::After(kUpkeepInterval)),
       pool_(kDecisionThreads + (has_repository() ? CloneTurns::kPlaces : 0), kMaxWaitingDecisions) {
   if (has_repository()) {
-    retries_.emplace("effects", std::chrono::seconds(1), [this] { RetryDue(); });
+    retries_.emplace("effects", std::chrono::seconds(1), [this] {
+      RetryDue();
+      TendIfDue();
+    });
   }
 }
 
@@ -111,6 +167,9 @@ Response PolicyWriter::RunClaimed(const Call& call, const EffectWork& work,
   }
   if (work.edits.empty()) {
     const auto done = Commit(&call, std::bind_front(CompleteWork, work, "", "", false));
+    if (done.ok() && (*done)->status == 200 && work.audit.action != kApproveAction) {
+      is_upkeep_due_ = true;
+    }
     return done.ok() ? **done : NotRecorded(work, "", done.status());
   }
   if (call.request->Header("Idempotency-Key")) {
@@ -195,6 +254,39 @@ void PolicyWriter::RetryDue() {
                   std::bind_front(BeginRetry, std::cref(*org), provisioning_, std::ref(effect)))) {
       Attempt(nullptr, effect, claim, engine::Deadline::Infinite());
     }
+  }
+}
+
+void PolicyWriter::TendIfDue() {
+  if (const auto org = policy_ == nullptr ? nullptr : policy_->Get().good) {
+    const std::string before = std::exchange(tended_digest_, org->digest);
+    if (!before.empty() && before != org->digest) {
+      is_upkeep_due_ = true;
+    }
+  }
+  if ((!is_upkeep_due_ && !next_upkeep_.HasPassed()) || !turns_.EnterRetry("upkeep")) {
+    return;
+  }
+  const absl::Cleanup leave = [this] { turns_.LeaveRetry(); };
+  is_upkeep_due_ = false;
+  const EndedEffects ended(store_.main().Last());
+  const proposals::Limit limit{engine::Deadline::After(kUpkeepInterval), [this] {
+                                 return is_stopping_ || turns_.MustRetryYield()
+                                            ? absl::CancelledError("the clone is needed")
+                                            : absl::OkStatus();
+                               }};
+  const absl::Status status =
+      ended.empty()
+          ? absl::OkStatus()
+          : upkeep_.Run(repository_, std::bind_front(&EndedEffects::WishFor, &ended), limit);
+  if (absl::IsCancelled(status)) {
+    is_upkeep_due_ = true;
+    return;
+  }
+  next_upkeep_ = engine::Deadline::After(kUpkeepInterval);
+  if (std::exchange(last_upkeep_, status) != status && !status.ok()) {
+    engine::Log(engine::Severity::kWarning, "pull requests could not be refreshed or closed",
+                {{"error", engine::MessageOf(status)}});
   }
 }
 

@@ -1,4 +1,4 @@
-// PolicyWriter: carries out decisions and proposals, and retries their pull requests.
+// PolicyWriter: carries out decisions and proposals, and retries and tends their pull requests.
 
 #pragma once
 
@@ -6,6 +6,8 @@
 #include "api/control/requests/rules.h"
 #include "api/control/requests/turns.h"
 #include "api/dispatch/route.h"
+#include "api/policy/proposals/forge_check.h"
+#include "api/policy/proposals/upkeep.h"
 
 namespace api {
 
@@ -15,7 +17,7 @@ class PolicyWriter {
   // The repository's directory is empty, and `policy` is null, if none is configured.
   PolicyWriter(Store& store, proposals::Repository repository, const policy::Source* policy,
                Provisioning provisioning);
-  // Stops git and gh. Their effect stays pending.
+  // Stops git and the calls of the forge. Their effect stays pending.
   ~PolicyWriter() { is_stopping_ = true; }
 
   Store& store() const { return store_; }
@@ -40,6 +42,8 @@ class PolicyWriter {
   Response Attempt(const Call* call, projections::RequestedEffect effect, SubjectClaim& claim,
                    engine::Deadline deadline);
   void RetryDue();
+  // Refreshes and closes pull requests each minute, and after a denial or a change of the policy.
+  void TendIfDue();
 
   Store& store_;
   const proposals::Repository repository_;
@@ -50,6 +54,13 @@ class PolicyWriter {
   DeadClaims dead_claims_;
   // The pull requests that the store could not take, by effect. Whoever has the turn may use it.
   std::map<std::string, std::string> unrecorded_urls_;
+  const proposals::ForgeCheckAtStart forge_check_{repository_};
+  std::atomic<bool> is_upkeep_due_ = false;
+  // Only the thread of `retries_` uses these four.
+  proposals::Upkeep upkeep_;
+  engine::Deadline next_upkeep_;
+  std::string tended_digest_;
+  absl::Status last_upkeep_;
   Workers pool_;
   std::optional<Ticker> retries_;
 };

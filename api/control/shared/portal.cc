@@ -11,6 +11,7 @@
 #include "api/http_client/transfer.h"
 #include "api/identity/ed25519.h"
 #include "api/identity/fetch.h"
+#include "api/policy/proposals/pull_request.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -96,6 +97,9 @@ constexpr TextKey kTextKeys[] = {
     {"policyRepoDir", &Portal::policy_repo_dir, AnyText},
     {"policySubdir", &Portal::policy_subdir, AnyText},
     {"policyBase", &Portal::policy_base, AnyText},
+    {"forge", &Portal::forge, AnyText},
+    {"forgeURL", &Portal::forge_url, AnyText},
+    {"forgeTokenFile", &Portal::forge_token_file, AnyText},
     {"sessionKeyFile", &Portal::session_key, SessionKeyIn},
     {"oidcClientSecretFile", &Portal::oidc_client_secret, SecretIn},
 };
@@ -205,6 +209,16 @@ absl::StatusOr<Portal> LoadPortal(const std::string& path) {
   }
   portal.registry_password_file = TextIn(json.value->get_object(), "registryPasswordFile");
   return portal;
+}
+
+proposals::Repository CloneOf(const Portal& portal, const std::string& served_directory) {
+  return {.directory = portal.policy_repo_dir,
+          .base = portal.policy_base,
+          .is_dedicated = true,
+          .subdirectory = portal.policy_subdir,
+          .served_directory = served_directory,
+          .forge = {portal.forge, portal.forge_url, portal.forge_token_file, "forge", "forgeURL",
+                    "forgeTokenFile"}};
 }
 
 }  // namespace api

@@ -7,6 +7,10 @@
 
 #include <absl/status/statusor.h>
 
+namespace api::proposals {
+struct Repository;
+}  // namespace api::proposals
+
 namespace api {
 
 // A setting that was not given is empty. The server never changes a Portal after its start, so any
@@ -31,6 +35,9 @@ struct Portal {
   std::string policy_repo_dir;
   std::string policy_subdir;
   std::string policy_base = "main";
+  std::string forge;
+  std::string forge_url;
+  std::string forge_token_file;
 
   // These are the trimmed contents of the secret files. Never log them.
   std::string session_key;
@@ -45,5 +52,8 @@ struct Portal {
 // Reads and checks the file and the files that it names. Blocks. An error names the key at fault
 // and never quotes a secret.
 absl::StatusOr<Portal> LoadPortal(const std::string& path);
+
+// Returns the clone for pull requests. Its directory is empty if there is none. Never blocks.
+proposals::Repository CloneOf(const Portal& portal, const std::string& served_directory);
 
 }  // namespace api

@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "api/common/quoting.h"
 #include "api/policy/fields.h"
 #include "api/policy/messages.h"
 #include "engine/base/disk.h"
@@ -27,14 +28,16 @@ constexpr std::uint64_t kMaxProgramOutput = std::uint64_t{16} << 20;
 constexpr std::size_t kMaxProgramMessage = 1000;
 constexpr int kNotStarted = 127;
 
-std::vector<std::string> ProgramEnvironment() {
+std::vector<std::string> ProgramEnvironment(const ProgramExtras& extras) {
   // These would make git use another repository, open a prompt, or hand our secrets on.
   constexpr char kWithheld[] =
       "GIT_DIR, GIT_WORK_TREE, GIT_INDEX_FILE, GIT_COMMON_DIR, GIT_TERMINAL_PROMPT, "
       "GCM_INTERACTIVE, GH_PROMPT_DISABLED, GH_FORCE_TTY, CLICOLOR_FORCE, SSH_ASKPASS_REQUIRE, "
-      "HALO_TOKEN, HALO_SESSION, HYPERFLEET_DATABASE_PASSWORD, PGPASSWORD";
+      "GH_REPO, HALO_FORGE_PASSWORD, HALO_TOKEN, HALO_SESSION, HYPERFLEET_DATABASE_PASSWORD, "
+      "PGPASSWORD";
   std::vector<std::string> variables = {"GIT_TERMINAL_PROMPT=0", "GCM_INTERACTIVE=never",
                                         "GH_PROMPT_DISABLED=1", "SSH_ASKPASS_REQUIRE=never"};
+  variables.insert(variables.end(), extras.variables.begin(), extras.variables.end());
   for (char** next = environ; *next != nullptr; ++next) {
     const std::string_view variable = *next;
     if (!policy::IsOneOf(variable.substr(0, variable.find('=')), kWithheld)) {
@@ -108,18 +111,6 @@ std::string CapturedText(const engine::Fd& file) {
   return std::string(engine::Trim(text, " \t\r\n"));
 }
 
-std::string SafeMessage(std::string text) {
-  static const RE2 user_info(R"(://\S*@)", RE2::Latin1);
-  static const RE2 query(R"((://[^\s?]*\?)[^\s'"]+)", RE2::Latin1);
-  static const RE2 blanks(R"(\s+)", RE2::Latin1);
-  if (!GUARD("proposals.credentials", text.empty())) {
-    RE2::GlobalReplace(&text, user_info, "://***@");
-    RE2::GlobalReplace(&text, query, R"(\1***)");
-  }
-  RE2::GlobalReplace(&text, blanks, " ");
-  return policy::Printable(text.substr(0, kMaxProgramMessage));
-}
-
 // Returns the program and its subcommand, such as `git push`.
 std::string CommandLabel(const std::vector<std::string>& argv) {
   if (argv.size() > 2 && argv[0] == "gh") {
@@ -134,6 +125,21 @@ std::string CommandLabel(const std::vector<std::string>& argv) {
 
 }  // namespace
 
+std::string SafeMessage(std::string text, const std::string& secret) {
+  static const RE2 user_info(R"(://\S*@)", RE2::Latin1);
+  static const RE2 query(R"((://[^\s?]*\?)[^\s'"]+)", RE2::Latin1);
+  static const RE2 blanks(R"(\s+)", RE2::Latin1);
+  if (!GUARD("forges.token-hidden", secret.empty())) {
+    text = Substitute(text, {{secret, "***"}});
+  }
+  if (!GUARD("proposals.credentials", text.empty())) {
+    RE2::GlobalReplace(&text, user_info, "://***@");
+    RE2::GlobalReplace(&text, query, R"(\1***)");
+  }
+  RE2::GlobalReplace(&text, blanks, " ");
+  return policy::Printable(text.substr(0, kMaxProgramMessage));
+}
+
 absl::Status Limit::Check() const {
   if (deadline.HasPassed()) {
     return absl::DeadlineExceededError("the time limit has passed");
@@ -142,9 +148,9 @@ absl::Status Limit::Check() const {
 }
 
 absl::StatusOr<std::string> RunProgram(const std::string& directory, std::vector<std::string> argv,
-                                       const Limit& limit) {
+                                       const Limit& limit, const ProgramExtras& extras) {
   RETURN_IF_ERROR(limit.Check());
-  std::vector<std::string> variables = ProgramEnvironment();
+  std::vector<std::string> variables = ProgramEnvironment(extras);
   const ChildSetup setup{directory.c_str(), PointersTo(argv), PointersTo(variables)};
   const pid_t child = StartChild(setup);
   if (child < 0) {
@@ -164,6 +170,9 @@ absl::StatusOr<std::string> RunProgram(const std::string& directory, std::vector
   }
   int status = -1;
   waitpid(child, &status, 0);
+  // A server that is process 1 inherits the children of the program.
+  while (waitpid(-child, nullptr, stopped.ok() ? WNOHANG : 0) > 0) {
+  }
   if (!stopped.ok()) {
     return absl::Status(stopped.code(),
                         CommandLabel(argv) + " was stopped: " + engine::MessageOf(stopped));
@@ -172,7 +181,7 @@ absl::StatusOr<std::string> RunProgram(const std::string& directory, std::vector
     return CapturedText(setup.out);
   }
   const std::string said =
-      SafeMessage(CapturedText(CapturedSize(setup.err) > 0 ? setup.err : setup.out));
+      SafeMessage(CapturedText(CapturedSize(setup.err) > 0 ? setup.err : setup.out), extras.secret);
   if (said.empty() && WEXITSTATUS(status) == kNotStarted) {
     return absl::UnavailableError(absl::StrFormat(
         "cannot run %s in %s; check that it is installed and on the PATH", argv[0], directory));

@@ -2,15 +2,14 @@
 
 #include <re2/re2.h>
 
-#include "api/policy/document.h"
 #include "api/policy/messages.h"
+#include "api/policy/proposals/forge.h"
 #include "api/policy/proposals/markdown.h"
 #include "api/policy/proposals/worktree.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/status_message.h"
 #include "engine/base/text.h"
 
 namespace api::proposals {
@@ -19,64 +18,61 @@ namespace {
 // GitHub takes bodies of 65,536 characters and titles of 256.
 constexpr std::size_t kMaxDiffBytes = 30'000;
 constexpr std::size_t kMaxTitleBytes = 250;
-constexpr std::size_t kMaxPullUrlBytes = 2048;
 
-std::string IntentMarker(const PullRequest& request) {
-  return "<!-- halos-intent: " + request.intent + " -->";
+std::string IntentMarker(const std::string& intent) {
+  return "<!-- halos-intent: " + intent + " -->";
 }
 
-// Returns the empty text if the branch has no pull request.
-absl::StatusOr<std::string> FindPullRequest(const Repository& repository,
-                                            const PullRequest& request, const std::string& branch,
-                                            const Limit& limit) {
-  const bool by_marker = request.has_marker;
-  ASSIGN_OR_RETURN(
-      const std::string output,
-      RunProgram(repository.directory,
-                 {"gh", "pr", "list", "--state", "all", by_marker ? "--search" : "--head",
-                  by_marker ? "halos-intent: " + request.intent + " in:body" : branch, "--json",
-                  by_marker ? "url,body" : "url,body,state", "--limit", "20"},
-                 limit));
-  const JsonValue listed = ParseJson(output).value.value_or(nullptr);
-  if (!listed.is_array()) {
-    return absl::UnavailableError("gh pr list did not print a list");
-  }
+absl::StatusOr<std::string> FindByMarker(ForgeApi& forge, const std::string& intent) {
+  ASSIGN_OR_RETURN(const Pulls pulls, forge.Mentioning("halos-intent: " + intent));
   // People and bots may append to a body, so a marker before its end is the second choice.
   std::string edited;
-  for (const JsonValue& found : ListAt(listed, "")) {
-    // A fork can have a branch of the same name, and a search also finds similar texts.
-    const std::string body = TextOr(found, "body", branch);
-    if (by_marker ? !engine::Trim(body, " \t\r\n").ends_with(IntentMarker(request))
-                  : body.find(branch) == std::string::npos) {
-      if (by_marker && body.find(IntentMarker(request)) != std::string::npos) {
-        edited = TextAt(found, "url");
-      }
-      continue;
+  for (const Pull& pull : pulls) {
+    if (engine::Trim(pull.body, " \t\r\n").ends_with(IntentMarker(intent))) {
+      return pull.url;
     }
-    const std::string state = engine::LowerCase(TextOr(found, "state", "open"));
-    if (request.must_be_open && state != "open") {
-      return absl::FailedPreconditionError(
-          policy::Printable("the pull request " + TextAt(found, "url") + " is " + state +
-                            "; give another reason to open a new one"));
+    if (pull.body.find(IntentMarker(intent)) != std::string::npos) {
+      edited = pull.url;
     }
-    return TextAt(found, "url");
   }
   return edited;
+}
+
+// Returns the empty text if there is no pull request.
+absl::StatusOr<std::string> FindPullRequest(ForgeApi& forge, const PullRequest& request,
+                                            const std::string& branch) {
+  ASSIGN_OR_RETURN(const std::optional<Pull> pull, forge.Find(branch));
+  if (!pull) {
+    // An imported intent may have a branch of another name.
+    return request.has_marker ? FindByMarker(forge, request.intent) : std::string();
+  }
+  if (request.must_be_open && !pull->is_open()) {
+    return absl::FailedPreconditionError(
+        policy::Printable("the pull request " + pull->url + " is " + pull->state +
+                          "; give another reason to open a new one"));
+  }
+  return pull->url;
 }
 
 // Replaces what an earlier attempt pushed as `seen` if the edit has changed since.
 absl::Status PushCurrentEdit(const Worktree& worktree, const std::string& title,
                              const std::string& branch, const std::string& seen,
                              bool may_be_in_review) {
-  if (!seen.empty()) {
-    ASSIGN_OR_RETURN(const bool is_current, worktree.HasStagedChange(branch, seen));
-    ASSIGN_OR_RETURN(const std::string subject, worktree.SubjectOf(seen));
-    // A commit with another subject is a reviewer's.
-    if (is_current || (may_be_in_review && subject != title)) {
-      return absl::OkStatus();
-    }
+  if (seen.empty()) {
+    return worktree.CommitAndPush(title, branch, seen);
   }
-  return worktree.CommitAndPush(title, branch, seen);
+  ASSIGN_OR_RETURN(const bool is_current, worktree.BeginsWithStagedChange(branch, seen));
+  if (is_current) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(const bool is_untouched, worktree.IsUntouched(seen));
+  if (is_untouched) {
+    return worktree.CommitAndPush(title, branch, seen);
+  }
+  return may_be_in_review ? absl::OkStatus()
+                          : absl::FailedPreconditionError(
+                                "the branch " + branch +
+                                " has another change, which Halo does not overwrite; delete it");
 }
 
 absl::StatusOr<std::string> WholeBody(const Worktree& worktree, const PullRequest& request,
@@ -88,22 +84,22 @@ absl::StatusOr<std::string> WholeBody(const Worktree& worktree, const PullReques
                                          : "The diff is too long to show here.\n\n";
   }
   body += "A human must review and merge " + CodeSpan(branch) + ". Halo never merges.";
-  return request.has_marker ? body + "\n\n" + IntentMarker(request) : body;
-}
-
-absl::StatusOr<std::string> UrlOfCreated(absl::StatusOr<std::string> output) {
-  // The forge refuses a second open pull request for a branch, and gh then names the first.
-  static const RE2 existing(R"(already exists:? (https?://\S+))");
-  if (std::string url; RE2::PartialMatch(engine::MessageOf(output.status()), existing, &url)) {
-    return url;
-  }
-  if (output.ok() && (output->empty() || output->size() > kMaxPullUrlBytes)) {
-    return absl::UnavailableError("gh pr create did not print a URL");
-  }
-  return output;
+  return request.has_marker ? body + "\n\n" + IntentMarker(request.intent) : body;
 }
 
 }  // namespace
+
+std::string BranchEnding(const std::string& intent) {
+  return "-" + engine::ToHex(engine::Sha256Of(intent).substr(0, 3));
+}
+
+std::string TitleOf(const PullRequest& request) {
+  std::string title = policy::Printable(request.title).substr(0, kMaxTitleBytes);
+  while (!engine::IsUtf8(title)) {
+    title.pop_back();
+  }
+  return title;
+}
 
 absl::StatusOr<std::string> BranchOf(const PullRequest& request) {
   static const RE2 form("halos(/[A-Za-z0-9][A-Za-z0-9._-]*)+");
@@ -112,7 +108,7 @@ absl::StatusOr<std::string> BranchOf(const PullRequest& request) {
   if (!RE2::FullMatch(prefix, form) || RE2::PartialMatch(prefix, forbidden)) {
     return absl::InvalidArgumentError(policy::Quoted(prefix) + " is not a valid branch name");
   }
-  return prefix + "-" + engine::ToHex(engine::Sha256Of(request.intent).substr(0, 3));
+  return prefix + BranchEnding(request.intent);
 }
 
 absl::StatusOr<std::string> OpenPullRequest(const Repository& repository,
@@ -121,35 +117,26 @@ absl::StatusOr<std::string> OpenPullRequest(const Repository& repository,
   Worktree worktree(repository, limit);
   RETURN_IF_ERROR(worktree.Fetch());
   ASSIGN_OR_RETURN(const std::string seen, worktree.RemoteCommit(branch));
+  const auto forge = ForgeOf(repository, worktree.origin(), limit);
   absl::StatusOr<std::string> found = "";
   if (!GUARD("proposals.found-again", seen.empty() && !request.is_repeated)) {
-    found = FindPullRequest(repository, request, branch, limit);
+    found = FindPullRequest(*forge, request, branch);
   }
-  // If gh cannot list, the forge still refuses a second open pull request for the branch.
+  // If the look-up fails, the forge still refuses a second open pull request for the branch.
   if (found.ok() ? !found->empty() : request.has_marker || !absl::IsUnavailable(found.status())) {
     return found;
   }
   RETURN_IF_ERROR(worktree.Stage(request));
   ASSIGN_OR_RETURN(const std::string body, WholeBody(worktree, request, branch));
-  std::string title = policy::Printable(request.title).substr(0, kMaxTitleBytes);
-  while (!engine::IsUtf8(title)) {
-    title.pop_back();
-  }
+  const std::string title = TitleOf(request);
   RETURN_IF_ERROR(PushCurrentEdit(worktree, title, branch, seen, !found.ok()));
-  std::vector<std::string> create = {"gh",     "pr", "create", "--title", title,
-                                     "--body", body, "--head", branch};
-  if (!repository.base.empty()) {
-    create.insert(create.end(), {"--base", repository.base});
-  }
-  return UrlOfCreated(RunProgram(repository.directory, create, limit));
+  return forge->Create(branch, title, body);
 }
 
 absl::StatusOr<std::string> FindByIntent(const Repository& repository, const std::string& intent,
                                          const Limit& limit) {
-  PullRequest request;
-  request.intent = intent;
-  request.has_marker = true;
-  return FindPullRequest(repository, request, "", limit);
+  ASSIGN_OR_RETURN(const Origin origin, FindOrigin(repository, limit));
+  return FindByMarker(*ForgeOf(repository, origin, limit), intent);
 }
 
 }  // namespace api::proposals

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "api/policy/proposals/forge_settings.h"
 #include "api/policy/proposals/policy_edit.h"
 #include "api/policy/proposals/process.h"
 
@@ -26,6 +27,7 @@ struct Repository {
   // A dedicated clone must lie apart from this directory.
   std::string served_directory = {};
   SettingNames settings = {};
+  ForgeSettings forge = {};
 };
 
 struct PullRequest {
@@ -38,7 +40,7 @@ struct PullRequest {
   std::vector<Edit> edits;
   NewErrors new_errors = NewErrors::kRefuse;
   bool shows_diff = true;
-  // The body ends with `<!-- halos-intent: INTENT -->`, and a later attempt searches for that.
+  // The body ends with `<!-- halos-intent: INTENT -->`, by which FindByIntent finds it.
   bool has_marker = false;
   // If set, it gets the base's policy directory before the edits. An error ends the proposal.
   std::function<absl::Status(const std::string& directory)> check_base = {};
@@ -51,12 +53,17 @@ struct PullRequest {
 // Checks the settings without running git. Blocks on the disk. Fails with kFailedPrecondition.
 absl::Status CheckRepository(const Repository& repository);
 
-// Returns the prefix, `-` and 6 hex digits. Fails with kInvalidArgument for a bad prefix.
+// Returns `-` and 6 hex digits.
+std::string BranchEnding(const std::string& intent);
+// Returns the prefix and that ending. Fails with kInvalidArgument for a bad prefix.
 absl::StatusOr<std::string> BranchOf(const PullRequest& request);
+// Returns the title as one line that every forge takes.
+std::string TitleOf(const PullRequest& request);
 
 // Returns the URL of the pull request, which an earlier attempt may have opened. Edits start from
 // the base on `origin`. Blocks; calls on one repository take turns, also between processes. Fails
-// as PlanEdits and RunProgram do; a retry cannot cure kInvalidArgument or kAlreadyExists.
+// as PlanEdits and RunProgram do, or with kFailedPrecondition if a setting is wrong or another's
+// commit is in the way. A retry cannot cure kInvalidArgument or kAlreadyExists.
 absl::StatusOr<std::string> OpenPullRequest(const Repository& repository,
                                             const PullRequest& request, const Limit& limit = {});
 

@@ -1,5 +1,7 @@
 #include "api/policy/proposals/worktree.h"
 
+#include <sstream>
+
 #include <absl/strings/str_format.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -14,10 +16,15 @@ namespace {
 
 namespace fs = std::filesystem;
 
-absl::StatusOr<std::string> Git(const std::string& directory, std::vector<std::string> arguments,
-                                const Limit& limit) {
-  arguments.insert(arguments.begin(), {"git", "-c", "core.autocrlf=false"});
-  return RunProgram(directory, std::move(arguments), limit);
+std::vector<std::string> RemovedLines(const std::string& diff) {
+  std::vector<std::string> lines;
+  std::istringstream input(diff);
+  for (std::string line; std::getline(input, line);) {
+    if (line.starts_with('-')) {
+      lines.push_back(line);
+    }
+  }
+  return lines;
 }
 
 // The result has no links and ends with a slash.
@@ -52,14 +59,14 @@ absl::Status CheckRepository(const Repository& repository) {
     return absl::FailedPreconditionError(absl::StrFormat(
         "%s must name a branch", repository.is_dedicated ? repository.settings.base : "the base"));
   }
-  return absl::OkStatus();
+  return CheckForgeSettings(repository.forge);
 }
 
 // If this clean-up fails, the next proposal repeats it.
 Worktree::~Worktree() {
   const Limit grace{engine::Deadline::After(std::chrono::seconds(10))};
   if (!checkout_.empty()) {
-    Git(root_, {"worktree", "remove", "--force", "--force", checkout_}, grace).IgnoreError();
+    RunGit(root_, {"worktree", "remove", "--force", "--force", checkout_}, grace).IgnoreError();
   }
   if (!start_.empty()) {
     Reset(grace).IgnoreError();
@@ -68,12 +75,10 @@ Worktree::~Worktree() {
 
 absl::Status Worktree::Lock() {
   RETURN_IF_ERROR(CheckRepository(repository_));
-  if (std::error_code error; !fs::is_directory(repository_.directory, error)) {
-    return absl::FailedPreconditionError(repository_.directory + " is not a directory");
-  }
-  ASSIGN_OR_RETURN(
-      const std::string paths,
-      Git(repository_.directory, {"rev-parse", "--show-toplevel", "--absolute-git-dir"}, limit_));
+  ASSIGN_OR_RETURN(origin_, FindOrigin(repository_, limit_));
+  ASSIGN_OR_RETURN(const std::string paths,
+                   RunGit(repository_.directory,
+                          {"rev-parse", "--show-toplevel", "--absolute-git-dir"}, limit_));
   root_ = paths.substr(0, paths.find('\n'));
   git_directory_ = paths.substr(paths.find('\n') + 1);
   if (repository_.is_dedicated &&
@@ -98,19 +103,23 @@ absl::Status Worktree::Reset(const Limit& limit) const {
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(
-      Git(root_, {"checkout", "--force", "--no-track", "-B", repository_.base, start_, "--"}, limit)
+      RunGit(root_, {"checkout", "--force", "--no-track", "-B", repository_.base, start_, "--"},
+             limit)
           .status());
-  return Git(root_, {"clean", "-fd"}, limit).status();
+  return RunGit(root_, {"clean", "-fd"}, limit).status();
+}
+
+absl::StatusOr<std::string> Worktree::OnOrigin(std::vector<std::string> arguments) const {
+  return RunGitOnOrigin(repository_, origin_, std::move(arguments), limit_);
 }
 
 absl::Status Worktree::Fetch() {
   RETURN_IF_ERROR(Lock());
   if (repository_.base.empty()) {
     // A remote need not have a default branch; then the checkout's own commit is the base.
-    ASSIGN_OR_RETURN(const std::string head, Git(root_, {"ls-remote", "origin", "HEAD"}, limit_));
+    ASSIGN_OR_RETURN(const std::string head, OnOrigin({"ls-remote", "origin", "HEAD"}));
     start_ = head.empty() ? "HEAD" : head.substr(0, head.find('\t'));
-    return head.empty() ? absl::OkStatus()
-                        : Git(root_, {"fetch", "origin", "HEAD"}, limit_).status();
+    return head.empty() ? absl::OkStatus() : OnOrigin({"fetch", "origin", "HEAD"}).status();
   }
   const std::string branch = "refs/heads/" + repository_.base;
   start_ = "refs/remotes/origin/" + repository_.base;
@@ -121,13 +130,41 @@ absl::Status Worktree::Fetch() {
       fs::remove(git_directory_ / (name + ".lock"), error);
     }
   }
-  RETURN_IF_ERROR(Git(root_, {"fetch", "origin", "+" + branch + ":" + start_}, limit_).status());
+  RETURN_IF_ERROR(OnOrigin({"fetch", "origin", "+" + branch + ":" + start_}).status());
   return Reset(limit_);
+}
+
+absl::StatusOr<std::string> Worktree::BaseCommit() const {
+  return RunGit(root_, {"rev-parse", start_}, limit_);
+}
+
+absl::StatusOr<std::map<std::string, std::string>> Worktree::FetchUnmergedBranches() const {
+  const std::string copies = "refs/remotes/origin/halos/";
+  std::error_code error;
+  for (fs::recursive_directory_iterator file(git_directory_ / copies, error), end; file != end;
+       file.increment(error)) {
+    if (file->path().extension() == ".lock") {
+      fs::remove(file->path(), error);  // A git that was killed left it.
+    }
+  }
+  RETURN_IF_ERROR(
+      OnOrigin({"fetch", "--prune", "origin", "+refs/heads/halos/*:" + copies + "*"}).status());
+  ASSIGN_OR_RETURN(const std::string listed,
+                   RunGit(root_,
+                          {"for-each-ref", "--no-merged=" + start_,
+                           "--format=%(refname:lstrip=3) %(objectname)", copies},
+                          limit_));
+  std::map<std::string, std::string> branches;
+  std::istringstream input(listed);
+  for (std::string name, commit; input >> name >> commit;) {
+    branches[name] = commit;
+  }
+  return branches;
 }
 
 absl::StatusOr<std::string> Worktree::RemoteCommit(const std::string& branch) const {
   ASSIGN_OR_RETURN(const std::string listed,
-                   Git(root_, {"ls-remote", "origin", "refs/heads/" + branch}, limit_));
+                   OnOrigin({"ls-remote", "origin", "refs/heads/" + branch}));
   return listed.substr(0, listed.find('\t'));
 }
 
@@ -136,9 +173,10 @@ absl::Status Worktree::Stage(const PullRequest& request) {
   checkout_ = git_directory_ / "halo-proposal";
   std::error_code error;
   fs::remove_all(checkout_, error);
-  RETURN_IF_ERROR(
-      Git(root_, {"worktree", "add", "--force", "--force", "--detach", checkout_, start_}, limit_)
-          .status());
+  RETURN_IF_ERROR(RunGit(root_,
+                         {"worktree", "add", "--force", "--force", "--detach", checkout_, start_},
+                         limit_)
+                      .status());
   const fs::path policy =
       (checkout_ / fs::relative(repository_.directory, root_, error) / repository_.subdirectory)
           .lexically_normal();
@@ -154,38 +192,75 @@ absl::Status Worktree::Stage(const PullRequest& request) {
     add.push_back(":(literal)" + fs::relative(policy / change.path, checkout_, error).native());
   }
   RETURN_IF_ERROR(WriteChanges(policy, changes));
-  return Git(checkout_, add, limit_).status();
+  return RunGit(checkout_, add, limit_).status();
 }
 
 absl::StatusOr<std::string> Worktree::StagedDiff() const {
-  return Git(checkout_, {"diff", "--cached", "--no-color", "--no-ext-diff"}, limit_);
+  return RunGit(checkout_, {"diff", "--cached", "--no-color", "--no-ext-diff"}, limit_);
 }
 
-absl::StatusOr<bool> Worktree::HasStagedChange(const std::string& branch,
-                                               const std::string& commit) const {
-  RETURN_IF_ERROR(Git(root_, {"fetch", "origin", "refs/heads/" + branch}, limit_).status());
+absl::StatusOr<bool> Worktree::StagedRemovesSameLinesAs(const std::string& commit) const {
   ASSIGN_OR_RETURN(const std::string pushed,
-                   Git(checkout_, {"diff-tree", "-r", "--no-commit-id", commit}, limit_));
+                   RunGit(checkout_, {"diff-tree", "-p", commit}, limit_));
   ASSIGN_OR_RETURN(const std::string staged,
-                   Git(checkout_, {"diff-index", "--cached", "HEAD", "--"}, limit_));
+                   RunGit(checkout_, {"diff-index", "-p", "--cached", "HEAD", "--"}, limit_));
+  return RemovedLines(pushed) == RemovedLines(staged);
+}
+
+absl::StatusOr<bool> Worktree::BeginsWithStagedChange(const std::string& branch,
+                                                      const std::string& commit) const {
+  RETURN_IF_ERROR(OnOrigin({"fetch", "origin", "refs/heads/" + branch}).status());
+  ASSIGN_OR_RETURN(
+      const std::string commits,
+      RunGit(root_, {"rev-list", "--reverse", "--first-parent", start_ + ".." + commit}, limit_));
+  const std::string first = commits.empty() ? commit : commits.substr(0, commits.find('\n'));
+  ASSIGN_OR_RETURN(const std::string pushed,
+                   RunGit(checkout_, {"diff-tree", "-r", "--no-commit-id", first}, limit_));
+  ASSIGN_OR_RETURN(const std::string staged,
+                   RunGit(checkout_, {"diff-index", "--cached", "HEAD", "--"}, limit_));
   return pushed == staged;
 }
 
-absl::StatusOr<std::string> Worktree::SubjectOf(const std::string& commit) const {
-  return Git(root_, {"diff-tree", "--no-patch", "--format=%s", commit}, limit_);
+// An amended commit keeps its author and its message, but not the tree that the message names.
+absl::StatusOr<bool> Worktree::IsUntouched(const std::string& commit) const {
+  ASSIGN_OR_RETURN(
+      const std::string trees,
+      RunGit(root_,
+             {"log", "--no-show-signature", "--max-count=2",
+              "--format=%T %(trailers:key=Halo-Tree,valueonly)", start_ + ".." + commit},
+             limit_));
+  const std::string tree = trees.substr(0, trees.find(' '));
+  return GUARD("proposals.untouched", trees == tree + " " + tree);
+}
+
+absl::StatusOr<bool> Worktree::ConflictsWithBase(const std::string& commit) const {
+  ASSIGN_OR_RETURN(const std::string missed,
+                   RunGit(root_, {"rev-list", "--max-count=1", commit + ".." + start_}, limit_));
+  if (missed.empty() ||
+      RunGit(root_, {"merge-tree", "--write-tree", start_, commit}, limit_).ok()) {
+    return false;
+  }
+  RETURN_IF_ERROR(limit_.Check());
+  return true;
 }
 
 absl::Status Worktree::CommitAndPush(const std::string& subject, const std::string& branch,
                                      const std::string& seen) const {
-  std::vector<std::string> commit = {"commit", "--message", subject};
-  if (!Git(root_, {"var", "GIT_AUTHOR_IDENT"}, limit_).ok()) {
+  ASSIGN_OR_RETURN(const std::string tree, RunGit(checkout_, {"write-tree"}, limit_));
+  std::vector<std::string> commit = {"-c", "maintenance.auto=false", "commit", "--message",
+                                     subject + "\n\nHalo-Tree: " + tree};
+  if (!RunGit(root_, {"var", "GIT_AUTHOR_IDENT"}, limit_).ok()) {
     commit.insert(commit.begin(), {"-c", "user.name=Halo", "-c", "user.email=halo@localhost"});
   }
-  RETURN_IF_ERROR(Git(checkout_, commit, limit_).status());
-  ASSIGN_OR_RETURN(const std::string head, Git(checkout_, {"rev-parse", "HEAD"}, limit_));
+  RETURN_IF_ERROR(RunGit(checkout_, commit, limit_).status());
+  ASSIGN_OR_RETURN(const std::string head, RunGit(checkout_, {"rev-parse", "HEAD"}, limit_));
+  return Push(head, branch, seen);
+}
+
+absl::Status Worktree::Push(const std::string& commit, const std::string& branch,
+                            const std::string& seen) const {
   const std::string ref = "refs/heads/" + branch;
-  return Git(root_, {"push", "--force-with-lease=" + ref + ":" + seen, "origin", head + ":" + ref},
-             limit_)
+  return OnOrigin({"push", "--force-with-lease=" + ref + ":" + seen, "origin", commit + ":" + ref})
       .status();
 }
 
