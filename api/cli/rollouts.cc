@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/cli/forge_flags.h"
 #include "api/cli/local_policy.h"
 #include "api/cli/nouns.h"
 #include "api/cli/patch.h"
@@ -43,6 +44,7 @@ struct MoveFlags : RolloutFlags {
   rollouts::Verb verb = rollouts::Verb::kAdvance;
   std::string reason;
   std::string base;
+  proposals::ForgeSettings forge;
   bool dry_run = false;
   bool force = false;
 };
@@ -422,7 +424,8 @@ absl::StatusOr<std::string> ProposeMove(const MoveFlags& flags, const CheckedMov
       .check_base =
           [&](const std::string& base) { return CheckMoveOnBase(flags, checked.move, base); },
       .must_be_open = true};
-  return proposals::OpenPullRequest({.directory = flags.directory, .base = flags.base}, request);
+  return proposals::OpenPullRequest(
+      {.directory = flags.directory, .base = flags.base, .forge = flags.forge}, request);
 }
 
 absl::StatusOr<std::string> PatchOfMove(const MoveFlags& flags, const CheckedMove& checked) {
@@ -447,7 +450,7 @@ void PrintMove(const JsonValue& result, std::ostream& out) {
   }
 }
 
-// Opens a pull request with git and gh, and leaves the user's checkout as it is.
+// Opens a pull request, and leaves the user's checkout as it is.
 absl::Status RolloutMove(const MoveFlags& flags, Format format, std::ostream& out) {
   if (engine::Trim(flags.reason, " \t\r\n").empty() || flags.reason.size() > 1000) {
     return absl::InvalidArgumentError("--reason must have 1 to 1000 bytes");
@@ -467,6 +470,7 @@ MoveFlags& BindMove(Command& command) {
   auto& flags = BindDocument(command, RolloutMove);
   command.Add("--reason", &flags.reason, "the reason for the pull request", {.required = true});
   command.Add("--base", &flags.base, "the base branch (the default branch of origin)");
+  AddForgeFlags(command, flags.forge);
   command.Add("--dry-run", &flags.dry_run, "print the diff and open nothing");
   return flags;
 }

@@ -47,6 +47,10 @@ class Uplink::Channel {
     return static_cast<int>(status);
   }
 
+  void UseMethod(const char* method) {
+    curl_easy_setopt(curl_.get(), CURLOPT_CUSTOMREQUEST, method);
+  }
+
   absl::Status Connect(const TransferRequest& request) {
     curl_easy_setopt(curl_.get(), CURLOPT_CONNECT_ONLY, 1L);
     curl_easy_setopt(curl_.get(), CURLOPT_SSL_ENABLE_ALPN, 0L);
@@ -167,6 +171,14 @@ absl::StatusOr<TransferAnswer> Uplink::Fetch(const TransferRequest& request) {
   RETURN_IF_ERROR(status.status());
   channel_ = std::move(channel);
   return TransferAnswer{*status, std::move(body.text)};
+}
+
+absl::StatusOr<TransferAnswer> Uplink::Call(const char* method, const TransferRequest& request) {
+  channel_ = std::make_unique<Channel>(*this);
+  channel_->UseMethod(method);
+  absl::StatusOr<TransferAnswer> answer = Fetch(request);
+  channel_.reset();
+  return answer;
 }
 
 absl::Status Uplink::Write(const TransferRequest& request) {

@@ -23,6 +23,8 @@ class Uplink {
   absl::StatusOr<int> Post(const TransferRequest& request);
   // Returns the status and the body of the answer, which may have `max_answer_bytes`.
   absl::StatusOr<TransferAnswer> Fetch(const TransferRequest& request);
+  // The same with any method, on a connection of its own.
+  absl::StatusOr<TransferAnswer> Call(const char* method, const TransferRequest& request);
   // Writes the body as it is to a TLS connection, and waits until the server's machine has
   // acknowledged it. The URL is `https://HOST:PORT`.
   absl::Status Write(const TransferRequest& request);

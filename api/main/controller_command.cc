@@ -7,6 +7,7 @@
 #include "api/control/controller/leader.h"
 #include "api/control/controller/options.h"
 #include "api/main/signals.h"
+#include "api/policy/proposals/forge_check.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 #include "engine/file/file.h"
@@ -94,6 +95,7 @@ absl::Status ControllerRun(const ControllerFlags& flags, Format format, std::ost
   if (!setup.forge && !flags.no_pr) {
     engine::Log(engine::Severity::kWarning, "no pull request is opened without --policy-repo-dir");
   }
+  const proposals::ForgeCheckAtStart forge_check(options.Clone(flags.directory));
   controller::Controller runner(std::move(setup));
   absl::Status status;
   if (flags.once) {

@@ -18,6 +18,7 @@ subdir('rollouts')
 policy_actions_lib = static_library('policy_actions',
   evidence_sources, proposals_sources, rollouts_sources,
   override_options: quick_to_compile, include_directories: root_inc,
-  dependencies: [pch_dep, http_client_dep, policy_dep, projections_dep, re2_dep, yaml_dep])
+  dependencies: [pch_dep, http_client_dep, identity_dep, policy_dep, projections_dep, re2_dep,
+                 yaml_dep])
 policy_actions_dep = declare_dependency(link_with: policy_actions_lib,
   dependencies: [policy_dep, projections_dep])

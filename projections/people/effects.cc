@@ -65,7 +65,7 @@ engine::RecordDraft Effects::Draft(const RequestedEffect& effect,
   const auto text = [&body](const std::string& value) { return body.CreateString(value); };
   const auto record = schemas::CreateEffect(
       body, text(effect.id), text(effect.kind), text(effect.target), text(effect.state),
-      text(effect.subject), text(effect.is_pending() ? effect.work : ""), effect.attempts,
+      text(effect.subject), text(effect.state == "abandoned" ? "" : effect.work), effect.attempts,
       text(effect.last_error), text(effect.url), effect.created_at.micros, effect.retry_at.micros,
       effect.done_at.micros, context.clock.micros + kEffectRetention.count());
   return DraftPut(kStream, effect.id, PositionOf(Lookup<EffectTable>(effect.id)),

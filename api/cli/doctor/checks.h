@@ -46,6 +46,9 @@ void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& fin
 // files.cc
 void CheckFiles(const DoctorFlags& flags, Findings& findings);
 
+// forge.cc
+void CheckForges(const DoctorFlags& flags, Findings& findings);
+
 // issuers.cc. `portal` is null without --portal-config.
 void CheckLogin(const policy::Policy& policy, const Portal* portal, Findings& findings);
 void CheckWorkloadIssuers(const policy::Policy& policy, const Portal& portal, Findings& findings);

@@ -6,6 +6,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/doctor/checks.h"
+#include "api/cli/forge_flags.h"
 #include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
@@ -30,6 +31,7 @@ constexpr std::pair<const char*, const char*> kAreas[] = {
     {"certificates", "--cert-file, or --server with an https URL"},
     {"policy", "--policy-dir, or a --server that has a policy"},
     {"portal", ""},
+    {"forge", ""},
     {"login", "--policy-dir with identity.issuer"},
     {"workloads", "--policy-dir with workloads.issuers"},
     {"releases", "--policy-dir with rings, and --portal-config with a registry"},
@@ -117,7 +119,7 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
   }
   if (flags.servers.empty() && flags.cert_files.empty() &&
       (store.data_dir + store.database_url_file + flags.policy_dir + flags.portal_config +
-       flags.audit_config)
+       flags.audit_config + flags.repo_directory)
           .empty()) {
     if (std::error_code error; !std::filesystem::exists("halo-data", error)) {
       return absl::InvalidArgumentError("name --server, --data-dir or --database-url-file");
@@ -139,6 +141,7 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
     doctor::CheckServer(url, flags, findings);
   }
   doctor::CheckFiles(flags, findings);
+  doctor::CheckForges(flags, findings);
   doctor::CheckPoliciesAgree(findings);
   const JsonArray list = doctor::WorstFirst(findings);
   const auto failures = std::ranges::count_if(
@@ -167,6 +170,11 @@ void AddDoctorCommand(Command& halo) {
   doctor.Add("--portal-config", &flags.portal_config,
              "the server's file with the registry and the client's secret",
              {.variable = "HALO_PORTAL_CONFIG"});
+  doctor.Add("--policy-repo-dir", &flags.repo_directory, "the controller's clone",
+             {.variable = "HALO_POLICY_REPO_DIR"});
+  doctor.Add("--policy-repo-base", &flags.repo_base, "the base of its pull requests (main)",
+             {.variable = "HALO_POLICY_REPO_BASE"});
+  AddForgeFlags(doctor, flags.forge);
   doctor.Add("--audit-config", &flags.audit_config, "the file with the audit's sinks",
              {.variable = "HALO_AUDIT_CONFIG"});
   doctor.Add("--cert-file", &flags.cert_files, "a certificate in PEM; repeat it for more",

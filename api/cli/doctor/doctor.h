@@ -3,6 +3,7 @@
 #pragma once
 
 #include "api/cli/commands.h"
+#include "api/policy/proposals/forge_settings.h"
 
 namespace api::cli {
 
@@ -12,6 +13,9 @@ struct DoctorFlags {
   StorageFlags store;
   std::string policy_dir;
   std::string portal_config;
+  std::string repo_directory;
+  std::string repo_base = "main";
+  proposals::ForgeSettings forge;
   std::string audit_config;
   std::vector<std::string> cert_files;
 };

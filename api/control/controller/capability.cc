@@ -2,6 +2,7 @@
 
 #include "api/control/controller/leader.h"
 #include "api/control/shared/parts.h"
+#include "api/policy/proposals/forge_check.h"
 
 namespace api {
 namespace {
@@ -47,6 +48,7 @@ absl::Status ControllerCapability::Install(Host& host, const SharedParts& shared
       .policy_directory = watcher == nullptr ? "" : watcher->directory(),
       .verdicts_file = shared.evidence.verdicts_file};
   RETURN_IF_ERROR(options.Apply(setup));
+  host.Keep<proposals::ForgeCheckAtStart>(options.Clone(setup.policy_directory));
   auto& runner = host.Keep<controller::Controller>(std::move(setup));
   const auto tick = [&runner, watcher](controller::TermStore& store) {
     const auto accepted = watcher == nullptr ? nullptr : watcher->Get().good;

@@ -6,12 +6,8 @@ namespace api {
 
 absl::Status InstallRequests(Host& host, const Portal& portal, const policy::Watcher* watcher,
                              Provisioning provisioning) {
-  const proposals::Repository repository{
-      .directory = portal.policy_repo_dir,
-      .base = portal.policy_base,
-      .is_dedicated = true,
-      .subdirectory = portal.policy_subdir,
-      .served_directory = watcher == nullptr ? "" : watcher->directory()};
+  const proposals::Repository repository =
+      CloneOf(portal, watcher == nullptr ? "" : watcher->directory());
   if (!repository.directory.empty()) {
     RETURN_IF_ERROR(CheckRepository(repository));
   }

@@ -18,6 +18,8 @@ halo:
   # Ed25519 keys in PEM, for the head of the audit log and for the credentials of workloads.
   auditSigningKey: {existingSecret: "", key: signing-key}
   workloadKey: {existingSecret: "", key: signing-key}
+  # The token for pull requests, and the forge's kind and URL if the repository's URL does not tell.
+  forge: {existingSecret: "", key: token, kind: "", url: ""}
   # The URL of the same database without the pooler, for leases, wake-ups and migrations.
   directDatabase: {existingSecret: "", key: url}
 

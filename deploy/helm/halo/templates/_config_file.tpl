@@ -71,6 +71,9 @@
     {{- $_ := set $portal "policyRepoDir" $clone.directory -}}
     {{- $_ = set $portal "policySubdir" $clone.subdir -}}
     {{- $_ = set $portal "policyBase" $clone.base -}}
+    {{- if .halo.forge.existingSecret -}}
+      {{- $_ = merge $portal (dict "forge" .halo.forge.kind "forgeURL" .halo.forge.url "forgeTokenFile" "/secrets/forge-token") -}}
+    {{- end -}}
   {{- end -}}
   {{- with $portal -}}{{- toPrettyJson . -}}{{- end -}}
 {{- end -}}

@@ -12,6 +12,7 @@
         (list "scim-tokens" $own.scimTokens "key" "scim-token-sha256-file")
         (list "audit-signing-key" $own.auditSigningKey "key" "audit-signing-key-file")
         (list "workload-key" $own.workloadKey "key" "workload-key-file")
+        (list "forge-token" $own.forge "key" "")
         (list "direct-database-url" $own.directDatabase "key" "direct-database-url-file") -}}
   {{- range list "killswitch" "posture" "budget" "directory" "dlp" -}}
     {{- $rows = append $rows (list (print "gateway-" . "-token") $s.gatewayTokens . (print "gateway-" . "-token-file")) -}}
@@ -96,6 +97,11 @@ clickhouse-database: {{ toJson $c.clickhouse.database }}
 policy-repo-dir: {{ $clone.directory }}
 policy-repo-subdir: {{ quote $clone.subdir }}
 policy-repo-base: {{ quote $clone.base }}
+  {{- if .halo.forge.existingSecret }}
+forge: {{ toJson .halo.forge.kind }}
+forge-url: {{ toJson .halo.forge.url }}
+forge-token-file: /secrets/forge-token
+  {{- end }}
 {{- end }}
 {{- end -}}
 
