@@ -60,6 +60,31 @@ struct Contrast {
     return (control.squares + treatment.squares + between) / (count - 1);
   }
 
+  // Returns the variance of one sample. If all are equal, a sample might still have been 0.
+  Wide Spread() const { return JointVariance() > 0 ? JointVariance() : Squared(control.mean); }
+
+  // Each arm's own variance is too small while the arm has not met a rare value.
+  Wide CautiousVariance() const {
+    // A small arm varies at least as much as both arms do together.
+    const Wide pooled = (control.squares + treatment.squares) /
+                        (control.count + treatment.count - 2) *
+                        (1 / control.count + 1 / treatment.count);
+    // The next unit of each arm might be like those of the other arm.
+    const Wide one_unit = (JointVariance() > 0 ? Squared(difference) : Spread()) *
+                          (1 / Squared(control.count) + 1 / Squared(treatment.count));
+    const Wide larger =
+        GUARD_AGAINST("evidence.pooled-variance", pooled > own_variance) ? pooled : own_variance;
+    return GUARD_AGAINST("evidence.no-variance", one_unit > larger) ? one_unit : larger;
+  }
+
+  // These two are for the treatment's mean minus `factor` times the control's.
+  Wide OwnVarianceWith(Wide factor) const {
+    return treatment.variance_of_mean() + Squared(factor) * control.variance_of_mean();
+  }
+  Wide VarianceWith(Wide factor) const {
+    return OwnVarianceWith(factor) + (variance - own_variance);
+  }
+
   Comparison Result(Wide p_value, Wide half_width, double alpha) const {
     return {Narrowed(difference), Narrowed(std::min<Wide>(p_value, 1)),
             Estimate{Narrowed(difference), Narrowed(difference - half_width),
@@ -70,7 +95,8 @@ struct Contrast {
   Moments control;
   Moments treatment;
   Wide difference = treatment.mean - control.mean;
-  Wide variance = control.variance_of_mean() + treatment.variance_of_mean();
+  Wide own_variance = OwnVarianceWith(1);
+  Wide variance = CautiousVariance();
 };
 
 // `prior` is the variance of the normal mixture of the mSPRT.
@@ -81,6 +107,38 @@ Wide SequentialHalfWidth(Wide variance, Wide prior, Wide alpha) {
   return std::sqrt(variance) * std::sqrt(1 + variance / prior) *
          std::sqrt(std::log1p(prior / variance) - 2 * std::log(alpha));
 }
+
+// The prior of a difference has 0.2 standard deviations.
+constexpr Wide kPriorShare = 0.04L;
+
+// Compares a regression with a limit through a difference of the means. The interval of their ratio
+// widens with the regression, so by itself it would be slowest to show the worst harm.
+struct LimitTest {
+  // Returns 1 if the regression lies above `limit`, -1 if it lies below, and otherwise 0.
+  int SideOf(Wide limit) const {
+    const Wide base = contrast.control.mean;
+    const Wide gap = harm_sign * contrast.difference - limit * std::abs(base);
+    const Wide variance = contrast.VarianceWith(1 + harm_sign * (base > 0 ? limit : -limit));
+    if (std::abs(gap) <= SequentialHalfWidth(variance, kPriorShare * contrast.Spread(), alpha)) {
+      return 0;
+    }
+    return gap > 0 ? 1 : -1;
+  }
+
+  // Moves a limit that has a side towards the regression, as far as it keeps that side.
+  Wide Tighten(Wide limit, Wide regression) const {
+    const int side = SideOf(limit);
+    for (int i = 0; i < 50; ++i) {
+      const Wide middle = (limit + regression) / 2;
+      (SideOf(middle) == side ? limit : regression) = middle;
+    }
+    return limit;
+  }
+
+  const Contrast& contrast;
+  Wide harm_sign;
+  Wide alpha;
+};
 
 Wide LogGamma(Wide number) {
   int sign = 0;
@@ -132,10 +190,10 @@ Wide StudentCriticalValue(Wide alpha, Wide freedom) {
 Comparison SequentialTest(const Arms& arms, double alpha) {
   const Contrast contrast(arms);
   const Wide variance = contrast.variance;
-  if (variance == 0) {
-    return {Narrowed(contrast.difference), 1};
+  if (contrast.JointVariance() == 0) {
+    return {};
   }
-  const Wide prior = 0.04L * contrast.JointVariance();
+  const Wide prior = kPriorShare * contrast.JointVariance();
   const Wide exponent = prior / (variance + prior) * Squared(contrast.difference) / (2 * variance);
   return contrast.Result(std::sqrt(1 + prior / variance) * std::exp(-exponent),
                          SequentialHalfWidth(variance, prior, alpha), alpha);
@@ -143,11 +201,12 @@ Comparison SequentialTest(const Arms& arms, double alpha) {
 
 Comparison WelchTest(const Arms& arms, double alpha) {
   const Contrast contrast(arms);
-  if (contrast.variance == 0) {
-    return {Narrowed(contrast.difference), contrast.difference == 0 ? 1.0 : 0.0};
+  if (contrast.JointVariance() == 0) {
+    return {};
   }
   const auto share = [&contrast](const Moments& arm) {
-    return Squared(arm.variance_of_mean() / contrast.variance) / (arm.count - 1);
+    const Wide own = contrast.own_variance;
+    return Squared(own > 0 ? arm.variance_of_mean() / own : 0.5L) / (arm.count - 1);
   };
   const Wide freedom = 1 / (share(contrast.control) + share(contrast.treatment));
   const Wide error = std::sqrt(contrast.variance);
@@ -164,32 +223,43 @@ GuardrailResult GuardrailTest(const Arms& arms, bool more_is_better, double max_
   const Contrast contrast(arms);
   const Wide base = contrast.control.mean;
   Wide regression = more_is_better ? -contrast.difference : contrast.difference;
-  Wide width = 0;
+  Wide lower = regression;
+  Wide upper = regression;
   bool fails = false;
   bool passes = false;
   result.is_absolute = base == 0;
   if (result.is_absolute) {
-    width = SequentialHalfWidth(contrast.variance, contrast.JointVariance(), alpha);
-    fails = regression - width > 0;
-    passes = regression + width <= 0 && max_regression > 0;
+    const Wide width = SequentialHalfWidth(contrast.variance, contrast.JointVariance(), alpha);
+    lower -= width;
+    upper += width;
+    fails = lower > 0;
+    passes = upper <= 0 && max_regression > 0;
   } else {
     regression /= std::abs(base);
-    const Wide variance =
-        (contrast.treatment.variance_of_mean() +
-         Squared(contrast.treatment.mean / base) * contrast.control.variance_of_mean()) /
-        Squared(base);
-    width =
-        SequentialHalfWidth(variance, Squared(max_regression > 0 ? max_regression : 0.05), alpha);
-    const bool has_interval = GUARD("evidence.no-variance", variance > 0);
-    fails = has_interval && regression - width > max_regression;
-    passes = has_interval && regression + width < max_regression;
+    lower = upper = regression;
+    const Wide ratio = contrast.treatment.mean / base;
+    if (GUARD("evidence.ratio-varies", contrast.OwnVarianceWith(ratio) > 0)) {
+      const Wide prior = Squared(max_regression > 0 ? max_regression : 0.05);
+      const Wide width =
+          SequentialHalfWidth(contrast.VarianceWith(ratio) / Squared(base), prior, alpha);
+      lower -= width;
+      upper += width;
+      fails = lower > max_regression;
+      passes = upper < max_regression;
+    }
+    const LimitTest test{contrast, more_is_better ? -1.0L : 1.0L, alpha / 2};
+    const int side = fails || passes ? 0 : test.SideOf(max_regression);
+    if (GUARD_AGAINST("evidence.large-regression", side != 0)) {
+      (side > 0 ? fails : passes) = true;
+      (side > 0 ? lower : upper) = test.Tighten(max_regression, regression);
+    }
   }
   if (fails || passes) {
     result.status = fails ? kFail : kPass;
   }
   result.regression = Narrowed(regression);
-  result.lower = Narrowed(regression - width);
-  result.upper = Narrowed(regression + width);
+  result.lower = Narrowed(lower);
+  result.upper = Narrowed(upper);
   return result;
 }
 

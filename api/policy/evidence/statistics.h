@@ -30,7 +30,7 @@ struct Estimate {
 struct Comparison {
   double effect = 0;
   double p_value = 1;
-  std::optional<Estimate> estimate = {};  // It is empty if neither arm varies.
+  std::optional<Estimate> estimate = {};  // It is empty if all samples are equal.
 };
 
 // REQUIRES: two samples in each arm, and 0 < alpha < 1.

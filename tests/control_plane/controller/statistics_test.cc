@@ -25,16 +25,42 @@ TEST(StatisticsTest, BothMethodsGiveAnInterval) {
 }
 
 TEST(StatisticsTest, ConstantArmsHaveNoVariance) {
-  const evidence::Arms arms{Repeated({0.1}, 30'000), Repeated({0.2}, 30'000)};
-  EXPECT_EQ(evidence::SequentialTest(arms, 0.05).p_value, 1);
-  EXPECT_EQ(evidence::WelchTest(arms, 0.05).p_value, 0);
-  EXPECT_EQ(evidence::WelchTest({arms.control, {0.1, 0.1}}, 0.05).p_value, 1);
-  const evidence::GuardrailResult result = evidence::GuardrailTest(arms, false, 0.05, 0.05);
-  EXPECT_EQ(result.status, "inconclusive");
-  EXPECT_TRUE(result.regression == 1 && result.lower == 1 && result.upper == 1);
-  EXPECT_EQ(evidence::GuardrailTest({{0, 0}, {1, 1}}, false, 0.05, 0.05).status, "fail");
-  EXPECT_EQ(evidence::GuardrailTest({{0, 0}, {1, 1}}, true, 0.05, 0.05).status, "pass");
+  for (const auto test : {evidence::WelchTest, evidence::SequentialTest}) {
+    EXPECT_LT(test({Repeated({0}, 200), Repeated({1}, 200)}, 0.05).p_value, 1e-9);
+    EXPECT_GT(test({{0, 0}, {1, 1}}, 0.05).p_value, 0.05);
+    EXPECT_EQ(test({Repeated({0.1}, 30'000), {0.1, 0.1}}, 0.05).p_value, 1);
+  }
+  const auto status = [](double control, double treatment, int units) {
+    const evidence::Arms arms{Repeated({control}, units), Repeated({treatment}, units)};
+    return evidence::GuardrailTest(arms, false, 0.05, 0.05).status;
+  };
+  for (const auto& [control, treatment] : {std::pair(0.0, 1.0), {0.1, 0.2}, {-2, -1}}) {
+    EXPECT_EQ(status(control, treatment, 2), "inconclusive") << control;
+    EXPECT_EQ(status(control, treatment, 200), "fail") << control;
+  }
+  for (const auto& [control, treatment] : {std::pair(1.0, 0.0), {1, 1}, {0, -1}}) {
+    EXPECT_EQ(status(control, treatment, 2), "inconclusive") << treatment;
+    EXPECT_EQ(status(control, treatment, 200), "pass") << treatment;
+  }
   EXPECT_EQ(evidence::GuardrailTest({{0, 0}, {1}}, false, 0.05, 0.05).status, "inconclusive");
+}
+
+TEST(StatisticsTest, AnArmWithoutErrorsPassesOnlyWithEnoughUnits) {
+  const auto status = [](int times) {
+    const evidence::Arms arms{Repeated({0, 0, 0, 1}, times), Repeated({0}, 4 * times)};
+    return evidence::GuardrailTest(arms, false, 0.05, 0.05).status;
+  };
+  EXPECT_EQ(status(2), "inconclusive");
+  EXPECT_EQ(status(50), "pass");
+}
+
+TEST(StatisticsTest, ALargeRegressionFailsAlthoughTheControlHasFewErrors) {
+  evidence::Arms arms{Repeated({0}, 199), Repeated({1}, 200)};
+  arms.control.push_back(1);
+  const evidence::GuardrailResult result = evidence::GuardrailTest(arms, false, 0.05, 0.05);
+  EXPECT_EQ(result.status, "fail");
+  EXPECT_NEAR(result.regression, 199, 1e-9);
+  EXPECT_TRUE(result.lower > 10 && result.lower < 100) << result.lower;
 }
 
 TEST(StatisticsTest, HugeAndTinySamplesGiveTheSameResults) {
