@@ -7,14 +7,18 @@
 #include "api/cli/local_policy.h"
 #include "api/cli/nouns.h"
 #include "api/cli/report.h"
+#include "api/cli/storage.h"
 #include "api/cli/terminal.h"
 #include "api/policy/evidence/evaluate.h"
+#include "api/policy/evidence/run.h"
 #include "api/policy/evidence/verdicts_file.h"
 #include "api/policy/proposals/policy_edit.h"
 #include "api/policy/views.h"
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/follower.h"
+#include "projections/all.h"
 
 namespace api::cli {
 namespace {
@@ -25,6 +29,8 @@ struct ExperimentFlags : PolicyFlags {
   std::string status;
   std::string verdicts_file;
   evidence::ClickHouseOptions clickhouse;
+  std::string data_dir;
+  std::string since;
 };
 
 JsonValue ExperimentJson(const policy::Experiment& experiment,
@@ -34,13 +40,58 @@ JsonValue ExperimentJson(const policy::Experiment& experiment,
   return WrittenJson([&](JsonWriter& json) { WriteExperiment(experiment, json, verdict); });
 }
 
-absl::StatusOr<policy::Experiment> LoadExperiment(const ExperimentFlags& flags) {
-  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
-  const policy::Experiment* experiment = loaded->FindExperiment(flags.name);
+absl::StatusOr<policy::Experiment> ExperimentNamed(const std::string& name,
+                                                   const policy::Policy& org) {
+  const policy::Experiment* experiment = org.FindExperiment(name);
   if (experiment == nullptr) {
-    return absl::NotFoundError("the policy has no experiment " + flags.name);
+    return absl::NotFoundError("the policy has no experiment " + name);
   }
   return *experiment;
+}
+
+absl::StatusOr<policy::Experiment> LoadExperiment(const ExperimentFlags& flags) {
+  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
+  return ExperimentNamed(flags.name, *loaded);
+}
+
+absl::StatusOr<std::optional<evidence::ExperimentRun>> RecordedRun(const ExperimentFlags& flags) {
+  if (!flags.server.url.empty()) {
+    ASSIGN_OR_RETURN(const std::string name, PathSegment(flags.name));
+    ASSIGN_OR_RETURN(const JsonValue view,
+                     HavingMember("variants", CallServer(flags.server, "experiments/" + name)));
+    if (const JsonValue& run = ValueAt(view, "run"); run.is_object()) {
+      return evidence::ExperimentRun::From(run);
+    }
+  } else if (!flags.data_dir.empty()) {
+    ASSIGN_OR_RETURN(const auto store, OpenStore({flags.data_dir, ""}));
+    engine::Follower follower(projections::MainProjections());
+    RETURN_IF_ERROR(follower.Replay(store->journal(), std::nullopt, engine::Deadline::Infinite()));
+    return evidence::ExperimentRun::In(*follower.view(), flags.name);
+  }
+  return std::nullopt;
+}
+
+// Returns nothing if all rows count.
+absl::StatusOr<std::optional<engine::Timestamp>> StartOfAnalysis(
+    const ExperimentFlags& flags, const policy::Policy& org, const policy::Experiment& experiment) {
+  if (!flags.since.empty()) {
+    const auto since = engine::ParseTimestamp(flags.since);
+    if (!since) {
+      return absl::InvalidArgumentError("--since must be a time such as 2026-10-22T09:00:00Z");
+    }
+    return since;
+  }
+  ASSIGN_OR_RETURN(const auto run, RecordedRun(flags));
+  if (!run) {
+    return std::nullopt;
+  }
+  if (run->treatment != evidence::TreatmentDigest(org, experiment) ||
+      (run->has_ended && experiment.status == "running")) {
+    return absl::FailedPreconditionError("the controller has not seen this run of experiment " +
+                                         flags.name +
+                                         "; wait for its next tick, or give --since instead");
+  }
+  return run->since;
 }
 
 bool MayChangeStatus(const std::string& from, const std::string& to) {
@@ -103,6 +154,7 @@ void PrintVerdict(const JsonValue& row, std::ostream& out) {
        {"samples", absl::StrFormat("%s %s, %s %s", Cell(row, "control"), Cell(row, "nControl"),
                                    Cell(row, "treatment"), Cell(row, "nTreatment"))},
        {"effect", ValueAt(row, "primary").is_null() ? "" : effect},
+       {"rows", TextAt(row, "since").empty() ? "all" : "since " + Cell(row, "since")},
        {"evaluated", Cell(row, "evaluatedAt")}},
       out);
   if (const JsonArray& guardrails = ListAt(row, "guardrails"); !guardrails.empty()) {
@@ -171,8 +223,10 @@ absl::Status ExperimentShow(const ExperimentFlags& flags, Format format, std::os
 
 // Evaluates the experiment once, whatever its status, and acts on nothing.
 absl::Status ExperimentAnalyze(const ExperimentFlags& flags, Format format, std::ostream& out) {
-  ASSIGN_OR_RETURN(const policy::Experiment experiment, LoadExperiment(flags));
-  ASSIGN_OR_RETURN(const evidence::Plan plan, evidence::PlanOf(experiment));
+  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
+  ASSIGN_OR_RETURN(const policy::Experiment experiment, ExperimentNamed(flags.name, *loaded));
+  ASSIGN_OR_RETURN(evidence::Plan plan, evidence::PlanOf(experiment));
+  ASSIGN_OR_RETURN(plan.since, StartOfAnalysis(flags, *loaded, experiment));
   ASSIGN_OR_RETURN(const auto source, evidence::OpenClickHouse(flags.clickhouse));
   ASSIGN_OR_RETURN(const evidence::Report report,
                    evidence::Evaluate(plan, *source, engine::SystemClock().Now()));
@@ -236,6 +290,12 @@ void AddExperimentCommands(Command& halo) {
   auto& analysis = BindDocument(analyze, ExperimentAnalyze);
   AddClickHouseFlags(analyze, analysis.clickhouse);
   analyze.Add("--verdicts-file", &analysis.verdicts_file, "a JSON file that gets the verdict");
+  AddServerFlags(analyze, analysis.server).help =
+      "count only the run that this server has recorded; set HALO_TOKEN or HALO_SESSION";
+  analyze.Add("--data-dir", &analysis.data_dir, "count only the run in this data directory",
+              {.excludes = {"--server"}});
+  analyze.Add("--since", &analysis.since, "count only rows from this RFC 3339 time on",
+              {.excludes = {"--server", "--data-dir"}});
   const auto add_verb = [&exp](const std::string& verb, const std::string& status) {
     Command& command = exp.AddCommand(verb, "set the status to " + status + " in the YAML file",
                                       "halo exp " + verb + " opus-canary");

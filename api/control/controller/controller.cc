@@ -60,17 +60,10 @@ void Round::Run(Tick& tick, engine::Deadline tick_end, const FailureSink& fail) 
   }
 }
 
-// An active rollout judges its experiment itself.
-policy::Names ExperimentsToJudge(const policy::Policy& org) {
-  policy::NameSet backing;
-  for (const policy::Document& rollout : org.rollouts) {
-    if (TextAt(rollout.json, "status") == "active") {
-      backing.insert(TextAt(rollout.json, "experiment"));
-    }
-  }
+policy::Names RunningExperimentsOf(const policy::Policy& org) {
   policy::Names names;
   for (const auto& [name, index] : org.index.experiments) {
-    if (org.experiments[index].status == "running" && !backing.contains(name)) {
+    if (org.experiments[index].status == "running") {
       names.push_back(name);
     }
   }
@@ -109,12 +102,15 @@ absl::Status Controller::JudgeAndDeliver(TermStore& store, const policy::Policy&
   Outbox outbox(setup_, records, policy.digest, std::move(entries), unrecorded_);
   Tick tick{setup_, policy, records, outbox};
 
-  Round experiments{"experiment", ExperimentsToJudge(policy), experiments_end, TickExperiment};
+  Round experiments{"experiment", RunningExperimentsOf(policy), experiments_end, TickExperiment};
   Round rollouts{"rollout", {}, rollouts_end, TickRollout};
   for (const auto& [name, index] : policy.index.rollouts) {
     rollouts.names.push_back(name);
+    if (const JsonValue& json = policy.rollouts[index].json; TextAt(json, "status") == "active") {
+      tick.active_rollouts[TextAt(json, "experiment")].push_back(name);
+    }
   }
-  fail("ended experiments", ForgetEndedRuns(tick));
+  fail("runs of experiments", FollowRuns(tick));
   experiments.Run(tick, end, fail);
   rollouts.Run(tick, end, fail);
   records.Flush();

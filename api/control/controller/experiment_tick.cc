@@ -85,24 +85,100 @@ absl::Status FinishRollback(Tick& tick, const policy::Experiment& experiment,
   return ReactToReport(tick, experiment, report);
 }
 
+// `removals` remove all actions of the experiment, which may have left the policy.
+absl::Status FollowRun(Tick& tick, const std::string& name, Writes removals) {
+  using evidence::ExperimentRun;
+  ASSIGN_OR_RETURN(const auto recorded, ExperimentRun::In(tick.records.view(), name));
+  ExperimentRun run = recorded.value_or(ExperimentRun());
+  run.has_ended = true;
+  if (const policy::Experiment* experiment = tick.policy.FindExperiment(name)) {
+    run = NextRun(recorded, tick.policy, *experiment, tick.setup.clock->Now());
+  }
+  const bool has_changed = recorded && run != *recorded;
+  Writes writes;
+  if (GUARD_AGAINST("controller.forgets", run.has_ended || has_changed)) {
+    writes = std::move(removals);
+  }
+  Write write{Stream::kControllerState, {evidence::kRunKind, name}, CanonicalJson(run.ToJson())};
+  if (has_changed) {
+    writes.push_back(std::move(write));
+  } else if (!recorded && engine::CheckDocumentId(write.id).ok()) {
+    tick.records.Defer(std::move(write));
+  }
+  RETURN_IF_ERROR(tick.records.Commit(writes));
+  tick.runs[name] = run;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<evidence::Plan> PlanOfRun(const Tick& tick, const policy::Experiment& experiment) {
+  ASSIGN_OR_RETURN(evidence::Plan plan, evidence::PlanOf(experiment));
+  ASSIGN_OR_RETURN(plan.since, tick.StartOfRun(experiment.name));
+  return plan;
+}
+
+absl::Status TakeReport(Tick& tick, const policy::Experiment& experiment,
+                        const evidence::Report& report) {
+  tick.reports.push_back(report);
+  tick.records.Defer(
+      {Stream::kDocuments, {evidence::kVerdictKind, experiment.name}, report.Encode()});
+  return report.verdict == evidence::kContinue ? absl::OkStatus()
+                                               : ReactToReport(tick, experiment, report);
+}
+
+// Looks for harm that the experiment's active rollouts would miss. Only they may conclude it.
+absl::Status JudgeForRollouts(Tick& tick, const policy::Experiment& experiment) {
+  std::vector<Cover> covers;
+  for (const std::string& rollout : tick.active_rollouts[experiment.name]) {
+    covers.push_back(CoverOf(tick, rollout));
+  }
+  if (GUARD("controller.always-judges", std::ranges::any_of(covers, &Cover::is_whole))) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(evidence::Plan plan, PlanOfRun(tick, experiment));
+  plan.expiry.reset();
+  // The first failure ends an evaluation, so a known one must not hide the others.
+  std::ranges::stable_partition(plan.guardrails, [&covers](const evidence::Goal& goal) {
+    return std::ranges::find(covers, goal.metric, &Cover::metric) == covers.end();
+  });
+  ASSIGN_OR_RETURN(evidence::Report report, tick.Evaluate(plan));
+  if (report.verdict == evidence::kPromote) {
+    report.verdict = evidence::kContinue;
+    report.reason += ", but its rollout decides";
+  }
+  const auto has_halted_for_it = [&](const Cover& cover) {
+    return report.verdict == evidence::kRollback && cover.source == report.source &&
+           (cover.metric.empty() || cover.metric == report.FailedMetric(plan.primary.metric));
+  };
+  return GUARD_AGAINST("controller.halt-answers", std::ranges::any_of(covers, has_halted_for_it))
+             ? absl::OkStatus()
+             : TakeReport(tick, experiment, report);
+}
+
 }  // namespace
 
-absl::Status ForgetEndedRuns(Tick& tick) {
+absl::Status FollowRuns(Tick& tick) {
+  const auto list = [&tick](const std::string& kind) {
+    return ListDocuments(tick.records.view(), Stream::kControllerState, {kind, ""});
+  };
   const std::string kind = Action().id().kind;
-  ASSIGN_OR_RETURN(const TextMap actions,
-                   ListDocuments(tick.records.view(), Stream::kControllerState, {kind, ""}));
-  std::map<std::string, Writes> removals;
+  ASSIGN_OR_RETURN(const TextMap actions, list(kind));
+  ASSIGN_OR_RETURN(const TextMap runs, list(evidence::kRunKind));
+  std::map<std::string, Writes> removals;  // It names every experiment that is or was known.
   for (const auto& [key, body] : actions) {
-    const std::string name = Action::From(JsonFields(body)).experiment;
-    const policy::Experiment* experiment = tick.policy.FindExperiment(name);
-    if (!GUARD("controller.forgets", experiment != nullptr && experiment->status == "running")) {
-      removals[name].push_back({Stream::kControllerState, {kind, key}, std::nullopt});
-    }
+    removals[Action::From(JsonFields(body)).experiment].push_back(
+        {Stream::kControllerState, {kind, key}, std::nullopt});
   }
-  for (const auto& [name, writes] : removals) {
-    RETURN_IF_ERROR(tick.records.Commit(writes));
+  for (const auto& [name, body] : runs) {
+    removals.try_emplace(name);
   }
-  return absl::OkStatus();
+  for (const policy::Experiment& experiment : tick.policy.experiments) {
+    removals.try_emplace(experiment.name);
+  }
+  absl::Status status;
+  for (auto& [name, writes] : removals) {
+    status.Update(FollowRun(tick, name, std::move(writes)));
+  }
+  return status;
 }
 
 absl::Status TickExperiment(Tick& tick, const std::string& name) {
@@ -113,21 +189,22 @@ absl::Status TickExperiment(Tick& tick, const std::string& name) {
     return FinishRollback(tick, experiment, rollback->second);
   }
   const engine::Timestamp now = tick.setup.clock->Now();
-  ASSIGN_OR_RETURN(const auto kill_reason, tick.KillOf(name));
-  if (GUARD_AGAINST("controller.holds-killed", kill_reason)) {
+  ASSIGN_OR_RETURN(const auto kill, tick.KillOf(name));
+  if (tick.active_rollouts.contains(name)) {
+    // The rollout announces a kill.
+    return kill ? absl::OkStatus() : JudgeForRollouts(tick, experiment);
+  }
+  if (GUARD_AGAINST("controller.holds-killed", kill)) {
     return ReactToReport(
         tick, experiment,
         {.experiment = name,
          .verdict = "killed",
-         .reason = "the experiment is not evaluated while it is killed: " + *kill_reason,
+         .reason = "the experiment is not evaluated while it is killed: " + kill->reason,
          .evaluated_at = now});
   }
-  ASSIGN_OR_RETURN(const evidence::Plan plan, evidence::PlanOf(experiment));
+  ASSIGN_OR_RETURN(const evidence::Plan plan, PlanOfRun(tick, experiment));
   ASSIGN_OR_RETURN(const evidence::Report report, tick.Evaluate(plan));
-  tick.reports.push_back(report);
-  tick.records.Defer({Stream::kDocuments, {evidence::kVerdictKind, name}, report.Encode()});
-  return report.verdict == evidence::kContinue ? absl::OkStatus()
-                                               : ReactToReport(tick, experiment, report);
+  return TakeReport(tick, experiment, report);
 }
 
 }  // namespace api::controller

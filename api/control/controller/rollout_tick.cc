@@ -3,6 +3,7 @@
 #include "api/control/controller/tick.h"
 #include "api/policy/load.h"
 #include "api/policy/proposals/markdown.h"
+#include "api/policy/rollouts/exposure.h"
 #include "api/policy/rollouts/moves.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -14,17 +15,49 @@ namespace {
 using rollouts::Rollout;
 using rollouts::State;
 
-// Records what people have merged since the last tick.
-absl::Status FollowPolicy(Tick& tick, const Rollout& rollout, State& state) {
-  const bool enters = GUARD_AGAINST("rollout.enters", !state.IsAt(rollout));
-  if (!enters && GUARD("rollout.resumes", state.halted.empty() || rollout.status == "active")) {
-    return absl::OkStatus();
-  }
+void AppendLiveEvent(const Tick& tick, const Rollout& rollout, bool enters, State& state) {
   state.Append({engine::FormatTimestamp(tick.setup.clock->Now()), enters ? "enter" : "resume",
                 rollout.live, TextAt(rollout.step(rollout.live), "name"),
                 enters ? "" : rollout.status});
   state.last = nullptr;
-  return tick.records.Commit({WriteOf(state)});
+}
+
+absl::Status FollowExposure(const Tick& tick, const Rollout& rollout, State& state) {
+  std::optional<engine::Timestamp> since;
+  std::optional<projections::Killed> kill;
+  if (rollout.experiment != nullptr) {
+    ASSIGN_OR_RETURN(since, tick.StartOfRun(rollout.experiment->name));
+    ASSIGN_OR_RETURN(kill, tick.KillOf(rollout.experiment->name));
+  }
+  const rollouts::Exposure next =
+      NextExposure(rollout, state, since, kill ? std::optional(kill->at) : std::nullopt,
+                   tick.setup.clock->Now());
+  // What was found and proposed for the last treatment does not hold for a new one.
+  if (state.exposure && !next.Continues(*state.exposure) && !next.treatment.empty() &&
+      state.halted.empty()) {
+    state.last = nullptr;
+    if (GUARD_AGAINST("rollout.proposes-afresh", !state.done.empty())) {
+      AppendLiveEvent(tick, rollout, /*enters=*/false, state);
+    }
+  }
+  state.exposure = next;
+  return absl::OkStatus();
+}
+
+// Records what people have merged or killed since the last tick.
+absl::Status FollowPolicy(Tick& tick, const Rollout& rollout, State& state) {
+  const std::size_t events = state.history.size();
+  const std::optional<rollouts::Exposure> exposure = state.exposure;
+  const bool enters = GUARD_AGAINST("rollout.enters", !state.IsAt(rollout));
+  if (enters || !GUARD("rollout.resumes", state.halted.empty() || rollout.status == "active")) {
+    AppendLiveEvent(tick, rollout, enters, state);
+  }
+  if (rollout.live >= 0 || exposure) {
+    RETURN_IF_ERROR(FollowExposure(tick, rollout, state));
+  }
+  return state.history.size() == events && state.exposure == exposure
+             ? absl::OkStatus()
+             : tick.records.Commit({WriteOf(state)});
 }
 
 // The served policy can lag behind its repository. An advance must not undo a newer decision.
@@ -98,7 +131,7 @@ absl::Status ReactToFinding(Tick& tick, const Rollout& rollout, const State& sta
 }
 
 absl::Status ReadMetrics(const Tick& tick, const Rollout& rollout, rollouts::StepEvidence& known) {
-  ASSIGN_OR_RETURN(const auto plan, PlanOfLiveStep(rollout));
+  ASSIGN_OR_RETURN(const auto plan, PlanOfLiveStep(rollout, known));
   if (plan) {
     ASSIGN_OR_RETURN(known.report, tick.Evaluate(*plan));
   }
@@ -108,7 +141,8 @@ absl::Status ReadMetrics(const Tick& tick, const Rollout& rollout, rollouts::Ste
 // A scorecard can fail the step even if the metrics cannot be read. `metrics` gets that error.
 Finding JudgeGates(const Tick& tick, const Rollout& rollout, const State& state,
                    absl::Status& metrics) {
-  rollouts::StepEvidence known{tick.setup.clock->Now(), engine::ParseTimestamp(state.entered_at)};
+  rollouts::StepEvidence known = RecordedEvidence(rollout, state, tick.setup.clock->Now());
+  known.report.reset();  // Only fresh metrics decide.
   metrics = ReadMetrics(tick, rollout, known);
   const auto gates = GatesOf(rollout, tick.setup.policy_directory, known);
   rollouts::NextAction next = DecideNext(rollout, gates, known);
@@ -121,7 +155,40 @@ Finding JudgeGates(const Tick& tick, const Rollout& rollout, const State& state,
           failed == nullptr ? "" : failed->source, gates, DecisionJson(next, gates, known)};
 }
 
+bool JudgesLiveMetrics(const Rollout& rollout) {
+  const auto plan = PlanOfLiveStep(rollout).value_or(std::nullopt);
+  return plan && !ExposedTreatment(rollout).empty() &&
+         std::ranges::all_of(plan->guardrails,
+                             [](const evidence::Goal& goal) { return IsMoreBetter(goal).ok(); });
+}
+
+// A halt answers only the failure that caused it, and only in its own run.
+Cover CoverOfHalt(const Tick& tick, const Rollout& rollout, const State& state) {
+  const auto halt =
+      std::find_if(state.history.rbegin(), state.history.rend(),
+                   [](const rollouts::HistoryEntry& entry) { return entry.event == "halt"; });
+  if (engine::ParseTimestamp(halt->at) <
+      tick.StartOfRun(rollout.experiment->name).value_or(std::nullopt)) {
+    return {};
+  }
+  const auto report = evidence::Report::Decode(CanonicalJson(ValueAt(state.last, "report")));
+  const std::string primary = TextAt(rollout.experiment->json, "metrics.primary.metric");
+  return {state.halted == "rollback" && state.halt_source == evidence::kGateway &&
+              TextAt(rollout.json, "axis") == "traffic",
+          state.halt_source, report.ok() ? report->FailedMetric(primary) : ""};
+}
+
 }  // namespace
+
+Cover CoverOf(const Tick& tick, const std::string& name) {
+  const auto rollout = rollouts::ReadRollout(tick.policy, name);
+  const auto state = LoadState(tick.records, name);
+  if (!rollout.ok() || !state.ok()) {
+    return {};
+  }
+  return state->halted.empty() || !state->IsAt(*rollout) ? Cover{JudgesLiveMetrics(*rollout)}
+                                                         : CoverOfHalt(tick, *rollout, *state);
+}
 
 absl::Status TickRollout(Tick& tick, const std::string& name) {
   ASSIGN_OR_RETURN(const Rollout rollout, rollouts::ReadRollout(tick.policy, name));
@@ -135,13 +202,13 @@ absl::Status TickRollout(Tick& tick, const std::string& name) {
     return ReactToFinding(tick, rollout, state,
                           {state.halted, state.halt_reason, state.halt_source, {}, state.last});
   }
-  ASSIGN_OR_RETURN(const auto kill_reason, tick.KillOf(TextAt(rollout.json, "experiment")));
+  ASSIGN_OR_RETURN(const auto kill, tick.KillOf(TextAt(rollout.json, "experiment")));
   absl::Status status;
   Finding finding;
-  if (GUARD("rollout.holds-killed", !kill_reason)) {
+  if (GUARD("rollout.holds-killed", !kill)) {
     finding = JudgeGates(tick, rollout, state, status);
   } else {
-    finding = {"killed", "the rollout holds while its experiment is killed: " + *kill_reason};
+    finding = {"killed", "the rollout holds while its experiment is killed: " + kill->reason};
     finding.decision = rollouts::DecisionJson({"hold", finding.reason});
   }
   if (!finding.halts()) {

@@ -7,13 +7,17 @@
 
 #include "api/control/controller/outbox.h"
 #include "api/policy/evidence/evaluate.h"
+#include "api/policy/evidence/run.h"
+#include "projections/kill_list.h"
 
 namespace api::controller {
 
 struct Tick {
-  // Returns the reason of the kill if the experiment is killed and a kill switch is configured.
+  // Returns the kill if the experiment is killed and a kill switch is configured.
   // Fails if the kill list is unreadable.
-  absl::StatusOr<std::optional<std::string>> KillOf(const std::string& experiment) const;
+  absl::StatusOr<std::optional<projections::Killed>> KillOf(const std::string& experiment) const;
+  // Returns when the experiment's run began. Fails if FollowRuns could not record that.
+  absl::StatusOr<std::optional<engine::Timestamp>> StartOfRun(const std::string& experiment) const;
   // Blocks on the evidence. Fails at once if the time for that is over.
   absl::StatusOr<evidence::Report> Evaluate(const evidence::Plan& plan) const;
 
@@ -24,10 +28,23 @@ struct Tick {
   // Bounds the queries for evidence. The next tick starts with what was left out.
   proposals::Limit limit = {};
   std::vector<evidence::Report> reports = {};  // TickExperiment adds what it has evaluated.
+  std::map<std::string, evidence::ExperimentRun> runs = {};   // FollowRuns fills it.
+  std::map<std::string, policy::Names> active_rollouts = {};  // The keys name their experiments.
 };
 
-// Removes the recorded actions of all experiments that do not run, so that a later run acts afresh.
-absl::Status ForgetEndedRuns(Tick& tick);
+// Records which runs have begun or ended. It removes the actions of those that have ended, so that
+// a later run acts afresh.
+absl::Status FollowRuns(Tick& tick);
+
+// A Cover says how far an active rollout looks after its running experiment.
+struct Cover {
+  // The rollout judges the metrics in this tick, or has asked for the kill in this run.
+  bool is_whole = false;
+  // The rollout has halted for a failure in this source and metric. No metric stands for all.
+  std::string source = {};
+  std::string metric = {};
+};
+Cover CoverOf(const Tick& tick, const std::string& name);
 
 // These judge a running experiment (docs/controller.md) or any rollout (docs/rollouts.md), and
 // submit its Reaction. After an error the subject's pending entries stay in the outbox. After a

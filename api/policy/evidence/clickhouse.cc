@@ -59,11 +59,13 @@ absl::Status TakeWindowRow(Window& window, const JsonValue& row) {
   ASSIGN_OR_RETURN(const double rows, NumberInRow(row, "n"));
   ASSIGN_OR_RETURN(const double start, NumberInRow(row, "start"));
   ASSIGN_OR_RETURN(const double spend, NumberInRow(row, "spend"));
+  ASSIGN_OR_RETURN(const double refused, NumberInRow(row, "refused"));
   // The minimum of no rows is the year 1970.
   if (GUARD("evidence.empty-window", rows != 0 && start > 0) && start < kYear10000) {
     window.start = engine::Timestamp{std::llround(start * 1e6)};
   }
   window.spend_usd = std::isfinite(spend) ? spend : 0;
+  window.has_cumulative_points = refused > 0;
   return absl::OkStatus();
 }
 
@@ -85,7 +87,8 @@ class ClickHouseSource : public Source {
   absl::StatusOr<Window> ReadWindow(const std::string& experiment,
                                     const CallLimits& limits) override {
     Window window;
-    RETURN_IF_ERROR(Query(WindowQuery(), {{"exp", experiment}, {"source", "window"}}, limits,
+    RETURN_IF_ERROR(Query(WindowQuery(limits.since.has_value()),
+                          {{"exp", experiment}, {"source", "window"}}, limits,
                           [&window](const JsonValue& row) { return TakeWindowRow(window, row); }));
     return window;
   }
@@ -94,9 +97,10 @@ class ClickHouseSource : public Source {
                                              const std::string& metric, const std::string& source,
                                              const CallLimits& limits) override {
     VariantSamples samples;
-    RETURN_IF_ERROR(Query(
-        SampleQuery(metric, source), {{"exp", experiment}, {"metric", metric}, {"source", source}},
-        limits, [&samples](const JsonValue& row) { return TakeSampleRow(samples, row); }));
+    RETURN_IF_ERROR(
+        Query(SampleQuery(metric, source, limits.since.has_value()),
+              {{"exp", experiment}, {"metric", metric}, {"source", source}}, limits,
+              [&samples](const JsonValue& row) { return TakeSampleRow(samples, row); }));
     return samples;
   }
 
@@ -124,6 +128,9 @@ class ClickHouseSource : public Source {
     Parameters query;
     for (const auto& [name, value] : parameters) {
       query["param_" + name] = EscapedParameter(value);
+    }
+    if (limits_.since) {
+      query["param_since"] = std::to_string(limits_.since->micros / 1000);
     }
     if (!options_.database.empty()) {
       query["database"] = options_.database;

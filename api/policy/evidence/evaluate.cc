@@ -21,16 +21,6 @@ struct Measured {
   }
 };
 
-// A server tolerates a misspelled direction, and a guess could turn the verdict around.
-absl::StatusOr<bool> IsMoreBetter(const Goal& goal) {
-  const std::string& word = goal.direction;
-  if (!GUARD("evidence.direction", word.empty() || word == "increase" || word == "decrease")) {
-    return absl::FailedPreconditionError("the direction of " + policy::Quoted(goal.metric) +
-                                         " must be increase or decrease");
-  }
-  return word == "increase";
-}
-
 std::string BreachReason(const GuardrailReport& guardrail) {
   const GuardrailResult& result = guardrail.result;
   return result.is_absolute
@@ -57,8 +47,12 @@ std::string ExpiryReason(const Expiry& expiry, const Window& window, engine::Tim
 
 class Evaluation {
  public:
-  Evaluation(const Plan& plan, Source& source, const CallLimits& limits)
-      : plan_(plan), source_(source), limits_(limits) {}
+  Evaluation(const Plan& plan, Source& source, CallLimits limits)
+      : plan_(plan), source_(source), limits_(std::move(limits)) {
+    if (GUARD_AGAINST("evidence.since", plan.since)) {
+      report_.since = limits_.since = plan.since;
+    }
+  }
 
   absl::StatusOr<Report> Run(engine::Timestamp now) {
     report_.evaluated_at = now;
@@ -66,6 +60,7 @@ class Evaluation {
     if (plan_.expiry) {
       ASSIGN_OR_RETURN(const Window window, source_.ReadWindow(plan_.experiment, limits_));
       expiry_reason = ExpiryReason(*plan_.expiry, window, now);
+      has_cumulative_points_ = window.has_cumulative_points;
     }
     RETURN_IF_ERROR(MeasurePrimary());
     bool all_pass = true;
@@ -121,7 +116,9 @@ class Evaluation {
                      goal.metric == plan_.primary.metric ? primary_ : Read(goal.metric));
     GuardrailResult result = GuardrailTest(measured.arms, more_is_better, goal.max_regression,
                                            alpha_ / static_cast<double>(plan_.guardrails.size()));
-    if (!GUARD("evidence.guardrail-samples", measured.Has(plan_.min_samples))) {
+    const bool fails_early = result.status == kFail && plan_.min_samples_to_fail &&
+                             measured.Has(*plan_.min_samples_to_fail);
+    if (!GUARD("evidence.guardrail-samples", fails_early || measured.Has(plan_.min_samples))) {
       result.status = kInconclusive;
     }
     return GuardrailReport{goal.metric, measured.source, result};
@@ -158,13 +155,17 @@ class Evaluation {
   Report Conclude(const char* verdict, std::string reason) {
     report_.verdict = verdict;
     report_.reason = std::move(reason);
+    if (has_cumulative_points_) {
+      report_.reason += "; cumulative points were left out, so make the collector send deltas";
+    }
     return report_;
   }
 
   const Plan& plan_;
   Source& source_;
-  const CallLimits& limits_;
+  CallLimits limits_;
   const double alpha_ = plan_.alpha > 0 && plan_.alpha < 1 ? plan_.alpha : 0.05;
+  bool has_cumulative_points_ = false;
   Measured primary_;
   Comparison comparison_;
   Report report_{
@@ -172,6 +173,16 @@ class Evaluation {
 };
 
 }  // namespace
+
+// A server tolerates a misspelled direction, and a guess could turn the verdict around.
+absl::StatusOr<bool> IsMoreBetter(const Goal& goal) {
+  const std::string& word = goal.direction;
+  if (!GUARD("evidence.direction", word.empty() || word == "increase" || word == "decrease")) {
+    return absl::FailedPreconditionError("the direction of " + policy::Quoted(goal.metric) +
+                                         " must be increase or decrease");
+  }
+  return word == "increase";
+}
 
 absl::StatusOr<Report> Evaluate(const Plan& plan, Source& source, engine::Timestamp now,
                                 const CallLimits& limits) {

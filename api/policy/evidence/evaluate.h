@@ -15,6 +15,8 @@ struct Goal {
 };
 // Reads a primary metric or a guardrail of a policy document.
 Goal GoalOf(const JsonValue& json);
+// Fails with kFailedPrecondition for an unknown direction.
+absl::StatusOr<bool> IsMoreBetter(const Goal& goal);
 
 // A limit of 0 is no limit.
 struct Expiry {
@@ -33,6 +35,9 @@ struct Plan {
   double alpha = 0;
   double min_samples = 0;
   std::optional<Expiry> expiry = {};
+  // If it is set, a guardrail can fail with this many samples, although it needs more to pass.
+  std::optional<double> min_samples_to_fail = {};
+  std::optional<engine::Timestamp> since = {};  // Earlier rows do not count.
 };
 
 // `step` is an entry of a rollout's `steps`. Its guardrails replace the experiment's of the same
@@ -41,7 +46,8 @@ std::vector<Goal> GuardrailsOfStep(const policy::Experiment* experiment, const J
 
 // Both fail with kFailedPrecondition unless there are one control and one other variant.
 absl::StatusOr<Plan> PlanOf(const policy::Experiment& experiment);
-// The plan has the step's guardrails and `minSamples`, and never expires.
+// The plan has the step's guardrails and `minSamples`, and never expires. A guardrail can already
+// fail at the experiment's `minSamples`.
 absl::StatusOr<Plan> PlanOfStep(const policy::Experiment& experiment, const JsonValue& step);
 
 // Blocks on `source` and fails as it does. Fails with kFailedPrecondition for an unknown method or

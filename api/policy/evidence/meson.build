@@ -1,3 +1,3 @@
 # Evidence, statistics and verdicts.
 evidence_sources = files('clickhouse.cc', 'evaluate.cc', 'plan.cc', 'queries.cc', 'report.cc',
-  'statistics.cc', 'verdicts_file.cc')
+  'run.cc', 'statistics.cc', 'verdicts_file.cc')

@@ -58,6 +58,11 @@ Measure MeasureOf(std::string_view metric, std::string_view source) {
   return {metric, kCli};
 }
 
+std::string RowsOfRun(bool is_bounded) {
+  return std::string("experiment = {exp:String}") +
+         (is_bounded ? " AND ts >= fromUnixTimestamp64Milli({since:Int64})" : "");
+}
+
 }  // namespace
 
 std::vector<std::string> SourcesOf(std::string_view metric) {
@@ -77,13 +82,14 @@ bool IsEvalMetric(std::string_view metric) {
   return SourcesOf(metric).front() == kEval;
 }
 
-std::string WindowQuery() {
+std::string WindowQuery(bool is_bounded) {
   return "SELECT count() AS n, toUnixTimestamp(min(ts)) AS start, "
-         "sumIf(value, metric = 'halo.cost.usd' AND isFinite(value)) AS spend "
-         "FROM halo_metrics WHERE experiment = {exp:String} FORMAT JSONEachRow";
+         "sumIf(value, metric = 'halo.cost.usd' AND isFinite(value)) AS spend, "
+         "countIf(metric = 'halo.refused.cumulative') AS refused FROM halo_metrics WHERE " +
+         RowsOfRun(is_bounded) + " FORMAT JSONEachRow";
 }
 
-std::string SampleQuery(std::string_view metric, std::string_view source) {
+std::string SampleQuery(std::string_view metric, std::string_view source, bool is_bounded) {
   const Measure measure = MeasureOf(metric, source);
   std::string rows = measure.rows;
   // Only the collector sets this attribute, so a client cannot pose as the gateway.
@@ -93,10 +99,10 @@ std::string SampleQuery(std::string_view metric, std::string_view source) {
   const char* quantile = measure.histogram_quantile;
   // A division by zero gives no finite value, so such a unit does not count.
   return absl::StrFormat(
-      "%sSELECT variant, %s AS v FROM halo_metrics "
-      "WHERE experiment = {exp:String} AND unit_id != '' AND %s "
+      "%sSELECT variant, %s AS v FROM halo_metrics WHERE %s AND unit_id != '' AND %s "
       "GROUP BY variant, unit_id HAVING isFinite(v) FORMAT JSONEachRow",
-      quantile == nullptr ? "" : absl::StrFormat(kHistogramTerms, quantile), measure.value, rows);
+      quantile == nullptr ? "" : absl::StrFormat(kHistogramTerms, quantile), measure.value,
+      RowsOfRun(is_bounded), rows);
 }
 
 }  // namespace api::evidence

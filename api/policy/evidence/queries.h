@@ -1,5 +1,6 @@
 // Defines the metrics as ClickHouse queries over the table `halo_metrics`. The queries take the
-// parameters `exp` and `metric`. Thread-safe; never blocks.
+// parameters `exp` and `metric`, and with `is_bounded` also `since`, in Unix milliseconds.
+// Thread-safe; never blocks.
 
 #pragma once
 
@@ -13,9 +14,10 @@ namespace api::evidence {
 std::vector<std::string> SourcesOf(std::string_view metric);
 bool IsEvalMetric(std::string_view metric);
 
-// The answer has one row with `n` (rows), `start` (Unix seconds) and `spend` (dollars).
-std::string WindowQuery();
+// The answer has one row with `n` (rows), `start` (Unix seconds), `spend` (dollars) and `refused`
+// (cumulative points).
+std::string WindowQuery(bool is_bounded);
 // The answer has a row with `variant` and `v` for each unit.
-std::string SampleQuery(std::string_view metric, std::string_view source);
+std::string SampleQuery(std::string_view metric, std::string_view source, bool is_bounded);
 
 }  // namespace api::evidence

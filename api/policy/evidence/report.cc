@@ -66,6 +66,9 @@ std::string Report::Encode() const {
     json.Key("source").String(source);
   }
   json.Key("evaluatedAt").String(engine::FormatTimestamp(evaluated_at));
+  if (since) {
+    json.Key("since").String(engine::FormatTimestamp(*since));
+  }
   if (primary) {
     json.Key("primary").BeginObject();
     for (const auto& [name, member] : kEstimateMembers) {
@@ -93,7 +96,8 @@ absl::StatusOr<Report> Report::Decode(std::string_view json) {
                 .p_value = row.Has("pValue") ? row.Number("pValue") : 1,
                 .effect = row.Number("effect"),
                 .source = row.Text("source"),
-                .evaluated_at = row.Time("evaluatedAt").value_or(engine::Timestamp())};
+                .evaluated_at = row.Time("evaluatedAt").value_or(engine::Timestamp()),
+                .since = row.Time("since")};
   for (const JsonFields& guardrail : row.Objects("guardrails")) {
     report.guardrails.push_back(ReadGuardrail(guardrail));
   }
@@ -111,6 +115,13 @@ absl::StatusOr<Report> Report::Decode(std::string_view json) {
 
 bool Report::IsPrimaryWorse() const {
   return verdict == kRollback && (guardrails.empty() || guardrails.back().result.status != kFail);
+}
+
+std::string Report::FailedMetric(const std::string& primary_metric) const {
+  if (verdict != kRollback) {
+    return "";
+  }
+  return IsPrimaryWorse() ? primary_metric : guardrails.back().metric;
 }
 
 }  // namespace api::evidence

@@ -42,6 +42,7 @@ struct Report {
   engine::Timestamp evaluated_at = {};
   // It is for display, and is also there if the primary metric did not decide.
   std::optional<Estimate> primary = {};
+  std::optional<engine::Timestamp> since = {};  // Earlier rows did not count.
 
   // Returns the row as compact JSON.
   std::string Encode() const;
@@ -51,6 +52,8 @@ struct Report {
 
   // Whether the verdict is a rollback that no guardrail caused.
   bool IsPrimaryWorse() const;
+  // Returns the metric that caused a rollback, or "" for another verdict.
+  std::string FailedMetric(const std::string& primary_metric) const;
 };
 
 }  // namespace api::evidence

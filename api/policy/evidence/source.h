@@ -23,11 +23,13 @@ inline constexpr char kEval[] = "eval";
 struct CallLimits {
   engine::Deadline deadline = engine::Deadline::Infinite();
   std::function<bool()> is_wanted = [] { return true; };
+  std::optional<engine::Timestamp> since = {};  // Earlier rows do not count.
 };
 
 struct Window {
   std::optional<engine::Timestamp> start = {};  // It is empty if there is no data.
   double spend_usd = 0;
+  bool has_cumulative_points = false;  // The views have refused them.
 };
 
 // Maps each variant that has samples to one finite value for each of its units.

@@ -88,6 +88,9 @@ StepGate BakeGate(const std::string& bake, const StepEvidence& known) {
     return {"bake", GateStatus::kUnknown, "needs " + bake + "; the step's start is not recorded"};
   }
   const engine::Timestamp end{known.entered_at->micros + *time / std::chrono::microseconds(1)};
+  if (known.stopped_at && *known.stopped_at < end) {
+    return {"bake", GateStatus::kPending, "needs " + bake + "; the treatment has no traffic"};
+  }
   constexpr std::int64_t kSecond = 1'000'000;
   return {"bake", PassIf(GUARD("rollout.bake", known.now >= end)),
           absl::StrFormat("needs %s, until %s", bake,
@@ -156,7 +159,8 @@ std::string_view GateStatusName(GateStatus status) {
   return kNames[static_cast<int>(status)];
 }
 
-absl::StatusOr<std::optional<evidence::Plan>> PlanOfLiveStep(const Rollout& rollout) {
+absl::StatusOr<std::optional<evidence::Plan>> PlanOfLiveStep(const Rollout& rollout,
+                                                             const StepEvidence& known) {
   const JsonValue& step = rollout.step(rollout.live);
   if (step.is_null() || rollout.has_ended() || IsRingWide(step)) {
     return std::nullopt;
@@ -165,7 +169,9 @@ absl::StatusOr<std::optional<evidence::Plan>> PlanOfLiveStep(const Rollout& roll
     return absl::FailedPreconditionError("the step " + TextAt(step, "name") +
                                          " needs an experiment of the policy");
   }
-  return evidence::PlanOfStep(*rollout.experiment, step);
+  ASSIGN_OR_RETURN(evidence::Plan plan, evidence::PlanOfStep(*rollout.experiment, step));
+  plan.since = known.since;
+  return plan;
 }
 
 std::vector<StepGate> GatesOf(const Rollout& rollout, const std::string& directory,
@@ -226,6 +232,12 @@ NextAction DecideNext(const Rollout& rollout, const std::vector<StepGate>& gates
     return {TextAt(step, "onFailure") == "pause" ? "pause" : "rollback",
             absl::StrFormat("gate %s failed: %s", failed->name, failed->detail)};
   }
+  // The advance would set it to `running`, against a person's decision.
+  const std::string status = rollout.experiment == nullptr ? "" : rollout.experiment->status;
+  if (!GUARD("rollout.stopped-experiment",
+             IsRingWide(step) || (status != "paused" && status != "concluded"))) {
+    return {"hold", "the experiment is " + status};
+  }
   policy::Names open = GatesNotPassed(gates);
   const bool needs_approval = std::erase(open, "approval") > 0;
   if (!GUARD("rollout.unknown-holds", open.empty())) {
@@ -233,12 +245,6 @@ NextAction DecideNext(const Rollout& rollout, const std::vector<StepGate>& gates
   }
   if (!GUARD("rollout.needs-report", IsRingWide(step) || known.report)) {
     return {"hold", "the experiment's primary metric is unknown"};
-  }
-  // The advance would set it to `running`, against a person's decision.
-  const std::string status = rollout.experiment == nullptr ? "" : rollout.experiment->status;
-  if (!GUARD("rollout.stopped-experiment",
-             IsRingWide(step) || (status != "paused" && status != "concluded"))) {
-    return {"hold", "the experiment is " + status};
   }
   if (GUARD_AGAINST("rollout.approval", needs_approval)) {
     return {"hold",

@@ -26,12 +26,15 @@ struct StepGate {
 // What is known about the live step, apart from the policy.
 struct StepEvidence {
   engine::Timestamp now = {};
-  std::optional<engine::Timestamp> entered_at = {};
+  std::optional<engine::Timestamp> entered_at = {};  // The bake counts from then.
   std::optional<evidence::Report> report = {};
+  std::optional<engine::Timestamp> stopped_at = {};  // The treatment has had no traffic since.
+  std::optional<engine::Timestamp> since = {};       // Earlier rows do not count.
 };
 
 // Returns what to measure for the live step, or nothing if it has no control to compare with.
-absl::StatusOr<std::optional<evidence::Plan>> PlanOfLiveStep(const Rollout& rollout);
+absl::StatusOr<std::optional<evidence::Plan>> PlanOfLiveStep(const Rollout& rollout,
+                                                             const StepEvidence& known = {});
 
 // Blocks while it reads the scorecard from the policy `directory`.
 std::vector<StepGate> GatesOf(const Rollout& rollout, const std::string& directory,

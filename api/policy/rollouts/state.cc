@@ -38,6 +38,18 @@ std::string HistoryEntryText(const std::vector<HistoryEntry>& history, std::size
          absl::StrFormat(R"(,"prev":"%s","hash":"%s"})", HashBefore(history, index), entry.hash);
 }
 
+JsonObject ExposureJson(const Exposure& exposure) {
+  JsonObject json{{"treatment", exposure.treatment},
+                  {"bakeStart", engine::FormatTimestamp(exposure.bake_start)}};
+  if (exposure.since) {
+    json["since"] = engine::FormatTimestamp(*exposure.since);
+  }
+  if (exposure.stopped_at) {
+    json["stoppedAt"] = engine::FormatTimestamp(*exposure.stopped_at);
+  }
+  return json;
+}
+
 }  // namespace
 
 void State::Append(HistoryEntry entry) {
@@ -66,6 +78,12 @@ absl::StatusOr<State> State::Parse(const std::string& rollout, std::string_view 
   State state{.rollout = rollout, .last = stored.Value("last")};
   if (stored.Time("lastAt")) {
     state.last_at = stored.Text("lastAt");
+  }
+  if (stored.Has("exposure")) {
+    const JsonFields exposure = stored.Object("exposure");
+    state.exposure = Exposure{exposure.Text("treatment"), exposure.Time("since"),
+                              exposure.Time("bakeStart").value_or(engine::Timestamp()),
+                              exposure.Time("stoppedAt")};
   }
   for (const JsonFields& entry : stored.Objects("history")) {
     const std::size_t index = state.history.size();
@@ -132,6 +150,9 @@ std::string State::Encode() const {
     out += R"(,"last":)" + CanonicalJson(last);
   }
   AppendUnlessEmpty("lastAt", last_at, out);
+  if (exposure) {
+    out += R"(,"exposure":)" + CanonicalJson(ExposureJson(*exposure));
+  }
   out += R"(,"history":[)";
   for (std::size_t i = 0; i < history.size(); ++i) {
     out.append(i == 0 ? "" : ",").append(HistoryEntryText(history, i));

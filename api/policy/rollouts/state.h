@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,19 @@ struct HistoryEntry {
   std::string hash = {};  // Append sets it.
 };
 
+// An Exposure says what the live step gives traffic to, and since when. exposure.h keeps it.
+struct Exposure {
+  bool operator==(const Exposure&) const = default;
+  bool Continues(const Exposure& other) const {
+    return treatment == other.treatment && since == other.since;
+  }
+
+  std::string treatment;                             // See ExposedTreatment.
+  std::optional<engine::Timestamp> since = {};       // The experiment's run began then.
+  engine::Timestamp bake_start = {};                 // Time without traffic moves it forward.
+  std::optional<engine::Timestamp> stopped_at = {};  // It is set while there is no traffic.
+};
+
 struct State {
   // Fails with kDataLoss unless the chain verifies, the name is `rollout`, and the state is the one
   // that the history leads to.
@@ -49,6 +63,8 @@ struct State {
   std::string rollout;
   JsonValue last = nullptr;  // The latest evaluation is only for display.
   std::string last_at = kNever;
+  // The history does not cover it, and a controller that does not know it drops it.
+  std::optional<Exposure> exposure = {};
 
   // Only Append changes the rest.
   std::int64_t step = -1;

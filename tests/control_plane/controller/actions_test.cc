@@ -224,6 +224,9 @@ TEST_P(ActionsTest, KC11ALaterRunActsAfresh) {
   RunTick();
   Replace("policy/a.yaml", "paused", "running");
   RunTick();
+  EXPECT_EQ(Kills(), 0);
+  MakeWorse("exp-a");
+  RunTick();
   EXPECT_EQ(Kills(), 1);
   EXPECT_EQ(Events().Count(), 2);
   EXPECT_NE(Events().At("/0/id"), Events().At("/1/id"));

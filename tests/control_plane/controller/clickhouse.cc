@@ -32,11 +32,13 @@ void FakeEvidence::Set(const std::string& experiment, const std::string& metric,
                        const std::string& source, VariantSamples samples) {
   engine::MutexLock lock(mutex_);
   data_[experiment].samples[source + " " + metric] = std::move(samples);
+  data_[experiment].set_at = engine::SystemClock().Now();
 }
 
 void FakeEvidence::SetWindow(const std::string& experiment, api::evidence::Window window) {
   engine::MutexLock lock(mutex_);
   data_[experiment].window = window;
+  data_[experiment].set_at = engine::SystemClock().Now();
 }
 
 void FakeEvidence::SetDown(bool is_down) {
@@ -55,19 +57,21 @@ absl::Status FakeEvidence::Ask(const std::string& experiment, const std::string&
 }
 
 absl::StatusOr<api::evidence::Window> FakeEvidence::ReadWindow(const std::string& experiment,
-                                                               const CallLimits& /*limits*/) {
+                                                               const CallLimits& limits) {
   engine::MutexLock lock(mutex_);
   RETURN_IF_ERROR(Ask(experiment, "window"));
-  return data_[experiment].window;
+  const Data& data = data_[experiment];
+  return data.set_at < limits.since ? api::evidence::Window() : data.window;
 }
 
 absl::StatusOr<VariantSamples> FakeEvidence::ReadSamples(const std::string& experiment,
                                                          const std::string& metric,
                                                          const std::string& source,
-                                                         const CallLimits& /*limits*/) {
+                                                         const CallLimits& limits) {
   engine::MutexLock lock(mutex_);
   RETURN_IF_ERROR(Ask(experiment, source + " " + metric));
-  return data_[experiment].samples[source + " " + metric];
+  Data& data = data_[experiment];
+  return data.set_at < limits.since ? VariantSamples() : data.samples[source + " " + metric];
 }
 
 FakeClickHouse::FakeClickHouse() {
@@ -111,15 +115,19 @@ absl::StatusOr<std::string> FakeClickHouse::RowsFor(const api::Request& request)
       request.body().find("{exp:String}") == std::string_view::npos) {
     return absl::InvalidArgumentError("the query is not about one experiment");
   }
+  CallLimits limits;
+  if (request.body().find("{since:Int64}") != std::string_view::npos) {
+    limits.since = engine::Timestamp{1000 * std::stoll(parameter("since"))};
+  }
   if (parameter("source") == "window") {
-    ASSIGN_OR_RETURN(const auto window, ReadWindow(parameter("exp"), {}));
+    ASSIGN_OR_RETURN(const auto window, ReadWindow(parameter("exp"), limits));
     return api::CanonicalJson(
         api::JsonObject{{"n", std::string(window.start ? "1" : "0")},
                         {"start", window.start.value_or(engine::Timestamp()).micros / 1'000'000},
                         {"spend", window.spend_usd}});
   }
   ASSIGN_OR_RETURN(const VariantSamples samples,
-                   ReadSamples(parameter("exp"), parameter("metric"), parameter("source"), {}));
+                   ReadSamples(parameter("exp"), parameter("metric"), parameter("source"), limits));
   std::string rows;
   for (const auto& [variant, values] : samples) {
     for (const double value : values) {

@@ -17,7 +17,7 @@ api::evidence::VariantSamples WorseSamples();
 api::evidence::VariantSamples BetterSamples();
 api::evidence::VariantSamples EqualSamples();
 
-// It has no data until a test sets some.
+// It has no data until a test sets some. An experiment's rows are as old as its last change.
 class FakeEvidence : public api::evidence::Source {
  public:
   // The gateway is asked only for halo.api.error_rate and halo.latency.p50_ms or p95_ms.
@@ -40,6 +40,7 @@ class FakeEvidence : public api::evidence::Source {
     api::evidence::Window window;
     std::map<std::string, api::evidence::VariantSamples> samples;
     std::vector<std::string> asked;
+    engine::Timestamp set_at;
   };
 
   absl::Status Ask(const std::string& experiment, const std::string& query)

@@ -300,6 +300,8 @@ TEST_P(OutboxTest, VerdictsShareTransactions) {
   Write("policy/a.yaml", many);
   NextTick();
   EXPECT_EQ(controller->counters().verdicts[0], 200U);
+  EXPECT_EQ(commits, 4);  // The first tick also records the runs.
+  NextTick();
   EXPECT_EQ(commits, 2);
 }
 

@@ -162,6 +162,7 @@ TEST_P(RolloutOnFilesTest, KC19APauseOrAClientRolloutKillsNothing) {
   EXPECT_THAT(forge->Pull(1, "head"), HasSubstr("halos/rollout-r1-pause-"));
   EXPECT_EQ(forge->Changes(1), "-status: active\n+status: paused\n");
   EXPECT_EQ(Events().At("/0/verdict") + " " + Events().At("/1/verdict"), "pause rollback");
+  EXPECT_EQ(RunTick(), 0);
   EXPECT_EQ(Kills(), 0);
 }
 
@@ -170,6 +171,7 @@ TEST_P(RolloutOnFilesTest, KC20ARingNeedsNoMetricsAndAWorsePrimaryRollsACanaryBa
   Replace("policy/r.yaml", "  guardrails: [", "  # [");
   Write("policy/s.yaml", CanaryRollout("r2"));
   Replace("policy/s.yaml", "strategy: canary, percent: 10", "strategy: progressive, ring: ga");
+  Replace("policy/s.yaml", "status: running", "status: paused");
   clickhouse.Set("r1-exp", kSitePrimary, "cli", WorseSamples());
   EXPECT_EQ(RunTick(), 0);
   EXPECT_EQ(Gates(), "primary fail; ");

@@ -1,0 +1,224 @@
+// Which rows and which time count for a run, and who judges it, on real servers.
+
+#include "api/policy/rollouts/state.h"
+#include "engine/base/bytes.h"
+#include "tests/control_plane/controller/site.h"
+
+namespace plane {
+namespace {
+
+class RunsTest : public Site {
+ protected:
+  void SetUp() override {
+    Site::SetUp();
+    Replace("policy/policy.yaml", "status: running", "status: draft");
+  }
+
+  void Edit(const std::string& from, const std::string& to) { Replace("policy/a.yaml", from, to); }
+  // Runs a tick that many hours from now.
+  void TickAt(int hours) { EXPECT_EQ(RunTick(ClockOffBy("+" + std::to_string(hours) + "h")), 0); }
+  std::string Bake() { return a().Get("/api/v1/rollouts/r").At("/state/last/gates/0/status"); }
+  void Unkill(const std::string& name) { a().Post("/api/v1/experiments/" + name + "/unkill"); }
+
+  std::string Killed() {
+    const Answer list = a().Get("/api/v1/killswitch");
+    std::string names;
+    for (int i = 0; i < list.Count("/killed"); ++i) {
+      names += list.At("/killed/" + std::to_string(i) + "/experiment") + " ";
+    }
+    return names;
+  }
+
+  // Runs `halo` with ClickHouse in the policy directory, and returns what it printed.
+  std::string Printed(std::vector<std::string> argv) const {
+    argv.insert(argv.begin(), support::Program("halo"));
+    argv.push_back("--clickhouse-url=" + clickhouse.url());
+    const auto run =
+        Must(support::RunProcess({argv, {"HALO_TOKEN=" + engine::ToHex(kAlice)}, PathOf("policy")},
+                                 engine::Deadline::After(std::chrono::minutes(1))));
+    return run.out + run.err;
+  }
+};
+ON_STORES(RunsTest, "Files");
+
+TEST_P(RunsTest, AMendedExperimentIsJudgedOnItsNewRunAlone) {
+  Write("policy/a.yaml", GuardedExperiment("e"));
+  MakeWorse("e");
+  clickhouse.SetWindow("e", {engine::SystemClock().Now(), 50});
+  RunTick();
+  ASSERT_EQ(Killed(), "e ");
+  Edit("running", "paused");
+  RunTick();
+  Unkill("e");
+  Edit("large-2", "large-3");
+  Edit("paused", "running");
+  EXPECT_EQ(RunTick(), 0);
+  ASSERT_EQ(Killed(), "");
+  const Answer shown = a().Get("/api/v1/experiments/e");
+  EXPECT_EQ(shown.At("/verdict/verdict"), "continue");
+  EXPECT_EQ(shown.At("/verdict/since"), shown.json.at_pointer("/run/since").as_string().c_str());
+
+  const std::string bound = "since " + shown.At("/run/since").substr(0, 19);
+  EXPECT_THAT(Printed({"exp", "analyze", "e"}), HasSubstr("rollback"));
+  for (const std::string& flag :
+       {"--server=" + a().server->url(), "--since=" + shown.At("/run/since")}) {
+    EXPECT_THAT(Printed({"exp", "analyze", "e", flag}),
+                testing::AllOf(HasSubstr("continue"), HasSubstr(bound)));
+  }
+  EXPECT_THAT(Printed({"exp", "analyze", "e", "--since=monday"}), HasSubstr("must be a time"));
+  MakeWorse("e");
+  RunTick();
+  EXPECT_EQ(Killed(), "e ");
+  StopA();
+  const std::string directory = "--data-dir=" + store->data_dir();
+  EXPECT_THAT(Printed({"exp", "analyze", "e", directory}), HasSubstr(bound));
+  Edit("large-3", "large-4");
+  EXPECT_THAT(Printed({"exp", "analyze", "e", directory}), HasSubstr("has not seen this run"));
+}
+
+TEST_P(RunsTest, AnotherTreatmentBeginsARunButOtherWeightsDoNot) {
+  Write("policy/a.yaml", GuardedExperiment("e"));
+  Write("policy/p.yaml", "apiVersion: halos.dev/v1\nkind: Profile\nname: new\nextends: base\n");
+  Edit("weight: 10,", "weight: 10, profile: new,");
+  const auto samples = [this] {
+    EXPECT_EQ(RunTick(), 0);
+    return a().Get("/api/v1/experiments/e").At("/verdict/nControl");
+  };
+  clickhouse.Set("e", kSitePrimary, "cli", EqualSamples());
+  EXPECT_EQ(samples(), "200");
+  Edit("weight: 10,", "weight: 90,");
+  EXPECT_EQ(samples(), "200");
+  Edit("large-2", "large-3");
+  EXPECT_EQ(samples(), "0");
+  clickhouse.Set("e", kSitePrimary, "cli", EqualSamples());
+  Replace("policy/p.yaml", "extends: base", "extends: base\nmodels: {allowed: [default, large]}");
+  EXPECT_EQ(samples(), "0");
+}
+
+TEST_P(RunsTest, ErrorsInEveryUnitOfTheTreatmentRollItBack) {
+  Write("policy/a.yaml", GuardedExperiment("primary"));
+  Edit("  guardrails: [", "  # [");
+  Edit(kSitePrimary, kSiteGuardrail);
+  Write("policy/b.yaml", GuardedExperiment("constant") + GuardedExperiment("rare"));
+  const auto set = [this](const char* name, const std::vector<double>& control) {
+    clickhouse.Set(name, kSiteGuardrail, "gateway",
+                   {{"control", control}, {"treatment", Repeated({1}, 200)}});
+  };
+  std::vector<double> errors = Repeated({0}, 200);
+  set("primary", errors);
+  errors[0] = 1;
+  set("rare", errors);
+  set("constant", Repeated({0.01}, 200));
+  RunTick();
+  EXPECT_EQ(Killed(), "constant primary rare ");
+}
+
+TEST_P(RunsTest, ARolloutThatComesBackBakesAndProposesAfresh) {
+  Write("policy/a.yaml", CanaryRollout("r", ", bake: 2h"));
+  Edit("  guardrails: [", "  # [");
+  TickAt(0);
+  TickAt(3);
+  ASSERT_EQ(Events().Count(), 1);
+  Edit("status: active", "status: aborted");
+  TickAt(4);
+  Edit("status: aborted", "status: active");
+  TickAt(5);
+  EXPECT_EQ(Bake(), "pending");
+  Edit("large-2", "large-3");
+  TickAt(8);
+  ASSERT_EQ(Bake(), "pending");
+  TickAt(11);
+  EXPECT_EQ(Events().At("/1/verdict"), "advance");
+}
+
+TEST_P(RunsTest, ABakeWaitsWhileTheTreatmentIsKilledOrHasNotReachedItsRing) {
+  Write("policy/a.yaml", CanaryRollout("r", ", bake: 4h"));
+  TickAt(0);
+  TickAt(2);
+  a().Post("/api/v1/experiments/r-exp/kill", R"({"reason":"slow"})");
+  TickAt(10);
+  Unkill("r-exp");
+  TickAt(11);
+  TickAt(12);
+  EXPECT_EQ(Bake(), "pending");
+  TickAt(14);
+  EXPECT_EQ(Bake(), "pass");
+
+  Edit("strategy: canary, percent: 10", "strategy: progressive, ring: ga");
+  Edit("{alias: large}", "{release: \"sha256:" + std::string(64, 'a') + "\"}");
+  TickAt(15);
+  TickAt(20);
+  EXPECT_EQ(Bake(), "pending");
+}
+
+TEST_P(RunsTest, AnImportedStepKeepsItsBakeAndItsRowsUntilItsTreatmentChanges) {
+  api::rollouts::State state{"r"};
+  state.Append({"2025-10-22T09:00:00Z", "enter", 0, "first"});
+  Write("old/rollouts/r.json", state.Encode());
+  Must(support::RunProcess({{support::Program("halo-server"), "import", "--from-data-dir",
+                             PathOf("old"), "--data-dir", store->data_dir()}},
+                           engine::Deadline::After(std::chrono::minutes(1))));
+  Write("policy/a.yaml", CanaryRollout("r", ", bake: 14d"));
+  MakeBetter("r-exp");
+  RunTick();
+  EXPECT_EQ(Events().At("/0/verdict"), "advance");
+  StopA();
+  MakeWorse("r-exp");
+  Edit("large-2", "large-3");
+  const std::vector<std::string> status = {"rollout", "status", "r", "--data-dir",
+                                           store->data_dir()};
+  EXPECT_THAT(Printed(status), HasSubstr("there are no samples yet"));
+  EXPECT_EQ(RunOnce().exit.code, 0);
+  EXPECT_EQ(Events().Count(), 1);
+  EXPECT_THAT(Printed(status), testing::AllOf(HasSubstr("there are no samples yet"),
+                                              HasSubstr("pending  needs 14d")));
+}
+
+TEST_P(RunsTest, GuardrailsAreJudgedWhateverTheRolloutDoes) {
+  const std::string cases[][3] = {
+      {"demanding", "percent: 10", "percent: 10, minSamples: 5000"},
+      {"misspelled", "percent: 10",
+       "percent: 10, gates: {guardrails: [{metric: halo.api.error_rate, direction: down}]}"},
+      {"renamed", "{name: first", "{name: few"},
+      {"ring", "strategy: canary, percent: 10", "strategy: progressive, ring: ga, bake: 1d"},
+      {"unstarted", "step: first\n", ""}};
+  std::string all;
+  for (const auto& [name, from, to] : cases) {
+    Write("policy/" + name + ".yaml", CanaryRollout(name));
+    Replace("policy/" + name + ".yaml", from, to);
+    MakeWorse(name + "-exp");
+    all += name + "-exp ";
+  }
+  Write("policy/a.yaml", CanaryRollout("better"));
+  Edit("{name: first", "{name: few");
+  MakeBetter("better-exp");
+  RunTick();
+  EXPECT_EQ(Killed(), all);
+  EXPECT_EQ(a().Get("/api/v1/experiments/better-exp").At("/verdict/verdict"), "continue");
+}
+
+TEST_P(RunsTest, AHaltAnswersOnlyItsOwnFailureInItsOwnRun) {
+  Write("policy/a.yaml", CanaryRollout("r"));
+  MakeWorse("r-exp", "cli");
+  EXPECT_EQ(RunTick() + RunTick(), 0);
+  EXPECT_EQ(Events().Count(), 1);
+  MakeWorse("r-exp");
+  RunTick();
+  EXPECT_EQ(Killed(), "r-exp ");
+
+  Write("policy/a.yaml", CanaryRollout("s"));
+  Unkill("r-exp");
+  MakeWorse("s-exp");
+  RunTick();
+  Unkill("s-exp");
+  RunTick();
+  EXPECT_EQ(Killed(), "");
+  Edit("large-2", "large-3");
+  RunTick();
+  MakeWorse("s-exp");
+  RunTick();
+  EXPECT_EQ(Killed(), "s-exp ");
+}
+
+}  // namespace
+}  // namespace plane
