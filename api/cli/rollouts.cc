@@ -11,6 +11,7 @@
 #include "api/cli/terminal.h"
 #include "api/policy/proposals/markdown.h"
 #include "api/policy/proposals/pull_request.h"
+#include "api/policy/rollouts/exposure.h"
 #include "api/policy/rollouts/gates.h"
 #include "api/policy/rollouts/moves.h"
 #include "api/policy/rollouts/state.h"
@@ -89,16 +90,9 @@ absl::StatusOr<Assessment> Assess(const RolloutFlags& flags, const rollouts::Rol
   ASSIGN_OR_RETURN(assessment.state, RecordedState(flags));
   const rollouts::State& state = assessment.state;
   const bool is_recorded = rollout.live >= 0 && state.IsAt(rollout);
-  rollouts::StepEvidence known{engine::SystemClock().Now()};
-  if (is_recorded) {
-    known.entered_at = engine::ParseTimestamp(state.entered_at);
-    const JsonValue& last = ValueAt(state.last, "report");
-    if (const auto report = evidence::Report::Decode(CanonicalJson(last)); report.ok()) {
-      known.report = *report;
-    }
-  }
+  rollouts::StepEvidence known = RecordedEvidence(rollout, state, engine::SystemClock().Now());
   if (!flags.clickhouse.url.empty()) {
-    ASSIGN_OR_RETURN(const auto plan, PlanOfLiveStep(rollout));
+    ASSIGN_OR_RETURN(const auto plan, PlanOfLiveStep(rollout, known));
     ASSIGN_OR_RETURN(const auto source, evidence::OpenClickHouse(flags.clickhouse));
     if (plan) {
       ASSIGN_OR_RETURN(known.report, evidence::Evaluate(*plan, *source, known.now));

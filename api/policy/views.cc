@@ -75,7 +75,7 @@ void WritePolicy(const policy::Policy& policy, engine::Timestamp now, JsonWriter
 }
 
 void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json,
-                     std::string_view verdict) {
+                     std::string_view verdict, std::string_view run) {
   json.BeginObject();
   json.Key("name").String(experiment.name);
   json.Key("type").String(TextAt(experiment.json, "type"));
@@ -90,6 +90,9 @@ void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json,
   json.Key("stopping").Value(MapAt(experiment.json, "stopping"));
   if (!verdict.empty()) {
     json.Key("verdict").Raw(verdict);
+  }
+  if (!run.empty()) {
+    json.Key("run").Raw(run);
   }
   json.EndObject();
 }

@@ -14,9 +14,9 @@ namespace api {
 
 // Secrets in the resolved profiles are masked.
 void WritePolicy(const policy::Policy& policy, engine::Timestamp now, JsonWriter& json);
-// `verdict` is an encoded report, or empty.
+// `verdict` is an encoded report and `run` an encoded run. Each may be empty.
 void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json,
-                     std::string_view verdict = {});
+                     std::string_view verdict = {}, std::string_view run = {});
 // Writes the document, its timeline and the controller's encoded `state`, unless that is empty.
 void WriteRollout(const policy::Policy& policy, const policy::Document& rollout, JsonWriter& json,
                   const absl::StatusOr<std::string>& state = "");

@@ -2,6 +2,7 @@
 
 #include "api/control/policy/handlers.h"
 #include "api/http/problem.h"
+#include "api/policy/evidence/run.h"
 #include "api/policy/evidence/verdicts_file.h"
 #include "api/policy/views.h"
 #include "engine/base/logging.h"
@@ -42,6 +43,11 @@ class VerdictLookup {
   evidence::ReportsByName filed_;
 };
 
+std::string EncodedRun(const PolicyCall& call, const std::string& experiment) {
+  const auto run = evidence::ExperimentRun::In(*call.view.ptr(), experiment).value_or(std::nullopt);
+  return run ? CanonicalJson(run->ToJson()) : "";
+}
+
 }  // namespace
 
 Response ListExperiments(const std::string& verdicts_file, const PolicyCall& call) {
@@ -50,7 +56,8 @@ Response ListExperiments(const std::string& verdicts_file, const PolicyCall& cal
   JsonWriter json(response.body);
   json.BeginArray();
   for (const policy::Experiment& experiment : call.policy.experiments) {
-    WriteExperiment(experiment, json, verdicts.Find(experiment.name));
+    WriteExperiment(experiment, json, verdicts.Find(experiment.name),
+                    EncodedRun(call, experiment.name));
   }
   json.EndArray();
   return response;
@@ -63,8 +70,8 @@ Response ShowExperiment(const std::string& verdicts_file, const PolicyCall& call
   }
   Response response;
   JsonWriter json(response.body);
-  WriteExperiment(*experiment, json,
-                  VerdictLookup(verdicts_file, call.view).Find(experiment->name));
+  WriteExperiment(*experiment, json, VerdictLookup(verdicts_file, call.view).Find(experiment->name),
+                  EncodedRun(call, experiment->name));
   return response;
 }
 

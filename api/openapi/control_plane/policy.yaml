@@ -308,6 +308,16 @@ components:
         metrics: {$ref: '#/components/schemas/ExperimentMetrics'}
         stopping: {$ref: '#/components/schemas/StoppingRule'}
         verdict: {$ref: '#/components/schemas/Verdict'}
+        run: {$ref: '#/components/schemas/ExperimentRun'}
+    ExperimentRun:
+      type: object
+      description: The latest run that the controller has recorded.
+      additionalProperties: false
+      required: [treatment, ended]
+      properties:
+        treatment: {type: string, description: A digest of what the variants get.}
+        since: {type: string, format: date-time, description: 'Without it, all rows count.'}
+        ended: {type: boolean}
     Verdict:
       type: object
       additionalProperties: false
@@ -329,12 +339,13 @@ components:
           items: {$ref: '#/components/schemas/GuardrailReport'}
         source: {type: string, description: 'gateway, cli or eval.'}
         evaluatedAt: {type: string, format: date-time}
+        since: {type: string, format: date-time, description: Earlier rows did not count.}
         primary: {$ref: '#/components/schemas/PrimaryEstimate'}
     PrimaryEstimate:
       type: object
       description: >-
         Treatment minus control in the unit of the primary metric, with its confidence interval.
-        It is there if both arms have two samples and one of them varies.
+        It is there if both arms have two samples and not all samples are equal.
       additionalProperties: false
       required: [effect, lower, upper, confidence, controlMean, treatmentMean]
       properties:
@@ -428,7 +439,18 @@ components:
         done: {type: object, additionalProperties: {type: string}}
         last: {$ref: '#/components/schemas/RolloutDecision'}
         lastAt: {type: string, format: date-time}
+        exposure: {$ref: '#/components/schemas/RolloutExposure'}
         history: {type: array, items: {$ref: '#/components/schemas/RolloutEvent'}}
+    RolloutExposure:
+      type: object
+      description: What the live step gives traffic to, and since when.
+      additionalProperties: false
+      required: [treatment, bakeStart]
+      properties:
+        treatment: {type: string, description: 'A digest, or empty if the policy gives no traffic.'}
+        since: {type: string, format: date-time, description: Earlier rows do not count.}
+        bakeStart: {type: string, format: date-time, description: A kill moves it forward.}
+        stoppedAt: {type: string, format: date-time, description: There has been no traffic since.}
     RolloutDecision:
       type: object
       description: The latest evaluation, for display. An imported one may have other members.

@@ -21,7 +21,10 @@ export const rolloutState = ({ timeline, state, stateError }) =>
 export function baking({ timeline, state }) {
   const live = timeline.steps.find((step) => step.live);
   const whole = msOf(live?.bake);
-  return { whole, left: state?.step === live?.index && state ? whole - age(state.enteredAt) : 0 };
+  if (!state || state.step !== live?.index) return { whole, left: 0 };
+  const stoppedAt = state.exposure?.stoppedAt;
+  const idle = stoppedAt ? age(stoppedAt) : 0;
+  return { whole, left: whole - age(state.exposure?.bakeStart ?? state.enteredAt) + idle };
 }
 
 /** @param {Rollout} rollout */
