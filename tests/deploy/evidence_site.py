@@ -18,8 +18,8 @@ from clickhouse_engine import DATABASE, ClickHouse, Row
 EXPERIMENT = "opus-canary"
 DELTA, CUMULATIVE = 1, 2
 _PAGE = (ROOT / "docs/experiments.md").read_text()
-# The commands of the section apply the schema, make the keys, start the server and list the kills.
-APPLY_SCHEMA, MAKE_KEYS, SERVE, LIST_KILLS = re.findall(
+# These are the commands of the page's section.
+APPLY_SCHEMA, MAKE_KEYS, SERVE, LIST_KILLS, NAME_FORGE = re.findall(
     r"^```sh\n(.*?)^```", _PAGE.split("\n## Set up\n")[1].split("\n## ")[0], re.M | re.S)
 
 
@@ -96,10 +96,10 @@ class EvidenceSite:
             f"--clickhouse-url http://localhost:8123 --clickhouse-database {DATABASE}"))
 
     @contextlib.contextmanager
-    def serving(self) -> Iterator[None]:
-        """Runs the docs' server, and enters when its first tick has ended."""
-        with subprocess.Popen(self._command("exec " + SERVE), cwd=self.folder, env=self.env,
-                              stdout=subprocess.PIPE, text=True) as server:
+    def serving(self, before: str = "") -> Iterator[None]:
+        """Runs the docs' server after the script `before`, and enters when its first tick has ended."""
+        with subprocess.Popen(self._command(f"{before}exec {SERVE}"), cwd=self.folder,
+                              env=self.env, stdout=subprocess.PIPE, text=True) as server:
             try:
                 assert server.stdout
                 address = next(line for line in server.stdout if line.startswith("listening on "))

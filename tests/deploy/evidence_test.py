@@ -1,6 +1,7 @@
 """The shipped schema and every query of Halo, on the engine of ClickHouse."""
 
 import re
+import shutil
 import time
 import unittest
 
@@ -8,8 +9,9 @@ from builds import ROOT
 from chart_tools import yaml
 from clickhouse_engine import (DATABASE, FINE_TIMES, WHOLE_SECONDS, QueryError,
                                running_clickhouse)
-from evidence_site import (APPLY_SCHEMA, CUMULATIVE, EXPERIMENT, LIST_KILLS, EvidenceSite,
-                           days_ago, gateway_requests, point)
+from evidence_site import (APPLY_SCHEMA, CUMULATIVE, EXPERIMENT, LIST_KILLS, NAME_FORGE,
+                           EvidenceSite, days_ago, gateway_requests, point)
+from gitea_server import eventually, gitea_server
 
 WEEK_AGO = days_ago(7)
 YESTERDAY = days_ago(1).replace(" ", "T") + "Z"
@@ -91,6 +93,21 @@ class EvidenceTest(unittest.TestCase):
         self.assertEqual(self.clickhouse.query("SELECT count() FROM halo_metrics"), "400\n")
         with site.serving():
             self.assertRegex(site.shell(LIST_KILLS), f"{EXPERIMENT}.*halo-controller.*error_rate")
+
+    def test_the_docs_lead_on_to_a_pull_request_in_gitea(self):
+        site = self.fresh_site()
+        site.add_failing_canary()
+        with gitea_server() as gitea:
+            repository = gitea.repository("policy", site.policy)
+            site.env.update(REPOSITORY=repository.url, FORGE="gitea")
+            shutil.copy(gitea.token_file, site.folder / "forge-token")
+            with site.serving(before=NAME_FORGE):
+                self.assertIn(EXPERIMENT, site.shell(LIST_KILLS))
+                [pull] = eventually(repository.pulls)
+            self.assertIn(EXPERIMENT, pull["title"])
+            self.assertIn("error_rate", pull["body"])
+            repository.merge(pull["number"])
+            self.assertIn("+status: paused", repository.git("show", "HEAD"))
 
     def test_a_mended_experiment_is_not_killed_for_last_weeks_rows(self):
         site = self.fresh_site(FINE_TIMES)
