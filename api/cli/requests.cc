@@ -13,9 +13,10 @@ struct RequestFlags {
   ServerFlags server;
   std::string status;  // These two filter the list.
   std::string user;
-  std::string kind;  // These three make a new request.
+  std::string kind;  // These four make a new request.
   std::string item;
   std::string justification;
+  std::string ticket;
   std::string id;  // These two are for a decision.
   std::string note;
 };
@@ -28,6 +29,8 @@ void PrintRequest(const JsonValue& request, std::ostream& out) {
                {"kind", "kind"},
                {"item", "item"},
                {"justification", "justification"},
+               {"ticket", "ticket"},
+               {"quorum", "quorum.summary"},
                {"decided by", "decidedBy"},
                {"pull request", "prURL"},
                {"note", "note"}},
@@ -69,8 +72,10 @@ absl::Status RequestsList(const RequestFlags& flags, Format format, std::ostream
 }
 
 absl::Status RequestsCreate(const RequestFlags& flags, Format format, std::ostream& out) {
-  const JsonObject body{
-      {"kind", flags.kind}, {"item", flags.item}, {"justification", flags.justification}};
+  const JsonObject body{{"kind", flags.kind},
+                        {"item", flags.item},
+                        {"justification", flags.justification},
+                        {"ticket", flags.ticket}};
   return PrintResult(HavingMember("id", CallServer(flags.server, "requests", CanonicalJson(body))),
                      format, out, PrintRequest);
 }
@@ -103,7 +108,11 @@ void PrintRequests(const JsonValue& requests, std::ostream& out) {
     std::string outcome = url;
     outcome.append(url.empty() || note.empty() ? "" : " ").append(note);
     JsonObject row = MapAt(request, "");
-    row["detail"] = outcome.empty() ? TextAt(request, "justification") : outcome;
+    if (outcome.empty()) {
+      const std::string quorum = TextAt(request, "quorum.summary");
+      outcome = TextAt(request, "justification") + (quorum.empty() ? "" : " [" + quorum + "]");
+    }
+    row["detail"] = outcome;
     rows.push_back(std::move(row));
   }
   PrintList(rows,
@@ -138,6 +147,7 @@ void AddRequestCommands(Command& halo) {
   create.Add("ITEM,--item", &flags.item, "an item that `halo catalog` lists", {.required = true});
   create.Add("--justification,--reason", &flags.justification, "why you need it",
              {.required = true});
+  create.Add("--ticket", &flags.ticket, "the ticket of the change, if an approval rule needs one");
   Command& approve = requests.AddCommand("approve", "approve a request and open its pull request",
                                          "halo requests approve q1w2e3r4t5y6");
   approve.Bind(RequestsApprove, flags);

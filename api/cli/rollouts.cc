@@ -3,6 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/forge_flags.h"
+#include "api/cli/freeze.h"
 #include "api/cli/local_policy.h"
 #include "api/cli/nouns.h"
 #include "api/cli/patch.h"
@@ -61,17 +62,22 @@ absl::StatusOr<JsonValue> FetchRollout(const RolloutFlags& flags) {
   return view;
 }
 
-absl::StatusOr<rollouts::State> RecordedState(const RolloutFlags& flags) {
+absl::StatusOr<engine::ViewPtr> ViewOfDataDirectory(const RolloutFlags& flags) {
+  ASSIGN_OR_RETURN(const auto store, OpenStore({flags.data_dir, ""}));
+  engine::Follower follower(projections::MainProjections());
+  RETURN_IF_ERROR(follower.Replay(store->journal(), std::nullopt, engine::Deadline::Infinite()));
+  return follower.view();
+}
+
+absl::StatusOr<rollouts::State> RecordedState(const RolloutFlags& flags,
+                                              const engine::ViewPtr& stored) {
   if (!flags.server.url.empty()) {
     ASSIGN_OR_RETURN(const JsonValue view, FetchRollout(flags));
     if (const JsonValue& state = ValueAt(view, "state"); state.is_object()) {
       return rollouts::State::Parse(flags.name, CanonicalJson(state));
     }
-  } else if (!flags.data_dir.empty()) {
-    ASSIGN_OR_RETURN(const auto store, OpenStore({flags.data_dir, ""}));
-    engine::Follower follower(projections::MainProjections());
-    RETURN_IF_ERROR(follower.Replay(store->journal(), std::nullopt, engine::Deadline::Infinite()));
-    return rollouts::State::In(*follower.view(), flags.name);
+  } else if (stored != nullptr) {
+    return rollouts::State::In(*stored, flags.name);
   }
   return rollouts::State{flags.name};
 }
@@ -80,17 +86,28 @@ struct Assessment {
   rollouts::State state;  // It has no history unless the flags name a server or a data directory.
   std::vector<rollouts::StepGate> gates = {};
   JsonObject decision = {};
+  governance::AdvanceReview review;
 };
 
 // Judges the live step with the evidence that the flags name. Without ClickHouse, it takes the
 // metrics that the controller saw last. `directory` has the policy.
 absl::StatusOr<Assessment> Assess(const RolloutFlags& flags, const rollouts::Rollout& rollout,
-                                  const std::string& directory) {
+                                  const std::string& directory, bool advances) {
   Assessment assessment;
-  ASSIGN_OR_RETURN(assessment.state, RecordedState(flags));
+  const engine::Timestamp now = engine::SystemClock().Now();
+  engine::ViewPtr stored;
+  if (!flags.data_dir.empty()) {
+    ASSIGN_OR_RETURN(stored, ViewOfDataDirectory(flags));
+    assessment.review = governance::AdvanceReview::In(*stored, rollout, now);
+  } else if (advances) {
+    ASSIGN_OR_RETURN(assessment.review, ReviewOnServer(flags.server, rollout));
+  } else {
+    assessment.review = governance::AdvanceReview::Of(rollout, now, std::nullopt);
+  }
+  ASSIGN_OR_RETURN(assessment.state, RecordedState(flags, stored));
   const rollouts::State& state = assessment.state;
   const bool is_recorded = rollout.live >= 0 && state.IsAt(rollout);
-  rollouts::StepEvidence known = RecordedEvidence(rollout, state, engine::SystemClock().Now());
+  rollouts::StepEvidence known = RecordedEvidence(rollout, state, now);
   if (!flags.clickhouse.url.empty()) {
     ASSIGN_OR_RETURN(const auto plan, PlanOfLiveStep(rollout, known));
     ASSIGN_OR_RETURN(const auto source, evidence::OpenClickHouse(flags.clickhouse));
@@ -103,8 +120,8 @@ absl::StatusOr<Assessment> Assess(const RolloutFlags& flags, const rollouts::Rol
   if (FailedGate(assessment.gates) == nullptr && GUARD_AGAINST("cli.halt", has_halted)) {
     assessment.gates.push_back({"halt", rollouts::GateStatus::kFail, state.halt_reason});
   }
-  assessment.decision =
-      DecisionJson(DecideNext(rollout, assessment.gates, known), assessment.gates, known);
+  const rollouts::NextAction next = assessment.review.Decide(rollout, assessment.gates, known);
+  assessment.decision = DecisionJson(next, assessment.gates, known);
   return assessment;
 }
 
@@ -230,7 +247,8 @@ absl::Status RolloutStatus(const RolloutFlags& flags, Format format, std::ostrea
   }
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
   ASSIGN_OR_RETURN(const auto rollout, rollouts::ReadRollout(*loaded, flags.name));
-  ASSIGN_OR_RETURN(const Assessment assessment, Assess(flags, rollout, flags.directory));
+  ASSIGN_OR_RETURN(const Assessment assessment,
+                   Assess(flags, rollout, flags.directory, /*advances=*/false));
   JsonObject result = StatusOfTimeline(TimelineOf(rollout));
   result["decision"] = assessment.decision;
   if (!assessment.state.history.empty()) {
@@ -359,7 +377,11 @@ absl::StatusOr<CheckedMove> CheckMove(const MoveFlags& flags, const std::string&
   CheckedMove checked;
   ASSIGN_OR_RETURN(checked.move, PlanMove(rollout, flags.verb));
   if (flags.verb == rollouts::Verb::kAdvance) {
-    ASSIGN_OR_RETURN(const Assessment assessment, Assess(flags, rollout, directory));
+    ASSIGN_OR_RETURN(const Assessment assessment,
+                     Assess(flags, rollout, directory, /*advances=*/true));
+    if (const absl::Status held = assessment.review.Check(); !GUARD("cli.governed", held.ok())) {
+      return absl::FailedPreconditionError(Printable(engine::MessageOf(held)));
+    }
     checked.gates = assessment.gates;
   }
   const rollouts::StepGate* failed = FailedGate(checked.gates);
@@ -503,6 +525,7 @@ void AddRolloutCommands(Command& halo) {
   MoveFlags& advancing = BindMove(advance);
   advance.Add("--force", &advancing.force, "override a failed gate");
   AddGateSources(advance, advancing);
+  AddRolloutApprovals(rollout);
   Command& pause =
       add("pause", "open a pull request that holds the live step", "new-opus --reason holidays");
   BindMove(pause).verb = rollouts::Verb::kPause;

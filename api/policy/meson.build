@@ -1,11 +1,11 @@
 # Reads, checks and watches the policy directory, and assigns users by it. It knows no HTTP.
 policy_lib = static_library('policy',
   files('assemble.cc', 'assign.cc', 'decode.cc', 'directory.cc', 'document.cc', 'faults.cc',
-        'fields.cc', 'file_events.cc', 'findings.cc', 'harnesses.cc', 'load.cc', 'merge.cc',
-        'messages.cc', 'policy.cc', 'secrets.cc', 'simple.cc', 'slips.cc', 'snapshot.cc',
-        'spellings.cc', 'timeline.cc', 'unenforced.cc', 'validate.cc', 'validate_agents.cc',
-        'validate_fields.cc', 'validate_overlays.cc', 'validate_units.cc', 'views.cc', 'watcher.cc',
-        'workloads.cc', 'yaml_tree.cc'),
+        'fields.cc', 'file_events.cc', 'findings.cc', 'governance.cc', 'harnesses.cc', 'load.cc',
+        'merge.cc', 'messages.cc', 'policy.cc', 'secrets.cc', 'simple.cc', 'slips.cc',
+        'snapshot.cc', 'spellings.cc', 'timeline.cc', 'unenforced.cc', 'validate.cc',
+        'validate_agents.cc', 'validate_fields.cc', 'validate_overlays.cc', 'validate_units.cc',
+        'views.cc', 'watcher.cc', 'workloads.cc', 'yaml_tree.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
   dependencies: [pch_dep, common_dep, crypto_dep, re2_dep, yaml_dep])

@@ -14,8 +14,8 @@ std::vector<Issue> UnenforcedSections(const Policy& policy) {
                           document.file, document.LineOf(path)});
     }
   };
-  for (const char* path : {"governance", "vendorAdmin", "cloudAgents", "supplyChain", "mcp",
-                           "agents.deniedTools", "identity.roleBindings"}) {
+  for (const char* path : {"vendorAdmin", "cloudAgents", "supplyChain", "mcp", "agents.deniedTools",
+                           "identity.roleBindings"}) {
     name(policy.root, path);
   }
   // Halo refuses a login whose token has too many groups to list, which is what `deny` asks for.

@@ -5,6 +5,7 @@
 
 #include "api/policy/assign.h"
 #include "api/policy/fields.h"
+#include "api/policy/governance.h"
 #include "api/policy/messages.h"
 #include "api/policy/workloads.h"
 #include "engine/base/guard.h"
@@ -233,6 +234,10 @@ void Validate(const Policy& policy, const Contents& contents, Findings& findings
   CheckDelegation(policy.root, findings);
   CheckUnits(policy, findings);
   CheckOverlays(policy, findings);
+  const Governance governance = Governance::Of(policy);
+  for (const auto& [path, message] : governance.faults) {
+    findings.Error(policy.root, path, message);
+  }
   if (policy.gateway) {
     CheckGateway(*policy.gateway, findings);
   } else {

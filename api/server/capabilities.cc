@@ -2,6 +2,7 @@
 
 #include "api/control/budgets/capability.h"
 #include "api/control/console/capability.h"
+#include "api/control/governance/capability.h"
 #include "api/control/requests/capability.h"
 #include "api/control/shared/parts.h"
 #include "api/http/path_prefix.h"
@@ -38,6 +39,7 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   const Fleet& fleet = get<FleetCapability>(settings).Install(host, shared, releases);
   const Sessions& sessions = people.Install(host, shared, policy);
   RETURN_IF_ERROR(InstallRequests(host, shared.portal, policy, shared.provisioning));
+  InstallGovernance(host);
   get<TokensCapability>(settings).Install(host, shared, sessions);
   InstallBudgets(host, shared.gateways, policy);
   get<ExportCapability>(settings).Install(host);

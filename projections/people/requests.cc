@@ -16,7 +16,7 @@ AccessRequest AccessRequest::From(const schemas::AccessRequest& record) {
           TextOf(record.kind()),       TextOf(record.item()),   TextOf(record.justification()),
           TextOf(record.ring()),       TextOf(record.status()), {record.created_at()},
           TextOf(record.decided_by()), {record.decided_at()},   TextOf(record.pr_url()),
-          TextOf(record.note())};
+          TextOf(record.note()),       TextOf(record.review())};
 }
 
 std::optional<AccessRequest> Requests::Find(std::string_view id) const {
@@ -72,7 +72,8 @@ engine::RecordDraft Requests::Draft(const AccessRequest& request,
       body, text(request.id), text(request.user), text(request.canonical_user), text(request.kind),
       text(request.item), text(request.justification), text(request.ring), text(request.status),
       request.created_at.micros, text(request.decided_by), request.decided_at.micros,
-      text(request.pr_url), text(request.note));
+      text(request.pr_url), text(request.note),
+      request.review.empty() ? flatbuffers::Offset<flatbuffers::String>() : text(request.review));
   return DraftPut(kStream, request.id, PositionOf(Lookup<AccessRequestTable>(request.id)),
                   schemas::Encode(body, record), footprint);
 }

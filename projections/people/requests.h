@@ -24,6 +24,7 @@ struct AccessRequest {
   engine::Timestamp decided_at = {};
   std::string pr_url = {};
   std::string note = {};
+  std::string review = {};
 
   static AccessRequest From(const schemas::AccessRequest& record);
   bool is_pending() const { return status == "pending"; }

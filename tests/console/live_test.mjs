@@ -97,8 +97,22 @@ export async function ThePolicyPageNamesWhatIsNotEnforced() {
   const file = `${tab.server.folder}/policy/halos.yaml`;
   const before = readFileSync(file, 'utf8');
   try {
-    writeFileSync(file, `${before}\ngovernance: {quorum: 2}\n`);
-    await tab.sees('Halo carries governance into the snapshot and does not enforce it.');
+    writeFileSync(file, `${before}\nvendorAdmin: {a: b}\n`);
+    await tab.sees('Halo carries vendorAdmin into the snapshot and does not enforce it.');
+  } finally {
+    writeFileSync(file, before);
+  }
+}
+
+export async function AFreezeShowsABannerWhileItHolds() {
+  const tab = await open(company(), 'viewer', 'policy');
+  const file = `${tab.server.folder}/policy/halos.yaml`;
+  const before = readFileSync(file, 'utf8');
+  const freeze = '{name: long, reason: The audit runs, start: 2020-01-01, end: 2999-01-01}';
+  try {
+    writeFileSync(file, `${before}\ngovernance: {freezes: [${freeze}]}\n`);
+    await tab.sees('Changes are frozen.');
+    await tab.sees('The audit runs');
   } finally {
     writeFileSync(file, before);
   }

@@ -1,6 +1,7 @@
 #include "api/control/console/changed_lists.h"
 
 #include "api/control/fleet/view.h"
+#include "api/control/governance/freeze.h"
 #include "api/identity/user_id.h"
 #include "api/policy/evidence/report.h"
 #include "api/policy/rollouts/state.h"
@@ -91,6 +92,7 @@ ListVersions VersionsFor(const Caller& caller, const ListSources& sources) {
   add("audit", Access::kAudit, sources.audit);
   add("experiments", Access::kRead, DocumentsVersion(evidence::kVerdictKind, *sources.view));
   add("rollouts", Access::kRead, DocumentsVersion(rollouts::kStateKind, *sources.view));
+  add("freeze", Access::kRead, DocumentsVersion(governance::kFreezeKind, *sources.view));
   add("fleet", Access::kRead, RevokedDevicesVersion(*sources.view));
   add("releases", Access::kRead, sources.releases);
   for (const ListStream& row : kListStreams) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/control/requests/items.h"
+#include "api/control/requests/review.h"
 #include "api/policy/harnesses.h"
 #include "api/policy/merge.h"
 #include "api/policy/views.h"
@@ -129,7 +130,7 @@ policy::NameSet OwnProfile::Lacking(std::string_view kind) const {
   return items;
 }
 
-void OwnProfile::WriteCatalog(JsonWriter& json) const {
+void OwnProfile::WriteCatalog(const Caller& caller, JsonWriter& json) const {
   json.Key("harnesses").BeginArray();
   for (const auto& [name, harness] : MapAt(profile_, "harnesses")) {
     json.BeginObject().Key("name").String(name);
@@ -140,11 +141,17 @@ void OwnProfile::WriteCatalog(JsonWriter& json) const {
   for (const JsonValue& server : offer.catalog) {
     urls.emplace(TextAt(server, "name"), TextAt(server, "url"));
   }
+  const RequestReviewer reviewer(&org_);
   json.EndArray().Key("items").BeginArray();
   for (const auto& kind : policy::NameSet(offer.requestable.begin(), offer.requestable.end())) {
     for (const std::string& item : offer.enabled ? Lacking(kind) : policy::NameSet()) {
       json.BeginObject().Key("kind").String(kind).Key("item").String(item);
       WriteIfSet("desc", kind == "mcp-server" ? urls[item] : "", json);
+      projections::AccessRequest request{
+          "", caller.actor, "", kind, item, "", ring_ == nullptr ? "" : ring_->name};
+      if (!reviewer.Open(request, caller, "").empty()) {
+        json.Key("needsTicket").Bool(true);
+      }
       json.EndObject();
     }
   }

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "api/dispatch/caller.h"
 #include "api/policy/assign.h"
 
 namespace api {
@@ -15,8 +16,8 @@ class OwnProfile {
   const policy::Ring* ring() const { return ring_; }
   // Writes the member `profile`, unless the user has none.
   void WriteProfile(JsonWriter& json) const;
-  // Writes the members `harnesses` and `items`.
-  void WriteCatalog(JsonWriter& json) const;
+  // Writes the members `harnesses` and `items`. `caller` is the user.
+  void WriteCatalog(const Caller& caller, JsonWriter& json) const;
 
  private:
   policy::Names McpServers() const;

@@ -84,7 +84,8 @@ Response ShowCatalog(const Portal& portal, const Call& call) {
   const policy::Policy& org = *call.policy.good;
   Response response;
   JsonWriter json(response.body);
-  OwnProfile(org, call.caller.actor, call.caller.groups).WriteCatalog(json.BeginObject());
+  OwnProfile(org, call.caller.actor, call.caller.groups)
+      .WriteCatalog(call.caller, json.BeginObject());
   WriteLaunchers(portal, org.self_service, json);
   json.EndObject();
   return response;

@@ -1,6 +1,7 @@
 // GET /api/v1/summary: the counts of the overview and the menu.
 
 #include "api/control/console/handlers.h"
+#include "api/control/governance/freeze.h"
 #include "engine/commit_times.h"
 #include "projections/kill_list.h"
 #include "projections/people/requests.h"
@@ -53,6 +54,28 @@ void WriteRequestCount(const projections::Requests& requests, JsonWriter& json) 
   json.EndObject();
 }
 
+// The next occurrence of each window is included, so that an open page can show it when it begins.
+void WriteFreezesOfSummary(const ConsoleCall& call, JsonWriter& json) {
+  json.Key("freezes").BeginArray();
+  if (const governance::Incident incident = governance::IncidentIn(call.view)) {
+    json.BeginObject().Key("name").String(incident->name);
+    json.Key("reason").String(incident->reason).EndObject();
+  }
+  const auto section = policy::Governance::Of(call.policy);
+  for (const policy::FreezeWindow& window : section.windows) {
+    if (const auto span = window.CurrentOrNext(call.now)) {
+      json.BeginObject().Key("name").String(window.name).Key("reason").String(window.reason);
+      WriteIfSet("from", span->from > call.now ? engine::FormatTimestamp(span->from) : "", json);
+      WriteIfSet("until", span->until ? engine::FormatTimestamp(*span->until) : "", json);
+      if (const policy::NameSet& rings = window.scope.rings; window.scope.units.empty()) {
+        json.Key("rings").Value(JsonArray(rings.begin(), rings.end()));
+      }
+      json.EndObject();
+    }
+  }
+  json.EndArray();
+}
+
 void WriteCommitPeriod(const engine::CommitTimes::Period& period, JsonWriter& json) {
   using Milliseconds = std::chrono::duration<double, std::milli>;
   json.BeginObject().Key("count").Uint(period.count);
@@ -76,6 +99,7 @@ absl::Status WriteConsoleSummary(const ConsoleCall& call, JsonWriter& json) {
     ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(call.view));
     WriteRequestCount(*requests, json.Key("requests"));
   }
+  WriteFreezesOfSummary(call, json);
   json.Key("replicas").Uint(call.host.store.heartbeat().counters().replicas);
   const auto hour = engine::CommitTimes::OfProcess().LastHour(engine::SystemClock().SinceBoot());
   WriteCommitPeriod(hour.whole, json.Key("commits").BeginObject().Key("hour"));

@@ -6,6 +6,7 @@
 #include "api/control/fleet/posture.h"
 #include "api/control/people/sessions.h"
 #include "api/control/requests/items.h"
+#include "api/control/requests/review.h"
 #include "api/control/tokens/revocations.h"
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
@@ -110,9 +111,10 @@ absl::Status WriteUserDetail(const ConsoleCall& call, JsonWriter& json) {
   WriteDevicesOfUser(call.fleet_parts, call.admitted, call.fleet, user, json);
   if (GUARD("user.requests", caller.May(Access::kApprove) || CanonicalUser(caller.actor) == user)) {
     ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(call.view));
+    const RequestReviewer reviewer(&call.policy);
     json.Key("requests").BeginArray();
     for (const schemas::AccessRequest* request : requests->NewestFirst(user)) {
-      WriteAccessRequest(projections::AccessRequest::From(*request), json);
+      WriteAccessRequest(projections::AccessRequest::From(*request), json, &reviewer);
     }
     json.EndArray();
   }

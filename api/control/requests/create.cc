@@ -1,5 +1,6 @@
 #include "api/common/json_fields.h"
 #include "api/control/requests/items.h"
+#include "api/control/requests/review.h"
 #include "api/control/requests/routes.h"
 #include "api/control/shared/limiter.h"
 #include "api/dispatch/commit.h"
@@ -22,7 +23,8 @@ std::string NewAccessRequestId() {
   return id;
 }
 
-absl::StatusOr<Decision> FileAccessRequest(projections::AccessRequest request, const Call& call,
+absl::StatusOr<Decision> FileAccessRequest(projections::AccessRequest request,
+                                           const RequestReviewer& reviewer, const Call& call,
                                            const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(context.view));
   // A request must not outlive a deprovisioning that committed after the gate admitted the session.
@@ -43,12 +45,13 @@ absl::StatusOr<Decision> FileAccessRequest(projections::AccessRequest request, c
   }
   request.created_at = context.now;
   Decision decision{JsonResponse(201, "")};
-  decision.proposal = {
-      {requests->Draft(request, context.footprint)},
-      AuditDraftOf(call, "request.create", request.id,
-                   {{"kind", request.kind}, {"item", request.item}, {"ticket", ""}})};
+  decision.proposal = {{requests->Draft(request, context.footprint)},
+                       AuditDraftOf(call, "request.create", request.id,
+                                    {{"kind", request.kind},
+                                     {"item", request.item},
+                                     {"ticket", TextAt(ReviewOf(request), "ticket")}})};
   JsonWriter json(decision.response.body);
-  WriteAccessRequest(request, json);
+  WriteAccessRequest(request, json, &reviewer);
   return decision;
 }
 
@@ -70,6 +73,7 @@ Prepared PrepareAccessRequest(const Call& call) {
                                      .kind = body.Text("kind"),
                                      .item = body.Text("item"),
                                      .justification = TrimTyped(body.Text("justification"))};
+  const std::string ticket = TrimTyped(body.Text("ticket"));
   if (!body.fault().empty()) {
     return ControlError(400, body.Refusal());
   }
@@ -85,7 +89,11 @@ Prepared PrepareAccessRequest(const Call& call) {
   if (const policy::Ring* ring = policy::RingOf(org, call.caller.actor, call.caller.groups)) {
     request.ring = ring->name;
   }
-  return std::bind_front(FileAccessRequest, request);
+  const RequestReviewer reviewer(&org);
+  if (const std::string why = reviewer.Open(request, call.caller, ticket); !why.empty()) {
+    return ControlError(422, why);
+  }
+  return std::bind_front(FileAccessRequest, request, reviewer);
 }
 
 }  // namespace api

@@ -2,6 +2,7 @@
 
 #include "api/common/json_fields.h"
 #include "api/control/requests/items.h"
+#include "api/control/requests/review.h"
 #include "api/control/requests/routes.h"
 #include "api/dispatch/commit.h"
 #include "api/policy/proposals/markdown.h"
@@ -32,6 +33,30 @@ absl::Status PlanGrant(const policy::Policy& org, const projections::AccessReque
   return absl::OkStatus();
 }
 
+// Records the caller's approval if a rule covers the request. Returns the answer unless the request
+// may now be granted.
+std::optional<Response> GatherQuorum(PolicyWriter& writer, const Call& call,
+                                     const projections::AccessRequest& request, EffectWork& work) {
+  if (call.policy.good == nullptr && GUARD_AGAINST("quorum.no-policy", call.policy.is_configured)) {
+    return PolicyNotLoaded();
+  }
+  const RequestReviewer reviewer(call.policy.good.get());
+  governance::Ballot ballot = reviewer.BallotOf(request);
+  if (ballot.rules.empty()) {
+    return std::nullopt;
+  }
+  for (const bool stores_last : {false, true}) {
+    const auto step = [&](const engine::DecideContext& context) {
+      return reviewer.Approve(call, request.id, stores_last, ballot, context);
+    };
+    if (auto end = writer.EndAfter(stores_last ? nullptr : &call, step)) {
+      return end;
+    }
+  }
+  work.body += "\nApprovals:\n\n" + proposals::CodeBlock(ballot.Count().summary, "text");
+  return std::nullopt;
+}
+
 Response DecideAccessRequest(const std::string& action, PolicyWriter& writer, const Call& call) {
   const std::string id(call.request->PathParameter("id"));
   std::optional<projections::AccessRequest> request;
@@ -56,8 +81,10 @@ Response DecideAccessRequest(const std::string& action, PolicyWriter& writer, co
   const auto body =
       JsonFields::OfBody(call.request->body(), kMaxRequestBodyBytes, /*allow_nul=*/true);
   EffectWork work{AuditDraftOf(call, action, id), TrimTyped(body.Text("note"))};
-  work.audit.details = {
-      {"user", request->user}, {"kind", request->kind}, {"item", request->item}, {"ticket", ""}};
+  work.audit.details = {{"user", request->user},
+                        {"kind", request->kind},
+                        {"item", request->item},
+                        {"ticket", TextAt(ReviewOf(*request), "ticket")}};
   if (const std::string_view text = engine::Trim(call.request->body(), " \t\r\n");
       !body.fault().empty() && !text.empty() && text != "null") {
     return ControlError(400, body.Refusal());
@@ -75,6 +102,9 @@ Response DecideAccessRequest(const std::string& action, PolicyWriter& writer, co
     return PolicyNotLoaded();
   } else if (const absl::Status plan = PlanGrant(*call.policy.good, *request, work); !plan.ok()) {
     return PullRequestFailure(plan);
+  }
+  if (auto end = GatherQuorum(writer, call, *request, work)) {
+    return *std::move(end);
   }
   return writer.Run(call, work);
 }

@@ -1,5 +1,6 @@
 #include "api/control/requests/items.h"
 
+#include "api/control/requests/review.h"
 #include "api/policy/harnesses.h"
 #include "api/policy/messages.h"
 
@@ -67,7 +68,8 @@ std::string ShownRequestStatus(std::string_view status, std::string_view user,
   return std::string(status == "denied" && decided_by == user ? "withdrawn" : status);
 }
 
-void WriteAccessRequest(const projections::AccessRequest& request, JsonWriter& json) {
+void WriteAccessRequest(const projections::AccessRequest& request, JsonWriter& json,
+                        const RequestReviewer* reviewer) {
   const auto write = [&json](std::string_view key, std::string_view text) {
     if (!text.empty()) {
       json.Key(key).String(text);
@@ -86,6 +88,20 @@ void WriteAccessRequest(const projections::AccessRequest& request, JsonWriter& j
   write("decidedAt", request.is_pending() ? "" : engine::FormatTimestamp(request.decided_at));
   write("prURL", request.pr_url);
   write("note", request.note);
+  const JsonValue review = ReviewOf(request);
+  write("ticket", TextAt(review, "ticket"));
+  if (auto approvals = governance::ApprovalsIn(review); !approvals.empty()) {
+    // A key is a hash of a catalog entry, whose headers may be secret.
+    for (governance::Approval& approval : approvals) {
+      approval.key.clear();
+    }
+    json.Key("approvals").Value(governance::ApprovalsJson(approvals));
+  }
+  if (reviewer != nullptr && request.is_pending()) {
+    if (const governance::Ballot ballot = reviewer->BallotOf(request); !ballot.rules.empty()) {
+      json.Key("quorum").Value(ballot.Count().json);
+    }
+  }
   json.EndObject();
 }
 

@@ -19,7 +19,10 @@ absl::StatusOr<proposals::Edit> GrantingEdit(const policy::Policy& org,
 std::string ShownRequestStatus(std::string_view status, std::string_view user,
                                std::string_view decided_by);
 
-// Writes the schema `AccessRequest`.
-void WriteAccessRequest(const projections::AccessRequest& request, JsonWriter& json);
+class RequestReviewer;
+
+// Writes the schema `AccessRequest`. With a reviewer, a pending request shows its quorum.
+void WriteAccessRequest(const projections::AccessRequest& request, JsonWriter& json,
+                        const RequestReviewer* reviewer = nullptr);
 
 }  // namespace api

@@ -1,5 +1,6 @@
 #include "api/control/controller/outbox_entry.h"
 #include "api/control/requests/items.h"
+#include "api/control/requests/review.h"
 #include "api/control/requests/routes.h"
 #include "api/policy/fields.h"
 #include "engine/base/guard.h"
@@ -51,6 +52,7 @@ Response AccessRequestPage(const Call& call, const LatestView& view) {
   Response response = JsonResponse(200, "");
   JsonWriter json(response.body);
   json.BeginArray();
+  const RequestReviewer reviewer(call.policy.good.get());
   std::int64_t total = 0;
   for (const auto* record :
        (*requests)->NewestFirst(sees_all ? user : CanonicalUser(call.caller.actor))) {
@@ -59,7 +61,7 @@ Response AccessRequestPage(const Call& call, const LatestView& view) {
       continue;
     }
     if (total >= *offset && total < *offset + *limit) {
-      WriteAccessRequest(projections::AccessRequest::From(*record), json);
+      WriteAccessRequest(projections::AccessRequest::From(*record), json, &reviewer);
     }
     ++total;
   }

@@ -1,12 +1,14 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json_fields.h"
+#include "api/control/requests/review.h"
 #include "api/control/requests/routes.h"
 #include "api/dispatch/commit.h"
 #include "api/policy/fields.h"
 #include "api/policy/messages.h"
 #include "api/policy/policy.h"
 #include "api/policy/proposals/markdown.h"
+#include "engine/base/guard.h"
 #include "engine/base/utf8.h"
 
 namespace api {
@@ -168,9 +170,15 @@ Blocking ProposalAction(PolicyWriter& owner) {
   };
   return owner.Action(check, [](PolicyWriter& writer, const Call& call) {
     EffectWork work;
-    StepDecision verdict{PlanProposal(Plan, writer, call, work)};
+    const std::optional<Response> refusal = PlanProposal(Plan, writer, call, work);
     // The step finds the stored answer of an Idempotency-Key.
-    const auto end = writer.EndAfter(&call, [&](const engine::DecideContext&) { return verdict; });
+    const auto end = writer.EndAfter(&call, [&](const engine::DecideContext& context) {
+      const std::string freeze = FreezeOnWork(call.policy.good.get(), work, context);
+      if (refusal || GUARD("freeze.holds-proposal", freeze.empty())) {
+        return StepDecision{refusal};
+      }
+      return StepDecision{ControlError(409, freeze)};
+    });
     return end ? *end : writer.Run(call, work);
   });
 }

@@ -1,6 +1,7 @@
 #include "api/control/requests/rules.h"
 
 #include "api/control/requests/items.h"
+#include "api/control/requests/review.h"
 #include "api/dispatch/route.h"
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
@@ -70,6 +71,10 @@ absl::StatusOr<std::string> ObstacleToRetry(const policy::Policy& org, Provision
              revocation == nullptr || revocation->at() < effect.created_at.micros)) {
     return "the person who asked for the pull request was revoked";
   }
+  if (std::string freeze = FreezeOnWork(&org, work, context);
+      !GUARD("freeze.ends-retries", freeze.empty())) {
+    return freeze;
+  }
   ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(context.view));
   const auto request = requests->Find(effect.target);
   if (GUARD("effects.offered", !work.is_decision() || !request)) {
@@ -91,7 +96,12 @@ absl::StatusOr<std::string> ObstacleToRetry(const policy::Policy& org, Provision
     return approved.name == edit->name &&
            CanonicalJson(approved.value) == CanonicalJson(edit->value);
   });
-  return is_same ? "" : "the catalog entry or the ring's profile has changed since the approval";
+  if (!is_same) {
+    return "the catalog entry or the ring's profile has changed since the approval";
+  }
+  const governance::Quorum quorum = RequestReviewer(&org).BallotOf(*request).Count();
+  return GUARD("quorum.ends-retries", quorum.is_met) ? ""
+                                                     : "approvals are missing: " + quorum.summary;
 }
 
 // Abandons the other proposals for a field of `work` that were made until `asked_at`.
@@ -149,6 +159,10 @@ absl::StatusOr<StepDecision> BeginEffect(const EffectWork& work,
                                       work.audit.actor)) {
       return StepDecision{std::move(refusal)};
     }
+  }
+  // The call may have waited for its turn at the clone since its handler looked.
+  if (const std::string freeze = FreezeOnWork(nullptr, work, context); !freeze.empty()) {
+    return StepDecision{ControlError(409, freeze)};
   }
   const projections::RequestedEffect fresh{.id = work.NewEffectId(),
                                            .kind = work.audit.action,

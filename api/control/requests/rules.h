@@ -23,7 +23,8 @@ absl::StatusOr<StepDecision> BeginEffect(const EffectWork& work,
                                          const engine::DecideContext& context);
 
 // Counts another attempt of `effect` and goes on, if it is due. It is abandoned if it is overdue,
-// if its person was revoked, if the requester has left, or if `org` no longer offers the item.
+// if its person was revoked, if the requester has left, if `org` no longer offers the item, if it
+// is frozen, or if it lacks its quorum.
 absl::StatusOr<StepDecision> BeginRetry(const policy::Policy& org, Provisioning provisioning,
                                         projections::RequestedEffect& effect,
                                         const engine::DecideContext& context);

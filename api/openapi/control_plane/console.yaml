@@ -150,6 +150,7 @@ components:
         kills: {$ref: '#/components/schemas/KillSummary'}
         runningExperiments: {type: integer}
         requests: {$ref: '#/components/schemas/RequestSummary'}
+        freezes: {type: array, items: {$ref: '#/components/schemas/FreezeSummary'}}
         replicas: {type: integer}
         commits: {$ref: '#/components/schemas/CommitLatency'}
     DeviceStates:

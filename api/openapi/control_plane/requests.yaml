@@ -60,6 +60,9 @@ paths:
         '200':
           description: The request is approved.
           content: {application/json: {schema: {$ref: '#/components/schemas/AccessRequest'}}}
+        '202':
+          description: The approval is recorded, and the request waits for more.
+          content: {application/json: {schema: {$ref: '#/components/schemas/AccessRequest'}}}
         '400': {$ref: '#/components/responses/Error'}
         '401': {$ref: '#/components/responses/Error'}
         '403': {$ref: '#/components/responses/Error'}
@@ -182,6 +185,7 @@ components:
         kind: {type: string, enum: [mcp-server, model, ring-opt-in, harness]}
         item: {type: string}
         justification: {type: string, minLength: 1, maxLength: 1000}
+        ticket: {type: string, maxLength: 64, description: An approval rule may require it.}
     AccessRequest:
       type: object
       required: [id, user, kind, item, justification, status, createdAt]
@@ -198,6 +202,9 @@ components:
         decidedBy: {type: string}
         prURL: {type: string}
         note: {type: string}
+        ticket: {type: string}
+        approvals: {type: array, items: {$ref: '#/components/schemas/Approval'}}
+        quorum: {$ref: '#/components/schemas/Quorum'}
     RequestDecision:
       type: object
       properties:

@@ -99,3 +99,4 @@ components:
         kind: {type: string, enum: [harness, mcp-server, model, ring-opt-in]}
         item: {type: string}
         desc: {type: string}
+        needsTicket: {type: boolean, description: An approval rule asks this caller for a ticket.}

@@ -88,7 +88,7 @@ TEST_F(PolicyLoadTest, M03SkippedPathsAndNewerKeysLoadWithOneWarning) {
   WriteRoot(R"(apiVersion: halos.dev/v1alpha1
 vendorAdmin: {a: [1, '1', on, true, ~, 0.5]}
 cloudAgents: {a: b}
-governance: {a: b}
+governance: {freezes: []}
 mcp: {a: b}
 supplyChain: {artifacts: [{name: a, path: ./skill/}, {name: b, path: agent.yaml}]}
 identity: {groupsOverage: deny, requireAcr: [a], requireAmr: [b], roleBindings: [{a: b}]})");

@@ -76,7 +76,7 @@ TEST_F(PolicySlipTest, ValuesThatYamlReadsOtherwiseGiveAWarning) {
                   {"  adminGroups: [a]\n  roles: {viewer: [A]}",
                    "4: warning: identity.roles.viewer[0]: \"A\" is written"}});
   ExpectWarnings("halos.yaml", "org: acme\n",
-                 {{"governance: {quorum: '2'}", "2: warning: governance.quorum: gateways expect"},
+                 {{"mcp: {quorum: '2'}", "2: warning: mcp.quorum: gateways expect"},
                   {"mcp: {servers: [{rings: ga}]}", "2: warning: mcp.servers[0].rings: gateways"},
                   {"mcp: {servers: [{rings: [ga], version: 025}]}", ""}});
 }

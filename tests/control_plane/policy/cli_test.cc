@@ -44,19 +44,19 @@ TEST_P(HaloCommandTest, AServerThatServesAFaultyPolicySaysSo) {
 
 TEST_P(HaloCommandTest, EverySectionThatIsNotEnforcedIsNamed) {
   Replace("policy/halos.yaml", "identity:",
-          "governance: {quorum: 2}\nvendorAdmin: {a: b}\ncloudAgents: {a: b}\nmcp: {a: b}\n"
+          "vendorAdmin: {a: b}\ncloudAgents: {a: b}\nmcp: {a: b}\n"
           "supplyChain: {scan: enforce}\nagents: {deniedTools: [Bash]}\nidentity:\n"
           "  roleBindings: [{a: b}]\n  groupsOverage: graph\n  requireAmr: [mfa]");
   Replace("policy/policy.yaml", "upstreams:", "dlp: {mode: block}\nupstreams:");
   const std::string local = Halo({"doctor", "--policy-dir=."});
   Start();
   const std::string check = Halo({"policy", "check"});
-  EXPECT_THAT(check, StartsWith("0 halos.yaml:3: warning: governance: "));
+  EXPECT_THAT(check, StartsWith("0 halos.yaml:3: warning: vendorAdmin: "));
   const std::string reports[] = {check, local, Halo({"doctor"})};
   const Answer policy = a().Get("/api/v1/policy");
-  EXPECT_EQ(policy.Count("/unenforced"), 9);
+  EXPECT_EQ(policy.Count("/unenforced"), 8);
   for (const std::string section :
-       {"governance", "vendorAdmin", "cloudAgents", "supplyChain", "mcp", "agents.deniedTools",
+       {"vendorAdmin", "cloudAgents", "supplyChain", "mcp", "agents.deniedTools",
         "identity.roleBindings", "identity.groupsOverage", "gateway.dlp"}) {
     for (const std::string& report : reports) {
       EXPECT_THAT(report, HasSubstr("Halo carries " + section + " "));
@@ -64,9 +64,9 @@ TEST_P(HaloCommandTest, EverySectionThatIsNotEnforcedIsNamed) {
     EXPECT_THAT(policy.At("/unenforced"), HasSubstr(section));
   }
   EXPECT_THAT(a().server->process().Stderr(),
-              testing::ContainsRegex("is not enforced.*governance"));
+              testing::ContainsRegex("is not enforced.*vendorAdmin"));
   Replace("policy/halos.yaml", "graph", "deny");
-  EXPECT_EQ(a().Get("/api/v1/policy").Count("/unenforced"), 8);
+  EXPECT_EQ(a().Get("/api/v1/policy").Count("/unenforced"), 7);
 }
 
 TEST_P(HaloCommandTest, CheckNamesFileAndLineAndFailsOnlyForErrors) {

@@ -62,7 +62,7 @@ TEST_P(PolicyReloadTest, M03SkippedFilesAndNewerKeysLoadWithOneWarning) {
   Write("policy/.git/garbage.yaml", "a: [");
   Write("policy/empty.yaml", "---\n# nothing\n---\n");
   Replace("policy/policy.yaml", "halos.dev/v1", "halos.dev/v1alpha1");
-  Replace("policy/halos.yaml", "org: acme", "org: acme\nvendorAdmin: {a: 1}\ngovernance: {b: [2]}");
+  Replace("policy/halos.yaml", "org: acme", "org: acme\nvendorAdmin: {a: 1}\nmcp: {b: [2]}");
   Start();
   const Answer policy = a().Get("/api/v1/policy");
   EXPECT_EQ(policy.Count("/issues"), 1) << policy.At("/issues");

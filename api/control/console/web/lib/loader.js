@@ -35,7 +35,7 @@ let me;
  */
 let restTimer = 0;
 
-const countsChanged = () => changed.has('requests') || changed.has('killswitch');
+const countsChanged = () => ['requests', 'killswitch', 'freeze'].some((name) => changed.has(name));
 
 /** The menu's numbers are not worth a failed page. */
 async function loadCounts() {

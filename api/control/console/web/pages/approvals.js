@@ -4,7 +4,7 @@ import { get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count, number, people } from '../lib/format.js';
 import { state } from '../lib/state.js';
-import { DECISIONS, itemName, loadRequests } from '../shared/requests.js';
+import { DECISIONS, itemName, loadRequests, quorumNote } from '../shared/requests.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
 import { filters, noMatch, textFilter } from '../ui/filters.js';
@@ -48,6 +48,10 @@ function consequence({ kind, ring = '' }, reach) {
 /** @param {Api['AccessRequest']} request */
 async function approve({ id }) {
   const done = await post('requests/{id}/approve', { id });
+  if (done.status === 'pending') {
+    toast('Your approval is recorded. The request waits for more.');
+    return;
+  }
   toast([
     'The request is approved. ',
     done.prURL ? [pullRequest(done.prURL), ' waits for a merge.'] : 'A policy owner must apply it.',
@@ -88,6 +92,7 @@ function waitingRow(request, reach, effect) {
       'p',
       quote(request.justification),
       note(consequence(request, reach)),
+      quorumNote(request),
       effect?.lastError &&
         note(
           status(

@@ -13,6 +13,7 @@ import {
   columns,
   empty,
   facts,
+  field,
   head,
   outside,
   part,
@@ -49,15 +50,17 @@ const tools = (profile) =>
   );
 
 /** @param {Api['CatalogItem']} wanted */
-const askFor = ({ kind, item }) =>
+const askFor = ({ kind, item, needsTicket }) =>
   ask({
     title: itemName({ kind, item }),
     effects: [['busy', 'An approver decides. You get it once the policy has been changed.']],
+    fields: () =>
+      needsTicket && field('Ticket', h('input', { name: 'ticket', autocomplete: 'off' })),
     reason: 'The approvers see this',
     cancel: 'Cancel',
     confirm: 'Send the request',
-    async run({ reason }) {
-      await post('requests', {}, { kind, item, justification: reason });
+    async run({ reason, ticket }) {
+      await post('requests', {}, { kind, item, justification: reason, ticket });
       toast('Your request waits for a decision.');
     },
   });

@@ -23,6 +23,10 @@ export const DECISIONS = {
 /** @param {{kind: string, item: string}} request */
 export const itemName = ({ kind, item }) => `${KINDS[kind] ?? kind} ${item}`;
 
+/** @param {Api['AccessRequest']} request */
+export const quorumNote = ({ quorum }) =>
+  quorum && note(quorum.met ? 'It has its approvals: ' : 'It needs approvals: ', quorum.summary);
+
 /** @param {Params} filter */
 export const loadRequests = (filter) =>
   loadPaged(
@@ -54,6 +58,7 @@ export const requestTimeline = (requests, otherwise) =>
             request.decidedBy ? ` by ${request.decidedBy}, ` : ', asked ',
             time(request.decidedAt ?? request.createdAt),
           ),
+          quorumNote(request),
           note(quote(request.note)),
           note(pullRequest(request.prURL)),
         ],

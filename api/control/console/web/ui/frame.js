@@ -8,7 +8,7 @@ import { shown } from '../lib/loader.js';
 import { menu, pageAt } from '../lib/routes.js';
 import { may, signal, state, stored } from '../lib/state.js';
 import { showKeys } from './keyboard.js';
-import { icon, note, say, status } from './parts.js';
+import { icon, note, quote, say, status, time } from './parts.js';
 import { search } from './search.js';
 import { brand, explain, tryAgain } from './states.js';
 import { toastFailure } from './toast.js';
@@ -139,6 +139,28 @@ function notice() {
   );
 }
 
+function freezeBanner() {
+  const now = Date.now();
+  const holding = (state.summary?.freezes ?? []).filter(
+    ({ from, until }) => !(from && Date.parse(from) > now) && !(until && Date.parse(until) <= now),
+  );
+  return (
+    holding.length > 0 &&
+    say(
+      'warn',
+      'Changes are frozen.',
+      'Rollouts do not advance. Kills, pauses and rollbacks still work.',
+      holding.map(({ name, reason, rings, until }) =>
+        note(
+          `${name}${rings?.length ? ` in ${rings.join(', ')}` : ''}: `,
+          quote(reason),
+          until && [' until ', time(until, (at) => new Date(at).toLocaleString())],
+        ),
+      ),
+    )
+  );
+}
+
 export const frame = () =>
   h(
     'div.frame',
@@ -156,7 +178,7 @@ export const frame = () =>
       h(
         'main.page',
         { 'aria-busy': shown.isLoading && !state.unasked },
-        h('div', { role: 'status' }, notice()),
+        h('div', { role: 'status' }, notice(), freezeBanner()),
         h('div', { key: shown.place }, shown.view()),
       ),
     ),
