@@ -1,6 +1,6 @@
 # The control plane. The kill switch and the audit are at its top.
 foreach folder : ['shared', 'policy', 'releases', 'fleet', 'people', 'tokens', 'scim', 'budgets',
-                  'export', 'controller', 'requests', 'console']
+                  'export', 'governance', 'controller', 'requests', 'console']
   subdir(folder)
 endforeach
 top_sources = files('audit.cc', 'audit_monitor.cc', 'audit_page.cc', 'capability.cc',
@@ -9,7 +9,7 @@ top_sources = files('audit.cc', 'audit_monitor.cc', 'audit_page.cc', 'capability
 # A unit spends about five seconds on templates that all of these folders use, so they share three.
 control_units = {
   'control': [shared_sources, top_sources, policy_routes_sources, export_sources,
-              controller_sources],
+              governance_sources, controller_sources],
   'control_fleet': [releases_sources, fleet_sources, embedded_scripts, requests_sources,
                     console_sources],
   'control_people': [people_sources, tokens_sources, scim_sources, budgets_sources],

@@ -12,7 +12,14 @@ namespace {
 
 // The waiting thread owns this, and reads `result` only once the command has finished.
 struct StepInFlight {
-  const CommitStep& step;
+  StepResult Await() {
+    engine::MutexLock lock(mutex);
+    while (!is_finished) {
+      finished.Wait(mutex);
+    }
+    return std::move(result);
+  }
+
   engine::Deadline deadline;
   std::optional<engine::RetryKey> key;
   StepResult result = std::nullopt;
@@ -21,17 +28,19 @@ struct StepInFlight {
   bool is_finished ABSL_GUARDED_BY(mutex) = false;
 };
 
-class AwaitedCommand final : public engine::Command {
+template <class Base>
+class AwaitedCommand : public Base {
  public:
-  explicit AwaitedCommand(StepInFlight& flight) : flight_(flight) {}
+  template <class... Arguments>
+  explicit AwaitedCommand(StepInFlight& flight, const Arguments&... arguments)
+      : Base(arguments...), flight_(flight) {}
 
   engine::Deadline deadline() const override { return flight_.deadline; }
   const engine::RetryKey* retry_key() const override {
     return flight_.key ? &*flight_.key : nullptr;
   }
 
-  engine::Proposal Decide(const engine::DecideContext& context) override {
-    absl::StatusOr<StepDecision> decision = flight_.step(context);
+  engine::Proposal Adopt(absl::StatusOr<StepDecision> decision) {
     if (!decision.ok()) {
       flight_.result = decision.status();
       return {};
@@ -62,17 +71,47 @@ class AwaitedCommand final : public engine::Command {
   StepInFlight& flight_;
 };
 
+class AwaitedStep final : public AwaitedCommand<engine::Command> {
+ public:
+  AwaitedStep(StepInFlight& flight, const CommitStep& step) : AwaitedCommand(flight), step_(step) {}
+
+  engine::Proposal Decide(const engine::DecideContext& context) override {
+    return Adopt(step_(context));
+  }
+
+ private:
+  const CommitStep& step_;
+};
+
+class AwaitedFencedStep final : public AwaitedCommand<engine::FencedCommand> {
+ public:
+  AwaitedFencedStep(StepInFlight& flight, const engine::Fence& fence, const FencedStep& step)
+      : AwaitedCommand(flight, fence), step_(step) {}
+
+ private:
+  engine::Proposal DecideInTerm(const engine::DecideContext& context,
+                                const engine::InTerm& term) override {
+    return Adopt(step_(context, term));
+  }
+
+  const FencedStep& step_;
+};
+
 }  // namespace
 
 StepResult RunStep(engine::Committer& committer, const CommitStep& step, engine::Deadline deadline,
                    std::optional<engine::RetryKey> key) {
-  StepInFlight flight{step, deadline, std::move(key)};
-  committer.Submit(std::make_unique<AwaitedCommand>(flight));
-  engine::MutexLock lock(flight.mutex);
-  while (!flight.is_finished) {
-    flight.finished.Wait(flight.mutex);
-  }
-  return std::move(flight.result);
+  StepInFlight flight{deadline, std::move(key)};
+  committer.Submit(std::make_unique<AwaitedStep>(flight, step));
+  return flight.Await();
+}
+
+StepResult RunFencedStep(engine::Committer& committer, const engine::Fence& fence,
+                         const FencedStep& step, engine::Deadline deadline,
+                         std::optional<engine::RetryKey> key) {
+  StepInFlight flight{deadline, std::move(key)};
+  committer.Submit(std::make_unique<AwaitedFencedStep>(flight, fence, step));
+  return flight.Await();
 }
 
 absl::Status Commit(engine::Committer& committer, const Proposer& propose,

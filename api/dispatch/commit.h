@@ -8,6 +8,7 @@
 #include "api/dispatch/caller.h"
 #include "api/http/response.h"
 #include "engine/committer.h"
+#include "engine/fenced.h"
 
 namespace api {
 
@@ -31,6 +32,13 @@ using StepResult = absl::StatusOr<std::optional<Response>>;
 // and the step is not run. Otherwise a step that writes must give the response that the key keeps.
 StepResult RunStep(engine::Committer& committer, const CommitStep& step, engine::Deadline deadline,
                    std::optional<engine::RetryKey> key = {});
+
+// Works like RunStep in the term of a lease. Fails as engine::IsFenced if that has ended.
+using FencedStep = std::function<absl::StatusOr<StepDecision>(const engine::DecideContext&,
+                                                              const engine::InTerm&)>;
+StepResult RunFencedStep(engine::Committer& committer, const engine::Fence& fence,
+                         const FencedStep& step, engine::Deadline deadline,
+                         std::optional<engine::RetryKey> key);
 
 // Appends an audit entry that has no records. Blocks.
 absl::Status CommitAudit(engine::Committer& committer, const engine::AuditDraft& entry,

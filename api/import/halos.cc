@@ -34,6 +34,7 @@ constexpr HalosPart kHalosParts[] = {
     {"budgets.json", "budget-buckets", ReadHalosBudgets},
     {"audit-forward/*.json", "docs/audit-cursor", ReadHalosCursor},
     {"rollouts/*.json", "docs/rollout-state", ReadHalosRollout},
+    {"approvals.jsonl", "docs/rollout-approvals", ReadHalosApprovals},
     {"credential-revocations.jsonl", "revocations", ReadHalosRevocations},
 };
 

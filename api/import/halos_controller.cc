@@ -4,6 +4,7 @@
 
 #include "api/common/text_file.h"
 #include "api/control/controller/actions.h"
+#include "api/control/governance/freeze.h"
 #include "api/import/halos_files.h"
 #include "api/policy/rollouts/state.h"
 #include "engine/base/status_macros.h"
@@ -13,21 +14,33 @@
 
 namespace api::importing {
 
-// Every line becomes a record, so the list keeps its version.
+// Every line becomes a record, so the list keeps its version. The incident freeze kills nothing.
 absl::Status ReadHalosKills(HalosFile& file) {
-  return file.ReadLines([&file](const JsonFields& line) {
+  std::string freeze;
+  RETURN_IF_ERROR(file.ReadLines([&](const JsonFields& line) {
+    const bool is_freeze = line.Text("experiment") == kHalosFreezeKey;
     flatbuffers::FlatBufferBuilder body;
     const auto name = body.CreateString(line.RequiredText("experiment"));
     const auto by = body.CreateString(line.Text("by"));
     const auto kill = schemas::CreateKill(
-        body, name, line.Bool("killed") ? schemas::KillState::kKilled : schemas::KillState::kLive,
+        body, name,
+        line.Bool("killed") && !is_freeze ? schemas::KillState::kKilled : schemas::KillState::kLive,
         by, body.CreateString(line.Text("reason")),
         line.Time("at").value_or(file.journal.now()).micros);
+    if (is_freeze && line.fault().empty()) {
+      const JsonObject note{
+          {"by", line.Text("by")}, {"reason", line.Text("reason")}, {"at", line.Value("at")}};
+      freeze = line.Bool("killed") ? CanonicalJson(note) : "";
+    }
     return line.fault().empty() ? file.journal.Add({.stream = schemas::kKillSwitchStream,
                                                     .key = {},
                                                     .payload = schemas::Encode(body, kill)})
                                 : absl::OkStatus();
-  });
+  }));
+  return freeze.empty()
+             ? absl::OkStatus()
+             : file.journal.AddDocument(schemas::kDocumentsStream,
+                                        {governance::kFreezeKind, policy::kIncidentFreeze}, freeze);
 }
 
 absl::Status ReadHalosActions(HalosFile& file) {

@@ -8,6 +8,9 @@
 
 namespace api::importing {
 
+// Halos keeps its incident freeze in the log of kills, under this name.
+inline constexpr char kHalosFreezeKey[] = "freeze:incident";
+
 struct HalosFile {
   // Calls `take` with each line, and counts it as skipped if it has a fault afterwards. So `take`
   // must read all members first, and keep nothing of a line with a fault.
@@ -37,6 +40,9 @@ absl::Status ReadHalosRevocations(HalosFile& file);
 absl::Status ReadHalosKills(HalosFile& file);
 absl::Status ReadHalosActions(HalosFile& file);
 absl::Status ReadHalosRollout(HalosFile& file);
+
+// halos_reviews.cc
+absl::Status ReadHalosApprovals(HalosFile& file);
 
 // halos_governance.cc
 absl::Status ReadHalosScim(HalosFile& file);

@@ -3,8 +3,10 @@
 #include <set>
 
 #include "api/common/json_fields.h"
+#include "api/control/governance/advance.h"
 #include "api/identity/base64.h"
 #include "api/identity/user_id.h"
+#include "api/import/halos_files.h"
 #include "api/import/live_state.h"
 #include "api/policy/rollouts/state.h"
 #include "engine/audit_chain.h"
@@ -73,6 +75,10 @@ JsonObject RequestLine(const schemas::AccessRequest& request) {
                   {"decidedBy", Text(request.decided_by())},
                   {"prURL", Text(request.pr_url())},
                   {"note", Text(request.note())}};
+  const JsonValue review = ParseJson(Text(request.review())).value.value_or(nullptr);
+  for (const auto& member : MapAt(review, "")) {
+    line[member.key()] = member.value();
+  }
   if (request.decided_at() != 0) {
     line["decidedAt"] = TimeText(request.decided_at());
   }
@@ -127,17 +133,24 @@ struct HalosRenderer {
     write(file, CanonicalJson(line));
   }
 
-  void TakeUnkeyed(const engine::Record& record) const {
+  void WriteHeldKill() {
+    if (!held_kill.empty()) {
+      Line("killswitch.jsonl", std::exchange(held_kill, {}));
+    }
+  }
+
+  void TakeUnkeyed(const engine::Record& record) {
     if (record.stream == schemas::kAuditStream) {
       std::string line(record.payload.view());
       write("audit.jsonl", line.insert(line.size() - 2, engine::AuditHash(record.payload.view())));
     } else if (const auto kill = schemas::DecodeAs<schemas::Kill>(record.payload); kill.ok()) {
-      Line("killswitch.jsonl",
-           {{"experiment", Text((*kill)->name())},
-            {"killed", (*kill)->state() == schemas::KillState::kKilled},
-            {"by", Text((*kill)->by())},
-            {"reason", Text((*kill)->reason())},
-            {"at", engine::FormatTimestamp({(*kill)->at().value_or(record.at.micros)})}});
+      WriteHeldKill();
+      held_kill =
+          JsonObject{{"experiment", Text((*kill)->name())},
+                     {"killed", (*kill)->state() == schemas::KillState::kKilled},
+                     {"by", Text((*kill)->by())},
+                     {"reason", Text((*kill)->reason())},
+                     {"at", engine::FormatTimestamp({(*kill)->at().value_or(record.at.micros)})}};
     }
   }
 
@@ -214,12 +227,26 @@ struct HalosRenderer {
               CanonicalJson(ParseJson(body).value.value_or(nullptr)));
       } else if (kind == rollouts::kStateKind && name.find('/') == std::string::npos) {
         write("rollouts/" + name + ".json", body);
+      } else if (kind == governance::kFreezeKind) {
+        // An import leaves a record of this line, which must not make a second one.
+        if (TextAt(held_kill, "experiment") != kHalosFreezeKey) {
+          WriteHeldKill();
+        }
+        held_kill = MapAt(ParseJson(body).value.value_or(nullptr), "");
+        held_kill["experiment"] = kHalosFreezeKey;
+        held_kill["killed"] = true;
+      } else if (kind == governance::kRolloutApprovalsKind) {
+        const JsonValue holder = ParseJson(body).value.value_or(nullptr);
+        for (const JsonValue& approval : ListAt(holder, "approvals")) {
+          write("approvals.jsonl", CanonicalJson(approval));
+        }
       } else {
         ++others[kind];
       }
     };
     state.ForEach<schemas::Document>(schemas::kControllerStateStream, take);
     state.ForEach<schemas::Document>(schemas::kDocumentsStream, take);
+    WriteHeldKill();
     for (const auto& [kind, count] : others) {
       report.LeaveOut(count, "documents of the kind " + kind);
     }
@@ -244,6 +271,7 @@ struct HalosRenderer {
 
   const LineSink& write;
   LiveState state = {};
+  JsonObject held_kill = {};  // The last line of the kills waits for the incident freeze.
 };
 
 }  // namespace

@@ -35,6 +35,12 @@ projections::Revocation HalosRevocationIn(const JsonFields& line) {
 absl::Status ReadHalosRequests(HalosFile& file) {
   std::map<std::string, engine::RecordDraft> newest;
   RETURN_IF_ERROR(file.ReadLines([&newest](const JsonFields& line) {
+    JsonObject review;
+    for (const char* member : {"ticket", "target", "approvals"}) {
+      if (line.Has(member)) {
+        review[member] = line.Value(member);
+      }
+    }
     const projections::AccessRequest request{
         .id = line.RequiredText("id"),
         .user = line.RequiredText("user"),
@@ -48,7 +54,8 @@ absl::Status ReadHalosRequests(HalosFile& file) {
         .decided_by = line.Text("decidedBy"),
         .decided_at = line.Time("decidedAt").value_or(engine::Timestamp()),
         .pr_url = line.Text("prURL"),
-        .note = line.Text("note")};
+        .note = line.Text("note"),
+        .review = review.empty() ? "" : CanonicalJson(review)};
     if (engine::Footprint unused; line.fault().empty()) {
       newest[request.id] = projections::Requests().Draft(request, unused);
     }

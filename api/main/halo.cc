@@ -102,7 +102,8 @@ cli::Command Headings() {
                  cli::AddRolloutCommands, cli::AddControllerCommand});
   add("Fleet", {cli::AddKillCommands, cli::AddDeviceCommands});
   add("People", {cli::AddUserCommands, cli::AddRequestCommands, cli::AddSelfServiceCommands});
-  add("Governance", {cli::AddBudgetCommands, cli::AddScimCommands, cli::AddAgentCommands});
+  add("Governance", {cli::AddFreezeCommands, cli::AddBudgetCommands, cli::AddScimCommands,
+                     cli::AddAgentCommands});
   add("Store", {cli::AddAuditCommands, cli::AddBackupCommand, cli::AddDoctorCommand,
                 cli::AddJournalCommands, cli::AddReplayCommand});
   return all;

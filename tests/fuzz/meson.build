@@ -40,7 +40,7 @@ fuzzed_parts = {
   'import': {
     'import': ['checker', 'halos', 'halos_audit', 'halos_controller', 'halos_fleet',
                'halos_governance', 'halos_lines', 'halos_people', 'import', 'journal_builder',
-               'lines', 'live_state'],
+               'halos_reviews', 'lines', 'live_state'],
     'control/controller': ['actions', 'records'],
     'policy/evidence': ['report', 'verdicts_file'],
     'policy/rollouts': ['state'],

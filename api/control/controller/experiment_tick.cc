@@ -1,5 +1,6 @@
 #include <absl/strings/str_format.h>
 
+#include "api/control/controller/governed.h"
 #include "api/control/controller/tick.h"
 #include "api/policy/proposals/markdown.h"
 #include "engine/base/guard.h"
@@ -67,7 +68,7 @@ absl::Status ReactToReport(Tick& tick, const policy::Experiment& experiment,
     reaction.decision.emplace_back(ActionKey{ActionKey::kRollback}, report.Encode());
     reaction.asks_kill = reaction.halts = true;
   }
-  return tick.outbox.Submit(std::move(reaction));
+  return SubmitGoverned(tick, std::move(reaction));
 }
 
 absl::Status FinishRollback(Tick& tick, const policy::Experiment& experiment,

@@ -1,6 +1,8 @@
 #include <absl/strings/str_format.h>
 
+#include "api/control/controller/governed.h"
 #include "api/control/controller/tick.h"
+#include "api/control/governance/advance.h"
 #include "api/policy/load.h"
 #include "api/policy/proposals/markdown.h"
 #include "api/policy/rollouts/exposure.h"
@@ -127,7 +129,7 @@ absl::Status ReactToFinding(Tick& tick, const Rollout& rollout, const State& sta
   reaction.asks_kill =
       rollout.experiment != nullptr &&
       GUARD("rollout.kills-traffic", finding.verdict == "rollback" && reaction.axis == "traffic");
-  return tick.outbox.Submit(std::move(reaction));
+  return SubmitGoverned(tick, std::move(reaction));
 }
 
 absl::Status ReadMetrics(const Tick& tick, const Rollout& rollout, rollouts::StepEvidence& known) {
@@ -144,13 +146,14 @@ Finding JudgeGates(const Tick& tick, const Rollout& rollout, const State& state,
   rollouts::StepEvidence known = RecordedEvidence(rollout, state, tick.setup.clock->Now());
   known.report.reset();  // Only fresh metrics decide.
   metrics = ReadMetrics(tick, rollout, known);
-  const auto gates = GatesOf(rollout, tick.setup.policy_directory, known);
-  rollouts::NextAction next = DecideNext(rollout, gates, known);
+  auto gates = GatesOf(rollout, tick.setup.policy_directory, known);
+  const auto review = governance::AdvanceReview::In(tick.records.view(), rollout, known.now);
+  rollouts::NextAction next = review.Decide(rollout, gates, known);
   if (!metrics.ok() && next.action == "hold") {
     next.reason = engine::MessageOf(metrics);
   }
   const rollouts::StepGate* failed = FailedGate(gates);
-  const char* waiting = next.awaits_approval ? "awaiting_approval" : "";
+  const char* waiting = governance::VerdictOfHold(next, gates);
   return {next.action == "hold" ? waiting : next.action, next.reason,
           failed == nullptr ? "" : failed->source, gates, DecisionJson(next, gates, known)};
 }

@@ -153,9 +153,11 @@ TEST_P(FreezeCommandTest, AnExportAndAnImportKeepTheFreezeAndTheApprovals) {
   };
   const std::string before = state();
   Must(a().server->Stop());
+  // An import takes no audit file whose entries cover the records of a Halo store.
   const std::string server = support::Program("halo-server");
   EXPECT_THAT(Shell("d=" + store->data_dir() + "; " + server +
-                    " export --data-dir $d --to-data-dir ../out --format jsonl; rm -r $d; " +
+                    " export --data-dir $d --to-data-dir ../out --format jsonl; "
+                    "rm -r $d ../out/audit.jsonl; " +
                     server + " import --data-dir $d --from-data-dir ../out"),
               StartsWith("0 "));
   Start();

@@ -102,8 +102,9 @@ TEST_P(RequestQuorumTest, ARuleForAUnitCoversItsMembersAndThoseOfItsChildren) {
         unit + "name: desk\nparent: bank\nmembers: {groups: [desk]}\n");
   Start();
   const HttpHeaders member = Session(kAlice, {"bank", "desk"});
-  EXPECT_THAT(a().Get("/api/v1/catalog", member).body, HasSubstr("needsTicket"));
-  EXPECT_THAT(a().Get("/api/v1/catalog", Session(kCarol)).body, Not(HasSubstr("needsTicket")));
+  EXPECT_THAT(a().Get("/api/v1/catalog", member).body, HasSubstr(R"("beta","needsTicket")"));
+  // Carol is in no unit, so only a request that reaches other people needs a ticket.
+  EXPECT_THAT(a().Get("/api/v1/catalog", Session(kCarol)).body, HasSubstr(R"("item":"beta"})"));
   EXPECT_EQ(AskWithTicket("CHG1", member).At("/quorum/met"), "false");
   EXPECT_EQ(Ask(a(), kCarol).At("/quorum"), "<absent>");
 }
