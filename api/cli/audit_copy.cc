@@ -1,9 +1,11 @@
 #include "api/cli/audit_copy.h"
 
-#include <fstream>
+#include <array>
+#include <cstring>
 #include <sstream>
 
 #include <absl/strings/str_format.h>
+#include <zlib.h>
 
 #include "api/common/json_path.h"
 #include "api/common/text_file.h"
@@ -18,28 +20,77 @@ namespace {
 
 constexpr std::size_t kMaxCopiedObjectBytes = std::size_t{16} << 20;
 
-// Returns the next outermost JSON object, or an empty string at the end. Counts lines in `line`.
-absl::StatusOr<std::string> NextCopiedObject(std::streambuf& input, std::uint64_t& line) {
-  std::string object;
+// CopyFile reads a plain file or one in gzip.
+class CopyFile : public std::streambuf {
+ public:
+  explicit CopyFile(const std::string& path) : file_(gzopen(path.c_str(), "rbe"), gzclose) {
+    fault_ = file_ == nullptr ? std::strerror(errno) : "";
+  }
+
+  // It is empty unless the file could not be read to its end.
+  const std::string& fault() const { return fault_; }
+  bool is_compressed() const { return file_ != nullptr && gzdirect(file_.get()) == 0; }
+
+ private:
+  int_type underflow() override {
+    if (!fault_.empty()) {
+      return traits_type::eof();
+    }
+    const int size = gzread(file_.get(), buffer_.data(), static_cast<unsigned>(buffer_.size()));
+    if (size > 0) {
+      setg(buffer_.data(), buffer_.data(), buffer_.data() + size);
+      return traits_type::to_int_type(buffer_[0]);
+    }
+    int code = Z_OK;
+    gzerror(file_.get(), &code);
+    if (GUARD_AGAINST("export.whole-gzip", code != Z_OK)) {
+      fault_ = code == Z_ERRNO ? std::strerror(errno) : "the gzip data is damaged or cut off";
+    }
+    return traits_type::eof();
+  }
+
+  const std::unique_ptr<gzFile_s, decltype(&gzclose)> file_;
+  std::string fault_;
+  std::array<char, 65536> buffer_{};
+};
+
+struct CopiedObject {
+  std::string text;  // It is empty at the end of the input.
+  bool is_whole = false;
+  std::uint64_t line = 0;
+};
+
+// Whether `c` can follow `last` outside the strings of an object. An inner object never begins a
+// line, so a brace there is the start of the next entry.
+bool ContinuesCopiedObject(char c, char last, bool begins_line) {
+  if (c == '{') {
+    return !begins_line && (last == ':' || last == '[' || last == ',');
+  }
+  constexpr std::string_view kJsonCharacters = " \t\r\n\"}[]:,+-.0123456789Etruefalsn";
+  return kJsonCharacters.find(c) != std::string_view::npos;
+}
+
+// Returns the next outermost JSON object, or as much of it as can be JSON. A brace in another
+// program's line therefore hides none of the lines after it. Counts lines in `line`.
+CopiedObject NextCopiedObject(std::streambuf& input, std::uint64_t& line) {
+  for (int c = input.sgetc(); c != EOF && c != '{'; c = input.snextc()) {
+    line += c == '\n' ? 1 : 0;
+  }
+  CopiedObject object{.text = "", .line = line};
   int depth = 0;
   bool is_quoted = false;
   bool is_escaped = false;
-  std::size_t skipped = 0;
-  for (int c = input.sbumpc(); c != EOF; c = input.sbumpc()) {
-    if (c == '\n' && is_quoted) {
+  char last = 0;
+  while (input.sgetc() != EOF && object.text.size() < kMaxCopiedObjectBytes && !object.is_whole) {
+    const auto c = static_cast<char>(input.sgetc());
+    if (is_quoted ? c == '\n'
+                  : depth > 0 && !ContinuesCopiedObject(c, last, object.text.back() == '\n')) {
       break;
     }
+    input.sbumpc();
+    object.text.push_back(c);
     line += c == '\n' ? 1 : 0;
-    if (depth == 0 && c != '{') {
-      if (++skipped > kMaxCopiedObjectBytes) {
-        return absl::DataLossError("no audit entry begins within 16 MiB");
-      }
-      continue;
-    }
-    if (object.size() == kMaxCopiedObjectBytes) {
-      return absl::DataLossError("the object is larger than 16 MiB");
-    }
-    object.push_back(static_cast<char>(c));
+    last = static_cast<unsigned char>(c) > ' ' ? c : last;
     if (is_quoted) {
       is_quoted = is_escaped || c != '"';
       is_escaped = !is_escaped && c == '\\';
@@ -47,14 +98,24 @@ absl::StatusOr<std::string> NextCopiedObject(std::streambuf& input, std::uint64_
       is_quoted = true;
     } else if (c == '{') {
       ++depth;
-    } else if (c == '}' && --depth == 0) {
-      return object;
+    } else if (c == '}') {
+      object.is_whole = --depth == 0;
     }
   }
-  if (depth > 0) {
-    return absl::DataLossError("the entry is cut off");
-  }
   return object;
+}
+
+// Whether the text, which may be damaged, has the members of an entry in one of its formats.
+bool ResemblesCopiedEntry(std::string_view text) {
+  const auto has = [text](auto... parts) {
+    return ((text.find(parts) != std::string_view::npos) && ...);
+  };
+  const bool begins_as_entry =
+      text.starts_with(R"({"seq":)") && has(R"(,"time":")", R"(","actor":")");
+  return begins_as_entry || has(R"("seq")", R"("actor")", R"("action")", R"("prev")") ||
+         has(R"({"activity_id":99,"activity_name":)") ||
+         has(R"("class_uid")", R"("raw_data")", R"("Halos")") ||
+         has(R"("stream")", R"("audit")", R"("position")");
 }
 
 JsonValue ParseCopiedJson(std::string_view text) {
@@ -89,15 +150,16 @@ absl::StatusOr<ExportedEntry> EntryOfEvent(const JsonValue& event) {
   if (TextAt(event, "stream") == "audit" && ValueAt(event, "payload").is_string()) {
     return ExportedEntry::FromPayload(engine::FromHex(TextAt(event, "payload")).value_or(""));
   }
-  const std::string raw_data = TextAt(event, "raw_data");
+  const std::string raw_data = TextOr(event, "raw_data", TextAt(event, "unmapped.raw_data"));
   const bool is_ocsf = !raw_data.empty();
   if (!is_ocsf && ValueAt(event, "seq").is_null()) {
     return absl::DataLossError("the object is not an audit entry in valid JSON");
   }
   ASSIGN_OR_RETURN(auto entry, ExportedEntry::FromLine(is_ocsf ? raw_data : CanonicalLine(event)));
   // People read the event's fields, so those must say what the hashed bytes say.
-  const JsonValue expected = ParseCopiedJson(is_ocsf ? entry.Ocsf() : entry.line);
-  if (!GUARD("export.event-fields", JsonEquals(event, expected))) {
+  const bool agrees = JsonEquals(event, ParseCopiedJson(is_ocsf ? entry.Ocsf() : entry.line)) ||
+                      (is_ocsf && JsonEquals(event, ParseCopiedJson(entry.EarlierOcsf())));
+  if (!GUARD("export.event-fields", agrees)) {
     return absl::DataLossError(
         absl::StrFormat("audit entry %d: its fields differ from the hashed entry", entry.seq));
   }
@@ -119,32 +181,50 @@ absl::StatusOr<ExportedEntry> EntryOfObject(std::string_view object) {
   return entry.ok() && event.is_object() ? entry : EntryOfEvent(event);
 }
 
+// A receiver that stops can keep half an entry, which the sink then sends again. Such a piece is a
+// fault only if no entry follows it, or if the next one does not fit.
 absl::Status VisitCopiedEntries(std::streambuf& input, const EntryVisitor& visit,
                                 std::uint64_t& line) {
-  while (true) {
-    ASSIGN_OR_RETURN(const std::string object, NextCopiedObject(input, line));
-    if (object.empty()) {
-      return absl::OkStatus();
+  std::uint64_t cut_line = 0;
+  for (CopiedObject object = NextCopiedObject(input, line); !object.text.empty();
+       object = NextCopiedObject(input, line)) {
+    if (!ResemblesCopiedEntry(object.text)) {
+      continue;
     }
-    ASSIGN_OR_RETURN(const ExportedEntry entry, EntryOfObject(object));
-    RETURN_IF_ERROR(visit(entry));
+    if (!object.is_whole) {
+      cut_line = cut_line == 0 ? object.line : cut_line;
+      continue;
+    }
+    ASSIGN_OR_RETURN(const ExportedEntry entry, EntryOfObject(object.text));
+    if (const absl::Status visited = visit(entry); !visited.ok()) {
+      const std::string cut =
+          cut_line == 0 ? "" : absl::StrFormat("; the entry on line %d is cut off", cut_line);
+      return {visited.code(), engine::MessageOf(visited) + cut};
+    }
+    cut_line = 0;
   }
+  line = cut_line == 0 ? line : cut_line;
+  return cut_line == 0 ? absl::OkStatus() : absl::DataLossError("the entry is cut off");
 }
 
 }  // namespace
 
 absl::Status ReadAuditCopy(const std::string& path, const EntryVisitor& visit) {
-  std::ifstream file(path, std::ios::binary);
-  std::streambuf* input = file.rdbuf();
+  RETURN_IF_ERROR(CheckFileSize(path, SIZE_MAX));  // A device would never end.
+  CopyFile file(path);
+  std::streambuf* input = &file;
   // A copy can be larger than memory. Only UTF-16 is read whole, and a file that fails to say why.
   std::stringbuf decoded;
-  if (file.peek() >= 0xFE || file.fail()) {
+  if ((file.sgetc() >= 0xFE || !file.fault().empty()) && !file.is_compressed()) {
     ASSIGN_OR_RETURN(std::string text, ReadTextFile(path, kMaxDataFileBytes));
     decoded.str(std::move(text));
     input = &decoded;
   }
   std::uint64_t line = 1;
-  const absl::Status status = VisitCopiedEntries(*input, visit, line);
+  absl::Status status = VisitCopiedEntries(*input, visit, line);
+  if (!file.fault().empty()) {
+    status = absl::DataLossError(file.fault());
+  }
   return {status.code(), absl::StrFormat("%s:%d: %s", path, line, engine::MessageOf(status))};
 }
 

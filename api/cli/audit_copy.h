@@ -10,8 +10,9 @@ namespace api::cli {
 
 using EntryVisitor = std::function<absl::Status(const ExportedEntry&)>;
 
-// Gives each entry of the file to `visit`, repeats included, after checking its own hash. It skips
-// text outside JSON objects, such as syslog headers. Blocks. Errors name the file and the line.
+// Gives each entry of the file to `visit`, repeats included, after checking its own hash. It reads
+// gzip, and skips syslog headers and the lines of other programs. Blocks. Errors name the file and
+// the line.
 absl::Status ReadAuditCopy(const std::string& path, const EntryVisitor& visit);
 
 }  // namespace api::cli

@@ -51,7 +51,7 @@ constexpr AuditField kSinkFields[] = {
     {.name = "sourceType", .only_for = "splunk-hec"},
     {.name = "address", .only_for = "syslog"},
     {"facility", kind::int64, 23, "syslog"},
-    {"confirmSeconds", kind::int64, 300, "syslog"},
+    {"confirmSeconds", kind::int64, 300, "syslog and splunk-hec"},
     {"caFile"},
     {"certFile"},
     {"keyFile"},
@@ -184,7 +184,8 @@ absl::Status ReadSink(const JsonValue& json, const VariableReader& variable, Sin
     sink.facility = static_cast<int>(*facility);
   }
   sink.timeout = std::chrono::seconds(SettingOr(json, "timeoutSeconds", 10));
-  sink.confirm_after = std::chrono::seconds(SettingOr(json, "confirmSeconds", 5));
+  sink.confirm_after =
+      std::chrono::seconds(SettingOr(json, "confirmSeconds", sink.type == "syslog" ? 5 : 300));
   RETURN_IF_ERROR(ReadSinkUrl(json, sink));
   RETURN_IF_ERROR(ReadSinkSecrets(json, variable, sink));
   return ReadSinkCertificates(json, sink);

@@ -26,7 +26,8 @@ struct SinkConfig {
   std::string cert_file;
   std::string key_file;
   engine::Duration timeout = {};
-  engine::Duration confirm_after = {};  // How long a syslog connection must outlive a write.
+  // A syslog connection must outlive a write by this time, and Splunk must acknowledge within it.
+  engine::Duration confirm_after = {};
 };
 
 struct AuditConfig {

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "api/common/json.h"
+#include "api/control/shared/receivers.h"
 #include "api/http_client/webhook_signature.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -50,6 +51,33 @@ std::string SyslogFrame(const SinkConfig& sink, const std::string& host, engine:
   return absl::StrFormat("%d %s", message.size(), message);
 }
 
+// Says what to do about a refusal that will not pass by itself.
+const char* AdviceOnSinkRefusal(int status) {
+  if (status == 401 || status == 403 || status == 407) {
+    return "; check the sink's secrets";
+  }
+  if (status / 100 == 3 || status == 404 || status == 405 || status == 410) {
+    return "; check the sink's url";
+  }
+  return status / 100 == 4 && status != 408 && status != 429
+             ? "; check that the receiver takes the sink's type, format and index"
+             : "";
+}
+
+absl::Status SinkRefusal(const TransferRequest& request, const TransferAnswer& answer,
+                         std::span<const ExportedEntry> entries) {
+  const std::string said = "the receiver answered " + DescribeRefusal(request, answer);
+  if (answer.status != 413) {
+    return absl::UnavailableError(said + AdviceOnSinkRefusal(answer.status));
+  }
+  if (entries.size() > 1) {
+    return absl::ResourceExhaustedError(said);
+  }
+  return absl::UnavailableError(
+      absl::StrFormat("%s; entry %d alone has %d bytes, so raise the receiver's limit", said,
+                      entries.front().seq, request.body->size()));
+}
+
 }  // namespace
 
 std::string RenderBatch(const SinkConfig& sink, const std::string& host,
@@ -68,7 +96,8 @@ std::string RenderBatch(const SinkConfig& sink, const std::string& host,
 
 Delivery::Delivery(const SinkConfig& sink, std::function<bool()> is_wanted)
     : sink_(sink),
-      uplink_(sink.cert_file, sink.key_file, std::move(is_wanted)),
+      is_wanted_(std::move(is_wanted)),
+      uplink_(sink.cert_file, sink.key_file, is_wanted_),
       history_changes_(engine::HistoryChanges()) {}
 
 AuditCursor Delivery::ResumeAfter(const AuditCursor& saved) {
@@ -117,6 +146,7 @@ absl::Status Delivery::Transfer(std::span<const ExportedEntry> entries) {
   TransferRequest request{.url = sink_.url,
                           .ca_file = sink_.ca_file,
                           .timeout = sink_.timeout,
+                          .max_answer_bytes = kMaxReceiverAnswerBytes,
                           .headers = sink_.headers,
                           .body = body};
   if (IsSyslog()) {
@@ -128,10 +158,17 @@ absl::Status Delivery::Transfer(std::span<const ExportedEntry> entries) {
   if (!sink_.hmac_secret.empty()) {
     SignWebhook(sink_.hmac_secret, engine::SystemClock().Now(), request);
   }
-  ASSIGN_OR_RETURN(const int status, uplink_.Post(request));
-  return GUARD("export.delivered", status / 100 == 2)
-             ? absl::OkStatus()
-             : absl::UnavailableError(absl::StrFormat("the receiver answered %d", status));
+  const bool is_splunk = sink_.type == "splunk-hec";
+  if (is_splunk) {
+    splunk_.Join(request);
+  }
+  ASSIGN_OR_RETURN(const TransferAnswer answer, uplink_.Fetch(request));
+  if (!GUARD("export.delivered", answer.status / 100 == 2)) {
+    return SinkRefusal(request, answer, entries);
+  }
+  return is_splunk
+             ? splunk_.AwaitIndexing(request, answer, sink_.confirm_after, uplink_, is_wanted_)
+             : absl::OkStatus();
 }
 
 }  // namespace api

@@ -8,6 +8,7 @@
 #include "api/control/export/chain.h"
 #include "api/control/export/config.h"
 #include "api/control/export/entry.h"
+#include "api/control/export/splunk.h"
 #include "api/http_client/uplink.h"
 
 namespace api {
@@ -18,10 +19,10 @@ std::string RenderBatch(const SinkConfig& sink, const std::string& host,
 
 // Delivery sends batches to one sink, and tells when they count as delivered.
 //
-// An answer of 2xx confirms a batch at once. Syslog has no answer, and a relay accepts bytes
-// before it knows whether it can pass them on. Such a batch is pending until its connection has
-// outlived the write by `confirm_after`; later batches follow meanwhile. A failure drops all
-// pending batches, so that they are sent again.
+// An answer of 2xx confirms a batch, once Splunk has acknowledged it if it offers that. Syslog has
+// no answer, and a relay accepts bytes before it knows whether it can pass them on. Such a batch is
+// pending until its connection has outlived the write by `confirm_after`; later batches follow
+// meanwhile. A failure drops all pending batches, so that they are sent again.
 //
 // One thread. `sink` must outlive it.
 class Delivery {
@@ -37,7 +38,8 @@ class Delivery {
   // Returns the entry that the next batch follows: the last pending one, or else `saved`.
   // It first drops the pending batches if the store's history has changed.
   AuditCursor ResumeAfter(const AuditCursor& saved);
-  // Blocks and fails as Uplink does. An answer other than 2xx is kUnavailable.
+  // Blocks and fails as Uplink does. An answer other than 2xx is kUnavailable, but
+  // kResourceExhausted if the receiver finds a batch of several entries too large.
   // REQUIRES: there is an entry.
   absl::Status Send(std::span<const ExportedEntry> entries);
   // Returns what was confirmed since the last call. Never blocks. Fails with kUnavailable if the
@@ -58,7 +60,9 @@ class Delivery {
   absl::Status Transfer(std::span<const ExportedEntry> entries);
 
   const SinkConfig& sink_;
+  const std::function<bool()> is_wanted_;
   Uplink uplink_;
+  SplunkChannel splunk_;
   std::deque<Pending> pending_;
   std::uint64_t history_changes_;
 };

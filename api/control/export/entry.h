@@ -14,6 +14,8 @@ struct ExportedEntry {
 
   // Returns the entry as an API Activity event of OCSF 1.3.
   std::string Ocsf() const;
+  // Returns the event that earlier releases made of the entry, which copies still hold.
+  std::string EarlierOcsf() const;
   // Returns the time as the line spells it. An imported entry can have more digits than `time`.
   std::string TimeText() const;
 

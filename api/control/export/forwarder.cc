@@ -43,6 +43,44 @@ class Pacer {
   const std::uint64_t total_ = Total();
 };
 
+// BatchLimit finds the size of batch that a receiver takes.
+//
+// Not every receiver answers 413 to a batch that is too large. Some answer another error, close the
+// connection or take too long, so a batch that keeps failing is halved as well.
+class BatchLimit {
+ public:
+  explicit BatchLimit(int configured) : configured_(configured), most_(configured) {}
+
+  // A failed batch does not grow before it is sent again.
+  int next() const { return failures_ > 0 ? std::min(most_, last_) : most_; }
+
+  void Failed(int size, bool is_too_large) {
+    constexpr int kFailuresOfOneSize = 3;
+    last_ = size;
+    successes_ = 0;
+    ++failures_;
+    if (GUARD_AGAINST("export.smaller", is_too_large || failures_ >= kFailuresOfOneSize)) {
+      most_ = std::max(1, size / 2);
+    }
+  }
+
+  void Succeeded(int size) {
+    constexpr int kSuccessesToGrow = 16;
+    failures_ = 0;
+    if (size == most_ && ++successes_ == kSuccessesToGrow) {
+      successes_ = 0;
+      most_ = std::min(configured_, 2 * most_);
+    }
+  }
+
+ private:
+  const int configured_;
+  int most_;
+  int last_ = 0;
+  std::int64_t failures_ = 0;
+  std::int64_t successes_ = 0;
+};
+
 }  // namespace
 
 absl::StatusOr<SinkState> ReadSinkState(const engine::View& view, const std::string& sink) {
@@ -70,7 +108,7 @@ struct Forwarder::Leadership {
   engine::Term& term;
   projections::DocumentWriter<projections::Documents> documents;
   Delivery delivery;
-  int limit;  // After a failure it is the size of the failed batch, so the same one is sent again.
+  BatchLimit limit;
   bool has_backlog = false;  // The last step succeeded and left entries waiting.
   std::size_t last_batch_size = 0;
   // The last step confirmed entries, or had none to confirm. A write alone proves nothing.
@@ -88,7 +126,8 @@ Forwarder::Forwarder(Store& store, const AuditConfig& config, const SinkConfig& 
 void Forwarder::Lead(engine::Term& term) {
   engine::FencedWriter writer(store_.committer(), term.fence());
   Leadership leadership{term, projections::DocumentWriter<projections::Documents>(writer),
-                        Delivery(sink_, [&term] { return term.valid(); }), config_.batch_size};
+                        Delivery(sink_, [&term] { return term.valid(); }),
+                        BatchLimit(config_.batch_size)};
   engine::Duration pause = {};
   engine::Duration backoff = kFirstSinkBackoff;
   while (StillLeadsAfter(pause, term, writer)) {
@@ -122,12 +161,18 @@ absl::StatusOr<bool> Forwarder::Step(Leadership& leadership) {
   ASSIGN_OR_RETURN(const SinkState state, ReadSinkState(*main, sink_.name));
   ASSIGN_OR_RETURN(const engine::ViewPtr audit, view_of(store_.audit()));
   const AuditCursor from = leadership.delivery.ResumeAfter(state.cursor);
-  const auto batch = ReadChainAfter(from, leadership.limit, *audit, store_.journal());
+  const auto batch = ReadChainAfter(from, leadership.limit.next(), *audit, store_.journal());
   if (batch.ok() && !batch->empty() && leadership.term.valid()) {
-    leadership.limit = static_cast<int>(batch->size());
+    const int size = static_cast<int>(batch->size());
     if (absl::Status sent = leadership.delivery.Send(*batch); !sent.ok()) {
+      leadership.limit.Failed(size, absl::IsResourceExhausted(sent));
+      if (absl::IsResourceExhausted(sent) && leadership.limit.next() < size) {
+        leadership.is_working = false;
+        return true;  // The receiver works, so the smaller batch follows at once.
+      }
       return Record(std::move(sent), state, leadership);
     }
+    leadership.limit.Succeeded(size);
   }
   // The entries before a damaged one are confirmed too.
   RETURN_IF_ERROR(SaveConfirmed(state, leadership));
@@ -135,7 +180,6 @@ absl::StatusOr<bool> Forwarder::Step(Leadership& leadership) {
     return absl::IsDataLoss(batch.status()) ? Record(batch.status(), state, leadership)
                                             : batch.status();
   }
-  leadership.limit = config_.batch_size;
   leadership.last_batch_size = batch->size();
   if (GUARD("export.error-stays", leadership.is_working)) {
     RETURN_IF_ERROR(Record(absl::OkStatus(), state, leadership));

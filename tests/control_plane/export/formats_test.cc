@@ -41,8 +41,42 @@ TEST(SinkFormatTest, OcsfHasItsMembersInOrderAndOmitsEmptyOnes) {
           entry.hash + R"("},"unmapped":{"prev":"","hash":")" + entry.hash +
           R"(","details":{"a":"1","b":"2"}},"raw_data":)" +
           api::CanonicalJson(api::JsonValue(entry.line)) + "}");
-  EXPECT_THAT(SampleEntry().Ocsf(), HasSubstr(R"("api":{"operation":"a.b"},"metadata")"));
+  EXPECT_THAT(SampleEntry().Ocsf(),
+              HasSubstr(R"("a.b"},"src_endpoint":{"name":"unknown"},"metadata")"));
   EXPECT_THAT(SampleEntry().Ocsf(), HasSubstr(SampleEntry().hash + R"("},"raw_data")"));
+}
+
+// The attributes are those that OCSF 1.3.0 requires of API Activity and of the objects in it.
+TEST(SinkFormatTest, OcsfHasTheRequiredAttributesAndTheStatusOfEachAction) {
+  const std::map<std::string, std::vector<std::string>> actions = {
+      {"Failure",
+       {"authz.deny", "login.denied", "agent.egress.deny", "agent.token.denied",
+        "workload.token.denied", "budget.correct.failed"}},
+      {"Success",
+       {"request.deny", "agent.egress.allow", "audit.checkpoint", "session.revoke", "x"}}};
+  api::ExportedEntry entry = SampleEntry();
+  const auto event = [&entry] { return Answer{{}, api::ParseJson(entry.Ocsf()).value.value()}; };
+  for (const auto& [status, names] : actions) {
+    for (const std::string& action : names) {
+      entry.what.action = action;
+      EXPECT_EQ(event().At("/status"), status) << action;
+      EXPECT_EQ(event().At("/status_id"), status == "Success" ? "1" : "2") << action;
+      for (const char* required :
+           {"/activity_id", "/category_uid", "/class_uid", "/type_uid", "/severity_id", "/time",
+            "/actor/user/uid", "/api/operation", "/src_endpoint/name", "/metadata/version",
+            "/metadata/product/name", "/metadata/product/vendor_name"}) {
+        EXPECT_NE(event().At(required), "<absent>") << action << required;
+      }
+    }
+  }
+  entry.what.action = "budget.correct.failed";
+  entry.what.details["outcome"] = "unknown";
+  EXPECT_EQ(event().At("/status_id"), "0");
+  entry.what.ip = "10.0.0.1:443";
+  EXPECT_EQ(event().At("/src_endpoint"), R"({"name":"10.0.0.1:443"})");
+  entry.line.assign(65536, 'x');
+  EXPECT_EQ(event().At("/raw_data"), "<absent>");
+  EXPECT_EQ(event().At("/unmapped/raw_data"), entry.line);
 }
 
 TEST(SinkFormatTest, TheWebhookSignatureMatchesAKnownValue) {

@@ -110,6 +110,34 @@ TEST_P(AuditCopyTest, EveryExportedFormatVerifies) {
   EXPECT_EQ(Shell("cat hec hec > twice; halo audit prove 3 --file twice"), Shell("tail -4 all"));
 }
 
+TEST_P(AuditCopyTest, ASharedSyslogFileVerifiesPlainAndRotated) {
+  Write("foreign", R"(Dec 26 10:00:00 h kernel: audit: avc: denied { read } for name="x
+Dec 26 10:00:01 h app[7]: {"level":"info","seq":3,"msg":"a } b"}
+Dec 26 10:00:02 h app[7]: cannot parse {"open":"quote
+Dec 26 10:00:03 h app[7]: config = {"list":[
+Dec 26 10:00:04 h app[7]: main() {
+)");
+  const std::string mixed = R"(while read -r line; do cat foreign; printf '%s%s\n' "$h" "$line";
+                               done < all; cat foreign)";
+  for (const std::string& command :
+       {"h='Dec 26 10:00:05 h halo-server '; " + mixed, mixed, "(" + mixed + ") | gzip",
+        std::string("head -3 all | gzip; tail -3 all | gzip"),
+        std::string("head -c 17000000 /dev/zero; cat all"),
+        // The receiver stopped within entry 4, which the sink then sent again.
+        std::string("head -4 all | head -c -99; echo; tail -3 all")}) {
+    EXPECT_THAT(VerifyOutputOf(command), HasSubstr("0 audit verified: entries 1 to 6")) << command;
+  }
+}
+
+TEST_P(AuditCopyTest, OcsfOfAnEarlierReleaseAndOfALongEntryVerifies) {
+  const auto entry = Must(api::ExportedEntry::FromPayload(engine::EncodeAuditEntry(
+      {engine::Position{1}, {}, {"al", "authz.deny", std::string(70'000, 't'), "", "", {}}, ""})));
+  EXPECT_THAT(entry.EarlierOcsf(), HasSubstr(R"("status":"Success")"));
+  EXPECT_THAT(entry.EarlierOcsf(), Not(HasSubstr("src_endpoint")));
+  Write("both", entry.EarlierOcsf() + entry.Ocsf());
+  EXPECT_THAT(Shell("halo audit verify --file both"), HasSubstr("0 audit verified"));
+}
+
 TEST_P(AuditCopyTest, HeadsFromAnotherCopyRevealACutOffTail) {
   Shell("tail -1 all > newest; head -2 all > unsigned");
   EXPECT_THAT(Verify("$STORE --heads-from newest"), HasSubstr("0 audit verified"));
@@ -142,7 +170,10 @@ TEST_P(AuditCopyTest, ChangedCopiesAreRefused) {
       {"sed 4d all", "seq 4 was expected"},
       {"sed 1d all", "starts at seq 2"},
       {"head -c -9 all", "cut off"},
-      {"echo {}", "not an audit entry"},
+      {"sed '6s/,/,,/' all", "not an audit entry"},
+      {"sed '4s/.........$//' all", "seq 4 was expected.*line 4 is cut off"},
+      {"gzip < all | head -c -4", "gzip data is damaged or cut off"},
+      {"echo {}", "no audit entries"},
       {"echo", "no audit entries"}};
   for (const auto& [command, says] : kChanges) {
     EXPECT_THAT(VerifyOutputOf(command),

@@ -1,3 +1,4 @@
 cases += files('config_test.cc', 'fixture.cc', 'formats_test.cc', 'heads_test.cc', 'receiver.cc',
-               'relay.cc', 'sinks_test.cc', 'syslog_test.cc', 'threads_test.cc')
+               'refusals_test.cc', 'relay.cc', 'sinks_test.cc', 'syslog_test.cc',
+               'threads_test.cc')
 needs += [control_dep, file_dep, ssl_dep]

@@ -3,15 +3,23 @@
 namespace plane {
 
 Receiver::Receiver(const api::TlsFiles& files, bool keeps_requests) {
-  router_.Handle(api::Method::kPost, "/hunter2",
-                 [this, keeps_requests](const api::RequestPtr& request, api::Responder responder) {
-                   engine::MutexLock lock(mutex_);
-                   if (keeps_requests) {
-                     requests_.push_back(request);
-                   }
-                   waiting_.push_back(std::move(responder));
-                   AnswerWaiting();
-                 });
+  const auto take = [this, keeps_requests](const api::RequestPtr& request,
+                                           api::Responder responder) {
+    engine::MutexLock lock(mutex_);
+    if (keeps_requests) {
+      requests_.push_back(request);
+    }
+    if (answer_) {
+      responder.Answer(answer_(*request));
+      return;
+    }
+    waiting_.push_back(std::move(responder));
+    AnswerWaiting();
+  };
+  for (const char* path :
+       {"/hunter2", "/hunter2/services/collector/event", "/hunter2/services/collector/ack"}) {
+    router_.Handle(api::Method::kPost, path, take);
+  }
   const auto tls = files.cert_file.empty() ? nullptr : api::TlsContext::Load(files).value();
   origin_ = (tls ? "https://" : "http://") + transport_.Listen("127.0.0.1:0", router_, tls).value();
   transport_.Start();
@@ -25,6 +33,11 @@ Receiver::~Receiver() {
 void Receiver::AnswerWith(std::deque<int> statuses) {
   engine::MutexLock lock(mutex_);
   statuses_ = std::move(statuses);
+}
+
+void Receiver::AnswerBy(std::function<api::Response(const api::Request&)> answer) {
+  engine::MutexLock lock(mutex_);
+  answer_ = std::move(answer);
 }
 
 void Receiver::Hold(bool holds) {

@@ -22,6 +22,8 @@ class Receiver {
   std::string url() const { return origin_ + "/hunter2"; }
   // Sets the statuses of the next answers. The last one stays.
   void AnswerWith(std::deque<int> statuses);
+  // From now on this answers, also below url() at the paths of Splunk. Calls do not overlap.
+  void AnswerBy(std::function<api::Response(const api::Request&)> answer);
   // Requests get no answer while it holds them.
   void Hold(bool holds);
   std::vector<api::RequestPtr> requests() const;
@@ -36,6 +38,7 @@ class Receiver {
   std::string origin_;
   mutable engine::Mutex mutex_;
   std::deque<int> statuses_ ABSL_GUARDED_BY(mutex_) = {200};
+  std::function<api::Response(const api::Request&)> answer_ ABSL_GUARDED_BY(mutex_);
   bool holds_ ABSL_GUARDED_BY(mutex_) = false;
   std::deque<api::Responder> waiting_ ABSL_GUARDED_BY(mutex_);
   std::vector<api::RequestPtr> requests_ ABSL_GUARDED_BY(mutex_);
