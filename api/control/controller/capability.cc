@@ -1,8 +1,11 @@
 #include "api/control/controller/capability.h"
 
+#include "api/control/controller/channels.h"
 #include "api/control/controller/leader.h"
+#include "api/control/controller/notifier.h"
 #include "api/control/shared/parts.h"
 #include "api/policy/proposals/forge_check.h"
+#include "engine/base/text.h"
 
 namespace api {
 namespace {
@@ -18,13 +21,52 @@ void AddControllerMetrics(const controller::Counters& counters, Samples& samples
   }
 }
 
+Flag::Setter NotifiedTopicsTo(std::set<std::string>& topics) {
+  return [&topics](const std::string& text) {
+    topics.clear();
+    for (std::size_t begin = 0; begin <= text.size();) {
+      const std::size_t end = std::min(text.find(',', begin), text.size());
+      const std::string topic(engine::Trim(std::string_view(text).substr(begin, end - begin)));
+      if (topic != "verdicts" && topic != "requests" && topic != "decisions" &&
+          topic != "budgets") {
+        return absl::InvalidArgumentError(
+            "must be a list of verdicts, requests, decisions and budgets, with commas");
+      }
+      topics.insert(topic);
+      begin = end + 1;
+    }
+    return absl::OkStatus();
+  };
+}
+
+bool HasNoticeTopic(const std::set<std::string>& topics) {
+  return topics.size() > topics.count("verdicts");
+}
+
+void InstallNotifier(Host& host, controller::Notifier::Settings settings) {
+  if (HasNoticeTopic(settings.topics)) {
+    const auto& notifier = host.Keep<controller::Notifier>(host.store, std::move(settings));
+    host.metrics.emplace_back([&notifier](Samples& samples) { notifier.AddMetrics(samples); });
+  }
+}
+
 }  // namespace
+
+bool ControllerCapability::has_notices() const {
+  return HasNoticeTopic(slack_topics) || HasNoticeTopic(webhook_topics);
+}
 
 std::vector<Flag> ControllerCapability::Flags() {
   std::vector<Flag> flags = options.Flags();
   flags.insert(flags.begin(),
                Flag{{"controller", "", "", "", "judge experiments and rollouts, and act on them"},
                     SwitchTo(is_enabled)});
+  flags.push_back({{"notify-slack-events", "", "", "LIST",
+                    "what Slack gets: verdicts, requests, decisions, budgets (verdicts)"},
+                   NotifiedTopicsTo(slack_topics)});
+  flags.push_back({{"notify-webhook-events", "", "", "LIST",
+                    "what the webhook gets, from the same list (verdicts)"},
+                   NotifiedTopicsTo(webhook_topics)});
   return flags;
 }
 
@@ -35,6 +77,11 @@ absl::Status ControllerCapability::Check() const {
 
 absl::Status ControllerCapability::Install(Host& host, const SharedParts& shared,
                                            const policy::Watcher* watcher) const {
+  InstallNotifier(host, {"slack", controller::SlackChannel(options.slack_url), slack_topics,
+                         watcher, host.lease_ttl});
+  InstallNotifier(
+      host, {"webhook", controller::WebhookChannel(options.webhook_url, options.webhook_secret),
+             webhook_topics, watcher, host.lease_ttl});
   if (!is_enabled) {
     host.metrics.emplace_back([](Samples& samples) { AddControllerMetrics({}, samples); });
     return absl::OkStatus();
@@ -49,6 +96,9 @@ absl::Status ControllerCapability::Install(Host& host, const SharedParts& shared
       .verdicts_file = shared.evidence.verdicts_file};
   RETURN_IF_ERROR(options.Apply(setup));
   host.Keep<proposals::ForgeCheckAtStart>(options.Clone(setup.policy_directory));
+  std::erase_if(setup.channels, [this](const auto& channel) {
+    return !(channel.first == "slack" ? slack_topics : webhook_topics).contains("verdicts");
+  });
   auto& runner = host.Keep<controller::Controller>(std::move(setup));
   const auto tick = [&runner, watcher](controller::TermStore& store) {
     const auto accepted = watcher == nullptr ? nullptr : watcher->Get().good;

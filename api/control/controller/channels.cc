@@ -3,6 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json_path.h"
+#include "api/control/shared/receivers.h"
 #include "api/http_client/uplink.h"
 #include "api/http_client/webhook_signature.h"
 #include "engine/base/guard.h"
@@ -14,14 +15,63 @@ namespace {
 
 // Slack refuses a section of more than 3,000 characters. A message has up to three long parts.
 constexpr std::size_t kMaxSlackPartBytes = 800;
+constexpr std::size_t kMaxSlackNameBytes = 150;
 
-std::string SlackPart(const JsonValue& event, const char* name) {
+// The result is one line, so that it cannot pass for a further line of the message.
+std::string SlackPart(const JsonValue& event, const char* name,
+                      std::size_t max_bytes = kMaxSlackPartBytes) {
   std::string text;
   for (const char c : TextAt(event, name)) {
-    if (text.size() >= kMaxSlackPartBytes && !engine::IsUtf8Continuation(c)) {
+    if (text.size() >= max_bytes && !engine::IsUtf8Continuation(c)) {
       return text + "...";
     }
-    text += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : std::string(1, c);
+    const char plain = static_cast<unsigned char>(c) < ' ' ? ' ' : c;
+    text += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : std::string(1, plain);
+  }
+  return text;
+}
+
+// Slack links nothing by itself in a verbatim text. This URL comes from the forge.
+std::string SlackPullRequestLine(const JsonValue& json) {
+  const std::string url = SlackPart(json, "prURL");
+  const bool links = IsHttpUrl(url) && url.find('|') == std::string::npos && !url.ends_with("...");
+  return url.empty() ? "" : "\nPull request: " + (links ? "<" + url + ">" : url);
+}
+
+std::string SlackTextOfRequest(const JsonValue& event) {
+  const JsonValue& request = ValueAt(event, "request");
+  const auto name = [&request](const char* member) {
+    return SlackPart(request, member, kMaxSlackNameBytes);
+  };
+  const std::string what = TextAt(event, "event");
+  std::string text =
+      absl::StrFormat("Halo access request `%s`: *%s*\n%s asked for %s %s\nJustification: %s",
+                      name("id"), what.substr(what.find('.') + 1), name("user"), name("kind"),
+                      name("item"), SlackPart(request, "justification", 600));
+  if (!name("decidedBy").empty()) {
+    text += "\nDecided by: " + name("decidedBy");
+  }
+  if (!name("note").empty()) {
+    text += "\nNote: " + SlackPart(request, "note", 600);
+  }
+  return text + SlackPullRequestLine(request);
+}
+
+std::string SlackTextOfBudget(const JsonValue& event) {
+  std::string text = absl::StrFormat("Halo budget `%s`: *exhausted*",
+                                     SlackPart(event, "budget", kMaxSlackNameBytes));
+  const JsonArray& counters = ListAt(event, "counters");
+  for (const JsonValue& counter : counters) {
+    absl::StrAppendFormat(&text, "\n%s has spent $%.2f and %.0f tokens; %s until %s",
+                          SlackPart(counter, "key", kMaxSlackNameBytes),
+                          NumberAt(counter, "spentUSD"), NumberAt(counter, "spentTokens"),
+                          TextAt(counter, "action") == "enforce" ? "refused" : "over the limit",
+                          SlackPart(counter, "resetAt"));
+  }
+  if (const double more = NumberAt(event, "count") - static_cast<double>(counters.size());
+      more > 0) {
+    absl::StrAppendFormat(&text, "\n%.0f more ran out, and %.0f are at the limit.", more,
+                          NumberAt(event, "total"));
   }
   return text;
 }
@@ -30,25 +80,30 @@ TransferRequest EventRequest(const std::string& url, const JsonValue& event,
                              const std::string& body) {
   return {
       .url = url,
+      .max_answer_bytes = kMaxReceiverAnswerBytes,
       .headers = {{"Content-Type", "application/json"}, {"X-Halo-Event-Id", TextAt(event, "id")}},
       .body = body};
 }
 
 absl::Status PostEvent(const char* receiver, const TransferRequest& request,
                        const proposals::Limit& limit) {
-  const auto status = Uplink("", "", [&limit] { return limit.Check().ok(); }).Post(request);
-  if (!status.ok()) {
+  const auto answer = Uplink("", "", [&limit] { return limit.Check().ok(); }).Fetch(request);
+  if (!answer.ok()) {
     return absl::UnavailableError(
-        absl::StrFormat("%s did not answer: %s", receiver, engine::MessageOf(status.status())));
+        absl::StrFormat("%s did not answer: %s", receiver, engine::MessageOf(answer.status())));
   }
-  return GUARD("controller.delivered", *status / 100 == 2)
+  return GUARD("controller.delivered", answer->status / 100 == 2)
              ? absl::OkStatus()
-             : absl::UnavailableError(absl::StrFormat("%s answered %d", receiver, *status));
+             : absl::UnavailableError(
+                   absl::StrFormat("%s answered %s", receiver, DescribeRefusal(request, *answer)));
 }
 
 }  // namespace
 
 std::string SlackText(const JsonValue& event) {
+  if (const std::string what = TextAt(event, "event"); !what.empty()) {
+    return what.starts_with("request.") ? SlackTextOfRequest(event) : SlackTextOfBudget(event);
+  }
   const char* noun = TextAt(event, "rollout").empty() ? "experiment" : "rollout";
   std::string text = absl::StrFormat("Halo %s `%s`: *%s*\n%s", noun, SlackPart(event, noun),
                                      SlackPart(event, "verdict"), SlackPart(event, "reason"));
@@ -61,7 +116,7 @@ std::string SlackText(const JsonValue& event) {
   if (!TextAt(event, "killOutcome").empty() && !FlagAt(event, "killed")) {
     text += "\nUsers may still get the treatment until somebody kills or pauses it.";
   }
-  add("\nPull request: ", "prURL");
+  text += SlackPullRequestLine(event);
   add("\nThe pull request failed: ", "prError");
   return text;
 }
@@ -69,7 +124,8 @@ std::string SlackText(const JsonValue& event) {
 Channel SlackChannel(const std::string& url) {
   return [url](const JsonValue& event, const proposals::Limit& limit) {
     const std::string body = absl::StrFormat(
-        R"({"text":%1$s,"blocks":[{"type":"section","text":{"type":"mrkdwn","text":%1$s}}]})",
+        R"({"text":%1$s,"blocks":[{"type":"section","text":{"type":"mrkdwn","text":%1$s,)"
+        R"("verbatim":true}}],"parse":"none","unfurl_links":false,"unfurl_media":false})",
         CanonicalJson(JsonValue(SlackText(event))));
     return PostEvent("Slack", EventRequest(url, event, body), limit);
   };
@@ -80,7 +136,8 @@ Channel WebhookChannel(const std::string& url, const std::string& secret) {
     std::string body;
     JsonWriter json(body);
     json.BeginObject();
-    for (const char* name : {"id", "rollout", "experiment", "axis", "verdict", "reason", "killed",
+    for (const char* name : {"id", "event", "request", "budget", "count", "total", "counters",
+                             "rollout", "experiment", "axis", "verdict", "reason", "killed",
                              "killOutcome", "killError", "prURL", "prError", "report", "at"}) {
       if (const JsonValue* value = event.get_object().if_contains(name)) {
         json.Key(name).Raw(CanonicalJson(*value));

@@ -1,5 +1,5 @@
 // The channels that tell people of an event. A call has 10 seconds and follows no redirect. Errors
-// contain neither the URL nor the answer.
+// have the receiver's explanation, but not the URL.
 
 #pragma once
 

@@ -36,12 +36,13 @@ Write OutboxEntry::ToWrite() const {
     json.Key("endedAt").String(engine::FormatTimestamp(ended_at));
   }
   json.EndObject();
-  return {Stream::kControllerState, {kOutboxKind, id}, text};
+  return {Stream::kControllerState, {is_notice() ? kNoticeKind : kOutboxKind, id}, text};
 }
 
-absl::StatusOr<std::map<std::string, OutboxEntry>> ReadOutbox(const engine::View& view) {
+absl::StatusOr<std::map<std::string, OutboxEntry>> ReadOutbox(const engine::View& view,
+                                                              const char* kind) {
   ASSIGN_OR_RETURN(const TextMap documents,
-                   ListDocuments(view, Stream::kControllerState, {kOutboxKind, ""}));
+                   ListDocuments(view, Stream::kControllerState, {kind, ""}));
   std::map<std::string, OutboxEntry> entries;
   for (const auto& [id, body] : documents) {
     const JsonFields fields(body);
@@ -59,6 +60,13 @@ absl::StatusOr<std::map<std::string, OutboxEntry>> ReadOutbox(const engine::View
       entry.event = *event;
     }
   }
+  return entries;
+}
+
+absl::StatusOr<std::map<std::string, OutboxEntry>> ReadOutboxAndNotices(const engine::View& view) {
+  ASSIGN_OR_RETURN(auto entries, ReadOutbox(view));
+  ASSIGN_OR_RETURN(auto notices, ReadOutbox(view, kNoticeKind));
+  entries.merge(notices);
   return entries;
 }
 

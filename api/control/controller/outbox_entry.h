@@ -11,17 +11,20 @@
 namespace api::controller {
 
 inline constexpr char kOutboxKind[] = "effect";
+// Notices (notices.h) have a kind of their own, so that no controller's tick acts on them.
+inline constexpr char kNoticeKind[] = "notice";
 
 struct OutboxEntry {
   bool is_pending() const { return state == "pending"; }
   bool is_pull_request() const { return channel.empty(); }
-  // Returns `experiment.pr`, `experiment.notify`, `rollout.pr` or `rollout.notify`.
+  bool is_notice() const { return noun == "request" || noun == "budget"; }
+  // Returns the noun with `.pr` or `.notify`.
   std::string kind() const { return noun + (is_pull_request() ? ".pr" : ".notify"); }
   std::string subject() const { return noun + " " + target; }
   Write ToWrite() const;
 
   std::string id;    // The intent records it.
-  std::string noun;  // It is `experiment` or `rollout`.
+  std::string noun;  // It is `experiment`, `rollout`, `request` or `budget`.
   std::string target;
   std::string verdict;
   std::string channel;
@@ -40,6 +43,9 @@ struct OutboxEntry {
 };
 
 // Returns the entries by id. Fails with kDataLoss if the stream is damaged.
-absl::StatusOr<std::map<std::string, OutboxEntry>> ReadOutbox(const engine::View& view);
+absl::StatusOr<std::map<std::string, OutboxEntry>> ReadOutbox(const engine::View& view,
+                                                              const char* kind = kOutboxKind);
+// Returns the entries of both kinds.
+absl::StatusOr<std::map<std::string, OutboxEntry>> ReadOutboxAndNotices(const engine::View& view);
 
 }  // namespace api::controller

@@ -151,7 +151,8 @@ TEST_P(ActionsTest, C48AKilledExperimentIsHeldWithOneNotice) {
   EXPECT_EQ(
       slack.Bodies(),
       absl::StrFormat(
-          R"({"text":"%1$s","blocks":[{"type":"section","text":{"type":"mrkdwn","text":"%1$s"}}]})",
+          R"({"text":"%1$s","blocks":[{"type":"section","text":{"type":"mrkdwn","text":"%1$s",)"
+          R"("verbatim":true}}],"parse":"none","unfurl_links":false,"unfurl_media":false})",
           R"(Halo experiment `exp-a`: *killed*\nthe experiment is not evaluated while it is )"
           R"(killed: &lt;!channel&gt; &amp; co\nKill: enforced)"));
   a().Post("/api/v1/experiments/exp-a/unkill");
