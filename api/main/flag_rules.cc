@@ -88,6 +88,8 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
        "needs --audit-signing-key-file"},
       {"controller", has("clickhouse-url"), "needs --clickhouse-url"},
       {"controller", has("data-dir") || config.backend == Backend::kPostgres, kDurable},
+      {"notify-slack-events", has("notify-slack-url-file"), "needs --notify-slack-url-file"},
+      {"notify-webhook-events", has("notify-webhook-url-file"), "needs --notify-webhook-url-file"},
       {"notify-webhook-secret-file", has("notify-webhook-url-file"),
        "needs --notify-webhook-url-file"},
       {"policy-repo-dir", !DirectoriesOverlap(controller.repo_directory, policy_dir),

@@ -119,7 +119,8 @@ absl::Status CheckController(const Settings& settings, ServeConfig& config) {
        {capability.options.Flags(), config.server.of<EvidenceCapability>().Flags()}) {
     for (const Flag& flag : flags) {
       const auto value = settings.Find(flag.setting.flag);
-      if (value && flag.setting.flag != "verdicts-file") {
+      const bool notifies = capability.has_notices() && flag.setting.flag.starts_with("notify-");
+      if (value && flag.setting.flag != "verdicts-file" && !notifies) {
         config.without_effect.push_back(value->source);
       }
     }

@@ -94,7 +94,7 @@ std::string EffectJson(const projections::RequestedEffect& effect, controller::T
 
 Response EffectList(const LatestView& view) {
   const auto of_people = view.Get<projections::Effects>();
-  const auto of_controller = controller::ReadOutbox(*view.ptr());
+  const auto of_controller = controller::ReadOutboxAndNotices(*view.ptr());
   if (!of_people.ok() || !of_controller.ok()) {
     return StateUnavailable();
   }

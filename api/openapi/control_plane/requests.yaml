@@ -246,13 +246,14 @@ components:
         id: {type: string}
         kind:
           type: string
-          description: People ask for the first three, and the controller for the others.
+          description: People ask for the first three, and the server for the others.
           enum: [request.approve, experiment.status, toggle.propose,
-                 experiment.pr, experiment.notify, rollout.pr, rollout.notify]
+                 experiment.pr, experiment.notify, rollout.pr, rollout.notify,
+                 request.notify, budget.notify]
         target: {type: string, description: The id of the request or the name of the document.}
         state: {type: string, enum: [pending, done, abandoned]}
         attempts: {type: integer}
-        verdict: {type: string, description: The verdict that the controller acted on.}
+        verdict: {type: string, description: The verdict that was acted on or the event that is told.}
         channel: {type: string, enum: [slack, webhook]}
         policyDigest: {type: string, description: The policy that the controller decided on.}
         lastError: {type: string}

@@ -32,9 +32,16 @@ upstreams:)");
         .Value("halo_notifier_" + what + "_total", {{"channel", channel}})
         .value();
   }
+  // A clean stop releases the leases, so the next server does not wait for them.
+  void StartAfresh(const std::vector<std::string>& env = {}) {
+    if (a().server != nullptr) {
+      Must(a().server->Stop());
+    }
+    Start(env);
+  }
   // Returns once a() has looked at the budgets, which it does in its first round.
   void StartAndLook(const std::string& channel = "webhook") {
-    Start();
+    StartAfresh();
     ASSERT_TRUE(Eventually([&] { return Count("rounds", channel) > 0; }));
   }
 
@@ -76,7 +83,7 @@ ON_STORES(NoticeTest, "Files");
 TEST_P(NoticeTest, EachChannelGetsTheEventsThatItChose) {
   flags["notify-slack-events"] = "decisions";
   flags["notify-webhook-events"] = "requests, decisions";
-  Start();
+  StartAfresh();
   const std::string id = Ask(a(), kAlice, "ring-opt-in", "beta", "@channel\n<!here>").At("/id");
   ASSERT_EQ(Decide(a(), id, "deny", R"({"note":"<https://x.example|no>"})").status, 200);
   EXPECT_EQ(Event(0).At("/event"), "request.created");
@@ -107,7 +114,7 @@ TEST_P(NoticeTest, EachChannelGetsTheEventsThatItChose) {
 
 TEST_P(NoticeTest, SwitchingThemOnTellsNothingOfThePast) {
   const auto events = flags.extract("notify-webhook-events");
-  Start();
+  StartAfresh();
   Ask(a());
   Spend("old", 10);
   flags[events.key()] = events.mapped();
@@ -119,10 +126,10 @@ TEST_P(NoticeTest, SwitchingThemOnTellsNothingOfThePast) {
 
   // What happens during a pause is told only if it is less than a day old.
   flags.erase(events.key());
-  Start();
+  StartAfresh();
   Ask(a(), kCarol);
   flags[events.key()] = "requests";
-  Start(ClockOffBy("+25h"));
+  StartAfresh(ClockOffBy("+25h"));
   ASSERT_TRUE(Eventually([&] { return Count("rounds") > 2; }));
   EXPECT_THAT(hook.Bodies(), Not(HasSubstr("request.created")));
 }
@@ -138,7 +145,7 @@ TEST_P(NoticeTest, ABudgetIsToldOnceUntilItHasRecovered) {
   EXPECT_THAT(chat.Bodies(), HasSubstr("user:al0 has spent $10.00 and 9 tokens; refused until 2"));
 
   flags.erase("notify-slack-events");
-  Start();
+  StartAfresh();
   Spend("al", 1);
   const auto correct = [&](int usd) {
     return a().Post("/api/v1/budgets/person/correct",
@@ -158,7 +165,7 @@ TEST_P(NoticeTest, ABudgetIsToldOnceUntilItHasRecovered) {
 TEST_P(NoticeTest, FiftyThousandSpendersAtTheirLimitCostAFewMessagesAndRecords) {
   StartAndLook();
   const auto events = flags.extract("notify-webhook-events");
-  Start();
+  StartAfresh();
   for (char group = 'a'; group < 'k'; ++group) {
     Spend(std::string(1, group), 10, 5000);
   }
@@ -180,12 +187,12 @@ TEST_P(NoticeTest, RequestsWaitInTheJournalWhileTheReceiverRefuses) {
   flags["notify-slack-events"] = "requests";
   flags.erase("notify-webhook-events");
   chat.AnswerBy([](const api::Request&) { return api::JsonResponse(410, "channel_is_archived"); });
-  Start();
+  StartAfresh();
   for (int i = 0; i < 210; ++i) {
     ASSERT_EQ(Ask(a(), absl::StrFormat("u%d@example.com", i)).status, 201);
   }
   // A new term reads at once, whatever the pause after the failures has grown to.
-  Start();
+  StartAfresh();
   ASSERT_TRUE(Eventually([&] { return Effects("pending") >= 200; }));
   const double rounds = Count("rounds", "slack");
   ASSERT_TRUE(Eventually([&] { return Count("rounds", "slack") > rounds; }));
@@ -193,17 +200,17 @@ TEST_P(NoticeTest, RequestsWaitInTheJournalWhileTheReceiverRefuses) {
   EXPECT_THAT(a().Get("/api/v1/effects").body,
               HasSubstr("Slack answered 410: channel_is_archived"));
   chat.AnswerBy([](const api::Request&) { return api::JsonResponse(200, "ok"); });
-  Start();
+  StartAfresh();
   EXPECT_TRUE(Eventually([&] { return Effects("done") == 210; }));
 }
 
 TEST_P(NoticeTest, AWrongChoiceOfEventsEndsTheStart) {
   flags["notify-slack-events"] = "request";
-  EXPECT_THAT([&] { Start(); },
+  EXPECT_THAT([&] { StartAfresh(); },
               testing::ThrowsMessage<std::exception>(HasSubstr("must be a list")));
   flags["notify-slack-events"] = "requests";
   flags.erase("notify-slack-url-file");
-  EXPECT_THAT([&] { Start(); },
+  EXPECT_THAT([&] { StartAfresh(); },
               testing::ThrowsMessage<std::exception>(HasSubstr("needs --notify-slack-url-file")));
 }
 

@@ -31,6 +31,7 @@ function outcome({ state, attempts, lastError }) {
 
 /** @param {Api['Effect']} effect */
 function subject(effect) {
+  if (nounOf(effect) === 'budget') return [effect.target, note('budget')];
   const page = PAGES[nounOf(effect)];
   return [page ? named(page, effect.target) : 'An access request', page && note(nounOf(effect))];
 }
