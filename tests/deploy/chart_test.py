@@ -8,8 +8,8 @@ import unittest
 import yaml
 
 from builds import ROOT, SCRATCH, run
-from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, PUBLISHED, Refused, helm, helm_program,
-                         own_values, pod_spec, published_values, render)
+from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, PUBLISHED, UNCHECKED_EGRESS, Refused,
+                         helm, helm_program, own_values, pod_spec, published_values, render)
 
 DATABASE = ("server.database.existingSecret=db,server.persistence.enabled=false,"
             "networkPolicy.enabled=false")
@@ -63,6 +63,34 @@ REFUSALS = [
      "would serve resources without tokens"),
     (f"{HYPERFLEET},config.database.ssl.mode=on", "verify-full"),
 ]
+SINK = "server.audit.export.sinks[0]"
+ISSUER = ("compat=halos,config.server.jwt.enabled=true,"
+          "config.server.jwt.configs[0].issuer_url=https://sso,config.server.jwt.configs[0]")
+# Values that configure a call, the key that names it, and its port.
+CALLS = [
+    ("policy.gitSync.repo=https://git.example.com/p.git", "policy.gitSync.repo", 443),
+    ("policy.gitSync.repo=git@git.example.com:7/p.git", "policy.gitSync.repo", 22),
+    ("policy.gitSync.repo=ssh://git@git.example.com:2222/p.git", "policy.gitSync.repo", 2222),
+    ("server.oidcClientSecret.existingSecret=s", "server.oidcClientSecret", 443),
+    ("server.portal.registry=registry.example.com:5000/acme", "server.portal.registry", 5000),
+    (f"{SINK}.url=https://siem.example.com:8088/in", SINK, 8088),
+    (f"{SINK}.address=logs.example.com:6514", SINK, 6514),
+    (f"{CONTROLLER}.example.com:8123", "server.controller.clickhouse.url", 8123),
+    (f"{CONTROLLER},server.controller.notify.slack.existingSecret=s",
+     "server.controller.notify.slack", 443),
+    (f"{CONTROLLER},server.controller.notify.webhook.existingSecret=s",
+     "server.controller.notify.webhook", 443),
+    ("server.proposals.enabled=true,server.controller.policyRepo.ghToken.existingSecret=s",
+     "server.controller.policyRepo.ghToken", 443),
+    (f"{ISSUER}.jwk_cert_url=https://sso.example.com/keys", "config.server.jwt.configs[0]", 443),
+    ("monitoring.tracing.enabled=true,monitoring.tracing.otlpEndpoint=collector:4317",
+     "monitoring.tracing.otlpEndpoint", 4318),
+]
+
+
+def allowing(part, **port):
+    rule = {"to": [{"ipBlock": {"cidr": "192.0.2.0/24"}}], "ports": [port]}
+    return {"networkPolicy": {"egress": {part: [rule]}}}
 
 
 def with_set(settings, *flags, version=4):
@@ -78,16 +106,16 @@ def alerts(rule):
 
 
 class ChartTest(unittest.TestCase):
-    def lint(self, files):
+    def lint(self, files, *more):
         for version in HELM_VERSIONS:
             for file in files:
                 with self.subTest(helm=version, file=file.name):
                     # Lint only logs a refusal, so nothing but the remark on the icon may appear.
-                    said = helm(version, "lint", "--strict", CHART, values=(file,))
+                    said = helm(version, "lint", "--strict", CHART, values=(file, *more))
                     self.assertNotRegex(said, r"\[(WARNING|ERROR)\]|Fail")
 
     def test_published_files_pass_lint(self):
-        self.lint(published_values())
+        self.lint(published_values(), UNCHECKED_EGRESS)
 
     def test_own_files_pass_lint_and_render_alike_with_both_helms(self):
         self.lint(own_values())
@@ -97,8 +125,11 @@ class ChartTest(unittest.TestCase):
     def test_published_files_give_what_their_charts_gave(self):
         files = published_values()
         for version in HELM_VERSIONS:
-            said = run(sys.executable, PUBLISHED / "check.py", CHART,
-                       "--helm", helm_program(version))
+            unchecked = SCRATCH / f"helm-{version}"
+            unchecked.write_text(f'#!/bin/sh\nexec "{helm_program(version)}" "$@" '
+                                 "--set=halo.checkEgress=false\n")
+            unchecked.chmod(0o755)
+            said = run(sys.executable, PUBLISHED / "check.py", CHART, "--helm", unchecked)
             self.assertEqual(said, f"{len(files)} passed, 0 failed\n")
 
     def test_refusals_name_the_keys(self):
@@ -108,6 +139,37 @@ class ChartTest(unittest.TestCase):
                     with self.assertRaises(Refused) as refusal:
                         with_set(settings, version=version)
                     self.assertIn(message, str(refusal.exception))
+
+    def test_a_call_that_the_network_policies_block_is_refused(self):
+        for settings, key, port in CALLS:
+            with self.subTest(settings):
+                flags = (f"--set={settings}",)
+                message = f"{key} (port {port}): add a rule to networkPolicy.egress.server"
+                with self.assertRaisesRegex(Refused, re.escape(message)):
+                    render(allowing("server", port=port + 1), flags=flags, version=3)
+                render(allowing("server", port=port), flags=flags)
+
+    def test_a_call_that_may_pass_is_not_refused(self):
+        git = CALLS[0][0]
+        self.assertRaisesRegex(Refused, "networkPolicy.egress.server", with_set, git)
+        with self.assertRaises(Refused):
+            render(allowing("server", port=443, protocol="UDP"), flags=(f"--set={git}",))
+        pods = {"to": [{"podSelector": {}}], "ports": [{"port": 3000}]}
+        for values in (UNCHECKED_EGRESS, {"networkPolicy": {"enabled": False}},
+                       allowing("server", port=400, endPort=500), allowing("server", port="web"),
+                       {"networkPolicy": {"egress": {"server": [pods]}}}):
+            render(values, flags=(f"--set={git}",))
+        with_set(f"policy.gitSync.repo=file:///policy,{SINK}.url=http://127.0.0.1:9000,"
+                 f"{ISSUER}.jwk_cert_file=/keys.json")
+
+    def test_shadow_needs_its_own_way_out(self):
+        with self.assertRaisesRegex(Refused, "its models: add a rule to networkPolicy.egress.sh"):
+            with_set("shadow.enabled=true")
+        synced = ("--set=server.enabled=false,shadow.enabled=true,shadow.policy.source=gitSync,"
+                  "policy.gitSync.repo=git@git.example.com:p.git",)
+        with self.assertRaisesRegex(Refused, r"port 22\): add a rule to networkPolicy.egress.sh"):
+            render(allowing("shadow", port=443), flags=synced)
+        render(allowing("shadow", port=22), flags=synced)
 
     def test_kc29_replicas_on_a_database_get_a_budget_and_no_claim(self):
         objects = render({
@@ -132,8 +194,9 @@ class ChartTest(unittest.TestCase):
         pod = pod_spec(objects["Deployment/halo-hyperfleet-api"])
         self.assertEqual(names(pod["initContainers"]), ["proxy", "wait-for-db", "db-migrate"])
         self.assertEqual(names(pod["containers"]), ["hyperfleet-api", "logs"])
-        with self.assertRaisesRegex(Refused, "Kubernetes 1.28"):
-            render(*values, flags=("--kube-version=1.27.16",))
+        with self.assertRaisesRegex(Refused, "Kubernetes 1.29"):
+            render(*values, flags=("--kube-version=1.28.15",))
+        render(*values, flags=("--kube-version=1.29.0",))
 
     def test_compat_follows_the_keys(self):
         for settings, service in [("labels.a=b", "halo-halos-server"),
@@ -160,7 +223,7 @@ class ChartTest(unittest.TestCase):
 
     def test_a_mirror_has_every_image_and_the_old_keys_name_none(self):
         objects = with_set("global.imageRegistry=mirror.example,halo.image.tag=7,"
-                           "server.image.repository=old,shadow.enabled=true")
+                           "server.image.repository=old,shadow.enabled=true,halo.checkEgress=false")
         pods = [pod_spec(one) for one in objects.values() if one["kind"] == "Deployment"]
         self.assertEqual({one["image"] for pod in pods for one in pod["containers"]},
                          {"mirror.example/halo:7", "mirror.example/git-sync/git-sync:v4.4.0"})
@@ -186,10 +249,12 @@ class ChartTest(unittest.TestCase):
         database = {"to": [{"ipBlock": {"cidr": "10.77.0.0/24"}}],
                     "ports": [{"protocol": "TCP", "port": 5432}]}
         server = objects["NetworkPolicy/halo-halos-server"]["spec"]
-        self.assertEqual((server.get("ingress"), server["egress"]), (None, [database]))
+        git = allowing("server", protocol="TCP", port=443)["networkPolicy"]["egress"]["server"]
+        self.assertEqual((server.get("ingress"), server["egress"]), (None, [database, *git]))
         self.assertIn(database, objects["NetworkPolicy/halo-halos-migrate"]["spec"]["egress"])
         for file in [*own_values(), *PUBLISHED.glob("*/*.yaml")]:
-            for policy in (one for one in render(file).values() if one["kind"] == "NetworkPolicy"):
+            objects = render(file, UNCHECKED_EGRESS)
+            for policy in (one for one in objects.values() if one["kind"] == "NetworkPolicy"):
                 for rule in policy["spec"].get("ingress", []) + policy["spec"].get("egress", []):
                     self.assertTrue(rule.get("from") or rule.get("to"), file)
 

@@ -48,5 +48,9 @@ halo:
   # The first start imports HyperFleet's tables from the same database. Stop HyperFleet before.
   importHyperFleetData: false
 
+  # Refuses values whose outgoing calls the chart's network policies would block. Turn it off if
+  # other policies or a proxy allow those calls.
+  checkEgress: true
+
   # The address of a copy of this repository. Alerts link to docs/operations.md below it.
   runbookBaseURL: ""

@@ -35,7 +35,9 @@ networkPolicy:
     server: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: edge}}}]
   egress:
     server: [{to: [{ipBlock: {cidr: 192.0.2.0/24}}], ports: [{protocol: TCP, port: 22}]}]
-    shadow: [{to: [{ipBlock: {cidr: 198.51.100.0/24}}], ports: [{protocol: TCP, port: 443}]}]
+    shadow:
+      - {to: [{ipBlock: {cidr: 198.51.100.0/24}}], ports: [{protocol: TCP, port: 443}]}
+      - {to: [{ipBlock: {cidr: 192.0.2.0/24}}], ports: [{protocol: TCP, port: 22}]}
   controllerEgress:
     clickhouse: {to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: evidence}}}]}
     git: {to: [{ipBlock: {cidr: 192.0.2.0/24}}]}

@@ -1,5 +1,6 @@
 # Texts that YAML, a shell or Kubernetes would take for something else.
 fullnameOverride: odd
+halo: {checkEgress: false}
 labels: {team: "true"}
 policy:
   gitSync:

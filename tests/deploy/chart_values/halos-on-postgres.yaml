@@ -19,5 +19,7 @@ server:
   gatewayTokens: {existingSecret: gateways, killswitch: kills, posture: posture}
   args: [--leader-lease-ttl=9s]
 networkPolicy:
+  egress:
+    server: [{to: [{ipBlock: {cidr: 192.0.2.0/24}}], ports: [{protocol: TCP, port: 443}]}]
   databaseEgress:
     to: [{ipBlock: {cidr: 10.77.0.0/24}}]

@@ -60,10 +60,16 @@
     {{- $postgres := include "halo.network.pods" (list . "postgresql") | fromYamlArray -}}
     {{- include "halo.network.rule" (list "to" $postgres (list .database.postgresql.port)) -}}
   {{- end -}}
-  {{- range $name, $target := .networkPolicy.controllerEgress -}}
-    {{- if or $.server.controller.enabled (and $.hasClone (eq $name "git")) -}}
-      {{- include "halo.network.rule" (list "to" $target.to $target.ports) -}}
-    {{- end -}}
+  {{- range include "halo.network.controllerTargets" . | fromJson -}}
+    {{- include "halo.network.rule" (list "to" .to .ports) -}}
+  {{- end -}}
+{{- end -}}
+
+{{/* The entries of networkPolicy.controllerEgress that apply, as JSON. */}}
+{{- define "halo.network.controllerTargets" -}}
+  {{- $targets := default dict .networkPolicy.controllerEgress -}}
+  {{- if .server.controller.enabled -}}{{- toJson $targets -}}
+  {{- else -}}{{- empty .hasClone | ternary dict (pick $targets "git") | toJson -}}
   {{- end -}}
 {{- end -}}
 

@@ -1,7 +1,8 @@
 {{- /* Renders nothing, and fails with all that is wrong with the values. */}}
 {{- $h := include "halo.settings" . | fromJson }}
 {{- $checks := dict "store" $h.server.enabled "control" $h.server.enabled "resources" $h.server.enabled
-      "pooler" $h.halo.pooler.enabled "shadow" $h.shadow.enabled "pods" true }}
+      "pooler" $h.halo.pooler.enabled "shadow" $h.shadow.enabled "pods" true
+      "egress" (and $h.networkPolicy.enabled $h.halo.checkEgress) }}
 {{- $lines := include "halo.refusals.cluster" (list $h .Capabilities.KubeVersion.Version) }}
 {{- range $name, $applies := $checks }}
   {{- if $applies }}{{ $lines = print $lines (include (print "halo.refusals." $name) $h) }}{{ end }}
