@@ -12,6 +12,7 @@
 #include "engine/base/checksum.h"
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"
+#include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 
 namespace api::importing {
@@ -88,10 +89,18 @@ class Draft {
 
   absl::Status MoveIntoPlace() {
     const std::vector<fs::path> entries(fs::directory_iterator(path(), error_), {});
+    if (made_target_) {
+      engine::LeaveToOwner(target_);
+    }
     for (const fs::path& entry : entries) {
+      const fs::path moved = target_ / entry.filename();
       RETURN_IF_ERROR(SyncPath(entry));
-      if (rename(entry.c_str(), (target_ / entry.filename()).c_str()) != 0) {
+      if (rename(entry.c_str(), moved.c_str()) != 0) {
         return engine::DiskError("cannot move " + entry.string());
+      }
+      engine::LeaveToOwner(moved);
+      for (const fs::path& inner : fs::directory_iterator(moved, error_)) {
+        engine::LeaveToOwner(inner);
       }
     }
     RETURN_IF_ERROR(SyncPath(target_));

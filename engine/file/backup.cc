@@ -4,9 +4,11 @@
 #include <filesystem>
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "engine/base/guard.h"
+#include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 #include "engine/file/file.h"
 #include "engine/sqlite/journal_tables.h"
@@ -36,6 +38,12 @@ absl::StatusOr<std::vector<StreamTail>> CopyAndVerify(sqlite::Connection& source
   return sqlite::ReadTails(*copy, catalogue);
 }
 
+bool HaveOneOwner(int first, int second) {
+  struct stat one = {};
+  struct stat other = {};
+  return fstat(first, &one) == 0 && fstat(second, &other) == 0 && one.st_uid == other.st_uid;
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<StreamTail>> Backup(const std::string& dir, const std::string& path) {
@@ -52,6 +60,10 @@ absl::StatusOr<std::vector<StreamTail>> Backup(const std::string& dir, const std
   absl::StatusOr<std::vector<StreamTail>> tails = CopyAndVerify(*source, partial);
   const Fd folder(
       open(std::filesystem::path(path).replace_filename(".").c_str(), O_RDONLY | O_CLOEXEC));
+  // A user who cannot read the store does not get its copy either.
+  if (GUARD("backup.same-owner", HaveOneOwner(directory.fd(), folder.get()))) {
+    LeaveToOwner(partial);
+  }
   if (tails.ok() && (std::rename(partial.c_str(), path.c_str()) != 0 || fsync(folder.get()) != 0)) {
     tails = DiskError("creating " + path);
   }

@@ -18,6 +18,7 @@
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/presence.h"
 #include "engine/sqlite/state_rows.h"
+#include "engine/sqlite/wal_reset.h"
 
 namespace engine::file {
 namespace {
@@ -114,6 +115,10 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options
   }
   RETURN_IF_ERROR(sqlite::CreateIfMissing(files.directory, catalogue, parameters));
   ASSIGN_OR_RETURN(auto writer, sqlite::OpenWriter(files.directory, parameters));
+  ASSIGN_OR_RETURN(const std::string warning, sqlite::WalResetWarning(*writer));
+  if (!warning.empty()) {
+    Log(Severity::kWarning, warning, {{"advice", sqlite::kWalResetAdvice}});
+  }
   RETURN_IF_ERROR(writer->Run("begin immediate"));
   ASSIGN_OR_RETURN(Catalogue merged, sqlite::MergeCatalogue(*writer, catalogue));
   RETURN_IF_ERROR(writer->Run("commit"));

@@ -5,6 +5,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 #include "engine/sqlite/format1.h"
 #include "engine/sqlite/head_mark.h"
@@ -52,6 +53,7 @@ absl::Status MoveOldFiles(const Directory& directory) {
   if (!directory.Has(kMoving) && mkdirat(directory.fd(), kMoving, 0700) != 0) {
     return DiskError("creating " + directory.PathOf(kMoving));
   }
+  LeaveToOwner(directory.PathOf(kMoving));
   for (const std::string name : {"head", kMarkName}) {
     RETURN_IF_ERROR(directory.Has(kMoving + name) ? absl::OkStatus()
                                                   : directory.Rename(name, kMoving + name));

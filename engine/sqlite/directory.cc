@@ -15,6 +15,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 
 namespace engine::sqlite {
@@ -36,6 +37,7 @@ absl::Status MakeDirectories(const std::filesystem::path& path, Disk& disk) {
   if (mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) {
     return DiskError(absl::StrFormat("making directory %s", path.string()));
   }
+  LeaveToOwner(path);
   const Fd above(open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (above.get() < 0) {
     return DiskError(absl::StrFormat("opening directory %s", parent.string()));
@@ -194,6 +196,7 @@ absl::Status Directory::Lock() {
   if (lock_.get() < 0) {
     return DiskError(absl::StrFormat("opening %s/%s", path_, kLockName));
   }
+  LeaveToOwner(PathOf(kLockName));
   const bool locked = flock(lock_.get(), LOCK_EX | LOCK_NB) == 0;
   if (!locked && errno != EWOULDBLOCK) {
     return DiskError(absl::StrFormat("locking %s/%s", path_, kLockName));
@@ -245,6 +248,8 @@ absl::StatusOr<Fd> Directory::Create(const std::string& name) const {
   if (file.get() < 0) {
     return DiskError("creating " + PathOf(name));
   }
+  // SQLite gives the log and its index to the owner of the database.
+  LeaveToOwner(PathOf(name));
   return file;
 }
 

@@ -5,6 +5,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
+#include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 #include "engine/file_head.h"
 #include "engine/history.h"
@@ -37,6 +38,7 @@ absl::StatusOr<Fd> OpenMark(const Directory& directory, std::size_t streams) {
   if (file.get() < 0 || directory.disk().Truncate(file.get(), empty.size()) != 0) {
     return DiskError("opening " + directory.PathOf(kMarkName));
   }
+  LeaveToOwner(directory.PathOf(kMarkName));
   RETURN_IF_ERROR(WriteAll(directory.disk(), file.get(), empty, 0));
   return file;
 }

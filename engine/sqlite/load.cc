@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "engine/base/guard.h"
+#include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 #include "engine/sqlite/directory.h"
 #include "engine/sqlite/head_mark.h"
@@ -89,6 +90,7 @@ class SqliteLoader final : public Loader {
     RETURN_IF_ERROR(directory_.Rename(kNewName, kDatabaseName));
     // The mark keeps older releases out and reveals a lost file. The first start writes it too.
     OpenMark(directory_, 1).status().IgnoreError();
+    LeaveToOwner(final_path_ + "/" + kMarkName);  // The directory may have a new name by now.
     return absl::OkStatus();
   }
 
