@@ -13,6 +13,7 @@
 #include "api/resources/problems.h"
 #include "engine/base/clock.h"
 #include "engine/base/guard.h"
+#include "projections/statuses/empty_text.h"
 #include "projections/statuses/keys.h"
 
 namespace api {
@@ -150,6 +151,11 @@ std::optional<Problem> ReadCondition(const JsonValue& value, std::size_t index,
           CheckSize(at + ".message", condition.message, projections::kMaxReportedMessage)) {
     return problem;
   }
+  for (const auto& [key, text] : {texts[2], texts[3]}) {
+    if (Present(object, key) != nullptr && text->empty()) {
+      *text = projections::kEmptyText;
+    }
+  }
   condition.status = projections::FindStatus(status);
   if (condition.status == schemas::ConditionStatus::kInvalid) {
     return FieldProblem(at + ".status",
@@ -208,6 +214,9 @@ std::optional<Problem> CopyTime(const JsonObject& from, std::string_view key, Js
   }
   if (time) {
     to[key] = std::string_view(engine::FormatTimestamp(*time));
+  } else if (const JsonValue* given = Present(from, key);
+             given != nullptr && ViewOf(given->get_string()) == kZeroTime) {
+    to[key] = kZeroTime;
   }
   return std::nullopt;
 }

@@ -14,6 +14,7 @@
 #include "projections/cel/json.h"
 #include "projections/cel/parser.h"
 #include "projections/conditions/redaction.h"
+#include "projections/statuses/empty_text.h"
 #include "projections/statuses/state.h"
 #include "schemas/codec.h"
 
@@ -144,7 +145,7 @@ struct ConditionRules::Rule {
     if (value.kind() != Value::Kind::kText) {
       return WrongResult(type, part, "a string");
     }
-    return value.text();
+    return std::string(GivenText(value.text()));
   }
 
   // Empty: the rule does not apply, or its reason is too long to be one.

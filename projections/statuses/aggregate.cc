@@ -6,6 +6,7 @@
 #include "engine/base/guard.h"
 #include "projections/registry.h"
 #include "projections/statuses/aggregate_parts.h"
+#include "projections/statuses/empty_text.h"
 #include "schemas/codec.h"
 
 namespace projections {
@@ -142,8 +143,8 @@ AdapterView ViewOf(const schemas::AdapterReport& report) {
     const std::string_view type = schemas::Text(condition->type());
     if (type == kAvailable) {
       view.available = condition->status();
-      view.reason = schemas::Text(condition->reason());
-      view.message = schemas::Text(condition->message());
+      view.reason = TextIfGiven(condition->reason());
+      view.message = TextIfGiven(condition->message());
     } else if (type == kFinalized) {
       view.finalized = condition->status();
     }

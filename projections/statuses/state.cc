@@ -5,6 +5,7 @@
 
 #include "engine/base/utf8.h"
 #include "projections/record_fields.h"
+#include "projections/statuses/empty_text.h"
 #include "schemas/codec.h"
 
 namespace projections {
@@ -14,8 +15,9 @@ using Builder = flatbuffers::FlatBufferBuilder;
 using schemas::ConditionStatus;
 
 flatbuffers::Offset<flatbuffers::String> CreateText(Builder& builder, std::string_view text) {
+  const std::string_view shown = ShownText(text);
   return text.empty() ? flatbuffers::Offset<flatbuffers::String>()
-                      : builder.CreateString(text.data(), text.size());
+                      : builder.CreateString(shown.data(), shown.size());
 }
 
 flatbuffers::Offset<schemas::ResourceCondition> CreateCondition(Builder& builder,
@@ -55,8 +57,8 @@ constexpr std::array<NamedStatus, 3> kStatusNames = {{{ConditionStatus::kTrue, "
 ConditionState StateOf(const schemas::ResourceCondition& condition) {
   return {.type = TextOf(condition.type()),
           .status = condition.status(),
-          .reason = TextOf(condition.reason()),
-          .message = TextOf(condition.message()),
+          .reason = std::string(TextIfGiven(condition.reason())),
+          .message = std::string(TextIfGiven(condition.message())),
           .observed_generation = condition.observed_generation(),
           .created_time = {condition.created_time()},
           .last_updated_time = {condition.last_updated_time()},
@@ -80,8 +82,8 @@ ReportState StateOf(const schemas::AdapterReport& report) {
   for (const schemas::ReportedCondition* condition : *report.conditions()) {
     state.conditions.push_back({.type = TextOf(condition->type()),
                                 .status = condition->status(),
-                                .reason = TextOf(condition->reason()),
-                                .message = TextOf(condition->message()),
+                                .reason = std::string(TextIfGiven(condition->reason())),
+                                .message = std::string(TextIfGiven(condition->message())),
                                 .last_transition_time = {condition->last_transition_time()}});
   }
   state.data = TextOf(report.data());
