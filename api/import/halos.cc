@@ -1,11 +1,13 @@
 #include "api/import/halos.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <sys/stat.h>
 
+#include "api/common/text_file.h"
 #include "api/import/halos_files.h"
 #include "api/import/lines.h"
 #include "api/policy/evidence/verdicts_file.h"
@@ -92,7 +94,7 @@ bool MayHoldData(const std::string& name, const SourceEntry& entry) {
   const std::string lower = engine::LowerCase(name.substr(name.rfind('/') + 1));
   return S_ISDIR(entry.type) ||
          (entry.size > 0 && !NameMatches("*.@(tmp*|lock)", lower) &&
-          NameMatches("*.@(json*|ndjson*|db|sqlite*|gz|tgz|tar|zip|zst)", lower));
+          NameMatches("*.@(json*|ndjson*|db|sqlite*|gz|tgz|tar|zip|zst|xz|bz2|7z)", lower));
 }
 
 // The file of --verdicts-file may lie here under any name. The next tick judges again.
@@ -103,25 +105,28 @@ bool IsVerdictsFile(const std::string& dir, const std::string& name) {
 
 absl::Status ReadHalosDirectory(const std::string& dir, const SourceListing& listing, Covers covers,
                                 engine::LoadSink& sink, engine::Timestamp now, Report& report) {
+  const std::string folder = dir + "/";
   // Rotated segments have numbers of equal width, and `-` sorts before the `.` of the newest.
-  std::vector<std::string> segments;
+  HalosAudit audit{{}, covers, "copy the archived segments back into " + dir};
   for (const auto& [name, entry] : listing) {
     if (IsAuditSegment(name)) {
-      segments.push_back(name);
+      audit.segments.emplace_back(name, std::bind_front(ForEachLine, folder + name));
     } else if (!IsImportable(name) && entry.size > 0) {
       report.ignored.push_back(name);
     }
   }
   JournalBuilder journal(sink, now);
-  RETURN_IF_ERROR(ReadHalosAudit(dir, segments, covers, journal, report));
-  const std::string folder = dir + "/";
+  RETURN_IF_ERROR(ReadHalosAudit(audit, journal, report).status());
   for (const HalosPart& part : kHalosParts) {
     std::uint64_t copied = 0;
     for (const auto& [name, entry] : listing) {
-      HalosFile file{folder + name, journal, sink};
-      if (NameMatches(part.pattern, name)) {
-        RETURN_IF_ERROR(At(name, part.read(file)));
+      if (!NameMatches(part.pattern, name)) {
+        continue;
       }
+      HalosFile file{
+          std::bind_front(ForEachLine, folder + name), std::filesystem::path(name).stem(),
+          std::bind_front(ReadTextFile, folder + name, kMaxDataFileBytes), journal, sink};
+      RETURN_IF_ERROR(At(name, part.read(file)));
       copied += file.copied;
       if (file.skipped > 0) {
         report.skipped.emplace_back(name, file.skipped);
@@ -142,14 +147,46 @@ absl::Status ReadHalosDirectory(const std::string& dir, const SourceListing& lis
 
 }  // namespace
 
+absl::Status CheckSkippedLine(std::string_view line) {
+  const std::string text = engine::ValidAuditText(line);
+  const JsonParse parsed = ParseJson(text);
+  bool is_harmless = false;
+  if (parsed.ok()) {
+    const JsonArray* list = parsed.value->if_array();
+    is_harmless = list == nullptr || list->empty() || !list->front().is_object();
+  } else {
+    // A power cut can leave zeros in the place of a line, and the next line can follow a torn one.
+    const bool begins_well = line == "{" || line.starts_with("{\"") || line.starts_with('\0');
+    const bool may_be_cut = !line.ends_with('}') ||
+                            (!line.ends_with(",}") && line.find('{', 1) != std::string_view::npos);
+    const bool has_whole_object = ParseJson(text.substr(0, parsed.error.offset)).ok();
+    is_harmless = begins_well && may_be_cut && !has_whole_object;
+  }
+  return GUARD("import.one-object-a-line", is_harmless)
+             ? absl::OkStatus()
+             : absl::DataLossError("expected one JSON object on each line, as Halos writes it (" +
+                                   (parsed.ok() ? "this is an array" : parsed.error.message) + ")");
+}
+
+absl::Status CheckSomeLineRead(std::uint64_t copied, std::uint64_t skipped) {
+  return GUARD("import.some-line", copied > 0 || skipped == 0)
+             ? absl::OkStatus()
+             : absl::DataLossError(
+                   "no line is a record that belongs there; restore the original, or remove it to "
+                   "go on without it");
+}
+
 absl::Status HalosFile::ReadLines(const std::function<absl::Status(const JsonFields&)>& take) {
-  return ForEachLine(path, [&](std::string_view text) {
+  std::string last_fault;
+  RETURN_IF_ERROR(lines([&](std::string_view bytes) {
     // Halos also reads a line that has invalid UTF-8.
-    const JsonFields line(engine::ValidAuditText(text));
-    absl::Status status = take(line);
-    ++(line.fault().empty() ? copied : skipped);
-    return status;
-  });
+    const JsonFields line(engine::ValidAuditText(bytes));
+    RETURN_IF_ERROR(take(line));
+    last_fault = line.fault();
+    ++(last_fault.empty() ? copied : skipped);
+    return last_fault.empty() ? absl::OkStatus() : CheckSkippedLine(bytes);
+  }));
+  return At(last_fault, CheckSomeLineRead(copied, skipped));
 }
 
 absl::StatusOr<Source> OpenHalosDirectory(const std::string& dir, Covers covers) {
@@ -169,6 +206,24 @@ absl::StatusOr<Source> OpenHalosDirectory(const std::string& dir, Covers covers)
                                          "; to go on without that data, move it out of " + dir);
   }
   return Source(std::bind_front(ReadHalosDirectory, dir, std::move(listing), covers));
+}
+
+absl::Status CheckHasHalosFiles(const std::string& dir) {
+  ASSIGN_OR_RETURN(const SourceListing listing, ListSource(dir));
+  std::string hint;
+  for (const auto& [name, entry] : listing) {
+    if (GUARD("import.right-folder", IsImportable(name))) {
+      return absl::OkStatus();
+    }
+    const std::string inner = name.substr(name.find('/') + 1);
+    if (IsImportable(inner) || inner == "halo.db") {
+      hint = "; did you mean " + (std::filesystem::path(dir) / name).parent_path().string() + "?";
+    } else if (hint.empty() && MayHoldData(name, entry)) {
+      hint = "; it has " + name;
+    }
+  }
+  return absl::FailedPreconditionError(
+      dir + " has neither halo.db nor a file of Halos, such as killswitch.jsonl" + hint);
 }
 
 absl::Status CheckNoHalosFiles(const std::string& dir) {

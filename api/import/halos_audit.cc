@@ -39,7 +39,7 @@ struct HalosAuditReader {
       const JsonFields line(engine::ValidAuditText(text));
       if (line.Integer("seq") == 0 && line.Text("hash").empty()) {
         ++skipped;
-        return absl::OkStatus();
+        return At(kBrokenSourceChain, CheckSkippedLine(text));
       }
       if (line.Bool("redacted")) {
         return absl::FailedPreconditionError(absl::StrFormat(
@@ -90,29 +90,29 @@ struct HalosAuditReader {
 
 }  // namespace
 
-absl::Status ReadHalosAudit(const std::string& dir, const std::vector<std::string>& segments,
-                            Covers covers, JournalBuilder& journal, Report& report) {
-  HalosAuditReader reader{journal, covers};
-  const std::string folder = dir + "/";
-  for (const std::string& name : segments) {
+absl::StatusOr<AuditChain> ReadHalosAudit(const HalosAudit& audit, JournalBuilder& journal,
+                                          Report& report) {
+  HalosAuditReader reader{journal, audit.covers};
+  for (const auto& [name, lines] : audit.segments) {
     const std::uint64_t before = reader.skipped;
-    RETURN_IF_ERROR(
-        At(name, ForEachLine(folder + name, std::bind_front(&HalosAuditReader::Take, &reader))));
+    const std::uint64_t total = reader.chain.total;
+    RETURN_IF_ERROR(At(name, lines(std::bind_front(&HalosAuditReader::Take, &reader))));
+    RETURN_IF_ERROR(At(name + ": " + kBrokenSourceChain,
+                       CheckSomeLineRead(reader.chain.total - total, reader.skipped - before)));
     if (reader.skipped > before) {
       report.skipped.emplace_back(name, reader.skipped - before);
     }
   }
   if (!GUARD("import.audit-start", reader.missing.total == 0)) {
     return absl::FailedPreconditionError(absl::StrFormat(
-        "the source audit chain starts at seq %d, not 1: %scopy the archived segments back into %s",
-        reader.missing.total + 1,
+        "the source audit chain starts at seq %d, not 1: %s%s", reader.missing.total + 1,
         reader.is_trimmed ? "retention removed the older entries (audit.retention), and this "
                             "release cannot import a trimmed chain; if you have them, "
                           : "",
-        dir));
+        audit.remedy));
   }
   report.AddCount("audit", reader.chain.total);
-  return absl::OkStatus();
+  return reader.chain;
 }
 
 }  // namespace api::importing

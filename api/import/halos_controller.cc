@@ -1,8 +1,5 @@
 // Reads Halos' kills, and what its controller did.
 
-#include <filesystem>
-
-#include "api/common/text_file.h"
 #include "api/control/controller/actions.h"
 #include "api/control/governance/freeze.h"
 #include "api/import/halos_files.h"
@@ -62,11 +59,10 @@ absl::Status ReadHalosActions(HalosFile& file) {
 }
 
 absl::Status ReadHalosRollout(HalosFile& file) {
-  const std::string name = std::filesystem::path(file.path).stem();
-  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(file.path));
-  ASSIGN_OR_RETURN(const auto state, rollouts::State::Parse(name, text));
+  ASSIGN_OR_RETURN(const std::string text, file.text());
+  ASSIGN_OR_RETURN(const auto state, rollouts::State::Parse(file.name, text));
   file.copied = 1;
-  return file.journal.AddDocument(schemas::kDocumentsStream, {rollouts::kStateKind, name},
+  return file.journal.AddDocument(schemas::kDocumentsStream, {rollouts::kStateKind, file.name},
                                   state.Encode());
 }
 

@@ -1,10 +1,13 @@
-// The readers of Halos' files. Each adds what one file holds to the new store.
+// The readers of Halos' files. Each adds what one file holds to the new store. Halos' database has
+// the same JSON in its rows, so they read those too.
 
 #pragma once
 
 #include "api/common/json_fields.h"
+#include "api/import/checker.h"
 #include "api/import/halos.h"
 #include "api/import/journal_builder.h"
+#include "api/import/lines.h"
 
 namespace api::importing {
 
@@ -16,16 +19,29 @@ struct HalosFile {
   // must read all members first, and keep nothing of a line with a fault.
   absl::Status ReadLines(const std::function<absl::Status(const JsonFields& line)>& take);
 
-  std::string path;
+  // A log is read by its `lines`. A document is read by its `name` and `text`.
+  LineSource lines;
+  std::string name;
+  std::function<absl::StatusOr<std::string>()> text;
   JournalBuilder& journal;
   engine::LoadSink& sink;
   std::uint64_t copied = 0;
   std::uint64_t skipped = 0;
 };
 
-// `segments` are file names, oldest first.
-absl::Status ReadHalosAudit(const std::string& dir, const std::vector<std::string>& segments,
-                            Covers covers, JournalBuilder& journal, Report& report);
+// Halos skips a line that a crash has torn, and a record of another shape. Any other line that
+// cannot be read shows that a tool has rewritten the file, and then this fails.
+absl::Status CheckSkippedLine(std::string_view line);
+// Fails if a log has lines, and none of them is a record.
+absl::Status CheckSomeLineRead(std::uint64_t copied, std::uint64_t skipped);
+
+struct HalosAudit {
+  std::vector<std::pair<std::string, LineSource>> segments;  // By name, oldest first.
+  Covers covers = Covers::kRefuse;
+  std::string remedy;  // It says what to do if the oldest entries are missing.
+};
+absl::StatusOr<AuditChain> ReadHalosAudit(const HalosAudit& audit, JournalBuilder& journal,
+                                          Report& report);
 
 // halos_fleet.cc
 absl::Status ReadHalosDevices(HalosFile& file);

@@ -1,12 +1,10 @@
 // Reads Halos' directory, its budget counters and the cursors of its audit sinks.
 
 #include <charconv>
-#include <filesystem>
 #include <set>
 
 #include <absl/strings/str_format.h>
 
-#include "api/common/text_file.h"
 #include "api/control/scim/group_name.h"
 #include "api/identity/user_id.h"
 #include "api/import/halos_files.h"
@@ -126,7 +124,7 @@ absl::Status ReadHalosScim(HalosFile& file) {
 }
 
 absl::Status ReadHalosBudgets(HalosFile& file) {
-  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(file.path, kMaxDataFileBytes));
+  ASSIGN_OR_RETURN(const std::string text, file.text());
   const JsonFields ledger(text);
   if (const std::int64_t version = ledger.Integer("version"); version != 1) {
     ledger.Fail(absl::StrFormat("version %d not supported", version));
@@ -152,7 +150,7 @@ absl::Status ReadHalosBudgets(HalosFile& file) {
 }
 
 absl::Status ReadHalosCursor(HalosFile& file) {
-  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(file.path));
+  ASSIGN_OR_RETURN(const std::string text, file.text());
   const JsonFields cursor(text);
   const JsonObject body{{"seq", cursor.Integer("seq")}, {"hash", cursor.Text("hash")}};
   if (!cursor.Has("seq") || cursor.Integer("seq") < 0) {
@@ -160,8 +158,7 @@ absl::Status ReadHalosCursor(HalosFile& file) {
   }
   RETURN_IF_ERROR(FaultIn(cursor));
   file.copied = 1;
-  return file.journal.AddDocument(schemas::kDocumentsStream,
-                                  {"audit-cursor", std::filesystem::path(file.path).stem()},
+  return file.journal.AddDocument(schemas::kDocumentsStream, {"audit-cursor", file.name},
                                   CanonicalJson(body));
 }
 

@@ -9,8 +9,13 @@
 
 namespace api::importing {
 
+// An orphan names an owner or a reference that does not exist. Earlier releases imported orphans,
+// and an export must still read them back.
+enum class Orphans { kRefuse, kAccept };
+
 // The arguments must outlive the source. The registry orders conditions, which rows do not.
-Source HyperFleetSource(engine::SqlTransaction& database, const projections::Registry& registry);
+Source HyperFleetSource(engine::SqlTransaction& database, const projections::Registry& registry,
+                        Orphans orphans = Orphans::kRefuse);
 
 // Fills empty tables with the resources of `store`, reads them back, and commits unless this is a
 // dry run.

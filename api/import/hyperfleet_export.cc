@@ -11,6 +11,7 @@
 #include "engine/base/status_macros.h"
 #include "projections/resources/state.h"
 #include "projections/statuses/document.h"
+#include "projections/statuses/empty_text.h"
 #include "projections/statuses/keys.h"
 #include "schemas/streams.h"
 
@@ -90,8 +91,11 @@ std::string ConditionRowOf(const std::string& id, const projections::ConditionSt
                  {"created_time", FormatTimestamp(condition.created_time)},
                  {"last_updated_time", FormatTimestamp(condition.last_updated_time)},
                  {"last_transition_time", FormatTimestamp(condition.last_transition_time)}};
-  row["reason"] = condition.reason.empty() ? JsonValue() : JsonValue(condition.reason);
-  row["message"] = condition.message.empty() ? JsonValue() : JsonValue(condition.message);
+  const auto text_or_null = [](const std::string& text) {
+    return text.empty() ? JsonValue() : JsonValue(projections::ShownText(text));
+  };
+  row["reason"] = text_or_null(condition.reason);
+  row["message"] = text_or_null(condition.message);
   return CanonicalJson(row);
 }
 
@@ -149,7 +153,7 @@ class HyperFleetWriter {
   // Compares the records that an import of the tables would make with those of the store.
   absl::Status Verify(const projections::Registry& registry) {
     LiveState copy;
-    RETURN_IF_ERROR(copy.Read(HyperFleetSource(database_, registry)).status());
+    RETURN_IF_ERROR(copy.Read(HyperFleetSource(database_, registry, Orphans::kAccept)).status());
     std::string differing;
     const auto expect = [&](engine::StreamId stream, const std::string& key,
                             std::string_view bytes) {

@@ -5,6 +5,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json_fields.h"
+#include "api/import/foreign_tables.h"
 #include "api/import/hyperfleet.h"
 #include "api/import/hyperfleet_tables.h"
 #include "api/import/journal_builder.h"
@@ -13,6 +14,7 @@
 #include "engine/base/status_macros.h"
 #include "projections/resources/document.h"
 #include "projections/resources/state.h"
+#include "projections/statuses/empty_text.h"
 #include "projections/statuses/keys.h"
 #include "schemas/streams.h"
 
@@ -68,6 +70,20 @@ schemas::ConditionStatus StatusInRow(const JsonFields& condition) {
   return status;
 }
 
+std::string TextInCondition(const JsonFields& condition, const char* name) {
+  return condition.Has(name) ? std::string(projections::GivenText(condition.Text(name))) : "";
+}
+
+void RefuseOrphanRow(const JsonFields& row) {
+  if (!row.Text("owner_id").empty() && !row.Bool("owner_exists")) {
+    row.Fail(absl::StrFormat("its owner, the %s %s, does not exist", row.Text("owner_kind"),
+                             row.Text("owner_id")));
+  }
+  if (const std::string target = row.Text("lost_target"); !target.empty()) {
+    row.Fail("it refers to " + target + ", which does not exist");
+  }
+}
+
 projections::ResourceState ResourceInRow(const JsonFields& row) {
   projections::ResourceState state{.id = row.RequiredText("id"),
                                    .kind = row.RequiredText("kind"),
@@ -104,15 +120,17 @@ projections::ResourceState ResourceInRow(const JsonFields& row) {
 projections::ConditionStates ConditionsInRow(const JsonFields& row) {
   projections::ConditionStates conditions;
   for (const JsonFields& one : row.Objects("conditions")) {
-    conditions.push_back({one.Text("type"), StatusInRow(one), one.Text("reason"),
-                          one.Text("message"), GenerationInRow(one, "observed_generation", 0),
+    conditions.push_back({one.Text("type"), StatusInRow(one), TextInCondition(one, "reason"),
+                          TextInCondition(one, "message"),
+                          GenerationInRow(one, "observed_generation", 0),
                           TimeInRow(one, "created_time"), TimeInRow(one, "last_updated_time"),
                           TimeInRow(one, "last_transition_time")});
   }
   return conditions;
 }
 
-projections::ReportState ReportInRow(const JsonFields& row) {
+// HyperFleet does not show a condition without a valid status. `hidden` counts those.
+projections::ReportState ReportInRow(const JsonFields& row, std::uint64_t& hidden) {
   projections::ReportState state{
       .resource_id = row.Text("resource_id"),
       .adapter = row.RequiredText("adapter"),
@@ -122,8 +140,13 @@ projections::ReportState ReportInRow(const JsonFields& row) {
       .last_report_time = TimeInRow(row, "last_report_time")};
   for (const JsonFields& one : row.Objects("conditions")) {
     constexpr char kTime[] = "last_transition_time";
-    state.conditions.push_back({one.Text("type"), StatusInRow(one), one.Text("reason"),
-                                one.Text("message"),
+    const schemas::ConditionStatus status = projections::FindStatus(one.Text("status"));
+    if (status == schemas::ConditionStatus::kInvalid) {
+      ++hidden;
+      continue;
+    }
+    state.conditions.push_back({one.Text("type"), status, TextInCondition(one, "reason"),
+                                TextInCondition(one, "message"),
                                 one.Has(kTime) ? TimeInRow(one, kTime) : state.last_report_time});
   }
   return state;
@@ -131,9 +154,9 @@ projections::ReportState ReportInRow(const JsonFields& row) {
 
 class HyperFleetReader {
  public:
-  HyperFleetReader(const projections::Registry& registry, engine::LoadSink& sink,
+  HyperFleetReader(const projections::Registry& registry, Orphans orphans, engine::LoadSink& sink,
                    engine::Timestamp now)
-      : registry_(registry), sink_(sink), journal_(sink, now) {}
+      : registry_(registry), orphans_(orphans), sink_(sink), journal_(sink, now) {}
 
   absl::Status Read(engine::SqlTransaction& database, Report& report) {
     ASSIGN_OR_RETURN(const TableCounts stored, CountHyperFleetRows(database));
@@ -153,6 +176,8 @@ class HyperFleetReader {
       report.LeaveOut(stored[i] - read_[i],
                       absl::StrFormat("rows of %s without a resource", kHyperFleetTables[i]));
     }
+    report.LeaveOut(hidden_conditions_,
+                    "conditions of reports without a valid status, which HyperFleet hides too");
     return AddNotes(database, report);
   }
 
@@ -189,6 +214,9 @@ class HyperFleetReader {
   absl::Status TakeResource(const ResourceRow& stored) {
     const JsonFields row(stored.row);
     projections::ResourceState state = ResourceInRow(row);
+    if (!GUARD("import.no-orphans", orphans_ == Orphans::kAccept)) {
+      RefuseOrphanRow(row);
+    }
     state.spec = ObjectInColumn(row, "spec", stored.spec);
     const projections::EntityDescriptor* kind = registry_.FindKind(state.kind);
     if (state.href.empty() && kind != nullptr) {
@@ -215,7 +243,7 @@ class HyperFleetReader {
 
   absl::Status TakeReport(const ReportRow& stored) {
     const JsonFields row(stored.row);
-    projections::ReportState state = ReportInRow(row);
+    projections::ReportState state = ReportInRow(row, hidden_conditions_);
     state.data = ObjectInColumn(row, "data", stored.data);
     ++read_[kReportRows];
     return Add(row, "report",
@@ -258,20 +286,17 @@ class HyperFleetReader {
           "%d rows have numbers that were rounded to doubles, as HyperFleet serves them",
           rounded_));
     }
-    ASSIGN_OR_RETURN(const std::int64_t sessions, CountOtherSessions(database));
-    if (sessions > 0) {
-      report.notes.push_back(absl::StrFormat(
-          "%d other sessions use the source; what they write from now on is not copied", sessions));
-    }
-    return absl::OkStatus();
+    return NoteOtherSessions(database, report);
   }
 
   const projections::Registry& registry_;
+  const Orphans orphans_;
   engine::LoadSink& sink_;
   JournalBuilder journal_;
   TableCounts read_ = {};
   std::map<std::string, std::uint64_t> kinds_;
   std::uint64_t rounded_ = 0;
+  std::uint64_t hidden_conditions_ = 0;
   std::size_t faults_ = 0;
   std::string named_faults_;
 };
@@ -291,9 +316,10 @@ void SortConditions(const projections::EntityDescriptor* kind,
   });
 }
 
-Source HyperFleetSource(engine::SqlTransaction& database, const projections::Registry& registry) {
-  return [&](engine::LoadSink& sink, engine::Timestamp now, Report& report) {
-    return HyperFleetReader(registry, sink, now).Read(database, report);
+Source HyperFleetSource(engine::SqlTransaction& database, const projections::Registry& registry,
+                        Orphans orphans) {
+  return [&, orphans](engine::LoadSink& sink, engine::Timestamp now, Report& report) {
+    return HyperFleetReader(registry, orphans, sink, now).Read(database, report);
   };
 }
 

@@ -1,15 +1,18 @@
 #include "api/import/hyperfleet_tables.h"
 
-#include <charconv>
-
 #include <absl/strings/str_format.h>
 
+#include "api/import/foreign_tables.h"
 #include "engine/base/status_macros.h"
 
 namespace api::importing {
 namespace {
 
 constexpr char kResourcesSql[] = R"sql(select ((to_jsonb(r) - 'spec') || jsonb_build_object(
+  'owner_exists', (select true from resources o where o.id = r.owner_id and o.id <> r.id
+    and o.kind = coalesce(r.owner_kind, o.kind)),
+  'lost_target', (select min(target_id) from resource_references where source_id = r.id
+    and not exists (select from resources t where t.id = target_id)),
   'labels', (select jsonb_object_agg(key, value) from resource_labels where resource_id = r.id),
   'conditions', (select jsonb_agg(c) from resource_conditions c where resource_id = r.id),
   'references', (select jsonb_agg(f) from resource_references f where source_id = r.id)))::text,
@@ -26,34 +29,10 @@ constexpr char kOtherTablesSql[] = R"sql(select relname::text, oid::regclass::te
 from pg_class where relkind = 'r' and relname not like 'halo\_%' and relname <> 'migrations'
   and relnamespace = (select relnamespace from pg_class where oid = 'resources'::regclass))sql";
 
-absl::StatusOr<std::int64_t> CountOf(engine::SqlTransaction& database, const std::string& rows) {
-  ASSIGN_OR_RETURN(const auto answer, database.Run("select count(*)::text from " + rows, {}));
-  const std::string& text = answer[0][0];
-  std::int64_t count = 0;
-  std::from_chars(text.data(), text.data() + text.size(), count);
-  return count;
-}
-
-template <class Row>
-absl::Status ForEachRowOf(engine::SqlTransaction& database, const char* query,
-                          const std::function<absl::Status(const Row&)>& take) {
-  RETURN_IF_ERROR(
-      database.Run(std::string("declare page no scroll cursor for ") + query, {}).status());
-  while (true) {
-    ASSIGN_OR_RETURN(const auto rows, database.Run("fetch 250 from page", {}));
-    if (rows.empty()) {
-      return database.Run("close page", {}).status();
-    }
-    for (const engine::SqlRow& row : rows) {
-      RETURN_IF_ERROR(take({row[0], row[1]}));
-    }
-  }
-}
-
 absl::StatusOr<std::optional<std::string>> FindMissingTable(engine::SqlTransaction& database) {
   for (const char* table : kHyperFleetTables) {
-    ASSIGN_OR_RETURN(const auto found, database.Run("select to_regclass($1::text)::text", {table}));
-    if (found[0][0].empty()) {
+    ASSIGN_OR_RETURN(const bool exists, HasForeignTable(database, table));
+    if (!exists) {
       return table;
     }
   }
@@ -89,7 +68,7 @@ absl::StatusOr<TableCounts> CountHyperFleetRows(engine::SqlTransaction& database
   RETURN_IF_ERROR(CheckTablesExist(database));
   TableCounts counts;
   for (std::size_t i = 0; i < counts.size(); ++i) {
-    ASSIGN_OR_RETURN(const std::int64_t count, CountOf(database, kHyperFleetTables[i]));
+    ASSIGN_OR_RETURN(const std::int64_t count, CountForeignRows(database, kHyperFleetTables[i]));
     counts[i] = static_cast<std::uint64_t>(count);
   }
   return counts;
@@ -101,26 +80,23 @@ absl::StatusOr<std::map<std::string, std::int64_t>> CountOtherTables(
   std::map<std::string, std::int64_t> counts;
   for (const engine::SqlRow& table : tables) {
     if (std::ranges::find(kHyperFleetTables, table[0]) == kHyperFleetTables.end()) {
-      ASSIGN_OR_RETURN(counts[table[0]], table[2] == "true" ? CountOf(database, table[1]) : -1);
+      ASSIGN_OR_RETURN(counts[table[0]],
+                       table[2] == "true" ? CountForeignRows(database, table[1]) : -1);
     }
   }
   return counts;
 }
 
-absl::StatusOr<std::int64_t> CountOtherSessions(engine::SqlTransaction& database) {
-  return CountOf(database,
-                 "pg_stat_activity where datname = current_database() and usename is not null and "
-                 "application_name <> current_setting('application_name')");
-}
-
 absl::Status ForEachResourceRow(engine::SqlTransaction& database,
                                 const std::function<absl::Status(const ResourceRow&)>& take) {
-  return ForEachRowOf(database, kResourcesSql, take);
+  return ForEachForeignRow(database, kResourcesSql,
+                           [&take](const engine::SqlRow& row) { return take({row[0], row[1]}); });
 }
 
 absl::Status ForEachReportRow(engine::SqlTransaction& database,
                               const std::function<absl::Status(const ReportRow&)>& take) {
-  return ForEachRowOf(database, kReportsSql, take);
+  return ForEachForeignRow(database, kReportsSql,
+                           [&take](const engine::SqlRow& row) { return take({row[0], row[1]}); });
 }
 
 absl::Status LockHyperFleetTables(engine::SqlTransaction& database) {

@@ -25,11 +25,11 @@ absl::StatusOr<TableCounts> CountHyperFleetRows(engine::SqlTransaction& database
 // own. A table that the role may not read has -1.
 absl::StatusOr<std::map<std::string, std::int64_t>> CountOtherTables(
     engine::SqlTransaction& database);
-absl::StatusOr<std::int64_t> CountOtherSessions(engine::SqlTransaction& database);
 
 // `row` lacks the columns whose content users choose, so that those can be parsed by themselves.
 struct ResourceRow {
-  const std::string& row;  // It also has `labels`, `conditions` and `references`.
+  // It also has `labels`, `conditions`, `references`, `owner_exists` and `lost_target`.
+  const std::string& row;
   const std::string& spec;
 };
 struct ReportRow {

@@ -41,7 +41,7 @@ struct LineSplitter {
     return absl::OkStatus();
   }
 
-  const std::function<absl::Status(std::string_view)>& take;
+  const LineTaker& take;
   std::string line = {};
   std::uint64_t number = 1;
 };
@@ -57,6 +57,9 @@ absl::Status SplitFile(const std::string& path, int fd, LineSplitter& lines) {
                  ? lines.Feed(buffer + "\n")
                  : absl::InvalidArgumentError("the file is neither UTF-8 nor valid UTF-16");
     }
+    if (offset == 0 && buffer.starts_with("\x1F\x8B")) {
+      return absl::InvalidArgumentError("the file is compressed; unpack it with gunzip");
+    }
     RETURN_IF_ERROR(lines.Feed(buffer));
   }
   return lines.EndLine();
@@ -64,8 +67,7 @@ absl::Status SplitFile(const std::string& path, int fd, LineSplitter& lines) {
 
 }  // namespace
 
-absl::Status ForEachLine(const std::string& path,
-                         const std::function<absl::Status(std::string_view line)>& take) {
+absl::Status ForEachLine(const std::string& path, const LineTaker& take) {
   const engine::Fd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0) {
     return engine::DiskError("cannot read the file");

@@ -21,9 +21,8 @@ std::string ResolvedFolder(const std::string& path) {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<engine::SqlTransaction>> OpenHyperFleet(const Settings& settings,
-                                                                       const char* flag,
-                                                                       bool writes) {
+absl::StatusOr<std::unique_ptr<engine::SqlTransaction>> OpenForeignDatabase(
+    const Settings& settings, const char* flag, bool writes) {
   engine::postgres::Options options;
   ASSIGN_OR_RETURN(options.url, ReadTextFile(settings.Find(flag)->text));
   RETURN_IF_ERROR(ReadBool(settings, "database-insecure-tls", options.insecure_tls));

@@ -9,9 +9,8 @@
 namespace api {
 
 // Opens the database of a URL file that `flag` names.
-absl::StatusOr<std::unique_ptr<engine::SqlTransaction>> OpenHyperFleet(const Settings& settings,
-                                                                       const char* flag,
-                                                                       bool writes);
+absl::StatusOr<std::unique_ptr<engine::SqlTransaction>> OpenForeignDatabase(
+    const Settings& settings, const char* flag, bool writes);
 // Returns the kinds of the configuration file, or else the stock ones.
 absl::StatusOr<projections::Registry> ConfiguredKinds(const Settings& settings);
 

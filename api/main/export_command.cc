@@ -78,7 +78,8 @@ absl::StatusOr<importing::Report> ExportAsConfigured(const Settings& settings,
       config.database ? DatabaseSource(*config.database) : DataDirectorySource(config.data_dir);
   if (config.to_data_dir.empty()) {
     ASSIGN_OR_RETURN(const auto kinds, ConfiguredKinds(settings));
-    ASSIGN_OR_RETURN(const auto target, OpenHyperFleet(settings, "to-hyperfleet-url-file", true));
+    ASSIGN_OR_RETURN(const auto target,
+                     OpenForeignDatabase(settings, "to-hyperfleet-url-file", true));
     return importing::ExportToHyperFleet(source, *target, kinds, is_dry_run);
   }
   RETURN_IF_ERROR(CheckOutside(config.to_data_dir, config.data_dir));

@@ -15,7 +15,7 @@ namespace api {
 namespace {
 
 struct ImportConfig {
-  std::string from_data_dir;  // It is empty if the source is HyperFleet.
+  std::string from_data_dir;  // It is empty if the source is a database.
   std::string data_dir;
   std::optional<engine::postgres::Options> database;
   bool auto_migrate = false;
@@ -30,9 +30,10 @@ absl::StatusOr<ImportConfig> ReadImportConfig(const Settings& settings) {
   RETURN_IF_ERROR(ReadBool(settings, "dry-run", config.is_dry_run));
   ASSIGN_OR_RETURN(const bool has_database, HasDatabase(settings));
   const int targets = int{has_database} + int{!config.data_dir.empty()};
-  const bool from_hyperfleet = settings.Find("from-hyperfleet-url-file").has_value();
-  if (from_hyperfleet != config.from_data_dir.empty() || targets > 1 ||
-      (targets == 0 && !config.is_dry_run)) {
+  const int sources = int{!config.from_data_dir.empty()} +
+                      int{settings.Find("from-halos-url-file").has_value()} +
+                      int{settings.Find("from-hyperfleet-url-file").has_value()};
+  if (sources != 1 || targets > 1 || (targets == 0 && !config.is_dry_run)) {
     return absl::InvalidArgumentError(std::string("import needs one source and one target\n") +
                                       kImportUsage);
   }
@@ -45,6 +46,7 @@ absl::StatusOr<ImportConfig> ReadImportConfig(const Settings& settings) {
 absl::StatusOr<importing::Source> OpenImportSource(const std::string& dir) {
   RETURN_IF_ERROR(CheckIsDirectory(dir));
   if (!engine::sqlite::HoldsStore(dir)) {
+    RETURN_IF_ERROR(importing::CheckHasHalosFiles(dir));
     return importing::OpenHalosDirectory(dir);
   }
   RETURN_IF_ERROR(importing::CheckNoHalosFiles(dir));
@@ -84,9 +86,15 @@ absl::StatusOr<importing::Report> ImportAsConfigured(const Settings& settings,
     ASSIGN_OR_RETURN(const auto source, OpenImportSource(config.from_data_dir));
     return ImportFrom(source, config);
   }
+  if (settings.Find("from-halos-url-file")) {
+    ASSIGN_OR_RETURN(const auto tables,
+                     OpenForeignDatabase(settings, "from-halos-url-file", false));
+    ASSIGN_OR_RETURN(const auto source, importing::OpenHalosDatabase(*tables));
+    return ImportFrom(source, config);
+  }
   ASSIGN_OR_RETURN(const auto kinds, ConfiguredKinds(settings));
   ASSIGN_OR_RETURN(const auto database,
-                   OpenHyperFleet(settings, "from-hyperfleet-url-file", false));
+                   OpenForeignDatabase(settings, "from-hyperfleet-url-file", false));
   return ImportFrom(importing::HyperFleetSource(*database, kinds), config);
 }
 

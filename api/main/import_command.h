@@ -7,8 +7,9 @@
 namespace api {
 
 inline constexpr char kImportUsage[] =
-    "usage: halo-server import (--from-data-dir DIR | --from-hyperfleet-url-file FILE) "
-    "(--database-url-file FILE [--auto-migrate] | --data-dir NEW) [--dry-run]";
+    "usage: halo-server import (--from-data-dir DIR | --from-halos-url-file FILE | "
+    "--from-hyperfleet-url-file FILE) (--database-url-file FILE [--auto-migrate] | --data-dir NEW) "
+    "[--dry-run]";
 
 // Returns the report to print. Only wrong use fails with kInvalidArgument. Blocks.
 absl::StatusOr<std::string> RunImport(const Settings& settings);

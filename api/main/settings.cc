@@ -72,6 +72,8 @@ constexpr auto kFlags = std::to_array<Setting>({
      kImportCommand},
     {"from-hyperfleet-url-file", "", "", "FILE", "a file with the URL of a HyperFleet database",
      kImportCommand},
+    {"from-halos-url-file", "", "", "FILE", "a file with the URL of the database of Halos' server",
+     kImportCommand},
     {"to-data-dir", "", "", "DIR", "the new data directory", kExportCommand},
     {"format", "", "", "halo|jsonl", "its layout; jsonl is that of Halos' own server (halo)",
      kExportCommand},

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "api/common/text_file.h"
 #include "api/control/people/cookie.h"
 #include "engine/base/bytes.h"
 #include "engine/budgets.h"
@@ -24,6 +25,14 @@ int StatusOfBobsLogin(const Replica& replica, std::int64_t nanos_after_epoch) {
                        .expires_seconds = 9'000'000'000},
                       kSessionKey);
   return replica.Get("/api/v1/me", {{"Cookie", "halo_session=" + cookie}}).status;
+}
+
+// Puts the line in the place of each `$0`, and the line without its first brace in that of `$1`.
+std::string WithLine(std::string text, const std::string& line) {
+  for (auto at = text.find('$'); at != std::string::npos; at = text.find('$')) {
+    text.replace(at, 2, line.substr(text[at + 1] == '0' ? 0 : 1));
+  }
+  return text;
 }
 
 TEST_P(ImportTest, GV25TheExampleIsCopiedOnceAndInForce) {
@@ -190,6 +199,44 @@ TEST_P(ImportToFilesTest, WhatCannotBeImportedIsNamed) {
     ASSERT_TRUE(IsTargetEmpty());
     EXPECT_FALSE(std::filesystem::exists(store->data_dir() + ".importing"));
   }
+}
+
+TEST_P(ImportToFilesTest, ALogThatAToolHasRewrittenIsNamed) {
+  for (const std::string log : {"audit", "devices", "requests", "session-revocations", "killswitch",
+                                "controller-state", "scim", "reports", "credential-revocations"}) {
+    WriteExample();
+    const std::string name = "source/" + log + ".jsonl";
+    const std::string line = Must(api::ReadSecretFile(PathOf(name)));
+    for (const auto& [text, message] :
+         {std::pair<std::string, const char*>("{\n  $1\n$0\n", "one JSON object on each line"),
+          {"[$0]\n$0\n", "one JSON object on each line"},
+          {"$0,\n$0\n", "one JSON object on each line"},
+          {"$0\n{\"a\":1,}\n", "one JSON object on each line"},
+          {"$0$0\n$0\n", "one JSON object on each line"},
+          {"\x1F\x8B\x08", "is compressed"},
+          {"{\"records\":[$0]}\n", "no line is a record"}}) {
+      Write(name, WithLine(text, line));
+      EXPECT_THAT(Import(), AllOf(StartsWith("1 error: import: " + log), HasSubstr(message)));
+      ASSERT_TRUE(IsTargetEmpty());
+    }
+  }
+}
+
+TEST_P(ImportToFilesTest, WhatACrashLeavesInALogIsSkipped) {
+  WriteExample();
+  Append("killswitch.jsonl", R"({"experiment":"b","ki{"experiment":"c","killed":true})");
+  Append("killswitch.jsonl", std::string(4, '\0') + "\n{");
+  EXPECT_THAT(Import(), AllOf(StartsWith("0 "), HasSubstr("skipped 3 torn")));
+}
+
+TEST_P(ImportToFilesTest, AFolderWithoutDataIsRefused) {
+  std::filesystem::create_directories(PathOf("source"));
+  EXPECT_THAT(Import(), AllOf(StartsWith("1 "), HasSubstr("neither halo.db nor a file of Halos")));
+  Append("policy.yaml", "kind: Org");
+  EXPECT_THAT(Import(), AllOf(StartsWith("1 "), HasSubstr("neither halo.db nor a file of Halos")));
+  Append("data/killswitch.jsonl", "");
+  EXPECT_THAT(Import(), HasSubstr("did you mean " + PathOf("source/data") + "?"));
+  EXPECT_TRUE(IsTargetEmpty());
 }
 
 TEST_P(ImportToFilesTest, RetentionIsNotCalledTampering) {

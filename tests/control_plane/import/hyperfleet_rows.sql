@@ -40,8 +40,10 @@ select id, 'wif_config', id_of(i + 9), 'WifConfig' from plan where i % 10 = 0;
 insert into adapter_statuses
 select id || adapter, at + '1 min', '0001-01-01 00:00:00+00', kind, id, adapter, 1 + i % 3,
   at + '2 min',
-  (select jsonb_agg(jsonb_build_object('type', type, 'status', 'True', 'reason', 'Done',
-     'message', 'it works', 'last_transition_time', '2026-03-01T02:00:00.123456789+02:00'))
+  (select jsonb_agg(jsonb_build_object('type', type, 'status', 'True',
+     'reason', case when i % 5 = 0 then '' else 'Done' end,
+     'message', (array['it works', '', null])[i % 3 + 1],
+     'last_transition_time', '2026-03-01T02:00:00.123456789+02:00'))
    from unnest(array['Available', 'Applied', 'Health']) type),
   case when i % 2 = 0 then jsonb_build_object('attempt', i) end,
   case when i % 4 = 0 then jsonb_build_object('job_name', 'job-' || i) end
@@ -50,7 +52,7 @@ from plan, unnest(array['validation', 'hypershift']) adapter where kind in ('Clu
 insert into resource_conditions
 select id, type,
   case when kind = 'Cluster' and type like '%Reconciled' then 'False' else 'True' end,
-  'AsHyperFleetSaid', case when i % 2 = 0 then 'in its own words' end,
+  'AsHyperFleetSaid', (array['in its own words', null, ''])[i % 3 + 1],
   1 + i % 3, at, at + '2 min', at + '1 min'
 from plan, unnest(array['Reconciled', 'LastKnownReconciled', 'ValidationSuccessful',
   'HypershiftSuccessful']) type

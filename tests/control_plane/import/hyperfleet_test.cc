@@ -168,18 +168,69 @@ TEST_P(HyperFleetToFilesTest, OldAndOddRowsAreServed) {
   Run(R"(update resources set href = null, spec = '{"big":1e30,"long":0.1234567890123456789}'
          where id = id_of(0);
          update resources set spec = 'null' where id = id_of(1);
-         delete from resources where id = id_of(7))");
+         update adapter_statuses set conditions = conditions || '[{"type":"Old","status":""}]'
+         where resource_id = id_of(0))");
   EXPECT_THAT(ImportRows(),
-              AllOf(StartsWith("0 "), HasSubstr("1 rows have numbers that were rounded")));
+              AllOf(StartsWith("0 "), HasSubstr("1 rows have numbers that were rounded"),
+                    HasSubstr("left out 2 conditions of reports")));
   Start();
   const std::string path = std::string(kClusters) + "/" + kFirstId;
   EXPECT_EQ(a().Get(path).At("/href"), path);
   EXPECT_EQ(a().Get(path).At("/spec"), R"({"big":1e+30,"long":0.12345678901234568})");
   EXPECT_EQ(a().Get(Run("select href from resources where id = id_of(1)")[0][0]).At("/spec"), "{}");
-  const std::string orphan = "/api/hyperfleet/v1/resources/" + Run("select id_of(8)")[0][0];
-  EXPECT_EQ(a().Get(orphan).At("/name"), "4.17.0");
-  EXPECT_LT(a().Call({"DELETE", orphan, "", support::HaloServer::Admin()}).status, 300);
-  EXPECT_EQ(a().Get(orphan).status, 404);
+  EXPECT_EQ(a().Get(path + "/statuses").Count("/items/0/conditions"), 3);
+}
+
+TEST_P(HyperFleetToFilesTest, ARowWhoseOwnerOrReferenceDoesNotExistIsNamed) {
+  Fill();
+  Run("delete from resources where id = id_of(1);"
+      "update resources set owner_id = id where id = id_of(3);"
+      "update resources set owner_kind = 'Channel' where id = id_of(4);"
+      "alter table resource_references drop constraint resource_references_target_id_fkey;"
+      "delete from resources where id = id_of(9)");
+  EXPECT_THAT(
+      ImportRows(),
+      AllOf(StartsWith("1 "), HasSubstr("4 rows cannot be imported"),
+            ContainsRegex("resource [-0-9b]+06: its owner, the Cluster [-0-9b]+01, does not exist"),
+            ContainsRegex(std::string(kFirstId) + ": it refers to [-0-9b]+09, which does not")));
+  EXPECT_TRUE(IsTargetEmpty());
+}
+
+TEST_P(HyperFleetToFilesTest, ANewReportKeepsItsEmptyMembers) {
+  flags["config"] = Write("config.yaml", R"(
+server: {jwt: {enabled: false}}
+entities:
+  - kind: Channel
+    plural: channels
+    required_adapters: [dns]
+    conditions:
+      - type: Quiet
+        when: {expression: "true"}
+        output: {status: {expression: "true"}, reason: {expression: "''"}}
+)");
+  Start();
+  const std::string path =
+      a().Post("/api/hyperfleet/v1/channels", R"({"kind":"Channel","name":"c","spec":{}})")
+          .At("/href");
+  const Answer put =
+      a().Call({"PUT", path + "/statuses",
+                R"({"adapter":"dns","observed_generation":1,"conditions":[)"
+                R"({"type":"Available","status":"True","message":""},)"
+                R"({"type":"Applied","status":"True","reason":"","message":null},)"
+                R"({"type":"Health","status":"True"}],)"
+                R"("metadata":{"job_name":"","started_time":"0001-01-01T00:00:00Z"}})",
+                support::HaloServer::Admin()});
+  ASSERT_EQ(put.status, 201) << put.body;
+  const auto texts = [](const Answer& answer, const std::string& condition) {
+    return answer.At(condition + "/reason") + "|" + answer.At(condition + "/message");
+  };
+  EXPECT_EQ(texts(put, "/conditions/0"), "<absent>|");
+  EXPECT_EQ(texts(put, "/conditions/1"), "|<absent>");
+  EXPECT_EQ(texts(put, "/conditions/2"), "<absent>|<absent>");
+  EXPECT_EQ(put.At("/metadata"), R"({"job_name":"","started_time":"0001-01-01T00:00:00Z"})");
+  EXPECT_EQ(a().Get(path + "/statuses").At("/items/0"), put.At(""));
+  EXPECT_EQ(texts(a().Get(path), "/status/conditions/2"), "<absent>|");
+  EXPECT_EQ(texts(a().Get(path), "/status/conditions/3"), "|<absent>");
 }
 
 TEST_P(HyperFleetTest, FaultyRowsAreNamedAndNothingIsImported) {
@@ -188,8 +239,7 @@ TEST_P(HyperFleetTest, FaultyRowsAreNamedAndNothingIsImported) {
       "update resources set created_time = 'infinity' where id = id_of(2);"
       "update resources set spec = jsonb_build_object('a', repeat('x', 1100000)) where id = "
       "id_of(3);"
-      "update adapter_statuses set conditions = '[{\"status\":\"Maybe\"}]' where id = id_of(4) || "
-      "'validation'");
+      "update resource_conditions set status = 'Maybe' where resource_id = id_of(4)");
   EXPECT_THAT(ImportRows(),
               AllOf(StartsWith("1 "), HasSubstr("4 rows cannot be imported"),
                     HasSubstr(std::string(kFirstId) + ": spec: it is not an object"),

@@ -43,7 +43,7 @@ TEST_P(ImportToFilesTest, WrongUseIsRefused) {
 }
 
 TEST_P(ImportToFilesTest, AnEmptySourceFillsAnExistingDirectory) {
-  std::filesystem::create_directories(PathOf("source"));
+  Append("killswitch.jsonl", "");
   std::filesystem::create_directories(PathOf("data/lost+found"));
   EXPECT_THAT(Import({"--output", "json"}), StartsWith(R"(0 {"copied":{"audit":0})"));
   ExpectVerified();

@@ -1,0 +1,20 @@
+// Reads the tables of another program's database. One thread; calls block.
+
+#pragma once
+
+#include "api/import/import.h"
+#include "engine/sql.h"
+
+namespace api::importing {
+
+absl::StatusOr<bool> HasForeignTable(engine::SqlTransaction& database, const std::string& table);
+// `rows` is SQL: a table, perhaps with a condition.
+absl::StatusOr<std::int64_t> CountForeignRows(engine::SqlTransaction& database,
+                                              const std::string& rows);
+// Holds only a page of the rows in memory. `take` must not call this again.
+absl::Status ForEachForeignRow(engine::SqlTransaction& database, const std::string& query,
+                               const std::function<absl::Status(const engine::SqlRow&)>& take);
+// Adds a note if other programs are connected.
+absl::Status NoteOtherSessions(engine::SqlTransaction& database, Report& report);
+
+}  // namespace api::importing
