@@ -12,7 +12,6 @@
 #include <CLI/CLI.hpp>
 #include <absl/strings/str_format.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include "api/common/version.h"
 #include "api/http_client/authorities.h"
@@ -24,6 +23,7 @@
 #include "api/main/shutdown_limit.h"
 #include "api/main/signals.h"
 #include "api/main/unimported.h"
+#include "api/main/variables.h"
 #include "api/server/async_log.h"
 #include "api/server/server.h"
 #include "engine/base/status_macros.h"
@@ -52,18 +52,6 @@ int Fail(const absl::Status& why, int code) {
 // What was wrong with flags is wrong use; everything else is an error.
 int FailOfSettings(const absl::Status& why) {
   return Fail(why, absl::IsInvalidArgument(why) ? kWrongUse : kFailure);
-}
-
-Environment ReadEnvironment() {
-  Environment environment;
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    const std::string_view text = *entry;
-    const std::size_t equals = text.find('=');
-    if (text.starts_with("HALO_") || text.starts_with("HYPERFLEET_") || text.starts_with("OTEL_")) {
-      environment.emplace(text.substr(0, equals), text.substr(equals + 1));
-    }
-  }
-  return environment;
 }
 
 // Declares the flags of a command; `values` gets what was given, by flag, after parsing.
@@ -330,7 +318,7 @@ int Main(int argc, char** argv) {
   migrate->footer("example: halo-server migrate --database-url-file url.txt --grant-to halo_app");
   const Flags migrate_flags(*migrate, kMigrateCommand);
   CLI::App* importer = app.add_subcommand(
-      "import", "copy a data directory or a HyperFleet database into an empty store");
+      "import", "copy the data of Halo, Halos or HyperFleet into an empty store");
   importer->footer(
       "example: halo-server import --from-data-dir ./halo-data --database-url-file url.txt");
   const Flags import_flags(*importer, kImportCommand);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <absl/strings/str_format.h>
+#include <unistd.h>
 
 #include "engine/base/guard.h"
 
@@ -73,6 +74,18 @@ std::size_t Distance(std::string_view a, std::string_view b) {
 }
 
 }  // namespace
+
+Environment ReadEnvironment() {
+  Environment environment;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view text = *entry;
+    const std::size_t equals = text.find('=');
+    if (text.starts_with("HALO_") || text.starts_with("HYPERFLEET_") || text.starts_with("OTEL_")) {
+      environment.emplace(text.substr(0, equals), text.substr(equals + 1));
+    }
+  }
+  return environment;
+}
 
 std::string VariableName(std::string_view prefix, std::string_view flag_or_key) {
   std::string upper(prefix);

@@ -13,6 +13,9 @@
 
 namespace api {
 
+// Returns those variables of this process that can be settings.
+Environment ReadEnvironment();
+
 // `HALO_DATABASE_MAX_CONNS`, `HYPERFLEET_SERVER_JWT_ENABLED`.
 std::string VariableName(std::string_view prefix, std::string_view flag_or_key);
 

@@ -17,7 +17,10 @@ using engine::postgres::Inspection;
 
 absl::StatusOr<Inspection> InspectDatabase(const StorageFlags& store) {
   engine::postgres::Options options;
-  ASSIGN_OR_RETURN(options.url, ReadTextFile(store.database_url_file));
+  options.url = store.database_url;
+  if (options.url.empty()) {
+    ASSIGN_OR_RETURN(options.url, ReadTextFile(store.database_url_file));
+  }
   options.insecure_tls = store.insecure_tls;
   options.application_name = "halo";
   return engine::postgres::Inspect(options);

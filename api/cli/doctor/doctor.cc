@@ -7,12 +7,12 @@
 
 #include "api/cli/doctor/checks.h"
 #include "api/cli/forge_flags.h"
-#include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace api::cli {
 namespace doctor {
@@ -20,6 +20,7 @@ namespace {
 
 // Among findings of one grade, an earlier area comes first, because it may cause the later ones.
 constexpr std::pair<const char*, const char*> kAreas[] = {
+    {"config", ""},
     {"database", ""},
     {"rights", ""},
     {"journal", "a readable store in --data-dir or --database-url-file"},
@@ -36,6 +37,20 @@ constexpr std::pair<const char*, const char*> kAreas[] = {
     {"workloads", "--policy-dir with workloads.issuers"},
     {"releases", "--policy-dir with rings, and --portal-config with a registry"},
     {"sinks", "--audit-config and the store, or the API's --server and HALO_TOKEN"}};
+
+void JudgeConfig(const DoctorConfig& config, Findings& findings) {
+  if (!config.refusal.ok()) {
+    findings.Fail("config", engine::MessageOf(config.refusal),
+                  "Correct the file. Relative paths in it begin at the working directory.");
+  }
+  for (const std::string& doubt : config.doubts) {
+    findings.Warn("config", doubt,
+                  "Correct it, unless the server has other flags or variables than this command.");
+  }
+  if (!config.path.empty()) {
+    findings.Ok("config", config.path + " is valid");
+  }
+}
 
 void CheckPoliciesAgree(Findings& findings) {
   const auto& digests = findings.policy_digests;
@@ -114,12 +129,14 @@ void Findings::Ok(const char* area, std::string what) {
 absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) {
   DoctorFlags flags = given;
   StorageFlags& store = flags.store;
-  if (!store.data_dir.empty() && !store.database_url_file.empty()) {
+  const bool has_database = !store.database_url_file.empty() || !store.database_url.empty();
+  if (!store.data_dir.empty() && has_database) {
     return absl::InvalidArgumentError("name only one of --data-dir and --database-url-file");
   }
-  if (flags.servers.empty() && flags.cert_files.empty() &&
-      (store.data_dir + store.database_url_file + flags.policy_dir + flags.portal_config +
-       flags.audit_config + flags.repo_directory)
+  if (flags.servers.empty() && flags.cert_files.empty() && !has_database &&
+      flags.config.refusal.ok() &&
+      (store.data_dir + flags.policy_dir + flags.portal_config + flags.audit_config +
+       flags.repo_directory + flags.config.path)
           .empty()) {
     if (std::error_code error; !std::filesystem::exists("halo-data", error)) {
       return absl::InvalidArgumentError("name --server, --data-dir or --database-url-file");
@@ -128,8 +145,9 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
   }
   engine::SetLogLevel(engine::Severity::kError);  // The report has what the warnings would say.
   doctor::Findings findings;
+  doctor::JudgeConfig(flags.config, findings);
   doctor::StoreAccess access;
-  if (!store.database_url_file.empty()) {
+  if (has_database) {
     access = doctor::CheckDatabase(store, findings);
   } else if (!store.data_dir.empty()) {
     access = doctor::CheckDataDirectory(store.data_dir, findings);
@@ -153,11 +171,9 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
 }
 
 // It reads the server's own variables, so that it needs no flags beside one.
-void AddDoctorCommand(Command& halo) {
-  Command& doctor =
-      halo.AddCommand("doctor", "check an installation and say what to do, worst first",
-                      "halo doctor --server https://halo.example.com --database-url-file url.txt");
-  auto& flags = doctor.Bind(Doctor);
+void AddDoctorFlags(Command& doctor, DoctorFlags& flags) {
+  doctor.Add("--config", &flags.config.path, "the server's configuration file",
+             {.variable = "HALO_CONFIG"});
   doctor.Add("--server", &flags.servers, "a running server; repeat it for each replica",
              {.one_at_a_time = true, .variable = "HALO_SERVER"});
   doctor.Add("--ca-file", &flags.ca_file, "further CA certificates to trust, in PEM");

@@ -2,10 +2,17 @@
 
 #pragma once
 
-#include "api/cli/commands.h"
+#include "api/cli/command.h"
 #include "api/policy/proposals/forge_settings.h"
 
 namespace api::cli {
+
+// What came of reading the server's settings, which api/main does.
+struct DoctorConfig {
+  std::string path;                 // It names the configuration file, if there is one.
+  absl::Status refusal;             // No server would start with that file.
+  std::vector<std::string> doubts;  // They hold unless the server's flags or variables differ.
+};
 
 struct DoctorFlags {
   std::vector<std::string> servers;
@@ -18,7 +25,10 @@ struct DoctorFlags {
   proposals::ForgeSettings forge;
   std::string audit_config;
   std::vector<std::string> cert_files;
+  DoctorConfig config;
 };
+
+void AddDoctorFlags(Command& doctor, DoctorFlags& flags);
 
 // Changes nothing. Fails with kAborted after its report if a check has failed.
 absl::Status Doctor(const DoctorFlags& flags, Format format, std::ostream& out);

@@ -16,6 +16,7 @@
 #include "engine/follower.h"
 #include "engine/sqlite/directory.h"
 #include "engine/sqlite/load.h"
+#include "engine/sqlite/wal_reset.h"
 #include "projections/all.h"
 #include "schemas/streams.h"
 
@@ -62,6 +63,12 @@ void CheckOwners(const std::string& dir, Findings& findings) {
   const std::string path = fs::path(dir) / engine::sqlite::kDatabaseName;
   if ((database.st_mode & S_IWUSR) == 0) {
     findings.Fail("rights", path + " is read-only", "Run chmod 600 on it.");
+  }
+  struct stat folder = {};
+  if (stat(dir.c_str(), &folder) == 0 && folder.st_uid != 0 && S_ISREG(database.st_mode) &&
+      database.st_uid == 0) {
+    findings.Warn("rights", path + " belongs to root, so the directory's owner cannot open it",
+                  "Give all files to the server's user with chown.");
   }
   findings.Ok("rights", "the files of the store are private");
 }
@@ -144,6 +151,10 @@ StoreAccess CheckDataDirectory(const std::string& dir, Findings& findings) {
     return {};
   }
   CheckOwners(dir, findings);
+  // CheckJournal reports a store that cannot be read.
+  if (const auto warning = engine::sqlite::WalResetWarning(dir).value_or(""); !warning.empty()) {
+    findings.Warn("journal", warning, engine::sqlite::kWalResetAdvice);
+  }
   return {true, IsLocked(dir)};
 }
 

@@ -5,6 +5,9 @@
 #include <filesystem>
 #include <sstream>
 
+#include <sqlite3.h>
+
+#include "engine/sqlite/wal_reset.h"
 #include "tests/control_plane/plane.h"
 #include "tests/support/certificate.h"
 
@@ -171,6 +174,65 @@ TEST_P(DoctorOnFilesTest, AMissingStoreAndOpenFilesAreNamed) {
               AllOf(HasSubstr("not a URL"), Not(HasSubstr("secret"))));
   EXPECT_THAT(Check({"--server", "https://user:secret@localhost"}),
               AllOf(StartsWith("1 "), Not(HasSubstr("secret"))));
+}
+
+TEST(WalResetTest, TheFixedVersionsAreKnown) {
+  for (const int version : {3'037'000, 3'044'005, 3'045'000, 3'050'006, 3'051'000, 3'051'002}) {
+    EXPECT_TRUE(engine::sqlite::HasWalResetBug(version)) << version;
+  }
+  for (const int version : {3'044'006, 3'050'007, 3'051'003, 3'053'000}) {
+    EXPECT_FALSE(engine::sqlite::HasWalResetBug(version)) << version;
+  }
+}
+
+TEST_P(DoctorOnFilesTest, OnlyAStoreThatLitestreamWritesIsWarnedOfTheWalResetBug) {
+  for (const bool has_litestream : {false, true}) {
+    Start();
+    Must(a().server->Stop());
+    const bool applies =
+        has_litestream && engine::sqlite::HasWalResetBug(sqlite3_libversion_number());
+    EXPECT_EQ(a().server->process().Stderr().find("WAL-reset") != std::string::npos, applies);
+    EXPECT_EQ(CheckStore().starts_with("0 warn journal Litestream has written"), applies);
+    Run("create table if not exists _litestream_seq (id integer primary key, seq integer)");
+  }
+}
+
+TEST_P(DoctorOnFilesTest, TheServersConfigurationFileIsRead) {
+  Start();
+  const support::Certificate made = Must(support::MakeCertificate());
+  const std::string config = Write(
+      "config.yaml", "halo: {data_dir: " + store->data_dir() + ", policy_dir: " + PathOf("policy") +
+                         "}\nserver: {jwt: {enabled: false}}\nhealth: {tls: {enabled: true, " +
+                         "cert_file: " + Write("tls.crt", made.certificate) +
+                         ", key_file: " + Write("tls.key", made.key) + "}}\n");
+  for (const std::string& report :
+       {Check({"--config", config}), Check({}, {"HALO_CONFIG=" + config}),
+        Check({}, {"HYPERFLEET_CONFIG=" + config})}) {
+    EXPECT_THAT(report, AllOf(StartsWith("0 "), HasSubstr("ok config"), HasSubstr("ok rights"),
+                              HasSubstr("tls.crt expires"), Not(HasSubstr("skip policy"))));
+  }
+  EXPECT_THAT(Check({"--config", config}, {"HYPERFLEET_HALO_DATA_DIR=" + PathOf("policy")}),
+              HasSubstr("policy holds no Halo store"));
+  EXPECT_THAT(Check({"--config", config}, {"HALO_DATA_DIRS=x"}),
+              StartsWith("0 warn config HALO_DATA_DIRS is not a setting"));
+  Replace("config.yaml", "server: {", "server: {port: 99999, ");
+  EXPECT_THAT(Check({"--config", config}), StartsWith("0 warn config a server would not start"));
+  Replace("config.yaml", "port", "prot");
+  EXPECT_THAT(Check({"--config", config}),
+              ContainsRegex("^1 fail config .*unknown key server.prot"));
+}
+
+TEST_P(DoctorOnPostgresTest, TheConfigurationFileMayNameTheDatabasePartByPart) {
+  const auto part = [this](const std::string& value) {
+    return Must(support::SqlValue(store->url(), "select " + value));
+  };
+  const std::string config =
+      "server: {jwt: {enabled: false}}\ndatabase: {host: " +
+      support::SharedCluster().socket_directory() + ", port: " + part("current_setting('port')") +
+      ", name: " + part("current_database()") + ", username: " + part("current_user") + "}\n";
+  EXPECT_THAT(Check({"--config", Write("config.yaml", config)}),
+              AllOf(StartsWith("0 "), HasSubstr("ok config"), HasSubstr("ok rights"),
+                    HasSubstr("ok journal")));
 }
 
 TEST_P(DoctorOnPostgresTest, MissingAndSurplusRightsAreNamed) {
