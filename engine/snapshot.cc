@@ -13,6 +13,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 #include "engine/history.h"
 #include "engine/stream_name.h"
@@ -218,7 +219,9 @@ struct SnapshotDirectory::Candidate {
 };
 
 absl::StatusOr<SnapshotDirectory> SnapshotDirectory::Open(const std::string& path, Disk& disk) {
-  if (mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) {
+  if (mkdir(path.c_str(), 0700) == 0) {
+    LeaveToOwner(path);
+  } else if (errno != EEXIST) {
     return DiskError(absl::StrFormat("making directory %s", path));
   }
   Fd fd(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
@@ -253,6 +256,7 @@ absl::Status SnapshotDirectory::Write(const std::string& name, const View& view)
   if (file.get() < 0) {
     return DiskError(absl::StrFormat("making %s/%s", path_, aside));
   }
+  LeaveToOwner(path_ + "/" + aside);
   absl::Status written = WriteView(view, *disk_, file.get());
   if (written.ok() && disk_->Rename(fd_.get(), aside, name) != 0) {
     written = DiskError(absl::StrFormat("renaming %s/%s", path_, aside));

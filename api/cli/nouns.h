@@ -12,7 +12,6 @@ void AddAuditCommands(Command& halo);
 void AddBackupCommand(Command& halo);
 void AddBudgetCommands(Command& halo);
 void AddDeviceCommands(Command& halo);
-void AddDoctorCommand(Command& halo);
 void AddExperimentCommands(Command& halo);
 void AddFreezeCommands(Command& halo);
 void AddJournalCommands(Command& halo);

@@ -15,15 +15,17 @@
 namespace api::cli {
 
 absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStore(const StorageFlags& flags) {
-  if (flags.data_dir.empty() == flags.database_url_file.empty()) {
+  if (flags.data_dir.empty() == (flags.database_url_file.empty() && flags.database_url.empty())) {
     return absl::InvalidArgumentError("name one of --data-dir and --database-url-file");
   }
   if (!flags.data_dir.empty()) {
     return engine::file::OpenReadOnlyWith(schemas::Streams(), flags.data_dir);
   }
-  ASSIGN_OR_RETURN(const std::string url, ReadTextFile(flags.database_url_file));
   engine::postgres::Options options;
-  options.url = url;
+  options.url = flags.database_url;
+  if (options.url.empty()) {
+    ASSIGN_OR_RETURN(options.url, ReadTextFile(flags.database_url_file));
+  }
   // A pipe can be read only once.
   if (std::error_code error; std::filesystem::is_regular_file(flags.database_url_file, error)) {
     options.read_url = [path = flags.database_url_file] { return ReadTextFile(path); };

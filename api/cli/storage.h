@@ -18,6 +18,7 @@ struct StorageFlags {
   std::string data_dir;
   std::string database_url_file;
   bool insecure_tls = false;
+  std::string database_url = {};  // It stands in for the file, and no flag sets it.
 };
 
 // Fails with kInvalidArgument unless exactly one is named, else as the backend's Open does.

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "engine/base/disk.h"
+#include "engine/base/owner.h"
 
 namespace api {
 
@@ -12,6 +13,7 @@ absl::Status ReplaceFile(const std::string& path, const std::string& draft, std:
                          const std::string& what) {
   unlink(draft.c_str());
   const engine::Fd file(open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666));
+  engine::LeaveToOwner(draft);
   if (struct stat old = {}; file.get() >= 0 && stat(path.c_str(), &old) == 0) {
     fchmod(file.get(), old.st_mode);
   }

@@ -11,7 +11,7 @@
 #include "api/common/text_file.h"
 #include "api/http_client/authorities.h"
 #include "api/main/controller_command.h"
-#include "api/main/doctor_command.h"
+#include "api/main/doctor.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 

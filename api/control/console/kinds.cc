@@ -45,7 +45,8 @@ std::optional<AdapterWait> WaitForAdapter(const projections::ResourceEntry& reso
     } else if (type != goal || !wait.message.empty()) {
       continue;
     }
-    wait.message = condition->message() ? schemas::Text(condition->message()) : wait.message;
+    const std::string_view message = schemas::Text(condition->message());
+    wait.message = message.empty() ? wait.message : message;
   }
   return wait;
 }

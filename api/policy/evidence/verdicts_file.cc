@@ -16,6 +16,7 @@
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
@@ -81,6 +82,7 @@ absl::StatusOr<engine::Fd> LockVerdicts(const std::string& path, engine::Deadlin
   if (lock.get() < 0 && errno == EACCES) {
     lock = engine::Fd(open(name.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0666));
   }
+  engine::LeaveToOwner(name);
   while (lock.get() < 0 || !GUARD("verdicts.lock", flock(lock.get(), LOCK_EX | LOCK_NB) == 0)) {
     if (errno != EWOULDBLOCK) {
       return engine::DiskError("cannot lock the verdicts file " + path);

@@ -1,4 +1,4 @@
-#include "api/main/doctor_command.h"
+#include "api/main/doctor.h"
 
 #include <filesystem>
 
