@@ -112,6 +112,25 @@ TEST_P(RefusedSinkTest, SplunkGetsAChannelAndABatchCountsOnceItIsIndexed) {
   EXPECT_TRUE(Reaches(3));
 }
 
+class OcsfSinkTest : public Plane {};
+ON_STORES(OcsfSinkTest, "Files");
+
+TEST_P(OcsfSinkTest, ARefusalIsAFailureAndAnEntryWithoutAnAddressHasAnEndpoint) {
+  Start();
+  ASSERT_EQ(a().Get("/api/v1/audit", Session(kAlice)).status, 403);
+  const Receiver receiver;
+  flags["audit-signing-key-file"] = Write("signing.pem", PrivateKeyPem("signing"));
+  flags["audit-config"] = Write("audit.json", R"({"export":{"pollIntervalSeconds":1,"sinks":[
+      {"name":"siem","type":"webhook","format":"ocsf","url":")" +
+                                                  receiver.url() + R"("}]}})");
+  Start();
+  ASSERT_TRUE(
+      Eventually([&] { return receiver.Bodies().find("audit.checkpoint") != std::string::npos; }));
+  EXPECT_THAT(receiver.Bodies(), testing::ContainsRegex(R"("authz.deny"[^{]*"status":"Failure")"));
+  EXPECT_THAT(receiver.Bodies(),
+              HasSubstr(R"("audit.checkpoint"},"src_endpoint":{"name":"unknown"})"));
+}
+
 TEST(RefusalTextTest, AnExplanationIsOneShortLineWithoutSecrets) {
   const api::TransferRequest request{.url = "https://h.example.com/hunter/abc?sig=opensesame",
                                      .headers = {{"Authorization", "Bearer swordfish"}}};
