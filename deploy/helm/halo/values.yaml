@@ -20,6 +20,9 @@ halo:
   workloadKey: {existingSecret: "", key: signing-key}
   # The token for pull requests, and the forge's kind and URL if the repository's URL does not tell.
   forge: {existingSecret: "", key: token, kind: "", url: ""}
+  # What the channels of server.controller.notify get, such as [verdicts, requests, decisions,
+  # budgets]. With any of these, the channels also work without the controller.
+  notifyEvents: {slack: [], webhook: []}
   # The URL of the same database without the pooler, for leases, wake-ups and migrations.
   directDatabase: {existingSecret: "", key: url}
 

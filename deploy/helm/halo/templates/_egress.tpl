@@ -28,6 +28,9 @@ cannot resolve a host, so it goes by ports.
 {{- if and .hasClone $c.policyRepo.ghToken.existingSecret }}
 - [server.controller.policyRepo.ghToken, 443, git]
 {{- end }}
+{{- if and .hasClone .halo.forge.existingSecret }}
+- [halo.forge, "{{ include "halo.egress.port" (list .halo.forge.url 443) }}", git]
+{{- end }}
 {{- if $s.oidcClientSecret.existingSecret }}
 - [server.oidcClientSecret, 443, ""]
 {{- end }}
@@ -36,6 +39,8 @@ cannot resolve a host, so it goes by ports.
 {{- end }}
 {{- if $c.enabled }}
 - [server.controller.clickhouse.url, "{{ include "halo.egress.port" (list $c.clickhouse.url 8123) }}", clickhouse]
+{{- end }}
+{{- if include "halo.server.notifies" . }}
   {{- range $name := list "slack" "webhook" }}
     {{- if (default dict (get $c.notify $name)).existingSecret }}
 - [server.controller.notify.{{ $name }}, 443, webhook]

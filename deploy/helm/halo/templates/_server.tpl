@@ -1,3 +1,8 @@
+{{/* It is not empty if the server uses the channels for notifications. */}}
+{{- define "halo.server.notifies" -}}
+  {{- if or .server.controller.enabled .halo.notifyEvents.slack .halo.notifyEvents.webhook }}true{{ end -}}
+{{- end -}}
+
 {{/* The files of /secrets by name, each with its `secret`, its `key` and the `flag` that names it. */}}
 {{- define "halo.server.secrets" -}}
   {{- $s := .server -}}{{- $own := .halo -}}{{- $c := $s.controller -}}
@@ -18,8 +23,10 @@
     {{- $rows = append $rows (list (print "gateway-" . "-token") $s.gatewayTokens . (print "gateway-" . "-token-file")) -}}
   {{- end -}}
   {{- if $c.enabled -}}
+    {{- $rows = append $rows (list "clickhouse-password" $c.clickhouse "passwordKey" "clickhouse-password-file") -}}
+  {{- end -}}
+  {{- if include "halo.server.notifies" . -}}
     {{- $rows = concat $rows (list
-          (list "clickhouse-password" $c.clickhouse "passwordKey" "clickhouse-password-file")
           (list "notify-slack-url" $c.notify.slack "key" "notify-slack-url-file")
           (list "notify-webhook-url" $c.notify.webhook "urlKey" "notify-webhook-url-file")
           (list "notify-webhook-secret" $c.notify.webhook "secretKey" "notify-webhook-secret-file")) -}}
@@ -37,6 +44,8 @@
   {{- $s := .server -}}
 trusted-proxy-cidrs: {{ join "," $s.trustedProxyCIDRs | quote }}
 verdicts-file: {{ toJson $s.verdictsPath }}
+notify-slack-events: {{ join "," .halo.notifyEvents.slack | quote }}
+notify-webhook-events: {{ join "," .halo.notifyEvents.webhook | quote }}
 {{- range $file, $source := include "halo.server.secrets" . | fromYaml }}
   {{- with $source.flag }}
 {{ . }}: /secrets/{{ $file }}
