@@ -15,13 +15,6 @@
 namespace api::shadow {
 namespace {
 
-// Gemini takes `mcpServers` and `mcp_servers` alike, and proxies written in Go ignore case.
-std::string FoldedMemberName(const RawObject::Member& member) {
-  std::string name = engine::LowerCase(member.name);
-  std::erase(name, '_');
-  return name;
-}
-
 // Returns the items of all members of that folded name, since parsers differ on which one counts.
 std::vector<std::string_view> ItemsNamed(const RawObject& object, std::string_view name) {
   std::vector<std::string_view> items;
@@ -44,8 +37,13 @@ absl::Status NotReplayed(std::string_view kind, std::string_view name) {
                                     " lets the provider run tools or change stored data");
 }
 
-bool IsWebSearchTool(std::string_view tool) {
-  return RawObject(tool).Text("type").starts_with("web_search");
+// A tool with a second type is not left out, so that the check sees it.
+bool IsLeftOutTool(std::string_view protocol, std::string_view text) {
+  const RawObject tool(text);
+  const std::string type = tool.Text("type");
+  return ((protocol == "openai-responses" && type.starts_with("web_search")) ||
+          (protocol == "anthropic-messages" && type.starts_with("advisor_"))) &&
+         AllAreText(ItemsNamed(tool, "type"), type);
 }
 
 // Only known types pass, so that a provider's next tool is refused.
@@ -103,11 +101,17 @@ absl::Status CheckKeyedTool(std::string_view text) {
 
 absl::Status CheckRequestMembers(std::string_view protocol, const RawObject& body) {
   // A stored prompt and cached content can bring tools that the request does not show.
-  constexpr char kActing[] = "mcpservers, container, conversation, cachedcontent, websearchoptions";
+  // The last three are for proxies, and carry tools or credentials.
+  constexpr char kActing[] =
+      "mcpservers, container, conversation, cachedcontent, websearchoptions, "
+      "extrabody, extraheaders, apikey";
   const bool is_responses = protocol == "openai-responses";
   for (const RawObject::Member& member : body.members) {
     const std::string name = FoldedMemberName(member);
-    const bool acts = policy::IsOneOf(name, kActing) || (is_responses && name == "prompt");
+    // Go takes `ſ` for `s`.
+    const bool is_ascii = std::ranges::all_of(name, [](unsigned char c) { return c < 0x80; });
+    const bool acts =
+        policy::IsOneOf(name, kActing) || !is_ascii || (is_responses && name == "prompt");
     if (GUARD_AGAINST("shadow.acting-members", acts && !RawElements(member.value).empty())) {
       return NotReplayed("its member", member.name);
     }
@@ -117,7 +121,7 @@ absl::Status CheckRequestMembers(std::string_view protocol, const RawObject& bod
     for (const std::string_view tool : RawElements(member.value)) {
       if (protocol == "gemini") {
         RETURN_IF_ERROR(CheckKeyedTool(tool));
-      } else if (!is_responses || member.name != "tools" || !IsWebSearchTool(tool)) {
+      } else if (member.name != "tools" || !IsLeftOutTool(protocol, tool)) {
         RETURN_IF_ERROR(CheckTypedTool(tool));
       }
     }
@@ -138,13 +142,43 @@ absl::Status CheckInputItem(const RawObject& item) {
   return absl::OkStatus();
 }
 
+absl::Status CheckAddedTool(const RawObject& block) {
+  for (const std::string_view tool : ItemsNamed(block, "tool")) {
+    for (const std::string_view definition : ItemsNamed(RawObject(tool), "definition")) {
+      RETURN_IF_ERROR(CheckTypedTool(definition));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// A block of Anthropic's messages can add any tool, and a compaction block repeats such additions.
+absl::Status CheckToolsInMessage(const RawObject& message) {
+  for (const std::string_view text : ItemsNamed(message, "content")) {
+    const RawObject block(text);
+    RETURN_IF_ERROR(CheckAddedTool(block));
+    for (const std::string_view change : ItemsNamed(block, "toolchanges")) {
+      RETURN_IF_ERROR(CheckAddedTool(RawObject(change)));
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+std::string FoldedMemberName(const RawObject::Member& member) {
+  std::string name = engine::LowerCase(member.name);
+  std::erase(name, '_');
+  return name;
+}
 
 absl::Status CheckForEffects(std::string_view protocol, std::string_view body) {
   const RawObject request(body);
   RETURN_IF_ERROR(CheckRequestMembers(protocol, request));
   for (const std::string_view item : ItemsNamed(request, "input")) {
     RETURN_IF_ERROR(CheckInputItem(RawObject(item)));
+  }
+  for (const std::string_view message : ItemsNamed(request, "messages")) {
+    RETURN_IF_ERROR(CheckToolsInMessage(RawObject(message)));
   }
   for (const std::string_view config : ItemsNamed(request, "toolconfig")) {
     for (const std::string_view tool : ItemsNamed(RawObject(config), "tools")) {
@@ -158,14 +192,15 @@ absl::Status CheckForEffects(std::string_view protocol, std::string_view body) {
   return absl::OkStatus();
 }
 
-std::string WithoutWebSearch(std::string_view tools) {
+std::string ReplayedTools(std::string_view protocol, std::string_view tools) {
+  const std::vector<std::string_view> all = RawElements(tools);
   std::vector<std::string> kept;
-  for (const std::string_view tool : RawElements(tools)) {
-    if (!IsWebSearchTool(tool)) {
+  for (const std::string_view tool : all) {
+    if (!IsLeftOutTool(protocol, tool)) {
       kept.emplace_back(tool);
     }
   }
-  return "[" + JoinTexts(kept) + "]";
+  return kept.size() == all.size() ? std::string(tools) : "[" + JoinTexts(kept) + "]";
 }
 
 }  // namespace api::shadow

@@ -114,18 +114,19 @@ std::string TextMember(std::string_view name, std::string_view text) {
 // Returns the members of the body that every replay carries, each as `"name":value`.
 std::vector<std::string> ReplayedMembers(const Job& job) {
   // Besides the model and the way of answering, these choose what the policy has no price for.
-  std::string left_out =
-      "model, stream, stream_options, fallbacks, speed, serviceTier, performanceConfig";
+  std::string left_out = "model, stream, streamoptions, fallbacks, speed, performanceconfig";
   const bool is_responses = job.protocol == "openai-responses";
   const bool is_kept_nowhere = GUARD_AGAINST("shadow.no-store", is_responses);
-  left_out += is_kept_nowhere ? ", background, store, service_tier" : "";
+  left_out += is_kept_nowhere ? ", background, store" : "";
+  // Anthropic's member can only keep a call from a faster tier.
+  left_out += job.protocol == "anthropic-messages" ? "" : ", servicetier";
   std::vector<std::string> members;
   const RawObject body(job.body);
   for (const RawObject::Member& member : body.members) {
-    if (!policy::IsOneOf(member.name, left_out)) {
+    if (!policy::IsOneOf(FoldedMemberName(member), left_out)) {
       members.push_back(std::string(member.quoted_name) + ":" +
-                        (is_responses && member.name == "tools" ? WithoutWebSearch(member.value)
-                                                                : std::string(member.value)));
+                        (member.name == "tools" ? ReplayedTools(job.protocol, member.value)
+                                                : std::string(member.value)));
     }
   }
   if (is_kept_nowhere) {

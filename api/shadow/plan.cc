@@ -16,7 +16,7 @@ namespace api::shadow {
 namespace {
 
 // The gateway tries the lowest priority first, and equal ones in the order of the list.
-const JsonValue& PrimaryTargetOf(const JsonValue& route) {
+JsonValue PrimaryTargetOf(const JsonValue& route) {
   const JsonArray& targets = ListAt(route, "targets");
   const auto priority = [](const JsonValue& target) { return NumberAt(target, "priority"); };
   return targets.empty() ? route : *std::ranges::min_element(targets, {}, priority);

@@ -114,7 +114,9 @@ std::string_view RawObject::Find(std::string_view name) const {
 std::int64_t RawObject::Largest(std::initializer_list<std::string_view> names) const {
   double largest = 0;
   for (const std::string_view name : names) {
-    const std::string_view text = Find(name);
+    // Gemini takes a number in quotes too.
+    std::string_view text = Find(name);
+    text.remove_prefix(text.starts_with('"') ? 1 : 0);
     double number = 0;
     std::from_chars(text.begin(), text.end(), number);
     largest = std::max(largest, number);

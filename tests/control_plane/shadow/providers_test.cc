@@ -13,10 +13,17 @@ namespace {
 TEST_P(ShadowFileTest, ARequestThatCanActIsRefusedAndItsCredentialsAreNotStored) {
   const std::string mcp = R"({"type":"mcp","require_approval":"never","authorization":"hush"})";
   const std::string servers = R"([{"type":"url","authorization_token":"hush"}])";
+  const std::string added = R"({"type":"tool_addition","tool":{"type":"tool_definition",)"
+                            R"("definition":{"type":"web_fetch_20250910"}}})";
   const std::string cases[][3] = {
+      {"messages", R"("messages":[{"content":[)" + added + "]}]", "web_fetch_20250910"},
+      {"invoke", R"("messages":[{"content":[{"tool_changes":[)" + added + "]}]}]",
+       "web_fetch_20250910"},
       {"messages", R"("mcp_servers":)" + servers, "mcp_servers"},
       {"messages", R"("mcp\u005fservers":)" + servers + R"(,"mcp_servers":[])", "mcp_servers"},
       {"messages", R"("container":"container_1")", "container"},
+      {"messages", R"("api_key":"hush")", "api_key"},
+      {"responses", R"("extra_body":{"tools":[)" + mcp + "]}", "extra_body"},
       {"messages", R"("tools":[{"name":"f"},{"type":"web_fetch_20250910"}])", "web_fetch_20250910"},
       {"messages", R"("tools":[{"type":"code_execution_20250825"}])", "code_execution_20250825"},
       {"messages", R"("tools":[{"type":"web_search_20250305"}])", "web_search_20250305"},
@@ -32,6 +39,8 @@ TEST_P(ShadowFileTest, ARequestThatCanActIsRefusedAndItsCredentialsAreNotStored)
        "shell"},
       {"responses", R"("tools":[{"type":"tool_search"}])", "tool_search"},
       {"responses", R"("tools":[{"type":"code_interpreter"}])", "code_interpreter"},
+      {"responses", R"("tools":[{"type":"mcp","authorization":"hush","type":"web_search"}])",
+       "mcp"},
       {"gemini", R"("tools":[{"mcpServers":[{"name":"hush"}]}])", "mcpServers"},
       {"gemini", R"("tools":{"url_context":{}})", "url_context"},
       {"gemini", R"("cachedContent":"cachedContents/1")", "cachedContent"},
@@ -84,6 +93,15 @@ TEST_P(ShadowFileTest, AReplayNeitherStreamsNorSearchesNorStaysWithTheProvider) 
   EXPECT_EQ(provider.CallTo("/a/v1/responses")->body(),
             R"({"model":"m-1","tools":[{"type":"function"}],"store":false,"stream":false})");
   EXPECT_EQ(provider.CallTo("/a/v1/messages")->body(), R"({"model":"m-1","stream":false})");
+}
+
+TEST_P(ShadowFileTest, ClaudeCodesAdvisorIsLeftOut) {
+  const ShadowWorker worker = Serve("-price-out 0");
+  worker.Accept(
+      CallJob("messages", "fast", R"("tools":[{"name":"Bash"},{"type":"advisor_20260301"}])"));
+  AwaitCalls(2);
+  EXPECT_EQ(provider.CallTo("/a/v1/messages")->body(),
+            R"({"model":"m-1","tools":[{"name":"Bash"}],"stream":false})");
 }
 
 TEST_P(ShadowFileTest, AKeyThatARefusalRepeatsIsNotStored) {
