@@ -156,7 +156,8 @@ absl::Status CheckSkippedLine(std::string_view line) {
     is_harmless = list == nullptr || list->empty() || !list->front().is_object();
   } else {
     // A power cut can leave zeros in the place of a line, and the next line can follow a torn one.
-    const bool begins_well = line == "{" || line.starts_with("{\"") || line.starts_with('\0');
+    const bool begins_well = line == "{" || line.starts_with("{\"") || line.starts_with("{{\"") ||
+                             line.starts_with('\0');
     const bool may_be_cut = !line.ends_with('}') ||
                             (!line.ends_with(",}") && line.find('{', 1) != std::string_view::npos);
     const bool has_whole_object = ParseJson(text.substr(0, parsed.error.offset)).ok();
@@ -178,15 +179,20 @@ absl::Status CheckSomeLineRead(std::uint64_t copied, std::uint64_t skipped) {
 
 absl::Status HalosFile::ReadLines(const std::function<absl::Status(const JsonFields&)>& take) {
   std::string last_fault;
+  std::uint64_t torn = 0;  // A crash may have cut the only line.
   RETURN_IF_ERROR(lines([&](std::string_view bytes) {
     // Halos also reads a line that has invalid UTF-8.
     const JsonFields line(engine::ValidAuditText(bytes));
     RETURN_IF_ERROR(take(line));
     last_fault = line.fault();
     ++(last_fault.empty() ? copied : skipped);
+    torn +=
+        !last_fault.empty() && bytes.starts_with('{') && bytes.find('}') == std::string_view::npos
+            ? 1U
+            : 0U;
     return last_fault.empty() ? absl::OkStatus() : CheckSkippedLine(bytes);
   }));
-  return At(last_fault, CheckSomeLineRead(copied, skipped));
+  return At(last_fault, CheckSomeLineRead(copied, skipped - torn));
 }
 
 absl::StatusOr<Source> OpenHalosDirectory(const std::string& dir, Covers covers) {

@@ -95,12 +95,14 @@ class Draft {
     for (const fs::path& entry : entries) {
       const fs::path moved = target_ / entry.filename();
       RETURN_IF_ERROR(SyncPath(entry));
+      // Once the new owner has the folder, it could be a link to another one.
+      const std::vector<fs::path> files(fs::directory_iterator(entry, error_), {});
       if (rename(entry.c_str(), moved.c_str()) != 0) {
         return engine::DiskError("cannot move " + entry.string());
       }
       engine::LeaveToOwner(moved);
-      for (const fs::path& inner : fs::directory_iterator(moved, error_)) {
-        engine::LeaveToOwner(inner);
+      for (const fs::path& file : files) {
+        engine::LeaveToOwner(moved / file.filename());
       }
     }
     RETURN_IF_ERROR(SyncPath(target_));

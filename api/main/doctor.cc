@@ -34,7 +34,11 @@ absl::StatusOr<Settings> LoadSettingsForDoctor(DoctorFlags& flags) {
       flags.config.doubts.push_back(engine::MessageOf(known));
     }
   }
-  return Settings::Load(std::move(given), std::move(environment), UsualConfigFiles());
+  // A file in the usual places may be another program's, and need not be about a named target.
+  const bool has_target =
+      !flags.servers.empty() || given.contains("data-dir") || given.contains("database-url-file");
+  return Settings::Load(std::move(given), std::move(environment),
+                        UsualConfigFiles().first(has_target ? 0 : UsualConfigFiles().size()));
 }
 
 absl::Status TakeStoreForDoctor(const Settings& settings, StorageFlags& store) {

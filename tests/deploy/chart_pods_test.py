@@ -124,6 +124,14 @@ class ChartPodsTest(unittest.TestCase):
         second.wait_until_ready()
         self.assertIn('"harmful"', second.get("http", "/api/v1/killswitch", OPERATOR)[1])
 
+    def test_a_volume_of_halos_without_data_starts(self):
+        def leave_files(around):
+            volume = around.claims / "halo-halos-server-data"
+            (volume / "rollouts").mkdir(parents=True)
+            (volume / "verdicts.json").touch()
+
+        self.start({"halo": {"importHalosData": True}}, prepare=leave_files)
+
     def test_the_resources_of_hyperfleet_survive_the_move(self):
         scripts = ROOT / "tests/control_plane/import"
 

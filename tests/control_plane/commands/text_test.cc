@@ -100,7 +100,7 @@ TEST_P(FileFlagTest, AHugeOrEndlessFileIsRefusedByName) {
     for (const char* command : {"journal verify --database-url-file ", "kills --ca-file "}) {
       EXPECT_THAT(Halo(command + file), HasSubstr(file + cause)) << command;
     }
-    EXPECT_THAT(Halo("audit verify --file " + file), HasSubstr("no audit entry begins"));
+    EXPECT_THAT(Halo("audit verify --file " + file), testing::StartsWith("1 error: "));
   }
   EXPECT_THAT(Shell("yes | halo agents delegate a --credential-file /dev/stdin"),
               HasSubstr("larger than 1 MiB"));

@@ -93,7 +93,7 @@ TEST_P(ImportToPostgresTest, AKillOrAChangedSourceLeavesNoRows) {
     holder.Run("begin; lock halo_budget_buckets in share mode");
     const auto process = Must(support::Process::Start(Command()));
     ASSERT_TRUE(SessionsWaitForLocks(store->owner_url(), 1));
-    kills ? process->Signal(SIGKILL) : Append("killswitch.jsonl", "{}");
+    kills ? process->Signal(SIGKILL) : Append("killswitch.jsonl", R"({"exper)");
     holder.Run("rollback");
     EXPECT_EQ(Must(process->Wait(engine::Deadline::Infinite())).code, kills ? 137 : 1);
     EXPECT_TRUE(IsTargetEmpty());

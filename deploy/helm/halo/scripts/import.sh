@@ -5,7 +5,7 @@ set -eu
 if [ -e "$2" ]; then
   exit 0
 fi
-for file in "$1"/*.json* "$1"/rollouts; do
+for file in "$1"/*.jsonl* "$1"/budgets.json "$1"/rollouts/*.json "$1"/audit-forward/*.json; do
   if [ -e "$file" ]; then
     # The import writes only outside its source, and the rename makes the copy all or nothing.
     rm -rf /tmp/imported "$1/.imported"
