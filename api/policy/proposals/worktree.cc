@@ -221,16 +221,16 @@ absl::StatusOr<bool> Worktree::BeginsWithStagedChange(const std::string& branch,
   return pushed == staged;
 }
 
-// An amended commit keeps its author and its message, but not the tree that the message names.
+// An amended commit keeps its message, but not both the tree and the committer that this names.
 absl::StatusOr<bool> Worktree::IsUntouched(const std::string& commit) const {
   ASSIGN_OR_RETURN(
       const std::string trees,
       RunGit(root_,
              {"log", "--no-show-signature", "--max-count=2",
-              "--format=%T %(trailers:key=Halo-Tree,valueonly)", start_ + ".." + commit},
+              "--format=%T <%ce>%n%(trailers:key=Halo-Tree,valueonly)", start_ + ".." + commit},
              limit_));
-  const std::string tree = trees.substr(0, trees.find(' '));
-  return GUARD("proposals.untouched", trees == tree + " " + tree);
+  const std::string made = trees.substr(0, trees.find('\n'));
+  return GUARD("proposals.untouched", trees == made + "\n" + made);
 }
 
 absl::StatusOr<bool> Worktree::ConflictsWithBase(const std::string& commit) const {
@@ -247,11 +247,18 @@ absl::StatusOr<bool> Worktree::ConflictsWithBase(const std::string& commit) cons
 absl::Status Worktree::CommitAndPush(const std::string& subject, const std::string& branch,
                                      const std::string& seen) const {
   ASSIGN_OR_RETURN(const std::string tree, RunGit(checkout_, {"write-tree"}, limit_));
-  std::vector<std::string> commit = {"-c", "maintenance.auto=false", "commit", "--message",
-                                     subject + "\n\nHalo-Tree: " + tree};
+  std::vector<std::string> commit = {"-c", "maintenance.auto=false"};
   if (!RunGit(root_, {"var", "GIT_AUTHOR_IDENT"}, limit_).ok()) {
     commit.insert(commit.begin(), {"-c", "user.name=Halo", "-c", "user.email=halo@localhost"});
   }
+  std::vector<std::string> who = commit;
+  who.insert(who.end(), {"var", "GIT_COMMITTER_IDENT"});
+  ASSIGN_OR_RETURN(const std::string committer, RunGit(checkout_, who, limit_));
+  static const RE2 address("(<[^<>]*>)");
+  std::string email;
+  RE2::PartialMatch(committer, address, &email);
+  const std::string message = absl::StrFormat("%s\n\nHalo-Tree: %s %s", subject, tree, email);
+  commit.insert(commit.end(), {"commit", "--message", message});
   RETURN_IF_ERROR(RunGit(checkout_, commit, limit_).status());
   ASSIGN_OR_RETURN(const std::string head, RunGit(checkout_, {"rev-parse", "HEAD"}, limit_));
   return Push(head, branch, seen);

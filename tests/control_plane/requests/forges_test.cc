@@ -1,90 +1,10 @@
-// Pull requests on each forge, and what becomes of them once they are open.
+// Pull requests on each forge.
 
-#include <filesystem>
-
-#include "api/common/text_file.h"
-#include "api/policy/proposals/origin.h"
-#include "tests/control_plane/controller/site.h"
-#include "tests/control_plane/requests/fixture.h"
-#include "tests/control_plane/requests/forge_server.h"
+#include "tests/control_plane/requests/forges_fixture.h"
 
 namespace plane {
 namespace {
 
-constexpr char kReviewersGit[] = "git -c user.name=Bob -c user.email=bob@example.com ";
-
-// Pushes a reviewer's commit to a branch, and returns it.
-std::string CommitAsReviewer(const Forge& forge, const std::string& branch,
-                             const std::string& options = "-m Review") {
-  return forge.Run("rm -rf review; git clone -q --template= -b " + branch +
-                   " remote review; cd review; echo reviewed > notes; git add notes; " +
-                   kReviewersGit + "commit -q " + options + "; git push -qf; git rev-parse HEAD");
-}
-
-std::string TipOfBranch(const Forge& forge, const std::string& branch) {
-  return forge.Run("git -C remote rev-parse -q --verify " + branch + " || :");
-}
-
-class ForgesTest : public RequestsPlane {
- protected:
-  void TearDown() override { a() = {}; }
-
-  // Gives a() an empty clone and a token, as docs/forges.md does.
-  void StartOn(const ForgeManner& manner) {
-    a() = {};
-    kind = manner.kind;
-    server.emplace(manner, *forge);
-    forge->Run("git init -q --template= " + kind + "; cd " + kind + "; git remote add origin " +
-               server->CloneUrl() + "; git config credential.helper 'store --file=../stored'");
-    portal["forge"] = kind;
-    portal["forgeTokenFile"] = Write("token", server->state().token + "\n");
-    flags["log-level"] = "info";
-    a() = StartWriter(kind);
-    EXPECT_TRUE(Eventually([&] { return HasLogged("pull requests can be opened"); }))
-        << a().server->process().Stderr();
-  }
-
-  bool HasLogged(const std::string& text) {
-    return a().server->process().Stderr().find(text) != std::string::npos;
-  }
-
-  std::string AskAs(const std::string& name, const std::string& why = "new model") {
-    return Ask(a(), name + "-" + kind + "@example.com", "ring-opt-in", "beta", why).At("/id");
-  }
-
-  std::string BranchOfRequest(const std::string& id) const {
-    return forge->Run("printf %s $(git -C remote branch --list 'halos/request-" + id + "-*')");
-  }
-
-  Answer ProposeExpiry(const std::string& day) {
-    return a().Post("/api/v1/toggles/hook/propose", R"({"reason":"x","expires":")" + day + "\"}");
-  }
-
-  // Merges the branches, and lets the server see a new policy.
-  void Merge(const std::string& branches) {
-    forge->Run("rm -rf review; git clone -q --template= remote review; cd review; for b in " +
-               branches + "; do " + kReviewersGit +
-               "merge -q --no-edit origin/$b; done; git push -q; cp beta.yaml ../../policy/new;"
-               "mv ../../policy/new ../../policy/beta.yaml");
-    a().Get("/api/v1/policy");
-  }
-
-  void ExpectRefreshed(const std::string& branch) {
-    const std::string main = TipOfBranch(*forge, "main");
-    EXPECT_TRUE(Eventually([&] { return TipOfBranch(*forge, branch + "^") == main; }))
-        << a().server->process().Stderr();
-  }
-
-  std::string RunHalo(std::vector<std::string> words) const {
-    words.insert(words.begin(), support::Program("halo"));
-    const auto run = Must(support::RunProcess({words, forge->Environment()},
-                                              engine::Deadline::After(std::chrono::minutes(1))));
-    return run.out + run.err;
-  }
-
-  std::string kind = "gh";
-  std::optional<ForgeServer> server;
-};
 ON_STORES(ForgesTest, "Files");
 
 TEST_P(ForgesTest, EachForgeNeedsOnlyATokenWhichStaysSecret) {
@@ -110,39 +30,6 @@ TEST_P(ForgesTest, EachForgeNeedsOnlyATokenWhichStaysSecret) {
   }
   EXPECT_THAT(RunHalo(doctor), HasSubstr("ok    forge"));
   EXPECT_EQ(forge->Run("cat calls; grep -rl hunter2 . || :"), "");
-}
-
-TEST_P(ForgesTest, EachForgeKeepsReviewsAndEndsConflictsAndDeniedRequests) {
-  for (const ForgeManner& manner : kForgeManners) {
-    SCOPED_TRACE(manner.kind);
-    StartOn(manner);
-    const auto lose_answer = [&](const std::string& id) {
-      server->Change([](ForgeServer::State& state) { state.loses_next_answer = true; });
-      EXPECT_THAT(Decide(a(), id).Said(), HasSubstr("answered 502"));
-      server->Change([](ForgeServer::State& state) { state.is_api_down = false; });
-      return BranchOfRequest(id);
-    };
-    const std::string first = AskAs("ann");
-    const std::string reviewed = lose_answer(first);
-    const std::string review = CommitAsReviewer(*forge, reviewed, "--allow-empty -m Review");
-    server->Change([&](ForgeServer::State& state) {
-      state.pulls.push_back({.head = reviewed, .is_fork = true});
-    });
-    ASSERT_EQ(Decide(a(), first).At("/prURL"), server->UrlOf(1));
-    EXPECT_EQ(TipOfBranch(*forge, reviewed), review);
-
-    const std::string later = AskAs("ben");
-    ASSERT_EQ(Decide(a(), later).At("/prURL"), server->UrlOf(3));
-    Merge(reviewed);
-    ExpectRefreshed(BranchOfRequest(later));
-
-    const std::string denied = AskAs("dan");
-    lose_answer(denied);
-    EXPECT_EQ(Decide(a(), denied, "deny").status, 200);
-    EXPECT_TRUE(Eventually([&] { return BranchOfRequest(denied).empty(); }));
-    EXPECT_FALSE(server->state().pulls.at(3).is_open);
-    EXPECT_TRUE(server->state().pulls.at(2).is_open);
-  }
 }
 
 TEST_P(ForgesTest, TheTokenFollowsNoRedirect) {
@@ -192,18 +79,6 @@ TEST_P(ForgesTest, TheForgeFollowsFromOrigin) {
       absl::FailedPreconditionError("--forge-token-file must name a file that Halo can read"));
 }
 
-TEST_P(ForgesTest, GhGetsTheRepositoryThatWasPushedToAndIsCheckedAtTheStart) {
-  forge->Clone("a");
-  forge->Run(R"(cd a; git remote set-url origin git@git.example.com:acme/policy.git
-      git remote add upstream git@git.example.com:public/policy.git; git config ssh.variant simple
-      git config core.sshCommand 'f() { ${2%% *} ../remote; }; f')");
-  forge->BeforeGh(R"(echo "$GH_REPO" > repository; [ $2 = create ] || exit 1)");
-  a() = StartWriter("a", {"GH_REPO=git.example.com/public/policy"});
-  ASSERT_EQ(Decide(a(), AskAs("ann")).Said(), "200");
-  ASSERT_EQ(forge->Run("sort -u repository"), "git.example.com/acme/policy\n");
-  EXPECT_TRUE(Eventually([&] { return HasLogged("with forgeTokenFile Halo needs no gh"); }));
-}
-
 TEST_P(ForgesTest, AnAmendedCommitIsNeverOverwritten) {
   StartWriters();
   const std::string id = AskAs("ann");
@@ -215,56 +90,6 @@ TEST_P(ForgesTest, AnAmendedCommitIsNeverOverwritten) {
   forge->BeforeGh("echo already exists: " + Forge::UrlOf(7) + "; exit 1");
   EXPECT_EQ(Decide(a(), id).At("/prURL"), Forge::UrlOf(7));
   EXPECT_EQ(TipOfBranch(*forge, BranchOfRequest(id)), review);
-}
-
-TEST_P(ForgesTest, OnlyUntouchedAndCompatibleChangesAreRefreshed) {
-  StartWriters();
-  std::vector<std::string> branches;
-  for (const char* name : {"ann", "ben", "dan"}) {
-    const std::string id = AskAs(name);
-    ASSERT_EQ(Decide(a(), id).status, 200);
-    branches.push_back(BranchOfRequest(id));
-  }
-  ASSERT_EQ(ProposeExpiry("2998-01-01").status, 200);
-  ASSERT_EQ(ProposeExpiry("2997-01-01").status, 200);
-  const std::string other_value = TipOfBranch(*forge, forge->Pull(5, "head"));
-  const std::string review = CommitAsReviewer(*forge, branches[2]);
-  const std::string interrupted = AskAs("eve");
-  forge->BeforeGh("exit 1");
-  EXPECT_EQ(Decide(a(), interrupted).status, 502);
-  forge->BeforeGh(R"([ $2 = close ] && exit; echo "[{\"url\":\"$6\"}]"; exit)");
-  Merge(branches[0] + " " + forge->Pull(4, "head"));
-  ExpectRefreshed(branches[1]);
-  EXPECT_EQ(forge->Changes(2), "+    - ben-gh@example.com\n");
-
-  // This needs another round, so the first has ended afterwards.
-  EXPECT_EQ(Decide(a(), interrupted, "deny").status, 200);
-  EXPECT_TRUE(Eventually([&] { return BranchOfRequest(interrupted).empty(); }));
-  EXPECT_THAT(forge->Run("cat calls"), HasSubstr("pr close"));
-  EXPECT_EQ(TipOfBranch(*forge, branches[2]), review);
-  EXPECT_EQ(TipOfBranch(*forge, forge->Pull(5, "head")), other_value);
-}
-
-TEST_P(ForgesTest, AnAbandonedApprovalKeepsItsBranchWhileTheRequestIsPending) {
-  StartWriters();
-  const std::string pending = Ask(a(), kAlice, "mcp-server", "wiki").At("/id");
-  forge->BeforeGh("exit 1");
-  EXPECT_EQ(Decide(a(), pending).status, 502);
-  a() = {};
-  a() = StartWriter("a", ClockOffBy("+26h"));
-  EXPECT_TRUE(Eventually([&] { return Story(a(), pending).starts_with("pending abandoned"); }));
-  a() = {};
-  a() = StartWriter("a");
-  const std::vector<std::string> denied = {AskAs("ann"), AskAs("ben")};
-  for (const std::string& id : denied) {
-    EXPECT_EQ(Decide(a(), id).status, 502);
-  }
-  forge->BeforeGh("");
-  for (const std::string& id : denied) {
-    EXPECT_EQ(Decide(a(), id, "deny").status, 200);
-    ASSERT_TRUE(Eventually([&] { return BranchOfRequest(id).empty(); }));
-  }
-  EXPECT_NE(BranchOfRequest(pending), "");
 }
 
 TEST_P(ForgesTest, GitDetachesNothingAndOutlivesTheUnitsSignal) {
@@ -323,6 +148,10 @@ TEST_P(ControllersForgeTest, EachForgeFindsALostPullRequestAfterItsVerdictHasEnd
     const std::vector<std::string> more = {"--forge", manner.kind, "--forge-token-file",
                                            Write("token", server.state().token)};
     Write("policy/a.yaml", GuardedExperiment("exp-a") + "# " + manner.kind + "\n");
+    if (events > 0) {  // A new run needs new rows.
+      RunOnce(more);
+      MakeBetter("exp-a");
+    }
     server.Change([](ForgeServer::State& state) { state.loses_next_answer = true; });
     EXPECT_EQ(RunOnce(more).exit.code, 1);
     server.Change([](ForgeServer::State& state) { state.is_api_down = false; });
