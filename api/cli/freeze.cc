@@ -45,7 +45,9 @@ absl::StatusOr<JsonValue> FetchFreezes(const ServerFlags& server) {
     return answer;
   }
   const std::string why = engine::MessageOf(answer.status());
-  if (GUARD("cli.freeze-unknown", why.starts_with("the server answered 404"))) {
+  // A wrong URL answers 404 too, so the server must prove that it is an earlier release.
+  if (GUARD("cli.freeze-unknown", why.starts_with("the server answered 404") &&
+                                      HavingMember("id", CallServer(server, "me")).ok())) {
     return JsonValue();
   }
   return absl::Status(answer.status().code(), "cannot read the incident freeze: " + why);

@@ -70,8 +70,10 @@ absl::StatusOr<engine::ViewPtr> ViewOfDataDirectory(const RolloutFlags& flags) {
 }
 
 absl::StatusOr<rollouts::State> RecordedState(const RolloutFlags& flags,
-                                              const engine::ViewPtr& stored) {
-  if (!flags.server.url.empty()) {
+                                              const engine::ViewPtr& stored, bool advances) {
+  // An advance must not miss a halt on the server that it asks for the freeze.
+  if (!flags.server.url.empty() ||
+      (advances && stored == nullptr && !TrimmedVariable("HALO_SERVER").empty())) {
     ASSIGN_OR_RETURN(const JsonValue view, FetchRollout(flags));
     if (const JsonValue& state = ValueAt(view, "state"); state.is_object()) {
       return rollouts::State::Parse(flags.name, CanonicalJson(state));
@@ -104,7 +106,7 @@ absl::StatusOr<Assessment> Assess(const RolloutFlags& flags, const rollouts::Rol
   } else {
     assessment.review = governance::AdvanceReview::Of(rollout, now, std::nullopt);
   }
-  ASSIGN_OR_RETURN(assessment.state, RecordedState(flags, stored));
+  ASSIGN_OR_RETURN(assessment.state, RecordedState(flags, stored, advances));
   const rollouts::State& state = assessment.state;
   const bool is_recorded = rollout.live >= 0 && state.IsAt(rollout);
   rollouts::StepEvidence known = RecordedEvidence(rollout, state, now);

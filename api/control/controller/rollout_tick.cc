@@ -197,6 +197,12 @@ absl::Status TickRollout(Tick& tick, const std::string& name) {
   ASSIGN_OR_RETURN(const Rollout rollout, rollouts::ReadRollout(tick.policy, name));
   ASSIGN_OR_RETURN(State state, LoadState(tick.records, name));
   RETURN_IF_ERROR(FollowPolicy(tick, rollout, state));
+  // Approvals must not come back when somebody sets an aborted rollout to `active` again.
+  const Write removal{Stream::kDocuments, {governance::kRolloutApprovalsKind, name}, std::nullopt};
+  if (rollout.has_ended() &&
+      tick.records.Find(removal.stream, removal.id).value_or(std::nullopt).has_value()) {
+    return tick.records.Commit({removal});
+  }
   if (rollout.status != "active") {
     return absl::OkStatus();
   }

@@ -3,6 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/identity/secrets.h"
+#include "api/policy/evidence/run.h"
 #include "api/policy/rollouts/state.h"
 #include "engine/base/guard.h"
 #include "projections/documents.h"
@@ -36,11 +37,7 @@ std::string KeyOfAdvance(const Rollout& rollout, const policy::ChangeTarget& tar
                   ValueAt(rollout.json, "experiment"), rollout.step(rollout.live + 1)};
   parts.push_back(JsonArray(target.rings.begin(), target.rings.end()));
   if (rollout.experiment != nullptr) {
-    for (const JsonValue& variant : ListAt(rollout.experiment->json, "variants")) {
-      JsonObject shipped = MapAt(variant, "");
-      shipped.erase("weight");
-      parts.push_back(std::move(shipped));
-    }
+    parts.emplace_back(evidence::TreatmentDigest(rollout.policy, *rollout.experiment));
   }
   return absl::StrFormat(
       "%s/%s/%.32s", rollout.name, TextOr(rollout.json, "step", "-"),

@@ -58,9 +58,7 @@ std::vector<Goal> GuardrailsOfStep(const policy::Experiment* experiment, const J
 absl::StatusOr<Plan> PlanOfStep(const policy::Experiment& experiment, const JsonValue& step) {
   ASSIGN_OR_RETURN(Plan plan, PlanOf(experiment));
   plan.guardrails = GuardrailsOfStep(&experiment, step);
-  if (plan.min_samples > 0) {
-    plan.min_samples_to_fail = plan.min_samples;
-  }
+  plan.min_samples_to_fail = plan.min_samples;
   plan.min_samples = NumberAt(step, "minSamples");
   plan.expiry.reset();
   return plan;

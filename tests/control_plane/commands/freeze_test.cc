@@ -101,6 +101,12 @@ TEST_P(FreezeCommandTest, TheCheckPassesOnlyPausesAndRollbacks) {
   EXPECT_THAT(Halo("freeze check"), Prints({"0 nothing is frozen", "not the incident freeze"}));
 }
 
+TEST_P(FreezeCommandTest, AWrongUrlOfTheServerFailsTheCheck) {
+  Start();
+  EXPECT_THAT(Halo("freeze check --server " + a().server->url() + "/api/v1"),
+              Prints({"1 ", "cannot read the incident freeze"}));
+}
+
 TEST_P(FreezeCommandTest, TheCompletionOfATrafficRolloutReachesEveryRing) {
   Govern(
       "{freezes: [{name: a, reason: x, scope: {rings: [ga]}, start: 2020-01-01, end: "

@@ -94,6 +94,17 @@ TEST_P(GovernedControllerTest, AnAdvanceWaitsForApprovalsOfThisVeryChange) {
   EXPECT_EQ(Approvals(), 0);
 }
 
+TEST_P(GovernedControllerTest, AnEditOfTheTreatmentsProfileEndsTheApprovals) {
+  Write("policy/a.yaml", CanaryRollout("r1"));
+  Write("policy/p.yaml", "apiVersion: halos.dev/v1\nkind: Profile\nname: new\nextends: base\n");
+  Replace("policy/a.yaml", "weight: 10,", "weight: 10, profile: new,");
+  RunTick();
+  EXPECT_EQ(Approve(kAlice).status, 200);
+  Replace("policy/p.yaml", "extends: base", "extends: base\nmodels: {allowed: [default, large]}");
+  RunTick();
+  EXPECT_EQ(Approvals(), 0);
+}
+
 TEST_P(GovernedControllerTest, OneApprovalPassesAGateThatNoRuleCovers) {
   Write("policy/a.yaml", CanaryRollout("r1", ", gates: {approval: true}"));
   UseForge();
@@ -103,6 +114,17 @@ TEST_P(GovernedControllerTest, OneApprovalPassesAGateThatNoRuleCovers) {
   EXPECT_EQ(Approve(kAlice).status, 200);
   RunTick();
   EXPECT_EQ(forge->PullRequests(), 1);
+}
+
+TEST_P(GovernedControllerTest, ApprovalsDoNotComeBackAfterAnAbort) {
+  Write("policy/a.yaml", CanaryRollout("r1"));
+  RunTick();
+  EXPECT_EQ(Approve(kAlice).status, 200);
+  Replace("policy/a.yaml", "status: active", "status: aborted");
+  EXPECT_EQ(RunTick(), 0);
+  Replace("policy/a.yaml", "status: aborted", "status: active");
+  RunTick();
+  EXPECT_EQ(Approvals(), 0);
 }
 
 TEST(UnreadableFreezeTest, ItCountsAsSet) {

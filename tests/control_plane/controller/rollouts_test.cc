@@ -58,11 +58,11 @@ class RolloutTest : public Site {
   }
 
   // Runs `halo rollout`, and returns the exit code, a blank and the output.
-  std::string Rollout(std::vector<std::string> argv) const {
+  std::string Rollout(std::vector<std::string> argv, const std::string& server = "") const {
     argv.insert(argv.begin(), {support::Program("halo"), "rollout"});
-    const auto run =
-        Must(support::RunProcess({argv, {"HALO_TOKEN=" + engine::ToHex(kAlice)}, PathOf("policy")},
-                                 engine::Deadline::After(std::chrono::minutes(1))));
+    const auto run = Must(support::RunProcess(
+        {argv, {"HALO_TOKEN=" + engine::ToHex(kAlice), "HALO_SERVER=" + server}, PathOf("policy")},
+        engine::Deadline::After(std::chrono::minutes(1))));
     return std::to_string(run.exit.code) + " " + run.out + run.err;
   }
 };
@@ -279,6 +279,8 @@ TEST_P(RolloutOnFilesTest, TheCommandsShowWhatTheControllerSawAndRespectItsHalt)
   std::vector<std::string> advance = {"advance",   "r1",   "--reason=x",
                                       "--dry-run", server, "--clickhouse-url=" + clickhouse.url()};
   EXPECT_THAT(Rollout(advance), HasSubstr("1 error: gate halt failed"));
+  EXPECT_THAT(Rollout({"advance", "r1", "--reason=x", "--dry-run"}, a().server->url()),
+              HasSubstr("1 error: gate "));
   advance.emplace_back("--force");
   EXPECT_THAT(Rollout(advance), HasSubstr("+step: last"));
 }

@@ -1,44 +1,10 @@
-// Which rows and which time count for a run, and who judges it, on real servers.
+// Which rows count for a run, and who judges it, on real servers.
 
-#include "api/policy/rollouts/state.h"
-#include "engine/base/bytes.h"
-#include "tests/control_plane/controller/site.h"
+#include "tests/control_plane/controller/runs_fixture.h"
 
 namespace plane {
 namespace {
 
-class RunsTest : public Site {
- protected:
-  void SetUp() override {
-    Site::SetUp();
-    Replace("policy/policy.yaml", "status: running", "status: draft");
-  }
-
-  void Edit(const std::string& from, const std::string& to) { Replace("policy/a.yaml", from, to); }
-  // Runs a tick that many hours from now.
-  void TickAt(int hours) { EXPECT_EQ(RunTick(ClockOffBy("+" + std::to_string(hours) + "h")), 0); }
-  std::string Bake() { return a().Get("/api/v1/rollouts/r").At("/state/last/gates/0/status"); }
-  void Unkill(const std::string& name) { a().Post("/api/v1/experiments/" + name + "/unkill"); }
-
-  std::string Killed() {
-    const Answer list = a().Get("/api/v1/killswitch");
-    std::string names;
-    for (int i = 0; i < list.Count("/killed"); ++i) {
-      names += list.At("/killed/" + std::to_string(i) + "/experiment") + " ";
-    }
-    return names;
-  }
-
-  // Runs `halo` with ClickHouse in the policy directory, and returns what it printed.
-  std::string Printed(std::vector<std::string> argv) const {
-    argv.insert(argv.begin(), support::Program("halo"));
-    argv.push_back("--clickhouse-url=" + clickhouse.url());
-    const auto run =
-        Must(support::RunProcess({argv, {"HALO_TOKEN=" + engine::ToHex(kAlice)}, PathOf("policy")},
-                                 engine::Deadline::After(std::chrono::minutes(1))));
-    return run.out + run.err;
-  }
-};
 ON_STORES(RunsTest, "Files");
 
 TEST_P(RunsTest, AMendedExperimentIsJudgedOnItsNewRunAlone) {
@@ -113,67 +79,6 @@ TEST_P(RunsTest, ErrorsInEveryUnitOfTheTreatmentRollItBack) {
   EXPECT_EQ(Killed(), "constant primary rare ");
 }
 
-TEST_P(RunsTest, ARolloutThatComesBackBakesAndProposesAfresh) {
-  Write("policy/a.yaml", CanaryRollout("r", ", bake: 2h"));
-  Edit("  guardrails: [", "  # [");
-  TickAt(0);
-  TickAt(3);
-  ASSERT_EQ(Events().Count(), 1);
-  Edit("status: active", "status: aborted");
-  TickAt(4);
-  Edit("status: aborted", "status: active");
-  TickAt(5);
-  EXPECT_EQ(Bake(), "pending");
-  Edit("large-2", "large-3");
-  TickAt(8);
-  ASSERT_EQ(Bake(), "pending");
-  TickAt(11);
-  EXPECT_EQ(Events().At("/1/verdict"), "advance");
-}
-
-TEST_P(RunsTest, ABakeWaitsWhileTheTreatmentIsKilledOrHasNotReachedItsRing) {
-  Write("policy/a.yaml", CanaryRollout("r", ", bake: 4h"));
-  TickAt(0);
-  TickAt(2);
-  a().Post("/api/v1/experiments/r-exp/kill", R"({"reason":"slow"})");
-  TickAt(10);
-  Unkill("r-exp");
-  TickAt(11);
-  TickAt(12);
-  EXPECT_EQ(Bake(), "pending");
-  TickAt(14);
-  EXPECT_EQ(Bake(), "pass");
-
-  Edit("strategy: canary, percent: 10", "strategy: progressive, ring: ga");
-  Edit("{alias: large}", "{release: \"sha256:" + std::string(64, 'a') + "\"}");
-  TickAt(15);
-  TickAt(20);
-  EXPECT_EQ(Bake(), "pending");
-}
-
-TEST_P(RunsTest, AnImportedStepKeepsItsBakeAndItsRowsUntilItsTreatmentChanges) {
-  api::rollouts::State state{"r"};
-  state.Append({"2025-10-22T09:00:00Z", "enter", 0, "first"});
-  Write("old/rollouts/r.json", state.Encode());
-  Must(support::RunProcess({{support::Program("halo-server"), "import", "--from-data-dir",
-                             PathOf("old"), "--data-dir", store->data_dir()}},
-                           engine::Deadline::After(std::chrono::minutes(1))));
-  Write("policy/a.yaml", CanaryRollout("r", ", bake: 14d"));
-  MakeBetter("r-exp");
-  RunTick();
-  EXPECT_EQ(Events().At("/0/verdict"), "advance");
-  StopA();
-  MakeWorse("r-exp");
-  Edit("large-2", "large-3");
-  const std::vector<std::string> status = {"rollout", "status", "r", "--data-dir",
-                                           store->data_dir()};
-  EXPECT_THAT(Printed(status), HasSubstr("there are no samples yet"));
-  EXPECT_EQ(RunOnce().exit.code, 0);
-  EXPECT_EQ(Events().Count(), 1);
-  EXPECT_THAT(Printed(status), testing::AllOf(HasSubstr("there are no samples yet"),
-                                              HasSubstr("pending  needs 14d")));
-}
-
 TEST_P(RunsTest, GuardrailsAreJudgedWhateverTheRolloutDoes) {
   const std::string cases[][3] = {
       {"demanding", "percent: 10", "percent: 10, minSamples: 5000"},
@@ -181,7 +86,8 @@ TEST_P(RunsTest, GuardrailsAreJudgedWhateverTheRolloutDoes) {
        "percent: 10, gates: {guardrails: [{metric: halo.api.error_rate, direction: down}]}"},
       {"renamed", "{name: first", "{name: few"},
       {"ring", "strategy: canary, percent: 10", "strategy: progressive, ring: ga, bake: 1d"},
-      {"unstarted", "step: first\n", ""}};
+      {"unstarted", "step: first\n", ""},
+      {"without-minimum", "percent: 10", "percent: 10, minSamples: 5000"}};
   std::string all;
   for (const auto& [name, from, to] : cases) {
     Write("policy/" + name + ".yaml", CanaryRollout(name));
@@ -189,6 +95,7 @@ TEST_P(RunsTest, GuardrailsAreJudgedWhateverTheRolloutDoes) {
     MakeWorse(name + "-exp");
     all += name + "-exp ";
   }
+  Replace("policy/without-minimum.yaml", "minSamples: 100, ", "");
   Write("policy/a.yaml", CanaryRollout("better"));
   Edit("{name: first", "{name: few");
   MakeBetter("better-exp");
