@@ -97,7 +97,7 @@ class EvidenceSite:
 
     @contextlib.contextmanager
     def serving(self, before: str = "") -> Iterator[None]:
-        """Runs the docs' server after the script `before`, and enters when its first tick has ended."""
+        """Runs `before` and the docs' server, and enters when the first tick has ended."""
         with subprocess.Popen(self._command(f"{before}exec {SERVE}"), cwd=self.folder,
                               env=self.env, stdout=subprocess.PIPE, text=True) as server:
             try:
