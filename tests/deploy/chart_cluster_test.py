@@ -7,8 +7,8 @@ import unittest
 
 from builds import LAST_RELEASE, released_programs
 from chart_secrets import OPERATOR, Namespace
-from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, UNCHECKED_EGRESS, Refused, own_values,
-                         parse, pod_spec, programs, published_values, render)
+from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, Refused, own_values, parse, pod_spec,
+                         programs, published_values, render)
 from kube_load import Load, kill_experiment, make_cluster
 from kube_machine import ApiServer, Machine, api_server_programs, wait_for
 from kube_pod import Pod
@@ -34,12 +34,12 @@ class ChartClusterTest(unittest.TestCase):
     def get(self, version, namespace, what):
         return parse(self.api.helm(version, namespace, "get", what, "halo"))
 
-    def install_each(self, prefix, files, *more):
+    def install_each(self, prefix, files):
         for version in HELM_VERSIONS:
             for number, file in enumerate(files):
                 with self.subTest(helm=version, file=file.name):
                     namespace = f"{prefix}-{version}-{number}"
-                    self.apply(version, namespace, file, *more)
+                    self.apply(version, namespace, file)
                     objects = self.get(version, namespace, "manifest")
                     self.assertTrue(objects)
                     for thing in objects.values():
@@ -50,10 +50,14 @@ class ChartClusterTest(unittest.TestCase):
                         self.api.create(thing, "dryRun=All")
 
     def test_installs_each_published_file(self):
-        self.install_each("published", published_values(), UNCHECKED_EGRESS)
+        self.install_each("published", published_values())
 
     def test_installs_each_own_file(self):
         self.install_each("own", own_values())
+
+    def test_notes_warn_of_a_blocked_call_in_a_file_of_the_other_charts(self):
+        notes = self.apply(4, "egress", {"policy": {"gitSync": {"repo": "https://git.example/p"}}})
+        self.assertIn("WARNING: the network policies would block the calls of policy.git", notes)
 
     def test_notes_say_what_has_no_effect(self):
         notes = self.apply(4, "notes", OWN_VALUES / "hyperfleet-tls.yaml", {"otel": {"enabled": 1}})

@@ -7,7 +7,7 @@ import yaml
 
 from builds import ROOT
 from chart_secrets import OPERATOR, Namespace
-from chart_tools import OWN_VALUES, UNCHECKED_EGRESS, own_values, programs, published_values, render
+from chart_tools import OWN_VALUES, own_values, programs, published_values, render
 from kube_machine import Machine, wait_for
 from kube_pod import Pod
 
@@ -57,8 +57,8 @@ class ChartPodsTest(unittest.TestCase):
         for file in published_values():
             with self.subTest(f"{file.parent.name}/{file.name}"):
                 # This file leaves the migration to its user.
-                more = MIGRATES if file.stem == "monitoring-values" else {}
-                pods = self.check_starts(file, UNCHECKED_EGRESS | more)
+                more = [MIGRATES] if file.stem == "monitoring-values" else []
+                pods = self.check_starts(file, *more)
                 if file.parent.name == "hyperfleet":
                     self.assertEqual(pods["hyperfleet-api"].get("http", CLUSTERS)[0],
                                      401 if file.stem in with_tokens else 200)

@@ -8,8 +8,8 @@ import unittest
 import yaml
 
 from builds import ROOT, SCRATCH, run
-from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, PUBLISHED, UNCHECKED_EGRESS, Refused,
-                         helm, helm_program, own_values, pod_spec, published_values, render)
+from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, PUBLISHED, Refused, helm, helm_program,
+                         own_values, pod_spec, published_values, render)
 
 DATABASE = ("server.database.existingSecret=db,server.persistence.enabled=false,"
             "networkPolicy.enabled=false")
@@ -106,16 +106,16 @@ def alerts(rule):
 
 
 class ChartTest(unittest.TestCase):
-    def lint(self, files, *more):
+    def lint(self, files):
         for version in HELM_VERSIONS:
             for file in files:
                 with self.subTest(helm=version, file=file.name):
                     # Lint only logs a refusal, so nothing but the remark on the icon may appear.
-                    said = helm(version, "lint", "--strict", CHART, values=(file, *more))
+                    said = helm(version, "lint", "--strict", CHART, values=(file,))
                     self.assertNotRegex(said, r"\[(WARNING|ERROR)\]|Fail")
 
     def test_published_files_pass_lint(self):
-        self.lint(published_values(), UNCHECKED_EGRESS)
+        self.lint(published_values())
 
     def test_own_files_pass_lint_and_render_alike_with_both_helms(self):
         self.lint(own_values())
@@ -125,11 +125,8 @@ class ChartTest(unittest.TestCase):
     def test_published_files_give_what_their_charts_gave(self):
         files = published_values()
         for version in HELM_VERSIONS:
-            unchecked = SCRATCH / f"helm-{version}"
-            unchecked.write_text(f'#!/bin/sh\nexec "{helm_program(version)}" "$@" '
-                                 "--set=halo.checkEgress=false\n")
-            unchecked.chmod(0o755)
-            said = run(sys.executable, PUBLISHED / "check.py", CHART, "--helm", unchecked)
+            said = run(sys.executable, PUBLISHED / "check.py", CHART,
+                       "--helm", helm_program(version))
             self.assertEqual(said, f"{len(files)} passed, 0 failed\n")
 
     def test_refusals_name_the_keys(self):
@@ -143,30 +140,36 @@ class ChartTest(unittest.TestCase):
     def test_a_call_that_the_network_policies_block_is_refused(self):
         for settings, key, port in CALLS:
             with self.subTest(settings):
-                flags = (f"--set={settings}",)
+                flags = (f"--set=compat=halos,{settings}",)
                 message = f"{key} (port {port}): add a rule to networkPolicy.egress.server"
                 with self.assertRaisesRegex(Refused, re.escape(message)):
                     render(allowing("server", port=port + 1), flags=flags, version=3)
                 render(allowing("server", port=port), flags=flags)
 
     def test_a_call_that_may_pass_is_not_refused(self):
-        git = CALLS[0][0]
+        git = f"compat=halos,{CALLS[0][0]}"
         self.assertRaisesRegex(Refused, "networkPolicy.egress.server", with_set, git)
         with self.assertRaises(Refused):
             render(allowing("server", port=443, protocol="UDP"), flags=(f"--set={git}",))
         pods = {"to": [{"podSelector": {}}], "ports": [{"port": 3000}]}
-        for values in (UNCHECKED_EGRESS, {"networkPolicy": {"enabled": False}},
+        for values in ({"halo": {"checkEgress": False}}, {"networkPolicy": {"enabled": False}},
                        allowing("server", port=400, endPort=500), allowing("server", port="web"),
                        {"networkPolicy": {"egress": {"server": [pods]}}}):
             render(values, flags=(f"--set={git}",))
         with_set(f"policy.gitSync.repo=file:///policy,{SINK}.url=http://127.0.0.1:9000,"
                  f"{ISSUER}.jwk_cert_file=/keys.json")
 
+    def test_only_values_of_this_chart_are_refused_for_a_blocked_call(self):
+        git = CALLS[0][0]
+        with_set(git)
+        for own in ("compat=halos", "halo.image.registry=r.example.com", "halo.checkEgress=true"):
+            self.assertRaisesRegex(Refused, "networkPolicy.egress.server", with_set, f"{git},{own}")
+
     def test_shadow_needs_its_own_way_out(self):
         with self.assertRaisesRegex(Refused, "its models: add a rule to networkPolicy.egress.sh"):
-            with_set("shadow.enabled=true")
+            with_set("compat=halos,shadow.enabled=true")
         synced = ("--set=server.enabled=false,shadow.enabled=true,shadow.policy.source=gitSync,"
-                  "policy.gitSync.repo=git@git.example.com:p.git",)
+                  "compat=halos,policy.gitSync.repo=git@git.example.com:p.git",)
         with self.assertRaisesRegex(Refused, r"port 22\): add a rule to networkPolicy.egress.sh"):
             render(allowing("shadow", port=443), flags=synced)
         render(allowing("shadow", port=22), flags=synced)
@@ -253,8 +256,7 @@ class ChartTest(unittest.TestCase):
         self.assertEqual((server.get("ingress"), server["egress"]), (None, [database, *git]))
         self.assertIn(database, objects["NetworkPolicy/halo-halos-migrate"]["spec"]["egress"])
         for file in [*own_values(), *PUBLISHED.glob("*/*.yaml")]:
-            objects = render(file, UNCHECKED_EGRESS)
-            for policy in (one for one in objects.values() if one["kind"] == "NetworkPolicy"):
+            for policy in (one for one in render(file).values() if one["kind"] == "NetworkPolicy"):
                 for rule in policy["spec"].get("ingress", []) + policy["spec"].get("egress", []):
                     self.assertTrue(rule.get("from") or rule.get("to"), file)
 

@@ -16,8 +16,6 @@ CHART = ROOT / "deploy/helm/halo"
 OWN_VALUES = pathlib.Path(__file__).resolve().with_name("chart_values")
 # The values files of the two published charts, with what those made of them. It is optional.
 PUBLISHED = ROOT.parent / "shared/data/charts"
-# Some of them configure calls that their network policies block.
-UNCHECKED_EGRESS: dict[str, Any] = {"halo": {"checkEgress": False}}
 HELM_VERSIONS = (3, 4)
 # PyYAML comes without types, which a plain import would need.
 yaml = importlib.import_module("yaml")

@@ -51,9 +51,10 @@ halo:
   # The first start imports HyperFleet's tables from the same database. Stop HyperFleet before.
   importHyperFleetData: false
 
-  # Refuses values whose outgoing calls the chart's network policies would block. Turn it off if
-  # other policies or a proxy allow those calls.
-  checkEgress: true
+  # Refuses values whose outgoing calls the chart's network policies would block. With auto, values
+  # that set neither compat nor halo.image get a warning instead. Set it to false if other policies
+  # or a proxy allow those calls.
+  checkEgress: auto
 
   # The address of a copy of this repository. Alerts link to docs/operations.md below it.
   runbookBaseURL: ""

@@ -75,6 +75,18 @@ pods has their port, which need not be the port of their Service.
   {{- end -}}
 {{- end -}}
 
+{{/*
+It is refuse, warn or empty. An unchanged file of the other charts only gets a warning, because
+those render the same policies and the file may be in use.
+*/}}
+{{- define "halo.egress.mode" -}}
+  {{- $image := .halo.image -}}
+  {{- $isOurs := or (ne .given.compat "auto") $image.registry $image.tag $image.digest (ne $image.repository "halo") -}}
+  {{- if and .networkPolicy.enabled .halo.checkEgress -}}
+    {{- if or $isOurs (ne (toString .halo.checkEgress) "auto") -}}refuse{{- else -}}warn{{- end -}}
+  {{- end -}}
+{{- end -}}
+
 {{- define "halo.refusals.egress" -}}
   {{- $h := . -}}{{- $rules := default dict .networkPolicy.egress -}}
   {{- $otherwise := "or set halo.checkEgress to false if something else allows it" -}}

@@ -2,7 +2,7 @@
 {{- $h := include "halo.settings" . | fromJson }}
 {{- $checks := dict "store" $h.server.enabled "control" $h.server.enabled "resources" $h.server.enabled
       "pooler" $h.halo.pooler.enabled "shadow" $h.shadow.enabled "pods" true
-      "egress" (and $h.networkPolicy.enabled $h.halo.checkEgress) }}
+      "egress" (eq (include "halo.egress.mode" $h) "refuse") }}
 {{- $lines := include "halo.refusals.cluster" (list $h .Capabilities.KubeVersion.Version) }}
 {{- range $name, $applies := $checks }}
   {{- if $applies }}{{ $lines = print $lines (include (print "halo.refusals." $name) $h) }}{{ end }}
