@@ -85,10 +85,12 @@ export async function ADeveloperFollowsRequestsToTheirDecisions() {
   await desk.answer({ Reason: 'It costs too much.' }, 'Deny the request');
   await home.sees('It costs too much.');
 
-  await desk.server.request('Approver', 'model', 'large');
+  const own = await desk.server.request('Approver', 'model', 'large');
   await desk.fill('Filter', 'approver@');
   await desk.sees('Yours: others decide');
   assert.deepEqual(await desk.texts('main .btn'), []);
+  // A later test of this lane counts the approver's buttons, and this request would add one.
+  await desk.server.call(`requests/${own.id}/deny`, {});
 }
 
 export async function ADeveloperEnrollsALaptopWithTheCopiedCommand() {
