@@ -240,6 +240,14 @@ def show(result: Result) -> None:
     sys.stdout.flush()
 
 
+def show_failed_again(results: list[Result]) -> None:
+    """A reader of a long log may have only its end."""
+    for result in results:
+        if result.failed and result.output:
+            print()
+            show(result)
+
+
 def show_skipped(results: list[Result]) -> None:
     """Each reason once, with its tests below it."""
     by_reason: dict[str, list[str]] = {}
@@ -347,6 +355,7 @@ def main() -> int:
     show_skipped(results)
     if not pattern:
         show_left_out(options.build)
+        show_failed_again(results)
     if failed:
         print("\nfailed tests:")
         for name in failed:

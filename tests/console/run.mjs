@@ -12,6 +12,9 @@ import { lane, stopAll } from './server.mjs';
 const { gtest_filter: filter = '*', gtest_output: output } = parseArgs({ strict: false }).values;
 const wanted = new RegExp(`^(${filter.replaceAll('*', '.*').replaceAll(':', '|')})$`);
 
+/** They are printed last, because a failed run shows only the end of its output. */
+const failures = [];
+
 async function outcomeOf(test) {
   if (!executablePath || !existsSync(`${process.env.PACKAGES}/node_modules`)) return 'skipped';
   Object.assign(lane.getStore(), { contexts: [], problems: [] });
@@ -20,7 +23,7 @@ async function outcomeOf(test) {
     (error) => [error.stack],
   );
   problems.push(...(await closeTabs()));
-  problems.forEach((problem) => console.log(problem));
+  failures.push(...problems);
   return problems.length ? 'failure' : 'passed';
 }
 
@@ -47,6 +50,7 @@ for (const file of readdirSync(new URL('.', import.meta.url))) {
   }
 }
 await Promise.all([lane.run({}, runLane), lane.run({}, runLane)]);
+failures.forEach((problem) => console.log(problem));
 if (output) writeFileSync(output.slice(4), `<testsuites>${cases.join('')}</testsuites>`);
 await closeBrowser();
 await stopAll();

@@ -59,6 +59,11 @@ class RunnerTest(unittest.TestCase):
         self.add_tests("mutants", "mutation", "def test_guard(self): pass")
         self.assertIn("`./dev test mutants`", self.run_tests(last="2 passed, 0 failed"))
 
+    def test_plain_run_ends_with_the_output_of_what_failed(self):
+        self.add_tests("web", "e2e", "def test_a(self): self.fail('the button is gone')")
+        output = self.run_tests(code=1, last="1 passed, 1 failed")
+        self.assertIn("the button is gone", output.split("the tests ended after")[1])
+
     def test_each_skipped_test_is_named_under_its_reason(self):
         self.add_tests("web", "e2e", "def test_a(self): self.skipTest('no browser')\n"
                                      "def test_b(self): self.skipTest('no browser')")
