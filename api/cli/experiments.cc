@@ -17,8 +17,6 @@
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/follower.h"
-#include "projections/all.h"
 
 namespace api::cli {
 namespace {
@@ -63,10 +61,8 @@ absl::StatusOr<std::optional<evidence::ExperimentRun>> RecordedRun(const Experim
       return evidence::ExperimentRun::From(run);
     }
   } else if (!flags.data_dir.empty()) {
-    ASSIGN_OR_RETURN(const auto store, OpenStore({flags.data_dir, ""}));
-    engine::Follower follower(projections::MainProjections());
-    RETURN_IF_ERROR(follower.Replay(store->journal(), std::nullopt, engine::Deadline::Infinite()));
-    return evidence::ExperimentRun::In(*follower.view(), flags.name);
+    ASSIGN_OR_RETURN(const engine::ViewPtr view, ViewOfDataDirectory(flags.data_dir));
+    return evidence::ExperimentRun::In(*view, flags.name);
   }
   return std::nullopt;
 }

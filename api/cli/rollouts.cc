@@ -22,8 +22,6 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
-#include "engine/follower.h"
-#include "projections/all.h"
 
 namespace api::cli {
 namespace {
@@ -62,13 +60,6 @@ absl::StatusOr<JsonValue> FetchRollout(const RolloutFlags& flags) {
   return view;
 }
 
-absl::StatusOr<engine::ViewPtr> ViewOfDataDirectory(const RolloutFlags& flags) {
-  ASSIGN_OR_RETURN(const auto store, OpenStore({flags.data_dir, ""}));
-  engine::Follower follower(projections::MainProjections());
-  RETURN_IF_ERROR(follower.Replay(store->journal(), std::nullopt, engine::Deadline::Infinite()));
-  return follower.view();
-}
-
 absl::StatusOr<rollouts::State> RecordedState(const RolloutFlags& flags,
                                               const engine::ViewPtr& stored, bool advances) {
   // An advance must not miss a halt on the server that it asks for the freeze.
@@ -99,7 +90,7 @@ absl::StatusOr<Assessment> Assess(const RolloutFlags& flags, const rollouts::Rol
   const engine::Timestamp now = engine::SystemClock().Now();
   engine::ViewPtr stored;
   if (!flags.data_dir.empty()) {
-    ASSIGN_OR_RETURN(stored, ViewOfDataDirectory(flags));
+    ASSIGN_OR_RETURN(stored, ViewOfDataDirectory(flags.data_dir));
     assessment.review = governance::AdvanceReview::In(*stored, rollout, now);
   } else if (advances) {
     ASSIGN_OR_RETURN(assessment.review, ReviewOnServer(flags.server, rollout));

@@ -9,7 +9,9 @@
 #include "api/common/text_file.h"
 #include "engine/base/status_macros.h"
 #include "engine/file/file.h"
+#include "engine/follower.h"
 #include "engine/postgres/postgres.h"
+#include "projections/all.h"
 #include "schemas/streams.h"
 
 namespace api::cli {
@@ -55,6 +57,13 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStoreAt(const std::string& p
   flags.insecure_tls = insecure_tls;
   (directory ? flags.data_dir : flags.database_url_file) = path;
   return OpenStore(flags);
+}
+
+absl::StatusOr<engine::ViewPtr> ViewOfDataDirectory(const std::string& dir) {
+  ASSIGN_OR_RETURN(const auto store, OpenStore({dir, ""}));
+  engine::Follower follower(projections::MainProjections());
+  RETURN_IF_ERROR(follower.Replay(store->journal(), std::nullopt, engine::Deadline::Infinite()));
+  return follower.view();
 }
 
 std::string WrittenMark(const StorageFlags& flags) {

@@ -11,6 +11,7 @@
 #include <absl/status/statusor.h>
 
 #include "engine/engine.h"
+#include "engine/view.h"
 
 namespace api::cli {
 
@@ -30,6 +31,9 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStoreForWriting(const Storag
 // `path` is a data directory or a file that holds a database URL.
 absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStoreAt(const std::string& path,
                                                             bool insecure_tls = false);
+
+// Replays a data directory, and returns its state without the audit.
+absl::StatusOr<engine::ViewPtr> ViewOfDataDirectory(const std::string& dir);
 
 // Changes whenever the store may have more than before: what a reader that follows looks at before
 // it reads everything again. Always the same for a database, which is asked instead.
