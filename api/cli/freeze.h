@@ -1,4 +1,4 @@
-// What `halo freeze` lends to `halo rollout`. One thread; blocks on the server.
+// `halo freeze` lends these to `halo rollout`. One thread; blocks on the server.
 
 #pragma once
 

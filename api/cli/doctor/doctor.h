@@ -7,7 +7,7 @@
 
 namespace api::cli {
 
-// What came of reading the server's settings, which api/main does.
+// api/main reads the server's settings and fills this in.
 struct DoctorConfig {
   std::string path;                 // It names the configuration file, if there is one.
   absl::Status refusal;             // No server would start with that file.

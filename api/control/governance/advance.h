@@ -1,4 +1,4 @@
-// What freezes and quorums mean for the next step of a rollout. Never blocks.
+// Applies freezes and quorums to the next step of a rollout. Never blocks.
 
 #pragma once
 

@@ -80,7 +80,7 @@ absl::StatusOr<engine::Proposal> ProposeGovernanceDocument(const engine::Documen
       {id, old == nullptr ? engine::kNoVersion : old->version, body}, context.footprint);
 }
 
-// Whoever reads it acts on it, so it is proven or refused, never old.
+// Clients act on the answer, so it is proven or refused, never old.
 ReadAnswer ShowFreezes(const Call& call, const ProvenView& view) {
   if (call.policy.good == nullptr && call.policy.is_configured) {
     return PolicyNotLoaded();

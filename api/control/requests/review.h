@@ -1,4 +1,4 @@
-// What the policy's `governance` means for access requests and proposals. Never blocks.
+// Applies the policy's `governance` to access requests and proposals. Never blocks.
 //
 // The `review` of a request is JSON with its `ticket`, the `target` that its requester had when she
 // asked, and its `approvals`.
