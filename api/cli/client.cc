@@ -144,6 +144,17 @@ absl::StatusOr<JsonValue> CallWithForm(const ServerFlags& server, const std::str
   return TransferJson(request);
 }
 
+absl::StatusOr<TransferRequest> AuthorizedRequest(const ServerFlags& server,
+                                                  const std::string& path) {
+  ASSIGN_OR_RETURN(TransferRequest request, RequestTo(server, path, kCallTime));
+  RETURN_IF_ERROR(AddCredential(TrimmedVariable("HALO_TOKEN"), request));
+  return request;
+}
+
+bool HasServer(const ServerFlags& server) {
+  return !server.url.empty() || !TrimmedVariable("HALO_SERVER").empty();
+}
+
 std::string EncodeForm(std::initializer_list<std::pair<const char*, std::string_view>> fields) {
   std::string form;
   for (const auto& [name, value] : fields) {

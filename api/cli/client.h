@@ -11,6 +11,7 @@
 #include <absl/status/statusor.h>
 
 #include "api/common/json.h"
+#include "api/http_client/transfer.h"
 
 namespace api::cli {
 
@@ -42,6 +43,13 @@ absl::StatusOr<JsonValue> CallWithBearer(const ServerFlags& server, const std::s
 // Posts like CallServer, but a form, and with no credential in the headers.
 absl::StatusOr<JsonValue> CallWithForm(const ServerFlags& server, const std::string& path,
                                        const std::string& form);
+
+// Returns a GET of `path`, which starts at the root, with the credential that CallServer sends.
+absl::StatusOr<TransferRequest> AuthorizedRequest(const ServerFlags& server,
+                                                  const std::string& path);
+
+// Whether the user has named a server in any way.
+bool HasServer(const ServerFlags& server);
 
 // Encodes a form or a query, without the fields that are empty.
 std::string EncodeForm(std::initializer_list<std::pair<const char*, std::string_view>> fields);

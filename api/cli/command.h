@@ -70,6 +70,7 @@ struct Command {
   std::string alias;
   std::string what;
   std::string example;
+  bool prints_csv = false;
   std::list<Option> options;
   std::list<Command> commands;
   std::function<absl::Status(Format, std::ostream&)> action;  // If empty, a subcommand is required.

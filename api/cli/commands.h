@@ -20,7 +20,8 @@
 
 namespace api::cli {
 
-enum class Format { kText, kJson };
+// Only a command with `prints_csv` gets kCsv.
+enum class Format { kText, kJson, kCsv };
 
 // Which members of specs, labels and reports a command masks.
 struct MaskFlags {

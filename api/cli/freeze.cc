@@ -37,7 +37,7 @@ struct RolloutApprovalFlags {
 
 // Returns null if no server is named, or if it is of a release without freezes.
 absl::StatusOr<JsonValue> FetchFreezes(const ServerFlags& server) {
-  if (server.url.empty() && TrimmedVariable("HALO_SERVER").empty()) {
+  if (!HasServer(server)) {
     return JsonValue();
   }
   auto answer = HavingMember("rings", CallServer(server, "freeze"));

@@ -10,7 +10,7 @@ cli_lib = static_library('cli',
   files('agents.cc', 'budgets.cc', 'command.cc', 'freeze.cc', 'scim.cc'),
   files('doctor/database.cc', 'doctor/doctor.cc', 'doctor/files.cc', 'doctor/issuers.cc',
         'doctor/registry.cc', 'doctor/rules.cc', 'doctor/server.cc', 'doctor/store.cc'),
-  files('doctor/forge.cc'),
+  files('doctor/forge.cc', 'progress.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_needs])

@@ -63,8 +63,7 @@ absl::StatusOr<JsonValue> FetchRollout(const RolloutFlags& flags) {
 absl::StatusOr<rollouts::State> RecordedState(const RolloutFlags& flags,
                                               const engine::ViewPtr& stored, bool advances) {
   // An advance must not miss a halt on the server that it asks for the freeze.
-  if (!flags.server.url.empty() ||
-      (advances && stored == nullptr && !TrimmedVariable("HALO_SERVER").empty())) {
+  if (!flags.server.url.empty() || (advances && stored == nullptr && HasServer(flags.server))) {
     ASSIGN_OR_RETURN(const JsonValue view, FetchRollout(flags));
     if (const JsonValue& state = ValueAt(view, "state"); state.is_object()) {
       return rollouts::State::Parse(flags.name, CanonicalJson(state));

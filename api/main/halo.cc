@@ -119,7 +119,8 @@ int Run(int argc, char** argv) {
   app.footer("example: halo journal verify --data-dir ./halo-data");
   app.fallthrough();
   std::string output = "text";
-  Declare(app, {"--output", &output, "text (default) or json", {.choices = {"text", "json"}}});
+  Declare(app,
+          {"-o,--output", &output, "text (default) or json", {.choices = {"text", "json", "csv"}}});
   for (const cli::Command& heading : headings.commands) {
     for (const cli::Command& command : heading.commands) {
       Declare(app, command, chosen)->group(heading.name);
@@ -135,10 +136,14 @@ int Run(int argc, char** argv) {
     std::cerr << "error: " << error.what() << "\n";
     return 2;
   }
+  if (output == "csv" && !chosen->prints_csv) {
+    std::cerr << "error: this command has no CSV output\n";
+    return 2;
+  }
+  const Format text = output == "csv" ? Format::kCsv : Format::kText;
   // An operator reads what was asked for, and what went wrong.
   engine::SetLogLevel(engine::Severity::kWarning);
-  const absl::Status status =
-      chosen->action(output == "json" ? Format::kJson : Format::kText, std::cout);
+  const absl::Status status = chosen->action(output == "json" ? Format::kJson : text, std::cout);
   std::cout.flush();
   if (status.ok()) {
     return 0;

@@ -1,0 +1,33 @@
+#include "api/cli/progress.h"
+
+#include <iostream>
+
+#include <unistd.h>
+
+#include "api/cli/client.h"
+
+namespace api::cli {
+
+Progress::Progress(std::string label, std::uint64_t total)
+    : label_(std::move(label)),
+      total_(total),
+      is_wanted_(isatty(STDERR_FILENO) == 1 && TrimmedVariable("NO_COLOR").empty()) {}
+
+void Progress::Show(std::uint64_t done) {
+  if (!is_wanted_ || (is_shown_ && !redraw_at_.HasPassed())) {
+    return;
+  }
+  std::cerr << "\r\x1b[K" << label_ << " " << done
+            << (total_ == 0 ? "" : " of " + std::to_string(total_)) << std::flush;
+  is_shown_ = true;
+  redraw_at_ = engine::Deadline::After(std::chrono::milliseconds(100));
+}
+
+void Progress::Clear() {
+  if (is_shown_) {
+    std::cerr << "\r\x1b[K" << std::flush;
+    is_shown_ = false;
+  }
+}
+
+}  // namespace api::cli
