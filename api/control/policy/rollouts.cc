@@ -1,7 +1,9 @@
 // Shows rollouts with the controller's state.
 
+#include "api/control/policy/completion_tasks.h"
 #include "api/control/policy/handlers.h"
 #include "api/http/problem.h"
+#include "api/policy/rollouts/moves.h"
 #include "api/policy/rollouts/state.h"
 #include "api/policy/views.h"
 #include "engine/base/status_macros.h"
@@ -15,6 +17,16 @@ absl::StatusOr<std::string> EncodedState(const PolicyCall& call, const std::stri
 }
 
 }  // namespace
+
+JsonArray TasksOnCompletion(const policy::Policy& policy, const std::string& rollout) {
+  auto last = rollouts::ReadRollout(policy, rollout);
+  if (!last.ok()) {
+    return {};
+  }
+  last->live = last->step_count() - 1;
+  const auto completion = PlanMove(*last, rollouts::Verb::kAdvance);
+  return completion.ok() ? JsonTexts(completion->manual) : JsonArray();
+}
 
 Response ListRollouts(const PolicyCall& call) {
   Response response;
@@ -35,6 +47,10 @@ Response ShowRollout(const PolicyCall& call) {
   Response response;
   JsonWriter json(response.body);
   WriteRollout(call.policy, *rollout, json, EncodedState(call, rollout->name));
+  // The object gets one more member before its closing brace.
+  response.body.insert(
+      response.body.size() - 1,
+      ",\"manualOnComplete\":" + CanonicalJson(TasksOnCompletion(call.policy, rollout->name)));
   return response;
 }
 

@@ -71,6 +71,7 @@ void WritePayload(const JsonValue& toggle, JsonWriter& json) {
 void WriteToggle(const policy::Toggle& toggle, const projections::Killed* kill, JsonWriter& json) {
   json.BeginObject();
   json.Key("name").String(toggle.name);
+  WriteIfSet("file", toggle.file, json);
   WriteIfSet("description", TextAt(toggle.json, "description"), json);
   json.Key("owner").String(TextAt(toggle.json, "owner"));
   WriteIfSet("expires", TextAt(toggle.json, "expires"), json);
@@ -127,18 +128,32 @@ Response HistoryFailure(const Request& request, const absl::Status& why) {
                                : StoreFailure(request, why);
 }
 
-void WritePreview(const PolicyCall& call, const policy::Toggle& toggle, std::string_view user,
-                  bool is_killed, JsonWriter& json) {
+struct PreviewSubject {
+  std::string_view user;
+  policy::Names groups;
+  std::string ring;
+};
+
+// Writes the member `subject`, and returns it.
+PreviewSubject WritePreviewSubject(const PolicyCall& call, std::string_view user,
+                                   JsonWriter& json) {
   const policy::Names groups = GroupsInQuery(call.request);
   const policy::Ring* assigned = policy::RingOf(call.policy, user, groups);
-  const std::string ring(
-      QueryValue(call.request, "ring").value_or(assigned == nullptr ? "" : assigned->name));
-  const auto decision = policy::DecideToggle(toggle, user, groups, ring, is_killed);
-  json.BeginObject().Key("subject").BeginObject();
+  const std::string_view own = assigned == nullptr ? std::string_view() : assigned->name;
+  const std::string ring(QueryValue(call.request, "ring").value_or(own));
+  json.Key("subject").BeginObject();
   json.Key("id").String(user);
   WriteTexts("groups", groups, json);
   WriteIfSet("ring", ring, json);
-  json.EndObject().Key("decision").BeginObject();
+  json.EndObject();
+  return {user, groups, ring};
+}
+
+void WritePreviewDecision(const policy::Toggle& toggle, const PreviewSubject& subject,
+                          bool is_killed, JsonWriter& json) {
+  const auto decision =
+      policy::DecideToggle(toggle, subject.user, subject.groups, subject.ring, is_killed);
+  json.BeginObject();
   json.Key("name").String(toggle.name);
   json.Key("on").Bool(decision.on);
   json.Key("rule").Int(decision.rule);
@@ -147,12 +162,23 @@ void WritePreview(const PolicyCall& call, const policy::Toggle& toggle, std::str
   }
   json.Key("why").String(decision.why);
   WriteTexts("trace", decision.trace, json);
-  json.EndObject().EndObject();
+  json.EndObject();
+}
+
+std::optional<Response> RefusalOfPreviewRing(const PolicyCall& call) {
+  if (const auto ring = QueryValue(call.request, "ring"); ring && !call.policy.FindRing(*ring)) {
+    return ControlError(422, "unknown ring " + std::string(*ring));
+  }
+  return std::nullopt;
 }
 
 }  // namespace
 
 Response ListToggles(bool has_kill_key, const PolicyCall& call) {
+  const auto user = QueryValue(call.request, "user");
+  if (auto refusal = user ? RefusalOfPreviewRing(call) : std::nullopt) {
+    return *std::move(refusal);
+  }
   const auto kills = call.view.Get<projections::KillList>();
   if (!kills.ok()) {
     return StoreFailure(call.request, kills.status());
@@ -165,6 +191,15 @@ Response ListToggles(bool has_kill_key, const PolicyCall& call) {
   }
   json.EndArray();
   json.Key("killEnabled").Bool(has_kill_key);
+  if (user) {
+    const auto subject = WritePreviewSubject(call, *user, json.Key("preview").BeginObject());
+    json.Key("decisions").BeginArray();
+    for (const policy::Toggle& toggle : call.policy.toggles) {
+      const bool is_killed = (*kills)->Find("toggle:" + toggle.name) != nullptr;
+      WritePreviewDecision(toggle, subject, is_killed, json);
+    }
+    json.EndArray().EndObject();
+  }
   json.EndObject();
   return response;
 }
@@ -174,8 +209,8 @@ Response ShowToggle(Store& store, const PolicyCall& call) {
   if (toggle == nullptr) {
     return ControlError(404, "toggle not found");
   }
-  if (const auto ring = QueryValue(call.request, "ring"); ring && !call.policy.FindRing(*ring)) {
-    return ControlError(422, "unknown ring " + std::string(*ring));
+  if (auto refusal = RefusalOfPreviewRing(call)) {
+    return *std::move(refusal);
   }
   const auto kills = call.view.Get<projections::KillList>();
   if (!kills.ok()) {
@@ -192,7 +227,9 @@ Response ShowToggle(Store& store, const PolicyCall& call) {
     return HistoryFailure(call.request, history);
   }
   if (const auto user = QueryValue(call.request, "user")) {
-    WritePreview(call, *toggle, *user, kill != nullptr, json.Key("preview"));
+    const auto subject = WritePreviewSubject(call, *user, json.Key("preview").BeginObject());
+    WritePreviewDecision(*toggle, subject, kill != nullptr, json.Key("decision"));
+    json.EndObject();
   }
   json.EndObject();
   return response;

@@ -123,6 +123,13 @@ paths:
     get:
       operationId: listToggles
       summary: List the toggles with their kill state
+      parameters:
+        - {name: user, in: query, description: Adds a preview., schema: {type: string}}
+        - {name: ring, in: query, description: Replaces the assigned ring., schema: {type: string}}
+        - name: groups
+          in: query
+          description: Commas separate names, unless the value has a `=`. It may be repeated.
+          schema: {type: string}
       responses:
         '200':
           description: With X-Policy-Stale, the answer is from the last good policy.
@@ -134,6 +141,7 @@ paths:
         '401': {$ref: '#/components/responses/Error'}
         '403': {$ref: '#/components/responses/Error'}
         '410': {$ref: '#/components/responses/Error'}
+        '422': {$ref: '#/components/responses/Error'}
         '500': {$ref: '#/components/responses/Error'}
         '503': {$ref: '#/components/responses/Error'}
   /api/v1/toggles/{name}:
@@ -174,6 +182,7 @@ components:
       properties:
         org: {type: string}
         gateway: {$ref: '#/components/schemas/PolicyGateway'}
+        agents: {type: object, description: The section `agents` of halos.yaml.}
         rings: {type: array, items: {$ref: '#/components/schemas/PolicyRing'}}
         profiles: {$ref: '#/components/schemas/Texts'}
         experiments: {type: array, items: {$ref: '#/components/schemas/Experiment'}}
@@ -420,6 +429,10 @@ components:
         rollout: {$ref: '#/components/schemas/Rollout'}
         timeline: {$ref: '#/components/schemas/Timeline'}
         state: {$ref: '#/components/schemas/RolloutState'}
+        manualOnComplete:
+          description: A person has these tasks when the rollout completes. The list leaves it out.
+          type: array
+          items: {type: string}
         stateError:
           type: string
           description: The stored state does not verify, so the controller leaves the rollout alone.
@@ -569,6 +582,13 @@ components:
       properties:
         toggles: {type: array, items: {$ref: '#/components/schemas/Toggle'}}
         killEnabled: {type: boolean}
+        preview:
+          type: object
+          additionalProperties: false
+          required: [subject, decisions]
+          properties:
+            subject: {$ref: '#/components/schemas/ToggleSubject'}
+            decisions: {type: array, items: {$ref: '#/components/schemas/ToggleDecision'}}
     ToggleDetail:
       type: object
       additionalProperties: false
@@ -583,6 +603,7 @@ components:
       required: [name, owner, stale, axis, default, rules, payload]
       properties:
         name: {type: string}
+        file: {type: string, description: It is relative to the policy directory.}
         description: {type: string}
         owner: {type: string}
         expires: {type: string}
