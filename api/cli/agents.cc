@@ -4,6 +4,7 @@
 
 #include "api/cli/local_policy.h"
 #include "api/cli/nouns.h"
+#include "api/cli/policy_source.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
 #include "api/common/text_file.h"
@@ -105,7 +106,12 @@ void PrintNewRevocation(const JsonValue& revocation, std::ostream& out) {
   PrintRevocations(JsonObject{{"revocations", JsonArray(1, revocation)}}, out);
 }
 
-absl::Status AgentsList(const PolicyFlags& flags, Format format, std::ostream& out) {
+absl::Status AgentsList(const SourceFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const bool is_remote, ReadsServer(flags));
+  if (is_remote) {
+    ASSIGN_OR_RETURN(const JsonValue answer, FetchNewerMember(flags.server, "policy", "agents"));
+    return PrintResult(MapAt(answer, "agents"), format, out, PrintAgents);
+  }
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
   return PrintResult(MapAt(loaded->root.json, "agents"), format, out, PrintAgents);
 }
@@ -231,9 +237,9 @@ void PrintRevocations(const JsonValue& result, std::ostream& out) {
 void AddAgentCommands(Command& halo) {
   Command& agents = halo.AddCommand("agents", "list agents, and make, check or revoke credentials",
                                     "halo agents revocations");
-  BindLocal(agents.AddCommand("list", "list the agents that the policy allows",
-                              "halo agents list --policy-dir ./policy"),
-            AgentsList);
+  BindEither(agents.AddCommand("list", "list the agents that the policy allows",
+                               "halo agents list --policy-dir ./policy"),
+             AgentsList);
   AddAgentsDelegate(agents);
   AddAgentsEgress(agents);
   Command& revoke =

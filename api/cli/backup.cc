@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/cli/nouns.h"
+#include "api/cli/progress.h"
 #include "api/cli/report.h"
 #include "engine/base/status_macros.h"
 #include "engine/file/file.h"
@@ -14,7 +15,10 @@ absl::Status Backup(const BackupFlags& flags, Format format, std::ostream& out) 
     return absl::InvalidArgumentError(
         "this command copies a data directory; back up Postgres with pg_dump or pg_basebackup");
   }
+  Progress progress("copying and verifying the store", 0);
+  progress.ShowLabel();
   ASSIGN_OR_RETURN(const auto tails, engine::file::Backup(flags.store.data_dir, flags.file));
+  progress.Clear();
   engine::Tx last{};
   for (const engine::StreamTail& tail : tails) {
     last = std::max(last, tail.tx);

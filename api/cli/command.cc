@@ -77,6 +77,16 @@ Option& AddPublicKeyFlag(Command& command, std::vector<std::string>& files) {
                      "a key that signs heads (PEM); repeat for old keys", {.one_at_a_time = true});
 }
 
+Option& AddSourceFlags(Command& command, SourceFlags& flags) {
+  command.Add("--policy-dir", &flags.directory,
+              "read this policy directory; the default is . if it has a halos.yaml",
+              {.is_given = &flags.has_directory});
+  Option& url = AddServerFlags(command, flags.server);
+  url.help = "ask this server; outside a policy directory, the default is HALO_SERVER or the login";
+  url.rules.excludes = {"--policy-dir"};
+  return url;
+}
+
 void AddUserFlags(Command& command, UserFlags& flags) {
   command.Add("--user", &flags.user, "the user's id", {.required = true});
   command.Add("--groups", &flags.groups, "the user's groups: a,b; a value with = is one group");

@@ -26,6 +26,7 @@ struct OptionRules {
   // These two name earlier options of the same command.
   const char* needs = nullptr;
   std::vector<std::string> excludes = {};
+  bool* is_given = nullptr;  // It is set if the option is there, even with its default.
 };
 
 struct Option {
@@ -113,7 +114,23 @@ Flags& BindDocument(Command& command, CommandFunction<Flags> function) {
   return flags;
 }
 
-struct UserFlags : PolicyFlags {
+// A command with these flags reads a policy directory or a server (policy_source.h).
+struct SourceFlags : PolicyFlags {
+  bool has_directory = false;
+  ServerFlags server;
+};
+// Adds --policy-dir and --server, which exclude each other. Returns the option of the URL.
+Option& AddSourceFlags(Command& command, SourceFlags& flags);
+
+// Binds a command whose flags derive from SourceFlags.
+template <class Flags>
+Flags& BindEither(Command& command, CommandFunction<Flags> function) {
+  Flags& flags = command.Bind(function);
+  AddSourceFlags(command, flags);
+  return flags;
+}
+
+struct UserFlags : SourceFlags {
   std::string user;
   std::vector<std::string> groups;  // The values of the flag; TypedGroups reads them.
 };

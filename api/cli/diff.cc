@@ -14,6 +14,7 @@
 
 #include "api/cli/commands.h"
 #include "api/cli/print.h"
+#include "api/cli/style.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli {
@@ -101,7 +102,9 @@ absl::StatusOr<std::optional<Difference>> FirstDifference(const Source& a, const
 }
 
 void PrintText(const std::vector<Compared>& streams, std::ostream& out) {
-  out << absl::StrFormat("%-24s %12s %12s  %s\n", "STREAM", "HEAD", "OTHER HEAD", "DIFFERS");
+  const std::string titles =
+      absl::StrFormat("%-24s %12s %12s  %s", "STREAM", "HEAD", "OTHER HEAD", "DIFFERS");
+  out << Toned(out, Tone::kTitle, titles) << "\n";
   for (const Compared& stream : streams) {
     const std::string differs =
         stream.difference.has_value()

@@ -6,8 +6,10 @@
 
 #include "api/cli/local_policy.h"
 #include "api/cli/nouns.h"
+#include "api/cli/policy_source.h"
 #include "api/cli/report.h"
 #include "api/cli/storage.h"
+#include "api/cli/style.h"
 #include "api/cli/terminal.h"
 #include "api/policy/evidence/evaluate.h"
 #include "api/policy/evidence/run.h"
@@ -21,8 +23,7 @@
 namespace api::cli {
 namespace {
 
-struct ExperimentFlags : PolicyFlags {
-  ServerFlags server;
+struct ExperimentFlags : SourceFlags {
   std::string name;
   std::string status;
   std::string verdicts_file;
@@ -142,17 +143,20 @@ void PrintVerdict(const JsonValue& row, std::ostream& out) {
   const std::string effect =
       absl::StrFormat("%+.4g (%g%% interval: %.4g to %.4g)", primary("effect"),
                       100 * primary("confidence"), primary("lower"), primary("upper"));
-  PrintTable(
-      {{"experiment", Cell(row, "experiment")},
-       {"verdict", Cell(row, "verdict")},
-       {"reason", Cell(row, "reason")},
-       {"source", Cell(row, "source")},
-       {"samples", absl::StrFormat("%s %s, %s %s", Cell(row, "control"), Cell(row, "nControl"),
-                                   Cell(row, "treatment"), Cell(row, "nTreatment"))},
-       {"effect", ValueAt(row, "primary").is_null() ? "" : effect},
-       {"rows", TextAt(row, "since").empty() ? "all" : "since " + Cell(row, "since")},
-       {"evaluated", Cell(row, "evaluatedAt")}},
-      out);
+  TableRows rows = {
+      {"experiment", Cell(row, "experiment")},
+      {"verdict", Cell(row, "verdict")},
+      {"reason", Cell(row, "reason")},
+      {"source", Cell(row, "source")},
+      {"samples", absl::StrFormat("%s %s, %s %s", Cell(row, "control"), Cell(row, "nControl"),
+                                  Cell(row, "treatment"), Cell(row, "nTreatment"))},
+      {"effect", ValueAt(row, "primary").is_null() ? "" : effect},
+      {"evaluated", Cell(row, "evaluatedAt")}};
+  // Released scripts do not expect this row.
+  if (IsTerminalStream(out)) {
+    rows.push_back({"rows", TextAt(row, "since").empty() ? "all" : "since " + Cell(row, "since")});
+  }
+  PrintTable(std::move(rows), out);
   if (const JsonArray& guardrails = ListAt(row, "guardrails"); !guardrails.empty()) {
     PrintGuardrailResults(guardrails, out << "\n");
   }
@@ -191,7 +195,8 @@ void PrintNewStatus(const JsonValue& result, std::ostream& out) {
 }
 
 absl::Status ExperimentList(const ExperimentFlags& flags, Format format, std::ostream& out) {
-  if (!flags.server.url.empty()) {
+  ASSIGN_OR_RETURN(const bool is_remote, ReadsServer(flags, !flags.verdicts_file.empty()));
+  if (is_remote) {
     ASSIGN_OR_RETURN(const JsonValue answer, CallServer(flags.server, "experiments"));
     return answer.is_array() ? PrintResult(answer, format, out, PrintVerdicts)
                              : absl::UnavailableError("the answer is not a list of experiments");
@@ -207,7 +212,8 @@ absl::Status ExperimentList(const ExperimentFlags& flags, Format format, std::os
 }
 
 absl::Status ExperimentShow(const ExperimentFlags& flags, Format format, std::ostream& out) {
-  if (!flags.server.url.empty()) {
+  ASSIGN_OR_RETURN(const bool is_remote, ReadsServer(flags, !flags.verdicts_file.empty()));
+  if (is_remote) {
     ASSIGN_OR_RETURN(const std::string name, PathSegment(flags.name));
     const auto answer = CallServer(flags.server, "experiments/" + name);
     return PrintResult(HavingMember("variants", answer), format, out, PrintExperiment);
@@ -264,9 +270,7 @@ absl::Status ExperimentPropose(const ExperimentFlags& flags, Format format, std:
 
 void AddVerdictSources(Command& command, ExperimentFlags& flags) {
   command.Add("--verdicts-file", &flags.verdicts_file, "a JSON file with verdicts to show");
-  Option& server = AddServerFlags(command, flags.server);
-  server.help = "ask this server instead; set HALO_TOKEN or HALO_SESSION to log in";
-  server.rules.excludes = {"--verdicts-file", "--policy-dir"};
+  AddSourceFlags(command, flags).rules.excludes.emplace_back("--verdicts-file");
 }
 
 }  // namespace
@@ -276,10 +280,12 @@ void AddExperimentCommands(Command& halo) {
                                  "halo exp list");
   Command& list =
       exp.AddCommand("list", "list the experiments", "halo exp list --policy-dir ./policy");
-  AddVerdictSources(list, BindLocal(list, ExperimentList));
+  AddVerdictSources(list, list.Bind(ExperimentList));
   Command& show = exp.AddCommand("show", "show variants, metrics, stopping rule and verdict",
                                  "halo exp show opus-canary");
-  AddVerdictSources(show, BindDocument(show, ExperimentShow));
+  auto& shown = show.Bind(ExperimentShow);
+  show.Add("NAME", &shown.name, "its name in the policy", {.required = true});
+  AddVerdictSources(show, shown);
   Command& analyze =
       exp.AddCommand("analyze", "evaluate the evidence once and print the verdict",
                      "halo exp analyze opus-canary --clickhouse-url http://localhost:8123");

@@ -4,6 +4,7 @@
 
 #include "api/cli/local_policy.h"
 #include "api/cli/nouns.h"
+#include "api/cli/policy_source.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
 #include "api/policy/findings.h"
@@ -21,8 +22,7 @@ struct IncidentFlags {
   std::string reason;
 };
 
-struct FreezeStatusFlags : PolicyFlags {
-  ServerFlags server;
+struct FreezeStatusFlags : SourceFlags {
   std::string ring;
   std::string at;
   std::string base_directory;
@@ -77,6 +77,14 @@ struct RingFreezes {
   JsonArray rows;
   std::string held;  // It explains the first ring that is frozen.
   bool knows_incident = false;
+
+  void Add(const std::string& ring, const governance::FreezeStatus& status) {
+    rows.push_back(
+        JsonObject{{"ring", ring}, {"status", status.ToJson()}, {"why", status.Explain()}});
+    if (held.empty() && status.is_frozen()) {
+      held = "ring " + ring + ": " + status.Explain();
+    }
+  }
 };
 
 absl::StatusOr<RingFreezes> FreezesOfRings(const FreezeStatusFlags& flags,
@@ -97,17 +105,53 @@ absl::StatusOr<RingFreezes> FreezesOfRings(const FreezeStatusFlags& flags,
   RingFreezes result{{}, "", !freezes.is_null()};
   for (const policy::Ring& ring : org.rings) {
     if (flags.ring.empty() || flags.ring == ring.name) {
-      const auto status =
-          governance::FreezeStatus::Of(section, policy::ChangeTarget::OfRings(org, {ring.name}),
-                                       *now, IncidentOfAnswer(freezes));
-      result.rows.push_back(
-          JsonObject{{"ring", ring.name}, {"status", status.ToJson()}, {"why", status.Explain()}});
-      if (result.held.empty() && status.is_frozen()) {
-        result.held = "ring " + ring.name + ": " + status.Explain();
-      }
+      const auto target = policy::ChangeTarget::OfRings(org, {ring.name});
+      result.Add(ring.name,
+                 governance::FreezeStatus::Of(section, target, *now, IncidentOfAnswer(freezes)));
     }
   }
   return result;
+}
+
+absl::StatusOr<RingFreezes> FreezesOnServer(const FreezeStatusFlags& flags) {
+  ASSIGN_OR_RETURN(const JsonValue freezes, FetchFreezes(flags.server));
+  if (freezes.is_null()) {
+    return absl::FailedPreconditionError(
+        "the server is too old to know freezes; upgrade it, or give --policy-dir DIR");
+  }
+  // Only the policy has the order of the rings.
+  ASSIGN_OR_RETURN(const JsonValue org, HavingMember("rings", CallServer(flags.server, "policy")));
+  RingFreezes result{{}, "", true};
+  for (const JsonValue& ring : ListAt(org, "rings")) {
+    const std::string name = TextAt(ring, "name");
+    const JsonValue* known = MapAt(freezes, "rings").if_contains(name);
+    if (known == nullptr) {
+      return absl::AbortedError("the server's policy has just changed; run the command again");
+    }
+    governance::FreezeStatus status{{}, engine::ParseTimestamp(TextAt(*known, "nextOpen"))};
+    for (const JsonValue& freeze : ListAt(*known, "active")) {
+      status.active.push_back({TextAt(freeze, "name"), TextAt(freeze, "reason"),
+                               TextAt(freeze, "by"),
+                               engine::ParseTimestamp(TextAt(freeze, "until"))});
+    }
+    if (flags.ring.empty() || flags.ring == name) {
+      result.Add(name, status);
+    }
+  }
+  if (!flags.ring.empty() && result.rows.empty()) {
+    return absl::NotFoundError("the policy has no ring " + flags.ring);
+  }
+  return result;
+}
+
+// With a directory, --server only adds the incident freeze to the directory's windows.
+absl::StatusOr<bool> ReadsFreezesOfServer(const FreezeStatusFlags& flags) {
+  if (!flags.has_directory && flags.at.empty() && flags.base_directory.empty()) {
+    return ReadsServer(flags);
+  }
+  SourceFlags files = flags;
+  files.server = {};
+  return ReadsServer(files, /*needs_files=*/true);
 }
 
 void PrintRingFreezes(const JsonValue& result, std::ostream& out) {
@@ -123,8 +167,13 @@ constexpr char kIncidentNotRead[] =
     "only the policy's windows were read, not the incident freeze\n";
 
 absl::Status FreezeShow(const FreezeStatusFlags& flags, Format format, std::ostream& out) {
-  ASSIGN_OR_RETURN(const auto org, LoadAccepted(flags.directory));
-  ASSIGN_OR_RETURN(const RingFreezes freezes, FreezesOfRings(flags, *org));
+  ASSIGN_OR_RETURN(const bool is_remote, ReadsFreezesOfServer(flags));
+  std::shared_ptr<const policy::Policy> org;
+  if (!is_remote) {
+    ASSIGN_OR_RETURN(org, LoadAccepted(flags.directory));
+  }
+  ASSIGN_OR_RETURN(const RingFreezes freezes,
+                   is_remote ? FreezesOnServer(flags) : FreezesOfRings(flags, *org));
   RETURN_IF_ERROR(PrintResult(freezes.rows, format, out, PrintRingFreezes));
   out << (freezes.knows_incident || format != Format::kText ? "" : kIncidentNotRead);
   return absl::OkStatus();
@@ -178,7 +227,11 @@ void PrintFreezeCheck(const JsonValue& result, std::ostream& out) {
 }
 
 absl::Status FreezeCheck(const FreezeStatusFlags& flags, Format format, std::ostream& out) {
-  ASSIGN_OR_RETURN(auto org, LoadAccepted(flags.directory));
+  ASSIGN_OR_RETURN(const bool is_remote, ReadsFreezesOfServer(flags));
+  std::shared_ptr<const policy::Policy> org;
+  if (!is_remote) {
+    ASSIGN_OR_RETURN(org, LoadAccepted(flags.directory));
+  }
   if (!flags.base_directory.empty()) {
     const auto head = org;
     // The change must not lift the freeze that holds it.
@@ -189,7 +242,8 @@ absl::Status FreezeCheck(const FreezeStatusFlags& flags, Format format, std::ost
                          PrintFreezeCheck);
     }
   }
-  ASSIGN_OR_RETURN(const RingFreezes freezes, FreezesOfRings(flags, *org));
+  ASSIGN_OR_RETURN(const RingFreezes freezes,
+                   is_remote ? FreezesOnServer(flags) : FreezesOfRings(flags, *org));
   if (!freezes.held.empty()) {
     return absl::FailedPreconditionError(Printable(freezes.held));
   }
@@ -285,14 +339,14 @@ void AddFreezeCommands(Command& halo) {
   const auto add_options = [](Command& command, FreezeStatusFlags& flags) {
     command.Add("--ring", &flags.ring, "only this ring");
     command.Add("--at", &flags.at, "a time in RFC 3339 instead of now; reads only the windows");
-    AddServerFlags(command, flags.server);
+    command.Find("--server").rules.excludes.clear();
   };
   Command& status = freeze.AddCommand("status", "show which rings are frozen, why and until when",
                                       "halo freeze status --at 2026-12-24T18:00:00Z");
-  add_options(status, BindLocal(status, FreezeShow));
+  add_options(status, BindEither(status, FreezeShow));
   Command& check = freeze.AddCommand("check", "fail while a ring is frozen, as a check in CI",
                                      "halo freeze check --base-dir ../main");
-  auto& flags = BindLocal(check, FreezeCheck);
+  auto& flags = BindEither(check, FreezeCheck);
   add_options(check, flags);
   check.Add("--base-dir", &flags.base_directory,
             "the policy before the change; its windows hold, and pauses and rollbacks pass");

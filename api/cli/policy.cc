@@ -8,6 +8,8 @@
 
 #include "api/cli/local_policy.h"
 #include "api/cli/nouns.h"
+#include "api/cli/policy_source.h"
+#include "api/cli/style.h"
 #include "api/cli/terminal.h"
 #include "api/common/typed_groups.h"
 #include "api/policy/load.h"
@@ -58,6 +60,10 @@ absl::StatusOr<CheckedPolicy> CheckDirectory(const std::string& directory) {
     std::ranges::move(policy::UnenforcedSections(**loaded), std::back_inserter(checked.issues));
     return checked;
   }
+  if (absl::IsNotFound(loaded.status()) && directory == ".") {
+    return absl::NotFoundError(engine::MessageOf(loaded.status()) +
+                               "; run this in a policy directory, or give --policy-dir DIR");
+  }
   if (!absl::IsInvalidArgument(loaded.status())) {
     return loaded.status();
   }
@@ -71,7 +77,8 @@ absl::StatusOr<CheckedPolicy> CheckDirectory(const std::string& directory) {
 
 void PrintIssues(const CheckedPolicy& checked, std::ostream& out) {
   for (const policy::Issue& issue : checked.issues) {
-    out << Printable(issue.ToString()) << "\n";
+    const Tone tone = issue.is_error ? Tone::kBad : Tone::kWaiting;
+    out << Toned(out, tone, Printable(issue.ToString())) << "\n";
   }
 }
 
@@ -117,16 +124,24 @@ absl::Status PolicyCompile(const PolicyFlags& flags, Format /*format*/, std::ost
   return out.good() ? absl::OkStatus() : absl::DataLossError("the snapshot could not be written");
 }
 
-absl::Status Whoami(const UserFlags& flags, Format format, std::ostream& out) {
+absl::StatusOr<JsonValue> AssignmentOfUser(const UserFlags& flags) {
   const std::string_view user = engine::Trim(flags.user);
   if (user.empty()) {
     return absl::InvalidArgumentError("--user must not be empty");
   }
+  ASSIGN_OR_RETURN(const bool is_remote, ReadsServer(flags));
+  if (is_remote) {
+    return HavingMember("assignments", CallServer(flags.server, "whoami?" + QueryOfUser(flags)));
+  }
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
   const policy::Names groups = TypedGroups(flags.groups);
-  const JsonValue answer = WrittenJson([&](JsonWriter& json) {
+  return WrittenJson([&](JsonWriter& json) {
     WriteAssignment(*loaded, user, groups, json, NearMisses(*loaded, user, groups));
   });
+}
+
+absl::Status Whoami(const UserFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const JsonValue answer, AssignmentOfUser(flags));
   if (format == Format::kJson) {
     PrintJsonLine(answer, out);
     return absl::OkStatus();
@@ -135,7 +150,9 @@ absl::Status Whoami(const UserFlags& flags, Format format, std::ostream& out) {
   for (const char* field : {"user", "ring", "profile", "release"}) {
     rows.push_back({field, TextAt(answer, field)});
   }
-  for (const std::string& group : groups) {
+  // Released scripts do not expect these rows.
+  for (const std::string& group :
+       IsTerminalStream(out) ? NamesAt(answer, "groups") : policy::Names()) {
     rows.push_back({"group", group});
   }
   for (const JsonValue& assignment : ListAt(answer, "assignments")) {
@@ -145,7 +162,7 @@ absl::Status Whoami(const UserFlags& flags, Format format, std::ostream& out) {
   }
   PrintTable(std::move(rows), out);
   for (const std::string& warning : NamesAt(answer, "warnings")) {
-    out << warning << "\n";
+    out << Printable(warning) << "\n";
   }
   return absl::OkStatus();
 }
@@ -184,7 +201,8 @@ absl::Status AsPolicyError(const absl::Status& status) {
 }
 
 void AddPolicyCommands(Command& halo) {
-  Command& policy = halo.AddCommand("policy", "a policy directory", "halo policy check ./policy");
+  Command& policy = halo.AddCommand("policy", "check or compile a policy directory",
+                                    "halo policy check ./policy");
   Command& check = policy.AddCommand("check", "list errors and warnings with file and line",
                                      "halo policy check ./policy");
   PolicyCheckFlags& check_flags = check.Bind(PolicyCheck);
@@ -197,7 +215,7 @@ void AddPolicyCommands(Command& halo) {
               "the policy directory (.)");
   Command& whoami = halo.AddCommand("whoami", "show a user's ring and variants",
                                     "halo whoami --policy-dir ./policy --user alice@example.com");
-  AddUserFlags(whoami, BindLocal(whoami, Whoami));
+  AddUserFlags(whoami, BindEither(whoami, Whoami));
 }
 
 }  // namespace api::cli

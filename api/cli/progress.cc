@@ -2,23 +2,27 @@
 
 #include <iostream>
 
-#include <unistd.h>
-
-#include "api/cli/client.h"
+#include "api/cli/style.h"
 
 namespace api::cli {
 
 Progress::Progress(std::string label, std::uint64_t total)
-    : label_(std::move(label)),
-      total_(total),
-      is_wanted_(isatty(STDERR_FILENO) == 1 && TrimmedVariable("NO_COLOR").empty()) {}
+    : label_(std::move(label)), total_(total), is_wanted_(IsStyledStream(std::cerr)) {}
 
 void Progress::Show(std::uint64_t done) {
-  if (!is_wanted_ || (is_shown_ && !redraw_at_.HasPassed())) {
-    return;
+  if (is_wanted_ && (!is_shown_ || redraw_at_.HasPassed())) {
+    Draw(" " + std::to_string(done) + (total_ == 0 ? "" : " of " + std::to_string(total_)));
   }
-  std::cerr << "\r\x1b[K" << label_ << " " << done
-            << (total_ == 0 ? "" : " of " + std::to_string(total_)) << std::flush;
+}
+
+void Progress::ShowLabel() {
+  if (is_wanted_) {
+    Draw(" ...");
+  }
+}
+
+void Progress::Draw(const std::string& count) {
+  std::cerr << "\r\x1b[K" + label_ + count << std::flush;
   is_shown_ = true;
   redraw_at_ = engine::Deadline::After(std::chrono::milliseconds(100));
 }

@@ -1,5 +1,5 @@
 // Progress shows how far long work has come, on one line of standard error. It prints nothing
-// unless that is a terminal. One thread.
+// unless that is a terminal that gets colour (style.h). One thread.
 
 #pragma once
 
@@ -18,10 +18,14 @@ class Progress {
 
   // Redraws the line, at most ten times a second.
   void Show(std::uint64_t done);
+  // Shows only the label, for work that cannot be counted.
+  void ShowLabel();
   // Removes the line until the next Show. Call it before other output.
   void Clear();
 
  private:
+  void Draw(const std::string& count);
+
   const std::string label_;
   const std::uint64_t total_;
   const bool is_wanted_;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <iostream>
 #include <map>
 #include <vector>
 
@@ -11,7 +10,9 @@
 #include "api/cli/commands.h"
 #include "api/cli/nouns.h"
 #include "api/cli/print.h"
+#include "api/cli/progress.h"
 #include "api/cli/state_json.h"
+#include "api/cli/style.h"
 #include "api/common/terminal_text.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
@@ -35,9 +36,6 @@ struct Folded {
   std::vector<StreamView> streams;
   std::map<engine::StreamId, std::string> states;  // As JSON, for --print.
 };
-
-// Progress goes to standard error, one line about every million rows.
-constexpr std::uint64_t kProgressRows = 1'000'000;
 
 absl::StatusOr<Tx> LastTxUntil(engine::Journal& journal, engine::Timestamp time) {
   engine::Follower audit(projections::AuditProjections());
@@ -68,14 +66,9 @@ absl::StatusOr<std::optional<Tx>> ParseUntil(engine::Journal& journal, const std
 
 absl::Status FoldInto(engine::Follower& follower, engine::Journal& journal, std::optional<Tx> until,
                       Folded& folded) {
-  std::uint64_t reported = 0;
-  const auto progress = [&](std::uint64_t rows) {
-    if (rows - reported >= kProgressRows) {
-      reported = rows;
-      std::cerr << "replaying: " << rows << " rows\n";
-    }
-  };
-  RETURN_IF_ERROR(follower.Replay(journal, until, Deadline::Infinite(), progress));
+  Progress progress("replaying records:", 0);
+  RETURN_IF_ERROR(follower.Replay(journal, until, Deadline::Infinite(),
+                                  [&progress](std::uint64_t rows) { progress.Show(rows); }));
   const engine::ViewPtr view = follower.view();
   for (const StreamView& stream : view->streams) {
     RETURN_IF_ERROR(stream.health);
@@ -155,7 +148,9 @@ absl::Status CompareWith(const ReplayFlags& flags, const Folded& folded, engine:
 
 void PrintReplayText(const Folded& folded, const engine::Catalogue& catalogue,
                      const ReplayFlags& flags, std::ostream& out) {
-  out << absl::StrFormat("%-24s %12s  %-16s  %s\n", "STREAM", "POSITION", "STATE DIGEST", "FOLD");
+  const std::string titles =
+      absl::StrFormat("%-24s %12s  %-16s  %s", "STREAM", "POSITION", "STATE DIGEST", "FOLD");
+  out << Toned(out, Tone::kTitle, titles) << "\n";
   for (const StreamView& stream : folded.streams) {
     out << absl::StrFormat("%-24s %12d  %-16s  %d\n", NameOf(catalogue, stream.stream),
                            Raw(stream.position), engine::ToHex(stream.image->StateDigest()),

@@ -1,5 +1,7 @@
 #include "api/cli/report.h"
 
+#include <algorithm>
+
 #include <absl/strings/str_format.h>
 
 #include "api/cli/terminal.h"
@@ -7,6 +9,17 @@
 #include "engine/base/status_macros.h"
 
 namespace api::cli {
+namespace {
+
+// People fill these members, so a time in one of them stays as it was typed.
+bool HoldsTypedText(std::string_view path) {
+  constexpr std::string_view kMembers[] = {"description",   "detail",  "displayName", "hostname",
+                                           "justification", "message", "name",        "note",
+                                           "reason",        "ticket"};
+  return std::ranges::count(kMembers, path.substr(path.rfind('.') + 1)) > 0;
+}
+
+}  // namespace
 
 absl::Status PrintResult(const absl::StatusOr<JsonValue>& result, Format format, std::ostream& out,
                          TextPrinter as_text) {
@@ -25,7 +38,7 @@ std::string Cell(const JsonValue& value, std::string_view path) {
     return absl::StrFormat("%.15g", NumberAt(field, ""));
   }
   std::string text = TextAt(field, "");
-  if (const auto time = engine::ParseTimestamp(text)) {
+  if (const auto time = engine::ParseTimestamp(text); time && !HoldsTypedText(path)) {
     return engine::FormatTimestamp({time->micros - time->micros % 1'000'000});
   }
   for (const JsonValue& item : ListAt(field, "")) {

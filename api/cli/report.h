@@ -21,7 +21,8 @@ absl::Status PrintResult(const absl::StatusOr<JsonValue>& result, Format format,
                          TextPrinter as_text);
 
 // Returns the field at `path` as one printable line. Times lose their fraction, and the items of a
-// list or mapping are joined with commas. An item of a list that has a comma is in quotes.
+// list or mapping are joined with commas. An item of a list that has a comma is in quotes. In a
+// table on a terminal, a time then becomes an age.
 std::string Cell(const JsonValue& value, std::string_view path);
 
 struct Column {

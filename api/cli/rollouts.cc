@@ -7,9 +7,11 @@
 #include "api/cli/local_policy.h"
 #include "api/cli/nouns.h"
 #include "api/cli/patch.h"
+#include "api/cli/policy_source.h"
 #include "api/cli/report.h"
 #include "api/cli/storage.h"
 #include "api/cli/terminal.h"
+#include "api/control/policy/completion_tasks.h"
 #include "api/policy/proposals/markdown.h"
 #include "api/policy/proposals/pull_request.h"
 #include "api/policy/rollouts/exposure.h"
@@ -26,10 +28,9 @@
 namespace api::cli {
 namespace {
 
-struct RolloutFlags : PolicyFlags {
+struct RolloutFlags : SourceFlags {
   std::string name;
   // `status` and `advance` read the controller's state and the metrics from these, if they are set.
-  ServerFlags server;
   std::string data_dir;
   evidence::ClickHouseOptions clickhouse;
 };
@@ -212,29 +213,51 @@ absl::StatusOr<JsonValue> StatusOnServer(const RolloutFlags& flags) {
   return result;
 }
 
-absl::Status RolloutList(const PolicyFlags& flags, Format format, std::ostream& out) {
-  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
+absl::Status RolloutList(const SourceFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const bool is_remote, ReadsServer(flags));
   JsonArray documents;
-  for (const policy::Document& rollout : loaded->rollouts) {
-    documents.push_back(rollout.json);
-    documents.back().as_object()["status"] = TextOr(rollout.json, "status", "draft");
+  const auto add = [&documents](const JsonValue& rollout) {
+    documents.push_back(MapAt(rollout, ""));
+    documents.back().as_object()["status"] = TextOr(rollout, "status", "draft");
+  };
+  if (is_remote) {
+    ASSIGN_OR_RETURN(const JsonValue views, CallServer(flags.server, "rollouts"));
+    if (!views.is_array()) {
+      return absl::DataLossError("the server's answer is not a list of rollouts");
+    }
+    for (const JsonValue& view : views.get_array()) {
+      add(ValueAt(view, "rollout"));
+    }
+  } else {
+    ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
+    for (const policy::Document& rollout : loaded->rollouts) {
+      add(rollout.json);
+    }
   }
   return PrintResult(documents, format, out, PrintRollouts);
 }
 
 absl::Status RolloutPlan(const RolloutFlags& flags, Format format, std::ostream& out) {
-  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
-  ASSIGN_OR_RETURN(auto rollout, rollouts::ReadRollout(*loaded, flags.name));
-  rollout.live = rollout.step_count() - 1;
-  const auto completion = PlanMove(rollout, rollouts::Verb::kAdvance);
-  const JsonObject result{
-      {"timeline", TimelineOf(rollout)},
-      {"manualOnComplete", completion.ok() ? JsonTexts(completion->manual) : JsonArray()}};
+  constexpr char kTasks[] = "manualOnComplete";
+  ASSIGN_OR_RETURN(const bool is_remote, ReadsServer(flags));
+  JsonObject result;
+  if (is_remote) {
+    ASSIGN_OR_RETURN(const std::string name, PathSegment(flags.name));
+    ASSIGN_OR_RETURN(const auto view, FetchNewerMember(flags.server, "rollouts/" + name, kTasks));
+    result["timeline"] = ValueAt(view, "timeline");
+    result[kTasks] = ValueAt(view, kTasks);
+  } else {
+    ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
+    ASSIGN_OR_RETURN(const auto rollout, rollouts::ReadRollout(*loaded, flags.name));
+    result["timeline"] = TimelineOf(rollout);
+    result[kTasks] = TasksOnCompletion(*loaded, flags.name);
+  }
   return PrintResult(result, format, out, PrintTimeline);
 }
 
 absl::Status RolloutStatus(const RolloutFlags& flags, Format format, std::ostream& out) {
-  if (!flags.server.url.empty()) {
+  ASSIGN_OR_RETURN(const bool is_remote, ReadsServer(flags, !flags.data_dir.empty()));
+  if (is_remote) {
     return PrintResult(StatusOnServer(flags), format, out, PrintRolloutStatus);
   }
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
@@ -483,9 +506,13 @@ MoveFlags& BindMove(Command& command) {
   return flags;
 }
 
+RolloutFlags& BindRolloutReader(Command& command, CommandFunction<RolloutFlags> function) {
+  auto& flags = BindEither(command, function);
+  command.Add("NAME", &flags.name, "its name in the policy", {.required = true});
+  return flags;
+}
+
 void AddGateSources(Command& command, RolloutFlags& flags) {
-  AddServerFlags(command, flags.server).help =
-      "the server with the controller's state; set HALO_TOKEN or HALO_SESSION";
   command.Add("--data-dir", &flags.data_dir, "a data directory with the controller's state",
               {.excludes = {"--server"}});
   AddClickHouseFlags(command, flags.clickhouse).rules.required = false;
@@ -500,10 +527,11 @@ void AddRolloutCommands(Command& halo) {
                               const char* more) -> Command& {
     return rollout.AddCommand(name, what, "halo rollout " + name + " " + more);
   };
-  BindLocal(add("list", "list the rollouts", "--policy-dir ./policy"), RolloutList);
-  BindDocument(add("plan", "show each step and its earliest start", "new-opus"), RolloutPlan);
+  BindEither(add("list", "list the rollouts", "--policy-dir ./policy"), RolloutList);
+  BindRolloutReader(add("plan", "show each step and its earliest start", "new-opus"), RolloutPlan);
   Command& status = add("status", "show the live step's gates and the history", "new-opus");
-  AddGateSources(status, BindDocument(status, RolloutStatus));
+  AddGateSources(status, BindRolloutReader(status, RolloutStatus));
+  status.Find("--server").rules.excludes.clear();  // Released scripts give both; the server wins.
   Command& simulate = add("simulate", "walk through the steps with assumed evidence",
                           "new-opus --breach-step canary-25");
   auto& flags = BindDocument(simulate, RolloutSimulate);
@@ -516,6 +544,8 @@ void AddRolloutCommands(Command& halo) {
                          "new-opus --reason 'errors are flat'");
   MoveFlags& advancing = BindMove(advance);
   advance.Add("--force", &advancing.force, "override a failed gate");
+  AddServerFlags(advance, advancing.server).help =
+      "the server with the controller's state, the freeze and the approvals";
   AddGateSources(advance, advancing);
   AddRolloutApprovals(rollout);
   Command& pause =

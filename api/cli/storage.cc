@@ -6,6 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/cli/progress.h"
 #include "api/common/text_file.h"
 #include "engine/base/status_macros.h"
 #include "engine/file/file.h"
@@ -62,7 +63,9 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStoreAt(const std::string& p
 absl::StatusOr<engine::ViewPtr> ViewOfDataDirectory(const std::string& dir) {
   ASSIGN_OR_RETURN(const auto store, OpenStore({dir, ""}));
   engine::Follower follower(projections::MainProjections());
-  RETURN_IF_ERROR(follower.Replay(store->journal(), std::nullopt, engine::Deadline::Infinite()));
+  Progress progress("replaying records:", 0);
+  RETURN_IF_ERROR(follower.Replay(store->journal(), std::nullopt, engine::Deadline::Infinite(),
+                                  [&progress](std::uint64_t rows) { progress.Show(rows); }));
   return follower.view();
 }
 

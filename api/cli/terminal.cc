@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/cli/style.h"
 #include "api/common/terminal_text.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
@@ -13,6 +14,31 @@ namespace {
 bool SeparatesWords(std::string_view character) {
   return (character >= "\t" && character <= "\r") || character == "\xC2\x85" ||
          character == "\u2028" || character == "\u2029";
+}
+
+bool IsRowOfTitles(const std::vector<std::string>& row) {
+  return std::ranges::all_of(row, [](const std::string& cell) {
+    return std::ranges::none_of(cell, [](char c) { return c >= 'a' && c <= 'z'; });
+  });
+}
+
+std::vector<std::vector<StyledCell>> CellsOfTable(const TableRows& rows, bool is_styled) {
+  const engine::Timestamp now = engine::SystemClock().Now();
+  const bool has_titles = !rows.empty() && IsRowOfTitles(rows[0]);
+  std::vector<std::vector<StyledCell>> table(rows.size());
+  for (std::size_t r = 0; r < rows.size(); ++r) {
+    const std::vector<std::string>& row = rows[r];
+    for (std::size_t i = 0; i < row.size(); ++i) {
+      if (!is_styled || (has_titles ? i >= rows[0].size() : row.size() != 2)) {
+        table[r].push_back({row[i]});
+      } else if ((has_titles ? r : i) == 0) {
+        table[r].push_back({row[i], Tone::kTitle});
+      } else {
+        table[r].push_back(StyleCell(has_titles ? rows[0][i] : row[0], row[i], now));
+      }
+    }
+  }
+  return table;
 }
 
 }  // namespace
@@ -51,19 +77,25 @@ void PrintJsonLine(const JsonValue& value, std::ostream& out) {
 }
 
 void PrintTable(TableRows rows, std::ostream& out) {
-  std::vector<std::size_t> widths;
   for (std::vector<std::string>& row : rows) {
-    widths.resize(std::max(widths.size(), row.size()));
-    for (std::size_t i = 0; i < row.size(); ++i) {
-      row[i] = row[i].empty() ? "-" : Printable(row[i]);
-      widths[i] = std::max(widths[i], engine::CountCharacters(row[i]));
+    for (std::string& cell : row) {
+      cell = cell.empty() ? "-" : Printable(cell);
     }
   }
-  for (const std::vector<std::string>& row : rows) {
-    for (std::size_t i = 0; i + 1 < row.size(); ++i) {
-      out << row[i] << std::string(widths[i] + 2 - engine::CountCharacters(row[i]), ' ');
+  const std::vector<std::vector<StyledCell>> table = CellsOfTable(rows, IsStyledStream(out));
+  std::vector<std::size_t> widths;
+  for (const std::vector<StyledCell>& row : table) {
+    widths.resize(std::max(widths.size(), row.size()));
+    for (std::size_t i = 0; i < row.size(); ++i) {
+      widths[i] = std::max(widths[i], engine::CountCharacters(row[i].text));
     }
-    out << row.back() << "\n";
+  }
+  for (const std::vector<StyledCell>& row : table) {
+    for (std::size_t i = 0; i < row.size(); ++i) {
+      const std::size_t gap = widths[i] + 2 - engine::CountCharacters(row[i].text);
+      out << Toned(out, row[i].tone, row[i].text)
+          << (i + 1 < row.size() ? std::string(gap, ' ') : "\n");
+    }
   }
 }
 

@@ -23,7 +23,9 @@ void PrintJsonLine(const JsonValue& value, std::ostream& out);
 
 using TableRows = std::vector<std::vector<std::string>>;
 
-// Prints aligned columns of printable text, with `-` for an empty cell.
+// Prints aligned columns of printable text, with `-` for an empty cell. A first row in capitals
+// has the titles; without one, each row of two cells begins with its title. A terminal gets bold
+// titles, ages and colour (style.h).
 void PrintTable(TableRows rows, std::ostream& out);
 
 }  // namespace api::cli

@@ -5,11 +5,16 @@
 
 #include "api/cli/local_policy.h"
 #include "api/cli/nouns.h"
+#include "api/cli/policy_source.h"
 #include "api/cli/report.h"
+#include "api/cli/style.h"
 #include "api/cli/terminal.h"
+#include "api/common/quoting.h"
 #include "api/common/typed_groups.h"
 #include "api/policy/assign.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/base/text.h"
 
 namespace api::cli {
@@ -30,20 +35,35 @@ struct ToggleProposeFlags {
   std::map<std::string, policy::Names> lists;
 };
 
-absl::StatusOr<JsonValue> SummarizeToggles(const std::string& directory, bool only_stale) {
-  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(directory));
+JsonObject SummaryOfToggle(const JsonValue& toggle, bool is_stale, const std::string& file) {
+  return {{"name", TextAt(toggle, "name")},
+          {"axis", TextAt(toggle, "axis")},
+          {"owner", TextAt(toggle, "owner")},
+          {"default", FlagAt(toggle, "default")},
+          {"rules", ListAt(toggle, "rules").size()},
+          {"expires", TextAt(toggle, "expires")},
+          {"stale", is_stale},
+          {"file", file}};
+}
+
+absl::StatusOr<JsonValue> SummarizeToggles(const SourceFlags& flags, bool only_stale) {
+  ASSIGN_OR_RETURN(const bool is_remote, ReadsServer(flags));
   JsonArray rows;
-  for (const policy::Toggle& toggle : loaded->toggles) {
-    const bool is_stale = toggle.IsStale(engine::SystemClock().Now());
+  const auto add = [&](const JsonValue& toggle, bool is_stale, const std::string& file) {
     if (is_stale || !only_stale) {
-      rows.push_back(JsonObject{{"name", toggle.name},
-                                {"axis", TextAt(toggle.json, "axis")},
-                                {"owner", TextAt(toggle.json, "owner")},
-                                {"default", toggle.is_on_by_default},
-                                {"rules", toggle.rules.size()},
-                                {"expires", TextAt(toggle.json, "expires")},
-                                {"stale", is_stale},
-                                {"file", toggle.file}});
+      rows.push_back(SummaryOfToggle(toggle, is_stale, file));
+    }
+  };
+  if (is_remote) {
+    ASSIGN_OR_RETURN(const JsonValue answer,
+                     HavingMember("toggles", CallServer(flags.server, "toggles")));
+    for (const JsonValue& toggle : ListAt(answer, "toggles")) {
+      add(toggle, FlagAt(toggle, "stale"), TextAt(toggle, "file"));
+    }
+  } else {
+    ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
+    for (const policy::Toggle& toggle : loaded->toggles) {
+      add(toggle.json, toggle.IsStale(engine::SystemClock().Now()), toggle.file);
     }
   }
   return JsonObject{{only_stale ? "stale" : "toggles", rows}};
@@ -73,10 +93,16 @@ void PrintToggleDecisions(const JsonValue& result, std::ostream& out) {
               out);
   out << (ListAt(result, "toggles").empty() ? "\nno toggles\n" : "\n");
   for (const JsonValue& toggle : ListAt(result, "toggles")) {
-    out << (FlagAt(toggle, "on") ? "on   " : "off  ") << Cell(toggle, "name") << "\n";
+    const Tone off = FlagAt(toggle, "killed") ? Tone::kBad : Tone::kPlain;
+    out << (FlagAt(toggle, "on") ? Toned(out, Tone::kGood, "on") + " " : Toned(out, off, "off"))
+        << "  " << Cell(toggle, "name") << "\n";
     policy::Names lines = NamesAt(toggle, "trace");
     if (NumberAt(toggle, "rule") < 0 && !FlagAt(toggle, "killed")) {
       lines.push_back(TextAt(toggle, "why"));
+    }
+    if (const JsonValue& kill = ValueAt(toggle, "kill"); kill.is_object()) {
+      lines.push_back("killed by " + Cell(kill, "by") + " at " + Cell(kill, "at") + ": " +
+                      TextOr(kill, "reason", "no reason was given"));
     }
     for (const std::string& line : lines) {
       out << "       " << Printable(line) << "\n";
@@ -84,14 +110,81 @@ void PrintToggleDecisions(const JsonValue& result, std::ostream& out) {
   }
 }
 
-absl::Status ToggleList(const PolicyFlags& flags, Format format, std::ostream& out) {
-  return PrintResult(SummarizeToggles(flags.directory, /*only_stale=*/false), format, out,
-                     PrintToggles);
+absl::Status ToggleList(const SourceFlags& flags, Format format, std::ostream& out) {
+  return PrintResult(SummarizeToggles(flags, /*only_stale=*/false), format, out, PrintToggles);
 }
 
-absl::Status ToggleStale(const PolicyFlags& flags, Format format, std::ostream& out) {
-  return PrintResult(SummarizeToggles(flags.directory, /*only_stale=*/true), format, out,
-                     PrintStaleToggles);
+absl::Status ToggleStale(const SourceFlags& flags, Format format, std::ostream& out) {
+  return PrintResult(SummarizeToggles(flags, /*only_stale=*/true), format, out, PrintStaleToggles);
+}
+
+struct ToggleEvaluation {
+  std::string ring;
+  std::vector<std::pair<std::string, policy::ToggleDecision>> decisions;
+  std::map<std::string, JsonValue> kills;  // A server gave these, by the name of the toggle.
+};
+
+absl::StatusOr<ToggleEvaluation> EvaluateTogglesOnServer(const ToggleEvalFlags& flags) {
+  const std::string path = "toggles?" + QueryOfUser(flags) + "&ring=" + PercentEncode(flags.ring);
+  ASSIGN_OR_RETURN(const JsonValue answer, FetchNewerMember(flags.server, path, "preview"));
+  ToggleEvaluation evaluation;
+  evaluation.ring = TextAt(answer, "preview.subject.ring");
+  for (const JsonValue& decided : ListAt(answer, "preview.decisions")) {
+    auto& [name, decision] = evaluation.decisions.emplace_back();
+    name = TextAt(decided, "name");
+    decision.on = FlagAt(decided, "on");
+    decision.rule = static_cast<int>(std::clamp(NumberAt(decided, "rule"), -1.0, 1e9));
+    decision.killed = FlagAt(decided, "killed");
+    decision.why = TextAt(decided, "why");
+    decision.trace = NamesAt(decided, "trace");
+  }
+  for (const JsonValue& toggle : ListAt(answer, "toggles")) {
+    if (const JsonValue& kill = ValueAt(toggle, "kill"); kill.is_object()) {
+      evaluation.kills[TextAt(toggle, "name")] = kill;
+    }
+  }
+  return evaluation;
+}
+
+absl::StatusOr<std::map<std::string, JsonValue>> FetchToggleKills(const ServerFlags& server) {
+  const auto list = HavingMember("killed", CallServer(server, "killswitch"));
+  if (!list.ok()) {
+    return absl::Status(list.status().code(),
+                        "cannot read the kills: " + engine::MessageOf(list.status()) +
+                            "; `--policy-dir .` reads only the files");
+  }
+  constexpr std::string_view kPrefix = "toggle:";
+  std::map<std::string, JsonValue> kills;
+  for (const JsonValue& entry : ListAt(*list, "killed")) {
+    if (const std::string name = TextAt(entry, "experiment"); name.starts_with(kPrefix)) {
+      JsonObject kill = MapAt(entry, "");
+      kill.erase("experiment");
+      kill.erase("killed");
+      kills[name.substr(kPrefix.size())] = std::move(kill);
+    }
+  }
+  return kills;
+}
+
+absl::StatusOr<ToggleEvaluation> EvaluateTogglesInFiles(const ToggleEvalFlags& flags) {
+  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
+  if (!flags.ring.empty() && loaded->FindRing(flags.ring) == nullptr) {
+    return absl::NotFoundError("the policy has no ring " + flags.ring);
+  }
+  const std::string_view user = engine::Trim(flags.user);
+  const policy::Names groups = TypedGroups(flags.groups);
+  const policy::Ring* own = policy::RingOf(*loaded, user, groups);
+  ToggleEvaluation evaluation;
+  evaluation.ring = flags.ring.empty() && own != nullptr ? own->name : flags.ring;
+  for (const policy::Toggle& toggle : loaded->toggles) {
+    evaluation.decisions.emplace_back(
+        toggle.name, policy::DecideToggle(toggle, user, groups, evaluation.ring, /*killed=*/false));
+  }
+  // No file knows of a kill, and `on` would be wrong for a toggle that the user's server killed.
+  if (!flags.has_directory && GUARD("cli.eval-asks-kills", HasServer(flags.server))) {
+    ASSIGN_OR_RETURN(evaluation.kills, FetchToggleKills(flags.server));
+  }
+  return evaluation;
 }
 
 absl::Status ToggleEval(const ToggleEvalFlags& flags, Format format, std::ostream& out) {
@@ -99,32 +192,34 @@ absl::Status ToggleEval(const ToggleEvalFlags& flags, Format format, std::ostrea
   if (user.empty()) {
     return absl::InvalidArgumentError("--user must not be empty");
   }
-  ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
-  if (!flags.ring.empty() && loaded->FindRing(flags.ring) == nullptr) {
-    return absl::NotFoundError("the policy has no ring " + flags.ring);
-  }
-  policy::NameSet killed;
-  for (const std::string& name : TrimmedEntries(flags.killed)) {
-    if (loaded->FindToggle(name) == nullptr) {
-      return absl::NotFoundError("the policy has no toggle " + name);
-    }
-    killed.insert(name);
-  }
-  const policy::Names groups = TypedGroups(flags.groups);
-  const policy::Ring* own = policy::RingOf(*loaded, user, groups);
-  const std::string& ring = flags.ring.empty() && own != nullptr ? own->name : flags.ring;
+  ASSIGN_OR_RETURN(const bool is_remote, ReadsServer(flags));
+  ASSIGN_OR_RETURN(ToggleEvaluation evaluation,
+                   is_remote ? EvaluateTogglesOnServer(flags) : EvaluateTogglesInFiles(flags));
+  const policy::Names assumed = TrimmedEntries(flags.killed);
+  policy::NameSet unknown(assumed.begin(), assumed.end());
+  const std::string why_killed = policy::DecideToggle({}, user, {}, "", /*killed=*/true).why;
   JsonArray toggles;
-  for (const policy::Toggle& toggle : loaded->toggles) {
-    const auto decision =
-        policy::DecideToggle(toggle, user, groups, ring, killed.contains(toggle.name));
-    toggles.push_back(JsonObject{{"name", toggle.name},
-                                 {"on", decision.on},
-                                 {"rule", decision.rule},
-                                 {"killed", decision.killed},
-                                 {"why", decision.why},
-                                 {"trace", JsonTexts(decision.trace)}});
+  for (auto& [name, decision] : evaluation.decisions) {
+    const auto kill = evaluation.kills.find(name);
+    const bool is_assumed = unknown.erase(name) > 0;
+    if ((is_assumed || kill != evaluation.kills.end()) && !decision.killed) {
+      decision.on = false;
+      decision.killed = true;
+      decision.why = decision.trace.emplace_back(why_killed);
+    }
+    JsonObject row{{"name", name},          {"on", decision.on},
+                   {"rule", decision.rule}, {"killed", decision.killed},
+                   {"why", decision.why},   {"trace", JsonTexts(decision.trace)}};
+    if (kill != evaluation.kills.end()) {
+      row["kill"] = kill->second;
+    }
+    toggles.push_back(std::move(row));
   }
-  const JsonObject subject{{"id", user}, {"groups", JsonTexts(groups)}, {"ring", ring}};
+  if (!unknown.empty()) {
+    return absl::NotFoundError("the policy has no toggle " + *unknown.begin());
+  }
+  const JsonObject subject{
+      {"id", user}, {"groups", JsonTexts(TypedGroups(flags.groups))}, {"ring", evaluation.ring}};
   return PrintResult(JsonObject{{"subject", subject}, {"toggles", toggles}}, format, out,
                      PrintToggleDecisions);
 }
@@ -183,13 +278,14 @@ void AddTogglePropose(Command& toggle) {
 void AddToggleCommands(Command& halo) {
   Command& toggle =
       halo.AddCommand("toggle", "list, evaluate, change or kill toggles", "halo toggle list");
-  BindLocal(toggle.AddCommand("list", "list the toggles", "halo toggle list --policy-dir ./policy"),
-            ToggleList);
-  BindLocal(toggle.AddCommand("stale", "list the toggles that have expired", "halo toggle stale"),
-            ToggleStale);
+  BindEither(
+      toggle.AddCommand("list", "list the toggles", "halo toggle list --policy-dir ./policy"),
+      ToggleList);
+  BindEither(toggle.AddCommand("stale", "list the toggles that have expired", "halo toggle stale"),
+             ToggleStale);
   Command& eval = toggle.AddCommand("eval", "explain each toggle's state for a user",
                                     "halo toggle eval --user alice@example.com --groups eng");
-  auto& flags = BindLocal(eval, ToggleEval);
+  auto& flags = BindEither(eval, ToggleEval);
   AddUserFlags(eval, flags);
   eval.Add("--ring", &flags.ring, "another ring than the user's own");
   eval.Add("--killed", &flags.killed, "toggles that count as killed: x,y", {.delimiter = ','});

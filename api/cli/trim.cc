@@ -13,6 +13,7 @@
 
 #include "api/cli/commands.h"
 #include "api/cli/print.h"
+#include "api/cli/progress.h"
 #include "api/cli/storage.h"
 #include "api/common/durable_file.h"
 #include "engine/base/bytes.h"
@@ -91,6 +92,7 @@ absl::StatusOr<std::uint64_t> Export(engine::Journal& journal, const engine::Str
   ExportFile file(path);
   RETURN_IF_ERROR(file.Open());
   std::uint64_t count = 0;
+  Progress progress("exporting records:", 0);
   Position next = std::max(first, Position{1});
   while (next <= last) {
     ASSIGN_OR_RETURN(const std::vector<Record> rows,
@@ -108,6 +110,7 @@ absl::StatusOr<std::uint64_t> Export(engine::Journal& journal, const engine::Str
       ++count;
     }
     RETURN_IF_ERROR(file.Append(lines));
+    progress.Show(count);
     next = Next(rows.back().position);
   }
   RETURN_IF_ERROR(file.Finish());

@@ -1,13 +1,19 @@
 // halo: the operator's command line. The files of api/cli declare its commands.
 
 #include <exception>
+#include <filesystem>
 #include <iostream>
 #include <string>
 
 #include <CLI/CLI.hpp>
 
+#include "api/cli/completion.h"
 #include "api/cli/nouns.h"
+#include "api/cli/style.h"
 #include "api/cli/terminal.h"
+#include "api/cli/usage.h"
+#include "api/cli/yaml_output.h"
+#include "api/common/quoting.h"
 #include "api/common/text_file.h"
 #include "api/http_client/authorities.h"
 #include "api/main/controller_command.h"
@@ -19,6 +25,16 @@ namespace {
 
 namespace cli = api::cli;
 using cli::Format;
+
+constexpr char kIntroduction[] =
+    R"(Halo: set up a server, operate it, check a policy, inspect a store
+
+To begin:
+    halo init DIR        set up a server of your own
+    halo login URL       use a server that exists
+    halo doctor          check an installation
+    halo help COMMAND    show the flags and an example of a command
+)";
 
 template <class Value>
 CLI::Option* NewOption(CLI::App& app, const std::string& names, Value* target) {
@@ -56,6 +72,9 @@ void Declare(CLI::App& app, const cli::Option& given) {
   if (rules.hidden) {
     option->group("");
   }
+  if (rules.is_given != nullptr) {
+    option->each([is_given = rules.is_given](const std::string&) { *is_given = true; });
+  }
   if (!rules.choices.empty()) {
     option->check(CLI::IsMember(rules.choices));
   }
@@ -70,10 +89,17 @@ void Declare(CLI::App& app, const cli::Option& given) {
   }
 }
 
+// Puts the name that the program was called by into a text with examples.
+std::string Renamed(const std::string& text, const CLI::App& app) {
+  const CLI::App* parent = app.get_parent();
+  return parent == nullptr ? api::Substitute(text, {{"halo ", app.get_name() + " "}})
+                           : Renamed(text, *parent);
+}
+
 // Parents are parsed first, so `chosen` ends at the innermost command.
 CLI::App* Declare(CLI::App& parent, const cli::Command& command, const cli::Command*& chosen) {
   CLI::App* app = parent.add_subcommand(command.name, command.what);
-  app->footer("--output json prints JSON.\nexample: " + command.example);
+  app->footer(Renamed("-o json and -o yaml print data.\nexample: " + command.example, parent));
   app->preparse_callback([&chosen, &command](std::size_t) { chosen = &command; });
   if (!command.alias.empty()) {
     app->alias(command.alias);
@@ -110,46 +136,118 @@ cli::Command Headings() {
   return all;
 }
 
-int Run(int argc, char** argv) {
-  const cli::Command headings = Headings();
-  const cli::Command* chosen = nullptr;
-  CLI::App app("halo: inspect a store, check a policy, operate a server", "halo");
-  app.set_version_flag("--version", std::string("halo ") + HALO_VERSION);
-  app.require_subcommand(1);
-  app.footer("example: halo journal verify --data-dir ./halo-data");
-  app.fallthrough();
-  std::string output = "text";
-  Declare(app,
-          {"-o,--output", &output, "text (default) or json", {.choices = {"text", "json", "csv"}}});
-  for (const cli::Command& heading : headings.commands) {
-    for (const cli::Command& command : heading.commands) {
-      Declare(app, command, chosen)->group(heading.name);
+// CLI11's own `help` would describe the command that was parsed.
+std::string HelpOf(CLI::App& root, const cli::TypedLine& line) {
+  CLI::App* app = &root;
+  for (const cli::Command* command : std::span(line.path()).subspan(1)) {
+    app = app->get_subcommand(command->name);
+  }
+  return app->get_formatter()->make_help(app, line.Name(), CLI::AppFormatMode::Normal);
+}
+
+// Adds the commands that are about the program itself.
+void AddProgramCommands(cli::Command& heading, CLI::App& app, const cli::Command& root) {
+  cli::Command& help = heading.AddCommand("help", "show the help of a command", "halo help kill");
+  const auto topic = std::make_shared<std::vector<std::string>>();
+  help.Add("COMMAND", topic.get(), "a command, and its subcommand");
+  help.action = [topic, &app, &root](Format, std::ostream&) {
+    const cli::TypedLine line(root, *topic);
+    if (!line.mistake().empty()) {
+      return absl::InvalidArgumentError(line.mistake());
     }
+    std::cout << HelpOf(app, line);
+    return absl::OkStatus();
+  };
+  cli::AddCompletionCommand(heading, app.get_name());
+  heading.AddCommand("version", "print the version", "halo version").action =
+      [](Format format, std::ostream& out) {
+        out << (format == Format::kJson ? "{\"version\":\"" HALO_VERSION "\"}\n"
+                                        : "halo " HALO_VERSION "\n");
+        return absl::OkStatus();
+      };
+}
+
+int Fail(const std::string& message) {
+  std::cerr << cli::Toned(std::cerr, cli::Tone::kBad, "error:") << " "
+            << cli::PrintableLines(message) << "\n";
+  return 1;
+}
+
+int FailOfUse(const std::string& message, const cli::TypedLine& line) {
+  Fail(message + "\nRun `" + line.Name() + " --help` for usage.");
+  return 2;
+}
+
+int FailOfParsing(const CLI::ParseError& error, CLI::App& app, const cli::TypedLine& line) {
+  if (!line.mistake().empty()) {
+    return FailOfUse(line.mistake(), line);
   }
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    // Help and version are no errors; everything else is wrong use.
-    if (error.get_exit_code() == 0) {
-      return app.exit(error);
-    }
-    std::cerr << "error: " << error.what() << "\n";
-    return 2;
+  if (line.command().action || error.get_name() != "RequiredError") {
+    return FailOfUse(error.what(), line);
   }
-  if (output == "csv" && !chosen->prints_csv) {
-    std::cerr << "error: this command has no CSV output\n";
-    return 2;
+  // A script that forgot the verb still fails, and gets no help among its data.
+  std::cerr << HelpOf(app, line);
+  return 2;
+}
+
+int RunChosen(const cli::Command& chosen, const std::string& output, const cli::TypedLine& line) {
+  if (output == "csv" && !chosen.prints_csv) {
+    return FailOfUse("this command has no CSV output", line);
   }
-  const Format text = output == "csv" ? Format::kCsv : Format::kText;
+  const Format format = output == "text"  ? Format::kText
+                        : output == "csv" ? Format::kCsv
+                                          : Format::kJson;
+  cli::YamlOutput converter(std::cout);
+  std::ostream yaml(&converter);
   // An operator reads what was asked for, and what went wrong.
   engine::SetLogLevel(engine::Severity::kWarning);
-  const absl::Status status = chosen->action(output == "json" ? Format::kJson : text, std::cout);
+  const absl::Status status = chosen.action(format, output == "yaml" ? yaml : std::cout);
   std::cout.flush();
   if (status.ok()) {
     return 0;
   }
-  std::cerr << "error: " << api::cli::PrintableLines(engine::MessageOf(status)) << "\n";
-  return absl::IsInvalidArgument(status) ? 2 : 1;
+  const std::string message = engine::MessageOf(status);
+  return absl::IsInvalidArgument(status) ? FailOfUse(message, line) : Fail(message);
+}
+
+int Run(int argc, char** argv) {
+  const std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
+  const std::string called = std::filesystem::path(argc > 0 ? argv[0] : "").filename();
+  cli::Command root;
+  root.name = api::IsWordWith(called, "-_.") ? called : "halo";
+  CLI::App app("", root.name);
+  app.description(Renamed(kIntroduction, app));
+  app.set_version_flag("--version", std::string("halo ") + HALO_VERSION);
+  app.require_subcommand(1);
+  app.footer(Renamed("example: halo journal verify --data-dir ./halo-data", app));
+  app.fallthrough();
+  std::string output = "text";
+  Declare(app, root.Add("-o,--output", &output, "the format (text); few commands have csv",
+                        {.choices = {"text", "json", "yaml", "csv"}}));
+  // CLI11 would take the sign of `-o=json` for a part of the value.
+  app.get_option("-o")->transform(
+      [](const std::string& value) { return value.substr(value.starts_with('=') ? 1 : 0); });
+  cli::Command headings = Headings();
+  AddProgramCommands(headings.AddCommand("Shell", "", ""), app, root);
+  const cli::Command* chosen = nullptr;
+  for (cli::Command& heading : headings.commands) {
+    for (const cli::Command& command : heading.commands) {
+      Declare(app, command, chosen)->group(heading.name);
+    }
+    root.commands.splice(root.commands.end(), heading.commands);
+  }
+  if (!words.empty() && words[0] == cli::kCompleteWord) {
+    cli::PrintCompletions(root, std::span(words).subspan(1), std::cout);
+    return 0;
+  }
+  const cli::TypedLine line(root, words);
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    // Help and version are no errors; everything else is wrong use.
+    return error.get_exit_code() == 0 ? app.exit(error) : FailOfParsing(error, app, line);
+  }
+  return RunChosen(*chosen, output, line);
 }
 
 }  // namespace
@@ -159,7 +257,6 @@ int main(int argc, char** argv) {
     api::TrustAuthoritiesOf(getenv);
     return Run(argc, argv);
   } catch (const std::exception& error) {
-    std::cerr << "error: " << error.what() << "\n";
-    return 1;
+    return Fail(error.what());
   }
 }

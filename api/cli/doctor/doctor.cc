@@ -8,6 +8,7 @@
 #include "api/cli/doctor/checks.h"
 #include "api/cli/forge_flags.h"
 #include "api/cli/report.h"
+#include "api/cli/style.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "engine/base/logging.h"
@@ -102,8 +103,9 @@ JsonArray WorstFirst(const Findings& findings) {
 
 void PrintFindings(const JsonValue& result, std::ostream& out) {
   for (const JsonValue& finding : ListAt(result, "findings")) {
-    out << absl::StrFormat("%-5s %-13s %s\n", Cell(finding, "grade"), Cell(finding, "area"),
-                           Cell(finding, "what"));
+    const std::string grade = Cell(finding, "grade");
+    out << Toned(out, ToneOfState(grade), absl::StrFormat("%-5s", grade))
+        << absl::StrFormat(" %-13s %s\n", Cell(finding, "area"), Cell(finding, "what"));
     if (const std::string advice = Cell(finding, "advice"); !advice.empty()) {
       out << std::string(20, ' ') << advice << "\n";
     }

@@ -20,7 +20,7 @@ TEST_P(CommandTest, EveryCommandHasAnExampleOfItself) {
 
 TEST_P(CommandTest, WrongUsageExitsWithTwoAndNamesTheCause) {
   const std::pair<const char*, const char*> uses[] = {
-      {"exp", "subcommand"},
+      {"exp lsit", "did you mean `list`"},
       {"exp propose x --status done", "--status"},
       {"toggle eval --user ' '", "--user"},
       {"toggle kill x", "--reason"},
