@@ -9,7 +9,8 @@ configure_file(input: 'systemd/halo.service.in', output: 'halo.service',
   install_dir: 'lib/systemd/system')
 install_data('systemd/sysusers.conf', rename: 'halo.conf', install_dir: 'lib/sysusers.d')
 
-# Manual pages and completions are made from --help, so they list every flag.
+# Manual pages are made from --help, so they list every flag. So are the completions of the servers,
+# while `halo` prints its own.
 from_help = []
 foreach program : [halo_server, halo, halo_shadow]
   name = program.name()
@@ -17,10 +18,14 @@ foreach program : [halo_server, halo, halo_shadow]
     'man': [get_option('mandir') / 'man1', name + '.1'],
     'bash': [get_option('datadir') / 'bash-completion/completions', name],
     'zsh': [get_option('datadir') / 'zsh/site-functions', '_' + name],
+    'fish': [get_option('datadir') / 'fish/vendor_completions.d', name + '.fish'],
   }
+    command = [python, files('../tools/from_help.py'), format, program]
+    if name == 'halo' and format != 'man'
+      command = [program, 'completion', format]
+    endif
     from_help += custom_target(name + '-' + format, output: file[1], capture: true,
-      command: [python, files('../tools/from_help.py'), format, program],
-      install: true, install_dir: file[0])
+      command: command, install: true, install_dir: file[0])
   endforeach
 endforeach
 

@@ -1,6 +1,6 @@
 """Prints a manual page or a shell completion, made from a program's --help.
 
-usage: from_help.py man|bash|zsh PROGRAM
+usage: from_help.py man|bash|zsh|fish PROGRAM
 """
 
 import dataclasses
@@ -95,14 +95,15 @@ def read_commands(argv: list[str]) -> list[Command]:
     text = subprocess.check_output([*argv, "--help"], text=True)
     head, *blocks = (block.splitlines() for block in re.split(r"\n\n+", text.strip()))
     name = " ".join([os.path.basename(argv[0]), *argv[1:]])
-    command = Command(name, head[0], head[-1].removeprefix("Usage: "), [], [], [])
+    usage = next(line for line in text.splitlines() if line.startswith("Usage: "))
+    command = Command(name, head[0], usage.removeprefix("Usage: "), [], [], [])
     for block in blocks:
         if block[0] in ("Options:", "Positionals:"):
             command.options += read_entries(block[1:])
         elif re.fullmatch(r"[A-Z]\w+:", block[0]):  # "Subcommands:", or a group of them.
             command.subcommands += [entry.names[0] for entry in read_entries(block[1:])]
-        else:
-            command.notes += block
+        elif block != [usage]:
+            command.notes += [line.strip() for line in block]
     if not command.options:
         sys.exit(f"from_help: `{name} --help` lists no options; its layout has changed")
     return [command, *(c for word in command.subcommands for c in read_commands([*argv, word]))]
@@ -153,11 +154,29 @@ def completion(template: str, commands: list[Command]) -> str:
     return template.format(name=name, function=name.replace("-", "_"), offers=table)
 
 
+def fish_completion(commands: list[Command]) -> str:
+    """The servers have one level of subcommands."""
+    top, *others = commands
+    start = f"complete -c {top.name} -n"
+    lines = [f"{start} __fish_use_subcommand -f -a {shlex.quote(' '.join(top.subcommands))}"]
+    for command in [top, *others]:
+        place = ("__fish_use_subcommand" if command is top
+                 else f"'__fish_seen_subcommand_from {command.name.split()[-1]}'")
+        for option in command.options:
+            flags = " ".join(f"-l {name[2:]}" for name in option.names if name.startswith("--"))
+            values = " ".join(choices(option.value))
+            value = f" -x -a '{values}'" if values else " -r" * (option.value not in ("", "BOOL"))
+            lines += [f"{start} {place} {flags}{value}"] if flags else []
+    return "\n".join(lines)
+
+
 def main() -> None:
     kind, program = sys.argv[1:]
     commands = read_commands([os.path.abspath(program)])
-    shells = {"bash": BASH, "zsh": ZSH}
-    print(man_page(commands) if kind == "man" else completion(shells[kind], commands))
+    if kind in ("bash", "zsh"):
+        print(completion(BASH if kind == "bash" else ZSH, commands))
+    else:
+        print({"man": man_page, "fish": fish_completion}[kind](commands))
 
 
 if __name__ == "__main__":

@@ -50,7 +50,8 @@ class InstallTest(unittest.TestCase):
                                ("halo-server serve --data-dir ", "")]:
             words = line.split(" ")
             file = self.share / "bash-completion/completions" / words[0]
-            self.assertEqual(run("bash", "-c", script, file, *words).strip(), expected)
+            path = f"PATH={installed() / 'bin'}:/usr/bin:/bin"
+            self.assertEqual(run("env", path, "bash", "-c", script, file, *words).strip(), expected)
 
     def test_zsh_offers_the_values_of_a_flag(self):
         script = ('compadd() { shift; print "$@" }; words=(halo-server serve --log-level "");'
