@@ -181,7 +181,7 @@ absl::StatusOr<ToggleEvaluation> EvaluateTogglesInFiles(const ToggleEvalFlags& f
         toggle.name, policy::DecideToggle(toggle, user, groups, evaluation.ring, /*killed=*/false));
   }
   // No file knows of a kill, and `on` would be wrong for a toggle that the user's server killed.
-  if (!flags.has_directory && GUARD("cli.eval-asks-kills", HasServer(flags.server))) {
+  if (!flags.has_directory && GUARD_AGAINST("cli.eval-asks-kills", HasServer(flags.server))) {
     ASSIGN_OR_RETURN(evaluation.kills, FetchToggleKills(flags.server));
   }
   return evaluation;
