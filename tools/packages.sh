@@ -30,7 +30,7 @@ promtool_package() {
 }
 test_packages() {
   echo git pgbouncer nginx-light docker-registry libfaketime openssl sqlite3 rsyslog \
-    rsyslog-gnutls etcd-server wrk tzdata "$(promtool_package)"
+    rsyslog-gnutls etcd-server wrk tzdata python3-yaml zsh fish "$(promtool_package)"
 }
 patroni_packages() { echo patroni python3-etcd; }
 demo_packages() { echo docker-registry openssl; }

@@ -11,6 +11,7 @@
 #include "api/cli/commands.h"
 #include "api/cli/nouns.h"
 #include "api/cli/print.h"
+#include "api/cli/progress.h"
 #include "api/cli/signed_chain.h"
 #include "api/cli/storage.h"
 #include "engine/audit_chain.h"
@@ -154,6 +155,7 @@ struct VerifiedAudit {
 absl::StatusOr<VerifiedAudit> VerifyStoredAudit(const AuditVerifyFlags& flags, SignedChain& heads) {
   ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store));
   ChainVerifier chain(store->journal());
+  Progress progress("verifying entries:", 0);
   const auto take = [&](std::span<const Record> rows) -> absl::Status {
     for (const Record& row : rows) {
       RETURN_IF_ERROR(chain.Take(row));
@@ -162,6 +164,7 @@ absl::StatusOr<VerifiedAudit> VerifyStoredAudit(const AuditVerifyFlags& flags, S
         RETURN_IF_ERROR(heads.Take(entry));
       }
     }
+    progress.Show(chain.total());
     return absl::OkStatus();
   };
   const engine::ScanOptions options{.after = {{schemas::kAuditStream, {}, {}}}, .through = {}};
@@ -170,8 +173,12 @@ absl::StatusOr<VerifiedAudit> VerifyStoredAudit(const AuditVerifyFlags& flags, S
 }
 
 absl::StatusOr<VerifiedAudit> VerifyCopiedAudit(const AuditVerifyFlags& flags, SignedChain& chain) {
+  Progress progress("verifying entries:", 0);
   for (const std::string& path : flags.files) {
-    RETURN_IF_ERROR(ReadAuditCopy(path, std::bind_front(&SignedChain::Take, &chain)));
+    RETURN_IF_ERROR(ReadAuditCopy(path, [&](const ExportedEntry& entry) {
+      progress.Show(entry.seq);
+      return chain.Take(entry);
+    }));
   }
   if (chain.first() == 0) {
     return absl::DataLossError("the copy has no audit entries");

@@ -10,6 +10,8 @@
 #include "api/cli/commands.h"
 #include "api/cli/nouns.h"
 #include "api/cli/print.h"
+#include "api/cli/progress.h"
+#include "api/cli/style.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
 #include "engine/file/file.h"
@@ -189,7 +191,9 @@ absl::Status JournalStreams(const StreamsFlags& flags, Format format, std::ostre
   const engine::Catalogue& catalogue = store->journal().catalogue();
   ASSIGN_OR_RETURN(const auto tails, store->journal().Tails(Deadline::Infinite()));
   if (format == Format::kText) {
-    out << absl::StrFormat("%-24s %12s %12s %12s  %s\n", "STREAM", "HEAD", "TX", "FLOOR", "DIGEST");
+    const std::string titles =
+        absl::StrFormat("%-24s %12s %12s %12s  %s", "STREAM", "HEAD", "TX", "FLOOR", "DIGEST");
+    out << Toned(out, Tone::kTitle, titles) << "\n";
     for (const engine::StreamTail& tail : tails) {
       out << absl::StrFormat("%-24s %12d %12d %12d  %s\n", NameOf(catalogue, tail.stream),
                              Raw(tail.position), Raw(tail.tx), Raw(tail.floor.position),
@@ -214,7 +218,12 @@ absl::Status JournalVerify(const VerifyFlags& flags, Format format, std::ostream
   ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store));
   engine::Journal& journal = store->journal();
   Verifier verifier(journal.catalogue());
-  const auto take = [&](std::span<const Record> rows) { return verifier.Take(rows); };
+  Progress progress("verifying records:", 0);
+  std::uint64_t done = 0;
+  const auto take = [&](std::span<const Record> rows) {
+    progress.Show(done += rows.size());
+    return verifier.Take(rows);
+  };
   const engine::ScanOptions options{.after = FromTheStart(journal.catalogue()),
                                     .on_tails = [&](std::span<const engine::StreamTail> tails) {
                                       return verifier.TakeTails(tails);
@@ -225,6 +234,7 @@ absl::Status JournalVerify(const VerifyFlags& flags, Format format, std::ostream
   if (!flags.store.data_dir.empty()) {
     RETURN_IF_ERROR(engine::file::CheckPages(flags.store.data_dir));
   }
+  progress.Clear();
   PrintVerified(verifier, journal.catalogue(), format, out);
   return absl::OkStatus();
 }

@@ -11,6 +11,7 @@ cli_lib = static_library('cli',
   files('doctor/database.cc', 'doctor/doctor.cc', 'doctor/files.cc', 'doctor/issuers.cc',
         'doctor/registry.cc', 'doctor/rules.cc', 'doctor/server.cc', 'doctor/store.cc'),
   files('doctor/forge.cc', 'progress.cc'),
+  files('completion.cc', 'policy_source.cc', 'style.cc', 'usage.cc', 'yaml_output.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_needs])

@@ -13,6 +13,7 @@
 #include <absl/strings/str_format.h>
 #include <sys/resource.h>
 
+#include "api/common/nearest.h"
 #include "api/common/version.h"
 #include "api/http_client/authorities.h"
 #include "api/main/database_metrics.h"
@@ -303,6 +304,34 @@ int Run(const Flags& flags, const std::function<int(const Settings&)>& command) 
   return command(*settings);
 }
 
+// Names the first word that means nothing, with a suggestion, or else repeats the parser.
+std::string ExplainWrongUse(const CLI::App& command, const CLI::ParseError& error) {
+  const std::vector<std::string> left = command.remaining();
+  const bool is_flag = !left.empty() && left[0].starts_with("--");
+  if (left.empty() || (!is_flag && command.get_parent() != nullptr)) {
+    return error.what();
+  }
+  const std::string word = left[0].substr(0, left[0].find('='));
+  std::vector<std::string> known;
+  for (const CLI::Option* option : command.get_options()) {
+    known.push_back(option->get_name());
+  }
+  for (const CLI::App* inner : command.get_subcommands(nullptr)) {
+    known.push_back(inner->get_name());
+  }
+  return (is_flag ? "there is no flag `" : "there is no command `") + word + "`" +
+         DidYouMean(word, known);
+}
+
+void PrintWrongUse(const CLI::App& app, const CLI::ParseError& error) {
+  const std::vector<CLI::App*> chosen = app.get_subcommands();
+  const std::string help =
+      chosen.empty() ? "\n" + app.help()
+                     : "Run `halo-server " + chosen[0]->get_name() + " --help` for usage.\n";
+  std::fprintf(stderr, "error: %s\n%s",
+               ExplainWrongUse(chosen.empty() ? app : *chosen[0], error).c_str(), help.c_str());
+}
+
 int Main(int argc, char** argv) {
   Signals signals;
   CLI::App app("Halo: an event-sourced control-plane store and server", "halo-server");
@@ -328,12 +357,18 @@ int Main(int argc, char** argv) {
   const Flags export_flags(*exporter, kExportCommand);
   CLI::App* version = app.add_subcommand("version", "print the version");
   version->footer("example: halo-server version");
+  std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
+  if (!words.empty() && words[0] == "help") {
+    words.erase(words.begin());
+    words.emplace_back("--help");
+  }
+  std::ranges::reverse(words);  // CLI11 reads them from the end.
   try {
-    app.parse(argc, argv);
+    app.parse(words);
   } catch (const CLI::Success& success) {
     return app.exit(success);
   } catch (const CLI::ParseError& error) {
-    std::fprintf(stderr, "error: %s\n", error.what());
+    PrintWrongUse(app, error);
     if (importer->parsed() || exporter->parsed()) {
       std::fprintf(stderr, "%s\n", importer->parsed() ? kImportUsage : kExportUsage);
     }

@@ -1,15 +1,14 @@
 #include "api/main/variables.h"
 
 #include <algorithm>
-#include <cstddef>
 #include <filesystem>
-#include <numeric>
 #include <utility>
 #include <vector>
 
 #include <absl/strings/str_format.h>
 #include <unistd.h>
 
+#include "api/common/nearest.h"
 #include "engine/base/guard.h"
 
 namespace api {
@@ -57,22 +56,6 @@ bool IsAuditSecret(const std::string& name, const Environment& environment,
          ReadFile(path).value_or("").find('"' + name + '"') != std::string::npos;
 }
 
-// How many letters have to be put in, taken out or changed to get from one to the other.
-std::size_t Distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  std::iota(row.begin(), row.end(), std::size_t{0});
-  for (std::size_t i = 0; i < a.size(); ++i) {
-    std::size_t diagonal = row[0];
-    row[0] = i + 1;
-    for (std::size_t j = 0; j < b.size(); ++j) {
-      const std::size_t changed = diagonal + (a[i] == b[j] ? 0 : 1);
-      diagonal = row[j + 1];
-      row[j + 1] = std::min({row[j] + 1, row[j + 1] + 1, changed});
-    }
-  }
-  return row.back();
-}
-
 }  // namespace
 
 Environment ReadEnvironment() {
@@ -111,7 +94,7 @@ absl::Status CheckVariables(const Environment& environment, const Environment& f
     if (!GUARD("settings.variables", is_known || IsOfOthers(name, value)) &&
         !IsAuditSecret(name, environment, flags)) {
       const auto closest = std::ranges::min_element(
-          known, {}, [&](const std::string& other) { return Distance(name, other); });
+          known, {}, [&](const std::string& other) { return EditDistance(name, other); });
       return absl::FailedPreconditionError(
           absl::StrFormat("%s is not a setting; did you mean %s?", name, *closest));
     }

@@ -47,6 +47,7 @@ void WritePolicy(const policy::Policy& policy, engine::Timestamp now, JsonWriter
   if (policy.gateway) {
     json.Key("gateway").Value(policy.gateway->json);
   }
+  json.Key("agents").Value(MapAt(policy.root.json, "agents"));
   json.Key("rings").BeginArray();
   for (const policy::Ring& ring : policy.rings) {
     WriteRing(policy, ring, json);

@@ -213,7 +213,9 @@ steps:
             R"("percent":100,"ring":"ga","strategy":"progressive"}])");
   EXPECT_EQ(rollout.At("/timeline/minDuration"), "15d12h");
   EXPECT_EQ(rollout.At("/timeline/status"), "draft");
-  EXPECT_EQ(a().Get("/api/v1/rollouts").At("/0"), rollout.At(""));
+  const Answer list = a().Get("/api/v1/rollouts");
+  EXPECT_EQ(list.At("/0/rollout"), rollout.At("/rollout"));
+  EXPECT_EQ(list.At("/0/timeline"), rollout.At("/timeline"));
 }
 
 TEST_P(PolicyRoutesTest, RealPoliciesFitTheOpenApiDocument) {
