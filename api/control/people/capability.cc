@@ -67,6 +67,7 @@ const Sessions& PeopleCapability::Install(Host& host, const SharedParts& shared,
       host.Keep<PeopleGate>(*this, sessions, host.admission, shared.authorizer, policy));
   const LoginParts parts{host, shared, sessions};
   AddLoginRoutes(parts);
+  AddCliLoginRoutes(parts, !dev_user.empty());
   // These wait for the store. A slow identity provider must not delay them.
   auto& pool = host.Keep<Workers>(1, 256);
   AddOperatorLoginRoutes(parts, pool);

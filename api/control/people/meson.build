@@ -1,3 +1,3 @@
 # Logins and sessions.
-people_sources = files('capability.cc', 'claims.cc', 'cookie.cc', 'gate.cc', 'login.cc',
-  'logout.cc', 'operator_login.cc', 'page.cc', 'provider.cc', 'sessions.cc')
+people_sources = files('capability.cc', 'claims.cc', 'cli_login.cc', 'cookie.cc', 'gate.cc',
+  'login.cc', 'logout.cc', 'operator_login.cc', 'page.cc', 'provider.cc', 'sessions.cc')

@@ -19,10 +19,12 @@ void AddLoginRoutes(const LoginParts& parts);
 const char* MissingForLogin(const LoginParts& parts, const Call& call);
 // operator_login.cc: with an operator's token, or a link made with one.
 void AddOperatorLoginRoutes(const LoginParts& parts, Workers& pool);
+// cli_login.cc: hands a browser's session to `halo login`.
+void AddCliLoginRoutes(const LoginParts& parts, bool is_dev);
 // logout.cc
 void AddLogoutRoutes(const LoginParts& parts, Workers& pool);
 
-// login.cc has these for both kinds of login.
+// login.cc has these for all kinds of login.
 std::optional<Response> RefuseBlockedLogin(const LoginParts& parts, const Call& call);
 // Answers `error`, and logs it with the cause.
 Response RefuseLoginRequest(const Call& call, int status, std::string_view error,

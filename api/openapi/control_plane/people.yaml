@@ -103,6 +103,107 @@ paths:
         '403': {$ref: '#/components/responses/LoginError'}
         '429': {$ref: '#/components/responses/LoginError'}
         default: {$ref: '#/components/responses/LoginError'}
+  /auth/cli/start:
+    post:
+      operationId: startCliLogin
+      summary: Begin a login of the command line
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                host:
+                  description: The machine's name. It is left out unless it looks like one.
+                  type: string
+      responses:
+        '200':
+          description: A person must now confirm the code on the console's page `#/cli`.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/StartedCliLogin'}
+        '400': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '409': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /auth/cli/poll:
+    post:
+      operationId: pollCliLogin
+      summary: Ask whether a person has confirmed the login
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [secret]
+              properties:
+                secret: {type: string}
+      responses:
+        '200':
+          description: The answers `confirmed` and `denied` come once.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/CliLoginState'}
+        '400': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cli-logins/lookup:
+    post:
+      operationId: lookUpCliLogin
+      summary: Get who asks for a login with this code
+      security: [{session: []}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/CliLoginCode'}}}
+      responses:
+        '200':
+          description: The login still waits.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/CliLogin'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cli-logins/confirm:
+    post:
+      operationId: confirmCliLogin
+      summary: Hand this session to the command that has the code
+      security: [{session: []}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/CliLoginCode'}}}
+      responses:
+        '204':
+          description: The code is spent, and the command gets the session.
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cli-logins/deny:
+    post:
+      operationId: denyCliLogin
+      summary: Refuse the command that has the code
+      security: [{session: []}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/CliLoginCode'}}}
+      responses:
+        '204':
+          description: The code is spent.
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '429': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
   /auth/logout:
     post:
       operationId: logOut
@@ -159,3 +260,34 @@ components:
         path:
           description: The link, relative to the URL at which the client calls the server.
           type: string
+    StartedCliLogin:
+      type: object
+      required: [secret, code, expiresIn]
+      properties:
+        secret: {type: string}
+        code: {type: string, description: It looks like BCDF-GHJK.}
+        expiresIn: {type: integer, description: The seconds for which the code works.}
+        baseURL:
+          description: The console's URL, if a login at the identity provider must begin there.
+          type: string
+    CliLoginState:
+      type: object
+      required: [status]
+      properties:
+        status: {type: string, enum: [pending, confirmed, denied]}
+        session: {type: string, description: The value for the cookie halo_session.}
+        expiresIn: {type: integer, description: The seconds that the session has left.}
+    CliLoginCode:
+      type: object
+      required: [code]
+      properties:
+        code: {type: string, description: 'Case, blanks and dashes do not count.'}
+    CliLogin:
+      type: object
+      required: [host, address, sameAddress, startedAt, sessionEndsAt]
+      properties:
+        host: {type: string, description: The command gave this name itself.}
+        address: {type: string}
+        sameAddress: {type: boolean, description: Whether the caller has that address too.}
+        startedAt: {type: string, format: date-time}
+        sessionEndsAt: {type: string, format: date-time}
