@@ -121,11 +121,16 @@ absl::Status AgentsDelegate(const DelegateFlags& flags, Format format, std::ostr
     return absl::InvalidArgumentError("the agent's name must not be empty");
   }
   ASSIGN_OR_RETURN(const std::string credential, GivenCredential(flags.credential_file));
-  const std::string parent = credential.empty() ? TrimmedVariable("HALO_SESSION") : credential;
+  ASSIGN_OR_RETURN(const std::string parent,
+                   credential.empty() ? SessionOf(flags.server) : credential);
   if (parent.empty()) {
     return absl::FailedPreconditionError(
-        "give the parent in --credential-file, HALO_CREDENTIAL or HALO_SESSION; an operator's "
-        "token cannot delegate");
+        "give the parent in --credential-file, HALO_CREDENTIAL or HALO_SESSION, or run "
+        "`halo login`; an operator's token cannot delegate");
+  }
+  // The token endpoint would not tell the user to log in again.
+  if (credential.empty() && TrimmedVariable("HALO_SESSION").empty()) {
+    RETURN_IF_ERROR(CallWithSession(flags.server, "/api/v1/capabilities").status());
   }
   std::string scope;
   for (const std::string& model : flags.models) {
@@ -198,7 +203,7 @@ Flags& BindWithCredential(Command& command, CommandFunction<Flags> function) {
 
 void AddAgentsDelegate(Command& agents) {
   Command& command = agents.AddCommand(
-      "delegate", "print a credential for an agent, made from a credential or HALO_SESSION",
+      "delegate", "print a credential for an agent, made from a credential or your session",
       "halo agents delegate planner --harness codex --expires-in 300");
   auto& flags = BindWithCredential(command, AgentsDelegate);
   command.Add("AGENT,--actor", &flags.actor, "a name in agents.actors", {.required = true});

@@ -21,23 +21,71 @@ namespace {
 constexpr std::chrono::seconds kCallTime(15);
 constexpr std::chrono::seconds kPolicyWriterTime(150);
 
-absl::Status AddCredential(const std::string& token, TransferRequest& request) {
+std::string NamedServerUrl(const ServerFlags& server) {
+  return server.url.empty() ? TrimmedVariable("HALO_SERVER") : server.url;
+}
+
+bool HasCredentialVariable() {
+  return !(TrimmedVariable("HALO_TOKEN") + TrimmedVariable("HALO_SESSION")).empty();
+}
+
+std::string LogInAgain(const Context& context) {
+  return absl::StrFormat("run `halo login %s%s`", context.server,
+                         context.token.empty() ? "" : " --with-token");
+}
+
+absl::Status CheckNotExpired(const Context& context) {
+  if (GUARD_AGAINST("cli.login-expired", context.HasExpired())) {
+    return absl::FailedPreconditionError("your login has ended; " + LogInAgain(context));
+  }
+  return absl::OkStatus();
+}
+
+// A 401 with `Retry-After` means that the store is away.
+std::string AdviceForStored(const Context* stored, const TransferAnswer& answer) {
+  return stored != nullptr && answer.status == 401 && answer.wait == engine::Duration()
+             ? "; your login has ended, so " + LogInAgain(*stored)
+             : "";
+}
+
+void AddSecretHeader(const std::string& token, const std::string& session,
+                     TransferRequest& request) {
+  if (!token.empty()) {
+    request.headers.emplace_back("Authorization", "Bearer " + token);
+  } else if (!session.empty()) {
+    request.headers.emplace_back("Cookie", "halo_session=" + session);
+  }
+}
+
+// Adds `token`, HALO_SESSION or the stored credential. Returns the context in the last case.
+absl::StatusOr<const Context*> AddCredential(const ServerFlags& server, const std::string& token,
+                                             TransferRequest& request) {
   const std::string typed = token.empty() ? TrimmedVariable("HALO_SESSION") : token;
   const std::string secret = OnlyTokenIn(typed).value_or(typed);
-  if (secret.empty()) {
-    return absl::FailedPreconditionError(
-        "set HALO_TOKEN to an operator's token, or HALO_SESSION to a halo_session cookie");
-  }
   if (Printable(secret) != secret) {
     return absl::FailedPreconditionError(absl::StrFormat(
         "%s has a control character", token.empty() ? "HALO_SESSION" : "HALO_TOKEN"));
   }
-  request.headers.emplace_back(token.empty() ? "Cookie" : "Authorization",
-                               (token.empty() ? "halo_session=" : "Bearer ") + secret);
-  return absl::OkStatus();
+  if (!secret.empty()) {
+    AddSecretHeader(token.empty() ? "" : secret, secret, request);
+    return nullptr;
+  }
+  ASSIGN_OR_RETURN(const Context* stored, ContextOf(server));
+  if (stored == nullptr) {
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "set HALO_TOKEN to an operator's token, or HALO_SESSION to a halo_session cookie, or run "
+        "`halo login %s`",
+        NamedServerUrl(server)));
+  }
+  if (!stored->HasLogin()) {
+    return absl::FailedPreconditionError("you are logged out; " + LogInAgain(*stored));
+  }
+  RETURN_IF_ERROR(CheckNotExpired(*stored));
+  AddSecretHeader(stored->token, stored->session, request);
+  return stored;
 }
 
-absl::Status RefusalOf(int status, const JsonValue& body) {
+absl::Status RefusalOf(int status, const JsonValue& body, const std::string& advice) {
   std::string message = absl::StrFormat("the server answered %d", status);
   if (status / 100 == 3) {
     message += ": halo does not follow redirects";
@@ -54,23 +102,25 @@ absl::Status RefusalOf(int status, const JsonValue& body) {
   } else if (outcome == "unknown") {
     message += " (the change may be in force)";
   }
-  return absl::AbortedError(message);
+  return absl::AbortedError(message + advice);
 }
 
 absl::StatusOr<TransferRequest> RequestTo(const ServerFlags& server, const std::string& path,
                                           engine::Duration timeout) {
   ASSIGN_OR_RETURN(const std::string base, BaseUrl(server));
   return TransferRequest{.url = base + path,
-                         .ca_file = server.ca_file,
+                         .ca_file = CaFileOf(server),
                          .timeout = timeout,
                          .max_answer_bytes = std::size_t{256} << 20};
 }
 
-absl::StatusOr<JsonValue> TransferJson(const TransferRequest& request) {
+absl::StatusOr<JsonValue> TransferJson(const TransferRequest& request,
+                                       const Context* stored = nullptr) {
   ASSIGN_OR_RETURN(const TransferAnswer answer, Transfer(request, std::atomic<bool>(false)));
   JsonParse parsed = ParseJson(answer.body, JsonNumbers::kNearest, /*allow_nul=*/true);
   if (answer.status / 100 != 2) {
-    return RefusalOf(answer.status, parsed.value.value_or(nullptr));
+    return RefusalOf(answer.status, parsed.value.value_or(nullptr),
+                     AdviceForStored(stored, answer));
   }
   if (!parsed.ok() && answer.status != 204) {
     return absl::DataLossError("the server's answer is not JSON");
@@ -78,16 +128,20 @@ absl::StatusOr<JsonValue> TransferJson(const TransferRequest& request) {
   return std::move(parsed.value).value_or(nullptr);
 }
 
-absl::StatusOr<JsonValue> SendCall(const ServerFlags& server, const std::string& path,
-                                   const std::optional<std::string>& body, const std::string& token,
-                                   engine::Duration timeout) {
-  ASSIGN_OR_RETURN(TransferRequest request, RequestTo(server, path, timeout));
-  RETURN_IF_ERROR(AddCredential(token, request));
+void AddJsonBody(const std::optional<std::string>& body, TransferRequest& request) {
   if (body) {
     request.body = *body;
     request.headers.emplace_back("Content-Type", "application/json");
   }
-  return TransferJson(request);
+}
+
+absl::StatusOr<JsonValue> SendCall(const ServerFlags& server, const std::string& path,
+                                   const std::optional<std::string>& body, const std::string& token,
+                                   engine::Duration timeout) {
+  ASSIGN_OR_RETURN(TransferRequest request, RequestTo(server, path, timeout));
+  ASSIGN_OR_RETURN(const Context* stored, AddCredential(server, token, request));
+  AddJsonBody(body, request);
+  return TransferJson(request, stored);
 }
 
 }  // namespace
@@ -99,9 +153,14 @@ std::string TrimmedVariable(const char* name) {
 
 // Errors do not quote the URL, which may hold a password.
 absl::StatusOr<std::string> BaseUrl(const ServerFlags& server) {
-  const std::string url = server.url.empty() ? TrimmedVariable("HALO_SERVER") : server.url;
+  std::string url = NamedServerUrl(server);
   if (url.empty()) {
-    return absl::InvalidArgumentError("name the server with --server or HALO_SERVER");
+    ASSIGN_OR_RETURN(const Context* context, ContextOf(server));
+    if (context == nullptr) {
+      return absl::InvalidArgumentError(
+          "name the server with --server or HALO_SERVER, or run `halo login URL`");
+    }
+    url = context->server;
   }
   if (!GUARD("cli.secure-url", IsSecureUrl(url)) || url.find_first_of("?#") != std::string::npos) {
     return absl::FailedPreconditionError(
@@ -124,9 +183,11 @@ absl::StatusOr<JsonValue> CallPolicyWriter(const ServerFlags& server, const std:
 
 absl::StatusOr<JsonValue> CallWithSession(const ServerFlags& server, const std::string& path,
                                           const std::optional<std::string>& body) {
-  if (TrimmedVariable("HALO_SESSION").empty()) {
+  ASSIGN_OR_RETURN(const std::string session, SessionOf(server));
+  if (session.empty()) {
     return absl::FailedPreconditionError(
-        "set HALO_SESSION to a halo_session cookie; an operator's token is not a session");
+        "set HALO_SESSION to a halo_session cookie, or run `halo login`; an operator's token is "
+        "not a session");
   }
   return SendCall(server, path, body, /*token=*/"", kCallTime);
 }
@@ -147,12 +208,59 @@ absl::StatusOr<JsonValue> CallWithForm(const ServerFlags& server, const std::str
 absl::StatusOr<TransferRequest> AuthorizedRequest(const ServerFlags& server,
                                                   const std::string& path) {
   ASSIGN_OR_RETURN(TransferRequest request, RequestTo(server, path, kCallTime));
-  RETURN_IF_ERROR(AddCredential(TrimmedVariable("HALO_TOKEN"), request));
+  RETURN_IF_ERROR(AddCredential(server, TrimmedVariable("HALO_TOKEN"), request).status());
   return request;
 }
 
+std::string AdviceForRefusal(const ServerFlags& server, const TransferAnswer& answer) {
+  return AdviceForStored(HasCredentialVariable() ? nullptr : ContextOf(server).value_or(nullptr),
+                         answer);
+}
+
+absl::StatusOr<JsonValue> CallAs(const Context& context, const std::string& path,
+                                 const std::optional<std::string>& body) {
+  ASSIGN_OR_RETURN(TransferRequest request, RequestTo({context.server, ""}, path, kCallTime));
+  request.ca_file = context.ca_file;
+  AddSecretHeader(context.token, context.session, request);
+  AddJsonBody(body, request);
+  return TransferJson(request);
+}
+
 bool HasServer(const ServerFlags& server) {
-  return !server.url.empty() || !TrimmedVariable("HALO_SERVER").empty();
+  if (!NamedServerUrl(server).empty()) {
+    return true;
+  }
+  const absl::StatusOr<const Context*> context = ContextOf(server);
+  return !context.ok() || *context != nullptr;
+}
+
+bool HasCredential(const ServerFlags& server) {
+  const Context* context = ContextOf(server).value_or(nullptr);
+  return HasCredentialVariable() || (context != nullptr && context->HasLogin());
+}
+
+absl::StatusOr<const Context*> ContextOf(const ServerFlags& server) {
+  static const absl::StatusOr<Contexts> contexts = ReadContexts();
+  RETURN_IF_ERROR(contexts.status());
+  return contexts->Choose(TrimmedVariable("HALO_CONTEXT"), NamedServerUrl(server));
+}
+
+// A script that names its server and credential works whatever state the contexts are in.
+std::string CaFileOf(const ServerFlags& server) {
+  const Context* context = server.ca_file.empty() ? ContextOf(server).value_or(nullptr) : nullptr;
+  return context == nullptr ? server.ca_file : context->ca_file;
+}
+
+absl::StatusOr<std::string> SessionOf(const ServerFlags& server) {
+  if (std::string session = TrimmedVariable("HALO_SESSION"); !session.empty()) {
+    return session;
+  }
+  ASSIGN_OR_RETURN(const Context* context, ContextOf(server));
+  if (context == nullptr) {
+    return "";
+  }
+  RETURN_IF_ERROR(CheckNotExpired(*context));
+  return context->session;
 }
 
 std::string EncodeForm(std::initializer_list<std::pair<const char*, std::string_view>> fields) {

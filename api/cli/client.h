@@ -1,4 +1,7 @@
 // Calls the HTTP API for the commands that work on a running server. One thread; blocks.
+//
+// Flags and variables win over the contexts of `halo login`. Those are read once, so a command
+// stays with its server if another one changes the current context.
 
 #pragma once
 
@@ -10,18 +13,20 @@
 
 #include <absl/status/statusor.h>
 
+#include "api/cli/contexts.h"
 #include "api/common/json.h"
 #include "api/http_client/transfer.h"
 
 namespace api::cli {
 
 struct ServerFlags {
-  std::string url;  // Empty: HALO_SERVER.
+  std::string url;  // Empty: HALO_SERVER, or else the context's.
   std::string ca_file;
 };
 
-// Sends GET, or POST if there is a body, to `path` under /api/v1/ with the credential in HALO_TOKEN
-// or HALO_SESSION. Returns the answer, which is null for 204. Waits 15 s and follows no redirect.
+// Sends GET, or POST if there is a body, to `path` under /api/v1/ with the credential in
+// HALO_TOKEN, HALO_SESSION or the server's context. Returns the answer, which is null for 204.
+// Waits 15 s and follows no redirect.
 //
 // Fails before it sends anything if the credential is missing or would travel in the clear. Fails
 // with kUnavailable if there is no answer, and with kAborted and the server's text for a refusal.
@@ -32,7 +37,7 @@ absl::StatusOr<JsonValue> CallServer(const ServerFlags& server, const std::strin
 absl::StatusOr<JsonValue> CallPolicyWriter(const ServerFlags& server, const std::string& path,
                                            const JsonObject& body);
 
-// Works like CallServer, but ignores HALO_TOKEN, and `path` starts at the root.
+// Works like CallServer, but only with a session, and `path` starts at the root.
 absl::StatusOr<JsonValue> CallWithSession(const ServerFlags& server, const std::string& path,
                                           const std::optional<std::string>& body = {});
 
@@ -48,8 +53,26 @@ absl::StatusOr<JsonValue> CallWithForm(const ServerFlags& server, const std::str
 absl::StatusOr<TransferRequest> AuthorizedRequest(const ServerFlags& server,
                                                   const std::string& path);
 
-// Whether the user has named a server in any way.
+// Returns the end of the message for a refusal of an AuthorizedRequest. It tells the user to log in
+// again if the server no longer accepts a stored credential, and is empty otherwise.
+std::string AdviceForRefusal(const ServerFlags& server, const TransferAnswer& answer);
+
+// Works like CallWithSession, but uses nothing except `context`, which may have no login.
+absl::StatusOr<JsonValue> CallAs(const Context& context, const std::string& path,
+                                 const std::optional<std::string>& body = {});
+
+// Whether the user has named a server in any way. It is also true if the contexts cannot be read,
+// so that the call which follows says why.
 bool HasServer(const ServerFlags& server);
+// Whether a variable or the server's context has a credential.
+bool HasCredential(const ServerFlags& server);
+
+// Returns the context of the server that the user means, or null if that has none.
+absl::StatusOr<const Context*> ContextOf(const ServerFlags& server);
+// Returns --ca-file, or else that of the server's context.
+std::string CaFileOf(const ServerFlags& server);
+// Returns HALO_SESSION, or else the session of the server's context, or an empty text.
+absl::StatusOr<std::string> SessionOf(const ServerFlags& server);
 
 // Encodes a form or a query, without the fields that are empty.
 std::string EncodeForm(std::initializer_list<std::pair<const char*, std::string_view>> fields);

@@ -12,6 +12,7 @@ cli_lib = static_library('cli',
         'doctor/registry.cc', 'doctor/rules.cc', 'doctor/server.cc', 'doctor/store.cc'),
   files('doctor/forge.cc', 'progress.cc'),
   files('completion.cc', 'policy_source.cc', 'style.cc', 'usage.cc', 'yaml_output.cc'),
+  files('contexts.cc', 'login.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_needs])

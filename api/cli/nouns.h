@@ -16,6 +16,7 @@ void AddExperimentCommands(Command& halo);
 void AddFreezeCommands(Command& halo);
 void AddJournalCommands(Command& halo);
 void AddKillCommands(Command& halo);
+void AddLoginCommands(Command& halo);
 void AddPolicyCommands(Command& halo);
 void AddReplayCommand(Command& halo);
 void AddRequestCommands(Command& halo);

@@ -5,6 +5,7 @@
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace api::cli {
 namespace {
@@ -76,8 +77,13 @@ absl::Status RequestsCreate(const RequestFlags& flags, Format format, std::ostre
                         {"item", flags.item},
                         {"justification", flags.justification},
                         {"ticket", flags.ticket}};
-  return PrintResult(HavingMember("id", CallServer(flags.server, "requests", CanonicalJson(body))),
-                     format, out, PrintRequest);
+  const auto made = HavingMember("id", CallServer(flags.server, "requests", CanonicalJson(body)));
+  const std::string why = engine::MessageOf(made.status());
+  if (why.starts_with("the server answered 422: unknown item") ||
+      why.ends_with("not requestable")) {
+    return absl::AbortedError(why + "; `halo catalog` lists what you can request");
+  }
+  return PrintResult(made, format, out, PrintRequest);
 }
 
 absl::Status RequestsApprove(const RequestFlags& flags, Format format, std::ostream& out) {

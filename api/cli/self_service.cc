@@ -1,4 +1,4 @@
-// `halo me`, `catalog`, `launch`, `logout` and `console`.
+// `halo me`, `catalog`, `launch` and `console`.
 
 #include <iostream>
 
@@ -57,12 +57,6 @@ void PrintLaunch(const JsonValue& launch, std::ostream& out) {
   }
 }
 
-void PrintLogout(const JsonValue& result, std::ostream& out) {
-  out << (FlagAt(result, "wasAccepted")
-              ? "you are logged out everywhere\n"
-              : "the server did not accept this session, so your other sessions may still work\n");
-}
-
 void PrintConsoleLink(const JsonValue& result, std::ostream& out) {
   std::cerr << "this link works once, within an hour, on the server's own machine\n";
   out << Cell(result, "url") << "\n";
@@ -85,17 +79,6 @@ absl::Status CatalogList(const ServerFlags& flags, Format format, std::ostream& 
 absl::Status LauncherRun(const LaunchFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const std::string name, PathSegment(flags.name));
   return PrintResult(CallServer(flags.server, "launch/" + name, "{}"), format, out, PrintLaunch);
-}
-
-absl::Status SessionEnd(const ServerFlags& flags, Format format, std::ostream& out) {
-  // The server also answers 204 to a dead session, which ends no other.
-  const absl::Status accepted = CallWithSession(flags, "/api/v1/capabilities").status();
-  if (!absl::IsAborted(accepted)) {
-    RETURN_IF_ERROR(accepted);
-  }
-  RETURN_IF_ERROR(CallWithSession(flags, "/auth/logout", "{}").status());
-  return PrintResult(JsonObject{{"loggedOut", true}, {"wasAccepted", accepted.ok()}}, format, out,
-                     PrintLogout);
 }
 
 absl::Status ConsoleLink(const ServerFlags& flags, Format format, std::ostream& out) {
@@ -127,7 +110,6 @@ void AddSelfServiceCommands(Command& halo) {
   launch.Add("LAUNCHER", &BindRemote(launch, LauncherRun).name,
              "laptop, devcontainer, codespaces or coder", {.required = true});
   add("console", "print a one-time link that logs an operator in", ConsoleLink);
-  add("logout", "end all sessions of the user of HALO_SESSION", SessionEnd);
 }
 
 }  // namespace api::cli

@@ -1,7 +1,8 @@
 // Runs the console's tests with GoogleTest's flags and report. Each function that NAME_test.mjs
 // exports is the test `ConsoleName.FUNCTION`.
 //
-// usage: SERVER=halo-server PACKAGES=FOLDER node run.mjs [--gtest_filter=A:B] [--gtest_output=...]
+// usage: SERVER=halo-server HALO=halo PACKAGES=FOLDER node run.mjs [--gtest_filter=A:B]
+//        [--gtest_output=...]
 
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';

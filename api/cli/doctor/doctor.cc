@@ -140,10 +140,14 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
       (store.data_dir + flags.policy_dir + flags.portal_config + flags.audit_config +
        flags.repo_directory + flags.config.path)
           .empty()) {
-    if (std::error_code error; !std::filesystem::exists("halo-data", error)) {
-      return absl::InvalidArgumentError("name --server, --data-dir or --database-url-file");
+    if (std::error_code error; std::filesystem::exists("halo-data", error)) {
+      store.data_dir = "./halo-data";
+    } else if (HasServer({})) {
+      ASSIGN_OR_RETURN(flags.servers.emplace_back(), BaseUrl({}));
+    } else {
+      return absl::InvalidArgumentError(
+          "name --server, --data-dir or --database-url-file, or run `halo login URL`");
     }
-    store.data_dir = "./halo-data";
   }
   engine::SetLogLevel(engine::Severity::kError);  // The report has what the warnings would say.
   doctor::Findings findings;

@@ -122,7 +122,7 @@ void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& fin
   const std::string name = origin.host + ":" + origin.port;
   const auto get = [&](const char* path) {
     return Transfer({.url = url.substr(0, url.find_last_not_of('/') + 1) + path,
-                     .ca_file = flags.ca_file,
+                     .ca_file = CaFileOf({url, flags.ca_file}),
                      .max_answer_bytes = std::size_t{16} << 20,
                      .wants_certificate = true},
                     std::atomic<bool>(false));
@@ -143,7 +143,7 @@ void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& fin
   if (const auto metrics = get("/metrics"); metrics.ok() && metrics->status == 200) {
     JudgeMetrics(name, ParseSeries(metrics->body), findings);
   }
-  if (!(TrimmedVariable("HALO_TOKEN") + TrimmedVariable("HALO_SESSION")).empty()) {
+  if (HasCredential({url, flags.ca_file})) {
     CheckSinksOfServer({url, flags.ca_file}, findings);
   }
 }

@@ -158,6 +158,11 @@ const GROUPS = [
   ],
 ];
 
+/** The menu leaves these out. @type {Page[]} */
+const UNLISTED = [
+  { path: 'cli', title: 'Command line', key: '', list: () => import('../pages/cli_login.js') },
+];
+
 /** @param {Page} page */
 export const isOpen = (page) => may(page.needs) && (!page.needsPolicy || state.me.features.policy);
 
@@ -166,5 +171,6 @@ export const menu = () => GROUPS.map((pages) => pages.filter(isOpen)).filter((g)
 /** @param {Route} route */
 export function pageAt(route) {
   const path = route.page || (may('read') ? '' : 'kiosk');
-  return GROUPS.flat().find((page) => page.path === path || page.detailPath === path);
+  const pages = [...GROUPS.flat(), ...UNLISTED];
+  return pages.find((page) => page.path === path || page.detailPath === path);
 }

@@ -1,0 +1,1 @@
+cases += files('cli_login_test.cc', 'contexts_test.cc')
