@@ -125,4 +125,31 @@ absl::StatusOr<std::vector<BacklogRow>> ReadBacklogWithStates(engine::Journal& j
   return rows;
 }
 
+absl::StatusOr<engine::StreamCursor> CursorBefore(engine::Journal& journal, engine::StreamId stream,
+                                                  engine::Tx tx, engine::Deadline deadline) {
+  ASSIGN_OR_RETURN(const std::vector<engine::StreamTail> tails, journal.Tails(deadline));
+  const auto tail = std::ranges::find(tails, stream, &engine::StreamTail::stream);
+  engine::StreamCursor found{stream, {}, {}};
+  std::uint64_t low = std::max<std::uint64_t>(engine::Raw(tail->floor.position), 1);
+  std::uint64_t high = engine::Raw(tail->position);
+  while (low <= high) {
+    const engine::Position middle{low + (high - low) / 2};
+    ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
+                     journal.ReadStream(stream, middle, 1, deadline));
+    if (rows.empty() || rows.front().position != middle) {
+      return absl::OutOfRangeError("the stream was compacted meanwhile");
+    }
+    if (rows.front().tx < tx) {
+      found = {stream, middle, rows.front().digest};
+      low = engine::Raw(middle) + 1;
+    } else {
+      high = engine::Raw(middle) - 1;
+    }
+  }
+  if (found.position < tail->floor.position) {
+    return absl::OutOfRangeError("the history after the cursor was compacted");
+  }
+  return found;
+}
+
 }  // namespace api

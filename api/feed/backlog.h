@@ -4,17 +4,28 @@
 
 #pragma once
 
+#include <optional>
+#include <string>
 #include <vector>
 
 #include <absl/status/statusor.h>
 
+#include "api/dispatch/recent.h"
 #include "engine/journal.h"
 
 namespace api {
 
+struct FilterVerdict {
+  bool is_sent = false;
+  std::string members = {};  // The event gets these too. Each begins with its comma.
+};
+
 struct BacklogRow {
   engine::Record record;
   engine::Payload before;  // As RecentRecord::before, where it was asked for.
+  // Only filtered watches set these two. They also queue the records that are in memory.
+  RecentPtr recent = {};
+  std::optional<FilterVerdict> verdict = {};
 };
 
 // The records that follow after these cursors in their streams, oldest first: by transaction, in it
@@ -33,5 +44,10 @@ absl::StatusOr<std::vector<engine::Record>> ReadBacklog(engine::Journal& journal
 absl::StatusOr<std::vector<BacklogRow>> ReadBacklogWithStates(engine::Journal& journal,
                                                               const engine::Cursors& after,
                                                               engine::Deadline deadline);
+
+// Returns where a stream ended before transaction `tx`. Fails with kOutOfRange if compaction has
+// passed that point, and as the journal's calls do.
+absl::StatusOr<engine::StreamCursor> CursorBefore(engine::Journal& journal, engine::StreamId stream,
+                                                  engine::Tx tx, engine::Deadline deadline);
 
 }  // namespace api

@@ -8,19 +8,20 @@ namespace api {
 void FeedCapability::Install(Host& host) const {
   using std::bind_front, std::ref;
   Feed& feed = host.Keep<Feed>(host.store, host.workers, host.registry, options);
+  FilterThread& filters = host.Keep<FilterThread>(feed);
   // A server without kinds serves no resources, so all that it can show is for admins.
   const Access watchers = GUARD("watch.no-kinds", !host.registry.entities().empty())
                               ? Access::kResources
                               : Access::kAdmin;
   host.routes.Add({
       {Method::kGet, "/api/v1/watch", watchers,
-       Read{.show = bind_front(StartWatch, ref(feed), std::cref(host.admission)),
+       Read{.show = bind_front(StartWatch, ref(feed), ref(filters), std::cref(host.admission)),
             .check = bind_front(CheckWatch, ref(feed)),
             .is_stream = true},
-       KnownParameters{.single = {"cursor"}, .lists = {"streams"}}},
+       KnownParameters{.single = {"cursor", "kind", "search"}, .lists = {"streams"}}},
       {Method::kGet, "/api/v1/streams/{name}/records", Access::kAdmin,
        Read{bind_front(ListRecords, ref(host.store.journal()))},
-       KnownParameters{.single = {"from", "limit", "show_secrets"}}},
+       KnownParameters{.single = {"from", "limit", "show_secrets", "below_floor"}}},
   });
   host.metrics.emplace_back([&feed](Samples& samples) {
     const Feed::Counters& counters = feed.counters();

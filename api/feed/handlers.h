@@ -5,13 +5,14 @@
 #include "api/dispatch/admission.h"
 #include "api/dispatch/route.h"
 #include "api/feed/feed.h"
+#include "api/feed/watch_filter.h"
 
 namespace api {
 
 // watch.cc. REQUIRES of StartWatch: CheckWatch has passed.
 std::optional<Response> CheckWatch(Feed& feed, const Call& call);
-ReadAnswer StartWatch(Feed& feed, const Admission& admission, const Call& call,
-                      const LatestView& view);
+ReadAnswer StartWatch(Feed& feed, FilterThread& filters, const Admission& admission,
+                      const Call& call, const LatestView& view);
 // records.cc
 ReadAnswer ListRecords(engine::Journal& journal, const Call& call, const LatestView& view);
 

@@ -33,6 +33,7 @@ struct Query {
   std::uint64_t from = 0;  // 0: where the history begins.
   std::uint64_t limit = kDefaultLimit;
   schemas::SensitiveWords sensitive = {};
+  bool below_floor = false;  // The caller accepts the gaps that compaction has left.
 };
 
 // False: it is there and no number of that range.
@@ -69,6 +70,11 @@ std::variant<Response, Query> ParseQuery(const Request& request,
   } else if (show != "true") {
     return ControlError(400, "show_secrets must be true or false");
   }
+  const std::string_view below = QueryValue(request, "below_floor").value_or("false");
+  query.below_floor = below == "true";
+  if (!query.below_floor && below != "false") {
+    return ControlError(400, "below_floor must be true or false");
+  }
   return query;
 }
 
@@ -87,7 +93,7 @@ absl::StatusOr<Page> ReadPage(engine::Journal& journal, const Query& query,
   page.tail = *std::ranges::find(tails, query.stream.id, &engine::StreamTail::stream);
   const std::uint64_t floor = engine::Raw(page.tail.floor.position);
   const std::uint64_t from = query.from == 0 ? std::max<std::uint64_t>(floor, 1) : query.from;
-  if (!GUARD("records.floor", from >= floor)) {
+  if (!GUARD("records.floor", from >= floor || query.below_floor)) {
     return absl::OutOfRangeError("it was compacted");
   }
   ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,

@@ -17,6 +17,9 @@
 #include "api/feed/watch_stream.h"
 #include "api/http/problem.h"
 #include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "projections/search/parser.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -25,6 +28,8 @@ namespace {
 struct Wanted {
   std::vector<engine::StreamId> streams;  // Ascending, each once.
   std::optional<HistoryCursor> from;      // Empty: from now on.
+  // A search on conditions adds `statuses` to `streams`. `from` may lack that stream then.
+  std::optional<WatchSelection> selection = {};
 };
 
 // Streams that are open to whoever may read resources; the others are for operators.
@@ -82,12 +87,54 @@ std::optional<HistoryCursor> PartOf(const HistoryCursor& cursor,
   return part;
 }
 
+absl::StatusOr<std::optional<WatchSelection>> ParseSelection(
+    const projections::Registry& registry, const Call& call,
+    const std::vector<engine::StreamId>& streams) {
+  const auto kind = QueryValue(*call.request, "kind");
+  const auto search = QueryValue(*call.request, "search");
+  if (!kind && !search) {
+    return std::optional<WatchSelection>();
+  }
+  if (streams.front() != schemas::kResourcesStream ||
+      !std::ranges::all_of(streams, IsOfResources)) {
+    return absl::InvalidArgumentError(
+        "kind and search need streams=resources or streams=resources,statuses");
+  }
+  WatchSelection selection{.tenant = call.caller.tenant, .shows_statuses = streams.size() > 1};
+  if (kind) {
+    const projections::EntityDescriptor* found = registry.FindKind(*kind);
+    found = found != nullptr ? found : registry.FindPlural(*kind);
+    if (found == nullptr) {
+      std::string message = absl::StrFormat("there is no kind '%s'; the kinds are:", *kind);
+      for (const projections::EntityDescriptor& entity : registry.entities()) {
+        message += " " + entity.kind;
+      }
+      return absl::InvalidArgumentError(message);
+    }
+    selection.kind = found->kind;
+  }
+  if (search) {
+    ASSIGN_OR_RETURN(projections::search::Node node, projections::search::ParseSearch(*search));
+    selection.search = std::make_shared<const projections::search::Node>(std::move(node));
+  }
+  return std::optional(std::move(selection));
+}
+
 std::variant<Response, Wanted> ParseWatch(Feed& feed, const Call& call) {
   auto streams = ParseStreams(feed, call);
   if (auto* refusal = std::get_if<Response>(&streams)) {
     return std::move(*refusal);
   }
   Wanted wanted{.streams = std::get<std::vector<engine::StreamId>>(std::move(streams)), .from = {}};
+  auto selection = ParseSelection(feed.registry(), call, wanted.streams);
+  if (!selection.ok()) {
+    return ControlError(400, engine::MessageOf(selection.status()));
+  }
+  wanted.selection = *std::move(selection);
+  const std::vector<engine::StreamId> named = wanted.streams;
+  if (wanted.selection && wanted.selection->ReadsConditions()) {
+    wanted.streams = {schemas::kResourcesStream, schemas::kStatusesStream};
+  }
   // A client that connects again still has the first address: what it saw last counts.
   const std::vector<std::string_view> last = HeaderItems(*call.request, "Last-Event-ID");
   const auto token = last.empty() ? QueryValue(*call.request, "cursor") : last.front();
@@ -97,6 +144,9 @@ std::variant<Response, Wanted> ParseWatch(Feed& feed, const Call& call) {
       return ControlError(400, "the cursor is not a cursor of this store");
     }
     wanted.from = PartOf(*cursor, wanted.streams);
+    if (!wanted.from) {
+      wanted.from = PartOf(*cursor, named);
+    }
     if (!wanted.from) {
       return ControlError(400, "the cursor belongs to a watch of other streams");
     }
@@ -114,7 +164,8 @@ absl::Status HealthOf(const engine::View& view, const std::vector<engine::Stream
   return absl::OkStatus();
 }
 
-Audience AudienceOf(const Admission& admission, const Call& call, Lane& lane) {
+Audience AudienceOf(const Admission& admission, const Call& call, Lane& lane,
+                    std::shared_ptr<WatchFilter> filter) {
   const Caller& caller = call.caller;
   Audience audience{.is_admin = caller.is_admin, .until = caller.until};
   audience.has_session = call.gate != nullptr;
@@ -124,7 +175,8 @@ Audience AudienceOf(const Admission& admission, const Call& call, Lane& lane) {
       return admission.StillAdmits(call, ProvenView(view));
     };
   }
-  if (!caller.tenant.is_all()) {
+  audience.filter = std::move(filter);
+  if (audience.filter == nullptr && !caller.tenant.is_all()) {
     audience.sees = [tenant = caller.tenant, &lane](const engine::Record& record,
                                                     const engine::Payload& before) {
       return IsSeenBy(tenant, record, before, *lane.Last());
@@ -133,8 +185,7 @@ Audience AudienceOf(const Admission& admission, const Call& call, Lane& lane) {
   return audience;
 }
 
-Response Begin(Feed& feed, const Admission& admission, const Call& call,
-               const HistoryCursor& from) {
+Response Begin(Feed& feed, const Audience& audience, const Call& call, const HistoryCursor& from) {
   Feed::PlacePtr place = feed.TakeWatch();
   if (place == nullptr) {
     return StoreFailure(*call.request, absl::ResourceExhaustedError("too many watches"));
@@ -143,22 +194,32 @@ Response Begin(Feed& feed, const Admission& admission, const Call& call,
   response.content_type = "text/event-stream";
   response.With("X-Halo-Cursor", feed.store().cursors().Show(from));
   response.With("X-Accel-Buffering", "no");  // Proxies would wait for more.
-  response.source = std::make_shared<WatchStream>(feed, std::move(place), from,
-                                                  AudienceOf(admission, call, feed.store().main()));
+  response.source = std::make_shared<WatchStream>(feed, std::move(place), from, audience);
   return response;
 }
 
+// The ids of other watches of `resources` say nothing about `statuses`, but name a transaction.
+absl::Status CompleteCursor(engine::Journal& journal, Wanted& wanted, engine::Deadline deadline) {
+  HistoryCursor& from = *wanted.from;
+  if (from.streams.size() < wanted.streams.size()) {
+    ASSIGN_OR_RETURN(const engine::StreamCursor statuses,
+                     CursorBefore(journal, schemas::kStatusesStream, from.tx, deadline));
+    from.streams.push_back(statuses);
+  }
+  return CheckHistory(journal, from.streams, deadline);
+}
+
 // The journal says whether it still has what follows.
-Response Resume(Feed& feed, const Admission& admission, const Call& call,
-                const HistoryCursor& from) {
+Response Resume(Feed& feed, const Audience& audience, const Call& call, Wanted wanted) {
   const absl::Status status =
-      CheckHistory(feed.store().journal(), from.streams, call.request->deadline());
+      CompleteCursor(feed.store().journal(), wanted, call.request->deadline());
   if (absl::IsOutOfRange(status) || absl::IsFailedPrecondition(status)) {
     feed.counters().gone.fetch_add(1);
     return ControlError(
         410, "the history after the cursor is gone: read the current state, then watch again");
   }
-  return status.ok() ? Begin(feed, admission, call, from) : StoreFailure(*call.request, status);
+  return status.ok() ? Begin(feed, audience, call, *wanted.from)
+                     : StoreFailure(*call.request, status);
 }
 
 }  // namespace
@@ -169,20 +230,24 @@ std::optional<Response> CheckWatch(Feed& feed, const Call& call) {
   return refusal == nullptr ? std::nullopt : std::optional(*refusal);
 }
 
-ReadAnswer StartWatch(Feed& feed, const Admission& admission, const Call& call,
-                      const LatestView& view) {
+ReadAnswer StartWatch(Feed& feed, FilterThread& filters, const Admission& admission,
+                      const Call& call, const LatestView& view) {
   const auto wanted = std::get<Wanted>(ParseWatch(feed, call));
   if (const absl::Status health = HealthOf(*view.ptr(), wanted.streams); !health.ok()) {
     return StoreFailure(*call.request, health);
   }
+  const Audience audience = AudienceOf(
+      admission, call, feed.store().main(),
+      wanted.selection ? std::make_shared<WatchFilter>(filters, *wanted.selection) : nullptr);
   if (!wanted.from) {
-    return Begin(feed, admission, call, *PartOf(CursorOf(*view.ptr()), wanted.streams));
+    return Begin(feed, audience, call, *PartOf(CursorOf(*view.ptr()), wanted.streams));
   }
-  if (feed.store().recent().Agrees(wanted.from->streams).value_or(false)) {
-    return Begin(feed, admission, call, *wanted.from);
+  if (wanted.from->streams.size() == wanted.streams.size() &&
+      feed.store().recent().Agrees(wanted.from->streams).value_or(false)) {
+    return Begin(feed, audience, call, *wanted.from);
   }
-  return [&feed, &admission, call, from = *wanted.from](const auto& /*gone*/) {
-    return Resume(feed, admission, call, from);
+  return [&feed, audience, call, wanted](const auto& /*gone*/) {
+    return Resume(feed, audience, call, wanted);
   };
 }
 

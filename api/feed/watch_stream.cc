@@ -16,6 +16,8 @@ namespace {
 constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
 // Of records that are passed over, too.
 constexpr int kPieceRows = 1000;
+// A filter gets this much of the records in memory at once.
+constexpr std::size_t kGatherBytes = std::size_t{1} << 20;
 constexpr engine::Duration kReadTimeout = std::chrono::seconds(10);
 // After a read that brought nothing, or failed.
 constexpr engine::Duration kReadPause = std::chrono::seconds(1);
@@ -117,14 +119,17 @@ void WatchStream::Fill(engine::Duration now, std::string& out) {
       return wake_();  // Others have their turn meanwhile.
     }
     if (!backlog_.empty()) {
-      if (audience_.has_session && backlog_.front().record.tx > feed_.store().main().Last()->tx) {
+      const bool needs_verdict = audience_.filter != nullptr && !backlog_.front().verdict;
+      if ((audience_.has_session || needs_verdict) &&
+          backlog_.front().record.tx > feed_.store().main().Last()->tx) {
         return;  // The next view wakes the watch.
+      }
+      if (needs_verdict) {
+        return SiftLater();
       }
       const BacklogRow row = std::move(backlog_.front());
       backlog_.pop_front();
-      if (Advance(row.record, out) && Sees(row.record, row.before)) {
-        Show(row.record, nullptr, out);
-      }
+      Pass(row, out);
     } else if (!Follow(now, out)) {
       return;
     }
@@ -145,7 +150,10 @@ bool WatchStream::Follow(engine::Duration now, std::string& out) {
   switch (step.reach) {
     case Recent::Reach::kRecord:
       is_live_ = true;
-      if (Advance(step.record->record, out) && Sees(step.record->record, step.record->before)) {
+      if (audience_.filter != nullptr) {
+        Gather(step.record);
+      } else if (Advance(step.record->record, out) &&
+                 Sees(step.record->record, step.record->before)) {
         Show(step.record->record, step.record.get(), out);
       }
       return true;
@@ -188,17 +196,53 @@ void WatchStream::ReadBacklogLater(engine::Duration now) {
   const Work sort = GUARD("watch.apart", false) ? Work::kShort : Work::kLong;
   auto read = [self = shared_from_this(), place = std::move(place), is_scoped,
                after = cursor_.streams, wake = wake_]() mutable {
-    auto rows = ReadRows(self->feed_.store().journal(), after, is_scoped);
-    {
-      engine::MutexLock lock(self->mutex_);
-      self->read_ = std::move(rows);
-    }
+    self->HandBack(ReadRows(self->feed_.store().journal(), after, is_scoped));
     place.reset();
     wake();
   };
   is_reading_ = feed_.workers().Run(std::move(read), sort);
   if (is_reading_) {
     generation_ = generation;
+  }
+}
+
+// Queues `next` and the records in memory that follow it.
+void WatchStream::Gather(RecentPtr next) {
+  engine::Cursors at = cursor_.streams;
+  for (std::size_t bytes = 0; next != nullptr && bytes < kGatherBytes &&
+                              backlog_.size() < static_cast<std::size_t>(kPieceRows);) {
+    const engine::Record& record = next->record;
+    bytes += record.payload.size();
+    std::ranges::find(at, record.stream, &engine::StreamCursor::stream)->position = record.position;
+    backlog_.push_back({record, {}, next});
+    next = feed_.store().recent().Next(at).record;
+  }
+}
+
+// If the filter fails or cannot run, the rows are dropped and read again from the cursor.
+void WatchStream::SiftLater() {
+  Rows rows(std::make_move_iterator(backlog_.begin()), std::make_move_iterator(backlog_.end()));
+  backlog_.clear();
+  is_reading_ = audience_.filter->thread().Run(
+      [weak = weak_from_this(), rows = std::move(rows), from = cursor_.streams]() mutable {
+        if (const auto self = weak.lock()) {
+          const absl::Status status = self->audience_.filter->Sift(from, rows);
+          self->HandBack(status.ok() ? absl::StatusOr<Rows>(std::move(rows)) : status);
+          self->wake_();
+        }
+      });
+}
+
+void WatchStream::HandBack(absl::StatusOr<Rows> rows) {
+  engine::MutexLock lock(mutex_);
+  read_ = std::move(rows);
+}
+
+void WatchStream::Pass(const BacklogRow& row, std::string& out) {
+  if (Advance(row.record, out) &&
+      (row.verdict ? row.verdict->is_sent : Sees(row.record, row.before))) {
+    Show(row.record, row.recent.get(), out,
+         row.verdict ? row.verdict->members : std::string_view());
   }
 }
 
@@ -254,7 +298,8 @@ bool WatchStream::Sees(const engine::Record& record, const engine::Payload& befo
   return !audience_.sees || audience_.sees(record, before);
 }
 
-void WatchStream::Show(const engine::Record& record, const RecentRecord* shared, std::string& out) {
+void WatchStream::Show(const engine::Record& record, const RecentRecord* shared, std::string& out,
+                       std::string_view more_members) {
   AppendId(out);
   out += "data: {";
   if (audience_.is_admin) {
@@ -262,6 +307,7 @@ void WatchStream::Show(const engine::Record& record, const RecentRecord* shared,
   }
   const auto make = [this](const engine::Record& row) { return TextOf(row); };
   out += shared != nullptr ? shared->Text(make) : TextOf(record);
+  out += more_members;
   out += "}\n\n";
   feed_.counters().events.fetch_add(1, std::memory_order_relaxed);
 }

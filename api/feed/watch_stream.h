@@ -23,6 +23,7 @@
 #include "api/dispatch/recent.h"
 #include "api/feed/backlog.h"
 #include "api/feed/feed.h"
+#include "api/feed/watch_filter.h"
 #include "api/http/response.h"
 #include "engine/base/mutex.h"
 
@@ -40,6 +41,8 @@ struct Audience {
   std::function<bool(const engine::ViewPtr&)> is_admitted = {};
   // The journal can end the credential, so no record may be ahead of the view that checks it.
   bool has_session = false;
+  // If it is set, it alone decides which records are sent, and `sees` is empty.
+  std::shared_ptr<WatchFilter> filter = {};
 };
 
 // One thread (the transport's), but for what a worker hands back.
@@ -61,9 +64,14 @@ class WatchStream final : public BodySource, public std::enable_shared_from_this
   bool Follow(engine::Duration now, std::string& out);
   void TakeBacklog(engine::Duration now, std::string& out);
   void ReadBacklogLater(engine::Duration now);
+  void Gather(RecentPtr next);
+  void SiftLater();
+  void HandBack(absl::StatusOr<Rows> rows);
+  void Pass(const BacklogRow& row, std::string& out);
   bool Advance(const engine::Record& record, std::string& out);
   bool Sees(const engine::Record& record, const engine::Payload& before) const;
-  void Show(const engine::Record& record, const RecentRecord* shared, std::string& out);
+  void Show(const engine::Record& record, const RecentRecord* shared, std::string& out,
+            std::string_view more_members = {});
   std::string TextOf(const engine::Record& record) const;
   void AppendId(std::string& out);
   void Finish(std::string_view event, std::string_view reason, std::string& out);

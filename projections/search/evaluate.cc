@@ -82,8 +82,9 @@ Cell ReadMember(const JsonSlice& member, bool as_number, std::string& scratch) {
 
 class Row {
  public:
-  Row(const ResourceEntry& entry, const StatusesImage* statuses)
-      : entry_(entry), statuses_(statuses) {}
+  Row(const ResourceEntry& entry, const StatusesImage* statuses,
+      const StatusEntry* conditions = nullptr)
+      : entry_(entry), statuses_(statuses), conditions_(conditions) {}
 
   Truth Judge(const Test& test) { return TruthOfCell(test, Read(test.field, IsOfNumbers(test))); }
 
@@ -129,7 +130,7 @@ class Row {
   }
 
   Cell ReadCondition(const Field& field) const {
-    const StatusEntry* status = statuses_ == nullptr ? nullptr : statuses_->Find(entry_.id());
+    const StatusEntry* status = statuses_ == nullptr ? conditions_ : statuses_->Find(entry_.id());
     const auto* condition = status == nullptr ? nullptr : status->FindCondition(field.name);
     if (condition == nullptr) {
       return {};
@@ -159,7 +160,8 @@ class Row {
 
   const ResourceEntry& entry_;
   const StatusesImage* statuses_;
-  std::string scratch_;  // Of the text that is being compared.
+  const StatusEntry* conditions_;  // They count if there is no image.
+  std::string scratch_;            // Of the text that is being compared.
 };
 
 }  // namespace
@@ -180,6 +182,12 @@ Truth TruthOfMember(const Test& test, const JsonSlice& member) {
 bool Matches(const Node& node, const ResourceEntry& entry, const StatusesImage* statuses) {
   return TruthOfTree(node, [&](const Node& test) {
            return TruthOfTest(test.test, entry, statuses);
+         }) == Truth::kTrue;
+}
+
+bool MatchesWith(const Node& node, const ResourceEntry& entry, const StatusEntry* conditions) {
+  return TruthOfTree(node, [&](const Node& test) {
+           return Row(entry, nullptr, conditions).Judge(test.test);
          }) == Truth::kTrue;
 }
 

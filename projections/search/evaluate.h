@@ -62,5 +62,7 @@ Truth TruthOfMember(const Test& test, const JsonSlice& member);
 // The definition of what a search finds. What lists use is projections/search/matcher.h, which is
 // faster and says the same.
 bool Matches(const Node& node, const ResourceEntry& entry, const StatusesImage* statuses);
+// Does the same for a state that is in no image. `conditions` may be null.
+bool MatchesWith(const Node& node, const ResourceEntry& entry, const StatusEntry* conditions);
 
 }  // namespace projections::search
