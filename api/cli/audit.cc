@@ -8,6 +8,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/audit_copy.h"
+#include "api/cli/audit_list.h"
 #include "api/cli/commands.h"
 #include "api/cli/nouns.h"
 #include "api/cli/print.h"
@@ -247,6 +248,7 @@ absl::Status AuditVerify(const AuditVerifyFlags& flags, Format format, std::ostr
 void AddAuditCommands(Command& halo) {
   Command& audit =
       halo.AddCommand("audit", "the audit chain", "halo audit verify --data-dir ./halo-data");
+  AddAuditList(audit);
   Command& verify = audit.AddCommand("verify", "read and check the whole chain again",
                                      "halo audit verify --data-dir ./halo-data --expect-total 12");
   auto& flags = verify.Bind(AuditVerify);

@@ -193,6 +193,10 @@ class AuditSearch {
     }
     RETURN_IF_ERROR(CompleteIndex(last));
     std::vector<std::uint64_t> seqs = trail_.index().Candidates(query_, first, last);
+    if (!query_.words.empty() && !seqs.empty()) {
+      RETURN_IF_ERROR(CompleteWords(last));
+      query_.word_index->Narrow(query_.words, seqs);
+    }
     if (!query_.since) {
       std::ranges::reverse(seqs);
     }
@@ -231,6 +235,24 @@ class AuditSearch {
     return absl::OkStatus();
   }
 
+  // Indexes the words of the block of `last` up to it, unless an earlier search has done so.
+  absl::Status CompleteWords(std::uint64_t last) {
+    if (query_.word_index->Has(last, trail_.index())) {
+      return absl::OkStatus();
+    }
+    reader_.ForgetLinks();
+    ASSIGN_OR_RETURN(const Entries entries, reader_.Read(Index::BlockStart(last), last));
+    std::vector<AuditWordIndex::Hashes> hashes;
+    hashes.reserve(entries.size());
+    for (const Entry& entry : entries) {
+      ASSIGN_OR_RETURN(const auto decoded, DecodeIndexed(entry));
+      hashes.emplace_back(decoded.what);
+    }
+    query_.word_index->Put(Index::BlockStart(last), std::move(hashes),
+                           engine::AuditHash(entries.back().payload.view()));
+    return absl::OkStatus();
+  }
+
   // Adds the matching entries of a range. REQUIRES: the page has room for them.
   absl::Status Take(std::uint64_t first, std::uint64_t last) {
     ASSIGN_OR_RETURN(Entries entries,
@@ -252,13 +274,17 @@ class AuditSearch {
     if (query_.empty()) {
       return true;
     }
+    ASSIGN_OR_RETURN(const auto decoded, DecodeIndexed(entry));
+    return query_.Matches(decoded.what) && query_.words.Matches(decoded.what);
+  }
+
+  absl::StatusOr<engine::AuditEntry> DecodeIndexed(const Entry& entry) const {
     const std::string hash = engine::AuditHash(entry.payload.view());
     if (!GUARD("audit.index-hash", trail_.index().HasHash(entry.seq, hash))) {
       return absl::DataLossError(
           absl::StrFormat("seq %d: the entry has changed since it was verified", entry.seq));
     }
-    ASSIGN_OR_RETURN(const auto decoded, engine::DecodeAuditEntry(entry.payload.view()));
-    return query_.Matches(decoded.what);
+    return engine::DecodeAuditEntry(entry.payload.view());
   }
 
   const AuditQuery& query_;
@@ -309,6 +335,8 @@ absl::StatusOr<AuditQuery> ParseAuditQuery(const Request& request) {
   query.actor = QueryValue(request, "actor");
   query.action = QueryValue(request, "action");
   query.target = QueryValue(request, "target");
+  query.words.verb = QueryValue(request, "verb");
+  query.words.about = QueryValue(request, "about");
   return query;
 }
 

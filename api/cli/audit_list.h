@@ -1,0 +1,11 @@
+// `halo audit list` searches the audit of a server (docs/watch.md).
+
+#pragma once
+
+#include "api/cli/command.h"
+
+namespace api::cli {
+
+void AddAuditList(Command& audit);
+
+}  // namespace api::cli
