@@ -1,6 +1,9 @@
 // `halo journal cat` and `tail`.
 
+#include "api/cli/cat.h"
+
 #include <algorithm>
+#include <charconv>
 #include <map>
 #include <memory>
 #include <string>
@@ -12,9 +15,12 @@
 #include "api/cli/commands.h"
 #include "api/cli/print.h"
 #include "api/cli/storage.h"
+#include "api/cli/terminal.h"
+#include "api/common/json_path.h"
 #include "api/common/terminal_text.h"
 #include "engine/base/mutex.h"
 #include "engine/base/status_macros.h"
+#include "projections/search/json_scan.h"
 #include "schemas/json.h"
 
 namespace api::cli {
@@ -133,7 +139,108 @@ absl::Status Follow(std::unique_ptr<engine::Engine> store, std::string mark, con
   return absl::OkStatus();
 }
 
+// Returns the body as it came, so that records keep the order of their members and their numbers.
+absl::StatusOr<std::string> FetchRecords(const RecordsFlags& flags, const Place& place) {
+  ASSIGN_OR_RETURN(const std::string name, PathSegment(place.spec.name));
+  const std::string path =
+      absl::StrFormat("/api/v1/streams/%s/records?from=%d&limit=%d&below_floor=true%s", name,
+                      place.next, kRowsAtOnce, flags.mask.show_secrets ? "&show_secrets=true" : "");
+  ASSIGN_OR_RETURN(const TransferRequest request, AuthorizedRequest(flags.server, path));
+  ASSIGN_OR_RETURN(TransferAnswer answer, Transfer(request, std::atomic<bool>(false)));
+  if (answer.status == 410) {
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "stream %s was compacted, and this server is too old to show what is left; upgrade it, or "
+        "give --stream and a later --from",
+        Printable(place.spec.name)));
+  }
+  if (answer.status != 200) {
+    const JsonValue refusal = ParseJson(answer.body).value.value_or(nullptr);
+    return absl::AbortedError(absl::StrFormat("the server answered %d: %s", answer.status,
+                                              Printable(TextAt(refusal, "error"))));
+  }
+  return std::move(answer.body);
+}
+
+std::string_view RawMemberOf(std::string_view object, const std::string& key) {
+  return projections::search::FindMember(object, {&key, 1}).text;
+}
+
+// Prints a server's records of one stream, at least up to `head`.
+absl::Status CatServedStream(const RecordsFlags& flags, std::uint64_t head, Place& place,
+                             std::ostream& out) {
+  while (place.next <= head && !IsPast(place, flags) && out.good()) {
+    ASSIGN_OR_RETURN(const std::string page, FetchRecords(flags, place));
+    const std::uint64_t asked = place.next;
+    for (projections::search::JsonMembers rows(RawMemberOf(page, "records")); rows.Next();) {
+      const std::string_view digits = RawMemberOf(rows.value().text, "position");
+      std::uint64_t position = 0;
+      std::from_chars(digits.data(), digits.data() + digits.size(), position);
+      if (position < place.next) {
+        return absl::DataLossError("the server's records are out of order");
+      }
+      place.next = position;
+      if (IsPast(place, flags)) {
+        return absl::OkStatus();
+      }
+      out << Printable(PrintableJson(rows.value().text)) << "\n";
+      ++place.next;
+    }
+    if (place.next == asked) {
+      return absl::DataLossError(absl::StrFormat("the server has no record %d of stream %s", asked,
+                                                 Printable(place.spec.name)));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Asks for all heads at once, and prints the streams that have records after their place.
+absl::Status CatServedStreams(const RecordsFlags& flags, std::map<std::string, Place>& places,
+                              std::ostream& out) {
+  ASSIGN_OR_RETURN(const JsonValue list,
+                   HavingMember("streams", CallServer(flags.server, "streams")));
+  for (const JsonValue& stream : ListAt(list, "streams")) {
+    const std::string name = TextAt(stream, "name");
+    if (!flags.stream.empty() && name != flags.stream) {
+      continue;
+    }
+    const auto head = static_cast<std::uint64_t>(std::clamp(NumberAt(stream, "head"), 0.0, 1e18));
+    const Place first{{.name = name},
+                      std::max<std::uint64_t>(flags.from.value_or(flags.tail ? head + 1 : 1), 1)};
+    RETURN_IF_ERROR(CatServedStream(flags, head, places.emplace(name, first).first->second, out));
+  }
+  out.flush();
+  return places.empty() ? absl::NotFoundError("there is no stream " + flags.stream)
+                        : absl::OkStatus();
+}
+
+absl::Status CatServer(const RecordsFlags& flags, std::ostream& out) {
+  RETURN_IF_ERROR(CheckRange(flags.from.value_or(1), flags.to));
+  if (!flags.mask.show_secrets && flags.mask.fields != engine::kDefaultMaskedFields) {
+    return absl::InvalidArgumentError(
+        "a server masks records by its own setting; leave out --log-masking-sensitive-fields and "
+        "HYPERFLEET_LOGGING_MASKING_FIELDS, or name its store");
+  }
+  std::map<std::string, Place> places;
+  const auto is_past = [&](const auto& named) { return IsPast(named.second, flags); };
+  RETURN_IF_ERROR(CatServedStreams(flags, places, out));
+  while (flags.follow && out.good() && !std::ranges::all_of(places, is_past)) {
+    Pause();
+    RETURN_IF_ERROR(CatServedStreams(flags, places, out));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+absl::Status PrintRecords(const RecordsFlags& flags, Format /*format*/, std::ostream& out) {
+  if (!flags.store.data_dir.empty() || !flags.store.database_url_file.empty()) {
+    return JournalCat(flags, out);
+  }
+  if (!HasServer(flags.server)) {
+    return absl::InvalidArgumentError("name one of --data-dir, --database-url-file and --server");
+  }
+  return CatServer(flags, out);
+}
 
 absl::Status JournalCat(const CatFlags& flags, std::ostream& out) {
   RETURN_IF_ERROR(CheckRange(flags.from.value_or(1), flags.to));

@@ -7,6 +7,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/cli/cat.h"
 #include "api/cli/commands.h"
 #include "api/cli/nouns.h"
 #include "api/cli/print.h"
@@ -143,14 +144,11 @@ void PrintVerified(const Verifier& verifier, const engine::Catalogue& catalogue,
   out << document << "]}\n";
 }
 
-absl::Status PrintRecords(const CatFlags& flags, Format /*format*/, std::ostream& out) {
-  return JournalCat(flags, out);
-}
-
 void BindRecords(Command& command, bool is_tail) {
   auto& flags = command.Bind(PrintRecords);
   flags.tail = flags.follow = is_tail;
   AddStorageFlags(command, flags.store);
+  AddServerFlags(command, flags.server).rules.excludes = {"--data-dir", "--database-url-file"};
   AddMaskFlags(command, flags.mask);
   command.Add("--stream", &flags.stream, "this stream only");
   command.Add("--from", &flags.from, "first position");

@@ -1,7 +1,7 @@
 cli_needs = [projections_dep, schemas_dep, file_dep, engine_postgres_dep, http_client_dep,
              identity_dep, policy_dep, policy_actions_dep, control_dep, crypto_dep, memory_dep]
 cli_lib = static_library('cli',
-  files('audit_copy.cc', 'audit_proof.cc', 'signed_chain.cc'),
+  files('audit_copy.cc', 'audit_list.cc', 'audit_proof.cc', 'signed_chain.cc'),
   files('audit.cc', 'backup.cc', 'cat.cc', 'client.cc', 'devices.cc', 'diff.cc', 'journal.cc',
         'kill.cc', 'policy.cc', 'print.cc', 'replay.cc', 'state_json.cc', 'storage.cc',
         'terminal.cc', 'trim.cc'),

@@ -3,8 +3,9 @@ foreach folder : ['shared', 'policy', 'releases', 'fleet', 'people', 'tokens', '
                   'export', 'governance', 'controller', 'requests', 'console']
   subdir(folder)
 endforeach
-top_sources = files('audit.cc', 'audit_monitor.cc', 'audit_page.cc', 'capability.cc',
-  'expected_head.cc', 'kill.cc', 'kill_push.cc', 'kill_signer.cc', 'signed_routes.cc', 'streams.cc')
+top_sources = files('audit.cc', 'audit_monitor.cc', 'audit_page.cc', 'audit_words.cc',
+  'capability.cc', 'expected_head.cc', 'kill.cc', 'kill_push.cc', 'kill_signer.cc',
+  'signed_routes.cc', 'streams.cc')
 
 # A unit spends about five seconds on templates that all of these folders use, so they share three.
 control_units = {

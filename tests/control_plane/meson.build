@@ -9,9 +9,8 @@ foreach name, folders : {
   'fleet_cases': ['fleet', 'kill', 'policy', 'portal', 'releases', 'budgets'],
   'people_cases': ['people', 'tokens', 'console_api', 'scim'],
   'controller_cases': ['requests', 'commands', 'controller'],
-  'first_use_cases': ['cli_login'],
   'data_cases': ['export', 'import', 'shadow', 'doctor'],
-  'first_use_cases': ['shell'],
+  'first_use_cases': ['shell', 'cli_login', 'watch'],
 }
   cases = []
   needs = []

@@ -183,6 +183,14 @@ paths:
         - {name: actor, in: query, schema: {type: string}}
         - {name: action, in: query, schema: {type: string}}
         - {name: target, in: query, schema: {type: string}}
+        - name: verb
+          in: query
+          schema: {type: string}
+          description: The action, or its part after the last dot.
+        - name: about
+          in: query
+          schema: {type: string}
+          description: The target, its part after the last slash, or the detail name or hostname.
       responses:
         '200':
           description: The oldest entries after `since`, or else the newest; ascending.
@@ -215,6 +223,10 @@ paths:
         - {name: from, in: query, schema: {type: integer, minimum: 1}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000}}
         - {name: show_secrets, in: query, schema: {type: boolean, default: false}}
+        - name: below_floor
+          in: query
+          schema: {type: boolean, default: false}
+          description: Lets `from` lie below the floor, where compaction has left gaps.
       responses:
         '200':
           description: Decoded records, oldest first.
@@ -232,10 +244,17 @@ paths:
       parameters:
         - {name: streams, in: query, schema: {type: string}, description: Names separated by commas.}
         - {name: cursor, in: query, schema: {type: string}}
+        - {name: kind, in: query, schema: {type: string}, description: A kind or its plural.}
+        - name: search
+          in: query
+          schema: {type: string, maxLength: 4096}
+          description: A search, as on lists of resources.
         - {name: Last-Event-ID, in: header, schema: {type: string}}
       responses:
         '200':
-          description: One event for each record; its id is a cursor.
+          description: >-
+            One event for each record; its id is a cursor. With `kind` or `search`, only those of
+            resources that match before or after the transaction, and `left` marks one that leaves.
           content: {text/event-stream: {schema: {type: string}}}
         '400': {$ref: '#/components/responses/Error'}
         '401': {$ref: '#/components/responses/Error'}
