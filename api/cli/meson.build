@@ -17,3 +17,5 @@ cli_lib = static_library('cli',
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_needs])
 cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_needs)
+
+subdir('resources')

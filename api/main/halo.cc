@@ -9,6 +9,7 @@
 
 #include "api/cli/completion.h"
 #include "api/cli/nouns.h"
+#include "api/cli/resources/commands.h"
 #include "api/cli/style.h"
 #include "api/cli/terminal.h"
 #include "api/cli/usage.h"
@@ -125,6 +126,7 @@ cli::Command Headings() {
       add_noun(heading);
     }
   };
+  add("Resources", {cli::AddResourceCommands});
   add("Policy", {cli::AddPolicyCommands, cli::AddToggleCommands, cli::AddExperimentCommands,
                  cli::AddRolloutCommands, cli::AddControllerCommand});
   add("Fleet", {cli::AddKillCommands, cli::AddDeviceCommands});
@@ -208,6 +210,10 @@ int RunChosen(const cli::Command& chosen, const std::string& output, const cli::
     return 0;
   }
   const std::string message = engine::MessageOf(status);
+  // `halo diff` reports differences by its exit code alone.
+  if (message.empty()) {
+    return 1;
+  }
   return absl::IsInvalidArgument(status) ? FailOfUse(message, line) : Fail(message);
 }
 

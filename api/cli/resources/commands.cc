@@ -1,0 +1,93 @@
+#include "api/cli/resources/commands.h"
+
+namespace api::cli {
+namespace resources {
+namespace {
+
+template <class Flags>
+Flags& BindToResources(Command& command, CommandFunction<Flags> function) {
+  Flags& flags = BindRemote(command, function);
+  command.Add("--tenant", &flags.tenant, "a tenant's header and its value; repeat for several",
+              {.delimiter = ',',
+               .one_at_a_time = true,
+               .variable = "HALO_TENANT",
+               .value_name = "HEADER=VALUE"});
+  return flags;
+}
+
+void AddNameOptions(Command& command, TargetFlags& flags, bool needs_kind, const char* names) {
+  command.Add("KIND", &flags.kind, "the kind or its plural; `halo get` lists them",
+              {.required = needs_kind});
+  command.Add("NAME", &flags.names, names);
+  command.Add("--owner", &flags.owner, "the name or id of the owner; the same as OWNER/NAME");
+}
+
+void AddFilterOptions(Command& command, TargetFlags& flags) {
+  command.Add("-l,--selector", &flags.selector, "labels to match, such as env=prod,tier!=db");
+  command.Add("--search", &flags.search, "a search, such as \"spec.replicas > 3\"");
+}
+
+void AddFileOptions(Command& command, FileFlags& flags, bool is_required) {
+  command.Add("-f,--filename", &flags.files,
+              "a YAML or JSON file, a folder, or - for standard input",
+              {.required = is_required, .value_name = "FILE"});
+  command.Add("-R,--recursive", &flags.is_recursive, "read the folders within a folder too");
+}
+
+void AddGet(Command& halo) {
+  Command& command =
+      halo.AddCommand("get", "list resources, or the kinds", "halo get clusters -l env=prod");
+  GetFlags& flags = BindToResources(command, Get);
+  AddNameOptions(command, flags, false, "names, ids or unique prefixes; by default all");
+  AddFilterOptions(command, flags);
+  command.Add("--as-of", &flags.as_of, "show the state at a transaction or an RFC 3339 time");
+  command.Add("-w,--watch", &flags.watches, "keep printing resources as they change",
+              {.excludes = {"--as-of"}});
+}
+
+void AddDelete(Command& halo) {
+  Command& command = halo.AddCommand("delete", "delete resources", "halo delete cluster prod");
+  DeleteFlags& flags = BindToResources(command, Delete);
+  AddNameOptions(command, flags, false, "whole names, or at least 8 characters of ids");
+  AddFilterOptions(command, flags);
+  AddFileOptions(command, flags, false);
+  command.Add("--reason", &flags.reason, "why the deletion is forced, for the audit");
+  command.Add("--force", &flags.forces, "remove them and their children without their adapters");
+  command.Add("--ignore-not-found", &flags.ignores_missing, "skip resources that do not exist");
+}
+
+void AddWait(Command& halo) {
+  Command& command = halo.AddCommand("wait", "wait for a condition of resources, or their removal",
+                                     "halo wait cluster prod --for Reconciled --timeout 10m");
+  WaitFlags& flags = BindToResources(command, Wait);
+  AddNameOptions(command, flags, true, "names, ids or unique prefixes; by default all");
+  AddFilterOptions(command, flags);
+  command.Add("--for", &flags.goal, "CONDITION, CONDITION=False or delete", {.required = true});
+  command.Add("--timeout", &flags.timeout, "how long to wait; 0 checks once",
+              {.shows_default = true});
+}
+
+void AddAll(Command& halo) {
+  AddGet(halo);
+  Command& apply = halo.AddCommand("apply", "create or change resources to match files",
+                                   "halo apply -f fleet.yaml");
+  AddFileOptions(apply, BindToResources(apply, Apply), true);
+  Command& diff =
+      halo.AddCommand("diff", "show what apply would change", "halo diff -f fleet.yaml");
+  AddFileOptions(diff, BindToResources(diff, Diff), true);
+  AddDelete(halo);
+  Command& history = halo.AddCommand("history", "show who changed a resource, and how",
+                                     "halo history cluster prod");
+  AddNameOptions(history, BindToResources(history, History), true,
+                 "a name, an id or a unique prefix; the whole id of a removed resource");
+  AddWait(halo);
+}
+
+}  // namespace
+}  // namespace resources
+
+void AddResourceCommands(Command& halo) {
+  resources::AddAll(halo);
+}
+
+}  // namespace api::cli

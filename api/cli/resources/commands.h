@@ -1,0 +1,47 @@
+// The commands of `halo` on resources (docs/cli-resources.md). One thread; they block.
+
+#pragma once
+
+#include "api/cli/command.h"
+#include "api/cli/resources/targets.h"
+
+namespace api::cli {
+
+void AddResourceCommands(Command& halo);
+
+namespace resources {
+
+struct GetFlags : TargetFlags {
+  std::optional<std::string> as_of;
+  bool watches = false;
+};
+absl::Status Get(const GetFlags& flags, Format format, std::ostream& out);
+
+struct FileFlags {
+  std::vector<std::string> files;
+  bool is_recursive = false;
+};
+
+struct ApplyFlags : ClientFlags, FileFlags {};
+absl::Status Apply(const ApplyFlags& flags, Format format, std::ostream& out);
+// Fails with kAborted and no message if there are differences, and otherwise with
+// kInvalidArgument, so that `halo` exits as diff(1) does.
+absl::Status Diff(const ApplyFlags& flags, Format format, std::ostream& out);
+
+struct DeleteFlags : TargetFlags, FileFlags {
+  bool forces = false;
+  std::string reason;
+  bool ignores_missing = false;
+};
+absl::Status Delete(const DeleteFlags& flags, Format format, std::ostream& out);
+
+absl::Status History(const TargetFlags& flags, Format format, std::ostream& out);
+
+struct WaitFlags : TargetFlags {
+  std::string goal;
+  std::string timeout = "30s";
+};
+absl::Status Wait(const WaitFlags& flags, Format format, std::ostream& out);
+
+}  // namespace resources
+}  // namespace api::cli

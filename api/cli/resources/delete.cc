@@ -1,0 +1,132 @@
+// `halo delete`.
+
+#include <iostream>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/progress.h"
+#include "api/cli/resources/commands.h"
+#include "api/cli/resources/plan.h"
+#include "api/cli/terminal.h"
+#include "engine/base/bytes.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "engine/base/text.h"
+#include "engine/base/utf8.h"
+
+namespace api::cli::resources {
+namespace {
+
+struct Doomed {
+  std::string label;
+  const Kind* kind;
+  JsonValue resource;
+};
+
+absl::StatusOr<std::vector<Doomed>> DoomedByFiles(ResourceClient& client,
+                                                  const DeleteFlags& flags) {
+  ASSIGN_OR_RETURN(auto documents, ReadDocuments(flags.files, flags.is_recursive));
+  Plan plan(client, Plan::Purpose::kDelete);
+  ASSIGN_OR_RETURN(const std::vector<Node*> nodes, plan.Make(std::move(documents)));
+  std::vector<Doomed> doomed;
+  for (Node* node : nodes) {
+    if (!node->live.is_null()) {
+      doomed.push_back({node->label(), node->kind, std::move(node->live)});
+    } else if (!flags.ignores_missing) {
+      return node->document->Refuse(
+          "", absl::StrFormat("there is no %s, so nothing was deleted; --ignore-not-found skips it",
+                              node->label()));
+    }
+  }
+  return doomed;
+}
+
+absl::StatusOr<std::vector<Doomed>> DoomedByName(ResourceClient& client, const DeleteFlags& flags) {
+  ASSIGN_OR_RETURN(const Targets targets, ReadTargets(client, flags));
+  if (GUARD_AGAINST("cli.delete-all", targets.names.empty() && targets.search.empty())) {
+    return absl::InvalidArgumentError("name the resources to delete, or give -l or --search");
+  }
+  Lookup lookup{.takes_prefix = false, .skips_missing = flags.ignores_missing};
+  // A stuck resource may have passed its name on, and --force must not hit the new one.
+  if (GUARD_AGAINST("cli.force-namesake", flags.forces)) {
+    lookup.preferred.clear();
+  }
+  ASSIGN_OR_RETURN(const JsonArray items, FindTargets(client, targets, lookup));
+  std::vector<Doomed> doomed;
+  for (const JsonValue& item : items) {
+    doomed.push_back({LabelOf(item), targets.kind, item});
+  }
+  if (doomed.empty() && !flags.ignores_missing) {
+    std::cerr << "no " << Printable(targets.kind->plural) << " found\n";
+  }
+  return doomed;
+}
+
+absl::StatusOr<const char*> DeleteOne(ResourceClient& client, const Doomed& doomed,
+                                      const DeleteFlags& flags) {
+  const std::string path = PathOf(*doomed.kind, doomed.resource);
+  absl::Status status = client.Change("DELETE", path, nullptr).status();
+  // The answer does not say whether the resource is still there.
+  if (status.ok() && flags.forces) {
+    const JsonValue body = JsonObject{{"reason", flags.reason}};
+    status = client.Change("POST", path + "/force-delete", body).status();
+  } else if (status.ok()) {
+    status = client.Get(path + "?fields=id").status();
+  }
+  if (absl::IsNotFound(status)) {
+    return "deleted";
+  }
+  RETURN_IF_ERROR(status);
+  return flags.forces ? "force-deleted" : "is being deleted";
+}
+
+absl::Status CheckDeleteFlags(const DeleteFlags& flags) {
+  if (flags.forces == engine::Trim(flags.reason, " \t\r\n").empty()) {
+    return absl::InvalidArgumentError("--force and --reason need each other");
+  }
+  // The server would refuse the reason only after the deletion has begun.
+  if (!engine::IsUtf8(flags.reason) || engine::CountCharacters(flags.reason) > 1024) {
+    return absl::InvalidArgumentError("--reason must be UTF-8 of at most 1,024 characters");
+  }
+  const bool has_target = !flags.kind.empty() || flags.owner || flags.selector || flags.search;
+  if (has_target != flags.files.empty()) {
+    return absl::InvalidArgumentError("give either a kind with names, -l or --search, or -f FILE");
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status Delete(const DeleteFlags& flags, Format format, std::ostream& out) {
+  RETURN_IF_ERROR(CheckDeleteFlags(flags));
+  ResourceClient client;
+  RETURN_IF_ERROR(client.Open(flags));
+  ASSIGN_OR_RETURN(const std::vector<Doomed> all,
+                   (flags.files.empty() ? DoomedByName : DoomedByFiles)(client, flags));
+  Progress progress("deleting", all.size());
+  std::size_t deleted = 0;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    progress.Show(i);
+    const absl::StatusOr<const char*> result = DeleteOne(client, all[i], flags);
+    progress.Clear();
+    if (result.ok()) {
+      ++deleted;
+      RETURN_IF_ERROR(PrintOutcome(all[i].label, all[i].resource, *result, format, out));
+      continue;
+    }
+    const std::string failure = all[i].label + ": " + engine::MessageOf(result.status());
+    if (all.size() == 1) {
+      return absl::FailedPreconditionError(failure);
+    }
+    std::cerr << "error: " << PrintableLines(failure) << "\n";
+    if (absl::IsUnavailable(result.status()) || absl::IsPermissionDenied(result.status())) {
+      break;
+    }
+  }
+  return deleted == all.size() ? absl::OkStatus()
+                               : absl::FailedPreconditionError(absl::StrFormat(
+                                     "%d of %d resources were deleted", deleted, all.size()));
+}
+
+}  // namespace api::cli::resources

@@ -1,0 +1,16 @@
+// Compares two JSON values field by field. Thread-safe; never blocks.
+
+#pragma once
+
+#include "api/common/json.h"
+
+namespace api::cli::resources {
+
+// Returns an object for each field that differs, sorted by `path`. It has `before` and `after`
+// unless the field is absent there. Lists of different lengths are one field.
+JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after);
+
+// Returns `before` or `after` of a difference as printable JSON, or nothing if it is absent.
+std::string SideOf(const JsonValue& difference, std::string_view side);
+
+}  // namespace api::cli::resources

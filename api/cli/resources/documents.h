@@ -1,0 +1,35 @@
+// Reads the files that describe resources (docs/cli-resources.md). One thread.
+
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "api/common/json.h"
+
+namespace api::cli::resources {
+
+// A document describes one resource. Its fields are known and have the right types.
+struct Document {
+  // Returns kFailedPrecondition with the file and the line of `field`, or else of the document.
+  absl::Status Refuse(const std::string& field, std::string_view message) const;
+
+  std::string file;
+  int line = 0;
+  std::map<std::string, int> field_lines = {};
+  JsonValue value = {};
+};
+
+// Reads YAML or JSON: documents, lists of them, and mappings with such a list in `items`. Fails
+// with kFailedPrecondition, naming `file` and the line. Never blocks.
+absl::StatusOr<std::vector<Document>> ParseDocuments(const std::string& file,
+                                                     std::string_view text);
+
+// Does the same for files, folders, and `-` for standard input. Blocks.
+absl::StatusOr<std::vector<Document>> ReadDocuments(const std::vector<std::string>& paths,
+                                                    bool is_recursive);
+
+}  // namespace api::cli::resources

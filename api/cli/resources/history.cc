@@ -1,0 +1,111 @@
+// `halo history`.
+
+#include <iostream>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/report.h"
+#include "api/cli/resources/commands.h"
+#include "api/cli/resources/differences.h"
+#include "api/cli/resources/plan.h"
+#include "api/common/json_path.h"
+#include "api/common/quoting.h"
+#include "api/common/shortened.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+
+namespace api::cli::resources {
+namespace {
+
+constexpr std::size_t kChangesShown = 3;
+
+std::string SummaryOf(const JsonValue& item, const JsonValue& older) {
+  if (TextAt(item, "action") == "remove") {
+    const std::string reason = TextAt(item, "removal.reason");
+    return TextAt(item, "removal.cause") + (reason.empty() ? "" : ": " + reason);
+  }
+  if (older.is_null()) {
+    return "";
+  }
+  const JsonArray differences = DifferencesOf(WritablePart(ValueAt(older, "resource")),
+                                              WritablePart(ValueAt(item, "resource")));
+  std::vector<std::string> parts;
+  for (std::size_t i = 0; i < std::min(differences.size(), kChangesShown); ++i) {
+    const auto side = [&](const char* name) {
+      const std::string value = SideOf(differences[i], name);
+      return value.empty() ? "none" : ShortenedToBytes(value, 40);
+    };
+    parts.push_back(absl::StrFormat("%s: %s -> %s", TextAt(differences[i], "path"), side("before"),
+                                    side("after")));
+  }
+  if (differences.size() > kChangesShown) {
+    parts.push_back(absl::StrFormat("%d more", differences.size() - kChangesShown));
+  }
+  return JoinTexts(parts, ", ");
+}
+
+void PrintHistory(const JsonValue& history, std::ostream& out) {
+  JsonArray items = ListAt(history, "items");
+  const JsonValue none;
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    const std::string summary = SummaryOf(items[i], i + 1 < items.size() ? items[i + 1] : none);
+    items[i].as_object()["summary"] = summary;
+  }
+  PrintList(items,
+            {{"TIME", "time"},
+             {"ACTION", "action"},
+             {"ACTOR", "actor"},
+             {"GENERATION", "generation"},
+             {"CHANGES", "summary"}},
+            "no changes", out);
+  if (!FlagAt(history, "complete")) {
+    out << "older changes were compacted\n";
+  }
+}
+
+absl::StatusOr<JsonValue> ReadHistory(ResourceClient& client, const std::string& path) {
+  JsonArray items;
+  for (std::string next;;) {
+    ASSIGN_OR_RETURN(const Reply page,
+                     client.Get(absl::StrFormat("%s/history?limit=100&cursor=%s", path, next)));
+    for (const JsonValue& item : ListAt(page.body, "items")) {
+      items.push_back(item);
+    }
+    next = PercentEncode(TextAt(page.body, "next"));
+    if (next.empty()) {
+      return JsonValue(
+          JsonObject{{"items", std::move(items)}, {"complete", FlagAt(page.body, "complete")}});
+    }
+  }
+}
+
+}  // namespace
+
+absl::Status History(const TargetFlags& flags, Format format, std::ostream& out) {
+  ResourceClient client;
+  RETURN_IF_ERROR(client.Open(flags));
+  ASSIGN_OR_RETURN(const Targets targets, ReadTargets(client, flags));
+  if (targets.names.size() != 1) {
+    return absl::InvalidArgumentError("name one resource, as in `halo history cluster prod`");
+  }
+  const std::string& typed = targets.names.front();
+  const std::string name = typed.substr(typed.rfind('/') + 1);
+  const absl::StatusOr<JsonArray> found = FindTargets(client, targets, {});
+  if (absl::IsNotFound(found.status()) && name.size() != 36) {
+    return absl::NotFoundError(engine::MessageOf(found.status()) +
+                               "\nA removed resource needs its whole id, which `halo get --as-of "
+                               "TIME` shows.");
+  }
+  JsonValue resource = JsonObject{{"id", name}};
+  if (!absl::IsNotFound(found.status())) {
+    RETURN_IF_ERROR(found.status());
+    resource = found->front();
+    if (name != TextAt(resource, "name") && name != TextAt(resource, "id")) {
+      std::cerr << "this is the history of " << LabelOf(resource) << "\n";
+    }
+  }
+  return PrintResult(ReadHistory(client, PathOf(*targets.kind, resource)), format, out,
+                     PrintHistory);
+}
+
+}  // namespace api::cli::resources

@@ -1,0 +1,334 @@
+#include "api/cli/resources/resource_client.h"
+
+#include <algorithm>
+#include <thread>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/progress.h"
+#include "api/cli/terminal.h"
+#include "api/common/json_path.h"
+#include "api/common/quoting.h"
+#include "api/common/shortened.h"
+#include "engine/base/guard.h"
+#include "engine/base/random.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "engine/base/text.h"
+
+namespace api::cli::resources {
+namespace {
+
+constexpr char kRoot[] = "/api/hyperfleet/v1/";
+constexpr char kBriefFields[] =
+    "kind,name,generation,tenancy,owner_references,created_time,deleted_time,status.conditions";
+// The server gives up after 30 s, and its answer says more than a timeout here would.
+constexpr std::chrono::seconds kRequestTime(35);
+constexpr std::chrono::seconds kRetryTime(30);
+// A watch whose connection died silently is noticed by this.
+constexpr std::chrono::seconds kWatchTime(60);
+
+absl::StatusCode CodeOfAnswer(int status) {
+  using enum absl::StatusCode;
+  static const std::map<int, absl::StatusCode> codes = {
+      {401, kPermissionDenied}, {403, kPermissionDenied}, {404, kNotFound},
+      {409, kAlreadyExists},    {410, kOutOfRange},       {412, kAborted},
+      {429, kPermissionDenied}, {502, kUnavailable},      {503, kUnavailable},
+      {504, kUnavailable}};
+  const auto found = codes.find(status);
+  return found == codes.end() ? kFailedPrecondition : found->second;
+}
+
+std::string WordsOfRefusal(int status, const JsonValue& body) {
+  if (status / 100 == 3) {
+    return absl::StrFormat("the server answered %d: halo does not follow redirects", status);
+  }
+  std::string words = TextOr(body, "detail", TextAt(body, "error"));
+  for (const JsonValue& error : ListAt(body, "errors")) {
+    if (const std::string message = TextAt(error, "message");
+        words.find(message) == std::string::npos || TextAt(error, "field").starts_with("spec.")) {
+      absl::StrAppendFormat(&words, "; %s: %s", TextAt(error, "field"), message);
+    }
+  }
+  return Printable(ShortenedToBytes(
+      absl::StrFormat("the server answered %d%s%s", status, words.empty() ? "" : ": ", words),
+      4000));
+}
+
+// Reads a kind from the operations of its collection in the server's OpenAPI document.
+Kind KindIn(const JsonValue& document, std::string_view plural, const JsonValue& operations) {
+  Kind kind;
+  kind.plural = plural;
+  kind.kind = JoinTexts(NamesAt(operations, "post.tags"));
+  const std::string ref =
+      TextAt(operations, "post.requestBody.content.application/json.schema.$ref");
+  const JsonValue* create =
+      MapAt(document, "components.schemas").if_contains(ref.substr(ref.rfind('/') + 1));
+  const JsonValue& fields = ValueAt(create == nullptr ? operations : *create, "properties");
+  kind.name_min_len = static_cast<int>(NumberAt(fields, "name.minLength"));
+  kind.name_max_len = static_cast<int>(NumberAt(fields, "name.maxLength"));
+  for (const auto& type : MapAt(fields, "references.properties")) {
+    const std::string target =
+        Substitute(TextAt(type.value(), "description"), {{"To resources of kind ", ""}});
+    kind.references.push_back({type.key(), target.substr(0, target.rfind('.')),
+                               static_cast<int>(NumberAt(type.value(), "minItems")),
+                               static_cast<int>(NumberAt(type.value(), "maxItems"))});
+  }
+  return kind;
+}
+
+// The document needs no credential, and every released server has it.
+std::vector<Kind> KindsIn(const JsonValue& document) {
+  const JsonObject& paths = MapAt(document, "paths");
+  std::vector<Kind> kinds;
+  for (const auto& path : paths) {
+    const std::string plural = Substitute(path.key(), {{kRoot, ""}});
+    if (plural.find('/') == std::string::npos && plural != "resources" &&
+        ValueAt(path.value(), "post").is_object()) {
+      kinds.push_back(KindIn(document, plural, path.value()));
+    }
+  }
+  for (Kind& kind : kinds) {
+    for (const Kind& parent : kinds) {
+      if (paths.contains(kRoot + parent.plural + "/{parent_id}/" + kind.plural)) {
+        kind.parent_kind = parent.kind;
+      }
+    }
+  }
+  return kinds;
+}
+
+}  // namespace
+
+absl::Status ResourceClient::Open(const ClientFlags& flags) {
+  if (absl::StatusOr<TransferRequest> authorized = AuthorizedRequest(flags.server, "");
+      authorized.ok()) {
+    base_ = *std::move(authorized);
+  } else {
+    // A server on one's own machine may need no credential.
+    ASSIGN_OR_RETURN(base_.url, BaseUrl(flags.server));
+    if (!TrimmedVariable("HALO_TOKEN").empty() || !TrimmedVariable("HALO_SESSION").empty()) {
+      return authorized.status();
+    }
+    why_anonymous_ = authorized.status();
+    base_.ca_file = flags.server.ca_file;
+  }
+  base_.timeout = kRequestTime;
+  base_.connect_timeout = std::chrono::seconds(10);
+  base_.max_answer_bytes = std::size_t{256} << 20;
+  RETURN_IF_ERROR(AddTenant(flags.tenant));
+  TransferRequest request = base_;
+  request.url += std::string(kRoot) + "openapi";
+  const absl::StatusOr<Reply> reply = Attempt(calls_, "GET", std::move(request));
+  if (absl::IsNotFound(reply.status()) || (reply.ok() && MapAt(reply->body, "paths").empty())) {
+    return absl::FailedPreconditionError(base_.url + " does not serve Halo's resource API");
+  }
+  RETURN_IF_ERROR(reply.status());
+  kinds_ = KindsIn(reply->body);
+  return absl::OkStatus();
+}
+
+absl::Status ResourceClient::AddTenant(const std::vector<std::string>& headers) {
+  for (const std::string& header : headers) {
+    const std::size_t sign = header.find('=');
+    const std::string name = header.substr(0, sign);
+    const std::string value = sign == std::string::npos ? "" : header.substr(sign + 1);
+    if (!GUARD("cli.tenant-header", IsWordWith(name, "-_") && IsWordWith(value, "._-"))) {
+      return absl::InvalidArgumentError(
+          "--tenant takes a header and its value, such as X-HyperFleet-Org=acme");
+    }
+    base_.headers.emplace_back(name, value);
+    // The system header has this value, and a system caller sees every tenant.
+    if (value != "true") {
+      tenant_values_.push_back(value);
+    }
+  }
+  return absl::OkStatus();
+}
+
+bool ResourceClient::IsOfNamedTenant(const JsonValue& resource) const {
+  return std::ranges::all_of(tenant_values_, [&resource](const std::string& value) {
+    return std::ranges::any_of(MapAt(resource, "tenancy"), [&value](const auto& dimension) {
+      return TextAt(dimension.value(), "") == value;
+    });
+  });
+}
+
+absl::StatusOr<const Kind*> ResourceClient::FindKind(std::string_view typed) const {
+  // Two kinds may differ only in case.
+  if (const auto exact = std::ranges::find(kinds_, typed, &Kind::kind); exact != kinds_.end()) {
+    return &*exact;
+  }
+  const std::string lower = engine::LowerCase(typed);
+  std::vector<std::string> names;
+  for (const Kind& kind : kinds_) {
+    if (engine::LowerCase(kind.kind) == lower || engine::LowerCase(kind.plural) == lower) {
+      return &kind;
+    }
+    names.push_back(kind.kind);
+  }
+  return absl::FailedPreconditionError(
+      absl::StrFormat("the server has no kind \"%s\"; it has %s", Printable(typed),
+                      names.empty() ? "no kinds" : JoinTexts(names, ", ")));
+}
+
+absl::StatusOr<Reply> ResourceClient::Attempt(KeptConnection& connection, const char* method,
+                                              TransferRequest request,
+                                              const KeptConnection::Reader& reader) {
+  request.timeout = std::min(request.timeout, deadline_.Remaining());
+  const absl::StatusOr<TransferAnswer> answer = connection.Call(method, request, reader);
+  if (!answer.ok()) {
+    return absl::UnavailableError(
+        absl::StrFormat("no answer from %s: %s", base_.url, engine::MessageOf(answer.status())));
+  }
+  JsonParse parsed = ParseJson(answer->body, JsonNumbers::kNearest, /*allow_nul=*/true);
+  if (answer->status == 401 && !why_anonymous_.ok()) {
+    return absl::PermissionDeniedError("the server needs a credential: " +
+                                       engine::MessageOf(why_anonymous_));
+  }
+  if (answer->status / 100 != 2) {
+    std::string words = WordsOfRefusal(answer->status, parsed.value.value_or(nullptr));
+    if (answer->status == 403 && words.find("header") != std::string::npos) {
+      words += " (--tenant HEADER=VALUE names a tenant)";
+    }
+    return absl::Status(CodeOfAnswer(answer->status), words);
+  }
+  if (!parsed.ok() && answer->status != 204 && !reader) {
+    return absl::DataLossError("the server's answer is not JSON: " + parsed.error.message);
+  }
+  return Reply{std::move(parsed.value).value_or(nullptr), connection.Header("ETag"),
+               connection.Header("X-Halo-Cursor")};
+}
+
+absl::StatusOr<Reply> ResourceClient::Send(const char* method, const std::string& path,
+                                           TransferRequest request) {
+  request.url += kRoot + path;
+  absl::StatusOr<Reply> reply = Attempt(calls_, method, request);
+  const engine::Deadline last = engine::Deadline::After(kRetryTime).EarlierOf(deadline_);
+  engine::Duration pause = kFirstPause;
+  while (absl::IsUnavailable(reply.status())) {
+    BackOff(pause, last);
+    if (last.HasPassed()) {
+      break;
+    }
+    reply = Attempt(calls_, method, request);
+  }
+  return reply;
+}
+
+absl::StatusOr<Reply> ResourceClient::Get(const std::string& path) {
+  return Send("GET", path, base_);
+}
+
+absl::StatusOr<Reply> ResourceClient::Change(const char* method, const std::string& path,
+                                             const JsonValue& body, const std::string& etag) {
+  TransferRequest request = base_;
+  // A key made from the content would replay the old answer after the resource was deleted.
+  if (!GUARD("cli.resource-key", false)) {
+    request.headers.emplace_back(
+        "Idempotency-Key", engine::NewUuidV7(engine::SystemClock().Now(), engine::SystemRandom()));
+  }
+  if (!GUARD("cli.resource-if-match", etag.empty())) {
+    request.headers.emplace_back("If-Match", etag);
+  }
+  const std::string text = CanonicalJson(body);
+  if (!body.is_null()) {
+    request.body = text;
+    request.headers.emplace_back("Content-Type", "application/json");
+  }
+  return Send(method, path, std::move(request));
+}
+
+absl::StatusOr<Found> ResourceClient::List(const std::string& plural, const Query& query) {
+  const std::string path = plural + "?" +
+                           EncodeForm({{"size", "100"},
+                                       {"search", query.search},
+                                       {"as_of", query.as_of},
+                                       {"fields", query.is_brief ? kBriefFields : ""}});
+  Found found;
+  Progress progress("listing", 0);
+  for (std::string next;;) {
+    ASSIGN_OR_RETURN(Reply page, Get(absl::StrFormat("%s&cursor=%s", path, PercentEncode(next))));
+    if (!ValueAt(page.body, "items").is_array()) {
+      return absl::DataLossError("the server's answer is not a list");
+    }
+    if (next.empty()) {
+      found.total = static_cast<std::size_t>(NumberAt(page.body, "total"));
+      found.cursor = page.cursor;
+    }
+    for (JsonValue& item : page.body.at("items").get_array()) {
+      // A server ignores a header that it does not know, and an operator then sees every tenant.
+      if (!GUARD("cli.tenant-ignored", IsOfNamedTenant(item))) {
+        return absl::PermissionDeniedError(
+            "the server ignored --tenant; check the header's name against server.tenant");
+      }
+      found.items.push_back(std::move(item));
+    }
+    next = TextAt(page.body, "next_cursor");
+    if (next.empty() || query.wants_one_page) {
+      return found;
+    }
+    progress.Show(found.items.size());
+  }
+}
+
+absl::StatusOr<Found> ResourceClient::ListByIds(const std::string& plural,
+                                                const std::set<std::string>& ids,
+                                                const Query& query) {
+  Found all;
+  for (auto id = ids.begin(); id != ids.end();) {
+    std::set<std::string> batch;
+    while (id != ids.end() && batch.size() < kIdsPerSearch) {
+      batch.insert(*id++);
+    }
+    Query part = query;
+    part.search = SearchBoth(SearchIn("id", batch), query.search);
+    ASSIGN_OR_RETURN(Found found, List(plural, part));
+    for (JsonValue& item : found.items) {
+      all.items.push_back(std::move(item));
+    }
+    all.total += found.total;
+    all.cursor = all.cursor.empty() ? found.cursor : all.cursor;
+  }
+  return all;
+}
+
+absl::Status ResourceClient::Watch(const std::string& parameters,
+                                   const KeptConnection::Reader& reader) {
+  TransferRequest request = base_;
+  request.url += "/api/v1/watch?" + parameters;
+  request.timeout = kWatchTime;
+  return Attempt(watches_, "GET", std::move(request), reader).status();
+}
+
+std::string SearchText(std::string_view value) {
+  if (GUARD("cli.search-text", false)) {
+    return absl::StrFormat("'%s'", value);
+  }
+  return absl::StrFormat("'%s'", Substitute(value, {{"\\", "\\\\"}, {"'", "\\'"}}));
+}
+
+std::string SearchIn(std::string_view field, const std::set<std::string>& values) {
+  std::vector<std::string> texts(values.size());
+  std::ranges::transform(values, texts.begin(), SearchText);
+  return absl::StrFormat("%s in [%s]", field, JoinTexts(texts));
+}
+
+std::string SearchBoth(const std::string& left, const std::string& right) {
+  return left.empty() || right.empty() ? left + right : left + " and " + right;
+}
+
+std::string PathOf(const Kind& kind, const JsonValue& resource) {
+  return kind.plural + "/" + PercentEncode(TextAt(resource, "id"));
+}
+
+bool IsDeleting(const JsonValue& resource) {
+  return !TextAt(resource, "deleted_time").empty();
+}
+
+void BackOff(engine::Duration& pause, engine::Deadline deadline) {
+  std::this_thread::sleep_for(std::min(pause, deadline.Remaining()));
+  pause = std::min<engine::Duration>(pause * 2, std::chrono::seconds(2));
+}
+
+}  // namespace api::cli::resources

@@ -1,0 +1,105 @@
+// Calls the resource API for the commands of this folder. One thread; blocks.
+
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "api/cli/client.h"
+#include "api/http_client/kept_connection.h"
+#include "engine/base/deadline.h"
+#include "projections/registry.h"
+
+namespace api::cli::resources {
+
+// A client knows a kind's names, its parent, its references and the bounds of its names.
+using Kind = projections::EntityDescriptor;
+
+struct ClientFlags {
+  ServerFlags server;
+  std::vector<std::string> tenant;  // Each is HEADER=VALUE.
+};
+
+struct Reply {
+  JsonValue body;
+  std::string etag;
+  std::string cursor;
+};
+
+struct Query {
+  std::string search = {};
+  std::string as_of = {};
+  bool is_brief = false;  // The items then lack spec, labels and references.
+  bool wants_one_page = false;
+};
+
+struct Found {
+  JsonArray items;
+  std::size_t total = 0;
+  std::string cursor;  // A watch from here misses no change of the items.
+};
+
+// A call repeats its request for 30 s while the server or its store is away, and then fails with
+// kUnavailable. A refusal has the server's words and is kNotFound (404), kAlreadyExists (409),
+// kOutOfRange (410), kAborted (412), kPermissionDenied (401, 403, 429) or kFailedPrecondition.
+class ResourceClient {
+ public:
+  // Reads the server's kinds. It must come first, and it fails at once if the server is away.
+  absl::Status Open(const ClientFlags& flags);
+
+  const std::vector<Kind>& kinds() const { return kinds_; }
+  // Takes the kind or its plural in any case. Fails with kFailedPrecondition and lists the kinds.
+  absl::StatusOr<const Kind*> FindKind(std::string_view typed) const;
+
+  // No later call lasts beyond `deadline`.
+  void set_deadline(engine::Deadline deadline) { deadline_ = deadline; }
+
+  // Paths are relative to /api/hyperfleet/v1/.
+  absl::StatusOr<Reply> Get(const std::string& path);
+  // All attempts carry one new Idempotency-Key. A null `body` and an empty `etag` are not sent.
+  absl::StatusOr<Reply> Change(const char* method, const std::string& path, const JsonValue& body,
+                               const std::string& etag = "");
+  absl::StatusOr<Found> List(const std::string& plural, const Query& query);
+  // Lists only the resources with these ids, of which there may be any number.
+  absl::StatusOr<Found> ListByIds(const std::string& plural, const std::set<std::string>& ids,
+                                  const Query& query);
+  // Passes the bytes of a watch to `reader`, which may call this client. It makes one attempt, on a
+  // connection of its own, and ends after a minute at the latest.
+  absl::Status Watch(const std::string& parameters, const KeptConnection::Reader& reader);
+
+  // Whether the resource has the value of each header that --tenant names.
+  bool IsOfNamedTenant(const JsonValue& resource) const;
+
+ private:
+  absl::Status AddTenant(const std::vector<std::string>& headers);
+  absl::StatusOr<Reply> Attempt(KeptConnection& connection, const char* method,
+                                TransferRequest request, const KeptConnection::Reader& reader = {});
+  absl::StatusOr<Reply> Send(const char* method, const std::string& path, TransferRequest request);
+
+  TransferRequest base_;  // Its URL is the server's root.
+  absl::Status why_anonymous_;
+  std::vector<std::string> tenant_values_;
+  std::vector<Kind> kinds_;
+  engine::Deadline deadline_ = engine::Deadline::Infinite();
+  KeptConnection calls_;
+  KeptConnection watches_;
+};
+
+// One search has room for this many ids beside other terms.
+inline constexpr std::size_t kIdsPerSearch = 50;
+
+// These build searches. A value stays text, whatever it holds.
+std::string SearchText(std::string_view value);
+std::string SearchIn(std::string_view field, const std::set<std::string>& values);
+std::string SearchBoth(const std::string& left, const std::string& right);
+
+// Returns the path of a resource, for Get and Change.
+std::string PathOf(const Kind& kind, const JsonValue& resource);
+bool IsDeleting(const JsonValue& resource);
+
+// Sleeps, but not beyond `deadline`, and doubles `pause` up to two seconds.
+void BackOff(engine::Duration& pause, engine::Deadline deadline);
+inline constexpr engine::Duration kFirstPause = std::chrono::milliseconds(50);
+
+}  // namespace api::cli::resources

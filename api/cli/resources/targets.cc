@@ -1,0 +1,317 @@
+#include "api/cli/resources/targets.h"
+
+#include <algorithm>
+#include <map>
+
+#include <absl/strings/str_format.h>
+#include <re2/re2.h>
+
+#include "api/cli/report.h"
+#include "api/cli/terminal.h"
+#include "api/common/json_path.h"
+#include "api/common/quoting.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "engine/base/text.h"
+#include "projections/search/parser.h"
+
+namespace api::cli::resources {
+namespace {
+
+constexpr std::size_t kShortestIdPrefix = 8;
+constexpr std::size_t kCandidatesShown = 10;
+
+// As in Kubernetes, `!=` and `notin` also match a resource without the label.
+std::string SearchOfRequirement(const std::string& key, const std::string& relation,
+                                const std::string& list) {
+  static const RE2 item(R"(\s*([^,\s]*)\s*,)");
+  const std::string field = "labels." + key;
+  const std::string closed = list + ",";
+  std::set<std::string> values;
+  std::string others;
+  re2::StringPiece rest(closed);
+  for (std::string value; RE2::Consume(&rest, item, &value);) {
+    values.insert(value);
+    others = SearchBoth(others, field + " != " + SearchText(value));
+  }
+  return relation == "!=" || relation == "notin"
+             ? absl::StrFormat("(%s is null or %s)", field, others)
+             : SearchIn(field, values);
+}
+
+absl::StatusOr<std::string> SearchOfSelector(const std::string& selector) {
+  static const RE2 presence(R"(\s*(!?)\s*([\w./-]+)\s*,)");
+  static const RE2 comparison(R"(\s*([\w./-]+)\s*(==?|!=)\s*([\w.-]*)\s*,)");
+  static const RE2 membership(
+      R"(\s*([\w./-]+)\s+(in|notin)\s*\((\s*[\w.-]*\s*(?:,\s*[\w.-]*\s*)*)\)\s*,)");
+  const std::string closed = selector + ",";
+  std::string search;
+  std::string key;
+  std::string relation;
+  std::string values;
+  for (re2::StringPiece rest(closed); !rest.empty();) {
+    if (RE2::Consume(&rest, presence, &relation, &key)) {
+      search = SearchBoth(
+          search, absl::StrFormat("labels.%s %s", key, relation.empty() ? "like '%'" : "is null"));
+    } else if (RE2::Consume(&rest, comparison, &key, &relation, &values) ||
+               RE2::Consume(&rest, membership, &key, &relation, &values)) {
+      search = SearchBoth(search, SearchOfRequirement(key, relation, values));
+    } else {
+      return absl::InvalidArgumentError(absl::StrFormat(
+          "\"%s\" is not a selector; join these with commas: KEY=VALUE, KEY!=VALUE, "
+          "KEY in (A,B), KEY notin (A,B), KEY, !KEY",
+          Printable(selector)));
+    }
+  }
+  return search;
+}
+
+absl::StatusOr<const Kind*> OwnerKindOf(const ResourceClient& client, const Kind& kind) {
+  if (kind.is_root()) {
+    return absl::InvalidArgumentError(absl::StrFormat("a %s has no owner", kind.kind));
+  }
+  return client.FindKind(kind.parent_kind);
+}
+
+// Returns the searches for a name, of which the first with a result counts.
+std::vector<std::string> SearchesForName(const std::string& name, const Lookup& lookup) {
+  const std::string exact = "name = " + SearchText(name);
+  const std::string pattern = SearchText(name + "%");
+  std::vector<std::string> searches;
+  if (name.size() == 36) {
+    searches.push_back("id = " + SearchText(name));
+  }
+  searches.push_back(SearchBoth(exact, lookup.preferred));
+  searches.push_back(exact);
+  // No name or id has other characters, and some of those have a meaning in a pattern.
+  if (!IsWordWith(name, "-")) {
+    return searches;
+  }
+  if (GUARD("cli.delete-prefix", lookup.takes_prefix)) {
+    searches.push_back(absl::StrFormat("(name like %s or id like %s)", pattern, pattern));
+  } else if (GUARD("cli.delete-id-prefix", name.size() >= kShortestIdPrefix)) {
+    searches.push_back("id like " + pattern);
+  }
+  return searches;
+}
+
+absl::StatusOr<JsonValue> FindNamed(ResourceClient& client, const Kind& kind,
+                                    const std::string& typed, const Lookup& lookup) {
+  const std::size_t slash = typed.rfind('/');
+  const std::string name = typed.substr(slash + 1);
+  if (name.empty()) {
+    return absl::InvalidArgumentError("a name must not be empty");
+  }
+  std::string scope;
+  if (slash != std::string::npos) {
+    ASSIGN_OR_RETURN(const Kind* above, OwnerKindOf(client, kind));
+    ASSIGN_OR_RETURN(const JsonValue owner,
+                     FindNamed(client, *above, typed.substr(0, slash), lookup));
+    scope = "owner_id = " + SearchText(TextAt(owner, "id"));
+  }
+  const auto list = [&](const std::string& search) {
+    Query query = lookup.query;
+    query.search = SearchBoth(scope, search);
+    query.wants_one_page = true;
+    return client.List(kind.plural, query);
+  };
+  const std::string what =
+      absl::StrFormat("%s \"%s\"", engine::LowerCase(kind.kind), Printable(typed));
+  for (const std::string& search : SearchesForName(name, lookup)) {
+    ASSIGN_OR_RETURN(Found found, list(search));
+    if (found.items.empty()) {
+      continue;
+    }
+    if (GUARD("cli.one-resource", found.items.size() == 1)) {
+      return std::move(found.items.front());
+    }
+    RETURN_IF_ERROR(AddNames(client, lookup.query.as_of, found.items));
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "%s is ambiguous; give the %s or the id of one of these:%s", what,
+        kind.is_root() ? "whole name" : "OWNER/NAME", CandidateLines(found.items, found.total)));
+  }
+  if (!lookup.takes_prefix && !lookup.skips_missing && IsWordWith(name, "-")) {
+    ASSIGN_OR_RETURN(Found longer, list("name like " + SearchText(name + "%")));
+    RETURN_IF_ERROR(AddNames(client, lookup.query.as_of, longer.items));
+    if (!longer.items.empty()) {
+      return absl::NotFoundError(
+          absl::StrFormat("there is no %s, and a deletion needs the whole name; did you mean:%s",
+                          what, CandidateLines(longer.items, longer.total)));
+    }
+  }
+  return absl::NotFoundError(
+      absl::StrFormat("there is no %s; `halo get %s` lists them", what, kind.plural));
+}
+
+std::vector<JsonValue*> LinksIn(JsonArray& items) {
+  std::vector<JsonValue*> links;
+  for (JsonValue& item : items) {
+    if (!MapAt(item, "owner_references").empty()) {
+      links.push_back(&item.at("owner_references"));
+    }
+    if (MapAt(item, "references").empty()) {
+      continue;
+    }
+    for (auto& type : item.at("references").get_object()) {
+      for (JsonValue& target : type.value().as_array()) {
+        links.push_back(&target);
+      }
+    }
+  }
+  return links;
+}
+
+absl::StatusOr<JsonArray> ListTargets(ResourceClient& client, const Targets& targets,
+                                      const Lookup& lookup) {
+  Query query = lookup.query;
+  const absl::StatusOr<std::string> search = SearchOf(client, targets, lookup);
+  if (absl::IsNotFound(search.status()) && lookup.skips_missing) {
+    return JsonArray();
+  }
+  ASSIGN_OR_RETURN(query.search, search);
+  ASSIGN_OR_RETURN(Found found, client.List(targets.kind->plural, query));
+  return std::move(found.items);
+}
+
+}  // namespace
+
+absl::StatusOr<Targets> ReadTargets(const ResourceClient& client, const TargetFlags& flags) {
+  Targets targets;
+  targets.names = flags.names;
+  const std::size_t slash = flags.kind.find('/');
+  ASSIGN_OR_RETURN(targets.kind, client.FindKind(flags.kind.substr(0, slash)));
+  if (slash != std::string::npos) {
+    const std::string prefix = flags.kind.substr(0, slash + 1);
+    targets.names.insert(targets.names.begin(), flags.kind);
+    for (std::string& name : targets.names) {
+      if (!name.starts_with(prefix)) {
+        return absl::InvalidArgumentError("all names must start with " + Printable(prefix));
+      }
+      name.erase(0, prefix.size());
+    }
+  }
+  if (!targets.names.empty() && (flags.selector || flags.search)) {
+    return absl::InvalidArgumentError("give names, or -l and --search, but not both");
+  }
+  if (flags.owner) {
+    if (flags.owner->empty()) {
+      return absl::InvalidArgumentError("--owner must not be empty");
+    }
+    targets.owner = targets.names.empty() ? *flags.owner : "";
+    for (std::string& name : targets.names) {
+      name.insert(0, *flags.owner + "/");
+    }
+  }
+  if (flags.selector) {
+    ASSIGN_OR_RETURN(targets.search, SearchOfSelector(*flags.selector));
+  }
+  if (flags.search) {
+    // A search that is whole by itself cannot leave its parentheses.
+    if (const absl::Status wrong = projections::search::ParseSearch(*flags.search).status();
+        !wrong.ok()) {
+      return absl::InvalidArgumentError("--search: " + engine::MessageOf(wrong));
+    }
+    targets.search = SearchBoth(targets.search, "(" + *flags.search + ")");
+  }
+  return targets;
+}
+
+absl::StatusOr<std::string> SearchOf(ResourceClient& client, const Targets& targets,
+                                     const Lookup& lookup) {
+  if (targets.owner.empty()) {
+    return targets.search;
+  }
+  ASSIGN_OR_RETURN(const Kind* above, OwnerKindOf(client, *targets.kind));
+  ASSIGN_OR_RETURN(const JsonValue owner, FindNamed(client, *above, targets.owner, lookup));
+  return SearchBoth("owner_id = " + SearchText(TextAt(owner, "id")), targets.search);
+}
+
+absl::StatusOr<JsonArray> FindTargets(ResourceClient& client, const Targets& targets,
+                                      const Lookup& lookup) {
+  JsonArray items;
+  if (targets.names.empty()) {
+    ASSIGN_OR_RETURN(items, ListTargets(client, targets, lookup));
+  }
+  std::set<std::string> ids;
+  for (const std::string& name : targets.names) {
+    absl::StatusOr<JsonValue> found = FindNamed(client, *targets.kind, name, lookup);
+    if (absl::IsNotFound(found.status()) && lookup.skips_missing) {
+      continue;
+    }
+    RETURN_IF_ERROR(found.status());
+    if (ids.insert(TextAt(*found, "id")).second) {
+      items.push_back(*std::move(found));
+    }
+  }
+  RETURN_IF_ERROR(AddNames(client, lookup.query.as_of, items));
+  return items;
+}
+
+absl::Status AddNames(ResourceClient& client, const std::string& as_of, JsonArray& items) {
+  const std::vector<JsonValue*> links = LinksIn(items);
+  std::set<std::string> ids;
+  for (const JsonValue* link : links) {
+    ids.insert(TextAt(*link, "id"));
+  }
+  if (ids.empty()) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(Found found,
+                   client.ListByIds("resources", ids, {.as_of = as_of, .is_brief = true}));
+  RETURN_IF_ERROR(AddNames(client, as_of, found.items));
+  std::map<std::string, const JsonValue*> by_id;
+  for (const JsonValue& target : found.items) {
+    by_id[TextAt(target, "id")] = &target;
+  }
+  for (JsonValue* link : links) {
+    const JsonValue* target = by_id[TextAt(*link, "id")];
+    for (const char* member : {"name", "owner_references"}) {
+      if (target != nullptr && !ValueAt(*target, member).is_null()) {
+        link->as_object()[member] = ValueAt(*target, member);
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+std::string FullName(const JsonValue& resource) {
+  const JsonValue& owner = ValueAt(resource, "owner_references");
+  return (TextAt(owner, "name").empty() ? "" : FullName(owner) + "/") + TextAt(resource, "name");
+}
+
+std::string LabelOf(const JsonValue& resource) {
+  return Printable(engine::LowerCase(TextAt(resource, "kind")) + "/" + FullName(resource));
+}
+
+std::string CandidateLines(const JsonArray& candidates, std::size_t total) {
+  std::string lines;
+  for (std::size_t i = 0; i < std::min(candidates.size(), kCandidatesShown); ++i) {
+    const JsonValue& candidate = candidates[i];
+    const std::string tenant = Cell(candidate, "tenancy");
+    absl::StrAppendFormat(&lines, "\n  %s  %s%s%s%s", FullName(candidate), TextAt(candidate, "id"),
+                          tenant.empty() ? "" : "  ", tenant,
+                          IsDeleting(candidate) ? "  being deleted" : "");
+  }
+  if (total > kCandidatesShown) {
+    absl::StrAppendFormat(&lines, "\n  and %d more", total - kCandidatesShown);
+  }
+  return lines;
+}
+
+absl::Status PrintOutcome(const std::string& label, const JsonValue& resource,
+                          std::string_view result, Format format, std::ostream& out) {
+  if (format == Format::kJson) {
+    PrintJsonLine(
+        JsonObject{{"resource", label}, {"id", ValueAt(resource, "id")}, {"result", result}}, out);
+  } else {
+    out << label << " " << result << "\n";
+  }
+  return Flush(out);
+}
+
+absl::Status Flush(std::ostream& out) {
+  return out.flush() ? absl::OkStatus() : absl::DataLossError("the output could not be written");
+}
+
+}  // namespace api::cli::resources

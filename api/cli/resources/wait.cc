@@ -1,0 +1,154 @@
+// `halo wait`.
+
+#include <algorithm>
+#include <map>
+
+#include <absl/strings/str_format.h>
+#include <re2/re2.h>
+
+#include "api/cli/progress.h"
+#include "api/cli/resources/commands.h"
+#include "api/cli/resources/follow.h"
+#include "api/cli/terminal.h"
+#include "api/common/json_path.h"
+#include "api/common/quoting.h"
+#include "api/dispatch/flag.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+
+namespace api::cli::resources {
+namespace {
+
+// The first look at the resources may take this long, however short the timeout is.
+constexpr engine::Duration kFirstLookTime = std::chrono::seconds(15);
+constexpr std::size_t kUnmetShown = 10;
+
+struct Goal {
+  bool is_removal() const { return type.empty(); }
+
+  std::string type;
+  std::string status;  // It is in lower case.
+};
+
+absl::StatusOr<Goal> ParseGoal(const std::string& typed) {
+  static const RE2 form("(?i)(?:condition=)?([^=]+)(?:=(true|false))?");
+  Goal goal;
+  if (engine::LowerCase(typed) == "delete") {
+    return goal;
+  }
+  if (typed == "create" || !RE2::FullMatch(typed, form, &goal.type, &goal.status)) {
+    return absl::InvalidArgumentError(
+        "--for takes a condition such as Reconciled or Reconciled=False, or delete");
+  }
+  goal.status = goal.status.empty() ? "true" : engine::LowerCase(goal.status);
+  return goal;
+}
+
+// Returns why a resource that exists does not meet the goal, or nothing if it does.
+std::string WhyUnmet(const Goal& goal, const JsonValue& resource) {
+  if (goal.is_removal()) {
+    return IsDeleting(resource) ? "it is being deleted, and waits for its adapters or children"
+                                : "nobody has asked for its deletion";
+  }
+  std::vector<std::string> types;
+  for (const JsonValue& condition : ListAt(resource, "status.conditions")) {
+    const std::string& type = types.emplace_back(TextAt(condition, "type"));
+    if (engine::LowerCase(type) != engine::LowerCase(goal.type)) {
+      continue;
+    }
+    const double observed = NumberAt(condition, "observed_generation");
+    if (!GUARD("cli.wait-generation", observed >= NumberAt(resource, "generation"))) {
+      return absl::StrFormat("%s is about generation %.0f, not %.0f", type, observed,
+                             NumberAt(resource, "generation"));
+    }
+    const std::string status = TextAt(condition, "status");
+    const std::string message = TextOr(condition, "message", TextAt(condition, "reason"));
+    return engine::LowerCase(status) == goal.status
+               ? ""
+               : absl::StrFormat("%s is %s%s%s", type, status, message.empty() ? "" : ": ",
+                                 message);
+  }
+  return absl::StrFormat("it has no condition %s; it has %s", goal.type,
+                         types.empty() ? "none" : JoinTexts(types, ", "));
+}
+
+absl::Status TimedOut(const WaitFlags& flags, const Goal& goal,
+                      const std::map<std::string, JsonValue>& unmet) {
+  std::string message = absl::StrFormat("timed out after %s", flags.timeout);
+  auto next = unmet.begin();
+  for (std::size_t i = 0; i < std::min(unmet.size(), kUnmetShown); ++i, ++next) {
+    absl::StrAppendFormat(&message, "\n  %s: %s", LabelOf(next->second),
+                          Printable(WhyUnmet(goal, next->second)));
+  }
+  if (unmet.size() > kUnmetShown) {
+    absl::StrAppendFormat(&message, "\n  and %d more", unmet.size() - kUnmetShown);
+  }
+  return absl::DeadlineExceededError(message);
+}
+
+absl::StatusOr<JsonArray> FindAwaited(ResourceClient& client, const Targets& targets,
+                                      const Goal& goal) {
+  Lookup lookup;
+  if (goal.is_removal()) {
+    // Once `prod` is gone, its name must not stand for `prod-eu`.
+    lookup = {
+        .takes_prefix = false, .preferred = "deleted_time is not null", .skips_missing = true};
+  }
+  ASSIGN_OR_RETURN(JsonArray awaited, FindTargets(client, targets, lookup));
+  if (GUARD_AGAINST("cli.wait-nothing", awaited.empty() && !goal.is_removal())) {
+    return absl::NotFoundError(absl::StrFormat("no %s found", targets.kind->plural));
+  }
+  return awaited;
+}
+
+}  // namespace
+
+absl::Status Wait(const WaitFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const Goal goal, ParseGoal(flags.goal));
+  const std::optional<engine::Duration> timeout = ParseDelay(flags.timeout);
+  if (!timeout) {
+    return absl::InvalidArgumentError("--timeout takes a duration such as 30s, 10m or 1h");
+  }
+  const engine::Duration limit = std::min<engine::Duration>(*timeout, std::chrono::years(100));
+  FollowRequest request{.query = {.is_brief = true}, .deadline = engine::Deadline::After(limit)};
+  ResourceClient client;
+  client.set_deadline(engine::Deadline::After(std::max(limit, kFirstLookTime)));
+  RETURN_IF_ERROR(client.Open(flags));
+  ASSIGN_OR_RETURN(const Targets targets, ReadTargets(client, flags));
+  request.kind = targets.kind;
+  ASSIGN_OR_RETURN(request.only, FindAwaited(client, targets, goal));
+  std::map<std::string, JsonValue> unmet;
+  for (const JsonValue& resource : request.only) {
+    unmet[TextAt(resource, "id")] = resource;
+  }
+  if (unmet.empty()) {
+    return absl::OkStatus();
+  }
+  Progress progress("waiting; done:", unmet.size());
+  const auto check = [&](const std::vector<Sighting>& sightings) -> absl::StatusOr<bool> {
+    progress.Clear();
+    for (const auto& [type, resource] : sightings) {
+      const auto entry = unmet.find(TextAt(resource, "id"));
+      const bool is_removed = type == Sighting::Type::kRemoved;
+      if (entry == unmet.end()) {
+        continue;
+      }
+      if (is_removed && !goal.is_removal()) {
+        return absl::NotFoundError(LabelOf(resource) + " was deleted before it met the condition");
+      }
+      entry->second = resource;
+      if (is_removed || WhyUnmet(goal, resource).empty()) {
+        RETURN_IF_ERROR(PrintOutcome(LabelOf(resource), resource,
+                                     is_removed ? "deleted" : "condition met", format, out));
+        unmet.erase(entry);
+      }
+    }
+    progress.Show(request.only.size() - unmet.size());
+    return !unmet.empty();
+  };
+  const absl::Status status = Follow(client, request, check);
+  return absl::IsDeadlineExceeded(status) ? TimedOut(flags, goal, unmet) : status;
+}
+
+}  // namespace api::cli::resources

@@ -1,0 +1,99 @@
+#include "api/cli/resources/yaml_values.h"
+
+#include <absl/strings/str_format.h>
+#include <re2/re2.h>
+
+#include "api/policy/messages.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+
+namespace api::cli::resources {
+namespace {
+
+// Returns why readers of YAML disagree about a bare scalar, or null if it is text to all of them.
+const char* DoubtAbout(const std::string& text) {
+  static const std::pair<RE2, const char*> doubts[] = {
+      {"y|Y|yes|Yes|YES|n|N|no|No|NO|on|On|ON|off|Off|OFF",
+       "is a boolean in YAML 1.1 and text in 1.2; write true or false, or quote it"},
+      {R"(-?(0|[1-9]\d*)\.\d*0)",
+       "would lose its last zero as a number; write it without, or quote it"},
+      {R"([-+]?(0[xX][[:xdigit:]_]+|0[oO][0-7_]+|0[bB][01_]+))"
+       R"(|[-+]?(\d[\d_]*\.?[\d_]*|\.\d[\d_]*)([eE][-+]?\d+)?)",
+       "is not a plain decimal number, and would change as one; write it as one, or quote it"},
+      {R"([-+]?\d[\d_]*(:[0-5]?\d)+(\.[\d_]*)?)", "is a number of base 60 in YAML 1.1; quote it"},
+      {R"([-+]?\.(inf|Inf|INF)|\.(nan|NaN|NAN))", "is a number that JSON cannot hold; quote it"},
+      {R"(\d{4}-\d\d?-\d\d?(([Tt]|[ \t]+)\d\d?:\d\d:\d\d(\.\d*)?)"
+       R"([ \t]*(Z|[-+]\d\d?(:\d\d)?)?)?)",
+       "is a date in YAML 1.1 and text in 1.2; quote it"}};
+  for (const auto& [pattern, doubt] : doubts) {
+    if (RE2::FullMatch(text, pattern)) {
+      return doubt;
+    }
+  }
+  return nullptr;
+}
+
+absl::StatusOr<JsonValue> TypedScalar(std::string_view file, const policy::YamlNode& node) {
+  static const RE2 boolean("true|True|TRUE|false|False|FALSE");
+  // An exponent needs its sign, as programs print it. Without one, `12e345` may be a commit.
+  static const RE2 number(R"(-?(0|[1-9]\d*)((\.\d*[1-9])?|(\.\d+)?[eE][-+]\d+))");
+  const std::string& text = node.text;
+  if (RE2::FullMatch(text, boolean)) {
+    return JsonValue(text.size() == 4);
+  }
+  const char* doubt = "has more digits than a number can keep; round it, or quote it";
+  if (!RE2::FullMatch(text, number)) {
+    doubt = DoubtAbout(text);
+  } else if (JsonParse parsed = ParseJson(text, JsonNumbers::kExact); parsed.ok()) {
+    return std::move(parsed.value).value_or(nullptr);
+  }
+  if (GUARD("cli.yaml-doubt", doubt == nullptr)) {
+    return JsonValue(text);
+  }
+  const std::string quoted = policy::Quoted(text);
+  return policy::ErrorAt(
+      file, node.line,
+      absl::StrFormat("%s %s: %s", quoted.substr(1, quoted.size() - 2), doubt, quoted));
+}
+
+absl::Status RefuseNul(std::string_view file, int line, const std::string& text) {
+  return text.find('\0') == std::string::npos
+             ? absl::OkStatus()
+             : policy::ErrorAt(file, line, "Halo cannot store the character U+0000");
+}
+
+}  // namespace
+
+absl::StatusOr<JsonValue> ValueOfYaml(std::string_view file, const policy::YamlNode& node,
+                                      Scalars scalars) {
+  using Shape = policy::YamlNode::Kind;
+  if (GUARD_AGAINST("cli.yaml-tag", node.has_unknown_tag)) {
+    return policy::ErrorAt(file, node.line,
+                           "halo knows no such tag; a value that starts with `!` needs quotes");
+  }
+  if (node.is_scalar()) {
+    RETURN_IF_ERROR(RefuseNul(file, node.line, node.text));
+    if (node.kind == Shape::kPlain && scalars == Scalars::kTyped) {
+      return TypedScalar(file, node);
+    }
+    return JsonValue(node.text);
+  }
+  JsonValue value;
+  if (node.kind == Shape::kList) {
+    value.emplace_array();
+  } else if (node.kind == Shape::kMap) {
+    value.emplace_object();
+  }
+  for (const policy::YamlEntry& entry : node.entries) {
+    RETURN_IF_ERROR(RefuseNul(file, entry.line, entry.key));
+    ASSIGN_OR_RETURN(JsonValue inner, ValueOfYaml(file, *entry.value, scalars));
+    if (value.is_array()) {
+      value.get_array().push_back(std::move(inner));
+    } else {
+      value.get_object()[entry.key] = std::move(inner);
+    }
+  }
+  return value;
+}
+
+}  // namespace api::cli::resources

@@ -1,0 +1,21 @@
+// Gives the values of a YAML tree their types, by the core schema of YAML 1.2. Thread-safe; never
+// blocks.
+
+#pragma once
+
+#include "api/policy/yaml_tree.h"
+
+namespace api::cli::resources {
+
+enum class Scalars {
+  kText,  // Every scalar keeps its spelling.
+  // A bare scalar may be a number or a boolean. It is refused if YAML 1.1 reads it differently, or
+  // if it would lose digits.
+  kTyped,
+};
+
+// Fails with kInvalidArgument, naming `file` and the line.
+absl::StatusOr<JsonValue> ValueOfYaml(std::string_view file, const policy::YamlNode& node,
+                                      Scalars scalars);
+
+}  // namespace api::cli::resources
