@@ -88,14 +88,6 @@ JsonValue CarriedScalar(const Field* expected, const YamlNode& node) {
   return UntypedScalar(node);
 }
 
-std::string MemberNames(const Field& record) {
-  std::string names;
-  for (const Field& member : record.members()) {
-    names.append(names.empty() ? "" : ", ").append(member.name);
-  }
-  return names;
-}
-
 std::string UnknownFieldMessage(const Field& record, const YamlEntry& entry,
                                 std::string_view path) {
   const std::string_view place = path.empty() ? record.name : path;
@@ -103,7 +95,7 @@ std::string UnknownFieldMessage(const Field& record, const YamlEntry& entry,
     return absl::StrFormat("a comma splits a number in %s; write it as in 20000 or 0.5", place);
   }
   return absl::StrFormat("unknown field %s in %s; the fields are %s", Quoted(entry.key), place,
-                         MemberNames(record));
+                         record.MemberNames());
 }
 
 // Decodes one document and remembers the first error.
@@ -274,7 +266,7 @@ absl::StatusOr<Document> DecodeDocument(const std::string& file, const YamlNode&
   if (record == nullptr) {
     return ErrorAt(file, kind->line,
                    absl::StrFormat("unknown kind %s; the kinds are %s", Quoted(kind->value->text),
-                                   MemberNames(KindRecords())));
+                                   KindRecords().MemberNames()));
   }
   ASSIGN_OR_RETURN(Document document, Decoder(file, /*is_strict=*/true).Run(*record, node));
   document.file = file;

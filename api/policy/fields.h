@@ -1,11 +1,13 @@
-// Describes every field of the policy format. Decoding, merging and the checks of single values
-// all follow the table in fields.cc, so a new field is one entry there.
+// Describes every field of the policy format. Decoding, merging, the checks of single values, the
+// reference and the JSON Schema all follow the table in fields_root.cc and fields_kinds.cc, so a
+// new field is one entry there.
 
 #pragma once
 
 #include <cstddef>
 #include <limits>
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace api::policy {
@@ -15,7 +17,8 @@ inline constexpr char kApiVersion[] = "halos.dev/v1";
 inline constexpr char kOldApiVersion[] = "halos.dev/v1alpha1";
 
 struct TextFormat {
-  const char* pattern;  // RE2; it must match the whole text.
+  // It must match the whole text, and be valid both in RE2 and in ECMAScript with the flag `u`.
+  const char* pattern;
   const char* description;
 };
 
@@ -27,19 +30,27 @@ struct Field {
   enum class Type { kText, kFlag, kInteger, kNumber, kRecord, kTextOrList, kAny };
   enum class Shape { kOne, kList, kMap };
   enum Trait : unsigned {
-    kShown = 1,            // The JSON has the field even if it is empty or missing.
-    kKeptEmpty = 2,        // An empty value differs from a missing one.
-    kRequired = 4,         // An empty value is an issue. The field is always shown.
-    kAddsUp = 8,           // A merge unites the lists.
-    kShorthand = 16,       // A scalar stands for the record's first member.
-    kNamed = 32,           // The records of the list have unique names.
-    kByHarness = 64,       // The keys of the mapping are harnesses.
-    kByAlias = 128,        // The keys of the mapping are model aliases.
-    kRoute = 256,          // The record is a model route.
-    kKeptBlank = 512,      // A key without a value stays, as null or as an empty list.
-    kWarnsIfEmpty = 1024,  // The list gives a warning if it is written without entries.
-    kDecides = 2048,       // Losing the field or a part of it can give somebody more.
-    kLoginRule = 4096,     // A value without entries lets nobody log in.
+    kShown = 1,                    // The JSON has the field even if it is empty or missing.
+    kKeptEmpty = 2,                // An empty value differs from a missing one.
+    kRequired = 4,                 // An empty value is an issue. The field is always shown.
+    kAddsUp = 8,                   // A merge unites the lists.
+    kShorthand = 16,               // A scalar stands for the record's first member.
+    kNamed = 32,                   // The records of the list have unique names.
+    kByHarness = 64,               // The keys of the mapping are harnesses.
+    kByAlias = 128,                // The keys of the mapping are model aliases.
+    kRoute = 256,                  // The record is a model route.
+    kKeptBlank = 512,              // A key without a value stays, as null or as an empty list.
+    kWarnsIfEmpty = 1024,          // The list gives a warning if it is written without entries.
+    kDecides = 2048,               // Losing the field or a part of it can give somebody more.
+    kLoginRule = 4096,             // A value without entries lets nobody log in.
+    kCheckedElsewhere = 1U << 13,  // CheckFields skips the field and its members.
+    // Only the reference and the JSON Schema read the rest.
+    kRequiredElsewhere = 1U << 14,  // The load fails without the field.
+    kGenerated = 1U << 15,          // Simple mode can supply the required field.
+    kOpen = 1U << 16,               // The record may have further keys.
+    kForDevices = 1U << 17,         // With one of these three, Halo only carries the field
+    kForGateways = 1U << 18,        // and its members.
+    kForOthers = 1U << 19,
   };
 
   std::string_view name;
@@ -53,10 +64,18 @@ struct Field {
   const TextFormat* format = nullptr;
   double min = 0;
   double max = std::numeric_limits<double>::infinity();
+  std::string_view about = {};     // The reference shows this sentence.
+  std::string_view fallback = {};  // The default, as JSON unless the field is text.
+  const Field* read_as = nullptr;  // Halo itself reads the carried section by this record.
 
   std::span<const Field> members() const { return {first_member, member_count}; }
   bool Has(unsigned any_of) const { return (traits & any_of) != 0; }
   const Field* Member(std::string_view member) const;
+  std::string MemberNames() const;  // Separated by `, `.
+  const Field& AsRead() const { return read_as == nullptr ? *this : *read_as; }
+  bool IsAlwaysRequired() const { return Has(kRequired | kRequiredElsewhere) && !Has(kGenerated); }
+  // Returns to whom Halo only carries the field, or else `outer`, which is that of its record.
+  std::string_view Actor(std::string_view outer) const;
   // Returns the field of a mapping's entry. It refers to `key`.
   Field Entry(std::string_view key) const;
   // Returns what gateways expect of a value within a carried section, or null if that is unknown.
@@ -77,6 +96,8 @@ struct Field {
   constexpr Field Like(const TextFormat& text) const { return With(&Field::format, &text); }
   constexpr Field UpTo(double limit) const { return With(&Field::max, limit); }
   constexpr Field Signed() const { return With(&Field::min, -max); }
+  constexpr Field From(double least) const { return With(&Field::min, least); }
+  constexpr Field Default(std::string_view value) const { return With(&Field::fallback, value); }
 };
 
 // The record of halos.yaml.

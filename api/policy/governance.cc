@@ -50,6 +50,10 @@ std::optional<int> ParseMinuteOfWeek(const std::string& text) {
   return static_cast<int>(days) * kMinutesOfDay + hour * 60 + minute;
 }
 
+const Field& GovernanceRecord() {
+  return RootRecord().Member("governance")->AsRead();
+}
+
 // Reads one mapping of the section strictly, and marks `entry` at each fault.
 struct GovernanceReader {
   void Fail(std::string_view field, const std::string& message) const {
@@ -58,7 +62,8 @@ struct GovernanceReader {
                                 message + "; until this is corrected, " + consequence);
   }
 
-  void CheckKeys(std::string_view field, const std::string& keys) const {
+  void CheckKeys(std::string_view field) const {
+    const std::string keys = (field.empty() ? record : *record.Member(field)).MemberNames();
     const JsonValue& value = ValueAt(json, field);
     if (!value.is_object() && !value.is_null()) {
       Fail(field, "it must be a mapping with the fields " + keys);
@@ -92,7 +97,7 @@ struct GovernanceReader {
 
   void ReadScope(const Policy& policy) const {
     const std::size_t faults = section.faults.size();
-    CheckKeys("scope", "rings, units");
+    CheckKeys("scope");
     entry.scope = {Texts("scope.rings"), Texts("scope.units")};
     for (const std::string& ring : entry.scope.rings) {
       if (policy.FindRing(ring) == nullptr) {
@@ -119,6 +124,7 @@ struct GovernanceReader {
     }
   }
 
+  const Field& record;
   const JsonValue& json;
   std::string path;
   const char* consequence;
@@ -127,7 +133,7 @@ struct GovernanceReader {
 };
 
 void ReadWeeklyBounds(const GovernanceReader& reader, FreezeWindow& window) {
-  reader.CheckKeys("weekly", "from, to");
+  reader.CheckKeys("weekly");
   const auto read = [&reader](const char* field) {
     const std::optional<int> minute = ParseMinuteOfWeek(TextAt(reader.json, field));
     if (!minute) {
@@ -163,7 +169,7 @@ void ReadSingleBounds(const GovernanceReader& reader, FreezeWindow& window) {
 }
 
 void ReadFreezeWindow(const GovernanceReader& reader, FreezeWindow& window) {
-  reader.CheckKeys("", "name, reason, scope, timezone, start, end, weekly");
+  reader.CheckKeys("");
   window.reason = reader.Text("reason");
   if (engine::Trim(window.reason, " \t\r\n").empty()) {
     reader.Fail("reason", "a reason is required");
@@ -189,7 +195,7 @@ void ReadFreezeWindow(const GovernanceReader& reader, FreezeWindow& window) {
 }
 
 void ReadApprovalRule(const GovernanceReader& reader, ApprovalRule& rule) {
-  reader.CheckKeys("", "name, scope, quorum, groups, distinctGroups, ticket");
+  reader.CheckKeys("");
   rule.groups = reader.Texts("groups");
   if (rule.groups.empty()) {
     reader.Fail("groups", "at least one group of approvers is required");
@@ -223,9 +229,13 @@ void ReadApprovalRule(const GovernanceReader& reader, ApprovalRule& rule) {
 // A misspelled key may hide any window or rule.
 void CheckGovernanceKeys(const JsonValue& json, Governance& section) {
   GovernanceEntry whole{"governance", {}};
-  const GovernanceReader reader{json, whole.name, "everything is frozen and no quorum can be met",
-                                whole, section};
-  reader.CheckKeys("", "freezes, approvals");
+  const GovernanceReader reader{GovernanceRecord(),
+                                json,
+                                whole.name,
+                                "everything is frozen and no quorum can be met",
+                                whole,
+                                section};
+  reader.CheckKeys("");
   for (const char* list : {"freezes", "approvals"}) {
     if (const JsonValue& value = ValueAt(json, list); !value.is_null() && !value.is_array()) {
       reader.Fail(list, "it must be a list");
@@ -283,8 +293,12 @@ Governance Governance::Of(const Policy& policy) {
   std::size_t index = 0;
   for (const JsonValue& entry : ListAt(json, "freezes")) {
     FreezeWindow& window = section.windows.emplace_back();
-    const GovernanceReader reader{entry, ElementPath("governance.freezes", index++),
-                                  "this window always holds", window, section};
+    const GovernanceReader reader{*GovernanceRecord().Member("freezes"),
+                                  entry,
+                                  ElementPath("governance.freezes", index++),
+                                  "this window always holds",
+                                  window,
+                                  section};
     reader.ReadName(taken);
     reader.ReadScope(policy);
     ReadFreezeWindow(reader, window);
@@ -293,8 +307,12 @@ Governance Governance::Of(const Policy& policy) {
   index = 0;
   for (const JsonValue& entry : ListAt(json, "approvals")) {
     ApprovalRule& rule = section.rules.emplace_back();
-    const GovernanceReader reader{entry, ElementPath("governance.approvals", index++),
-                                  "this rule cannot be met", rule, section};
+    const GovernanceReader reader{*GovernanceRecord().Member("approvals"),
+                                  entry,
+                                  ElementPath("governance.approvals", index++),
+                                  "this rule cannot be met",
+                                  rule,
+                                  section};
     reader.ReadName(taken);
     reader.ReadScope(policy);
     ReadApprovalRule(reader, rule);

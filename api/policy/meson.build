@@ -6,6 +6,7 @@ policy_lib = static_library('policy',
         'snapshot.cc', 'spellings.cc', 'timeline.cc', 'unenforced.cc', 'validate.cc',
         'validate_agents.cc', 'validate_fields.cc', 'validate_overlays.cc', 'validate_units.cc',
         'views.cc', 'watcher.cc', 'workloads.cc', 'yaml_tree.cc'),
+  files('fields_kinds.cc', 'fields_root.cc', 'reference.cc', 'reference_schema.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
   dependencies: [pch_dep, common_dep, crypto_dep, re2_dep, yaml_dep])

@@ -31,14 +31,15 @@ constexpr PresetRing kPresetRings[] = {{"standard", "canary", 5},
                                        {"careful", "early", 5},
                                        {"careful", "broad", 25}};
 
-absl::Status CheckChoice(const Document& root, std::string_view path, std::string_view choices) {
+absl::Status CheckChoice(const Document& root, std::string_view path, const Field& field) {
   const std::string value = TextAt(root.json, path);
   const std::string_view key = path.substr(0, path.find('.'));
-  if (ValueAt(root.json, key).is_null() || IsOneOf(value, choices)) {
+  if (ValueAt(root.json, key).is_null() || IsOneOf(value, field.choices)) {
     return absl::OkStatus();
   }
-  return ErrorAt(root.file, root.LineOf(path),
-                 absl::StrFormat("unknown %s %s; use one of %s", key, Quoted(value), choices));
+  return ErrorAt(
+      root.file, root.LineOf(path),
+      absl::StrFormat("unknown %s %s; use one of %s", key, Quoted(value), field.choices));
 }
 
 JsonObject SimpleUpstream(const JsonValue& root, const std::string& provider) {
@@ -219,9 +220,10 @@ absl::Status ExpandSimpleMode(const Document& root, std::vector<Document>& docum
                            [](const auto& member) { return IsOneOf(member.key(), kSimpleKeys); })) {
     return absl::OkStatus();
   }
-  RETURN_IF_ERROR(CheckChoice(root, "rollout", "fast, standard, careful"));
-  RETURN_IF_ERROR(CheckChoice(root, "safety", "strict, standard, relaxed"));
-  RETURN_IF_ERROR(CheckChoice(root, "provider.name", std::string(kProviders) + ", multi"));
+  RETURN_IF_ERROR(CheckChoice(root, "rollout", *RootRecord().Member("rollout")));
+  RETURN_IF_ERROR(CheckChoice(root, "safety", *RootRecord().Member("safety")));
+  RETURN_IF_ERROR(
+      CheckChoice(root, "provider.name", *RootRecord().Member("provider")->Member("name")));
   ASSIGN_OR_RETURN(JsonObject gateway, SimpleGateway(root));
   JsonArray generated = SimpleRings(root.json);
   generated.push_back(std::move(gateway));

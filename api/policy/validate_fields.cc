@@ -57,7 +57,7 @@ class FieldChecker {
   }
 
   void Value(const Field& field, const JsonValue& value, const std::string& path) {
-    if (value.is_null() || field.type == Field::Type::kAny) {
+    if (value.is_null() || field.type == Field::Type::kAny || field.Has(Field::kCheckedElsewhere)) {
       return;
     }
     const bool is_blank = value.is_string() && engine::Trim(ViewOf(value)).empty();
