@@ -1,0 +1,28 @@
+"""The adapter `provisioner` of the kind Database. It needs HALO_SERVER and HALO_TOKEN."""
+
+import json
+import os
+from typing import Any
+from urllib.request import Request, urlopen
+
+PENDING = "search=status.conditions.Reconciled%3D'False'"
+
+
+def call(path: str, method: str = "GET", body: object = None) -> Any:
+    request = Request(os.environ["HALO_SERVER"] + path, method=method,
+                      headers={"Authorization": "Bearer " + os.environ["HALO_TOKEN"]})
+    return urlopen(request, json.dumps(body).encode() if body else None, timeout=60)
+
+
+# A watch sends an id at its start, with each event, and at least every 15 seconds.
+for line in call(f"/api/v1/watch?kind=Database&{PENDING}"):
+    if line.startswith(b"id:"):
+        for database in json.load(call(f"/api/hyperfleet/v1/databases?{PENDING}"))["items"]:
+            deleted = ["Finalized"] if "deleted_time" in database else []
+            # Make or remove the real thing here. It must be safe to do that twice.
+            print("removing" if deleted else "making", database["name"], database["spec"])
+            done = [{"type": name, "status": "True"}
+                    for name in ["Available", "Applied", "Health", *deleted]]
+            call(database["href"] + "/statuses", "PUT", {
+                "adapter": "provisioner", "observed_generation": database["generation"],
+                "conditions": done}).close()
