@@ -19,7 +19,7 @@ using NameSet = std::set<std::string, std::less<>>;
 struct Document {
   std::string name;
   std::string file;  // Relative to the policy directory. Empty in a snapshot.
-  // The object that routes and snapshots show, with `apiVersion`, `kind` and `name`. fields.cc
+  // The object that routes and snapshots show, with `apiVersion`, `kind` and `name`. fields.h
   // states each field's type and whether it is left out when empty. Secrets are not masked.
   JsonValue json;
   // The line of each field, by paths such as `rules[0].percent`. The empty path is the document.

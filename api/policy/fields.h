@@ -48,9 +48,9 @@ struct Field {
     kRequiredElsewhere = 1U << 14,  // The load fails without the field.
     kGenerated = 1U << 15,          // Simple mode can supply the required field.
     kOpen = 1U << 16,               // The record may have further keys.
-    kForDevices = 1U << 17,         // With one of these three, Halo only carries the field
-    kForGateways = 1U << 18,        // and its members.
-    kForOthers = 1U << 19,
+    kForDevices = 1U << 17,         // Halo only carries the field and its members to devices.
+    kForGateways = 1U << 18,        // It only carries them to gateways.
+    kForOthers = 1U << 19,          // It only carries them to other tools.
   };
 
   std::string_view name;
