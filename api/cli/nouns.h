@@ -28,6 +28,7 @@ void AddUserCommands(Command& halo);
 
 // One file lends these to another.
 void AddAuditProofs(Command& audit);
+void AddPolicyReference(Command& policy);
 void AddToggleKill(Command& toggle);
 void PrintRequests(const JsonValue& requests, std::ostream& out);
 void PrintRevocations(const JsonValue& result, std::ostream& out);

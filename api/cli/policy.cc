@@ -213,6 +213,7 @@ void AddPolicyCommands(Command& halo) {
                                        "halo policy compile ./policy > snapshot.json");
   compile.Add("DIR,--policy-dir", &compile.Bind(PolicyCompile).directory,
               "the policy directory (.)");
+  AddPolicyReference(policy);
   Command& whoami = halo.AddCommand("whoami", "show a user's ring and variants",
                                     "halo whoami --policy-dir ./policy --user alice@example.com");
   AddUserFlags(whoami, BindEither(whoami, Whoami));
