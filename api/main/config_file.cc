@@ -42,6 +42,20 @@ absl::StatusOr<std::string> ListOf(std::string_view key, const YAML::Node& node)
   return list;
 }
 
+// The deployer's document of schemas need not cover stock kinds that the deployer may never use.
+absl::Status AddExtraEntities(const YAML::Node& node, ConfigFile& file) {
+  ASSIGN_OR_RETURN(const auto extra, ReadEntities(node));
+  if (!file.entities) {
+    file.entities = projections::Registry::Stock().entities();
+    file.stock_entities = file.entities->size();
+    for (projections::EntityDescriptor& stock : *file.entities) {
+      stock.require_spec_schema = false;
+    }
+  }
+  file.entities->insert(file.entities->end(), extra.begin(), extra.end());
+  return absl::OkStatus();
+}
+
 absl::Status ReadSection(const std::string& prefix, const YAML::Node& section, ConfigFile& file) {
   ASSIGN_OR_RETURN(const auto members, YamlMembers(section));
   for (const auto& [name, node] : members) {
@@ -58,11 +72,14 @@ absl::Status ReadSection(const std::string& prefix, const YAML::Node& section, C
       if (!node.IsNull()) {
         RETURN_IF_ERROR(ReadSection(key, node, file));
       }
-    } else {
+    } else if (key != "extra_entities") {
       return AtLine(node, absl::StrFormat("unknown key %s", key));
     }
   }
-  return absl::OkStatus();
+  // It comes last, because it adds to `entities` wherever that stands.
+  const YAML::Node extra = section["extra_entities"];
+  return prefix.empty() && extra && !extra.IsNull() ? AddExtraEntities(extra, file)
+                                                    : absl::OkStatus();
 }
 
 absl::StatusOr<ConfigFile> ParseConfigYaml(const std::string& text) {

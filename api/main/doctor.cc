@@ -80,6 +80,7 @@ absl::Status TakeCertificatesForDoctor(const Settings& settings, std::vector<std
 absl::Status TakeSettingsForDoctor(DoctorFlags& flags) {
   ASSIGN_OR_RETURN(const Settings settings, LoadSettingsForDoctor(flags));
   flags.config.path = settings.path();
+  RETURN_IF_ERROR(ReadBool(settings, "database-insecure-tls", flags.store.insecure_tls));
   RETURN_IF_ERROR(ReadText(settings, "policy-dir", flags.policy_dir));
   RETURN_IF_ERROR(ReadText(settings, "portal-config", flags.portal_config));
   if (flags.cert_files.empty()) {

@@ -25,6 +25,11 @@ bool ServesResources(const Settings& settings) {
   return !settings.has_file() || !settings.file()->entities || !settings.file()->entities->empty();
 }
 
+// Such a file cannot be that of a server whose issuers were forgotten.
+bool HasOnlyKinds(const ConfigFile& file) {
+  return file.entities && file.values.size() == file.values.count("server.openapi_schema_path");
+}
+
 // `said`: server.jwt.enabled was given.
 absl::Status ReadIssuers(const Settings& settings, bool said, ServeConfig& config) {
   IdentityOptions& identity = config.server.identity;
@@ -33,7 +38,18 @@ absl::Status ReadIssuers(const Settings& settings, bool said, ServeConfig& confi
   }
   const bool has_way_in = !config.server.of<CredentialsCapability>().token_file.empty() ||
                           !config.server.of<PortalCapability>().portal.session_key.empty();
-  if (said && identity.issuers.empty() && has_way_in) {
+  if (identity.issuers.empty() && has_way_in) {
+    if (!said) {
+      config.warnings.emplace_back(
+          "resource routes need an operator's token or a session, because the configuration file "
+          "names no issuer: name one, or set server.jwt.enabled to true to confirm this");
+    }
+    return absl::OkStatus();
+  }
+  if (!said && identity.issuers.empty() && HasOnlyKinds(*settings.file())) {
+    config.warnings.emplace_back(
+        "resource routes refuse every request, because nobody has a credential: give "
+        "--admin-token-file, or let `halo init DIR --kind KIND` write a whole configuration");
     return absl::OkStatus();
   }
   const absl::Status checked = CheckIssuers(identity.issuers);

@@ -40,7 +40,12 @@ absl::Status ReadSpecSchemas(const Settings& settings, ServerOptions& server) {
     if (!settings.has_file() || !settings.file()->entities) {
       return absl::OkStatus();
     }
-    auto schemas = SpecSchemas::WithoutDocument(server.registry);
+    std::vector<projections::EntityDescriptor> kinds = *settings.file()->entities;
+    for (auto& stock : std::span(kinds).first(settings.file()->stock_entities)) {
+      stock.spec_schema_name.clear();
+    }
+    ASSIGN_OR_RETURN(const auto written, projections::Registry::Create(std::move(kinds)));
+    auto schemas = SpecSchemas::WithoutDocument(written);
     if (!schemas.ok()) {
       return absl::FailedPreconditionError(absl::StrFormat("%s: set server.openapi_schema_path",
                                                            engine::MessageOf(schemas.status())));

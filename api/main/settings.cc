@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 #include <filesystem>
 #include <utility>
 
@@ -156,6 +157,14 @@ constexpr auto kFileKeys = std::to_array<Setting>({
     {"", "", "database.password_file", "FILE", "", 0},
 });
 
+// Listeners have keys for their host and port. The audit's sinks decide which variables are known,
+// which is checked before the file is read. No file may switch the login off.
+bool GetsKeyByRule(const Setting& setting) {
+  return setting.key.empty() && (setting.commands & kServeCommand) != 0 &&
+         setting.flag != "config" && setting.flag != "audit-config" &&
+         !setting.flag.ends_with("listen") && !setting.flag.starts_with("dev-insecure-");
+}
+
 }  // namespace
 
 std::span<const std::string_view> UsualConfigFiles() {
@@ -171,6 +180,13 @@ std::span<const Setting> AllSettings() {
     std::ranges::transform(ServeFlags(unused), std::back_inserter(settings), &Flag::setting);
     for (const auto table : std::array<std::span<const Setting>, 3>{kCallers, kKeys, kFileKeys}) {
       settings.insert(settings.end(), table.begin(), table.end());
+    }
+    static std::deque<std::string> keys;
+    for (Setting& setting : settings) {
+      if (GetsKeyByRule(setting)) {
+        std::ranges::replace(keys.emplace_back("halo.").append(setting.flag), '-', '_');
+        setting.key = keys.back();
+      }
     }
     return settings;
   }();
@@ -195,6 +211,11 @@ absl::StatusOr<Settings> Settings::Load(std::map<std::string, std::string, std::
     if (!file.ok()) {
       return absl::FailedPreconditionError(
           absl::StrFormat("%s: %s", settings.path_, engine::MessageOf(file.status())));
+    }
+    // The file is not in place yet, so this finds only a flag or a variable. The reverse stays a
+    // conflict: a unit's --data-dir must not hide the database that the file names.
+    if (settings.Find("database-url-file")) {
+      file->values.erase("halo.data_dir");
     }
     settings.file_ = *std::move(file);
   }

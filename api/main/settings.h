@@ -31,7 +31,9 @@ std::span<const Setting> AllSettings();
 // What a configuration file says.
 struct ConfigFile {
   std::map<std::string, std::string, std::less<>> values;  // By key.
+  // `entities`, or else the stock kinds, followed by `extra_entities`. Empty: the file has neither.
   std::optional<std::vector<projections::EntityDescriptor>> entities;
+  std::size_t stock_entities = 0;           // The first so many are the stock kinds.
   std::vector<IssuerOptions> issuers;       // `server.jwt.configs`
   std::vector<TenantDimension> dimensions;  // `server.tenant.dimensions`
 };
