@@ -14,17 +14,19 @@ std::string AgentConfig(const Portal& portal, const Enrolled& enrolled) {
     return YamlString(portal.base_url + "/api/v1/fleet/" + name);
   };
   const engine::Timestamp whole_second = {enrolled.at.micros / 1'000'000 * 1'000'000};
+  const std::string registry =
+      portal.registry.empty() ? "" : "registry: " + YamlString(portal.registry) + "\n";
   std::string yaml = absl::StrFormat(
       "# enrolled %s, device %s, keep mode 0600\n"
-      "registry: %s\n"
+      "%s"
       "org: %s\n"
       "ringEndpoint: %s\n"
       "deviceToken: %s\n"
       "pubkey: %srelease.pub\n"
       "interval: 15m\n"
       "reportURL: %s\n",
-      engine::FormatTimestamp(whole_second), enrolled.device_id, YamlString(portal.registry),
-      YamlString(enrolled.org), route("ring"), enrolled.device_token, keys, route("report"));
+      engine::FormatTimestamp(whole_second), enrolled.device_id, registry, YamlString(enrolled.org),
+      route("ring"), enrolled.device_token, keys, route("report"));
   if (portal.registry_plain_http) {
     yaml += "plainHTTP: true\n";
   }

@@ -105,8 +105,9 @@ absl::StatusOr<Response> ListDevices(const Call& call, const FleetView& state) {
   using schemas::Text;
   Listing listing(*call.request, {"createdAt", "user", "lastSeen", "expiresAt"});
   const auto wanted = listing.Filter("state", {"active", "unreported", "expired", "revoked"});
+  listing.ShowAllUnlessAsked();  // The next parameter only adds a member, so it starts no paging.
+  const bool with_hostname = listing.Flag("hostname").value_or(false);
   RETURN_IF_ERROR(listing.status());
-  listing.ShowAllUnlessAsked();
   const engine::Timestamp now = engine::SystemClock().Now();
   const std::vector<const schemas::Device*> devices = state.devices->All();
   for (std::size_t i = 0; i < devices.size(); ++i) {
@@ -122,7 +123,7 @@ absl::StatusOr<Response> ListDevices(const Call& call, const FleetView& state) {
   JsonWriter json(response.body);
   json.BeginArray();
   for (const Listing::Row& row : listing.TakePage()) {
-    state.WriteDevice(*devices[row.index], json);
+    state.WriteDevice(*devices[row.index], json, with_hostname);
   }
   json.EndArray();
   response.With("X-Halo-Matched", std::to_string(listing.matched()));

@@ -17,13 +17,15 @@ namespace {
 struct EnrollmentRequest {
   std::string token_hash;  // Empty if the body is bad or has no token.
   std::string os;
+  bool is_without_agent = false;  // No halod is being installed, so no registry is needed.
 };
 
 EnrollmentRequest ReadEnrollment(const Request& request) {
   const auto body = JsonFields::OfBody(request.body(), 4096);
   const std::string token = body.Text("token");
   const std::string os = body.Text("os");
-  return {token.empty() || !body.fault().empty() ? "" : TokenHash(token), os};
+  const bool is_without_agent = body.Bool("withoutAgent");
+  return {token.empty() || !body.fault().empty() ? "" : TokenHash(token), os, is_without_agent};
 }
 
 Response RefuseEnrollment() {
@@ -114,11 +116,13 @@ Prepared PrepareEnrollment(const Fleet& fleet, const Call& call) {
   if (call.policy.good == nullptr) {
     return PolicyNotLoaded();
   }
+  const EnrollmentRequest request = ReadEnrollment(*call.request);
   // Another replica issued the token, and this one lacks the settings for the device's file.
-  if (!MissingForLauncher(fleet.portal, "laptop").empty()) {
+  if (request.is_without_agent ? fleet.portal.base_url.empty()
+                               : !MissingForLauncher(fleet.portal, "laptop").empty()) {
     return ControlError(500, "render failed");
   }
-  return std::bind_front(DecideEnrollment, std::cref(fleet), ReadEnrollment(*call.request));
+  return std::bind_front(DecideEnrollment, std::cref(fleet), request);
 }
 
 }  // namespace api

@@ -33,6 +33,7 @@ void AddEnrollmentScripts(Host& host, const Portal& portal);
 Route DlpEventsRoute(Host& host, const GatewayGate& gateways);
 // launch.cc
 Prepared PrepareLaunch(const Fleet& fleet, const Call& call);
+Prepared PrepareEnrollmentToken(const Fleet& fleet, const Call& call);
 // report.cc
 Prepared PrepareHostReport(const Call& call);
 // hosts.cc

@@ -7,8 +7,8 @@
 namespace api {
 namespace {
 
-absl::StatusOr<Decision> IssueEnrollment(const Fleet& fleet, Launch launch, const Call& call,
-                                         const engine::DecideContext& context) {
+absl::StatusOr<Decision> IssueEnrollment(const Fleet& fleet, Launch launch, bool is_bare,
+                                         const Call& call, const engine::DecideContext& context) {
   RETURN_IF_ERROR(engine::ImageIn<projections::Enrollments>(context.view).status());
   ASSIGN_OR_RETURN(const bool is_admitted, fleet.provisioning.Admits(context, launch.user));
   // A token must not outlive a deprovisioning that committed after the gate admitted the session.
@@ -22,7 +22,12 @@ absl::StatusOr<Decision> IssueEnrollment(const Fleet& fleet, Launch launch, cons
   }
   launch.token = RandomToken();
   launch.expires_at = {context.clock.micros + launch.ttl_seconds * 1'000'000};
-  Decision decision{JsonResponse(200, CanonicalJson(LaunchAnswer(fleet.portal, "laptop", launch)))};
+  JsonObject answer = LaunchAnswer(fleet.portal, "laptop", launch);
+  if (is_bare) {
+    answer.erase("bash");
+    answer.erase("powershell");
+  }
+  Decision decision{JsonResponse(200, CanonicalJson(answer))};
   decision.proposal.records.push_back(
       projections::DraftEnrollment({RandomToken(12), launch.user, call.caller.groups,
                                     TokenHash(launch.token), launch.expires_at},
@@ -30,25 +35,29 @@ absl::StatusOr<Decision> IssueEnrollment(const Fleet& fleet, Launch launch, cons
   return decision;
 }
 
-}  // namespace
-
-Prepared PrepareLaunch(const Fleet& fleet, const Call& call) {
+// A bare launch gives only the token, so it needs neither halod nor a registry.
+Prepared PrepareLauncher(const Fleet& fleet, const Call& call, std::string_view launcher,
+                         bool is_bare) {
   if (call.policy.good == nullptr) {
     return PolicyNotLoaded();
   }
   const policy::Policy& org = *call.policy.good;
-  const std::string_view launcher = call.request->PathParameter("launcher");
   if (!org.self_service.enabled) {
     return ControlError(403, "self-service is disabled");
   }
   if (!IsLauncher(launcher) || std::ranges::count(org.self_service.launchers, launcher) == 0) {
-    return ControlError(404, "launcher not available");
+    return is_bare ? ControlError(403, "the policy's selfService.launchers does not list laptop")
+                   : ControlError(404, "launcher not available");
   }
   const policy::Ring* ring = policy::RingOf(org, call.caller.actor, call.caller.groups);
   if (ring == nullptr) {
     return ControlError(409, "you are not assigned to any ring");
   }
-  if (const std::string missing = MissingForLauncher(fleet.portal, launcher); !missing.empty()) {
+  if (is_bare && fleet.portal.base_url.empty()) {
+    return ControlError(409, "enrollment needs baseURL in the file of --portal-config");
+  }
+  if (const std::string missing = MissingForLauncher(fleet.portal, launcher);
+      !is_bare && !missing.empty()) {
     return ControlError(409, "launcher not configured: " + missing);
   }
   constexpr std::int64_t kSecondsOfAYear = 31'536'000;
@@ -59,9 +68,19 @@ Prepared PrepareLaunch(const Fleet& fleet, const Call& call) {
       .gateway_url = org.gateway_url,
       .ttl_seconds = std::min(org.self_service.enrollment_ttl_seconds, kSecondsOfAYear)};
   if (launcher == "laptop") {
-    return std::bind_front(IssueEnrollment, std::cref(fleet), launch);
+    return std::bind_front(IssueEnrollment, std::cref(fleet), launch, is_bare);
   }
   return JsonResponse(200, CanonicalJson(LaunchAnswer(fleet.portal, launcher, launch)));
+}
+
+}  // namespace
+
+Prepared PrepareLaunch(const Fleet& fleet, const Call& call) {
+  return PrepareLauncher(fleet, call, call.request->PathParameter("launcher"), /*is_bare=*/false);
+}
+
+Prepared PrepareEnrollmentToken(const Fleet& fleet, const Call& call) {
+  return PrepareLauncher(fleet, call, "laptop", /*is_bare=*/true);
 }
 
 }  // namespace api

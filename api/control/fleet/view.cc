@@ -53,7 +53,8 @@ std::optional<engine::Timestamp> FleetView::LastUse(const schemas::Device& devic
   return used;
 }
 
-void FleetView::WriteDevice(const schemas::Device& device, JsonWriter& json) const {
+void FleetView::WriteDevice(const schemas::Device& device, JsonWriter& json,
+                            bool with_hostname) const {
   const std::string_view id = schemas::Text(device.id());
   const engine::Timestamp created{device.created_at()};
   const std::optional<engine::Timestamp> used = LastUse(device);
@@ -70,6 +71,10 @@ void FleetView::WriteDevice(const schemas::Device& device, JsonWriter& json) con
   }
   json.Key("expiresAt").String(engine::FormatTimestamp({device.expires_at()}));
   json.Key("revoked").Bool(devices->IsRevoked(id));
+  if (with_hostname) {
+    const projections::HostEntry* host = reports->OfDevice(id);
+    json.Key("hostname").String(host == nullptr ? "" : schemas::Text(host->table().hostname()));
+  }
   json.EndObject();
 }
 

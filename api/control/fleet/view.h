@@ -27,7 +27,8 @@ struct FleetView {
   std::optional<engine::Timestamp> LastUse(const schemas::Device& device) const;
 
   // The token's hash is never written.
-  void WriteDevice(const schemas::Device& device, JsonWriter& json) const;
+  void WriteDevice(const schemas::Device& device, JsonWriter& json,
+                   bool with_hostname = false) const;
   // Writes the members `device` and, if it has reported, `last`.
   void WriteDeviceAndLast(const schemas::Device& device, JsonWriter& json) const;
 

@@ -16,6 +16,20 @@ paths:
         '404': {$ref: '#/components/responses/Error'}
         '409': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/me/enrollments:
+    post:
+      operationId: createEnrollmentToken
+      summary: Get a token to enroll a machine that does not download halod
+      responses:
+        '200':
+          description: The token works once.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/EnrollmentToken'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '409': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/enroll:
     post:
       operationId: enroll
@@ -101,6 +115,7 @@ paths:
         - {name: limit, in: query, schema: {type: integer}}
         - {name: cursor, in: query, schema: {type: string}}
         - {name: state, in: query, schema: {type: string, enum: [active, unreported, expired, revoked]}}
+        - {name: hostname, in: query, description: Adds the host name of each last report., schema: {type: boolean}}
       responses:
         '200':
           description: Devices, oldest first.
@@ -246,12 +261,20 @@ components:
         filename: {type: string}
         snippet: {type: string}
         url: {type: string}
+    EnrollmentToken:
+      type: object
+      required: [token, expiresAt, ttlSeconds]
+      properties:
+        token: {type: string}
+        expiresAt: {$ref: '#/components/schemas/Time'}
+        ttlSeconds: {type: integer}
     Enrollment:
       type: object
       required: [token]
       properties:
         token: {type: string}
         os: {type: string}
+        withoutAgent: {type: boolean, description: The server needs no registry and no download of halod.}
     DeviceRing:
       type: object
       required: [ring, subject, groups]
@@ -331,6 +354,7 @@ components:
         lastAuth: {$ref: '#/components/schemas/Time'}
         expiresAt: {$ref: '#/components/schemas/Time'}
         revoked: {type: boolean}
+        hostname: {type: string}
     DeviceDetail:
       type: object
       required: [device, history]
