@@ -14,6 +14,7 @@ cli_lib = static_library('cli',
   files('doctor/forge.cc', 'progress.cc'),
   files('completion.cc', 'policy_source.cc', 'style.cc', 'usage.cc', 'yaml_output.cc'),
   files('contexts.cc', 'login.cc'),
+  files('devices_enroll.cc', 'init/answers.cc', 'init/init.cc', 'init/texts.cc', 'new_files.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_needs])

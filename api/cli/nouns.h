@@ -14,6 +14,7 @@ void AddBudgetCommands(Command& halo);
 void AddDeviceCommands(Command& halo);
 void AddExperimentCommands(Command& halo);
 void AddFreezeCommands(Command& halo);
+void AddInitCommand(Command& halo);
 void AddJournalCommands(Command& halo);
 void AddKillCommands(Command& halo);
 void AddLoginCommands(Command& halo);

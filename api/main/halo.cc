@@ -126,11 +126,12 @@ cli::Command Headings() {
       add_noun(heading);
     }
   };
+  add("Setup", {cli::AddInitCommand, cli::AddLoginCommands});
   add("Resources", {cli::AddResourceCommands});
   add("Policy", {cli::AddPolicyCommands, cli::AddToggleCommands, cli::AddExperimentCommands,
                  cli::AddRolloutCommands, cli::AddControllerCommand});
   add("Fleet", {cli::AddKillCommands, cli::AddDeviceCommands});
-  add("People", {cli::AddLoginCommands, cli::AddUserCommands, cli::AddRequestCommands,
+  add("People", {cli::AddUserCommands, cli::AddRequestCommands,
                  cli::AddSelfServiceCommands});
   add("Governance", {cli::AddFreezeCommands, cli::AddBudgetCommands, cli::AddScimCommands,
                      cli::AddAgentCommands});

@@ -3,6 +3,7 @@
 import functools
 import platform
 import re
+import shlex
 import shutil
 import unittest
 
@@ -40,10 +41,13 @@ class PackageTest(unittest.TestCase):
         self.inside("dpkg", "--refuse-downgrade", "-i", "/tmp/halo.deb")
 
     def service(self):
-        """The unit's command, run as the unit's user."""
+        """The unit's command, run as the unit's user and with its variables."""
         text = (self.root / "lib/systemd/system/halo.service").read_text()
         unit = dict(re.findall(r"^(\w+)=(.*)", text, re.MULTILINE))
-        return serving(*self.enter, "setpriv", "--no-new-privs", "--init-groups",
+        files = [self.root / path for path in re.findall(r"(?m)^EnvironmentFile=-/(.*)", text)]
+        variables = [line for file in files if file.exists()
+                     for line in re.findall(r"(?m)^[A-Z].*", file.read_text())]
+        return serving(*self.enter, "env", *variables, "setpriv", "--no-new-privs", "--init-groups",
                        "--reuid", unit["User"], "--regid", unit["Group"],
                        *unit["ExecStart"].split())
 
@@ -57,6 +61,24 @@ class PackageTest(unittest.TestCase):
         self.inside("dpkg", "--purge", "halo")
         self.assertFalse((self.root / "etc/halo").exists())
         self.assertTrue(any((self.root / "var/lib/halo").iterdir()))
+
+    def test_six_commands_lead_to_an_enrolled_device_and_a_kill(self):
+        self.install(package())
+        tokens = self.tokens.read_text()
+        with self.service():
+            steps = self.inside("sh", "-c", "umask 077; halo init /etc/halo")
+        self.assertEqual(self.tokens.read_text(), tokens)
+        self.assertEqual(self.inside("stat", "-c%U %a", "/etc/halo/kill.pem", "/etc/halo/init.env"),
+                         "halo 600\nroot 644\n")
+        restart, *commands = steps.split("Next steps:")[1].replace("sudo ", "").strip().splitlines()
+        self.assertEqual((restart, len(commands)), ("systemctl restart halo", 3))
+        as_user = [*map(str, self.enter), "env", "-i", "-C", "/tmp", "HOME=/tmp",
+                   "PATH=/usr/bin:/bin", "sh", "-ec"]
+        with self.service() as shell:
+            _, enrolled, _ = [shell(shlex.join([*as_user, command])) for command in commands]
+            read_kill_list = re.findall(r"sed -n.*\n.*", enrolled)[-1]
+            self.assertIn('"toggles":["new-checkout"]',
+                          shell(f"cd {self.root}/tmp; {read_kill_list}"))
 
     def test_server_package_has_no_development_files(self):
         self.assertNotRegex(run("dpkg-deb", "--contents", package()), r"(?m)\.(h|a|pc)$")
