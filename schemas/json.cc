@@ -17,6 +17,7 @@
 #include "engine/base/status_macros.h"
 #include "schemas/codec.h"
 #include "schemas/embedded_schemas.h"
+#include "schemas/service_token.h"
 #include "schemas/streams.h"
 
 namespace schemas {
@@ -78,8 +79,12 @@ class TableWriter {
       const bool is_sensitive_label =
           Is(object.name(), "schemas.KeyValue") && Is(field->name(), "value") &&
           engine::ContainsWord(Text(flatbuffers::GetFieldS(table, *fields.front())), sensitive_);
+      const bool is_service_token =
+          Is(object.name(), "schemas.Document") && Is(field->name(), "body") &&
+          GUARD_AGAINST("schemas.service-token",
+                        Is(flatbuffers::GetFieldS(table, *fields.front()), kServiceTokenKind));
       // Guards say `true` for carrying on, here: for showing what the field holds.
-      if (GUARD("schemas.secret", !IsSecret(*field)) && !is_sensitive_label) {
+      if (GUARD("schemas.secret", !IsSecret(*field)) && !is_sensitive_label && !is_service_token) {
         WriteField(*field, table);
       } else {
         out_ += kMaskedValue;

@@ -3,6 +3,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/dispatch/service_account.h"
 #include "api/http/problem.h"
 #include "api/identity/bearer.h"
 #include "api/identity/tenant_headers.h"
@@ -185,6 +186,10 @@ Admission::Verdict Admission::Authenticate(const Request& request, bool may_need
   if (!GUARD("identity.named", has_name || !IsMutation(request))) {
     return RefuseCredentials(request, ProblemCode::kUnauthenticated,
                              "the token names no user; writes need one");
+  }
+  if (has_name && GUARD_AGAINST("identity.service-account", IsServiceAccount(*known->actor))) {
+    return RefuseCredentials(request, ProblemCode::kInvalidCredentials,
+                             "ids that start with service-account: are reserved");
   }
   if (has_name) {
     caller.actor = *known->actor;

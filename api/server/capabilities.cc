@@ -41,6 +41,7 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   RETURN_IF_ERROR(InstallRequests(host, shared.portal, policy, shared.provisioning));
   InstallGovernance(host);
   get<TokensCapability>(settings).Install(host, shared, sessions);
+  get<ServiceTokensCapability>(settings).Install(host, shared);
   InstallBudgets(host, shared.gateways, policy);
   get<ExportCapability>(settings).Install(host);
   AddSelfServiceRoutes(host, shared, /*is_login_off=*/!people.dev_user.empty());

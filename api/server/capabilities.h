@@ -12,6 +12,7 @@
 #include "api/control/policy/capability.h"
 #include "api/control/releases/capability.h"
 #include "api/control/scim/capability.h"
+#include "api/control/service_tokens/capability.h"
 #include "api/control/shared/flags.h"
 #include "api/control/tokens/capability.h"
 #include "api/feed/capability.h"
@@ -25,8 +26,9 @@ namespace api {
 using Capabilities =
     std::tuple<CredentialsCapability, GatewayCapability, ControlCapability, EvidenceCapability,
                PolicyCapability, PortalCapability, ReleasesCapability, ScimCapability,
-               FleetCapability, PeopleCapability, TokensCapability, ExportCapability,
-               ResourcesCapability, FeedCapability, MaintenanceCapability, ControllerCapability>;
+               FleetCapability, PeopleCapability, TokensCapability, ServiceTokensCapability,
+               ExportCapability, ResourcesCapability, FeedCapability, MaintenanceCapability,
+               ControllerCapability>;
 
 void ForEachCapability(Capabilities& capabilities, auto visit) {
   std::apply([&visit](auto&... capability) { (visit(capability), ...); }, capabilities);

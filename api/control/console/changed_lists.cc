@@ -8,6 +8,7 @@
 #include "engine/base/guard.h"
 #include "projections/documents.h"
 #include "projections/people/requests.h"
+#include "schemas/service_token.h"
 
 namespace api {
 namespace {
@@ -93,6 +94,8 @@ ListVersions VersionsFor(const Caller& caller, const ListSources& sources) {
   add("experiments", Access::kRead, DocumentsVersion(evidence::kVerdictKind, *sources.view));
   add("rollouts", Access::kRead, DocumentsVersion(rollouts::kStateKind, *sources.view));
   add("freeze", Access::kRead, DocumentsVersion(governance::kFreezeKind, *sources.view));
+  add("service-tokens", Access::kAdmin,
+      DocumentsVersion(schemas::kServiceTokenKind, *sources.view));
   add("fleet", Access::kRead, RevokedDevicesVersion(*sources.view));
   add("releases", Access::kRead, sources.releases);
   for (const ListStream& row : kListStreams) {

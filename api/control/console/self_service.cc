@@ -2,6 +2,7 @@
 #include "api/control/console/profile.h"
 #include "api/control/fleet/launchers.h"
 #include "api/control/handlers.h"
+#include "api/dispatch/service_account.h"
 #include "api/policy/views.h"
 #include "engine/base/guard.h"
 
@@ -52,6 +53,7 @@ Response ShowMe(const SharedParts& shared, bool is_login_off, const Call& call) 
   Response response;
   JsonWriter json(response.body);
   json.BeginObject().Key("id").String(caller.actor).Key("org").String(org.org);
+  WriteIfSet("kind", IsServiceAccount(caller.actor) ? "service-account" : "", json);
   WriteTexts("groups", caller.groups, json);
   WriteTexts("roles", caller.roles, json);
   json.Key("admin").Bool(caller.is_admin);
