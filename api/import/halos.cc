@@ -38,6 +38,7 @@ constexpr HalosPart kHalosParts[] = {
     {"rollouts/*.json", "docs/rollout-state", ReadHalosRollout},
     {"approvals.jsonl", "docs/rollout-approvals", ReadHalosApprovals},
     {"credential-revocations.jsonl", "revocations", ReadHalosRevocations},
+    {kHalosServiceTokensFile, "service-tokens", ReadHalosServiceTokens},
 };
 
 bool NameMatches(const char* pattern, const std::string& name) {
@@ -234,9 +235,8 @@ absl::Status CheckHasHalosFiles(const std::string& dir) {
 
 absl::Status CheckNoHalosFiles(const std::string& dir) {
   ASSIGN_OR_RETURN(const SourceListing listing, ListSource(dir));
-  const auto found = std::ranges::find_if(listing, [](const auto& file) {
-    return IsImportable(file.first) || file.first == "service-tokens.jsonl";
-  });
+  const auto found =
+      std::ranges::find_if(listing, [](const auto& file) { return IsImportable(file.first); });
   return found == listing.end()
              ? absl::OkStatus()
              : absl::FailedPreconditionError(dir + " holds both a Halo store and Halos' " +

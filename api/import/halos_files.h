@@ -13,6 +13,7 @@ namespace api::importing {
 
 // Halos keeps its incident freeze in the log of kills, under this name.
 inline constexpr char kHalosFreezeKey[] = "freeze:incident";
+inline constexpr char kHalosServiceTokensFile[] = "service-tokens.jsonl";
 
 struct HalosFile {
   // Calls `take` with each line, and counts it as skipped if it has a fault afterwards. So `take`
@@ -51,6 +52,7 @@ absl::Status ReadHalosReports(HalosFile& file);
 absl::Status ReadHalosRequests(HalosFile& file);
 absl::Status ReadHalosSessions(HalosFile& file);
 absl::Status ReadHalosRevocations(HalosFile& file);
+absl::Status ReadHalosServiceTokens(HalosFile& file);
 
 // halos_controller.cc
 absl::Status ReadHalosKills(HalosFile& file);

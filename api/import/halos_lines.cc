@@ -4,12 +4,14 @@
 
 #include "api/common/json_fields.h"
 #include "api/control/governance/advance.h"
+#include "api/control/service_tokens/token.h"
 #include "api/identity/base64.h"
 #include "api/identity/user_id.h"
 #include "api/import/halos_files.h"
 #include "api/import/live_state.h"
 #include "api/policy/rollouts/state.h"
 #include "engine/audit_chain.h"
+#include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/fleet/reports.h"
@@ -18,6 +20,7 @@
 #include "schemas/document_generated.h"
 #include "schemas/killswitch_generated.h"
 #include "schemas/request_generated.h"
+#include "schemas/service_token.h"
 #include "schemas/session_generated.h"
 #include "schemas/streams.h"
 
@@ -100,6 +103,14 @@ JsonObject RevocationLine(const schemas::CredentialRevocation& revocation) {
           {"Epoch", (revocation.epoch() + kSecond - 1) / kSecond},
           {"Expires", engine::FormatTimestamp({revocation.expires_at()})},
           {"Record", EncodeBase64(CanonicalJson(note))}};
+}
+
+JsonObject ServiceTokenLine(const ServiceToken& token) {
+  return {{"ID", token.id},
+          {"Hash", EncodeBase64(engine::FromHex(token.hash).value_or(""))},
+          {"Expires", engine::FormatTimestamp(token.expires_at)},
+          {"Revoked", GUARD_AGAINST("export.token-revoked", token.is_revoked)},
+          {"Record", EncodeBase64(CanonicalJson(token.Record()))}};
 }
 
 JsonObject ScimResourceOf(const auto& resource, const char* name) {
@@ -240,6 +251,8 @@ struct HalosRenderer {
         for (const JsonValue& approval : ListAt(holder, "approvals")) {
           write("approvals.jsonl", CanonicalJson(approval));
         }
+      } else if (kind == schemas::kServiceTokenKind) {
+        Line(kHalosServiceTokensFile, ServiceTokenLine(ServiceToken::Decode(name, body)));
       } else {
         ++others[kind];
       }

@@ -1,12 +1,15 @@
-// Reads Halos' access requests, and its revocations of sessions and credentials.
+// Reads Halos' access requests and service tokens, and its revocations of sessions and credentials.
 
+#include "api/control/service_tokens/token.h"
 #include "api/identity/base64.h"
 #include "api/identity/user_id.h"
 #include "api/import/halos_files.h"
+#include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "projections/people/credentials.h"
 #include "projections/people/requests.h"
 #include "projections/people/sessions.h"
+#include "schemas/service_token.h"
 
 namespace api::importing {
 namespace {
@@ -28,6 +31,19 @@ projections::Revocation HalosRevocationIn(const JsonFields& line) {
           note.Time("at").value_or(engine::Timestamp()),
           note.Text("by"),
           note.Text("reason")};
+}
+
+ServiceToken HalosServiceTokenIn(const JsonFields& line) {
+  // A revocation holds even if the record cannot be read.
+  auto token = ServiceToken::OfRecord(JsonFields(DecodeBase64(line.Text("Record")).value_or("")));
+  token.id = line.Text("ID");
+  token.hash = engine::ToHex(DecodeBase64(line.Text("Hash")).value_or(""));
+  token.expires_at = line.Time("Expires").value_or(engine::Timestamp());
+  token.is_revoked = line.Bool("Revoked");
+  if (!IsServiceTokenId(token.id)) {
+    line.Fail("ID is not 16 hexadecimal digits");
+  }
+  return token;
 }
 
 }  // namespace
@@ -115,6 +131,23 @@ absl::Status ReadHalosRevocations(HalosFile& file) {
     RETURN_IF_ERROR(file.journal.Add({.stream = schemas::kCredentialsStream,
                                       .key = key,
                                       .payload = schemas::Encode(body, table)}));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadHalosServiceTokens(HalosFile& file) {
+  std::map<std::string, ServiceToken> tokens;
+  RETURN_IF_ERROR(file.ReadLines([&tokens](const JsonFields& line) {
+    const ServiceToken next = HalosServiceTokenIn(line);
+    if (line.fault().empty() && GUARD("import.token-revoked", !tokens[next.id].is_revoked)) {
+      tokens[next.id] = next;
+    }
+    return absl::OkStatus();
+  }));
+  file.copied = tokens.size();
+  for (const auto& [id, token] : tokens) {
+    RETURN_IF_ERROR(file.journal.AddDocument(schemas::kDocumentsStream,
+                                             {schemas::kServiceTokenKind, id}, token.Encode()));
   }
   return absl::OkStatus();
 }

@@ -35,6 +35,10 @@ constexpr char kHalosRevocationsSql[] = R"sql(select rkey, encode(convert_to(jso
   'Kind', kind, 'Key', rkey, 'Epoch', epoch, 'Expires', expires_at,
   'Record', replace(encode(record, 'base64'), chr(10), ''))::text, 'UTF8'), 'hex')
 from halo_revocations order by kind, rkey collate "C")sql";
+constexpr char kHalosServiceTokensSql[] = R"sql(select id, encode(convert_to(json_build_object(
+  'ID', id, 'Hash', encode(hash, 'base64'), 'Expires', expires_at, 'Revoked', revoked,
+  'Record', replace(encode(record, 'base64'), chr(10), ''))::text, 'UTF8'), 'hex')
+from halo_service_tokens order by id collate "C")sql";
 
 // Names each table of Halos, stream of its journal and kind of its documents, with its rows in SQL.
 constexpr char kHalosContentsSql[] = R"sql(select relname::text, oid::regclass::text from pg_class
@@ -66,17 +70,19 @@ std::vector<HalosRows> CopiedHalosRows() {
     return HalosRows{"halo_docs/" + kind, "docs/" + kind, absl::StrFormat(kHalosDocumentsSql, kind),
                      read, true};
   };
-  return {log("devices", ReadHalosDevices),
-          log("requests", ReadHalosRequests),
-          log("session-revocations", ReadHalosSessions),
-          log("killswitch", ReadHalosKills),
-          log("controller-state", ReadHalosActions),
-          log("scim", ReadHalosScim),
-          {"halo_reports", "reports", kHalosReportsSql, ReadHalosReports},
-          {"halo_budget_buckets", "budget-buckets", kHalosBudgetsSql, ReadHalosBudgets, true},
-          documents("audit-cursor", ReadHalosCursor),
-          documents("rollout-state", ReadHalosRollout),
-          {"halo_revocations", "revocations", kHalosRevocationsSql, ReadHalosRevocations}};
+  return {
+      log("devices", ReadHalosDevices),
+      log("requests", ReadHalosRequests),
+      log("session-revocations", ReadHalosSessions),
+      log("killswitch", ReadHalosKills),
+      log("controller-state", ReadHalosActions),
+      log("scim", ReadHalosScim),
+      {"halo_reports", "reports", kHalosReportsSql, ReadHalosReports},
+      {"halo_budget_buckets", "budget-buckets", kHalosBudgetsSql, ReadHalosBudgets, true},
+      documents("audit-cursor", ReadHalosCursor),
+      documents("rollout-state", ReadHalosRollout),
+      {"halo_revocations", "revocations", kHalosRevocationsSql, ReadHalosRevocations},
+      {"halo_service_tokens", "service-tokens", kHalosServiceTokensSql, ReadHalosServiceTokens}};
 }
 
 // No kill, revocation or grant depends on these.

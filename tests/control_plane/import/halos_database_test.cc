@@ -104,7 +104,7 @@ TEST_P(HalosDatabaseToFilesTest, WhatCannotBeImportedIsNamed) {
        {std::pair("delete from halo_audit where seq = 2", "halo_audit_head names another entry"),
         {"delete from halo_audit where seq = 1", "restore the older rows of halo_audit"},
         {"update halo_audit set entry = overlay(entry placing '9' from 20)", "row 1: source audit"},
-        {"insert into halo_service_tokens values ('t')", "cannot import halo_service_tokens;"},
+        {"create table halo_news as select 1", "cannot import halo_news;"},
         {"insert into halo_journal values (99, 'it''s new')",
          "cannot import halo_journal/it's new"},
         {"insert into halo_docs values ('freeze', 'now', '')", "cannot import halo_docs/freeze"},

@@ -10,13 +10,14 @@ create table halo_reports (rkey text primary key, report bytea, updated_at times
 create table halo_budget_buckets (budget text, rkey text, bucket bigint, usd float8, tokens bigint);
 create table halo_revocations (
   kind text, rkey text, epoch bigint, expires_at timestamptz, record bytea);
+create table halo_service_tokens (
+  id text primary key, hash bytea, expires_at timestamptz, revoked boolean, record bytea);
 
 create table halo_budget_batches (batch text);
 create table halo_kv (ns text, rkey text);
 create table halo_leases (name text);
 create table halo_report_history (rkey text);
 create table halo_request_pending (dedupe text);
-create table halo_service_tokens (id text);
 create table halo_shadow_budget (scope text);
 create table halo_shadow_pairs (id text);
 create table halo_shadow_reservations (id text);

@@ -180,7 +180,7 @@ TEST_P(ImportToFilesTest, WhatCannotBeImportedIsNamed) {
   const struct {
     std::string file, from, to, message;
   } cases[] = {
-      {"service-tokens.jsonl", "", "{}", "cannot import service-tokens.jsonl"},
+      {"service-tokens.jsonl", "", "{}", "no line is a record"},
       {"shadow/pairs.jsonl.gz", "", "x", "cannot import shadow/pairs.jsonl.gz"},
       {"halo.db", "", "x", "both a Halo store and Halos'"},
       {"audit-00000000000000000001.jsonl", "{", "", "source audit chain does not verify"},
