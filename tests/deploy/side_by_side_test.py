@@ -78,6 +78,7 @@ class SideBySideTest(unittest.TestCase):
                           self.share_people, self.share_spend):
                 with self.subTest(writer=name, facts=share.__name__):
                     share(name, writer, reader)
+        self.keep_service_tokens()
         self.write_at_once()
         self.check_agreement()
 
@@ -152,6 +153,16 @@ class SideBySideTest(unittest.TestCase):
         counters = self.call(reader, "/api/v1/budgets")["budgets"]
         self.assertEqual({item["spentUSD"] for item in counters if item["key"] == f"user:{user}"},
                          {1.5})
+
+    def keep_service_tokens(self):
+        """The last release accepts no token, but it must follow and verify their records."""
+        made = self.call(self.new, "/api/v1/service-tokens", {"name": "ci", "role": "viewer"})
+        token = bearer(made["token"])
+        self.call(self.new, "/api/v1/me", headers=token)
+        self.call(self.old, "/api/v1/me", headers=token, status=[401])
+        self.call(self.new, f"/api/v1/service-tokens/{made['serviceToken']['id']}/revoke",
+                  {"reason": "retired"})
+        self.call(self.new, "/api/v1/me", headers=token, status=[401])
 
     def write_at_once(self):
         """Runs of writes let a server skip its catch-up, and then the other one interrupts it."""
