@@ -155,6 +155,7 @@ class Company extends Server {
       reason: `Its output held live tokens. ${MARKUP}`,
     });
     await this.call('revocations', { subject: 'agent:planner', reason: `It leaked. ${MARKUP}` });
+    await this.populateTokens();
     await this.request('noor', 'mcp-server', 'tickets', ARABIC);
     await this.request(LONG, 'ring-opt-in', 'beta', `${MARKUP} ${LONG}`);
     const denied = await this.request('alice', 'model', 'large', 'I write the release notes.');
@@ -164,6 +165,14 @@ class Company extends Server {
     const { href } = await this.cluster('eu-west-prod-03', ADAPTERS);
     this.waiting = await this.call(href, { spec: { nodes: 60, note: MARKUP } }, undefined, 'PATCH');
     for (const adapter of ADAPTERS.slice(0, 3)) await this.report(this.waiting, adapter);
+  }
+
+  async populateTokens() {
+    const create = (name, role, more) => this.call('service-tokens', { name, role, ...more });
+    const { serviceToken } = await create(LONG.slice(0, 63), 'operator', { owner: LONG });
+    await this.call(`service-tokens/${serviceToken.id}/revoke`, { reason: `It leaked. ${MARKUP}` });
+    await create('dashboard', 'viewer', { ttl: '3d', owner: MARKUP });
+    await create('dns-adapter', 'admin', { owner: 'network', description: 'It reports zones.' });
   }
 
   async enroll(name, { ring = 'stable', ...state }, token) {
@@ -251,6 +260,7 @@ export const pagesOf = (server) => [
   ['directory', 'read', MARKUP],
   ['directory/platform', 'read', 'It has 3 members.'],
   ['revocations', 'admin', MARKUP],
+  ['tokens', 'admin', MARKUP],
   ['budgets', 'read', '$50 or 2,000,000 tokens in any 24h'],
   ['budgets/daily', 'read', '104% used, calls are refused'],
   ['policy', 'read', 'Read(.env)'],

@@ -16,6 +16,7 @@ const BUTTONS = {
     'Revoke…',
     'End sessions…',
     'Revoke credentials…',
+    'Create token…',
     'Create cluster…',
     'Create node pool…',
     'Delete…',

@@ -6,12 +6,14 @@ type Paths = import('halo-api').paths;
 type Full<P> = P extends `/${string}` ? P : `/api/v1/${P & string}`;
 type Short<P> = P extends `/api/v1/${infer Rest}` ? Rest : P;
 type Path = Short<keyof Paths>;
+type Json<Body> = { content: { 'application/json': Body } };
 type Answer<P, Method extends string> =
-  Paths[Full<P> & keyof Paths] extends Record<
-    Method,
-    { responses: { 200: { content: { 'application/json': infer Body } } } }
-  >
-    ? Body
+  Paths[Full<P> & keyof Paths] extends Record<Method, { responses: infer Responses }>
+    ? Responses extends { 200: Json<infer Body> }
+      ? Body
+      : Responses extends { 201: Json<infer Created> }
+        ? Created
+        : unknown
     : unknown;
 type Params = Record<string, string | string[] | number | boolean | undefined>;
 

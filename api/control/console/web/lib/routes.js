@@ -125,6 +125,13 @@ const GROUPS = [
       list: () => import('../pages/revocations.js'),
     },
     {
+      path: 'tokens',
+      title: 'Service tokens',
+      key: 'n',
+      needs: 'admin',
+      list: () => import('../pages/tokens.js'),
+    },
+    {
       path: 'budgets',
       title: 'Budgets',
       key: 'b',

@@ -46,7 +46,7 @@ export function copyButton(text, label = 'Copy') {
       toastFailure('The browser does not allow copying. Select the text instead', h('code', text));
     }
   };
-  return h('button.btn', { onclick }, label);
+  return h('button.btn', { type: 'button', onclick }, label);
 }
 
 /** @param {string} text */

@@ -1,0 +1,47 @@
+// The page of service tokens. Its server is its own, so the lane's other tests meet nothing of it.
+
+import assert from 'node:assert/strict';
+
+import { open } from './browser.mjs';
+import { Server, bearer } from './server.mjs';
+
+export async function ATokenIsShownOnceAndRevokedWithAReason() {
+  const tab = await open(new Server('--memory').start(), null, 'tokens', {
+    permissions: ['clipboard-read', 'clipboard-write'],
+  });
+  const { server, page } = tab;
+  await tab.sees('There is no service token.');
+  tab.expected = /400|401/;
+  await tab.press('Create token…');
+  await tab.fill('Name', 'dns-adapter');
+  await page.selectOption('dialog select', 'admin');
+  await tab.fill('Life', '5m');
+  await tab.fill('Owner', 'network');
+  await tab.press('Create the token');
+  await tab.sees('from 1h to 90d', 'dialog .err');
+  await tab.fill('Life', '3d');
+  await tab.press('Create the token');
+  await tab.sees('It is not shown again.', 'dialog');
+  await tab.loses('Create a service token', 'dialog');
+  await tab.assertAccessible();
+  await tab.press('Copy');
+  await tab.sees('The text is in the clipboard.', '.toast');
+  const token = await page.evaluate(() => navigator.clipboard.readText());
+  assert.deepEqual(await tab.texts('dialog pre'), [token]);
+  assert.deepEqual((await server.call('me', undefined, bearer(token))).roles, ['admin']);
+  await tab.answer({}, 'Done');
+  await tab.sees(/dns-adapter.*Active.*admin.*network.*just now.*in 3 days/, 'main tr');
+  assert.ok(!(await page.content()).includes(token.slice(25)));
+
+  await server.call('service-tokens', { name: 'dashboard', role: 'viewer' });
+  await page.mouse.move(0, 0);
+  await tab.sees('dashboard');
+  await tab.press('Revoke…', tab.row('dns-adapter'));
+  await tab.press('Revoke the token');
+  await tab.sees('Say why', 'dialog');
+  await tab.answer({ Reason: 'It leaked.' }, 'Revoke the token');
+  await tab.sees(/dns-adapter.*It leaked.*root.*Revoked/, 'main tr');
+  await assert.rejects(server.call('me', undefined, bearer(token)), /is revoked/);
+  await tab.press('Active 1');
+  await tab.loses('dns-adapter');
+}
