@@ -24,6 +24,7 @@ void AddRequestCommands(Command& halo);
 void AddRolloutCommands(Command& halo);
 void AddScimCommands(Command& halo);
 void AddSelfServiceCommands(Command& halo);
+void AddServiceTokenCommands(Command& halo);
 void AddToggleCommands(Command& halo);
 void AddUserCommands(Command& halo);
 

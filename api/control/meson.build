@@ -1,6 +1,6 @@
 # The control plane. The kill switch and the audit are at its top.
 foreach folder : ['shared', 'policy', 'releases', 'fleet', 'people', 'tokens', 'scim', 'budgets',
-                  'export', 'governance', 'controller', 'requests', 'console']
+                  'export', 'governance', 'controller', 'requests', 'service_tokens', 'console']
   subdir(folder)
 endforeach
 top_sources = files('audit.cc', 'audit_monitor.cc', 'audit_page.cc', 'audit_words.cc',
@@ -13,7 +13,8 @@ control_units = {
               governance_sources, controller_sources],
   'control_fleet': [releases_sources, fleet_sources, embedded_scripts, requests_sources,
                     console_sources],
-  'control_people': [people_sources, tokens_sources, scim_sources, budgets_sources],
+  'control_people': [people_sources, tokens_sources, scim_sources, budgets_sources,
+                     service_tokens_sources],
 }
 control_needs = [dispatch_dep, http_client_dep, policy_actions_dep]
 control_libs = [web_files_lib]

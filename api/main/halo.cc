@@ -131,8 +131,8 @@ cli::Command Headings() {
   add("Policy", {cli::AddPolicyCommands, cli::AddToggleCommands, cli::AddExperimentCommands,
                  cli::AddRolloutCommands, cli::AddControllerCommand});
   add("Fleet", {cli::AddKillCommands, cli::AddDeviceCommands});
-  add("People", {cli::AddUserCommands, cli::AddRequestCommands,
-                 cli::AddSelfServiceCommands});
+  add("People", {cli::AddUserCommands, cli::AddRequestCommands, cli::AddSelfServiceCommands,
+                 cli::AddServiceTokenCommands});
   add("Governance", {cli::AddFreezeCommands, cli::AddBudgetCommands, cli::AddScimCommands,
                      cli::AddAgentCommands});
   add("Store", {cli::AddAuditCommands, cli::AddBackupCommand, cli::AddDoctorCommand,

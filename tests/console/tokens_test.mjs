@@ -15,11 +15,11 @@ export async function ATokenIsShownOnceAndRevokedWithAReason() {
   await tab.press('Create token…');
   await tab.fill('Name', 'dns-adapter');
   await page.selectOption('dialog select', 'admin');
-  await tab.fill('Life', '5m');
+  await tab.fill('Lifetime', '5m');
   await tab.fill('Owner', 'network');
   await tab.press('Create the token');
   await tab.sees('from 1h to 90d', 'dialog .err');
-  await tab.fill('Life', '3d');
+  await tab.fill('Lifetime', '3d');
   await tab.press('Create the token');
   await tab.sees('It is not shown again.', 'dialog');
   await tab.loses('Create a service token', 'dialog');

@@ -10,7 +10,7 @@ foreach name, folders : {
   'people_cases': ['people', 'tokens', 'console_api', 'scim'],
   'controller_cases': ['requests', 'commands', 'controller'],
   'data_cases': ['export', 'import', 'shadow', 'doctor'],
-  'first_use_cases': ['init', 'shell', 'cli_login', 'watch', 'resources'],
+  'first_use_cases': ['init', 'shell', 'cli_login', 'watch', 'resources', 'service_tokens'],
 }
   cases = []
   needs = []

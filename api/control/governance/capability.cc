@@ -2,12 +2,9 @@
 
 #include "api/common/json_fields.h"
 #include "api/control/governance/advance.h"
-#include "api/dispatch/idempotency.h"
-#include "api/identity/secrets.h"
+#include "api/control/shared/documents.h"
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
-#include "engine/base/mutex.h"
-#include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
@@ -19,66 +16,7 @@ namespace governance {
 namespace {
 
 constexpr char kGovernanceLease[] = "governance";
-// The lease of a replica that dies during a write ends before the next caller's time does.
-constexpr std::chrono::seconds kGovernanceLeaseTime(10);
-constexpr std::chrono::seconds kGovernanceWriteTime(14);
 constexpr std::size_t kMaxGovernanceBodyBytes = 4096;
-
-absl::StatusOr<engine::Fence> AwaitGovernanceLease(engine::Leases& leases,
-                                                   engine::Deadline deadline) {
-  const std::string holder = RandomToken(12);
-  engine::Mutex mutex;
-  engine::CondVar never;
-  while (!deadline.HasPassed()) {
-    const auto lease = leases.Acquire(kGovernanceLease, holder, kGovernanceLeaseTime, deadline);
-    if (!lease.ok()) {
-      return lease.status();
-    }
-    if (lease->held) {
-      return engine::Fence{kGovernanceLease, holder, lease->token};
-    }
-    const engine::MutexLock lock(mutex);
-    never.WaitUntil(mutex, engine::Deadline::After(std::chrono::milliseconds(20)));
-  }
-  return absl::UnavailableError("another replica holds the lease");
-}
-
-// Only the holder of a lease may write documents, so each write takes one for a moment. Blocks.
-Response CommitGovernanceStep(Store& store, const Call& call, const FencedStep& step) {
-  const auto given = RetryKeyOf(*call.request, call.caller);
-  if (!given.ok()) {
-    return ControlError(400, engine::MessageOf(given.status()));
-  }
-  std::optional<engine::RetryKey> key;
-  if (given->has_value()) {
-    key = {(*given)->key, engine::Sha256Of(ContentHashOf(*call.request))};
-  }
-  const auto deadline = engine::Deadline::After(kGovernanceWriteTime);
-  engine::Leases& leases = store.engine().leases();
-  const absl::StatusOr<engine::Fence> fence = AwaitGovernanceLease(leases, deadline);
-  if (!fence.ok()) {
-    return StateUnavailable();
-  }
-  const StepResult result = RunFencedStep(store.committer(), *fence, step, deadline, key);
-  leases.Release(*fence, engine::Deadline::After(std::chrono::seconds(1))).IgnoreError();
-  if (!result.ok()) {
-    return engine::IsFenced(result.status()) ? StateUnavailable()
-                                             : StoreFailure(*call.request, result.status());
-  }
-  return result->value_or(StateUnavailable());
-}
-
-// Proposes to replace the document, or to remove it if `body` is empty.
-absl::StatusOr<engine::Proposal> ProposeGovernanceDocument(const engine::DocumentId& id,
-                                                           const std::string& body,
-                                                           const engine::DecideContext& context,
-                                                           const engine::InTerm& term) {
-  ASSIGN_OR_RETURN(const auto* documents, engine::ImageIn<projections::Documents>(context.view));
-  const projections::Document* old = documents->Find(id);
-  return (body.empty() ? projections::ProposeDocumentRemoval : projections::ProposeDocument)(
-      term, schemas::kDocumentsStream, *documents,
-      {id, old == nullptr ? engine::kNoVersion : old->version, body}, context.footprint);
-}
 
 // Clients act on the answer, so it is proven or refused, never old.
 ReadAnswer ShowFreezes(const Call& call, const ProvenView& view) {
@@ -117,9 +55,9 @@ absl::StatusOr<StepDecision> DecideIncidentFreeze(const Call& call, bool is_froz
     const JsonObject body{{"by", call.caller.actor},
                           {"reason", reason},
                           {"at", engine::FormatTimestamp(context.now)}};
-    ASSIGN_OR_RETURN(decision.proposal, ProposeGovernanceDocument(
-                                            {kFreezeKind, policy::kIncidentFreeze},
-                                            is_frozen ? CanonicalJson(body) : "", context, term));
+    ASSIGN_OR_RETURN(decision.proposal,
+                     ProposeDocumentBody({kFreezeKind, policy::kIncidentFreeze},
+                                         is_frozen ? CanonicalJson(body) : "", context, term));
     decision.proposal.audit = AuditDraftOf(call, is_frozen ? "freeze.on" : "freeze.off",
                                            policy::kIncidentFreeze, {{"reason", reason}});
     decision.proposal.outlives_audit = is_frozen;
@@ -141,8 +79,9 @@ Response SetIncidentFreeze(Store& store, const Call& call) {
   if (CanonicalUser(reason).empty() || engine::CountCharacters(reason) > 500) {
     return ControlError(422, "reason is required (<=500 chars)");
   }
-  return CommitGovernanceStep(
-      store, call, std::bind_front(DecideIncidentFreeze, std::cref(call), is_frozen, reason));
+  return CommitUnderLease(
+      store, kGovernanceLease, call,
+      std::bind_front(DecideIncidentFreeze, std::cref(call), is_frozen, reason));
 }
 
 // Returns the answer of `then` for the rollout of the call's path.
@@ -203,9 +142,8 @@ absl::StatusOr<StepDecision> DecideRolloutApproval(const Call& call,
   StepDecision decision{JsonResponse(200, CanonicalJson(review.ToJson(rollout)))};
   JsonObject body;
   body["approvals"] = ApprovalsJson(ballot.approvals);
-  ASSIGN_OR_RETURN(decision.proposal,
-                   ProposeGovernanceDocument({kRolloutApprovalsKind, rollout.name},
-                                             CanonicalJson(body), context, term));
+  ASSIGN_OR_RETURN(decision.proposal, ProposeDocumentBody({kRolloutApprovalsKind, rollout.name},
+                                                          CanonicalJson(body), context, term));
   decision.proposal.audit = AuditDraftOf(call, "rollout.approve", rollout.name,
                                          {{"step", TextAt(rollout.json, "step")},
                                           {"key", ballot.key},
@@ -226,8 +164,8 @@ Response ApproveRollout(Store& store, const Call& call) {
     return ControlError(422, fault);
   }
   return WithRolloutOfPath(call, [&](const rollouts::Rollout& rollout) {
-    return CommitGovernanceStep(
-        store, call,
+    return CommitUnderLease(
+        store, kGovernanceLease, call,
         std::bind_front(DecideRolloutApproval, std::cref(call), std::cref(rollout), offered));
   });
 }

@@ -5,6 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/dispatch/service_account.h"
 #include "api/identity/claim_path.h"
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
@@ -150,6 +151,9 @@ absl::StatusOr<std::string> UserInClaims(const JsonObject& claims,
   if (!GUARD("login.reserved",
              !canonical.starts_with("workload:") && !canonical.starts_with("agent:"))) {
     return absl::PermissionDeniedError("ids that start with workload: or agent: are reserved");
+  }
+  if (GUARD_AGAINST("login.service-account", IsServiceAccount(user))) {
+    return absl::PermissionDeniedError("ids that start with service-account: are reserved");
   }
   if (identity.user_claim == "email" && !GUARD("login.verified", IsEmailVerified(claims))) {
     return absl::PermissionDeniedError(

@@ -29,7 +29,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
 components:
   securitySchemes:
-    operator: {type: http, scheme: bearer, description: A token of --admin-token-file.}
+    operator: {type: http, scheme: bearer, description: A token of --admin-token-file or a service token.}
     session: {type: apiKey, in: cookie, name: halo_session}
     device: {type: http, scheme: bearer, description: The token that enrollment gave a device.}
     fleet: {type: http, scheme: bearer, description: The token of --fleet-token-file.}

@@ -32,6 +32,7 @@ components:
       properties:
         id: {type: string}
         org: {type: string}
+        kind: {type: string, enum: [service-account], description: Only a service token has it.}
         groups: {$ref: '#/components/schemas/Texts'}
         roles: {$ref: '#/components/schemas/Texts'}
         admin: {type: boolean}

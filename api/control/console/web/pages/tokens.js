@@ -55,7 +55,7 @@ const tokenFields = () => [
       Object.entries(ROLES).map(([role, may]) => h('option', { value: role }, `${role}: ${may}`)),
     ),
   ),
-  field('Life', h('input', { name: 'ttl' }), 'Such as 12h or 30d; empty for the longest allowed'),
+  field('Lifetime', h('input', { name: 'ttl' }), 'Such as 12h or 30d; empty for the longest'),
   field('Owner', h('input', { name: 'owner', maxlength: 256 }), 'Optional'),
   field('Description', h('input', { name: 'description', maxlength: 256 }), 'Optional'),
 ];
@@ -97,7 +97,8 @@ function stateCell({ revoked, expired, scope }) {
 /** @param {Token} token */
 const nameCell = (token) => [
   h('bdi', token.name),
-  note(h('code', token.id), token.description && [' ', h('bdi', token.description)]),
+  note(h('code', token.id)),
+  token.description && note(h('bdi', token.description)),
   token.revoked
     ? note(quote(token.revokeReason), ' ', h('bdi', token.revokedBy), ', ', time(token.revokedAt))
     : Object.keys(token.scope).length > 0 && note('Halo cannot enforce its scope. Replace it.'),
@@ -106,7 +107,7 @@ const nameCell = (token) => [
 /** @type {Column<Token>[]} */
 const COLUMNS = [
   { title: 'Name', sort: 'name', look: 'prose', cell: nameCell },
-  { title: 'State', look: 'state', cell: stateCell },
+  { title: 'State', look: 'word', cell: stateCell },
   { title: 'Role', sort: 'role', look: 'word', cell: (token) => token.role },
   { title: 'Owner', sort: 'owner', look: 'wide', cell: (token) => h('bdi', token.owner) },
   { title: 'Created', sort: 'createdAt', look: 'num wide', cell: (token) => time(token.createdAt) },
