@@ -2,6 +2,7 @@
 
 import argparse
 import fnmatch
+import os
 import re
 import sys
 import unittest
@@ -34,6 +35,8 @@ def main() -> int:
     parser.add_argument("--gtest_output")
     parser.add_argument("--gtest_list_tests", action="store_true")
     options = parser.parse_args()
+    # No test may reach a server that the developer has logged in to.
+    os.environ["XDG_CONFIG_HOME"] = os.devnull
     loader = unittest.TestLoader()
     found = loader.discover(options.folder, "*_test.py")
     if loader.errors:

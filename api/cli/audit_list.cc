@@ -42,15 +42,6 @@ struct AuditListQuery {
   AuditWords words;
 };
 
-std::optional<std::int64_t> AuditAgeMicros(std::string_view text) {
-  if (!text.ends_with('d')) {
-    const auto age = ParseDuration(text);
-    return age ? std::optional(*age / std::chrono::microseconds(1)) : std::nullopt;
-  }
-  const auto days = ParseInteger(text.substr(0, text.size() - 1), 1, 36'500);
-  return days.ok() ? std::optional(*days * kAuditDayMicros) : std::nullopt;
-}
-
 // The route's `since` leaves out an entry of exactly that time, but the flag includes it.
 absl::StatusOr<std::string> AuditBoundOf(const std::optional<std::string>& text, bool is_since) {
   if (!text ||
@@ -62,8 +53,8 @@ absl::StatusOr<std::string> AuditBoundOf(const std::optional<std::string>& text,
     micros = time->micros;
   } else if (const auto midnight = engine::ParseTimestamp(*text + "T00:00:00Z")) {
     micros = midnight->micros + (is_since ? 0 : kAuditDayMicros - 1);
-  } else if (const auto age = AuditAgeMicros(*text)) {
-    micros = engine::SystemClock().Now().micros - *age;
+  } else if (const auto age = ParseDaysOrDuration(*text)) {
+    micros = engine::SystemClock().Now().micros - *age / std::chrono::microseconds(1);
   } else {
     return absl::InvalidArgumentError(absl::StrFormat(
         "%s takes a time (2026-11-30T14:02:00Z), a date (2026-11-30), an age (30m, 2h, 7d) or a "
@@ -114,8 +105,7 @@ std::uint64_t SeqOfListedEntry(const JsonValue& entry) {
 bool HasAuditWords(const JsonValue& entry, const AuditWords& words) {
   return words.Matches({.action = TextAt(entry, "action"),
                         .target = TextAt(entry, "target"),
-                        .details = {{"name", TextAt(entry, "details.name")},
-                                    {"hostname", TextAt(entry, "details.hostname")}}});
+                        .details = {{"name", TextAt(entry, "details.name")}}});
 }
 
 absl::StatusOr<JsonArray> FetchAuditPage(const ServerFlags& server, const AuditListQuery& query,
@@ -164,19 +154,14 @@ absl::StatusOr<JsonArray> FetchAuditMatches(const ServerFlags& server, AuditList
   }
 }
 
-std::string NameInAuditEntry(const JsonValue& entry) {
-  return TextOr(entry, "details.name", TextAt(entry, "details.hostname"));
-}
-
 void PrintAuditTable(const JsonValue& result, std::ostream& out) {
   JsonArray rows = ListAt(result, "entries");
   for (JsonValue& row : rows) {
-    const std::string name = NameInAuditEntry(row);
+    const std::string name = TextAt(row, "details.name");
     JsonObject details;
     for (const auto& detail : MapAt(row, "details")) {
-      const bool is_name = detail.key() == "name" || detail.key() == "hostname";
-      if (!(is_name && TextAt(detail.value(), "") == name) &&
-          detail.key() != engine::kCoverRecordsDetail && detail.key() != engine::kCoverHashDetail) {
+      if (detail.key() != "name" && detail.key() != engine::kCoverRecordsDetail &&
+          detail.key() != engine::kCoverHashDetail) {
         details[detail.key()] = detail.value();
       }
     }
@@ -231,7 +216,7 @@ void PrintAuditCsv(const JsonValue& result, std::ostream& out) {
     out << SeqOfListedEntry(entry);
     for (const std::string& text :
          {TextAt(entry, "time"), TextAt(entry, "actor"), TextAt(entry, "action"),
-          TextAt(entry, "target"), NameInAuditEntry(entry), TextAt(entry, "ip"),
+          TextAt(entry, "target"), TextAt(entry, "details.name"), TextAt(entry, "ip"),
           PrintableJson(CanonicalJson(MapAt(entry, "details"))), TextAt(entry, "hash")}) {
       out << ',' << AuditCsvCell(text);
     }
@@ -273,7 +258,7 @@ void AddAuditList(Command& audit) {
   list.Add("--until", &flags.until, "up to this time, date, age or seq");
   list.Add("--actor", &flags.actor, "only what this user or token did");
   list.Add("--action", &flags.action, "only this action: resource.delete, or just delete");
-  list.Add("--target", &flags.target, "only entries about this name, host name or id");
+  list.Add("--target", &flags.target, "only entries about this name or id");
   list.Add("--limit", &flags.limit, "the most entries: the newest, or the first after --since",
            {.shows_default = true});
 }

@@ -155,8 +155,9 @@ absl::StatusOr<std::string> FetchRecords(const RecordsFlags& flags, const Place&
   }
   if (answer.status != 200) {
     const JsonValue refusal = ParseJson(answer.body).value.value_or(nullptr);
-    return absl::AbortedError(absl::StrFormat("the server answered %d: %s", answer.status,
-                                              Printable(TextAt(refusal, "error"))));
+    return absl::AbortedError(absl::StrFormat("the server answered %d: %s%s", answer.status,
+                                              Printable(TextAt(refusal, "error")),
+                                              AdviceForRefusal(flags.server, answer)));
   }
   return std::move(answer.body);
 }

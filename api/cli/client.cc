@@ -226,6 +226,10 @@ absl::StatusOr<JsonValue> CallAs(const Context& context, const std::string& path
   return TransferJson(request);
 }
 
+bool IsRefusalWith(const absl::Status& status, int code) {
+  return engine::MessageOf(status).starts_with(absl::StrFormat("the server answered %d", code));
+}
+
 bool HasServer(const ServerFlags& server) {
   if (!NamedServerUrl(server).empty()) {
     return true;

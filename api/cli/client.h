@@ -61,6 +61,9 @@ std::string AdviceForRefusal(const ServerFlags& server, const TransferAnswer& an
 absl::StatusOr<JsonValue> CallAs(const Context& context, const std::string& path,
                                  const std::optional<std::string>& body = {});
 
+// Whether a call failed because the server answered with this HTTP status.
+bool IsRefusalWith(const absl::Status& status, int code);
+
 // Whether the user has named a server in any way. It is also true if the contexts cannot be read,
 // so that the call which follows says why.
 bool HasServer(const ServerFlags& server);

@@ -30,7 +30,7 @@ Option& Command::Find(std::string_view names) {
 Option& AddServerFlags(Command& command, ServerFlags& flags) {
   Option& url =
       command.Add("--server", &flags.url,
-                  "the server's URL (HALO_SERVER); set HALO_TOKEN or HALO_SESSION to log in");
+                  "the server's URL; the default is HALO_SERVER, or the server of `halo login`");
   command.Add("--ca-file", &flags.ca_file, "further CA certificates to trust, in PEM");
   return url;
 }

@@ -5,10 +5,10 @@
 #include <sstream>
 
 #include <absl/strings/str_format.h>
-#include <unistd.h>
 
 #include "api/cli/nouns.h"
 #include "api/cli/report.h"
+#include "api/cli/style.h"
 #include "api/cli/terminal.h"
 #include "api/common/quoting.h"
 #include "api/identity/user_id.h"
@@ -111,7 +111,7 @@ absl::StatusOr<JsonValue> CallForDevice(const DeviceFlags& flags, const DeviceCa
   // The check keeps a name from changing the path of the request.
   if (policy::IsValidName(engine::LowerCase(flags.name))) {
     by_id = call(flags.name);
-    if (!IsRefusalWith(404, by_id.status())) {
+    if (!IsRefusalWith(by_id.status(), 404)) {
       return by_id;
     }
   }
@@ -151,7 +151,7 @@ bool PassesDeviceFilters(const DeviceFlags& flags, const JsonValue& device) {
 
 absl::Status DevicesList(const DeviceFlags& flags, Format format, std::ostream& out) {
   const bool with_hosts = flags.wide || flags.user || flags.search || !flags.state.empty() ||
-                          (format == Format::kText && isatty(STDOUT_FILENO) == 1);
+                          (format == Format::kText && IsTerminalStream(out));
   ASSIGN_OR_RETURN(JsonArray all, FetchDevices(flags.server, with_hosts));
   const bool has_hosts = with_hosts && ListsHostNames(all);
   if (!has_hosts && (flags.wide || flags.search)) {
@@ -216,7 +216,7 @@ absl::Status DevicesRevoke(const DeviceFlags& flags, Format format, std::ostream
                       CanonicalJson(JsonObject{{"reason", flags.reason}}));
   };
   const absl::Status status = CallForDevice(flags, revoke).status();
-  if (!flags.mine && IsRefusalWith(403, status)) {
+  if (!flags.mine && IsRefusalWith(status, 403)) {
     return absl::AbortedError(engine::MessageOf(status) +
                               "; to revoke a device of your own, add --mine");
   }

@@ -6,9 +6,6 @@
 
 namespace api::cli {
 
-// Whether CallServer failed because the server answered with this HTTP status.
-bool IsRefusalWith(int code, const absl::Status& status);
-
 // `server` belongs to the parent command, so that its flags may come before the word `enroll`.
 void AddDeviceEnrollment(Command& devices, ServerFlags& server);
 

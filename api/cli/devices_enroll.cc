@@ -51,7 +51,7 @@ absl::StatusOr<std::string> CallAsMachine(const ServerFlags& server, const std::
 
 absl::StatusOr<std::string> AskForEnrollmentToken(const ServerFlags& server) {
   const auto answer = HavingMember("token", CallServer(server, "me/enrollments", "{}"));
-  if (IsRefusalWith(404, answer.status())) {
+  if (IsRefusalWith(answer.status(), 404)) {
     return absl::FailedPreconditionError(
         "this server is too old for `halo devices enroll`; upgrade it, or use `halo launch "
         "laptop`");
@@ -140,11 +140,6 @@ absl::Status DevicesEnroll(const DeviceEnrollFlags& flags, Format format, std::o
 }
 
 }  // namespace
-
-bool IsRefusalWith(int code, const absl::Status& status) {
-  return absl::IsAborted(status) &&
-         engine::MessageOf(status).starts_with(absl::StrFormat("the server answered %d", code));
-}
 
 void AddDeviceEnrollment(Command& devices, ServerFlags& server) {
   Command& enroll =

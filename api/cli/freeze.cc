@@ -46,7 +46,7 @@ absl::StatusOr<JsonValue> FetchFreezes(const ServerFlags& server) {
   }
   const std::string why = engine::MessageOf(answer.status());
   // A wrong URL answers 404 too, so the server must prove that it is an earlier release.
-  if (GUARD("cli.freeze-unknown", why.starts_with("the server answered 404") &&
+  if (GUARD("cli.freeze-unknown", IsRefusalWith(answer.status(), 404) &&
                                       HavingMember("id", CallServer(server, "me")).ok())) {
     return JsonValue();
   }

@@ -21,7 +21,6 @@
 #include "api/common/text_file.h"
 #include "api/common/typed_token.h"
 #include "engine/base/deadline.h"
-#include "engine/base/disk.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -46,30 +45,12 @@ struct ContextFlags {
   std::string name;
 };
 
-bool IsRefusalWith(const absl::Status& status, int http_status) {
-  return engine::MessageOf(status).starts_with("the server answered " +
-                                               std::to_string(http_status));
-}
-
-// Standard input may be a socket, or a file that this user cannot open, so it is not opened again.
 absl::StatusOr<std::string> ReadTokenInput() {
   if (isatty(STDIN_FILENO) == 1) {
     const char* typed = getpass("Paste the token: ");
     return typed == nullptr ? "" : typed;
   }
-  std::string text;
-  std::array<char, 4096> buffer{};
-  while (text.size() <= kMaxSecretFileBytes) {
-    const ssize_t size = TEMP_FAILURE_RETRY(read(STDIN_FILENO, buffer.data(), buffer.size()));
-    if (size < 0) {
-      return engine::DiskError("cannot read standard input");
-    }
-    if (size == 0) {
-      return text;
-    }
-    text.append(buffer.data(), static_cast<std::size_t>(size));
-  }
-  return absl::FailedPreconditionError("standard input is larger than 1 MiB");
+  return ReadStandardInput(kMaxSecretFileBytes);
 }
 
 // Returns the only token of `text`, or that of its first `name:token` line.

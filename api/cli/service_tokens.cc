@@ -32,7 +32,7 @@ struct ServiceTokenFlags {
 absl::StatusOr<JsonValue> CallServiceTokens(const ServerFlags& server, const char* member,
                                             const std::optional<std::string>& body = {}) {
   auto answer = CallServer(server, "service-tokens", body);
-  if (!answer.ok() && engine::MessageOf(answer.status()).starts_with("the server answered 404")) {
+  if (IsRefusalWith(answer.status(), 404)) {
     return absl::FailedPreconditionError(
         "the server has no service tokens (404); check its URL, or upgrade halo-server");
   }

@@ -82,6 +82,22 @@ bool AwaitPipeWriter(const std::string& path, int fd) {
   return await(29'000);
 }
 
+absl::StatusOr<std::string> ReadToEnd(const std::string& name, int fd, std::size_t max_bytes) {
+  std::string bytes;
+  std::array<char, 4096> buffer{};
+  while (GUARD("text-file.bounded", bytes.size() <= max_bytes)) {
+    const ssize_t size = TEMP_FAILURE_RETRY(read(fd, buffer.data(), buffer.size()));
+    if (size < 0) {
+      return FileUnreadable(name);
+    }
+    if (size == 0) {
+      return bytes;
+    }
+    bytes.append(buffer.data(), static_cast<std::size_t>(size));
+  }
+  return FileTooLarge(name, max_bytes);
+}
+
 }  // namespace
 
 absl::Status CheckFileSize(const std::string& path, std::size_t max_bytes) {
@@ -108,22 +124,16 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path, std::size_t ma
   const bool had_writer = AwaitPipeWriter(path, file.get());
   // A writer that is there may take its time, for example to ask for a password.
   fcntl(file.get(), F_SETFL, 0);
-  std::string bytes;
-  std::array<char, 4096> buffer{};
-  while (GUARD("text-file.bounded", bytes.size() <= max_bytes)) {
-    const ssize_t size = TEMP_FAILURE_RETRY(read(file.get(), buffer.data(), buffer.size()));
-    if (size < 0) {
-      return FileUnreadable(path);
-    }
-    if (size == 0 && bytes.empty() && !had_writer) {
-      return absl::NotFoundError(absl::StrFormat("no program writes to the pipe %s", path));
-    }
-    if (size == 0) {
-      return DecodeText(std::move(bytes));
-    }
-    bytes.append(buffer.data(), static_cast<std::size_t>(size));
+  ASSIGN_OR_RETURN(std::string bytes, ReadToEnd(path, file.get(), max_bytes));
+  if (bytes.empty() && !had_writer) {
+    return absl::NotFoundError(absl::StrFormat("no program writes to the pipe %s", path));
   }
-  return FileTooLarge(path, max_bytes);
+  return DecodeText(std::move(bytes));
+}
+
+absl::StatusOr<std::string> ReadStandardInput(std::size_t max_bytes) {
+  ASSIGN_OR_RETURN(std::string bytes, ReadToEnd("standard input", STDIN_FILENO, max_bytes));
+  return DecodeText(std::move(bytes));
 }
 
 bool ReadBoundedLine(std::istream& input, std::string& line, std::size_t max_bytes) {

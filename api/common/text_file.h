@@ -27,6 +27,9 @@ absl::Status CheckFileSize(const std::string& path, std::size_t max_bytes = kMax
 absl::StatusOr<std::string> ReadTextFile(const std::string& path,
                                          std::size_t max_bytes = kMaxTextFileBytes);
 
+// Does the same for standard input, which may be a socket or a file that this user cannot open.
+absl::StatusOr<std::string> ReadStandardInput(std::size_t max_bytes);
+
 // Works like std::getline, but stops once the line has more than `max_bytes`. Blocks.
 bool ReadBoundedLine(std::istream& input, std::string& line, std::size_t max_bytes);
 

@@ -12,8 +12,8 @@ std::string_view AfterLastMark(std::string_view text, char mark) {
   return text.substr(text.rfind(mark) + 1);  // npos + 1 is 0.
 }
 
-std::string_view AuditDetailOf(const engine::AuditDraft& entry, const char* key) {
-  const auto found = entry.details.find(key);
+std::string_view AuditedName(const engine::AuditDraft& entry) {
+  const auto found = entry.details.find("name");
   return found == entry.details.end() ? std::string_view() : found->second;
 }
 
@@ -26,14 +26,13 @@ std::uint32_t AuditWordHash(std::string_view word) {
 bool AuditWords::Matches(const engine::AuditDraft& entry) const {
   return (!verb || entry.action == *verb || AfterLastMark(entry.action, '.') == *verb) &&
          (!about || entry.target == *about || AfterLastMark(entry.target, '/') == *about ||
-          AuditDetailOf(entry, "name") == *about || AuditDetailOf(entry, "hostname") == *about);
+          AuditedName(entry) == *about);
 }
 
 AuditWordIndex::Hashes::Hashes(const engine::AuditDraft& entry)
     : verb(AuditWordHash(AfterLastMark(entry.action, '.'))),
       id(AuditWordHash(AfterLastMark(entry.target, '/'))),
-      name(AuditWordHash(AuditDetailOf(entry, "name"))),
-      hostname(AuditWordHash(AuditDetailOf(entry, "hostname"))) {}
+      name(AuditWordHash(AuditedName(entry))) {}
 
 bool AuditWordIndex::Has(std::uint64_t last, const projections::AuditIndex& chain) const {
   engine::MutexLock lock(mutex_);
@@ -68,7 +67,7 @@ void AuditWordIndex::Narrow(const AuditWords& words, std::vector<std::uint64_t>&
     }
     const Hashes& entry = entries[seq - first];
     return (words.verb && entry.verb != verb) ||
-           (words.about && entry.id != id && entry.name != name && entry.hostname != name);
+           (words.about && entry.id != id && entry.name != name);
   });
 }
 

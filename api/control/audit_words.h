@@ -19,14 +19,14 @@ namespace api {
 struct AuditWords {
   // The action, or its part after the last dot.
   std::optional<std::string> verb = {};
-  // The target, its part after the last slash, or the detail `name` or `hostname`.
+  // The target, its part after the last slash, or the detail `name`.
   std::optional<std::string> about = {};
 
   bool empty() const { return !verb && !about; }
   bool Matches(const engine::AuditDraft& entry) const;
 };
 
-// Keeps hashes of each entry's words, 16 bytes in all, for the blocks of AuditIndex that searches
+// Keeps hashes of each entry's words, 12 bytes in all, for the blocks of AuditIndex that searches
 // have visited. No snapshot has them. Thread-safe; never waits for the store.
 class AuditWordIndex {
  public:
@@ -36,7 +36,6 @@ class AuditWordIndex {
     std::uint32_t verb;
     std::uint32_t id;
     std::uint32_t name;
-    std::uint32_t hostname;
   };
 
   // Whether the block of `last` is indexed up to it, with the entries that `chain` has.

@@ -36,6 +36,14 @@ std::optional<engine::Duration> ParseDuration(std::string_view text) {
   return duration == engine::Duration::zero() ? std::nullopt : duration;
 }
 
+std::optional<engine::Duration> ParseDaysOrDuration(std::string_view text) {
+  if (!text.ends_with('d')) {
+    return ParseDuration(text);
+  }
+  const auto days = ParseInteger(text.substr(0, text.size() - 1), 1, 36'500);
+  return days.ok() ? std::optional<engine::Duration>(std::chrono::days(*days)) : std::nullopt;
+}
+
 std::optional<engine::Duration> ParseDelay(std::string_view text) {
   if (text == "0") {
     return engine::Duration::zero();

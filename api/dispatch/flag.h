@@ -50,6 +50,8 @@ absl::StatusOr<std::int64_t> ParseInteger(std::string_view text, std::int64_t mi
                                           std::int64_t max);
 // `5m`, `1h30m`, `250ms`, `1.5s`. Empty when it is not a positive duration.
 std::optional<engine::Duration> ParseDuration(std::string_view text);
+// As ParseDuration, but whole days such as `30d` are accepted too.
+std::optional<engine::Duration> ParseDaysOrDuration(std::string_view text);
 // As ParseDuration, but `0` and `0s` are accepted.
 std::optional<engine::Duration> ParseDelay(std::string_view text);
 

@@ -1,5 +1,7 @@
 #include "api/http_client/kept_connection.h"
 
+#include <algorithm>
+
 #include "api/http_client/curl_rules.h"
 #include "engine/base/status_macros.h"
 
@@ -61,7 +63,10 @@ absl::StatusOr<TransferAnswer> KeptConnection::Call(const char* method,
     return absl::UnavailableError(answer.body.is_too_long ? "the answer is too long"
                                                           : CurlErrorText(code));
   }
-  return TransferAnswer{answer.status(), std::move(answer.body.text)};
+  curl_off_t wait = 0;
+  curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &wait);
+  return TransferAnswer{answer.status(), std::move(answer.body.text),
+                        std::chrono::seconds(std::clamp<curl_off_t>(wait, 0, 3600))};
 }
 
 std::string KeptConnection::Header(const char* name) const {

@@ -21,7 +21,7 @@ constexpr std::string_view kOthers[] = {"HALO_BENCH_ROWS",   "HALO_CLICKHOUSE_PA
                                         "HALO_SERVER",       "HALO_PROCESS_TEST_PARENT",
                                         "HALO_SOURCE_ROOT",  "HALO_SESSION",
                                         "HALO_CREDENTIAL",   "HALO_TOKEN",
-                                        "HALO_CONTEXT"};
+                                        "HALO_CONTEXT",      "HALO_TENANT"};
 constexpr std::string_view kOthersPrefix = "HALO_TEST_";
 
 // `HALO_SERVICE_HOST`, `HALO_SERVER_PORT_8080_TCP_ADDR`, ...: where a service of that name is.

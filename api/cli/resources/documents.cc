@@ -1,14 +1,10 @@
 #include "api/cli/resources/documents.h"
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <set>
 
 #include <absl/strings/str_format.h>
-#include <unistd.h>
 
 #include "api/cli/resources/yaml_values.h"
 #include "api/common/json_path.h"
@@ -266,24 +262,6 @@ class InputReader {
   bool has_content_ = false;
 };
 
-// Stops once it has more than the limit. /dev/stdin cannot be opened for every kind of input.
-absl::StatusOr<std::string> ReadStandardInput() {
-  std::string text;
-  std::array<char, 65536> buffer{};
-  while (text.size() <= kMaxTextFileBytes) {
-    const ssize_t size = TEMP_FAILURE_RETRY(read(STDIN_FILENO, buffer.data(), buffer.size()));
-    if (size < 0) {
-      return absl::NotFoundError(
-          absl::StrFormat("cannot read standard input: %s", std::strerror(errno)));
-    }
-    if (size == 0) {
-      break;
-    }
-    text.append(buffer.data(), static_cast<std::size_t>(size));
-  }
-  return text;
-}
-
 // Leaves out hidden entries, and follows no link to a folder, which could lead in a circle.
 absl::Status AddFilesIn(const std::string& folder, bool is_recursive,
                         std::set<std::string>& files) {
@@ -310,7 +288,7 @@ absl::Status AddFilesIn(const std::string& folder, bool is_recursive,
 
 absl::Status ReadPath(const std::string& path, bool is_recursive, InputReader& reader) {
   if (path == "-") {
-    ASSIGN_OR_RETURN(const std::string text, ReadStandardInput());
+    ASSIGN_OR_RETURN(const std::string text, ReadStandardInput(kMaxTextFileBytes));
     return reader.Parse("standard input", text);
   }
   std::set<std::string> files;

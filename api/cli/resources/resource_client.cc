@@ -107,12 +107,13 @@ absl::Status ResourceClient::Open(const ClientFlags& flags) {
   } else {
     // A server on one's own machine may need no credential.
     ASSIGN_OR_RETURN(base_.url, BaseUrl(flags.server));
-    if (!TrimmedVariable("HALO_TOKEN").empty() || !TrimmedVariable("HALO_SESSION").empty()) {
+    if (HasCredential(flags.server)) {
       return authorized.status();
     }
     why_anonymous_ = authorized.status();
-    base_.ca_file = flags.server.ca_file;
+    base_.ca_file = CaFileOf(flags.server);
   }
+  server_ = flags.server;
   base_.timeout = kRequestTime;
   base_.connect_timeout = std::chrono::seconds(10);
   base_.max_answer_bytes = std::size_t{256} << 20;
@@ -191,7 +192,7 @@ absl::StatusOr<Reply> ResourceClient::Attempt(KeptConnection& connection, const 
     if (answer->status == 403 && words.find("header") != std::string::npos) {
       words += " (--tenant HEADER=VALUE names a tenant)";
     }
-    return absl::Status(CodeOfAnswer(answer->status), words);
+    return absl::Status(CodeOfAnswer(answer->status), words + AdviceForRefusal(server_, *answer));
   }
   if (!parsed.ok() && answer->status != 204 && !reader) {
     return absl::DataLossError("the server's answer is not JSON: " + parsed.error.message);

@@ -77,6 +77,7 @@ class ResourceClient {
                                 TransferRequest request, const KeptConnection::Reader& reader = {});
   absl::StatusOr<Reply> Send(const char* method, const std::string& path, TransferRequest request);
 
+  ServerFlags server_;
   TransferRequest base_;  // Its URL is the server's root.
   absl::Status why_anonymous_;
   std::vector<std::string> tenant_values_;

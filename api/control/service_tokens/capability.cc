@@ -27,14 +27,6 @@ constexpr std::size_t kMaxServiceTokenBodyBytes = 8192;
 constexpr std::chrono::hours kShortestServiceTokenLife(1);
 
 // Reads a duration, or whole days as in `30d`.
-std::optional<engine::Duration> ParseServiceTokenLife(std::string_view text) {
-  if (!text.ends_with('d')) {
-    return ParseDuration(text);
-  }
-  const auto days = ParseInteger(text.substr(0, text.size() - 1), 1, 36'500);
-  return days.ok() ? std::optional<engine::Duration>(std::chrono::days(*days)) : std::nullopt;
-}
-
 std::string ServiceTokenLifeText(engine::Duration life) {
   const auto minutes = std::chrono::floor<std::chrono::minutes>(life).count();
   return minutes % 1440 == 0 ? absl::StrFormat("%dd", minutes / 1440)
@@ -65,7 +57,7 @@ absl::StatusOr<ServiceTokenOrder> ReadServiceTokenOrder(const Request& request,
   token.owner = engine::Trim(body.Text("owner"), " \t\r\n");
   token.description = engine::Trim(body.Text("description"), " \t\r\n");
   const std::string ttl = body.Text("ttl");
-  order.life = ttl.empty() ? max_life : ParseServiceTokenLife(ttl).value_or(engine::Duration());
+  order.life = ttl.empty() ? max_life : ParseDaysOrDuration(ttl).value_or(engine::Duration());
   const bool has_scope = body.Has("scope");
   if (!body.fault().empty()) {
     return absl::InvalidArgumentError(body.Refusal());
@@ -224,7 +216,7 @@ ReadAnswer ListServiceTokens(const Call& call, const ProvenView& view) {
 
 std::vector<Flag> ServiceTokensCapability::Flags() {
   const auto set_max_ttl = [this](const std::string& text) {
-    max_ttl = ParseServiceTokenLife(text).value_or(engine::Duration());
+    max_ttl = ParseDaysOrDuration(text).value_or(engine::Duration());
     return max_ttl >= kShortestServiceTokenLife && max_ttl <= std::chrono::days(365)
                ? absl::OkStatus()
                : absl::InvalidArgumentError("must be a duration from 1h to 365d");

@@ -190,7 +190,7 @@ paths:
         - name: about
           in: query
           schema: {type: string}
-          description: The target, its part after the last slash, or the detail name or hostname.
+          description: The target, its part after the last slash, or the detail name.
       responses:
         '200':
           description: The oldest entries after `since`, or else the newest; ascending.

@@ -143,8 +143,9 @@ TEST_P(CliLoginTest, AServerThatCannotLogInIsNamed) {
   EXPECT_THAT(Run("halo login " + url + "/odd"), HasSubstr("no http address"));
   EXPECT_THAT(Run("halo login http://me:secret@" + url.substr(7)),
               AllOf(HasSubstr("must have an https URL"), Not(HasSubstr("secret"))));
-  EXPECT_EQ(Run("halo login"),
-            "2 error: name the server with --server or HALO_SERVER, or run `halo login URL`\n");
+  EXPECT_THAT(Run("halo login"),
+              StartsWith("2 error: name the server with --server or HALO_SERVER, "
+                         "or run `halo login URL`\n"));
 }
 
 TEST_P(CliLoginReplicasTest, AnyReplicaServesAStepAndTheStoreHasNoSecret) {

@@ -92,7 +92,7 @@ TEST_P(AuditListTest, PagesThroughALongChainAndSaysWhenItStops) {
     AddEntry({.actor = "ops",
               .action = seq % 2 == 0 ? "device.revoke" : "device.enroll",
               .target = "id",
-              .details = {{"hostname", seq % 1000 == 7 ? "laptop.example.com" : "other"}}});
+              .details = {{"name", seq % 1000 == 7 ? "laptop.example.com" : "other"}}});
   }
   ServeChain();
   const Answer newest = List({});
