@@ -176,7 +176,7 @@ void PrintAuditTable(const JsonValue& result, std::ostream& out) {
              {"TARGET", "target"},
              {"NAME", "name"},
              {"DETAILS", "details"}},
-            "no audit entries match", out);
+            "no audit entries match; --actor and --target take a whole name or id", out);
 }
 
 // Whether a spreadsheet could read `text` as a formula, after it has dropped blanks and quotes.

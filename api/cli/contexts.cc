@@ -140,7 +140,8 @@ absl::StatusOr<const Context*> Contexts::Choose(const std::string& wanted,
     }
     if (GUARD_AGAINST("contexts.one-choice", found != nullptr)) {
       return absl::FailedPreconditionError(
-          absl::StrFormat("the contexts %s and %s are both for this server; set HALO_CONTEXT",
+          absl::StrFormat("the contexts %s and %s are both for this server; set HALO_CONTEXT, or "
+                          "run `halo context delete` on one",
                           found->name, context.name));
     }
     found = &context;

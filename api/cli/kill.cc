@@ -1,14 +1,17 @@
 // `halo kill`, `unkill`, `kills` and `toggle kill`.
 
+#include <iostream>
 #include <set>
 
 #include <absl/strings/str_format.h>
 
 #include "api/cli/nouns.h"
 #include "api/cli/terminal.h"
+#include "api/common/nearest.h"
 #include "api/policy/policy.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/base/text.h"
 
 namespace api::cli {
@@ -104,6 +107,19 @@ absl::StatusOr<Target> FindTarget(const KillFlags& flags) {
   return found.empty() ? Target{"experiment", flags.name} : *found.begin();
 }
 
+// Suggests an experiment or a toggle of the policy, unless `typed` is the name of one.
+std::string SuggestKillTarget(const ServerFlags& server, const std::string& typed) {
+  const JsonValue experiments = CallServer(server, "experiments").value_or(JsonValue());
+  const JsonValue toggles = CallServer(server, "toggles").value_or(JsonValue());
+  std::vector<std::string> names;
+  for (const JsonArray* list : {&ListAt(experiments, ""), &ListAt(toggles, "toggles")}) {
+    for (const JsonValue& entry : *list) {
+      names.push_back(Printable(TextAt(entry, "name")));
+    }
+  }
+  return std::ranges::count(names, typed) > 0 ? "" : DidYouMean(typed, names);
+}
+
 absl::Status Kill(const KillFlags& flags, Format format, std::ostream& out) {
   if (!policy::IsValidName(flags.name)) {
     return absl::InvalidArgumentError("the name must match ^[a-z0-9][a-z0-9._-]{0,62}$");
@@ -116,9 +132,19 @@ absl::Status Kill(const KillFlags& flags, Format format, std::ostream& out) {
   JsonWriter(body).BeginObject().Key("reason").String(flags.reason).EndObject();
   const std::string path =
       absl::StrFormat("%ss/%s/%s", target.kind, target.name, flags.unkill ? "unkill" : "kill");
-  ASSIGN_OR_RETURN(const JsonValue answer, CallServer(flags.server, path, body));
+  const absl::StatusOr<JsonValue> sent = CallServer(flags.server, path, body);
+  if (IsRefusalWith(sent.status(), 404)) {
+    return absl::AbortedError(engine::MessageOf(sent.status()) +
+                              SuggestKillTarget(flags.server, target.name));
+  }
+  ASSIGN_OR_RETURN(const JsonValue answer, sent);
   if (ValueAt(answer, "killed") != JsonValue(!flags.unkill)) {
     return absl::DataLossError("the server's answer does not confirm the change");
+  }
+  if (flags.unkill && !FlagAt(answer, "changed")) {
+    if (const std::string advice = SuggestKillTarget(flags.server, target.name); !advice.empty()) {
+      std::cerr << "warning: the policy has no " << target.name << advice << "\n";
+    }
   }
   if (format == Format::kJson) {
     PrintJsonLine(answer, out);

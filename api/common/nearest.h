@@ -42,6 +42,9 @@ inline std::string DidYouMean(std::string_view typed, const std::vector<std::str
     const bool shares_start = std::min(word.size(), other.size()) >= 3 &&
                               (word.starts_with(other) || other.starts_with(word));
     std::size_t distance = EditDistance(word, other);
+    if (distance == 2 && std::ranges::is_permutation(word, other)) {
+      distance = 1;  // Two letters have changed places.
+    }
     if (distance > limit) {
       distance = limit + (shares_start ? 1 : 2);
     }

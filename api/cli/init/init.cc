@@ -46,7 +46,8 @@ bool IsNameTaken(const std::string& path) {
 
 absl::Status RefuseToReplace(const std::string& path) {
   return absl::AlreadyExistsError(
-      path + " exists already, and `halo init` overwrites nothing; name another directory");
+      path +
+      " exists already, and `halo init` overwrites nothing; edit it, or name another directory");
 }
 
 // This runs before the questions, so that nobody answers them in vain.

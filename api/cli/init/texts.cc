@@ -182,8 +182,8 @@ std::string YamlListOf(std::vector<std::string> texts) {
 std::string StoreSettings(const Setup& setup) {
   if (setup.database_url.empty()) {
     return absl::StrFormat(
-        "  # One server keeps its data here. Replicas need Postgres, and --database-url-file wins\n"
-        "  # over this key.\n"
+        "  # One server keeps its data here. Replicas need Postgres: after the import, replace\n"
+        "  # this key with database_url_file.\n"
         "  data_dir: %s\n",
         YamlString(setup.data_dir));
   }

@@ -93,8 +93,8 @@ absl::Status History(const TargetFlags& flags, Format format, std::ostream& out)
   const absl::StatusOr<JsonArray> found = FindTargets(client, targets, {});
   if (absl::IsNotFound(found.status()) && name.size() != 36) {
     return absl::NotFoundError(engine::MessageOf(found.status()) +
-                               "\nA removed resource needs its whole id, which `halo get --as-of "
-                               "TIME` shows.");
+                               "\nA removed resource needs its whole id, which `halo audit list "
+                               "--target NAME` shows.");
   }
   JsonValue resource = JsonObject{{"id", name}};
   if (!absl::IsNotFound(found.status())) {

@@ -105,6 +105,11 @@ TEST_P(HaloCommandTest, KillFindsTheKindAndNeverGuesses) {
   EXPECT_THAT(Halo({"kill", "../x", "--reason=x"}), StartsWith("2 error: "));
   EXPECT_EQ(Halo({"kill", "none", "--reason=x"}),
             "1 error: the server answered 404: experiment not found\n");
+  EXPECT_EQ(Halo({"kill", "gihtub-mcp", "--reason=x"}),
+            "1 error: the server answered 404: experiment not found; did you mean `github-mcp`?\n");
+  EXPECT_EQ(Halo({"unkill", "opus-canray"}),
+            "0 experiment opus-canray was not killed\n"
+            "warning: the policy has no opus-canray; did you mean `opus-canary`?\n");
   EXPECT_EQ(Halo({"kills"}), "0 nothing is killed\n");
 
   EXPECT_EQ(Halo({"kill", "next", "--reason=x"}), "0 experiment opus-canary is now killed\n");

@@ -29,6 +29,7 @@ TEST_P(UsageTest, AMistypedWordGetsASuggestion) {
       {"devics", "`halo` has no command `devics`; did you mean `devices`?"},
       {"experiments list", "did you mean `exp`?"},
       {"toggle lsit", "`halo toggle` has no command `lsit`; did you mean `list`?"},
+      {"gte clusters", "did you mean `get`?"},
       {"requests aprove x", "did you mean `approve`?"},
       {"help toggle evl", "did you mean `eval`?"},
       {"kill x --raeson=secret", "no flag `--raeson`; did you mean `--reason`?"},

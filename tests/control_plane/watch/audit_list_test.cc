@@ -79,7 +79,7 @@ TEST_P(AuditListTest, FindsWhoDeletedAResourceByItsName) {
   }
   EXPECT_EQ(List({"--action", "resource.delete", "--actor", "ops"}).At("/entries/0/details/name"),
             "europe");
-  EXPECT_EQ(Halo({"audit", "list", "--target", "prod"}).out, "no audit entries match\n");
+  EXPECT_THAT(Halo({"audit", "list", "--target", "prod"}).out, HasSubstr("no audit entries match"));
   EXPECT_EQ(a().Get("/api/v1/audit?about=europe-prod&verb=delete").Count("/entries"), 1);
   EXPECT_EQ(a().Get("/api/v1/audit?target=europe-prod").Count("/entries"), 0);
   EXPECT_EQ(a().Get("/api/v1/audit?action=delete").Count("/entries"), 0);
