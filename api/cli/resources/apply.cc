@@ -58,6 +58,11 @@ absl::StatusOr<const char*> Write(ResourceClient& client, Plan& plan, Node& node
     absl::StatusOr<Reply> created = Create(client, node, wanted.get_object());
     if (created.ok()) {
       node.live = std::move(created->body);
+      if (!client.IsOfNamedTenant(node.live)) {
+        return absl::PermissionDeniedError(
+            "the server ignored --tenant and created it in another tenant; delete it there, and "
+            "check the header's name against server.tenant");
+      }
       return "created";
     }
     if (GUARD_AGAINST("cli.apply-race", absl::IsAlreadyExists(created.status()))) {

@@ -27,7 +27,7 @@ struct Doomed {
 absl::StatusOr<std::vector<Doomed>> DoomedByFiles(ResourceClient& client,
                                                   const DeleteFlags& flags) {
   ASSIGN_OR_RETURN(auto documents, ReadDocuments(flags.files, flags.is_recursive));
-  Plan plan(client, Plan::Purpose::kDelete);
+  Plan plan(client, Plan::Purpose::kDelete, flags.forces);
   ASSIGN_OR_RETURN(const std::vector<Node*> nodes, plan.Make(std::move(documents)));
   std::vector<Doomed> doomed;
   for (Node* node : nodes) {

@@ -224,11 +224,14 @@ class InputReader {
     }
     has_content_ = true;
     absl::StatusOr<Documents> json = ParseJsonResources(file, text);
-    if (json.ok() || file.ends_with(".json")) {
+    const bool looks_like_json = engine::Trim(start, "{[ \t\r\n").starts_with('"');
+    // As YAML, a mistake such as `"size": 2 // two` would become text in silence.
+    const bool may_be_yaml = !looks_like_json || file.ends_with(".yaml") ||
+                             file.ends_with(".yml") || text.find("\n---") != std::string_view::npos;
+    if (json.ok() || file.ends_with(".json") || !may_be_yaml) {
       return json;
     }
     absl::StatusOr<Documents> yaml = ParseYamlResources(file, text);
-    const bool looks_like_json = engine::Trim(start, "{[ \t\r\n").starts_with('"');
     return yaml.ok() || !looks_like_json ? std::move(yaml) : std::move(json);
   }
 

@@ -265,7 +265,16 @@ absl::Status Plan::Match(std::span<Node* const> nodes) {
   }
   for (Node* node : nodes) {
     const std::string owner = node->owner == nullptr ? "" : node->owner->id();
-    absl::StatusOr<JsonValue> live = Choose(by_place[{owner, node->name}], node->document->value);
+    const JsonValue& wanted = node->document->value;
+    std::vector<const JsonValue*> namesakes = by_place[{owner, node->name}];
+    // An org sees the resources of its projects, but may use their names for its own.
+    if (const std::size_t named = client_.named_dimensions();
+        named > 0 && node->owner == nullptr && MapAt(wanted, "tenancy").empty()) {
+      std::erase_if(namesakes, [named](const JsonValue* item) {
+        return GUARD_AGAINST("cli.narrower-tenant", MapAt(*item, "tenancy").size() > named);
+      });
+    }
+    absl::StatusOr<JsonValue> live = Choose(namesakes, wanted);
     RETURN_IF_ERROR(AtField(*node->document, "name", live.status()));
     node->live = *std::move(live);
   }
@@ -282,6 +291,9 @@ absl::StatusOr<JsonValue> Plan::Choose(const std::vector<const JsonValue*>& foun
     if (GUARD("cli.document-tenant", tenancy.empty() || own.empty() || own == tenancy)) {
       (IsDeleting(*item) ? deleting : active).push_back(*item);
     }
+  }
+  if (GUARD_AGAINST("cli.force-file-namesake", is_forced_)) {
+    active.insert(active.end(), deleting.begin(), deleting.end());
   }
   JsonArray& candidates = active.empty() && purpose_ == Purpose::kDelete ? deleting : active;
   for (JsonValue& candidate : candidates) {
@@ -301,6 +313,12 @@ absl::StatusOr<JsonValue> Plan::Choose(const std::vector<const JsonValue*>& foun
 
 absl::Status Plan::Register(Node& node) {
   if (!IsDeleting(node.document->value)) {
+    // A new resource gets the tenant of the request, whatever its document says.
+    if (purpose_ == Purpose::kApply && node.live.is_null() && client_.named_dimensions() > 0 &&
+        MapAt(node.document->value, "tenancy").size() > client_.named_dimensions()) {
+      return node.document->Refuse("tenancy",
+                                   "to create the resource, --tenant must name all of its tenancy");
+    }
     std::vector<Node*>& namesakes = by_name_[{node.kind, node.owner, node.name}];
     for (const Node* other : namesakes) {
       if (GUARD_AGAINST("cli.resource-twice", other->id() == node.id())) {

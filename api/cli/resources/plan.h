@@ -37,7 +37,9 @@ class Plan {
  public:
   enum class Purpose { kApply, kDelete };
 
-  Plan(ResourceClient& client, Purpose purpose) : client_(client), purpose_(purpose) {}
+  // With `is_forced`, a name is ambiguous if a resource that is being deleted has it too.
+  Plan(ResourceClient& client, Purpose purpose, bool is_forced = false)
+      : client_(client), purpose_(purpose), is_forced_(is_forced) {}
 
   // Returns a node for each document, in the order in which to write them. It checks all that can
   // be known without a write, and fails with the file and the line. Call it once.
@@ -59,6 +61,7 @@ class Plan {
 
   ResourceClient& client_;
   const Purpose purpose_;
+  const bool is_forced_;
   std::vector<Document> documents_;
   std::deque<Node> nodes_;
   std::map<std::string, Node*> by_document_id_;

@@ -141,16 +141,21 @@ absl::Status ResourceClient::AddTenant(const std::vector<std::string>& headers) 
     base_.headers.emplace_back(name, value);
     // The system header has this value, and a system caller sees every tenant.
     if (value != "true") {
-      tenant_values_.push_back(value);
+      tenant_values_.emplace_back(engine::LowerCase(name.substr(name.rfind('-') + 1)), value);
     }
   }
   return absl::OkStatus();
 }
 
 bool ResourceClient::IsOfNamedTenant(const JsonValue& resource) const {
-  return std::ranges::all_of(tenant_values_, [&resource](const std::string& value) {
-    return std::ranges::any_of(MapAt(resource, "tenancy"), [&value](const auto& dimension) {
-      return TextAt(dimension.value(), "") == value;
+  const JsonObject& tenancy = MapAt(resource, "tenancy");
+  return std::ranges::all_of(tenant_values_, [&tenancy](const auto& named) {
+    // Only the server knows a header's dimension. If one is named like the header, no other counts.
+    if (const JsonValue* own = tenancy.if_contains(named.first)) {
+      return TextAt(*own, "") == named.second;
+    }
+    return std::ranges::any_of(tenancy, [&named](const auto& dimension) {
+      return TextAt(dimension.value(), "") == named.second;
     });
   });
 }
@@ -261,7 +266,8 @@ absl::StatusOr<Found> ResourceClient::List(const std::string& plural, const Quer
       // A server ignores a header that it does not know, and an operator then sees every tenant.
       if (!GUARD("cli.tenant-ignored", IsOfNamedTenant(item))) {
         return absl::PermissionDeniedError(
-            "the server ignored --tenant; check the header's name against server.tenant");
+            "the server ignored --tenant; check the header's name against server.tenant. "
+            "It limits no session or service token: use an operator's token");
       }
       found.items.push_back(std::move(item));
     }

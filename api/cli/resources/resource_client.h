@@ -70,6 +70,8 @@ class ResourceClient {
 
   // Whether the resource has the value of each header that --tenant names.
   bool IsOfNamedTenant(const JsonValue& resource) const;
+  // Returns how many dimensions --tenant names.
+  std::size_t named_dimensions() const { return tenant_values_.size(); }
 
  private:
   absl::Status AddTenant(const std::vector<std::string>& headers);
@@ -80,7 +82,8 @@ class ResourceClient {
   ServerFlags server_;
   TransferRequest base_;  // Its URL is the server's root.
   absl::Status why_anonymous_;
-  std::vector<std::string> tenant_values_;
+  // Each is the last word of a header's name, in lower case, and the header's value.
+  std::vector<std::pair<std::string, std::string>> tenant_values_;
   std::vector<Kind> kinds_;
   engine::Deadline deadline_ = engine::Deadline::Infinite();
   KeptConnection calls_;

@@ -267,6 +267,8 @@ TEST_P(ResourceCommandTest, DeleteHitsNothingByAccident) {
   Apply(Doc("Cluster", "prod-eu"));
   EXPECT_THAT(Sh("halo delete cluster prod-eu --force --reason stuck"),
               AllOf(HasSubstr("is ambiguous"), HasSubstr(id + "  being deleted")));
+  EXPECT_THAT(Sh("halo delete -f in.yaml --force --reason stuck"),
+              AllOf(HasSubstr("is ambiguous"), HasSubstr(id + "  being deleted")));
   EXPECT_EQ(Sh("halo delete cluster " + id.substr(0, 30) + " --force --reason stuck"),
             "0 cluster/prod-eu force-deleted\n");
   EXPECT_THAT(Sh("halo history cluster " + id), HasSubstr("forced: stuck"));

@@ -133,6 +133,7 @@ TEST(ResourceDocumentsTest, AMistakeIsRefusedWithItsLine) {
       {head + "references: {next: [{nmae: b}]}", "f:3: references.next must be a list"},
       {head + "spec: " + std::string(60, '[') + std::string(60, ']'), "f:3: values nest deeper"},
       {head + "---\njust text", "f:4: a resource must be a mapping"},
+      {"{\"kind\":\"K\",\"name\":\"a\",\"spec\":{\n\"v\": 2 // two\n}}", "f:2: invalid JSON"},
       {"name: a", "f:1: the resource needs a kind"},
       {"# nothing\n---\n", "f: there are no resources"},
       {"{\"kind\":\"K\",\"name\":\"a\"}\n{\"kind\":\n\"K\",\"kind\":1}", "f:3: invalid JSON"}};

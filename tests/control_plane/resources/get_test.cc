@@ -115,5 +115,24 @@ TEST_P(ResourceCommandTest, TenantsKeepTheirResourcesApart) {
   EXPECT_EQ(Json("get channel a").At("/tenancy/org"), "two");
 }
 
+TEST_P(ResourceCommandTest, ATenantOfTwoDimensionsIsNotTakenForAnother) {
+  Serve(
+      "{jwt: {enabled: false}, tenant: {enabled: true, system_header: X-System, dimensions: "
+      "[{header: X-Org, key: org, required: true}, {header: X-Project, key: project}]}}");
+  flags["trusted-proxy-cidrs"] = "192.0.2.1";
+  Start();
+  url = a().server->url();
+  Write("a.yaml", Doc("Channel", "a", "spec: {}, tenancy: {org: one, project: two}"));
+  EXPECT_THAT(Sh("halo apply -f a.yaml --tenant X-Org=one"), HasSubstr("all of its tenancy"));
+  EXPECT_EQ(Sh("halo apply -f a.yaml --tenant X-Org=one,X-Project=two"), "0 channel/a created\n");
+  EXPECT_THAT(Sh("halo delete channel a --tenant Org=two"), HasSubstr("ignored --tenant"));
+  Write("org.yaml", Doc("Channel", "a", "spec: {of: org}"));
+  EXPECT_EQ(Sh("halo apply -f org.yaml --tenant X-Org=one"), "0 channel/a created\n");
+  EXPECT_EQ(Sh("halo apply -f org.yaml --tenant X-Org=one"), "0 channel/a unchanged\n");
+  Write("b.yaml", Doc("Channel", "b"));
+  EXPECT_THAT(Sh("halo apply -f b.yaml --tenant X-Org=one,X-Projekt=two"),
+              AllOf(StartsWith("1 error"), HasSubstr("created it in another tenant")));
+}
+
 }  // namespace
 }  // namespace resource_cli
