@@ -77,6 +77,11 @@ absl::StatusOr<const Context*> AddCredential(const ServerFlags& server, const st
         "`halo login %s`",
         NamedServerUrl(server)));
   }
+  // A failed `halo tokens create` leaves the variable empty, and the stored login may allow more.
+  if (GUARD_AGAINST("cli.token-wins", std::getenv("HALO_TOKEN") != nullptr)) {
+    return absl::FailedPreconditionError(
+        "HALO_TOKEN is empty or cannot do this; unset it to use the stored login");
+  }
   if (!stored->HasLogin()) {
     return absl::FailedPreconditionError("you are logged out; " + LogInAgain(*stored));
   }
@@ -159,6 +164,12 @@ absl::StatusOr<std::string> BaseUrl(const ServerFlags& server) {
     if (context == nullptr) {
       return absl::InvalidArgumentError(
           "name the server with --server or HALO_SERVER, or run `halo login URL`");
+    }
+    // A script whose variable is empty must not act on whichever server is the current one.
+    if (GUARD_AGAINST("cli.empty-server",
+                      server.has_url || std::getenv("HALO_SERVER") != nullptr)) {
+      return absl::InvalidArgumentError(
+          "--server or HALO_SERVER is empty; leave it out to use the context");
     }
     url = context->server;
   }

@@ -22,6 +22,7 @@ namespace api::cli {
 struct ServerFlags {
   std::string url;  // Empty: HALO_SERVER, or else the context's.
   std::string ca_file;
+  bool has_url = false;  // The flag is there, perhaps with an empty value.
 };
 
 // Sends GET, or POST if there is a body, to `path` under /api/v1/ with the credential in

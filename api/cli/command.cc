@@ -30,7 +30,8 @@ Option& Command::Find(std::string_view names) {
 Option& AddServerFlags(Command& command, ServerFlags& flags) {
   Option& url =
       command.Add("--server", &flags.url,
-                  "the server's URL; the default is HALO_SERVER, or the server of `halo login`");
+                  "the server's URL; the default is HALO_SERVER, or the server of `halo login`",
+                  {.is_given = &flags.has_url});
   command.Add("--ca-file", &flags.ca_file, "further CA certificates to trust, in PEM");
   return url;
 }

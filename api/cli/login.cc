@@ -230,8 +230,17 @@ absl::Status CheckNewLogin(Context& context) {
     return absl::FailedPreconditionError(
         "the credential is empty, is over 8,192 bytes or has a control character");
   }
-  const absl::Status checked =
-      HavingMember("roles", CallAs(context, "/api/v1/capabilities")).status();
+  const auto check = [&context] {
+    return HavingMember("roles", CallAs(context, "/api/v1/capabilities")).status();
+  };
+  absl::Status checked = check();
+  // Only a server on this machine has an http URL, and the command before may have started it.
+  for (int tries = 0;
+       tries < 50 && absl::IsUnavailable(checked) && context.server.starts_with("http://");
+       ++tries) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    checked = check();
+  }
   if (!GUARD("cli.login-checked", checked.ok())) {
     return {checked.code(), engine::MessageOf(checked) + "; nothing is stored"};
   }

@@ -90,12 +90,14 @@ AdminTokens Admission::tokens() const {
 
 std::optional<Response> Admission::NameTenant(Call& call) const {
   const auto& options = authenticator_.options().tenant;
-  if (!options.enabled || !CreatesResource(*call.request)) {
+  const bool creates = CreatesResource(*call.request);
+  if (!options.enabled ||
+      !(creates || GUARD_AGAINST("tenant.named-confines", NamesTenant(*call.request, options)))) {
     return std::nullopt;
   }
   const auto named = ResolveTenant(*call.request, options, TrustedProxies());
   const auto* tenant = std::get_if<RequestTenant>(&named);
-  if (tenant == nullptr || tenant->is_system) {
+  if (tenant == nullptr || (tenant->is_system && creates)) {
     return RefuseRequest(
         *call.request, ProblemCode::kPermissionDenied,
         tenant == nullptr ? std::get<std::string>(named) : "a new resource needs a tenant");

@@ -31,7 +31,7 @@ class Admission {
   // Replaces the operators' tokens for all later requests.
   void SetTokens(AdminTokens tokens);
   AdminTokens tokens() const;
-  // Gives a caller that sees all tenants the one that it names for a new resource, or refuses.
+  // Confines a caller that sees all tenants to the one that it names. A new resource needs one.
   std::optional<Response> NameTenant(Call& call) const;
 
   // Call it before the first request. `gate` must outlive every request.

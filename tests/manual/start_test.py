@@ -4,7 +4,7 @@ import contextlib
 import re
 import unittest
 
-from reader import ROOT, Reader, page, section, steps
+from reader import ROOT, Reader, Step, page, section, steps
 
 TEXT = page("start.md")
 COMPANY, FLEET = section(TEXT, "## A company"), section(TEXT, "## A fleet of resources")
@@ -22,6 +22,11 @@ class StartTest(unittest.TestCase):
 
     def test_the_fleet_converges_through_a_second_replica(self):
         self.follow(FLEET)
+
+    def test_the_first_five_commands_work_when_pasted_at_once(self):
+        first = steps(section(TEXT, "### Five commands to a device and a kill"))
+        with contextlib.ExitStack() as cleanup:
+            Reader(cleanup).follow(Step("".join(step.commands for step in first), "...is now killed"))
 
     def test_the_two_paths_have_every_command_of_the_page(self):
         self.assertEqual(steps(COMPANY) + steps(FLEET), steps(TEXT))

@@ -181,7 +181,8 @@ absl::Status ReadProvider(const InitFlags& flags, Setup& setup) {
   setup.client_id = flags.client_id;
   setup.admin_groups = TypedGroups(flags.admin_groups);
   setup.allowed_domains = TypedGroups(flags.allowed_domains);
-  if (flags.issuer.empty() && flags.client_id.empty()) {
+  if (flags.issuer.empty() && flags.client_id.empty() && flags.admin_groups.empty() &&
+      flags.allowed_domains.empty() && !flags.client_secret_file) {
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(CheckAnswer("--issuer", setup.issuer, IssuerUrlRule));

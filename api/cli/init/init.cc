@@ -81,15 +81,24 @@ absl::StatusOr<Target> FindTarget(const std::string& typed) {
   return target;
 }
 
-// The package's tokens stay, and so does a secret that the user has already put in its place.
+// The package's tokens stay, and so do a .gitignore and a secret that the user has put in place.
 bool StaysAsItIs(const InitFlags& flags, const Target& target, const std::string& name) {
   const std::string path = target.directory + "/" + name;
   std::error_code error;
-  return (name == "admin-tokens" && target.service && IsNameTaken(path)) ||
+  return (name == ".gitignore" && IsNameTaken(path)) ||
+         (name == "admin-tokens" && target.service && IsNameTaken(path)) ||
          (name == "client-secret" &&
           fs::equivalent(flags.client_secret_file.value_or(""), path, error)) ||
          (name == "database-url" &&
           fs::equivalent(flags.database_url_file.value_or(""), path, error));
+}
+
+std::string IgnoredByGit(const std::vector<File>& files) {
+  std::string lines = "/data/\n";
+  for (const File& file : files) {
+    lines += file.is_secret ? "/" + file.name + "\n" : "";
+  }
+  return lines;
 }
 
 absl::Status WriteOne(const Target& target, const File& file, NewFiles& made) {
@@ -126,8 +135,8 @@ absl::StatusOr<JsonArray> CheckWrittenPolicy(const Setup& setup) {
 
 // An empty store shows now whether the file system suits it, and gives `halo doctor` one to check.
 absl::Status MakeEmptyStore(const std::string& directory) {
-  if (IsNameTaken(directory)) {
-    return absl::OkStatus();
+  if (std::error_code error; IsNameTaken(directory)) {
+    return fs::is_directory(directory, error) ? absl::OkStatus() : RefuseToReplace(directory);
   }
   engine::file::Options options;
   options.dir = directory;
@@ -207,6 +216,8 @@ absl::Status Initialize(const InitFlags& flags, Format format, std::ostream& out
     files.push_back({"init.env", absl::StrFormat("# halo.service reads this before halo.env.\n"
                                                  "HALO_CONFIG=%s/halo.yaml\n",
                                                  kServiceFolder)});
+  } else {
+    files.push_back({".gitignore", IgnoredByGit(files)});
   }
   NewFiles made;
   JsonArray written;

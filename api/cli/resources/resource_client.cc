@@ -266,8 +266,7 @@ absl::StatusOr<Found> ResourceClient::List(const std::string& plural, const Quer
       // A server ignores a header that it does not know, and an operator then sees every tenant.
       if (!GUARD("cli.tenant-ignored", IsOfNamedTenant(item))) {
         return absl::PermissionDeniedError(
-            "the server ignored --tenant; check the header's name against server.tenant. "
-            "It limits no session or service token: use an operator's token");
+            "the server ignored --tenant; check the header's name against server.tenant");
       }
       found.items.push_back(std::move(item));
     }

@@ -56,6 +56,9 @@ TEST_P(ContextsTest, VariablesWinAndACredentialStaysWithItsServer) {
   EXPECT_THAT(Run("halo me --server $A/"), HasSubstr(kCarol));
   EXPECT_THAT(Run("HALO_CONTEXT=alice halo me"), HasSubstr(kAlice));
   EXPECT_THAT(Run("HALO_TOKEN=" + engine::ToHex(kAlice) + " halo me"), HasSubstr(kAlice));
+  EXPECT_THAT(Run("HALO_TOKEN= halo me"), StartsWith("1 error: HALO_TOKEN is empty"));
+  EXPECT_THAT(Run("HALO_SERVER= halo me"), HasSubstr("HALO_SERVER is empty"));
+  EXPECT_THAT(Run("halo me --server ''"), StartsWith("2 error: --server or HALO_SERVER is empty"));
   EXPECT_THAT(Run("HALO_SESSION=" + SessionValue("bob") + " halo me"), HasSubstr("bob"));
   for (const char* other : {"HALO_SERVER=http://localhost:${A##*:} halo me",
                             "halo me --server $A/other", "halo me --server https${A#http}"}) {

@@ -20,11 +20,11 @@ class CliLoginPlane : public Plane {
       return replica.server == nullptr ? "" : replica.server->url();
     };
     return Must(support::Process::Start(
-        {{"sh", "-ec", R"(halo() { "$HALO" "$@"; }; )" + script},
+        {{"sh", "-ec", R"(halo() { "$HALO" "$@"; }; unset HALO_SERVER HALO_TOKEN; )" + script},
          {"HALO=" + support::Program("halo"), "A=" + url(a()), "B=" + url(b()),
           "FILE=" + PathOf(kContexts), "HOME=" + PathOf("user"),
-          "XDG_CONFIG_HOME=" + PathOf("config"), "HALO_SERVER=", "HALO_TOKEN=", "HALO_SESSION=",
-          "HALO_CONTEXT=", "BROWSER=", "DISPLAY=", "WAYLAND_DISPLAY=", "SSH_CONNECTION="},
+          "XDG_CONFIG_HOME=" + PathOf("config"), "HALO_SESSION=", "HALO_CONTEXT=", "BROWSER=",
+          "DISPLAY=", "WAYLAND_DISPLAY=", "SSH_CONNECTION="},
          PathOf("")}));
   }
 

@@ -37,6 +37,9 @@ TEST_P(InitTest, SecretsArePrivateAndThePolicyHasEachKindAndNoIssue) {
   EXPECT_EQ(Sh("cd acme; find * -maxdepth 0 -type f -perm 600 | sort | xargs"),
             "0 admin-tokens audit.pem gateway-token kill.pem session-key workload.pem\n");
   EXPECT_EQ(Sh("find acme -perm /022"), "0 ");
+  EXPECT_EQ(
+      Sh("cd acme; git init -q; git ls-files -o --exclude-standard | grep -v ^policy/ | xargs"),
+      "0 .gitignore audit.pub halo.yaml kill.pub portal.json workload.pub\n");
   EXPECT_EQ(Sh("grep -rh ^kind: acme/policy | cut -c7- | sort -u | xargs"),
             "0 Experiment Gateway Halos Profile Ring Rollout Toggle Unit\n");
   EXPECT_THAT(Sh("halo policy check acme/policy -o json"), HasSubstr(R"("issues":[])"));
@@ -56,6 +59,7 @@ TEST_P(InitTest, BadInputIsNamedAndLeavesNothingBehind) {
            {"--url http://localhost:8080/halo", "--url must be"},
            {"--url http://localhost:0", "--url must be"},
            {"--org 'A b'", "--org must"},
+           {"--issuer '' --client-id '' --allowed-domain example.com", "--issuer must be"},
            {"--issuer https://login.example.com", "--client-id must be"},
            {"--issuer http://login.example.com --client-id halo", "--issuer must be"},
            {"--issuer https://accounts.google.com --client-id halo", "with --allowed-domain"},

@@ -153,6 +153,7 @@ TEST_P(OperatorSessionTest, ASessionReadsAllTenantsAndAnAdminChangesThem) {
   EXPECT_EQ(a().Post(support::kClusters, kCluster, admin).status, 403);
   EXPECT_EQ(a().Post(support::kClusters, kCluster, {admin[0], {"X-Org", "a"}}).status, 201);
   EXPECT_EQ(a().Get(support::kClusters, viewer).At("/items/0/created_by"), kAlice);
+  EXPECT_EQ(a().Get(support::kClusters, {viewer[0], {"X-Org", "b"}}).At("/total"), "0");
   EXPECT_EQ(a().Get(support::kClusters, Session(kCarol)).status, 403);
 }
 

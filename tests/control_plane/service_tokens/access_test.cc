@@ -183,6 +183,9 @@ TEST_P(ServiceTokenTest, AnAdapterReportsForAllTenantsBesideAnIssuer) {
   EXPECT_EQ(own.At("/created_by"), "service-account:bot:" + IdOf(adapter));
   EXPECT_EQ(own.At("/tenancy/org"), "b");
   EXPECT_EQ(a().Get(kClusters, viewer).At("/total"), "2");
+  EXPECT_EQ(a().Get(kClusters, {viewer[0], {"X-Org", "b"}}).At("/total"), "1");
+  EXPECT_EQ(a().Get(href, {viewer[0], {"X-Org", "b"}}).status, 404);
+  EXPECT_EQ(a().Get(kClusters, {viewer[0], {"X-System", "true"}}).At("/total"), "2");
   EXPECT_EQ(a().Get(kClusters, Bearer(Make("auditor"))).status, 403);
 
   const std::string report = R"({"adapter":"dns","observed_generation":1,"conditions":[
