@@ -420,6 +420,10 @@ absl::Status LogoutRun(const ServerFlags& flags, Format format, std::ostream& ou
   if (!stored->HasLogin()) {
     return absl::FailedPreconditionError("you are not logged in to " + stored->server);
   }
+  if (std::getenv("HALO_TOKEN") != nullptr) {
+    return absl::FailedPreconditionError(
+        "HALO_TOKEN is set, and a token is not a session; unset it to end the stored login");
+  }
   Context context = *stored;
   context.ca_file = CaFileOf(flags);
   ASSIGN_OR_RETURN(context.server, BaseUrl(flags));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iostream>
 #include <sstream>
 
 #include <absl/strings/str_format.h>
@@ -162,7 +163,7 @@ absl::Status Whoami(const UserFlags& flags, Format format, std::ostream& out) {
   }
   PrintTable(std::move(rows), out);
   for (const std::string& warning : NamesAt(answer, "warnings")) {
-    out << Printable(warning) << "\n";
+    std::cerr << Printable(warning) << "\n";
   }
   return absl::OkStatus();
 }

@@ -15,7 +15,7 @@ namespace {
 bool HoldsTypedText(std::string_view path) {
   constexpr std::string_view kMembers[] = {"description",   "detail",  "displayName", "hostname",
                                            "justification", "message", "name",        "note",
-                                           "reason",        "ticket"};
+                                           "owner",         "reason",  "ticket"};
   return std::ranges::count(kMembers, path.substr(path.rfind('.') + 1)) > 0;
 }
 

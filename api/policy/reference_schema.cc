@@ -6,6 +6,7 @@
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
+#include "api/common/quoting.h"
 #include "api/policy/fields.h"
 #include "api/policy/harnesses.h"
 #include "api/policy/reference.h"
@@ -41,7 +42,10 @@ JsonObject SchemaOfText(const Field& field, bool takes_booleans) {
   }
   schema["type"] = std::move(types);
   if (field.format != nullptr) {
-    schema["pattern"] = absl::StrFormat("^(?:%s)$", field.format->pattern);
+    // Python's validators know no Unicode classes, so the schema allows everything beyond ASCII.
+    schema["pattern"] =
+        Substitute(absl::StrFormat("^(?:%s)$", field.format->pattern),
+                   {{R"(\p{L})", R"(A-Za-z\u0080-\uffff)"}, {R"(\p{M})", ""}, {R"(\p{N})", "0-9"}});
     schema["patternErrorMessage"] = absl::StrFormat("It must be %s.", field.format->description);
   } else if (field.IsAlwaysRequired()) {
     schema["minLength"] = 1;

@@ -61,6 +61,7 @@ policy check
 1 policy check nowhere
 policy compile
 whoami --user alice@example.com --groups platform
+whoami --user alice@example.com --groups Platform
 toggle list
 toggle stale
 toggle eval --user alice@example.com
@@ -147,6 +148,8 @@ CORRECTED = {
     f"doctor --policy-dir . {STORE}": (
         "it has more checks to skip, and `1 issues` lost its s; free space changes by itself",
         r'skip .*\n|\{"advice":"","area":"\w+","grade":"skip"[^}]*\},|(?<=1 issue)s|\d+ of \d+'),
+    "whoami --user alice@example.com --groups Platform": (
+        "JSON has a new member for names in another case", r',"warnings":\[.*?matters"\]'),
     f"journal cat {STORE}": LINE_SEPARATOR,
     f"replay {STORE} --print": LINE_SEPARATOR,
     "scim token": ("each token is random", r"[\w-]{43,64}"),

@@ -188,8 +188,10 @@ TEST_P(CliLoginReplicasTest, TheStoredCredentialEndsWithTheSession) {
   }
   EXPECT_EQ(Run("stat -c %a $FILE ${FILE%/*}"), "0 600\n700\n");
   EXPECT_THAT(Run("HALO_CONTEXT=left halo agents delegate planner"), StartsWith("0 ey"));
-  EXPECT_THAT(Run("HALO_CONTEXT=left HALO_TOKEN=other halo agents delegate planner"),
-              StartsWith("1 error: HALO_TOKEN is empty or cannot do this"));
+  for (const std::string command : {"agents delegate planner", "logout"}) {
+    EXPECT_THAT(Run("HALO_CONTEXT=left HALO_TOKEN=other halo " + command),
+                StartsWith("1 error: HALO_TOKEN is "));
+  }
 
   EXPECT_EQ(b().Post("/auth/logout", "", Session("browser")).status, 204);
   EXPECT_EQ(b().Post("/api/v1/users/revoked/revoke-sessions").status, 204);
