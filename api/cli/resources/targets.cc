@@ -33,7 +33,7 @@ std::string SearchOfRequirement(const std::string& key, const std::string& relat
   re2::StringPiece rest(closed);
   for (std::string value; RE2::Consume(&rest, item, &value);) {
     values.insert(value);
-    others = SearchBoth(others, field + " != " + SearchText(value));
+    others = SearchBoth(others, absl::StrFormat("%s != %s", field, SearchText(value)));
   }
   return relation == "!=" || relation == "notin"
              ? absl::StrFormat("(%s is null or %s)", field, others)
