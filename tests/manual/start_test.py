@@ -25,8 +25,9 @@ class StartTest(unittest.TestCase):
 
     def test_the_first_five_commands_work_when_pasted_at_once(self):
         first = steps(section(TEXT, "### Five commands to a device and a kill"))
+        pasted = Step("".join(step.commands for step in first), "...is now killed")
         with contextlib.ExitStack() as cleanup:
-            Reader(cleanup).follow(Step("".join(step.commands for step in first), "...is now killed"))
+            Reader(cleanup).follow(pasted)
 
     def test_the_two_paths_have_every_command_of_the_page(self):
         self.assertEqual(steps(COMPANY) + steps(FLEET), steps(TEXT))

@@ -24,11 +24,11 @@ TEST_P(RunsTest, AMendedExperimentIsJudgedOnItsNewRunAlone) {
   EXPECT_EQ(shown.At("/verdict/verdict"), "continue");
   EXPECT_EQ(shown.At("/verdict/since"), shown.json.at_pointer("/run/since").as_string().c_str());
 
-  const std::string bound = "since " + shown.At("/run/since").substr(0, 19);
+  const std::string bound = R"("since":")" + shown.At("/run/since").substr(0, 19);
   EXPECT_THAT(Printed({"exp", "analyze", "e"}), HasSubstr("rollback"));
   for (const std::string& flag :
        {"--server=" + a().server->url(), "--since=" + shown.At("/run/since")}) {
-    EXPECT_THAT(Printed({"exp", "analyze", "e", flag}),
+    EXPECT_THAT(Printed({"exp", "analyze", "e", flag, "--output=json"}),
                 testing::AllOf(HasSubstr("continue"), HasSubstr(bound)));
   }
   EXPECT_THAT(Printed({"exp", "analyze", "e", "--since=monday"}), HasSubstr("must be a time"));
@@ -37,7 +37,7 @@ TEST_P(RunsTest, AMendedExperimentIsJudgedOnItsNewRunAlone) {
   EXPECT_EQ(Killed(), "e ");
   StopA();
   const std::string directory = "--data-dir=" + store->data_dir();
-  EXPECT_THAT(Printed({"exp", "analyze", "e", directory}), HasSubstr(bound));
+  EXPECT_THAT(Printed({"exp", "analyze", "e", directory, "--output=json"}), HasSubstr(bound));
   Edit("large-3", "large-4");
   EXPECT_THAT(Printed({"exp", "analyze", "e", directory}), HasSubstr("has not seen this run"));
 }

@@ -104,7 +104,7 @@ TEST_P(StartupTest, AnEmptyPathIsRefused) {
   EXPECT_EQ(RunToEnd({{support::Program("halo-server"), "serve", "--memory", "--listen=127.0.0.1:0",
                        "--policy-dir", ""}})
                 .err,
-            "error: --policy-dir: the path is empty\n");
+            "error: --policy-dir: the path is empty\nRun `halo-server serve --help` for usage.\n");
 }
 
 TEST_P(StartupTest, FlagsOfAnIdleControllerWarnAndKeepTheirSecrets) {
