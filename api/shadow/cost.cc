@@ -5,6 +5,8 @@
 
 #include <re2/re2.h>
 
+#include "api/policy/fields.h"
+#include "api/shadow/effects.h"
 #include "api/shadow/raw_json.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
@@ -17,6 +19,7 @@ constexpr double kContextWindowTokens = 1'100'000;
 constexpr double kLongestReplyTokens = 128'000;
 // Providers add their own instructions, above all for tools.
 constexpr double kProviderPromptTokens = 4'000;
+constexpr double kProvidersToolTokens = 8'000;
 
 bool HasTokenCount(const RawObject& object, std::initializer_list<std::string_view> names) {
   return std::ranges::any_of(names, [&](std::string_view name) {
@@ -48,18 +51,43 @@ void AddTokenCounts(const RawObject& counts, Usage& usage) {
                                         "cacheWriteInputTokenCount"})));
 }
 
-double MostInputTokens(std::string_view body) {
-  // The body does not show the size of what the provider loads itself, or of a compressed PDF.
-  static const RE2 reference(
-      R"re("(file_id|file_url|file_uri|fileUri|previous_response_id)"\s*:\s*")re"
-      R"re(|"image_url"\s*:\s*"http|"s3Location"\s*:)re"
-      R"re(|"type"\s*:\s*"(url|item_reference)")re"
-      R"re(|"(data:)?application/pdf[";]|"format"\s*:\s*"pdf")re");
-  if (GUARD_AGAINST("shadow.reserve-references", RE2::PartialMatch(body, reference))) {
-    return kContextWindowTokens;
+// The provider loads such input itself, or decodes it. A compressed image, sound or PDF can have
+// far more tokens than bytes.
+bool IsInputOfUnknownSize(const std::string& name, std::string_view value) {
+  if (policy::IsOneOf(name, "imageurl, images, inlinedata, inputaudio, s3location")) {
+    return value != "n";  // Null is no input.
   }
+  if (!value.starts_with('"')) {
+    return false;
+  }
+  if (name == "type") {
+    return policy::IsOneOf(Unquote(value), "url, base64, item_reference, image_generation_call");
+  }
+  return policy::IsOneOf(name, "fileid, fileurl, fileuri, filedata, bytes, previousresponseid");
+}
+
+// The request has only the name of such a tool, and the provider adds its description.
+bool IsProvidersTool(const std::string& name, std::string_view value) {
+  static const RE2 type(
+      "(local_)?shell|apply_patch|tool_search|computer(_use_preview)?|"
+      "(bash|text_editor|memory|computer|computer_toolset)_[0-9]+");
+  return name == "computeruse" || (name == "type" && RE2::FullMatch(Unquote(value), type));
+}
+
+double MostInputTokens(std::string_view body) {
   // A token of text has at least one byte.
-  return std::min(static_cast<double>(body.size()) + kProviderPromptTokens, kContextWindowTokens);
+  double tokens = static_cast<double>(body.size()) + kProviderPromptTokens;
+  bool is_size_unknown = false;
+  ForEachNestedMember(body, [&](std::string_view quoted_name, std::string_view value) {
+    const std::string name = FoldedMemberName({Unquote(quoted_name), quoted_name, value});
+    is_size_unknown = is_size_unknown || IsInputOfUnknownSize(name, value);
+    if (GUARD_AGAINST("shadow.reserve-tools", IsProvidersTool(name, value))) {
+      tokens += kProvidersToolTokens;
+    }
+  });
+  return GUARD_AGAINST("shadow.reserve-references", is_size_unknown)
+             ? std::max(tokens, kContextWindowTokens)
+             : tokens;
 }
 
 double MostOutputTokens(const RawObject& body) {

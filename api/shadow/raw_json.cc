@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include <boost/json/parse.hpp>
 
@@ -86,6 +87,23 @@ std::vector<std::string_view> RawElements(std::string_view json) {
     elements.push_back(json);
   }
   return elements;
+}
+
+void ForEachNestedMember(
+    std::string_view json,
+    const std::function<void(std::string_view quoted_name, std::string_view value)>& take) {
+  std::string_view before_last;
+  std::string_view last;
+  for (std::size_t at = 0; at < json.size();) {
+    const std::string_view piece = PieceAt(json, at);
+    at += piece.size();
+    if (piece.front() > ' ') {
+      if (last == ":") {
+        take(before_last, piece);
+      }
+      before_last = std::exchange(last, piece);
+    }
+  }
 }
 
 RawObject::RawObject(std::string_view json) {

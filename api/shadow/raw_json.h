@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,11 @@ std::string CompactJson(std::string_view json);
 std::string Unquote(std::string_view json);
 // Returns the elements of an array. Null has none, and any other value is its own only element.
 std::vector<std::string_view> RawElements(std::string_view json);
+// Calls `take` for the members at every depth, in one pass. It gets the value if that is a string,
+// and otherwise only the value's first character.
+void ForEachNestedMember(
+    std::string_view json,
+    const std::function<void(std::string_view quoted_name, std::string_view value)>& take);
 
 // The members point into the text. A value that is not an object has none.
 struct RawObject {

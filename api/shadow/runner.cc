@@ -222,11 +222,12 @@ absl::StatusOr<bool> Runner::AdoptOne() {
   if (!plan.ok()) {
     return ChargeLost(job->id, MessageOf(plan.status()));
   }
-  if (const std::int64_t more = plan->Reservation() - job->reserved; more > 0) {
-    ASSIGN_OR_RETURN(const engine::ShadowTotals totals, store_.Totals(StoreDeadline()));
-    if (!GUARD("shadow.adopt-dearer", totals.Admits(more, NanoUsd(config_.budget_usd)))) {
-      return ChargeLost(job->id, "its price has risen, and the budget has no room for that");
-    }
+  if (!GUARD("shadow.adopt-dearer", plan->Reservation() <= job->reserved)) {
+    return ChargeLost(job->id, "it may now cost more than it reserved");
+  }
+  ASSIGN_OR_RETURN(const engine::ShadowTotals totals, store_.Totals(StoreDeadline()));
+  if (!GUARD("shadow.adopt-lower-cap", totals.Admits(0, NanoUsd(config_.budget_usd)))) {
+    return ChargeLost(job->id, "this worker's budget has no room for it");
   }
   {
     MutexLock lock(mutex_);

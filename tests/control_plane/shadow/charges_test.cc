@@ -173,7 +173,9 @@ TEST_P(ShadowFileTest, AJobReservesTheMostThatItsCallsCanCost) {
       {limit + R"("context_management":{"edits":[{"type":"compact_20260112"}]})", 0.02819},
       {limit + R"("previous_response_id":"resp_1")", 1.11},
       {limit + R"("messages":[{"content":[{"source":{"type": "url"}}]}])", 1.11},
-      {limit + R"("messages":[{"content":[{"source":{"media_type":"application/pdf"}}]}])", 1.11},
+      {limit + R"("tools":[{"type":"bash_20250124"}])", 0.022069},
+      {limit + R"("tools":[{"input_schema":{"properties":{"bytes":{}}}}],"images":null)", 0.014103},
+      {limit + R"("system":")" + std::string(2'000'000, 'x') + '"', 2.014046},
   };
   for (const auto& [members, reserved] : cases) {
     const double before = worker.Metric("reserved_usd");
@@ -187,16 +189,45 @@ TEST_P(ShadowFileTest, AJobReservesTheMostThatItsCallsCanCost) {
   }
 }
 
-TEST_P(ShadowFileTest, AQueuedJobWhosePriceHasPassedTheCapIsLostAtNoCharge) {
+TEST_P(ShadowFileTest, MediaWithMoreTokensThanBytesStayUnderTheCap) {
+  provider.Respond(api::JsonResponse(200, R"({"usage":{"input_tokens":1000000}})"));
+  const ShadowWorker worker = Serve("-price-in 0.5 -price-out 5 -budget-usd 1.2");
+  const auto job = [](const std::string& part) {
+    return CallJob("messages", "fast",
+                   R"("max_tokens":1000,"messages":[{"content":[)" + part + "]}]");
+  };
+  const char* const parts[] = {
+      R"({"type":"image","source":{"type":"base64","media_type":"image/png","data":"AA=="}})",
+      R"({"type":"document","source":{"t\u0079pe" : "base\u00364","data":"AA=="}})",
+      R"({"type":"input_image","image_url":"data:image\/png;base64,AA=="})",
+      R"({"type":"image_url","image_url":{"url":"data:image/png;base64,AA=="}})",
+      R"({"type":"input_audio","input_audio":{"data":"AA==","format":"mp3"}})",
+      R"({"type":"input_file","file_data":"AA=="})",
+      R"({"inlineData":{"mimeType":"video/mp4","data":"AA=="}})",
+      R"({"inline_data":{"mime_type":"audio/ogg","data":"AA=="}})",
+      R"({"video":{"format":"mp4","source":{"bytes":"AA=="}}})"};
+  worker.Accept(job(parts[0]));
+  worker.AwaitMetric("spend_usd", 1);
+  for (const char* part : parts) {
+    EXPECT_EQ(worker.Post(job(part)), "503 budget exhausted") << part;
+  }
+  EXPECT_EQ(worker.Post(job(R"({"type":"text","text":"hi"})")), "202");
+}
+
+TEST_P(ShadowFileTest, AnAdoptedJobThatCouldPassTheCapIsLostAtNoCharge) {
   provider.Respond(std::nullopt);
-  const ShadowWorker first = Serve("-workers 1");
-  first.Accept();
-  const std::string queued = first.Accept();
-  AwaitCalls(2);
-  first.End(SIGINT);
-  const ShadowWorker second = Serve("-price-out 100000");
-  EXPECT_THAT(second.AwaitLog(queued), HasSubstr("lost at no charge"));
-  EXPECT_EQ(second.Metric("reserved_usd") + second.Metric("spend_usd"), 0);
+  int calls = 0;
+  for (const char* change : {"-price-out 1001", "-budget-usd 1"}) {
+    const ShadowWorker first = Serve("-workers 1");
+    first.Accept();
+    const std::string queued = first.Accept();
+    AwaitCalls(calls += 2);
+    first.End(SIGINT);
+    const ShadowWorker second = Serve(change);
+    ASSERT_THAT(second.AwaitLog(queued), HasSubstr("lost at no charge")) << change;
+    EXPECT_EQ(second.Metric("reserved_usd") + second.Metric("spend_usd"), 0);
+    second.End(SIGINT);
+  }
 }
 
 }  // namespace
