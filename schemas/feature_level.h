@@ -3,10 +3,9 @@
 // Each replica tells its level in its heartbeat (engine/heartbeat.h). Whoever writes a record type
 // that was added after level 1 asks first whether every replica that is alive can read it:
 //
-//   if (store.feature_level() >= schemas::kSomethingLevel) { ... }
+//   if (store.feature_level() >= schemas::kRecoveryLevel) { ... }
 //
-// Levels: 1, every type of schemas/*.fbs so far. The types of a new stream need no level, because
-// an older replica does not follow that stream.
+// The types of a new stream need no level, because an older replica does not follow that stream.
 
 #pragma once
 
@@ -14,6 +13,9 @@
 
 namespace schemas {
 
-inline constexpr std::uint32_t kFeatureLevel = 1;
+// Restored resources, removals by retention, a cut audit and erasure.
+inline constexpr std::uint32_t kRecoveryLevel = 2;
+
+inline constexpr std::uint32_t kFeatureLevel = kRecoveryLevel;
 
 }  // namespace schemas

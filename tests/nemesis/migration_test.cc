@@ -10,6 +10,7 @@
 
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
+#include "schemas/feature_level.h"
 #include "tests/support/halo_server.h"
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
@@ -200,7 +201,7 @@ double Metric(const std::string& url, const std::string& name) {
   return at == std::string::npos ? 0 : std::atof(page->body.c_str() + at + name.size() + 2);
 }
 
-bool BecomesLevel(const HaloServer& server, int level) {
+bool BecomesLevel(const HaloServer& server, std::uint32_t level) {
   return support::WaitFor([&] { return Metric(server.url(), "halo_feature_level") == level; },
                           Soon(), std::chrono::milliseconds(20));
 }
@@ -280,17 +281,17 @@ TEST_F(RollingTest, TheFeatureLevelIsThatOfTheOldestBuildThatServes) {
   auto new_two = Start(kNext);
   ASSERT_TRUE(
       support::WaitFor([&] { return Metric(new_one->url(), "halo_replicas") == 3; }, Soon()));
-  EXPECT_TRUE(BecomesLevel(*new_one, 1));
-  EXPECT_TRUE(BecomesLevel(*old_one, 1));
+  EXPECT_TRUE(BecomesLevel(*new_one, schemas::kFeatureLevel));
+  EXPECT_TRUE(BecomesLevel(*old_one, schemas::kFeatureLevel));
   ASSERT_OK(old_one->Stop());
   // As if the minute had passed for which a replica counts that is not heard of.
-  ASSERT_OK(
-      support::Sql(store_->owner_url(), "delete from halo_heartbeat where feature_level = 1"));
-  EXPECT_TRUE(BecomesLevel(*new_one, 2));
-  EXPECT_TRUE(BecomesLevel(*new_two, 2));
+  ASSERT_OK(support::Sql(store_->owner_url(), "delete from halo_heartbeat where feature_level = " +
+                                                  std::to_string(schemas::kFeatureLevel)));
+  EXPECT_TRUE(BecomesLevel(*new_one, schemas::kFeatureLevel + 1));
+  EXPECT_TRUE(BecomesLevel(*new_two, schemas::kFeatureLevel + 1));
   old_one = Start(now);
-  EXPECT_TRUE(BecomesLevel(*new_one, 1));
-  EXPECT_TRUE(BecomesLevel(*new_two, 1));
+  EXPECT_TRUE(BecomesLevel(*new_one, schemas::kFeatureLevel));
+  EXPECT_TRUE(BecomesLevel(*new_two, schemas::kFeatureLevel));
 }
 
 // A next build never serves the schema of before.
