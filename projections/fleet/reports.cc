@@ -5,10 +5,6 @@
 namespace projections {
 namespace {
 
-std::string SlotKey(std::string_view host, std::uint64_t number) {
-  return std::string(host) + "/" + std::to_string(number % kReportsKept);
-}
-
 class ReportsProjection final : public engine::Projection {
  public:
   engine::StreamId stream() const override { return Reports::kStream; }
@@ -16,12 +12,15 @@ class ReportsProjection final : public engine::Projection {
 
   absl::Status Apply(const engine::Record& record) override {
     ASSIGN_OR_RETURN(const schemas::RecordView view, schemas::Decode(record.payload));
+    if (const auto* removal = view.As<schemas::Removal>()) {
+      return Remove(record, *removal);
+    }
     const auto* report = view.As<schemas::HostReport>();
     if (report == nullptr) {
       return schemas::RefuseUnlessSkippable(view);
     }
     if (!GUARD("reports.key",
-               record.key == SlotKey(schemas::Text(report->host()), report->number()))) {
+               record.key == ReportKey(schemas::Text(report->host()), report->number()))) {
       return absl::DataLossError("the record's key names another report");
     }
     Replace(record, *report).slots[report->number() % kReportsKept] = record.position;
@@ -41,7 +40,7 @@ class ReportsProjection final : public engine::Projection {
     engine::Record record;
     record.payload = engine::Payload(part);
     ASSIGN_OR_RETURN(const auto* report, schemas::DecodeAs<schemas::HostReport>(record.payload));
-    record.key = SlotKey(schemas::Text(report->host()), report->number());
+    record.key = ReportKey(schemas::Text(report->host()), report->number());
     record.position = slots[report->number() % kReportsKept];
     Replace(record, *report).slots = slots;
     return absl::OkStatus();
@@ -57,6 +56,21 @@ class ReportsProjection final : public engine::Projection {
   }
 
  private:
+  // One transaction removes all slots of a host, so the first tombstone takes the whole host.
+  absl::Status Remove(const engine::Record& record, const schemas::Removal& removal) {
+    const std::string_view key = record.key;
+    const std::size_t slash = key.rfind('/');
+    if (schemas::Text(removal.key()) != key || slash == std::string_view::npos ||
+        (record.flags & engine::kTombstone) == 0) {
+      return absl::DataLossError("the record is not the tombstone of a report");
+    }
+    if (const auto* host = hosts_.Find(key.substr(0, slash))) {
+      digest_ -= host->entry->digest();
+      hosts_.Erase(key.substr(0, slash));
+    }
+    return absl::OkStatus();
+  }
+
   // The new entry has the slots of the old one, and may be changed until the next Publish.
   HostEntry& Replace(const engine::Record& record, const schemas::HostReport& report) {
     const auto entry = std::make_shared<HostEntry>(record, report);
@@ -74,6 +88,10 @@ class ReportsProjection final : public engine::Projection {
 };
 
 }  // namespace
+
+std::string ReportKey(std::string_view host, std::uint64_t number) {
+  return std::string(host) + "/" + std::to_string(number % kReportsKept);
+}
 
 absl::Status Reports::Save(const engine::StatePartSink& sink) const {
   std::string part;
@@ -132,7 +150,7 @@ engine::RecordDraft DraftHostReport(const Reports& reports, const NewReport& rep
       optional(report.error_code), optional(report.experiment), optional(report.variant),
       report.killed);
   return DraftPut(
-      Reports::kStream, SlotKey(report.host, number),
+      Reports::kStream, ReportKey(report.host, number),
       last == nullptr ? engine::Position::kBeforeFirst : last->slots[number % kReportsKept],
       schemas::Encode(body, table), footprint);
 }

@@ -19,6 +19,9 @@ namespace projections {
 inline constexpr std::size_t kReportsKept = 50;
 inline constexpr std::string_view kDeviceHostPrefix = "device:";
 
+// Returns the key of a host's report, which is that of its slot.
+std::string ReportKey(std::string_view host, std::uint64_t number);
+
 // table() is the newest report.
 struct HostEntry : KeyedEntry<schemas::HostReport> {
   using KeyedEntry::KeyedEntry;

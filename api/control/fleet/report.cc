@@ -1,8 +1,10 @@
 #include "api/common/json_fields.h"
 #include "api/common/shortened.h"
 #include "api/control/fleet/handlers.h"
+#include "api/control/shared/limiter.h"
 #include "engine/base/guard.h"
 #include "projections/fleet/reports.h"
+#include "projections/removals.h"
 
 namespace api {
 namespace {
@@ -73,9 +75,16 @@ std::string ExcessOf(const projections::NewReport& report) {
   return "";
 }
 
-absl::StatusOr<Decision> DecideHostReport(const projections::NewReport& report,
-                                          const Call& /*call*/,
+absl::StatusOr<Decision> DecideHostReport(const projections::NewReport& report, const Call& call,
                                           const engine::DecideContext& context) {
+  if (!call.caller.device.empty()) {
+    // The device may have been removed since the gate admitted it.
+    ASSIGN_OR_RETURN(const bool is_stored,
+                     projections::IsDeviceStored(context, call.caller.device));
+    if (!GUARD("report.removed-device", is_stored)) {
+      return Decision{Unauthorized("unauthorized")};
+    }
+  }
   ASSIGN_OR_RETURN(const auto* reports, engine::ImageIn<projections::Reports>(context.view));
   Decision decision{NoContent()};
   decision.proposal.records.push_back(

@@ -1,7 +1,9 @@
 #include "api/control/fleet/sighting_writer.h"
 
 #include "api/dispatch/commit.h"
+#include "engine/base/guard.h"
 #include "projections/fleet/sightings.h"
+#include "projections/removals.h"
 
 namespace api {
 
@@ -10,6 +12,11 @@ SightingWriter::SightingWriter(Store& store)
 
 void SightingWriter::Note(const projections::DeviceEntry& device, engine::Timestamp now) {
   engine::MutexLock lock(mutex_);
+  // Otherwise the map would keep every device that was ever seen.
+  if (now.micros - pruned_.micros >= projections::kSightingInterval.count()) {
+    absl::erase_if(noted_, [this](const auto& noted) { return noted.second < pruned_; });
+    pruned_ = now;
+  }
   engine::Timestamp& noted = noted_[device.position()];
   if (now.micros - noted.micros >= projections::kSightingInterval.count()) {
     noted = now;
@@ -33,6 +40,10 @@ void SightingWriter::Flush() {
       ASSIGN_OR_RETURN(const auto* stored, engine::ImageIn<projections::Sightings>(context.view));
       engine::Proposal proposal;
       for (const auto& [device, at] : batch) {
+        ASSIGN_OR_RETURN(const bool is_stored, projections::IsDeviceStored(context, device));
+        if (!GUARD("sightings.removed-device", is_stored)) {
+          continue;
+        }
         if (auto draft = DraftSighting(*stored, device, at, context.footprint)) {
           proposal.records.push_back(*std::move(draft));
         }

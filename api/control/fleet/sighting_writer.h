@@ -29,6 +29,7 @@ class SightingWriter {
   engine::Mutex mutex_;
   // When each device, known by the position of its record, was last put in the queue.
   absl::flat_hash_map<engine::Position, engine::Timestamp> noted_ ABSL_GUARDED_BY(mutex_);
+  engine::Timestamp pruned_ ABSL_GUARDED_BY(mutex_);
   Batch queue_ ABSL_GUARDED_BY(mutex_);
   Ticker ticker_;
 };
