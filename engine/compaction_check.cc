@@ -19,7 +19,10 @@ absl::Status Refuse(const CompactionStep& step, std::string_view why) {
 absl::Status CheckCompaction(const Catalogue& catalogue, const StreamTail& tail,
                              const CompactionStep& step) {
   const auto spec = std::ranges::find(catalogue, step.stream, &StreamSpec::id);
-  if (spec == catalogue.end() || !GUARD("compaction.keyed", spec->keyed && !spec->chained)) {
+  // A chain can lose a whole prefix and nothing else.
+  const bool is_prefix = step.from.rows + step.rows == step.remove.size() + 1;
+  if (spec == catalogue.end() ||
+      !GUARD("compaction.keyed", spec->chained ? is_prefix && !step.remove.empty() : spec->keyed)) {
     return Refuse(step, "it keeps every record");
   }
   if (step.to <= step.from.position || step.to >= tail.position) {

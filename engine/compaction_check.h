@@ -13,9 +13,11 @@ namespace engine {
 // Judges `step` against the stream as it is.
 //
 // Fails with
-//   kInvalidArgument  a stream that has no keys, is chained or is not in the catalogue; a floor
-//                     that would not rise or not stay below the last row; rows to be removed that
-//                     are not below the new floor, not ascending or doubled
+//   kInvalidArgument  a stream that has no keys or is not in the catalogue, except for a chained
+//   one
+//                     that loses all rows below the new floor; a floor that would not rise or not
+//                     stay below the last row; rows to be removed that are not below the new floor,
+//                     not ascending or doubled
 //   kAborted          the floor is not the one that the step starts from: another one was there
 absl::Status CheckCompaction(const Catalogue& catalogue, const StreamTail& tail,
                              const CompactionStep& step);

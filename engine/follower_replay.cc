@@ -100,6 +100,11 @@ absl::Status Follower::LeaveFloors(bool to_the_end) {
   for (Followed& followed : streams_) {
     const bool proved = !followed.floor.has_value() || followed.floor->complete();
     followed.floor.reset();
+    if (proved && to_the_end && followed.health.ok()) {
+      if (const absl::Status whole = followed.projection->CheckReplayed(); !whole.ok()) {
+        StopFollowed(followed, whole);
+      }
+    }
     if (proved || !followed.health.ok()) {
       continue;
     }

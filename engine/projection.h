@@ -56,6 +56,10 @@ class Projection {
   // be skipped; the state is as before the call then.
   virtual absl::Status Apply(const Record& record) = 0;
 
+  // Is asked when a replay has reached the end of the stream. kDataLoss stops the stream: the
+  // records were each in order, but together they are not a whole history.
+  virtual absl::Status CheckReplayed() const { return absl::OkStatus(); }
+
   // The state as it is now. Costs the same however large the state is.
   virtual std::shared_ptr<const ProjectionImage> Publish() = 0;
 

@@ -13,6 +13,9 @@
 namespace projections {
 namespace {
 
+// Begins the saved part of a cut. No entry has this seq.
+constexpr std::uint64_t kSavedCutMark = UINT64_MAX;
+
 absl::Status Broken(const engine::Record& record, std::string_view what) {
   return absl::DataLossError(
       absl::StrFormat("audit entry %d: %s", engine::Raw(record.position), what));
@@ -44,6 +47,14 @@ absl::Status AuditTrail::Save(const engine::StatePartSink& sink) const {
   engine::AppendU64(total_, head);
   head += head_;
   RETURN_IF_ERROR(sink(head));
+  if (cut_.through > 0) {
+    std::string part;
+    for (const std::uint64_t number :
+         {kSavedCutMark, cut_.through, cut_.seq, static_cast<std::uint64_t>(cut_.cutoff.micros)}) {
+      engine::AppendU64(number, part);
+    }
+    RETURN_IF_ERROR(sink(part + cut_.through_hash));
+  }
   // Load indexes the recent entries again, so blocks of only those are not saved.
   for (const std::uint64_t first : index_->BlockStarts()) {
     if (first <= total_ - recent_.size()) {
@@ -68,14 +79,53 @@ absl::StatusOr<engine::AuditEntry> AuditProjection::Verify(const engine::Record&
   if (!GUARD("audit.seq", entry->seq == record.position)) {
     return Broken(record, absl::StrFormat("its seq is %d", engine::Raw(entry->seq)));
   }
+  // A chain that starts late is judged by CheckReplayed. The follower has proved its floor.
+  if (total_ == 0) {
+    return entry;
+  }
+  if (engine::Raw(record.position) != total_ + 1) {
+    return Broken(record, absl::StrFormat("it follows entry %d", total_));
+  }
   if (!GUARD("audit.prev", entry->prev == head_)) {
     return Broken(record, "its prev is not the hash of the entry before");
   }
   return entry;
 }
 
+// Whoever still has the entries can tell whether a cut is honest, and keeps a false one unsigned.
+absl::Status AuditProjection::CheckCut(const engine::Record& record, const AuditCut& cut) const {
+  if (index_->Has(cut.through) && !index_->HasHash(cut.through, cut.through_hash)) {
+    return Broken(record, "its throughHash is not the hash of the entry that it names");
+  }
+  if (GUARD_AGAINST("cut.spares-the-young", index_->HasLaterThan(cut.cutoff, cut.through))) {
+    return Broken(record, "it cuts entries that are later than its cutoff");
+  }
+  return absl::OkStatus();
+}
+
+void AuditProjection::Cut(AuditCut cut) {
+  cut_ = std::move(cut);
+  index_->StartAt(cut_.through + 1);
+  while (recent_.size() > 0 && engine::Raw(oldest_) <= cut_.through) {
+    ForgetOldest();
+  }
+}
+
 absl::Status AuditProjection::Apply(const engine::Record& record) {
   ASSIGN_OR_RETURN(const engine::AuditEntry entry, Verify(record));
+  const std::uint64_t seq = engine::Raw(record.position);
+  std::optional<AuditCut> cut = AuditCut::In(seq, entry.time, entry.what);
+  const bool cuts = cut && cut->is_own && cut->through > cut_.through;
+  RETURN_IF_ERROR(cuts ? CheckCut(record, *cut) : absl::OkStatus());
+  if (total_ == 0 && seq > 1) {
+    Cut({.through = seq - 1, .through_hash = entry.prev});
+  }
+  if (total_ == 0 || start_.first() > 0) {
+    start_.Take(entry);
+  }
+  if (cuts) {
+    Cut(*std::move(cut));
+  }
   head_ = engine::AuditHash(record.payload.view());
   total_ = engine::Raw(record.position);
   index_->Add(entry, head_);
@@ -91,14 +141,21 @@ void AuditProjection::Remember(engine::Position seq, engine::Payload payload) {
   recent_.Insert({seq, std::move(payload)});
   while (recent_.size() > 1 &&
          (recent_.size() > limits_.recent_entries || recent_bytes_ > limits_.recent_bytes)) {
-    recent_bytes_ -= recent_.Erase(oldest_)->payload.size();
-    oldest_ = engine::Next(oldest_);
+    ForgetOldest();
   }
+}
+
+void AuditProjection::ForgetOldest() {
+  recent_bytes_ -= recent_.Erase(oldest_)->payload.size();
+  oldest_ = engine::Next(oldest_);
 }
 
 absl::Status AuditProjection::Load(std::string_view part) {
   if (part.size() < sizeof(std::uint64_t)) {
     return absl::DataLossError("a part of a saved audit trail is cut off");
+  }
+  if (loading_ && engine::ReadU64(part) == kSavedCutMark) {
+    return LoadCut(part.substr(sizeof(std::uint64_t)));
   }
   if (loading_) {
     return engine::ReadU64(part) == 0 ? index_->LoadBlock(part, total_) : LoadEntry(part);
@@ -106,6 +163,18 @@ absl::Status AuditProjection::Load(std::string_view part) {
   total_ = engine::ReadU64(part);
   head_ = part.substr(sizeof(std::uint64_t));
   loading_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status AuditProjection::LoadCut(std::string_view part) {
+  constexpr std::size_t kNumbers = 3 * sizeof(std::uint64_t);
+  if (part.size() < kNumbers || engine::ReadU64(part) >= total_) {
+    return absl::DataLossError("the saved cut of the audit does not fit the chain");
+  }
+  Cut({.through = engine::ReadU64(part),
+       .through_hash = std::string(part.substr(kNumbers)),
+       .cutoff = {static_cast<std::int64_t>(engine::ReadU64(part.substr(16)))},
+       .seq = engine::ReadU64(part.substr(8))});
   return absl::OkStatus();
 }
 
@@ -130,6 +199,8 @@ absl::Status AuditProjection::LoadEntry(std::string_view part) {
 void AuditProjection::Reset() {
   total_ = 0;
   head_.clear();
+  cut_ = {};
+  start_ = {};
   recent_.Clear();
   index_ = std::make_shared<AuditIndex>();
   oldest_ = engine::Position::kBeforeFirst;
@@ -141,6 +212,7 @@ std::shared_ptr<const engine::ProjectionImage> AuditProjection::Publish() {
   auto trail = std::make_shared<AuditTrail>();
   trail->total_ = total_;
   trail->head_ = head_;
+  trail->cut_ = cut_;
   trail->recent_ = recent_.Snapshot();
   trail->index_ = index_;
   return trail;

@@ -16,6 +16,7 @@
 #include "engine/audit_chain.h"
 #include "engine/projection.h"
 #include "engine/view.h"
+#include "projections/audit_cut.h"
 #include "projections/audit_index.h"
 #include "projections/persistent_tree.h"
 #include "schemas/streams.h"
@@ -41,8 +42,13 @@ class AuditTrail final : public engine::ProjectionImage {
   static constexpr engine::Freshness kNeeds = engine::Freshness::kLatest;
   using Entries = TreeSnapshot<RecentEntry, RecentLess>;
 
-  // The number of entries, which is the newest one's `seq`.
+  // The newest entry's `seq`, which is the number of entries ever written.
   std::uint64_t total() const { return total_; }
+  // The oldest entry that no cut has taken. The store may still have older rows for a while.
+  std::uint64_t first() const { return cut_.through + 1; }
+  // The cut that ends before first(). Its `through` is zero if there is none, and its `seq` if the
+  // rows were gone before this replica read them.
+  const AuditCut& cut() const { return cut_; }
   // Hash of the newest entry, 64 digits in lower case; empty when there is none.
   const std::string& head() const { return head_; }
   // The newest entries, oldest first, without a gap up to the head.
@@ -58,6 +64,7 @@ class AuditTrail final : public engine::ProjectionImage {
 
   std::uint64_t total_ = 0;
   std::string head_;
+  AuditCut cut_;
   Entries recent_;
   std::shared_ptr<AuditIndex> index_;
 };
@@ -79,18 +86,25 @@ class AuditProjection final : public engine::Projection {
   engine::StreamId stream() const override { return AuditTrail::kStream; }
   std::uint32_t fold_version() const override { return 1; }
   absl::Status Apply(const engine::Record& record) override;
+  absl::Status CheckReplayed() const override { return start_.Check(); }
   std::shared_ptr<const engine::ProjectionImage> Publish() override;
   absl::Status Load(std::string_view part) override;
   void Reset() override;
 
  private:
   absl::StatusOr<engine::AuditEntry> Verify(const engine::Record& record) const;
+  absl::Status CheckCut(const engine::Record& record, const AuditCut& cut) const;
+  void Cut(AuditCut cut);
+  absl::Status LoadCut(std::string_view part);
   absl::Status LoadEntry(std::string_view part);
   void Remember(engine::Position seq, engine::Payload payload);
+  void ForgetOldest();
 
   const AuditLimits limits_;
   std::uint64_t total_ = 0;
   std::string head_;
+  AuditCut cut_;
+  AuditStart start_;  // Only a replay from the first row feeds it.
   PersistentTree<RecentEntry, RecentLess> recent_;
   engine::Position oldest_ = engine::Position::kBeforeFirst;  // Of `recent_`.
   std::size_t recent_bytes_ = 0;

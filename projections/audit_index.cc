@@ -36,8 +36,41 @@ void AuditIndex::Add(const engine::AuditEntry& entry, std::string_view hash) {
                   .hash = AuditHashPrefix(hash),
                   .values = {AuditValueHash(entry.what.actor), AuditValueHash(entry.what.action),
                              AuditValueHash(entry.what.target)}};
+  const std::uint64_t seq = engine::Raw(entry.seq);
   engine::MutexLock lock(mutex_);
-  Append(engine::Raw(entry.seq), keys);
+  if (seq < first_) {
+    return;
+  }
+  // A block has no gaps, so blanks stand for the entries that were cut.
+  for (std::uint64_t blank = BlockStart(seq); seq == first_ && blank < seq; ++blank) {
+    Append(blank, {.time = entry.time});
+  }
+  Append(seq, keys);
+}
+
+void AuditIndex::StartAt(std::uint64_t first) {
+  engine::MutexLock lock(mutex_);
+  first_ = first;
+  blocks_.erase(blocks_.begin(), blocks_.lower_bound(BlockStart(first)));
+}
+
+std::uint64_t AuditIndex::first() const {
+  engine::MutexLock lock(mutex_);
+  return first_;
+}
+
+bool AuditIndex::HasLaterThan(engine::Timestamp time, std::uint64_t last) const {
+  engine::MutexLock lock(mutex_);
+  for (const auto& [start, block] : blocks_) {
+    const std::uint64_t end = std::min<std::uint64_t>(start + block.entries.size(), last + 1);
+    const bool has_later = block.entries[block.latest].time > time;
+    for (std::uint64_t seq = std::max(start, first_); has_later && seq < end; ++seq) {
+      if (block.entries[seq - start].time > time) {
+        return true;
+      }
+    }
+  }
+  return false;
 }
 
 void AuditIndex::Append(std::uint64_t seq, const Keys& keys) {
@@ -60,7 +93,8 @@ void AuditIndex::Append(std::uint64_t seq, const Keys& keys) {
 
 const AuditIndex::Keys* AuditIndex::Find(std::uint64_t seq) const {
   const auto found = blocks_.find(BlockStart(seq));
-  if (found == blocks_.end() || seq - found->first >= found->second.entries.size()) {
+  if (seq < first_ || found == blocks_.end() ||
+      seq - found->first >= found->second.entries.size()) {
     return nullptr;
   }
   return &found->second.entries[seq - found->first];
@@ -85,6 +119,9 @@ std::vector<std::uint64_t> AuditIndex::Candidates(const AuditFilter& filter, std
   const std::array wanted = {hash(filter.actor), hash(filter.action), hash(filter.target)};
   const std::uint64_t start = BlockStart(first);
   engine::MutexLock lock(mutex_);
+  if (Find(last) == nullptr) {
+    return {};  // It was cut meanwhile.
+  }
   const Block& block = blocks_.at(start);
   const std::size_t bits = block.values.size();
   for (const std::optional<std::uint32_t>& value : wanted) {
@@ -121,11 +158,12 @@ std::uint64_t AuditIndex::SeqAt(engine::Timestamp time) const {
       }
     }
   }
+  seq = std::max(seq, first_ - 1);
   for (const Keys* next = Find(seq + 1); next != nullptr && next->time <= time;
        next = Find(seq + 1)) {
     ++seq;
   }
-  return seq;
+  return seq < first_ ? 0 : seq;
 }
 
 std::vector<std::uint64_t> AuditIndex::BlockStarts() const {

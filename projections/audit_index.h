@@ -1,8 +1,9 @@
 // AuditIndex finds audit entries by actor, action, target or time without reading the journal.
 //
 // It keeps 32 bytes per entry in blocks of 1,024, and for each block a Bloom filter and a time
-// range that let a search skip it: 34 bytes per entry in all. It only grows, so all images of one
-// history share it. It is not part of the state digest.
+// range that let a search skip it: 34 bytes per entry in all. All images of one history share it,
+// so an older image may find that a cut has taken its oldest entries. It is not part of the state
+// digest.
 //
 // Older snapshots have no index. After a start from one, blocks are incomplete until a reader adds
 // their entries from the journal.
@@ -47,19 +48,26 @@ class AuditIndex {
   // Adds a verified entry with its AuditHash. Does nothing unless it is the next one of its block.
   void Add(const engine::AuditEntry& entry, std::string_view hash);
 
-  // Whether this entry is indexed. If so, the earlier ones of its block are too.
+  // Forgets the entries before `first`, which a cut has taken.
+  void StartAt(std::uint64_t first);
+  // The oldest entry that no cut has taken.
+  std::uint64_t first() const;
+  // Whether an indexed entry up to `last` is later than `time`.
+  bool HasLaterThan(engine::Timestamp time, std::uint64_t last) const;
+
+  // Whether this entry is indexed. If so, the earlier ones of its block from first() on are too.
   bool Has(std::uint64_t seq) const;
   // Whether the entry is indexed with this AuditHash, judged by its first 64 bits.
   bool HasHash(std::uint64_t seq, std::string_view hash) const;
 
   // Returns the entries from `first` to `last` that may match, ascending. Hashes can collide, so
-  // check each with Matches. REQUIRES: both are in one block, and Has(last).
+  // check each with Matches. REQUIRES: both are in one block, and Has(last) was true.
   std::vector<std::uint64_t> Candidates(const AuditFilter& filter, std::uint64_t first,
                                         std::uint64_t last) const;
 
-  // Returns the `seq` at which the chain stood at `time`, or 0. A clock can be set back, so times
-  // are not sorted: this takes the indexed entry whose time is closest to `time` without being
-  // later, and moves on until the next entry is later.
+  // Returns the `seq` at which the chain stood at `time`, or 0 if that is before first(). A clock
+  // can be set back, so times are not sorted: this takes the indexed entry whose time is closest to
+  // `time` without being later, and moves on until the next entry is later.
   std::uint64_t SeqAt(engine::Timestamp time) const;
 
   // Returns the first `seq` of each block that has entries, ascending.
@@ -86,6 +94,7 @@ class AuditIndex {
   const Keys* Find(std::uint64_t seq) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   mutable engine::Mutex mutex_;
+  std::uint64_t first_ ABSL_GUARDED_BY(mutex_) = 1;
   std::map<std::uint64_t, Block> blocks_ ABSL_GUARDED_BY(mutex_);  // By their first `seq`.
 };
 

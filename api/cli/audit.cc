@@ -17,7 +17,9 @@
 #include "api/cli/storage.h"
 #include "engine/audit_chain.h"
 #include "engine/audit_cover.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "projections/audit_cut.h"
 #include "schemas/streams.h"
 
 namespace api::cli {
@@ -72,11 +74,21 @@ class ChainVerifier {
     }
   }
 
+  absl::Status TakeTails(std::span<const engine::StreamTail> tails) {
+    const auto tail = std::ranges::find(tails, schemas::kAuditStream, &engine::StreamTail::stream);
+    floor_ = tail == tails.end() ? Position::kBeforeFirst : tail->floor.position;
+    return absl::OkStatus();
+  }
+
   absl::Status Take(const Record& row) {
     RETURN_IF_ERROR(CheckRow(row, "audit"));
     const auto entry = engine::DecodeAuditEntry(row.payload.view());
     if (!entry.ok()) {
       return Broken(row, engine::MessageOf(entry.status()));
+    }
+    if (total_ == 0 && row.position == floor_) {
+      total_ = Raw(floor_) - 1;  // `start_` judges whether a cut accounts for this.
+      head_ = entry->prev;
     }
     if (Raw(row.position) != total_ + 1 || entry->seq != row.position) {
       return Broken(row, absl::StrFormat("seq %d was expected", total_ + 1));
@@ -87,6 +99,7 @@ class ChainVerifier {
     RETURN_IF_ERROR(CheckCover(row, entry->what.details));
     head_ = engine::AuditHash(row.payload.view());
     ++total_;
+    start_.Take(*entry);
     return absl::OkStatus();
   }
 
@@ -94,6 +107,7 @@ class ChainVerifier {
   std::uint64_t covered() const { return covered_; }
   std::uint64_t compacted() const { return compacted_; }
   const std::string& head() const { return head_; }
+  const projections::AuditStart& start() const { return start_; }
 
  private:
   static absl::Status Broken(const Record& row, std::string_view what) {
@@ -144,11 +158,16 @@ class ChainVerifier {
   std::uint64_t covered_ = 0;
   std::uint64_t compacted_ = 0;  // Entries whose records are not all there any more.
   std::string head_;
+  Position floor_ = Position::kBeforeFirst;
+  projections::AuditStart start_;
 };
 
 struct VerifiedAudit {
   std::uint64_t total = 0;
   std::string head;
+  std::uint64_t first = 0;
+  // The cut that accounts for the start of the store, or of a copy that is verified alone.
+  std::optional<projections::AuditCut> cut;
   std::uint64_t records = 0;
   std::uint64_t compacted = 0;
 };
@@ -160,7 +179,7 @@ absl::StatusOr<VerifiedAudit> VerifyStoredAudit(const AuditVerifyFlags& flags, S
   const auto take = [&](std::span<const Record> rows) -> absl::Status {
     for (const Record& row : rows) {
       RETURN_IF_ERROR(chain.Take(row));
-      if (!flags.public_key_files.empty()) {
+      if (!flags.public_key_files.empty() || !flags.files.empty()) {
         ASSIGN_OR_RETURN(const auto entry, ExportedEntry::FromPayload(row.payload.view()));
         RETURN_IF_ERROR(heads.Take(entry));
       }
@@ -168,11 +187,15 @@ absl::StatusOr<VerifiedAudit> VerifyStoredAudit(const AuditVerifyFlags& flags, S
     progress.Show(chain.total());
     return absl::OkStatus();
   };
-  const engine::ScanOptions options{.after = {{schemas::kAuditStream, {}, {}}}, .through = {}};
+  const engine::ScanOptions options{.after = {{schemas::kAuditStream, {}, {}}},
+                                    .on_tails = std::bind_front(&ChainVerifier::TakeTails, &chain)};
   RETURN_IF_ERROR(store->journal().Scan(options, take, Deadline::Infinite()));
-  return VerifiedAudit{chain.total(), chain.head(), chain.covered(), chain.compacted()};
+  RETURN_IF_ERROR(chain.start().Check());
+  return VerifiedAudit{chain.total(),       chain.head(),    chain.start().first(),
+                       chain.start().cut(), chain.covered(), chain.compacted()};
 }
 
+// If a store is named too, its entries continue those of the copy. The two may overlap.
 absl::StatusOr<VerifiedAudit> VerifyCopiedAudit(const AuditVerifyFlags& flags, SignedChain& chain) {
   Progress progress("verifying entries:", 0);
   for (const std::string& path : flags.files) {
@@ -184,11 +207,48 @@ absl::StatusOr<VerifiedAudit> VerifyCopiedAudit(const AuditVerifyFlags& flags, S
   if (chain.first() == 0) {
     return absl::DataLossError("the copy has no audit entries");
   }
-  if (chain.first() > 1 && !flags.partial) {
+  std::optional<VerifiedAudit> stored;
+  if (!flags.store.data_dir.empty() || !flags.store.database_url_file.empty()) {
+    progress.Clear();
+    ASSIGN_OR_RETURN(stored, VerifyStoredAudit(flags, chain));
+    if (stored->total != chain.last()) {
+      return absl::DataLossError(absl::StrFormat(
+          "the store ends at seq %d, but the copy goes on to %d", stored->total, chain.last()));
+    }
+    stored->first = chain.first();
+  }
+  if (!chain.start().Check().ok() && !flags.partial) {
     return absl::DataLossError(absl::StrFormat(
         "the copy starts at seq %d, not 1; give --partial if that is expected", chain.first()));
   }
-  return VerifiedAudit{chain.last(), chain.head()};
+  return stored.value_or(VerifiedAudit{chain.last(), chain.head(), chain.first(),
+                                       flags.partial ? std::nullopt : chain.start().cut()});
+}
+
+// Whoever can write to the store can append a cut, so only a signature makes it count.
+absl::Status CheckSigned(const VerifiedAudit& chain, const SignedChain& heads) {
+  if (!heads.newest()) {
+    return absl::DataLossError("the chain has no signed head");
+  }
+  if (chain.cut && !GUARD("cli.cut-signed", chain.cut->seq <= heads.newest()->seq)) {
+    return absl::DataLossError(absl::StrFormat(
+        "audit entry %d cuts the chain through seq %d, but no signed head covers it",
+        chain.cut->seq, chain.cut->through));
+  }
+  return absl::OkStatus();
+}
+
+std::string CutText(const projections::AuditCut& cut) {
+  return absl::StrFormat("entry %d (audit.retention) cut the chain through seq %d, before %s",
+                         cut.seq, cut.through, engine::FormatTimestamp(cut.cutoff));
+}
+
+std::string ExtentText(const VerifiedAudit& chain, bool is_copy) {
+  if (!is_copy && chain.first <= 1) {
+    return absl::StrFormat("%d entries over %d records", chain.total, chain.records);
+  }
+  return absl::StrFormat("entries %d to %d%s", chain.first, chain.total,
+                         is_copy ? "" : absl::StrFormat(" over %d records", chain.records));
 }
 
 absl::Status CheckExpected(const AuditVerifyFlags& flags, const VerifiedAudit& chain) {
@@ -198,7 +258,8 @@ absl::Status CheckExpected(const AuditVerifyFlags& flags, const VerifiedAudit& c
   }
   if (!flags.expect_head.empty() && flags.expect_head != chain.head) {
     return absl::FailedPreconditionError(
-        absl::StrFormat("the chain ends with %s, %s was expected", chain.head, flags.expect_head));
+        absl::StrFormat("the chain ends with %s, %s was expected%s", chain.head, flags.expect_head,
+                        chain.cut ? "; " + CutText(*chain.cut) : ""));
   }
   return absl::OkStatus();
 }
@@ -215,23 +276,21 @@ absl::Status AuditVerify(const AuditVerifyFlags& flags, Format format, std::ostr
   for (const std::string& path : flags.heads_from) {
     RETURN_IF_ERROR(heads.CompareWithHeadsIn(path));
   }
-  if (has_keys && !heads.newest()) {
-    return absl::DataLossError("the chain has no signed head");
-  }
+  RETURN_IF_ERROR(has_keys ? CheckSigned(chain, heads) : absl::OkStatus());
   RETURN_IF_ERROR(CheckExpected(flags, chain));
   if (format == Format::kJson) {
     out << absl::StrFormat(
         "{\"verified\":true,\"total\":%d,\"records\":%d,\"compacted\":%d,\"head\":\"%s\"%s%s}\n",
         chain.total, chain.records, chain.compacted, chain.head,
-        is_copy ? absl::StrFormat(",\"first\":%d", heads.first()) : "",
+        is_copy || chain.first > 1 ? absl::StrFormat(",\"first\":%d", chain.first) : "",
         has_keys ? "," + SignedHeadJson(*heads.newest()) : "");
     return absl::OkStatus();
   }
-  out << absl::StrFormat(
-      "audit verified: %s, head %s\n",
-      is_copy ? absl::StrFormat("entries %d to %d", heads.first(), chain.total)
-              : absl::StrFormat("%d entries over %d records", chain.total, chain.records),
-      chain.head.empty() ? "none" : chain.head);
+  out << absl::StrFormat("audit verified: %s, head %s\n", ExtentText(chain, is_copy),
+                         chain.head.empty() ? "none" : chain.head);
+  if (chain.cut) {
+    out << CutText(*chain.cut) << "\n";
+  }
   if (chain.compacted > 0) {
     out << absl::StrFormat("the records of %d entries were compacted and cannot be compared\n",
                            chain.compacted);
@@ -255,7 +314,8 @@ void AddAuditCommands(Command& halo) {
   AddStorageFlags(verify, flags.store);
   verify.Add("--expect-head", &flags.expect_head, "fail unless the chain ends with this hash");
   verify.Add("--expect-total", &flags.expect_total, "fail unless the chain has this many entries");
-  AddCopyFlag(verify, flags.files);
+  verify.Add("--file", &flags.files,
+             "read an exported copy; repeat for its parts, in order; a store continues it");
   verify.Add("--partial", &flags.partial, "accept a copy that lacks the oldest entries",
              {.needs = "--file"});
   AddPublicKeyFlag(verify, flags.public_key_files);

@@ -37,7 +37,7 @@ struct AuditVerifyFlags {
   StorageFlags store;
   std::string expect_head;  // Hexadecimal; empty: any.
   std::optional<std::uint64_t> expect_total;
-  std::vector<std::string> files = {};  // An exported copy, which is read instead of the store.
+  std::vector<std::string> files = {};  // An exported copy. The store, if named, continues it.
   bool partial = false;                 // The copy may begin after the first entry.
   std::vector<std::string> public_key_files = {};  // If there are any, signed heads must verify.
   std::vector<std::string> heads_from = {};        // Other copies, whose signed heads must match.

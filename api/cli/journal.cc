@@ -17,6 +17,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/file/file.h"
 #include "engine/floor_proof.h"
+#include "projections/audit_cut.h"
 #include "schemas/json.h"
 #include "schemas/streams.h"
 
@@ -67,7 +68,7 @@ class Verifier {
             absl::StrFormat("stream %s: the row at the floor is missing", NameOf(catalogue_, id)));
       }
     }
-    return absl::OkStatus();
+    return audit_start_.Check();
   }
 
   // Every transaction has a row somewhere: a number without one was lost, unless compaction took
@@ -105,6 +106,10 @@ class Verifier {
     if (const auto decoded = schemas::RecordJson(row.stream, row.payload); !decoded.ok()) {
       return Damaged(row, name, std::string(engine::MessageOf(decoded.status())));
     }
+    if (row.stream == schemas::kAuditStream && seen.floor && !audit_start_.cut()) {
+      ASSIGN_OR_RETURN(const auto entry, engine::DecodeAuditEntry(row.payload.view()));
+      audit_start_.Take(entry);
+    }
     seen.cursor.position = row.position;
     seen.cursor.digest = row.digest;
     seen.tx = row.tx;
@@ -119,6 +124,7 @@ class Verifier {
   const engine::Catalogue& catalogue_;
   std::map<engine::StreamId, Verified> streams_;
   std::vector<bool> transactions_;
+  projections::AuditStart audit_start_;
   engine::Tx compacted_{};  // The newest one at or below a floor.
 };
 

@@ -84,7 +84,10 @@ absl::StatusOr<Folded> Fold(engine::Journal& journal, const ReplayFlags& flags) 
   engine::Follower main(projections::MainProjections());
   RETURN_IF_ERROR(FoldInto(main, journal, until, folded));
   engine::Follower audit(projections::AuditProjections());
-  RETURN_IF_ERROR(FoldInto(audit, journal, until, folded));
+  const absl::Status audited = FoldInto(audit, journal, until, folded);
+  // Another stream may reach further back than the audit's cut.
+  const bool wants_audit = flags.stream.empty() || flags.stream == "audit";
+  RETURN_IF_ERROR(absl::IsOutOfRange(audited) && !wants_audit ? absl::OkStatus() : audited);
   std::ranges::sort(folded.streams, {}, &StreamView::stream);
   if (!flags.stream.empty()) {
     std::erase_if(folded.streams, [&](const StreamView& stream) {

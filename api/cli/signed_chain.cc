@@ -50,6 +50,7 @@ absl::Status SignedChain::Take(const ExportedEntry& entry) {
   } else if (!GUARD("heads.link", entry.prev == head_)) {
     return BadEntry(entry.seq, "prev is not the hash of the entry before");
   }
+  start_.Take(entry.seq, entry.time, entry.what, entry.prev);
   last_ = entry.seq;
   head_ = entry.hash;
   std::ranges::copy(*engine::FromHex(entry.hash), hashes_.emplace_back().begin());

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/control/export/signed_head.h"
+#include "projections/audit_cut.h"
 
 namespace api::cli {
 
@@ -25,6 +26,7 @@ class SignedChain {
   std::uint64_t first() const { return first_; }
   std::uint64_t last() const { return last_; }
   const std::string& head() const { return head_; }
+  const projections::AuditStart& start() const { return start_; }
   // Returns the signed head that covers most of the entries, if one covers any.
   const std::optional<SignedHead>& newest() const { return newest_; }
 
@@ -39,6 +41,7 @@ class SignedChain {
   std::uint64_t first_ = 0;
   std::uint64_t last_ = 0;
   std::string head_;
+  projections::AuditStart start_;
   std::optional<SignedHead> newest_;
 };
 

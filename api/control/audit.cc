@@ -20,6 +20,9 @@ Response ShowPage(const AuditPage& page) {
   }
   json.EndArray();
   json.Key("next").Uint(page.next);
+  if (page.first > 1) {
+    json.Key("first").Uint(page.first);
+  }
   json.Key("total").Uint(page.total);
   json.Key("verified").Bool(page.verify_error.empty());
   if (!page.verify_error.empty()) {

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/control/expected_head.h"
 #include "api/dispatch/commit.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -95,7 +96,16 @@ bool AuditMonitor::Step() {
   // A stream that is being rebuilt does not know where it ends.
   const std::uint64_t last =
       audit.rebuilding == engine::Rebuilding::kNo ? engine::Raw(audit.position) : UINT64_MAX;
-  const auto next = RecheckPage(store_.journal(), first, last);
+  std::uint64_t kept = static_cast<const projections::AuditTrail&>(*audit.image).first();
+  if (audit.rebuilding != engine::Rebuilding::kNo) {
+    // Nor where it starts. The replay judges that.
+    const auto floor = ReadAuditFloor(store_.journal(), engine::Deadline::After(kRecheckTimeout));
+    if (!floor.ok()) {
+      return false;
+    }
+    kept = std::max(kept, engine::Raw(floor->position));
+  }
+  const auto next = RecheckPage(store_.journal(), std::max(first, kept), last);
   engine::MutexLock lock(mutex_);
   if (next_ != first || (!next.ok() && !absl::IsDataLoss(next.status()))) {
     return false;
@@ -109,6 +119,22 @@ bool AuditMonitor::Step() {
   damage_ = next.status();
   store_.committer().SetAuditDamage(damage_);
   return next.ok();
+}
+
+// A start from a snapshot skips the rows that would show a cut without its entry. And the snapshot
+// of an older release does not know of a cut that has one. A replay tells which it is.
+absl::Status AuditMonitor::ReplayIfCutFurther() {
+  ASSIGN_OR_RETURN(const engine::Floor floor,
+                   ReadAuditFloor(store_.journal(), engine::Deadline::After(kRecheckTimeout)));
+  const engine::ViewPtr view = store_.audit().Last();
+  const auto trail = engine::ImageIn<projections::AuditTrail>(*view);
+  if (trail.ok() && !GUARD("audit.known-floor", engine::Raw(floor.position) <= (*trail)->first())) {
+    store_.audit().follower().Rebuild(
+        {&schemas::kAuditStream, 1},
+        engine::WithReason(engine::Reason::kAuditUnavailable,
+                           absl::UnavailableError("it was cut further than this replica knows")));
+  }
+  return absl::OkStatus();
 }
 
 // The follower never looks at a stopped stream again by itself.
@@ -138,6 +164,9 @@ void AuditMonitor::ResumeIfRepaired() {
 
 void AuditMonitor::Tick() {
   for (int page = 0; page < kPagesPerTick && Step(); ++page) {
+  }
+  if (!has_seen_floor_ || !damage().ok()) {
+    has_seen_floor_ = ReplayIfCutFurther().ok();
   }
   ResumeIfRepaired();
   if (projections::CountAuditDebts(*store_.main().Last()) > 0) {

@@ -22,11 +22,14 @@ class AuditMonitor {
   void Tick();
   // Checks the next page. Returns whether the pass can go on.
   bool Step();
+  // Fails as Journal::Tails does.
+  absl::Status ReplayIfCutFurther();
   void ResumeIfRepaired();
   absl::Status SealDebts();
 
   Store& store_;
   engine::Digest retried_ = engine::Digest::kEmpty;  // Only the ticker uses it.
+  bool has_seen_floor_ = false;                      // Likewise.
   mutable engine::Mutex mutex_;
   std::uint64_t next_ ABSL_GUARDED_BY(mutex_) = 0;  // Zero: no pass is under way.
   absl::Status damage_ ABSL_GUARDED_BY(mutex_);

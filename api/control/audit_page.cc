@@ -84,7 +84,7 @@ class ChainReader {
       return Bad(first, "the stored row is damaged");
     }
     RETURN_IF_ERROR(rows.status());
-    if (rows->empty()) {
+    if (rows->empty() || engine::Raw(rows->front().position) != first) {
       return Bad(first, "the entry is missing");
     }
     for (const engine::Record& row : *rows) {
@@ -144,6 +144,7 @@ class AuditSearch {
   // Adds entries in the order in which it finds them.
   absl::Status Run() {
     ASSIGN_OR_RETURN(std::uint64_t after, SeqOf(query_.since.value_or(std::uint64_t{0})));
+    after = std::max(after, page_.first - 1);
     page_.next = after;
     ASSIGN_OR_RETURN(std::uint64_t last, SeqOf(query_.until.value_or(trail_.total())));
     last = std::min(last, trail_.total());
@@ -154,7 +155,7 @@ class AuditSearch {
         RETURN_IF_ERROR(SearchBlock(after + 1, end));
         after = end;
       } else {
-        RETURN_IF_ERROR(SearchBlock(Index::BlockStart(last), last));
+        RETURN_IF_ERROR(SearchBlock(KeptStart(last), last));
         last = Index::BlockStart(last) - 1;
       }
     }
@@ -167,13 +168,18 @@ class AuditSearch {
   static constexpr std::uint64_t kMaxGap = 8;
 
   std::size_t Room() const { return query_.limit - page_.entries.size(); }
+  // Returns the oldest entry in the block of `seq` that no cut has taken.
+  std::uint64_t KeptStart(std::uint64_t seq) const {
+    return std::max(Index::BlockStart(seq), page_.first);
+  }
 
   absl::StatusOr<std::uint64_t> SeqOf(const AuditPoint& point) {
     if (const auto* seq = std::get_if<std::uint64_t>(&point)) {
       return *seq;
     }
     const auto time = std::get<engine::Timestamp>(point);
-    std::uint64_t before = std::min(trail_.index().SeqAt(time), trail_.total());
+    std::uint64_t before =
+        std::max(std::min(trail_.index().SeqAt(time), trail_.total()), page_.first - 1);
     // Entries that the index lacks are from releases whose times never fell: bisect those.
     std::uint64_t after = trail_.index().Has(before + 1) ? before + 1 : trail_.total() + 1;
     while (before + 1 < after) {
@@ -227,7 +233,7 @@ class AuditSearch {
       return absl::OkStatus();
     }
     reader_.ForgetLinks();
-    ASSIGN_OR_RETURN(const Entries entries, ReadLinked(Index::BlockStart(last), last));
+    ASSIGN_OR_RETURN(const Entries entries, ReadLinked(KeptStart(last), last));
     for (const Entry& entry : entries) {
       ASSIGN_OR_RETURN(const auto decoded, engine::DecodeAuditEntry(entry.payload.view()));
       trail_.index().Add(decoded, engine::AuditHash(entry.payload.view()));
@@ -241,9 +247,12 @@ class AuditSearch {
       return absl::OkStatus();
     }
     reader_.ForgetLinks();
-    ASSIGN_OR_RETURN(const Entries entries, reader_.Read(Index::BlockStart(last), last));
-    std::vector<AuditWordIndex::Hashes> hashes;
-    hashes.reserve(entries.size());
+    ASSIGN_OR_RETURN(const Entries entries, reader_.Read(KeptStart(last), last));
+    query_.word_index->ForgetBefore(page_.first);
+    // Blanks stand for the entries of the block that were cut.
+    std::vector<AuditWordIndex::Hashes> hashes(KeptStart(last) - Index::BlockStart(last),
+                                               AuditWordIndex::Hashes(engine::AuditDraft()));
+    hashes.reserve(hashes.size() + entries.size());
     for (const Entry& entry : entries) {
       ASSIGN_OR_RETURN(const auto decoded, DecodeIndexed(entry));
       hashes.emplace_back(decoded.what);
@@ -350,7 +359,13 @@ absl::StatusOr<AuditPage> ReadAuditPage(const AuditQuery& query, const engine::S
     page.verify_error = absl::StrFormat("seq %d: %s", engine::Raw(engine::Next(audit.position)),
                                         engine::MessageOf(audit.health));
   }
-  const absl::Status read = AuditSearch(query, trail, journal, deadline, page).Run();
+  absl::Status read;
+  // A cut that is folded meanwhile takes entries from under the search, which is no damage.
+  do {
+    page.first = trail.index().first();
+    page.entries.clear();
+    read = AuditSearch(query, trail, journal, deadline, page).Run();
+  } while (absl::IsDataLoss(read) && page.first != trail.index().first());
   if (!query.since) {
     std::ranges::reverse(page.entries);
   }

@@ -45,6 +45,7 @@ absl::StatusOr<AuditQuery> ParseAuditQuery(const Request& request);
 struct AuditPage {
   std::vector<engine::Payload> entries;  // Canonical bytes, ascending.
   std::uint64_t next = 0;
+  std::uint64_t first = 1;  // The oldest entry that no cut has taken.
   std::uint64_t total = 0;
   std::string head;
   // Empty: the whole chain is verified. Else what is wrong with the first bad entry, by its seq.

@@ -49,6 +49,11 @@ void AuditWordIndex::Put(std::uint64_t first, std::vector<Hashes> entries, std::
   blocks_[first] = {std::move(entries), std::move(head)};
 }
 
+void AuditWordIndex::ForgetBefore(std::uint64_t first) {
+  engine::MutexLock lock(mutex_);
+  blocks_.erase(blocks_.begin(), blocks_.lower_bound(projections::AuditIndex::BlockStart(first)));
+}
+
 void AuditWordIndex::Narrow(const AuditWords& words, std::vector<std::uint64_t>& seqs) const {
   if (seqs.empty()) {
     return;
@@ -60,6 +65,9 @@ void AuditWordIndex::Narrow(const AuditWords& words, std::vector<std::uint64_t>&
   const std::uint32_t name = AuditWordHash(about);
   const std::uint64_t first = projections::AuditIndex::BlockStart(seqs.front());
   engine::MutexLock lock(mutex_);
+  if (!blocks_.contains(first)) {
+    return;  // A search after a cut has dropped the block meanwhile.
+  }
   const std::vector<Hashes>& entries = blocks_.at(first).entries;
   std::erase_if(seqs, [&](std::uint64_t seq) {
     if (seq - first >= entries.size()) {

@@ -42,6 +42,8 @@ class AuditWordIndex {
   bool Has(std::uint64_t last, const projections::AuditIndex& chain) const;
   // Replaces the block that starts at `first`. `head` is the AuditHash of its last entry.
   void Put(std::uint64_t first, std::vector<Hashes> entries, std::string head);
+  // Drops the blocks that end before entry `first`.
+  void ForgetBefore(std::uint64_t first);
   // Removes from `seqs` entries that cannot match. Hashes can collide, so check the others.
   // REQUIRES: all are in one block.
   void Narrow(const AuditWords& words, std::vector<std::uint64_t>& seqs) const;

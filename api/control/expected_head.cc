@@ -9,6 +9,7 @@
 #include "engine/audit_chain.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "schemas/streams.h"
 
 namespace api {
 namespace {
@@ -43,8 +44,11 @@ absl::Status FindAuditEntry(engine::Journal& journal, engine::StreamId audit, st
   const auto tail = std::ranges::find(tails, audit, &engine::StreamTail::stream);
   std::uint64_t last = tail == tails.end() ? 0 : Raw(tail->position);
   const std::uint64_t total = last;
-  while (last > 0) {
-    const std::uint64_t first = last > kEntriesAtOnce ? last - kEntriesAtOnce + 1 : 1;
+  const std::uint64_t oldest =
+      std::max<std::uint64_t>(tail == tails.end() ? 0 : Raw(tail->floor.position), 1);
+  while (last >= oldest) {
+    const std::uint64_t first =
+        last - oldest >= kEntriesAtOnce ? last - kEntriesAtOnce + 1 : oldest;
     ASSIGN_OR_RETURN(const bool found, IsAmong(journal, audit, first, last, hash, deadline));
     if (found) {
       return absl::OkStatus();
@@ -54,10 +58,22 @@ absl::Status FindAuditEntry(engine::Journal& journal, engine::StreamId audit, st
   if (GUARD("audit.expected-head", false)) {
     return absl::OkStatus();  // Never, but without the guard.
   }
+  if (oldest > 1) {
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "none of the audit entries %d to %d has the hash %s that was expected: it is from before "
+        "the cut through seq %d (audit.retention), or this is another history, or it went back",
+        oldest, total, hash, oldest - 1));
+  }
   return absl::FailedPreconditionError(absl::StrFormat(
       "none of the %d audit entries has the hash %s that was expected: this is another history, or "
       "it went back",
       total, hash));
+}
+
+absl::StatusOr<engine::Floor> ReadAuditFloor(engine::Journal& journal, engine::Deadline deadline) {
+  ASSIGN_OR_RETURN(const std::vector<engine::StreamTail> tails, journal.Tails(deadline));
+  const auto tail = std::ranges::find(tails, schemas::kAuditStream, &engine::StreamTail::stream);
+  return tail == tails.end() ? engine::Floor() : tail->floor;
 }
 
 }  // namespace api

@@ -20,4 +20,7 @@ namespace api {
 absl::Status FindAuditEntry(engine::Journal& journal, engine::StreamId audit, std::string_view hash,
                             engine::Deadline deadline);
 
+// Returns the floor of the stream `audit`, which is its oldest stored entry after a cut. Blocks.
+absl::StatusOr<engine::Floor> ReadAuditFloor(engine::Journal& journal, engine::Deadline deadline);
+
 }  // namespace api

@@ -25,6 +25,7 @@ absl::Status AuditChain::Add(const engine::AuditEntry& entry, std::string hash) 
     return absl::DataLossError(
         absl::StrFormat("prev of seq %d is not the hash of the entry before", Raw(entry.seq)));
   }
+  start.Take(entry);
   ++total;
   head = std::move(hash);
   return absl::OkStatus();
@@ -78,6 +79,9 @@ absl::Status Checker::Check(const engine::Record& record) {
   absl::Status status;
   if (record.stream == schemas::kAuditStream) {
     const auto entry = engine::DecodeAuditEntry(record.payload.view());
+    if (entry.ok() && stream.rows == 1) {
+      audit_ = {Raw(record.position) - 1, entry->prev};  // Finish judges a late start.
+    }
     status =
         entry.ok() ? audit_.Add(*entry, engine::AuditHash(record.payload.view())) : entry.status();
   } else if (stream.projection != nullptr) {
@@ -118,7 +122,7 @@ absl::Status Checker::Finish() const {
       return absl::DataLossError(absl::StrFormat("transaction %d is missing", tx));
     }
   }
-  return absl::OkStatus();
+  return audit_.start.Check();
 }
 
 }  // namespace api::importing

@@ -8,6 +8,7 @@
 #include "engine/floor_proof.h"
 #include "engine/load.h"
 #include "engine/projection.h"
+#include "projections/audit_cut.h"
 
 namespace api::importing {
 
@@ -17,6 +18,7 @@ struct AuditChain {
 
   std::uint64_t total = 0;
   std::string head;
+  projections::AuditStart start = {};
 };
 
 class Checker final : public engine::LoadSink {

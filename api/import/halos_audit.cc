@@ -65,24 +65,25 @@ struct HalosAuditReader {
     }
     RETURN_IF_ERROR(At(kBrokenSourceChain, chain.Add(*entry, std::move(hash))));
     const auto& details = entry->what.details;
-    if (missing.total > 0) {
-      for (const auto& [name, value] : details) {
-        is_trimmed |= entry->what.action == "audit.retention" && value == missing.head;
-      }
-      return absl::OkStatus();
+    for (const auto& [name, value] : details) {
+      is_trimmed |= entry->what.action == projections::kAuditCutAction && value == missing.head;
     }
     if (covers == Covers::kRefuse && (details.contains(engine::kCoverRecordsDetail) ||
                                       details.contains(engine::kCoverHashDetail))) {
       return absl::FailedPreconditionError(
           "the entry covers records of a Halo store (halo.records): import that store instead");
     }
-    return journal.Add({.stream = schemas::kAuditStream, .key = {}, .payload = std::move(payload)});
+    engine::RecordDraft draft{
+        .stream = schemas::kAuditStream, .key = {}, .payload = std::move(payload)};
+    return missing.total > 0 && chain.total == missing.total + 1
+               ? journal.AddAtFloor(std::move(draft), entry->seq)
+               : journal.Add(std::move(draft));
   }
 
   JournalBuilder& journal;
   Covers covers;
   AuditChain chain = {};
-  // If the chain's start is missing, the rest is only searched for the reason.
+  // The end of the entries that the source lacks at its start.
   AuditChain missing = {};
   bool is_trimmed = false;
   std::uint64_t skipped = 0;
@@ -103,15 +104,15 @@ absl::StatusOr<AuditChain> ReadHalosAudit(const HalosAudit& audit, JournalBuilde
       report.skipped.emplace_back(name, reader.skipped - before);
     }
   }
-  if (!GUARD("import.audit-start", reader.missing.total == 0)) {
+  if (!GUARD("import.audit-start", reader.chain.start.Check().ok())) {
     return absl::FailedPreconditionError(absl::StrFormat(
         "the source audit chain starts at seq %d, not 1: %s%s", reader.missing.total + 1,
-        reader.is_trimmed ? "retention removed the older entries (audit.retention), and this "
-                            "release cannot import a trimmed chain; if you have them, "
+        reader.is_trimmed ? "retention removed the older entries (audit.retention), but that "
+                            "entry does not verify; if you have them, "
                           : "",
         audit.remedy));
   }
-  report.AddCount("audit", reader.chain.total);
+  report.AddCount("audit", reader.chain.total - reader.missing.total);
   return reader.chain;
 }
 

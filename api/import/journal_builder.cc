@@ -33,6 +33,13 @@ absl::Status JournalBuilder::Add(engine::RecordDraft draft) {
   return absl::OkStatus();
 }
 
+absl::Status JournalBuilder::AddAtFloor(engine::RecordDraft draft, engine::Position position) {
+  ends_[draft.stream].position = engine::Position{Raw(position) - 1};
+  RETURN_IF_ERROR(Add(std::move(draft)));
+  const engine::Record& row = records_.back();
+  return sink_.SetFloor(row.stream, {row.position, row.digest, 1, row.checksum});
+}
+
 absl::Status JournalBuilder::AddDocument(engine::StreamId stream, const engine::DocumentId& id,
                                          std::string_view body) {
   RETURN_IF_ERROR(engine::CheckDocumentId(id));

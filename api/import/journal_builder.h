@@ -19,6 +19,8 @@ class JournalBuilder {
 
   // Each key may come only once. Fails with kInvalidArgument for a record over the limits.
   absl::Status Add(engine::RecordDraft draft);
+  // Adds the first record of a stream whose earlier ones are gone, and makes it the floor.
+  absl::Status AddAtFloor(engine::RecordDraft draft, engine::Position position);
   absl::Status AddDocument(engine::StreamId stream, const engine::DocumentId& id,
                            std::string_view body);
   // Ends the transaction. Add does so whenever one is full.

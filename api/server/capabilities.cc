@@ -52,6 +52,7 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   InstallOpenApi(host, PathPrefixOf(shared.portal.base_url));
 
   get<MaintenanceCapability>(settings).Install(host);
+  get<RetentionCapability>(settings).Install(host, get<ExportCapability>(settings));
   RETURN_IF_ERROR(get<ControllerCapability>(settings).Install(host, shared, policy));
   return policy;
 }

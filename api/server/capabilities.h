@@ -19,6 +19,7 @@
 #include "api/resources/capability.h"
 #include "api/server/credentials.h"
 #include "api/server/maintenance/capability.h"
+#include "api/server/maintenance/retention.h"
 
 namespace api {
 
@@ -28,7 +29,7 @@ using Capabilities =
                PolicyCapability, PortalCapability, ReleasesCapability, ScimCapability,
                FleetCapability, PeopleCapability, TokensCapability, ServiceTokensCapability,
                ExportCapability, ResourcesCapability, FeedCapability, MaintenanceCapability,
-               ControllerCapability>;
+               RetentionCapability, ControllerCapability>;
 
 void ForEachCapability(Capabilities& capabilities, auto visit) {
   std::apply([&visit](auto&... capability) { (visit(capability), ...); }, capabilities);

@@ -6,6 +6,8 @@ server_lib = static_library('server',
         'service_routes.cc', 'token_file.cc', 'tracing.cc'),
   files('maintenance/capability.cc', 'maintenance/compaction.cc', 'maintenance/order_time.cc',
         'maintenance/sweeper.cc'),
+  files('maintenance/retention.cc', 'maintenance/retention_cut.cc',
+        'maintenance/retention_sweep.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
   dependencies: [pch_dep, capabilities_dep, prometheus_dep, spdlog_dep, tracing_dep])

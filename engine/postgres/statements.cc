@@ -145,8 +145,8 @@ constexpr std::string_view kLockFloorSql =
 
 constexpr std::string_view kRemoveSql =
     "delete from @JOURNAL@ j using unnest($2::int8[], $3::bytea[]) d(position, key)"
-    " where j.stream_id = $1::int4 and j.position = d.position and j.key = d.key"
-    " returning j.checksum";
+    " where j.stream_id = $1::int4 and j.position = d.position"
+    " and coalesce(j.key, '') = d.key returning j.checksum";
 
 constexpr std::string_view kRaiseFloorSql =
     "update @SCHEMA@.halo_streams set floor = $2::int8, floor_digest = $3::int8,"

@@ -140,7 +140,8 @@ absl::StatusOr<Floor> ApplyCompaction(Connection& connection, const CompactionSt
   };
   for (const RowKey& row : step.remove) {
     RETURN_IF_ERROR(connection.Run(
-        "delete from halo_journal where (stream_id, position, key) = (?, ?, ?) returning checksum",
+        "delete from halo_journal where stream_id = ? and position = ? and coalesce(key, x'') = ? "
+        "returning checksum",
         {Signed(step.stream), Signed(row.position), row.key}, count));
   }
   if (!GUARD("sqlite.removed-rows", found == step.remove.size())) {

@@ -59,12 +59,21 @@ std::uint64_t AuditTotal(const engine::View& audit) {
   return Raw(audit.Find(schemas::kAuditStream)->position);
 }
 
-absl::StatusOr<std::vector<ExportedEntry>> ReadChainAfter(const AuditCursor& cursor, int limit,
+absl::StatusOr<std::vector<ExportedEntry>> ReadChainAfter(AuditCursor cursor, int limit,
                                                           const engine::View& audit,
                                                           engine::Journal& journal) {
   RETURN_IF_ERROR(audit.Whole());
   const engine::StreamView& stream = *audit.Find(schemas::kAuditStream);
   const auto& trail = static_cast<const projections::AuditTrail&>(*stream.image);
+  if (cursor.seq == 0) {
+    cursor = {trail.cut().through, trail.cut().through_hash};
+  }
+  if (cursor.seq < trail.cut().through) {
+    return absl::DataLossError(absl::StrFormat(
+        "retention has cut the log through seq %d, past the cursor at seq %d; a sink with a new "
+        "name starts at the oldest entry",
+        trail.cut().through, cursor.seq));
+  }
   if (cursor.seq >= trail.total()) {
     RETURN_IF_ERROR(stream.health);
     RETURN_IF_ERROR(CheckCursorAtEnd(cursor, trail));

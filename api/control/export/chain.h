@@ -7,7 +7,7 @@
 
 namespace api {
 
-// Names an entry by its number and hash. The default lies before the first entry.
+// Names an entry by its number and hash. The default lies before the oldest entry that is kept.
 struct AuditCursor {
   std::uint64_t seq = 0;
   std::string hash = {};
@@ -21,8 +21,8 @@ std::uint64_t AuditTotal(const engine::View& audit);
 
 // Reads the entries after `cursor` again and checks them against `audit`. Returns up to `limit`
 // of them and about 512 KiB, stopping before a bad one; none at the end of the log. Fails with
-// kDataLoss if the next entry is bad or the cursor is not part of the log.
-absl::StatusOr<std::vector<ExportedEntry>> ReadChainAfter(const AuditCursor& cursor, int limit,
+// kDataLoss if the next entry is bad or the cursor is not part of the log, also after a cut.
+absl::StatusOr<std::vector<ExportedEntry>> ReadChainAfter(AuditCursor cursor, int limit,
                                                           const engine::View& audit,
                                                           engine::Journal& journal);
 

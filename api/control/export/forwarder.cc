@@ -91,8 +91,8 @@ absl::StatusOr<SinkState> ReadSinkState(const engine::View& view, const std::str
     const std::int64_t* seq = ValueAt(body, "seq").if_int64();
     state.cursor = {static_cast<std::uint64_t>(seq == nullptr ? 0 : *seq), TextAt(body, "hash")};
     state.cursor_version = cursor->version;
-    // The time of an imported cursor is not that of a delivery.
-    if (cursor->lease.starts_with(kSinkLeasePrefix)) {
+    // The time of an imported or a first cursor is not that of a delivery.
+    if (cursor->lease.starts_with(kSinkLeasePrefix) && state.cursor.seq > 0) {
       state.last_success = cursor->at;
     }
   }
@@ -102,6 +102,18 @@ absl::StatusOr<SinkState> ReadSinkState(const engine::View& view, const std::str
     state.error_version = error->version;
   }
   return state;
+}
+
+absl::StatusOr<std::set<std::string>> StoredSinkNames(const engine::View& view) {
+  ASSIGN_OR_RETURN(const auto* documents, engine::ImageIn<projections::Documents>(view));
+  std::set<std::string> names;
+  for (const auto& row : documents->tree<projections::ByRecordKey<projections::Document>>()) {
+    // Under an older release, a sink that has never delivered has only its error.
+    if (row.entry->id.kind == kSinkCursorKind || row.entry->id.kind == kSinkErrorKind) {
+      names.insert(row.entry->id.name);
+    }
+  }
+  return names;
 }
 
 struct Forwarder::Leadership {
@@ -158,7 +170,8 @@ absl::StatusOr<bool> Forwarder::Step(Leadership& leadership) {
   };
   // The cursor is read first, so that the view of the log is never older than it.
   ASSIGN_OR_RETURN(const engine::ViewPtr main, view_of(store_.main()));
-  ASSIGN_OR_RETURN(const SinkState state, ReadSinkState(*main, sink_.name));
+  ASSIGN_OR_RETURN(SinkState state, ReadSinkState(*main, sink_.name));
+  RETURN_IF_ERROR(Register(state, leadership));
   ASSIGN_OR_RETURN(const engine::ViewPtr audit, view_of(store_.audit()));
   const AuditCursor from = leadership.delivery.ResumeAfter(state.cursor);
   const auto batch = ReadChainAfter(from, leadership.limit.next(), *audit, store_.journal());
@@ -184,7 +197,18 @@ absl::StatusOr<bool> Forwarder::Step(Leadership& leadership) {
   if (GUARD("export.error-stays", leadership.is_working)) {
     RETURN_IF_ERROR(Record(absl::OkStatus(), state, leadership));
   }
-  return AuditTotal(*audit) > from.seq + batch->size();
+  return !batch->empty() && AuditTotal(*audit) > batch->back().seq;
+}
+
+absl::Status Forwarder::Register(SinkState& state, Leadership& leadership) const {
+  if (GUARD("export.registers", state.cursor_version != engine::kNoVersion)) {
+    return absl::OkStatus();
+  }
+  const engine::FencedOutcome stored = leadership.documents.Put(
+      {{kSinkCursorKind, sink_.name}, engine::kNoVersion, R"({"seq":0,"hash":""})"},
+      ExportDeadline());
+  state.cursor_version = stored.position;
+  return stored.status;
 }
 
 absl::Status Forwarder::SaveConfirmed(const SinkState& state, Leadership& leadership) {

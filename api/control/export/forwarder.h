@@ -4,6 +4,8 @@
 
 #pragma once
 
+#include <set>
+
 #include "api/control/export/chain.h"
 #include "api/control/export/config.h"
 #include "api/dispatch/leader_job.h"
@@ -23,6 +25,8 @@ struct SinkState {
 
 // Fails as the stream `documents` of `view` does. Never blocks.
 absl::StatusOr<SinkState> ReadSinkState(const engine::View& view, const std::string& sink);
+// Returns every sink that any replica has ever served, and fails likewise.
+absl::StatusOr<std::set<std::string>> StoredSinkNames(const engine::View& view);
 
 // Thread-safe. The arguments must outlive it. Destruction cancels a delivery that is under way.
 class Forwarder {
@@ -38,6 +42,8 @@ class Forwarder {
   void Lead(engine::Term& term);
   // Sends one batch and saves the outcome. Returns whether more entries were waiting.
   absl::StatusOr<bool> Step(Leadership& leadership);
+  // Stores a first cursor, so that no replica cuts what a new sink still lacks.
+  absl::Status Register(SinkState& state, Leadership& leadership) const;
   // Moves the sink's cursor past the entries that are confirmed.
   absl::Status SaveConfirmed(const SinkState& state, Leadership& leadership);
   // Stores or clears the sink's error, if it has changed. Returns `outcome`.

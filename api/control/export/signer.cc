@@ -5,6 +5,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
+#include "projections/audit.h"
 
 namespace api {
 namespace {
@@ -46,7 +47,11 @@ absl::Status HeadSigner::SignIfMoved(engine::Term& term, engine::FencedWriter& w
   if (head.key_id == SigningKeyId(key_) && !head.IsSignedBy(key_)) {
     return absl::DataLossError("the signature of the newest signed head does not verify");
   }
-  ASSIGN_OR_RETURN(const AuditCursor end, VerifyToEnd({head.seq, head.head}, *audit, term));
+  ASSIGN_OR_RETURN(const auto* trail, engine::ImageIn<projections::AuditTrail>(*audit));
+  // A replica without the key may have cut the entry that the last checkpoint names.
+  const AuditCursor from =
+      head.seq < trail->cut().through ? AuditCursor() : AuditCursor{head.seq, head.head};
+  ASSIGN_OR_RETURN(const AuditCursor end, VerifyToEnd(from, *audit, term));
   if (!last) {
     head.log = engine::ToHex(RandomBytes(16));
     head.since = end.seq + 1;

@@ -318,6 +318,7 @@ components:
       properties:
         entries: {type: array, items: {$ref: '#/components/schemas/AuditEntry'}}
         next: {type: integer}
+        first: {type: integer, description: The oldest entry that is kept. Absent until retention has cut the log.}
         total: {type: integer}
         verified: {type: boolean}
         verifyError: {type: string}

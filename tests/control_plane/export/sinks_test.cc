@@ -163,7 +163,8 @@ TEST_P(LocalSinkTest, AnUntrustedReceiverGetsNothingAndItsErrorIsStoredOnce) {
   EXPECT_EQ(receiver.Bodies(), "");
   EXPECT_THAT(Shown("/sinks/0/lastError"), HasSubstr("certificate"));
   EXPECT_THAT(Shown("") + a().server->process().Stderr(), Not(HasSubstr("hunter2")));
-  EXPECT_EQ(Shell("halo journal cat $STORE --stream documents | wc -l"), "0 1\n");
+  // The other record is the sink's first cursor.
+  EXPECT_EQ(Shell("halo journal cat $STORE --stream documents | wc -l"), "0 2\n");
 }
 
 TEST_P(LocalSinkTest, AnUplinkTimesOutCanBeCancelledAndRecovers) {

@@ -1,1 +1,3 @@
-cases += files()
+cases += files('cut_test.cc', 'fixture.cc', 'served_test.cc', 'sweep_test.cc',
+               '../export/receiver.cc')
+needs += [engine_postgres_dep, file_dep, server_dep]

@@ -114,7 +114,7 @@ export async function load({ query }) {
     (row) => String(row.seq),
     200,
   );
-  const { verified, verifyError = '', total } = chain;
+  const { verified, verifyError = '', first = 1, total } = chain;
   const broken = verified ? Infinity : Number(/\d+/.exec(verifyError)?.[0] ?? 0);
   return () => [
     head(
@@ -122,8 +122,9 @@ export async function load({ query }) {
       status(
         verified ? 'ok' : 'bad',
         verified ? 'Chain intact: ' : 'Chain broken: ',
-        count(total, 'entry', 'entries'),
+        count(total - first + 1, 'entry', 'entries'),
         verified && ', each sealed by the next',
+        first > 1 && `. Retention removed those before entry ${number(first)}`,
         chain.head && ['. Its head is ', digest(chain.head)],
         '.',
       ),
