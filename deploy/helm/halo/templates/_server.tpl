@@ -46,6 +46,14 @@ trusted-proxy-cidrs: {{ join "," $s.trustedProxyCIDRs | quote }}
 verdicts-file: {{ toJson $s.verdictsPath }}
 notify-slack-events: {{ join "," .halo.notifyEvents.slack | quote }}
 notify-webhook-events: {{ join "," .halo.notifyEvents.webhook | quote }}
+{{- with .halo.retention }}
+retention-devices: {{ toJson .devices }}
+retention-fleet-reports: {{ toJson .fleetReports }}
+retention-requests: {{ toJson .requests }}
+retention-audit: {{ toJson .audit }}
+retention-interval: {{ toJson .interval }}
+retention-retired-sinks: {{ join "," .retiredSinks | quote }}
+{{- end }}
 {{- range $file, $source := include "halo.server.secrets" . | fromYaml }}
   {{- with $source.flag }}
 {{ . }}: /secrets/{{ $file }}
