@@ -4,6 +4,7 @@
 #include "projections/all.h"
 #include "projections/point_in_time.h"
 #include "tests/control_plane/retention/fixture.h"
+#include "tests/support/logs.h"
 #include "tests/support/poll.h"
 
 namespace plane {
@@ -25,7 +26,7 @@ class RetentionCutTest : public RetentionPlane {
  protected:
   void SetUp() override {
     Plane::SetUp();
-    flags.clear();
+    flags = {{"log-level", "info"}};
     portal.clear();
     Open();
   }
@@ -102,6 +103,7 @@ TEST_P(RetentionCutTest, TheEntryComesFirstAndEveryReaderGoesOn) {
 TEST_P(RetentionCutTest, ACutFurtherThanItsEntryFailsInTheServerAndTheCli) {
   AppendAged(8, kRetentionOverdue);
   AppendEntries({CutThrough(4).Draft()}, Ago({}));
+  ASSERT_EQ(FirstKept(), 5U);
   RemoveRowsThrough(5);
   // A running replica does not cover it up with a cut of its own.
   EXPECT_TRUE(absl::IsDataLoss(Sweep(kCutAfterAMonth)));
@@ -174,6 +176,7 @@ TEST_P(RetentionLocalCutTest, OnlyAnEntryThatKeepsTheRulesAccountsForALateStart)
 }
 
 TEST_P(RetentionLocalCutTest, AReplicaThatHasTheEntriesRefusesACutOfYoungOnes) {
+  support::ExpectErrorLogs();
   AppendAged(1, std::chrono::days(1));
   AppendAged(2, kRetentionOverdue);
   AppendEntries({CutThrough(2).Draft()}, Ago({}));
