@@ -1,5 +1,7 @@
 // The cut of the audit, and what reads the audit after it.
 
+#include <filesystem>
+
 #include "api/control/export/signed_head.h"
 #include "projections/all.h"
 #include "projections/point_in_time.h"
@@ -80,7 +82,11 @@ TEST_P(RetentionCutTest, TheEntryComesFirstAndEveryReaderGoesOn) {
   EXPECT_THAT(Shell("halo replay $STORE --until 1"), HasSubstr("no longer available"));
   EXPECT_THAT(Shell("halo replay $STORE --until 1 --stream resources"), testing::StartsWith("0 "));
 
-  // The second start on files is from a snapshot.
+  // The refused start has left a snapshot. The first start is to replay, and the second to load
+  // one.
+  if (GetParam() == "Files") {
+    std::filesystem::remove_all(store->data_dir() + "/snapshots");
+  }
   for (int start = 0; start < (GetParam() == "Files" ? 2 : 1); ++start) {
     Start();
     const Answer newest = a().Get("/api/v1/audit?limit=1");
