@@ -110,6 +110,12 @@ class Budgets {
   // Removes expired buckets, batch ids and reservations, up to `limit` rows of each sort, and
   // returns how many it removed.
   virtual absl::StatusOr<int> Prune(int limit, Deadline deadline) = 0;
+
+  // Removes the buckets and reservations of this key from all budgets, and returns how many rows it
+  // removed. It may pass over a row that another call is changing.
+  virtual absl::StatusOr<int> Remove(const std::string& /*key*/, Deadline /*deadline*/) {
+    return absl::UnimplementedError("this store cannot remove a budget's key");
+  }
 };
 
 }  // namespace engine

@@ -45,6 +45,15 @@ class Engine {
   // Returns null if the backend keeps no budget counters.
   virtual Budgets* budgets() { return nullptr; }
 
+  // Overwrites a part of what deleted rows have left in the store's files. Call it with 0, and then
+  // with each result until that is 0. Writes wait during a call. Fails with kUnavailable while
+  // another program reads or writes the files; repeat the call later. Fails with
+  // kFailedPrecondition if it cannot clear these files. A backend without files does nothing.
+  virtual absl::StatusOr<std::uint64_t> ClearFreeSpace(std::uint64_t /*done*/,
+                                                       Deadline /*deadline*/) {
+    return 0;
+  }
+
   // One word for logs and metrics: `memory`, `file`, `postgres`.
   virtual std::string backend() const = 0;
 };

@@ -271,6 +271,18 @@ absl::Status SnapshotDirectory::Write(const std::string& name, const View& view)
   return absl::OkStatus();
 }
 
+absl::Status SnapshotDirectory::RemoveBefore(const std::string& lane, Tx tx) const {
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesIn(fd_.get(), path_));
+  for (const std::string& name : names) {
+    const bool is_unfinished = name.starts_with(Prefix(lane)) && name.ends_with(kAsideSuffix);
+    if ((is_unfinished || TxOf(lane, name).value_or(tx) < tx) &&
+        disk_->Remove(fd_.get(), name) != 0) {
+      return DiskError(absl::StrFormat("removing %s/%s", path_, name));
+    }
+  }
+  return disk_->Sync(fd_.get()) == 0 ? absl::OkStatus() : DiskError("syncing directory " + path_);
+}
+
 // Newer ones are of a history that is not ours any more.
 void SnapshotDirectory::Prune(const std::string& lane, Tx newest) const {
   const absl::StatusOr<std::vector<std::string>> names = NamesIn(fd_.get(), path_);

@@ -49,6 +49,9 @@ class SnapshotDirectory {
   // kInternal when the disk refused: the older snapshots are as they were then.
   absl::Status Save(const std::string& lane, const View& view) const;
 
+  // Removes the lane's snapshots before `tx`, and its unfinished ones. Fails with kUnavailable.
+  absl::Status RemoveBefore(const std::string& lane, Tx tx) const;
+
   // The lane's snapshots, oldest first. Fails with kUnavailable.
   absl::StatusOr<std::vector<Tx>> List(const std::string& lane) const;
 

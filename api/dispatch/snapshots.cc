@@ -102,6 +102,7 @@ void Snapshots::Start(engine::Journal& journal) {
         });
   }
   saver_ = std::make_unique<Ticker>("snapshots", options_.interval, [this] {
+    const engine::MutexLock lock(saving_);
     for (Lane& lane : lanes_) {
       const engine::Duration age = engine::SystemClock().SinceBoot() - lane.saved_at;
       const bool is_recent =
@@ -111,6 +112,21 @@ void Snapshots::Start(engine::Journal& journal) {
   });
   verifier_ =
       std::make_unique<Ticker>("verify-history", options_.verify_interval, [this] { Verify(); });
+}
+
+// The old ones go only once there is a new one, because they may be all that proves a lost history.
+absl::Status Snapshots::ReplaceBefore(engine::Tx tx) {
+  const engine::MutexLock lock(saving_);
+  Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
+  ASSIGN_OR_RETURN(std::vector<engine::Tx> saved, directory_.List(lane.name));
+  if (!saved.empty() && saved.back() < tx) {
+    SaveIfGrown(lane, 0);
+    ASSIGN_OR_RETURN(saved, directory_.List(lane.name));
+  }
+  if (!saved.empty() && saved.back() < tx) {
+    return absl::UnavailableError("a new snapshot could not be saved");
+  }
+  return directory_.RemoveBefore(lane.name, tx);
 }
 
 // A save would remove such snapshots, and the next start would report their loss again.

@@ -45,6 +45,10 @@ class Snapshots {
   // damage among them is stopped.
   void Start(engine::Journal& journal);
 
+  // Leaves the main lane only snapshots from `tx` on, and saves one if it has none. Any thread may
+  // call it after Start. Blocks. Fails with kUnavailable.
+  absl::Status ReplaceBefore(engine::Tx tx);
+
  private:
   struct Lane {
     std::string name;
@@ -67,6 +71,7 @@ class Snapshots {
   const engine::SnapshotDirectory directory_;
   const SnapshotOptions options_;
   std::vector<Lane> lanes_;
+  engine::Mutex saving_;  // Whoever saves or renames snapshots holds it.
   std::unique_ptr<Ticker> saver_;
   std::unique_ptr<Ticker> verifier_;
   const bool is_loss_known_;  // The store reported a lost history when it was opened.

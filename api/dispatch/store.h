@@ -108,6 +108,11 @@ class Store {
   // for the store to come to know something. It must not block. Dropped when the store ends.
   void AfterNextLook(std::function<void()> task);
 
+  // Works as Snapshots::ReplaceBefore, if there are snapshots.
+  absl::Status ReplaceSnapshotsBefore(engine::Tx tx) {
+    return snapshots_ == nullptr ? absl::OkStatus() : snapshots_->ReplaceBefore(tx);
+  }
+
   // The newest record types that every replica which is alive can read; see
   // schemas/feature_level.h.
   std::uint32_t feature_level() const { return heartbeat_.feature_level(); }

@@ -49,6 +49,10 @@ class FileEngine final : public Engine {
   Budgets* budgets() override { return budgets_.get(); }
   std::string backend() const override { return "file"; }
 
+  absl::StatusOr<std::uint64_t> ClearFreeSpace(std::uint64_t done, Deadline deadline) override {
+    return database_.ClearFreeSpace(done, deadline);
+  }
+
   absl::Status CheckReady(Deadline /*deadline*/) override {
     RETURN_IF_ERROR(database_.CheckWritable());
     const std::string& path = files_.directory.path();

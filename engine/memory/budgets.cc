@@ -77,6 +77,13 @@ class MemoryBudgets final : public Budgets {
     return static_cast<int>(removed);
   }
 
+  absl::StatusOr<int> Remove(const std::string& key, Deadline /*deadline*/) override {
+    const MutexLock lock(mutex_);
+    const auto has_key = [&key](const auto& row) { return row.first.key == key; };
+    return static_cast<int>(std::erase_if(buckets_, has_key) +
+                            std::erase_if(reservations_, has_key));
+  }
+
  private:
   struct Place {
     std::string budget = {};

@@ -102,6 +102,13 @@ Statement PruneBudgetSql(const char* table, const char* index_condition = "true"
                               table, index_condition)};
 }
 
+// Like the pruning, it waits for no row, so it cannot deadlock with a batch.
+Statement RemoveBudgetKeySql(const char* table) {
+  return {"", absl::StrFormat("delete from %1$s where ctid = any(array(select ctid from %1$s"
+                              " where key = $1::bytea for update skip locked)) returning 1",
+                              table)};
+}
+
 // Returns one value of each row as an array.
 template <class Item, class Get>
 ArrayParam BudgetColumn(const std::vector<Item>& rows, Get get) {
@@ -228,6 +235,15 @@ class PostgresBudgets final : public Budgets {
                             {PruneBudgetSql("halo_budget_reservations", "tokens >= 0"), most}},
                            deadline));
     return results[0].rows() + results[1].rows() + results[2].rows();
+  }
+
+  absl::StatusOr<int> Remove(const std::string& key, Deadline deadline) override {
+    const Params name = Params().Text(key);
+    ASSIGN_OR_RETURN(const auto results,
+                     Write({{RemoveBudgetKeySql("halo_budget_buckets"), name},
+                            {RemoveBudgetKeySql("halo_budget_reservations"), name}},
+                           deadline));
+    return results[0].rows() + results[1].rows();
   }
 
  private:

@@ -93,6 +93,20 @@ class SqliteBudgets final : public Budgets {
     return removed;
   }
 
+  absl::StatusOr<int> Remove(const std::string& key, Deadline deadline) override {
+    int removed = 0;
+    const auto remove = [&](Connection& writer) {
+      for (const char* sql : {"delete from halo_budget_buckets where key = ?",
+                              "delete from halo_budget_reservations where key = ?"}) {
+        RETURN_IF_ERROR(writer.Run(sql, {key}));
+        removed += sqlite3_changes(writer.handle());
+      }
+      return absl::OkStatus();
+    };
+    RETURN_IF_ERROR(database_.Write(remove, deadline));
+    return removed;
+  }
+
  private:
   static absl::Status Apply(Connection& writer, const BudgetBatch& batch) {
     for (const BudgetBucket& more : batch.increments) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "engine/base/guard.h"
@@ -10,12 +11,15 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/sqlite/free_space.h"
 
 namespace engine::sqlite {
 namespace {
 
 constexpr std::size_t kIdleReaders = 4;
 constexpr int kCheckpointPages = 500;
+// Writes wait this long at most for the readers that keep the log from being emptied.
+constexpr int kReadersMillis = 100;
 
 absl::Status InSnapshot(Connection& connection, const Database::Work& work) {
   RETURN_IF_ERROR(connection.Run("begin"));
@@ -117,6 +121,30 @@ absl::StatusOr<int> Database::Change(const char* sql, Values values, Deadline de
   return count;
 }
 
+absl::StatusOr<std::uint64_t> Database::ClearFreeSpace(std::uint64_t done, Deadline deadline) {
+  const memory::Turn::Held turn = writing_.Take(deadline);
+  RETURN_IF_ERROR(turn == nullptr ? WriterIsBusy() : CheckWritable());
+  Checkpoint(SQLITE_CHECKPOINT_TRUNCATE, kReadersMillis);
+  RETURN_IF_ERROR(CheckWritable());
+  RETURN_IF_ERROR(connection_->Run("begin immediate"));
+  sqlite3* const handle = connection_->handle();
+  // Only without a log does the file show which of its bytes are in use.
+  struct stat log = {};
+  absl::StatusOr<std::uint64_t> next =
+      absl::UnavailableError("a reader or another program keeps SQLite's log from being emptied");
+  if (stat(sqlite3_filename_wal(sqlite3_db_filename(handle, "main")), &log) == 0 &&
+      GUARD("sqlite.clear-without-log", log.st_size == 0)) {
+    next = sqlite::ClearFreeSpace(*connection_, done);
+  }
+  connection_->Run("rollback").IgnoreError();
+  // A cached page would bring its old bytes back with its next change.
+  sqlite3_db_release_memory(handle);
+  if (absl::IsInternal(next.status())) {
+    Stop(next.status());
+  }
+  return next;
+}
+
 // The commit record is written last, so only a refused write proves that the log lacks it.
 absl::Status Database::Commit() {
   const absl::Status status = connection_->Run("commit");
@@ -126,8 +154,8 @@ absl::Status Database::Commit() {
 }
 
 // A checkpoint that a reader or a full disk prevents is repeated after a later write.
-void Database::Checkpoint(int mode) {
-  sqlite3_busy_timeout(connection_->handle(), 0);
+void Database::Checkpoint(int mode, int wait_millis) {
+  sqlite3_busy_timeout(connection_->handle(), wait_millis);
   const absl::Status status = connection_->StatusOf(
       sqlite3_wal_checkpoint_v2(connection_->handle(), "main", mode, nullptr, nullptr));
   if (absl::IsInternal(status)) {

@@ -35,11 +35,14 @@ class Database {
   // Runs `work` on a snapshot of the writing connection, between two writes.
   absl::Status BetweenWrites(const Work& work, Deadline deadline);
 
+  // Empties the log, and then works as Engine::ClearFreeSpace.
+  absl::StatusOr<std::uint64_t> ClearFreeSpace(std::uint64_t done, Deadline deadline);
+
   absl::Status CheckWritable() const;
 
  private:
   absl::Status Commit();
-  void Checkpoint(int mode);
+  void Checkpoint(int mode, int wait_millis = 0);
   void Stop(const absl::Status& why);
 
   const std::unique_ptr<Connection> connection_;

@@ -140,6 +140,18 @@ TEST_P(BudgetConformance, AReservationNeedsRoomInEveryCounterUntilItIsSettled) {
   EXPECT_EQ(reserve("g", {1, 1}), (Refusing{0, 1})) << "Only two may be open.";
 }
 
+TEST_P(BudgetConformance, RemovingAKeyLeavesTheOthers) {
+  BudgetBucket elsewhere = Increment("k", {1, 1});
+  elsewhere.budget = "c";
+  const BudgetBucket other = Increment("kk", {2, 2});
+  EXPECT_TRUE(Counts(budgets(), {"1", {Increment("k", {1, 1}), elsewhere, other}}));
+  ASSERT_OK(budgets().Reserve({"r", {{"b", "k"}, {"b", "kk"}}, {1, 1}, kNextCentury}, Soon()));
+  EXPECT_EQ(budgets().Remove("k", Soon()).value(), 3);
+  EXPECT_TRUE(budgets().List(Soon()).value() == std::vector{other});
+  EXPECT_EQ(CounterOf(budgets(), "k").reservations, 0);
+  EXPECT_EQ(CounterOf(budgets(), "kk").reservations, 1);
+}
+
 TEST_P(BudgetConformance, OnlyExpiredRowsArePruned) {
   const engine::Timestamp now = budgets().Now(Soon()).value();
   const auto old = [now](const char* key) { return BudgetBucket{"b", key, {}, now, {1, 0}}; };

@@ -254,12 +254,25 @@ std::vector<Work> BudgetWork() {
                                                 later};
     return AnswerOf(replica.store().budgets()->Reserve(reservation, deadline).status());
   };
+  const auto spend = [add](Site& site, Task& task) {
+    return add(site.other(), task, Soon()) == Answer::kSuccess
+               ? absl::OkStatus()
+               : absl::UnavailableError("a preparing write failed");
+  };
+  const auto remove = [](Replica& replica, const Task& task, Deadline deadline) {
+    const auto rows = replica.store().budgets()->Remove(task.id, deadline);
+    return rows.ok() && *rows == 0 ? Answer::kNoClaim : AnswerOf(rows.status());
+  };
   return {{.name = "budget usage",
            .run = add,
            .stored = "select coalesce(sum(tokens), 0) from halo_budget_buckets where key = '@'"},
           {.name = "budget reservation",
            .run = reserve,
-           .stored = "select count(distinct key) from halo_budget_reservations where key = '@'"}};
+           .stored = "select count(distinct key) from halo_budget_reservations where key = '@'"},
+          {.name = "budget removal",
+           .prepare = spend,
+           .run = remove,
+           .stored = "select 1 - count(*) from halo_budget_buckets where key = '@'"}};
 }
 
 std::vector<Work> MaintenanceWork() {
