@@ -2,6 +2,7 @@
 
 #include "api/cli/nouns.h"
 #include "api/cli/report.h"
+#include "api/cli/users_erase.h"
 #include "api/common/json_path.h"
 #include "engine/base/status_macros.h"
 
@@ -67,7 +68,7 @@ void PrintUser(const JsonValue& user, std::ostream& out) {
 }
 
 void AddUserCommands(Command& halo) {
-  Command& users = halo.AddCommand("users", "show a user or end their sessions",
+  Command& users = halo.AddCommand("users", "show a user, end their sessions or erase them",
                                    "halo users show alice@example.com");
   Command& show = users.AddCommand("show", "show devices, logins, requests and revocations",
                                    "halo users show alice@example.com");
@@ -75,6 +76,7 @@ void AddUserCommands(Command& halo) {
   Command& revoke = users.AddCommand("revoke-sessions", "log a user out everywhere",
                                      "halo users revoke-sessions alice@example.com");
   revoke.Add("ID", &BindRemote(revoke, UsersRevokeSessions).id, "the user", {.required = true});
+  AddUserErasure(users);
 }
 
 }  // namespace api::cli

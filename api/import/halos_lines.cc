@@ -16,6 +16,7 @@
 #include "engine/base/status_macros.h"
 #include "projections/fleet/reports.h"
 #include "projections/people/credentials.h"
+#include "projections/people/sessions.h"
 #include "schemas/directory_generated.h"
 #include "schemas/document_generated.h"
 #include "schemas/killswitch_generated.h"
@@ -200,7 +201,10 @@ struct HalosRenderer {
     });
     state.ForEach<schemas::SessionRevocation>(
         schemas::kSessionRevocationsStream, [this](const auto& one) {
-          Line("session-revocations.jsonl", {{"user", Text(one.user())}, {"at", one.epoch()}});
+          // Halos cannot look up an erased user's hash. The report counts the erasures' documents.
+          if (!Text(one.user()).starts_with(projections::kErasedPrefix)) {
+            Line("session-revocations.jsonl", {{"user", Text(one.user())}, {"at", one.epoch()}});
+          }
         });
     state.ForEach<schemas::CredentialRevocation>(
         schemas::kCredentialsStream,

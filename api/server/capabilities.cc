@@ -2,6 +2,7 @@
 
 #include "api/control/budgets/capability.h"
 #include "api/control/console/capability.h"
+#include "api/control/erasure/capability.h"
 #include "api/control/governance/capability.h"
 #include "api/control/requests/capability.h"
 #include "api/control/shared/parts.h"
@@ -42,6 +43,7 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   InstallGovernance(host);
   get<TokensCapability>(settings).Install(host, shared, sessions);
   get<ServiceTokensCapability>(settings).Install(host, shared);
+  InstallErasure(host, sessions);
   InstallBudgets(host, shared.gateways, policy);
   get<ExportCapability>(settings).Install(host);
   AddSelfServiceRoutes(host, shared, /*is_login_off=*/!people.dev_user.empty());

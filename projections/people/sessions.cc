@@ -4,6 +4,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/random.h"
+#include "engine/base/sha256.h"
 
 namespace projections {
 namespace {
@@ -18,6 +19,19 @@ std::uint64_t GenerationAfter(std::uint64_t previous) {
                                                    : kLeast + engine::SystemRandom().Below(kLeast);
 }
 
+engine::RecordDraft DraftEpochAfter(const SessionEpoch& last, const SessionRevocations& revocations,
+                                    std::string_view key, std::string_view by,
+                                    const engine::DecideContext& context) {
+  const SessionEpoch next{GenerationAfter(last.generation), last.NextNanos(context.clock)};
+  flatbuffers::FlatBufferBuilder body;
+  const auto id = body.CreateString(key);
+  const auto table = schemas::CreateSessionRevocation(body, id, next.generation, next.nanos,
+                                                      context.clock.micros, body.CreateString(by));
+  return DraftPut(SessionRevocations::kStream, key,
+                  PositionOf(revocations.Lookup<SessionRevocationTable>(key)),
+                  schemas::Encode(body, table), context.footprint);
+}
+
 }  // namespace
 
 std::int64_t SessionEpoch::LoginTime(engine::Timestamp now) const {
@@ -28,23 +42,55 @@ std::int64_t SessionEpoch::NextNanos(engine::Timestamp now) const {
   return std::max(now.micros * 1000 + 60 * kSessionSecond, LoginTime(now));
 }
 
+std::string ErasedKey(std::string_view user) {
+  return std::string(kErasedPrefix) +
+         engine::ToHex(engine::Sha256Of(std::string("halo erased user ").append(user)));
+}
+
 SessionEpoch SessionRevocations::Of(std::string_view user) const {
-  const auto* entry = Lookup<SessionRevocationTable>(user);
-  return entry == nullptr ? SessionEpoch()
-                          : SessionEpoch{entry->table().generation(), entry->table().epoch()};
+  const auto* own = Lookup<SessionRevocationTable>(user);
+  const auto* last = own == nullptr ? nullptr : &own->table();
+  const auto* erased = ErasureOf(user);
+  if (GUARD_AGAINST("erasure.sessions",
+                    erased != nullptr && (last == nullptr || last->epoch() <= erased->epoch()))) {
+    last = erased;
+  }
+  return last == nullptr ? SessionEpoch() : SessionEpoch{last->generation(), last->epoch()};
+}
+
+bool SessionRevocations::HasErasures() const {
+  const auto& rows = tree<ByRecordKey<SessionRevocationTable::Entry>>();
+  const auto first = rows.LowerBound(kErasedPrefix);
+  return first != rows.end() && first->key.starts_with(kErasedPrefix);
+}
+
+const schemas::SessionRevocation* SessionRevocations::ErasureOf(std::string_view user) const {
+  const auto* entry = HasErasures() ? Lookup<SessionRevocationTable>(ErasedKey(user)) : nullptr;
+  return entry == nullptr ? nullptr : &entry->table();
+}
+
+std::vector<const schemas::SessionRevocation*> SessionRevocations::Erasures() const {
+  const auto& rows = tree<ByRecordKey<SessionRevocationTable::Entry>>();
+  std::vector<const schemas::SessionRevocation*> found;
+  for (auto row = rows.LowerBound(kErasedPrefix);
+       row != rows.end() && row->key.starts_with(kErasedPrefix); ++row) {
+    found.push_back(&row->entry->table());
+  }
+  return found;
 }
 
 engine::RecordDraft DraftSessionsEnd(const SessionRevocations& revocations, std::string_view user,
                                      std::string_view by, const engine::DecideContext& context) {
-  const SessionEpoch last = revocations.Of(user);
-  const SessionEpoch next{GenerationAfter(last.generation), last.NextNanos(context.clock)};
-  flatbuffers::FlatBufferBuilder body;
-  const auto id = body.CreateString(user);
-  const auto table = schemas::CreateSessionRevocation(body, id, next.generation, next.nanos,
-                                                      context.clock.micros, body.CreateString(by));
-  return DraftPut(SessionRevocations::kStream, user,
-                  PositionOf(revocations.Lookup<SessionRevocationTable>(user)),
-                  schemas::Encode(body, table), context.footprint);
+  return DraftEpochAfter(revocations.Of(user), revocations, user, by, context);
+}
+
+engine::RecordDraft DraftErasedSessionsEnd(const SessionRevocations& revocations,
+                                           std::string_view user, std::string_view by,
+                                           const engine::DecideContext& context) {
+  // Whoever asks about the user notes the plain key.
+  context.footprint.Read(FactOf(SessionRevocations::kStream, user));
+  context.footprint.Write(FactOf(SessionRevocations::kStream, user));
+  return DraftEpochAfter(revocations.Of(user), revocations, ErasedKey(user), by, context);
 }
 
 }  // namespace projections

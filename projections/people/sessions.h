@@ -10,6 +10,11 @@
 
 namespace projections {
 
+// The revocation of an erased user has this prefix and the hash of the id in the place of the id.
+// No canonical id has a capital letter.
+inline constexpr std::string_view kErasedPrefix = "Erased:";
+std::string ErasedKey(std::string_view user);
+
 struct SessionRevocationTable : TableSpec<schemas::SessionRevocation> {
   static std::string_view KeyOf(const State& state) { return schemas::Text(state.user()); }
 };
@@ -34,11 +39,21 @@ struct SessionRevocations final : KeyedImage<SessionRevocationStream> {
   static constexpr engine::StreamId kStream = schemas::kSessionRevocationsStream;
   static constexpr engine::Freshness kNeeds = engine::Freshness::kProven;
 
+  // Returns the later of the user's own revocation and that of an erasure.
   SessionEpoch Of(std::string_view user) const;
+
+  bool HasErasures() const;
+  // Returns null unless the user was erased at some time.
+  const schemas::SessionRevocation* ErasureOf(std::string_view user) const;
+  std::vector<const schemas::SessionRevocation*> Erasures() const;
 };
 
 // Gives the user a new generation and Of(user).NextNanos(context.clock).
 engine::RecordDraft DraftSessionsEnd(const SessionRevocations& revocations, std::string_view user,
                                      std::string_view by, const engine::DecideContext& context);
+// Does the same under ErasedKey(user).
+engine::RecordDraft DraftErasedSessionsEnd(const SessionRevocations& revocations,
+                                           std::string_view user, std::string_view by,
+                                           const engine::DecideContext& context);
 
 }  // namespace projections

@@ -147,7 +147,13 @@ extends: [recommended]
 rules: {operation-2xx-response: "off", operation-4xx-response: "off"}
 )";
   ASSERT_OK_AND_ASSIGN(const std::string rules, store_->directory().Write("rules.yaml", kRules));
-  EXPECT_THAT(Lint(Served({}, "/api/v1/openapi.json"), rules), IsEmpty());
+  std::vector<std::string> found = Lint(Served({}, "/api/v1/openapi.json"), rules);
+  // Halos has chosen this path. It overlaps with another only for a user called `erase`.
+  std::erase_if(found, [](const std::string& line) {
+    return line.starts_with("no-ambiguous-paths ") &&
+           line.find("/api/v1/users/erase/{id}") != std::string::npos;
+  });
+  EXPECT_THAT(found, IsEmpty());
 }
 
 // So that silence means something.

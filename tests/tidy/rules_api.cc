@@ -31,6 +31,7 @@ bool MayIncludeInControl(const std::string& from, const std::string& to) {
       {"fleet", "releases"},      {"tokens", "people"},      {"requests", "controller"},
       {"requests", "governance"}, {"controller", "budgets"}, {"controller", "governance"}};
   return from == to || to == "shared" || (to.empty() && from != "shared") || from == "console" ||
+         (from == "erasure" && (to == "people" || to == "controller")) ||
          kArrows.contains({from, to});
 }
 

@@ -25,7 +25,8 @@ Response RefuseServiceToken(const Request& request, ProblemCode code, std::strin
 bool NeedsAPerson(Access access, const Request& request) {
   return IsMutation(request) &&
          (access == Access::kSession || access == Access::kApprove ||
-          request.route() == kServiceTokensPath || request.route() == "/api/v1/login-links");
+          request.route() == kServiceTokensPath || request.route() == "/api/v1/login-links" ||
+          request.route().starts_with("/api/v1/users/erase"));
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "api/control/shared/erasures.h"
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
 #include "projections/scim/directory.h"
@@ -42,6 +43,10 @@ std::vector<std::string> NamesAndIdsOfGroups(const projections::Directory& direc
 
 absl::StatusOr<bool> Provisioning::Admits(const engine::View& view, std::string_view user,
                                           std::vector<std::string>* groups) const {
+  ASSIGN_OR_RETURN(const bool is_being_erased, IsBeingErased(view, user));
+  if (GUARD_AGAINST("erasure.locks-out", is_being_erased)) {
+    return false;
+  }
   if (!is_enabled) {
     return true;
   }

@@ -19,6 +19,7 @@ struct Provisioning {
 
   // Says whether the directory lets the user in. An authoritative directory also replaces `groups`,
   // unless that is null. The id need not be canonical. Fails if the stream is damaged.
+  // Nobody is let in while being erased, with or without a directory.
   absl::StatusOr<bool> Admits(const engine::View& view, std::string_view user,
                               std::vector<std::string>* groups = nullptr) const;
   // Does the same for a change, and notes what it has read.

@@ -24,7 +24,7 @@ const moment = (at) => (date(at) === date(new Date().toISOString()) ? clock(at) 
 
 /** @param {Api['AuditEntry']} entry */
 function deed({ action }) {
-  if (/\.(kill|revoke)$/.test(action)) return status('kill', action);
+  if (/\.(kill|revoke|erase)$/.test(action)) return status('kill', action);
   return /\.(deny|denied)$/.test(action) ? status('warn', action) : action;
 }
 
@@ -38,8 +38,17 @@ function target({ action, target: id = '', details }) {
   return hasPage ? named(`${subject}s`, id) : id;
 }
 
+/** These entries have only a hash of the person, so words say what happened. */
+const ERASURE_STEPS = new Map([
+  ['subject.erase.preview', 'A dry run of an erasure. '],
+  ['subject.erase.request', 'An erasure was asked for. '],
+  ['subject.erase', 'A second admin confirmed an erasure. '],
+  ['subject.erase.done', 'The erasure is finished. '],
+]);
+
 /** The details `halo.*` only bind the entry to its records. @param {Api['AuditEntry']} entry */
 const summary = ({ action, details: { reason, prUrl, ...rest } = {} }) => [
+  ERASURE_STEPS.get(action) ?? '',
   quote(reason) ||
     (action === 'audit.checkpoint' && ['It signs the head ', digest(rest.head), '.']) ||
     Object.entries(rest)

@@ -1,0 +1,89 @@
+#include "api/control/erasure/mentions.h"
+
+#include <algorithm>
+#include <array>
+
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "projections/fleet/reports.h"
+#include "schemas/streams.h"
+
+namespace api {
+namespace {
+
+constexpr int kRowsInMentionPage = 2000;
+constexpr std::chrono::seconds kMentionPageTime(10);
+
+}  // namespace
+
+bool IsErasedFrom(engine::StreamId stream) {
+  static constexpr std::array kStreams = {
+      schemas::kControllerStateStream, schemas::kEnrollmentsStream,
+      schemas::kDevicesStream,         schemas::kSightingsStream,
+      schemas::kReportsStream,         schemas::kSessionRevocationsStream,
+      schemas::kCredentialsStream,     schemas::kRequestsStream,
+      schemas::kEffectsStream,         schemas::kDirectoryStream};
+  return std::ranges::find(kStreams, stream) != kStreams.end();
+}
+
+MentionScan::MentionScan(engine::Journal& journal, const ErasureSubject& subject)
+    : journal_(journal), subject_(subject) {
+  for (const engine::StreamSpec& spec : journal.catalogue()) {
+    streams_[spec.id] = {};
+  }
+}
+
+absl::Status MentionScan::Advance(const std::function<absl::Status()>& go_on) {
+  ASSIGN_OR_RETURN(const auto tails, journal_.Tails(engine::Deadline::After(kMentionPageTime)));
+  for (const engine::StreamTail& tail : tails) {
+    StreamMentions& mentions = streams_[tail.stream];
+    while (mentions.read < tail.position) {
+      RETURN_IF_ERROR(go_on());
+      ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
+                       journal_.ReadStream(tail.stream, Next(mentions.read), kRowsInMentionPage,
+                                           engine::Deadline::After(kMentionPageTime)));
+      if (rows.empty()) {
+        return absl::UnavailableError("the store's history has changed");
+      }
+      for (const engine::Record& row : rows) {
+        Take(row, mentions);
+      }
+      mentions.read = rows.back().position;
+    }
+  }
+  return absl::OkStatus();
+}
+
+// A record repeats its key, so the payload is enough.
+void MentionScan::Take(const engine::Record& row, StreamMentions& mentions) {
+  const bool replaces = mentions.live.erase(row.key) > 0;
+  const bool names = subject_.IsMentionedIn(row.payload.view());
+  if (!replaces && !names) {
+    return;
+  }
+  const bool is_tombstone = (row.flags & engine::kTombstone) != 0;
+  const bool is_live = names && !row.key.empty() && !is_tombstone;
+  if (is_live) {
+    mentions.live[row.key] = row.stream == schemas::kReportsStream && IsOwnReport(row);
+  }
+  if (replaces || !is_live) {
+    mentions.past += (replaces ? 1 : 0) + (names && !is_live ? 1 : 0);
+    mentions.past_until = row.position;
+  }
+  // No stored response comes from a notification, or from the tombstones of an erasure.
+  const bool is_unanswered =
+      row.stream == schemas::kControllerStateStream || (is_tombstone && IsErasedFrom(row.stream));
+  if (!GUARD_AGAINST("erasure.keeps-responses", is_unanswered)) {
+    last_change_ = std::max(last_change_.value_or(row.at), row.at);
+  }
+}
+
+// Another person's device may have the subject's name for its host.
+bool MentionScan::IsOwnReport(const engine::Record& row) const {
+  const auto report = schemas::DecodeAs<schemas::HostReport>(row.payload);
+  return report.ok() && (subject_.Is(schemas::Text((*report)->user())) ||
+                         (!row.key.starts_with(projections::kDeviceHostPrefix) &&
+                          subject_.Is(schemas::Text((*report)->hostname()))));
+}
+
+}  // namespace api
