@@ -19,7 +19,7 @@ projections_lib = static_library('projections',
         'resources/drafts.cc', 'resources/entry.cc', 'resources/facts.cc',
         'resources/force_delete.cc', 'resources/image.cc', 'resources/indexes.cc',
         'resources/names.cc', 'resources/order.cc', 'resources/patch.cc',
-        'resources/references.cc', 'resources/removal.cc',
+        'resources/references.cc', 'resources/removal.cc', 'resources/rollback.cc',
         'resources/remove.cc', 'resources/state.cc', 'resources/tenant_scope.cc', 'saved_text.cc'),
   files('audit_cut.cc'), conditions_sources, list_sources, statuses_sources,
   include_directories: root_inc, dependencies: [pch_dep, cel_dep, engine_dep, schemas_dep])

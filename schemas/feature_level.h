@@ -13,7 +13,7 @@
 
 namespace schemas {
 
-// Restored resources, removals by retention, a cut audit and erasure.
+// Removals by retention, a cut audit and erasure.
 inline constexpr std::uint32_t kRecoveryLevel = 2;
 
 inline constexpr std::uint32_t kFeatureLevel = kRecoveryLevel;

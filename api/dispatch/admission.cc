@@ -30,8 +30,9 @@ bool IsStatusReport(const Request& request) {
 }
 
 bool CreatesResource(const Request& request) {
-  return request.method() == Method::kPost && !IsStatusReport(request) &&
-         !request.route().ends_with("/{id}/force-delete");
+  // The path of a collection names its owners by other variables.
+  return request.method() == Method::kPost && AnswersProblems(request) &&
+         request.route().find("/{id}/") == std::string_view::npos;
 }
 
 // Reports of statuses are what the system is for; the rest is for tenants to change.

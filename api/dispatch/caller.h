@@ -58,6 +58,8 @@ struct Call {
   policy::Current policy = {};
   // The gate that admitted the call; null if Admission::Judge did.
   Gate* gate = nullptr;
+  // The decoded X-Halo-Reason of a writing request that was admitted.
+  std::string reason = {};
 };
 
 // The bearer tokens of operators. Immutable, so thread-safe; never blocks.

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "api/dispatch/idempotency.h"
+#include "api/dispatch/intent.h"
 #include "api/http/problem.h"
 #include "engine/base/check.h"
 #include "engine/base/status_macros.h"
@@ -133,12 +134,14 @@ absl::Status CommitAudit(engine::Committer& committer, const engine::AuditDraft&
 
 engine::AuditDraft AuditDraftOf(const Call& call, std::string action, std::string target,
                                 std::map<std::string, std::string> details) {
-  return {call.caller.actor,
-          std::move(action),
-          std::move(target),
-          call.caller.address,
-          std::string(call.request->id()),
-          std::move(details)};
+  engine::AuditDraft entry{call.caller.actor,
+                           std::move(action),
+                           std::move(target),
+                           call.caller.address,
+                           std::string(call.request->id()),
+                           std::move(details)};
+  AddReason(call, entry);
+  return entry;
 }
 
 }  // namespace api

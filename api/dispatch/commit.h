@@ -44,7 +44,7 @@ StepResult RunFencedStep(engine::Committer& committer, const engine::Fence& fenc
 absl::Status CommitAudit(engine::Committer& committer, const engine::AuditDraft& entry,
                          engine::Deadline deadline);
 
-// Returns an entry with the call's actor, address and request id.
+// Returns an entry with the call's actor, address, request id and reason.
 engine::AuditDraft AuditDraftOf(const Call& call, std::string action, std::string target,
                                 std::map<std::string, std::string> details = {});
 

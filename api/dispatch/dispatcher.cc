@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/dispatch/idempotency.h"
+#include "api/dispatch/intent.h"
 #include "api/http/scim_error.h"
 #include "api/http/trace.h"
 #include "engine/base/guard.h"
@@ -91,6 +92,10 @@ struct Dispatcher::Job {
   const Request& request() const { return *call.request; }
   // Null for any other action, a proven read included.
   const Read* read() const { return std::get_if<Read>(&route->action); }
+  bool reads_history() const {
+    const auto* mutate = std::get_if<Mutate>(&route->action);
+    return mutate != nullptr && mutate->reads_history;
+  }
   void Refuse(Response response) {
     const bool is_scim = route->pattern.starts_with(kScimPrefix);
     responder.Answer(is_scim ? AsScimError(std::move(response)) : std::move(response));
@@ -243,6 +248,14 @@ void Dispatcher::Deny(const JobPtr& job, Denial denial) {
 void Dispatcher::Start(const JobPtr& job) {
   const Route& route = *job->route;
   const Request& request = job->request();
+  if (IsMutation(request)) {
+    if (auto refusal = ReadIntent(job->call, route.parameters)) {
+      return job->Refuse(*std::move(refusal));
+    }
+    if (IsDryRun(request)) {
+      job->responder = WithHeader(kDryRunHeader, "true", std::move(job->responder));
+    }
+  }
   if (const auto* immediate = std::get_if<Immediate>(&route.action)) {
     if (GUARD("cursor.gated", job->confirmed == nullptr)) {
       return job->responder.Answer(immediate->show(job->call));
@@ -259,8 +272,8 @@ void Dispatcher::Start(const JobPtr& job) {
     return RunBlocking(job, *blocking);
   }
   if (std::holds_alternative<Mutate>(route.action)) {
-    return request.body().size() <= kPreparedInPlace ? Submit(job)
-                                                     : OnWorker(job, &Dispatcher::Submit);
+    const bool is_quick = request.body().size() <= kPreparedInPlace && !job->reads_history();
+    return is_quick ? Submit(job) : OnWorker(job, &Dispatcher::Submit);
   }
   if (auto refusal = job->ParseRead(store_)) {
     return job->Refuse(*std::move(refusal));
@@ -281,6 +294,10 @@ void Dispatcher::Submit(const JobPtr& job) {
   Prepared prepared = mutate.prepare(job->call);
   if (auto* refusal = std::get_if<Response>(&prepared)) {
     return job->Refuse(std::move(*refusal));
+  }
+  if (IsDryRun(job->request())) {
+    key->reset();
+    prepared = WithoutWriting(std::get<Mutation>(std::move(prepared)));
   }
   store_.committer().Submit(MakeCommand(store_, std::move(job->call), *std::move(key),
                                         std::get<Mutation>(std::move(prepared)),
@@ -437,7 +454,8 @@ void Dispatcher::OnWorker(const JobPtr& job, void (Dispatcher::*step)(const JobP
       (this->*step)(job);
     }
   };
-  const bool is_long = job->read() != nullptr || step == &Dispatcher::Respond;
+  const bool is_long = job->read() != nullptr || step == &Dispatcher::Respond ||
+                       (step == &Dispatcher::Submit && job->reads_history());
   Workers* const own = job->read() == nullptr ? nullptr : job->read()->pool;
   if (!(own == nullptr ? workers_ : *own).Run(task, is_long ? Work::kLong : Work::kShort)) {
     job->Refuse(

@@ -1,7 +1,7 @@
 # Capabilities use this framework for routes, flags, credentials, the store and background work.
 dispatch_lib = static_library('dispatch',
   files('admission.cc', 'caller.cc', 'commit.cc', 'cursor.cc', 'dispatcher.cc',
-        'event_feed.cc', 'flag.cc', 'idempotency.cc', 'leader_job.cc', 'listing.cc',
+        'event_feed.cc', 'flag.cc', 'idempotency.cc', 'intent.cc', 'leader_job.cc', 'listing.cc',
         'mutation.cc', 'parameters.cc', 'past.cc', 'readiness.cc', 'recent.cc', 'seal.cc',
         'snapshots.cc', 'store.cc', 'store_response.cc', 'ticker.cc', 'workers.cc'),
   override_options: quick_to_compile,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/dispatch/idempotency.h"
+#include "api/dispatch/intent.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 
@@ -38,6 +39,7 @@ class MutationCommand final : public engine::Command {
     if (auto& audit = decision_.proposal.audit) {
       audit->ip = call_.caller.address;
       audit->request_id = call_.request->id();
+      AddReason(call_, *audit);
     }
     decision_.proposal.outlives_audit |= decision_.outlives_audit;
     return std::move(decision_.proposal);

@@ -63,20 +63,20 @@ std::string IgnoredNames(const Request& request, const KnownParameters& known) {
   return header;
 }
 
-class IgnoredParametersSink final : public AnswerSink {
+class AddedHeaderSink final : public AnswerSink {
  public:
-  IgnoredParametersSink(std::string names, Responder next)
-      : names_(std::move(names)), next_(std::move(next)) {}
+  AddedHeaderSink(HeaderField header, Responder next)
+      : header_(std::move(header)), next_(std::move(next)) {}
 
   void Answer(Response response) override {
-    response.With(std::string(kIgnoredParameters), std::move(names_));
+    response.With(std::move(header_.name), std::move(header_.value));
     next_.Answer(std::move(response));
   }
   void Abandon() override { const Responder dropped = std::move(next_); }
   bool Gone() const override { return next_.Gone(); }
 
  private:
-  std::string names_;
+  HeaderField header_;
   Responder next_;
 };
 
@@ -124,12 +124,17 @@ std::optional<Response> RefuseAmbiguous(const Request& request, const KnownParam
   return std::nullopt;
 }
 
+Responder WithHeader(std::string_view name, std::string value, Responder responder) {
+  return Responder(std::make_shared<AddedHeaderSink>(
+      HeaderField{std::string(name), std::move(value)}, std::move(responder)));
+}
+
 Responder ReportIgnored(const Request& request, const KnownParameters& known, Responder responder) {
   std::string names = IgnoredNames(request, known);
   if (names.empty()) {
     return responder;
   }
-  return Responder(std::make_shared<IgnoredParametersSink>(std::move(names), std::move(responder)));
+  return WithHeader(kIgnoredParameters, std::move(names), std::move(responder));
 }
 
 }  // namespace api

@@ -36,6 +36,9 @@ std::vector<std::string_view> HeaderItems(const Request& request, std::string_vi
 // Returns a 400 response if a single-valued parameter or a cursor header has two different values.
 std::optional<Response> RefuseAmbiguous(const Request& request, const KnownParameters& known);
 
+// Returns a responder that adds the header to its response.
+Responder WithHeader(std::string_view name, std::string value, Responder responder);
+
 // Returns a responder that adds kIgnoredParameters if the request has unknown parameters.
 Responder ReportIgnored(const Request& request, const KnownParameters& known, Responder responder);
 

@@ -2,7 +2,7 @@
 //
 //   {Method::kGet, "/api/v1/killswitch", Access::kRead, ProvenRead{ShowKillList}}
 //
-// Only a LongRead and a Blocking may block.
+// Only a LongRead, a Blocking and a Mutate that reads history may block.
 
 #pragma once
 
@@ -61,6 +61,8 @@ struct Mutate {
   bool answers_secret = false;
   // If set, this is the error of a 503 after which nothing is changed.
   const char* unavailable_text = nullptr;
+  // `prepare` may block on the store, so it runs among the long reads.
+  bool reads_history = false;
 };
 
 // An answer that needs no store, though its gate may. Query parameters are not checked.

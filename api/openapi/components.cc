@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/dispatch/idempotency.h"
+#include "api/dispatch/intent.h"
 #include "api/dispatch/parameters.h"
 #include "api/http/problem.h"
 #include "api/openapi/schemas.h"
@@ -30,7 +31,7 @@ constexpr std::array<Refused, 11> kRefused = {{
      "resource, or a caller who is not an operator uses `as_of`."},
     {404, "There is no such resource."},
     {409, "The request conflicts with the state of this resource or another one."},
-    {410, "The cursor refers to a history that is gone or was compacted."},
+    {410, "The history that the request needs is gone or was compacted."},
     {412, "The resource does not match `If-Match`."},
     {413, "The body or the resulting record is too large."},
     {422,
@@ -95,6 +96,22 @@ JsonObject RefusalResponse(std::string_view description, JsonObject headers) {
           {"content", Body("application/problem+json", "ProblemDetails")}};
 }
 
+JsonObject WithRecoveryParameters(JsonObject parameters) {
+  parameters["Reason"] =
+      Parameter(kReasonHeader, "header",
+                "Why the change is made, for the audit and the history: percent-encoded UTF-8 of "
+                "at most 1,000 bytes.",
+                TextSchema());
+  parameters["DryRun"] =
+      Parameter(kDryRunParameter, "query", "`All` or `true`: answer as usual, but write nothing.",
+                {{"type", "string"}, {"enum", JsonArray{"All", "true", "false"}}});
+  parameters["RemovedName"] =
+      Parameter("name", "query", "Only resources with this name or id.", TextSchema());
+  parameters["RemovedOwner"] =
+      Parameter("owner_id", "query", "Only children of this resource.", TextSchema());
+  return parameters;
+}
+
 }  // namespace
 
 JsonArray DocumentTags(const projections::Registry& registry) {
@@ -122,7 +139,7 @@ JsonObject ComponentParameters() {
       "store.",
       {{"type", "string"}, {"enum", JsonArray{"latest", "cached"}}, {"default", "latest"}});
   JsonObject id{{"type", "string"}, {"pattern", "^[A-Za-z0-9._-]{1,128}$"}};
-  return {
+  JsonObject parameters = {
       {"Page", Parameter("page", "query", "Page number, starting at 1.", Bounded(kMaxPage, 1))},
       {"Size",
        Parameter("size", "query", "Items per page.", Bounded(kMaxPageSize, kDefaultPageSize))},
@@ -169,6 +186,7 @@ JsonObject ComponentParameters() {
                               "generates one if it is missing or invalid.",
                               std::move(id))},
   };
+  return WithRecoveryParameters(std::move(parameters));
 }
 
 JsonObject ComponentHeaders() {
@@ -186,6 +204,7 @@ JsonObject ComponentHeaders() {
                                    false)},
           {kIgnoredParameters,
            header("The query parameters that had no effect, separated by commas.", false)},
+          {kDryRunHeader, header("`true` if the request was a dry run.", false)},
           {"X-Halo-Tx", header("For operators: the transaction that the answer shows.", false)},
           {"X-Request-ID", header("The request id.", true)}};
 }

@@ -36,12 +36,25 @@ void AddAttemptLimits(JsonObject& paths) {
   }
 }
 
+// Every writing route refuses a malformed reason, and a dry run that it does not have.
+void AddIntentRefusals(JsonObject& paths) {
+  for (auto& path : paths) {
+    for (const char* method : {"post", "put", "patch", "delete"}) {
+      if (JsonValue* operation = path.value().as_object().if_contains(method)) {
+        JsonObject& responses = operation->at("responses").as_object();
+        responses.emplace("400", JsonObject{{"$ref", "#/components/responses/Error"}});
+      }
+    }
+  }
+}
+
 JsonObject ControlPlaneDocument() {
   JsonObject document;
   for (const auto& file : control_plane::kEmbeddedFiles) {
     MergePart(JsonOfYaml(std::string(file.bytes)).value().as_object(), document);
   }
   AddAttemptLimits(document["paths"].as_object());
+  AddIntentRefusals(document["paths"].as_object());
   document["info"].as_object()["version"] = kVersion;
   return document;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/dispatch/intent.h"
 #include "api/openapi/components.h"
 #include "api/openapi/schemas.h"
 #include "api/resources/operations.h"
@@ -100,6 +101,28 @@ Described DescribeOne(const ResourceOperation& operation, const KindSchemas& sch
               .body = "ForceDeleteRequest",
               .responses = {{"204", Success("The resource was removed.", "", false)}},
               .refused = {400, 404, 409, 412, 413, 422, 503}};
+    case ResourceAction::kRevert:
+      return {.verb = "revert",
+              .summary = "Give a " + noun + " the spec, labels and references of an earlier state",
+              .parameters = {"IfMatch", "IdempotencyKey"},
+              .body = "RevertRequest",
+              .responses = {{"200", Success("The updated resource.", schemas.resource, true)}},
+              .refused = {400, 404, 409, 410, 412, 413, 422, 503}};
+    case ResourceAction::kRestore:
+      return {.verb = "restore",
+              .summary = "Bring back a deleted " + noun + ", with the children of the same DELETE",
+              .parameters = {"IfMatch", "IdempotencyKey"},
+              .body = {},
+              .responses = {{"200", Success("The resource is active.", "RestoredResource", true)}},
+              .refused = {400, 404, 409, 410, 412, 413, 422, 503}};
+    case ResourceAction::kListRemoved:
+      return {.verb = "listRemoved",
+              .summary = "List the removed resources that compaction has not reached",
+              .parameters = {"Kind", "RemovedName", "RemovedOwner", "HistoryLimit", "Freshness",
+                             "AtLeast"},
+              .body = {},
+              .responses = {{"200", Success("The newest removals.", "RemovedResources", false)}},
+              .refused = {400, 410, 503}};
     case ResourceAction::kHistory:
       return {.verb = "getHistoryOf",
               .summary = "List the changes of a " + noun + ", newest first, even after its removal",
@@ -197,6 +220,12 @@ JsonObject OperationObject(const projections::Registry& registry,
                            const ResourceOperation& operation, const SchemaNames& names,
                            UniqueNames& ids) {
   Described described = Describe(operation, names.Of(operation.scope.kind));
+  if (operation.method != Method::kGet) {
+    described.parameters.insert(described.parameters.end(), {"Reason", "DryRun"});
+    for (auto& response : described.responses) {
+      response.value().at("headers").as_object()[kDryRunHeader] = Ref("headers", kDryRunHeader);
+    }
+  }
   // Who may not is told so before anything else is looked at.
   described.refused.insert(described.refused.end(), {401, 403, 429});
   std::ranges::sort(described.refused);

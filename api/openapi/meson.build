@@ -1,6 +1,6 @@
 # The OpenAPI document, and the routes that show it.
 control_plane_parts = []
-foreach name : ['base', 'control', 'fleet', 'policy', 'portal', 'releases', 'people',
+foreach name : ['base', 'undo', 'control', 'fleet', 'policy', 'portal', 'releases', 'people',
                 'requests', 'tokens', 'self_service', 'console', 'scim', 'budgets', 'export',
                 'scim_protocol', 'service', 'governance', 'service_tokens', 'erasure']
   control_plane_parts += files('control_plane' / name + '.yaml')

@@ -14,13 +14,13 @@ namespace api {
 namespace {
 
 // What every document has, whatever the registry.
-constexpr std::array<std::string_view, 21> kShared = {
+constexpr std::array<std::string_view, 24> kShared = {
     "AdapterCondition",    "AdapterMetadata",   "AdapterStatus",         "AdapterStatusList",
     "AdapterStatusReport", "ApiMetadata",       "ForceDeleteRequest",    "ObjectReference",
     "OpenApiDocument",     "ProblemDetails",    "ReferenceTarget",       "ReportedCondition",
     "ResourceChange",      "ResourceCondition", "ResourceConditionPart", "ResourceHistory",
     "ResourcePart",        "ResourceSnapshot",  "ResourceStatus",        "ResourceStatusPart",
-    "ValidationError"};
+    "ValidationError",     "RemovedResources",  "RestoredResource",      "RevertRequest"};
 
 constexpr std::string_view kNamePattern = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
 
@@ -149,7 +149,7 @@ JsonObject ChangeSchema() {
         Choice(
             {"deleted", "cascaded", "forced", "finalized"},
             "A DELETE of it or of an ancestor, a force-delete, or the end of its finalization.")},
-       {"reason", Text("The reason given for a force-delete.")}},
+       {"reason", Text("The reason given for the deletion.")}},
       {"cause"});
   return ObjectOf(
       "One change of a resource.",
@@ -159,6 +159,10 @@ JsonObject ChangeSchema() {
        {"actor", Text("Who did it.")},
        {"action", Choice({"create", "patch", "delete", "remove"},
                          "`delete` requested the deletion, `remove` completed it.")},
+       {"reason", Text("Why, if the request said so.")},
+       {"restored", JsonObject{{"type", "boolean"},
+                               {"description", "This `create` or `patch` took a deletion back."}}},
+       {"reverted_to", Integer(1, "This `patch` brought back that generation.")},
        {"generation", Integer(1, "The resource's generation after the change.")},
        {"resource", Ref("schemas", "ResourceSnapshot")},
        {"removal", std::move(removal)}},
@@ -174,6 +178,41 @@ JsonObject HistorySchema() {
        {"floor", Integer(1, "Older changes, at or below this position, were compacted.")},
        {"next", Text("The `cursor` of the next page; absent: there is none.")}},
       {"items", "complete"});
+}
+
+JsonObject RemovedSchema() {
+  return ObjectOf(
+      "Removals, newest first. `resource` is the last state of each.",
+      {{"items", ListOf(Ref("schemas", "ResourceChange"))},
+       {"complete", JsonObject{{"type", "boolean"}, {"description", "No older one matches."}}}},
+      {"items", "complete"});
+}
+
+JsonObject RestoredSchema(const KindSchemas& names) {
+  JsonObject child =
+      ObjectOf("A resource below it.",
+               {{"id", Text("Its id.")}, {"kind", Text("Its kind.")}, {"name", Text("Its name.")}},
+               {"id", "kind", "name"});
+  JsonObject schema = ResourceSchema(nullptr, names);
+  schema["properties"].as_object()["restored_with"] =
+      ObjectOf("The resources that return with it. `items` has the first 100.",
+               {{"items", ListOf(std::move(child))}, {"total", Integer(0, "How many they are.")}},
+               {"items", "total"});
+  schema["required"].as_array().emplace_back("restored_with");
+  return schema;
+}
+
+JsonObject RevertSchema() {
+  JsonObject point{{"description", "A transaction, or a time (RFC 3339)."},
+                   {"anyOf", JsonArray{Integer(0, "A transaction."), Text("Either, as text.")}}};
+  JsonObject schema = ObjectOf(
+      "The earlier state.",
+      {{"generation", Integer(1, "A generation of the resource.")}, {"asOf", std::move(point)}},
+      {});
+  schema["minProperties"] = 1;
+  schema["maxProperties"] = 1;
+  schema["additionalProperties"] = false;
+  return schema;
 }
 
 JsonObject ShownSchema(const KindSchemas& names) {
@@ -467,6 +506,9 @@ JsonObject ComponentSchemas(const projections::Registry& registry, const SchemaN
       {"OpenApiDocument", AnyObject("An OpenAPI 3.0 document.")},
       {"ProblemDetails", ProblemSchema()},
       {"ReferenceTarget", TargetSchema()},
+      {"RemovedResources", RemovedSchema()},
+      {"RestoredResource", RestoredSchema(names.Of(nullptr))},
+      {"RevertRequest", RevertSchema()},
       {"ResourceChange", ChangeSchema()},
       {"ResourceCondition", ConditionSchema()},
       {"ResourceHistory", HistorySchema()},

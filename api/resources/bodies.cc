@@ -364,6 +364,44 @@ std::variant<Problem, std::string> ParseForceDelete(std::string_view body) {
   return reason;
 }
 
+std::variant<Problem, RevertBody> ParseRevert(std::string_view body) {
+  JsonObject object;
+  if (auto problem = ParseObject(body, object)) {
+    return *std::move(problem);
+  }
+  const JsonValue* generation = Present(object, "generation");
+  const JsonValue* as_of = Present(object, "asOf");
+  if (object.size() != 1 || (generation == nullptr && as_of == nullptr)) {
+    return ProblemWith(ProblemCode::kBadRequest,
+                       "a revert needs either generation or asOf, and nothing else");
+  }
+  if (as_of != nullptr) {
+    if (const std::optional<PastPoint> point = PastPointIn(*as_of)) {
+      return RevertBody{.as_of = point};
+    }
+    return FieldProblem("asOf", "asOf must be a transaction or a time (RFC 3339)", "format");
+  }
+  if (!generation->is_int64() || generation->get_int64() < 1) {
+    return FieldProblem("generation", "generation must be a number from 1 on", "format");
+  }
+  return RevertBody{generation->get_int64(), std::nullopt};
+}
+
+std::optional<Problem> CheckRestoreBody(std::string_view body) {
+  JsonObject object;
+  if (auto problem = body.empty() ? std::nullopt : ParseObject(body, object)) {
+    return problem;
+  }
+  if (!object.empty()) {
+    return ProblemWith(ProblemCode::kBadRequest, "the body of a restore must have no members");
+  }
+  return std::nullopt;
+}
+
+std::optional<PastPoint> PastPointIn(const JsonValue& value) {
+  return ParsePastPoint(value.is_string() ? std::string(ViewOf(value)) : CanonicalJson(value));
+}
+
 Problem ChildNeedsParent(const projections::EntityDescriptor& kind,
                          const projections::Registry& registry) {
   const projections::EntityDescriptor* parent = registry.FindKind(kind.parent_kind);

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <variant>
 
+#include "api/dispatch/past.h"
 #include "api/http/problem.h"
 #include "api/spec_schema/spec_schemas.h"
 #include "projections/registry.h"
@@ -56,6 +57,19 @@ std::variant<Problem, PatchBody> ParsePatch(std::string_view body,
 
 // The reason of a force-delete.
 std::variant<Problem, std::string> ParseForceDelete(std::string_view body);
+
+// It has either a generation, from 1 on, or a point.
+struct RevertBody {
+  std::int64_t generation = 0;
+  std::optional<PastPoint> as_of;
+};
+std::variant<Problem, RevertBody> ParseRevert(std::string_view body);
+
+// A restore has no body, or an empty object.
+std::optional<Problem> CheckRestoreBody(std::string_view body);
+
+// Reads a transaction, as a number or as text, or an RFC 3339 time.
+std::optional<PastPoint> PastPointIn(const JsonValue& value);
 
 // 422: a child cannot be made without its parent's path.
 Problem ChildNeedsParent(const projections::EntityDescriptor& kind,

@@ -2,6 +2,7 @@
 
 #include "api/resources/routes.h"
 #include "api/resources/settling.h"
+#include "api/resources/undo.h"
 #include "engine/base/logging.h"
 
 namespace api {
@@ -24,6 +25,7 @@ std::vector<Flag> ResourcesCapability::Flags() {
 void ResourcesCapability::Install(Host& host) const {
   const ResourceApi api{host.store, host.registry, spec_schemas};
   host.routes.Add(ResourceRoutes(api));
+  InstallUndo(host, api);
   host.Keep<Settling>(host.store, host.registry, *api.reconciliations);
 
   const bool has_tenants = host.authenticator.options().tenant.enabled;

@@ -31,12 +31,27 @@ std::string_view CauseName(schemas::RemovalCause cause) {
   }
 }
 
+std::string_view ActorOfState(const schemas::Resource& state) {
+  return schemas::Text(state.deletion() != nullptr ? state.deletion()->by() : state.updated_by());
+}
+
+void WriteReasonOfChange(const flatbuffers::String* reason, JsonWriter& json) {
+  if (!schemas::Text(reason).empty()) {
+    json.Key("reason").String(schemas::Text(reason));
+  }
+}
+
 void WriteState(const engine::Record& record, const schemas::Resource& state,
                 const projections::Registry& registry, JsonWriter& json) {
-  const schemas::Deletion* deletion = state.deletion();
-  json.Key("actor").String(
-      schemas::Text(deletion != nullptr ? deletion->by() : state.updated_by()));
+  json.Key("actor").String(ActorOfState(state));
   json.Key("action").String(ActionOf(record, state));
+  WriteReasonOfChange(state.reason(), json);
+  if (state.restores()) {
+    json.Key("restored").Bool(true);
+  }
+  if (const auto generation = state.reverts_to()) {
+    json.Key("reverted_to").Int(*generation);
+  }
   json.Key("generation").Int(state.generation());
   std::string document;
   projections::AppendResourceState(state, registry, document);
@@ -48,10 +63,9 @@ void WriteRemoval(const schemas::ResourceTombstone& tombstone, JsonWriter& json)
   json.Key("action").String("remove");
   json.Key("removal").BeginObject();
   json.Key("cause").String(CauseName(tombstone.cause()));
-  if (const std::string_view reason = schemas::Text(tombstone.reason()); !reason.empty()) {
-    json.Key("reason").String(reason);
-  }
+  WriteReasonOfChange(tombstone.reason(), json);
   json.EndObject();
+  WriteReasonOfChange(tombstone.reason(), json);
 }
 
 absl::Status WrongType() {
@@ -73,6 +87,14 @@ absl::Status WriteChange(const engine::Record& record, const projections::Regist
   return absl::OkStatus();
 }
 
+absl::Status WriteHistoryItem(const engine::Record& record, const projections::Registry& registry,
+                              JsonWriter& json) {
+  json.Key("position").Uint(engine::Raw(record.position));
+  json.Key("tx").Uint(engine::Raw(record.tx));
+  json.Key("time").String(engine::FormatTimestamp(record.at));
+  return WriteChange(record, registry, json);
+}
+
 absl::StatusOr<const schemas::Resource*> StateIn(const engine::Payload& payload) {
   ASSIGN_OR_RETURN(const schemas::RecordView view, schemas::Decode(payload));
   const auto* state = view.As<schemas::Resource>();
@@ -80,6 +102,23 @@ absl::StatusOr<const schemas::Resource*> StateIn(const engine::Payload& payload)
     return WrongType();
   }
   return state;
+}
+
+std::string_view ActorOfChange(const engine::Record& record) {
+  if ((record.flags & engine::kTombstone) != 0) {
+    const auto tombstone = schemas::DecodeAs<schemas::ResourceTombstone>(record.payload);
+    return tombstone.ok() ? schemas::Text((*tombstone)->by()) : "";
+  }
+  const auto state = schemas::DecodeAs<schemas::Resource>(record.payload);
+  return state.ok() ? ActorOfState(**state) : "";
+}
+
+schemas::RemovalCause RemovalCauseOf(const engine::Record& record) {
+  if ((record.flags & engine::kTombstone) == 0) {
+    return schemas::RemovalCause::kInvalid;
+  }
+  const auto tombstone = schemas::DecodeAs<schemas::ResourceTombstone>(record.payload);
+  return tombstone.ok() ? (*tombstone)->cause() : schemas::RemovalCause::kInvalid;
 }
 
 }  // namespace api

@@ -6,8 +6,13 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/dispatch/store.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "projections/audit.h"
+#include "projections/point_in_time.h"
+#include "schemas/codec.h"
+#include "schemas/resource_generated.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -15,6 +20,9 @@ namespace {
 
 // More than this is not gathered for one page: a record may have a megabyte.
 constexpr std::size_t kPageBytes = std::size_t{4} << 20;
+constexpr std::uint64_t kRowsAtOnce = 1000;
+// Reading so many rows in vain is cheaper than another call of the store.
+constexpr std::uint64_t kRowsSkipped = 16;
 
 // Empty: there is no row (any more).
 absl::StatusOr<std::optional<engine::Record>> RowAt(engine::Journal& journal, std::string_view id,
@@ -42,6 +50,40 @@ absl::StatusOr<engine::Position> FloorOf(engine::Journal& journal, engine::Deadl
   return tail == tails.end() ? engine::Position::kBeforeFirst : tail->floor.position;
 }
 
+// A restore of a removed resource has no `previous`, so its record names the tombstone.
+engine::Position OlderThan(const engine::Record& row) {
+  if (GUARD("history.restored", row.previous != engine::Position::kBeforeFirst)) {
+    return row.previous;
+  }
+  const auto state = schemas::DecodeAs<schemas::Resource>(row.payload);
+  const engine::Position link{state.ok() ? (*state)->restores().value_or(0) : 0};
+  return link < row.position ? link : engine::Position::kBeforeFirst;
+}
+
+absl::StatusOr<bool> CheckAndTake(const engine::Record& row, const RowTaker& take) {
+  if (row.checksum != engine::RowChecksum(row)) {
+    return absl::DataLossError(
+        absl::StrFormat("stream resources position %d is damaged", engine::Raw(row.position)));
+  }
+  return take(row);
+}
+
+// Returns at least one row.
+absl::StatusOr<std::vector<engine::Record>> ReadPageOfRows(engine::Journal& journal,
+                                                           engine::Position from,
+                                                           std::uint64_t count,
+                                                           engine::Deadline deadline) {
+  if (deadline.HasPassed()) {
+    return absl::DeadlineExceededError("the history is too long for one request");
+  }
+  auto rows =
+      journal.ReadStream(schemas::kResourcesStream, from, static_cast<int>(count), deadline);
+  if (rows.ok() && rows->empty()) {
+    return absl::UnavailableError("the store ends before the view that it gave");
+  }
+  return rows;
+}
+
 }  // namespace
 
 absl::StatusOr<Changes> ReadChanges(engine::Journal& journal, std::string_view id,
@@ -55,7 +97,7 @@ absl::StatusOr<Changes> ReadChanges(engine::Journal& journal, std::string_view i
     }
     ASSIGN_OR_RETURN(auto row, RowAt(journal, id, changes.next, deadline));
     if (row) {
-      changes.next = row->previous;
+      changes.next = OlderThan(*row);
       bytes += row->payload.size();
       changes.records.push_back(*std::move(row));
       continue;
@@ -74,6 +116,100 @@ absl::StatusOr<Changes> ReadChanges(engine::Journal& journal, std::string_view i
     return absl::NotFoundError("compaction took the record");
   }
   return changes;
+}
+
+absl::Status ReadRowsAfter(engine::Journal& journal, engine::Position after, engine::Position last,
+                           engine::Deadline deadline, const RowTaker& take) {
+  // Most callers stop after a few rows, so the pages grow.
+  for (std::uint64_t page = kRowsSkipped; after < last; page = std::min(2 * page, kRowsAtOnce)) {
+    const std::uint64_t count = std::min(page, engine::Raw(last) - engine::Raw(after));
+    ASSIGN_OR_RETURN(const auto rows,
+                     ReadPageOfRows(journal, engine::Next(after), count, deadline));
+    for (const engine::Record& row : rows) {
+      if (row.position != engine::Next(after)) {
+        return absl::OutOfRangeError("compaction has removed some of the changes");
+      }
+      after = row.position;
+      if (const absl::StatusOr<bool> goes_on = CheckAndTake(row, take); !goes_on.value_or(false)) {
+        return goes_on.status();
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadRowsAt(engine::Journal& journal, std::vector<engine::Position> positions,
+                        engine::Deadline deadline, const RowTaker& take) {
+  std::ranges::sort(positions);
+  for (auto next = positions.begin(); next != positions.end();) {
+    const std::uint64_t first = engine::Raw(*next);
+    std::uint64_t last = first;
+    for (auto near = next; near != positions.end() && engine::Raw(*near) <= last + kRowsSkipped &&
+                           engine::Raw(*near) < first + kRowsAtOnce;
+         ++near) {
+      last = engine::Raw(*near);
+    }
+    ASSIGN_OR_RETURN(const auto rows, ReadPageOfRows(journal, *next, last - first + 1, deadline));
+    for (const engine::Record& row : rows) {
+      const bool is_wanted = std::binary_search(next, positions.end(), row.position);
+      const absl::StatusOr<bool> goes_on = is_wanted ? CheckAndTake(row, take) : true;
+      if (!goes_on.value_or(false)) {
+        return goes_on.status();
+      }
+    }
+    next = std::upper_bound(next, positions.end(), rows.back().position);
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::map<engine::Position, engine::Payload>> ReadPayloads(
+    engine::Journal& journal, std::vector<engine::Position> positions, std::size_t max_bytes,
+    engine::Deadline deadline) {
+  std::map<engine::Position, engine::Payload> payloads;
+  std::size_t bytes = 0;
+  RETURN_IF_ERROR(
+      ReadRowsAt(journal, std::move(positions), deadline, [&](const engine::Record& row) {
+        payloads[row.position] = row.payload;
+        bytes += row.payload.size();
+        return bytes <= max_bytes;
+      }));
+  if (bytes > max_bytes) {
+    return absl::InvalidArgumentError("the earlier states are too large");
+  }
+  return payloads;
+}
+
+absl::StatusOr<std::optional<engine::Record>> RowAtFloor(engine::Journal& journal,
+                                                         engine::Deadline deadline) {
+  ASSIGN_OR_RETURN(const engine::Position floor, FloorOf(journal, deadline));
+  if (floor == engine::Position::kBeforeFirst) {
+    return std::nullopt;
+  }
+  ASSIGN_OR_RETURN(auto rows, ReadPageOfRows(journal, floor, 1, deadline));
+  return std::move(rows.front());
+}
+
+absl::StatusOr<std::optional<engine::Tx>> TransactionAt(Store& store, const PastPoint& point,
+                                                        engine::Deadline deadline) {
+  ASSIGN_OR_RETURN(const std::vector<engine::StreamTail> tails, store.journal().Tails(deadline));
+  if (const auto* tx = std::get_if<engine::Tx>(&point)) {
+    const engine::Tx newest = std::ranges::max(tails, {}, &engine::StreamTail::tx).tx;
+    return *tx > newest ? std::nullopt : std::optional(*tx);
+  }
+  const auto time = std::get<engine::Timestamp>(point);
+  const engine::Timestamp newest = std::ranges::max(tails, {}, &engine::StreamTail::at).at;
+  if (time > std::max(newest, engine::SystemClock().Now())) {
+    return std::nullopt;
+  }
+  const engine::ViewPtr audit = store.audit().Last();
+  const auto trail = engine::ImageIn<projections::AuditTrail>(*audit);
+  return projections::LastTxAt(store.journal(), trail.ok() ? &(*trail)->index() : nullptr, time,
+                               deadline);
+}
+
+engine::StreamCursor ResourcesHead(const engine::View& view) {
+  const engine::StreamView& stream = *view.Find(schemas::kResourcesStream);
+  return {stream.stream, stream.position, stream.digest};
 }
 
 }  // namespace api

@@ -5,14 +5,21 @@
 
 #pragma once
 
+#include <functional>
+#include <map>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include <absl/status/statusor.h>
 
+#include "api/dispatch/past.h"
 #include "engine/journal.h"
+#include "engine/view.h"
 
 namespace api {
+
+class Store;
 
 struct Changes {
   std::vector<engine::Record> records;  // Newest first.
@@ -34,5 +41,34 @@ struct Changes {
 // was), with kDataLoss when a record is not what its place says, and as Journal::ReadStream does.
 absl::StatusOr<Changes> ReadChanges(engine::Journal& journal, std::string_view id,
                                     engine::Position from, int limit, engine::Deadline deadline);
+
+// Returns whether to go on. An error ends the reading with it.
+using RowTaker = std::function<absl::StatusOr<bool>(const engine::Record& row)>;
+
+// The next three read rows of the stream `resources` in its order, and check their checksums.
+
+// Fails with kOutOfRange if compaction has removed a row after `after` up to `last`.
+absl::Status ReadRowsAfter(engine::Journal& journal, engine::Position after, engine::Position last,
+                           engine::Deadline deadline, const RowTaker& take);
+
+// Leaves out the rows that compaction has removed. Neighbours share a call of the store.
+absl::Status ReadRowsAt(engine::Journal& journal, std::vector<engine::Position> positions,
+                        engine::Deadline deadline, const RowTaker& take);
+
+// Works like ReadRowsAt. Fails with kInvalidArgument as soon as the payloads exceed `max_bytes`.
+absl::StatusOr<std::map<engine::Position, engine::Payload>> ReadPayloads(
+    engine::Journal& journal, std::vector<engine::Position> positions, std::size_t max_bytes,
+    engine::Deadline deadline);
+
+// Returns the newest row that compaction has passed, or nothing if it has passed none.
+absl::StatusOr<std::optional<engine::Record>> RowAtFloor(engine::Journal& journal,
+                                                         engine::Deadline deadline);
+
+// Returns the last transaction up to `point`, or nothing if that lies in the future.
+absl::StatusOr<std::optional<engine::Tx>> TransactionAt(Store& store, const PastPoint& point,
+                                                        engine::Deadline deadline);
+
+// Returns where the stream `resources` ends in the view. Never blocks.
+engine::StreamCursor ResourcesHead(const engine::View& view);
 
 }  // namespace api

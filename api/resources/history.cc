@@ -15,7 +15,6 @@
 #include "api/resources/removed.h"
 #include "api/resources/routes.h"
 #include "engine/base/bytes.h"
-#include "engine/base/clock.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/resources/image.h"
@@ -84,10 +83,7 @@ absl::StatusOr<Response> ShowChanges(const Changes& changes, const projections::
   json.Key("items").BeginArray();
   for (const engine::Record& record : changes.records) {
     json.BeginObject();
-    json.Key("position").Uint(engine::Raw(record.position));
-    json.Key("tx").Uint(engine::Raw(record.tx));
-    json.Key("time").String(engine::FormatTimestamp(record.at));
-    RETURN_IF_ERROR(WriteChange(record, registry, json));
+    RETURN_IF_ERROR(WriteHistoryItem(record, registry, json));
     json.EndObject();
   }
   json.EndArray();
@@ -138,10 +134,8 @@ class HistoryReader {
       }
       return query.from.value_or(entry->position());
     }
-    const engine::StreamView& stream = *view.Find(schemas::kResourcesStream);
     ASSIGN_OR_RETURN(const auto tombstone,
-                     removed_.Find(journal_, query.target.id,
-                                   {stream.stream, stream.position, stream.digest}, deadline));
+                     removed_.Find(journal_, query.target.id, ResourcesHead(view), deadline));
     if (!tombstone) {
       return absl::NotFoundError("there is no such resource");
     }
@@ -158,15 +152,7 @@ class HistoryReader {
       return absl::NotFoundError("its last state was compacted");
     }
     ASSIGN_OR_RETURN(const schemas::Resource* state, StateIn(last.records.back().payload));
-    const schemas::Owner* owner = state == nullptr ? nullptr : state->owner();
-    const bool is_it =
-        state != nullptr && GUARD("history.tenant", target.tenant.Sees(*state)) &&
-        (target.kind.empty() || schemas::Text(state->kind()) == target.kind) &&
-        (target.parent_id.empty() ||
-         (owner != nullptr && schemas::Text(owner->id()) == target.parent_id)) &&
-        std::ranges::all_of(target.above, [state](const std::string& above) {
-          return schemas::Text(state->href()).find("/" + above + "/") != std::string_view::npos;
-        });
+    const bool is_it = state != nullptr && WasTarget(target, *state);
     return is_it ? absl::OkStatus() : absl::NotFoundError("it was another resource");
   }
 

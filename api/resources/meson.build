@@ -4,6 +4,8 @@ resource_routes_lib = static_library('resource_routes',
         'list_cursor.cc', 'list_params.cc', 'lists.cc', 'mutations.cc', 'operations.cc',
         'problems.cc', 'reads.cc', 'reconciliations.cc', 'removed.cc', 'report_body.cc',
         'resource_mutation.cc', 'routes.cc', 'settling.cc', 'spec_check.cc', 'statuses.cc'),
+  files('removed_list.cc', 'restore.cc', 'revert.cc', 'rollback_plan.cc', 'undo.cc',
+        'undo_order.cc', 'undo_plan.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
   dependencies: [pch_dep, dispatch_dep, projections_dep, spec_schema_dep])

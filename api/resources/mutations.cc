@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "api/dispatch/intent.h"
 #include "api/http/id_random.h"
 #include "api/http/trace.h"
 #include "api/resources/bodies.h"
@@ -97,6 +98,9 @@ Prepared PrepareForceDelete(const ResourceApi& api, RouteScope scope, const Call
   remove.if_match = IfMatch(*call.request);
   remove.actor = call.caller.actor;
   remove.reason = std::get<std::string>(std::move(reason));
+  if (IsDryRun(*call.request)) {
+    return ResourceMutation{api, std::move(remove)};
+  }
   // Beside the audit: whoever watches the log sees it coming, with its caller and reason.
   engine::Log(engine::Severity::kInfo, "force-delete asked for",
               {{"resource_id", remove.target.id},

@@ -1,5 +1,6 @@
 #include "api/resources/operations.h"
 
+#include <algorithm>
 #include <array>
 #include <string_view>
 
@@ -15,7 +16,7 @@ struct Row {
   Method method;
   std::string_view suffix;
 };
-constexpr std::array<Row, 10> kRows = {{
+constexpr std::array<Row, 12> kRows = {{
     {ResourceAction::kList, Method::kGet, ""},
     {ResourceAction::kCreate, Method::kPost, ""},
     {ResourceAction::kShow, Method::kGet, "/{id}"},
@@ -26,6 +27,8 @@ constexpr std::array<Row, 10> kRows = {{
     {ResourceAction::kStatuses, Method::kGet, "/{id}/statuses"},
     {ResourceAction::kReport, Method::kPut, "/{id}/statuses"},
     {ResourceAction::kReport, Method::kPost, "/{id}/statuses"},  // Older adapters use POST.
+    {ResourceAction::kRevert, Method::kPost, "/{id}/revert"},
+    {ResourceAction::kRestore, Method::kPost, "/{id}/restore"},
 }};
 
 // `/api/hyperfleet/v1/clusters/{parent_id}/nodepools`, `.../resources` without a kind.
@@ -49,6 +52,13 @@ std::size_t OwnersOf(const projections::Registry& registry,
   return owners;
 }
 
+// The plurals `revert` and `restore` were free in earlier releases, so a child keeps its path.
+bool IsPathOfChild(const projections::Registry& registry, RouteScope scope, const Row& row) {
+  return scope.kind != nullptr && std::ranges::any_of(registry.entities(), [&](const auto& child) {
+           return child.parent_kind == scope.kind->kind && row.suffix == "/{id}/" + child.plural;
+         });
+}
+
 }  // namespace
 
 std::string OwnerVariable(std::size_t level) {
@@ -69,12 +79,18 @@ std::vector<ResourceOperation> ResourceOperations(const projections::Registry& r
   const auto add = [&](RouteScope scope) {
     const std::string collection = CollectionPattern(registry, scope);
     for (const Row& row : kRows) {
-      operations.push_back({row.action, row.method, collection + std::string(row.suffix), scope});
+      if (GUARD("resources.child-keeps-path", !IsPathOfChild(registry, scope, row))) {
+        operations.push_back({row.action, row.method, collection + std::string(row.suffix), scope});
+      }
     }
   };
   // The routes for all kinds would serve whatever the store has from an earlier configuration.
   if (GUARD("resources.no-kinds", !registry.entities().empty())) {
     add({});
+    operations.push_back({ResourceAction::kListRemoved,
+                          Method::kGet,
+                          CollectionPattern(registry, {}) + "/removed",
+                          {}});
   }
   for (const projections::EntityDescriptor& kind : registry.entities()) {
     add({&kind, nullptr});

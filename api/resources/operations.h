@@ -38,6 +38,9 @@ enum class ResourceAction {
   kHistory,
   kStatuses,
   kReport,
+  kRevert,
+  kRestore,
+  kListRemoved,
 };
 
 struct ResourceOperation {

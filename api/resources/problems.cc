@@ -31,6 +31,7 @@ ProblemCode CodeOf(projections::RefusalReason reason) {
     case projections::RefusalReason::kReferenced:
     case projections::RefusalReason::kNeedsReference:
     case projections::RefusalReason::kNotDeleting:
+    case projections::RefusalReason::kObstacle:
       return ProblemCode::kStateConflict;
     case projections::RefusalReason::kInvalidSpec:
       return ProblemCode::kValidation;
@@ -74,6 +75,13 @@ Problem ProblemOf(const projections::Refusal& refusal) {
   for (const projections::FieldError& error : refusal.errors) {
     problem.errors.push_back(Shown(error));
   }
+  return problem;
+}
+
+Problem ProblemWith(ProblemCode code, std::string detail) {
+  Problem problem;
+  problem.code = code;
+  problem.detail = std::move(detail);
   return problem;
 }
 

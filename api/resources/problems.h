@@ -17,6 +17,8 @@ namespace api {
 
 Problem ProblemOf(const projections::Refusal& refusal);
 
+Problem ProblemWith(ProblemCode code, std::string detail);
+
 // VAL-000 about one field.
 Problem FieldProblem(std::string_view field, std::string detail, std::string_view constraint);
 Problem FieldProblem(const std::vector<projections::FieldError>& errors);

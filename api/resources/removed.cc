@@ -37,6 +37,22 @@ absl::StatusOr<std::optional<engine::Position>> RemovedResources::Find(
   return found;
 }
 
+absl::StatusOr<std::vector<engine::Position>> RemovedResources::All(
+    engine::Journal& journal, const engine::StreamCursor& head, engine::Deadline deadline) {
+  RETURN_IF_ERROR(BeginTurn(deadline));
+  const absl::Status status = ReadUpTo(journal, head, deadline);
+  std::vector<engine::Position> positions;
+  for (const auto& [hash, position] : tombstones_) {
+    if (position <= head.position) {
+      positions.push_back(position);
+    }
+  }
+  EndTurn();
+  RETURN_IF_ERROR(status);
+  std::ranges::sort(positions);
+  return positions;
+}
+
 absl::Status RemovedResources::BeginTurn(engine::Deadline deadline) {
   deadline = deadline.EarlierOf(engine::Deadline::After(kPatience));
   engine::MutexLock lock(mutex_);

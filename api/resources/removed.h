@@ -21,7 +21,7 @@
 
 namespace api {
 
-// Thread-safe. Find blocks on the store.
+// Thread-safe. Find and All block on the store.
 class RemovedResources {
  public:
   // The position of the tombstone of `id`, looked for up to `head`, the end of the stream as a view
@@ -34,6 +34,12 @@ class RemovedResources {
                                                        std::string_view id,
                                                        const engine::StreamCursor& head,
                                                        engine::Deadline deadline);
+
+  // The newest tombstone of each resource that has one, ascending. Some resources may have been
+  // restored since. Fails as Find does.
+  absl::StatusOr<std::vector<engine::Position>> All(engine::Journal& journal,
+                                                    const engine::StreamCursor& head,
+                                                    engine::Deadline deadline);
 
  private:
   absl::Status ReadUpTo(engine::Journal& journal, const engine::StreamCursor& head,

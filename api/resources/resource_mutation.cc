@@ -35,42 +35,71 @@ Judged JudgeRequest(const projections::ForceDeleteRequest& request, const RuleCo
 Judged JudgeRequest(const projections::ReportRequest& request, const RuleContext& rules) {
   return {JudgeReport(request, rules), request.target.id, 201};
 }
+Judged JudgeRequest(const projections::RevertRequest& request, const RuleContext& rules) {
+  return {JudgeRevert(request, rules), request.target.id, 200};
+}
 
 }  // namespace
 
 absl::StatusOr<Decision> ResourceMutation::operator()(const Call& call,
                                                       const engine::DecideContext& context) const {
+  ASSIGN_OR_RETURN(const RuleContext rules, RulesOf(api, call.reason, context));
+  Judged judged = std::visit([&](const auto& one) { return JudgeRequest(one, rules); }, request);
+  Decision decision = DecisionOf(api, call, std::move(judged.judgement), judged.id, judged.status);
+  if (std::holds_alternative<projections::ForceDeleteRequest>(request)) {
+    decision.committed = [&call, id = judged.id, count = decision.committed](engine::Tx tx) {
+      count(tx);
+      engine::Log(engine::Severity::kInfo, "force-deleted",
+                  {{"resource_id", id},
+                   {"request_id", call.request->id()},
+                   {"trace_id", TraceIdOf(*call.request)},
+                   {"tx", engine::Raw(tx)}});
+    };
+  }
+  return decision;
+}
+
+absl::StatusOr<RuleContext> RulesOf(const ResourceApi& api, std::string_view reason,
+                                    const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<ResourcesImage>(context.view));
   ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<StatusesImage>(context.view));
-  const RuleContext rules{api.registry, *resources, *statuses, context.clock, context.footprint};
-  Judged judged = std::visit([&](const auto& one) { return JudgeRequest(one, rules); }, request);
-  projections::Judgement& judgement = judged.judgement;
+  return RuleContext{api.registry, *resources, *statuses, context.clock, context.footprint, reason};
+}
+
+Decision DecisionOf(const ResourceApi& api, const Call& call, projections::Judgement judgement,
+                    const std::string& id, int status) {
   if (judgement.refusal) {
     return Decision{ProblemResponse(*call.request, ProblemOf(*judgement.refusal))};
   }
-  Decision decision{JsonResponse(judged.status, std::move(judgement.document)),
-                    std::move(judgement.proposal)};
+  Decision decision{JsonResponse(status, std::exchange(judgement.document, {})),
+                    std::exchange(judgement.proposal, {})};
   // A force-delete has no document, nor has a report that is dropped.
   if (decision.response.body.empty()) {
     decision.response.status = 204;
     decision.response.content_type.clear();
   } else {
-    decision.key = judged.id;
+    decision.key = id;
     decision.versions = {{{ResourcesImage::kStream, judgement.unchanged_position},
                           {StatusesImage::kStream, judgement.unchanged_status}}};
   }
-  decision.committed = [this, &call, judged = std::move(judged)](engine::Tx tx) {
-    api.reconciliations->CountStarts(judged.judgement.reconciliations);
-    LogFailedRules(judged.id, judged.judgement);
-    if (std::holds_alternative<projections::ForceDeleteRequest>(request)) {
-      engine::Log(engine::Severity::kInfo, "force-deleted",
-                  {{"resource_id", judged.id},
-                   {"request_id", call.request->id()},
-                   {"trace_id", TraceIdOf(*call.request)},
-                   {"tx", engine::Raw(tx)}});
-    }
+  decision.committed = [&api, id, judgement = std::move(judgement)](engine::Tx /*tx*/) {
+    api.reconciliations->CountStarts(judgement.reconciliations);
+    LogFailedRules(id, judgement);
   };
   return decision;
+}
+
+Mutation RefuseInTurn(Problem problem) {
+  return [problem = std::move(problem)](const Call& call, const engine::DecideContext&) {
+    return Decision{ProblemResponse(*call.request, problem)};
+  };
+}
+
+Prepared PreparedOf(const Call& call, absl::StatusOr<Mutation> mutation) {
+  if (!mutation.ok()) {
+    return StoreFailure(*call.request, mutation.status(), Outcome::kNone);
+  }
+  return *std::move(mutation);
 }
 
 }  // namespace api

@@ -1,7 +1,11 @@
 #include "api/resources/routes.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <string>
+
+#include "api/dispatch/intent.h"
+#include "engine/base/guard.h"
 
 namespace api {
 namespace {
@@ -11,9 +15,11 @@ Route RouteOf(const ResourceApi& api, const ResourceOperation& operation) {
     return Route(operation.method, operation.pattern, Access::kResources,
                  Read{std::bind_front(show, api, operation.scope)}, std::move(parameters));
   };
-  const auto mutate = [&](ResourceWrite* prepare) {
+  const auto mutate = [&](ResourceWrite* prepare, bool reads_history = false) {
     return Route(operation.method, operation.pattern, Access::kResources,
-                 Mutate{std::bind_front(prepare, api, operation.scope)});
+                 Mutate{.prepare = std::bind_front(prepare, api, operation.scope),
+                        .reads_history = reads_history},
+                 {.single = {kDryRunParameter}});
   };
   switch (operation.action) {
     case ResourceAction::kList:
@@ -38,6 +44,12 @@ Route RouteOf(const ResourceApi& api, const ResourceOperation& operation) {
       return mutate(PrepareForceDelete);
     case ResourceAction::kReport:
       return mutate(PrepareReport);
+    case ResourceAction::kRevert:
+      return mutate(PrepareRevert, /*reads_history=*/true);
+    case ResourceAction::kRestore:
+      return mutate(PrepareRestore, /*reads_history=*/true);
+    case ResourceAction::kListRemoved:
+      return read(ShowRemoved, {.single = {"kind", "name", "owner_id", "limit"}});
   }
   std::abort();
 }
@@ -58,6 +70,17 @@ projections::Target TargetOf(const Call& call, RouteScope scope) {
           .parent_id = std::string(call.request->PathParameter("parent_id")),
           .tenant = call.caller.tenant,
           .above = OwnersAbove(*call.request, scope)};
+}
+
+bool WasTarget(const projections::Target& target, const schemas::Resource& state) {
+  const schemas::Owner* owner = state.owner();
+  return GUARD("history.tenant", target.tenant.Sees(state)) &&
+         (target.kind.empty() || schemas::Text(state.kind()) == target.kind) &&
+         (target.parent_id.empty() ||
+          (owner != nullptr && schemas::Text(owner->id()) == target.parent_id)) &&
+         std::ranges::all_of(target.above, [&state](const std::string& above) {
+           return schemas::Text(state.href()).find("/" + above + "/") != std::string_view::npos;
+         });
 }
 
 }  // namespace api

@@ -30,16 +30,21 @@ std::vector<Route> ResourceRoutes(const ResourceApi& api);
 // What the path of a call names.
 projections::Target TargetOf(const Call& call, RouteScope scope);
 
+// Whether a state, also of a removed resource, is that of the target and visible to its tenant.
+bool WasTarget(const projections::Target& target, const schemas::Resource& state);
+
 // An answer of more bytes is written down by a worker: that takes as long as some hundred other
 // requests.
 inline constexpr std::size_t kShownInPlace = std::size_t{1} << 20;
 
-// lists.cc, reads.cc, statuses.cc, history.cc
+// lists.cc, reads.cc, statuses.cc, history.cc, removed_list.cc
 using ResourceRead = ReadAnswer(const ResourceApi& api, RouteScope scope, const Call& call,
                                 const LatestView& view);
-ResourceRead ShowList, ShowOne, ShowStatuses, ShowHistory;
+ResourceRead ShowList, ShowOne, ShowStatuses, ShowHistory, ShowRemoved;
 // mutations.cc
 using ResourceWrite = Prepared(const ResourceApi& api, RouteScope scope, const Call& call);
 ResourceWrite PrepareCreate, PreparePatch, PrepareDelete, PrepareForceDelete, PrepareReport;
+// revert.cc, restore.cc. They block on the store.
+ResourceWrite PrepareRevert, PrepareRestore;
 
 }  // namespace api

@@ -95,6 +95,7 @@ Judgement JudgeCreate(const CreateRequest& request, const RuleContext& context) 
 
   state.href = ResourceHref(state.owner.has_value() ? std::string_view(state.owner->href) : "",
                             descriptor->plural, state.id);
+  state.reason = context.reason;
   resources.NoteCreated(state, name);
   Judgement judgement;
   judgement.proposal.records.push_back(DraftOf(state, engine::Position::kBeforeFirst));

@@ -82,11 +82,14 @@ Judgement JudgePatch(const PatchRequest& request, const RuleContext& context) {
   ++state.generation;
   state.updated_time = context.now;
   state.updated_by = request.actor;
+  state.reason = context.reason;
+  state.reverts_to = request.reverts_to;
 
   tracked.NotePatched(entry, state);
   Judgement judgement;
   judgement.proposal.records.push_back(DraftOf(state, entry.position()));
-  judgement.proposal.audit = AuditOf("patch", state, context.registry, request.actor);
+  judgement.proposal.audit =
+      AuditOf(request.reverts_to ? "revert" : "patch", state, context.registry, request.actor);
   const std::string shown = judgement.proposal.records.back().payload;
   return Conclude(std::move(judgement), shown, context);
 }

@@ -275,6 +275,7 @@ ResourceState MarkedState(const ResourceEntry& entry, const Removal& removal) {
     state.updated_time = removal.now;
     state.deletion = DeletionState{removal.now, removal.actor};
     state.references.clear();
+    state.reason = removal.reason;
   }
   return state;
 }
@@ -289,6 +290,7 @@ engine::RecordDraft DraftOf(const RemovalPlan::Change& change, const Removal& re
     ResourceState released = *change.released;
     released.updated_time = removal.now;
     released.updated_by = removal.actor;
+    released.reason = removal.reason;
     resources.NotePatched(entry, released);
     return DraftOf(released, entry.position());
   }

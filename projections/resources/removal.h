@@ -86,7 +86,7 @@ class RemovalPlan {
 };
 
 // Drafts of everything in the plan, noted in the footprint. A refusal if it is more than one
-// transaction can hold. `removal_reason` is for the tombstones.
+// transaction can hold. The records keep the `reason`.
 struct Removal {
   std::string actor;
   std::string reason;

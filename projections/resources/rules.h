@@ -6,7 +6,7 @@
 // Syntax has been judged before: kinds, names, labels and specs are well-formed, and a kind with a
 // parent comes with one.
 //
-//   create.cc   patch.cc   remove.cc   force_delete.cc   and report.h
+//   create.cc   patch.cc   remove.cc   force_delete.cc   and report.h, rollback.h
 //
 // Never block. docs/resources.md says the rules in prose.
 
@@ -44,6 +44,7 @@ enum class RefusalReason {
   kReferenced,         // Something that would stay refers to what would go. 409
   kNeedsReference,     // What would stay would refer to fewer resources than its kind demands. 409
   kNotDeleting,        // Force-delete of an active resource. 409
+  kObstacle,           // The state of today does not allow an earlier one to return. 409
   kTooLarge,           // The record, or all that a cascade would write. 413
 };
 
@@ -92,6 +93,7 @@ struct PatchRequest {
   // Whether the spec will do for a resource of this kind; for requests that do not say the kind.
   // Asked once the resource is found. Empty: it has been judged before.
   std::function<std::optional<Refusal>(std::string_view kind)> check_spec = {};
+  std::optional<std::int32_t> reverts_to = {};  // The generation that the values are taken from.
 };
 
 struct DeleteRequest {
@@ -114,6 +116,7 @@ struct RuleContext {
   const StatusesImage& statuses;
   engine::Timestamp now;  // The store's clock, not the order time of the rows.
   engine::Footprint& footprint;
+  std::string_view reason = {};  // Why the caller asks; the records of resources keep it.
 };
 
 // A resource is not reconciled from now on, and was before, or did not exist.

@@ -10,7 +10,7 @@ using Builder = flatbuffers::FlatBufferBuilder;
 using PairList = flatbuffers::Vector<flatbuffers::Offset<schemas::KeyValue>>;
 using ReferenceList = flatbuffers::Vector<flatbuffers::Offset<schemas::Reference>>;
 
-// Identifiers, names, times, hrefs and identities (at most 255 bytes each), with room to spare.
+// Identifiers, names, times, hrefs, identities (at most 255 bytes each) and a reason.
 constexpr std::size_t kFixedBytes = 4096;
 // Two strings and their table: lengths, terminators, padding and offsets.
 constexpr std::size_t kBytesPerLabel = 48;
@@ -119,6 +119,8 @@ ResourceState StateOf(const schemas::Resource& resource) {
 
 std::string EncodeResource(const ResourceState& state) {
   Builder builder(RecordSizeBound(state.spec, state.labels, state.references) - kFixedBytes / 2);
+  const auto reason = state.reason.empty() ? flatbuffers::Offset<flatbuffers::String>()
+                                           : builder.CreateString(state.reason);
   const auto deletion = CreateDeletion(builder, state.deletion);
   const auto updated_by = builder.CreateString(state.updated_by);
   const auto created_by = builder.CreateString(state.created_by);
@@ -147,6 +149,13 @@ std::string EncodeResource(const ResourceState& state) {
   resource.add_updated_time(state.updated_time.micros);
   resource.add_updated_by(updated_by);
   resource.add_deletion(deletion);
+  resource.add_reason(reason);
+  if (state.restores.has_value()) {
+    resource.add_restores(*state.restores);
+  }
+  if (state.reverts_to.has_value()) {
+    resource.add_reverts_to(*state.reverts_to);
+  }
   return schemas::Encode(builder, resource.Finish());
 }
 

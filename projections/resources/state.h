@@ -56,6 +56,10 @@ struct ResourceState {
   engine::Timestamp updated_time;
   std::string updated_by;
   std::optional<DeletionState> deletion;
+  // These describe one record (schemas/resource.fbs), so StateOf leaves them out.
+  std::string reason = {};
+  std::optional<std::uint64_t> restores = {};
+  std::optional<std::int32_t> reverts_to = {};
 };
 
 ResourceState StateOf(const schemas::Resource& resource);

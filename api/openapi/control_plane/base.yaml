@@ -2,7 +2,10 @@
 openapi: 3.0.3
 info:
   title: Halo control plane
-  description: Policy, devices, releases, the kill list and the audit.
+  description: >-
+    Policy, devices, releases, the kill list and the audit. A writing request may carry
+    `X-Halo-Reason`, percent-encoded UTF-8 of at most 1,000 bytes, for its audit entry. It gets 400
+    for the parameter `dryRun` unless its operation lists that.
   license: {name: Apache-2.0, url: 'https://www.apache.org/licenses/LICENSE-2.0'}
 servers: [{url: /}]
 security: [{operator: []}, {session: []}]

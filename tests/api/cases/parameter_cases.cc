@@ -71,7 +71,7 @@ TEST_P(BadInputCases, UnknownParametersAreNamedInAHeader) {
   EXPECT_EQ(ignored("/api/v1/audit?user=ann&a%0D%0Ab"), "user, a%0D%0Ab");
   EXPECT_EQ(ignored("/api/v1/killswitch?a&" + std::string(600, 'b')), "a, ...");
   const std::string channel = Text(MakeChannel(FreshName("q-")), "href");
-  EXPECT_EQ(Call("DELETE", channel + "?dryRun=All").Header("x-halo-ignored-parameters"), "dryRun");
+  EXPECT_EQ(Call("DELETE", channel + "?force=true").Header("x-halo-ignored-parameters"), "force");
 }
 
 TEST_P(ListCases, BlankOrderItemsAreDropped) {

@@ -1,0 +1,89 @@
+// POST .../{id}/revert: finds the earlier state in the resource's history.
+
+#include <utility>
+
+#include <absl/strings/str_format.h>
+
+#include "api/resources/bodies.h"
+#include "api/resources/change_text.h"
+#include "api/resources/changes.h"
+#include "api/resources/problems.h"
+#include "api/resources/resource_mutation.h"
+#include "api/resources/rollback_plan.h"
+#include "engine/base/status_macros.h"
+
+namespace api {
+namespace {
+
+using EarlierState = std::variant<Problem, engine::Payload>;
+
+// Returns the newest record of the wanted generation, or the newest one up to `tx`.
+absl::StatusOr<EarlierState> FindEarlierState(const ResourceApi& api, const RevertBody& body,
+                                              const projections::ResourceEntry& entry,
+                                              engine::Tx tx, engine::Deadline deadline) {
+  const char* field = body.as_of ? "asOf" : "generation";
+  Changes changes{.records = {}, .next = entry.position()};
+  while (changes.next != engine::Position::kBeforeFirst) {
+    absl::StatusOr<Changes> older =
+        ReadChanges(api.store.journal(), entry.id(), changes.next, 1, deadline);
+    if (absl::IsNotFound(older.status())) {
+      return ProblemWith(ProblemCode::kGone, "compaction has removed that state");
+    }
+    ASSIGN_OR_RETURN(changes, std::move(older));
+    const engine::Record& row = changes.records.front();
+    ASSIGN_OR_RETURN(const schemas::Resource* state, StateIn(row.payload));
+    if (body.as_of ? row.tx > tx : state == nullptr || state->generation() > body.generation) {
+      continue;
+    }
+    if (state == nullptr || state->deletion() != nullptr ||
+        (!body.as_of && state->generation() != body.generation)) {
+      return FieldProblem(field, "the resource was deleted then; choose an earlier state", "enum");
+    }
+    return row.payload;
+  }
+  return FieldProblem(field, "the resource's history begins after that", "min");
+}
+
+absl::StatusOr<Mutation> PlanRevert(const ResourceApi& api, const Call& call,
+                                    const projections::Target& target, const RevertBody& body) {
+  const engine::Deadline deadline = call.request->deadline();
+  ASSIGN_OR_RETURN(const engine::ViewPtr view, api.store.main().coalescer().JoinAndWait());
+  ASSIGN_OR_RETURN(const auto* image, engine::ImageIn<projections::ResourcesImage>(*view));
+  const projections::FoundTarget found = FindTarget(target, api.registry, *image, nullptr);
+  if (found.refusal) {
+    return RefuseInTurn(ProblemOf(*found.refusal));
+  }
+  if (body.generation > found.entry->table().generation()) {
+    return RefuseInTurn(FieldProblem(
+        "generation",
+        absl::StrFormat("the newest generation is %d", found.entry->table().generation()), "max"));
+  }
+  std::optional<engine::Tx> tx = view->tx;
+  if (body.as_of) {
+    ASSIGN_OR_RETURN(tx, TransactionAt(api.store, *body.as_of, deadline));
+  }
+  if (!tx) {
+    return RefuseInTurn(FieldProblem("asOf", "asOf is in the future", "max"));
+  }
+  ASSIGN_OR_RETURN(EarlierState earlier, FindEarlierState(api, body, *found.entry, *tx, deadline));
+  if (auto* problem = std::get_if<Problem>(&earlier)) {
+    return RefuseInTurn(std::move(*problem));
+  }
+  const auto& payload = std::get<engine::Payload>(earlier);
+  return ResourceMutation{
+      api, projections::RevertRequest{
+               target, IfMatch(*call.request), call.caller.actor, payload,
+               RefuseEarlierSpec(api.schemas, projections::ResourceIn(payload.view()))}};
+}
+
+}  // namespace
+
+Prepared PrepareRevert(const ResourceApi& api, RouteScope scope, const Call& call) {
+  const auto body = ParseRevert(call.request->body());
+  if (const auto* problem = std::get_if<Problem>(&body)) {
+    return ProblemResponse(*call.request, *problem);
+  }
+  return PreparedOf(call, PlanRevert(api, call, TargetOf(call, scope), std::get<RevertBody>(body)));
+}
+
+}  // namespace api

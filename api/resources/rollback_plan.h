@@ -1,0 +1,50 @@
+// RollbackPlan: the steps of a restore or an undo, from the view on which they were planned until
+// they are committed.
+//
+// The image forgets a removed resource, so it cannot tell that one was restored and removed again
+// meanwhile. The plan therefore follows the records that come after its view.
+
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include <absl/container/flat_hash_map.h>
+
+#include "api/resources/routes.h"
+#include "projections/resources/rollback.h"
+
+namespace api {
+
+// One thread at a time.
+class RollbackPlan {
+ public:
+  // Checks the steps' specs against today's schemas.
+  RollbackPlan(const ResourceApi& api, const engine::View& view,
+               std::vector<projections::RollbackStep> steps);
+  RollbackPlan(const RollbackPlan&) = delete;
+  RollbackPlan& operator=(const RollbackPlan&) = delete;
+
+  const std::vector<projections::RollbackStep>& steps() const { return steps_; }
+
+  // Brings the steps up to the replica's last view. Blocks on the store.
+  absl::Status CatchUp(engine::Deadline deadline);
+
+  // Brings them up to `view` from the records in memory. Never blocks. Fails with kAborted if those
+  // do not reach back far enough, after which CatchUp helps.
+  absl::Status Follow(const engine::View& view);
+
+ private:
+  absl::Status Take(const engine::Record& row);
+
+  Store& store_;
+  std::vector<projections::RollbackStep> steps_;
+  absl::flat_hash_map<std::string_view, projections::RollbackStep*> by_id_;
+  engine::StreamCursor reached_;
+};
+
+// Returns why today's schema refuses the spec of an earlier state.
+std::optional<projections::Refusal> RefuseEarlierSpec(const SpecSchemas& schemas,
+                                                      const schemas::Resource& earlier);
+
+}  // namespace api

@@ -1,0 +1,157 @@
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include <absl/strings/str_format.h>
+
+#include "api/resources/change_text.h"
+#include "api/resources/changes.h"
+#include "api/resources/undo.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+
+namespace api {
+namespace {
+
+constexpr std::size_t kMaxUndoResources = 100'000;
+constexpr std::size_t kMaxUndoBytes = std::size_t{256} << 20;
+
+// What became of a resource from the actor's first change on.
+struct Touched {
+  // The record before that change; kBeforeFirst if the resource did not exist.
+  engine::Position before = engine::Position::kBeforeFirst;
+  engine::Position last = engine::Position::kBeforeFirst;
+  std::int32_t generation = 0;  // Of the newest state after `before`, if there is one.
+  bool was_removed_at_once = false;
+  bool was_forced = false;
+  std::string later_change = {};  // The first one that is not to be taken back.
+};
+
+// Returns the position before the first row of the transaction `first` or a later one.
+absl::StatusOr<engine::Position> PositionBefore(engine::Journal& journal, engine::Tx first,
+                                                engine::Position head, engine::Deadline deadline) {
+  ASSIGN_OR_RETURN(const std::optional<engine::Record> floor, RowAtFloor(journal, deadline));
+  if (floor && !GUARD("undo.compacted", floor->tx < first)) {
+    return absl::OutOfRangeError(absl::StrFormat("compaction has removed the changes up to %s",
+                                                 engine::FormatTimestamp(floor->at)));
+  }
+  std::uint64_t low = floor ? engine::Raw(floor->position) : 0;
+  for (std::uint64_t high = engine::Raw(head); low < high;) {
+    const std::uint64_t middle = high - (high - low) / 2;
+    ASSIGN_OR_RETURN(const auto rows, journal.ReadStream(schemas::kResourcesStream,
+                                                         engine::Position{middle}, 1, deadline));
+    if (!rows.empty() && rows.front().tx < first) {
+      low = middle;
+    } else {
+      high = middle - 1;
+    }
+  }
+  return engine::Position{low};
+}
+
+absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
+                         std::map<std::string, Touched>& all) {
+  ASSIGN_OR_RETURN(const schemas::Resource* state, StateIn(row.payload));
+  const schemas::RemovalCause cause = RemovalCauseOf(row);
+  // The end of a finalization only follows from the deletion, whoever reported last.
+  const bool is_change = cause != schemas::RemovalCause::kFinalized;
+  const std::string_view actor = ActorOfChange(row);
+  const bool is_own = is_change && actor == span.actor && row.tx <= span.last;
+  auto found = all.find(row.key);
+  if (found == all.end()) {
+    if (!is_own) {
+      return absl::OkStatus();
+    }
+    if (all.size() == kMaxUndoResources) {
+      return absl::InvalidArgumentError("too many resources");
+    }
+    found = all.emplace(row.key, Touched{.before = row.previous}).first;
+  }
+  Touched& touched = found->second;
+  touched.last = row.position;
+  touched.generation = state == nullptr ? touched.generation : state->generation();
+  touched.was_removed_at_once =
+      cause == schemas::RemovalCause::kDeleted || cause == schemas::RemovalCause::kCascaded;
+  touched.was_forced = is_own && cause == schemas::RemovalCause::kForced;
+  if (is_change && !is_own && touched.later_change.empty()) {
+    touched.later_change =
+        absl::StrFormat("%s changed it at %s", actor, engine::FormatTimestamp(row.at));
+  }
+  return absl::OkStatus();
+}
+
+bool HaveSameContent(const schemas::Resource& a, const schemas::Resource& b) {
+  const projections::ResourceState left = projections::StateOf(a);
+  const projections::ResourceState right = projections::StateOf(b);
+  return left.spec == right.spec && left.labels == right.labels &&
+         left.references == right.references;
+}
+
+// `before` is empty if the resource did not exist.
+absl::Status AddFinding(const std::string& id, const Touched& touched,
+                        const engine::Payload& before, const projections::ResourceEntry* entry,
+                        const UndoSpan& span, UndoFindings& findings) {
+  const schemas::Resource* earlier = nullptr;
+  if (before.size() > 0) {
+    ASSIGN_OR_RETURN(earlier, StateIn(before));
+  }
+  if (earlier == nullptr && entry == nullptr) {
+    return absl::OkStatus();
+  }
+  const engine::Payload& state = entry != nullptr ? entry->payload() : before;
+  if (!GUARD("undo.tenant", span.tenant.Sees(projections::ResourceIn(state.view())))) {
+    return absl::OkStatus();
+  }
+  const bool was_active = earlier != nullptr && earlier->deletion() == nullptr;
+  const bool is_active = entry != nullptr && !entry->is_deleting();
+  if (!was_active && touched.was_forced) {
+    findings.conflicts.push_back(
+        {state, "it was being deleted before, and its force-delete cannot be taken back"});
+  }
+  if (was_active == is_active && (!is_active || HaveSameContent(*earlier, entry->table()))) {
+    return absl::OkStatus();
+  }
+  if (!GUARD("undo.others-change", touched.later_change.empty())) {
+    findings.conflicts.push_back({state, touched.later_change});
+    return absl::OkStatus();
+  }
+  const std::int32_t generation =
+      std::max(touched.generation, earlier == nullptr ? 0 : earlier->generation());
+  findings.steps.push_back({id, was_active ? before : engine::Payload(), touched.last,
+                            generation + (touched.was_removed_at_once ? 1 : 0)});
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<UndoFindings> FindUndoSteps(engine::Journal& journal, const engine::View& view,
+                                           const UndoSpan& span, engine::Deadline deadline) {
+  ASSIGN_OR_RETURN(const auto* image, engine::ImageIn<projections::ResourcesImage>(view));
+  const engine::Position head = ResourcesHead(view).position;
+  ASSIGN_OR_RETURN(const engine::Position start,
+                   PositionBefore(journal, span.first, head, deadline));
+  std::map<std::string, Touched> all;
+  RETURN_IF_ERROR(ReadRowsAfter(journal, start, head, deadline,
+                                [&](const engine::Record& row) -> absl::StatusOr<bool> {
+                                  RETURN_IF_ERROR(NoteUndoRow(row, span, all));
+                                  return true;
+                                }));
+  std::vector<engine::Position> positions;
+  for (const auto& [id, touched] : all) {
+    if (touched.before != engine::Position::kBeforeFirst) {
+      positions.push_back(touched.before);
+    }
+  }
+  ASSIGN_OR_RETURN(auto states, ReadPayloads(journal, positions, kMaxUndoBytes, deadline));
+  if (states.size() < positions.size()) {
+    return absl::OutOfRangeError("compaction has removed an earlier state");
+  }
+  UndoFindings findings;
+  for (const auto& [id, touched] : all) {
+    RETURN_IF_ERROR(
+        AddFinding(id, touched, states[touched.before], image->Find(id), span, findings));
+  }
+  return findings;
+}
+
+}  // namespace api
