@@ -118,13 +118,7 @@ void PrintDifferences(const Node& node, const JsonArray& differences, Format for
     return;
   }
   out << node.label() << " " << result << "\n";
-  for (const JsonValue& difference : differences) {
-    for (const auto& [sign, side] : {std::pair("- ", "before"), std::pair("+ ", "after")}) {
-      if (const std::string value = SideOf(difference, side); !value.empty()) {
-        out << sign << Printable(TextAt(difference, "path")) << ": " << value << "\n";
-      }
-    }
-  }
+  PrintDifferenceLines(differences, out);
 }
 
 absl::StatusOr<bool> PrintAllDifferences(const ApplyFlags& flags, Format format,

@@ -34,6 +34,49 @@ void AddFileOptions(Command& command, FileFlags& flags, bool is_required) {
   command.Add("-R,--recursive", &flags.is_recursive, "read the folders within a folder too");
 }
 
+void AddReasonOption(Command& command, ClientFlags& flags) {
+  command.Add("--reason", &flags.reason, "why, for the audit and the history");
+}
+
+template <class Flags>
+void AddConsentOptions(Command& command, Flags& flags) {
+  AddReasonOption(command, flags);
+  command.Add("-y,--yes", &flags.is_confirmed, "do not ask");
+  command.Add("--dry-run", &flags.is_dry_run, "only show what would change");
+}
+
+void AddRevert(Command& halo) {
+  Command& command = halo.AddCommand("revert", "give a resource an earlier state again",
+                                     "halo revert cluster prod --generation 4");
+  RevertFlags& flags = BindToResources(command, Revert);
+  AddNameOptions(command, flags, true, "a whole name, or at least 8 characters of an id");
+  command.Add("--generation", &flags.generation, "the generation to go back to (the one before)");
+  command.Add("--as-of", &flags.as_of, "go back to a transaction or an RFC 3339 time",
+              {.excludes = {"--generation"}});
+  AddConsentOptions(command, flags);
+}
+
+void AddRestore(Command& halo) {
+  Command& command = halo.AddCommand("restore", "bring back a deleted resource and its children",
+                                     "halo restore cluster prod");
+  RestoreFlags& flags = BindToResources(command, Restore);
+  AddNameOptions(command, flags, true, "a whole name or id; without one, list the deleted ones");
+  AddConsentOptions(command, flags);
+}
+
+void AddUndo(Command& halo) {
+  Command& command =
+      halo.AddCommand("undo", "take back what somebody did to resources",
+                      "halo undo --actor deploy-bot --since 2026-11-30T14:02:00Z --dry-run");
+  UndoFlags& flags = BindToResources(command, Undo);
+  command.Add("--actor", &flags.actor, "whose changes, as `halo history` names them",
+              {.required = true});
+  command.Add("--since", &flags.since, "an RFC 3339 time, or the first transaction",
+              {.required = true});
+  command.Add("--until", &flags.until, "an RFC 3339 time, or the last transaction (now)");
+  AddConsentOptions(command, flags);
+}
+
 void AddGet(Command& halo) {
   Command& command =
       halo.AddCommand("get", "list resources, or the kinds", "halo get clusters -l env=prod");
@@ -51,7 +94,7 @@ void AddDelete(Command& halo) {
   AddNameOptions(command, flags, false, "whole names, or at least 8 characters of ids");
   AddFilterOptions(command, flags);
   AddFileOptions(command, flags, false);
-  command.Add("--reason", &flags.reason, "why the deletion is forced, for the audit");
+  AddReasonOption(command, flags);
   command.Add("--force", &flags.forces, "remove them and their children without their adapters");
   command.Add("--ignore-not-found", &flags.ignores_missing, "skip resources that do not exist");
 }
@@ -71,7 +114,9 @@ void AddAll(Command& halo) {
   AddGet(halo);
   Command& apply = halo.AddCommand("apply", "create or change resources to match files",
                                    "halo apply -f fleet.yaml");
-  AddFileOptions(apply, BindToResources(apply, Apply), true);
+  ApplyFlags& apply_flags = BindToResources(apply, Apply);
+  AddFileOptions(apply, apply_flags, true);
+  AddReasonOption(apply, apply_flags);
   Command& diff =
       halo.AddCommand("diff", "show what apply would change", "halo diff -f fleet.yaml");
   AddFileOptions(diff, BindToResources(diff, Diff), true);
@@ -79,7 +124,10 @@ void AddAll(Command& halo) {
   Command& history = halo.AddCommand("history", "show who changed a resource, and how",
                                      "halo history cluster prod");
   AddNameOptions(history, BindToResources(history, History), true,
-                 "a name, an id or a unique prefix; the whole id of a removed resource");
+                 "a name, an id or a unique prefix; the whole name or id of a removed one");
+  AddRevert(halo);
+  AddRestore(halo);
+  AddUndo(halo);
   AddWait(halo);
 }
 

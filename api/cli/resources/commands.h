@@ -30,12 +30,32 @@ absl::Status Diff(const ApplyFlags& flags, Format format, std::ostream& out);
 
 struct DeleteFlags : TargetFlags, FileFlags {
   bool forces = false;
-  std::string reason;
   bool ignores_missing = false;
 };
 absl::Status Delete(const DeleteFlags& flags, Format format, std::ostream& out);
 
 absl::Status History(const TargetFlags& flags, Format format, std::ostream& out);
+
+struct ConsentFlags {
+  bool is_confirmed = false;
+  bool is_dry_run = false;
+};
+
+struct RevertFlags : TargetFlags, ConsentFlags {
+  std::optional<std::uint64_t> generation;
+  std::optional<std::string> as_of;
+};
+absl::Status Revert(const RevertFlags& flags, Format format, std::ostream& out);
+
+struct RestoreFlags : TargetFlags, ConsentFlags {};
+absl::Status Restore(const RestoreFlags& flags, Format format, std::ostream& out);
+
+struct UndoFlags : ClientFlags, ConsentFlags {
+  std::string actor;
+  std::string since;
+  std::optional<std::string> until;
+};
+absl::Status Undo(const UndoFlags& flags, Format format, std::ostream& out);
 
 struct WaitFlags : TargetFlags {
   std::string goal;

@@ -8,6 +8,7 @@
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/terminal.h"
+#include "api/dispatch/intent.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -82,8 +83,8 @@ absl::StatusOr<const char*> DeleteOne(ResourceClient& client, const Doomed& doom
 }
 
 absl::Status CheckDeleteFlags(const DeleteFlags& flags) {
-  if (flags.forces == engine::Trim(flags.reason, " \t\r\n").empty()) {
-    return absl::InvalidArgumentError("--force and --reason need each other");
+  if (flags.forces && engine::Trim(flags.reason, " \t\r\n").empty()) {
+    return absl::InvalidArgumentError("--force needs --reason");
   }
   // The server would refuse the reason only after the deletion has begun.
   if (!engine::IsUtf8(flags.reason) || engine::CountCharacters(flags.reason) > 1024) {
@@ -100,8 +101,13 @@ absl::Status CheckDeleteFlags(const DeleteFlags& flags) {
 
 absl::Status Delete(const DeleteFlags& flags, Format format, std::ostream& out) {
   RETURN_IF_ERROR(CheckDeleteFlags(flags));
+  ClientFlags connection = flags;
+  // The body of a force-delete takes a longer reason than the header does.
+  if (flags.forces && flags.reason.size() > kMaxChangeReasonBytes) {
+    connection.reason.clear();
+  }
   ResourceClient client;
-  RETURN_IF_ERROR(client.Open(flags));
+  RETURN_IF_ERROR(client.Open(connection));
   ASSIGN_OR_RETURN(const std::vector<Doomed> all,
                    (flags.files.empty() ? DoomedByName : DoomedByFiles)(client, flags));
   Progress progress("deleting", all.size());

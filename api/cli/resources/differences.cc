@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/terminal_text.h"
 
@@ -63,6 +64,16 @@ JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after) {
 std::string SideOf(const JsonValue& difference, std::string_view side) {
   const JsonValue* value = MapAt(difference, "").if_contains(side);
   return value == nullptr ? "" : PrintableJson(CanonicalJson(*value));
+}
+
+void PrintDifferenceLines(const JsonArray& differences, std::ostream& out) {
+  for (const JsonValue& difference : differences) {
+    for (const auto& [sign, side] : {std::pair("- ", "before"), std::pair("+ ", "after")}) {
+      if (const std::string value = SideOf(difference, side); !value.empty()) {
+        out << sign << Printable(TextAt(difference, "path")) << ": " << value << "\n";
+      }
+    }
+  }
 }
 
 }  // namespace api::cli::resources

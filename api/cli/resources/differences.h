@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include <ostream>
+
 #include "api/common/json.h"
 
 namespace api::cli::resources {
@@ -12,5 +14,8 @@ JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after);
 
 // Returns `before` or `after` of a difference as printable JSON, or nothing if it is absent.
 std::string SideOf(const JsonValue& difference, std::string_view side);
+
+// Prints a line with `-` for each value before, and one with `+` for each value after.
+void PrintDifferenceLines(const JsonArray& differences, std::ostream& out);
 
 }  // namespace api::cli::resources

@@ -8,11 +8,11 @@
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/differences.h"
 #include "api/cli/resources/plan.h"
+#include "api/cli/resources/removed.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/status_message.h"
 
 namespace api::cli::resources {
 namespace {
@@ -21,10 +21,9 @@ constexpr std::size_t kChangesShown = 3;
 
 std::string SummaryOf(const JsonValue& item, const JsonValue& older) {
   if (TextAt(item, "action") == "remove") {
-    const std::string reason = TextAt(item, "removal.reason");
-    return TextAt(item, "removal.cause") + (reason.empty() ? "" : ": " + reason);
+    return TextAt(item, "removal.cause");
   }
-  if (older.is_null()) {
+  if (ValueAt(older, "resource").is_null()) {
     return "";
   }
   const JsonArray differences = DifferencesOf(WritablePart(ValueAt(older, "resource")),
@@ -49,7 +48,12 @@ void PrintHistory(const JsonValue& history, std::ostream& out) {
   const JsonValue none;
   for (std::size_t i = 0; i < items.size(); ++i) {
     const std::string summary = SummaryOf(items[i], i + 1 < items.size() ? items[i + 1] : none);
-    items[i].as_object()["summary"] = summary;
+    const std::string reason = TextOr(items[i], "reason", TextAt(items[i], "removal.reason"));
+    JsonObject& item = items[i].as_object();
+    item["summary"] = summary + (summary.empty() || reason.empty() ? "" : ": ") + reason;
+    if (item.contains("restored") || item.contains("reverted_to")) {
+      item["action"] = item.contains("restored") ? "restore" : "revert";
+    }
   }
   PrintList(items,
             {{"TIME", "time"},
@@ -91,12 +95,13 @@ absl::Status History(const TargetFlags& flags, Format format, std::ostream& out)
   const std::string& typed = targets.names.front();
   const std::string name = typed.substr(typed.rfind('/') + 1);
   const absl::StatusOr<JsonArray> found = FindTargets(client, targets, {});
-  if (absl::IsNotFound(found.status()) && name.size() != 36) {
-    return absl::NotFoundError(engine::MessageOf(found.status()) +
-                               "\nA removed resource needs its whole id, which `halo audit list "
-                               "--target NAME` shows.");
-  }
   JsonValue resource = JsonObject{{"id", name}};
+  if (absl::IsNotFound(found.status()) && name.size() != 36) {
+    ASSIGN_OR_RETURN(resource, FindDeleted(client, *targets.kind, typed));
+    if (resource.is_null()) {
+      return found.status();
+    }
+  }
   if (!absl::IsNotFound(found.status())) {
     RETURN_IF_ERROR(found.status());
     resource = found->front();

@@ -10,6 +10,8 @@
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
+#include "api/dispatch/intent.h"
+#include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
@@ -101,6 +103,10 @@ std::vector<Kind> KindsIn(const JsonValue& document) {
 }  // namespace
 
 absl::Status ResourceClient::Open(const ClientFlags& flags) {
+  if (!engine::IsUtf8(flags.reason) || flags.reason.size() > kMaxChangeReasonBytes) {
+    return absl::InvalidArgumentError("--reason must be UTF-8 of at most 1,000 bytes");
+  }
+  reason_ = flags.reason;
   if (absl::StatusOr<TransferRequest> authorized = AuthorizedRequest(flags.server, "");
       authorized.ok()) {
     base_ = *std::move(authorized);
@@ -206,9 +212,13 @@ absl::StatusOr<Reply> ResourceClient::Attempt(KeptConnection& connection, const 
                connection.Header("X-Halo-Cursor")};
 }
 
-absl::StatusOr<Reply> ResourceClient::Send(const char* method, const std::string& path,
-                                           TransferRequest request) {
-  request.url += kRoot + path;
+TransferRequest ResourceClient::RequestTo(const std::string& path) const {
+  TransferRequest request = base_;
+  request.url += path;
+  return request;
+}
+
+absl::StatusOr<Reply> ResourceClient::Send(const char* method, const TransferRequest& request) {
   absl::StatusOr<Reply> reply = Attempt(calls_, method, request);
   const engine::Deadline last = engine::Deadline::After(kRetryTime).EarlierOf(deadline_);
   engine::Duration pause = kFirstPause;
@@ -223,12 +233,15 @@ absl::StatusOr<Reply> ResourceClient::Send(const char* method, const std::string
 }
 
 absl::StatusOr<Reply> ResourceClient::Get(const std::string& path) {
-  return Send("GET", path, base_);
+  return Send("GET", RequestTo(kRoot + path));
 }
 
 absl::StatusOr<Reply> ResourceClient::Change(const char* method, const std::string& path,
                                              const JsonValue& body, const std::string& etag) {
-  TransferRequest request = base_;
+  TransferRequest request = RequestTo(kRoot + path);
+  if (!reason_.empty()) {
+    request.headers.emplace_back(kReasonHeader, PercentEncode(reason_));
+  }
   // A key made from the content would replay the old answer after the resource was deleted.
   if (!GUARD("cli.resource-key", false)) {
     request.headers.emplace_back(
@@ -242,7 +255,16 @@ absl::StatusOr<Reply> ResourceClient::Change(const char* method, const std::stri
     request.body = text;
     request.headers.emplace_back("Content-Type", "application/json");
   }
-  return Send(method, path, std::move(request));
+  return Send(method, request);
+}
+
+absl::StatusOr<Reply> ResourceClient::PostToControlPlane(const std::string& path,
+                                                         const JsonValue& body) {
+  TransferRequest request = RequestTo("/api/v1/" + path);
+  const std::string text = CanonicalJson(body);
+  request.body = text;
+  request.headers.emplace_back("Content-Type", "application/json");
+  return Send("POST", request);
 }
 
 absl::StatusOr<Found> ResourceClient::List(const std::string& plural, const Query& query) {
@@ -265,8 +287,7 @@ absl::StatusOr<Found> ResourceClient::List(const std::string& plural, const Quer
     for (JsonValue& item : page.body.at("items").get_array()) {
       // A server ignores a header that it does not know, and an operator then sees every tenant.
       if (!GUARD("cli.tenant-ignored", IsOfNamedTenant(item))) {
-        return absl::PermissionDeniedError(
-            "the server ignored --tenant; check the header's name against server.tenant");
+        return absl::PermissionDeniedError(kTenantIgnored);
       }
       found.items.push_back(std::move(item));
     }

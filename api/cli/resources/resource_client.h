@@ -19,6 +19,7 @@ using Kind = projections::EntityDescriptor;
 struct ClientFlags {
   ServerFlags server;
   std::vector<std::string> tenant;  // Each is HEADER=VALUE.
+  std::string reason;               // Every change carries it.
 };
 
 struct Reply {
@@ -60,6 +61,8 @@ class ResourceClient {
   // All attempts carry one new Idempotency-Key. A null `body` and an empty `etag` are not sent.
   absl::StatusOr<Reply> Change(const char* method, const std::string& path, const JsonValue& body,
                                const std::string& etag = "");
+  // Posts to a route below /api/v1/ that is safe to repeat.
+  absl::StatusOr<Reply> PostToControlPlane(const std::string& path, const JsonValue& body);
   absl::StatusOr<Found> List(const std::string& plural, const Query& query);
   // Lists only the resources with these ids, of which there may be any number.
   absl::StatusOr<Found> ListByIds(const std::string& plural, const std::set<std::string>& ids,
@@ -77,10 +80,12 @@ class ResourceClient {
   absl::Status AddTenant(const std::vector<std::string>& headers);
   absl::StatusOr<Reply> Attempt(KeptConnection& connection, const char* method,
                                 TransferRequest request, const KeptConnection::Reader& reader = {});
-  absl::StatusOr<Reply> Send(const char* method, const std::string& path, TransferRequest request);
+  absl::StatusOr<Reply> Send(const char* method, const TransferRequest& request);
+  TransferRequest RequestTo(const std::string& path) const;
 
   ServerFlags server_;
   TransferRequest base_;  // Its URL is the server's root.
+  std::string reason_;
   absl::Status why_anonymous_;
   // Each is the last word of a header's name, in lower case, and the header's value.
   std::vector<std::pair<std::string, std::string>> tenant_values_;
@@ -89,6 +94,9 @@ class ResourceClient {
   KeptConnection calls_;
   KeptConnection watches_;
 };
+
+inline constexpr char kTenantIgnored[] =
+    "the server ignored --tenant; check the header's name against server.tenant";
 
 // One search has room for this many ids beside other terms.
 inline constexpr std::size_t kIdsPerSearch = 50;

@@ -72,7 +72,7 @@ TEST_P(ResourceCommandTest, HistoryAndAsOfShowEarlierStates) {
                     HasSubstr("this is the history of channel/stable")));
   const std::string first = Json("history channel stable").At("/items/1/tx");
   EXPECT_EQ(Sh("halo delete channel stable"), "0 channel/stable deleted\n");
-  EXPECT_THAT(Sh("halo history channel stable"), HasSubstr("needs its whole id"));
+  EXPECT_THAT(Sh("halo history channel stable"), ContainsRegex("remove +alice@example.com"));
   EXPECT_EQ(Sh("halo get channel stable -o json --as-of " + first + " | halo apply -f -"),
             "0 channel/stable created\n");
   EXPECT_EQ(Json("get channel stable").At("/spec/size"), "1");

@@ -1,0 +1,25 @@
+// Finds resources that are being deleted or were removed. One thread; blocks.
+
+#pragma once
+
+#include "api/cli/resources/targets.h"
+
+namespace api::cli::resources {
+
+struct Deleted {
+  // They have passed AddNames, and the newest deletion comes first. Each has `deleted_time`,
+  // `deleted_by` and `state`, and as `etag` the version of a removed one.
+  JsonArray items;
+  bool is_complete = true;
+};
+
+// `typed` is NAME or OWNER/NAME, and an empty NAME means all. A name may be a whole id. An older
+// server shows only the resources that are being deleted.
+absl::StatusOr<Deleted> ListDeleted(ResourceClient& client, const Kind& kind,
+                                    const std::string& typed);
+
+// Returns the only one with that name, or null. Fails with the candidates if there are several.
+absl::StatusOr<JsonValue> FindDeleted(ResourceClient& client, const Kind& kind,
+                                      const std::string& typed);
+
+}  // namespace api::cli::resources

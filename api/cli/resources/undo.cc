@@ -1,0 +1,112 @@
+// `halo undo`.
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/report.h"
+#include "api/cli/resources/differences.h"
+#include "api/cli/resources/plan.h"
+#include "api/cli/resources/preview.h"
+#include "api/cli/terminal.h"
+#include "api/common/json_path.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+
+namespace api::cli::resources {
+namespace {
+
+// Names can repeat under other owners and tenants, so the id is there too.
+std::string LabelInPlan(const JsonValue& item) {
+  return absl::StrFormat("%s (%s)", LabelOf(item), Cell(item, "id"));
+}
+
+void PrintUndoConflicts(const JsonValue& plan, const std::set<std::string>& known,
+                        std::ostream& out) {
+  for (const JsonValue& conflict : ListAt(plan, "conflicts")) {
+    if (!known.contains(TextAt(conflict, "id"))) {
+      out << LabelInPlan(conflict) << " stays: " << Printable(TextAt(conflict, "why")) << "\n";
+    }
+  }
+}
+
+void PrintUndoPlan(const JsonValue& plan, Format format, std::ostream& out) {
+  if (format == Format::kJson) {
+    return PrintJsonLine(plan, out);
+  }
+  bool restores = false;
+  for (const JsonValue& change : ListAt(plan, "changes")) {
+    const std::string action = TextAt(change, "action");
+    restores = restores || action == "restore";
+    out << LabelInPlan(change) << " would be " << Printable(action)
+        << (action.ends_with('e') ? "d\n" : "ed\n");
+    PrintDifferenceLines(
+        DifferencesOf(WritablePart(ValueAt(change, "from")), WritablePart(ValueAt(change, "to"))),
+        out);
+  }
+  PrintUndoConflicts(plan, {}, out);
+  out << (restores ? kRestoreWarning : "");
+  out << (ListAt(plan, "changes").empty() ? "nothing to undo\n" : "");
+}
+
+absl::Status CheckPlanIsOfTenant(const ResourceClient& client, const JsonValue& plan) {
+  for (const char* list : {"changes", "conflicts"}) {
+    for (const JsonValue& item : ListAt(plan, list)) {
+      if (!GUARD("cli.undo-tenant", client.IsOfNamedTenant(item))) {
+        return absl::PermissionDeniedError(kTenantIgnored);
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status FailForConflicts(const JsonValue& plan) {
+  const std::size_t count = ListAt(plan, "conflicts").size();
+  return count == 0
+             ? absl::OkStatus()
+             : absl::FailedPreconditionError(absl::StrFormat(
+                   "%d %s not taken back", count, count == 1 ? "resource was" : "resources were"));
+}
+
+}  // namespace
+
+absl::Status Undo(const UndoFlags& flags, Format format, std::ostream& out) {
+  if (!flags.is_dry_run && engine::Trim(flags.reason, " \t\r\n").empty()) {
+    return absl::InvalidArgumentError("give --reason, or --dry-run");
+  }
+  ResourceClient client;
+  RETURN_IF_ERROR(client.Open(flags));
+  JsonObject body{{"actor", flags.actor}, {"since", flags.since}, {"reason", flags.reason}};
+  if (flags.until) {
+    body["until"] = *flags.until;
+  }
+  const absl::StatusOr<Reply> planned = client.PostToControlPlane("undo?dryRun=All", body);
+  RETURN_IF_ERROR(ExplainOlderServer(planned.status()));
+  const JsonValue& plan = planned->body;
+  RETURN_IF_ERROR(CheckPlanIsOfTenant(client, plan));
+  if (ListAt(plan, "changes").empty()) {
+    PrintUndoPlan(plan, format, out);
+    return flags.is_dry_run ? Flush(out) : FailForConflicts(plan);
+  }
+  const auto preview = std::bind_front(PrintUndoPlan, std::cref(plan));
+  if (const auto goes_on = PreviewAndAsk(flags, preview, format, out); !goes_on.value_or(false)) {
+    return goes_on.status();
+  }
+  // What the actor has done since the preview was not agreed to.
+  body["until"] = ValueAt(plan, "until");
+  ASSIGN_OR_RETURN(const Reply done, client.PostToControlPlane("undo", body));
+  if (format == Format::kJson) {
+    PrintJsonLine(done.body, out);
+  } else {
+    std::set<std::string> shown;
+    for (const JsonValue& conflict : ListAt(plan, "conflicts")) {
+      shown.insert(TextAt(conflict, "id"));
+    }
+    PrintUndoConflicts(done.body, shown, out);
+    const std::size_t count = ListAt(done.body, "changes").size();
+    out << count << (count == 1 ? " resource was" : " resources were") << " taken back\n";
+  }
+  RETURN_IF_ERROR(Flush(out));
+  return FailForConflicts(done.body);
+}
+
+}  // namespace api::cli::resources
