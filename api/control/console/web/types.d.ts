@@ -116,6 +116,7 @@ interface Resource {
   created_by: string;
   updated_time: string;
   deleted_time?: string;
+  deleted_by?: string;
   status?: { conditions?: Condition[] };
 }
 interface AdapterReport {
@@ -126,8 +127,12 @@ interface AdapterReport {
 }
 interface Revision {
   position: number;
+  tx: number;
   time: string;
   actor: string;
+  reason?: string;
+  restored?: boolean;
+  reverted_to?: number;
   action: 'create' | 'patch' | 'delete' | 'remove';
   resource?: Resource;
   removal?: { cause: string; reason?: string };

@@ -45,8 +45,9 @@ async function refusal(response) {
  * @param {string} path
  * @param {Params} params They fill each `{name}` of the path. The rest make the query.
  * @param {string} [body]
+ * @param {Record<string, string>} headers
  */
-export async function send(method, path, { ...params } = {}, body = undefined) {
+export async function send(method, path, { ...params } = {}, body = undefined, headers = {}) {
   const filled = path.replace(/\{(\w+)\}/g, (_, name) => {
     const value = encodeURIComponent(String(params[name] ?? ''));
     delete params[name];
@@ -57,7 +58,7 @@ export async function send(method, path, { ...params } = {}, body = undefined) {
   const response = await fetch(ROOT + (path.startsWith('/') ? '' : '/api/v1/') + filled + query, {
     method,
     body,
-    headers: body ? { 'Content-Type': 'application/json' } : {},
+    headers: body ? { ...headers, 'Content-Type': 'application/json' } : headers,
     // The server takes up to 30 seconds to read, and up to 150 to open a pull request.
     signal: AbortSignal.timeout(reads ? 35_000 : 160_000),
   }).catch(() => {

@@ -6,13 +6,13 @@ import { h } from '../lib/dom.js';
 import { capital } from '../lib/format.js';
 import { createButton, deleteButton } from '../shared/resource_actions.js';
 import {
-  RESOURCE,
   loadResource,
   resourceFacts,
   resourceHistory,
   standing,
 } from '../shared/resource_detail.js';
-import { PROGRESS, pluralName, read } from '../shared/resources.js';
+import { restoreButton } from '../shared/resource_undo.js';
+import { PROGRESS, RESOURCE, pluralName, read } from '../shared/resources.js';
 import { copyable } from '../ui/buttons.js';
 import { columns, empty, head, link, note, part, soft, status, time, under } from '../ui/parts.js';
 import { table } from '../ui/table.js';
@@ -71,7 +71,10 @@ export async function load({ id }) {
   const { resource, name, waits } = detail;
   const history = () => part('History', null, resourceHistory(detail));
   if (!resource)
-    return () => [head(under('resources', 'Resources', name), standing(detail)), history()];
+    return () => [
+      head(under('resources', 'Resources', name), standing(detail), restoreButton(detail)),
+      history(),
+    ];
   /** @type {Items<AdapterReport>} */
   const reports = await read(`${RESOURCE}/statuses`, { id, size: 100 });
   const required = kinds.find(({ kind }) => kind === resource.kind)?.adapters ?? [];
@@ -80,10 +83,9 @@ export async function load({ id }) {
     head(
       under(`resources?kind=${encodeURIComponent(resource.kind)}`, 'Resources', name),
       standing(detail),
-      !resource.deleted_time && [
-        ...children.map((kind) => createButton(kind, resource)),
-        deleteButton(resource),
-      ],
+      resource.deleted_time
+        ? restoreButton(detail)
+        : [...children.map((kind) => createButton(kind, resource)), deleteButton(resource)],
     ),
     columns(
       [

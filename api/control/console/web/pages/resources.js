@@ -33,6 +33,7 @@ import {
   note,
   status,
   time,
+  under,
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
@@ -207,11 +208,41 @@ const search = (kind, { wait }) =>
     (kind.failed > 0 || wait === ':failed') && chip('wait', ':failed', 'Failed', kind.failed),
   );
 
+/** @param {Api['KindSummary']} kind @returns {Promise<View>} */
+async function loadRemoved(kind) {
+  /** @type {Items<Revision & {resource: Resource}> & {complete: boolean}} */
+  const { items, complete } = await read('/api/hyperfleet/v1/resources/removed', {
+    kind: kind.kind,
+    limit: 100,
+  });
+  return () => [
+    head(
+      under(
+        `resources?kind=${encodeURIComponent(kind.kind)}`,
+        'Resources',
+        `Removed ${pluralName(kind)}`,
+      ),
+      'Open one to see its history and to restore it.',
+    ),
+    table(
+      items,
+      [
+        { title: 'Name', cell: ({ resource }) => named('resources', resource.id, resource.name) },
+        { title: 'Deleted by', cell: ({ resource, actor }) => resource.deleted_by ?? actor },
+        { title: 'Removed', look: 'num', cell: (row) => time(row.time) },
+      ],
+      { otherwise: empty(`The journal has no removed ${pluralName(kind)}.`) },
+    ),
+    !complete && h('p.more', 'Older ones are not shown. The audit links to them.'),
+  ];
+}
+
 /** @param {Route} route @returns {Promise<View>} */
 export async function load({ query }) {
   const { kinds } = await get('kinds');
   const kind = kinds.find((one) => one.kind === query.kind) ?? kinds[0];
   if (!kind) return () => [head('Resources'), empty('The server has no kinds of resources.')];
+  if (query.removed) return loadRemoved(kind);
   const [list, detail] = await Promise.all([
     loadRows(kind, query).catch((/** @type {Error} */ error) =>
       statusOf(error) === 400 ? error : Promise.reject(error),
@@ -253,5 +284,11 @@ export async function load({ query }) {
           paged(list, list.rows.length ? matrix(list.rows, kind, query) : nothing),
           detail && preview(detail),
         ),
+    note(
+      link(
+        href('resources', '', { kind: kind.kind, removed: 'true' }),
+        `Removed ${pluralName(kind)}`,
+      ),
+    ),
   ];
 }

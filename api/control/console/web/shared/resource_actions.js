@@ -52,7 +52,7 @@ export const deleteButton = ({ name, kind, href: path }) =>
         title: `Delete ${name}?`,
         effects: [
           ['kill', 'Its adapters tear it down, together with the resources that it owns.'],
-          ['warn', 'This cannot be undone.'],
+          ['warn', 'A restore brings back the record, but not what they have torn down.'],
         ],
         typed: name,
         cancel: 'Keep it',

@@ -2,12 +2,13 @@
 
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { count, some } from '../lib/format.js';
+import { some } from '../lib/format.js';
 import { loadPaged, paged } from '../ui/paging.js';
 import { facts, named, note, quote, status, time, timeline } from '../ui/parts.js';
-import { conditionOf, kindName, read, resourceState } from './resources.js';
+import { differences } from './resource_differences.js';
+import { revisionActions } from './resource_undo.js';
+import { RESOURCE, conditionOf, kindName, read, resourceState } from './resources.js';
 
-export const RESOURCE = '/api/hyperfleet/v1/resources/{id}';
 const DEEDS = { create: 'Created', patch: 'Changed', delete: 'Deleted', remove: 'Removed' };
 
 /** A removed resource has only its history. @param {string} id */
@@ -18,7 +19,8 @@ export async function loadResource(id) {
     async (limit, cursor) => {
       /** @type {Items<Revision>} */
       const page = await read(`${RESOURCE}/history`, { id, limit: Math.min(limit, 100), cursor });
-      isRemoved ||= page.items.some(({ removal }) => removal);
+      // An older removal was restored.
+      isRemoved ||= !cursor && Boolean(page.items[0]?.removal);
       return { rows: page.items, next: page.next };
     },
     (row) => String(row.position),
@@ -62,52 +64,29 @@ export function resourceFacts(resource) {
   });
 }
 
-/** @param {unknown} value @returns {[string, string][]} */
-const leaves = (value, path = '') =>
-  value && typeof value === 'object' && !JSON.isRawJSON?.(value)
-    ? Object.entries(value).flatMap(([key, inner]) => leaves(inner, path ? `${path}.${key}` : key))
-    : [[path, JSON.stringify(value)]];
-
-/** @param {Resource[]} versions The older and the newer one. */
-function differences(...versions) {
-  const [from, to] = versions.map(
-    ({ spec, labels, references }) => new Map(leaves({ spec, labels, references })),
-  );
-  const paths = [...new Set([...to.keys(), ...from.keys()])].filter(
-    (path) => from.get(path) !== to.get(path),
-  );
-  return [
-    paths
-      .slice(0, 20)
-      .map((path) =>
-        h(
-          'div',
-          h('code', path),
-          ' ',
-          h('bdi', from.get(path) ?? 'none'),
-          ' → ',
-          h('bdi', to.get(path) ?? 'none'),
-        ),
-      ),
-    paths.length > 20 && note(count(paths.length - 20, 'more change')),
-  ];
+/** @param {Revision} revision */
+function deed({ action, restored, reverted_to: generation }) {
+  if (generation) return `Reverted to generation ${generation}`;
+  return restored ? 'Restored' : DEEDS[action];
 }
 
 /** @param {Detail} detail */
-export const resourceHistory = ({ revisions }) =>
+export const resourceHistory = ({ revisions, resource: current }) =>
   paged(
     revisions,
     timeline(
-      revisions.rows.map(({ action, actor, time: at, resource, removal }, i) => {
+      revisions.rows.map((revision, i) => {
+        const { action, actor, time: at, resource, reason } = revision;
         const older = revisions.rows[i + 1]?.resource;
         return [
           action === 'create' || action === 'patch' ? 'tick' : 'off',
           [
-            DEEDS[action],
+            deed(revision),
             actor && ` by ${actor} `,
-            quote(removal?.reason),
+            quote(reason ?? revision.removal?.reason),
             older && resource && differences(older, resource),
             note(resource && `Generation ${resource.generation}, `, time(at)),
+            revisionActions(revision, current, revisions.rows[0].position),
           ],
         ];
       }),

@@ -3,6 +3,8 @@
 import { send } from '../lib/api.js';
 import { age, duration } from '../lib/format.js';
 
+export const RESOURCE = '/api/hyperfleet/v1/resources/{id}';
+
 /** @typedef {Api['AdapterWait']['state'] | 'done'} Progress */
 
 /** @type {Record<Progress, [State, string]>} */
@@ -23,9 +25,11 @@ const exactly = (_key, value, context) =>
     ? JSON.rawJSON(context.source)
     : value;
 
+/** @template Body @param {Response} response @returns {Promise<Body>} */
+export const bodyOf = async (response) => JSON.parse(await response.text(), exactly);
+
 /** @template Body @param {string} path @param {Params} [params] @returns {Promise<Body>} */
-export const read = async (path, params) =>
-  JSON.parse(await (await send('GET', path, params)).text(), exactly);
+export const read = async (path, params) => bodyOf(await send('GET', path, params));
 
 /** @param {Api['PendingResource']} pending */
 export const resourceOf = ({ resource }) =>

@@ -1,0 +1,170 @@
+// Reverts, restores and undoes. Each dialog shows the answer to a dry run before it asks.
+
+import { send } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { count, some } from '../lib/format.js';
+import { may, state } from '../lib/state.js';
+import { action } from '../ui/buttons.js';
+import { ask } from '../ui/dialog.js';
+import { note } from '../ui/parts.js';
+import { toast, toastFailure } from '../ui/toast.js';
+import { differences } from './resource_differences.js';
+import { RESOURCE, bodyOf, kindName } from './resources.js';
+
+const CHANGES_SHOWN = 20;
+const WHO_SEES_IT = 'The history and the audit show it';
+/** @type {Status} */
+const ONLY_THE_RECORD = [
+  'warn',
+  'Halo restores the record, not what it describes. Adapters may have torn that down, and then ' +
+    'build it anew.',
+];
+const VERBS = { revert: 'is reverted', restore: 'is restored', delete: 'is deleted' };
+
+/**
+ * Returns a function that sends the request for the version at `position`. Without a reason, that
+ * is a dry run.
+ * @param {'revert' | 'restore'} verb @param {string} id @param {number} position
+ * @param {object} body @returns {(reason?: string) => Promise<Response>}
+ */
+const change = (verb, id, position, body) => (reason) =>
+  send(
+    'POST',
+    `${RESOURCE}/${verb}`,
+    { id, dryRun: reason ? undefined : 'All' },
+    JSON.stringify(body),
+    { 'If-Match': `"${position}-0"`, 'X-Halo-Reason': encodeURIComponent(reason ?? '') },
+  );
+
+/** @param {Resource} current @param {number} position @param {number} generation */
+async function askRevert(current, position, generation) {
+  const revert = change('revert', current.id, position, { generation });
+  /** @type {Resource} */
+  const planned = await bodyOf(await revert());
+  const isSame = planned.generation === current.generation;
+  ask({
+    title: `Revert ${current.name} to generation ${generation}?`,
+    effects: [
+      isSame
+        ? ['tick', 'Its spec, labels and references already are as they were then.']
+        : ['busy', [`It gets generation ${planned.generation}:`, differences(current, planned)]],
+    ],
+    reason: isSame ? undefined : WHO_SEES_IT,
+    cancel: 'Keep it',
+    confirm: isSame ? undefined : 'Revert it',
+    run: ({ reason }) => revert(reason).then(() => toast(`${current.name} is reverted.`)),
+  });
+}
+
+/** @param {string} id @param {number} position */
+async function askRestore(id, position) {
+  const restore = change('restore', id, position, {});
+  /** @type {Resource & {restored_with: {items: Resource[], total: number}}} */
+  const { name, kind, generation, restored_with: below } = await bodyOf(await restore());
+  const names = below.items.slice(0, 8).map((child) => child.name);
+  ask({
+    title: `Restore ${name}?`,
+    effects: [
+      ['ok', `It is active again, with its id and generation ${generation}.`],
+      below.total > 0 && [
+        'ok',
+        `With it ${below.total > 1 ? 'return' : 'returns'} ${count(below.total, 'resource')}: ` +
+          `${some(names)}${below.total > names.length ? ' and more' : ''}.`,
+      ],
+      ONLY_THE_RECORD,
+    ],
+    reason: WHO_SEES_IT,
+    cancel: 'Cancel',
+    confirm: `Restore the ${kindName(kind)}`,
+    run: ({ reason }) => restore(reason).then(() => toast(`${name} is restored.`)),
+  });
+}
+
+/** @param {Api['UndoChange']} step @returns {Status} */
+function plannedChange({ action: verb, kind, name, from, to }) {
+  const states = /** @type {Resource[]} */ (/** @type {unknown} */ ([from, to]));
+  return [
+    verb === 'delete' ? 'kill' : 'ok',
+    [`The ${kindName(kind)} ${name} ${VERBS[verb]}.`, from && differences(...states)],
+  ];
+}
+
+/** @param {Api['UndoConflict']} conflict @returns {Status} */
+const plannedConflict = ({ kind, name, why }) => [
+  'warn',
+  `The ${kindName(kind)} ${name} stays: ${why}.`,
+];
+
+/**
+ * @template Item
+ * @param {Item[]} items @param {(item: Item) => Status} show @param {string} noun
+ */
+const firstOf = (items, show, noun) => [
+  ...items.slice(0, CHANGES_SHOWN).map(show),
+  items.length > CHANGES_SHOWN &&
+    /** @type {Status} */ (['none', count(items.length - CHANGES_SHOWN, `more ${noun}`)]),
+];
+
+/** @param {Revision} revision */
+async function askUndo({ actor, tx: since }) {
+  /** @param {Params} params @param {object} more @returns {Promise<Api['UndoPlan']>} */
+  const undo = async (params, more) =>
+    bodyOf(await send('POST', 'undo', params, JSON.stringify({ actor, since, ...more })));
+  const { changes, conflicts, until } = await undo({ dryRun: 'All' }, {});
+  ask({
+    title: `Undo what ${actor} did from this change on?`,
+    effects: [
+      !changes.length && ['tick', 'There is nothing to undo.'],
+      ...firstOf(changes, plannedChange, 'change'),
+      ...firstOf(conflicts, plannedConflict, 'conflict'),
+      changes.some((one) => one.action === 'restore') && ONLY_THE_RECORD,
+    ],
+    reason: changes.length ? WHO_SEES_IT : undefined,
+    cancel: 'Cancel',
+    confirm: changes.length ? `Undo ${count(changes.length, 'change')}` : undefined,
+    danger: true,
+    async run({ reason }) {
+      const done = await undo({}, { until, reason });
+      const left = done.conflicts.length;
+      toast(
+        `Halo took back ${count(done.changes.length, 'change')}` +
+          (left ? ` and left ${count(left, 'conflict')}.` : '.'),
+      );
+    },
+  });
+}
+
+/** @param {{id: string, revisions: Paged<Revision>}} detail */
+export const restoreButton = ({ id, revisions }) =>
+  may('admin') &&
+  action('Restore…', () => askRestore(id, revisions.rows[0].position), { look: 'go' });
+
+/**
+ * @param {Revision} revision
+ * @param {Resource | undefined} current
+ * @param {number} position It is that of the newest revision.
+ */
+export function revisionActions(revision, current, position) {
+  const { resource, removal } = revision;
+  /** @param {string} label @param {() => Promise<void>} open */
+  const button = (label, open) =>
+    h(
+      'button.link',
+      { onclick: () => open().catch(toastFailure), disabled: state.connection === 'lost' },
+      label,
+    );
+  const isEarlier = current && resource && resource.generation < current.generation;
+  return (
+    may('admin') &&
+    removal?.cause !== 'finalized' &&
+    note(
+      isEarlier &&
+        !current.deleted_time &&
+        !resource.deleted_time && [
+          button('Revert to this…', () => askRevert(current, position, resource.generation)),
+          ' · ',
+        ],
+      button('Undo from here…', () => askUndo(revision)),
+    )
+  );
+}
