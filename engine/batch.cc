@@ -93,6 +93,9 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
     pending.last = std::move(footprint);
     return Verdict::kDeferred;
   }
+  if (GUARD_AGAINST("committer.recovering", view.is_recovering && !proposal.outlives_audit)) {
+    return Refuse(pending, {.kind = CommandOutcome::Kind::kFailed, .why = RecoveringError()});
+  }
   if (proposal.records.empty() && !(proposal.audits_alone && proposal.audit) &&
       (!proposal.seals_debts || OpenDebts(view, 1).empty())) {
     return AnswerFromState(pending, {.kind = CommandOutcome::Kind::kNothing}, state);
@@ -131,7 +134,7 @@ absl::Status Batch::JudgeFence(const Command& command, const LockedState& state)
 absl::Status Batch::CheckMayWrite(const Command& command, const Proposal& proposal) const {
   for (const RecordDraft& draft : proposal.records) {
     const auto spec = std::ranges::find(catalogue_, draft.stream, &StreamSpec::id);
-    const bool fenced = spec != catalogue_.end() && spec->fenced;
+    const bool fenced = spec != catalogue_.end() && spec->fenced && !proposal.repeats_lost_writes;
     if (!GUARD("committer.fenced-stream", !fenced || command.fence() != nullptr)) {
       return absl::FailedPreconditionError(
           absl::StrFormat("writes to stream %s require a lease", spec->name));

@@ -35,12 +35,16 @@ struct Proposal {
   std::vector<RecordDraft> records;
   std::optional<AuditDraft> audit;
   // While only the audit is unavailable, the records commit with the flag kAuditOwed instead of
-  // being refused, and the entry follows later (engine/audit_debts.h).
+  // being refused, and the entry follows later (engine/audit_debts.h). Only such proposals pass
+  // while the follower withholds streams (View::is_recovering).
   bool outlives_audit = false;
   // Appends the entries that are owed, as every proposal with `audit` does. It needs no records.
   bool seals_debts = false;
   // Appends `audit` even without records, for an event such as a denied request.
   bool audits_alone = false;
+  // The records repeat writes that the store has lost, so a fenced stream takes them without a
+  // term. The term that made them is over.
+  bool repeats_lost_writes = false;
 };
 
 struct DecideContext {

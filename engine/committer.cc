@@ -115,7 +115,7 @@ bool Committer::RunOptimistic(Leftovers& left) {
   // The commands are taken first, so that the transaction's clock is not before their arrival.
   Commands commands = TakeWaitingForGuess();
   const auto transaction = commands.empty() ? nullptr : journal_.BeginOptimistic();
-  const ViewPtr view = follower_.view();
+  const ViewPtr view = follower_.ViewForWriters();
   if (transaction == nullptr || !MayGuess(transaction->expected(), *view, left.last.get())) {
     PutBack(std::move(commands));
     return AnswerLast(left);
@@ -190,7 +190,7 @@ void Committer::Missed(Batch& batch, const Question& assumed,
   PutBack(std::move(again));
   if (!retries.empty()) {
     Batch answered = NewBatch(assumed, absl::OkStatus());
-    JudgeAll(retries, *follower_.view(), *found, answered);
+    JudgeAll(retries, *follower_.ViewForWriters(), *found, answered);
   }
 }
 
@@ -235,7 +235,7 @@ void Committer::RunTransaction(Deadline patience) {
   if (session.commands.empty()) {
     return;  // All have left meanwhile.
   }
-  const ViewPtr view = follower_.view();
+  const ViewPtr view = follower_.ViewForWriters();
   if (const absl::Status fits = CheckTails(*view, session.state); !fits.ok()) {
     transaction->reset();
     PutBack(std::move(session.commands));

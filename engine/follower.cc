@@ -219,7 +219,7 @@ bool Follower::Adopt(const Origin& origin, const Cursors& compared,
     if (differing.empty()) {
       return true;
     }
-    Forget(differing, absl::UnavailableError("the history in the store has diverged"));
+    ForgetDiverged(differing);
     on_rebuild = on_rebuild_;
   }
   if (on_rebuild) {
@@ -424,12 +424,15 @@ void Follower::Publish() {
       view->at = followed.at;
     }
   }
+  view->is_recovering = holds_ > 0;
+  const ViewPtr shown = WithoutWithheld(view);
   {
     MutexLock lock(published_mutex_);
-    published_ = view;
+    published_ = shown;
+    for_writers_ = view;
   }
   if (view_observer_) {
-    view_observer_(view);
+    view_observer_(shown);
   }
 }
 

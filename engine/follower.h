@@ -108,6 +108,8 @@ class Follower {
   // `why`. Streams that are not followed are left out. Whoever runs the follower calls Refold
   // then (engine/rebuilder.h).
   void Rebuild(std::span<const StreamId> streams, const absl::Status& why);
+  // As Rebuild, for streams whose history in the store is another one.
+  void RebuildDiverged(std::span<const StreamId> streams);
   // Called after every Rebuild, and every Adopt that rebuilds, without a lock.
   void SetOnRebuild(std::function<void()> on_rebuild);
 
@@ -120,7 +122,21 @@ class Follower {
   absl::Status Refold(Journal& journal, Deadline deadline,
                       const std::atomic<bool>* cancelled = nullptr);
 
+  // From now on `keep` gets the last view before Adopt or RebuildDiverged forgets streams. It is
+  // called under the door's lock, and must neither block nor call this object.
+  //
+  // If `withheld` names streams, each such view also counts as one call of Withhold, so no view
+  // shows them without what was lost.
+  using Keeper = std::function<void(ViewPtr dropped)>;
+  void KeepLostHistory(Keeper keep, std::vector<StreamId> withheld);
+  // Until each Withhold has had its Release, views mark those streams with RecoveringError(), and
+  // the committer takes only proposals that outlive the audit. The streams are still folded.
+  void Withhold();
+  void Release();
+
   ViewPtr view() const;
+  // The same, except that streams which are withheld can be read.
+  ViewPtr ViewForWriters() const;
   Cursors cursors() const { return view()->cursors(); }
   // Returns a stream's name for the log; before the first Replay, its number.
   std::string StreamName(StreamId stream) const;
@@ -164,6 +180,8 @@ class Follower {
   bool ShowRefolded(const News& news) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   void Forget(std::span<const StreamId> streams, const absl::Status& why)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
+  void ForgetDiverged(std::span<const StreamId> streams) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
+  ViewPtr WithoutWithheld(const ViewPtr& view) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   // The projections of the forgotten streams, for a follower beside the door, and back again.
   std::vector<std::unique_ptr<Projection>> TakeForgotten() ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   void GiveBack(Follower& aside, bool refolded) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_, aside.door_);
@@ -178,8 +196,12 @@ class Follower {
   std::optional<Origin> origin_ ABSL_GUARDED_BY(door_);  // The life that is believed.
   std::uint64_t rebuilds_ ABSL_GUARDED_BY(door_) = 0;
   std::function<void()> on_rebuild_ ABSL_GUARDED_BY(door_);
+  Keeper keep_ ABSL_GUARDED_BY(door_);
+  std::vector<StreamId> withheld_ ABSL_GUARDED_BY(door_);
+  std::uint64_t holds_ ABSL_GUARDED_BY(door_) = 0;
   mutable Mutex published_mutex_;
   ViewPtr published_ ABSL_GUARDED_BY(published_mutex_);
+  ViewPtr for_writers_ ABSL_GUARDED_BY(published_mutex_);
   Catalogue catalogue_ ABSL_GUARDED_BY(published_mutex_);
 };
 

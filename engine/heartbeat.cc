@@ -137,8 +137,8 @@ std::vector<FoldedStream> Heartbeat::Folded() const {
     const ViewPtr view = follower->view();
     for (const StreamView& stream : view->streams) {
       if (stream.health.ok()) {
-        folded.push_back(
-            {stream.stream, stream.position, stream.fold_version, stream.image->StateDigest()});
+        folded.push_back({stream.stream, stream.position, stream.fold_version,
+                          stream.image->StateDigest(), stream.digest});
       }
     }
   }
@@ -173,10 +173,15 @@ std::optional<std::uint64_t> Heartbeat::OursAt(const FoldedStream& theirs) const
   if (stream == remembered_.end()) {
     return std::nullopt;
   }
-  const auto same = std::ranges::find_if(stream->second, [&](const FoldedStream& ours) {
-    return ours.position == theirs.position && ours.fold_version == theirs.fold_version;
-  });
-  return same == stream->second.end() ? std::nullopt : std::optional(same->state_digest);
+  // After a loss, either of us may still have the other history. The newest state is searched
+  // first, because an older release does not say which history it means.
+  const auto is_comparable = [&theirs](const FoldedStream& ours) {
+    return ours.position == theirs.position && ours.fold_version == theirs.fold_version &&
+           GUARD("heartbeat.same-history",
+                 theirs.history == Digest::kEmpty || theirs.history == ours.history);
+  };
+  const auto same = std::find_if(stream->second.rbegin(), stream->second.rend(), is_comparable);
+  return same == stream->second.rend() ? std::nullopt : std::optional(same->state_digest);
 }
 
 void Heartbeat::Compare(const Pulse& pulse) {

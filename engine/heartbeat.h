@@ -2,9 +2,9 @@
 //
 //   - The life of the store that acknowledged it may decide: engine/proof.h is told, with the
 //     moment from before it was sent.
-//   - What the other replicas folded is compared with what was folded here, wherever position and
-//     fold version are equal. A difference that is there twice in a row is an alarm: one of the two
-//     is wrong and nobody knows which, so nothing is proven here until it is gone.
+//   - What the other replicas folded is compared with what was folded here, wherever history,
+//     position and fold version are equal. A difference that is there twice in a row is an alarm:
+//     one of the two is wrong and nobody knows which, so nothing is proven here until it is gone.
 //   - New record types may be written from the feature level that every replica has.
 
 #pragma once

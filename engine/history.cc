@@ -93,7 +93,7 @@ absl::Status CheckStopped(Journal& journal, Follower& follower, const View& view
     if (!GUARD("history.stopped", !compared.Differs())) {
       Tell(journal, compared, {});
       const StreamId streams[] = {stream.stream};
-      follower.Rebuild(streams, absl::UnavailableError("the history in the store has diverged"));
+      follower.RebuildDiverged(streams);
     }
   }
   return absl::OkStatus();

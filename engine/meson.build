@@ -19,7 +19,8 @@ engine_lib = static_library('engine',
         'file_head.cc', 'floor_proof.cc', 'follower.cc', 'follower_replay.cc', 'footprint.cc',
         'heartbeat.cc', 'history.cc', 'history_verifier.cc', 'journal.cc', 'key_value.cc',
         'lease.cc', 'local_presence.cc', 'news_page.cc', 'proof.cc', 'rebuilder.cc',
-        'snapshot.cc', 'snapshot_format.cc', 'view.cc', 'load.cc', 'commit_resolution.cc'),
+        'snapshot.cc', 'snapshot_format.cc', 'view.cc', 'load.cc', 'commit_resolution.cc',
+        'follower_lost.cc'),
   kwargs: engine_part,
   dependencies: [pch_dep, base_dep])
 engine_dep = declare_dependency(link_with: engine_lib, dependencies: [base_dep])

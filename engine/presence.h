@@ -34,6 +34,8 @@ struct FoldedStream {
   Position position = Position::kBeforeFirst;
   std::uint32_t fold_version = 0;
   std::uint64_t state_digest = 0;
+  // The digest of the row at `position`, which names the history. Older releases leave it empty.
+  Digest history = Digest::kEmpty;
   friend bool operator==(const FoldedStream&, const FoldedStream&) = default;
 };
 

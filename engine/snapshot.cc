@@ -28,8 +28,13 @@ std::string Prefix(const std::string& lane) {
   return absl::StrFormat("snapshot-%s-", lane);
 }
 
-std::string NameOf(const std::string& lane, Tx tx) {
-  return Prefix(lane) + ToHex(Raw(tx));
+// Two lost histories can end at the same transaction, so the name has their digests too.
+std::string LostName(const std::string& name, const Cursors& cursors) {
+  Digest history = Digest::kEmpty;
+  for (const StreamCursor& cursor : cursors) {
+    history = ChainDigest(history, Raw(cursor.digest));
+  }
+  return absl::StrFormat("lost-%s-%s", name, ToHex(Raw(history)));
 }
 
 // Empty when it is no name of that lane.
@@ -357,11 +362,11 @@ absl::Status SnapshotDirectory::KeepLost(const std::string& lane, Journal& journ
 absl::StatusOr<SnapshotDirectory::Candidate> SnapshotDirectory::Examine(const std::string& name,
                                                                         Journal& journal,
                                                                         Deadline deadline) const {
-  Fd file(openat(fd_.get(), name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK));
-  if (file.get() < 0) {
-    return Candidate{DiskError(absl::StrFormat("opening %s/%s", path_, name))};
+  absl::StatusOr<Fd> file = OpenFile(name);
+  if (!file.ok()) {
+    return Candidate{file.status()};
   }
-  const absl::StatusOr<SnapshotReader> reader = SnapshotReader::Open(file.get());
+  const absl::StatusOr<SnapshotReader> reader = SnapshotReader::Open(file->get());
   if (!reader.ok()) {
     return Candidate{reader.status()};
   }
@@ -372,16 +377,13 @@ absl::StatusOr<SnapshotDirectory::Candidate> SnapshotDirectory::Examine(const st
   if (!standings.ok()) {
     return Candidate{standings.status()};
   }
-  return Candidate{absl::OkStatus(), std::move(file), *std::move(standings)};
+  return Candidate{absl::OkStatus(), *std::move(file), *std::move(standings)};
 }
 
 void SnapshotDirectory::Keep(const std::string& name, const Candidate& lost) const {
-  // Two lost histories can end at the same transaction, so the name has their digests too.
-  Digest history = Digest::kEmpty;
-  for (const Standing& standing : lost.standings) {
-    history = ChainDigest(history, Raw(standing.saved.digest));
-  }
-  const std::string kept = absl::StrFormat("lost-%s-%s", name, ToHex(Raw(history)));
+  Cursors cursors(lost.standings.size());
+  std::ranges::transform(lost.standings, cursors.begin(), &Standing::saved);
+  const std::string kept = LostName(name, cursors);
   if (disk_->Rename(fd_.get(), name, kept) != 0 || disk_->Sync(fd_.get()) != 0) {
     const absl::Status error = DiskError(absl::StrFormat("renaming %s/%s", path_, name));
     Log(Severity::kWarning, "a snapshot of the lost history could not be kept",
@@ -391,6 +393,57 @@ void SnapshotDirectory::Keep(const std::string& name, const Candidate& lost) con
   const Standing& first = *std::ranges::find_if(lost.standings, &Standing::IsLost);
   Log(Severity::kWarning, "kept a snapshot of the lost history",
       {{"file", path_ + "/" + kept}, {"why", Disagreement(first).ToString()}});
+}
+
+std::string SnapshotDirectory::NameOf(const std::string& lane, Tx tx) {
+  return Prefix(lane) + ToHex(Raw(tx));
+}
+
+absl::StatusOr<Fd> SnapshotDirectory::OpenFile(const std::string& name) const {
+  Fd file(openat(fd_.get(), name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK));
+  if (file.get() < 0) {
+    return DiskError(absl::StrFormat("opening %s/%s", path_, name));
+  }
+  return file;
+}
+
+absl::Status SnapshotDirectory::SaveDropped(const std::string& lane, View view) const {
+  for (StreamView& stream : view.streams) {
+    stream.health = absl::OkStatus();  // Its image is that of its position all the same.
+  }
+  return Write(LostName(NameOf(lane, view.tx), view.cursors()).append(kDroppedEnding), view);
+}
+
+absl::StatusOr<std::vector<std::string>> SnapshotDirectory::ListLost(
+    const std::string& lane) const {
+  ASSIGN_OR_RETURN(std::vector<std::string> names, NamesIn(fd_.get(), path_));
+  const std::string start = "lost-" + Prefix(lane);
+  std::erase_if(names, [&start](const std::string& name) { return !name.starts_with(start); });
+  return names;
+}
+
+absl::StatusOr<SnapshotHeader> SnapshotDirectory::ReadHeader(const std::string& name) const {
+  ASSIGN_OR_RETURN(const Fd file, OpenFile(name));
+  ASSIGN_OR_RETURN(const SnapshotReader reader, SnapshotReader::Open(file.get()));
+  return reader.header();
+}
+
+absl::Status SnapshotDirectory::Load(const std::string& name, Follower& follower,
+                                     const Catalogue& catalogue) const {
+  ASSIGN_OR_RETURN(const SnapshotHeader header, ReadHeader(name));
+  std::vector<Standing> standings;
+  standings.reserve(header.streams.size());
+  for (const SavedStream& saved : header.streams) {
+    standings.push_back({saved.cursor});
+  }
+  ASSIGN_OR_RETURN(const Fd file, OpenFile(name));
+  return LoadUsableStreams(file.get(), standings, follower, catalogue).status();
+}
+
+absl::Status SnapshotDirectory::Remove(const std::string& name) const {
+  return disk_->Remove(fd_.get(), name) == 0
+             ? absl::OkStatus()
+             : DiskError(absl::StrFormat("removing %s/%s", path_, name));
 }
 
 absl::Status CheckAgrees(Journal& journal, const SnapshotHeader& header, Deadline deadline) {

@@ -9,7 +9,8 @@
 // Format: docs/formats/snapshot.md.
 //
 // A snapshot with rows that the store lacks proves that history was lost. It is renamed to
-// `lost-<its name>-<16 hex digits>`, and never used or removed again.
+// `lost-<its name>-<16 hex digits>`, and no start uses it again. Whoever recovers from the loss
+// reads it with Load, and removes it.
 //
 // Files are called `snapshot-<lane>-<tx, 16 hex digits>`; a lane is one follower (`main`,
 // `audit`). They are written under a name that ends in `.tmp`, synced and renamed. One replica has
@@ -69,6 +70,21 @@ class SnapshotDirectory {
   // history was reported elsewhere, and before Save would remove them. Fails as Restore does.
   absl::Status KeepLost(const std::string& lane, Journal& journal, Deadline deadline) const;
 
+  // Keeps a view that a follower has dropped, whatever the health of its streams, under the name
+  // of a lost snapshot with the ending kDroppedEnding. Fails as Save does when the disk refuses.
+  static constexpr std::string_view kDroppedEnding = "-dropped";
+  absl::Status SaveDropped(const std::string& lane, View view) const;
+  // The names of the lane's files of lost histories, also unfinished ones. Fails with kUnavailable.
+  absl::StatusOr<std::vector<std::string>> ListLost(const std::string& lane) const;
+  static std::string NameOf(const std::string& lane, Tx tx);
+
+  // These two read a file without asking the store. Load puts it into `follower`, which has folded
+  // nothing yet, and leaves out the streams of other fold versions. They fail as LoadSnapshot does.
+  absl::StatusOr<SnapshotHeader> ReadHeader(const std::string& name) const;
+  absl::Status Load(const std::string& name, Follower& follower, const Catalogue& catalogue) const;
+  // Fails with kUnavailable.
+  absl::Status Remove(const std::string& name) const;
+
   const std::string& path() const { return path_; }
 
  private:
@@ -77,6 +93,7 @@ class SnapshotDirectory {
   SnapshotDirectory(std::string path, Disk& disk, Fd fd)
       : path_(std::move(path)), disk_(&disk), fd_(std::move(fd)) {}
 
+  absl::StatusOr<Fd> OpenFile(const std::string& name) const;
   absl::Status Write(const std::string& name, const View& view) const;
   absl::StatusOr<Candidate> Examine(const std::string& name, Journal& journal,
                                     Deadline deadline) const;

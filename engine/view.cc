@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "engine/base/guard.h"
+#include "engine/base/reason.h"
 
 namespace engine {
 
@@ -17,7 +18,8 @@ Cursors View::cursors() const {
   Cursors cursors;
   cursors.reserve(streams.size());
   for (const StreamView& stream : streams) {
-    const bool is_read = stream.health.ok() || stream.rebuilding == Rebuilding::kRefolded;
+    const bool is_read = stream.health.ok() || stream.rebuilding == Rebuilding::kRefolded ||
+                         stream.rebuilding == Rebuilding::kWithheld;
     if (GUARD("view.stopped-streams", is_read)) {
       cursors.push_back({stream.stream, stream.position, stream.digest});
     }
@@ -32,6 +34,11 @@ absl::Status View::Whole() const {
     }
   }
   return absl::OkStatus();
+}
+
+absl::Status RecoveringError() {
+  return WithReason(Reason::kRecovering,
+                    absl::UnavailableError(std::string(Sentence(Reason::kRecovering))));
 }
 
 }  // namespace engine

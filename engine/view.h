@@ -32,6 +32,7 @@ enum class Rebuilding {
   kNo,
   kForgotten,  // Folded to nothing, and to be read from its start.
   kRefolded,   // Folded again, but not yet to one cut with the other streams.
+  kWithheld,   // Up to date, but it may lack what a lost history had (Follower::KeepLostHistory).
 };
 
 struct StreamView {
@@ -59,6 +60,7 @@ struct View {
   Timestamp at;                     // That transaction's time.
   std::vector<StreamView> streams;  // Ascending.
   std::optional<Stamp> stamp = {};  // Only Coalescer::JoinStamped sets it.
+  bool is_recovering = false;       // The follower withholds streams.
 
   // Null when the stream is not followed.
   const StreamView* Find(StreamId stream) const;
@@ -69,6 +71,9 @@ struct View {
   absl::Status Whole() const;
 };
 using ViewPtr = std::shared_ptr<const View>;
+
+// The health of a stream that is withheld, and the error of a write meanwhile: kUnavailable.
+absl::Status RecoveringError();
 
 // The image of a projection in `view`. Image is a ProjectionImage with a constant `kStream`.
 // Fails as the stream's health does. REQUIRES: the view follows Image::kStream.

@@ -13,6 +13,7 @@
 #include "projections/people/effects.h"
 #include "projections/people/requests.h"
 #include "projections/people/sessions.h"
+#include "projections/recovery.h"
 #include "projections/resources/projection.h"
 #include "projections/scim/directory.h"
 #include "projections/statuses/projection.h"
@@ -36,6 +37,7 @@ std::vector<std::unique_ptr<engine::Projection>> MainProjections() {
   projections.push_back(std::make_unique<KeyedProjection<Requests>>());
   projections.push_back(std::make_unique<KeyedProjection<Effects>>());
   projections.push_back(std::make_unique<KeyedProjection<Directory>>());
+  projections.push_back(std::make_unique<KeyedProjection<Recovery>>());
   return projections;
 }
 

@@ -8,7 +8,8 @@ list_sources = files('resources/candidates.cc', 'resources/lists.cc', 'resources
 control_plane_sources = files('all.cc', 'audit_debts.cc', 'expiry.cc',
   'fleet/devices.cc', 'fleet/enrollments.cc',
   'fleet/reports.cc', 'fleet/sightings.cc', 'people/credentials.cc', 'people/effects.cc',
-  'people/requests.cc', 'people/sessions.cc', 'removals.cc', 'scim/directory.cc', 'scim/drafts.cc')
+  'people/requests.cc', 'people/sessions.cc', 'recovery.cc', 'removals.cc', 'scim/directory.cc',
+  'scim/drafts.cc')
 
 subdir('cel')
 conditions_sources = files('conditions/redaction.cc', 'conditions/rules.cc')

@@ -17,6 +17,7 @@
 #include "schemas/effect_generated.h"
 #include "schemas/fleet_generated.h"
 #include "schemas/killswitch_generated.h"
+#include "schemas/recovery_generated.h"
 #include "schemas/removal_generated.h"
 #include "schemas/request_generated.h"
 #include "schemas/resource_generated.h"
@@ -75,6 +76,9 @@ constexpr std::array kRecordTypes = {
     RecordType{Tag::kDirectoryUser, "directory user", VerifyBody<DirectoryUser>},
     RecordType{Tag::kDirectoryGroup, "directory group", VerifyBody<DirectoryGroup>},
     RecordType{Tag::kGroupMembers, "group members", VerifyBody<GroupMembers>},
+    RecordType{Tag::kLoss, "loss", VerifyBody<Loss>},
+    RecordType{Tag::kLostWrite, "lost write", VerifyBody<LostWrite>},
+    RecordType{Tag::kDenialWaiver, "denial waiver", VerifyBody<DenialWaiver>},
 };
 
 const RecordType* FindType(Tag tag) {

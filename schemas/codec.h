@@ -29,6 +29,7 @@ struct AccessRequest;
 struct AdapterReport;
 struct AuditDebt;
 struct CredentialRevocation;
+struct DenialWaiver;
 struct Device;
 struct DeviceRevocation;
 struct Document;
@@ -40,6 +41,8 @@ struct Effect;
 struct Enrollment;
 struct HostReport;
 struct Kill;
+struct Loss;
+struct LostWrite;
 struct Removal;
 struct Resource;
 struct ResourceStatus;
@@ -97,6 +100,12 @@ template <>
 inline constexpr Tag kTagOf<GroupMembers> = Tag::kGroupMembers;
 template <>
 inline constexpr Tag kTagOf<AuditDebt> = Tag::kAuditDebt;
+template <>
+inline constexpr Tag kTagOf<Loss> = Tag::kLoss;
+template <>
+inline constexpr Tag kTagOf<LostWrite> = Tag::kLostWrite;
+template <>
+inline constexpr Tag kTagOf<DenialWaiver> = Tag::kDenialWaiver;
 
 // Whether readers that do not know the record's type may leave it out of their state.
 enum class Skippable : bool { kNo = false, kYes = true };

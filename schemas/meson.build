@@ -8,6 +8,7 @@ schema_names = [
   'envelope',
   'fleet',
   'killswitch',
+  'recovery',
   'removal',
   'request',
   'resource',

@@ -27,6 +27,7 @@ inline constexpr engine::StreamId kCredentialsStream{13};
 inline constexpr engine::StreamId kRequestsStream{14};
 inline constexpr engine::StreamId kEffectsStream{15};
 inline constexpr engine::StreamId kDirectoryStream{16};
+inline constexpr engine::StreamId kRecoveryStream{17};
 
 // Every stream, ascending by number.
 inline engine::Catalogue Streams() {
@@ -91,6 +92,11 @@ inline engine::Catalogue Streams() {
        .name = "directory",
        .keyed = true,
        .retention = std::chrono::hours(24) * 30},
+      // Its records can name people, so those that were applied or dismissed go soon.
+      {.id = kRecoveryStream,
+       .name = "recovery",
+       .keyed = true,
+       .retention = std::chrono::hours(1)},
   };
 }
 

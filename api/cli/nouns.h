@@ -19,6 +19,7 @@ void AddJournalCommands(Command& halo);
 void AddKillCommands(Command& halo);
 void AddLoginCommands(Command& halo);
 void AddPolicyCommands(Command& halo);
+void AddRecoverCommands(Command& halo);
 void AddReplayCommand(Command& halo);
 void AddRequestCommands(Command& halo);
 void AddRolloutCommands(Command& halo);

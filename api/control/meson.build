@@ -1,14 +1,14 @@
 # The control plane. The kill switch and the audit are at its top.
 foreach folder : ['shared', 'policy', 'releases', 'fleet', 'people', 'tokens', 'scim', 'budgets',
                   'export', 'governance', 'controller', 'requests', 'service_tokens', 'console',
-                  'erasure']
+                  'erasure', 'recovery']
   subdir(folder)
 endforeach
 top_sources = files('audit.cc', 'audit_monitor.cc', 'audit_page.cc', 'audit_words.cc',
   'capability.cc', 'expected_head.cc', 'kill.cc', 'kill_push.cc', 'kill_signer.cc',
   'signed_routes.cc', 'streams.cc')
 
-# A unit spends about five seconds on templates that all of these folders use, so they share three.
+# A unit spends about five seconds on templates that all of these folders use, so they share a few.
 control_units = {
   'control': [shared_sources, top_sources, policy_routes_sources, export_sources,
               governance_sources, controller_sources],
@@ -16,9 +16,9 @@ control_units = {
                     console_sources],
   'control_people': [people_sources, tokens_sources, scim_sources, budgets_sources,
                      service_tokens_sources],
-  'control_erasure': [erasure_sources],
+  'control_recovery': [erasure_sources, recovery_sources],
 }
-control_needs = [dispatch_dep, http_client_dep, policy_actions_dep]
+control_needs = [dispatch_dep, http_client_dep, policy_actions_dep, spec_schema_dep]
 control_libs = [web_files_lib]
 foreach name, sources : control_units
   control_libs += static_library(name, sources, override_options: quick_to_compile,

@@ -31,6 +31,14 @@ bool IsHealthy(const engine::View& view) {
                              [](const engine::StreamView& stream) { return stream.health.ok(); });
 }
 
+engine::Timestamp NewestTimeIn(const engine::SnapshotHeader& header) {
+  engine::Timestamp newest;
+  for (const engine::SavedStream& stream : header.streams) {
+    newest = std::max(newest, stream.at);
+  }
+  return newest;
+}
+
 }  // namespace
 
 std::unique_ptr<Snapshots> Snapshots::Open(const SnapshotOptions& options) {
@@ -77,6 +85,7 @@ absl::Status Snapshots::Restore(std::string name, engine::Follower& follower,
                    directory_.Restore(lane.name, follower, journal, engine::Deadline::Infinite()));
   if (header.has_value()) {
     lane.saved_rows = RowsOf(*follower.view());
+    lane.restored = engine::SnapshotDirectory::NameOf(lane.name, header->tx);
     for (const engine::SavedStream& stream : header->streams) {
       lane.unverified.push_back(stream.cursor);
     }
@@ -143,7 +152,7 @@ void Snapshots::KeepLostHistory(Lane& lane) {
   lane.saved_rows = 0;  // The new history may be shorter.
 }
 
-void Snapshots::SaveIfGrown(Lane& lane, std::uint64_t rows) {
+bool Snapshots::SaveIfGrown(Lane& lane, std::uint64_t rows) {
   if (!GUARD("snapshots.keep-lost", lane.history_changes == engine::HistoryChanges())) {
     KeepLostHistory(lane);
   }
@@ -151,13 +160,13 @@ void Snapshots::SaveIfGrown(Lane& lane, std::uint64_t rows) {
   const std::uint64_t now = RowsOf(*view);
   if (now < lane.saved_rows + rows || !IsHealthy(*view) ||
       lane.history_changes != engine::HistoryChanges()) {
-    return;
+    return false;
   }
   const engine::Duration start = engine::SystemClock().SinceBoot();
   if (const absl::Status saved = directory_.Save(lane.name, *view); !saved.ok()) {
     engine::Log(engine::Severity::kWarning, "a snapshot could not be saved",
                 {{"lane", lane.name}, {"why", saved.ToString()}});
-    return;
+    return false;
   }
   lane.saved_rows = now;
   lane.saved_at = start;
@@ -166,6 +175,83 @@ void Snapshots::SaveIfGrown(Lane& lane, std::uint64_t rows) {
               {{"lane", lane.name},
                {"tx", engine::Raw(view->tx)},
                {"seconds", std::chrono::duration<double>(took).count()}});
+  return true;
+}
+
+bool Snapshots::LeftOutAny(const Lane& lane, const std::vector<engine::StreamId>& streams) const {
+  if (lane.restored.empty() || streams.empty()) {
+    return false;
+  }
+  const absl::StatusOr<engine::SnapshotHeader> header = directory_.ReadHeader(lane.restored);
+  return header.ok() && std::ranges::any_of(header->streams, [&](const engine::SavedStream& saved) {
+           return std::ranges::count(streams, saved.cursor.stream) > 0 &&
+                  std::ranges::count(lane.unverified, saved.cursor) == 0;
+         });
+}
+
+std::vector<engine::ViewPtr> Snapshots::LoadLost(const std::string& lane,
+                                                 const std::function<Projections()>& make,
+                                                 const std::vector<engine::StreamId>& checked,
+                                                 const engine::Catalogue& catalogue) {
+  std::vector<engine::ViewPtr> views;
+  const auto load = [&](const std::string& name) {
+    engine::Follower follower(make());
+    const absl::Status loaded = directory_.Load(name, follower, catalogue);
+    if (loaded.ok()) {
+      views.push_back(follower.view());
+    } else {
+      unreadable_.insert(name);
+      engine::Log(engine::Severity::kError, "a state of a lost history cannot be read",
+                  {{"file", directory_.path() + "/" + name}, {"why", loaded.ToString()}});
+    }
+    return loaded.ok();
+  };
+  std::vector<std::pair<engine::Timestamp, std::string>> snapshots;
+  for (const std::string& name : directory_.ListLost(lane).value_or(std::vector<std::string>())) {
+    if (name.ends_with(engine::SnapshotDirectory::kDroppedEnding)) {
+      load(name);
+    } else if (!name.ends_with(".tmp")) {
+      const auto header = directory_.ReadHeader(name);
+      snapshots.emplace_back(header.ok() ? NewestTimeIn(*header) : engine::Timestamp{INT64_MAX},
+                             name);
+    }
+  }
+  // No snapshot is saved during a recovery, so the newest has all denials of those before it.
+  std::ranges::sort(snapshots);
+  while (!snapshots.empty() && !load(snapshots.back().second)) {
+    snapshots.pop_back();
+  }
+  const Lane& restored = *std::ranges::find(lanes_, lane, &Lane::name);
+  if (LeftOutAny(restored, checked)) {
+    load(restored.restored);
+  }
+  return views;
+}
+
+void Snapshots::SaveDropped(const KeptState& state) const {
+  if (const absl::Status saved = directory_.SaveDropped(state.lane(), *state.view); !saved.ok()) {
+    engine::Log(engine::Severity::kWarning, "a state of a lost history could not be saved",
+                {{"lane", state.lane()}, {"why", saved.ToString()}});
+  }
+}
+
+void Snapshots::ReplaceLost() {
+  const engine::MutexLock lock(saving_);
+  for (Lane& lane : lanes_) {
+    lane.saved_rows = 0;
+    if (!GUARD("snapshots.save-recovered", SaveIfGrown(lane, 0)) && lane.name == "main") {
+      return;
+    }
+    const auto names = directory_.ListLost(lane.name).value_or(std::vector<std::string>());
+    for (const std::string& name : names) {
+      const absl::Status removed =
+          unreadable_.contains(name) ? absl::OkStatus() : directory_.Remove(name);
+      if (!removed.ok()) {
+        engine::Log(engine::Severity::kWarning, "a state of a lost history could not be removed",
+                    {{"why", removed.ToString()}});
+      }
+    }
+  }
 }
 
 void Snapshots::Verify() {

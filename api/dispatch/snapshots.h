@@ -1,14 +1,17 @@
 // Snapshots of a server's lanes: used at its start, saved now and then in the background and when
 // it stops. They only save time: whatever is wrong with them is logged, and the rows are read.
-// Those of a history that the store has lost are kept (engine/snapshot.h).
+// Those of a history that the store has lost are kept (engine/snapshot.h) until the server has
+// recovered from that.
 
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "api/dispatch/kept_states.h"
 #include "api/dispatch/ticker.h"
 #include "engine/follower.h"
 #include "engine/history_verifier.h"
@@ -27,7 +30,8 @@ struct SnapshotOptions {
   engine::Duration verify_interval = std::chrono::milliseconds(50);
 };
 
-// One thread; its own threads read views and the journal only.
+// One thread until Start, and another one for SaveDropped and ReplaceLost; its own threads read
+// views and the journal only.
 class Snapshots {
  public:
   // Null when there are to be none, or the directory cannot be used.
@@ -40,6 +44,19 @@ class Snapshots {
   //
   // Fails as engine::SnapshotDirectory::Restore does: the store cannot be asked.
   absl::Status Restore(std::string lane, engine::Follower& follower, engine::Journal& journal);
+
+  // Returns the lane's states of lost histories: each that was dropped, and the newest snapshot.
+  // It adds the snapshot that Restore used if compaction has made one of `checked` unverifiable.
+  // A file that cannot be read is logged and never removed.
+  std::vector<engine::ViewPtr> LoadLost(const std::string& lane,
+                                        const std::function<Projections()>& make,
+                                        const std::vector<engine::StreamId>& checked,
+                                        const engine::Catalogue& catalogue);
+  // Logs a failure.
+  void SaveDropped(const KeptState& state) const;
+  // Saves the lanes, and then removes the files of lost histories. Those stay if the main lane
+  // cannot be saved, because the store may lose the recovery too.
+  void ReplaceLost();
 
   // From now on lanes are saved, and the rows that Restore left out are verified: a stream with
   // damage among them is stopped.
@@ -58,6 +75,7 @@ class Snapshots {
     std::uint64_t history_changes = 0;
     engine::Duration saved_at = engine::SystemClock().SinceBoot();  // Or when it started.
     std::uint64_t saved_rows = 0;                                   // Of the newest snapshot.
+    std::string restored = {};   // The name of the snapshot that the start used.
     engine::Cursors unverified;  // What the snapshot said; empty: nothing was left out.
     std::unique_ptr<engine::HistoryVerifier> verifier;
   };
@@ -65,12 +83,15 @@ class Snapshots {
   Snapshots(engine::SnapshotDirectory directory, const SnapshotOptions& options);
 
   void KeepLostHistory(Lane& lane);
-  void SaveIfGrown(Lane& lane, std::uint64_t rows);
+  bool LeftOutAny(const Lane& lane, const std::vector<engine::StreamId>& streams) const;
+  // Returns whether it has saved the lane.
+  bool SaveIfGrown(Lane& lane, std::uint64_t rows);
   void Verify();
 
   const engine::SnapshotDirectory directory_;
   const SnapshotOptions options_;
   std::vector<Lane> lanes_;
+  std::set<std::string> unreadable_;
   engine::Mutex saving_;  // Whoever saves or renames snapshots holds it.
   std::unique_ptr<Ticker> saver_;
   std::unique_ptr<Ticker> verifier_;

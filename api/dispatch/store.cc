@@ -6,6 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
@@ -101,11 +102,14 @@ void PruneAnswers(engine::Journal& journal) {
 }  // namespace
 
 Lane::Lane(engine::Journal& journal, std::unique_ptr<engine::Follower> follower,
-           engine::CoalescerOptions options)
+           engine::CoalescerOptions options, std::function<void()> refolded)
     : follower_(std::move(follower)),
       coalescer_(journal, *follower_, std::move(options)),
-      rebuilder_(journal, *follower_, {.refolded = [this] {
+      rebuilder_(journal, *follower_, {.refolded = [this, refolded = std::move(refolded)] {
                    coalescer_.Join([](const absl::StatusOr<engine::ViewPtr>&) {});
+                   if (refolded) {
+                     refolded();
+                   }
                  }}) {}
 
 void Lane::Wake() {
@@ -122,32 +126,60 @@ void Lane::Wake() {
 
 absl::StatusOr<std::unique_ptr<Store>> Store::Open(engine::Engine& engine, Projections main,
                                                    Projections audit, const StoreOptions& options) {
-  auto main_follower = std::make_unique<engine::Follower>(std::move(main));
-  auto audit_follower = std::make_unique<engine::Follower>(std::move(audit));
-  std::unique_ptr<Snapshots> snapshots = Snapshots::Open(options.snapshots);
-  if (snapshots != nullptr) {
-    RETURN_IF_ERROR(snapshots->Restore("main", *main_follower, engine.journal()));
-    RETURN_IF_ERROR(snapshots->Restore("audit", *audit_follower, engine.journal()));
+  Parts parts{std::make_unique<engine::Follower>(std::move(main)),
+              std::make_unique<engine::Follower>(std::move(audit)),
+              Snapshots::Open(options.snapshots)};
+  if (parts.snapshots != nullptr) {
+    RETURN_IF_ERROR(parts.snapshots->Restore("main", *parts.main, engine.journal()));
+    RETURN_IF_ERROR(parts.snapshots->Restore("audit", *parts.audit, engine.journal()));
   }
-  RETURN_IF_ERROR(Replay(*main_follower, engine.journal(), "main"));
-  RETURN_IF_ERROR(Replay(*audit_follower, engine.journal(), "audit"));
-  ASSIGN_OR_RETURN(auto cursors,
+  if (options.keeping.main && options.keeping.audit) {
+    StartKeeping(parts, options.keeping, engine.journal().catalogue());
+  }
+  RETURN_IF_ERROR(Replay(*parts.main, engine.journal(), "main"));
+  RETURN_IF_ERROR(Replay(*parts.audit, engine.journal(), "audit"));
+  ASSIGN_OR_RETURN(parts.cursors,
                    CursorSeal::Open(engine.key_value(), engine::Deadline::After(kKeyTimeout)));
-  return std::unique_ptr<Store>(new Store(engine, std::move(main_follower),
-                                          std::move(audit_follower), std::move(snapshots),
-                                          std::move(cursors), options));
+  return std::unique_ptr<Store>(new Store(engine, std::move(parts), options));
 }
 
-Store::Store(engine::Engine& engine, std::unique_ptr<engine::Follower> main,
-             std::unique_ptr<engine::Follower> audit, std::unique_ptr<Snapshots> snapshots,
-             std::unique_ptr<CursorSeal> cursors, const StoreOptions& options)
+void Store::StartKeeping(Parts& parts, const KeepingOptions& options,
+                         const engine::Catalogue& catalogue) {
+  const auto keeper = [&parts](bool is_main) {
+    return [kept = parts.kept, is_main](engine::ViewPtr view) {
+      kept->Add({is_main, std::move(view)});
+    };
+  };
+  parts.main->KeepLostHistory(keeper(true), options.withheld);
+  parts.audit->KeepLostHistory(keeper(false), {});
+  if (GUARD("store.loads-lost", parts.snapshots == nullptr)) {
+    return;
+  }
+  const auto main = parts.snapshots->LoadLost("main", options.main, options.withheld, catalogue);
+  for (const engine::ViewPtr& view : main) {
+    parts.main->Withhold();
+    parts.kept->Add({true, view, true});
+  }
+  for (const auto& view : parts.snapshots->LoadLost("audit", options.audit, {}, catalogue)) {
+    parts.kept->Add({false, view, true});
+  }
+  // Before its replay, the audit lane has only entries that the earlier history had too.
+  if (!main.empty()) {
+    parts.kept->Add({false, parts.audit->view(), true});
+  }
+}
+
+Store::Store(engine::Engine& engine, Parts parts, const StoreOptions& options)
     : engine_(engine),
-      cursors_(std::move(cursors)),
+      cursors_(std::move(parts.cursors)),
       past_(options.past ? std::make_unique<Past>(engine.journal(), options.past) : nullptr),
+      kept_(std::move(parts.kept)),
       recent_(options.recent_bytes),
       look_interval_(options.look_interval),
-      main_(engine.journal(), Feeding(std::move(main), recent_), Flights(options, proof_)),
-      audit_(engine.journal(), std::move(audit), Flights(options, proof_)),
+      main_(engine.journal(), Feeding(std::move(parts.main), recent_), Flights(options, proof_),
+            [this] { kept_->Wake(); }),
+      audit_(engine.journal(), std::move(parts.audit), Flights(options, proof_),
+             [this] { kept_->Wake(); }),
       committer_(engine.journal(), main_.follower(), &audit_.follower(),
                  {.max_queue = options.max_queue,
                   .limits = {},
@@ -163,7 +195,7 @@ Store::Store(engine::Engine& engine, std::unique_ptr<engine::Follower> main,
       wake_ups_(
           engine.SubscribeToWakeUps({.catch_up = [this] { main_.Wake(); },
                                      .has_watchers = [this] { return recent_.HasSubscribers(); }})),
-      snapshots_(std::move(snapshots)) {
+      snapshots_(std::move(parts.snapshots)) {
   if (snapshots_ != nullptr) {
     snapshots_->Start(engine.journal());
   }
@@ -195,11 +227,16 @@ void Store::AfterNextLook(std::function<void()> task) {
 }
 
 absl::Status Store::StreamHealth() const {
+  absl::Status withheld;
   for (const Lane* lane : {&main_, &audit_}) {
     const engine::ViewPtr view = lane->Last();
     for (const engine::StreamView& stream : view->streams) {
       const std::string name =
           engine::NameInCatalogue(engine_.journal().catalogue(), stream.stream);
+      if (stream.rebuilding == engine::Rebuilding::kWithheld) {
+        withheld = stream.health;
+        continue;
+      }
       if (stream.rebuilding != engine::Rebuilding::kNo) {
         return absl::UnavailableError(
             absl::StrFormat("stream %s is being rebuilt: the store's history has changed", name));
@@ -211,7 +248,7 @@ absl::Status Store::StreamHealth() const {
       }
     }
   }
-  return absl::OkStatus();
+  return withheld;
 }
 
 }  // namespace api

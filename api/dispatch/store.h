@@ -19,6 +19,7 @@
 #include <absl/status/statusor.h>
 
 #include "api/dispatch/cursor.h"
+#include "api/dispatch/kept_states.h"
 #include "api/dispatch/past.h"
 #include "api/dispatch/recent.h"
 #include "api/dispatch/snapshots.h"
@@ -34,13 +35,12 @@
 
 namespace api {
 
-using Projections = std::vector<std::unique_ptr<engine::Projection>>;
-
 // Thread-safe; never blocks.
 class Lane {
  public:
+  // `refolded` may be empty. It is called when streams have been read anew, and must not block.
   Lane(engine::Journal& journal, std::unique_ptr<engine::Follower> follower,
-       engine::CoalescerOptions options);
+       engine::CoalescerOptions options, std::function<void()> refolded = {});
 
   // Asks for a catch-up that no request waits for. However often it is called, it takes one place
   // in the queue of readers. A failed catch-up is not repeated.
@@ -75,6 +75,7 @@ struct StoreOptions {
   Past::MakeProjections past = {};
   // Of the newest records and what is made of them, kept for those who watch.
   std::size_t recent_bytes = std::size_t{16} << 20;
+  KeepingOptions keeping = {};
 };
 
 class Store {
@@ -101,6 +102,10 @@ class Store {
   // The newest records of the main lane.
   Recent& recent() { return recent_; }
 
+  KeptStates& kept() { return *kept_; }
+  // Null if there are none.
+  Snapshots* snapshots() { return snapshots_.get(); }
+
   // States of the past; null where the options have no projections for it.
   Past* past() { return past_.get(); }
 
@@ -119,19 +124,29 @@ class Store {
 
   // The first stream that is stopped because its history is damaged: kDataLoss with its name and
   // the first position that is not believed; or that is being rebuilt: kUnavailable with its name.
-  // Ok when there is none.
+  // Otherwise the health of a stream that is withheld. Ok when there is none.
   absl::Status StreamHealth() const;
 
  private:
-  Store(engine::Engine& engine, std::unique_ptr<engine::Follower> main,
-        std::unique_ptr<engine::Follower> audit, std::unique_ptr<Snapshots> snapshots,
-        std::unique_ptr<CursorSeal> cursors, const StoreOptions& options);
+  // What Open makes before any thread starts.
+  struct Parts {
+    std::unique_ptr<engine::Follower> main;
+    std::unique_ptr<engine::Follower> audit;
+    std::unique_ptr<Snapshots> snapshots;
+    std::unique_ptr<CursorSeal> cursors = {};
+    std::shared_ptr<KeptStates> kept = std::make_shared<KeptStates>();
+  };
+
+  static void StartKeeping(Parts& parts, const KeepingOptions& options,
+                           const engine::Catalogue& catalogue);
+  Store(engine::Engine& engine, Parts parts, const StoreOptions& options);
 
   void LookAtStore();
 
   engine::Engine& engine_;
   const std::unique_ptr<CursorSeal> cursors_;
   const std::unique_ptr<Past> past_;
+  const std::shared_ptr<KeptStates> kept_;  // The followers add to it.
   Recent recent_;  // The main lane's follower feeds it.
   const engine::Duration look_interval_;
   engine::Mutex later_mutex_;

@@ -136,7 +136,7 @@ cli::Command Headings() {
   add("Governance", {cli::AddFreezeCommands, cli::AddBudgetCommands, cli::AddScimCommands,
                      cli::AddAgentCommands});
   add("Store", {cli::AddAuditCommands, cli::AddBackupCommand, cli::AddDoctorCommand,
-                cli::AddJournalCommands, cli::AddReplayCommand});
+                cli::AddJournalCommands, cli::AddRecoverCommands, cli::AddReplayCommand});
   return all;
 }
 

@@ -33,6 +33,8 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   const auto& people = get<PeopleCapability>(settings);
 
   const SharedParts& shared = InstallSharedParts(settings, host);
+  get<RecoveryCapability>(settings).Install(host, shared,
+                                            get<ResourcesCapability>(settings).spec_schemas);
   InstallKillsAndAudit(host, shared);
   policy::Watcher* policy = get<PolicyCapability>(settings).Install(host, shared);
   ReleaseCache* releases = get<ReleasesCapability>(settings).Install(host, shared.portal);

@@ -10,6 +10,7 @@
 #include "api/control/fleet/capability.h"
 #include "api/control/people/capability.h"
 #include "api/control/policy/capability.h"
+#include "api/control/recovery/capability.h"
 #include "api/control/releases/capability.h"
 #include "api/control/scim/capability.h"
 #include "api/control/service_tokens/capability.h"
@@ -29,7 +30,7 @@ using Capabilities =
                PolicyCapability, PortalCapability, ReleasesCapability, ScimCapability,
                FleetCapability, PeopleCapability, TokensCapability, ServiceTokensCapability,
                ExportCapability, ResourcesCapability, FeedCapability, MaintenanceCapability,
-               RetentionCapability, ControllerCapability>;
+               RetentionCapability, RecoveryCapability, ControllerCapability>;
 
 void ForEachCapability(Capabilities& capabilities, auto visit) {
   std::apply([&visit](auto&... capability) { (visit(capability), ...); }, capabilities);

@@ -28,6 +28,8 @@ constexpr Entry kEntries[] = {
     {Reason::kLimitReached, "limit-reached",
      "the store takes no writes: it has run out of transaction ids or reached another limit"},
     {Reason::kAuditUnavailable, "audit-unavailable", "audit log unavailable; action not recorded"},
+    {Reason::kRecovering, "recovering",
+     "the store's history has changed, and the server is committing the lost denials again"},
 };
 
 }  // namespace

@@ -23,6 +23,7 @@ enum class Reason {
   kRebuilding,    // The history is another one than before and is being read again.
   kLimitReached,  // The database has no transaction ids left, or reached another internal limit.
   kAuditUnavailable,  // The audit log takes no entries, but the other streams work.
+  kRecovering,        // The store has lost writes, and some of them have to be committed again.
 };
 
 // `status` with the reason on it. REQUIRES: it is not ok.

@@ -1,5 +1,6 @@
 #include "engine/postgres/presence.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -45,11 +46,39 @@ const Statement kReadSql{
     " as s(stream, position, fold_version, state_digest) on true"
     " where h.at >= pg_catalog.clock_timestamp() - '1 minute'::interval order by h.replica"};
 
+// The history of a stream is an element of its own, with the negated number of the stream and the
+// row's digest. Older releases pass it over, because they follow no such stream.
+std::vector<FoldedStream> WithHistories(const std::vector<FoldedStream>& streams) {
+  std::vector<FoldedStream> elements = streams;
+  for (const FoldedStream& stream : streams) {
+    if (stream.history != Digest::kEmpty) {
+      elements.push_back({StreamId{0U - static_cast<std::uint32_t>(stream.stream)}, stream.position,
+                          stream.fold_version, Raw(stream.history)});
+    }
+  }
+  return elements;
+}
+
+void TakeHistories(std::vector<FoldedStream>& elements) {
+  const auto histories = std::ranges::stable_partition(elements, [](const FoldedStream& element) {
+    return static_cast<std::int32_t>(element.stream) > 0;
+  });
+  for (const FoldedStream& history : histories) {
+    const auto stream = std::ranges::find(
+        elements, StreamId{0U - static_cast<std::uint32_t>(history.stream)}, &FoldedStream::stream);
+    if (stream != elements.end()) {
+      stream->history = Digest{history.state_digest};
+    }
+  }
+  elements.erase(histories.begin(), histories.end());
+}
+
 Params BeatParams(const Replica& self) {
-  const std::size_t size = self.streams.size();
+  const std::vector<FoldedStream> elements = WithHistories(self.streams);
+  const std::size_t size = elements.size();
   ArrayParam streams(kInt4Oid, size), positions(kInt8Oid, size), folds(kInt4Oid, size),
       digests(kInt8Oid, size);
-  for (const FoldedStream& stream : self.streams) {
+  for (const FoldedStream& stream : elements) {
     streams.AddInt32(static_cast<std::int32_t>(stream.stream));
     positions.AddInt64(static_cast<std::int64_t>(Raw(stream.position)));
     folds.AddInt32(static_cast<std::int32_t>(stream.fold_version));
@@ -77,6 +106,9 @@ std::vector<Replica> ReplicasOf(const Result& rows, Timestamp& now) {
                                          static_cast<std::uint32_t>(rows.Int32(row, 6)),
                                          static_cast<std::uint64_t>(rows.Int64(row, 7))});
     }
+  }
+  for (Replica& replica : replicas) {
+    TakeHistories(replica.streams);
   }
   return replicas;
 }

@@ -109,7 +109,7 @@ TEST_F(FailoverTest, ASynchronousStandbyThatIsPromotedHasEverythingAndNothingIsR
   ASSERT_NO_FATAL_FAILURE(ExpectAllEqualAFreshOne());
 }
 
-TEST_F(FailoverTest, ALaggingStandbyThatIsPromotedIsNoticedAndWhatItLostIsServedNowhere) {
+TEST_F(FailoverTest, ALaggingStandbyThatIsPromotedIsNoticedAndItsLostKillsHoldEverywhere) {
   ASSERT_NO_FATAL_FAILURE(Open(true));
   ASSERT_TRUE(replicas_->Kill(0, "kept"));
   ASSERT_TRUE(Becomes([&] {
@@ -127,12 +127,13 @@ TEST_F(FailoverTest, ALaggingStandbyThatIsPromotedIsNoticedAndWhatItLostIsServed
   ASSERT_TRUE(replicas_->Kill(1, "lost-1"));
   ASSERT_OK_AND_ASSIGN(const Names before, replicas_->Killed(1));
   EXPECT_TRUE(before.contains("lost-0"));
+  ASSERT_OK(replicas_->Killed(0));  // Each has seen what will be gone.
   primary_->Kill();
   ASSERT_OK(standby_->Promote());
   for (std::size_t i = 0; i < replicas_->size(); ++i) {
     ASSERT_TRUE(Becomes([&] { return replicas_->Killed(i).ok(); }));
     ASSERT_OK_AND_ASSIGN(const Names after, replicas_->Killed(i));
-    EXPECT_THAT(after, testing::ElementsAre("kept")) << "replica " << i;
+    EXPECT_THAT(after, testing::ElementsAre("kept", "lost-0", "lost-1")) << "replica " << i;
     EXPECT_GE(replicas_->Metric(i, "halo_history_changes_total"), 1) << "replica " << i;
     EXPECT_THAT(replicas_->process(i).Stderr(), testing::HasSubstr("history changed"));
   }
@@ -158,7 +159,7 @@ TEST_F(FailoverTest, ADatabaseThatIsPutBackIsNoticedAndACopyElsewhereIsTheSame) 
   for (std::size_t i = 0; i < replicas_->size(); ++i) {
     ASSERT_TRUE(Becomes([&] { return replicas_->Killed(i).ok(); }));
     ASSERT_OK_AND_ASSIGN(const Names after, replicas_->Killed(i));
-    EXPECT_THAT(after, testing::ElementsAre("kept")) << "replica " << i;
+    EXPECT_THAT(after, testing::ElementsAre("kept", "lost")) << "replica " << i;
     EXPECT_GE(replicas_->Metric(i, "halo_history_changes_total"), 1) << "replica " << i;
   }
   ASSERT_NO_FATAL_FAILURE(ExpectAllEqualAFreshOne());
@@ -199,7 +200,8 @@ TEST_F(FailoverTest, ABackupFromBeforeAFailoverIsAcceptedWithoutARestart) {
   ASSERT_OK(primary_->StartAgain());
   for (std::size_t i = 0; i < replicas_->size(); ++i) {
     ASSERT_TRUE(Becomes([&] { return replicas_->Killed(i).ok(); }));
-    EXPECT_THAT(replicas_->Killed(i).value_or(Names()), testing::ElementsAre("kept"));
+    EXPECT_THAT(replicas_->Killed(i).value_or(Names()),
+                testing::ElementsAre("kept", "lost", "lost-too"));
   }
 }
 

@@ -46,6 +46,7 @@ def once(minutes_ago):
 # For each alert, the sets of series that must fire it, and those that must not.
 CASES = {
     "HaloHistoryLost": one("halo_history_changes_total", [BLIP, "_x89 1"], [ZERO, "1x80 0x9"]),
+    "HaloLostWritesOpen": one("halo_recovery_open_losses", [once(1)], [ZERO, BLIP]),
     "HaloReplicaDigestMismatch": one("halo_replica_digest_mismatch", [once(1)], [ZERO, BLIP]),
     "HaloHeartbeatsFailing": one("halo_heartbeats_failed_total", [RISING], [ONE, once(1)]),
     "HaloAuditEntriesOwed": one("halo_audit_entries_owed", [once(5)], [ZERO, once(4)]),

@@ -58,7 +58,7 @@ class TasksTest(unittest.TestCase):
         self.check_loss("var/lib/halo/snapshots", '--data-dir "$backups"/replaced-*')
 
     def check_loss(self, cache, old_store):
-        """Each stream counts once, a restart ends the alert, and the snapshots remain."""
+        """Each stream counts once, a restart ends the alert, and the loss stays open."""
         machine = self.machine
         streams = re.findall(r'history changed.*?stream\W+([\w-]+)',
                              (machine.root / "run/halo-service/log").read_text())
@@ -67,9 +67,9 @@ class TasksTest(unittest.TestCase):
                       machine.call("/metrics"))
         machine.configure()
         self.assertIn("\nhalo_history_changes_total 0\n", machine.call("/metrics"))
-        for lane in ("main", "audit"):
-            [kept] = (machine.root / cache).glob(f"lost-snapshot-{lane}-*")
-            machine.run(f'halo replay {old_store} --compare "$kept"', kept=kept)
+        self.assertIn("\nhalo_recovery_open_losses 1\n", machine.call("/metrics"))
+        self.assertEqual(list((machine.root / cache).glob("lost-snapshot-*")), [])
+        machine.run(f"halo journal verify {old_store}")
 
     def test_life_on_postgres(self):
         # One test, because making a cluster and its standby takes most of the time.

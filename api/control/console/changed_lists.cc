@@ -28,6 +28,7 @@ constexpr ListStream kListStreams[] = {
     {"effects", Access::kRead, schemas::kControllerStateStream},
     {"fleet", Access::kRead, schemas::kReportsStream},
     {"killswitch", Access::kRead, schemas::kKillSwitchStream},
+    {"recovery", Access::kRead, schemas::kRecoveryStream},
     {"requests", Access::kApprove, schemas::kRequestsStream},
     {"resources", Access::kRead, schemas::kResourcesStream},
     {"resources", Access::kRead, schemas::kStatusesStream},

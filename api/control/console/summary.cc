@@ -5,6 +5,7 @@
 #include "engine/commit_times.h"
 #include "projections/kill_list.h"
 #include "projections/people/requests.h"
+#include "projections/recovery.h"
 
 namespace api {
 namespace {
@@ -76,6 +77,18 @@ void WriteFreezesOfSummary(const ConsoleCall& call, JsonWriter& json) {
   json.EndArray();
 }
 
+// The member is missing if the store has never lost history.
+void WriteLossesOfSummary(const ConsoleCall& call, JsonWriter& json) {
+  const auto recovery = engine::ImageIn<projections::Recovery>(call.view);
+  if (const auto losses = recovery.ok() ? (*recovery)->Losses() : std::vector<projections::Loss>();
+      !losses.empty()) {
+    json.Key("lostHistory").BeginObject().Key("open").Bool((*recovery)->IsOpen());
+    json.Key("writes").Uint((*recovery)->writes().size());
+    json.Key("denials").String(losses.back().denials);
+    json.Key("at").String(engine::FormatTimestamp(losses.back().recorded_at)).EndObject();
+  }
+}
+
 void WriteCommitPeriod(const engine::CommitTimes::Period& period, JsonWriter& json) {
   using Milliseconds = std::chrono::duration<double, std::milli>;
   json.BeginObject().Key("count").Uint(period.count);
@@ -100,6 +113,7 @@ absl::Status WriteConsoleSummary(const ConsoleCall& call, JsonWriter& json) {
     WriteRequestCount(*requests, json.Key("requests"));
   }
   WriteFreezesOfSummary(call, json);
+  WriteLossesOfSummary(call, json);
   json.Key("replicas").Uint(call.host.store.heartbeat().counters().replicas);
   const auto hour = engine::CommitTimes::OfProcess().LastHour(engine::SystemClock().SinceBoot());
   WriteCommitPeriod(hour.whole, json.Key("commits").BeginObject().Key("hour"));

@@ -26,7 +26,8 @@ bool NeedsAPerson(Access access, const Request& request) {
   return IsMutation(request) &&
          (access == Access::kSession || access == Access::kApprove ||
           request.route() == kServiceTokensPath || request.route() == "/api/v1/login-links" ||
-          request.route().starts_with("/api/v1/users/erase"));
+          request.route().starts_with("/api/v1/users/erase") ||
+          request.route() == "/api/v1/recovery/apply");
 }
 
 }  // namespace

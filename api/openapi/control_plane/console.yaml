@@ -151,6 +151,16 @@ components:
         runningExperiments: {type: integer}
         requests: {$ref: '#/components/schemas/RequestSummary'}
         freezes: {type: array, items: {$ref: '#/components/schemas/FreezeSummary'}}
+        lostHistory:
+          description: It is there once the store has lost history. `denials` and `at` are of the last loss.
+          type: object
+          additionalProperties: false
+          required: [open, writes, denials, at]
+          properties:
+            open: {type: boolean}
+            writes: {type: integer}
+            denials: {type: string}
+            at: {$ref: '#/components/schemas/Time'}
         replicas: {type: integer}
         commits: {$ref: '#/components/schemas/CommitLatency'}
     DeviceStates:

@@ -1,1 +1,1 @@
-cases += files()
+cases += files('lost_test.cc')

@@ -22,6 +22,14 @@ groups:
         annotations:
           summary: 'The store has lost acknowledged writes, as {{ $labels.instance }} saw.'
           runbook_url: docs/operations.md#halohistorylost
+      - alert: HaloLostWritesOpen
+        expr: 'halo_recovery_open_losses{job=~".+"} > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Writes that the store has lost wait for a person.'
+          runbook_url: docs/operations.md#halolostwritesopen
       - alert: HaloReplicaDigestMismatch
         expr: 'halo_replica_digest_mismatch{job=~".+"} > 0'
         for: 1m

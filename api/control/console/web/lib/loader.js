@@ -35,7 +35,8 @@ let me;
  */
 let restTimer = 0;
 
-const countsChanged = () => ['requests', 'killswitch', 'freeze'].some((name) => changed.has(name));
+const countsChanged = () =>
+  ['requests', 'killswitch', 'freeze', 'recovery'].some((name) => changed.has(name));
 
 /** The menu's numbers are not worth a failed page. */
 async function loadCounts() {

@@ -139,6 +139,14 @@ export async function load({ query }) {
       ),
       chain.head && copyButton(chain.head, 'Copy head'),
     ),
+    state.summary?.lostHistory &&
+      say(
+        'warn',
+        'Entries are missing.',
+        'The database lost history, last ',
+        time(state.summary.lostHistory.at),
+        '. The chain goes on without the lost entries; the action history.lost marks each loss.',
+      ),
     !verified &&
       say(
         'bad',

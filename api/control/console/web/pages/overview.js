@@ -145,7 +145,7 @@ function tasks({ summary: { hosts, requests }, failed, releases, rollouts = [], 
 }
 
 /** @param {Data} data */
-function controlPlane({ summary: { commits, replicas }, audit }) {
+function controlPlane({ summary: { commits, replicas, lostHistory }, audit }) {
   const p99 = commits.hour.p99Ms === undefined ? 'no commits' : `${number(commits.hour.p99Ms)} ms`;
   return h(
     'div.stack',
@@ -166,6 +166,7 @@ function controlPlane({ summary: { commits, replicas }, audit }) {
           '#/audit',
           count(audit.total, 'entry', 'entries'),
           audit.verified ? ', intact' : ', broken',
+          lostHistory && ', but some were lost',
         ),
     }),
   );

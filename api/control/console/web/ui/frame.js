@@ -3,7 +3,7 @@
 import { currentRoute, href } from '../lib/address.js';
 import { post } from '../lib/api.js';
 import { find, h } from '../lib/dom.js';
-import { capital, clock, number } from '../lib/format.js';
+import { capital, clock, count, number } from '../lib/format.js';
 import { shown } from '../lib/loader.js';
 import { menu, pageAt } from '../lib/routes.js';
 import { may, signal, state, stored } from '../lib/state.js';
@@ -139,6 +139,22 @@ function notice() {
   );
 }
 
+function lossBanner() {
+  const loss = state.summary?.lostHistory;
+  if (!loss?.open) return null;
+  return say(
+    'bad',
+    'The database has lost writes.',
+    loss.denials === 'reapplied'
+      ? 'The kills and revocations that Halo had seen are in force again. '
+      : 'Kills and revocations among them are not in force. ',
+    loss.writes > 0 && `The list of lost writes has ${count(loss.writes, 'entry', 'entries')}. `,
+    'An admin applies or dismisses them with ',
+    h('code', 'halo recover'),
+    '.',
+  );
+}
+
 function freezeBanner() {
   const now = Date.now();
   const holding = (state.summary?.freezes ?? []).filter(
@@ -178,7 +194,7 @@ export const frame = () =>
       h(
         'main.page',
         { 'aria-busy': shown.isLoading && !state.unasked },
-        h('div', { role: 'status' }, notice(), freezeBanner()),
+        h('div', { role: 'status' }, notice(), lossBanner(), freezeBanner()),
         h('div', { key: shown.place }, shown.view()),
       ),
     ),

@@ -1,0 +1,189 @@
+// `halo recover`.
+
+#include <algorithm>
+#include <iostream>
+
+#include <absl/strings/str_format.h>
+#include <unistd.h>
+
+#include "api/cli/nouns.h"
+#include "api/cli/report.h"
+#include "api/cli/terminal.h"
+#include "api/common/json_path.h"
+#include "engine/base/status_macros.h"
+
+namespace api::cli {
+namespace {
+
+struct RecoverFlags {
+  ServerFlags server;
+  std::vector<std::string> ids;
+  bool is_all = false;
+  bool is_confirmed = false;
+  std::string reason;
+};
+
+// Returns the answer of the list with the writes of all its pages.
+absl::StatusOr<JsonValue> ReadLostWrites(const ServerFlags& server) {
+  JsonArray writes;
+  for (std::string cursor;;) {
+    auto page =
+        CallServer(server, "recovery?" + EncodeForm({{"limit", "1000"}, {"cursor", cursor}}));
+    if (IsRefusalWith(page.status(), 404)) {
+      return absl::FailedPreconditionError(
+          "the server lists no lost writes (404); check its URL, or upgrade halo-server");
+    }
+    ASSIGN_OR_RETURN(JsonValue answer, HavingMember("losses", std::move(page)));
+    writes.insert(writes.end(), ListAt(answer, "writes").begin(), ListAt(answer, "writes").end());
+    cursor = TextAt(answer, "next");
+    if (cursor.empty()) {
+      if (answer.as_object().contains("writes")) {
+        answer.as_object()["writes"] = std::move(writes);
+      }
+      return answer;
+    }
+  }
+}
+
+void PrintLostWrites(JsonArray writes, std::ostream& out) {
+  for (JsonValue& write : writes) {
+    if (JsonObject* row = write.if_object()) {
+      const std::string how =
+          FlagAt(write, "applicable") ? "yes" : "no: " + TextAt(write, "advice");
+      (*row)["apply"] = how;
+    }
+  }
+  PrintList(writes,
+            {{"ID", "id"},
+             {"ACTION", "action"},
+             {"TARGET", "target"},
+             {"BY", "by"},
+             {"TIME", "at"},
+             {"APPLY", "apply"}},
+            "no lost writes", out);
+}
+
+const char* FateOfLostDenials(const std::string& denials) {
+  return denials == "reapplied" ? "the kills and revocations that a replica had seen hold again"
+         : denials == "waived"  ? "its kills and revocations were waived, and are only listed"
+         : denials == "foreign" ? "the store may be another one, so everything is only listed"
+                                : "no state of it is left, so repeat its kills and revocations";
+}
+
+void PrintRecovery(const JsonValue& result, std::ostream& out) {
+  for (const JsonValue& loss : ListAt(result, "losses")) {
+    if (FlagAt(loss, "open")) {
+      out << "history was lost";
+      if (!Cell(loss, "commonTx").empty()) {
+        out << " after transaction " << Cell(loss, "commonTx") << " (" << Cell(loss, "commonTime")
+            << ")";
+      }
+      if (!Cell(loss, "lostTx").empty()) {
+        out << " up to " << Cell(loss, "lostTx") << " (" << Cell(loss, "lostTime") << ")";
+      }
+      out << ": " << FateOfLostDenials(TextAt(loss, "denials")) << "\n";
+    }
+  }
+  if (ValueAt(result, "writes").is_null() && NumberAt(result, "total") > 0) {
+    out << Cell(result, "total") << " lost writes; only an admin sees them\n";
+    return;
+  }
+  PrintLostWrites(ListAt(result, "writes"), out);
+  if (FlagAt(result, "open")) {
+    std::cerr << "`halo recover apply` makes writes again; `halo recover dismiss --all` ends the "
+                 "alert\n";
+  }
+}
+
+// Asks unless --yes is given, and returns the body of the request.
+absl::StatusOr<std::string> ConfirmLostWrites(const RecoverFlags& flags, const char* verb) {
+  if (flags.is_all != flags.ids.empty()) {
+    return absl::InvalidArgumentError("give either ids of lost writes or --all");
+  }
+  if (!flags.is_confirmed) {
+    if (isatty(STDIN_FILENO) != 1) {
+      return absl::InvalidArgumentError("there is no terminal to ask on; give --yes");
+    }
+    ASSIGN_OR_RETURN(const JsonValue list, ReadLostWrites(flags.server));
+    JsonArray chosen;
+    for (const JsonValue& write : ListAt(list, "writes")) {
+      if (flags.is_all || std::ranges::count(flags.ids, TextAt(write, "id")) > 0) {
+        chosen.push_back(write);
+      }
+    }
+    PrintLostWrites(chosen, std::cerr);
+    std::cerr << verb << " these? [y/N] " << std::flush;
+    if (std::string line; !std::getline(std::cin, line) || (line != "y" && line != "yes")) {
+      return absl::FailedPreconditionError("nothing was changed");
+    }
+  }
+  return CanonicalJson(
+      JsonObject{{"all", flags.is_all}, {"ids", JsonTexts(flags.ids)}, {"reason", flags.reason}});
+}
+
+void PrintAppliedWrites(const JsonValue& result, std::ostream& out) {
+  out << "applied " << ListAt(result, "applied").size() << "; " << Cell(result, "remaining")
+      << " still listed\n";
+  for (const JsonValue& conflict : ListAt(result, "conflicts")) {
+    out << "conflict: " << Cell(conflict, "id") << " " << Cell(conflict, "action") << " "
+        << Cell(conflict, "target") << ": " << Cell(conflict, "error") << "\n";
+  }
+}
+
+absl::Status RecoverList(const RecoverFlags& flags, Format format, std::ostream& out) {
+  return PrintResult(ReadLostWrites(flags.server), format, out, PrintRecovery);
+}
+
+absl::Status RecoverApply(const RecoverFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const std::string body, ConfirmLostWrites(flags, "Apply"));
+  JsonArray applied;
+  JsonValue result;
+  do {
+    ASSIGN_OR_RETURN(result,
+                     HavingMember("applied", CallServer(flags.server, "recovery/apply", body)));
+    const JsonArray& part = ListAt(result, "applied");
+    applied.insert(applied.end(), part.begin(), part.end());
+  } while (flags.is_all && FlagAt(result, "more") && !ListAt(result, "applied").empty());
+  result.as_object()["applied"] = std::move(applied);
+  RETURN_IF_ERROR(PrintResult(result, format, out, PrintAppliedWrites));
+  if (FlagAt(result, "more")) {
+    return absl::FailedPreconditionError("the time ran out; `halo recover` shows what is left");
+  }
+  const std::size_t conflicts = ListAt(result, "conflicts").size();
+  return conflicts == 0 ? absl::OkStatus()
+                        : absl::FailedPreconditionError(
+                              absl::StrFormat("lost writes with a conflict: %d", conflicts));
+}
+
+absl::Status RecoverDismiss(const RecoverFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const std::string body, ConfirmLostWrites(flags, "Dismiss"));
+  return PrintResult(HavingMember("dismissed", CallServer(flags.server, "recovery/dismiss", body)),
+                     format, out, [](const JsonValue& result, std::ostream& text) {
+                       text << "dismissed " << Cell(result, "dismissed") << "; "
+                            << Cell(result, "remaining") << " still listed\n";
+                     });
+}
+
+}  // namespace
+
+void AddRecoverCommands(Command& halo) {
+  Command& recover = halo.AddCommand("recover", "list, apply or dismiss writes that the store lost",
+                                     "halo recover");
+  auto& flags = BindRemote(recover, RecoverList);
+  Command& apply =
+      recover.AddCommand("apply", "make lost writes again", "halo recover apply --all");
+  apply.Bind(RecoverApply, flags);
+  Command& dismiss = recover.AddCommand("dismiss", "give lost writes up",
+                                        "halo recover dismiss --all --reason 'done by hand'");
+  dismiss.Bind(RecoverDismiss, flags);
+  for (Command* command : {&apply, &dismiss}) {
+    command->Add("ID", &flags.ids, "ids as `halo recover` shows them");
+    command->Add("--all", &flags.is_all, "take the whole list");
+    command->Add("--reason", &flags.reason, "why; the audit keeps it",
+                 {.required = command == &dismiss});
+    command->Add("--yes", &flags.is_confirmed, "do not ask");
+    AddServerFlags(*command, flags.server);
+  }
+}
+
+}  // namespace api::cli

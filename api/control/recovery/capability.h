@@ -1,0 +1,25 @@
+// The recovery from lost history: its thread, its routes and its metrics (docs/lost-writes.md).
+
+#pragma once
+
+#include "api/dispatch/host.h"
+#include "api/spec_schema/spec_schemas.h"
+
+namespace api {
+
+struct SharedParts;
+
+struct RecoveryCapability {
+  bool reapplies_denials = true;
+  // The server sets this if the store reported a loss when it was opened.
+  bool is_loss_known = false;
+
+  // A store that is opened with these options needs this capability, which releases its streams.
+  static KeepingOptions Keeping();
+
+  std::vector<Flag> Flags();
+  // Waits a few seconds for a recovery that the start has found necessary.
+  void Install(Host& host, const SharedParts& shared, const SpecSchemas& schemas) const;
+};
+
+}  // namespace api

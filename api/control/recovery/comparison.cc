@@ -1,0 +1,359 @@
+#include "api/control/recovery/comparison.h"
+
+#include <algorithm>
+
+#include "projections/audit.h"
+#include "projections/documents.h"
+#include "projections/fleet/devices.h"
+#include "projections/fleet/enrollments.h"
+#include "projections/kill_list.h"
+#include "projections/people/credentials.h"
+#include "projections/people/requests.h"
+#include "projections/people/sessions.h"
+#include "projections/resources/image.h"
+#include "projections/scim/directory.h"
+#include "schemas/killswitch_generated.h"
+
+namespace api::recovery {
+namespace {
+
+using engine::Position;
+using engine::Record;
+using engine::StreamId;
+
+// The limit of one query.
+engine::Deadline QueryDeadline() {
+  return engine::Deadline::After(std::chrono::seconds(5));
+}
+
+// Returns the row at `position`, or else the next one.
+absl::StatusOr<std::optional<Record>> RowFrom(engine::Journal& journal, StreamId stream,
+                                              std::uint64_t position) {
+  ASSIGN_OR_RETURN(std::vector<Record> rows,
+                   journal.ReadStream(stream, Position{position}, 1, QueryDeadline()));
+  return rows.empty() ? std::nullopt : std::optional(std::move(rows.front()));
+}
+
+// Returns the last row up to `last` that `holds` accepts, which must accept all rows before one
+// that it accepts. The search goes back in growing steps, because a loss is mostly short.
+absl::StatusOr<std::optional<Record>> LastRowWith(engine::Journal& journal, StreamId stream,
+                                                  Position last,
+                                                  const std::function<bool(const Record&)>& holds) {
+  std::optional<Record> found;
+  std::uint64_t low = 0;
+  std::uint64_t high = Raw(last) + 1;
+  for (std::uint64_t step = 1; low + 1 < high; step *= 2) {
+    const std::uint64_t probe = high - std::min(step, (high - low) / 2);
+    ASSIGN_OR_RETURN(std::optional<Record> row, RowFrom(journal, stream, probe));
+    if (row && Raw(row->position) < high && holds(*row)) {
+      low = Raw(row->position);
+      found = std::move(row);
+    } else {
+      high = probe;
+    }
+    step = std::min(step, high);
+  }
+  return found;
+}
+
+// Collects the keys of one stream that differ between two views.
+struct KeyCollector {
+  void Add(std::string key, std::optional<KeyState> ours, std::optional<KeyState> theirs) {
+    if (!ours || !theirs || !(ours->payload == theirs->payload)) {
+      keys[std::move(key)] = {std::move(ours), std::move(theirs)};
+    } else if (ours->position == theirs->position) {
+      agreed = std::max(agreed, ours->position);
+    }
+  }
+
+  template <class Entry>
+  static std::optional<KeyState> StateOf(const Entry* entry) {
+    return entry == nullptr ? std::nullopt
+                            : std::optional(KeyState{entry->position(), entry->payload()});
+  }
+
+  static std::optional<KeyState> StateOf(const projections::Document* document) {
+    if (document == nullptr) {
+      return std::nullopt;
+    }
+    std::string saved;
+    projections::DocumentTable::Save(*document, saved);
+    return KeyState{document->version, projections::DocumentStream::Restore(saved)->payload};
+  }
+
+  // The record gets the time of the kill, so that the kill has it in every history.
+  static std::optional<KeyState> StateOf(const projections::Killed* kill) {
+    if (kill == nullptr) {
+      return std::nullopt;
+    }
+    flatbuffers::FlatBufferBuilder body;
+    const auto name = body.CreateString(kill->name);
+    const auto by = body.CreateString(kill->by);
+    const auto reason = body.CreateString(kill->reason);
+    const auto record =
+        schemas::CreateKill(body, name, schemas::KillState::kKilled, by, reason, kill->at.micros);
+    return KeyState{kill->position, engine::Payload(schemas::Encode(body, record))};
+  }
+
+  template <class Table>
+  static std::string KeyOf(const typename Table::Entry& entry) {
+    if constexpr (std::is_same_v<Table, projections::DocumentTable>) {
+      return engine::DocumentKey(entry.id);
+    } else {
+      return std::string(Table::KeyOf(entry.table()));
+    }
+  }
+
+  template <class Table, class Image>
+  void AddTable(const Image& ours, const Image& theirs) {
+    using Primary = std::tuple_element_t<0, typename Table::Orders>;
+    for (const auto& row : ours.template tree<Primary>()) {
+      const std::string key = KeyOf<Table>(*row.entry);
+      Add(key, StateOf(row.entry.get()), StateOf(theirs.template Lookup<Table>(key)));
+    }
+    for (const auto& row : theirs.template tree<Primary>()) {
+      if (std::string key = KeyOf<Table>(*row.entry); ours.template Lookup<Table>(key) == nullptr) {
+        Add(std::move(key), std::nullopt, StateOf(row.entry.get()));
+      }
+    }
+  }
+
+  template <class Image, class... Tables>
+  void AddTables() {
+    if (stream == Image::kStream) {
+      (AddTable<Tables>(KeptImage<Image>(kept), KeptImage<Image>(now)), ...);
+    }
+  }
+
+  void AddKills() {
+    const auto& ours = KeptImage<projections::KillList>(kept);
+    const auto& theirs = KeptImage<projections::KillList>(now);
+    for (const projections::KillList* list : {&ours, &theirs}) {
+      for (const projections::KilledPtr& kill : list->killed()) {
+        Add(kill->name, StateOf(ours.Find(kill->name)), StateOf(theirs.Find(kill->name)));
+      }
+    }
+  }
+
+  void Collect() {
+    namespace p = projections;
+    if (stream == schemas::kKillSwitchStream) {
+      AddKills();
+    }
+    AddTables<p::Documents, p::DocumentTable>();
+    AddTables<p::Enrollments, p::EnrollmentTable>();
+    AddTables<p::Devices, p::DeviceTable, p::DeviceRevocationTable>();
+    AddTables<p::SessionRevocations, p::SessionRevocationTable>();
+    AddTables<p::Credentials, p::CredentialRevocationTable, p::UsedTokenTable>();
+    AddTables<p::Requests, p::AccessRequestTable>();
+    AddTables<p::Directory, p::DirectoryUserTable, p::DirectoryGroupTable, p::GroupMembersTable>();
+    AddTables<p::ResourcesImage, p::ResourceTable>();
+    AddTables<p::Recovery, p::LostWriteTable>();
+  }
+
+  const engine::View& kept;
+  const engine::View& now;
+  StreamId stream;
+  std::map<std::string, KeyDifference, std::less<>> keys = {};
+  Position agreed = Position::kBeforeFirst;  // Of the newest record that is the same in both.
+};
+
+bool TrailHas(const projections::AuditTrail& trail, const Record& row) {
+  const projections::RecentEntry* recent = trail.recent().Find(row.position);
+  return recent != nullptr
+             ? recent->payload == row.payload
+             : trail.index().HasHash(Raw(row.position), engine::AuditHash(row.payload.view()));
+}
+
+std::string KeyOfRow(const Record& row) {
+  const auto kill = schemas::DecodeAs<schemas::Kill>(row.payload);
+  return kill.ok() ? (*kill)->name()->str() : row.key;
+}
+
+class HistoryComparer {
+ public:
+  HistoryComparer(engine::Journal& journal, const ComparisonInput& input)
+      : journal_(journal), input_(input), result_{input.kept, input.now} {}
+
+  absl::StatusOr<Comparison> Run() && {
+    ASSIGN_OR_RETURN(tails_, journal_.Tails(QueryDeadline()));
+    RETURN_IF_ERROR(CompareCursors());
+    if (differing_.empty()) {
+      return std::move(result_);
+    }
+    for (const engine::ViewPtr& audit : input_.audits) {
+      RETURN_IF_ERROR(SearchAudit(*audit));
+    }
+    for (const StreamId stream : input_.streams) {
+      RETURN_IF_ERROR(CollectKeys(stream, result_.streams));
+    }
+    if (result_.is_foreign()) {
+      std::map<StreamId, StreamDifferences> unused;
+      RETURN_IF_ERROR(CollectKeys(schemas::kResourcesStream, unused));
+    }
+    for (auto& [stream, differences] : result_.streams) {
+      RETURN_IF_ERROR(ReadRows(stream, differences));
+      if (stream == schemas::kDirectoryStream || stream == schemas::kResourcesStream) {
+        RETURN_IF_ERROR(ReadCommonRecords(stream, differences));
+      }
+    }
+    return std::move(result_);
+  }
+
+ private:
+  const engine::StreamTail& TailOf(StreamId stream) const {
+    return *std::ranges::find(tails_, stream, &engine::StreamTail::stream);
+  }
+
+  // A row that was written after the loss proves nothing, even if it equals a lost one.
+  bool IsBeforeHead(const HistoryPoint& point) const {
+    return point.tx <= result_.head.tx && point.at <= result_.head.at;
+  }
+
+  void NoteCommon(const HistoryPoint& point) {
+    if (IsBeforeHead(point) && point.tx > result_.common.tx) {
+      result_.common = point;
+    }
+  }
+
+  absl::Status CompareCursors() {
+    std::vector<HistoryPoint> agreeing;
+    for (const engine::StreamView& stream : input_.kept->streams) {
+      if (stream.position == Position::kBeforeFirst) {
+        continue;
+      }
+      const engine::StreamTail& tail = TailOf(stream.stream);
+      std::optional<engine::Digest> stored;
+      if (stream.position == tail.position) {
+        stored = tail.digest;
+      } else if (stream.position < tail.position) {
+        ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream.stream, Raw(stream.position)));
+        stored = row && row->position == stream.position ? std::optional(row->digest) : stored;
+      }
+      if (stored == stream.digest) {
+        agreeing.push_back({stream.tx, stream.at});
+        continue;
+      }
+      differing_.push_back(stream.stream);
+      // No writer removes a row but compaction, which may have gone on since the tails were read.
+      if (stored || stream.position > tail.position) {
+        result_.lost_streams.push_back(stream.stream);
+        result_.head = {std::max(result_.head.tx, stream.tx), std::max(result_.head.at, stream.at)};
+      }
+    }
+    if (!result_.is_lost()) {
+      result_.head = {input_.kept->tx, input_.kept->at};
+    }
+    for (const HistoryPoint& point : agreeing) {
+      NoteCommon(point);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status SearchAudit(const engine::View& view) {
+    const auto& trail = KeptImage<projections::AuditTrail>(view);
+    const auto is_common = [&](const Record& row) {
+      return IsBeforeHead({row.tx, row.at}) && TrailHas(trail, row);
+    };
+    const Position last = std::min(Position{trail.total()}, TailOf(schemas::kAuditStream).position);
+    ASSIGN_OR_RETURN(const auto row, LastRowWith(journal_, schemas::kAuditStream, last, is_common));
+    if (row) {
+      NoteCommon({row->tx, row->at});
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status CollectKeys(StreamId stream, std::map<StreamId, StreamDifferences>& streams) {
+    if (std::ranges::count(differing_, stream) == 0) {
+      return absl::OkStatus();
+    }
+    if (!input_.now->Find(stream)->health.ok()) {
+      result_.is_partial = true;
+      return absl::OkStatus();
+    }
+    KeyCollector collector{*input_.kept, *input_.now, stream};
+    collector.Collect();
+    streams[stream] = {.floor = TailOf(stream).floor.position, .keys = std::move(collector.keys)};
+    if (collector.agreed != Position::kBeforeFirst) {
+      ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream, Raw(collector.agreed)));
+      if (row && row->position == collector.agreed) {
+        NoteCommon({row->tx, row->at});
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  // Reads the stream from the common point to where the current view has it.
+  absl::Status ReadRows(StreamId stream, StreamDifferences& differences) {
+    constexpr int kPageRows = 1000;
+    if (differences.keys.empty()) {
+      return absl::OkStatus();
+    }
+    const engine::StreamView& end = *input_.now->Find(stream);
+    const engine::Tx known = std::min(result_.common.tx, input_.kept->Find(stream)->tx);
+    ASSIGN_OR_RETURN(const auto common,
+                     LastRowWith(journal_, stream, end.position,
+                                 [known](const Record& row) { return row.tx <= known; }));
+    differences.common = common ? common->position : Position::kBeforeFirst;
+    engine::StreamCursor last{stream, differences.common,
+                              common ? common->digest : engine::Digest{}};
+    while (last.position < end.position) {
+      ASSIGN_OR_RETURN(std::vector<Record> rows, journal_.ReadStream(stream, Next(last.position),
+                                                                     kPageRows, QueryDeadline()));
+      std::erase_if(rows, [&end](const Record& row) { return row.position > end.position; });
+      if (rows.empty()) {
+        break;
+      }
+      last = {stream, rows.back().position, rows.back().digest};
+      for (Record& row : rows) {
+        if (const auto key = differences.keys.find(KeyOfRow(row)); key != differences.keys.end()) {
+          key->second.rows.push_back(std::move(row));
+        }
+      }
+    }
+    return last.position == end.position && last.digest == end.digest
+               ? absl::OkStatus()
+               : absl::AbortedError("the store's history changed while it was compared");
+  }
+
+  absl::Status ReadCommonRecords(StreamId stream, StreamDifferences& differences) {
+    for (auto& [key, difference] : differences.keys) {
+      if (difference.rows.empty()) {
+        if (difference.now && difference.now->position <= differences.common) {
+          difference.common = difference.now->payload;
+        }
+        continue;
+      }
+      const Position previous = difference.rows.front().previous;
+      if (previous != Position::kBeforeFirst && previous <= differences.common) {
+        ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream, Raw(previous)));
+        if (row && row->position == previous) {
+          difference.common = row->payload;
+        }
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  engine::Journal& journal_;
+  const ComparisonInput& input_;
+  Comparison result_;
+  std::vector<engine::StreamTail> tails_;
+  std::vector<StreamId> differing_;  // Lost, or compacted past the kept state.
+};
+
+}  // namespace
+
+std::vector<StreamId> DenialStreams() {
+  return {schemas::kKillSwitchStream,  schemas::kDocumentsStream,
+          schemas::kEnrollmentsStream, schemas::kDevicesStream,
+          schemas::kCredentialsStream, schemas::kSessionRevocationsStream,
+          schemas::kRequestsStream,    schemas::kDirectoryStream};
+}
+
+absl::StatusOr<Comparison> CompareHistories(engine::Journal& journal,
+                                            const ComparisonInput& input) {
+  return HistoryComparer(journal, input).Run();
+}
+
+}  // namespace api::recovery

@@ -1,0 +1,78 @@
+// Compares a kept state with the history that the store has now.
+//
+// A state has no rows, so the point where the two histories part is known only from below: it is
+// the newest row of the store that the state is proved to have had.
+
+#pragma once
+
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "projections/recovery.h"
+
+namespace api::recovery {
+
+using projections::HistoryPoint;
+
+// The newest record of a key. A kill's key is its name.
+struct KeyState {
+  engine::Position position = engine::Position::kBeforeFirst;
+  engine::Payload payload;
+};
+
+// A key whose state in the kept view is not that in the current one.
+struct KeyDifference {
+  std::optional<KeyState> kept;
+  std::optional<KeyState> now;
+  // The key's rows in the store after the common point, oldest first.
+  std::vector<engine::Record> rows = {};
+  // The key's record at the common point. Only the directory and the resources have it.
+  std::optional<engine::Payload> common = {};
+};
+
+struct StreamDifferences {
+  // Both histories have the rows up to here.
+  engine::Position common = engine::Position::kBeforeFirst;
+  engine::Position floor = engine::Position::kBeforeFirst;
+  std::map<std::string, KeyDifference, std::less<>> keys = {};
+};
+
+struct Comparison {
+  // Whether the store lacks a row of the state, rather than having compacted it.
+  bool is_lost() const { return !lost_streams.empty(); }
+  bool is_foreign() const { return common.tx == engine::Tx::kBeforeFirst; }
+
+  engine::ViewPtr kept;
+  engine::ViewPtr now;
+  std::vector<engine::StreamId> lost_streams = {};
+  HistoryPoint head = {};  // The newest row of the lost streams.
+  HistoryPoint common = {};
+  std::map<engine::StreamId, StreamDifferences> streams = {};
+  // A stream could not be compared, because it is damaged in the store.
+  bool is_partial = false;
+};
+
+// The streams that hold denials.
+std::vector<engine::StreamId> DenialStreams();
+
+// Finds the differences in `streams`. `now` is a view of the store's history in which nothing is
+// being rebuilt. `audits` are views of the audit lane that have entries of the kept history.
+// Blocks. Fails as the journal does, and with kAborted if the history has changed again.
+struct ComparisonInput {
+  engine::ViewPtr kept;
+  engine::ViewPtr now;
+  std::span<const engine::ViewPtr> audits;
+  std::vector<engine::StreamId> streams;
+};
+absl::StatusOr<Comparison> CompareHistories(engine::Journal& journal, const ComparisonInput& input);
+
+// Returns the image of a stream whatever its health, as a kept state needs it.
+template <class Image>
+const Image& KeptImage(const engine::View& view) {
+  return static_cast<const Image&>(*view.Find(Image::kStream)->image);
+}
+
+}  // namespace api::recovery

@@ -1,0 +1,457 @@
+#include "api/control/recovery/plan.h"
+
+#include <algorithm>
+
+#include "api/common/json_path.h"
+#include "api/control/governance/advance.h"
+#include "api/control/governance/freeze.h"
+#include "api/control/handlers.h"
+#include "api/control/recovery/redo.h"
+#include "api/control/service_tokens/token.h"
+#include "api/identity/user_id.h"
+#include "engine/base/guard.h"
+#include "projections/audit.h"
+#include "projections/fleet/devices.h"
+#include "projections/people/credentials.h"
+#include "projections/people/requests.h"
+#include "projections/record_fields.h"
+#include "projections/scim/directory.h"
+#include "schemas/document_generated.h"
+#include "schemas/killswitch_generated.h"
+#include "schemas/resource_generated.h"
+#include "schemas/service_token.h"
+#include "schemas/session_generated.h"
+
+namespace api::recovery {
+namespace {
+
+using engine::Timestamp;
+using projections::TextOf;
+
+template <class Table>
+const Table* TableIn(const engine::Payload& payload) {
+  return schemas::DecodeAs<Table>(payload).value_or(nullptr);
+}
+
+template <class Table>
+const Table* TableIn(const std::optional<KeyState>& state) {
+  return state ? TableIn<Table>(state->payload) : nullptr;
+}
+
+JsonValue JsonOfDocument(const schemas::Document& document) {
+  return ParseJson(BodyOfDocument(document)).value.value_or(nullptr);
+}
+
+Timestamp TimeOfFreeze(const schemas::Document& document) {
+  return engine::ParseTimestamp(TextAt(JsonOfDocument(document), "at")).value_or(Timestamp());
+}
+
+// Returns the time of the denial if the record is one of those that can be lifted.
+std::optional<Timestamp> DeniedSince(const engine::Payload& payload, Timestamp row_time) {
+  if (const auto* kill = TableIn<schemas::Kill>(payload);
+      kill != nullptr && kill->state() == schemas::KillState::kKilled) {
+    return Timestamp{kill->at().value_or(row_time.micros)};
+  }
+  if (const auto* user = TableIn<schemas::DirectoryUser>(payload);
+      user != nullptr && !user->active()) {
+    return Timestamp{user->modified_at()};
+  }
+  const auto* freeze = TableIn<schemas::Document>(payload);
+  return freeze == nullptr ? std::nullopt : std::optional(TimeOfFreeze(*freeze));
+}
+
+bool IsTombstoneRow(const engine::Record& row) {
+  return (row.flags & engine::kTombstone) != 0;
+}
+
+bool ShardHas(const engine::Payload& payload, std::string_view user) {
+  const auto* shard = TableIn<schemas::GroupMembers>(payload);
+  return shard != nullptr && std::ranges::any_of(*shard->users(), [user](const auto* member) {
+           return schemas::Text(member) == user;
+         });
+}
+
+// Finds the writes behind the differences of one stream.
+class WriteFinder {
+ public:
+  WriteFinder(const Comparison& comparison, engine::StreamId stream,
+              std::map<std::string, LostWrite>& found)
+      : comparison_(comparison),
+        stream_(stream),
+        differences_(comparison.streams.at(stream)),
+        found_(found) {}
+
+  void Run() {
+    for (const auto& [key, difference] : differences_.keys) {
+      const auto record =
+          schemas::Decode((difference.kept ? difference.kept : difference.now).value().payload);
+      if (record.ok()) {
+        Examine(*record, key, difference);
+      }
+    }
+  }
+
+ private:
+  // `record` is the kept one, or else the current one.
+  void Examine(const schemas::RecordView& record, const std::string& key, const KeyDifference& d) {
+    if (const auto* kill = record.As<schemas::Kill>()) {
+      ExamineKill(*kill, key, d);
+    } else if (const auto* document = record.As<schemas::Document>()) {
+      ExamineDocument(*document, key, d);
+    } else if (const auto* user = record.As<schemas::DirectoryUser>()) {
+      ExamineUser(*user, key, d);
+    } else if (const auto* group = record.As<schemas::DirectoryGroup>()) {
+      ExamineGroup(*group, key, d);
+    } else if (const auto* shard = record.As<schemas::GroupMembers>()) {
+      ExamineMembers(*shard, key, d);
+    } else if (const auto* resource = record.As<schemas::Resource>()) {
+      ExamineResource(*resource, key, d);
+    } else if (d.kept) {
+      ExamineKept(record, key, d);
+    }
+  }
+
+  void ExamineKept(const schemas::RecordView& record, const std::string& key,
+                   const KeyDifference& d) {
+    const engine::Payload& payload = d.kept.value().payload;
+    if (const auto* ended = record.As<schemas::SessionRevocation>()) {
+      // Nothing lifts it, and only an erasure, which keeps it in force, removes it.
+      Add(key, {"session.revoke", key, payload, TextOf(ended->by()), {ended->at()}, "", key, true});
+    } else if (const auto* revoked = record.As<schemas::DeviceRevocation>()) {
+      ExamineRevokedDevice(*revoked, key, d);
+    } else if (const auto* device = record.As<schemas::Device>()) {
+      if (!KeptImage<projections::Devices>(*comparison_.kept).IsRevoked(key)) {
+        AddUnlessObsolete(key, d,
+                          {"device.enroll",
+                           key,
+                           payload,
+                           TextOf(device->user()),
+                           {device->created_at()},
+                           "",
+                           TextOf(device->canonical_user())});
+      }
+    } else if (const auto* token = record.As<schemas::Enrollment>(); token && token->used()) {
+      AddUnlessObsolete(key, d,
+                        {"enrollment.use",
+                         key,
+                         payload,
+                         "",
+                         {},
+                         "",
+                         CanonicalUser(schemas::Text(token->user())),
+                         true});
+    } else if (const auto* credential = record.As<schemas::CredentialRevocation>()) {
+      const bool is_subject = key.starts_with(projections::kRevokedSubject);
+      const std::string target = key.substr(key.find('/', key.find('/') + 1) + 1);
+      AddUnlessObsolete(key, d,
+                        {"credential.revoke",
+                         target,
+                         payload,
+                         TextOf(credential->by()),
+                         {credential->at()},
+                         TextOf(credential->reason()),
+                         is_subject ? CanonicalUser(target) : "",
+                         true});
+    } else if (record.As<schemas::UsedToken>() != nullptr) {
+      AddUnlessObsolete(key, d, {"token.use", key, payload, "", {}, "", "", true});
+    } else if (const auto* request = record.As<schemas::AccessRequest>()) {
+      ExamineRequest(projections::AccessRequest::From(*request), d);
+    } else if (const auto* listed = record.As<schemas::LostWrite>()) {
+      // The list of an earlier loss was lost too.
+      if (LostWrite write = LostWrite::From(*listed); !d.now && !IsObsolete(d, write)) {
+        found_.try_emplace(write.id, write);
+      }
+    }
+  }
+
+  void ExamineKill(const schemas::Kill& kill, const std::string& key, const KeyDifference& d) {
+    const KillTarget target = key.starts_with(kToggle.prefix) ? kToggle : kExperiment;
+    const std::string noun(target.noun);
+    const std::string name = key.substr(target.prefix.size());
+    if (!d.now) {
+      AddUnlessLifted(key, d,
+                      {noun + ".kill",
+                       name,
+                       d.kept.value().payload,
+                       TextOf(kill.by()),
+                       {kill.at().value_or(0)},
+                       TextOf(kill.reason()),
+                       "",
+                       true});
+    } else if (WasRemovedInLostPart(d)) {
+      Add(key, {noun + ".unkill", name});
+    }
+  }
+
+  void ExamineDocument(const schemas::Document& document, const std::string& key,
+                       const KeyDifference& d) {
+    const std::string_view kind = schemas::Text(document.kind());
+    const std::string name = TextOf(document.name());
+    if (kind == governance::kFreezeKind && !d.now) {
+      const JsonValue body = JsonOfDocument(document);
+      AddUnlessLifted(key, d,
+                      {"freeze.on", name, d.kept.value().payload, TextAt(body, "by"),
+                       TimeOfFreeze(document), TextAt(body, "reason"), "", true});
+    } else if (kind == governance::kFreezeKind && WasRemovedInLostPart(d)) {
+      Add(key, {"freeze.off", name});
+    } else if (kind == governance::kRolloutApprovalsKind && d.kept) {
+      AddUnlessObsolete(key, d, {"rollout.approve", name});
+    } else if (kind == schemas::kServiceTokenKind && d.kept) {
+      const ServiceToken token = ServiceToken::Decode(name, BodyOfDocument(document));
+      AddUnlessObsolete(
+          key, d,
+          token.is_revoked
+              ? LostWrite{"service-token.revoke", name, d.kept->payload, token.revoked_by,
+                          token.revoked_at.value_or(Timestamp()), token.revoke_reason, "", true}
+              : LostWrite{"service-token.create", name, d.kept->payload, token.created_by,
+                          token.created_at});
+    }
+  }
+
+  // The write carries the device, which the store may have lost too.
+  void ExamineRevokedDevice(const schemas::DeviceRevocation& revocation, const std::string& key,
+                            const KeyDifference& d) {
+    const std::string id = TextOf(revocation.device());
+    const auto* device = KeptImage<projections::Devices>(*comparison_.kept).Find(id);
+    if (device == nullptr || d.now) {
+      return;
+    }
+    LostWrite write{"device.revoke",
+                    id,
+                    device->payload(),
+                    TextOf(revocation.by()),
+                    {},
+                    "",
+                    TextOf(device->table().canonical_user()),
+                    true};
+    const auto of_device = differences_.keys.find(id);
+    if (of_device == differences_.keys.end() || !IsObsolete(of_device->second, write)) {
+      Add(key, std::move(write));
+    }
+  }
+
+  void ExamineRequest(const projections::AccessRequest& request, const KeyDifference& d) {
+    LostWrite write{"request.create",   request.id, d.kept.value().payload, request.user,
+                    request.created_at, "",         request.canonical_user};
+    if (!request.is_pending()) {
+      write.by = request.decided_by;
+      write.at = request.decided_at;
+      write.action = request.status == "denied" ? "request.deny" : "request.approve";
+      // A request that the store lacks can be approved by nobody.
+      write.is_denial = request.status == "denied" && d.now;
+    } else if (d.now) {
+      write = {.action = "request.approval", .target = request.id, .user = request.canonical_user};
+    }
+    AddUnlessObsolete(request.id, d, std::move(write));
+  }
+
+  void ExamineUser(const schemas::DirectoryUser& user, const std::string& key,
+                   const KeyDifference& d) {
+    LostWrite write{.action = d.now ? "scim.user.update" : "scim.user.create",
+                    .target = TextOf(user.name()),
+                    .user = TextOf(user.canonical_name())};
+    if (d.kept) {
+      write.at = {user.modified_at()};
+    }
+    if (d.kept && user.active()) {
+      AddUnlessObsolete(key, d, std::move(write));
+    } else if (d.kept || WasRemovedInLostPart(d)) {
+      write.action = d.kept ? "scim.user.deactivate" : "scim.user.delete";
+      write.payload = (d.kept ? d.kept : d.now).value().payload;
+      write.is_denial = true;
+      d.kept ? AddUnlessLifted(key, d, std::move(write)) : Add(key, std::move(write));
+    }
+  }
+
+  void ExamineGroup(const schemas::DirectoryGroup& group, const std::string& key,
+                    const KeyDifference& d) {
+    const std::string name = TextOf(group.name());
+    const auto* now = TableIn<schemas::DirectoryGroup>(d.now);
+    if (WasRemovedInLostPart(d)) {
+      Add(key, {"scim.group.delete", name, d.now.value().payload, "", {}, "", "", true});
+    } else if (d.kept && (now == nullptr || schemas::Text(now->name()) != name)) {
+      AddUnlessObsolete(key, d,
+                        {.action = now == nullptr ? "scim.group.create" : "scim.group.update",
+                         .target = name,
+                         .at = {group.modified_at()}});
+    }
+  }
+
+  void ExamineMembers(const schemas::GroupMembers& shard, const std::string& key,
+                      const KeyDifference& d) {
+    const auto& kept = KeptImage<projections::Directory>(*comparison_.kept);
+    const auto& now = KeptImage<projections::Directory>(*comparison_.now);
+    const std::string id = TextOf(shard.group());
+    const schemas::DirectoryGroup* group = kept.FindGroup(id);
+    if (group == nullptr || now.FindGroup(id) == nullptr) {
+      return;
+    }
+    const auto is_missing = [&](const auto* user) {
+      return !now.IsMember(id, schemas::Text(user));
+    };
+    const LostWrite update{.action = "scim.group.update",
+                           .target = TextOf(group->name()),
+                           .at = {group->modified_at()}};
+    if (d.kept && std::ranges::any_of(*shard.users(), is_missing) && !IsObsolete(d, update)) {
+      Add(projections::DirectoryGroupTable::KeyFor(id), update);
+    }
+    const auto* common = d.common ? TableIn<schemas::GroupMembers>(*d.common) : nullptr;
+    if (common == nullptr) {
+      return;
+    }
+    // Whoever has left the group in the store's history too, and is back, was added later.
+    std::vector<std::string> removed = projections::TextsOf(*common->users());
+    std::erase_if(removed, [&](const std::string& user) {
+      const auto has_user = [&user](const engine::Record& row) {
+        return ShardHas(row.payload, user);
+      };
+      return kept.FindUser(user) == nullptr || kept.IsMember(id, user) ||
+             !std::ranges::all_of(d.rows, has_user);
+    });
+    if (!removed.empty()) {
+      flatbuffers::FlatBufferBuilder body;
+      const auto users = body.CreateVectorOfStrings(removed);
+      const auto record =
+          schemas::CreateGroupMembers(body, body.CreateString(id), body.CreateString(""), users);
+      Add(key, {"scim.group.remove-members",
+                update.target,
+                engine::Payload(schemas::Encode(body, record)),
+                "",
+                {},
+                "",
+                "",
+                true});
+    }
+  }
+
+  void ExamineResource(const schemas::Resource& resource, const std::string& key,
+                       const KeyDifference& d) {
+    const auto* now = TableIn<schemas::Resource>(d.now);
+    const bool is_active_now = now != nullptr && now->deletion() == nullptr;
+    LostWrite write{"resource.delete", TextOf(resource.kind()) + "/" + TextOf(resource.name()),
+                    (d.kept ? d.kept : d.now).value().payload};
+    if (d.kept && resource.deletion() == nullptr) {
+      write.action = now == nullptr ? "resource.create" : "resource.patch";
+      write.by = TextOf(resource.updated_by());
+      write.at = {resource.updated_time()};
+      if (!is_active_now || !HaveSameContent(resource, *now)) {
+        AddUnlessObsolete(key, d, std::move(write));
+      }
+    } else if (is_active_now && d.kept) {
+      write.by = TextOf(resource.deletion()->by());
+      write.at = {resource.deletion()->time()};
+      AddUnlessObsolete(key, d, std::move(write));
+    } else if (is_active_now && WasRemovedInLostPart(d)) {
+      Add(key, std::move(write));
+    }
+  }
+
+  // A key that the kept state lacks may also be one that it never had. So the key must be proved
+  // to be from before the histories parted.
+  bool WasRemovedInLostPart(const KeyDifference& d) const {
+    if (d.kept || !d.now || std::ranges::any_of(d.rows, IsTombstoneRow)) {
+      return false;
+    }
+    return d.common || d.now->position <= differences_.common;
+  }
+
+  // Whether the store's history has had the kept record and gone on, or has removed its key.
+  bool IsObsolete(const KeyDifference& d, const LostWrite& write) const {
+    const KeyState& kept = d.kept.value();
+    const auto is_kept_row = [&kept](const engine::Record& row) {
+      return row.position == kept.position && row.payload == kept.payload;
+    };
+    if (kept.position <= differences_.common || std::ranges::any_of(d.rows, is_kept_row)) {
+      return true;
+    }
+    const bool is_compacted = kept.position <= differences_.floor;
+    if (!d.now && stream_ != schemas::kKillSwitchStream) {
+      return d.rows.empty() ? is_compacted : d.rows.back().at >= write.at;
+    }
+    // The store may have had the record. It had, if the record is older than the common point.
+    const bool is_old = write.at.micros != 0 && write.at <= comparison_.common.at;
+    return is_compacted && (is_old || !comparison_.is_lost());
+  }
+
+  // Whether the store's history has lifted this denial, or a later one. A denial that was committed
+  // again keeps its time, so the clocks of two database servers need not agree on that.
+  static bool WasLiftedSince(const KeyDifference& d, Timestamp since) {
+    std::optional<Timestamp> denied = d.common ? DeniedSince(*d.common, {}) : std::nullopt;
+    for (const engine::Record& row : d.rows) {
+      const std::optional<Timestamp> denies = DeniedSince(row.payload, row.at);
+      const bool is_user = TableIn<schemas::DirectoryUser>(row.payload) != nullptr;
+      // An active user's record decides nothing unless the user was inactive before.
+      if (!denies && (denied || !is_user) && (row.at > since || (denied && *denied >= since))) {
+        return true;
+      }
+      denied = denies;
+    }
+    return false;
+  }
+
+  void AddUnlessLifted(const std::string& key, const KeyDifference& d, LostWrite write) {
+    if (GUARD("recovery.later-decision", !WasLiftedSince(d, write.at))) {
+      AddUnlessObsolete(key, d, std::move(write));
+    }
+  }
+
+  void AddUnlessObsolete(const std::string& key, const KeyDifference& d, LostWrite write) {
+    if (!IsObsolete(d, write)) {
+      Add(key, std::move(write));
+    }
+  }
+
+  void Add(const std::string& key, LostWrite write) {
+    write.id = LostWrite::IdOf(stream_, key);
+    write.lost_at = comparison_.head.at;
+    LostWrite& place = found_[write.id];
+    place = std::move(write);
+  }
+
+  const Comparison& comparison_;
+  const engine::StreamId stream_;
+  const StreamDifferences& differences_;
+  std::map<std::string, LostWrite>& found_;
+};
+
+}  // namespace
+
+std::vector<LostWrite> FindLostWrites(const Comparison& comparison) {
+  std::map<std::string, LostWrite> found;
+  for (const auto& [stream, differences] : comparison.streams) {
+    WriteFinder(comparison, stream, found).Run();
+  }
+  std::vector<LostWrite> writes;
+  writes.reserve(found.size());
+  for (auto& [id, write] : found) {
+    writes.push_back(std::move(write));
+  }
+  std::ranges::stable_sort(writes, {}, &LostWrite::Latest);
+  return writes;
+}
+
+void AddFactsFromAudit(std::span<const engine::ViewPtr> audits, std::vector<LostWrite>& writes) {
+  constexpr std::string_view kAction = "device.revoke";
+  if (std::ranges::count(writes, kAction, &LostWrite::action) == 0) {
+    return;
+  }
+  std::map<std::string, engine::AuditEntry> entries;
+  for (const engine::ViewPtr& audit : audits) {
+    for (const auto& recent : KeptImage<projections::AuditTrail>(*audit).recent()) {
+      if (const auto entry = engine::DecodeAuditEntry(recent.payload.view());
+          entry.ok() && entry->what.action == kAction) {
+        entries[entry->what.target] = *entry;
+      }
+    }
+  }
+  for (LostWrite& write : writes) {
+    if (const auto entry = entries.find(write.target);
+        write.action == kAction && entry != entries.end()) {
+      std::map<std::string, std::string>& details = entry->second.what.details;
+      write.at = engine::ParseTimestamp(details[kOriginalTime]).value_or(entry->second.time);
+      write.reason = details["reason"];
+    }
+  }
+}
+
+}  // namespace api::recovery

@@ -1,0 +1,21 @@
+// Says which writes the differences between two histories stand for. Never blocks.
+
+#pragma once
+
+#include <vector>
+
+#include "api/control/recovery/comparison.h"
+
+namespace api::recovery {
+
+using projections::LostWrite;
+
+// Returns the writes that only the kept state has, except those on which the store's history has a
+// later decision. A denial may be in force all the same; ProposeAgain tells.
+std::vector<LostWrite> FindLostWrites(const Comparison& comparison);
+
+// A device's revocation has neither time nor reason, so this takes them from its audit entry, if
+// one of `audits` still has that.
+void AddFactsFromAudit(std::span<const engine::ViewPtr> audits, std::vector<LostWrite>& writes);
+
+}  // namespace api::recovery

@@ -1,0 +1,372 @@
+#include "api/control/recovery/recoverer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/random.h"
+#include "engine/base/reason.h"
+#include "engine/history.h"
+#include "projections/scim/directory.h"
+
+namespace api::recovery {
+namespace {
+
+using projections::Recovery;
+
+// The limit of one catch-up or commit.
+engine::Deadline StepDeadline() {
+  return engine::Deadline::After(std::chrono::seconds(5));
+}
+
+// This does not use the lane's coalescer, whose event loop ends before the recovery does.
+absl::Status CatchUpFollower(engine::Journal& journal, engine::Follower& follower) {
+  const engine::Deadline deadline = StepDeadline();
+  while (true) {
+    ASSIGN_OR_RETURN(const engine::News news, journal.ReadAfter(follower.cursors(), deadline));
+    if (!follower.Deliver(news)) {
+      RETURN_IF_ERROR(engine::ConfirmHistory(journal, follower, deadline));
+    } else if (news.complete) {
+      return absl::OkStatus();
+    }
+  }
+}
+
+absl::Status CheckRebuilt(const engine::View& view) {
+  for (const engine::StreamView& stream : view.streams) {
+    if (stream.rebuilding != engine::Rebuilding::kNo) {
+      return stream.health;
+    }
+  }
+  return absl::OkStatus();
+}
+
+// The denials that are submitted together, each as a command with an audit entry of its own.
+struct DenialRound {
+  // A denial that can be lifted must not be committed if another replica has done that since the
+  // comparison, and somebody has lifted it. It then waits for the next comparison.
+  bool IsAsCompared(const LostWrite& write, const engine::View& view) {
+    const engine::View& compared = *comparison.now;
+    if (write.action == "scim.user.deactivate") {
+      const auto user = schemas::DecodeAs<schemas::DirectoryUser>(write.payload);
+      const auto position = [key = projections::DirectoryUserTable::KeyOf(**user)](const auto& in) {
+        const auto& directory = KeptImage<projections::Directory>(in);
+        return PositionOf(directory.template Lookup<projections::DirectoryUserTable>(key));
+      };
+      return position(view) == position(compared);
+    }
+    const bool is_kill = write.action.ends_with(".kill");
+    const engine::StreamId stream =
+        is_kill ? schemas::kKillSwitchStream : schemas::kDocumentsStream;
+    engine::MutexLock lock(mutex);
+    return (!is_kill && write.action != "freeze.on") ||
+           Raw(view.Find(stream)->position) == Raw(compared.Find(stream)->position) + rows[stream];
+  }
+
+  const Comparison& comparison;
+  const RedoRules& rules;
+  const engine::Deadline deadline = StepDeadline();
+  engine::Mutex mutex = {};
+  engine::CondVar finished = {};
+  std::size_t unfinished ABSL_GUARDED_BY(mutex) = 0;
+  std::uint64_t committed ABSL_GUARDED_BY(mutex) = 0;
+  std::map<engine::StreamId, std::uint64_t> rows ABSL_GUARDED_BY(mutex) = {};
+  absl::Status failure ABSL_GUARDED_BY(mutex) = {};
+};
+
+class DenialCommand final : public engine::Command {
+ public:
+  DenialCommand(DenialRound& round, const LostWrite& write) : round_(round), write_(write) {}
+
+  engine::Deadline deadline() const override { return round_.deadline; }
+
+  // If it proposes nothing, the next comparison decides.
+  engine::Proposal Decide(const engine::DecideContext& context) override {
+    engine::Proposal proposal =
+        ProposeAgain(write_, round_.rules, kRecoveryActor, context).value_or(engine::Proposal());
+    if (!round_.IsAsCompared(write_, context.view)) {
+      proposal = {};
+    }
+    proposal.outlives_audit = true;
+    return proposal;
+  }
+
+  void Finish(const engine::CommandOutcome& outcome) override {
+    engine::MutexLock lock(round_.mutex);
+    round_.failure.Update(outcome.why);
+    round_.committed += outcome.kind == engine::CommandOutcome::Kind::kCommitted ? 1 : 0;
+    for (const engine::Record& row : outcome.records) {
+      ++round_.rows[row.stream];
+    }
+    --round_.unfinished;
+    round_.finished.SignalAll();
+  }
+
+ private:
+  DenialRound& round_;
+  const LostWrite& write_;
+};
+
+}  // namespace
+
+Recoverer::Recoverer(Store& store, RedoRules rules, RecovererOptions options)
+    : store_(store),
+      rules_(rules),
+      reapplies_denials_(options.reapplies_denials),
+      owes_waiver_(!options.reapplies_denials),
+      owes_loss_(options.is_loss_known),
+      thread_("recovery", [this] { RecoverUntilStopped(); }) {}
+
+Recoverer::~Recoverer() {
+  is_stopping_ = true;
+  store_.kept().Wake();
+  thread_.Join();
+}
+
+void Recoverer::WaitForFirstAttempt(engine::Deadline deadline) {
+  engine::MutexLock lock(mutex_);
+  while (!has_tried_ && tried_.WaitUntil(mutex_, deadline)) {
+  }
+}
+
+void Recoverer::RecoverUntilStopped() {
+  // Events start each attempt. The timer is for a store that has failed one.
+  constexpr std::chrono::milliseconds kRetryInterval(200);
+  bool has_work = owes_waiver_ || owes_loss_;
+  std::string last_failure;
+  while (!is_stopping_) {
+    has_work = TakeKept() || has_work;
+    if (has_work) {
+      const absl::Status status = Recover();
+      has_work = !status.ok();
+      if (has_work && engine::ReasonOf(status) != engine::Reason::kRebuilding &&
+          std::exchange(last_failure, status.ToString()) != status.ToString()) {
+        engine::Log(engine::Severity::kWarning, "the recovery failed, trying again",
+                    {{"error", last_failure}});
+      }
+    }
+    {
+      engine::MutexLock lock(mutex_);
+      has_tried_ = true;
+    }
+    tried_.SignalAll();
+    store_.kept().WaitUntil(has_work ? engine::Deadline::After(kRetryInterval)
+                                     : engine::Deadline::Infinite());
+  }
+  TakeKept();
+}
+
+bool Recoverer::TakeKept() {
+  const std::vector<KeptState> taken = store_.kept().Take();
+  for (const KeptState& state : taken) {
+    if (store_.snapshots() != nullptr && !GUARD("recovery.on-disk", state.is_on_disk)) {
+      store_.snapshots()->SaveDropped(state);
+    }
+    pending_.push_back({state, state.is_main});
+    owes_waiver_ = !reapplies_denials_;
+  }
+  std::ranges::stable_sort(pending_, {}, [](const Pending& one) { return one.state.view->at; });
+  return !taken.empty();
+}
+
+// The catch-ups also tell a lane that has not yet noticed the loss.
+absl::Status Recoverer::AwaitRebuild() {
+  RETURN_IF_ERROR(CatchUpFollower(store_.journal(), store_.main().follower()));
+  RETURN_IF_ERROR(CatchUpFollower(store_.journal(), store_.audit().follower()));
+  TakeKept();
+  RETURN_IF_ERROR(CheckRebuilt(*store_.main().follower().ViewForWriters()));
+  return CheckRebuilt(*store_.audit().Last());
+}
+
+absl::Status Recoverer::Recover() {
+  RETURN_IF_ERROR(AwaitRebuild());
+  RETURN_IF_ERROR(ReadStoreClock());
+  met_damage_ = false;
+  if (owes_waiver_) {
+    const auto through = pending_.empty() ? engine::Timestamp() : pending_.back().state.view->at;
+    RETURN_IF_ERROR(Write(std::bind_front(ProposeWaiver, through)));
+    owes_waiver_ = false;
+  }
+  std::vector<Comparison> comparisons;
+  comparisons.reserve(pending_.size());
+  for (const Pending& pending : pending_) {
+    ASSIGN_OR_RETURN(comparisons.emplace_back(), Compare(pending.state, DenialStreams()));
+  }
+  RETURN_IF_ERROR(RecordLosses(comparisons));
+  for (std::size_t i = 0; i < pending_.size(); ++i) {
+    if (pending_[i].state.is_main) {
+      RETURN_IF_ERROR(Reapply(pending_[i].state, std::move(comparisons[i])));
+    }
+  }
+  // If the history is lost again, the state that the follower then keeps has all these denials.
+  for (Pending& pending : pending_) {
+    if (std::exchange(pending.holds, false)) {
+      store_.main().follower().Release();
+      engine::Log(engine::Severity::kInfo, "recovered from lost history",
+                  {{"lost_tx", Raw(pending.state.view->tx)}});
+    }
+  }
+  for (const Pending& pending : pending_) {
+    RETURN_IF_ERROR(pending.state.is_main ? List(pending.state) : absl::OkStatus());
+  }
+  if (met_damage_) {
+    engine::Log(engine::Severity::kError,
+                "a stream is damaged, so the states of the lost history are kept for a later try");
+  } else if (!std::exchange(pending_, {}).empty() && store_.snapshots() != nullptr) {
+    store_.snapshots()->ReplaceLost();
+  }
+  return absl::OkStatus();
+}
+
+// A damaged stream fails its own routes, and must not keep the others withheld.
+absl::Status Recoverer::Write(const Proposer& propose) {
+  const auto unless_damaged = [&](const engine::DecideContext& context) {
+    absl::StatusOr<engine::Proposal> proposal = propose(context);
+    if (absl::IsDataLoss(proposal.status())) {
+      met_damage_ = true;
+      proposal = engine::Proposal{.records = {}, .audit = {}, .outlives_audit = true};
+    }
+    return proposal;
+  };
+  return is_stopping_ ? absl::CancelledError("the server is stopping")
+                      : Commit(store_.committer(), unless_damaged, StepDeadline());
+}
+
+std::vector<engine::ViewPtr> Recoverer::AuditViews() const {
+  std::vector<engine::ViewPtr> views;
+  for (const Pending& pending : pending_) {
+    if (!pending.state.is_main) {
+      views.push_back(pending.state.view);
+    }
+  }
+  // An audit lane that dropped nothing has followed both histories.
+  return views.empty() ? std::vector{store_.audit().Last()} : views;
+}
+
+absl::StatusOr<Comparison> Recoverer::Compare(const KeptState& state,
+                                              std::vector<engine::StreamId> streams) {
+  const engine::ViewPtr now = store_.main().follower().ViewForWriters();
+  RETURN_IF_ERROR(CheckRebuilt(*now));
+  const auto audits = state.is_main ? AuditViews() : std::vector{state.view};
+  ASSIGN_OR_RETURN(
+      Comparison comparison,
+      CompareHistories(store_.journal(), {state.view, now, audits, std::move(streams)}));
+  met_damage_ = met_damage_ || comparison.is_partial;
+  return comparison;
+}
+
+std::vector<LostWrite> Recoverer::MissingWrites(const Comparison& comparison,
+                                                bool or_conflict) const {
+  std::vector<LostWrite> writes = FindLostWrites(comparison);
+  std::erase_if(writes, [&](const LostWrite& write) {
+    if (!or_conflict && !write.is_denial) {
+      return true;
+    }
+    engine::Footprint unused;
+    const auto proposal =
+        ProposeAgain(write, rules_, kRecoveryActor, {*comparison.now, clock_, unused});
+    return proposal.ok() ? proposal->records.empty() : !or_conflict;
+  });
+  AddFactsFromAudit(AuditViews(), writes);
+  return writes;
+}
+
+absl::Status Recoverer::RecordLosses(const std::vector<Comparison>& comparisons) {
+  std::vector<Comparison> losses;
+  for (const Comparison& comparison : comparisons) {
+    // Compaction can hide a loss from everything but a missing denial.
+    if (comparison.is_lost() || !MissingWrites(comparison, false).empty()) {
+      losses.push_back(comparison);
+    }
+  }
+  // A stranger's store and a loss are two records.
+  const bool has_both = std::ranges::any_of(losses, &Comparison::is_foreign) &&
+                        !std::ranges::all_of(losses, &Comparison::is_foreign);
+  for (int left = has_both ? 2 : static_cast<int>(!losses.empty() || owes_loss_); left > 0;
+       --left) {
+    const LossReport report{losses, store_.audit().Last()->tx,
+                            engine::NewUuidV7(engine::SystemClock().Now(), engine::SystemRandom())};
+    RETURN_IF_ERROR(Write(std::bind_front(ProposeLoss, std::cref(report))));
+  }
+  owes_loss_ = false;
+  return absl::OkStatus();
+}
+
+// It ends only when a view of the follower's own has every denial.
+absl::Status Recoverer::Reapply(const KeptState& state, Comparison comparison) {
+  constexpr std::size_t kDenialsAtOnce = 512;
+  engine::Follower& follower = store_.main().follower();
+  while (FateOfDenials(comparison, *follower.ViewForWriters()) == kReapplied) {
+    const std::vector<LostWrite> denials = MissingWrites(comparison, false);
+    if (GUARD("recovery.reapplies", denials.empty())) {
+      break;
+    }
+    for (std::size_t i = 0; i < denials.size(); i += kDenialsAtOnce) {
+      const std::size_t count = std::min(kDenialsAtOnce, denials.size() - i);
+      RETURN_IF_ERROR(CommitDenials(comparison, std::span(denials).subspan(i, count)));
+    }
+    RETURN_IF_ERROR(ReadStoreClock());
+    ASSIGN_OR_RETURN(comparison, Compare(state, DenialStreams()));
+  }
+  const auto raise = std::bind_front(ProposeKillVersion, std::cref(*state.view));
+  engine::Footprint unused;
+  while (!comparison.is_foreign()) {
+    const engine::ViewPtr view = follower.ViewForWriters();
+    RETURN_IF_ERROR(CheckRebuilt(*view));
+    if (raise(engine::DecideContext{*view, clock_, unused})->records.empty()) {
+      break;
+    }
+    RETURN_IF_ERROR(Write(raise));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Recoverer::CommitDenials(const Comparison& comparison,
+                                      std::span<const LostWrite> denials) {
+  DenialRound round{.comparison = comparison, .rules = rules_, .unfinished = denials.size()};
+  for (const LostWrite& denial : denials) {
+    store_.committer().Submit(std::make_unique<DenialCommand>(round, denial));
+  }
+  engine::MutexLock lock(round.mutex);
+  while (round.unfinished > 0) {
+    round.finished.Wait(round.mutex);
+  }
+  reapplied_ += round.committed;
+  return round.failure;
+}
+
+absl::Status Recoverer::List(const KeptState& state) {
+  constexpr std::size_t kMostWrites = 500;
+  std::vector<engine::StreamId> streams = DenialStreams();
+  streams.insert(streams.end(), {schemas::kResourcesStream, Recovery::kStream});
+  ASSIGN_OR_RETURN(const Comparison comparison, Compare(state, streams));
+  if (!comparison.is_lost() && MissingWrites(comparison, false).empty()) {
+    return absl::OkStatus();
+  }
+  const std::vector<LostWrite> writes = MissingWrites(comparison, true);
+  std::span<const LostWrite> rest = writes;
+  // The last part is empty, and completes the list.
+  for (bool is_last = false; !is_last;) {
+    is_last = rest.empty();
+    std::size_t count = 0;
+    for (std::size_t bytes = 0;
+         count < std::min(rest.size(), kMostWrites) && bytes < engine::kMaxRecordBytes; ++count) {
+      bytes += rest[count].payload.size();
+    }
+    RETURN_IF_ERROR(
+        Write(std::bind_front(ProposeListing, std::cref(comparison), rest.first(count))));
+    rest = rest.subspan(count);
+  }
+  return absl::OkStatus();
+}
+
+// Denials lapse by that clock.
+absl::Status Recoverer::ReadStoreClock() {
+  return Write([this](const engine::DecideContext& context) {
+    clock_ = context.clock;
+    return engine::Proposal{.records = {}, .audit = {}, .outlives_audit = true};
+  });
+}
+
+}  // namespace api::recovery

@@ -1,0 +1,76 @@
+// Recoverer: takes the states that the store has kept, commits their denials again, releases the
+// withheld streams, and lists the other lost writes (docs/lost-writes.md).
+//
+// Every step looks at the store first and may be repeated, so any number of replicas can recover at
+// once, and a replica can stop or lose history again at any point.
+
+#pragma once
+
+#include <atomic>
+
+#include "api/control/recovery/records.h"
+#include "api/control/recovery/redo.h"
+#include "api/dispatch/commit.h"
+#include "api/dispatch/store.h"
+
+namespace api::recovery {
+
+struct RecovererOptions {
+  bool reapplies_denials = true;
+  // The store itself reported a loss when it was opened.
+  bool is_loss_known = false;
+};
+
+// It has a thread of its own. Thread-safe.
+class Recoverer {
+ public:
+  Recoverer(Store& store, RedoRules rules, RecovererOptions options);
+  ~Recoverer();
+  Recoverer(const Recoverer&) = delete;
+  Recoverer& operator=(const Recoverer&) = delete;
+
+  // Returns once what the start has found was tried, or at `deadline`.
+  void WaitForFirstAttempt(engine::Deadline deadline);
+  std::uint64_t reapplied() const { return reapplied_.load(); }
+
+ private:
+  struct Pending {
+    KeptState state;
+    bool holds = false;  // The main lane waits for its release.
+  };
+
+  void RecoverUntilStopped();
+  bool TakeKept();
+  absl::Status Recover();
+  absl::Status AwaitRebuild();
+  absl::Status Write(const Proposer& propose);
+  std::vector<engine::ViewPtr> AuditViews() const;
+  absl::StatusOr<Comparison> Compare(const KeptState& state, std::vector<engine::StreamId> streams);
+  // Returns those that would change the state, and with `or_conflict` those that conflict with it.
+  std::vector<LostWrite> MissingWrites(const Comparison& comparison, bool or_conflict) const;
+  absl::Status ReadStoreClock();
+  absl::Status RecordLosses(const std::vector<Comparison>& comparisons);
+  absl::Status Reapply(const KeptState& state, Comparison comparison);
+  absl::Status CommitDenials(const Comparison& comparison, std::span<const LostWrite> denials);
+  absl::Status List(const KeptState& state);
+
+  Store& store_;
+  const RedoRules rules_;
+  const bool reapplies_denials_;
+  std::atomic<std::uint64_t> reapplied_ = 0;
+  std::atomic<bool> is_stopping_ = false;
+
+  // The thread owns these.
+  std::vector<Pending> pending_;  // The oldest comes first.
+  bool owes_waiver_;
+  bool owes_loss_;
+  bool met_damage_ = false;
+  engine::Timestamp clock_;
+
+  engine::Mutex mutex_;
+  engine::CondVar tried_;
+  bool has_tried_ ABSL_GUARDED_BY(mutex_) = false;
+  engine::Thread thread_;
+};
+
+}  // namespace api::recovery

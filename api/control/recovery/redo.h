@@ -1,0 +1,46 @@
+// Makes a lost write again, as a new change that today's rules judge. Never blocks.
+
+#pragma once
+
+#include <string>
+
+#include "api/control/shared/provisioning.h"
+#include "api/spec_schema/spec_schemas.h"
+#include "projections/recovery.h"
+#include "schemas/document_generated.h"
+#include "schemas/resource_generated.h"
+
+namespace api::recovery {
+
+inline constexpr char kRecoveryActor[] = "halo-recovery";
+inline constexpr char kOriginalTime[] = "originalTime";  // A detail of the audit entries.
+
+// The references must outlive it.
+struct RedoRules {
+  const projections::Registry& registry;
+  const SpecSchemas& schemas;
+  Provisioning provisioning;
+};
+
+// Returns the records, and an audit entry by `actor` that names the original. The proposal is empty
+// if the store has the write's effect already, or if that has lapsed. Fails with
+// kFailedPrecondition, whose message is for a person, if the write conflicts with the state.
+absl::StatusOr<engine::Proposal> ProposeAgain(const projections::LostWrite& write,
+                                              const RedoRules& rules, const std::string& actor,
+                                              const engine::DecideContext& context);
+
+// Says what a person does about a write that has no payload.
+std::string AdviceFor(std::string_view action);
+
+// These are for the files of this folder.
+absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWrite& write,
+                                                      const RedoRules& rules,
+                                                      const std::string& actor,
+                                                      const engine::DecideContext& context);
+// Compares spec, labels and references.
+bool HaveSameContent(const schemas::Resource& a, const schemas::Resource& b);
+inline std::string_view BodyOfDocument(const schemas::Document& document) {
+  return {reinterpret_cast<const char*>(document.body()->data()), document.body()->size()};
+}
+
+}  // namespace api::recovery

@@ -1,0 +1,142 @@
+// Makes a lost change of a resource again, by the rules of a create, a patch or a delete.
+
+#include <algorithm>
+
+#include <absl/strings/str_format.h>
+
+#include "api/control/recovery/redo.h"
+#include "engine/base/guard.h"
+#include "projections/resources/conditions.h"
+#include "projections/resources/facts.h"
+
+namespace api::recovery {
+namespace {
+
+using projections::Judgement;
+using projections::ResourceEntry;
+using projections::ResourceState;
+using projections::RuleContext;
+
+projections::RequestedReferences RequestedOf(const ResourceState& state) {
+  projections::RequestedReferences requested;
+  for (const projections::ReferenceState& reference : state.references) {
+    requested[reference.ref_type].push_back({reference.target_id, reference.target_kind});
+  }
+  return requested;
+}
+
+// Returns the resource, or one below it, if that was changed after `time`.
+const ResourceEntry* ChangedAfter(const ResourceEntry& entry, engine::Timestamp time,
+                                  projections::TrackedResources& resources) {
+  std::vector<const ResourceEntry*> left = {&entry};
+  while (!left.empty()) {
+    const ResourceEntry* next = left.back();
+    left.pop_back();
+    if (!next->is_deleting() && next->table().updated_time() > time.micros) {
+      return next;
+    }
+    std::ranges::copy(resources.Children(next->id()), std::back_inserter(left));
+  }
+  return nullptr;
+}
+
+absl::Status ChangedSince(const ResourceEntry& entry) {
+  return absl::FailedPreconditionError(absl::StrFormat("%s has changed %s '%s' since",
+                                                       schemas::Text(entry.table().updated_by()),
+                                                       entry.kind(), entry.name()));
+}
+
+absl::Status CheckLostSpec(const ResourceState& lost, const RedoRules& rules) {
+  const projections::EntityDescriptor* kind = rules.registry.FindKind(lost.kind);
+  if (kind == nullptr || kind->is_root() == lost.owner.has_value()) {
+    return absl::FailedPreconditionError("the server no longer has the kind " + lost.kind);
+  }
+  const auto errors = rules.schemas.Check(lost.kind, ParseJson(lost.spec).value.value_or(nullptr));
+  return errors.empty() ? absl::OkStatus() : absl::FailedPreconditionError(errors.front().message);
+}
+
+// Adapters have seen the lost generation, so a lower one would look old to them.
+Judgement WithLostGeneration(Judgement judgement, const ResourceState& lost,
+                             const RuleContext& context) {
+  if (judgement.proposal.records.empty()) {
+    return judgement;
+  }
+  judgement.proposal.records.resize(1);
+  std::string& payload = judgement.proposal.records.front().payload;
+  ResourceState state = projections::StateOf(projections::ResourceIn(payload));
+  state.generation = std::max(state.generation, lost.generation);
+  state.created_time = lost.created_time;
+  state.created_by = lost.created_by;
+  payload = projections::EncodeResource(state);
+  if (auto& audit = judgement.proposal.audit; audit && audit->details.contains("generation")) {
+    audit->details["generation"] = std::to_string(state.generation);
+  }
+  return Conclude(std::move(judgement), "", context);
+}
+
+Judgement JudgeLostState(const ResourceState& lost, bool exists, const std::string& actor,
+                         const RuleContext& context) {
+  if (exists) {
+    return projections::JudgePatch({.target = {lost.id, "", ""},
+                                    .if_match = {},
+                                    .spec = lost.spec,
+                                    .labels = lost.labels,
+                                    .actor = actor,
+                                    .references = RequestedOf(lost)},
+                                   context);
+  }
+  return projections::JudgeCreate({lost.id, lost.kind, lost.name, lost.owner ? lost.owner->id : "",
+                                   lost.spec, lost.labels, lost.tenancy, RequestedOf(lost), actor},
+                                  context);
+}
+
+}  // namespace
+
+bool HaveSameContent(const schemas::Resource& a, const schemas::Resource& b) {
+  const ResourceState one = projections::StateOf(a);
+  const ResourceState other = projections::StateOf(b);
+  return one.spec == other.spec && one.labels == other.labels && one.references == other.references;
+}
+
+absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWrite& write,
+                                                      const RedoRules& rules,
+                                                      const std::string& actor,
+                                                      const engine::DecideContext& context) {
+  ASSIGN_OR_RETURN(const auto* record, schemas::DecodeAs<schemas::Resource>(write.payload));
+  ASSIGN_OR_RETURN(const auto* image, engine::ImageIn<projections::ResourcesImage>(context.view));
+  ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<projections::StatusesImage>(context.view));
+  const RuleContext judge{rules.registry, *image, *statuses, context.clock, context.footprint};
+  const ResourceState lost = projections::StateOf(*record);
+  projections::TrackedResources resources(*image, context.footprint);
+  const ResourceEntry* entry = resources.Find(lost.id);
+  Judgement judgement;
+  if (write.action == "resource.delete") {
+    if (entry == nullptr || entry->is_deleting()) {
+      return engine::Proposal();
+    }
+    if (const ResourceEntry* changed = ChangedAfter(*entry, write.lost_at, resources)) {
+      return ChangedSince(*changed);
+    }
+    judgement = projections::JudgeDelete({{lost.id, "", ""}, {}, actor}, judge);
+  } else if (entry == nullptr && write.action != "resource.create") {
+    return absl::FailedPreconditionError("the resource has been deleted since");
+  } else if (entry != nullptr && !entry->is_deleting() &&
+             HaveSameContent(*record, entry->table())) {
+    return engine::Proposal();
+  } else if (GUARD_AGAINST("recovery.changed-since",
+                           entry != nullptr && entry->table().updated_time() > write.at.micros)) {
+    return ChangedSince(*entry);
+  } else {
+    RETURN_IF_ERROR(CheckLostSpec(lost, rules));
+    judgement =
+        WithLostGeneration(JudgeLostState(lost, entry != nullptr, actor, judge), lost, judge);
+  }
+  if (judgement.refusal) {
+    const auto& errors = judgement.refusal->errors;
+    return absl::FailedPreconditionError(errors.empty() ? judgement.refusal->detail
+                                                        : errors.front().message);
+  }
+  return std::move(judgement.proposal);
+}
+
+}  // namespace api::recovery

@@ -1,0 +1,74 @@
+// KeptStates: the states that a store's lanes have dropped, or that its start found in snapshots,
+// because the journal may have lost their history. They wait here for whoever recovers from that
+// (api/control/recovery).
+
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "engine/base/mutex.h"
+#include "engine/view.h"
+
+namespace api {
+
+using Projections = std::vector<std::unique_ptr<engine::Projection>>;
+
+// Without `main` and `audit`, a store keeps nothing and withholds nothing.
+struct KeepingOptions {
+  // These make the lanes' projections anew, for the files of lost histories.
+  std::function<Projections()> main = {};
+  std::function<Projections()> audit = {};
+  // The main lane withholds these streams once for each of its states, until the taker of that
+  // state calls Follower::Release.
+  std::vector<engine::StreamId> withheld = {};
+};
+
+struct KeptState {
+  const char* lane() const { return is_main ? "main" : "audit"; }
+
+  bool is_main = true;
+  engine::ViewPtr view;
+  bool is_on_disk = false;
+};
+
+// Thread-safe; only WaitUntil blocks.
+class KeptStates {
+ public:
+  void Add(KeptState state) {
+    engine::MutexLock lock(mutex_);
+    states_.push_back(std::move(state));
+    is_woken_ = true;
+    woken_.SignalAll();
+  }
+
+  std::vector<KeptState> Take() {
+    engine::MutexLock lock(mutex_);
+    return std::exchange(states_, {});
+  }
+
+  // The store calls this when a lane has been rebuilt.
+  void Wake() {
+    engine::MutexLock lock(mutex_);
+    is_woken_ = true;
+    woken_.SignalAll();
+  }
+
+  // Returns at once if Add or Wake was called since it last returned.
+  void WaitUntil(engine::Deadline deadline) {
+    engine::MutexLock lock(mutex_);
+    while (!is_woken_ && woken_.WaitUntil(mutex_, deadline)) {
+    }
+    is_woken_ = false;
+  }
+
+ private:
+  engine::Mutex mutex_;
+  engine::CondVar woken_;
+  std::vector<KeptState> states_ ABSL_GUARDED_BY(mutex_);
+  bool is_woken_ ABSL_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace api

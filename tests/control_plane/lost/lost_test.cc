@@ -1,0 +1,374 @@
+// The store loses writes, under running replicas and between their starts.
+
+#include <filesystem>
+
+#include <absl/strings/str_format.h>
+
+#include "api/common/json_path.h"
+#include "engine/base/bytes.h"
+#include "engine/base/sha256.h"
+#include "tests/control_plane/plane.h"
+
+namespace plane {
+namespace {
+
+using testing::ElementsAre;
+using testing::UnorderedElementsAre;
+
+class LostPlane : public Plane {
+ protected:
+  static constexpr char kKill[] = "/api/v1/experiments/opus-canary/kill";
+  static constexpr char kUnkill[] = "/api/v1/experiments/opus-canary/unkill";
+  static constexpr char kClusters[] = "/api/hyperfleet/v1/clusters";
+  static constexpr char kWhy[] = R"({"reason":"errors"})";
+
+  // Starts the servers on a store that has a record.
+  void Begin() {
+    StartTwo();
+    ASSERT_EQ(a().Post("/api/v1/toggles/github-mcp/kill", kWhy).status, 200);
+  }
+
+  void BackUp() {
+    if (GetParam() == "Files") {
+      std::filesystem::remove(PathOf("backup.db"));
+      const auto copy =
+          support::RunHalo({"backup", "--data-dir", store->data_dir(), PathOf("backup.db")});
+      ASSERT_EQ(Must(copy).exit.code, 0);
+    } else {
+      last_tx_ = Must(support::SqlValue(store->owner_url(), "select max(tx) from halo_journal"));
+    }
+  }
+
+  // A server on files must be stopped.
+  void PutBack() {
+    if (GetParam() != "Files") {
+      Must(support::Sql(store->owner_url(), "delete from halo_journal where tx > " + last_tx_));
+      return;
+    }
+    std::filesystem::remove(store->data_dir() + "/halo.db-wal");
+    std::filesystem::remove(store->data_dir() + "/halo.db-shm");
+    std::filesystem::copy(PathOf("backup.db"), store->data_dir() + "/halo.db",
+                          std::filesystem::copy_options::overwrite_existing);
+  }
+
+  void Lose() {
+    const std::string before = b().Get("/api/v1/recovery").At("/losses");
+    if (GetParam() == "Files") {
+      Must(a().server->Stop());
+      PutBack();
+      Start();
+    } else {
+      PutBack();
+    }
+    for (const Replica* replica : {&a(), &b()}) {
+      ASSERT_TRUE(Eventually([&] {
+        const Answer recovery = replica->Get("/api/v1/recovery");
+        return recovery.At("/recovering") == "false" && recovery.At("/losses") != before &&
+               replica->Get("/readyz").status == 200;
+      })) << replica->server->process().Stderr();
+    }
+  }
+
+  static std::vector<std::string> Rows(const Answer& answer, const char* list,
+                                       const std::string& actor = "") {
+    std::vector<std::string> rows;
+    for (const api::JsonValue& row : api::ListAt(answer.json, list)) {
+      if (actor.empty() || api::TextAt(row, "actor") == actor) {
+        rows.push_back(api::TextAt(row, "action"));
+      }
+    }
+    return rows;
+  }
+  static std::vector<std::string> Recovered(const Replica& replica) {
+    return Rows(replica.Get("/api/v1/audit?limit=1000"), "entries", "halo-recovery");
+  }
+  std::vector<std::string> Listed(std::size_t count) {
+    Eventually([&] { return a().Get("/api/v1/recovery").At("/total") == std::to_string(count); });
+    return Rows(a().Get("/api/v1/recovery"), "writes");
+  }
+  static bool IsKilled(const Replica& replica) {
+    const Answer list = replica.Get("/api/v1/killswitch");
+    EXPECT_EQ(list.status, 200) << list.body;
+    return list.body.find("opus-canary") != std::string::npos;
+  }
+  std::string Cluster(const std::string& name) {
+    const Answer made =
+        a().Post(kClusters, R"({"kind":"Cluster","spec":{},"name":")" + name + "\"}");
+    EXPECT_EQ(made.status, 201) << made.body;
+    return made.At("/href");
+  }
+  Answer Send(const char* method, const std::string& path, const std::string& body = "") {
+    return a().Call({method, path, body, support::HaloServer::Admin()});
+  }
+  support::Finished Recover(std::vector<std::string> args) {
+    args.insert(args.begin(), {support::Program("halo"), "recover"});
+    return Must(support::RunProcess(
+        {.argv = args,
+         .env = {"HALO_SERVER=" + a().server->url(),
+                 "HALO_TOKEN=" + support::HaloServer::Admin()[0].second.substr(7)}},
+        engine::Deadline::After(std::chrono::seconds(30))));
+  }
+  static std::size_t CountLostFiles(const std::string& folder) {
+    std::size_t count = 0;
+    for (const auto& file : std::filesystem::directory_iterator(folder)) {
+      count += file.path().filename().string().starts_with("lost-") ? 1U : 0U;
+    }
+    return count;
+  }
+
+ private:
+  std::string last_tx_;
+};
+
+class LostDenialsTest : public LostPlane {
+ protected:
+  // Provisions three users, of whom one is the member of a group.
+  void Provision() {
+    const auto add = [this](const std::string& type, const std::string& body) {
+      return a().Post("/scim/v2/" + type, body, scim).At("/id");
+    };
+    leaver = "/scim/v2/Users/" + add("Users", R"({"userName":"leaver@example.com"})");
+    deleted = "/scim/v2/Users/" + add("Users", R"({"userName":"deleted@example.com"})");
+    member = add("Users", R"({"userName":"member@example.com"})");
+    group = "/scim/v2/Groups/" +
+            add("Groups", R"({"displayName":"g","members":[{"value":")" + member + "\"}]}");
+  }
+
+  const HttpHeaders scim = Bearer("the-idp");
+  std::string leaver, deleted, member, group;
+};
+ON_BOTH_STORES(LostDenialsTest);
+
+TEST_P(LostDenialsTest, EachKindIsCommittedAgainOnceAlsoAfterASecondLoss) {
+  flags["scim-token-sha256-file"] = Write("scim", engine::ToHex(engine::Sha256Of("the-idp")));
+  Begin();
+  const Device old = Enroll();
+  const std::string token = EnrollmentToken();
+  const HttpHeaders cookie = Session(kCarol);
+  const Answer service = a().Post("/api/v1/service-tokens", R"({"name":"ci","role":"viewer"})");
+  Provision();
+  ASSERT_EQ(b().Get("/api/v1/audit").status, 200);
+  BackUp();
+
+  for (const char* path : {kKill, kUnkill, kKill, kUnkill, kKill}) {
+    ASSERT_EQ(a().Post(path, kWhy).status, 200);
+  }
+  const std::string enroll = R"({"token":")" + token + "\"}";
+  const Device young = DeviceIn(a().Post("/api/v1/enroll", enroll, {}));
+  for (const Device& device : {old, young}) {
+    ASSERT_EQ(a().Post("/api/v1/devices/" + device.id + "/revoke", kWhy).status, 204);
+  }
+  ASSERT_EQ(a().Post("/api/v1/users/carol@example.com/revoke-sessions").status, 204);
+  a().Post("/api/v1/service-tokens/" + service.At("/serviceToken/id") + "/revoke", kWhy);
+  ASSERT_EQ(a().Post("/api/v1/freeze", R"({"frozen":true,"reason":"incident"})").status, 200);
+  a().Call({"PUT", leaver, R"({"userName":"leaver@example.com","active":false})", scim});
+  a().Call({"DELETE", deleted, "", scim});
+  a().Call({"PUT", group, R"({"displayName":"g","members":[]})", scim});
+  const Answer before = b().Get("/api/v1/killswitch");
+
+  for (int loss = 0; loss < 2; ++loss) {
+    ASSERT_NO_FATAL_FAILURE(Lose());
+    for (const Replica* replica : {&a(), &b()}) {
+      const Answer list = replica->Get("/api/v1/killswitch");
+      EXPECT_EQ(list.At("/killed"), before.At("/killed"));
+      EXPECT_EQ(list.At("/version"), before.At("/version"));
+      for (const Device& device : {old, young}) {
+        EXPECT_EQ(replica->Get("/api/v1/fleet/killswitch", Bearer(device.token)).status, 401);
+      }
+      EXPECT_EQ(replica->Get("/api/v1/me", cookie).status, 401);
+      EXPECT_EQ(replica->Get("/api/v1/killswitch", Bearer(service.At("/token"))).status, 401);
+      EXPECT_EQ(replica->Get("/api/v1/freeze").At("/incident/reason"), "incident");
+      EXPECT_EQ(replica->Get(leaver, scim).At("/active"), "false");
+      EXPECT_EQ(replica->Get(deleted, scim).status, 404);
+      EXPECT_THAT(replica->Get(group, scim).body, Not(HasSubstr(member)));
+    }
+    EXPECT_EQ(a().Post("/api/v1/enroll", enroll, {}).status, 401);
+    EXPECT_THAT(Recovered(b()),
+                UnorderedElementsAre("history.lost", "experiment.kill", "killswitch.version",
+                                     "device.revoke", "device.revoke", "enrollment.use",
+                                     "session.revoke", "session.revoke", "session.revoke",
+                                     "service-token.revoke", "freeze.on", "scim.user.deactivate",
+                                     "scim.user.delete", "scim.group.remove-members"));
+    const Answer entry = a().Get("/api/v1/audit?actor=halo-recovery&target=" + old.id);
+    EXPECT_EQ(entry.At("/entries/0/details/originalActor"), "ops");
+    EXPECT_EQ(entry.At("/entries/0/details/reason"), "errors");
+    EXPECT_EQ(entry.At("/verified"), "true");
+  }
+}
+
+class LostOnFilesTest : public LostPlane {};
+ON_STORES(LostOnFilesTest, "Files");
+
+TEST_P(LostOnFilesTest, OtherWritesWaitForAPerson) {
+  Begin();
+  const std::string patched = Cluster("patched");
+  const std::string contested = Cluster("contested");
+  const std::string doomed = Cluster("doomed");
+  BackUp();
+  const std::string made = Cluster("made");
+  for (const std::string& href : {made, patched, contested}) {
+    ASSERT_EQ(Send("PATCH", href, R"({"spec":{"n":1}})").status, 200);
+  }
+  ASSERT_EQ(Send("DELETE", doomed).status, 202);
+  const Device device = Enroll();
+  ASSERT_EQ(a().Post("/api/v1/toggles/github-mcp/unkill").status, 200);
+  ASSERT_NO_FATAL_FAILURE(Lose());
+  EXPECT_THAT(Listed(6), UnorderedElementsAre("resource.create", "resource.patch", "resource.patch",
+                                              "resource.delete", "device.enroll", "toggle.unkill"));
+  EXPECT_TRUE(Eventually([&] { return CountLostFiles(store->data_dir() + "/snapshots") == 0; }));
+
+  Start();
+  EXPECT_EQ(a().Get(made).status, 404);
+  EXPECT_EQ(a().Get("/api/v1/summary").At("/lostHistory/open"), "true");
+  EXPECT_THAT(a().Get("/metrics").body, HasSubstr("\nhalo_recovery_open_losses 1\n"));
+  EXPECT_THAT(Recover({}).out, HasSubstr("Cluster/made"));
+  EXPECT_EQ(Recover({"apply", "--all"}).exit.code, 2);
+  EXPECT_EQ(a().Post("/api/v1/recovery/apply", R"({"ids":["x"]})").status, 404);
+  EXPECT_EQ(a().Post("/api/v1/recovery/apply", "{}").status, 400);
+  ASSERT_EQ(Send("PATCH", contested, R"({"spec":{"n":2}})").status, 200);
+  const support::Finished applied = Recover({"apply", "--all", "--yes"});
+  EXPECT_EQ(applied.exit.code, 1);
+  EXPECT_THAT(applied.out, HasSubstr("has changed Cluster 'contested' since"));
+  EXPECT_EQ(a().Get(made).At("/generation"), "2");
+  EXPECT_EQ(a().Get(patched).At("/spec/n"), "1");
+  EXPECT_EQ(a().Get(contested).At("/spec/n"), "2");
+  EXPECT_EQ(a().Get("/api/v1/fleet/killswitch", Bearer(device.token)).status, 200);
+  EXPECT_THAT(Listed(2), UnorderedElementsAre("resource.patch", "toggle.unkill"));
+
+  EXPECT_EQ(Recover({"dismiss", "--all", "--reason", "seen", "--yes"}).exit.code, 0);
+  EXPECT_EQ(Recover({}).out, "no lost writes\n");
+  EXPECT_THAT(a().Get("/metrics").body, HasSubstr("\nhalo_recovery_open_losses 0\n"));
+}
+
+TEST_P(LostOnFilesTest, AStoreWithoutACommonRecordIsOnlyListed) {
+  Begin();
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  Must(a().server->Stop());
+  std::filesystem::rename(store->data_dir() + "/snapshots", PathOf("snapshots"));
+  std::filesystem::remove_all(store->data_dir());
+  flags["cache-dir"] = PathOf("snapshots");
+  Start();
+  EXPECT_FALSE(IsKilled(a()));
+  EXPECT_THAT(Listed(2), UnorderedElementsAre("experiment.kill", "toggle.kill"));
+  EXPECT_EQ(a().Get("/api/v1/recovery").At("/losses/0/denials"), "foreign");
+  EXPECT_EQ(Recover({"apply", "--all", "--yes"}).exit.code, 0);
+  EXPECT_TRUE(IsKilled(a()));
+}
+
+TEST_P(LostOnFilesTest, ARecoveryIsSavedBeforeItsFilesGo) {
+  Begin();
+  BackUp();
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  ASSERT_NO_FATAL_FAILURE(Lose());
+  EXPECT_EQ(CountLostFiles(store->data_dir() + "/snapshots"), 0U);
+  a().server->Kill();
+  PutBack();
+  Start();
+  EXPECT_TRUE(IsKilled(a()));
+}
+
+class LostOnPostgresTest : public LostPlane {
+ protected:
+  // Leaves a snapshot with a kill that the store has lost, and no server.
+  void LoseWhileStopped() {
+    flags["cache-dir"] = PathOf("cache");
+    Start();
+    ASSERT_EQ(a().Post("/api/v1/toggles/github-mcp/kill", kWhy).status, 200);
+    BackUp();
+    ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+    Must(a().server->Stop());
+    PutBack();
+    flags.erase("cache-dir");
+  }
+  Replica StartLate(const std::string& cache = "cache") {
+    flags["cache-dir"] = PathOf(cache);
+    return StartAnother();
+  }
+};
+ON_STORES(LostOnPostgresTest, "Postgres");
+
+TEST_P(LostOnPostgresTest, ALateReplicaLeavesALaterDecisionAndAddsNoEntry) {
+  ASSERT_NO_FATAL_FAILURE(LoseWhileStopped());
+  std::filesystem::copy(PathOf("cache"), PathOf("copy"));
+  const Replica first = StartLate("copy");
+  EXPECT_TRUE(IsKilled(first));
+  ASSERT_EQ(first.Post(kUnkill).status, 200);
+  const Replica late = StartLate();
+  EXPECT_FALSE(IsKilled(late));
+  EXPECT_THAT(Recovered(late), ElementsAre("history.lost", "experiment.kill"));
+}
+
+TEST_P(LostOnPostgresTest, AWaiverBindsAReplicaThatStartsLater) {
+  ASSERT_NO_FATAL_FAILURE(LoseWhileStopped());
+  flags["reapply-denials"] = "false";
+  Start();
+  flags.erase("reapply-denials");
+  const Replica late = StartLate();
+  EXPECT_FALSE(IsKilled(late));
+  EXPECT_THAT(Listed(1), ElementsAre("experiment.kill"));
+  EXPECT_EQ(late.Get("/api/v1/recovery").At("/losses/0/denials"), "waived");
+}
+
+TEST_P(LostOnPostgresTest, UntilTheDenialsAreBackNothingIsAnsweredWithoutThem) {
+  flags["cache-dir"] = PathOf("cache");
+  Start();
+  ASSERT_EQ(a().Post("/api/v1/toggles/github-mcp/kill", kWhy).status, 200);
+  const Device device = Enroll();
+  BackUp();
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  Must(support::Sql(store->owner_url(),
+                    "alter table halo_journal add constraint stuck check (stream_id <> 17)"));
+  PutBack();
+  ASSERT_TRUE(Eventually([&] {
+    return a().server->process().Stderr().find("the recovery failed") != std::string::npos;
+  }));
+  EXPECT_EQ(a().Get("/api/v1/killswitch").status, 503);
+  EXPECT_EQ(a().Get("/api/v1/gateway/killswitch", Bearer(kGatewayToken)).status, 503);
+  EXPECT_EQ(a().Get("/api/v1/devices?freshness=cached").status, 503);
+  EXPECT_THAT(a().Get("/readyz").body, HasSubstr("lost denials"));
+  const Answer write = a().Post("/api/v1/toggles/github-mcp/unkill");
+  EXPECT_EQ(write.status, 503);
+  EXPECT_EQ(write.At("/outcome"), "none");
+  EXPECT_EQ(a().Get(kClusters).status, 200);
+  EXPECT_EQ(a().Post("/api/v1/devices/" + device.id + "/revoke").status, 204);
+
+  // Only the file of the dropped state knows the kill now.
+  a().server->Kill();
+  Must(support::Sql(store->owner_url(), "alter table halo_journal drop constraint stuck"));
+  Start();
+  EXPECT_TRUE(IsKilled(a()));
+}
+
+TEST_P(LostOnPostgresTest, OnlyReplicasWithOneHistoryCompareDigests) {
+  Start();
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  const auto metric = [&](const std::string& name) {
+    const std::string text = a().Get("/metrics").body;
+    return std::stoi(text.substr(text.find("\n" + name + " ") + name.size() + 2));
+  };
+  // Another replica has another state of the kill list, at the same position.
+  const auto speak = [&](int history_offset) {
+    Must(support::Sql(
+        store->owner_url(),
+        absl::StrFormat(
+            "insert into halo_heartbeat select (jsonb_populate_record(r, jsonb_build_object("
+            "'replica', 'other', 'at', now(), 'streams', '{2,-2}', 'positions', '{1,1}', "
+            "'fold_versions', '{1,1}', 'state_digests', array[7, (select digest # %d from "
+            "halo_journal where stream_id = 2)]))).* from halo_heartbeat r limit 1 on conflict "
+            "(replica) do update set at = excluded.at, state_digests = excluded.state_digests",
+            history_offset)));
+  };
+  const int beats = metric("halo_heartbeats_total");
+  ASSERT_TRUE(Eventually([&] {
+    speak(1);
+    return metric("halo_heartbeats_total") >= beats + 4;
+  }));
+  EXPECT_EQ(metric("halo_replica_digest_mismatch_total"), 0);
+  EXPECT_TRUE(Eventually([&] {
+    speak(0);
+    return metric("halo_replica_digest_mismatch_total") > 0;
+  }));
+}
+
+}  // namespace
+}  // namespace plane
