@@ -147,7 +147,7 @@ class Store {
   const std::unique_ptr<CursorSeal> cursors_;
   const std::unique_ptr<Past> past_;
   const std::shared_ptr<KeptStates> kept_;  // The followers add to it.
-  Recent recent_;  // The main lane's follower feeds it.
+  Recent recent_;                           // The main lane's follower feeds it.
   const engine::Duration look_interval_;
   engine::Mutex later_mutex_;
   std::vector<std::function<void()>> later_ ABSL_GUARDED_BY(later_mutex_);
