@@ -1,6 +1,7 @@
 #include "tests/soak/checker.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <absl/strings/str_format.h>
 
@@ -98,16 +99,20 @@ Checker::Backup Checker::Save() const {
   return backup;
 }
 
-void Checker::Restore(const Backup& backup) {
+void Checker::Restore(const Backup& backup, LossRule rule) {
   ENGINE_CHECK(!HasOpenOperations());
   const engine::MutexLock lock(mutex_);
   for (auto& [name, object] : objects_) {
-    object.worlds.clear();
-    for (const State& state : backup.contains(name) ? backup.at(name) : std::set<State>{State()}) {
-      object.worlds.insert({state, {}});
+    const std::set<World> lost = std::exchange(object.worlds, {});
+    for (const State& saved : backup.contains(name) ? backup.at(name) : std::set<State>{State()}) {
+      for (const World& world : lost) {
+        for (const State& state : rule(name, saved, world.state)) {
+          object.worlds.insert({state, {}});
+        }
+      }
     }
     Remember(object.writes, Line({{name, "restore", true, {}}, engine::SystemClock().SinceBoot()},
-                                 "back at the backup"));
+                                 "back at the backup, but for denials"));
   }
 }
 

@@ -70,7 +70,11 @@ class Checker {
 
   // REQUIRES: no operation is open.
   Backup Save() const;
-  void Restore(const Backup& backup);
+  // The store goes back to the backup. `rule` gives the states that may follow for an object, from
+  // its state in the backup and the one that is lost.
+  using LossRule = std::set<State> (*)(const std::string& object, const State& saved,
+                                       const State& lost);
+  void Restore(const Backup& backup, LossRule rule);
   // REQUIRES: every operation on the object has ended.
   void Forget(const std::string& object);
 

@@ -21,6 +21,17 @@ class SoakCheckerTest : public testing::Test {
   void Fails(const Operation& operation, Outcome outcome) {
     ASSERT_TRUE(checker.End(Begin(operation), {outcome}).ok());
   }
+  void Does(const std::vector<Operation>& operations) {
+    for (const Operation& operation : operations) {
+      ASSERT_TRUE(Accepts(operation)) << operation.text;
+    }
+  }
+  // Backs up, does these and restores.
+  void Loses(const std::vector<Operation>& operations) {
+    const Checker::Backup backup = checker.Save();
+    Does(operations);
+    checker.Restore(backup, model::AfterLoss);
+  }
 
   Checker checker;
 };
@@ -117,14 +128,42 @@ TEST_F(SoakCheckerTest, RevokedCredentialsNeverPass) {
 }
 
 TEST_F(SoakCheckerTest, ARestoreGoesBackToTheBackup) {
-  ASSERT_TRUE(Accepts(model::Spend("a", 1)));
-  const Checker::Backup backup = checker.Save();
-  ASSERT_TRUE(Accepts(model::Spend("a", 2)));
-  ASSERT_TRUE(Accepts(model::Kill("b", 7)));
-  checker.Restore(backup);
-  EXPECT_FALSE(Accepts(model::ReadSpent("a"), "3"));
-  EXPECT_TRUE(Accepts(model::ReadSpent("a"), "1"));
-  EXPECT_FALSE(Accepts(model::ReadKill("b"), "7"));
+  Does({model::Spend("spender-0", 1), model::Kill("toggle-0", 7)});
+  Loses({model::Spend("spender-0", 2), model::Unkill("toggle-0"), model::Launch("device-0"),
+         model::Enroll("device-0"), model::Kill("toggle-1", 8), model::Unkill("toggle-1")});
+  EXPECT_FALSE(Accepts(model::ReadSpent("spender-0"), "3"));
+  EXPECT_TRUE(Accepts(model::ReadSpent("spender-0"), "1"));
+  EXPECT_FALSE(Accepts(model::ReadKill("toggle-0"), model::kAbsent));
+  EXPECT_FALSE(Accepts(model::ReadKill("toggle-1"), "8"));
+  EXPECT_FALSE(Accepts(model::UseDevice("device-0")));
+}
+
+TEST_F(SoakCheckerTest, DenialsOutliveARestore) {
+  Does({model::Launch("device-0"), model::Enroll("device-0"), model::Launch("device-1"),
+        model::Launch("device-2"), model::Enroll("device-2"), model::LogIn("user-0", 1)});
+  Loses({model::Kill("toggle-0", 7), model::RevokeDevice("device-0"), model::Enroll("device-1"),
+         model::RevokeSessions("user-0")});
+  EXPECT_FALSE(Accepts(model::ReadKill("toggle-0"), model::kAbsent));
+  EXPECT_FALSE(Accepts(model::UseDevice("device-0")));
+  EXPECT_FALSE(Accepts(model::Enroll("device-1")));
+  EXPECT_FALSE(Accepts(model::UseSession("user-0", 1)));
+  EXPECT_TRUE(Accepts(model::UseDevice("device-2")));
+}
+
+TEST_F(SoakCheckerTest, OnlyALostRevocationEndsTheSessionsOfLostLogins) {
+  Does({model::LogIn("user-0", 1), model::LogIn("user-1", 2)});
+  Loses({model::LogIn("user-0", 3), model::RevokeSessions("user-1"), model::LogIn("user-1", 4)});
+  EXPECT_FALSE(Accepts(model::UseSession("user-0", 3), model::kRefused));
+  EXPECT_FALSE(Accepts(model::UseSession("user-1", 4)));
+}
+
+TEST_F(SoakCheckerTest, OnlyANewKillComesBeforeALostOne) {
+  Loses({model::Kill("toggle-0", 7), model::Kill("toggle-1", 8), model::Kill("toggle-2", 9)});
+  EXPECT_TRUE(Accepts(model::Kill("toggle-0", 10)));
+  EXPECT_FALSE(Accepts(model::ReadKill("toggle-0"), "7"));
+  EXPECT_FALSE(Accepts(model::Unkill("toggle-1"), model::kUnchanged));
+  EXPECT_TRUE(Accepts(model::ReadKill("toggle-2"), "9"));
+  EXPECT_FALSE(Accepts(model::Kill("toggle-2", 11)));
 }
 
 TEST_F(SoakCheckerTest, OpenWritesAreBounded) {

@@ -100,9 +100,12 @@ void Checks::VerifyStore() {
   site_.Inspect({"journal", "verify"});
   site_.Inspect({"audit", "verify"});
   const std::string audit = site_.Inspect({"journal", "cat", "--stream", "audit"});
-  for (const auto& [stream, action] :
-       {std::pair("resources", "\"resource."), std::pair("killswitch", "\"toggle.")}) {
-    const std::int64_t records = StreamFigure(stream, "head");
+  // A recovery also appends records that only raise the kill list's version.
+  const std::int64_t kills =
+      Occurrences(site_.Inspect({"journal", "cat", "--stream", "killswitch"}), "\"toggle:");
+  for (const auto& [stream, action, records] :
+       {std::tuple("resources", R"("action":"resource.)", StreamFigure("resources", "head")),
+        std::tuple("killswitch", R"("action":"toggle.)", kills)}) {
     if (const std::int64_t entries = Occurrences(audit, action); entries != records) {
       throw Violation(absl::StrFormat("%s has %d records, and the audit has %d entries for them",
                                       stream, records, entries));

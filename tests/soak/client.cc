@@ -134,13 +134,6 @@ void Client::ReadEverything() {
   }
 }
 
-void Client::RevokeAllSessions() {
-  for (int user = 0; user < kUsers; ++user) {
-    Await<Violation>("sessions are revoked",
-                     [&] { return RevokeSessions(Numbered("user", user)); });
-  }
-}
-
 Client::Exchange Client::Send(int replica, support::HttpRequest request, Kind kind,
                               const Reader& reader) {
   // Refused credentials count against an address, so each request names another.
@@ -361,7 +354,8 @@ void Client::ChangeSessions() {
   const std::optional<Shared::Session> known = AnySession();
   const int choice = Below(6);
   if (choice == 0) {
-    RevokeSessions(user);
+    Run(model::RevokeSessions(user), home_,
+        {"POST", "/api/v1/users/" + user + "/revoke-sessions", "", kOperator}, Kind::kWrite);
   } else if (choice == 1 && known) {
     Run(model::LogOut(known->user, known->mark), home_, {"POST", "/auth/logout", "", known->cookie},
         Kind::kWrite);
@@ -378,12 +372,6 @@ void Client::ChangeSessions() {
       shared_.sessions.pop_front();
     }
   }
-}
-
-bool Client::RevokeSessions(const std::string& user) {
-  return Run(model::RevokeSessions(user), home_,
-             {"POST", "/api/v1/users/" + user + "/revoke-sessions", "", kOperator}, Kind::kWrite)
-      .answered();
 }
 
 bool Client::UseSession(const Shared::Session& session, int replica) {

@@ -26,6 +26,7 @@ struct Shared {
     std::string name;
     std::string enrollment_token = {};
     plane::Device enrolled = {};
+    bool is_backed_up = false;
   };
   struct Session {
     std::string user;
@@ -56,7 +57,6 @@ class Client {
   bool Finish();
   // Reads every object at home, each until it gets an answer.
   void ReadEverything();
-  void RevokeAllSessions();
 
  private:
   using Answer = plane::Answer;
@@ -96,7 +96,6 @@ class Client {
   void Enroll(const Shared::Device& device);
   bool UseDevice(const Shared::Device& device, int replica);
   void ChangeSessions();
-  bool RevokeSessions(const std::string& user);
   bool UseSession(const Shared::Session& session, int replica);
   void Spend(const std::string& subject);
   bool ReadSpent(const std::string& subject, int replica);

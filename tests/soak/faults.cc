@@ -1,7 +1,5 @@
 #include "tests/soak/faults.h"
 
-#include <absl/strings/str_format.h>
-
 #include "tests/control_plane/fleet/calls.h"
 #include "tests/soak/violation.h"
 
@@ -10,8 +8,6 @@ namespace {
 
 using plane::Must;
 using support::FaultProxy;
-
-constexpr char kHistoryChanged[] = "history changed";
 
 void Endure(const Scene& scene) {
   scene.load.RunFor(scene.step.duration);
@@ -43,7 +39,7 @@ void KillReplica(const Scene& scene, Pair& /*pair*/) {
 
 void RestartReplica(const Scene& scene, Pair& /*pair*/) {
   scene.site.Stop(scene.step.replica, SIGTERM);
-  scene.site.Start(scene.step.replica, absl::StrFormat("%+d", scene.step.variant % 241 - 120));
+  scene.site.Start(scene.step.replica, std::chrono::seconds(scene.step.variant % 241 - 120));
   Endure(scene);
 }
 
@@ -75,7 +71,7 @@ void Vanish(const Scene& scene, Pair& pair) {
   for (int i = 0; i < kTimes; ++i) {
     proxy.StopAfter(scene.step.variant % 50 + i);
     Await("the replica has vanished", [&] { return proxy.HasStopped(); });
-    EndureWithoutVictim({part, scene.site, scene.load, scene.checks});
+    EndureWithoutVictim({part, scene.site, scene.load, scene.checks, scene.recoveries});
     proxy.CutAll();
     scene.site.AwaitService(scene.step.replica);
   }
@@ -192,32 +188,26 @@ void ReviveOldPrimary(const Scene& scene, Pair& pair) {
   pair.RebuildStandby();
 }
 
-// Backs up, lets the clients go on, and restores. With `stops_replicas` it follows the runbook.
+// The replicas demand a synchronous standby, so a receiver of the log stands in for the one that
+// lags. It is lost with the primary.
+void FailOverToLaggingStandby(const Scene& scene, Pair& pair) {
+  std::optional<Pair::LogReceiver> receiver;
+  LoseWrites(scene, {.fork = [&] { receiver = pair.LetStandbyLag(); },
+                     .lose =
+                         [&] {
+                           pair.FailOver();
+                           receiver.reset();
+                           receiver = pair.StartLogReceiver();
+                         }});
+  receiver.reset();
+  pair.RebuildStandby();
+}
+
+// With `stops_replicas` it follows the runbook.
 void BackUpAndRestore(const Scene& scene, bool stops_replicas) {
-  scene.checks.SettleFully();
-  scene.site.BackUp();
-  const Checker::Backup backup = scene.load.shared().checker.Save();
-  Endure(scene);
-  scene.checks.SettleFully();
-  std::array<std::int64_t, kReplicas> reported = {};
-  OnEveryReplica([&](int replica) {
-    if (stops_replicas) {
-      scene.site.Stop(replica, SIGTERM);
-    } else {
-      reported[replica] = Occurrences(scene.site.Log(replica), kHistoryChanged);
-    }
-  });
-  scene.site.Restore();
-  scene.checks.AllowChangedHistory();
-  OnEveryReplica([&](int replica) { scene.site.Start(replica); });
-  AwaitAll(scene);
-  scene.load.Restore(backup);
-  scene.checks.Settle();
-  OnEveryReplica([&](int replica) {
-    if (Occurrences(scene.site.Log(replica), kHistoryChanged) <= reported[replica]) {
-      throw Violation(Numbered("replica", replica) + " did not report the lost history");
-    }
-  });
+  LoseWrites(scene, {.fork = [&] { scene.site.BackUp(); },
+                     .lose = [&] { scene.site.Restore(); },
+                     .stops_replicas = stops_replicas});
 }
 
 void SwitchLeader(const Scene& scene, Patroni& patroni) {
@@ -265,6 +255,7 @@ const Faults<Pair>& PairFaults() {
       {"stop-standby", StopStandby},
       {"failover", FailOver},
       {"failover-after-cut-waits", FailOverAfterCutWaits},
+      {"failover-async", FailOverToLaggingStandby},
       {"revive-old-primary", ReviveOldPrimary},
       {"restore", [](const Scene& scene, Pair&) { BackUpAndRestore(scene, true); }},
       {"restore-while-serving", [](const Scene& scene, Pair&) { BackUpAndRestore(scene, false); }},

@@ -4,18 +4,11 @@
 
 #pragma once
 
-#include "tests/soak/checks.h"
+#include "tests/soak/loss.h"
 #include "tests/soak/pair.h"
 #include "tests/soak/patroni.h"
 
 namespace soak {
-
-struct Scene {
-  const Step& step;
-  Site& site;
-  Load& load;
-  Checks& checks;
-};
 
 template <class Servers>
 using Faults = std::map<std::string, std::function<void(const Scene&, Servers&)>>;

@@ -130,13 +130,25 @@ void Load::ForgetDevices() {
   }
 }
 
+Checker::Backup Load::BackUp() {
+  const engine::MutexLock lock(shared_.mutex);
+  for (Shared::Device& device : shared_.devices) {
+    device.is_backed_up = !device.enrolled.id.empty();
+  }
+  return shared_.checker.Save();
+}
+
 void Load::Restore(const Checker::Backup& backup) {
-  shared_.checker.Restore(backup);
-  shared_.mutex.Lock();
+  shared_.checker.Restore(backup, model::AfterLoss);
+  const engine::MutexLock lock(shared_.mutex);
   // A tag names a position, and the restored history uses positions again.
   shared_.resources.clear();
-  shared_.mutex.Unlock();
-  Client(site_, shared_, random_.NextU64(), 0, false).RevokeAllSessions();
+  // Nobody revokes a lost device, whose id is unknown until its revocation brings it back.
+  for (Shared::Device& device : shared_.devices) {
+    if (!device.is_backed_up) {
+      device.enrolled.id.clear();
+    }
+  }
 }
 
 }  // namespace soak

@@ -29,7 +29,8 @@ class Load {
   void ReadEverything();
   // Keeps a sample of the devices, so that memory and ReadEverything stay bounded.
   void ForgetDevices();
-  // Takes the model back, and then revokes sessions again as the runbook says.
+  Checker::Backup BackUp();
+  // Takes the model back to the backup, but for the denials.
   void Restore(const Checker::Backup& backup);
 
   Shared& shared() { return shared_; }

@@ -20,7 +20,8 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(1, 1'000'000))
       ->excludes(minutes);
   app.add_flag("--patroni", options.patroni, "let Patroni run Postgres, and measure the outages");
-  app.add_option("--server", options.server, "the halo-server of another build")
+  app.add_option("--server", options.server,
+                 "the halo-server of another build, with the halo beside it")
       ->check(CLI::ExistingFile);
   app.add_option("--faults", options.faults, "only these faults, with commas")->delimiter(',');
   app.add_option("--without", options.without, "leave these faults out")->delimiter(',');

@@ -1,5 +1,6 @@
 # `./dev soak` (docs/soak.md), the tests of its checker, and a short run of it.
-soak_model_lib = static_library('soak_model', files('checker.cc', 'model.cc', 'schedule.cc'),
+soak_model_lib = static_library('soak_model',
+  files('checker.cc', 'ledger.cc', 'model.cc', 'schedule.cc'),
   override_options: unoptimised, dependencies: [support_dep])
 
 stepped_clock = shared_module('stepped_clock', files('stepped_clock.cc'),
@@ -10,14 +11,15 @@ soak_site_lib = static_library('soak_site',
   cpp_args: [plane_args, '-DSOAK_STEPPED_CLOCK="' + stepped_clock.full_path() + '"'],
   link_with: plane_lib, override_options: unoptimised, dependencies: plane_needs)
 soak_lib = static_library('soak',
-  files('checks.cc', 'client.cc', 'faults.cc', 'load.cc', 'soak.cc'),
+  files('checks.cc', 'client.cc', 'denials.cc', 'faults.cc', 'load.cc', 'loss.cc', 'soak.cc'),
   link_with: [soak_model_lib, soak_site_lib], override_options: unoptimised,
   dependencies: plane_needs)
 soak = executable('soak', files('main.cc'), link_with: soak_lib,
   override_options: unoptimised, dependencies: [cli11_dep, plane_needs])
 alias_target('soak-programs', soak, stepped_clock, halo_server, halo)
 
-soak_checker_test = executable('soak_checker_test', files('checker_test.cc', 'schedule_test.cc'),
+soak_checker_test = executable('soak_checker_test',
+  files('checker_test.cc', 'ledger_test.cc', 'schedule_test.cc'),
   link_with: soak_model_lib, override_options: unoptimised, dependencies: [support_dep])
 test('soak_checker', soak_checker_test, protocol: 'gtest', suite: 'unit')
 

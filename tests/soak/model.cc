@@ -17,6 +17,10 @@ const State kLaunched = {1};
 const State kEnrolled = {2};
 const State kRevoked = {3};
 
+// A lost kill is not committed again yet. Only a new kill passes then, and takes its place.
+const State kOwed = {-1};
+constexpr char kNoAnswer[] = "no answer before the recovery";
+
 std::string Shown(const State& resource) {
   return resource.empty() ? kAbsent
                           : ResourceText(resource[kBorn], resource[kGeneration], resource[kValue]);
@@ -76,7 +80,7 @@ Operation ReadResource(const std::string& name) {
 
 Operation Kill(const std::string& toggle, Mark mark) {
   return {toggle, absl::StrFormat("kill %d", mark), true, [mark](State& state) -> std::string {
-            if (!state.empty()) {
+            if (!state.empty() && state != kOwed) {
               return kUnchanged;
             }
             state = {mark};
@@ -86,13 +90,17 @@ Operation Kill(const std::string& toggle, Mark mark) {
 
 Operation Unkill(const std::string& toggle) {
   return {toggle, "unkill", true, [](State& state) -> std::string {
+            if (state == kOwed) {
+              return kNoAnswer;
+            }
             return std::exchange(state, {}).empty() ? kUnchanged : kDone;
           }};
 }
 
 Operation ReadKill(const std::string& toggle) {
-  return {toggle, "read the kill list", false,
-          [](State& state) { return state.empty() ? kAbsent : std::to_string(state[0]); }};
+  return {toggle, "read the kill list", false, [](State& state) -> std::string {
+            return state == kOwed ? kNoAnswer : state.empty() ? kAbsent : std::to_string(state[0]);
+          }};
 }
 
 Operation Launch(const std::string& device) {
@@ -163,6 +171,26 @@ Operation Spend(const std::string& subject, std::int64_t tokens) {
 Operation ReadSpent(const std::string& subject) {
   return {subject, "read the counter", false,
           [](State& state) { return std::to_string(state.empty() ? 0 : state[0]); }};
+}
+
+std::set<State> AfterLoss(const std::string& object, const State& saved, const State& lost) {
+  if (object.starts_with("toggle-") && saved.empty() && !lost.empty()) {
+    return {lost, kOwed};
+  }
+  if (object.starts_with("device-") && saved == kEnrolled) {
+    return {lost};
+  }
+  // The device is lost, and its token stays used.
+  if (object.starts_with("device-") && saved == kLaunched && lost != kLaunched) {
+    return {State()};
+  }
+  // Sessions are cookies, so a login cannot be lost. A revocation that is committed again ends
+  // them all. If the backup has no session, the states do not show whether there was one.
+  if (object.starts_with("user-")) {
+    return saved.empty() ? std::set{lost, State()}
+                         : std::set{std::ranges::includes(lost, saved) ? lost : State()};
+  }
+  return {saved};
 }
 
 }  // namespace soak::model

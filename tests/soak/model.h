@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "tests/soak/checker.h"
@@ -50,5 +51,9 @@ Operation UseSession(const std::string& user, Mark session);
 // A read answers with the sum.
 Operation Spend(const std::string& subject, std::int64_t tokens);
 Operation ReadSpent(const std::string& subject);
+
+// The states that an object may have after the store went back from `lost` to `saved`: those of
+// the backup, with the denials that were lost. The name's first word gives the object's kind.
+std::set<State> AfterLoss(const std::string& object, const State& saved, const State& lost);
 
 }  // namespace soak::model

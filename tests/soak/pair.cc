@@ -89,6 +89,31 @@ std::unique_ptr<support::PostgresCluster> Pair::StartSpareStandby() {
   return Must(support::PostgresCluster::StartStandby(primary(), kStandbyName));
 }
 
+Pair::LogReceiver Pair::StartLogReceiver() {
+  LogReceiver receiver{Must(support::PrivateDirectory::Make()), nullptr};
+  // Debian's /usr/bin has only a slow wrapper.
+  const std::filesystem::path postgres =
+      std::filesystem::read_symlink(absl::StrFormat("/proc/%d/exe", primary().postmaster_pid()));
+  receiver.process = Must(support::Process::Start(
+      {.argv = {postgres.parent_path() / "pg_receivewal", "--synchronous", "--no-loop",
+                "--directory", receiver.directory->path(), "--dbname",
+                Url("postgres") + "&application_name=" + kStandbyName}}));
+  return receiver;
+}
+
+Pair::LogReceiver Pair::LetStandbyLag() {
+  AwaitStandby();
+  LogReceiver receiver = StartLogReceiver();
+  Must(standby().Set("primary_conninfo", ""));
+  standby().Reload();
+  Await("the standby has stopped receiving", [this] {
+    return support::SqlValue(standby().Url("postgres"), "select count(*) from pg_stat_wal_receiver")
+               .value_or("") == "0";
+  });
+  AwaitStandby();
+  return receiver;
+}
+
 void Pair::AwaitStandby() {
   const std::string end = Must(support::SqlValue(Url("postgres"), "select pg_current_wal_lsn()"));
   Await("the standby is synchronous", [&] {

@@ -30,6 +30,15 @@ class Pair final : public Database {
   void RebuildStandby();
   // A further server that can be the synchronous standby.
   std::unique_ptr<support::PostgresCluster> StartSpareStandby();
+  // Streams the primary's log into a folder, and is its synchronous standby until it is destroyed.
+  // Nobody can promote it.
+  struct LogReceiver {
+    std::unique_ptr<support::PrivateDirectory> directory;
+    std::unique_ptr<support::Process> process;
+  };
+  LogReceiver StartLogReceiver();
+  // Makes standby() an asynchronous one that gets nothing more. The receiver acknowledges commits.
+  LogReceiver LetStandbyLag();
   void AwaitStandby();
   // Sets the wall clock of both servers, relative to the machine's.
   void SetClock(std::chrono::seconds offset);

@@ -28,6 +28,26 @@ struct Step {
   std::string Text() const;
 };
 
+// How a step that loses writes treats the replicas. It follows from the victim and the variant.
+struct LossPlan {
+  explicit LossPlan(const Step& step);
+  std::string Text() const;
+
+  // The witnesses see the denials that are lost. The others are cut off or stopped by then.
+  std::vector<int> witnesses;
+  std::vector<int> others;
+  int denials_of_each_kind = 0;
+  // The clients' writes are lost too. All replicas see those.
+  bool loses_load = false;
+  // The others serve the new history before any witness reaches it.
+  bool witnesses_come_late = false;
+  bool stops_others = false;
+  // Afterwards an operator dismisses the list of lost writes.
+  bool dismisses = false;
+};
+
+inline constexpr int kMostDenialsOfEachKind = 2;
+
 class Schedule {
  public:
   // Each round has every fault once. With `disturbs_network` false, the network is always sound.

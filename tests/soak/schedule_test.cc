@@ -1,5 +1,7 @@
 #include "tests/soak/schedule.h"
 
+#include <set>
+
 #include <gmock/gmock.h>
 
 namespace soak {
@@ -31,6 +33,18 @@ TEST(SoakScheduleTest, EachRoundHasEveryFault) {
     EXPECT_THAT((std::vector{schedule.Next().fault, schedule.Next().fault, schedule.Next().fault}),
                 testing::UnorderedElementsAre("a", "b", "c"));
   }
+}
+
+TEST(SoakScheduleTest, LossesHaveEverySetOfWitnessesEarlyAndLate) {
+  Schedule schedule = ScheduleOf(1);
+  std::set<std::pair<std::set<int>, bool>> found;
+  for (int i = 0; i < 200; ++i) {
+    const LossPlan plan(schedule.Next());
+    ASSERT_EQ(plan.witnesses.size() + plan.others.size(), kReplicas);
+    found.insert({{plan.witnesses.begin(), plan.witnesses.end()}, plan.witnesses_come_late});
+  }
+  // Three replicas have seven sets. When all are witnesses, nobody is there to come before them.
+  EXPECT_EQ(found.size(), 13);
 }
 
 }  // namespace

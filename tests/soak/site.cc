@@ -69,10 +69,14 @@ void Site::WriteSettings() {
   for (int toggle = 0; toggle < kToggles; ++toggle) {
     policy += absl::StrFormat(kToggleYaml, Numbered("toggle", toggle), toggle);
   }
+  std::string operators = "operator:" + engine::ToHex("operator") + "\n";
+  for (int spare = 0; spare < kMostDenialsOfEachKind; ++spare) {
+    policy += absl::StrFormat(kToggleYaml, Numbered("spare", spare), kToggles + spare);
+    operators += Numbered("spare", spare) + ":" + engine::ToHex(Numbered("spare", spare)) + "\n";
+  }
   std::filesystem::create_directory(directory_->path() + "/policy");
   Write("policy/policy.yaml", policy);
   Write("policy/halos.yaml", Must(api::ReadTextFile(examples + "halos.yaml")));
-  std::string operators = "operator:" + engine::ToHex("operator") + "\n";
   for (int user = 0; user < kUsers; ++user) {
     operators += Numbered("user", user) + ":" + engine::ToHex(Numbered("user", user)) + "\n";
   }
@@ -166,7 +170,7 @@ void Site::RepeatStart(int replica) {
   std::cout << "           replica-" << replica << " starts again after " << log.substr(error);
   RemoveFakeTimeFiles(server.pid());
   const std::string earlier = Log(replica);
-  Start(replica);
+  Start(replica, replicas_[replica].clock_offset);
   replicas_[replica].log_of_failed_starts = earlier;
 }
 
@@ -174,13 +178,34 @@ std::string Site::Log(int replica) const {
   return replicas_[replica].log_of_failed_starts + replicas_[replica].process->Stderr();
 }
 
-plane::Answer Site::Get(int replica, const std::string& path) const {
+std::optional<engine::Duration> Site::WhenLogged(int replica, const std::string& text,
+                                                 std::size_t from) const {
+  const std::string log = Log(replica);
+  const std::size_t found = log.find(text, from);
+  if (found == std::string::npos) {
+    return std::nullopt;
+  }
+  constexpr std::string_view kMember = R"({"timestamp":")";
+  const std::size_t begin = log.rfind(kMember, found) + kMember.size();
+  const auto time = engine::ParseTimestamp(log.substr(begin, log.find('"', begin) - begin));
+  if (!time) {
+    throw std::runtime_error("the log has no time before " + text);
+  }
+  const std::chrono::microseconds age(engine::SystemClock().Now().micros - time->micros);
+  return engine::SystemClock().SinceBoot() - age - replicas_[replica].clock_offset;
+}
+
+plane::Answer Site::Insist(int replica, const support::HttpRequest& request) const {
   absl::StatusOr<plane::Answer> answer;
-  Await<Violation>(Numbered("replica", replica) + " answers " + path, [&] {
-    answer = Call(replica, {"GET", path, "", plane::As("operator")}, kPatience);
-    return answer.ok() && answer->status == 200;
+  Await<Violation>(Numbered("replica", replica) + " answers " + request.path, [&] {
+    answer = Call(replica, request, kPatience);
+    return answer.ok() && answer->status < 300;
   });
   return *answer;
+}
+
+plane::Answer Site::Get(int replica, const std::string& path) const {
+  return Insist(replica, {"GET", path, "", plane::As("operator")});
 }
 
 std::int64_t Site::Metric(int replica, const std::string& name) const {
@@ -192,7 +217,7 @@ std::int64_t Site::Metric(int replica, const std::string& name) const {
   return std::stoll(metrics.substr(line + name.size() + 2));
 }
 
-void Site::Start(int replica, const std::string& clock_offset) {
+void Site::Start(int replica, std::chrono::seconds clock_offset) {
   Replica& own = replicas_[replica];
   if (own.process != nullptr && own.process->Running()) {
     return;
@@ -201,9 +226,10 @@ void Site::Start(int replica, const std::string& clock_offset) {
                                            "--database-url-file", own.url_file, "--cache-dir",
                                            directory_->path() + Numbered("/cache", replica)}};
   options.argv.insert(options.argv.end(), flags_.begin(), flags_.end());
-  if (!clock_offset.empty()) {
-    options.env = plane::ClockOffBy(clock_offset);
+  if (clock_offset.count() != 0) {
+    options.env = plane::ClockOffBy(absl::StrFormat("%+d", clock_offset.count()));
   }
+  own.clock_offset = clock_offset;
   own.log_of_failed_starts.clear();
   own.process = Must(support::Process::Start(options));
 }
@@ -259,7 +285,12 @@ void Site::Restore() {
 std::string Site::Inspect(std::vector<std::string> command) const {
   const std::string name = "halo " + command[0] + " " + command[1];
   command.insert(command.end(), {"--database-url-file", Write("owner-url", database_.Url("halo"))});
-  const support::Finished finished = Must(support::RunHalo(command));
+  // The `halo` beside the server knows the same streams.
+  const auto beside = std::filesystem::path(program_).replace_filename("halo");
+  command.insert(command.begin(),
+                 std::filesystem::exists(beside) ? beside.string() : support::Program("halo"));
+  const support::Finished finished =
+      Must(support::RunProcess({.argv = command}, engine::Deadline::After(kPatience)));
   if (finished.exit.code != 0) {
     throw Violation(name + " failed: " + finished.out + finished.err);
   }

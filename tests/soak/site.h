@@ -7,6 +7,7 @@
 
 #include <array>
 #include <memory>
+#include <optional>
 
 #include "tests/control_plane/plane.h"
 #include "tests/soak/database.h"
@@ -16,7 +17,8 @@
 
 namespace soak {
 
-// The policy has the toggles `toggle-N`, and the operators are `user-N`.
+// The clients have the toggles `toggle-N` and the operators `user-N`. Denials has `spare-N` of
+// both.
 inline constexpr int kToggles = 6;
 inline constexpr int kUsers = 3;
 inline constexpr int kMaxConnections = 8;
@@ -41,18 +43,23 @@ class Site {
   bool Proves(int replica, engine::Duration patience) const;
   // Throws a Violation unless the replica soon does both.
   void AwaitService(int replica);
-  // The body of an operator's GET, which is repeated until it gets 200.
+  // Repeats the request until it succeeds.
+  plane::Answer Insist(int replica, const support::HttpRequest& request) const;
+  // Does so with an operator's GET.
   plane::Answer Get(int replica, const std::string& path) const;
   std::int64_t Metric(int replica, const std::string& name) const;
 
-  // Does nothing while the replica runs. `clock_offset` is in libfaketime's form.
-  void Start(int replica, const std::string& clock_offset = "");
+  // Does nothing while the replica runs.
+  void Start(int replica, std::chrono::seconds clock_offset = {});
   // Ends it with SIGTERM or SIGKILL.
   void Stop(int replica, int signal);
   void KillAll();
   support::Process& process(int replica) { return *replicas_[replica].process; }
   // The log of the running process, and of the failed starts just before it.
   std::string Log(int replica) const;
+  // The boot time of the first line with this text, from byte `from` of Log on.
+  std::optional<engine::Duration> WhenLogged(int replica, const std::string& text,
+                                             std::size_t from) const;
   // The end of each replica's log.
   std::string Logs() const;
 
@@ -74,6 +81,7 @@ class Site {
     std::vector<std::unique_ptr<support::FaultProxy>> proxies;
     std::string url_file;
     std::string log_of_failed_starts;
+    std::chrono::seconds clock_offset = {};
     std::unique_ptr<support::Process> process;
   };
 

@@ -80,7 +80,7 @@ class Runner {
       servers_.AwaitHealthy();
       probes.emplace(site_, servers_);
     }
-    faults_.at(step_.fault)({step_, site_, load_, checks_}, servers_);
+    faults_.at(step_.fault)({step_, site_, load_, checks_, recoveries_}, servers_);
     load_.RunFor(step_.duration / 4);
     if constexpr (kIsPatroni) {
       servers_.AwaitHealthy();
@@ -121,6 +121,9 @@ class Runner {
                           MedianAndLongest(outages, &Outage::writes),
                           MedianAndLongest(outages, &Outage::proven_reads)));
     }
+    if (!recoveries_.empty()) {
+      Say("\n" + TableOf(recoveries_));
+    }
     const auto count = [this](Outcome outcome) {
       return load_.shared().outcomes[static_cast<int>(outcome)].load();
     };
@@ -145,6 +148,7 @@ class Runner {
   const engine::Duration start_ = engine::SystemClock().SinceBoot();
   Step step_;
   std::map<std::string, std::vector<Outage>> outages_;
+  std::vector<Recovery> recoveries_;
 };
 
 // Throws std::invalid_argument if the options name an unknown fault or leave none.

@@ -1,0 +1,43 @@
+// The faults that lose acknowledged writes share one course, and one table (docs/soak.md).
+//
+// One thread. LoseWrites blocks, and throws a Violation if a denial does not outlive the loss.
+
+#pragma once
+
+#include "tests/soak/checks.h"
+#include "tests/soak/ledger.h"
+
+namespace soak {
+
+// What came of one loss.
+struct Recovery {
+  std::string fault;
+  std::vector<AuditLine> committed_again;
+  Ledger::Counts answers;
+  // From the start of the first witness's rebuild until each replica has answered with all denials.
+  engine::Duration time = {};
+};
+
+struct Scene {
+  const Step& step;
+  Site& site;
+  Load& load;
+  Checks& checks;
+  std::vector<Recovery>& recoveries;
+};
+
+struct Loss {
+  // The database will go back to this point.
+  std::function<void()> fork;
+  // When it returns, no server has what was written since. Only its last act allows commits.
+  std::function<void()> lose;
+  bool stops_replicas = false;
+};
+
+// Adds one to the scene's recoveries.
+void LoseWrites(const Scene& scene, const Loss& loss);
+
+// In Markdown, with a row for each fault.
+std::string TableOf(const std::vector<Recovery>& recoveries);
+
+}  // namespace soak
