@@ -22,6 +22,7 @@ void AddPolicyCommands(Command& halo);
 void AddRecoverCommands(Command& halo);
 void AddReplayCommand(Command& halo);
 void AddRequestCommands(Command& halo);
+void AddRestoreBackupCommand(Command& halo);
 void AddRolloutCommands(Command& halo);
 void AddScimCommands(Command& halo);
 void AddSelfServiceCommands(Command& halo);

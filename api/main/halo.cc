@@ -136,7 +136,8 @@ cli::Command Headings() {
   add("Governance", {cli::AddFreezeCommands, cli::AddBudgetCommands, cli::AddScimCommands,
                      cli::AddAgentCommands});
   add("Store", {cli::AddAuditCommands, cli::AddBackupCommand, cli::AddDoctorCommand,
-                cli::AddJournalCommands, cli::AddRecoverCommands, cli::AddReplayCommand});
+                cli::AddJournalCommands, cli::AddRecoverCommands, cli::AddReplayCommand,
+                cli::AddRestoreBackupCommand});
   return all;
 }
 

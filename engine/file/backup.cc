@@ -10,6 +10,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
+#include "engine/file/copy.h"
 #include "engine/file/file.h"
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/open.h"
@@ -17,7 +18,6 @@
 #include "engine/sqlite/stream_reader.h"
 
 namespace engine::file {
-namespace {
 
 absl::StatusOr<std::vector<StreamTail>> CopyAndVerify(sqlite::Connection& source,
                                                       const std::string& path) {
@@ -43,8 +43,6 @@ bool HaveOneOwner(int first, int second) {
   struct stat other = {};
   return fstat(first, &one) == 0 && fstat(second, &other) == 0 && one.st_uid == other.st_uid;
 }
-
-}  // namespace
 
 absl::StatusOr<std::vector<StreamTail>> Backup(const std::string& dir, const std::string& path) {
   ASSIGN_OR_RETURN(const auto directory, sqlite::Directory::OpenForReading(dir));
