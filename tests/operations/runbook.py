@@ -1,4 +1,4 @@
-"""Reads the runbook."""
+"""Reads the runbook's two pages."""
 
 import pathlib
 import re
@@ -6,6 +6,8 @@ import textwrap
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TEXT = (ROOT / "docs/operations.md").read_text()
+RECOVERY = (ROOT / "docs/recovery.md").read_text()
+PAGES = {"operations.md": TEXT, "recovery.md": RECOVERY}
 
 
 def sections(page: str) -> dict[str, str]:
@@ -20,5 +22,6 @@ def anchor(heading: str) -> str:
 
 def blocks(heading: str) -> list[str]:
     """The section's commands. Tests unpack the list, so a further block fails them."""
-    return [textwrap.dedent(block) for block in re.findall(
-        r"^ *```sh\n(.*?)^ *```", sections(TEXT)[heading], re.MULTILINE | re.DOTALL)]
+    section = (sections(TEXT) | sections(RECOVERY))[heading]
+    return [textwrap.dedent(block)
+            for block in re.findall(r"^ *```sh\n(.*?)^ *```", section, re.MULTILINE | re.DOTALL)]

@@ -45,12 +45,15 @@ class TasksTest(unittest.TestCase):
         machine.run(back_up)
         [backup] = self.backups.iterdir()
         machine.add_cluster("after")
-        stop, restore = blocks("Restore a data directory")
+        stop, restore, start = blocks("Restore a data directory")
+        with self.assertRaisesRegex(AssertionError, "is in use by another process"):
+            machine.run(restore, backup=backup)
         replacement = Folder(self.cleanup)
         replacement.configure()
         for target in (machine, replacement):
             target.run(stop)
             target.run(restore, backup=backup)
+            target.run(start)
             self.assertEqual(target.clusters(), {"before"})
             target.add_cluster("again")
         self.assertIn("after", machine.run(
@@ -155,12 +158,14 @@ class PageTest(unittest.TestCase):
     def test_each_section_with_commands_has_a_test(self):
         sources = "".join(file.read_text() for file in [
             *ROOT.glob("tests/operations/*.py"), ROOT / "tests/deploy/runbook_test.py"])
-        self.assertEqual({heading for heading in runbook.sections(runbook.TEXT) if blocks(heading)},
+        self.assertEqual({heading for text in runbook.PAGES.values()
+                          for heading in runbook.sections(text) if blocks(heading)},
                          set(re.findall(r'blocks\("(.+?)"\)', sources)))
 
     def test_links_lead_to_headings(self):
-        links = re.findall(r"\]\(([\w.-]*)#(.+?)\)", runbook.TEXT)
-        self.assertTrue(links)
-        for page, anchor in links:
-            headings = runbook.sections((ROOT / "docs" / (page or "operations.md")).read_text())
-            self.assertIn(anchor, [runbook.anchor(heading) for heading in headings], page)
+        for own, text in runbook.PAGES.items():
+            links = re.findall(r"\]\(([\w.-]*)#(.+?)\)", text)
+            self.assertTrue(links)
+            for page, anchor in links:
+                headings = runbook.sections((ROOT / "docs" / (page or own)).read_text())
+                self.assertIn(anchor, [runbook.anchor(heading) for heading in headings], page)
