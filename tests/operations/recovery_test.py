@@ -40,7 +40,7 @@ class RecoveryTest(unittest.TestCase):
         machine = self.machine
         machine.configure()
         href = machine.call(CLUSTERS, {"kind": "Cluster", "name": "prod", "spec": {"n": 1}})["href"]
-        machine.run("halo delete cluster prod --yes")
+        machine.run("halo delete cluster prod")
         self.report(href, "Finalized")
         look, restore, wait, revert = blocks("Somebody deleted the wrong thing")
         self.assertIn("would be restored", machine.run(look, kind="cluster", name="prod"))

@@ -60,11 +60,11 @@ TEST_P(RestoreBackupCommandTest, ASecondRestoreBeforeTheStartLosesNoDenial) {
 }
 
 TEST_P(RestoreBackupCommandTest, ADamagedStreamLeavesTheDenialsOfTheOthers) {
-  Write("damage.py", R"(import sqlite3
+  Write("damage.py", R"py(import sqlite3
 with sqlite3.connect("../data/halo.db") as store:
     store.execute("update halo_journal set record = zeroblob(8) where position = 1 and stream_id = "
                   "(select stream_id from halo_streams where name = ?)", ["resources"])
-)");
+)py");
   ASSERT_EQ(Shell("python3 ../damage.py"), "0 ");
   EXPECT_THAT(Restore(), Prints({"0 verified", "may stay lost: stream resources\n"}));
   ExpectOnlyTheDenials();
