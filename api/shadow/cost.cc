@@ -54,11 +54,11 @@ void AddTokenCounts(const RawObject& counts, Usage& usage) {
 // The provider loads such input itself, or decodes it. A compressed image, sound or PDF can have
 // far more tokens than bytes.
 bool IsInputOfUnknownSize(const std::string& name, std::string_view value) {
-  if (policy::IsOneOf(name, "imageurl, images, inlinedata, inputaudio, s3location")) {
+  if (policy::IsOneOf(name, "imageurl, inlinedata, inputaudio, s3location")) {
     return value != "n";  // Null is no input.
   }
   if (!value.starts_with('"')) {
-    return false;
+    return name == "images" && value == "[";
   }
   if (name == "type") {
     return policy::IsOneOf(Unquote(value), "url, base64, item_reference, image_generation_call");
@@ -74,10 +74,20 @@ bool IsProvidersTool(const std::string& name, std::string_view value) {
   return name == "computeruse" || (name == "type" && RE2::FullMatch(Unquote(value), type));
 }
 
+// OpenAI loads such an item by its id. A reference need not say that it is one.
+bool IsStoredItem(std::string_view text) {
+  const RawObject item(text);
+  const std::string type = item.Text("type");
+  return !item.Find("id").empty() &&
+         ((type.empty() && item.Find("content").empty()) ||
+          (type == "reasoning" && item.Find("encrypted_content").empty()));
+}
+
 double MostInputTokens(std::string_view body) {
   // A token of text has at least one byte.
   double tokens = static_cast<double>(body.size()) + kProviderPromptTokens;
-  bool is_size_unknown = false;
+  bool is_size_unknown =
+      std::ranges::any_of(RawElements(RawObject(body).Find("input")), IsStoredItem);
   ForEachNestedMember(body, [&](std::string_view quoted_name, std::string_view value) {
     const std::string name = FoldedMemberName({Unquote(quoted_name), quoted_name, value});
     is_size_unknown = is_size_unknown || IsInputOfUnknownSize(name, value);
@@ -156,8 +166,11 @@ std::int64_t Prices::Cost(const Usage& usage) const {
 std::int64_t Prices::Reservation(std::string_view body) const {
   const RawObject members(body);
   // To compact the context, the model runs once more.
-  const bool compacts =
-      members.Find("context_management").find("\"compact") != std::string_view::npos;
+  const auto asks_to_compact = [](const RawObject& fields) {
+    return fields.Find("context_management").find("\"compact") != std::string_view::npos;
+  };
+  const bool compacts = asks_to_compact(members) ||
+                        asks_to_compact(RawObject(members.Find("additionalModelRequestFields")));
   return NanoUsd((MostInputTokens(body) * std::max({input, cache_read, cache_write}) +
                   MostOutputTokens(members) * output) *
                  (compacts ? 2 : 1) / 1e6);
