@@ -179,7 +179,9 @@ absl::StatusOr<VerifiedAudit> VerifyStoredAudit(const AuditVerifyFlags& flags, S
   const auto take = [&](std::span<const Record> rows) -> absl::Status {
     for (const Record& row : rows) {
       RETURN_IF_ERROR(chain.Take(row));
-      if (!flags.public_key_files.empty() || !flags.files.empty()) {
+      // Between the two sweeps of a cut, the store has rows from before a new sink's copy.
+      if ((!flags.public_key_files.empty() || !flags.files.empty()) &&
+          Raw(row.position) >= heads.first()) {
         ASSIGN_OR_RETURN(const auto entry, ExportedEntry::FromPayload(row.payload.view()));
         RETURN_IF_ERROR(heads.Take(entry));
       }

@@ -54,8 +54,27 @@ absl::Status SignedChain::Take(const ExportedEntry& entry) {
   last_ = entry.seq;
   head_ = entry.hash;
   std::ranges::copy(*engine::FromHex(entry.hash), hashes_.emplace_back().begin());
+  uncut_times_.push_back(entry.time);
+  RETURN_IF_ERROR(CheckCut(entry));
   const std::optional<SignedHead> head = SignedHead::In(entry);
   return head ? CheckHead(entry, *head) : absl::OkStatus();
+}
+
+// A copy still has the entries that a cut took from the store, so it shows a false cut.
+absl::Status SignedChain::CheckCut(const ExportedEntry& entry) {
+  const auto cut = projections::AuditCut::In(entry.seq, entry.time, entry.what);
+  if (!cut || !cut->is_own || cut->through < first_) {
+    return absl::OkStatus();
+  }
+  if (!HasHash(cut->through, cut->through_hash)) {
+    return BadEntry(entry.seq, "its throughHash is not the hash of the entry that it names");
+  }
+  for (; uncut_times_.size() > last_ - cut->through; uncut_times_.pop_front()) {
+    if (!GUARD("heads.young-cut", uncut_times_.front() <= cut->cutoff)) {
+      return BadEntry(entry.seq, "it cuts entries that are later than its cutoff");
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status SignedChain::CompareWithHeadsIn(const std::string& path) {

@@ -11,7 +11,7 @@
 
 namespace api::cli {
 
-// One thread. It keeps 32 bytes for each entry. Failed checks are kDataLoss and name the seq.
+// One thread. It keeps 40 bytes for each entry. Failed checks are kDataLoss and name the seq.
 class SignedChain {
  public:
   // Reads public keys from PEM files. Without any, signatures are not checked.
@@ -34,10 +34,12 @@ class SignedChain {
   using Hash = std::array<char, 32>;
 
   absl::Status CheckHead(const ExportedEntry& entry, const SignedHead& head);
+  absl::Status CheckCut(const ExportedEntry& entry);
   bool HasHash(std::uint64_t seq, const std::string& hash) const;
 
   std::vector<Ed25519Key> keys_;
   std::deque<Hash> hashes_;
+  std::deque<engine::Timestamp> uncut_times_;  // Of the entries after the last cut.
   std::uint64_t first_ = 0;
   std::uint64_t last_ = 0;
   std::string head_;

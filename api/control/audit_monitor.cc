@@ -106,6 +106,14 @@ bool AuditMonitor::Step() {
     kept = std::max(kept, engine::Raw(floor->position));
   }
   const auto next = RecheckPage(store_.journal(), std::max(first, kept), last);
+  if (absl::IsDataLoss(next.status()) && audit.health.ok()) {
+    // A replica that lags may not have folded the cut that took those rows.
+    const auto floor = ReadAuditFloor(store_.journal(), engine::Deadline::After(kRecheckTimeout));
+    if (floor.ok() && engine::Raw(floor->position) > kept) {
+      ReplayIfCutFurther().IgnoreError();
+      return false;
+    }
+  }
   engine::MutexLock lock(mutex_);
   if (next_ != first || (!next.ok() && !absl::IsDataLoss(next.status()))) {
     return false;

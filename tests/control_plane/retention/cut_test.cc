@@ -188,6 +188,10 @@ TEST_P(RetentionLocalCutTest, AReplicaThatHasTheEntriesRefusesACutOfYoungOnes) {
   AppendEntries({CutThrough(2).Draft()}, Ago({}));
   EXPECT_THAT(AuditNow()->streams.front().health.ToString(),
               HasSubstr("audit entry 4: it cuts entries that are later than its cutoff"));
+  Close();
+  EXPECT_THAT(Shell("halo journal export $STORE --stream audit --file copy >&2; "
+                    "halo audit verify --file copy"),
+              HasSubstr("audit entry 4: it cuts entries that are later than its cutoff"));
 }
 
 TEST_P(RetentionLocalCutTest, TheRowsStayUntilASignedHeadCoversTheCut) {
