@@ -115,18 +115,4 @@ engine::RecordDraft Recovery::DraftWriteRemoval(std::string_view id,
   return DraftRemoval(kStream, key, PositionOf(Lookup<LostWriteTable>(key)), footprint);
 }
 
-absl::Status DraftRemovalOfLostWrites(const engine::DecideContext& context,
-                                      const std::function<bool(std::string_view)>& matches,
-                                      std::vector<engine::RecordDraft>& records) {
-  ASSIGN_OR_RETURN(const auto* recovery, engine::ImageIn<Recovery>(context.view));
-  context.footprint.ReadPrefix(FactOf(Recovery::kStream, LostWriteTable::KeyFor("")));
-  for (const auto& row : recovery->writes()) {
-    const schemas::LostWrite& write = row.entry->table();
-    if (const std::string_view user = schemas::Text(write.user()); !user.empty() && matches(user)) {
-      records.push_back(recovery->DraftWriteRemoval(schemas::Text(write.id()), context.footprint));
-    }
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace projections

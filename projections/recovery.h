@@ -3,7 +3,6 @@
 
 #pragma once
 
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -92,11 +91,5 @@ struct Recovery final : KeyedImage<RecoveryStream> {
   engine::RecordDraft DraftLossRemoval(std::string_view id, engine::Footprint& footprint) const;
   engine::RecordDraft DraftWriteRemoval(std::string_view id, engine::Footprint& footprint) const;
 };
-
-// Appends the tombstones of the lost writes about the people whose canonical ids `matches` accepts.
-// Fails if the stream is not healthy.
-absl::Status DraftRemovalOfLostWrites(const engine::DecideContext& context,
-                                      const std::function<bool(std::string_view)>& matches,
-                                      std::vector<engine::RecordDraft>& records);
 
 }  // namespace projections

@@ -22,7 +22,8 @@ bool IsErasedFrom(engine::StreamId stream) {
       schemas::kDevicesStream,         schemas::kSightingsStream,
       schemas::kReportsStream,         schemas::kSessionRevocationsStream,
       schemas::kCredentialsStream,     schemas::kRequestsStream,
-      schemas::kEffectsStream,         schemas::kDirectoryStream};
+      schemas::kEffectsStream,         schemas::kDirectoryStream,
+      schemas::kRecoveryStream};
   return std::ranges::find(kStreams, stream) != kStreams.end();
 }
 

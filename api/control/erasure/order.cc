@@ -96,6 +96,8 @@ const std::map<engine::StreamId, RetainedPlace>& RetainedPlaces() {
       {schemas::kRequestsStream,
        {"requests", "the requests of others keep their texts, approvals and decisions"}},
       {schemas::kEffectsStream, {"effects", "a pull request keeps its author for 30 days"}},
+      {schemas::kRecoveryStream,
+       {"lostWrites", "a lost write keeps its author until it is applied or dismissed"}},
       {schemas::kDirectoryStream,
        {"directoryEntries",
         "they have another userName; give that as an alias if it is the same person"}}};

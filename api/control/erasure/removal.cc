@@ -14,6 +14,7 @@
 #include "projections/people/effects.h"
 #include "projections/people/requests.h"
 #include "projections/people/sessions.h"
+#include "projections/recovery.h"
 #include "projections/removals.h"
 #include "projections/scim/drafts.h"
 
@@ -46,7 +47,7 @@ class ErasureDrafter {
     for (const auto part :
          {&ErasureDrafter::Sessions, &ErasureDrafter::Credentials, &ErasureDrafter::Enrollments,
           &ErasureDrafter::DevicesAndReports, &ErasureDrafter::Effects, &ErasureDrafter::Notices,
-          &ErasureDrafter::Requests, &ErasureDrafter::Directory}) {
+          &ErasureDrafter::Requests, &ErasureDrafter::Directory, &ErasureDrafter::LostWrites}) {
       RETURN_IF_ERROR((this->*part)());
     }
     return std::move(drafts_);
@@ -226,6 +227,19 @@ class ErasureDrafter {
     return absl::OkStatus();
   }
 
+  absl::Status LostWrites() {
+    ASSIGN_OR_RETURN(const auto entries,
+                     (Named<projections::Recovery, projections::LostWriteTable>()));
+    for (const auto* entry : entries) {
+      if (GUARD_AGAINST("erasure.lost-writes", subject_.Is(Text(entry->table().user()))) &&
+          HasRoom()) {
+        Remove(projections::Recovery::kStream, projections::LostWriteTable::KeyOf(entry->table()),
+               entry->position());
+      }
+    }
+    return absl::OkStatus();
+  }
+
   const ErasureSubject& subject_;
   const MentionScan& scan_;
   const engine::DecideContext& context_;
@@ -246,7 +260,8 @@ void ErasureDrafts::AddTo(ErasedCounts& counts) const {
       {schemas::kCredentialsStream, "credentialRevocations"},
       {schemas::kRequestsStream, "requests"},
       {schemas::kEffectsStream, "effects"},
-      {schemas::kDirectoryStream, "directoryEntries"}};
+      {schemas::kDirectoryStream, "directoryEntries"},
+      {schemas::kRecoveryStream, "lostWrites"}};
   for (const auto& [stream, name] : kNames) {
     counts[name] += std::ranges::count_if(records, [id = stream](const engine::RecordDraft& draft) {
       return draft.stream == id && !draft.key.starts_with(projections::kErasedPrefix) &&

@@ -14,6 +14,7 @@
 #include "projections/fleet/devices.h"
 #include "projections/people/credentials.h"
 #include "projections/people/requests.h"
+#include "projections/people/sessions.h"
 #include "projections/record_fields.h"
 #include "projections/scim/directory.h"
 #include "schemas/document_generated.h"
@@ -414,6 +415,17 @@ class WriteFinder {
   std::map<std::string, LostWrite>& found_;
 };
 
+// A later erasure has ended all that such a write could bring back. A revoked credential is the
+// exception, because gateways look it up by its subject.
+bool IsAboutErasedUser(const LostWrite& write, const engine::View& view) {
+  const auto revocations = engine::ImageIn<projections::SessionRevocations>(view);
+  if (!revocations.ok() || write.user.empty() || write.action == "credential.revoke") {
+    return false;
+  }
+  const schemas::SessionRevocation* erasure = (*revocations)->ErasureOf(write.user);
+  return erasure != nullptr && erasure->at() >= write.Latest().micros;
+}
+
 }  // namespace
 
 std::vector<LostWrite> FindLostWrites(const Comparison& comparison) {
@@ -424,7 +436,9 @@ std::vector<LostWrite> FindLostWrites(const Comparison& comparison) {
   std::vector<LostWrite> writes;
   writes.reserve(found.size());
   for (auto& [id, write] : found) {
-    writes.push_back(std::move(write));
+    if (!GUARD_AGAINST("recovery.erased", IsAboutErasedUser(write, *comparison.now))) {
+      writes.push_back(std::move(write));
+    }
   }
   std::ranges::stable_sort(writes, {}, &LostWrite::Latest);
   return writes;

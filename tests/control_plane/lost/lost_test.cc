@@ -108,6 +108,11 @@ class LostPlane : public Plane {
                  "HALO_TOKEN=" + support::HaloServer::Admin()[0].second.substr(7)}},
         engine::Deadline::After(std::chrono::seconds(30))));
   }
+  Answer EraseAlice() {
+    const std::string order = R"({"user":"alice@example.com","reason":"ticket"})";
+    return a().Post(a().Post("/api/v1/users/erase", order).At("/confirm").substr(5), order,
+                    As(kCarol));
+  }
   static std::size_t CountLostFiles(const std::string& folder) {
     std::size_t count = 0;
     for (const auto& file : std::filesystem::directory_iterator(folder)) {
@@ -267,6 +272,25 @@ TEST_P(LostOnFilesTest, ARecoveryIsSavedBeforeItsFilesGo) {
   EXPECT_TRUE(IsKilled(a()));
 }
 
+TEST_P(LostOnFilesTest, AnErasureRemovesHerLostWritesAndOutlivesALoss) {
+  Begin();
+  const Device device = Enroll();
+  const HttpHeaders cookie = Session(kAlice);
+  BackUp();
+  Enroll();
+  ASSERT_NO_FATAL_FAILURE(Lose());
+  ASSERT_THAT(Listed(1), ElementsAre("device.enroll"));
+  ASSERT_EQ(EraseAlice().At("/erased/lostWrites"), "1");
+
+  ASSERT_NO_FATAL_FAILURE(Lose());
+  EXPECT_EQ(a().Get("/api/v1/me", cookie).status, 401);
+  EXPECT_EQ(a().Get("/api/v1/fleet/killswitch", Bearer(device.token)).status, 401);
+  EXPECT_TRUE(Eventually(
+      [&] { return a().Get("/api/v1/audit?action=subject.erase.done").Count("/entries") == 1; }));
+  EXPECT_THAT(a().Get("/api/v1/devices").body, Not(HasSubstr(kAlice)));
+  EXPECT_THAT(a().Get("/api/v1/recovery").body, Not(HasSubstr(kAlice)));
+}
+
 class LostOnPostgresTest : public LostPlane {
  protected:
   // Leaves a snapshot with a kill that the store has lost, and no server.
@@ -296,6 +320,24 @@ TEST_P(LostOnPostgresTest, ALateReplicaLeavesALaterDecisionAndAddsNoEntry) {
   const Replica late = StartLate();
   EXPECT_FALSE(IsKilled(late));
   EXPECT_THAT(Recovered(late), ElementsAre("history.lost", "experiment.kill"));
+}
+
+TEST_P(LostOnPostgresTest, ALateReplicaListsNothingOfAnErasedUser) {
+  flags["cache-dir"] = PathOf("cache");
+  Start();
+  ASSERT_EQ(a().Post("/api/v1/toggles/github-mcp/kill", kWhy).status, 200);
+  BackUp();
+  Enroll();
+  Cluster("made");
+  Must(a().server->Stop());
+  PutBack();
+  flags.erase("cache-dir");
+  Start();
+  ASSERT_EQ(EraseAlice().status, 200);
+  const Replica late = StartLate();
+  EXPECT_TRUE(Eventually([&] { return CountLostFiles(PathOf("cache")) == 0; }));
+  EXPECT_THAT(Rows(late.Get("/api/v1/recovery"), "writes"), ElementsAre("resource.create"));
+  EXPECT_THAT(late.Get("/api/v1/streams/enrollments/records").body, Not(HasSubstr(kAlice)));
 }
 
 TEST_P(LostOnPostgresTest, AWaiverBindsAReplicaThatStartsLater) {
