@@ -69,18 +69,15 @@ class LostPlane : public Plane {
     }
   }
 
-  static std::vector<std::string> Rows(const Answer& answer, const char* list,
-                                       const std::string& actor = "") {
+  static std::vector<std::string> Rows(const Answer& answer, const char* list) {
     std::vector<std::string> rows;
     for (const api::JsonValue& row : api::ListAt(answer.json, list)) {
-      if (actor.empty() || api::TextAt(row, "actor") == actor) {
-        rows.push_back(api::TextAt(row, "action"));
-      }
+      rows.push_back(api::TextAt(row, "action"));
     }
     return rows;
   }
   static std::vector<std::string> Recovered(const Replica& replica) {
-    return Rows(replica.Get("/api/v1/audit?limit=1000"), "entries", "halo-recovery");
+    return Rows(replica.Get("/api/v1/audit?limit=100&actor=halo-recovery"), "entries");
   }
   std::vector<std::string> Listed(std::size_t count) {
     Eventually([&] { return a().Get("/api/v1/recovery").At("/total") == std::to_string(count); });
