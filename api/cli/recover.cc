@@ -181,7 +181,7 @@ void AddRecoverCommands(Command& halo) {
     command->Add("--all", &flags.is_all, "take the whole list");
     command->Add("--reason", &flags.reason, "why; the audit keeps it",
                  {.required = command == &dismiss});
-    command->Add("--yes", &flags.is_confirmed, "do not ask");
+    command->Add("-y,--yes", &flags.is_confirmed, "do not ask");
     AddServerFlags(*command, flags.server);
   }
 }

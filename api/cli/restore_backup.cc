@@ -21,6 +21,7 @@ namespace {
 struct RestoreBackupFlags : BackupFlags {
   std::string keep;
   std::string cache_dir;
+  bool creates = false;
 };
 
 // Returns a free name beside the backup, such as replaced-20261227T140200.
@@ -105,6 +106,14 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
     return absl::InvalidArgumentError(
         "this command restores a data directory; restore Postgres with pg_restore");
   }
+  // A mistyped directory would otherwise get a store of its own, and the command would succeed.
+  std::error_code ignored;
+  const bool has_store = std::filesystem::exists(flags.store.data_dir + "/halo.db", ignored) ||
+                         std::filesystem::exists(flags.store.data_dir + "/streams", ignored);
+  if (!GUARD("restore-backup.right-directory", has_store || flags.creates)) {
+    return absl::FailedPreconditionError(
+        flags.store.data_dir + " has no store; check --data-dir, or give --create for a new one");
+  }
   std::vector<std::string> unread;
   const engine::file::RestoreOptions options{
       .backup = flags.file,
@@ -136,6 +145,7 @@ void AddRestoreBackupCommand(Command& halo) {
   auto& flags = restore.Bind(RestoreBackupFile);
   restore.Add("FILE", &flags.file, "the backup", {.required = true});
   restore.Add("--data-dir", &flags.store.data_dir, "the data directory", {.shows_default = true});
+  restore.Add("--create", &flags.creates, "accept a data directory that has no store");
   restore.Add("--keep-dir", &flags.keep, "a new directory for the replaced store (beside FILE)");
   restore.Add("--cache-dir", &flags.cache_dir, "the server's --cache-dir, if it has one");
   // This option only leads to advice.

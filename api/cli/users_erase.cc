@@ -36,6 +36,9 @@ void PrintErasureReport(const JsonValue& result, std::ostream& out) {
     retained.push_back(
         {std::string(place.key()), Cell(place.value(), "count"), Cell(place.value(), "why")});
   }
+  if (erased.size() == 1) {
+    out << "Halo has nothing to erase under these ids; check their spelling\n\n";
+  }
   for (const TableRows* table : {&erased, &retained}) {
     if (table->size() > 1) {
       PrintTable(*table, out);

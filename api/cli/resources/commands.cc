@@ -67,13 +67,13 @@ void AddRestore(Command& halo) {
 void AddUndo(Command& halo) {
   Command& command =
       halo.AddCommand("undo", "take back what somebody did to resources",
-                      "halo undo --actor deploy-bot --since 2026-11-30T14:02:00Z --dry-run");
+                      "halo undo --actor alice@example.com --since 2026-11-30T14:02:00Z --dry-run");
   UndoFlags& flags = BindToResources(command, Undo);
   command.Add("--actor", &flags.actor, "whose changes, as `halo history` names them",
               {.required = true});
-  command.Add("--since", &flags.since, "an RFC 3339 time, or the first transaction",
+  command.Add("--since", &flags.since, "an RFC 3339 time, an age, or the first transaction",
               {.required = true});
-  command.Add("--until", &flags.until, "an RFC 3339 time, or the last transaction (now)");
+  command.Add("--until", &flags.until, "an RFC 3339 time, an age, or the last transaction (now)");
   AddConsentOptions(command, flags);
 }
 

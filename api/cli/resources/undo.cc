@@ -1,5 +1,7 @@
 // `halo undo`.
 
+#include <algorithm>
+
 #include <absl/strings/str_format.h>
 
 #include "api/cli/report.h"
@@ -8,6 +10,7 @@
 #include "api/cli/resources/preview.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
+#include "api/dispatch/flag.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
@@ -45,7 +48,9 @@ void PrintUndoPlan(const JsonValue& plan, Format format, std::ostream& out) {
   }
   PrintUndoConflicts(plan, {}, out);
   out << (restores ? kRestoreWarning : "");
-  out << (ListAt(plan, "changes").empty() ? "nothing to undo\n" : "");
+  if (ListAt(plan, "changes").empty() && ListAt(plan, "conflicts").empty()) {
+    out << "nothing to undo; --actor takes the whole name, as `halo audit list` shows it\n";
+  }
 }
 
 absl::Status CheckPlanIsOfTenant(const ResourceClient& client, const JsonValue& plan) {
@@ -67,6 +72,15 @@ absl::Status FailForConflicts(const JsonValue& plan) {
                    "%d %s not taken back", count, count == 1 ? "resource was" : "resources were"));
 }
 
+// Turns an age into a time, and leaves the rest to the server.
+std::string PointOfUndo(const std::string& text) {
+  const auto age =
+      std::ranges::all_of(text, engine::IsDigit) ? std::nullopt : ParseDaysOrDuration(text);
+  return age ? engine::FormatTimestamp(
+                   {engine::SystemClock().Now().micros - *age / std::chrono::microseconds(1)})
+             : text;
+}
+
 }  // namespace
 
 absl::Status Undo(const UndoFlags& flags, Format format, std::ostream& out) {
@@ -75,9 +89,10 @@ absl::Status Undo(const UndoFlags& flags, Format format, std::ostream& out) {
   }
   ResourceClient client;
   RETURN_IF_ERROR(client.Open(flags));
-  JsonObject body{{"actor", flags.actor}, {"since", flags.since}, {"reason", flags.reason}};
+  JsonObject body{
+      {"actor", flags.actor}, {"since", PointOfUndo(flags.since)}, {"reason", flags.reason}};
   if (flags.until) {
-    body["until"] = *flags.until;
+    body["until"] = PointOfUndo(*flags.until);
   }
   const absl::StatusOr<Reply> planned = client.PostToControlPlane("undo?dryRun=All", body);
   RETURN_IF_ERROR(ExplainOlderServer(planned.status()));

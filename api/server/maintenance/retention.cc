@@ -74,7 +74,7 @@ std::vector<Flag> RetentionCapability::Flags() {
         "remove access requests this long after their decision; at least 1h (never)"},
        RetentionAgeIn(options.requests, kLeast)},
       {{"retention-audit", "", "", "AGE",
-        "cut audit entries this old that every sink has; at least 720h (never)"},
+        "cut audit entries this old, which no older release can read; at least 720h (never)"},
        RetentionAgeIn(options.audit, projections::kMinAuditRetention)},
       {{"retention-retired-sinks", "", "", "NAME,...",
         "audit sinks that are gone for good, so that the cut does not wait for them"},

@@ -52,6 +52,12 @@ TEST_P(RestoreBackupCommandTest, DenialsOutliveItWithoutASnapshotOfTheServer) {
   ExpectOnlyTheDenials();
 }
 
+TEST_P(RestoreBackupCommandTest, ADirectoryWithoutAStoreNeedsAFlag) {
+  const std::string command = "restore-backup ../monday.db --data-dir ../mistyped";
+  EXPECT_THAT(Halo(command), Prints({"1 error: ../mistyped has no store; check --data-dir"}));
+  EXPECT_THAT(Halo(command + " --create"), Prints({"0 verified", "there was no store to replace"}));
+}
+
 TEST_P(RestoreBackupCommandTest, ASecondRestoreBeforeTheStartLosesNoDenial) {
   flags["cache-dir"] = PathOf("cache");
   EXPECT_THAT(Restore(" --cache-dir ../cache"), StartsWith("0 "));
