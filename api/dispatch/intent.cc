@@ -20,6 +20,13 @@ std::optional<Response> CheckDryRun(const Request& request, const KnownParameter
       return refuse("dryRun must be All, true or false");
     }
   }
+  for (const QueryParameter& parameter : request.query_parameters()) {
+    std::string name = engine::LowerCase(parameter.name);
+    std::erase_if(name, [](char c) { return c == '_' || c == '-'; });
+    if (name == "dryrun" && parameter.name != kDryRunParameter) {
+      return refuse("the parameter is spelled dryRun, so nothing was done");
+    }
+  }
   const bool has_dry_run = std::ranges::count(known.single, kDryRunParameter) > 0;
   if (IsDryRun(request) && !GUARD("dry-run.unsupported", has_dry_run)) {
     return refuse("this route has no dry run, so nothing was done");

@@ -1,6 +1,7 @@
 #include "api/resources/undo.h"
 
 #include <algorithm>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -15,6 +16,7 @@
 #include "api/resources/problems.h"
 #include "api/resources/resource_mutation.h"
 #include "api/resources/rollback_plan.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
@@ -34,6 +36,7 @@ struct UndoRequest {
   std::string actor = {};
   PastPoint since = {};
   std::optional<PastPoint> until = {};
+  std::set<std::string> excepted = {};  // The ids of resources that are to stay.
 };
 
 std::variant<Response, UndoRequest> ReadUndoRequest(const Admission& admission, const Call& call) {
@@ -41,8 +44,11 @@ std::variant<Response, UndoRequest> ReadUndoRequest(const Admission& admission, 
   if (std::optional<Response> refusal = admission.NameTenant(undo.call)) {
     return *std::move(refusal);
   }
-  const JsonFields body = JsonFields::OfBody(call.request->body(), 65536);
-  body.RefuseUnknown({"actor", "since", "until", "reason"});
+  const JsonFields body = JsonFields::OfBody(call.request->body(), std::size_t{1} << 20);
+  body.RefuseUnknown({"actor", "since", "until", "except", "reason"});
+  for (std::string& id : body.Texts("except")) {
+    undo.excepted.insert(std::move(id));
+  }
   undo.actor = body.RequiredText("actor");
   const std::string reason(engine::Trim(body.Text("reason"), " \t\r\n"));
   const std::optional<PastPoint> since = PastPointIn(body.Value("since"));
@@ -230,25 +236,52 @@ void WriteUndoChange(const projections::RollbackStep& step, const projections::R
   json.EndObject();
 }
 
+// Steps that share a transaction must fit into it.
+UndoOrder OrderWithinLimit(const RollbackPlan& plan, const projections::ResourcesImage& image,
+                           std::vector<projections::RollbackCheck>& checks) {
+  for (const UndoWave& wave : OrderUndo(checks).waves) {
+    for (const UndoGroup& group : wave) {
+      std::size_t bytes = 0;
+      for (const std::size_t step : group) {
+        bytes += StateOfStep(plan.steps()[step], image).size();
+      }
+      if (bytes > engine::kMaxTransactionBytes) {
+        checks[group.front()].obstacles.emplace_back(
+            "it and the resources that need it exceed one transaction (4 MiB); undo the later "
+            "part of the span first");
+      }
+    }
+  }
+  return OrderUndo(checks);
+}
+
 // Adds the steps that cannot be taken to `conflicts`, and returns the order of the others.
-std::vector<UndoWave> OrderSteps(const RollbackPlan& plan, const projections::TenantScope& tenant,
+std::vector<UndoWave> OrderSteps(const RollbackPlan& plan, const UndoRequest& undo,
                                  const projections::RuleContext& rules,
                                  std::vector<UndoConflict>& conflicts) {
+  const projections::TenantScope& tenant = undo.call.caller.tenant;
   projections::RollbackRequest all{{}, tenant};
   all.steps.reserve(plan.steps().size());
   for (const projections::RollbackStep& step : plan.steps()) {
     all.steps.push_back(&step);
   }
-  const std::vector<projections::RollbackCheck> checks = CheckRollback(all, rules);
-  UndoOrder order = OrderUndo(checks);
+  std::vector<projections::RollbackCheck> checks = CheckRollback(all, rules);
+  for (std::size_t step = 0; step < checks.size(); ++step) {
+    if (checks[step].obstacles.empty() &&
+        GUARD_AGAINST("undo.except", undo.excepted.contains(plan.steps()[step].id))) {
+      checks[step].obstacles.emplace_back("the request leaves it out");
+    }
+  }
+  UndoOrder order = OrderWithinLimit(plan, rules.image, checks);
   for (std::size_t step = 0; step < checks.size(); ++step) {
     if (const std::optional<std::size_t> cause = order.blocked_by[step]) {
       const schemas::Resource& other =
           projections::ResourceIn(StateOfStep(plan.steps()[*cause], rules.image).view());
       conflicts.push_back(
           {StateOfStep(plan.steps()[step], rules.image),
-           *cause == step
-               ? JoinTexts(checks[step].obstacles, "; ")
+           *cause == step ? JoinTexts(checks[step].obstacles, "; ")
+           : !tenant.Sees(other)
+               ? "it depends on a resource that the caller cannot see"
                : absl::StrFormat("it depends on %s '%s', which stays as it is",
                                  schemas::Text(other.kind()), schemas::Text(other.name()))});
     }
@@ -264,7 +297,7 @@ absl::StatusOr<Response> RunUndo(const ResourceApi& api, const UndoRequest& undo
   RollbackPlan plan(api, view, std::move(findings.steps));
   engine::Footprint unused;
   ASSIGN_OR_RETURN(const projections::RuleContext rules, RulesOf(api, "", {view, view.at, unused}));
-  const std::vector<UndoWave> waves = OrderSteps(plan, span.tenant, rules, findings.conflicts);
+  const std::vector<UndoWave> waves = OrderSteps(plan, undo, rules, findings.conflicts);
   UndoWriter writer(api, undo, plan);
   if (const absl::Status written = IsDryRun(request) ? absl::OkStatus() : writer.Write(waves);
       !written.ok()) {
@@ -274,6 +307,9 @@ absl::StatusOr<Response> RunUndo(const ResourceApi& api, const UndoRequest& undo
     response.body = ControlError(response.status, what, Outcome::kUnknown).body;
     return response;
   }
+  const auto is_seen = [&span](const engine::Payload& state) {
+    return GUARD("undo.shown-tenant", span.tenant.Sees(projections::ResourceIn(state.view())));
+  };
   Response response;
   JsonWriter json(response.body);
   json.BeginObject().Key("until").Uint(engine::Raw(span.last)).Key("changes").BeginArray();
@@ -281,18 +317,20 @@ absl::StatusOr<Response> RunUndo(const ResourceApi& api, const UndoRequest& undo
     for (const UndoGroup& group : wave) {
       for (const std::size_t place : group) {
         const projections::RollbackStep& step = plan.steps()[place];
-        if (writer.refusal(place).empty()) {
-          WriteUndoChange(step, rules, response.body.size() < kUndoStatesShownBytes, json);
-        } else {
+        if (!writer.refusal(place).empty()) {
           findings.conflicts.push_back({StateOfStep(step, rules.image), writer.refusal(place)});
+        } else if (is_seen(StateOfStep(step, rules.image))) {
+          WriteUndoChange(step, rules, response.body.size() < kUndoStatesShownBytes, json);
         }
       }
     }
   }
   json.EndArray().Key("conflicts").BeginArray();
   for (const UndoConflict& conflict : findings.conflicts) {
-    BeginUndoItem(conflict.state, json);
-    json.Key("why").String(conflict.why).EndObject();
+    if (is_seen(conflict.state)) {
+      BeginUndoItem(conflict.state, json);
+      json.Key("why").String(conflict.why).EndObject();
+    }
   }
   json.EndArray().EndObject();
   return response;

@@ -37,7 +37,7 @@ struct UndoFindings {
 };
 
 // Reads the stream from the span's start up to `view`. Resources that already are as before, and
-// those that the tenant cannot see, are left out.
+// those that the tenant cannot see, are left out, except for children that went with their owner.
 //
 // Blocks. Fails with kOutOfRange if compaction has reached the span, with kInvalidArgument if the
 // span has too many resources, and as the journal does.

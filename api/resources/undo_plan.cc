@@ -20,11 +20,14 @@ constexpr std::size_t kMaxUndoBytes = std::size_t{256} << 20;
 struct Touched {
   // The record before that change; kBeforeFirst if the resource did not exist.
   engine::Position before = engine::Position::kBeforeFirst;
+  engine::Tx first = engine::Tx::kBeforeFirst;     // The transaction of that change.
+  engine::Tx last_own = engine::Tx::kBeforeFirst;  // That of the actor's last change.
   engine::Position last = engine::Position::kBeforeFirst;
   std::int32_t generation = 0;  // Of the newest state after `before`, if there is one.
   bool was_removed_at_once = false;
   bool was_forced = false;
   std::string later_change = {};  // The first one that is not to be taken back.
+  bool returns = false;           // The undo restores it.
 };
 
 // Returns the position before the first row of the transaction `first` or a later one.
@@ -65,10 +68,11 @@ absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
     if (all.size() == kMaxUndoResources) {
       return absl::InvalidArgumentError("too many resources");
     }
-    found = all.emplace(row.key, Touched{.before = row.previous}).first;
+    found = all.emplace(row.key, Touched{.before = row.previous, .first = row.tx}).first;
   }
   Touched& touched = found->second;
   touched.last = row.position;
+  touched.last_own = is_own ? row.tx : touched.last_own;
   touched.generation = state == nullptr ? touched.generation : state->generation();
   touched.was_removed_at_once =
       cause == schemas::RemovalCause::kDeleted || cause == schemas::RemovalCause::kCascaded;
@@ -88,9 +92,10 @@ bool HaveSameContent(const schemas::Resource& a, const schemas::Resource& b) {
 }
 
 // `before` is empty if the resource did not exist.
-absl::Status AddFinding(const std::string& id, const Touched& touched,
+absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& all,
                         const engine::Payload& before, const projections::ResourceEntry* entry,
                         const UndoSpan& span, UndoFindings& findings) {
+  Touched& touched = all.at(id);
   const schemas::Resource* earlier = nullptr;
   if (before.size() > 0) {
     ASSIGN_OR_RETURN(earlier, StateIn(before));
@@ -99,11 +104,19 @@ absl::Status AddFinding(const std::string& id, const Touched& touched,
     return absl::OkStatus();
   }
   const engine::Payload& state = entry != nullptr ? entry->payload() : before;
-  if (!GUARD("undo.tenant", span.tenant.Sees(projections::ResourceIn(state.view())))) {
-    return absl::OkStatus();
-  }
   const bool was_active = earlier != nullptr && earlier->deletion() == nullptr;
   const bool is_active = entry != nullptr && !entry->is_deleting();
+  // A child that the tenant cannot see returns with the owner whose deletion took it. Ids sort by
+  // age, so that owner has had its turn.
+  const auto owner = was_active && !is_active && earlier->owner() != nullptr
+                         ? all.find(std::string(schemas::Text(earlier->owner()->id())))
+                         : all.end();
+  const bool follows_owner =
+      owner != all.end() && owner->second.returns && owner->second.last_own == touched.first;
+  if (!follows_owner &&
+      !GUARD("undo.tenant", span.tenant.Sees(projections::ResourceIn(state.view())))) {
+    return absl::OkStatus();
+  }
   if (!was_active && touched.was_forced) {
     findings.conflicts.push_back(
         {state, "it was being deleted before, and its force-delete cannot be taken back"});
@@ -115,6 +128,7 @@ absl::Status AddFinding(const std::string& id, const Touched& touched,
     findings.conflicts.push_back({state, touched.later_change});
     return absl::OkStatus();
   }
+  touched.returns = was_active && !is_active;
   const std::int32_t generation =
       std::max(touched.generation, earlier == nullptr ? 0 : earlier->generation());
   findings.steps.push_back({id, was_active ? before : engine::Payload(), touched.last,
@@ -148,8 +162,7 @@ absl::StatusOr<UndoFindings> FindUndoSteps(engine::Journal& journal, const engin
   }
   UndoFindings findings;
   for (const auto& [id, touched] : all) {
-    RETURN_IF_ERROR(
-        AddFinding(id, touched, states[touched.before], image->Find(id), span, findings));
+    RETURN_IF_ERROR(AddFinding(id, all, states[touched.before], image->Find(id), span, findings));
   }
   return findings;
 }

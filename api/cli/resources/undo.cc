@@ -106,8 +106,13 @@ absl::Status Undo(const UndoFlags& flags, Format format, std::ostream& out) {
   if (const auto goes_on = PreviewAndAsk(flags, preview, format, out); !goes_on.value_or(false)) {
     return goes_on.status();
   }
-  // What the actor has done since the preview was not agreed to.
+  // What the actor has done since the preview was not agreed to, and neither were its conflicts.
   body["until"] = ValueAt(plan, "until");
+  JsonArray staying;
+  for (const JsonValue& conflict : ListAt(plan, "conflicts")) {
+    staying.push_back(ValueAt(conflict, "id"));
+  }
+  body["except"] = std::move(staying);
   ASSIGN_OR_RETURN(const Reply done, client.PostToControlPlane("undo", body));
   if (format == Format::kJson) {
     PrintJsonLine(done.body, out);

@@ -23,6 +23,10 @@ paths:
                 actor: {type: string, description: The name that histories and the audit show.}
                 since: {$ref: '#/components/schemas/UndoPoint'}
                 until: {$ref: '#/components/schemas/UndoPoint'}
+                except:
+                  type: array
+                  items: {type: string}
+                  description: The ids of resources that are to stay, such as a dry run's conflicts.
                 reason:
                   type: string
                   description: At most 1,000 bytes. A real undo needs it, here or in `X-Halo-Reason`.

@@ -55,6 +55,28 @@ TEST_P(UndoTest, AnUndoLeavesWhatOthersChangedOrMade) {
   EXPECT_EQ(Each(Undo(time), "/changes", "name"), "foreign late ");
 }
 
+TEST_P(UndoTest, AnUndoLeavesOutWhatItsPreviewDid) {
+  Serve();
+  const std::string since = NextTx();
+  const Answer made = Make("Channel", "made", nullptr, "", By(kScript));
+  const Answer undone = Undo(since, "", R"(,"except":[")" + made.At("/id") + "\"]");
+  EXPECT_EQ(Each(undone, "/conflicts", "why"), "the request leaves it out ");
+  EXPECT_EQ(Undo(since, "?dry_run=All").status, 400);
+  EXPECT_EQ(Show(made).status, 200);
+}
+
+TEST_P(UndoTest, ATenantsUndoBringsBackTheChildrenThatItCannotSee) {
+  Serve();
+  const HttpHeaders team = By(kScript, "one", {{"X-Team", "red"}});
+  const Answer cluster = Make("Cluster", "prod", nullptr, "", team);
+  const Answer hidden = Make("Note", "secret", &cluster);
+  const std::string since = NextTx();
+  Delete(cluster, team);
+  const Answer undone = Undo(since, "", "", {{"X-Org", "one"}, {"X-Team", "red"}});
+  EXPECT_EQ(Each(undone, "/changes", "name"), "prod ");
+  EXPECT_EQ(Show(hidden).status, 200);
+}
+
 TEST_P(UndoTest, AnUndoRefusesBadRequests) {
   Serve();
   Make("Channel", "a");

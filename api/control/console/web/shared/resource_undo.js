@@ -124,7 +124,7 @@ async function askUndo({ actor, tx: since }) {
     confirm: changes.length ? `Undo ${count(changes.length, 'change')}` : undefined,
     danger: true,
     async run({ reason }) {
-      const done = await undo({}, { until, reason });
+      const done = await undo({}, { until, reason, except: conflicts.map(({ id }) => id) });
       const left = done.conflicts.length;
       toast(
         `Halo took back ${count(done.changes.length, 'change')}` +
