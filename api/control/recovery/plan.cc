@@ -365,6 +365,11 @@ class WriteFinder {
     if (kept.position <= differences_.common || std::ranges::any_of(d.rows, is_kept_row)) {
       return true;
     }
+    // Nothing lifts such a denial, so a key that is there without it has never had it.
+    if (GUARD_AGAINST("recovery.compacted-denial",
+                      d.now && write.is_denial && write.action != "scim.user.deactivate")) {
+      return false;
+    }
     const bool is_compacted = kept.position <= differences_.floor;
     if (!d.now && stream_ != schemas::kKillSwitchStream) {
       return d.rows.empty() ? is_compacted : d.rows.back().at >= write.at;

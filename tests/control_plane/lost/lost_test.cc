@@ -337,6 +337,31 @@ TEST_P(LostOnPostgresTest, ALateReplicaListsNothingOfAnErasedUser) {
   EXPECT_THAT(late.Get("/api/v1/streams/enrollments/records").body, Not(HasSubstr(kAlice)));
 }
 
+TEST_P(LostOnPostgresTest, ARevocationComesBackAfterCompactionHasPassedItsPosition) {
+  flags["cache-dir"] = PathOf("cache");
+  Start();
+  const Answer service = a().Post("/api/v1/service-tokens", R"({"name":"ci","role":"viewer"})");
+  BackUp();
+  a().Post("/api/v1/service-tokens/" + service.At("/serviceToken/id") + "/revoke", kWhy);
+  Must(a().server->Stop());
+  PutBack();
+  flags.erase("cache-dir");
+  Start();
+  for (const std::string frozen : {"true", "false", "true", "false"}) {
+    a().Post("/api/v1/freeze", R"({"reason":"incident","frozen":)" + frozen + "}");
+  }
+  ASSERT_TRUE(Eventually([&] {
+    support::RunHalo({"journal", "trim", store->flags()[0], store->flags()[1], "--stream",
+                      "documents", "--older-than", "1s", "--file", PathOf("trimmed")})
+        .IgnoreError();
+    std::filesystem::remove(PathOf("trimmed"));
+    return Must(support::SqlValue(store->owner_url(),
+                                  "select floor > 2 from halo_streams where name = 'documents'")) ==
+           "t";
+  }));
+  EXPECT_EQ(StartLate().Get("/api/v1/killswitch", Bearer(service.At("/token"))).status, 401);
+}
+
 TEST_P(LostOnPostgresTest, AWaiverBindsAReplicaThatStartsLater) {
   ASSERT_NO_FATAL_FAILURE(LoseWhileStopped());
   flags["reapply-denials"] = "false";
