@@ -109,6 +109,25 @@ class WriteFinder {
       ExamineResource(*resource, key, d);
     } else if (d.kept) {
       ExamineKept(record, key, d);
+    } else if (const auto* device = record.As<schemas::Device>()) {
+      ExamineRemovedDevice(*device, key, d);
+    }
+  }
+
+  // Retention removes only a device that was revoked or has expired. An erasure repeats itself.
+  void ExamineRemovedDevice(const schemas::Device& device, const std::string& key,
+                            const KeyDifference& d) {
+    const std::string user = TextOf(device.canonical_user());
+    if (GUARD_AGAINST("recovery.removed-device", WasRemovedInLostPart(d)) &&
+        KeptImage<projections::SessionRevocations>(*comparison_.kept).ErasureOf(user) == nullptr) {
+      Add(projections::DeviceRevocationTable::KeyFor(key), {"device.revoke",
+                                                            key,
+                                                            d.now.value().payload,
+                                                            projections::kRetentionActor,
+                                                            {},
+                                                            "",
+                                                            user,
+                                                            true});
     }
   }
 

@@ -288,6 +288,20 @@ TEST_P(LostOnFilesTest, AnErasureRemovesHerLostWritesAndOutlivesALoss) {
   EXPECT_THAT(a().Get("/api/v1/recovery").body, Not(HasSubstr(kAlice)));
 }
 
+TEST_P(LostOnFilesTest, ADeviceThatRetentionRemovedStaysRefused) {
+  Begin();
+  const Device device = Enroll();
+  BackUp();
+  ASSERT_EQ(a().Post("/api/v1/devices/" + device.id + "/revoke", kWhy).status, 204);
+  flags["retention-devices"] = "1h";
+  Start(ClockOffBy("+2h"));
+  ASSERT_TRUE(Eventually(
+      [&] { return a().Get("/api/v1/audit?action=retention.sweep").Count("/entries") == 1; }));
+  flags.erase("retention-devices");
+  ASSERT_NO_FATAL_FAILURE(Lose());
+  EXPECT_EQ(a().Get("/api/v1/fleet/killswitch", Bearer(device.token)).status, 401);
+}
+
 class LostOnPostgresTest : public LostPlane {
  protected:
   // Leaves a snapshot with a kill that the store has lost, and no server.
