@@ -144,8 +144,7 @@ void LoseWrites(const Scene& scene, const Loss& loss) {
   const engine::Duration start = LoseAndRecover(scene, loss, plan, backup, denials);
   scene.checks.Settle();
 
-  Recovery recovery{scene.step.fault, AuditAfter(scene.site, shared_entries),
-                    denials.ledger().counts()};
+  Recovery recovery{scene.step, AuditAfter(scene.site, shared_entries), denials.ledger().counts()};
   if (const absl::Status audited = denials.ledger().CheckAudit(recovery.committed_again);
       !audited.ok()) {
     throw Violation(engine::MessageOf(audited));
@@ -170,8 +169,12 @@ void LoseWrites(const Scene& scene, const Loss& loss) {
 
 std::string TableOf(const std::vector<Recovery>& recoveries) {
   std::map<std::string, std::vector<Recovery>> by_fault;
+  std::vector<Recovery> sound;
   for (const Recovery& recovery : recoveries) {
-    by_fault[recovery.fault].push_back(recovery);
+    by_fault[recovery.step.fault].push_back(recovery);
+    if (recovery.step.network == Network::kSound) {
+      sound.push_back(recovery);
+    }
   }
   std::string table =
       "| fault | losses | kills | devices | sessions | denied | unavailable | accepted | seconds "
@@ -180,7 +183,7 @@ std::string TableOf(const std::vector<Recovery>& recoveries) {
   for (const auto& [fault, own] : by_fault) {
     table += RowOf("`" + fault + "`", own);
   }
-  return table + RowOf("all", recoveries);
+  return table + RowOf("all", recoveries) + (sound.empty() ? "" : RowOf("sound network", sound));
 }
 
 }  // namespace soak

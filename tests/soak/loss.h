@@ -11,7 +11,7 @@ namespace soak {
 
 // What came of one loss.
 struct Recovery {
-  std::string fault;
+  Step step;
   std::vector<AuditLine> committed_again;
   Ledger::Counts answers;
   // From the start of the first witness's rebuild until each replica has answered with all denials.
@@ -37,7 +37,7 @@ struct Loss {
 // Adds one to the scene's recoveries.
 void LoseWrites(const Scene& scene, const Loss& loss);
 
-// In Markdown, with a row for each fault.
+// In Markdown, with a row for each fault, and one for the steps on a sound network.
 std::string TableOf(const std::vector<Recovery>& recoveries);
 
 }  // namespace soak
