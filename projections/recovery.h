@@ -80,7 +80,7 @@ struct Recovery final : KeyedImage<RecoveryStream> {
   // Returns null if the list has no such write.
   const schemas::LostWrite* FindWrite(std::string_view id) const;
   // Whether anything waits for a person.
-  bool IsOpen() const { return counted() > 0 || writes().size() > 0; }
+  bool IsOpen() const { return counted() > 0 || !writes().empty(); }
   // It is zero if no denials were ever waived.
   engine::Timestamp WaivedThrough() const;
 

@@ -50,7 +50,8 @@ void PrintHistory(const JsonValue& history, std::ostream& out) {
     const std::string summary = SummaryOf(items[i], i + 1 < items.size() ? items[i + 1] : none);
     const std::string reason = TextOr(items[i], "reason", TextAt(items[i], "removal.reason"));
     JsonObject& item = items[i].as_object();
-    item["summary"] = summary + (summary.empty() || reason.empty() ? "" : ": ") + reason;
+    item["summary"] =
+        absl::StrFormat("%s%s%s", summary, summary.empty() || reason.empty() ? "" : ": ", reason);
     if (item.contains("restored") || item.contains("reverted_to")) {
       item["action"] = item.contains("restored") ? "restore" : "revert";
     }

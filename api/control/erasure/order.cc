@@ -20,11 +20,11 @@ constexpr std::size_t kMaxErasureBodyBytes = 16384;
 constexpr std::size_t kMaxErasureAliases = 16;
 
 bool IsWordOfHalo(const std::string& id, const policy::Policy* org) {
-  static const std::set<std::string_view> kWords = {
+  static const std::set<std::string_view> words = {
       "halo-server", "halo-controller", "halo-recovery", "fleet",     "scim",
       "pending",     "approved",        "denied",        "withdrawn", kSystemActor};
   const auto is_ring = [&id](const policy::Ring& ring) { return CanonicalUser(ring.name) == id; };
-  return kWords.contains(id) || IsRole(id) || IsServiceAccount(id) || id.starts_with("agent:") ||
+  return words.contains(id) || IsRole(id) || IsServiceAccount(id) || id.starts_with("agent:") ||
          id.starts_with("workload:") ||
          (org != nullptr && std::ranges::any_of(org->rings, is_ring));
 }
@@ -70,7 +70,7 @@ struct RetainedPlace {
 };
 
 const std::map<engine::StreamId, RetainedPlace>& RetainedPlaces() {
-  static const std::map<engine::StreamId, RetainedPlace> kPlaces = {
+  static const std::map<engine::StreamId, RetainedPlace> places = {
       {schemas::kAuditStream,
        {"auditEntries", "the audit is never edited; --retention-audit cuts old entries"}},
       {schemas::kAuditDebtsStream,
@@ -101,7 +101,7 @@ const std::map<engine::StreamId, RetainedPlace>& RetainedPlaces() {
       {schemas::kDirectoryStream,
        {"directoryEntries",
         "they have another userName; give that as an alias if it is the same person"}}};
-  return kPlaces;
+  return places;
 }
 
 JsonObject RetainedJson(const ErasureReport& report, const ErasureSubject& subject,

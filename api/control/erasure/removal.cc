@@ -250,7 +250,7 @@ class ErasureDrafter {
 }  // namespace
 
 void ErasureDrafts::AddTo(ErasedCounts& counts) const {
-  static const std::map<engine::StreamId, const char*> kNames = {
+  static const std::map<engine::StreamId, const char*> names = {
       {schemas::kControllerStateStream, "notifications"},
       {schemas::kEnrollmentsStream, "enrollments"},
       {schemas::kDevicesStream, "devices"},
@@ -262,7 +262,7 @@ void ErasureDrafts::AddTo(ErasedCounts& counts) const {
       {schemas::kEffectsStream, "effects"},
       {schemas::kDirectoryStream, "directoryEntries"},
       {schemas::kRecoveryStream, "lostWrites"}};
-  for (const auto& [stream, name] : kNames) {
+  for (const auto& [stream, name] : names) {
     counts[name] += std::ranges::count_if(records, [id = stream](const engine::RecordDraft& draft) {
       return draft.stream == id && !draft.key.starts_with(projections::kErasedPrefix) &&
              (id != schemas::kDevicesStream || !draft.key.starts_with("revoked/")) &&

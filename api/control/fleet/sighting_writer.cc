@@ -14,7 +14,7 @@ void SightingWriter::Note(const projections::DeviceEntry& device, engine::Timest
   engine::MutexLock lock(mutex_);
   // Otherwise the map would keep every device that was ever seen.
   if (now.micros - pruned_.micros >= projections::kSightingInterval.count()) {
-    absl::erase_if(noted_, [this](const auto& noted) { return noted.second < pruned_; });
+    absl::erase_if(noted_, [before = pruned_](const auto& noted) { return noted.second < before; });
     pruned_ = now;
   }
   engine::Timestamp& noted = noted_[device.position()];

@@ -256,7 +256,7 @@ class Settlement {
       answer["remaining"] = recovery.writes().size();
       engine::Proposal proposal{{}, Entry("recovery.close", "")};
       for (Loss& loss : recovery.Losses()) {
-        if (recovery.writes().size() == 0 && std::exchange(loss.is_open, false)) {
+        if (recovery.writes().empty() && std::exchange(loss.is_open, false)) {
           proposal.records.push_back(recovery.Draft(loss, context.footprint));
         }
       }
