@@ -120,6 +120,8 @@ class RouteCursorTest : public TokenPlane {
         {"/statuses", report},
         {"/clusters", R"({"kind":"Cluster","name":"two","spec":{}})"},
         {"/clusters/{id}", R"({"spec":{"a":1}})"},
+        {"/revert", R"({"generation":1})"},
+        {"/restore", "{}"},
         {"/Users", R"({"userName":"bob"})"},
         {"/Groups", R"({"displayName":"eng"})"}};
     for (const auto& [suffix, body] : bodies) {
