@@ -83,8 +83,9 @@ std::string_view FateOfDenials(const Comparison& comparison, const engine::View&
 std::optional<Loss> RecordedLoss(const Comparison& comparison, const Recovery& recovery) {
   const Recovery* kept = KeptRecovery(comparison);
   for (const Loss& loss : recovery.Losses()) {
+    // If rows vanish within one incarnation, a state can have the record of its own loss.
     const bool was_known =
-        kept != nullptr &&
+        kept != nullptr && loss.recorded_at <= comparison.head.at &&
         kept->Lookup<projections::LossTable>(projections::LossTable::KeyFor(loss.id)) != nullptr;
     if (!was_known && (loss.denials == kForeignDenials) == comparison.is_foreign() &&
         comparison.common.tx <= loss.recorded_after) {
