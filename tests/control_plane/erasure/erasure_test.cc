@@ -183,8 +183,8 @@ TEST_P(ErasureTest, HerAddressStaysOnlyWhereRetainedSays) {
   EXPECT_EQ(
       done.At("/erased"),
       R"({"budgetRows":1,"credentialRevocations":0,"devices":2,"directoryEntries":1,)"
-      R"("effects":1,"enrollments":3,"fleetReports":5,"lostWrites":0,"notifications":2,"requests":1,)"
-      R"("sessionRevocations":2,"sightings":2})");
+      R"("effects":1,"enrollments":3,"fleetReports":5,"lostWrites":0,"notifications":2,)"
+      R"("requests":1,"sessionRevocations":2,"sightings":2})");
   EXPECT_EQ(dry.At("/erased"), done.At("/erased"));
   EXPECT_EQ(dry.At("/retained"), done.At("/retained"));
 
@@ -200,6 +200,9 @@ TEST_P(ErasureTest, HerAddressStaysOnlyWhereRetainedSays) {
   if (GetParam() == "Files") {
     EXPECT_THAT(Traces({"requests"}), IsEmpty());
   } else {
+    // The replica that did not confirm replaces its snapshots a moment later.
+    EXPECT_TRUE(Eventually(
+        [&] { return testing::Value(Traces({"requests"}), testing::Each(HasSubstr("/down/"))); }));
     EXPECT_THAT(Traces({"requests"}), Contains(HasSubstr("/down/")));
     flags["cache-dir"] = PathOf("down");
   }

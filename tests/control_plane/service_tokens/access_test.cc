@@ -22,11 +22,13 @@ const std::set<std::string>& ChangesOpenToTokens() {
                                               "/api/v1/experiments/{name}/status",
                                               "/api/v1/experiments/{name}/unkill",
                                               "/api/v1/freeze",
+                                              "/api/v1/recovery/dismiss",
                                               "/api/v1/revocations",
                                               "/api/v1/service-tokens/{id}/revoke",
                                               "/api/v1/toggles/{name}/kill",
                                               "/api/v1/toggles/{name}/propose",
                                               "/api/v1/toggles/{name}/unkill",
+                                              "/api/v1/undo",
                                               "/api/v1/users/{id}/revoke-sessions"};
   return paths;
 }
