@@ -264,7 +264,8 @@ TEST_F(SettingsTest, RetentionsAreTheCataloguesUnlessToldOtherwise) {
                                        {schemas::kCredentialsStream, month},
                                        {schemas::kRequestsStream, month},
                                        {schemas::kEffectsStream, month},
-                                       {schemas::kDirectoryStream, month}};
+                                       {schemas::kDirectoryStream, month},
+                                       {schemas::kRecoveryStream, std::chrono::hours(1)}};
   EXPECT_EQ(stock.server.of<MaintenanceCapability>().compaction.retentions, defaults);
   ASSERT_OK_AND_ASSIGN(const ServeConfig never, Serve({{"retention", "resources=never"}}));
   EXPECT_FALSE(never.server.of<MaintenanceCapability>().compaction.retentions.contains(

@@ -289,6 +289,7 @@ TEST_F(ReferenceTest, AForceDeleteReleasesWhatStays) {
   expected.references = {{"link", b_, "RefTarget"}};
   expected.updated_time = now;
   expected.updated_by = "dave";
+  expected.reason = "stuck";
   EXPECT_EQ(store_.Find(source)->payload().view(), EncodeResource(expected));
   EXPECT_THAT(Sources(b_), ElementsAre(source));
 }
