@@ -61,7 +61,7 @@ class ErasureBesideTest(unittest.TestCase):
     def stop_old(self):
         self.old.run("systemctl stop halo")
         # A stopped replica would count for another minute.
-        self.new.run('psql -d halo -c "delete from halo_heartbeat where feature_level = 1"')
+        self.old.run('psql -d halo -c "delete from halo_heartbeat where feature_level = 1"')
         self.await_level(2)
 
     def start_old_and_verify(self):

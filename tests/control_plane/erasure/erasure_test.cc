@@ -180,11 +180,10 @@ TEST_P(ErasureTest, HerAddressStaysOnlyWhereRetainedSays) {
   ASSERT_EQ(done.Said(), "200") << done.body;
   EXPECT_EQ(done.At("/erased/storedResponses"), "2");
   done.json.at("erased").as_object().erase("storedResponses");
-  EXPECT_EQ(
-      done.At("/erased"),
-      R"({"budgetRows":1,"credentialRevocations":0,"devices":2,"directoryEntries":1,)"
-      R"("effects":1,"enrollments":3,"fleetReports":5,"lostWrites":0,"notifications":2,)"
-      R"("requests":1,"sessionRevocations":2,"sightings":2})");
+  EXPECT_EQ(done.At("/erased"),
+            R"({"budgetRows":1,"credentialRevocations":0,"devices":2,"directoryEntries":1,)"
+            R"("effects":1,"enrollments":3,"fleetReports":5,"lostWrites":0,"notifications":2,)"
+            R"("requests":1,"sessionRevocations":2,"sightings":2})");
   EXPECT_EQ(dry.At("/erased"), done.At("/erased"));
   EXPECT_EQ(dry.At("/retained"), done.At("/retained"));
 

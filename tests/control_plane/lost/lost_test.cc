@@ -333,6 +333,14 @@ TEST_P(LostOnPostgresTest, ALateReplicaLeavesALaterDecisionAndAddsNoEntry) {
   EXPECT_THAT(Recovered(late), ElementsAre("history.lost", "experiment.kill"));
 }
 
+TEST_P(LostOnPostgresTest, AKillThatTheNewHistoryMadeAndLiftedStaysLifted) {
+  ASSERT_NO_FATAL_FAILURE(LoseWhileStopped());
+  Start();
+  ASSERT_EQ(a().Post(kKill, R"({"reason":"again"})").status, 200);
+  ASSERT_EQ(a().Post(kUnkill).status, 200);
+  EXPECT_FALSE(IsKilled(StartLate()));
+}
+
 TEST_P(LostOnPostgresTest, ALateReplicaListsNothingOfAnErasedUser) {
   flags["cache-dir"] = PathOf("cache");
   Start();
