@@ -99,3 +99,6 @@ executable('retention_bench', files('retention/main.cc', 'retention/year.cc'),
 executable('budgets_bench', files('budgets.cc', '../tests/nemesis/budget_site.cc'),
   dependencies: [bench_dep, server_support_dep, json_dep],
   override_options: quick_to_compile)
+
+executable('enforcement_bench', files('enforcement.cc'), cpp_args: plane_args,
+  dependencies: [bench_dep, kill_client_dep], override_options: quick_to_compile)

@@ -15,6 +15,8 @@ enum class Access {
   kDevice,
   kWorkload,
   kScim,
+  kProxy,  // A gateway's token in a header of its own.
+  kFlags,  // Any credential that may evaluate flags.
 
   // A person who is logged in, and the permissions that one may have. Operators have them all.
   kSession,

@@ -84,6 +84,11 @@ std::optional<std::string> Admission::OperatorOf(const Request& request) const {
   return tokens_.NameOf(request);
 }
 
+bool Admission::IsOperatorToken(std::string_view token) const {
+  engine::MutexLock lock(mutex_);
+  return tokens_.NameOfToken(token).has_value();
+}
+
 AdminTokens Admission::tokens() const {
   engine::MutexLock lock(mutex_);
   return tokens_;

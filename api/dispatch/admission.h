@@ -31,6 +31,7 @@ class Admission {
   // Replaces the operators' tokens for all later requests.
   void SetTokens(AdminTokens tokens);
   AdminTokens tokens() const;
+  bool IsOperatorToken(std::string_view token) const;
   // Confines a caller that sees all tenants to the one that it names. A new resource needs one.
   std::optional<Response> NameTenant(Call& call) const;
 

@@ -125,7 +125,10 @@ absl::StatusOr<AdminTokens> AdminTokens::Parse(std::string_view text) {
 }
 
 std::optional<std::string> AdminTokens::NameOf(const Request& request) const {
-  const std::string_view token = BearerToken(request.Header("Authorization").value_or(""));
+  return NameOfToken(BearerToken(request.Header("Authorization").value_or("")));
+}
+
+std::optional<std::string> AdminTokens::NameOfToken(std::string_view token) const {
   if (token.empty()) {
     return std::nullopt;
   }

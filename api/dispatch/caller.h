@@ -79,6 +79,7 @@ class AdminTokens {
   // The name of the token in the header `Authorization: Bearer <token>` (api/identity/bearer.h).
   // Empty: no such header, or a token that nobody has. Takes the same time for every token.
   std::optional<std::string> NameOf(const Request& request) const;
+  std::optional<std::string> NameOfToken(std::string_view token) const;
 
  private:
   // By SHA-256 of the token: the file's secrets are not kept.

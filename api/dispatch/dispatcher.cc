@@ -248,6 +248,12 @@ void Dispatcher::Deny(const JobPtr& job, Denial denial) {
 void Dispatcher::Start(const JobPtr& job) {
   const Route& route = *job->route;
   const Request& request = job->request();
+  // The query and most headers of such a request are meant for another server.
+  if (std::holds_alternative<ProvenRead>(route.action) &&
+      GUARD_AGAINST("check.foreign-query", route.method == kAnyMethod)) {
+    job->lane = &store_.main();
+    return Park(job);
+  }
   if (IsMutation(request)) {
     if (auto refusal = ReadIntent(job->call, route.parameters)) {
       return job->Refuse(*std::move(refusal));
@@ -454,13 +460,17 @@ void Dispatcher::OnWorker(const JobPtr& job, void (Dispatcher::*step)(const JobP
       (this->*step)(job);
     }
   };
-  const bool is_long = job->read() != nullptr || step == &Dispatcher::Respond ||
+  const auto* proven = std::get_if<ProvenRead>(&job->route->action);
+  Workers* const own = job->read() != nullptr ? job->read()->pool
+                       : proven != nullptr    ? proven->pool
+                                              : nullptr;
+  const bool is_long = job->read() != nullptr || (step == &Dispatcher::Respond && own == nullptr) ||
                        (step == &Dispatcher::Submit && job->reads_history());
-  Workers* const own = job->read() == nullptr ? nullptr : job->read()->pool;
   if (!(own == nullptr ? workers_ : *own).Run(task, is_long ? Work::kLong : Work::kShort)) {
     job->Refuse(
         StoreFailure(job->request(), absl::ResourceExhaustedError("the workers' queue is full"),
-                     IsMutation(job->request()) ? std::optional(Outcome::kNone) : std::nullopt));
+                     IsMutation(job->request()) && proven == nullptr ? std::optional(Outcome::kNone)
+                                                                     : std::nullopt));
   }
 }
 

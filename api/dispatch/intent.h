@@ -1,4 +1,4 @@
-// What a writing request says about itself: its reason, and whether it is a dry run.
+// Reads the reason of a writing request, and whether it is a dry run.
 //
 // Thread-safe; never blocks.
 

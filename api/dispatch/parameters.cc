@@ -109,6 +109,12 @@ std::vector<std::string_view> HeaderItems(const Request& request, std::string_vi
   return items;
 }
 
+bool HasEntityTag(const Request& request, std::string_view tag) {
+  return std::ranges::any_of(HeaderItems(request, "If-None-Match"), [tag](std::string_view held) {
+    return held == "*" || held.ends_with(tag);
+  });
+}
+
 std::optional<Response> RefuseAmbiguous(const Request& request, const KnownParameters& known) {
   for (const std::string_view name : known.single) {
     if (!GUARD("parameters.once", HasOneValue(request, name))) {

@@ -33,6 +33,9 @@ std::vector<std::string_view> QueryItems(const Request& request, std::string_vie
 // Does the same for all lines of a header.
 std::vector<std::string_view> HeaderItems(const Request& request, std::string_view name);
 
+// Whether `If-None-Match` lists the quoted `tag`, weak or not, or is `*`.
+bool HasEntityTag(const Request& request, std::string_view tag);
+
 // Returns a 400 response if a single-valued parameter or a cursor header has two different values.
 std::optional<Response> RefuseAmbiguous(const Request& request, const KnownParameters& known);
 

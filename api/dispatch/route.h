@@ -52,6 +52,8 @@ struct ProvenRead {
   bool is_stamped = false;
   // If set, this answers in the place of the 503.
   std::function<Response()> without_store = {};
+  // If set, the LongRead runs here as Work::kShort, so that it waits behind no list or search.
+  Workers* pool = nullptr;
 };
 
 // A change. `prepare` checks everything that needs no state, on a worker if the body is large.

@@ -128,7 +128,7 @@ class Store {
   absl::Status StreamHealth() const;
 
  private:
-  // What Open makes before any thread starts.
+  // Open makes these before any thread starts.
   struct Parts {
     std::unique_ptr<engine::Follower> main;
     std::unique_ptr<engine::Follower> audit;

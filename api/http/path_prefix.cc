@@ -16,7 +16,7 @@ std::size_t StartOfUrlPath(std::string_view url) {
 bool BeginsLikeOwnRoute(std::string_view path) {
   constexpr std::string_view kBeginnings[] = {"/api/",    "/auth/",   "/console/", "/enroll/",
                                               "/enroll.", "/healthz", "/metrics",  "/oauth/",
-                                              "/readyz",  "/scim/"};
+                                              "/ofrep/",  "/readyz",  "/scim/"};
   return std::ranges::any_of(kBeginnings,
                              [path](std::string_view own) { return path.starts_with(own); });
 }

@@ -28,6 +28,10 @@ bool IsVariable(std::string_view segment) {
   return segment.size() > 2 && segment.front() == '{' && segment.back() == '}';
 }
 
+bool IsAtOrBelow(std::string_view path, std::string_view top) {
+  return path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/');
+}
+
 }  // namespace
 
 struct Router::Route {
@@ -151,11 +155,15 @@ Router::~Router() = default;
 void Router::Handle(Method method, std::string_view pattern, Handler handler,
                     RouteOptions options) {
   ENGINE_CHECK(pattern.starts_with('/'));
-  ENGINE_CHECK(method != Method::kOther);
   auto route = std::make_unique<Route>();
   route->handler = std::move(handler);
   route->options = options;
   route->pattern = pattern;
+  if (method == kAnyMethod) {
+    route->label = pattern;
+    subtrees_.push_back(std::move(route));
+    return;
+  }
   Node* node = root_.get();
   std::string_view rest = pattern == "/" ? std::string_view() : pattern;
   while (!rest.empty()) {
@@ -197,6 +205,9 @@ const Family& Router::FamilyOf(std::string_view path) const {
 std::vector<RouteName> Router::Routes() const {
   std::vector<RouteName> found;
   root_->Collect(found);
+  for (const auto& subtree : subtrees_) {
+    found.push_back({kAnyMethod, subtree->pattern});
+  }
   std::ranges::stable_sort(found, {}, &RouteName::pattern);
   return found;
 }
@@ -228,6 +239,17 @@ void Router::Dispatch(const std::shared_ptr<Request>& request, Responder respond
   const auto refuse = [&](Refusal refusal, std::string detail) {
     responder.Answer(Refuse(*request, refusal, std::move(detail)));
   };
+  const auto run = [&](const Route& route, std::vector<std::string> values) {
+    if (overloaded && !route.options.never_refused) {
+      return refuse(Refusal::kOverloaded, "Too many requests are waiting; nothing was done");
+    }
+    Run(route, request, std::move(values), std::move(responder));
+  };
+  for (const auto& subtree : subtrees_) {
+    if (IsAtOrBelow(request->path(), subtree->pattern)) {
+      return run(*subtree, {});
+    }
+  }
   if (request->method() == Method::kOther) {
     return refuse(Refusal::kUnknownMethod,
                   "Method " + std::string(request->method_name()) + " is not implemented");
@@ -248,10 +270,7 @@ void Router::Dispatch(const std::shared_ptr<Request>& request, Responder respond
                "Method " + std::string(request->method_name()) + " is not allowed here");
     return responder.Answer(std::move(response.With("Allow", node->Allow())));
   }
-  if (overloaded && !route->options.never_refused) {
-    return refuse(Refusal::kOverloaded, "Too many requests are waiting; nothing was done");
-  }
-  Run(*route, request, std::move(values), std::move(responder));
+  run(*route, std::move(values));
 }
 
 void Router::Run(const Route& route, const std::shared_ptr<Request>& request,

@@ -26,6 +26,10 @@ namespace api {
 // Runs on the I/O thread: must not block. Answers through `responder`, now or later.
 using Handler = std::function<void(RequestPtr request, Responder responder)>;
 
+// A route with this method takes every method, and every path below its pattern. Its path and query
+// belong to another server, so nothing checks them.
+inline constexpr Method kAnyMethod = Method::kOther;
+
 // Why the router or the transport answers by itself.
 enum class Refusal {
   kBadRequest,         // 400: framing, Host, escapes in path or query; the connection closes
@@ -90,7 +94,7 @@ class Router {
 
   // `pattern` is an absolute path whose segments are literal or `{name}`; a literal segment wins
   // over a variable one. A GET route answers HEAD too. Requests may have one trailing slash more.
-  // REQUIRES: the method and pattern are not taken.
+  // REQUIRES: the method and pattern are not taken; a pattern of kAnyMethod has no variable.
   void Handle(Method method, std::string_view pattern, Handler handler, RouteOptions options = {});
   void AddFamily(Family family);
   void SetObserver(AnswerObserver observer) { observer_ = std::move(observer); }
@@ -118,7 +122,8 @@ class Router {
            std::vector<std::string> variables, Responder responder) const;
 
   std::unique_ptr<Node> root_;
-  std::vector<Family> families_;  // Longest prefix first; the last is the default.
+  std::vector<std::unique_ptr<Route>> subtrees_;  // The routes of kAnyMethod.
+  std::vector<Family> families_;                  // Longest prefix first; the last is the default.
   AnswerObserver observer_;
   ArrivalObserver arrival_observer_;
 };

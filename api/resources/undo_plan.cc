@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t kMaxUndoResources = 100'000;
 constexpr std::size_t kMaxUndoBytes = std::size_t{256} << 20;
 
-// What became of a resource from the actor's first change on.
+// The history of a resource from the actor's first change on.
 struct Touched {
   // The record before that change; kBeforeFirst if the resource did not exist.
   engine::Position before = engine::Position::kBeforeFirst;

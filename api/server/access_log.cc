@@ -50,7 +50,9 @@ bool AccessLog::IsSecret(const HeaderField& field) const {
   const auto is_name = [&field](const std::string& name) {
     return EqualsIgnoreCase(name, field.name);
   };
+  // A configured list may be older than the header of proxies, so that one is always masked.
   return !BearerToken(value).empty() || EqualsIgnoreCase(scheme, "Basic") ||
+         GUARD_AGAINST("access-log.gateway-token", is_name("X-Halo-Gateway-Token")) ||
          std::ranges::any_of(options_.masked_headers, is_name);
 }
 

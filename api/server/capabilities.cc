@@ -2,6 +2,7 @@
 
 #include "api/control/budgets/capability.h"
 #include "api/control/console/capability.h"
+#include "api/control/enforcement/capability.h"
 #include "api/control/erasure/capability.h"
 #include "api/control/governance/capability.h"
 #include "api/control/requests/capability.h"
@@ -46,7 +47,8 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   get<TokensCapability>(settings).Install(host, shared, sessions);
   get<ServiceTokensCapability>(settings).Install(host, shared);
   InstallErasure(host, sessions);
-  InstallBudgets(host, shared.gateways, policy);
+  BudgetService& budgets = InstallBudgets(host, shared.gateways, policy);
+  InstallEnforcement(host, fleet, budgets, get<TokensCapability>(settings).workload_key);
   get<ExportCapability>(settings).Install(host);
   AddSelfServiceRoutes(host, shared, /*is_login_off=*/!people.dev_user.empty());
   InstallConsole(host, fleet, policy);

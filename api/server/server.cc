@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/common/replica_name.h"
+#include "api/control/enforcement/capability.h"
 #include "api/http/path_prefix.h"
 #include "api/policy/watcher.h"
 #include "api/server/core_metrics.h"
@@ -132,6 +133,7 @@ absl::Status Server::Serve(engine::Engine& engine) {
 void Server::SetUpRouters() {
   router_.AddFamily(HyperfleetFamily());
   router_.AddFamily(ControlFamily());
+  router_.AddFamily(FlagFamily());
   router_.AddFamily(options_.of<ScimCapability>().RouteFamily());
   router_.SetObserver([this](const Request& request, int status, double seconds) {
     metrics_.Observe(request, status, seconds);

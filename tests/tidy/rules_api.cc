@@ -32,7 +32,7 @@ bool MayIncludeInControl(const std::string& from, const std::string& to) {
       {"requests", "governance"}, {"controller", "budgets"},     {"controller", "governance"},
       {"recovery", "governance"}, {"recovery", "service_tokens"}};
   return from == to || to == "shared" || (to.empty() && from != "shared") || from == "console" ||
-         (from == "erasure" && (to == "people" || to == "controller")) ||
+         from == "enforcement" || (from == "erasure" && (to == "people" || to == "controller")) ||
          kArrows.contains({from, to});
 }
 

@@ -106,7 +106,7 @@ absl::Status Undo(const UndoFlags& flags, Format format, std::ostream& out) {
   if (const auto goes_on = PreviewAndAsk(flags, preview, format, out); !goes_on.value_or(false)) {
     return goes_on.status();
   }
-  // What the actor has done since the preview was not agreed to, and neither were its conflicts.
+  // The user has agreed only to the preview, so later changes and their conflicts stay out.
   body["until"] = ValueAt(plan, "until");
   JsonArray staying;
   for (const JsonValue& conflict : ListAt(plan, "conflicts")) {

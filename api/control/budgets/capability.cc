@@ -6,7 +6,7 @@
 
 namespace api {
 
-void InstallBudgets(Host& host, GatewayGate& gateways, policy::Watcher* watcher) {
+BudgetService& InstallBudgets(Host& host, GatewayGate& gateways, policy::Watcher* watcher) {
   constexpr char kCheck[] = "/api/v1/gateway/budget/check";
   constexpr char kUsage[] = "/api/v1/gateway/budget/usage";
   auto& service = host.Keep<BudgetService>(host, gateways);
@@ -24,7 +24,7 @@ void InstallBudgets(Host& host, GatewayGate& gateways, policy::Watcher* watcher)
     const Immediate off{[](const Call&) { return ControlError(404, "budgets not configured"); }};
     host.routes.Add({{Method::kPost, kCheck, Access::kPublic, off},
                      {Method::kPost, kUsage, Access::kPublic, off}});
-    return;
+    return service;
   }
   host.routes.Add({
       {Method::kPost, kCheck, Access::kGateway, pooled(&BudgetService::Check, 4, 4096)},
@@ -33,6 +33,7 @@ void InstallBudgets(Host& host, GatewayGate& gateways, policy::Watcher* watcher)
   host.Keep<Ticker>("budget-pruner", std::chrono::minutes(1), [&service, watcher] {
     service.Prune(watcher == nullptr ? nullptr : watcher->Get().good);
   });
+  return service;
 }
 
 }  // namespace api

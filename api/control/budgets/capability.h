@@ -7,7 +7,9 @@
 
 namespace api {
 
+class BudgetService;
+
 // `watcher` is null on a server without a policy.
-void InstallBudgets(Host& host, GatewayGate& gateways, policy::Watcher* watcher);
+BudgetService& InstallBudgets(Host& host, GatewayGate& gateways, policy::Watcher* watcher);
 
 }  // namespace api

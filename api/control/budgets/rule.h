@@ -27,6 +27,8 @@ struct BudgetRule {
   std::vector<std::string> KeysFor(const Spender& spender) const;
   // Whether a call can count in a counter with this key.
   bool HasKey(const std::string& key) const;
+  // Whether a call is refused after this much was spent.
+  bool Stops(engine::Spend spent) const { return enforces && (is_closed || spent.Reaches(limit)); }
   // Returns the used fraction of the nearer limit.
   double UsedShare(engine::Spend spent) const;
   // Returns the keys that are listed even without spending.

@@ -42,14 +42,8 @@ absl::StatusOr<Response> BudgetService::Check(const Call& call, const BudgetRule
     return *std::move(refusal);
   }
   const engine::Deadline deadline = call.request->deadline();
-  ASSIGN_OR_RETURN(const engine::Timestamp now, store_->Now(deadline));
-  std::vector<BudgetTally> tallies;
-  for (const BudgetRule& rule : rules) {
-    for (std::string& key : rule.KeysFor(check.spender)) {
-      tallies.emplace_back(rule, std::move(key), now);
-    }
-  }
-  RETURN_IF_ERROR(BudgetTally::ReadTallies(*store_, tallies, deadline));
+  engine::Timestamp now;
+  ASSIGN_OR_RETURN(const auto tallies, TalliesOf(rules, check.spender, now, deadline));
   std::string body;
   JsonWriter json(body);
   json.BeginObject().Key("budgets").BeginArray();
@@ -57,7 +51,7 @@ absl::StatusOr<Response> BudgetService::Check(const Call& call, const BudgetRule
   for (const BudgetTally& tally : tallies) {
     const BudgetRule& rule = tally.rule();
     const engine::BudgetCounter counter = tally.Counter(tally.key());
-    is_exhausted |= rule.enforces && (rule.is_closed || counter.Spent().Reaches(rule.limit));
+    is_exhausted |= rule.Stops(counter.Spent());
     WriteBudgetStatus(rule, tally.key(), counter, now, StatusReader::kGateway, json);
   }
   json.EndArray();
@@ -69,6 +63,51 @@ absl::StatusOr<Response> BudgetService::Check(const Call& call, const BudgetRule
   json.EndObject();
   gateways_.CountLookup("budget", is_exhausted ? "exhausted" : "ok");
   return JsonResponse(200, std::move(body));
+}
+
+bool BudgetService::Enforces(const std::shared_ptr<const policy::Policy>& policy,
+                             const Spender& spender) {
+  return policy != nullptr && std::ranges::any_of(*RulesOf(policy), [&](const BudgetRule& rule) {
+           return rule.enforces && !rule.KeysFor(spender).empty();
+         });
+}
+
+absl::StatusOr<std::string> BudgetService::FindUsedUp(
+    const std::shared_ptr<const policy::Policy>& policy, const Spender& spender,
+    engine::Deadline deadline) {
+  if (!Enforces(policy, spender)) {
+    return "";
+  }
+  const std::shared_ptr<const BudgetRules> rules = RulesOf(policy);
+  engine::Timestamp now;
+  const auto tallies = TalliesOf(*rules, spender, now, deadline);
+  if (!tallies.ok()) {
+    NoteFailure(tallies.status());
+    return tallies.status();
+  }
+  const auto used_up = std::ranges::find_if(*tallies, [](const BudgetTally& tally) {
+    return tally.rule().Stops(tally.Counter(tally.key()).Spent());
+  });
+  return used_up == tallies->end() ? "" : used_up->rule().name;
+}
+
+// Sets `now` to the store's clock.
+absl::StatusOr<std::vector<BudgetTally>> BudgetService::TalliesOf(const BudgetRules& rules,
+                                                                  const Spender& spender,
+                                                                  engine::Timestamp& now,
+                                                                  engine::Deadline deadline) {
+  if (store_ == nullptr) {
+    return absl::UnimplementedError("the store keeps no budgets");
+  }
+  ASSIGN_OR_RETURN(now, store_->Now(deadline));
+  std::vector<BudgetTally> tallies;
+  for (const BudgetRule& rule : rules) {
+    for (std::string& key : rule.KeysFor(spender)) {
+      tallies.emplace_back(rule, std::move(key), now);
+    }
+  }
+  RETURN_IF_ERROR(BudgetTally::ReadTallies(*store_, tallies, deadline));
+  return tallies;
 }
 
 absl::StatusOr<JsonObject> BudgetService::Reserve(const BudgetCheck& check,

@@ -21,11 +21,21 @@ class BudgetService {
   absl::StatusOr<Response> List(const Call& call, const BudgetRules& rules);
   absl::StatusOr<Response> Correct(const Call& call, const BudgetRules& rules);
 
+  // Whether a budget with `action: enforce` applies. The policy may be null. Never blocks.
+  bool Enforces(const std::shared_ptr<const policy::Policy>& policy, const Spender& spender);
+  // Returns the name of such a budget that is used up, or an empty text. It asks the store only if
+  // one applies.
+  absl::StatusOr<std::string> FindUsedUp(const std::shared_ptr<const policy::Policy>& policy,
+                                         const Spender& spender, engine::Deadline deadline);
+
   // Does nothing without a policy, because only that says which buckets still count. One thread.
   void Prune(const std::shared_ptr<const policy::Policy>& policy);
 
  private:
   std::shared_ptr<const BudgetRules> RulesOf(const std::shared_ptr<const policy::Policy>& policy);
+  absl::StatusOr<std::vector<BudgetTally>> TalliesOf(const BudgetRules& rules,
+                                                     const Spender& spender, engine::Timestamp& now,
+                                                     engine::Deadline deadline);
   absl::StatusOr<JsonObject> Reserve(const BudgetCheck& check,
                                      const std::vector<BudgetTally>& tallies, engine::Timestamp now,
                                      engine::Deadline deadline);

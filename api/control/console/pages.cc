@@ -31,11 +31,9 @@ Response ShowWebFile(const char* type, std::string_view bytes, const std::string
   // The tag is weak because the compressed form shares it.
   response.With("ETag", "W/" + tag).With("Cache-Control", "no-cache");
   response.content_type = type;
-  for (const std::string_view held : HeaderItems(*call.request, "If-None-Match")) {
-    if (held == "*" || held.ends_with(tag)) {
-      response.status = 304;
-      return response.With("Vary", "Accept-Encoding");
-    }
+  if (HasEntityTag(*call.request, tag)) {
+    response.status = 304;
+    return response.With("Vary", "Accept-Encoding");
   }
   response.body = bytes;
   return response;

@@ -42,7 +42,7 @@ class ErasureDrafter {
                  const engine::DecideContext& context, const engine::InTerm* term)
       : subject_(subject), scan_(scan), context_(context), term_(term) {}
 
-  // What is found through another record goes before that one, so a later run still finds it.
+  // A record that leads to others is removed after them, so a later run still finds the rest.
   absl::StatusOr<ErasureDrafts> Run() && {
     for (const auto part :
          {&ErasureDrafter::Sessions, &ErasureDrafter::Credentials, &ErasureDrafter::Enrollments,

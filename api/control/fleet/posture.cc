@@ -130,12 +130,17 @@ JsonObject Posture::ToJson() const {
 ReadAnswer WithPosture(const Fleet& fleet, const Call& call, const FleetView& state,
                        const std::string& canonical_user,
                        const std::function<Response(const Posture&)>& show) {
-  if (const auto posture = PostureCheck{fleet, call, state, false}.OfUser(canonical_user)) {
+  if (const auto posture = PeekPosture(fleet, call, state, canonical_user)) {
     return show(*posture);
   }
   return LongRead([&fleet, call, state, canonical_user, show](const auto& /*gone*/) {
     return show(PostureOfUser(fleet, call, state, canonical_user));
   });
+}
+
+std::optional<Posture> PeekPosture(const Fleet& fleet, const Call& call, const FleetView& state,
+                                   const std::string& canonical_user) {
+  return PostureCheck{fleet, call, state, false}.OfUser(canonical_user);
 }
 
 Posture PostureOfUser(const Fleet& fleet, const Call& call, const FleetView& state,

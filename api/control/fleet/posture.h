@@ -21,6 +21,10 @@ ReadAnswer WithPosture(const Fleet& fleet, const Call& call, const FleetView& st
                        const std::string& canonical_user,
                        const std::function<Response(const Posture&)>& show);
 
+// Returns nothing if the release registry has to be asked first.
+std::optional<Posture> PeekPosture(const Fleet& fleet, const Call& call, const FleetView& state,
+                                   const std::string& canonical_user);
+
 // These two block if they have to ask the release registry.
 Posture PostureOfUser(const Fleet& fleet, const Call& call, const FleetView& state,
                       const std::string& canonical_user);

@@ -63,7 +63,8 @@ std::optional<Response> PeopleGate::LookUp(Call& call) {
       session,
       engine::Deadline::After(std::chrono::seconds(2)).EarlierOf(call.request->deadline()));
   if (!loaded.ok()) {
-    return absl::IsNotFound(loaded) ? RefuseSession(*call.request) : WithoutStore(*call.request);
+    return absl::IsNotFound(loaded) ? RefuseSession(*call.request)
+                                    : call.gate->WithoutStore(*call.request);
   }
   call.caller.groups = std::move(session.groups);
   return std::nullopt;
@@ -73,7 +74,7 @@ std::optional<Denial> PeopleGate::Confirm(Access access, Call& call, const Prove
   const std::optional<Cookie> session = SessionOf(call);
   const auto holds = session ? sessions_.Holds(*session, *view.ptr(), &call.caller.groups) : false;
   if (!holds.ok()) {
-    return Denial{WithoutStore(*call.request)};
+    return Denial{call.gate->WithoutStore(*call.request)};
   }
   if (!*holds) {
     return Denial{RefuseSession(*call.request)};

@@ -1,7 +1,8 @@
 // PeopleGate: admits a request by its session cookie, or as the user of --dev-insecure-user.
 //
 // A request with an `Authorization` header is left to its token. On the resource API a session
-// needs `read` to read and `admin` to change, and sees all tenants.
+// needs `read` to read and `admin` to change, and sees all tenants. Another gate may pass a
+// call on to this one, and its own WithoutStore then answers.
 
 #pragma once
 

@@ -319,7 +319,7 @@ class WriteFinder {
     if (common == nullptr) {
       return;
     }
-    // Whoever has left the group in the store's history too, and is back, was added later.
+    // A member who left in the store's history too, and is back, was added later.
     std::vector<std::string> removed = projections::TextsOf(*common->users());
     std::erase_if(removed, [&](const std::string& user) {
       const auto has_user = [&user](const engine::Record& row) {

@@ -9,7 +9,7 @@
 
 namespace api::recovery {
 
-// What becomes of the denials of a kept state: `reapplied`, `waived` or `foreign`.
+// Returns the fate of the denials of a kept state: `reapplied`, `waived` or `foreign`.
 std::string_view FateOfDenials(const Comparison& comparison, const engine::View& view);
 inline constexpr std::string_view kReapplied = "reapplied";
 

@@ -72,19 +72,11 @@ std::optional<Denial> ServiceTokenGate::Confirm(Access access, Call& call, const
     return RefuseGuess(call, "invalid service token");
   }
   // The caller has the whole token, so these are no guesses, and it may know the cause.
-  const auto refuse = [&](const char* reason, ProblemCode code, std::string_view why) {
+  if (const auto [reason, why] = token->FaultAt(engine::SystemClock().Now()); why != nullptr) {
     shared_.limiter.Count(kServiceTokenFlow, reason);
-    return Denial{RefuseServiceToken(request, code, why)};
-  };
-  if (GUARD_AGAINST("service-token.revoked", token->is_revoked)) {
-    return refuse("revoked", ProblemCode::kInvalidCredentials, "the service token is revoked");
-  }
-  if (!GUARD("service-token.expired", engine::SystemClock().Now() < token->expires_at)) {
-    return refuse("expired", ProblemCode::kInvalidToken, "the service token has expired");
-  }
-  if (!GUARD("service-token.imported-scope", token->scope.empty() && IsRole(token->role))) {
-    return refuse("scope", ProblemCode::kInvalidCredentials,
-                  "the service token has a scope or role that Halo cannot enforce; replace it");
+    const bool has_expired = std::string_view(reason) == "expired";
+    return Denial{RefuseServiceToken(
+        request, has_expired ? ProblemCode::kInvalidToken : ProblemCode::kInvalidCredentials, why)};
   }
   call.caller.actor = token->Principal();
   call.caller.roles = {token->role};

@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "api/common/json_path.h"
+#include "api/control/shared/roles.h"
 #include "api/dispatch/service_account.h"
 #include "api/identity/secrets.h"
 #include "engine/base/bytes.h"
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "projections/documents.h"
@@ -57,6 +59,19 @@ std::string ServiceTokenIdIn(std::string_view text) {
                  HasLowerHexDigits(text.substr(start), kServiceTokenDigits)
              ? std::string(text.substr(start, kServiceTokenIdDigits))
              : "";
+}
+
+ServiceTokenFault ServiceToken::FaultAt(engine::Timestamp now) const {
+  if (GUARD_AGAINST("service-token.revoked", is_revoked)) {
+    return {"revoked", "the service token is revoked"};
+  }
+  if (!GUARD("service-token.expired", now < expires_at)) {
+    return {"expired", "the service token has expired"};
+  }
+  if (!GUARD("service-token.imported-scope", scope.empty() && IsRole(role))) {
+    return {"scope", "the service token has a scope or role that Halo cannot enforce; replace it"};
+  }
+  return {};
 }
 
 ServiceToken ServiceToken::OfRecord(const JsonFields& record) {

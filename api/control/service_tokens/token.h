@@ -23,6 +23,11 @@ bool IsServiceTokenId(std::string_view text);
 // Returns the id in the text of a token, or the empty text if it has another form.
 std::string ServiceTokenIdIn(std::string_view text);
 
+struct ServiceTokenFault {
+  const char* reason = nullptr;  // For metrics.
+  const char* text = nullptr;    // For the client; null if there is no fault.
+};
+
 struct ServiceToken {
   // Reads the members that Halos calls a token's record. A faulty record gives no role.
   static ServiceToken OfRecord(const JsonFields& record);
@@ -37,6 +42,8 @@ struct ServiceToken {
   std::string Principal() const;
   engine::Timestamp End() const;
   bool IsLive(engine::Timestamp now) const { return !is_revoked && now < expires_at; }
+  // Says why Halo refuses the token even with the right secret.
+  ServiceTokenFault FaultAt(engine::Timestamp now) const;
 
   std::string id;
   std::string hash;  // See TokenHash.

@@ -43,6 +43,9 @@ std::vector<Flag> GatewayCapability::Flags() {
       {{"gateway-dlp-token-file", "", "halo.gateway_dlp_token_file", "FILE",
         "the only token for /api/v1/gateway/dlp"},
        token_for("dlp")},
+      {{"gateway-check-token-file", "", "halo.gateway_check_token_file", "FILE",
+        "the only token for /api/v1/gateway/check"},
+       token_for("check")},
   };
 }
 

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <set>
 
+#include "api/identity/bearer.h"
 #include "api/identity/secrets.h"
 #include "engine/base/guard.h"
 
@@ -57,17 +58,27 @@ const std::string* GatewayGate::HashFor(std::string_view scope) const {
   return token == tokens_.end() ? nullptr : &token->second;
 }
 
+bool GatewayGate::IsTokenOf(std::string_view scope, std::string_view token) const {
+  const std::string* hash = HashFor(scope);
+  return GUARD("gateway.token", hash != nullptr && *hash == TokenHash(token));
+}
+
 // A valid token passes from a blocked address, so a neighbour cannot cut a gateway off from kills.
-Gate::Verdict GatewayGate::Admit(Access /*access*/, Call& call) {
+Gate::Verdict GatewayGate::Admit(Access access, Call& call) {
   constexpr std::string_view kGatewayRoutes = "/api/v1/gateway/";
   const std::string_view rest = call.request->route().substr(kGatewayRoutes.size());
-  const std::string* hash = HashFor(rest.substr(0, rest.find('/')));
-  if (GUARD("gateway.token", hash != nullptr && *hash == BearerHash(*call.request))) {
+  // A proxy leaves Authorization to its client.
+  const bool is_proxy = access == Access::kProxy;
+  const std::string_view header =
+      call.request->Header(is_proxy ? "X-Halo-Gateway-Token" : "Authorization").value_or("");
+  if (IsTokenOf(rest.substr(0, rest.find('/')), is_proxy ? header : BearerToken(header))) {
     call.caller.actor = "gateway";
     return Passed::kYes;
   }
-  return limiter_.RefuseGuess(FailureClass::kGateway, "gateway", call,
-                              Unauthorized("gateway token required"));
+  return limiter_.RefuseGuess(
+      FailureClass::kGateway, "gateway", call,
+      Unauthorized(is_proxy ? "gateway token required in X-Halo-Gateway-Token"
+                            : "gateway token required"));
 }
 
 }  // namespace api

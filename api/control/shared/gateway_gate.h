@@ -25,11 +25,12 @@ class GatewayGate final : public Gate {
   bool HasTokens() const { return !tokens_.empty(); }
   // Whether any token opens the scope.
   bool Opens(std::string_view scope) const { return HashFor(scope) != nullptr; }
+  bool IsTokenOf(std::string_view scope, std::string_view token) const;
   // Counts what a gateway was told.
   void CountLookup(const char* kind, const char* outcome);
 
   bool Claims(Access access, const Request& /*request*/) const override {
-    return access == Access::kGateway;
+    return access == Access::kGateway || access == Access::kProxy;
   }
   Verdict Admit(Access access, Call& call) override;
 

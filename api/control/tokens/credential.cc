@@ -13,8 +13,11 @@
 namespace api {
 namespace {
 
+constexpr char kWorkloadType[] = "halo-workload+jwt";
+constexpr char kAgentType[] = "halo-agent+jwt";
+
 const char* CredentialType(const Credential& credential) {
-  return credential.actors.empty() ? "halo-workload+jwt" : "halo-agent+jwt";
+  return credential.actors.empty() ? kWorkloadType : kAgentType;
 }
 
 // Gateways refuse an agent's credential that has any other claim.
@@ -121,6 +124,14 @@ std::string Credential::Chain() const {
                           actor.session);
   }
   return text;
+}
+
+bool ClaimsToBeCredential(std::string_view text) {
+  const std::size_t dot = text.find('.');
+  const std::string header =
+      dot == std::string_view::npos ? "" : DecodeBase64Url(text.substr(0, dot)).value_or("");
+  return header.find(kWorkloadType) != std::string::npos ||
+         header.find(kAgentType) != std::string::npos;
 }
 
 CredentialKey::CredentialKey(const Ed25519Key& key)

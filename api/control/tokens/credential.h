@@ -50,6 +50,9 @@ struct Credential {
   std::string Chain() const;
 };
 
+// Whether the header of a JWT gives it one of Halo's types. It checks nothing else.
+bool ClaimsToBeCredential(std::string_view text);
+
 class CredentialKey {
  public:
   explicit CredentialKey(const Ed25519Key& key);

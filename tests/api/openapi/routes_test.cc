@@ -84,7 +84,8 @@ TEST_F(OpenApiRoutesTest, TheControlPlanesDocumentHasEveryOtherRouteInBothFormat
       }
     }
     if (!IsOfFamily(path, "/api/hyperfleet/")) {
-      routes.insert(std::string(MethodName(method)) + " " + path);
+      // OpenAPI has no word for every method.
+      routes.insert(std::string(method == kAnyMethod ? "GET" : MethodName(method)) + " " + path);
     }
   }
   const support::OpenApi openapi(ParseJson(Get("/api/v1/openapi.json").body).value.value());

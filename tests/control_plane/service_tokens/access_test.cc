@@ -57,7 +57,8 @@ std::vector<DocumentedRoute> GuardedRoutesOf(const Replica& replica) {
       const std::string security = api::CanonicalJson(api::ValueAt(operation, "security"));
       const bool is_stream =
           api::CanonicalJson(operation).find("text/event-stream") != std::string::npos;
-      if (!operation.is_null() && security != "[]") {
+      // A token may evaluate flags for any user, which a session may not.
+      if (!operation.is_null() && security != "[]" && !path.starts_with("/ofrep/")) {
         routes.push_back({std::string(item.key()),
                           {is_stream ? "HEAD" : method, path},
                           security == "null" || security.find("operator") != std::string::npos ||

@@ -31,6 +31,8 @@ const std::set<std::string> kRoutesWithoutStore = {
     "GET /scim/v2/Schemas",
     "GET /scim/v2/Schemas/{id}",
     "GET /scim/v2/ServiceProviderConfig",
+    "OPTIONS /ofrep/v1/evaluate/flags",
+    "OPTIONS /ofrep/v1/evaluate/flags/{key}",
 };
 
 class RouteCursorTest : public TokenPlane {
@@ -90,6 +92,9 @@ class RouteCursorTest : public TokenPlane {
   }
 
   HttpHeaders CredentialFor(const std::string& path) {
+    if (path == "/api/v1/gateway/check") {
+      return {{"X-Halo-Gateway-Token", kGatewayToken}};
+    }
     if (path.starts_with("/api/v1/gateway/")) {
       return Bearer(kGatewayToken);
     }

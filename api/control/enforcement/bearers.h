@@ -1,0 +1,63 @@
+// Bearers: says for whom a token stands, whichever kind Halo issued it as.
+
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "api/control/shared/provisioning.h"
+#include "api/control/tokens/credential.h"
+#include "api/policy/policy.h"
+#include "engine/base/mutex.h"
+
+namespace api {
+
+struct Bearer {
+  // kForeign says that Halo has not issued the token. kInvalid is one that is forged or expired.
+  enum class Standing { kForeign, kInvalid, kRevoked, kInactive, kGood };
+  // A person also stands behind a device, and behind an agent that acts for her.
+  enum class Kind { kPerson, kWorkload, kService };
+
+  Standing standing = Standing::kForeign;
+  std::string why = {};  // For the client, unless the standing is good.
+  Kind kind = Kind::kPerson;
+  std::string user = {};
+  std::vector<std::string> groups = {};
+};
+
+// Thread-safe; never blocks. Each function fails if a stream of the view is not healthy.
+class Bearers {
+ public:
+  Bearers(Provisioning provisioning, const std::optional<Ed25519Key>& workload_key);
+
+  // Takes the token of a device, a service token, or the credential of a workload or an agent.
+  // `policy` is null on a server without one.
+  absl::StatusOr<Bearer> OfToken(std::string_view token, const policy::Policy* policy,
+                                 const engine::View& view);
+  // Judges a person who has no credential of Halo's. A revocation refuses her while it is listed,
+  // unless she is known to have logged in later, at `since`.
+  absl::StatusOr<Bearer> OfPerson(std::string user, std::vector<std::string> groups,
+                                  const engine::View& view, engine::Timestamp since = {}) const;
+
+ private:
+  absl::StatusOr<Bearer> OfDevice(const std::string& hash, const engine::View& view) const;
+  absl::StatusOr<Bearer> OfCredential(const Credential& credential, const policy::Policy* policy,
+                                      const engine::View& view) const;
+  absl::StatusOr<Bearer> AskDirectory(Bearer bearer, const engine::View& view) const;
+  // Returns null unless the key has signed the token.
+  std::shared_ptr<const Credential> Open(std::string_view token, const std::string& hash);
+
+  const Provisioning provisioning_;
+  std::optional<CredentialKey> key_;
+  engine::Mutex mutex_;
+  // The credentials whose signatures were good, by their hashes. Checking a signature costs several
+  // times as much as the rest of a request. Expiry and revocations are judged at every use.
+  std::unordered_map<std::string, std::shared_ptr<const Credential>> opened_
+      ABSL_GUARDED_BY(mutex_);
+  std::size_t opened_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace api

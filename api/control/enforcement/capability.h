@@ -1,0 +1,22 @@
+// The routes through which applications and proxies obey Halo: OpenFeature's remote evaluation, and
+// forward authentication (docs/enforcing.md).
+
+#pragma once
+
+#include <optional>
+
+#include "api/dispatch/host.h"
+#include "api/identity/ed25519.h"
+
+namespace api {
+
+class BudgetService;
+struct Fleet;
+
+void InstallEnforcement(Host& host, const Fleet& fleet, BudgetService& budgets,
+                        const std::optional<Ed25519Key>& workload_key);
+
+// Returns the family of `/ofrep/`, which pages of every origin may call with a token.
+Family FlagFamily();
+
+}  // namespace api

@@ -1,0 +1,2 @@
+enforcement_sources = files('bearers.cc', 'capability.cc', 'flag_gate.cc', 'flags.cc',
+  'proxy_check.cc', 'variants.cc')

@@ -1,0 +1,202 @@
+// Tells a proxy whether to pass a request on: nginx's auth_request, Traefik's forwardAuth and
+// Envoy's ext_authz.
+
+#include <variant>
+
+#include "api/common/quoting.h"
+#include "api/common/typed_groups.h"
+#include "api/control/budgets/service.h"
+#include "api/control/enforcement/routes.h"
+#include "api/control/enforcement/variants.h"
+#include "api/control/fleet/posture.h"
+#include "api/dispatch/service_account.h"
+#include "api/identity/bearer.h"
+#include "api/identity/user_id.h"
+#include "api/policy/assign.h"
+#include "engine/base/bytes.h"
+#include "engine/base/guard.h"
+#include "engine/base/text.h"
+#include "engine/base/utf8.h"
+
+namespace api {
+namespace {
+
+constexpr char kProxyCheckPath[] = "/api/v1/gateway/check";
+constexpr char kSubjectHeader[] = "X-Halo-Subject";
+
+std::vector<std::string> HeaderLines(const Request& request, std::string_view name) {
+  std::vector<std::string> lines;
+  for (const HeaderField& field : request.headers()) {
+    if (EqualsIgnoreCase(field.name, name)) {
+      lines.push_back(field.value);
+    }
+  }
+  return lines;
+}
+
+// The application gets the id in a header, which cannot carry every text unchanged.
+bool FitsSubjectHeader(std::string_view id) {
+  const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7F; };
+  return engine::IsUtf8(id) && engine::CountCharacters(id) <= 256 &&
+         std::ranges::none_of(id, is_control);
+}
+
+// A request that may pass unless its posture or a budget stops it.
+struct Admitted {
+  Spender spender;
+  bool needs_posture = false;
+  Response response = {};
+};
+
+struct ProxyCheck {
+  const Fleet& fleet;
+  BudgetService& budgets;
+  Bearers& bearers;
+
+  ReadAnswer Show(const Call& call, const ProvenView& view) const {
+    std::variant<Admitted, Response> judged = Admit(call, view);
+    auto* admitted = std::get_if<Admitted>(&judged);
+    if (admitted == nullptr) {
+      return std::get<Response>(std::move(judged));
+    }
+    const bool needs_budgets = budgets.Enforces(call.policy.good, admitted->spender);
+    if (!admitted->needs_posture && !needs_budgets) {
+      return Counted("allowed", std::move(admitted->response));
+    }
+    const auto state = FleetView::Of(view.ptr(), fleet.provisioning);
+    if (!state.ok()) {
+      return WithoutStore();
+    }
+    std::optional<Posture> posture = admitted->needs_posture
+                                         ? PeekPosture(fleet, call, *state, admitted->spender.user)
+                                         : Posture();
+    if (posture && (!posture->reason.empty() || !needs_budgets)) {
+      return Finish(call, std::move(*admitted), *posture);
+    }
+    return LongRead([this, call, state = *state, admitted = std::move(*admitted),
+                     posture](const auto& /*gone*/) {
+      return Finish(call, admitted,
+                    posture ? *posture : PostureOfUser(fleet, call, state, admitted.spender.user));
+    });
+  }
+
+  // A credential that Halo has issued decides. The proxy's word counts only without one.
+  absl::StatusOr<Bearer> Identify(const Call& call, const engine::View& view) const {
+    const Request& request = *call.request;
+    const std::vector<std::string> credentials = HeaderLines(request, "Authorization");
+    std::vector<std::string> subjects = HeaderLines(request, kSubjectHeader);
+    // Halo and the application could each take another of them.
+    if (GUARD_AGAINST("check.one-identity", credentials.size() > 1 || subjects.size() > 1)) {
+      return Bearer{Bearer::Standing::kInvalid, "send Authorization and X-Halo-Subject only once"};
+    }
+    const std::string_view token = credentials.empty() ? "" : BearerToken(credentials.front());
+    ASSIGN_OR_RETURN(Bearer bearer, bearers.OfToken(token, call.policy.good.get(), view));
+    if (GUARD_AGAINST("check.credential-wins", bearer.standing != Bearer::Standing::kForeign)) {
+      return bearer;
+    }
+    if (subjects.empty() || subjects.front().empty()) {
+      return Bearer{.why = "no user: send a credential that Halo issued, or X-Halo-Subject"};
+    }
+    if (IsServiceAccount(subjects.front())) {
+      return Bearer{.why = "ids that start with service-account: are reserved"};
+    }
+    return bearers.OfPerson(std::move(subjects.front()),
+                            TypedGroups(HeaderLines(request, "X-Halo-Groups")), view);
+  }
+
+  std::variant<Admitted, Response> Admit(const Call& call, const ProvenView& view) const {
+    using enum Bearer::Standing;
+    const policy::Policy* policy = call.policy.good.get();
+    if (GUARD_AGAINST("check.needs-policy", call.policy.is_configured && policy == nullptr)) {
+      return Counted("error", PolicyNotLoaded());
+    }
+    const auto kills = view.Get<projections::ProvenKillList>();
+    absl::StatusOr<Bearer> bearer = Identify(call, *view.ptr());
+    if (!kills.ok() || !bearer.ok()) {
+      return WithoutStore();
+    }
+    if (bearer->standing == kRevoked || bearer->standing == kInactive) {
+      return Deny(bearer->standing == kRevoked ? "revoked" : "inactive", bearer->why);
+    }
+    if (bearer->standing != kGood) {
+      return Counted("unauthenticated", Unauthorized(bearer->why));
+    }
+    if (!FitsSubjectHeader(bearer->user)) {
+      return Counted(
+          "unauthenticated",
+          Unauthorized("the user's id must be at most 256 printable characters of UTF-8"));
+    }
+    const policy::Ring* ring =
+        policy == nullptr ? nullptr : policy::RingOf(*policy, bearer->user, bearer->groups);
+    Admitted admitted{{CanonicalUser(bearer->user), std::move(bearer->groups),
+                       ring == nullptr ? "" : ring->name}};
+    // Workloads and services have no devices.
+    admitted.needs_posture = ring != nullptr && bearer->kind == Bearer::Kind::kPerson &&
+                             TextAt(ring->json, "posture") == "enforce";
+    // Each header is sent even if it is empty, so that a proxy overwrites the client's.
+    admitted.response.content_type.clear();
+    admitted.response.With(kSubjectHeader, bearer->user)
+        .With("X-Halo-Ring", PercentEncode(admitted.spender.ring))
+        .With("X-Halo-Variants",
+              policy == nullptr ? "" : VariantsText(*policy, bearer->user, ring, **kills));
+    return admitted;
+  }
+
+  static std::string VariantsText(const policy::Policy& policy, std::string_view user,
+                                  const policy::Ring* ring,
+                                  const projections::ProvenKillList& kills) {
+    std::string text;
+    for (const policy::Experiment& experiment : policy.experiments) {
+      if (const auto* variant = VariantServedTo(user, ring, experiment, kills).variant) {
+        text += text.empty() ? "" : ",";
+        text += PercentEncode(experiment.name) + "=" + PercentEncode(variant->name);
+      }
+    }
+    return text;
+  }
+
+  // Blocks if the posture is good and a budget applies.
+  Response Finish(const Call& call, Admitted admitted, const Posture& posture) const {
+    if (!GUARD("check.posture-known", posture.is_known)) {
+      return Counted("error", ControlError(503, posture.reason).With("Retry-After", "1"));
+    }
+    if (!GUARD("check.posture", posture.reason.empty())) {
+      return Deny("posture", posture.reason);
+    }
+    const absl::StatusOr<std::string> used_up =
+        budgets.FindUsedUp(call.policy.good, admitted.spender, call.request->deadline());
+    if (!used_up.ok()) {
+      return WithoutStore();
+    }
+    return GUARD("check.budget", used_up->empty())
+               ? Counted("allowed", std::move(admitted.response))
+               : Deny("budget", "the budget " + *used_up + " is used up");
+  }
+
+  Response Deny(const char* reason, std::string_view why) const {
+    return Counted(reason, ControlError(403, why).With("X-Halo-Denied", reason));
+  }
+  Response WithoutStore() const { return Counted("error", StateUnavailable()); }
+  Response Counted(const char* outcome, Response response) const {
+    fleet.gateways.CountLookup("check", outcome);
+    return response;
+  }
+};
+
+}  // namespace
+
+void AddProxyCheckRoute(Host& host, const Fleet& fleet, BudgetService& budgets, Bearers& bearers) {
+  if (!fleet.gateways.Opens("check")) {
+    const auto off = [](const Call&) {
+      return ControlError(404, "the server has no --gateway-token-file");
+    };
+    return host.routes.Add({{kAnyMethod, kProxyCheckPath, Access::kPublic, Immediate{off}}});
+  }
+  const auto& check = host.Keep<ProxyCheck>(ProxyCheck{fleet, budgets, bearers});
+  host.routes.Add({{kAnyMethod, kProxyCheckPath, Access::kProxy,
+                    ProvenRead{.show = std::bind_front(&ProxyCheck::Show, &check),
+                               .without_store = [&check] { return check.WithoutStore(); },
+                               .pool = &host.Keep<Workers>(4, 4096)}}});
+}
+
+}  // namespace api

@@ -1,0 +1,17 @@
+// The routes of enforcement. Both answer from a proven view.
+
+#pragma once
+
+#include "api/control/enforcement/bearers.h"
+#include "api/control/fleet/handlers.h"
+
+namespace api {
+
+class BudgetService;
+
+// flags.cc: POST /ofrep/v1/evaluate/flags, and the same with a key.
+void AddFlagRoutes(Host& host, Provisioning provisioning);
+// proxy_check.cc: /api/v1/gateway/check.
+void AddProxyCheckRoute(Host& host, const Fleet& fleet, BudgetService& budgets, Bearers& bearers);
+
+}  // namespace api
