@@ -61,7 +61,7 @@ absl::StatusOr<Bearer> Bearers::OfPerson(std::string user, std::vector<std::stri
   ASSIGN_OR_RETURN(const auto* credentials, engine::ImageIn<projections::Credentials>(view));
   const auto* revocation = FindRevokedSubject(*credentials, user, engine::SystemClock().Now());
   if (GUARD_AGAINST("enforce.revoked-person",
-                    revocation != nullptr && revocation->epoch() >= since.micros)) {
+                    revocation != nullptr && revocation->at() >= since.micros)) {
     return Bearer{Bearer::Standing::kRevoked, "the user is revoked"};
   }
   return AskDirectory({.user = std::move(user), .groups = std::move(groups)}, view);

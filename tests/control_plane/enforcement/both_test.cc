@@ -39,7 +39,7 @@ TEST_P(EnforcementTest, BothRoutesRefuseEveryCredentialThatHasEnded) {
   const std::string agent = Agent(SessionValue(kAlice), "planner");
   EXPECT_EQ(Both(device.token), "200 alice@example.com ga, 200");
   EXPECT_EQ(Both(agent), "200 alice@example.com ga, 200");
-  EXPECT_EQ(Both(workload), "200 workload:ci:acme/app ga, 200");
+  EXPECT_EQ(Both(workload), "200 workload:ci:acme/app canary, 200");
   EXPECT_THAT(Both(token), testing::StartsWith("200 " + service.At("/serviceToken/principal")));
   for (const std::string& bad : {token.substr(0, 25) + std::string(64, '0'), token.substr(0, 40),
                                  Resigned(workload, "{}", "other"), workload + "x",

@@ -64,7 +64,9 @@ TEST_P(ProxyCheckTest, TheProxyNamesOneUser) {
 }
 
 TEST_P(ProxyCheckTest, PostureCountsWhereTheRingEnforcesIt) {
-  Replace("policy/policy.yaml", "order: 2", "order: 2\nposture: enforce");
+  for (const std::string order : {"order: 1", "order: 2"}) {
+    Replace("policy/policy.yaml", order, order + "\nposture: enforce");
+  }
   Start();
   const auto report = [this](const Device& device, const std::string& drift) {
     ASSERT_LT(a().Post("/api/v1/fleet/report", R"({"hostname":"h","drift":[)" + drift + "]}",
@@ -72,8 +74,9 @@ TEST_P(ProxyCheckTest, PostureCountsWhereTheRingEnforcesIt) {
                   .status,
               300);
   };
-  EXPECT_EQ(Check(ProxyLogin(kCarol)), "200 carol@example.com canary");
-  EXPECT_EQ(Check(ViaProxy(Bearer(Workload()))), "200 workload:ci:acme/app ga");
+  EXPECT_EQ(Check(ProxyLogin(kCarol, {{"X-Halo-Groups", "platform"}})),
+            "200 carol@example.com team");
+  EXPECT_EQ(Check(ViaProxy(Bearer(Workload()))), "200 workload:ci:acme/app canary");
   EXPECT_EQ(Check(ProxyLogin(kAlice)), "403 posture");
   EXPECT_EQ(Check(ViaProxy(Bearer(Agent(SessionValue(kAlice), "planner")))), "403 posture");
   const Device device = Enroll();

@@ -19,7 +19,7 @@
         (list "workload-key" $own.workloadKey "key" "workload-key-file")
         (list "forge-token" $own.forge "key" "")
         (list "direct-database-url" $own.directDatabase "key" "direct-database-url-file") -}}
-  {{- range list "killswitch" "posture" "budget" "directory" "dlp" -}}
+  {{- range list "killswitch" "posture" "budget" "directory" "dlp" "check" -}}
     {{- $rows = append $rows (list (print "gateway-" . "-token") $s.gatewayTokens . (print "gateway-" . "-token-file")) -}}
   {{- end -}}
   {{- if $c.enabled -}}
