@@ -49,10 +49,10 @@ def sources(build: str, executable: str) -> list[str]:
 
 
 def script_tests(program: Program) -> list[str]:
-    if program["name"] == "console":
+    if "node" in program["cmd"]:
         # The names come from the sources, because Node.js may not be installed yet.
-        return [f"Console{file.name.split('_')[0].title()}.{name}"
-                for file in pathlib.Path(program["cmd"][-1]).parent.glob("*_test.mjs")
+        return [f"{file.parent.name.title()}{file.name.split('_')[0].title()}.{name}"
+                for file in pathlib.Path(program["cmd"][-1]).glob("*_test.mjs")
                 for name in re.findall(r"export (?:const|async function) (\w+)", file.read_text())]
     return subprocess.check_output(
         [*program["cmd"], "--gtest_list_tests", "--gtest_filter=*"], text=True).split()

@@ -1,23 +1,29 @@
-// Runs the console's tests with GoogleTest's flags and report. Each function that NAME_test.mjs
-// exports is the test `ConsoleName.FUNCTION`.
+// Runs a folder's tests with GoogleTest's flags and report. Each function that FOLDER/NAME_test.mjs
+// exports is the test `FolderName.FUNCTION`. Without a browser it is skipped, unless it has the
+// property `needsNoBrowser`.
 //
-// usage: SERVER=halo-server HALO=halo PACKAGES=FOLDER node run.mjs [--gtest_filter=A:B]
+// usage: SERVER=halo-server HALO=halo PACKAGES=DIR node run.mjs FOLDER [--gtest_filter=A:B]
 //        [--gtest_output=...]
 
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
 import { closeBrowser, closeTabs, executablePath } from './browser.mjs';
 import { lane, stopAll } from './server.mjs';
 
-const { gtest_filter: filter = '*', gtest_output: output } = parseArgs({ strict: false }).values;
+const { values, positionals } = parseArgs({ strict: false });
+const { gtest_filter: filter = '*', gtest_output: output } = values;
+const folder = resolve(positionals[0]);
+const title = (word) => word[0].toUpperCase() + word.slice(1);
 const wanted = new RegExp(`^(${filter.replaceAll('*', '.*').replaceAll(':', '|')})$`);
 
 /** They are printed last, because a failed run shows only the end of its output. */
 const failures = [];
 
 async function outcomeOf(test) {
-  if (!executablePath || !existsSync(`${process.env.PACKAGES}/node_modules`)) return 'skipped';
+  if (!executablePath && !test.needsNoBrowser) return 'skipped';
+  if (!existsSync(`${process.env.PACKAGES}/node_modules`)) return 'skipped';
   Object.assign(lane.getStore(), { contexts: [], problems: [] });
   const problems = await test().then(
     () => [],
@@ -43,10 +49,10 @@ async function runLane() {
   }
 }
 
-for (const file of readdirSync(new URL('.', import.meta.url))) {
+for (const file of readdirSync(folder)) {
   if (!file.endsWith('_test.mjs')) continue;
-  const suite = `Console${file[0].toUpperCase()}${file.slice(1, file.indexOf('_'))}`;
-  for (const [name, test] of Object.entries(await import(`./${file}`))) {
+  const suite = title(basename(folder)) + title(file.slice(0, file.indexOf('_')));
+  for (const [name, test] of Object.entries(await import(`${folder}/${file}`))) {
     if (wanted.test(`${suite}.${name}`)) waiting.push({ suite, name, test });
   }
 }

@@ -23,7 +23,10 @@ export default [
       'prefer-const': 'error',
     },
   },
-  { files: ['**/*.js', 'tests/console/*.mjs'], languageOptions: { globals: globals.browser } },
+  {
+    files: ['**/*.js', 'tests/console/*.mjs', 'tests/outside/enforcing/*.mjs'],
+    languageOptions: { globals: globals.browser },
+  },
   { files: ['**/*.js'], rules: { 'no-console': 'error' } },
   { files: ['**/*.mjs'], languageOptions: { globals: globals.node } },
 ];

@@ -1,0 +1,77 @@
+# Traefik asks Halo before it passes a request to an application (docs/enforcing.md).
+# Set the addresses under `services`. If Traefik logs people in, also remove "#login " from the
+# lines that begin with it.
+http:
+  routers:
+    application:
+      entryPoints: [web]
+      rule: PathPrefix(`/`)
+      service: application
+      # The order matters.
+      middlewares:
+        - halo-prepare
+        #login - login
+        - halo-check
+        - halo-finish
+    # forwardAuth takes one address, and answers 500 if it cannot connect. So it calls this router,
+    # which spreads the checks over the replicas and turns their failures into 503.
+    halo:
+      entryPoints: [halo]
+      rule: Path(`/api/v1/gateway/check`)
+      service: halo
+      middlewares: [halo-unavailable, halo-retry]
+
+  middlewares:
+    # An empty value removes the client's header.
+    halo-prepare:
+      headers:
+        customRequestHeaders:
+          X-Halo-Subject: ""
+          X-Halo-Groups: ""
+          X-Halo-Gateway-Token: '{{ env "HALO_GATEWAY_TOKEN" }}'
+    #login login:
+    #login   basicAuth:
+    #login     usersFile: users.htpasswd
+    #login     headerField: X-Halo-Subject
+    #login     removeHeader: true
+    halo-check:
+      forwardAuth:
+        address: http://127.0.0.1:8001/api/v1/gateway/check
+        trustForwardHeader: false
+        maxResponseBodySize: 65536
+        authRequestHeaders: [Authorization, X-Halo-Gateway-Token, X-Halo-Subject, X-Halo-Groups]
+        # Traefik removes the request's headers that match, and then copies Halo's. That removes
+        # the token, and spellings such as X_Halo_Subject, which some applications read as the same.
+        authResponseHeadersRegex: (?i)^x[^a-z0-9]halo[^a-z0-9]
+    halo-finish:
+      headers:
+        customRequestHeaders:
+          Authorization: ""
+          X-Halo-Cursor: ""
+    halo-unavailable:
+      errors:
+        status: ["404-599"]
+        statusRewrites:
+          "404-599": 503
+        service: noop@internal
+    halo-retry:
+      retry:
+        attempts: 2
+
+  services:
+    application:
+      loadBalancer:
+        servers:
+          - url: http://127.0.0.1:3000
+    halo:
+      loadBalancer:
+        serversTransport: halo
+        # Name each replica.
+        servers:
+          - url: http://127.0.0.1:8080
+
+  serversTransports:
+    halo:
+      forwardingTimeouts:
+        dialTimeout: 2s
+        responseHeaderTimeout: 10s

@@ -1,0 +1,14 @@
+# Traefik's install configuration for traefik-routes.yaml (docs/enforcing.md). In this folder:
+#   HALO_GATEWAY_TOKEN=$(cat gateway-token) traefik --configFile traefik.yaml
+global:
+  checkNewVersion: false
+  sendAnonymousUsage: false
+entryPoints:
+  web:
+    address: 127.0.0.1:8000
+  # Only Traefik itself calls this one, so keep it on loopback.
+  halo:
+    address: 127.0.0.1:8001
+providers:
+  file:
+    filename: traefik-routes.yaml
