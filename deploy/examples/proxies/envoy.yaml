@@ -104,6 +104,12 @@ static_resources:
     - name: halo
       type: STRICT_DNS
       connect_timeout: 2s
+      health_checks:
+        - http_health_check: {path: /readyz}
+          interval: 2s
+          timeout: 2s
+          unhealthy_threshold: 1
+          healthy_threshold: 1
       load_assignment:
         cluster_name: halo
         endpoints:

@@ -66,6 +66,8 @@ http:
     halo:
       loadBalancer:
         serversTransport: halo
+        # A retry alone can meet the same dead replica again.
+        healthCheck: {path: /readyz, interval: 2s, timeout: 2s}
         # Name each replica.
         servers:
           - url: http://127.0.0.1:8080

@@ -11,7 +11,7 @@ import { GATEWAY_TOKEN, eventually, fill, newSite, read } from './site.mjs';
 
 const PASSWORD = randomUUID();
 const HASH = createHash('sha1').update(PASSWORD).digest('base64');
-const USERS = `carol@example.com:{SHA}${HASH}\nsam@example.com:{SHA}${HASH}\n`;
+const USERS = `bob@example.com:{SHA}${HASH}\nsam@example.com:{SHA}${HASH}\n`;
 const basic = (name, password = PASSWORD) => ({
   Authorization: `Basic ${btoa(`${name}@example.com:${password}`)}`,
 });
@@ -122,10 +122,9 @@ async function checkRequests(proxy, site, token) {
 }
 
 async function checkLogin(proxy) {
-  const carol = identity('carol', 'canary', 'opus-canary=control');
-  assert.deepEqual(await proxy.admits({ ...basic('carol'), ...CLAIMS }), carol);
-  assert.equal(await proxy.refuses({ ...basic('carol', 'wrong'), ...CLAIMS }), '401');
-  // The group that he claims would put him into a ring that does not enforce posture.
+  // The group that he claims would put him into the ring `canary`.
+  assert.deepEqual(await proxy.admits({ ...basic('bob'), ...CLAIMS }), identity('bob', 'everyone'));
+  assert.equal(await proxy.refuses({ ...basic('bob', 'wrong'), ...CLAIMS }), '401');
   assert.equal(await proxy.refuses({ ...basic('sam'), ...CLAIMS }), '403 posture');
 }
 
