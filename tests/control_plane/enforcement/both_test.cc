@@ -1,10 +1,10 @@
 // What holds for OFREP and for the check of proxies alike.
 
 #include <set>
-#include <thread>
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/thread.h"
 #include "tests/control_plane/enforcement/fixture.h"
 #include "tests/control_plane/scim/calls.h"
 #include "tests/support/seeded_random.h"
@@ -186,10 +186,10 @@ TEST_P(EnforcementReplicasTest, TenThousandKillsAndRevocationsHoldAtOnceOnAnothe
   }
   AddToPolicy(documents);
   StartTwo();
-  std::vector<std::jthread> threads;
+  std::vector<engine::Thread> threads;
   threads.reserve(lanes.size());
   for (const char lane : lanes) {
-    threads.emplace_back([this, lane] { EXPECT_NO_THROW(ChangeAndAsk({lane})); });
+    threads.emplace_back("lane", [this, lane] { EXPECT_NO_THROW(ChangeAndAsk({lane})); });
   }
 }
 
