@@ -74,6 +74,8 @@ def main() -> int:
     options = parser.parse_args()
     if options.background:
         lower_priority()
+    # A heap of huge pages saves clang-tidy a tenth of its time.
+    os.environ.setdefault("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864")
     files = [path for path in all_files() if options.pattern in str(path)]
     if not files:
         sys.exit(f"lint: no path contains {options.pattern!r}")
