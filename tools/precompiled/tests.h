@@ -9,3 +9,4 @@
 #include <gtest/gtest.h>
 
 #include "tools/precompiled/product.h"
+#include "tools/precompiled/shared_suites.h"
