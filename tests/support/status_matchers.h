@@ -1,4 +1,4 @@
-// EXPECT_OK, ASSERT_OK, IsOkAndHolds and StatusIs, which this Abseil does not have yet.
+// EXPECT_OK, ASSERT_OK and StatusIs, which this Abseil does not have yet.
 
 #pragma once
 
@@ -17,9 +17,17 @@ const absl::Status& StatusOf(const absl::StatusOr<T>& status_or) {
   return status_or.status();
 }
 
-MATCHER(IsOk, "is OK") {
-  *result_listener << "which is " << StatusOf(arg).ToString();
-  return StatusOf(arg).ok();
+inline testing::AssertionResult StatusIsOk(const char* expression, const absl::Status& status) {
+  if (status.ok()) {
+    return testing::AssertionSuccess();
+  }
+  return testing::AssertionFailure() << expression << " is not OK: " << status.ToString();
+}
+
+// Not a matcher, which would take a fifth of a second to compile for each type.
+template <class T>
+testing::AssertionResult IsOk(const char* expression, const T& result) {
+  return StatusIsOk(expression, StatusOf(result));
 }
 
 MATCHER_P(StatusIs, code, "") {
@@ -36,13 +44,13 @@ MATCHER_P2(StatusIs, code, message_matcher, "") {
 
 }  // namespace support
 
-#define EXPECT_OK(expression) EXPECT_THAT(expression, ::support::IsOk())
-#define ASSERT_OK(expression) ASSERT_THAT(expression, ::support::IsOk())
+#define EXPECT_OK(expression) EXPECT_PRED_FORMAT1(::support::IsOk, expression)
+#define ASSERT_OK(expression) ASSERT_PRED_FORMAT1(::support::IsOk, expression)
 #define ASSERT_OK_AND_ASSIGN(declaration, expression) \
   ASSERT_OK_AND_ASSIGN_INNER(ENGINE_TEST_JOIN(status_or_, __LINE__), declaration, expression)
 #define ENGINE_TEST_JOIN_INNER(a, b) a##b
 #define ENGINE_TEST_JOIN(a, b) ENGINE_TEST_JOIN_INNER(a, b)
 #define ASSERT_OK_AND_ASSIGN_INNER(name, declaration, expression) \
   auto name = (expression);                                       \
-  ASSERT_THAT(name, ::support::IsOk());                           \
+  ASSERT_OK(name);                                                \
   declaration = *std::move(name)
