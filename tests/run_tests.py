@@ -179,7 +179,7 @@ def run(job: Job, scratch: pathlib.Path) -> Result:
     command = [*test["cmd"], f"--gtest_output=xml:{report}", *filter_flag(job.test_filter)]
     limit = (test.get("timeout") or 0) * TIMEOUT_FACTOR or NO_TIMEOUT_LIMIT
     environment = {**SANITIZERS, **os.environ, **test.get("env", {}),
-                   "HALO_TEST_PASSED": str(scratch)}
+                   "HALO_TEST_PASSED": str(scratch), "HALO_TEST_TEMPLATES": str(scratch)}
     begin = time.monotonic()
     with starting:
         process = subprocess.Popen(

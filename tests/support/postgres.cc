@@ -57,11 +57,30 @@ absl::StatusOr<std::unique_ptr<PrivateDirectory>> MakeTemplate() {
   return made;
 }
 
-// A freshly initialised data directory, made once a process.
-absl::StatusOr<std::string> TemplateDirectory() {
+// Where the processes of one run of run_tests.py share a template; empty outside such a run.
+std::string SharedTemplatePath(std::string programs) {
+  const char* const folder = std::getenv("HALO_TEST_TEMPLATES");
+  std::ranges::replace(programs, '/', '_');
+  return folder == nullptr ? "" : absl::StrFormat("%s/initdb%s", folder, programs);
+}
+
+absl::StatusOr<std::string> FindOrMakeTemplate() {
+  ASSIGN_OR_RETURN(const std::string programs, ProgramDirectory());
+  const std::string shared = SharedTemplatePath(programs);
+  if (std::filesystem::exists(shared)) {
+    return shared;
+  }
   static const auto made = MakeTemplate();
   RETURN_IF_ERROR(made.status());
-  return (*made)->path() + "/data";
+  const std::string own = (*made)->path() + "/data";
+  // This fails outside a run, or if another process was quicker.
+  return std::rename(own.c_str(), shared.c_str()) == 0 ? shared : own;
+}
+
+// A freshly initialised data directory.
+absl::StatusOr<std::string> TemplateDirectory() {
+  static const auto found = FindOrMakeTemplate();
+  return found;
 }
 
 // Whether a process is there and not merely waiting to be reaped; its parent goes to `parent`.
@@ -139,8 +158,9 @@ absl::StatusOr<std::unique_ptr<PostgresCluster>> PostgresCluster::Start(
   ASSIGN_OR_RETURN(std::unique_ptr<PrivateDirectory> directory,
                    PrivateDirectory::Make(ServerUser()));
   std::unique_ptr<PostgresCluster> cluster(new PostgresCluster(std::move(directory)));
-  RETURN_IF_ERROR(RunToSuccess(
-      {.argv = {"cp", "-a", source, cluster->data_directory()}, .user = ServerUser()}, Patience()));
+  // The server's user cannot enter the runner's folder. The copy keeps the files' owner.
+  RETURN_IF_ERROR(
+      RunToSuccess({.argv = {"cp", "-a", source, cluster->data_directory()}}, Patience()));
   cluster->settings_ = options.settings;
   cluster->env_ = options.env;
   RETURN_IF_ERROR(cluster->StartAgain());

@@ -51,9 +51,9 @@ enum class StopMode {
 // Thread-compatible, but what is const may be called from any thread. Every call blocks.
 class PostgresCluster {
  public:
-  // Makes a cluster from the newest installed Postgres and starts it. The first call of a process
-  // runs initdb, the others copy its result. HALO_TEST_POSTGRES_BIN names the programs of another
-  // installation.
+  // Makes a cluster from the newest installed Postgres and starts it. The first call of a run of
+  // the tests runs initdb, the others copy its result. HALO_TEST_POSTGRES_BIN names the programs of
+  // another installation.
   static absl::StatusOr<std::unique_ptr<PostgresCluster>> Start(const ClusterOptions& options = {});
   // A streaming standby of `primary`, from a base backup; returns when it accepts (read-only)
   // connections. `name` is its application_name at the primary, for synchronous_standby_names.
