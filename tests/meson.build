@@ -63,7 +63,8 @@ engine_support_dep = declare_dependency(link_with: engine_support_lib,
   dependencies: [support_dep, engine_dep])
 
 # Real server processes.
-server_support_lib = static_library('server_test_support', files('support/halo_server.cc'),
+server_support_lib = static_library('server_test_support',
+  files('support/halo_server.cc', 'support/spare_databases.cc'),
   override_options: unoptimised,
   include_directories: root_inc, dependencies: [postgres_support_dep],
   cpp_args: ['-DHALO_SERVER="' + halo_server.full_path() + '"',

@@ -12,7 +12,7 @@ test('e2e', e2e_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeo
 # The behaviour cases over HTTP, and the program as people start it.
 e2e_api_test = executable('e2e_api_test',
   files('cases_test.cc', 'credentials_test.cc', 'halo_server_test.cc', 'issuer_test.cc',
-        'lifecycle_test.cc', 'nginx_test.cc'),
+        'lifecycle_test.cc', 'nginx_test.cc', 'spare_databases_test.cc'),
   override_options: unoptimised,
   dependencies: [cases_dep, server_support_dep])
 test('e2e_api', e2e_api_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 600,

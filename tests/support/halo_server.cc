@@ -5,6 +5,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/status_macros.h"
+#include "tests/support/spare_databases.h"
 
 namespace support {
 namespace {
@@ -16,7 +17,30 @@ engine::Deadline StartDeadline() {
   return engine::Deadline::After(std::chrono::seconds(60));
 }
 
+absl::StatusOr<std::string> NewMigratedDatabase() {
+  ASSIGN_OR_RETURN(std::string url, SharedCluster().CreateDatabase("halo"));
+  RETURN_IF_ERROR(SharedCluster().CreateRole(kRole));
+  ASSIGN_OR_RETURN(const auto directory, PrivateDirectory::Make());
+  ASSIGN_OR_RETURN(const std::string file, directory->Write("owner-url", url));
+  RETURN_IF_ERROR(RunToSuccess({.argv = {Program("halo-server"), "migrate", "--database-url-file",
+                                         file, "--grant-to", kRole}},
+                               StartDeadline()));
+  return url;
+}
+
+// Never destroyed, because a static store may end after it would.
+SpareDatabases& TheSpareDatabases() {
+  static auto* const spares = new SpareDatabases;
+  return *spares;
+}
+
 }  // namespace
+
+TestStore::~TestStore() {
+  if (is_reusable_) {
+    TheSpareDatabases().Add(owner_url_);
+  }
+}
 
 absl::StatusOr<std::unique_ptr<TestStore>> TestStore::OnFiles() {
   std::unique_ptr<TestStore> store(new TestStore);
@@ -30,13 +54,11 @@ absl::StatusOr<std::unique_ptr<TestStore>> TestStore::OnPostgres(bool pooled) {
   std::unique_ptr<TestStore> store(new TestStore);
   ASSIGN_OR_RETURN(store->directory_, PrivateDirectory::Make());
   PostgresCluster& cluster = SharedCluster();
-  ASSIGN_OR_RETURN(store->owner_url_, cluster.CreateDatabase("halo"));
-  RETURN_IF_ERROR(cluster.CreateRole(kRole));
-  ASSIGN_OR_RETURN(const std::string owner_file,
-                   store->directory_->Write("owner-url", store->owner_url_));
-  RETURN_IF_ERROR(RunToSuccess({.argv = {Program("halo-server"), "migrate", "--database-url-file",
-                                         owner_file, "--grant-to", kRole}},
-                               StartDeadline()));
+  ASSIGN_OR_RETURN(store->owner_url_, TheSpareDatabases().TakeEmptied());
+  if (store->owner_url_.empty()) {
+    ASSIGN_OR_RETURN(store->owner_url_, NewMigratedDatabase());
+  }
+  store->is_reusable_ = true;
   store->url_ = WithRole(store->owner_url_, kRole);
   if (pooled) {
     ASSIGN_OR_RETURN(store->bouncer_, PgBouncer::Start(cluster));

@@ -6,6 +6,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -29,7 +30,8 @@ class TestStore {
   // An empty data directory.
   static absl::StatusOr<std::unique_ptr<TestStore>> OnFiles();
   // An empty, migrated database of the shared cluster, served by a role that may only read and
-  // write rows; through PgBouncer in transaction mode if `pooled`.
+  // write rows; through PgBouncer in transaction mode if `pooled`. Making one takes longer than
+  // most tests, so it may be that of an earlier store, emptied and renamed.
   static absl::StatusOr<std::unique_ptr<TestStore>> OnPostgres(bool pooled = false);
 
   // An empty, migrated database of `cluster`, served by its superuser. `url` says how servers reach
@@ -37,10 +39,16 @@ class TestStore {
   static absl::StatusOr<std::unique_ptr<TestStore>> OnCluster(
       const PostgresCluster& cluster, const std::function<std::string(const std::string&)>& url);
 
+  ~TestStore();
+
   // `--data-dir DIR` or `--database-url-file F`: for the server and the storage commands alike.
   const std::vector<std::string>& flags() const { return flags_; }
-  // Of the database's owner; empty for files.
-  const std::string& owner_url() const { return owner_url_; }
+  // Of the database's owner; empty for files. The owner can change more than rows, so after this
+  // call no later store gets the database.
+  const std::string& owner_url() const {
+    is_reusable_ = false;
+    return owner_url_;
+  }
   // Of the serving role; empty for files.
   const std::string& url() const { return url_; }
   // The data directory; empty for Postgres.
@@ -57,6 +65,7 @@ class TestStore {
   std::string owner_url_;
   std::string url_;
   std::string data_dir_;
+  mutable std::atomic<bool> is_reusable_ = false;
 };
 
 // Path of a program of the build: "halo-server", "halo".
