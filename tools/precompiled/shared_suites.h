@@ -21,8 +21,9 @@ template <SharesRegistry Fixture>
 class ParameterizedTestSuiteInfo<Fixture>
     : public ParameterizedTestSuiteInfo<TestWithParam<typename Fixture::ParamType>> {
  public:
-  ParameterizedTestSuiteInfo(const char* name, const CodeLocation& location)
-      : ParameterizedTestSuiteInfo<TestWithParam<typename Fixture::ParamType>>(name, location) {}
+  // The parameters of the constructor differ between the versions of GoogleTest.
+  using Shared = ParameterizedTestSuiteInfo<TestWithParam<typename Fixture::ParamType>>;
+  using Shared::Shared;
 
   TypeId GetTestSuiteTypeId() const override { return GetTypeId<Fixture>(); }
 };

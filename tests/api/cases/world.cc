@@ -194,7 +194,7 @@ int ApiCase::NextServer() {
 }
 
 std::string ApiCase::FreshName(const std::string& prefix) {
-  static std::atomic<int> next{0};
+  static std::atomic<int> next{100};  // A name has at least three characters.
   return prefix + std::to_string(next++);
 }
 
