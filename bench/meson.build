@@ -24,6 +24,9 @@ executable('audit_export_bench',
   files('audit_export.cc', 'support/writers.cc', '../tests/control_plane/export/receiver.cc'),
   dependencies: [bench_dep, http_dep, server_support_dep], override_options: quick_to_compile)
 
+executable('mirror_bench', files('mirror.cc'), dependencies: [bench_dep, server_support_dep],
+  override_options: quick_to_compile)
+
 executable('controller_bench',
   files('controller.cc', 'support/writers.cc', '../tests/control_plane/controller/clickhouse.cc',
         '../tests/control_plane/controller/documents.cc'),

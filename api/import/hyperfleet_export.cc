@@ -1,24 +1,17 @@
 // Writes resources and reports as the rows of a HyperFleet database.
 
-#include <absl/strings/str_format.h>
-
-#include "api/common/json_fields.h"
 #include "api/import/hyperfleet.h"
+#include "api/import/hyperfleet_rows.h"
 #include "api/import/hyperfleet_tables.h"
 #include "api/import/live_state.h"
 #include "engine/base/guard.h"
-#include "engine/base/random.h"
 #include "engine/base/status_macros.h"
 #include "projections/resources/state.h"
-#include "projections/statuses/document.h"
-#include "projections/statuses/empty_text.h"
 #include "projections/statuses/keys.h"
 #include "schemas/streams.h"
 
 namespace api::importing {
 namespace {
-
-using engine::FormatTimestamp;
 
 // Inserts the rows of one table a few MiB at a time, and keeps the first failure.
 class RowBatch {
@@ -31,6 +24,12 @@ class RowBatch {
     ++count_;
     if (rows_.size() > engine::kMaxTransactionBytes) {
       Flush();
+    }
+  }
+
+  void AddAll(const std::vector<std::string>& rows) {
+    for (const std::string& row : rows) {
+      Add(row);
     }
   }
 
@@ -55,63 +54,6 @@ class RowBatch {
   absl::Status status_;
 };
 
-// Adds a member whose value is JSON already.
-std::string WithMember(const JsonObject& row, const char* name, std::string_view json) {
-  return absl::StrFormat(R"({"%s":%s,%s)", name, json, CanonicalJson(row).substr(1));
-}
-
-std::string ResourceRowOf(const projections::ResourceState& state) {
-  JsonObject row{{"id", state.id},
-                 {"kind", state.kind},
-                 {"name", state.name},
-                 {"href", state.href},
-                 {"tenancy", JsonObjectOf(state.tenancy)},
-                 {"generation", state.generation},
-                 {"created_time", FormatTimestamp(state.created_time)},
-                 {"created_by", state.created_by},
-                 {"updated_time", FormatTimestamp(state.updated_time)},
-                 {"updated_by", state.updated_by}};
-  if (state.owner) {
-    row.insert({{"owner_id", state.owner->id},
-                {"owner_kind", state.owner->kind},
-                {"owner_href", state.owner->href}});
-  }
-  if (state.deletion) {
-    row["deleted_time"] = FormatTimestamp(state.deletion->time);
-    row["deleted_by"] = state.deletion->by;
-  }
-  return WithMember(row, "spec", state.spec);
-}
-
-std::string ConditionRowOf(const std::string& id, const projections::ConditionState& condition) {
-  JsonObject row{{"resource_id", id},
-                 {"type", condition.type},
-                 {"status", projections::StatusName(condition.status)},
-                 {"observed_generation", condition.observed_generation},
-                 {"created_time", FormatTimestamp(condition.created_time)},
-                 {"last_updated_time", FormatTimestamp(condition.last_updated_time)},
-                 {"last_transition_time", FormatTimestamp(condition.last_transition_time)}};
-  const auto text_or_null = [](const std::string& text) {
-    return text.empty() ? JsonValue() : JsonValue(projections::ShownText(text));
-  };
-  row["reason"] = text_or_null(condition.reason);
-  row["message"] = text_or_null(condition.message);
-  return CanonicalJson(row);
-}
-
-// The members of a report's document have the names of the columns.
-std::string ReportRowOf(const schemas::AdapterReport& report, const std::string& kind) {
-  std::string document;
-  projections::AppendReportDocument(report, document);
-  const JsonObject more{
-      {"id", engine::NewUuidV7(engine::SystemClock().Now(), engine::SystemRandom())},
-      {"resource_type", kind},
-      {"resource_id", schemas::Text(report.resource_id())},
-      {"updated_time", "0001-01-01T00:00:00Z"}};
-  document.back() = ',';
-  return document + CanonicalJson(more).substr(1);
-}
-
 class HyperFleetWriter {
  public:
   HyperFleetWriter(LiveState& state, engine::SqlTransaction& database)
@@ -123,25 +65,15 @@ class HyperFleetWriter {
       rows.Add(ResourceRowOf(resource));
     }));
     RETURN_IF_ERROR(Fill(kLabelRows, report, [](const auto& resource, RowBatch& rows) {
-      for (const auto& [key, value] : resource.labels) {
-        rows.Add(CanonicalJson(
-            JsonObject{{"resource_id", resource.id}, {"key", key}, {"value", value}}));
-      }
+      rows.AddAll(LabelRowsOf(resource));
     }));
     RowBatch conditions(database_, kConditionRows);
     state_.ForEach<schemas::ResourceStatus>(schemas::kStatusesStream, [&](const auto& status) {
-      for (const projections::ConditionState& condition : projections::StateOf(status)) {
-        conditions.Add(ConditionRowOf(status.resource_id()->str(), condition));
-      }
+      conditions.AddAll(ConditionRowsOf(status));
     });
     RETURN_IF_ERROR(conditions.Finish(report));
     RETURN_IF_ERROR(Fill(kReferenceRows, report, [](const auto& resource, RowBatch& rows) {
-      for (const auto& [type, target, kind] : resource.references) {
-        rows.Add(CanonicalJson(JsonObject{{"source_id", resource.id},
-                                          {"ref_type", type},
-                                          {"target_id", target},
-                                          {"target_kind", kind}}));
-      }
+      rows.AddAll(ReferenceRowsOf(resource));
     }));
     RowBatch reports(database_, kReportRows);
     state_.ForEach<schemas::AdapterReport>(schemas::kStatusesStream, [&](const auto& one) {

@@ -216,4 +216,13 @@ absl::StatusOr<engine::postgres::Options> ReadDirectDatabase(const Settings& set
   return options;
 }
 
+absl::StatusOr<engine::postgres::Options> ReadMirrorDatabase(const Settings& settings) {
+  engine::postgres::Options options;
+  ASSIGN_OR_RETURN(options.read_url, TextOfFile(settings.Find("mirror-url-file")->text));
+  ASSIGN_OR_RETURN(options.url, options.read_url());
+  RETURN_IF_ERROR(ReadBool(settings, "database-insecure-tls", options.insecure_tls));
+  options.application_name = "halo-mirror";
+  return options;
+}
+
 }  // namespace api

@@ -18,5 +18,7 @@ absl::StatusOr<bool> HasDatabase(const Settings& settings);
 absl::StatusOr<engine::postgres::Options> ReadDatabase(const Settings& settings);
 // The same, past a pooler where --direct-database-url-file says how.
 absl::StatusOr<engine::postgres::Options> ReadDirectDatabase(const Settings& settings);
+// The options of the database of --mirror-url-file. REQUIRES: that flag is given.
+absl::StatusOr<engine::postgres::Options> ReadMirrorDatabase(const Settings& settings);
 
 }  // namespace api

@@ -79,6 +79,7 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
       {"leader-lease-ttl", !has("lease-ttl"), "sets the same value as --lease-ttl; give only one"},
       {"scim-token-sha256-file", is_durable, kDurable},
       {"scim-authoritative", has("scim-token-sha256-file"), "needs --scim-token-sha256-file"},
+      {"mirror-url-file", is_durable, kDurable},
       {"audit-config", is_durable, kDurable},
       {"audit-config",
        !config.server.of<ExportCapability>().config.rotates || config.backend != Backend::kPostgres,

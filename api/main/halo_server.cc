@@ -19,6 +19,7 @@
 #include "api/main/database_metrics.h"
 #include "api/main/export_command.h"
 #include "api/main/import_command.h"
+#include "api/main/mirror_config.h"
 #include "api/main/serve_config.h"
 #include "api/main/settings.h"
 #include "api/main/shutdown_limit.h"
@@ -223,6 +224,10 @@ int Serve(const Settings& settings, Signals& signals) {
   if (config->backend == Backend::kPostgres) {
     ShareDatabaseStats(*config);
   }
+  const auto mirror = ConfigureMirror(settings, config->server);
+  if (!mirror.ok()) {
+    return Fail(mirror.status(), kFailure);
+  }
   const engine::Duration shutdown_timeout = config->shutdown_timeout;
   const char* const scheme = config->server.tls == nullptr ? "http" : "https";
   const std::shared_ptr<Tracer> tracer = StartTracer(config->tracing);
@@ -240,6 +245,9 @@ int Serve(const Settings& settings, Signals& signals) {
   LogStart(settings, *config, **engine);
   if (const absl::Status status = (*server)->Serve(**engine); !status.ok()) {
     return Fail(status, kFailure);
+  }
+  if (*mirror != nullptr) {
+    (*mirror)->Start((*server)->host());
   }
   signals.Arm();
   std::printf("listening on %s://%s\n", scheme, (*server)->address().c_str());

@@ -67,7 +67,13 @@ absl::Status ReadSpecSchemas(const Settings& settings, ServerOptions& server) {
 // mistake. A file, or the variables of another server, may serve several deployments.
 absl::Status CheckIdle(const Settings& settings, FlagEffect effect, std::string_view why,
                        ServeConfig& config) {
+  // The mirror has a database even where the store has none.
+  const auto for_mirror =
+      settings.Find("mirror-url-file") ? settings.Find("database-insecure-tls") : std::nullopt;
   for (const Settings::Value& value : settings.Given(effect)) {
+    if (for_mirror && value.source == for_mirror->source) {
+      continue;
+    }
     const bool is_ours = value.from_flag || value.source.starts_with("HALO_");
     if (!GUARD("serve.idle-flags", !is_ours)) {
       return value.from_flag

@@ -64,6 +64,8 @@ constexpr auto kFlags = std::to_array<Setting>({
      kAll, FlagEffect::kOnDatabase},
     {"database-insecure-tls", "", "", "", "allow other hosts without sslmode=verify-full", kAll,
      FlagEffect::kOnDatabase},
+    {"mirror-url-file", "", "", "FILE",
+     "keep read-only tables of the state in a Postgres; the file holds its URL"},
     {"server-openapi-schema-path", "", "server.openapi_schema_path", "FILE",
      "the OpenAPI document with the schemas of specs (openapi/openapi.yaml, if it is there)"},
     {"log-level", "l", "logging.level", "debug|info|warn|error", "what is logged (info)", kAll},

@@ -20,16 +20,22 @@
 namespace engine::postgres {
 namespace {
 
+constexpr Duration kOverdue = std::chrono::milliseconds(500);
+
 struct Finish {
   void operator()(PGconn* connection) const { PQfinish(connection); }
 };
 
-absl::Status ConnectTo(PGconn* connection, Deadline deadline) {
+absl::Status ConnectTo(PGconn* connection, Deadline deadline,
+                       const Connection::OnBlocked& on_blocked) {
   PostgresPollingStatusType wants = PGRES_POLLING_WRITING;
   while (PQstatus(connection) != CONNECTION_BAD && wants != PGRES_POLLING_OK) {
     const short events = wants == PGRES_POLLING_READING ? POLLIN : POLLOUT;
-    if (!WaitForSocket(connection, events, deadline)) {
-      return absl::DeadlineExceededError("connecting to the database took too long");
+    while (!WaitForSocket(connection, events, deadline.EarlierOf(Deadline::After(kOverdue)))) {
+      if (deadline.HasPassed()) {
+        return absl::DeadlineExceededError("connecting to the database took too long");
+      }
+      RETURN_IF_ERROR(on_blocked ? on_blocked() : absl::OkStatus());
     }
     wants = PQconnectPoll(connection);
     if (wants == PGRES_POLLING_FAILED) {
@@ -57,8 +63,6 @@ DbError KindOf(std::string_view sqlstate) {
 // How long a statement may take before the log tells of it.
 constexpr Duration kSlowStatement = std::chrono::milliseconds(200);
 
-constexpr Duration kOverdue = std::chrono::milliseconds(500);
-
 SqlFailure FailureOf(std::string_view sqlstate) {
   if (sqlstate.starts_with("23")) {
     return SqlFailure::kConstraint;
@@ -78,7 +82,8 @@ SqlFailure FailureOf(std::string_view sqlstate) {
 
 absl::StatusOr<std::unique_ptr<Connection>> Connection::Connect(const ServerParams& server,
                                                                 Deadline deadline,
-                                                                std::shared_ptr<Stats> stats) {
+                                                                std::shared_ptr<Stats> stats,
+                                                                const OnBlocked& on_blocked) {
   std::vector<const char*> keywords;
   std::vector<const char*> values;
   for (const auto& [keyword, value] : server) {
@@ -89,7 +94,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::Connect(const ServerPara
   values.push_back(nullptr);
   std::unique_ptr<PGconn, Finish> raw(PQconnectStartParams(keywords.data(), values.data(), 0));
   absl::Status status = raw == nullptr ? absl::ResourceExhaustedError("no memory to connect")
-                                       : ConnectTo(raw.get(), deadline);
+                                       : ConnectTo(raw.get(), deadline, on_blocked);
   if (!status.ok()) {
     stats->CountError(DbError::kConnect);
     return status;

@@ -64,10 +64,12 @@ struct RunOutcome {
 class Connection {
  public:
   // Fails with kUnavailable, kDeadlineExceeded. The name of a host is looked up without a
-  // deadline: libpq offers none.
+  // deadline: libpq offers none. An error of `on_blocked` ends the wait, as in set_on_blocked.
+  using OnBlocked = std::function<absl::Status()>;
   static absl::StatusOr<std::unique_ptr<Connection>> Connect(const ServerParams& server,
                                                              Deadline deadline,
-                                                             std::shared_ptr<Stats> stats);
+                                                             std::shared_ptr<Stats> stats,
+                                                             const OnBlocked& on_blocked = {});
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -119,7 +121,6 @@ class Connection {
   std::int64_t mark() const { return mark_; }
   // `on_blocked` is called when a reply is overdue or a lock was not granted. It must not block.
   // Its error ends the wait for an overdue reply, and closes the connection.
-  using OnBlocked = std::function<absl::Status()>;
   void set_on_blocked(OnBlocked on_blocked) { on_blocked_ = std::move(on_blocked); }
   // Looks, without waiting, whether the server has closed it while nobody asked; then it is closed
   // here too.

@@ -12,7 +12,7 @@ engine_postgres_lib = static_library('engine_postgres',
         'transaction.cc', 'url_source.cc', 'write.cc', 'budgets.cc', 'loader.cc', 'shadow.cc',
         'dump.cc', 'foreign.cc', 'inspect.cc', 'long_transaction.cc', 'backlog.cc',
         'clock_estimate.cc', 'optimistic.cc', 'read_ahead.cc', 'guesser.cc', 'incarnation.cc',
-        'watchdog.cc', 'catch_ups.cc', 'routines.cc'),
+        'watchdog.cc', 'catch_ups.cc', 'routines.cc', 'foreign_session.cc'),
   link_with: migrations_lib,
   kwargs: engine_part,
   dependencies: [pch_dep, engine_dep, pq_dep, pqxx_dep, ssl_dep])

@@ -58,6 +58,7 @@ CASES = {
     "HaloClockSetBack": one("halo_order_time_ahead_seconds", ["61x90"], ["60x90"]),
     "HaloOverloaded": one("halo_http_refused_total", [RISING], [ONE, once(3)]),
     "HaloIssuerKeysUnavailable": one("halo_jwks_fetch_failures_total", [RISING], [once(10)]),
+    "HaloMirrorBehind": one("halo_mirror_lag_seconds", ["0x84 61x5"], ["60x90", "0x85 61x4"]),
     "HaloShadowJobsLost": one("halo_shadow_lost_total", [BLIP, "_x85 1x5"], [ONE, "_x85 0x5"]),
     "HaloServerDown": one("halo_heartbeats_total", ["0+1x83 stale"], [RISING, "0+1x87 stale"]),
     "HaloServerErrorRateHigh": ([{REQUESTS % "5xx": "0+6x90", REQUESTS % "2xx": "0+94x90"}],
@@ -173,9 +174,11 @@ class ExportsTest(unittest.TestCase):
             {"export": {"sinks": [{"name": "siem", "type": "webhook", "url": receiver.url}]}}))
         (machine.etc / "config.yaml").write_text(json.dumps({"server": {"jwt": {"configs": [
             {"issuer_url": receiver.url, "jwk_cert_url": receiver.url}]}}}))
+        (machine.etc / "mirror-url").write_text(f"postgres://postgres@{PRIMARY}:{postgres.port}")
         machine.configure(
             HALO_CONTROLLER="true", HALO_CLICKHOUSE_URL=receiver.url,
             HALO_CONFIG=machine.etc / "config.yaml", HALO_AUDIT_CONFIG=machine.etc / "audit.json",
+            HALO_MIRROR_URL_FILE=machine.etc / "mirror-url",
             HALO_WORKLOAD_KEY_FILE=machine.etc / "workload.pem",
             HALO_METRICS_RECONCILIATION_STUCK_THRESHOLD="1ms", **settings)
         machine.add_cluster("unreconciled")

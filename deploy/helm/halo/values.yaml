@@ -28,6 +28,8 @@ halo:
   retention: {devices: "", fleetReports: "", requests: "", audit: "", interval: "", retiredSinks: []}
   # The URL of the same database without the pooler, for leases, wake-ups and migrations.
   directDatabase: {existingSecret: "", key: url}
+  # The URL of a Postgres that gets read-only tables of the state, in the schema halo_mirror.
+  mirror: {existingSecret: "", key: url}
 
   # PgBouncer in transaction mode, as a native sidecar of each server. The server detects any other
   # pooler by itself.

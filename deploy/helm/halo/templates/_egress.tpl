@@ -34,6 +34,9 @@ cannot resolve a host, so it goes by ports.
 {{- if $s.oidcClientSecret.existingSecret }}
 - [server.oidcClientSecret, 443, ""]
 {{- end }}
+{{- if and .halo.mirror.existingSecret (not .networkPolicy.databaseEgress.to) (not .database.postgresql.enabled) }}
+- [halo.mirror, 5432, ""]
+{{- end }}
 {{- range $index, $sink := (($s.audit).export).sinks }}
 - ["server.audit.export.sinks[{{ $index }}]", "{{ include "halo.egress.port" (list (default $sink.address $sink.url) 6514) }}", ""]
 {{- end }}

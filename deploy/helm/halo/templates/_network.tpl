@@ -55,7 +55,7 @@
 {{- end -}}
 
 {{- define "halo.network.serverEgress" -}}
-  {{- if .hasDatabase -}}{{- include "halo.network.database" . -}}{{- end -}}
+  {{- if or .hasDatabase .halo.mirror.existingSecret -}}{{- include "halo.network.database" . -}}{{- end -}}
   {{- if .database.postgresql.enabled -}}
     {{- $postgres := include "halo.network.pods" (list . "postgresql") | fromYamlArray -}}
     {{- include "halo.network.rule" (list "to" $postgres (list .database.postgresql.port)) -}}

@@ -29,7 +29,7 @@ server.database.migrateJob needs a database that exists before the release: set 
 server.audit.rotation is for a volume; remove it when server.database.existingSecret or database.* keeps the audit
   {{- end }}
   {{- $durable := dict "server.controller" $s.controller.enabled "server.killSwitch" $s.killSwitch.existingSecret
-        "server.audit" $s.audit "halo.scimTokens" .halo.scimTokens.existingSecret
+        "server.audit" $s.audit "halo.scimTokens" .halo.scimTokens.existingSecret "halo.mirror" .halo.mirror.existingSecret
         "halo.auditSigningKey" .halo.auditSigningKey.existingSecret }}
   {{- range $key, $isOn := $durable }}
     {{- if and $isOn (eq $.store "memory") }}

@@ -18,6 +18,7 @@
         (list "audit-signing-key" $own.auditSigningKey "key" "audit-signing-key-file")
         (list "workload-key" $own.workloadKey "key" "workload-key-file")
         (list "forge-token" $own.forge "key" "")
+        (list "mirror-url" $own.mirror "key" "mirror-url-file")
         (list "direct-database-url" $own.directDatabase "key" "direct-database-url-file") -}}
   {{- range list "killswitch" "posture" "budget" "directory" "dlp" -}}
     {{- $rows = append $rows (list (print "gateway-" . "-token") $s.gatewayTokens . (print "gateway-" . "-token-file")) -}}
@@ -84,6 +85,9 @@ memory: true
 {{- else if eq .store "volume" -}}
 # The root of a volume belongs to root, and the server wants a directory of its own.
 data-dir: /data/halo
+  {{- if .halo.mirror.existingSecret }}
+database-insecure-tls: {{ include "halo.database.isInsecure" . }}
+  {{- end }}
 {{- else -}}
   {{- /* With parts and without a Secret, nothing else would migrate. */ -}}
   {{- $isAlone := and (eq .store "parts") (not .migratesInPod) (not $database.migrateJob.enabled) -}}

@@ -1,0 +1,36 @@
+// Mirror keeps the tables of the schema `halo_mirror` current (docs/sql-mirror.md), on the replica
+// that holds the lease `mirror`. No request, start or readiness check waits for it.
+
+#pragma once
+
+#include <atomic>
+
+#include "api/dispatch/host.h"
+#include "api/dispatch/leader_job.h"
+#include "engine/sql_session.h"
+
+namespace api::importing {
+
+// Thread-safe; never blocks.
+class Mirror {
+ public:
+  explicit Mirror(engine::SqlConnector connect) : connect_(std::move(connect)) {}
+
+  // Campaigns for the lease until the host ends, which the mirror must outlive. Call it once.
+  void Start(Host& host);
+  // Call it only while the host lives.
+  void AddMetrics(Samples& samples) const;
+
+ private:
+  class Leadership;
+
+  const engine::SqlConnector connect_;
+  std::atomic<const LeaderJob*> job_ = nullptr;
+  // The tables have all that was committed before this time (Clock::SinceBoot). It starts with the
+  // term, and is zero outside of one.
+  std::atomic<engine::Duration> current_at_ = engine::Duration::zero();
+  std::atomic<std::uint64_t> errors_ = 0;
+  std::atomic<std::uint64_t> refills_ = 0;
+};
+
+}  // namespace api::importing

@@ -1,0 +1,387 @@
+#include "api/import/mirror_changes.h"
+
+#include "api/common/json_fields.h"
+#include "api/import/hyperfleet_rows.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/history.h"
+#include "engine/stream_name.h"
+#include "projections/audit.h"
+#include "projections/fleet/devices.h"
+#include "projections/fleet/sightings.h"
+#include "projections/kill_list.h"
+#include "projections/people/requests.h"
+#include "projections/resources/image.h"
+#include "projections/statuses/image.h"
+#include "schemas/killswitch_generated.h"
+
+namespace api::importing {
+namespace {
+
+constexpr std::uint64_t kMirrorPageRecords = 1000;
+constexpr engine::Duration kMirrorReadTime = std::chrono::seconds(5);
+
+// They are ascending, and follow the audit.
+constexpr std::array kMirroredStreams = {schemas::kKillSwitchStream, schemas::kResourcesStream,
+                                         schemas::kStatusesStream,   schemas::kDevicesStream,
+                                         schemas::kSightingsStream,  schemas::kRequestsStream};
+
+// REQUIRES: the stream is healthy.
+template <class Image>
+const Image& HealthyImage(const engine::View& view) {
+  return **engine::ImageIn<Image>(view);
+}
+
+JsonValue TextOrNull(std::string_view text) {
+  return text.empty() ? JsonValue() : JsonValue(text);
+}
+
+JsonValue TimeOrNull(engine::Timestamp time) {
+  return time.micros == 0 ? JsonValue() : JsonValue(engine::FormatTimestamp(time));
+}
+
+std::string DeviceRowOf(const schemas::Device& device, const engine::View& view) {
+  const std::string_view id = schemas::Text(device.id());
+  using Revocations = projections::DeviceRevocationTable;
+  const auto* revocation =
+      HealthyImage<projections::Devices>(view).Lookup<Revocations>(Revocations::KeyFor(id));
+  const auto last_seen = HealthyImage<projections::Sightings>(view).LastOf(id);
+  JsonArray groups;
+  for (const auto* group : *device.groups()) {
+    groups.emplace_back(schemas::Text(group));
+  }
+  return CanonicalJson(JsonObject{
+      {"id", id},
+      {"user_id", schemas::Text(device.user())},
+      {"canonical_user", schemas::Text(device.canonical_user())},
+      {"groups", std::move(groups)},
+      {"created_time", engine::FormatTimestamp({device.created_at()})},
+      {"expires_time", engine::FormatTimestamp({device.expires_at()})},
+      {"last_seen_time", TimeOrNull(last_seen.value_or(engine::Timestamp()))},
+      {"revoked", revocation != nullptr},
+      {"revoked_by",
+       TextOrNull(revocation == nullptr ? "" : schemas::Text(revocation->table().by()))}});
+}
+
+std::string KillRowOf(const projections::Killed& kill) {
+  return CanonicalJson(JsonObject{{"name", kill.name},
+                                  {"killed_time", engine::FormatTimestamp(kill.at)},
+                                  {"killed_by", kill.by},
+                                  {"reason", TextOrNull(kill.reason)}});
+}
+
+std::string RequestRowOf(const projections::AccessRequest& request) {
+  const JsonParse review = ParseJson(request.review, JsonNumbers::kNearest, /*allow_nul=*/true);
+  return CanonicalJson(JsonObject{{"id", request.id},
+                                  {"user_id", request.user},
+                                  {"canonical_user", request.canonical_user},
+                                  {"kind", request.kind},
+                                  {"item", request.item},
+                                  {"justification", TextOrNull(request.justification)},
+                                  {"ring", TextOrNull(request.ring)},
+                                  {"status", request.status},
+                                  {"created_time", engine::FormatTimestamp(request.created_at)},
+                                  {"decided_time", TimeOrNull(request.decided_at)},
+                                  {"decided_by", TextOrNull(request.decided_by)},
+                                  {"note", TextOrNull(request.note)},
+                                  {"pr_url", TextOrNull(request.pr_url)},
+                                  {"review", review.value.value_or(nullptr)}});
+}
+
+absl::StatusOr<std::string> AuditRowOf(const engine::Record& record) {
+  ASSIGN_OR_RETURN(const engine::AuditEntry entry, engine::DecodeAuditEntry(record.payload.view()));
+  return CanonicalJson(JsonObject{{"seq", Raw(entry.seq)},
+                                  {"tx", Raw(record.tx)},
+                                  {"time", engine::FormatTimestamp(entry.time)},
+                                  {"actor", entry.what.actor},
+                                  {"action", entry.what.action},
+                                  {"target", TextOrNull(entry.what.target)},
+                                  {"ip", TextOrNull(entry.what.ip)},
+                                  {"request_id", TextOrNull(entry.what.request_id)},
+                                  {"details", JsonObjectOf(entry.what.details)},
+                                  {"prev", TextOrNull(entry.prev)},
+                                  {"hash", engine::AuditHash(record.payload.view())}});
+}
+
+class ChangeWriter {
+ public:
+  ChangeWriter(Store& store, const MirrorCut& cut, MirrorTransaction& mirror)
+      : store_(store), cut_(cut), view_(*cut.main), mirror_(mirror) {}
+
+  absl::StatusOr<MirrorChanges> Write(const engine::Cursors& from) {
+    RETURN_IF_ERROR(Advance(from, *cut_.audit->Find(schemas::kAuditStream)));
+    changes_.cursors.push_back(audit_at_);
+    const std::uint64_t first = HealthyImage<projections::AuditTrail>(*cut_.audit).first();
+    if (!GUARD("mirror.audit-cut", first == 1)) {
+      mirror_.RemoveAuditBefore(first);
+    }
+    for (const engine::StreamId id : kMirroredStreams) {
+      const engine::StreamView& stream = *view_.Find(id);
+      RETURN_IF_ERROR(Advance(from, stream));
+      changes_.cursors.push_back({id, stream.position, stream.digest});
+    }
+    return changes_;
+  }
+
+ private:
+  absl::Status Advance(const engine::Cursors& from, const engine::StreamView& to) {
+    const auto cursor = std::ranges::find(from, to.stream, &engine::StreamCursor::stream);
+    if (cursor != from.end()) {
+      audit_at_ = to.stream == schemas::kAuditStream ? *cursor : audit_at_;
+      ASSIGN_OR_RETURN(const bool leads_there, Follow(*cursor, to));
+      if (GUARD("mirror.refills", leads_there)) {
+        return absl::OkStatus();
+      }
+    }
+    changes_.refilled.push_back(engine::NameInCatalogue(store_.journal().catalogue(), to.stream));
+    return Refill(to.stream);
+  }
+
+  // Writes what the records after `at` have changed. Returns whether their digests lead to `to`.
+  absl::StatusOr<bool> Follow(engine::StreamCursor at, const engine::StreamView& to) {
+    while (at.position < to.position) {
+      const auto page =
+          ReadPage(at, std::min(kMirrorPageRecords, Raw(to.position) - Raw(at.position)));
+      if (page.ok() ? page->empty() : absl::IsDataLoss(page.status())) {
+        return false;
+      }
+      RETURN_IF_ERROR(page.status());
+      for (const engine::Record& record : *page) {
+        if (record.digest != engine::ChainDigest(at.digest, engine::RowChecksum(record))) {
+          return false;
+        }
+        at = {record.stream, record.position, record.digest};
+        RETURN_IF_ERROR(Change(record));
+        RETURN_IF_ERROR(mirror_.SendIfDue());
+      }
+    }
+    return at.position == to.position && at.digest == to.digest;
+  }
+
+  // The newest records of the main lane are in memory, which spares the store a query.
+  absl::StatusOr<std::vector<engine::Record>> ReadPage(const engine::StreamCursor& after,
+                                                       std::uint64_t limit) {
+    std::vector<engine::Record> page;
+    for (engine::Cursors at = {after};
+         after.stream != schemas::kAuditStream && page.size() < limit;) {
+      const RecentPtr next = store_.recent().Next(at).record;
+      if (next == nullptr) {
+        break;
+      }
+      page.push_back(next->record);
+      at[0].position = next->record.position;
+    }
+    if (!page.empty()) {
+      return page;
+    }
+    return store_.journal().ReadStream(after.stream, Next(after.position), static_cast<int>(limit),
+                                       engine::Deadline::After(kMirrorReadTime));
+  }
+
+  absl::Status Change(const engine::Record& record) {
+    const std::string_view key = record.key;
+    if (record.stream == schemas::kAuditStream) {
+      return AddAuditEntry(record);
+    }
+    if (record.stream == schemas::kKillSwitchStream) {
+      // The list leaves out a record of a type that this release does not know.
+      if (const auto kill = schemas::DecodeAs<schemas::Kill>(record.payload); kill.ok()) {
+        ChangeKill(schemas::Text((*kill)->name()));
+      }
+    } else if (record.stream == schemas::kResourcesStream) {
+      ChangeResource(key);
+    } else if (record.stream == schemas::kStatusesStream) {
+      ChangeStatus(key);
+    } else if (record.stream == schemas::kRequestsStream) {
+      ChangeRequest(key);
+    } else {
+      const std::string revoked = projections::DeviceRevocationTable::KeyFor("");
+      ChangeDevice(key.starts_with(revoked) ? key.substr(revoked.size()) : key);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status AddAuditEntry(const engine::Record& record) {
+    if (GUARD("mirror.one-cut", record.tx <= cut_.tx)) {
+      ASSIGN_OR_RETURN(const std::string row, AuditRowOf(record));
+      mirror_.Add(MirrorTable::kAudit, row);
+      audit_at_ = {record.stream, record.position, record.digest};
+    }
+    return absl::OkStatus();
+  }
+
+  void ChangeKill(std::string_view name) {
+    const projections::Killed* kill = image<projections::KillList>().Find(name);
+    if (mirror_.Remove(MirrorTable::kKills, name) && kill != nullptr) {
+      mirror_.Add(MirrorTable::kKills, KillRowOf(*kill));
+    }
+  }
+
+  void ChangeResource(std::string_view id) {
+    const projections::ResourceEntry* entry = image<projections::ResourcesImage>().Find(id);
+    mirror_.Remove(MirrorTable::kLabels, id);
+    mirror_.Remove(MirrorTable::kReferences, id);
+    if (mirror_.Remove(MirrorTable::kResources, id) && entry != nullptr) {
+      AddResource(*entry);
+    }
+  }
+
+  void ChangeStatus(std::string_view key) {
+    const auto& statuses = image<projections::StatusesImage>();
+    if (key.find('/') == std::string_view::npos) {
+      const projections::StatusEntry* status = statuses.Find(key);
+      if (mirror_.Remove(MirrorTable::kConditions, key) && status != nullptr) {
+        AddAll(MirrorTable::kConditions, ConditionRowsOf(status->table()));
+      }
+      return;
+    }
+    const projections::ReportEntry* report = statuses.Lookup<projections::ReportTable>(key);
+    if (mirror_.Remove(MirrorTable::kReports, key) && report != nullptr) {
+      AddReport(*report);
+    }
+  }
+
+  void ChangeDevice(std::string_view id) {
+    const projections::DeviceEntry* device = image<projections::Devices>().Find(id);
+    if (mirror_.Remove(MirrorTable::kDevices, id) && device != nullptr) {
+      mirror_.Add(MirrorTable::kDevices, DeviceRowOf(device->table(), view_));
+    }
+  }
+
+  void ChangeRequest(std::string_view id) {
+    const auto request = image<projections::Requests>().Find(id);
+    if (mirror_.Remove(MirrorTable::kRequests, id) && request) {
+      mirror_.Add(MirrorTable::kRequests, RequestRowOf(*request));
+    }
+  }
+
+  void AddResource(const projections::ResourceEntry& entry) {
+    const projections::ResourceState state = projections::StateOf(entry.table());
+    mirror_.Add(MirrorTable::kResources, ResourceRowOf(state));
+    AddAll(MirrorTable::kLabels, LabelRowsOf(state));
+    AddAll(MirrorTable::kReferences, ReferenceRowsOf(state));
+  }
+
+  void AddReport(const projections::ReportEntry& report) {
+    const auto* resource = image<projections::ResourcesImage>().Find(report.resource_id());
+    mirror_.Add(MirrorTable::kReports,
+                ReportRowOf(report.table(), resource == nullptr ? "" : resource->kind()));
+  }
+
+  void AddAll(MirrorTable table, const std::vector<std::string>& rows) {
+    for (const std::string& row : rows) {
+      mirror_.Add(table, row);
+    }
+  }
+
+  absl::Status Refill(engine::StreamId stream) {
+    if (stream == schemas::kAuditStream) {
+      return RefillAudit();
+    }
+    if (stream == schemas::kKillSwitchStream) {
+      return Fill(MirrorTable::kKills, image<projections::KillList>().killed(),
+                  [this](const auto& kill) { mirror_.Add(MirrorTable::kKills, KillRowOf(*kill)); });
+    }
+    if (stream == schemas::kResourcesStream) {
+      mirror_.RemoveAll(MirrorTable::kLabels);
+      mirror_.RemoveAll(MirrorTable::kReferences);
+      return Fill(MirrorTable::kResources,
+                  image<projections::ResourcesImage>().tree<projections::ById>(),
+                  [this](const auto& row) { AddResource(*row.entry); });
+    }
+    if (stream == schemas::kStatusesStream) {
+      const auto& statuses = image<projections::StatusesImage>();
+      RETURN_IF_ERROR(Fill(MirrorTable::kConditions, statuses.tree<projections::ByStatusId>(),
+                           [this](const auto& row) {
+                             AddAll(MirrorTable::kConditions, ConditionRowsOf(row.entry->table()));
+                           }));
+      return Fill(MirrorTable::kReports, statuses.tree<projections::ByReport>(),
+                  [this](const auto& row) { AddReport(*row.entry); });
+    }
+    if (stream == schemas::kRequestsStream) {
+      using ById = projections::ByRecordKey<projections::AccessRequestTable::Entry>;
+      return Fill(MirrorTable::kRequests, image<projections::Requests>().tree<ById>(),
+                  [this](const auto& row) { ChangeRequest(row.key); });
+    }
+    // The sightings come after the devices, and must not add a queued row again.
+    using ById = projections::ByRecordKey<projections::DeviceEntry>;
+    return Fill(MirrorTable::kDevices, image<projections::Devices>().tree<ById>(),
+                [this](const auto& row) { ChangeDevice(row.key); });
+  }
+
+  absl::Status Fill(MirrorTable table, const auto& entries, const auto& add) {
+    mirror_.RemoveAll(table);
+    for (const auto& entry : entries) {
+      add(entry);
+      RETURN_IF_ERROR(mirror_.SendIfDue());
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status RefillAudit() {
+    mirror_.RemoveAll(MirrorTable::kAudit);
+    audit_at_ = {schemas::kAuditStream};
+    engine::StreamCursor at = audit_at_;
+    const engine::StreamView& to = *cut_.audit->Find(schemas::kAuditStream);
+    // After a cut, the digest before the oldest entry is gone. The next entry's link vouches for
+    // it.
+    if (const std::uint64_t first = HealthyImage<projections::AuditTrail>(*cut_.audit).first();
+        first > 1) {
+      ASSIGN_OR_RETURN(const auto oldest, ReadPage({to.stream, engine::Position{first - 1}}, 1));
+      if (!oldest.empty() && Raw(oldest[0].position) == first &&
+          oldest[0].checksum == engine::RowChecksum(oldest[0])) {
+        at = {to.stream, oldest[0].position, oldest[0].digest};
+        RETURN_IF_ERROR(AddAuditEntry(oldest[0]));
+      }
+    }
+    ASSIGN_OR_RETURN(const bool leads_there, Follow(at, to));
+    return leads_there ? absl::OkStatus()
+                       : absl::DataLossError("the stored audit is not the one that was verified");
+  }
+
+  template <class Image>
+  const Image& image() const {
+    return HealthyImage<Image>(view_);
+  }
+
+  Store& store_;
+  const MirrorCut& cut_;
+  const engine::View& view_;
+  MirrorTransaction& mirror_;
+  engine::StreamCursor audit_at_;  // The last entry that the mirror has.
+  MirrorChanges changes_;
+};
+
+}  // namespace
+
+// The audit has a lane of its own. The main view is newer than `before`, so it lacks nothing up to
+// that transaction, and the last view of the audit lacks nothing up to the main one's.
+absl::StatusOr<MirrorCut> MirrorCut::Take(Store& store, engine::Term& term) {
+  const std::uint64_t history_changes = engine::HistoryChanges();
+  const engine::ViewPtr before = store.audit().Last();
+  MirrorCut cut;
+  ASSIGN_OR_RETURN(cut.main, CatchUpInTerm(store.main(), term));
+  ASSIGN_OR_RETURN(cut.audit, CatchUpInTerm(store.audit(), term));
+  for (const engine::StreamId stream : kMirroredStreams) {
+    RETURN_IF_ERROR(cut.main->Find(stream)->health);
+  }
+  ASSIGN_OR_RETURN(const auto* trail, engine::ImageIn<projections::AuditTrail>(*cut.audit));
+  if (engine::HistoryChanges() != history_changes) {
+    return absl::UnavailableError("the store's history has changed");
+  }
+  const auto earlier = engine::ImageIn<projections::AuditTrail>(*before);
+  if (!earlier.ok() || (*earlier)->first() != trail->first()) {
+    return Take(store, term);  // The entry that cut the audit may be later than `before`.
+  }
+  const engine::View& newest = before->tx > cut.main->tx ? *before : *cut.main;
+  cut.tx = newest.tx;
+  cut.at = newest.at;
+  return cut;
+}
+
+absl::StatusOr<MirrorChanges> WriteMirrorChanges(Store& store, const engine::Cursors& from,
+                                                 const MirrorCut& to, MirrorTransaction& mirror) {
+  return ChangeWriter(store, to, mirror).Write(from);
+}
+
+}  // namespace api::importing

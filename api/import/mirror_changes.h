@@ -1,0 +1,34 @@
+// Brings the mirror's rows from one point of the store's history to another. One thread; calls
+// block.
+//
+// The records in between only say which keys have changed, and the rows come from a view. Where
+// those records are gone, or do not lead to the view, the stream's tables are filled anew.
+
+#pragma once
+
+#include "api/dispatch/leader_job.h"
+#include "api/import/mirror_tables.h"
+
+namespace api::importing {
+
+// The store after one transaction.
+struct MirrorCut {
+  // Catches up. Fails while a stream that the mirror shows is damaged, withheld or being rebuilt.
+  static absl::StatusOr<MirrorCut> Take(Store& store, engine::Term& term);
+
+  engine::Tx tx = engine::Tx::kBeforeFirst;
+  engine::Timestamp at;
+  engine::ViewPtr main;
+  engine::ViewPtr audit;  // It may have entries of later transactions.
+};
+
+struct MirrorChanges {
+  engine::Cursors cursors;            // Where the tables are now.
+  std::vector<std::string> refilled;  // The streams whose tables were filled anew.
+};
+
+// `from` says where the tables are. A stream that it lacks is filled anew.
+absl::StatusOr<MirrorChanges> WriteMirrorChanges(Store& store, const engine::Cursors& from,
+                                                 const MirrorCut& to, MirrorTransaction& mirror);
+
+}  // namespace api::importing

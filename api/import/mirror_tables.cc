@@ -1,0 +1,282 @@
+#include "api/import/mirror_tables.h"
+
+#include <algorithm>
+
+#include <absl/strings/str_format.h>
+
+#include "api/common/json.h"
+#include "api/import/hyperfleet_tables.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+
+namespace api::importing {
+namespace {
+
+// A release that changes the tables raises it.
+constexpr char kMirrorFormat[] = "1";
+constexpr std::size_t kMirrorBatchBytes = std::size_t{1} << 20;
+// It is well below the timeout for an idle transaction.
+constexpr engine::Duration kMirrorBatchAge = std::chrono::seconds(1);
+
+struct MirrorLayout {
+  const char* name;
+  const char* columns;
+  const char* key = "";    // The column that has a record's key.
+  const char* index = "";  // The columns of a further index.
+};
+
+// They are in the order of MirrorTable. No constraint may refuse what the store has taken, so texts
+// have no limit and there are no foreign keys.
+constexpr std::array<MirrorLayout, kMirrorTables + 1> kMirrorLayouts = {{
+    {kHyperFleetTables[kResourceRows],
+     R"sql(id text primary key, created_time timestamptz not null,
+  updated_time timestamptz not null, deleted_time timestamptz, kind text not null,
+  name text not null, href text, created_by text not null, updated_by text not null,
+  deleted_by text, owner_id text, owner_kind text, owner_href text, spec jsonb not null,
+  generation integer not null, tenancy jsonb not null)sql",
+     "id", "owner_id"},
+    {kHyperFleetTables[kLabelRows],
+     "resource_id text, key text, value text not null, primary key (resource_id, key)",
+     "resource_id"},
+    {kHyperFleetTables[kReferenceRows],
+     R"sql(source_id text, ref_type text, target_id text, target_kind text not null,
+  primary key (source_id, ref_type, target_id))sql",
+     "source_id", "target_id"},
+    {kHyperFleetTables[kConditionRows],
+     R"sql(resource_id text, type text, status text not null, reason text, message text,
+  observed_generation integer not null, created_time timestamptz not null,
+  last_updated_time timestamptz not null, last_transition_time timestamptz not null,
+  primary key (resource_id, type))sql",
+     "resource_id"},
+    {kHyperFleetTables[kReportRows],
+     R"sql(id text not null, created_time timestamptz not null, updated_time timestamptz not null,
+  resource_type text not null, resource_id text, adapter text,
+  observed_generation integer not null, last_report_time timestamptz not null,
+  conditions jsonb not null, data jsonb, metadata jsonb, primary key (resource_id, adapter))sql"},
+    {"devices",
+     R"sql(id text primary key, user_id text not null, canonical_user text not null,
+  groups jsonb not null, created_time timestamptz not null, expires_time timestamptz not null,
+  last_seen_time timestamptz, revoked boolean not null, revoked_by text)sql",
+     "id"},
+    {"kills",
+     "name text primary key, killed_time timestamptz not null, killed_by text not null, "
+     "reason text",
+     "name"},
+    {"requests",
+     R"sql(id text primary key, user_id text not null, canonical_user text not null,
+  kind text not null, item text not null, justification text, ring text, status text not null,
+  created_time timestamptz not null, decided_time timestamptz, decided_by text, note text,
+  pr_url text, review jsonb)sql",
+     "id"},
+    {"audit",
+     R"sql(seq bigint primary key, tx bigint not null, time timestamptz not null,
+  actor text not null, action text not null, target text, ip text, request_id text,
+  details jsonb not null, prev text, hash text not null)sql",
+     "", "time"},
+    {"position",
+     R"sql(tx bigint not null, committed_time timestamptz, checked_time timestamptz not null,
+  lease_token text not null, cursor text not null, format integer primary key)sql"},
+}};
+
+// All settings end with the transaction, as a pooler needs. The timeouts free the lock of a writer
+// that has frozen or vanished. A commit that a crash loses takes its position along, so it is
+// simply made again. Without sequential scans, stale statistics cannot make a write read a table.
+constexpr char kMirrorSettingsSql[] = R"sql(select pg_catalog.set_config(name, setting, true)
+from (values ('search_path', 'pg_catalog'), ('halo_mirror.writer', 'on'), ('lock_timeout', '5s'),
+  ('statement_timeout', '0'), ('transaction_timeout', '0'), ('synchronous_commit', 'off'),
+  ('idle_in_transaction_session_timeout', '10s'), ('tcp_keepalives_idle', '10'),
+  ('tcp_keepalives_interval', '3'), ('tcp_keepalives_count', '3'), ('enable_seqscan', 'off'),
+  ('jit', 'off')) settings (name, setting)
+where name like '%.%' or pg_catalog.current_setting(name, true) is not null)sql";
+
+// The number is "halomirr" in ASCII.
+constexpr char kMirrorLockSql[] = "select pg_advisory_xact_lock(7521412078518235762)::text";
+
+constexpr char kMirrorTablesSql[] = R"sql(select name,
+  (to_regclass('halo_mirror.' || quote_ident(name)) is not null)::text
+from jsonb_array_elements_text($1::text::jsonb) with ordinality names (name, place)
+order by place)sql";
+
+// `if not exists` would need the right to create schemas even where this one exists.
+constexpr char kMirrorSchemaSql[] = R"sql(do $$ begin
+  if current_setting('server_encoding') <> 'UTF8' then
+    raise exception 'the mirror needs a database with the encoding UTF8';
+  end if;
+  if to_regnamespace('halo_mirror') is null then
+    create schema halo_mirror;
+  end if;
+end $$)sql";
+
+constexpr char kMirrorRefusalSql[] = R"sql(create or replace function halo_mirror.refuse_write()
+returns trigger language plpgsql as $$ begin
+  if pg_catalog.current_setting('halo_mirror.writer', true) is distinct from 'on' then
+    raise exception 'halo_mirror.% is read-only; make the change through Halo', tg_table_name
+      using errcode = 'insufficient_privilege';
+  end if;
+  return null;
+end $$)sql";
+
+constexpr char kMirrorClaimSql[] = R"sql(select format::text, lease_token, cursor,
+  (clock_timestamp() not between checked_time and checked_time + $1::text::interval)::text
+from halo_mirror.position for update)sql";
+
+constexpr char kMirrorPositionSql[] = R"sql(insert into halo_mirror.position (tx, committed_time,
+  checked_time, lease_token, cursor, format)
+values ($1::text::bigint, nullif($2::text, '')::timestamptz, clock_timestamp(), $3::text,
+  $4::text, $5::text::integer)
+on conflict (format) do update set tx = excluded.tx, committed_time = excluded.committed_time,
+  checked_time = excluded.checked_time, lease_token = excluded.lease_token,
+  cursor = excluded.cursor)sql";
+
+// A report's key is `<resource id>/<adapter>`. The first condition lets the index find the rows.
+constexpr char kMirrorRemoveReportsSql[] = R"sql(delete from halo_mirror.adapter_statuses
+where resource_id = any(array(
+    select split_part(key, '/', 1) from jsonb_array_elements_text($1::text::jsonb) key))
+  and (resource_id || '/' || adapter in (select jsonb_array_elements_text($1::text::jsonb)))
+    is true)sql";
+
+std::string MirrorRemovalSql(const MirrorLayout& layout) {
+  return std::string_view(layout.name) == kHyperFleetTables[kReportRows]
+             ? kMirrorRemoveReportsSql
+             : absl::StrFormat(
+                   "delete from halo_mirror.%s "
+                   "where %s = any(array(select jsonb_array_elements_text($1::text::jsonb)))",
+                   layout.name, layout.key);
+}
+
+// Postgres has no text with U+0000, so U+FFFD takes its place.
+std::string WithoutNulEscapes(std::string json) {
+  if (GUARD("mirror.nul", false)) {
+    return json;
+  }
+  for (std::size_t at = json.find('\\'); at != std::string::npos; at = json.find('\\', at + 2)) {
+    if (json.compare(at, 6, "\\u0000") == 0) {
+      json.replace(at, 6, "\\ufffd");
+    }
+  }
+  return json;
+}
+
+}  // namespace
+
+absl::StatusOr<MirrorClaim> MirrorTransaction::Begin(engine::Duration silence) {
+  JsonArray names;
+  for (const MirrorLayout& layout : kMirrorLayouts) {
+    names.emplace_back(layout.name);
+  }
+  steps_ = {{"begin isolation level read committed read write"},
+            {kMirrorSettingsSql},
+            {kMirrorLockSql},
+            {kMirrorTablesSql, {CanonicalJson(names)}}};
+  ASSIGN_OR_RETURN(const auto existing, Send());
+  const bool lacked_tables = QueueMissingTables(existing);
+  const auto silence_ms = std::chrono::ceil<std::chrono::milliseconds>(silence).count();
+  steps_.push_back({kMirrorClaimSql, {absl::StrFormat("%d ms", silence_ms)}});
+  ASSIGN_OR_RETURN(const auto rows, Send());
+  if (rows.empty()) {
+    return MirrorClaim();
+  }
+  if (rows[0][0] != kMirrorFormat) {
+    return absl::FailedPreconditionError("the mirror has format " + rows[0][0] +
+                                         ", which only a newer release can write");
+  }
+  return MirrorClaim{rows[0][1], rows[0][2], rows[0][3] == "true", lacked_tables};
+}
+
+bool MirrorTransaction::QueueMissingTables(const std::vector<engine::SqlRow>& existing) {
+  const auto exists = [](const engine::SqlRow& table) { return table[1] == "true"; };
+  if (std::ranges::all_of(existing, exists)) {
+    return false;
+  }
+  steps_ = {{kMirrorSchemaSql}, {kMirrorRefusalSql}};
+  for (std::size_t i = 0; i < kMirrorLayouts.size(); ++i) {
+    const MirrorLayout& layout = kMirrorLayouts[i];
+    if (exists(existing[i])) {
+      continue;
+    }
+    const std::string table = std::string("halo_mirror.") + layout.name;
+    steps_.push_back({absl::StrFormat("create table %s (%s)", table, layout.columns)});
+    if (*layout.index != '\0') {
+      steps_.push_back({absl::StrFormat("create index on %s (%s)", table, layout.index)});
+    }
+    // Deleting the position asks for a refill.
+    steps_.push_back(
+        {absl::StrFormat("create trigger read_only before insert or update%s on %s "
+                         "for each statement execute function halo_mirror.refuse_write()",
+                         i == kMirrorTables ? "" : " or delete or truncate", table)});
+  }
+  return true;
+}
+
+bool MirrorTransaction::Remove(MirrorTable table, std::string_view key) {
+  bytes_ += key.size();
+  return queued_[static_cast<std::size_t>(table)].removed.emplace(key).second;
+}
+
+// Unlike `truncate`, a `delete` blocks no reader and leaves older snapshots their rows.
+void MirrorTransaction::RemoveAll(MirrorTable table) {
+  const auto index = static_cast<std::size_t>(table);
+  queued_[index] = {};
+  steps_.push_back({std::string("delete from halo_mirror.") + kMirrorLayouts[index].name});
+}
+
+void MirrorTransaction::RemoveAuditBefore(std::uint64_t seq) {
+  QueueSteps();
+  steps_.push_back(
+      {"delete from halo_mirror.audit where seq < $1::text::bigint", {std::to_string(seq)}});
+}
+
+void MirrorTransaction::Add(MirrorTable table, std::string_view row) {
+  std::string& rows = queued_[static_cast<std::size_t>(table)].rows;
+  rows.append(rows.empty() ? "[" : ",").append(row);
+  bytes_ += row.size();
+}
+
+absl::Status MirrorTransaction::SendIfDue() {
+  if (bytes_ < kMirrorBatchBytes && !due_.HasPassed()) {
+    return absl::OkStatus();
+  }
+  QueueSteps();
+  if (steps_.empty()) {
+    steps_.push_back({kMirrorLockSql});  // It keeps the transaction from counting as idle.
+  }
+  return Send().status();
+}
+
+absl::Status MirrorTransaction::Commit(const MirrorPosition& position) {
+  QueueSteps();
+  const bool has_time = position.tx != engine::Tx::kBeforeFirst;
+  steps_.push_back({kMirrorPositionSql,
+                    {std::to_string(Raw(position.tx)),
+                     has_time ? engine::FormatTimestamp(position.committed_at) : "",
+                     position.lease_token, position.cursor, kMirrorFormat}});
+  steps_.push_back({"commit"});
+  return Send().status();
+}
+
+void MirrorTransaction::QueueSteps() {
+  for (std::size_t i = 0; i < kMirrorTables; ++i) {
+    Queued queued = std::exchange(queued_[i], {});
+    if (!queued.removed.empty()) {
+      const JsonArray keys(queued.removed.begin(), queued.removed.end());
+      steps_.push_back(
+          {MirrorRemovalSql(kMirrorLayouts[i]), {WithoutNulEscapes(CanonicalJson(keys))}});
+    }
+    if (!queued.rows.empty()) {
+      steps_.push_back({absl::StrFormat("insert into halo_mirror.%1$s select * from "
+                                        "jsonb_populate_recordset(null::halo_mirror.%1$s, "
+                                        "$1::text::jsonb)",
+                                        kMirrorLayouts[i].name),
+                        {WithoutNulEscapes(std::move(queued.rows) + "]")}});
+    }
+  }
+}
+
+absl::StatusOr<std::vector<engine::SqlRow>> MirrorTransaction::Send() {
+  auto rows = session_.Run(std::exchange(steps_, {}));
+  bytes_ = 0;
+  due_ = engine::Deadline::After(kMirrorBatchAge);
+  return rows;
+}
+
+}  // namespace api::importing
