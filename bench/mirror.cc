@@ -1,7 +1,7 @@
 // Measures the SQL mirror's lag, and what it costs writers.
 //
 // Two servers have a database each in one Postgres, and one of them keeps a mirror in a second
-// Postgres. In each of HALO_BENCH_ROUNDS rounds (8), 16 clients create clusters for a second on
+// Postgres. In each of BENCH_ROUNDS rounds (8), 16 clients create clusters for a second on
 // each server in turn: first 1,000 a second together, then as fast as they can. The ratios are the
 // medians over the rounds, with the mirror to without.
 //
@@ -91,7 +91,7 @@ void AwaitMirror(const std::string& url, std::size_t resources) {
 }
 
 void Mirror(benchmark::State& state, int niceness) {
-  const char* const wanted = std::getenv("HALO_BENCH_ROUNDS");
+  const char* const wanted = std::getenv("BENCH_ROUNDS");
   const std::int64_t rounds = wanted == nullptr ? 8 : std::strtol(wanted, nullptr, 10);
   const auto postgres = OrDie(support::PostgresCluster::Start());
   ENGINE_CHECK(setpriority(PRIO_PROCESS, postgres->postmaster_pid(), niceness) == 0 ||

@@ -268,7 +268,11 @@ class MirrorTest(unittest.TestCase):
         for name in "other", "another":
             self.populate(alone, name, settles=False)
         alone.stop()
-        self.check(self.serve(backup))
+        server = self.serve(backup)
+        until(lambda: self.mirror.column("lease_token", "position") != [str(2**64 - 1)],
+              "the lower token has taken over")
+        self.assertEqual(self.mirror.column("name", "kills"), ["kept"])
+        self.check(server)
         self.assertEqual(reader.rows("names"), before)
         self.assertNotEqual(self.mirror.rows("names"), before)
         self.assertEqual(self.mirror.sql(

@@ -58,7 +58,7 @@ class Database:
         assert self.psql.stdin and self.psql.stdout
         self.psql.stdin.write(f"{statements};\n\\echo end of output\n")
         self.psql.stdin.flush()
-        lines = []
+        lines: list[str] = []
         while (line := self.psql.stdout.readline()) != "end of output\n":
             assert line, lines
             lines.append(line)
