@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "api/control/enforcement/capability.h"
 #include "api/http/trace.h"
 #include "api/identity/bearer.h"
 #include "api/server/request_facts.h"
@@ -26,11 +27,16 @@ engine::Severity SeverityOf(const Request& request, int status) {
   return status == 401 || status == 403 ? engine::Severity::kWarning : engine::Severity::kInfo;
 }
 
+// Such a request has the path and the headers of another application, with secrets of any name.
+bool IsProxyCheck(const Request& request) {
+  return GUARD_AGAINST("access-log.proxy-check", request.path().starts_with(kProxyCheckPath));
+}
+
 std::vector<engine::LogField> FieldsOf(const Request& request) {
   std::vector<engine::LogField> fields = {
       {"request_id", request.id()},
       {"method", request.method_name()},
-      {"path", request.path()},
+      {"path", PathToRecord(request)},
       {"remote_addr", request.remote_address()},
       {"user_agent", request.Header("User-Agent").value_or("")}};
   if (const std::optional<TraceContext> trace = TraceOf(request)) {
@@ -42,6 +48,10 @@ std::vector<engine::LogField> FieldsOf(const Request& request) {
 
 }  // namespace
 
+std::string_view PathToRecord(const Request& request) {
+  return IsProxyCheck(request) ? kProxyCheckPath : request.path();
+}
+
 AccessLog::AccessLog(AccessLogOptions options) : options_(std::move(options)) {}
 
 bool AccessLog::IsSecret(const HeaderField& field) const {
@@ -50,16 +60,20 @@ bool AccessLog::IsSecret(const HeaderField& field) const {
   const auto is_name = [&field](const std::string& name) {
     return EqualsIgnoreCase(name, field.name);
   };
-  // A configured list may be older than the header of proxies, so that one is always masked.
+  // A configured list may be older than the routes that read these two headers.
   return !BearerToken(value).empty() || EqualsIgnoreCase(scheme, "Basic") ||
-         GUARD_AGAINST("access-log.gateway-token", is_name("X-Halo-Gateway-Token")) ||
+         GUARD_AGAINST("access-log.gateway-token",
+                       is_name("X-Halo-Gateway-Token") || is_name("X-API-Key")) ||
          std::ranges::any_of(options_.masked_headers, is_name);
 }
 
 std::string AccessLog::HeadersOf(const Request& request) const {
   std::string text;
   for (const HeaderField& field : request.headers()) {
-    const bool is_masked = options_.is_masked && GUARD("access-log.credentials", IsSecret(field));
+    const bool is_foreign =
+        IsProxyCheck(request) && !EqualsIgnoreCase(field.name, "X-Halo-Subject");
+    const bool is_masked =
+        options_.is_masked && (is_foreign || GUARD("access-log.credentials", IsSecret(field)));
     text += text.empty() ? "" : ", ";
     text += field.name + ": ";
     text += is_masked ? engine::kRedacted : std::string_view(field.value);

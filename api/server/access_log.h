@@ -20,6 +20,10 @@ struct AccessLogOptions {
                                              "X-Forwarded-Authorization"};
 };
 
+// Returns the path for logs and spans. That of a proxy's check is cut before the application's
+// part.
+std::string_view PathToRecord(const Request& request);
+
 // Probes and scrapes (/healthz, /readyz, /metrics) at debug, answers of 5xx at error, 401 and 403
 // at warning, everything else at info. Thread-safe; does not block when the log's sink does not.
 class AccessLog {

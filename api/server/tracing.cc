@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "api/server/access_log.h"
 #include "api/server/request_facts.h"
 
 namespace api {
@@ -41,7 +42,7 @@ std::vector<Attribute> AttributesOf(const Request& request, int status,
   if (status >= 500) {
     add("error.type", std::to_string(status));
   }
-  add("url.path", request.path());
+  add("url.path", PathToRecord(request));
   add("url.scheme", origin.scheme);
   add("client.address", origin.client);
   add("user_agent.original", request.Header("User-Agent").value_or(""));

@@ -57,11 +57,10 @@ absl::StatusOr<Bearer> Bearers::OfToken(std::string_view token, const policy::Po
 }
 
 absl::StatusOr<Bearer> Bearers::OfPerson(std::string user, std::vector<std::string> groups,
-                                         const engine::View& view, engine::Timestamp since) const {
+                                         const engine::View& view) const {
   ASSIGN_OR_RETURN(const auto* credentials, engine::ImageIn<projections::Credentials>(view));
   const auto* revocation = FindRevokedSubject(*credentials, user, engine::SystemClock().Now());
-  if (GUARD_AGAINST("enforce.revoked-person",
-                    revocation != nullptr && revocation->at() >= since.micros)) {
+  if (GUARD_AGAINST("enforce.revoked-person", revocation != nullptr)) {
     return Bearer{Bearer::Standing::kRevoked, "the user is revoked"};
   }
   return AskDirectory({.user = std::move(user), .groups = std::move(groups)}, view);
@@ -81,8 +80,8 @@ absl::StatusOr<Bearer> Bearers::OfDevice(const std::string& hash, const engine::
                     projections::HasExpired(device, engine::SystemClock().Now()))) {
     return Bearer{Bearer::Standing::kInvalid, "device enrollment expired: re-enroll"};
   }
-  return OfPerson(device.user()->str(), projections::TextsOf(*device.groups()), view,
-                  {device.created_at()});
+  // An enrollment proves no later login: its token may be older than a revocation.
+  return OfPerson(device.user()->str(), projections::TextsOf(*device.groups()), view);
 }
 
 absl::StatusOr<Bearer> Bearers::OfCredential(const Credential& credential,

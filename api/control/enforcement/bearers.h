@@ -37,10 +37,10 @@ class Bearers {
   // `policy` is null on a server without one.
   absl::StatusOr<Bearer> OfToken(std::string_view token, const policy::Policy* policy,
                                  const engine::View& view);
-  // Judges a person who has no credential of Halo's. A revocation refuses her while it is listed,
-  // unless she is known to have logged in later, at `since`.
+  // Judges a person who has no credential of Halo's. The time of her login is unknown, so a
+  // revocation refuses her as long as it is listed.
   absl::StatusOr<Bearer> OfPerson(std::string user, std::vector<std::string> groups,
-                                  const engine::View& view, engine::Timestamp since = {}) const;
+                                  const engine::View& view) const;
 
  private:
   absl::StatusOr<Bearer> OfDevice(const std::string& hash, const engine::View& view) const;

@@ -10,6 +10,8 @@
 
 namespace api {
 
+inline constexpr std::string_view kProxyCheckPath = "/api/v1/gateway/check";
+
 class BudgetService;
 struct Fleet;
 

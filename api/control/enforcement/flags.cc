@@ -103,7 +103,11 @@ std::optional<Response> ReadEvaluationContext(const Request& request, Evaluation
                  (groups.is_array() && std::ranges::all_of(groups.get_array(), is_string)))) {
     return invalid("groups must be a list of strings");
   }
-  evaluation.groups = NamesAt(context, "groups");
+  policy::NameSet distinct;
+  for (const std::string& group : NamesAt(context, "groups")) {
+    distinct.emplace(engine::Trim(group));
+  }
+  evaluation.groups.assign(distinct.begin(), distinct.end());
   return std::nullopt;
 }
 

@@ -6,6 +6,7 @@
 #include "api/common/quoting.h"
 #include "api/common/typed_groups.h"
 #include "api/control/budgets/service.h"
+#include "api/control/enforcement/capability.h"
 #include "api/control/enforcement/routes.h"
 #include "api/control/enforcement/variants.h"
 #include "api/control/fleet/posture.h"
@@ -21,7 +22,6 @@
 namespace api {
 namespace {
 
-constexpr char kProxyCheckPath[] = "/api/v1/gateway/check";
 constexpr char kSubjectHeader[] = "X-Halo-Subject";
 
 std::vector<std::string> HeaderLines(const Request& request, std::string_view name) {

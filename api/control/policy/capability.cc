@@ -10,14 +10,19 @@ namespace api {
 namespace {
 
 // Makes a read that needs a policy. A worker answers it, because a policy can be large.
-Read PolicyRead(const std::function<Response(const PolicyCall&)>& show,
+Read PolicyRead(Provisioning provisioning, const std::function<Response(const PolicyCall&)>& show,
                 Read::Lanes lanes = Read::Lanes::kMain) {
   const auto check = [](const Call& call) {
     return call.policy.good == nullptr ? std::optional(PolicyNotLoaded()) : std::nullopt;
   };
-  const auto answer = [show](const Call& call, const LatestView& view) -> ReadAnswer {
-    return [show, call, view](const std::function<bool()>& /*gone*/) {
-      Response response = show({*call.request, call.caller, *call.policy.good, view, call});
+  const auto answer = [show, provisioning](const Call& call, const LatestView& view) -> ReadAnswer {
+    return [show, provisioning, call, view](const std::function<bool()>& /*gone*/) {
+      const auto groups = GroupsInQuery(*call.request, provisioning, *view.ptr());
+      if (!groups.ok()) {
+        return StateUnavailable();
+      }
+      Response response =
+          show({*call.request, call.caller, *call.policy.good, view, call, *groups});
       if (GUARD_AGAINST("policy.stale-header", call.policy.is_stale)) {
         response.With("X-Policy-Stale", "1");
       }
@@ -76,26 +81,28 @@ policy::Watcher* PolicyCapability::Install(Host& host, const SharedParts& shared
   using std::bind_front;
   host.metrics.emplace_back(bind_front(AddPolicyMetrics, watcher));
   const std::string& verdicts_file = shared.evidence.verdicts_file;
+  const auto read = [&shared](const auto&... show_and_lanes) {
+    return PolicyRead(shared.provisioning, show_and_lanes...);
+  };
   host.routes.Add({
       {Method::kGet, "/api/v1/harnesses", Access::kSession, Immediate{ListHarnesses}},
       {Method::kGet, "/api/v1/whoami", Access::kSession,
-       PolicyRead(bind_front(ShowAssignment, std::ref(shared.authorizer))),
+       read(bind_front(ShowAssignment, std::ref(shared.authorizer))),
        KnownParameters{.single = {"user"}, .lists = {"groups"}}},
-      {Method::kGet, "/api/v1/policy", Access::kRead, PolicyRead(ShowPolicy)},
+      {Method::kGet, "/api/v1/policy", Access::kRead, read(ShowPolicy)},
       {Method::kGet, "/api/v1/experiments", Access::kRead,
-       PolicyRead(bind_front(ListExperiments, verdicts_file))},
+       read(bind_front(ListExperiments, verdicts_file))},
       {Method::kGet, "/api/v1/experiments/{name}", Access::kRead,
-       PolicyRead(bind_front(ShowExperiment, verdicts_file))},
+       read(bind_front(ShowExperiment, verdicts_file))},
       {Method::kGet, "/api/v1/experiments/{name}/history", Access::kRead,
-       PolicyRead(bind_front(ShowExperimentHistory, std::ref(host.store)),
-                  Read::Lanes::kAuditThenMain)},
-      {Method::kGet, "/api/v1/rollouts", Access::kRead, PolicyRead(ListRollouts)},
-      {Method::kGet, "/api/v1/rollouts/{name}", Access::kRead, PolicyRead(ShowRollout)},
+       read(bind_front(ShowExperimentHistory, std::ref(host.store)), Read::Lanes::kAuditThenMain)},
+      {Method::kGet, "/api/v1/rollouts", Access::kRead, read(ListRollouts)},
+      {Method::kGet, "/api/v1/rollouts/{name}", Access::kRead, read(ShowRollout)},
       {Method::kGet, "/api/v1/toggles", Access::kRead,
-       PolicyRead(bind_front(ListToggles, shared.kill_key.has_value())),
+       read(bind_front(ListToggles, shared.kill_key.has_value())),
        KnownParameters{.single = {"user", "ring"}, .lists = {"groups"}}},
       {Method::kGet, "/api/v1/toggles/{name}", Access::kRead,
-       PolicyRead(bind_front(ShowToggle, std::ref(host.store)), Read::Lanes::kAuditThenMain),
+       read(bind_front(ShowToggle, std::ref(host.store)), Read::Lanes::kAuditThenMain),
        KnownParameters{.single = {"user", "ring"}, .lists = {"groups"}}},
   });
   return watcher;

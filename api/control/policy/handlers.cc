@@ -7,14 +7,20 @@
 #include "api/policy/spellings.h"
 #include "api/policy/views.h"
 #include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 #include "engine/base/utf8.h"
 
 namespace api {
 
-policy::Names GroupsInQuery(const Request& request) {
+absl::StatusOr<policy::Names> GroupsInQuery(const Request& request, Provisioning provisioning,
+                                            const engine::View& view) {
   const std::vector<std::string_view> values = request.QueryAll("groups");
-  return TypedGroups({values.begin(), values.end()});
+  policy::Names groups = TypedGroups({values.begin(), values.end()});
+  if (const auto user = QueryValue(request, "user"); user && groups.empty()) {
+    RETURN_IF_ERROR(provisioning.Admits(view, *user, &groups).status());
+  }
+  return groups;
 }
 
 Response ListHarnesses(const Call& /*call*/) {
@@ -47,8 +53,8 @@ Response ShowAssignment(Authorizer& authorizer, const PolicyCall& call) {
   Response response;
   JsonWriter json(response.body);
   if (GUARD("whoami.own-groups", may_read)) {
-    const policy::Names groups = GroupsInQuery(call.request);
-    WriteAssignment(call.policy, user, groups, json, NearMisses(call.policy, user, groups));
+    WriteAssignment(call.policy, user, call.groups, json,
+                    NearMisses(call.policy, user, call.groups));
   } else {
     // Hashes take an id as it is spelled, so only the caller's own spelling gives the true ring.
     WriteAssignment(call.policy, call.caller.actor, call.caller.groups, json);

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "api/control/shared/provisioning.h"
 #include "api/control/shared/roles.h"
 #include "api/dispatch/route.h"
 #include "api/dispatch/store.h"
@@ -16,6 +17,7 @@ struct PolicyCall {
   const policy::Policy& policy;
   const LatestView& view;
   const Call& admitted;
+  const policy::Names& groups;  // See GroupsInQuery.
 };
 
 Response ListHarnesses(const Call& call);
@@ -30,8 +32,10 @@ Response ListToggles(bool has_kill_key, const PolicyCall& call);
 Response ShowToggle(Store& store, const PolicyCall& call);
 Response ShowExperimentHistory(Store& store, const PolicyCall& call);
 
-// Returns the names in the parameters `groups`. Commas separate them, unless the value has a `=` or
-// a backslash comes before the comma.
-policy::Names GroupsInQuery(const Request& request);
+// Returns the groups of the parameter `user`: the names in the parameters `groups`, or else those
+// of an authoritative directory. Commas separate names, unless the value has a `=` or a backslash
+// comes before the comma.
+absl::StatusOr<policy::Names> GroupsInQuery(const Request& request, Provisioning provisioning,
+                                            const engine::View& view);
 
 }  // namespace api

@@ -137,7 +137,7 @@ struct PreviewSubject {
 // Writes the member `subject`, and returns it.
 PreviewSubject WritePreviewSubject(const PolicyCall& call, std::string_view user,
                                    JsonWriter& json) {
-  const policy::Names groups = GroupsInQuery(call.request);
+  const policy::Names& groups = call.groups;
   const policy::Ring* assigned = policy::RingOf(call.policy, user, groups);
   const std::string_view own = assigned == nullptr ? std::string_view() : assigned->name;
   const std::string ring(QueryValue(call.request, "ring").value_or(own));

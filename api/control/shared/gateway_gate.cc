@@ -75,10 +75,9 @@ Gate::Verdict GatewayGate::Admit(Access access, Call& call) {
     call.caller.actor = "gateway";
     return Passed::kYes;
   }
-  return limiter_.RefuseGuess(
-      FailureClass::kGateway, "gateway", call,
-      Unauthorized(is_proxy ? "gateway token required in X-Halo-Gateway-Token"
-                            : "gateway token required"));
+  return limiter_.RefuseGuess(FailureClass::kGateway, "gateway", call,
+                              Unauthorized(is_proxy ? "X-Halo-Gateway-Token is missing or wrong"
+                                                    : "gateway token required"));
 }
 
 }  // namespace api

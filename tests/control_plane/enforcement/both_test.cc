@@ -56,11 +56,11 @@ TEST_P(EnforcementTest, BothRoutesRefuseEveryCredentialThatHasEnded) {
     EXPECT_EQ(Both(revoked), "403 revoked, 401") << revoked;
   }
   EXPECT_EQ(Check(ProxyLogin("CAROL@example.com")), "403 revoked");
-  const Device later = Enroll(kCarol);
-  EXPECT_EQ(Both(later.token), "200 carol@example.com canary, 200");
+  EXPECT_EQ(Both(Enroll(kCarol).token), "403 revoked, 401");
 
+  const Device expiring = Enroll();
   Start(ClockOffBy("+100d"));
-  EXPECT_EQ(Both(later.token), "401, 401");
+  EXPECT_EQ(Both(expiring.token), "401, 401");
 }
 
 TEST_P(EnforcementTest, TheDirectoryDecidesOnGroupsAndAccess) {
@@ -77,6 +77,11 @@ TEST_P(EnforcementTest, TheDirectoryDecidesOnGroupsAndAccess) {
   EXPECT_EQ(ring_of(kAlice, "other"), "team, 200 alice@example.com team");
   EXPECT_EQ(ring_of(kCarol, "platform"), "canary, 200 carol@example.com canary");
   EXPECT_EQ(ring_of("stranger", "platform"), "ga, 403 inactive");
+  EXPECT_EQ(a().Get("/api/v1/whoami?user=alice@example.com").At("/ring"), "team");
+  EXPECT_EQ(
+      a().Get("/api/v1/toggles/github-mcp?user=alice@example.com").At("/preview/subject/ring"),
+      "team");
+  EXPECT_EQ(a().Get("/api/v1/whoami?user=alice@example.com&groups=other").At("/ring"), "ga");
   const std::string device = Enroll().token;
   EXPECT_EQ(Both(device), "200 alice@example.com team, 200");
   ScimPatch(a(), "Users/" + alice, kDeactivate);

@@ -19,6 +19,7 @@ TEST_P(FlagsTest, AKillGivesOffOrTheControlAndANewTag) {
   Start();
   const std::string staff = ContextOf(kAlice, {"platform"});
   EXPECT_EQ(FlagOutcome(Evaluate("staff", staff)), "true TARGETING_MATCH");
+  EXPECT_EQ(Evaluate("staff", ContextOf(kAlice, {"b", " platform", "b"})).At("/value"), "true");
   EXPECT_EQ(FlagOutcome(Evaluate("twin", staff)), "true STATIC");
   EXPECT_EQ(FlagOutcome(Evaluate("experiment:twin", staff)), "new SPLIT");
   EXPECT_EQ(

@@ -16,7 +16,7 @@ ON_STORES(ProxyCheckTest, "Postgres");
 constexpr char kAlicePasses[] = "200 alice@example.com ga";
 
 TEST_P(ProxyCheckTest, ItTakesAnyRequestButOnlyWithTheProxysToken) {
-  flags["log-level"] = "debug";
+  flags["log-masking-sensitive-headers"] = "Cookie";
   Start();
   support::HttpClient client(a().server->url());
   const HttpHeaders headers =
@@ -31,8 +31,12 @@ TEST_P(ProxyCheckTest, ItTakesAnyRequestButOnlyWithTheProxysToken) {
   EXPECT_EQ(CheckOutcome(Must(client.Post(kCheckPath, "{", headers))), kAlicePasses);
   EXPECT_EQ(Must(client.Get(std::string(kCheckPath) + "s", headers)).status, 404);
   EXPECT_EQ(a().Get(kCheckPath, {Bearer(kGatewayToken)[0], {"X-Halo-Subject", kAlice}}).Said(),
-            "401 gateway token required in X-Halo-Gateway-Token");
+            "401 X-Halo-Gateway-Token is missing or wrong");
+  Must(client.Get(std::string(kCheckPath) + "/reset/s3cret",
+                  ProxyLogin(kAlice, {{"X-Forwarded-Uri", "/?code=s3cret"}})));
+  EXPECT_EQ(Evaluate("", ContextOf(kAlice), {{"X-API-Key", kGatewayToken}}).status, 200);
   Must(a().server->Stop());
+  EXPECT_THAT(a().server->process().Stderr(), Not(HasSubstr("s3cret")));
   EXPECT_THAT(a().server->process().Stderr(), HasSubstr("X-Halo-Gateway-Token"));
   EXPECT_THAT(a().server->process().Stderr(), Not(HasSubstr(kGatewayToken)));
 
