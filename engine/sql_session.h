@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 
+#include "engine/base/deadline.h"
 #include "engine/sql.h"
 
 namespace engine {
@@ -22,7 +23,8 @@ class SqlSession {
 
   // Runs the steps in one round trip, and returns the rows of the last one. After an error the
   // session is of no more use. REQUIRES: there is a step.
-  virtual absl::StatusOr<std::vector<SqlRow>> Run(const std::vector<SqlStep>& steps) = 0;
+  virtual absl::StatusOr<std::vector<SqlRow>> Run(const std::vector<SqlStep>& steps,
+                                                  Deadline deadline) = 0;
 };
 
 // Opens a session. Connecting and later calls fail with kCancelled within half a second after

@@ -1,9 +1,12 @@
 #include "api/import/mirror.h"
 
+#include <absl/strings/str_format.h>
+
 #include "api/import/mirror_changes.h"
 #include "engine/base/backoff.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/base/random.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 
@@ -32,7 +35,7 @@ class Mirror::Leadership {
         lease_ttl_(lease_ttl),
         check_interval_(std::min(kMirrorCheckInterval, lease_ttl / kMirrorMissedChecks)),
         silence_(check_interval_ * kMirrorMissedChecks),
-        token_(std::to_string(term.fence().token)) {}
+        token_(absl::StrFormat("%d-%016x", term.fence().token, engine::SystemRandom().NextU64())) {}
 
   void Run() {
     mirror_.current_at_ = engine::SystemClock().SinceBoot();
@@ -70,6 +73,9 @@ class Mirror::Leadership {
     }
     MirrorTransaction transaction(*session_);
     ASSIGN_OR_RETURN(const MirrorClaim claim, transaction.Begin(silence_));
+    // A new term inherits the lag of the last one.
+    mirror_.current_at_ =
+        std::min(mirror_.current_at_.load(), engine::SystemClock().SinceBoot() - claim.age);
     ASSIGN_OR_RETURN(const engine::Cursors from, Admit(claim));
     // The cut is taken under the mirror's lock, so it is never older than the position there.
     const engine::Duration began = engine::SystemClock().SinceBoot();
@@ -98,7 +104,7 @@ class Mirror::Leadership {
     if (GUARD_AGAINST("mirror.same-store", !cursor && !claim.cursor.empty())) {
       return absl::FailedPreconditionError(
           "the mirror belongs to another store; give this one another database, or stop the "
-          "other and run `truncate halo_mirror.position`");
+          "other and run `delete from halo_mirror.position`");
     }
     if (claim.lease_token != token_) {
       if (!GUARD("mirror.token", claim.is_silent)) {
@@ -136,6 +142,7 @@ class Mirror::Leadership {
   const engine::Duration lease_ttl_;
   const engine::Duration check_interval_;
   const engine::Duration silence_;
+  // A copy of the store can grant the same number, so the token has a random part.
   const std::string token_;
   std::unique_ptr<engine::SqlSession> session_;
   engine::Tx tx_ = engine::Tx::kBeforeFirst;

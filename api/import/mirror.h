@@ -26,8 +26,8 @@ class Mirror {
 
   const engine::SqlConnector connect_;
   std::atomic<const LeaderJob*> job_ = nullptr;
-  // The tables have all that was committed before this time (Clock::SinceBoot). It starts with the
-  // term, and is zero outside of one.
+  // The tables have all that was committed before this time (Clock::SinceBoot). It is zero outside
+  // of a term.
   std::atomic<engine::Duration> current_at_ = engine::Duration::zero();
   std::atomic<std::uint64_t> errors_ = 0;
   std::atomic<std::uint64_t> refills_ = 0;

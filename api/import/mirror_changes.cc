@@ -36,8 +36,14 @@ JsonValue TextOrNull(std::string_view text) {
   return text.empty() ? JsonValue() : JsonValue(text);
 }
 
+// An import can bring the year 0, which Postgres refuses.
+std::string MirroredTime(engine::Timestamp time) {
+  constexpr engine::Timestamp kYearOne{-62'135'596'800'000'000};
+  return engine::FormatTimestamp(std::max(time, kYearOne));
+}
+
 JsonValue TimeOrNull(engine::Timestamp time) {
-  return time.micros == 0 ? JsonValue() : JsonValue(engine::FormatTimestamp(time));
+  return time.micros == 0 ? JsonValue() : JsonValue(MirroredTime(time));
 }
 
 std::string DeviceRowOf(const schemas::Device& device, const engine::View& view) {
@@ -55,8 +61,8 @@ std::string DeviceRowOf(const schemas::Device& device, const engine::View& view)
       {"user_id", schemas::Text(device.user())},
       {"canonical_user", schemas::Text(device.canonical_user())},
       {"groups", std::move(groups)},
-      {"created_time", engine::FormatTimestamp({device.created_at()})},
-      {"expires_time", engine::FormatTimestamp({device.expires_at()})},
+      {"created_time", MirroredTime({device.created_at()})},
+      {"expires_time", MirroredTime({device.expires_at()})},
       {"last_seen_time", TimeOrNull(last_seen.value_or(engine::Timestamp()))},
       {"revoked", revocation != nullptr},
       {"revoked_by",
@@ -65,7 +71,7 @@ std::string DeviceRowOf(const schemas::Device& device, const engine::View& view)
 
 std::string KillRowOf(const projections::Killed& kill) {
   return CanonicalJson(JsonObject{{"name", kill.name},
-                                  {"killed_time", engine::FormatTimestamp(kill.at)},
+                                  {"killed_time", MirroredTime(kill.at)},
                                   {"killed_by", kill.by},
                                   {"reason", TextOrNull(kill.reason)}});
 }
@@ -80,7 +86,7 @@ std::string RequestRowOf(const projections::AccessRequest& request) {
                                   {"justification", TextOrNull(request.justification)},
                                   {"ring", TextOrNull(request.ring)},
                                   {"status", request.status},
-                                  {"created_time", engine::FormatTimestamp(request.created_at)},
+                                  {"created_time", MirroredTime(request.created_at)},
                                   {"decided_time", TimeOrNull(request.decided_at)},
                                   {"decided_by", TextOrNull(request.decided_by)},
                                   {"note", TextOrNull(request.note)},
@@ -92,7 +98,7 @@ absl::StatusOr<std::string> AuditRowOf(const engine::Record& record) {
   ASSIGN_OR_RETURN(const engine::AuditEntry entry, engine::DecodeAuditEntry(record.payload.view()));
   return CanonicalJson(JsonObject{{"seq", Raw(entry.seq)},
                                   {"tx", Raw(record.tx)},
-                                  {"time", engine::FormatTimestamp(entry.time)},
+                                  {"time", MirroredTime(entry.time)},
                                   {"actor", entry.what.actor},
                                   {"action", entry.what.action},
                                   {"target", TextOrNull(entry.what.target)},

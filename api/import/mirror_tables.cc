@@ -1,6 +1,7 @@
 #include "api/import/mirror_tables.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include <absl/strings/str_format.h>
 
@@ -17,6 +18,9 @@ constexpr char kMirrorFormat[] = "1";
 constexpr std::size_t kMirrorBatchBytes = std::size_t{1} << 20;
 // It is well below the timeout for an idle transaction.
 constexpr engine::Duration kMirrorBatchAge = std::chrono::seconds(1);
+// A server that hangs is given up after the first. A batch may delete a whole table.
+constexpr engine::Duration kMirrorBeginTime = std::chrono::seconds(15);
+constexpr engine::Duration kMirrorBatchTime = std::chrono::minutes(10);
 
 struct MirrorLayout {
   const char* name;
@@ -117,7 +121,8 @@ returns trigger language plpgsql as $$ begin
 end $$)sql";
 
 constexpr char kMirrorClaimSql[] = R"sql(select format::text, lease_token, cursor,
-  (clock_timestamp() not between checked_time and checked_time + $1::text::interval)::text
+  (clock_timestamp() not between checked_time and checked_time + $1::text::interval)::text,
+  greatest(0, extract(epoch from clock_timestamp() - checked_time) * 1000)::bigint::text
 from halo_mirror.position for update)sql";
 
 constexpr char kMirrorPositionSql[] = R"sql(insert into halo_mirror.position (tx, committed_time,
@@ -168,11 +173,11 @@ absl::StatusOr<MirrorClaim> MirrorTransaction::Begin(engine::Duration silence) {
             {kMirrorSettingsSql},
             {kMirrorLockSql},
             {kMirrorTablesSql, {CanonicalJson(names)}}};
-  ASSIGN_OR_RETURN(const auto existing, Send());
+  ASSIGN_OR_RETURN(const auto existing, Send(kMirrorBeginTime));
   const bool lacked_tables = QueueMissingTables(existing);
   const auto silence_ms = std::chrono::ceil<std::chrono::milliseconds>(silence).count();
   steps_.push_back({kMirrorClaimSql, {absl::StrFormat("%d ms", silence_ms)}});
-  ASSIGN_OR_RETURN(const auto rows, Send());
+  ASSIGN_OR_RETURN(const auto rows, Send(kMirrorBeginTime));
   if (rows.empty()) {
     return MirrorClaim();
   }
@@ -180,7 +185,8 @@ absl::StatusOr<MirrorClaim> MirrorTransaction::Begin(engine::Duration silence) {
     return absl::FailedPreconditionError("the mirror has format " + rows[0][0] +
                                          ", which only a newer release can write");
   }
-  return MirrorClaim{rows[0][1], rows[0][2], rows[0][3] == "true", lacked_tables};
+  return MirrorClaim{rows[0][1], rows[0][2], rows[0][3] == "true", lacked_tables,
+                     std::chrono::milliseconds(std::strtoll(rows[0][4].c_str(), nullptr, 10))};
 }
 
 bool MirrorTransaction::QueueMissingTables(const std::vector<engine::SqlRow>& existing) {
@@ -240,7 +246,7 @@ absl::Status MirrorTransaction::SendIfDue() {
   if (steps_.empty()) {
     steps_.push_back({kMirrorLockSql});  // It keeps the transaction from counting as idle.
   }
-  return Send().status();
+  return Send(kMirrorBatchTime).status();
 }
 
 absl::Status MirrorTransaction::Commit(const MirrorPosition& position) {
@@ -251,7 +257,7 @@ absl::Status MirrorTransaction::Commit(const MirrorPosition& position) {
                      has_time ? engine::FormatTimestamp(position.committed_at) : "",
                      position.lease_token, position.cursor, kMirrorFormat}});
   steps_.push_back({"commit"});
-  return Send().status();
+  return Send(kMirrorBatchTime).status();
 }
 
 void MirrorTransaction::QueueSteps() {
@@ -272,8 +278,8 @@ void MirrorTransaction::QueueSteps() {
   }
 }
 
-absl::StatusOr<std::vector<engine::SqlRow>> MirrorTransaction::Send() {
-  auto rows = session_.Run(std::exchange(steps_, {}));
+absl::StatusOr<std::vector<engine::SqlRow>> MirrorTransaction::Send(engine::Duration time) {
+  auto rows = session_.Run(std::exchange(steps_, {}), engine::Deadline::After(time));
   bytes_ = 0;
   due_ = engine::Deadline::After(kMirrorBatchAge);
   return rows;

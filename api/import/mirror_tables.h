@@ -40,6 +40,7 @@ struct MirrorClaim {
   std::string cursor = {};
   bool is_silent = true;       // Nobody has written for the time that Begin was given.
   bool lacked_tables = false;  // The cursor then says nothing about the rows.
+  engine::Duration age = {};   // The time since the last write.
 };
 
 // Drop the session if Commit is not reached or fails.
@@ -69,7 +70,7 @@ class MirrorTransaction {
 
   bool QueueMissingTables(const std::vector<engine::SqlRow>& existing);
   void QueueSteps();
-  absl::StatusOr<std::vector<engine::SqlRow>> Send();
+  absl::StatusOr<std::vector<engine::SqlRow>> Send(engine::Duration time);
 
   engine::SqlSession& session_;
   std::vector<engine::SqlStep> steps_;

@@ -10,7 +10,6 @@ namespace engine::postgres {
 namespace {
 
 constexpr Duration kForeignConnectTime = std::chrono::seconds(5);
-constexpr Duration kForeignStepsTime = std::chrono::minutes(10);
 
 // What follows the SQLSTATE in a message is advice about the store.
 absl::Status WithoutAdvice(const absl::Status& status) {
@@ -29,9 +28,8 @@ class ForeignSession final : public SqlSession {
     ASSIGN_OR_RETURN(auto connection,
                      Connection::Connect(server, deadline, std::make_shared<Stats>(), check));
     auto session = std::make_unique<ForeignSession>(std::move(connection), check);
-    ASSIGN_OR_RETURN(
-        const auto standby,
-        session->RunUntil({{"select pg_catalog.pg_is_in_recovery()::text"}}, deadline));
+    ASSIGN_OR_RETURN(const auto standby,
+                     session->Run({{"select pg_catalog.pg_is_in_recovery()::text"}}, deadline));
     if (standby[0][0] == "true") {
       return absl::UnavailableError(Describe(server) + " is a standby");
     }
@@ -43,13 +41,8 @@ class ForeignSession final : public SqlSession {
     connection_->set_on_blocked(check_);
   }
 
-  absl::StatusOr<std::vector<SqlRow>> Run(const std::vector<SqlStep>& steps) override {
-    return RunUntil(steps, Deadline::After(kForeignStepsTime));
-  }
-
- private:
-  absl::StatusOr<std::vector<SqlRow>> RunUntil(const std::vector<SqlStep>& steps,
-                                               Deadline deadline) {
+  absl::StatusOr<std::vector<SqlRow>> Run(const std::vector<SqlStep>& steps,
+                                          Deadline deadline) override {
     RETURN_IF_ERROR(check_());
     std::vector<Statement> statements;
     std::vector<Step> pipeline;
@@ -75,6 +68,7 @@ class ForeignSession final : public SqlSession {
     return rows;
   }
 
+ private:
   const std::unique_ptr<Connection> connection_;
   const Connection::OnBlocked check_;
 };

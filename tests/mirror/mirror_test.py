@@ -214,7 +214,7 @@ class MirrorTest(unittest.TestCase):
         # These take several batches.
         for number in range(3):
             self.create(server, "channels", f"large-{number}", spec={"text": "x" * 600_000})
-        self.mirror.sql("truncate halo_mirror.position")
+        self.mirror.sql("delete from halo_mirror.position")
         self.check(server)
 
     def test_it_follows_a_crash_and_a_failover_that_loses_writes(self):
@@ -340,7 +340,7 @@ class MirrorTest(unittest.TestCase):
             for table in "devices", "requests":
                 self.assertEqual(self.mirror.column("user_id", table), ["bob@example.com"])
             self.assertNotIn("old@", "".join(self.mirror.rows("halo_mirror.audit")))
-            self.mirror.sql("truncate halo_mirror.position")
+            self.mirror.sql("delete from halo_mirror.position")
 
     def test_another_store_is_refused(self):
         server = self.serve()
@@ -351,7 +351,7 @@ class MirrorTest(unittest.TestCase):
         until(lambda: other.has_logged("belongs to another store")
               or self.mirror.has_kill("stranger"), "the other store has tried")
         self.assertFalse(self.mirror.has_kill("stranger"))
-        self.mirror.sql("truncate halo_mirror.position")
+        self.mirror.sql("delete from halo_mirror.position")
         self.check(other)
 
     def test_a_copy_of_the_store_cannot_displace_a_live_writer(self):

@@ -32,6 +32,7 @@ POLLS = 'halo_server_requests_total{route="GET /api/v1/gateway/killswitch",statu
 POLICY = 'halo_server_policy_info{digest="%s",instance="%s"}'
 LAG = 'halo_server_audit_forward_lag_entries{sink="%s"}'
 SENT = 'halo_server_audit_forward_sent_total{sink="%s"}'
+MIRROR_LAG, MIRROR_LEADER = "halo_mirror_lag_seconds", 'halo_leader{lease="mirror"}'
 TICKS, STUCK = "halo_controller_ticks_total", "hyperfleet_api_resource_pending_reconciliation_stuck"
 
 
@@ -58,7 +59,8 @@ CASES = {
     "HaloClockSetBack": one("halo_order_time_ahead_seconds", ["61x90"], ["60x90"]),
     "HaloOverloaded": one("halo_http_refused_total", [RISING], [ONE, once(3)]),
     "HaloIssuerKeysUnavailable": one("halo_jwks_fetch_failures_total", [RISING], [once(10)]),
-    "HaloMirrorBehind": one("halo_mirror_lag_seconds", ["0x84 61x5"], ["60x90", "0x85 61x4"]),
+    "HaloMirrorBehind": ([{MIRROR_LAG: "0x84 61x5"}, {MIRROR_LEADER: ZERO}],
+                         [{MIRROR_LAG: "60x90", MIRROR_LEADER: ONE}, {MIRROR_LAG: "0x85 61x4"}]),
     "HaloShadowJobsLost": one("halo_shadow_lost_total", [BLIP, "_x85 1x5"], [ONE, "_x85 0x5"]),
     "HaloServerDown": one("halo_heartbeats_total", ["0+1x83 stale"], [RISING, "0+1x87 stale"]),
     "HaloServerErrorRateHigh": ([{REQUESTS % "5xx": "0+6x90", REQUESTS % "2xx": "0+94x90"}],

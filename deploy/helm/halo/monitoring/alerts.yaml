@@ -111,12 +111,12 @@ groups:
           summary: '{{ $labels.instance }} cannot fetch the keys of a token issuer.'
           runbook_url: docs/operations.md#haloissuerkeysunavailable
       - alert: HaloMirrorBehind
-        expr: 'max by (job) (halo_mirror_lag_seconds{job=~".+"}) > 60'
+        expr: 'max by (job) (halo_mirror_lag_seconds{job=~".+"}) > 60 or sum by (job) (halo_leader{job=~".+",lease="mirror"}) < 1'
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: 'The SQL mirror is over a minute behind the store.'
+          summary: 'The SQL mirror is over a minute behind the store, or no replica writes it.'
           runbook_url: docs/operations.md#halomirrorbehind
       - alert: HaloShadowJobsLost
         expr: '((halo_shadow_lost_total{job=~".+"} unless halo_shadow_lost_total{job=~".+"} offset 1h) or increase(halo_shadow_lost_total{job=~".+"}[1h])) > 0'
