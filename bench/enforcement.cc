@@ -1,12 +1,15 @@
 // Compares one evaluation and one check with a GET of a resource at `latest`.
 //
 // One server on Postgres has the policy of the control plane's tests. wrk keeps 64 connections busy
-// for a second with each kind of request in turn, in 9 rounds (1 with BENCH_SMOKE=1). Each row
-// gives the median of the rounds' ratios. The requests are about 1,000 users in turn.
+// for a second with each kind of request in turn, and with GETs between them, in 15 rounds (1 with
+// BENCH_SMOKE=1). A ratio compares a run with the mean of the GETs before and after it, and each
+// row has the median and the range. The requests are about 1,000 users in turn.
 
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <span>
+#include <utility>
 
 #include <absl/strings/str_format.h>
 
@@ -73,16 +76,21 @@ void CompareWithGet() {
                OrDie(files.Write("token", plane::kGatewayToken)), "--workload-key-file",
                OrDie(files.Write("key", plane::PrivateKeyPem("workload")))}))};
   std::vector<RequestKind> kinds = RequestKinds(replica);
-  for (int round = std::getenv("BENCH_SMOKE") != nullptr ? 1 : 9; round > 0; --round) {
-    for (RequestKind& kind : kinds) {
-      // The load shares the processors, so it makes each request only once.
-      const std::string request = absl::StrFormat(
-          "(function(i) made = made or {} made[i] = made[i] or %s return made[i] end)(n %% 1000)",
-          kind.lua);
-      kind.rates.push_back(
-          RunWrk({.url = replica.server->url(), .connections = 64, .request = request}, files)
-              .rate);
-      kind.ratios.push_back(kind.rates.back() / kinds.front().rates.back());
+  const auto run = [&](RequestKind& kind) {
+    // The load shares the processors, so it makes each request only once.
+    const std::string request = absl::StrFormat(
+        "(function(i) made = made or {} made[i] = made[i] or %s return made[i] end)(n %% 1000)",
+        kind.lua);
+    return kind.rates.emplace_back(
+        RunWrk({.url = replica.server->url(), .connections = 64, .request = request}, files).rate);
+  };
+  double before = run(kinds.front());
+  kinds.front().ratios = {1};
+  for (int round = std::getenv("BENCH_SMOKE") != nullptr ? 1 : 15; round > 0; --round) {
+    for (RequestKind& kind : std::span(kinds).subspan(1)) {
+      const double rate = run(kind);
+      const double after = run(kinds.front());
+      kind.ratios.push_back(2 * rate / (std::exchange(before, after) + after));
     }
   }
   for (const RequestKind& kind : kinds) {

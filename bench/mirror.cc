@@ -8,15 +8,16 @@
 // A write's lag runs from the time of its audit entry, which is before its commit, to the last
 // statement of the mirror's transaction that brings it. A trigger notes that time.
 //
-// Both Postgres servers share this machine. In the case `spare`, the mirror's has the lowest
-// priority, which is closer to a machine of its own for writers, and worse for the lag.
+// The mirror's Postgres has the last core to itself, which stands for a machine of its own. The
+// clients, Halo and the store have the other cores.
 
 #include <atomic>
 #include <cstdlib>
+#include <fstream>
 #include <map>
 
 #include <absl/strings/str_format.h>
-#include <sys/resource.h>
+#include <sched.h>
 
 #include "bench/support/figures.h"
 #include "bench/support/loop.h"
@@ -90,12 +91,37 @@ void AwaitMirror(const std::string& url, std::size_t resources) {
   }
 }
 
-void Mirror(benchmark::State& state, int niceness) {
+// Processes and threads that start later inherit the cores. The id 0 is the caller.
+void RunOn(const cpu_set_t& cores, int pid) {
+  ENGINE_CHECK(sched_setaffinity(pid, sizeof(cores), &cores) == 0);
+}
+
+std::unique_ptr<support::PostgresCluster> StartOnLastCore() {
+  cpu_set_t others;
+  ENGINE_CHECK(sched_getaffinity(0, sizeof(others), &others) == 0 && CPU_COUNT(&others) > 1);
+  int last = CPU_SETSIZE - 1;
+  while (!CPU_ISSET(last, &others)) {
+    --last;
+  }
+  CPU_CLR(last, &others);
+  cpu_set_t own;
+  CPU_ZERO(&own);
+  CPU_SET(last, &own);
+  RunOn(others, 0);
+  auto postgres = OrDie(support::PostgresCluster::Start());
+  int pid = postgres->postmaster_pid();
+  RunOn(own, pid);
+  for (std::ifstream children(absl::StrFormat("/proc/%1$d/task/%1$d/children", pid));
+       children >> pid;) {
+    sched_setaffinity(pid, sizeof(own), &own);  // It may have ended.
+  }
+  return postgres;
+}
+
+void Mirror(benchmark::State& state) {
   const char* const wanted = std::getenv("BENCH_ROUNDS");
   const std::int64_t rounds = wanted == nullptr ? 8 : std::strtol(wanted, nullptr, 10);
-  const auto postgres = OrDie(support::PostgresCluster::Start());
-  ENGINE_CHECK(setpriority(PRIO_PROCESS, postgres->postmaster_pid(), niceness) == 0 ||
-               niceness == 0);
+  const auto postgres = StartOnLastCore();
   const std::string url = OrDie(postgres->CreateDatabase("mirror"));
   const auto plain_store = OrDie(support::TestStore::OnPostgres());
   const auto store = OrDie(support::TestStore::OnPostgres());
@@ -132,8 +158,7 @@ void Mirror(benchmark::State& state, int niceness) {
   }
 }
 
-BENCHMARK_CAPTURE(Mirror, shared, 0)->Iterations(1);
-BENCHMARK_CAPTURE(Mirror, spare, 19)->Iterations(1);
+BENCHMARK(Mirror)->Iterations(1)->Repetitions(1);
 
 }  // namespace
 }  // namespace bench

@@ -17,9 +17,15 @@ bool ListsAny(const NameSet& listed, Groups groups) {
                              [&](const std::string& group) { return listed.contains(group); });
 }
 
+constexpr char kBucketTooHigh[] = "the bucket is too high";
+
+int BucketIn(const Toggle& toggle, std::string_view user) {
+  return Bucket("halos/toggles/" + toggle.name, user);
+}
+
 // Returns the first condition of `rule` that does not hold, or an empty text.
-std::string UnmetCondition(const ToggleRule& rule, std::string_view user, Groups groups,
-                           std::string_view ring, int bucket) {
+std::string_view UnmetCondition(const ToggleRule& rule, std::string_view user, Groups groups,
+                                std::string_view ring, int bucket) {
   if (!rule.rings.empty() && !rule.rings.contains(ring)) {
     return "the user's ring is not listed";
   }
@@ -33,7 +39,7 @@ std::string UnmetCondition(const ToggleRule& rule, std::string_view user, Groups
     return "a percentage needs a user id";
   }
   if (rule.percent && bucket >= BucketsOfPercent(*rule.percent)) {
-    return absl::StrFormat("bucket %d is not below %d", bucket, BucketsOfPercent(*rule.percent));
+    return kBucketTooHigh;
   }
   return "";
 }
@@ -101,17 +107,29 @@ const Variant* VariantOf(const Experiment& experiment, std::string_view user,
   return nullptr;
 }
 
+const ToggleRule* MatchingRule(const Toggle& toggle, std::string_view user, Groups groups,
+                               std::string_view ring) {
+  const int bucket = BucketIn(toggle, user);
+  const auto rule = std::ranges::find_if(toggle.rules, [&](const ToggleRule& each) {
+    return UnmetCondition(each, user, groups, ring, bucket).empty();
+  });
+  return rule == toggle.rules.end() ? nullptr : &*rule;
+}
+
 ToggleDecision DecideToggle(const Toggle& toggle, std::string_view user, Groups groups,
                             std::string_view ring, bool killed) {
   ToggleDecision decision;
   decision.on = toggle.is_on_by_default;
   decision.why =
       absl::StrFormat("no rule matched, and the default is %s", decision.on ? "on" : "off");
-  const int bucket = Bucket("halos/toggles/" + toggle.name, user);
+  const int bucket = BucketIn(toggle, user);
   for (std::size_t i = 0; i < toggle.rules.size() && decision.rule < 0; ++i) {
     const ToggleRule& rule = toggle.rules[i];
     const std::string label = rule.name.empty() ? absl::StrFormat("#%d", i) : rule.name;
-    const std::string unmet = UnmetCondition(rule, user, groups, ring, bucket);
+    std::string unmet(UnmetCondition(rule, user, groups, ring, bucket));
+    if (unmet == kBucketTooHigh) {
+      unmet = absl::StrFormat("bucket %d is not below %d", bucket, BucketsOfPercent(*rule.percent));
+    }
     if (!unmet.empty()) {
       decision.trace.push_back(absl::StrFormat("rule %s did not match: %s", label, unmet));
       continue;

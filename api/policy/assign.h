@@ -27,6 +27,10 @@ const Ring* RingOf(const Policy& policy, std::string_view user, Groups groups);
 const Variant* VariantOf(const Experiment& experiment, std::string_view user,
                          std::string_view ring);
 
+// Returns the first rule whose conditions the user meets, or null.
+const ToggleRule* MatchingRule(const Toggle& toggle, std::string_view user, Groups groups,
+                               std::string_view ring);
+
 struct ToggleDecision {
   bool on = false;
   int rule = -1;  // The index of the rule that decided, or -1.
@@ -35,6 +39,7 @@ struct ToggleDecision {
   Names trace;  // One line for each rule that was tried.
 };
 
+// Decides by the rule of MatchingRule, and explains that.
 ToggleDecision DecideToggle(const Toggle& toggle, std::string_view user, Groups groups,
                             std::string_view ring, bool killed);
 

@@ -357,7 +357,7 @@ class MirrorTest(unittest.TestCase):
     def test_a_copy_of_the_store_cannot_displace_a_live_writer(self):
         server = self.serve(ttl="15s")
         self.settle(server)
-        # Tokens count seconds, so the copy's is greater and cannot be the same.
+        # The numbers of leases count seconds, so the copy's is greater.
         copy = self.serve(server.copy(self.cleanup), ttl="15s", env=clock_off_by("+1h"))
         copy.kill("of-the-copy")
         until(lambda: copy.has_logged("another term of the lease still writes")

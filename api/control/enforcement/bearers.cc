@@ -1,33 +1,15 @@
 #include "api/control/enforcement/bearers.h"
 
-#include "api/control/service_tokens/token.h"
 #include "api/control/tokens/credential_groups.h"
 #include "api/control/tokens/service.h"
 #include "api/control/tokens/subjects.h"
 #include "api/identity/secrets.h"
 #include "engine/base/guard.h"
+#include "projections/documents.h"
 #include "projections/fleet/devices.h"
+#include "schemas/service_token.h"
 
 namespace api {
-namespace {
-
-// This many bytes of tokens are about 30,000 ordinary credentials.
-constexpr std::size_t kMaxOpenedBytes = std::size_t{16} << 20;
-
-absl::StatusOr<Bearer> BearerOfServiceToken(std::string_view text, const std::string& hash,
-                                            const engine::View& view) {
-  using enum Bearer::Standing;
-  ASSIGN_OR_RETURN(const auto token, FindServiceToken(view, ServiceTokenIdIn(text)));
-  if (!token || !GUARD("enforce.service-secret", token->hash == hash)) {
-    return Bearer{kInvalid, "invalid service token"};
-  }
-  if (const char* fault = token->FaultAt(engine::SystemClock().Now()).text) {
-    return Bearer{token->is_revoked ? kRevoked : kInvalid, fault};
-  }
-  return Bearer{.standing = kGood, .kind = Bearer::Kind::kService, .user = token->Principal()};
-}
-
-}  // namespace
 
 Bearers::Bearers(Provisioning provisioning, const std::optional<Ed25519Key>& workload_key)
     : provisioning_(provisioning) {
@@ -41,14 +23,14 @@ absl::StatusOr<Bearer> Bearers::OfToken(std::string_view token, const policy::Po
   if (token.empty()) {
     return Bearer();
   }
-  const std::string hash = TokenHash(token);
   if (token.find(kServiceTokenPrefix) != std::string_view::npos) {
-    return BearerOfServiceToken(token, hash, view);
+    return OfServiceToken(token, view);
   }
   if (!ClaimsToBeCredential(token)) {
-    return OfDevice(hash, view);
+    return OfDevice(TokenHash(token), view);
   }
-  if (const std::shared_ptr<const Credential> credential = Open(token, hash)) {
+  const auto open = [&] { return key_ ? key_->Open(token) : std::nullopt; };
+  if (const std::shared_ptr<const Credential> credential = opened_.Get(token, open)) {
     return OfCredential(*credential, policy, view);
   }
   return GUARD("enforce.forged-credential", false)
@@ -64,6 +46,23 @@ absl::StatusOr<Bearer> Bearers::OfPerson(std::string user, std::vector<std::stri
     return Bearer{Bearer::Standing::kRevoked, "the user is revoked"};
   }
   return AskDirectory({.user = std::move(user), .groups = std::move(groups)}, view);
+}
+
+absl::StatusOr<Bearer> Bearers::OfServiceToken(std::string_view text, const engine::View& view) {
+  using enum Bearer::Standing;
+  ASSIGN_OR_RETURN(const auto* documents, engine::ImageIn<projections::Documents>(view));
+  const std::string id = ServiceTokenIdIn(text);
+  const projections::Document* document = documents->Find({schemas::kServiceTokenKind, id});
+  const auto decode = [&] { return std::optional(ServiceToken::Decode(id, document->body)); };
+  const std::shared_ptr<const ServiceToken> token =
+      document == nullptr ? nullptr : decoded_.Get(document->body, decode);
+  if (token == nullptr || !GUARD("enforce.service-secret", token->hash == TokenHash(text))) {
+    return Bearer{kInvalid, "invalid service token"};
+  }
+  if (const char* fault = token->FaultAt(engine::SystemClock().Now()).text) {
+    return Bearer{token->is_revoked ? kRevoked : kInvalid, fault};
+  }
+  return Bearer{.standing = kGood, .kind = Bearer::Kind::kService, .user = token->Principal()};
 }
 
 absl::StatusOr<Bearer> Bearers::OfDevice(const std::string& hash, const engine::View& view) const {
@@ -116,26 +115,6 @@ absl::StatusOr<Bearer> Bearers::AskDirectory(Bearer bearer, const engine::View& 
   }
   bearer.standing = Bearer::Standing::kGood;
   return bearer;
-}
-
-std::shared_ptr<const Credential> Bearers::Open(std::string_view token, const std::string& hash) {
-  {
-    const engine::MutexLock lock(mutex_);
-    if (const auto known = opened_.find(hash); known != opened_.end()) {
-      return known->second;
-    }
-  }
-  std::optional<Credential> credential = key_ ? key_->Open(token) : std::nullopt;
-  if (!credential) {
-    return nullptr;
-  }
-  const engine::MutexLock lock(mutex_);
-  opened_bytes_ += token.size();
-  if (opened_bytes_ > kMaxOpenedBytes) {
-    opened_.clear();
-    opened_bytes_ = token.size();
-  }
-  return opened_[hash] = std::make_shared<const Credential>(*std::move(credential));
 }
 
 }  // namespace api

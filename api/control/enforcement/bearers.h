@@ -2,16 +2,15 @@
 
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
+#include "api/control/enforcement/memo.h"
+#include "api/control/service_tokens/token.h"
 #include "api/control/shared/provisioning.h"
 #include "api/control/tokens/credential.h"
 #include "api/policy/policy.h"
-#include "engine/base/mutex.h"
 
 namespace api {
 
@@ -43,21 +42,18 @@ class Bearers {
                                   const engine::View& view) const;
 
  private:
+  absl::StatusOr<Bearer> OfServiceToken(std::string_view text, const engine::View& view);
   absl::StatusOr<Bearer> OfDevice(const std::string& hash, const engine::View& view) const;
   absl::StatusOr<Bearer> OfCredential(const Credential& credential, const policy::Policy* policy,
                                       const engine::View& view) const;
   absl::StatusOr<Bearer> AskDirectory(Bearer bearer, const engine::View& view) const;
-  // Returns null unless the key has signed the token.
-  std::shared_ptr<const Credential> Open(std::string_view token, const std::string& hash);
 
   const Provisioning provisioning_;
   std::optional<CredentialKey> key_;
-  engine::Mutex mutex_;
-  // The credentials whose signatures were good, by their hashes. Checking a signature costs several
-  // times as much as the rest of a request. Expiry and revocations are judged at every use.
-  std::unordered_map<std::string, std::shared_ptr<const Credential>> opened_
-      ABSL_GUARDED_BY(mutex_);
-  std::size_t opened_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  // A signature or a document costs more than the rest of a request. Expiry and revocations are
+  // judged at every use.
+  Memo<Credential> opened_;     // By the whole token.
+  Memo<ServiceToken> decoded_;  // By the document's whole body, which a revocation changes.
 };
 
 }  // namespace api

@@ -29,7 +29,7 @@ Gate::Verdict FlagGate::Admit(Access /*access*/, Call& call) {
   if (token.empty()) {
     return Denial{Unauthorized("send a token in Authorization: Bearer or in X-API-Key")};
   }
-  if (!fleet_.gateways.IsTokenOf("", token) && !admission_.IsOperatorToken(token)) {
+  if (token.starts_with(kServiceTokenPrefix) || !fleet_.gateways.IsTokenOf("", token)) {
     return Passed::kIfStoreConfirms;
   }
   call.caller.permissions = {Access::kFlags};
@@ -44,10 +44,13 @@ std::optional<Denial> FlagGate::Confirm(Access /*access*/, Call& call, const Pro
   if (Gate* sessions = GateOfSession(*call.request)) {
     return sessions->Confirm(Access::kSession, call, view);
   }
-  absl::StatusOr<Bearer> bearer =
-      bearers_.OfToken(TokenForFlags(*call.request), call.policy.good.get(), *view.ptr());
+  const std::string_view token = TokenForFlags(*call.request);
+  absl::StatusOr<Bearer> bearer = bearers_.OfToken(token, call.policy.good.get(), *view.ptr());
   if (!bearer.ok()) {
     return Denial{StateUnavailable()};
+  }
+  if (bearer->standing != Bearer::Standing::kGood && admission_.IsOperatorToken(token)) {
+    *bearer = {.standing = Bearer::Standing::kGood, .kind = Bearer::Kind::kService};
   }
   if (bearer->standing == Bearer::Standing::kForeign) {
     // It may be a guess at an operator's token, which can be weak.

@@ -40,15 +40,11 @@ struct Evaluation {
   void WriteToggle(const policy::Toggle& toggle, JsonWriter& json) const {
     const bool is_killed =
         GUARD_AGAINST("enforce.killed-toggle", kills->Find("toggle:" + toggle.name) != nullptr);
-    const policy::ToggleDecision decision =
-        policy::DecideToggle(toggle, user, groups, RingName(), is_killed);
-    const char* reason = "STATIC";
-    if (decision.rule >= 0) {
-      const policy::ToggleRule& rule = toggle.rules[static_cast<std::size_t>(decision.rule)];
-      reason = rule.percent ? "SPLIT" : "TARGETING_MATCH";
-    }
+    const policy::ToggleRule* rule = policy::MatchingRule(toggle, user, groups, RingName());
+    const bool is_on = !is_killed && (rule == nullptr ? toggle.is_on_by_default : rule->turns_on);
+    const char* reason = rule == nullptr ? "STATIC" : rule->percent ? "SPLIT" : "TARGETING_MATCH";
     json.BeginObject().Key("key").String(toggle.name);
-    json.Key("value").Bool(decision.on).Key("variant").String(decision.on ? "on" : "off");
+    json.Key("value").Bool(is_on).Key("variant").String(is_on ? "on" : "off");
     End(is_killed ? "DISABLED" : reason, json);
   }
 

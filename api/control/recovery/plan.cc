@@ -401,15 +401,23 @@ class WriteFinder {
   // Whether the store's history has lifted this denial, or a later one. A denial that was committed
   // again keeps its time, so the clocks of two database servers need not agree on that.
   static bool WasLiftedSince(const KeyDifference& d, Timestamp since) {
-    std::optional<Timestamp> denied = d.common ? DeniedSince(*d.common, {}) : std::nullopt;
+    bool was_denied = false;
+    bool is_this_or_later = false;
+    const auto note = [&](const std::optional<Timestamp>& denied) {
+      was_denied = denied.has_value();
+      is_this_or_later = denied >= since;
+    };
+    if (d.common) {
+      note(DeniedSince(*d.common, {}));
+    }
     for (const engine::Record& row : d.rows) {
       const std::optional<Timestamp> denies = DeniedSince(row.payload, row.at);
       const bool is_user = TableIn<schemas::DirectoryUser>(row.payload) != nullptr;
       // An active user's record decides nothing unless the user was inactive before.
-      if (!denies && (denied || !is_user) && (row.at > since || (denied && *denied >= since))) {
+      if (!denies && (was_denied || !is_user) && (row.at > since || is_this_or_later)) {
         return true;
       }
-      denied = denies;
+      note(denies);
     }
     return false;
   }
