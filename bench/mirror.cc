@@ -1,7 +1,7 @@
 // Measures the SQL mirror's lag, and what it costs writers.
 //
 // Two servers have a database each in one Postgres, and one of them keeps a mirror in a second
-// Postgres. In each of BENCH_ROUNDS rounds (8), 16 clients create clusters for a second on
+// Postgres. In each of BENCH_ROUNDS rounds (16), 16 clients create clusters for a second on
 // each server in turn: first 1,000 a second together, then as fast as they can. The ratios are the
 // medians over the rounds, with the mirror to without.
 //
@@ -120,7 +120,7 @@ std::unique_ptr<support::PostgresCluster> StartOnLastCore() {
 
 void Mirror(benchmark::State& state) {
   const char* const wanted = std::getenv("BENCH_ROUNDS");
-  const std::int64_t rounds = wanted == nullptr ? 8 : std::strtol(wanted, nullptr, 10);
+  const std::int64_t rounds = wanted == nullptr ? 16 : std::strtol(wanted, nullptr, 10);
   const auto postgres = StartOnLastCore();
   const std::string url = OrDie(postgres->CreateDatabase("mirror"));
   const auto plain_store = OrDie(support::TestStore::OnPostgres());

@@ -298,6 +298,10 @@ void Coalescer::Prove(const std::shared_ptr<const State>& state,
   if (!refusal.ok()) {
     return tell(refusal);
   }
+  // This is the loop's thread, so the usual case needs no further turn of it.
+  if (state->options.proof->Check(landing->origin).ok()) {
+    return tell(landing->view);
+  }
   state->options.proof->Ask(landing->origin, [loop = state->options.loop, tell,
                                               view = landing->view](const absl::Status& proven) {
     loop.Run([tell, view, proven] {

@@ -368,7 +368,10 @@ void Dispatcher::Respond(const JobPtr& job) {
   const auto* rest = std::get_if<LongRead>(&job->answer);
   Response response = rest == nullptr ? std::get<Response>(std::move(job->answer))
                                       : (*rest)([&job] { return job->responder.Gone(); });
-  if (job->read() == nullptr || !job->read()->is_stream) {
+  // Proxies and OpenFeature's providers know of no cursors.
+  const Access access = job->route->access;
+  if ((job->read() == nullptr || !job->read()->is_stream) && access != Access::kProxy &&
+      access != Access::kFlags) {
     AddPosition(store_, job->call.caller, job->view->tx, *job->view, response);
   }
   if (job->stale_for) {

@@ -1,16 +1,22 @@
 #include "api/identity/user_id.h"
 
+#include <algorithm>
 #include <cstdint>
 
 #include <unicode/uchar.h>
 #include <unicode/utf8.h>
 
 #include "engine/base/guard.h"
+#include "engine/base/text.h"
 #include "engine/base/utf8.h"
 
 namespace api {
 
 std::string CanonicalUser(std::string_view id) {
+  // Most ids are ASCII, which needs no tables.
+  if (std::ranges::all_of(id, [](unsigned char c) { return c < 0x80; })) {
+    return engine::LowerCase(engine::Trim(id, " \t\n\v\f\r"));
+  }
   std::string canonical;
   std::size_t without_trailing_space = 0;
   const auto* bytes = reinterpret_cast<const std::uint8_t*>(id.data());

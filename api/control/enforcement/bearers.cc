@@ -5,7 +5,6 @@
 #include "api/control/tokens/subjects.h"
 #include "api/identity/secrets.h"
 #include "engine/base/guard.h"
-#include "projections/documents.h"
 #include "projections/fleet/devices.h"
 #include "schemas/service_token.h"
 
@@ -26,12 +25,15 @@ absl::StatusOr<Bearer> Bearers::OfToken(std::string_view token, const policy::Po
   if (token.find(kServiceTokenPrefix) != std::string_view::npos) {
     return OfServiceToken(token, view);
   }
+  const auto open = [&] {
+    return key_ && ClaimsToBeCredential(token) ? key_->Open(token) : std::nullopt;
+  };
+  if (const std::shared_ptr<const Credential> credential =
+          opened_.Get(token, open, [](const Credential&) { return true; })) {
+    return OfCredential(*credential, policy, view);
+  }
   if (!ClaimsToBeCredential(token)) {
     return OfDevice(TokenHash(token), view);
-  }
-  const auto open = [&] { return key_ ? key_->Open(token) : std::nullopt; };
-  if (const std::shared_ptr<const Credential> credential = opened_.Get(token, open)) {
-    return OfCredential(*credential, policy, view);
   }
   return GUARD("enforce.forged-credential", false)
              ? Bearer()
@@ -51,18 +53,30 @@ absl::StatusOr<Bearer> Bearers::OfPerson(std::string user, std::vector<std::stri
 absl::StatusOr<Bearer> Bearers::OfServiceToken(std::string_view text, const engine::View& view) {
   using enum Bearer::Standing;
   ASSIGN_OR_RETURN(const auto* documents, engine::ImageIn<projections::Documents>(view));
-  const std::string id = ServiceTokenIdIn(text);
-  const projections::Document* document = documents->Find({schemas::kServiceTokenKind, id});
-  const auto decode = [&] { return std::optional(ServiceToken::Decode(id, document->body)); };
-  const std::shared_ptr<const ServiceToken> token =
-      document == nullptr ? nullptr : decoded_.Get(document->body, decode);
-  if (token == nullptr || !GUARD("enforce.service-secret", token->hash == TokenHash(text))) {
+  const auto read = [&]() -> std::optional<KnownToken> {
+    engine::DocumentId id{schemas::kServiceTokenKind, ServiceTokenIdIn(text)};
+    const projections::Document* document = documents->Find(id);
+    if (document == nullptr) {
+      return std::nullopt;
+    }
+    ServiceToken token = ServiceToken::Decode(id.name, document->body);
+    if (!GUARD("enforce.service-secret", token.hash == TokenHash(text))) {
+      return std::nullopt;
+    }
+    return KnownToken{std::move(id), document->body, token.Principal(), std::move(token)};
+  };
+  const auto is_current = [documents](const KnownToken& known) {
+    const projections::Document* document = documents->Find(known.id);
+    return GUARD("enforce.service-changed", document != nullptr && document->body == known.body);
+  };
+  const std::shared_ptr<const KnownToken> known = known_.Get(text, read, is_current);
+  if (known == nullptr) {
     return Bearer{kInvalid, "invalid service token"};
   }
-  if (const char* fault = token->FaultAt(engine::SystemClock().Now()).text) {
-    return Bearer{token->is_revoked ? kRevoked : kInvalid, fault};
+  if (const char* fault = known->token.FaultAt(engine::SystemClock().Now()).text) {
+    return Bearer{known->token.is_revoked ? kRevoked : kInvalid, fault};
   }
-  return Bearer{.standing = kGood, .kind = Bearer::Kind::kService, .user = token->Principal()};
+  return Bearer{.standing = kGood, .kind = Bearer::Kind::kService, .user = known->principal};
 }
 
 absl::StatusOr<Bearer> Bearers::OfDevice(const std::string& hash, const engine::View& view) const {
@@ -92,8 +106,7 @@ absl::StatusOr<Bearer> Bearers::OfCredential(const Credential& credential,
   if (!GUARD("enforce.expired-credential", credential.IsCurrent(now.micros / 1'000'000))) {
     return Bearer{kInvalid, "the credential has expired or is not valid yet"};
   }
-  engine::Footprint unused;
-  ASSIGN_OR_RETURN(std::string why, WhyRevoked(credential, {view, now, unused}));
+  ASSIGN_OR_RETURN(std::string why, WhyRevoked(credential, view, now));
   if (GUARD_AGAINST("enforce.revoked-credential", !why.empty())) {
     return Bearer{kRevoked, std::move(why)};
   }

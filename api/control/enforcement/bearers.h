@@ -11,6 +11,7 @@
 #include "api/control/shared/provisioning.h"
 #include "api/control/tokens/credential.h"
 #include "api/policy/policy.h"
+#include "projections/documents.h"
 
 namespace api {
 
@@ -42,6 +43,14 @@ class Bearers {
                                   const engine::View& view) const;
 
  private:
+  // A service token whose secret was right, and the document that it was read from.
+  struct KnownToken {
+    engine::DocumentId id;
+    std::string body;
+    std::string principal;
+    ServiceToken token;
+  };
+
   absl::StatusOr<Bearer> OfServiceToken(std::string_view text, const engine::View& view);
   absl::StatusOr<Bearer> OfDevice(const std::string& hash, const engine::View& view) const;
   absl::StatusOr<Bearer> OfCredential(const Credential& credential, const policy::Policy* policy,
@@ -52,8 +61,8 @@ class Bearers {
   std::optional<CredentialKey> key_;
   // A signature or a document costs more than the rest of a request. Expiry and revocations are
   // judged at every use.
-  Memo<Credential> opened_;     // By the whole token.
-  Memo<ServiceToken> decoded_;  // By the document's whole body, which a revocation changes.
+  Memo<Credential> opened_;
+  Memo<KnownToken> known_;
 };
 
 }  // namespace api

@@ -147,6 +147,7 @@ ReadAnswer EvaluateOneFlag(const Evaluation& evaluation, const Call& call) {
   const std::string_view name =
       key.substr(key.starts_with(kExperimentKey) ? kExperimentKey.size() : 0);
   Response response;
+  response.body.reserve(160);
   JsonWriter json(response.body);
   if (const policy::Toggle* toggle = policy.FindToggle(key)) {
     evaluation.WriteToggle(*toggle, json);

@@ -1,4 +1,4 @@
-// Memo: remembers what was parsed from texts. It forgets all of them when it is full.
+// Memo: remembers what tokens were found to mean. It forgets all of them when it is full.
 
 #pragma once
 
@@ -17,10 +17,13 @@ namespace api {
 template <class Value>
 class Memo {
  public:
-  // `make` returns an optional value, and an empty one gives null and is not remembered.
-  std::shared_ptr<const Value> Get(std::string_view text, const auto& make) {
+  // `make` returns an optional value, and an empty one gives null and is not remembered. A
+  // remembered value is made again unless `is_current` accepts it.
+  std::shared_ptr<const Value> Get(std::string_view text, const auto& make,
+                                   const auto& is_current) {
     const engine::MutexLock lock(mutex_);
-    if (const auto known = values_.find(text); known != values_.end()) {
+    if (const auto known = values_.find(text);
+        known != values_.end() && is_current(*known->second)) {
       return known->second;
     }
     auto value = make();

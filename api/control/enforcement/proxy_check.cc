@@ -34,6 +34,12 @@ std::vector<std::string> HeaderLines(const Request& request, std::string_view na
   return lines;
 }
 
+bool IsRepeated(const Request& request, std::string_view name) {
+  return std::ranges::count_if(request.headers(), [name](const HeaderField& field) {
+           return EqualsIgnoreCase(field.name, name);
+         }) > 1;
+}
+
 // The application gets the id in a header, which cannot carry every text unchanged.
 bool FitsSubjectHeader(std::string_view id) {
   const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7F; };
@@ -83,24 +89,24 @@ struct ProxyCheck {
   // A credential that Halo has issued decides. The proxy's word counts only without one.
   absl::StatusOr<Bearer> Identify(const Call& call, const engine::View& view) const {
     const Request& request = *call.request;
-    const std::vector<std::string> credentials = HeaderLines(request, "Authorization");
-    std::vector<std::string> subjects = HeaderLines(request, kSubjectHeader);
     // Halo and the application could each take another of them.
-    if (GUARD_AGAINST("check.one-identity", credentials.size() > 1 || subjects.size() > 1)) {
+    if (GUARD_AGAINST("check.one-identity", IsRepeated(request, "Authorization") ||
+                                                IsRepeated(request, kSubjectHeader))) {
       return Bearer{Bearer::Standing::kInvalid, "send Authorization and X-Halo-Subject only once"};
     }
-    const std::string_view token = credentials.empty() ? "" : BearerToken(credentials.front());
+    const std::string_view token = BearerToken(request.Header("Authorization").value_or(""));
     ASSIGN_OR_RETURN(Bearer bearer, bearers.OfToken(token, call.policy.good.get(), view));
     if (GUARD_AGAINST("check.credential-wins", bearer.standing != Bearer::Standing::kForeign)) {
       return bearer;
     }
-    if (subjects.empty() || subjects.front().empty()) {
+    const std::string_view subject = request.Header(kSubjectHeader).value_or("");
+    if (subject.empty()) {
       return Bearer{.why = "no user: send a credential that Halo issued, or X-Halo-Subject"};
     }
-    if (IsServiceAccount(subjects.front())) {
+    if (IsServiceAccount(subject)) {
       return Bearer{.why = "ids that start with service-account: are reserved"};
     }
-    return bearers.OfPerson(std::move(subjects.front()),
+    return bearers.OfPerson(std::string(subject),
                             TypedGroups(HeaderLines(request, "X-Halo-Groups")), view);
   }
 
@@ -135,6 +141,7 @@ struct ProxyCheck {
                              TextAt(ring->json, "posture") == "enforce";
     // Each header is sent even if it is empty, so that a proxy overwrites the client's.
     admitted.response.content_type.clear();
+    admitted.response.headers.reserve(3);
     admitted.response.With(kSubjectHeader, bearer->user)
         .With("X-Halo-Ring", PercentEncode(admitted.spender.ring))
         .With("X-Halo-Variants",

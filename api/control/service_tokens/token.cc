@@ -20,8 +20,9 @@ constexpr std::size_t kServiceTokenIdDigits = 16;
 constexpr std::size_t kServiceTokenDigits = 80;
 
 bool HasLowerHexDigits(std::string_view text, std::size_t count) {
-  return text.size() == count &&
-         text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+  return text.size() == count && std::ranges::all_of(text, [](char c) {
+           return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+         });
 }
 
 // Returns the members that a record and a row have in common.

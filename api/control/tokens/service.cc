@@ -119,17 +119,27 @@ Response TokenService::RejectForgery(FailureClass kind, const Call& call,
 
 absl::StatusOr<std::string> WhyRevoked(const Credential& credential,
                                        const engine::DecideContext& context) {
+  return WhyRevoked(credential, context.view, context.clock, &context.footprint);
+}
+
+absl::StatusOr<std::string> WhyRevoked(const Credential& credential, const engine::View& view,
+                                       engine::Timestamp now, engine::Footprint* footprint) {
   using projections::Credentials;
   using projections::SessionRevocations;
-  ASSIGN_OR_RETURN(const auto* credentials, engine::ImageIn<Credentials>(context.view));
+  ASSIGN_OR_RETURN(const auto* credentials, engine::ImageIn<Credentials>(view));
+  const auto note = [footprint](engine::StreamId stream, const char* prefix,
+                                const std::string& key) {
+    if (footprint != nullptr) {
+      footprint->Read(projections::FactOf(stream, prefix + key));
+    }
+  };
   const auto find = [&](const std::string& key) {
-    context.footprint.Read(projections::FactOf(Credentials::kStream, key));
-    return credentials->FindLive(key, context.clock);
+    note(Credentials::kStream, "", key);
+    return credentials->FindLive(key, now);
   };
   const auto covers = [&](const std::string& subject, std::int64_t second) {
-    context.footprint.Read(
-        projections::FactOf(Credentials::kStream, projections::kRevokedSubject + subject));
-    const auto* revocation = FindRevokedSubject(*credentials, subject, context.clock);
+    note(Credentials::kStream, projections::kRevokedSubject, subject);
+    const auto* revocation = FindRevokedSubject(*credentials, subject, now);
     return revocation != nullptr && revocation->epoch() / 1'000'000 >= second;
   };
   std::vector<std::string> lineage = credential.ancestors;
@@ -151,8 +161,8 @@ absl::StatusOr<std::string> WhyRevoked(const Credential& credential,
   if (credential.has_workload_root) {
     return "";
   }
-  ASSIGN_OR_RETURN(const auto* sessions, engine::ImageIn<SessionRevocations>(context.view));
-  context.footprint.Read(projections::FactOf(SessionRevocations::kStream, root));
+  ASSIGN_OR_RETURN(const auto* sessions, engine::ImageIn<SessionRevocations>(view));
+  note(SessionRevocations::kStream, "", root);
   const projections::SessionEpoch epoch = sessions->Of(root);
   const bool is_logged_in =
       epoch.generation == 0 || FollowsLogout(credential, epoch.nanos / 1'000'000'000);

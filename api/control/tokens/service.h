@@ -65,6 +65,11 @@ inline std::int64_t StoreSeconds(const engine::DecideContext& context) {
 absl::StatusOr<std::string> WhyRevoked(const Credential& credential,
                                        const engine::DecideContext& context);
 
+// Does the same for a read, which has no footprint.
+absl::StatusOr<std::string> WhyRevoked(const Credential& credential, const engine::View& view,
+                                       engine::Timestamp now,
+                                       engine::Footprint* footprint = nullptr);
+
 // Adds what the audit says of every new credential.
 void DescribeIssued(const Credential& credential, engine::AuditDraft& entry);
 

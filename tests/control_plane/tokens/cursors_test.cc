@@ -31,8 +31,6 @@ const std::set<std::string> kRoutesWithoutStore = {
     "GET /scim/v2/Schemas",
     "GET /scim/v2/Schemas/{id}",
     "GET /scim/v2/ServiceProviderConfig",
-    "OPTIONS /ofrep/v1/evaluate/flags",
-    "OPTIONS /ofrep/v1/evaluate/flags/{key}",
 };
 
 class RouteCursorTest : public TokenPlane {
@@ -59,6 +57,9 @@ class RouteCursorTest : public TokenPlane {
         routes.push_back(route);
       }
     }
+    std::erase_if(routes, [](const std::string& route) {
+      return route.find(" /ofrep/") != std::string::npos || route.ends_with("/gateway/check");
+    });
     for (const std::string type : {" /scim/v2/Users", " /scim/v2/Groups"}) {
       routes.insert(routes.end(), {"GET" + type, "POST" + type});
       for (const char* method : {"GET", "PUT", "PATCH", "DELETE"}) {
@@ -92,9 +93,6 @@ class RouteCursorTest : public TokenPlane {
   }
 
   HttpHeaders CredentialFor(const std::string& path) {
-    if (path == "/api/v1/gateway/check") {
-      return {{"X-Halo-Gateway-Token", kGatewayToken}};
-    }
     if (path.starts_with("/api/v1/gateway/")) {
       return Bearer(kGatewayToken);
     }
