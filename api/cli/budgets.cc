@@ -1,6 +1,7 @@
 // `halo budget`.
 
 #include <algorithm>
+#include <cmath>
 
 #include <absl/strings/str_format.h>
 
@@ -58,8 +59,10 @@ void PrintBudgets(const JsonValue& result, std::ostream& out) {
     JsonObject row = MapAt(counter, "");
     row["usd"] = SpendCell(counter, "USD", 2);
     row["tokens"] = SpendCell(counter, "Tokens", 0);
-    row["used"] = used >= 1 ? absl::StrFormat("%.0f%% exhausted", used * 100)
-                            : absl::StrFormat("%.0f%%", std::min(used * 100, 99.0));
+    // It rounds down, as the console does. In a double, 100 * 0.29 is just below 29.
+    const double percent = std::floor(used * 100 + 1e-9);
+    row["used"] = used >= 1 ? absl::StrFormat("%.0f%% exhausted", percent)
+                            : absl::StrFormat("%.0f%%", std::min(percent, 99.0));
     row["window"] = TextOr(counter, "period", TextAt(counter, "window"));
     rows.push_back(std::move(row));
   }

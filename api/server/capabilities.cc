@@ -49,8 +49,15 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   InstallErasure(host, sessions);
   BudgetService& budgets = InstallBudgets(host, shared.gateways, policy);
   InstallEnforcement(host, fleet, budgets, get<TokensCapability>(settings).workload_key);
-  get<ExportCapability>(settings).Install(host);
-  AddSelfServiceRoutes(host, shared, /*is_login_off=*/!people.dev_user.empty());
+  const auto& exports = get<ExportCapability>(settings);
+  exports.Install(host);
+  AddSelfServiceRoutes(
+      host, shared,
+      {.is_login_off = !people.dev_user.empty(),
+       .has_fleet_token = !get<FleetCapability>(settings).fleet_token_hash.empty(),
+       .has_registry = releases != nullptr,
+       .signs_credentials = get<TokensCapability>(settings).workload_key.has_value(),
+       .exports_audit = !exports.config.sinks.empty() || exports.signing_key.has_value()});
   InstallConsole(host, fleet, policy);
 
   get<ResourcesCapability>(settings).Install(host);
@@ -58,7 +65,7 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   InstallOpenApi(host, PathPrefixOf(shared.portal.base_url));
 
   get<MaintenanceCapability>(settings).Install(host);
-  get<RetentionCapability>(settings).Install(host, get<ExportCapability>(settings));
+  get<RetentionCapability>(settings).Install(host, exports);
   RETURN_IF_ERROR(get<ControllerCapability>(settings).Install(host, shared, policy));
   return policy;
 }

@@ -13,7 +13,7 @@ const reasonOf = async (server, name) =>
 async function killAndRestore(role) {
   const tab = await open(company(), role, 'kills');
   await tab.press('Kill…', tab.row('web-search'));
-  await tab.sees('turns off for 4 people', 'dialog');
+  await tab.sees('turns off for 4 users', 'dialog');
   await tab.press('Kill web-search');
   await tab.has('textarea[aria-invalid]:focus');
   await tab.assertAccessible();
@@ -87,7 +87,7 @@ export async function ADeveloperFollowsRequestsToTheirDecisions() {
 
   const own = await desk.server.request('Approver', 'model', 'large');
   await desk.fill('Filter', 'approver@');
-  await desk.sees('Yours: others decide');
+  await desk.sees('Your own request');
   assert.deepEqual(await desk.texts('main .btn'), []);
   // A later test of this lane counts the approver's buttons, and this request would add one.
   await desk.server.call(`requests/${own.id}/deny`, {});
@@ -106,7 +106,7 @@ export async function ADeveloperEnrollsALaptopWithTheCopiedCommand() {
   await tab.sees('in the clipboard', '.toast');
   const command = await tab.page.evaluate(() => navigator.clipboard.readText());
   await tab.server.enroll('kim', { hostname: 'kims-laptop' }, /[\w-]{40,}/.exec(command)[0]);
-  await tab.sees('You can work.');
+  await tab.sees('Your devices are compliant.');
   await tab.sees('Your new device is enrolled.');
   await tab.follow('Codespace');
   await tab.press('Get a link');
@@ -166,7 +166,7 @@ export async function AnAdminDecidesTheRequestOfEachRole() {
   await desk.server.request('quinn', 'model', 'large');
   await desk.go('approvals?q=quinn@');
   await desk.press('Approve', desk.row('quinn@example.com'));
-  await desk.sees('policy owner', 'body');
+  await desk.sees('Someone must add it to the policy.', '.toast');
 }
 
 export async function AnAdminEndsAUsersDeviceSessionsAndCredentials() {
@@ -204,11 +204,11 @@ export async function AServerWithOnlyAPolicySaysWhatItLacks() {
   const server = new Server('--memory', `--policy-dir=${(await company()).folder}/policy`);
   const tab = await open(server.start(), null, '');
   for (const [address, text] of Object.entries({
-    '': 'Nothing needs you now.',
-    kills: 'This server cannot kill.',
+    '': 'Nothing needs attention.',
+    kills: 'This server has no key to sign kills.',
     releases: 'No registry is configured.',
     kiosk: 'The launcher laptop is not configured',
-    'toggles/web-search': 'Proposals need a policy writer.',
+    'toggles/web-search': 'set policyRepoDir in the portal file',
   })) {
     await (await tab.go(address)).sees(text);
     await tab.loses(/Kill|Propose/, 'main .btn');
@@ -217,7 +217,7 @@ export async function AServerWithOnlyAPolicySaysWhatItLacks() {
 
 export async function APlainServerKillsByNameAndManagesResources() {
   const tab = await open(new Server('--memory').start(), null, '');
-  await tab.sees('This server has no policy.');
+  await tab.sees('There are no resources yet.');
   for (const [address, text] of Object.entries({
     kiosk: 'You are in no ring.',
     fleet: 'No device has reported',

@@ -238,6 +238,7 @@ export const company = () =>
 
 /** Lists each page's address, the permission that it needs, and a text that it must show. */
 export const pagesOf = (server) => [
+  ['features', 'read', 'A feature appears in the menu'],
   ['', 'read', 'us-east-batch-11 failed in dns'],
   ['kiosk', 'session', '2.1.0'],
   ['debug', 'session', 'smart-next'],
@@ -248,7 +249,7 @@ export const pagesOf = (server) => [
   ['toggles/web-search', 'read', 'On for 100% of everyone in ring beta.'],
   ['rollouts', 'read', 'Active at step 2 of 3'],
   ['rollouts/smart-everyone', 'read', 'halo.api.error_rate is at most 2% worse.'],
-  ['effects', 'read', 'Halo opens pull requests'],
+  ['effects', 'read', 'Halo opened or sent these'],
   ['fleet', 'read', LONG],
   [`devices/${server.laptop.id}`, 'read', 'lt-4471 reported drift in settings.json'],
   ['releases', 'read', '1 on 41d941'],

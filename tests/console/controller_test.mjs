@@ -80,15 +80,15 @@ export async function AVerdictGatesAndEffectsFollowTheController() {
   await look(tab, 'verdict');
 
   await tab.go('rollouts/smart-everyone');
-  await tab.sees('It waits.', '.say');
-  await tab.has('[aria-label="Baking: 23 h left"]');
-  assert.match(await tab.row('Allows 2% regression').textContent(), /Waits$/);
+  await tab.sees('Waiting.', '.say');
+  await tab.has('[aria-label="Minimum time: 23 h left"]');
+  assert.match(await tab.row('Allows 2% regression').textContent(), /Waiting$/);
   assert.match(await tab.row('Allows 10% regression').textContent(), /Passes$/);
   await look(tab, 'gates');
   await (await tab.go('experiments/smart-next')).sees('The rollout smart-everyone decides');
 
   await tab.go('effects');
-  await tab.sees('1 effect is failing.');
+  await tab.sees('1 delivery is failing.');
   await tab.sees('The webhook answered 500.');
   await look(tab, 'effects');
   tab.expected = /ERR_|EventSource/;
@@ -96,7 +96,7 @@ export async function AVerdictGatesAndEffectsFollowTheController() {
   Object.assign(tab.server, { means: { 'halo.api.error_rate': 130 }, hookStatus: 200 });
   await tab.server.start();
   await tab.go('rollouts/smart-everyone');
-  await tab.sees('It halted for a rollback.', '.say');
+  await tab.sees('Halted for a rollback.', '.say');
   await tab.has('.iv.bad');
   await tab.sees('Killed its experiment', '.tl');
   await look(tab, 'halt');

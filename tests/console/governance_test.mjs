@@ -15,7 +15,7 @@ export async function SpendAppearsWithoutAReload() {
   await tab.loses('alice@example.com');
   await tab.sees('$42.50 of $50');
   await tab.go('budgets/daily?q=zoe');
-  await tab.sees('No counter matches.');
+  await tab.sees('No user matches.');
   await tab.server.spend({ subject: 'zoe@example.com', tokens: 2_000_000 });
   await tab.sees('100% used, calls are refused');
   await (await tab.go('budgets/gone')).sees('The policy has no such budget.');

@@ -81,14 +81,14 @@ export async function FiltersAndPreviewsAnswerQuestions() {
   await tab.press('Drift 2');
   await tab.sees('lt-4471', ONLY_ROW);
   await tab.go('toggles');
-  await tab.press('Stale 1');
+  await tab.press('Overdue 1');
   await tab.sees('plan-first', ONLY_ROW);
   for (const [address, text] of [
     ['toggles/web-search', 'On for zoe in ring beta'],
     ['debug', /zoe.*Ringbeta/],
   ]) {
     await tab.go(address);
-    await tab.fill('Try a user', 'zoe');
+    await tab.fill('Look up a user', 'zoe');
     await tab.fill('Groups', 'beta');
     await tab.sees(text);
   }

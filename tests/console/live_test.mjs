@@ -39,10 +39,10 @@ export async function AQuietPageAsksForNothing() {
   await tab.sees('Authentication is off.');
   await tab.settle();
   tab.requests = [];
-  // A minute passes. Changes that Home does not show stand in for the stream's heartbeat.
+  // A minute passes. Changes that the page does not show stand in for the stream's heartbeat.
   for (const name of 'abcd') {
     await tab.server.call('/api/hyperfleet/v1/channels', { kind: 'Channel', name, spec: {} });
-    await tab.sees(`at ${(await tab.server.call('streams')).tx}`, '.live');
+    await tab.sees(`transaction ${(await tab.server.call('streams')).tx}`, '.live');
     await tab.page.clock.runFor(15_000);
   }
   assert.deepEqual(tab.requests, []);
@@ -135,7 +135,7 @@ async function outage(server, begin, end) {
   await tab.sees('This stays readable.');
   tab.expected = /Failed to load resource/;
   await begin();
-  await tab.sees('You can read, not change.', '[data-stale] main');
+  await tab.sees('The page is read-only until it reconnects.', '[data-stale] main');
   await tab.sees('This stays readable.');
   await tab.sees('Restore…', 'button:disabled');
   await tab.press('root');

@@ -65,7 +65,7 @@ export async function TextFromUsersStaysText() {
   await tab.follow(MARKUP);
   await tab.sees(`Devices / ${MARKUP}`, 'h1');
   await tab.follow(`${MARKUP}/?#%@example.com`);
-  await tab.sees(`People / ${MARKUP}/?#%@example.com`, 'h1');
+  await tab.sees(`Users / ${MARKUP}/?#%@example.com`, 'h1');
   await tab.sees(`Undo the change to ${MARKUP}`);
   await alter(tab, 'requests', (all) => all.forEach((one) => (one.prURL = 'javascript:alert(1)')));
   await tab.go('approvals');
@@ -79,7 +79,7 @@ export async function TextFromUsersStaysText() {
 
 export async function ABrokenChainAndAMissingVerdictAreShown() {
   const tab = await open(company(), 'admin', 'experiments/smart-next');
-  await tab.sees('Not measured.', '.say');
+  await tab.sees('Not evaluated.', '.say');
   assert.deepEqual(await tab.texts('.iv'), []);
   await alter(tab, 'audit', (page) =>
     Object.assign(page, { verified: false, verifyError: 'seq 2: wrong hash' }),
@@ -89,7 +89,7 @@ export async function ABrokenChainAndAMissingVerdictAreShown() {
 
 export async function TheFirstPageIsUnder150Kilobytes() {
   const tab = await (await newTab(await company(), 'admin')).go('');
-  await tab.sees('Needs a person');
+  await tab.sees('Needs attention');
   const [bytes, ms] = await tab.page.evaluate(() => [
     performance.getEntries().reduce((sum, entry) => sum + (entry.decodedBodySize ?? 0), 0),
     performance.now(),

@@ -30,7 +30,7 @@ async function visitAll(role, ...granted) {
   const buttons = [];
   for (const [address, needs, text] of pages) {
     await tab.go(address);
-    const refusal = address ? 'This page needs the role' : 'Your tools';
+    const refusal = address ? 'This page needs the role' : 'My tools';
     await tab.sees(permissions.includes(needs) ? text : refusal);
     buttons.push(...(await tab.texts('main .btn')));
   }
@@ -38,16 +38,19 @@ async function visitAll(role, ...granted) {
   const own = role === 'developer' ? ['Revoke…'] : [];
   const allowed = [...own, ...permissions.flatMap((one) => BUTTONS[one])];
   assert.deepEqual(new Set(buttons), new Set(allowed));
-  assert.deepEqual(
-    await tab.page.locator('#nav a').evaluateAll((links) => links.map((a) => a.hash.slice(2))),
-    pages
-      .filter(([address, needs]) => permissions.includes(needs) && !address.includes('/'))
-      .map(([address]) => address.split('?')[0]),
-  );
+  // The user menu leads to the features, and a tab of the users to the directory.
+  const listed = pages
+    .filter(([address, needs]) => permissions.includes(needs) && !address.includes('/'))
+    .map(([address]) => address.split('?')[0])
+    .filter((path) => !['features', 'directory'].includes(path));
+  const menu = await tab.page
+    .locator('#nav a')
+    .evaluateAll((all) => all.map((a) => a.hash.slice(2)));
+  assert.deepEqual(menu.sort(), listed.sort());
   assert.equal(await tab.page.locator('#search').isVisible(), permissions.includes('read'));
 }
 
-export const ADeveloperHasOnlyHomeAndAssignment = () => visitAll('developer');
+export const ADeveloperHasOnlyThePersonalPages = () => visitAll('developer');
 export const AViewerReads = () => visitAll('viewer', 'read');
 export const AnOperatorKills = () => visitAll('operator', 'read', 'operate');
 export const AnApproverDecides = () => visitAll('approver', 'read', 'approve');

@@ -111,7 +111,7 @@ export class Server {
   }
 
   /** A second start uses the first one's port. */
-  async start() {
+  async start({ takesReports = true } = {}) {
     this.url ??= await reserveUrl();
     ({ child: this.child } = await start(
       [
@@ -120,7 +120,7 @@ export class Server {
         `--listen=${new URL(this.url).host}`,
         '--log-level=warn',
         '--admin-token-file=admins',
-        '--fleet-token-file=fleet',
+        ...(takesReports ? ['--fleet-token-file=fleet'] : []),
         ...this.flags,
       ],
       /^listening on /m,

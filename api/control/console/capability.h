@@ -9,8 +9,17 @@ namespace api {
 struct Fleet;
 struct SharedParts;
 
+// What the settings of other capabilities say about the console.
+struct ConsoleSetup {
+  bool is_login_off = false;
+  bool has_fleet_token = false;
+  bool has_registry = false;
+  bool signs_credentials = false;
+  bool exports_audit = false;
+};
+
 // `policy` is null without a policy directory.
 void InstallConsole(Host& host, const Fleet& fleet, policy::Source* policy);
-void AddSelfServiceRoutes(Host& host, const SharedParts& shared, bool is_login_off);
+void AddSelfServiceRoutes(Host& host, const SharedParts& shared, const ConsoleSetup& setup);
 
 }  // namespace api

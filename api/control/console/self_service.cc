@@ -1,5 +1,6 @@
 #include "api/control/console/capability.h"
 #include "api/control/console/profile.h"
+#include "api/control/console/server_features.h"
 #include "api/control/fleet/launchers.h"
 #include "api/control/handlers.h"
 #include "api/dispatch/service_account.h"
@@ -27,21 +28,16 @@ JsonArray WriteLaunchers(const Portal& portal, const policy::SelfService& offer,
   return unconfigured;
 }
 
-void WriteServerFeatures(const SharedParts& shared, bool is_login_off, const Call& call,
+void WriteServerFeatures(const ServerFeatures& features, const Call& call, const engine::View& view,
                          JsonWriter& json) {
-  const Portal& portal = shared.portal;
-  const auto control = ControlSetup::Of(shared);
-  WriteIfSet("supportURL", portal.support_url, json);
-  if (is_login_off) {
+  WriteIfSet("supportURL", features.shared.portal.support_url, json);
+  if (features.setup.is_login_off) {
     json.Key("devInsecure").Bool(true);
   }
-  json.Key("features").BeginObject();
-  json.Key("policy").Bool(call.policy.is_configured);
-  json.Key("killSwitch").Bool(control.has_kill_key || !control.ServesFleet(call));
-  json.Key("proposals").Bool(!portal.policy_repo_dir.empty()).EndObject();
+  features.Write(call, view, json.Key("features"));
 }
 
-Response ShowMe(const SharedParts& shared, bool is_login_off, const Call& call) {
+Response ShowMe(const ServerFeatures& features, const Call& call, const engine::View& view) {
   if (call.policy.is_configured && call.policy.good == nullptr) {
     return PolicyNotLoaded();
   }
@@ -63,7 +59,7 @@ Response ShowMe(const SharedParts& shared, bool is_login_off, const Call& call) 
   WriteUserVariants(org, caller.actor, own.ring(), json.Key("variants"));
   own.WriteProfile(json);
   json.Key("selfService").Bool(offer.enabled);
-  const JsonArray unconfigured = WriteLaunchers(shared.portal, offer, json);
+  const JsonArray unconfigured = WriteLaunchers(features.shared.portal, offer, json);
   if (!unconfigured.empty() && GUARD("me.launcher-setup", caller.is_admin)) {
     json.Key("launcherSetup").Value(unconfigured);
   }
@@ -74,12 +70,12 @@ Response ShowMe(const SharedParts& shared, bool is_login_off, const Call& call) 
       json.String(ring.name);
     }
   }
-  WriteServerFeatures(shared, is_login_off, call, json.EndArray());
+  WriteServerFeatures(features, call, view, json.EndArray());
   json.EndObject();
   return response;
 }
 
-Response ShowCatalog(const Portal& portal, const Call& call) {
+Response ShowCatalog(const Portal& portal, const Call& call, const engine::View& /*view*/) {
   if (call.policy.good == nullptr) {
     return PolicyNotLoaded();
   }
@@ -94,18 +90,18 @@ Response ShowCatalog(const Portal& portal, const Call& call) {
 }
 
 // A worker answers, because a policy can be large.
-Read SelfServiceRead(const std::function<Response(const Call&)>& show) {
-  return {[show](const Call& call, const LatestView& /*view*/) {
-    return LongRead([show, call](const auto& /*gone*/) { return show(call); });
+Read SelfServiceRead(const std::function<Response(const Call&, const engine::View&)>& show) {
+  return {[show](const Call& call, const LatestView& view) {
+    return LongRead([show, call, view](const auto& /*gone*/) { return show(call, *view.ptr()); });
   }};
 }
 
 }  // namespace
 
-void AddSelfServiceRoutes(Host& host, const SharedParts& shared, bool is_login_off) {
+void AddSelfServiceRoutes(Host& host, const SharedParts& shared, const ConsoleSetup& setup) {
   host.routes.Add({
       {Method::kGet, "/api/v1/me", Access::kSession,
-       SelfServiceRead(std::bind_front(ShowMe, shared, is_login_off))},
+       SelfServiceRead(std::bind_front(ShowMe, ServerFeatures{host.store, shared, setup}))},
       {Method::kGet, "/api/v1/catalog", Access::kSession,
        SelfServiceRead(std::bind_front(ShowCatalog, std::cref(shared.portal)))},
   });

@@ -1,6 +1,7 @@
 // GET /api/v1/summary: the counts of the overview and the menu.
 
 #include "api/control/console/handlers.h"
+#include "api/control/fleet/report_error.h"
 #include "api/control/governance/freeze.h"
 #include "engine/commit_times.h"
 #include "projections/kill_list.h"
@@ -22,12 +23,16 @@ void WriteFleetCounts(const ConsoleCall& call, JsonWriter& json) {
   const std::vector<const schemas::HostReport*> hosts = call.fleet.Hosts(call.now);
   int drifting = 0;
   int silent = 0;
+  int errors = 0;
   for (const schemas::HostReport* host : hosts) {
     drifting += host->drift()->size() > 0 ? 1 : 0;
     silent += IsSilent(*host, call.now) ? 1 : 0;
+    errors += ReportsError(*host) ? 1 : 0;
   }
   json.EndObject().Key("hosts").BeginObject().Key("total").Uint(hosts.size());
-  json.Key("drift").Int(drifting).Key("silent").Int(silent).EndObject();
+  json.Key("drift").Int(drifting).Key("silent").Int(silent).Key("errors").Int(errors).EndObject();
+  const auto max_age = call.fleet_parts.settings.posture_max_age;
+  json.Key("postureMaxAgeSeconds").Int(std::chrono::ceil<std::chrono::seconds>(max_age).count());
 }
 
 void WriteKillCount(const projections::KillList& kills, JsonWriter& json) {
@@ -106,8 +111,9 @@ absl::Status WriteConsoleSummary(const ConsoleCall& call, JsonWriter& json) {
   ASSIGN_OR_RETURN(const auto* kills, engine::ImageIn<projections::KillList>(call.view));
   WriteKillCount(*kills, json.Key("kills"));
   json.Key("runningExperiments")
-      .Int(std::ranges::count(call.policy.experiments, std::string("running"),
-                              &policy::Experiment::status));
+      .Int(std::ranges::count_if(call.policy.experiments, [kills](const policy::Experiment& one) {
+        return one.status == "running" && kills->Find(one.name) == nullptr;
+      }));
   if (call.admitted.caller.May(Access::kApprove)) {
     ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(call.view));
     WriteRequestCount(*requests, json.Key("requests"));

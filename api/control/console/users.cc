@@ -10,6 +10,7 @@
 #include "api/control/tokens/revocations.h"
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
+#include "projections/scim/directory.h"
 
 namespace api {
 namespace {
@@ -70,6 +71,20 @@ absl::Status WriteUserSessions(const ConsoleCall& call, const std::string& user,
   return absl::OkStatus();
 }
 
+// The member is missing if the directory lacks the user, or is damaged: a user must stay revocable.
+void WriteDirectoryEntryOfUser(const ConsoleCall& call, const std::string& user, JsonWriter& json) {
+  const auto directory = engine::ImageIn<projections::Directory>(call.view);
+  if (!directory.ok()) {
+    return;
+  }
+  if (const auto* known =
+          (*directory)->FindUser(user, projections::DirectoryField::kCanonicalName)) {
+    json.Key("directory").BeginObject().Key("active").Bool(known->active());
+    WriteTexts("groups", (*directory)->GroupNamesOf(schemas::Text(known->id())), json);
+    json.EndObject();
+  }
+}
+
 }  // namespace
 
 absl::Status WriteUserList(const ConsoleCall& call, JsonWriter& json) {
@@ -108,6 +123,7 @@ absl::Status WriteUserDetail(const ConsoleCall& call, JsonWriter& json) {
   // Only an enrollment records the groups on which the ring depends.
   json.Key("ring").String(owners.empty() ? "" : owners[0].RingIn(call.policy));
   WriteTexts("groups", owners.empty() ? policy::Names() : owners[0].Groups(), json);
+  WriteDirectoryEntryOfUser(call, user, json);
   WriteDevicesOfUser(call.fleet_parts, call.admitted, call.fleet, user, json);
   if (GUARD("user.requests", caller.May(Access::kApprove) || CanonicalUser(caller.actor) == user)) {
     ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(call.view));

@@ -1,6 +1,7 @@
 #include <map>
 
 #include "api/control/fleet/handlers.h"
+#include "api/control/fleet/report_error.h"
 #include "api/control/fleet/view.h"
 #include "api/dispatch/listing.h"
 #include "projections/fleet/current_hosts.h"
@@ -97,6 +98,7 @@ absl::StatusOr<Response> ShowFleet(const Call& call, const FleetView& state) {
   const auto version = listing.Filter("version");
   const auto drift = listing.Flag("drift");
   const auto silent = listing.Flag("silent");
+  const auto error = listing.Flag("error");
   RETURN_IF_ERROR(listing.status());
   listing.ShowAllUnlessAsked();
   const engine::Timestamp now = engine::SystemClock().Now();
@@ -107,7 +109,7 @@ absl::StatusOr<Response> ShowFleet(const Call& call, const FleetView& state) {
     const schemas::HostReport& host = *hosts[i];
     if ((!ring || *ring == Text(host.ring())) && HostRuns(host, harness, version) &&
         (!drift || *drift == (host.drift()->size() > 0)) &&
-        (!silent || *silent == IsSilent(host, now)) &&
+        (!silent || *silent == IsSilent(host, now)) && (!error || *error == ReportsError(host)) &&
         listing.Matches(
             {Text(host.hostname()), Text(host.user()), Text(host.ring()), DeviceOfHost(host)})) {
       listing.Add(HostRow(host, listing.sort(), i));

@@ -148,7 +148,8 @@ components:
         devices: {$ref: '#/components/schemas/DeviceStates'}
         hosts: {$ref: '#/components/schemas/HostSummary'}
         kills: {$ref: '#/components/schemas/KillSummary'}
-        runningExperiments: {type: integer}
+        runningExperiments: {type: integer, description: Killed ones do not count.}
+        postureMaxAgeSeconds: {type: integer, description: A device with an older report is not compliant.}
         requests: {$ref: '#/components/schemas/RequestSummary'}
         freezes: {type: array, items: {$ref: '#/components/schemas/FreezeSummary'}}
         lostHistory:
@@ -175,11 +176,12 @@ components:
     HostSummary:
       type: object
       additionalProperties: false
-      required: [total, drift, silent]
+      required: [total, drift, silent, errors]
       properties:
         total: {type: integer}
         drift: {type: integer}
         silent: {type: integer}
+        errors: {type: integer, description: Their last report has an error.}
     KillSummary:
       type: object
       additionalProperties: false
@@ -331,6 +333,14 @@ components:
         groups: {$ref: '#/components/schemas/Texts'}
         devices: {type: array, items: {$ref: '#/components/schemas/OwnDevice'}}
         posture: {$ref: '#/components/schemas/Posture'}
+        directory:
+          description: It is there if the SCIM directory has the user.
+          type: object
+          additionalProperties: false
+          required: [active, groups]
+          properties:
+            active: {type: boolean}
+            groups: {$ref: '#/components/schemas/Texts'}
         requests: {type: array, items: {$ref: '#/components/schemas/AccessRequest'}}
         sessions: {$ref: '#/components/schemas/UserSessions'}
         revocations: {type: array, items: {$ref: '#/components/schemas/Revocation'}}

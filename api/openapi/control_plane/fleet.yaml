@@ -95,6 +95,7 @@ paths:
         - {name: version, in: query, schema: {type: string}}
         - {name: drift, in: query, schema: {type: boolean}}
         - {name: silent, in: query, schema: {type: boolean}}
+        - {name: error, in: query, schema: {type: boolean}}
       responses:
         '200':
           description: Hosts by name, and sums by ring.

@@ -50,13 +50,28 @@ components:
         devInsecure: {type: boolean}
         features: {$ref: '#/components/schemas/ServerFeatures'}
     ServerFeatures:
+      description: From `resources` on, each says whether the capability is configured or has data.
       type: object
       additionalProperties: false
-      required: [policy, killSwitch, proposals]
+      required: [policy, killSwitch, proposals, resources, kills, devices, experiments, toggles,
+                 rollouts, releases, budgets, requests, effects, directory, credentials, auditExport]
       properties:
         policy: {type: boolean}
         killSwitch: {type: boolean}
         proposals: {type: boolean}
+        resources: {type: boolean}
+        kills: {type: boolean}
+        devices: {type: boolean}
+        experiments: {type: boolean}
+        toggles: {type: boolean}
+        rollouts: {type: boolean}
+        releases: {type: boolean}
+        budgets: {type: boolean}
+        requests: {type: boolean}
+        effects: {type: boolean}
+        directory: {type: boolean}
+        credentials: {type: boolean}
+        auditExport: {type: boolean}
     LauncherSetup:
       type: object
       additionalProperties: false

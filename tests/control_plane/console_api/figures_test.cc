@@ -20,9 +20,10 @@ TEST_P(ConsoleFiguresTest, TheSummaryCountsKillsRequestsAndCommits) {
   const Answer requests = a().Get("/api/v1/requests");
   a().Post("/api/v1/requests/" + requests.At("/1/id") + "/deny");
   const Answer summary = a().Get("/api/v1/summary");
-  for (const char* count : {"/kills/total", "/requests/pending", "/runningExperiments"}) {
+  for (const char* count : {"/kills/total", "/requests/pending"}) {
     EXPECT_EQ(summary.At(count), "1") << count;
   }
+  EXPECT_EQ(summary.At("/runningExperiments"), "0");  // The only one is killed.
   EXPECT_EQ(summary.At("/requests/oldestAt"), requests.At("/0/createdAt"));
   EXPECT_GE(std::stoi(summary.At("/commits/hour/count")), 4);
   EXPECT_EQ(a().Get("/api/v1/summary", Session(kAlice, {"viewers"})).At("/requests"), "<absent>");

@@ -60,7 +60,8 @@ TEST_P(ConsoleListsTest, TheFleetIsFilteredAndSortedOverAllHosts) {
   const Answer sums = a().Get("/api/v1/fleet?ring=ga&limit=0");
   EXPECT_EQ(sums.At("/matched") + " of " + sums.At("/total"), "2 of 3");
   EXPECT_EQ(a().Get("/api/v1/fleet").At("/matched"), "<absent>");
-  EXPECT_EQ(a().Get("/api/v1/summary").At("/hosts"), R"({"drift":1,"silent":1,"total":3})");
+  EXPECT_EQ(a().Get("/api/v1/summary").At("/hosts"),
+            R"({"drift":1,"errors":0,"silent":1,"total":3})");
 }
 
 TEST_P(ConsoleListsTest, NewRowsDoNotShiftLaterPages) {

@@ -51,16 +51,21 @@ TEST_P(SelfServiceCasesTest, P09AnswersHaveTheSecurityHeadersAndAnAuditedId) {
 TEST_P(SelfServiceCasesTest, P20AnOperatorSeesOwnRolesAndNoLauncherSetup) {
   Start();
   const HttpHeaders session = Session(kAlice, {"operators"});
-  EXPECT_EQ(a().Get("/api/v1/me", session).At(""),
-            R"({"admin":false,"features":{"killSwitch":true,"policy":true,"proposals":false},)"
-            R"("groups":["operators"],"id":"alice@example.com","launchers":["laptop"],)"
-            R"("optInRings":[],"org":"acme","permissions":["read","operate"],"profile":{)"
-            R"("defaultModel":"default","harnessDefault":{"claude-code":"default"},)"
-            R"("harnessModels":{"claude-code":["default"]},"harnesses":{"claude-code":"2.1.0"},)"
-            R"("mcpServers":[],"models":["default"],"name":"base"},)"
-            R"("requestable":["ring-opt-in","model","mcp-server","harness"],"ring":"ga",)"
-            R"("roles":["operator"],"selfService":true,"variants":[{"control":true,)"
-            R"("experiment":"opus-canary","status":"running","variant":"control"}]})");
+  const Answer me = a().Get("/api/v1/me", session);
+  EXPECT_EQ(me.At("/features/killSwitch") + me.At("/features/policy"), "truetrue");
+  EXPECT_EQ(me.At("/features/proposals"), "false");
+  EXPECT_EQ(
+      me.At(""),
+      R"({"admin":false,"features":)" + me.At("/features") +
+          ","
+          R"("groups":["operators"],"id":"alice@example.com","launchers":["laptop"],)"
+          R"("optInRings":[],"org":"acme","permissions":["read","operate"],"profile":{)"
+          R"("defaultModel":"default","harnessDefault":{"claude-code":"default"},)"
+          R"("harnessModels":{"claude-code":["default"]},"harnesses":{"claude-code":"2.1.0"},)"
+          R"("mcpServers":[],"models":["default"],"name":"base"},)"
+          R"("requestable":["ring-opt-in","model","mcp-server","harness"],"ring":"ga",)"
+          R"("roles":["operator"],"selfService":true,"variants":[{"control":true,)"
+          R"("experiment":"opus-canary","status":"running","variant":"control"}]})");
   EXPECT_EQ(a().Get("/api/v1/capabilities", session).At(""),
             R"({"killSwitch":true,"permissions":["read","operate"],"roles":["operator"]})");
   const Answer admin = a().Get("/api/v1/me");
@@ -105,7 +110,8 @@ TEST_P(SelfServiceTest, TheConsoleWorksWithoutAPolicyDirectory) {
   Start();
   const Answer me = a().Get("/api/v1/me", {});
   EXPECT_EQ(me.At("/ring") + me.At("/variants") + me.At("/devInsecure"), "[]true");
-  EXPECT_EQ(me.At("/features"), R"({"killSwitch":true,"policy":false,"proposals":false})");
+  EXPECT_EQ(me.At("/features/killSwitch") + me.At("/features/resources"), "truetrue");
+  EXPECT_EQ(me.At("/features/policy") + me.At("/features/proposals"), "falsefalse");
   EXPECT_EQ(a().Get("/api/v1/catalog").Said(), "503 policy not loaded");
   for (const std::string path :
        {"summary", "search?q=a", "reach", "kinds", "pending-resources", "users", "users/a"}) {

@@ -25,7 +25,7 @@ type Listeners = {
 type Attributes = Listeners & Record<string, unknown>;
 type Child = import('./lib/dom.js').Tag | string | number | false | null | undefined | Child[];
 type View = () => Child;
-/** Done, under way, look soon, failed, killed, off, unknown; `tick` is a quiet "done". */
+/** Done, under way, look soon, failed, killed, off, unknown; `tick` is a light "done". */
 type State = 'ok' | 'busy' | 'warn' | 'bad' | 'kill' | 'off' | 'none' | 'tick';
 type Status = [State, Child];
 
@@ -42,6 +42,7 @@ interface PageModule {
   pollMs?: number;
   load(route: Route): Promise<View>;
 }
+type Feature = keyof Api['ServerFeatures'];
 interface Page {
   path: string;
   title: string;
@@ -49,6 +50,10 @@ interface Page {
   key: string;
   needs?: 'read' | 'approve' | 'audit' | 'admin';
   needsPolicy?: boolean;
+  /** The menu has the page only if the server uses this. Its address always works. */
+  feature?: Feature;
+  /** The path of the page that stands for this one in the menu. */
+  tabOf?: string;
   list(): Promise<PageModule>;
   detail?(): Promise<PageModule>;
   detailPath?: string;

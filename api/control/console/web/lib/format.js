@@ -18,7 +18,7 @@ export const share = (part, whole) => (whole ? `${Math.floor((100 * part) / whol
 /** @param {number} n @param {string} one */
 export const count = (n, one, many = `${one}s`) => `${number(n)} ${n === 1 ? one : many}`;
 /** @param {number} n */
-export const people = (n) => count(n, 'person', 'people');
+export const people = (n) => count(n, 'user');
 /** @param {number[]} values */
 export const sum = (values) => values.reduce((a, b) => a + b, 0);
 /** @param {string} text */

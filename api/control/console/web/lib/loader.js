@@ -35,6 +35,22 @@ let me;
  */
 let restTimer = 0;
 
+/** The first record in one of these lists brings its feature into the menu. */
+const FEATURE_LISTS = /** @type {const} */ ([
+  ['resources', 'resources'],
+  ['killswitch', 'kills'],
+  ['devices', 'devices'],
+  ['fleet', 'devices'],
+  ['requests', 'requests'],
+  ['effects', 'effects'],
+  ['directory', 'directory'],
+  ['revocations', 'credentials'],
+]);
+
+const meChanged = () =>
+  changed.has('policy') ||
+  FEATURE_LISTS.some(([list, feature]) => changed.has(list) && !state.me.features?.[feature]);
+
 const countsChanged = () =>
   ['requests', 'killswitch', 'freeze', 'recovery'].some((name) => changed.has(name));
 
@@ -67,7 +83,7 @@ async function moduleAt(route) {
 
 /** @param {Route} route @param {() => boolean} isLatest */
 async function viewAt(route, isLatest) {
-  const needsMe = changed.has('policy') || shown.error;
+  const needsMe = meChanged() || shown.error;
   const needsCounts = needsMe || countsChanged();
   changed.clear();
   if (needsMe) {
@@ -135,7 +151,7 @@ export function noteChanges(names) {
   names.forEach((name) => changed.add(name));
   const isUrgent = changed.has('policy') || changed.has('killswitch');
   if (shown.isLoading || (restTimer && !isUrgent)) return;
-  if (changed.has('policy') || lists.some((name) => changed.has(name))) {
+  if (meChanged() || lists.some((name) => changed.has(name))) {
     load(true);
     return;
   }

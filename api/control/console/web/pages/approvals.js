@@ -4,6 +4,7 @@ import { get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count, number, people } from '../lib/format.js';
 import { state } from '../lib/state.js';
+import { notSetUp } from '../shared/features.js';
 import { DECISIONS, itemName, loadRequests, quorumNote } from '../shared/requests.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
@@ -38,11 +39,11 @@ const canonical = (id) =>
 
 /** @param {Api['AccessRequest']} request @param {Api['Reach']} reach */
 function consequence({ kind, ring = '' }, reach) {
-  if (kind === 'ring-opt-in') return `It moves only this person${ring && `, who is in ${ring}`}.`;
+  if (kind === 'ring-opt-in') return `It moves only this user${ring && `, who is in ${ring}`}.`;
   const all = reach.rings[ring];
   return kind === 'mcp-server' && all
     ? status('warn', `Everyone on profile ${all.profile} gets it: ${people(all.mcpPeople)}.`)
-    : 'A policy owner has to add it by hand.';
+    : 'Someone must add it to the policy by hand.';
 }
 
 /** @param {Api['AccessRequest']} request */
@@ -54,7 +55,9 @@ async function approve({ id }) {
   }
   toast([
     'The request is approved. ',
-    done.prURL ? [pullRequest(done.prURL), ' waits for a merge.'] : 'A policy owner must apply it.',
+    done.prURL
+      ? [pullRequest(done.prURL), ' waits for a merge.']
+      : 'Someone must add it to the policy.',
   ]);
 }
 
@@ -64,7 +67,7 @@ const askDeny = (request) =>
     title: `Deny “${itemName(request)}”?`,
     effects: [['off', `Nothing changes for ${request.user}, who can ask again.`]],
     reason: 'The requester sees this',
-    cancel: 'Keep it waiting',
+    cancel: 'Keep it pending',
     confirm: 'Deny the request',
     async run({ reason }) {
       await post('requests/{id}/deny', { id: request.id }, { note: reason });
@@ -106,7 +109,7 @@ function waitingRow(request, reach, effect) {
     h(
       'div.acts',
       canonical(request.user) === canonical(state.me.id)
-        ? soft('Yours: others decide')
+        ? soft('Your own request')
         : [
             action('Deny…', () => askDeny(request), { of }),
             action('Approve', () => approve(request), { look: 'busy', of }),
@@ -118,14 +121,18 @@ function waitingRow(request, reach, effect) {
 /** @type {Column<Api['AccessRequest']>[]} */
 const DECIDED = [
   {
-    title: 'What',
+    title: 'Request',
     cell: (row) => [itemName(row), h('span.thin', note(row.user)), note(quote(row.justification))],
   },
-  { title: 'Who', look: 'wide quiet cut', cell: (row) => named('users', row.user) },
+  { title: 'User', look: 'wide quiet cut', cell: (row) => named('users', row.user) },
   { title: 'Decision', look: 'word', cell: (row) => status(...DECISIONS[row.status]) },
   { title: 'By', look: 'wide cut', cell: (row) => row.decidedBy },
   { title: 'When', look: 'wide', cell: (row) => time(row.decidedAt) },
-  { title: 'Then', look: 'state', cell: (row) => [pullRequest(row.prURL), ' ', quote(row.note)] },
+  {
+    title: 'Outcome',
+    look: 'state',
+    cell: (row) => [pullRequest(row.prURL), ' ', quote(row.note)],
+  },
 ];
 
 /** @param {Route} route */
@@ -142,18 +149,22 @@ export async function load({ query: { q } }) {
       'Access requests',
       state.me.features.proposals
         ? 'Approving opens a pull request in the policy. Nothing changes until someone merges it.'
-        : 'This server has no policy writer, so a policy owner applies each approval by hand.',
+        : 'Someone must edit the policy after each approval. ' +
+            'Set policyRepoDir in the portal file to get pull requests instead.',
     ),
-    filters(textFilter('q', 'Filter by person, item or reason')),
+    notSetUp('requests'),
+    filters(textFilter('q', 'Filter by user, item or reason')),
     part(
-      'Waiting',
+      'Pending',
       number(waiting.matched ?? 0),
       paged(
         waiting,
         rows(
           '12px 3fr 7fr 168px',
           waiting.rows.map((request) => waitingRow(request, reach, newest.get(request.id))),
-          q ? noMatch('request') : empty('No request waits.', 'People ask for access on Home.'),
+          q
+            ? noMatch('request')
+            : empty('No request is pending.', 'Users ask for access under My tools.'),
         ),
       ),
     ),

@@ -1,15 +1,14 @@
 // Assignment: the ring, profile and variants that the policy gives a user.
 
 import { get } from '../lib/api.js';
-import { capital } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
+import { experimentStatus } from '../shared/experiments.js';
 import { escapeGroups, groupsFilter, groupsIn } from '../shared/groups.js';
 import { filters, textFilter } from '../ui/filters.js';
-import { digest, empty, facts, head, named, part, soft, status } from '../ui/parts.js';
+import { digest, empty, facts, head, named, part, soft } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
-/** @type {string[]} */
-export const lists = [];
+export const lists = ['killswitch'];
 
 /** @param {Route} route */
 export async function load({ query }) {
@@ -18,9 +17,14 @@ export async function load({ query }) {
     user: other || state.me.id,
     groups: groupsIn(query.groups) ?? (other ? [] : escapeGroups(state.me.groups)),
   });
+  const kills = may('read') ? await get('killswitch') : undefined;
   return () => [
-    head('Assignment', 'This is what the policy assigns. A kill overrides it.'),
-    may('read') && filters(textFilter('user', 'Try a user', { maxlength: 256 }), groupsFilter()),
+    head(
+      other ? 'Assignment' : 'My assignment',
+      'The policy assigns this ring, profile and variants. A killed experiment serves its control.',
+    ),
+    may('read') &&
+      filters(textFilter('user', 'Look up a user', { maxlength: 256 }), groupsFilter()),
     facts({
       User: named('users', who.user),
       Groups: who.groups.join(', ') || soft('none'),
@@ -38,7 +42,7 @@ export async function load({ query }) {
           {
             title: 'State',
             look: 'word',
-            cell: (row) => status(row.status === 'running' ? 'busy' : 'off', capital(row.status)),
+            cell: (row) => experimentStatus({ name: row.experiment, status: row.status }, kills),
           },
           {
             title: 'Variant',

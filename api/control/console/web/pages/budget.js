@@ -42,11 +42,8 @@ export async function load({ id, query: { q, use } }) {
     ({ key }) => key,
   );
   const otherwise = total.counters
-    ? noMatch('counter')
-    : empty(
-        'Nobody has spent in this window.',
-        'People appear when a gateway reports their calls.',
-      );
+    ? noMatch(budget.scope)
+    : empty('Nobody has spent in this window.', 'Users appear when a gateway reports their calls.');
   return () => [
     head(title, [`The limit is ${limitText(budget)}. `, ruleText(budget)]),
     budget.scope !== 'org' &&

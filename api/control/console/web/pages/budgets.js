@@ -1,4 +1,4 @@
-// Cost and budgets: each budget of the policy, with its fullest counter.
+// Budgets: each budget of the policy, with its fullest counter.
 
 import { href } from '../lib/address.js';
 import { get } from '../lib/api.js';
@@ -19,7 +19,7 @@ export { pollMs } from '../shared/budgets.js';
 /** @type {string[]} */
 export const lists = [];
 
-const SCOPES = { org: 'Organisation', ring: 'Each ring', group: 'Each group', user: 'Each person' };
+const SCOPES = { org: 'Organisation', ring: 'Each ring', group: 'Each group', user: 'Each user' };
 
 /** @param {Budget} budget @param {Api['BudgetTotal'][]} totals */
 function row(budget, totals) {
@@ -49,7 +49,7 @@ export async function load() {
     get('budgets', { limit: 0 }),
   ]);
   return () => [
-    head('Cost and budgets', 'The policy sets these limits, and gateways report the spend.'),
+    head('Budgets', 'The policy sets these limits, and gateways report the spend.'),
     budgets.length
       ? !totals.some(({ fullest }) => fullest?.spentUSD || fullest?.spentTokens) &&
         say(

@@ -64,7 +64,7 @@ function checks({ device, last, posture }) {
 /** @param {Api['HarnessVersions']} versions */
 function toolStatus({ want, installed }) {
   if (!installed) return status('warn', 'Not installed');
-  return want === installed ? status('ok', 'Same') : status('busy', 'Differs');
+  return want === installed ? status('ok', 'Up to date') : status('warn', 'Other version');
 }
 
 /** @param {Api['HostReport']} report @returns {[State, string]} */
@@ -123,10 +123,14 @@ export async function load({ id }) {
     advice &&
       (posture?.reason
         ? say('bad', 'Gateways may refuse its owner.', reasonText(posture.reason), ' ', advice)
-        : say(state, 'The server refuses this device.', advice)),
+        : say(
+            state,
+            word === 'Error' ? 'Its last report has an error.' : 'The server refuses this device.',
+            advice,
+          )),
     columns(
       [
-        part('Posture', 'the first check that fails decides', checks(detail)),
+        part('Compliance checks', 'they stop at the first failure', checks(detail)),
         part(
           'Tools',
           null,
@@ -135,7 +139,7 @@ export async function load({ id }) {
             [
               { title: 'Tool', cell: ([tool]) => tool },
               { title: 'Installed', cell: ([, one]) => h('code', one.installed || soft('none')) },
-              { title: 'Wanted', cell: ([, one]) => h('code', one.want) },
+              { title: 'Expected', cell: ([, one]) => h('code', one.want) },
               { title: 'State', look: 'word', cell: ([, one]) => toolStatus(one) },
             ],
             { otherwise: empty('It has reported no tools.') },

@@ -1,11 +1,12 @@
 // The directory: the users and groups that the identity provider has sent over SCIM.
 
-import { ROOT, href } from '../lib/address.js';
+import { ROOT } from '../lib/address.js';
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count, number } from '../lib/format.js';
 import { loadUsers } from '../shared/directory.js';
-import { filters, noMatch, tabs, textFilter } from '../ui/filters.js';
+import { userTabs } from '../shared/user_tabs.js';
+import { filters, noMatch, textFilter } from '../ui/filters.js';
 import { loadPaged, paged } from '../ui/paging.js';
 import { empty, head, named, say, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
@@ -76,7 +77,7 @@ export async function load(route) {
   ]);
   const { enabled, users, groups } = directory;
   return () => [
-    head('Directory', enabled && mode(directory)),
+    head('Users', enabled && mode(directory)),
     !enabled &&
       say(
         'off',
@@ -86,15 +87,7 @@ export async function load(route) {
         ', so that your identity provider can send users and groups.',
       ),
     (enabled || users + groups > 0) && [
-      tabs('Directory', [
-        { title: 'Users', address: href('directory'), isCurrent: !showsGroups, total: users },
-        {
-          title: 'Groups',
-          address: href('directory', '', { tab: 'groups' }),
-          isCurrent: showsGroups,
-          total: groups,
-        },
-      ]),
+      userTabs(showsGroups ? 'groups' : 'users', directory),
       list(),
     ],
   ];

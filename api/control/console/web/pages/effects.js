@@ -3,13 +3,14 @@
 import { get } from '../lib/api.js';
 import { count } from '../lib/format.js';
 import { effectTable } from '../shared/effects.js';
+import { notSetUp } from '../shared/features.js';
 import { chip, filters, matches, noMatch, textFilter } from '../ui/filters.js';
 import { pageThrough, paged } from '../ui/paging.js';
 import { empty, head, say } from '../ui/parts.js';
 
 export const lists = ['effects'];
 
-const STATES = { pending: 'Pending', abandoned: 'Given up', done: 'Done' };
+const STATES = { pending: 'Pending', abandoned: 'Failed', done: 'Done' };
 
 /** @param {Route} route */
 export async function load({ query }) {
@@ -24,12 +25,13 @@ export async function load({ query }) {
   );
   const failing = effects.filter((one) => one.state === 'pending' && one.lastError).length;
   return () => [
-    head('Effects', 'Halo opens pull requests and sends messages. These are of the last 30 days.'),
+    head('Pull requests and messages', 'Halo opened or sent these in the last 30 days.'),
+    notSetUp('effects'),
     failing > 0 &&
       say(
         'warn',
-        `${count(failing, 'effect is', 'effects are')} failing.`,
-        'Halo tries for a day.',
+        `${count(failing, 'delivery is', 'deliveries are')} failing.`,
+        'Halo retries for a day.',
       ),
     effects.length
       ? [
@@ -39,8 +41,8 @@ export async function load({ query }) {
               chip('state', state, label, effects.filter((one) => one.state === state).length),
             ),
           ),
-          paged(list, effectTable(list.rows) ?? noMatch('effect')),
+          paged(list, effectTable(list.rows) ?? noMatch('pull request or message')),
         ]
-      : empty('Nothing was sent yet.', 'Proposals and the controller’s events appear here.'),
+      : empty('Nothing was sent yet.', 'Pull requests and notifications appear here.'),
   ];
 }

@@ -47,7 +47,8 @@ const MOVES = [
 
 /** @param {Experiment} experiment */
 function proposals({ name, status: now }) {
-  if (!state.me.features.proposals) return h('small', 'Proposals need a policy writer.');
+  if (!state.me.features.proposals)
+    return h('small', 'To propose changes here, set policyRepoDir in the portal file.');
   return MOVES.map(
     ({ label, to, from }) =>
       from.includes(now) &&
@@ -70,10 +71,10 @@ function verdictNotice({ verdict, rollout }) {
     `${word}.`,
     verdict
       ? sentence(verdict.reason)
-      : 'The server has no verdict for this experiment. This page shows what the policy says.',
+      : 'The controller has no verdict yet, so this page shows only the plan.',
     rollout && [' The rollout ', named('rollouts', rollout), ' decides what happens next.'],
     verdict &&
-      note('Judged ', time(verdict.evaluatedAt), verdict.source && ` on ${verdict.source} data`),
+      note('Evaluated ', time(verdict.evaluatedAt), verdict.source && ` on ${verdict.source} data`),
   );
 }
 
@@ -87,7 +88,7 @@ function guardrails(experiment) {
   }));
   return part(
     'Guardrails',
-    isMeasured && 'change against the control; hatched is too much',
+    isMeasured && 'change against the control; the hatched zone is beyond the limit',
     table(
       goals,
       [
@@ -108,7 +109,7 @@ function guardrails(experiment) {
             found?.source && (found.absolute ? signed : change)(found.result.regression),
         },
         isMeasured && {
-          title: 'From better to worse',
+          title: 'Interval (left is better)',
           look: 'chart',
           cell: ({ found }) => guardrailChart(found, all),
         },
@@ -127,7 +128,7 @@ function guardrails(experiment) {
 function effectChart(estimate, moreIsBetter) {
   const { effect, lower, upper, confidence, controlMean, treatmentMean } = estimate;
   const sure = lower > 0 === moreIsBetter ? 'ok' : 'bad';
-  const range = `between ${signed(lower)} and ${signed(upper)}, ${percent(confidence)} sure`;
+  const range = `between ${signed(lower)} and ${signed(upper)}, ${percent(confidence)} confidence`;
   const ends = moreIsBetter ? ['worse', 'better'] : ['better', 'worse'];
   return [
     h('p', h('b.big', signed(effect)), ' ', soft(range)),
@@ -151,8 +152,8 @@ function effectChart(estimate, moreIsBetter) {
 /** @param {Experiment} experiment */
 function primary({ metrics: { primary: goal }, verdict }) {
   return part(
-    'The metric that decides',
-    verdict && verdict.pValue < 1 && `p is ${Number(verdict.pValue.toPrecision(2))}`,
+    'Primary metric',
+    verdict && verdict.pValue < 1 && `p = ${Number(verdict.pValue.toPrecision(2))}`,
     h(
       'div.stack',
       h('p', goal.metric ? [h('code', goal.metric), ` should ${goal.direction}.`] : 'None is set.'),
@@ -167,7 +168,7 @@ function primary({ metrics: { primary: goal }, verdict }) {
 function stoppingRule({ stopping: { method, alpha, minSamples, maxDays, maxSpendUSD }, verdict }) {
   const samples = verdict ? Math.min(verdict.nControl, verdict.nTreatment) : 0;
   return part(
-    'When it stops',
+    'Stopping rule',
     null,
     h(
       'div.stack',
@@ -176,10 +177,10 @@ function stoppingRule({ stopping: { method, alpha, minSamples, maxDays, maxSpend
         meter('Samples', `${number(samples)} of ${number(minSamples)}`, samples / minSamples),
       facts({
         Test: method === 'fixed' ? 'Fixed sample' : 'Sequential (mSPRT)',
-        'Sure at': alpha && `p ≤ ${alpha}`,
-        'Not before': minSamples && `${count(minSamples, 'sample')} of each variant`,
-        'At the latest': maxDays && `after ${count(maxDays, 'day')}`,
-        'Spends at most': maxSpendUSD && dollars(maxSpendUSD),
+        Significance: alpha && `p ≤ ${alpha}`,
+        Minimum: minSamples && `${count(minSamples, 'sample')} of each variant`,
+        'Maximum duration': maxDays && count(maxDays, 'day'),
+        'Maximum spend': maxSpendUSD && dollars(maxSpendUSD),
       }),
     ),
   );
@@ -200,7 +201,7 @@ const variants = (all, reach) =>
             name,
             `${percent(fraction)}, ${people(reach?.variants[name] ?? 0)}`,
             fraction,
-            control ? 'done' : 'busy',
+            control ? 'off' : 'busy',
           ),
           note(
             control && 'This is the control. ',
@@ -239,7 +240,7 @@ export async function load({ id: name }) {
   return () => [
     head(
       under('experiments', 'Experiments', name),
-      [experimentStatus(experiment, kills), `. It is for ${audience(experiment)}.`],
+      [experimentStatus(experiment, kills), `. Audience: ${audience(experiment)}.`],
       may('operate') && proposals(experiment),
       killButton({ kind: 'experiment', name, people: reach?.treated }, killed),
     ),

@@ -2,7 +2,7 @@
 
 import { get } from '../lib/api.js';
 import { capital } from '../lib/format.js';
-import { experimentTable, withRollout } from '../shared/experiments.js';
+import { experimentTable, stateOf, withRollout } from '../shared/experiments.js';
 import { chip, filters, matches, noMatch, textFilter } from '../ui/filters.js';
 import { pageThrough, paged } from '../ui/paging.js';
 import { empty, head } from '../ui/parts.js';
@@ -21,19 +21,25 @@ export async function load({ query }) {
   const list = await pageThrough(
     'experiments',
     all.filter(
-      ({ name, rings, status }) =>
-        (query.status ?? status) === status && matches([name, ...rings], query.q),
+      (one) =>
+        (!query.status || query.status === stateOf(one, kills)) &&
+        matches([one.name, ...one.rings], query.q),
     ),
     (row) => row.name,
   );
   return () => [
-    head('Experiments', 'An experiment compares variants among the people of some rings.'),
+    head('Experiments', 'An experiment compares variants among the users of some rings.'),
     all.length
       ? [
           filters(
             textFilter('q', 'Filter by name or ring'),
-            ['running', 'paused', 'draft', 'concluded'].map((word) =>
-              chip('status', word, capital(word), all.filter((one) => one.status === word).length),
+            ['running', 'killed', 'paused', 'draft', 'concluded'].map((word) =>
+              chip(
+                'status',
+                word,
+                capital(word),
+                all.filter((one) => stateOf(one, kills) === word).length,
+              ),
             ),
           ),
           paged(list, experimentTable(list.rows, kills, reach) ?? noMatch('experiment')),

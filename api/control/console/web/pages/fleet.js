@@ -5,6 +5,7 @@ import { get, send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count, number, share, some } from '../lib/format.js';
 import { reportState } from '../shared/devices.js';
+import { notSetUp } from '../shared/features.js';
 import { byCount } from '../shared/releases.js';
 import { bar } from '../ui/charts.js';
 import { chip, choice, filters, noMatch, tabs, textFilter } from '../ui/filters.js';
@@ -15,7 +16,7 @@ import { table } from '../ui/table.js';
 export const lists = ['fleet', 'devices'];
 
 const STATES = /** @type {const} */ ([
-  ['unreported', 'Never reported'],
+  ['unreported', 'Not reported yet'],
   ['expired', 'Expired'],
   ['revoked', 'Revoked'],
 ]);
@@ -39,7 +40,7 @@ const HOST_COLUMNS = [
     look: 'state',
     cell: (row) => [
       status(...reportState(row)),
-      h('span.wide', (row.drift[0] ?? row.errorCode) && note(some(row.drift, 1) || row.errorCode)),
+      h('span.wide', note(some(row.drift, 1) || row.errorCode || row.lastError)),
     ],
   },
   { title: 'Owner', sort: 'user', look: 'wide quiet cut', cell: (row) => named('users', row.user) },
@@ -56,11 +57,11 @@ const HOST_COLUMNS = [
         3,
       ),
   },
-  { title: 'Seen', sort: 'lastSeen', look: 'num', cell: (row) => time(row.lastSeen) },
+  { title: 'Last seen', sort: 'lastSeen', look: 'num', cell: (row) => time(row.lastSeen) },
 ];
 
 /** @param {Route['query']} query @returns {Tab} */
-async function hostsTab({ q, ring, harness, version, drift, silent, sort = 'hostname' }) {
+async function hostsTab({ q, ring, harness, version, drift, silent, error, sort = 'hostname' }) {
   /** @type {Api['FleetRing'][]} */
   let rings = [];
   const list = await loadPaged(
@@ -73,6 +74,7 @@ async function hostsTab({ q, ring, harness, version, drift, silent, sort = 'host
         version,
         drift,
         silent,
+        error,
         sort,
         limit,
         cursor,
@@ -105,8 +107,9 @@ async function hostsTab({ q, ring, harness, version, drift, silent, sort = 'host
                 .filter((one) => !harness || one.harness === harness)
                 .map((one) => one.version),
             ),
+            chip('error', 'true', 'Error', hosts.errors),
             chip('drift', 'true', 'Drift', hosts.drift),
-            chip('silent', 'true', 'Silent over 24 h', hosts.silent),
+            chip('silent', 'true', 'No report for a day', hosts.silent),
           ),
           paged(
             list,
@@ -119,8 +122,8 @@ async function hostsTab({ q, ring, harness, version, drift, silent, sort = 'host
         ]
       : empty(
           'No device has reported yet.',
-          'People enroll theirs on ',
-          link('#/kiosk', 'Home'),
+          'Users enroll theirs under ',
+          link('#/kiosk', 'My tools'),
           '.',
         );
 }
@@ -147,11 +150,11 @@ async function versionsTab() {
           },
           { title: 'Devices', look: 'num', cell: (row) => number(row.devices) },
           {
-            title: 'Of the ring',
+            title: 'Share of the ring',
             look: 'chart wide',
-            cell: ({ devices, hosts }) => bar(`${devices} of ${hosts}`, hosts, { done: devices }),
+            cell: ({ devices, hosts }) => bar(`${devices} of ${hosts}`, hosts, { busy: devices }),
           },
-          { title: 'Share', look: 'num', cell: (row) => share(row.devices, row.hosts) },
+          { title: 'Percent', look: 'num', cell: (row) => share(row.devices, row.hosts) },
         ],
         { otherwise: empty('No device has reported a tool yet.') },
       ),
@@ -216,13 +219,15 @@ export async function load({ query }) {
     isCurrent: tab === query.tab,
   });
   return () => [
-    head(
-      'Devices',
-      `${count(hosts.total, 'device has', 'devices have')} reported, ` +
-        `${number(hosts.drift)} with drift.`,
-    ),
+    head('Devices', [
+      `${count(hosts.total, 'device has', 'devices have')} reported`,
+      devices.unreported > 0 &&
+        `, and ${count(devices.unreported, 'enrolled device has', 'enrolled devices have')} not`,
+      '. Drift means that a managed file was changed on the device.',
+    ]),
+    notSetUp('devices'),
     tabs('Lists of devices', [
-      item(undefined, 'Reports', hosts.total),
+      item(undefined, 'Reported', hosts.total),
       item('versions', 'Versions by ring'),
       ...STATES.map(([state, title]) => item(state, title, devices[state])),
     ]),

@@ -1,10 +1,10 @@
-// Home: a user's own tools, devices and requests.
+// My tools: a user's own tools, devices and requests.
 
 import { fromPolicy, get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { some } from '../lib/format.js';
 import { state } from '../lib/state.js';
-import { deviceRows, reasonText, revokeOwnButton } from '../shared/devices.js';
+import { deviceRows, goodStanding, reasonText, revokeOwnButton } from '../shared/devices.js';
 import { itemName, loadRequests, requestTimeline } from '../shared/requests.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
@@ -30,7 +30,7 @@ export const lists = ['me/devices', 'requests', 'releases'];
 
 /** @param {Api['OwnDevices']} own */
 function verdict({ devices, posture }) {
-  if (posture.compliant) return status('ok', 'You can work. Your devices are in order.');
+  if (posture.compliant) return goodStanding(devices, 'Your');
   return devices.some(({ device, expired }) => !device.revoked && !expired)
     ? status('bad', 'Gateways may refuse you. ', reasonText(posture.reason))
     : status('none', 'You have no enrolled device.');
@@ -44,7 +44,7 @@ const tools = (profile) =>
       { title: 'Tool', cell: (tool) => tool },
       { title: 'Version', cell: (tool) => h('code', profile.harnesses[tool]) },
       { title: 'Models', cell: (tool) => profile.harnessModels[tool]?.join(', ') },
-      { title: 'Uses first', cell: (tool) => profile.harnessDefault[tool] },
+      { title: 'Default model', cell: (tool) => profile.harnessDefault[tool] },
     ]),
     facts({ 'MCP servers': some(profile.mcpServers, 50), Sandbox: profile.sandbox }),
   );
@@ -61,7 +61,7 @@ const askFor = ({ kind, item, needsTicket }) =>
     confirm: 'Send the request',
     async run({ reason, ticket }) {
       await post('requests', {}, { kind, item, justification: reason, ticket });
-      toast('Your request waits for a decision.');
+      toast('Your request is pending.');
     },
   });
 
@@ -108,11 +108,11 @@ export async function load({ query }) {
     loadRequests({ user: me.id }),
   ]);
   return () => [
-    head('Home', verdict(own)),
+    head('My tools', verdict(own)),
     columns(
       [
         part(
-          'Your tools',
+          'Tools',
           me.ring && `ring ${me.ring}`,
           me.profile
             ? tools(me.profile)
@@ -122,18 +122,18 @@ export async function load({ query }) {
         me.selfService &&
           catalog &&
           part(
-            'Ask for more',
+            'Request access',
             null,
             rows(
               '2fr 3fr 128px',
               catalog.items.map((item) => offer(item, requests.rows)),
-              empty('You have everything that is on offer.'),
+              empty('There is nothing more to request.'),
             ),
           ),
       ],
       [
         part(
-          'Your devices',
+          'Devices',
           null,
           deviceRows(
             own.devices,
@@ -142,7 +142,7 @@ export async function load({ query }) {
           ),
         ),
         part(
-          'Your requests',
+          'Requests',
           null,
           paged(requests, requestTimeline(requests.rows, empty('You have asked for nothing.'))),
         ),

@@ -1,4 +1,4 @@
-// The part of Home that sets up a laptop or a managed environment.
+// The part of My tools that sets up a laptop or a managed environment.
 
 import { here } from '../lib/address.js';
 import { post } from '../lib/api.js';

@@ -5,6 +5,7 @@ import { h } from '../lib/dom.js';
 import { capital, count, number } from '../lib/format.js';
 import { state } from '../lib/state.js';
 import { audience } from '../shared/experiments.js';
+import { notSetUp } from '../shared/features.js';
 import { SPEED, kill, killButton, killReason, mayKill } from '../shared/kills.js';
 import { whoHasIt } from '../shared/toggles.js';
 import { action } from '../ui/buttons.js';
@@ -34,7 +35,7 @@ async function read() {
     key: one.name,
     does: `Measures ${one.metrics.primary.metric}`,
     who: one.status === 'running' ? audience(one) : `Nobody (${one.status})`,
-    people: reach?.experiments[one.name]?.treated,
+    people: one.status === 'running' ? reach?.experiments[one.name]?.treated : 0,
   }));
   for (const one of toggles?.toggles ?? []) {
     switches.push({
@@ -83,7 +84,7 @@ const switchTable = (switches, sorted = 'name') =>
       { title: 'What it does', look: 'wide', cell: (row) => row.does },
       { title: 'Who has it', look: 'wide', cell: (row) => row.who },
       {
-        title: 'People',
+        title: 'Users',
         sort: 'people',
         look: 'num wide',
         cell: (row) => row.people && number(row.people),
@@ -107,7 +108,7 @@ const askForName = () =>
           h('select', { name: 'kind' }, h('option', 'experiment'), h('option', 'toggle')),
         ),
       ),
-    reason: 'Everyone who sees the kill sees this',
+    reason: 'Shown with the kill',
     cancel: 'Cancel',
     confirm: 'Kill it',
     danger: true,
@@ -133,20 +134,21 @@ export async function load({ query }) {
   return () => [
     head(
       'Kill switches',
-      'A kill reaches gateways within 10 seconds and devices within a minute. ' +
-        'It holds until someone restores it.',
+      'A kill turns an experiment or a toggle off until someone restores it. ' +
+        'It reaches gateways within 10 seconds and devices within a minute.',
       !policy && mayKill() && action('Kill by name…', askForName, { look: 'bad' }),
     ),
+    notSetUp('kills'),
     !killSwitch &&
       say(
         'warn',
-        'This server cannot kill.',
+        'This server has no key to sign kills.',
         'Start it with ',
         h('code', '--killswitch-key-file'),
         '.',
       ),
     part(
-      'Killed now',
+      'Active kills',
       number(killed.length),
       paged(
         dead,
@@ -159,7 +161,7 @@ export async function load({ query }) {
     ),
     alive.length > 0 &&
       part(
-        'Can be killed',
+        'Available switches',
         null,
         filters(
           textFilter('q', 'Filter by name or owner'),

@@ -1,10 +1,11 @@
-// Overview: what needs a person, then figures, then lists.
+// Overview: what needs attention, then figures, then lists. It has only what the server uses.
 
 import { href } from '../lib/address.js';
-import { fromPolicy, get } from '../lib/api.js';
+import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { capital, count, number, share, some, sum } from '../lib/format.js';
-import { may } from '../lib/state.js';
+import { mayOpen } from '../lib/routes.js';
+import { may, state } from '../lib/state.js';
 import { experimentTable, withRollout } from '../shared/experiments.js';
 import { byCount, convergence, releaseState } from '../shared/releases.js';
 import { pluralName, resourceOf } from '../shared/resources.js';
@@ -28,6 +29,7 @@ import {
   time,
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
+import { fullCounters } from './overview_budgets.js';
 
 export const lists = [
   'fleet',
@@ -37,121 +39,151 @@ export const lists = [
   'requests',
   'resources',
   'audit',
+  'audit/sinks',
   'experiments',
   'rollouts',
 ];
 
 async function read() {
-  const [summary, fleet, { kinds }, failed, kills, releases, experiments, rollouts, audit] =
+  const { features } = state.me;
+  const [summary, fleet, kinds, failed, kills, releases, experiments, rollouts, audit, sinks] =
     await Promise.all([
       get('summary'),
-      get('fleet', { limit: 0 }),
-      get('kinds'),
-      get('pending-resources', { failed: true, limit: 3 }),
-      get('killswitch'),
-      fromPolicy('releases'),
-      fromPolicy('experiments'),
-      fromPolicy('rollouts'),
+      features.policy ? get('fleet', { limit: 0 }) : undefined,
+      features.resources ? get('kinds').then((answer) => answer.kinds) : [],
+      features.resources ? get('pending-resources', { failed: true, limit: 3 }) : undefined,
+      features.policy ? get('killswitch') : undefined,
+      features.policy ? get('releases') : undefined,
+      features.experiments ? get('experiments') : [],
+      features.rollouts ? get('rollouts') : [],
       may('audit') ? get('audit', { limit: 1 }).catch(() => undefined) : undefined,
+      may('audit') && features.auditExport ? get('audit/sinks').catch(() => undefined) : undefined,
     ]);
-  return { summary, fleet, kinds, failed, kills, releases, experiments, rollouts, audit };
+  return { summary, fleet, kinds, failed, kills, releases, experiments, rollouts, audit, sinks };
 }
 
 /** @typedef {Awaited<ReturnType<typeof read>>} Data */
 
-/** @param {State} state @param {Child} words @param {Child} next @param {string} [at] */
-const task = (state, words, next, at) =>
-  h('li', icon(state), h('p', words), h('span.soft.num.wide', at && time(at)), h('span.num', next));
+/** @param {State} tone @param {Child} words @param {Child} next @param {string} [at] */
+const task = (tone, words, next, at) =>
+  h('li', icon(tone), h('p', words), h('span.soft.num.wide', at && time(at)), h('span.num', next));
 
 /** @param {Rollout[]} rollouts */
 const stoppedRollouts = (rollouts) =>
   rollouts
-    .filter(({ state, stateError }) => state?.halted || stateError)
+    .filter((one) => one.state?.halted || one.stateError)
     .slice(0, 3)
-    .map(({ rollout: { name }, state, stateError }) =>
+    .map(({ rollout: { name }, state: last, stateError }) =>
       task(
         'bad',
-        [`The rollout ${name} has stopped. `, quote(stateError ?? state?.haltReason)],
+        [`The rollout ${name} has stopped. `, quote(stateError ?? last?.haltReason)],
         named('rollouts', name, 'Open rollout'),
-        state?.lastAt,
+        last?.lastAt,
       ),
     );
 
-/** @param {Data} data */
-function tasks({ summary: { hosts, requests }, failed, releases, rollouts = [], audit }) {
-  return rows(
-    '12px 1fr auto 112px',
-    [
-      audit?.verified === false &&
-        task('bad', 'The audit chain is broken.', link('#/audit', 'Open the log')),
-      ...stoppedRollouts(rollouts),
-      ...failed.items.map((item) => {
-        const { id, name } = resourceOf(item);
-        const wait = item.waitsFor.find(({ state }) => state === 'failed');
-        return task(
-          'bad',
-          [`${name} failed in ${wait?.adapter}. `, quote(wait?.message)],
-          named('resources', id, 'Open resource'),
-          item.since,
-        );
-      }),
-      failed.next &&
-        task(
-          'bad',
-          `${count(failed.matched - 3, 'more resource')} failed.`,
-          link('#/resources?wait=:failed', 'Show them'),
-        ),
-      ...(releases?.registry ? releases.rings : []).map((release) => {
-        const [state, , problem] = releaseState(release);
-        return (
-          problem &&
-          task(
-            state,
-            `The release of ring ${release.ring} ${problem}`,
-            link('#/releases', 'Open releases'),
-            release.expiresAt,
-          )
-        );
-      }),
-      hosts.drift > 0 &&
-        task(
-          'warn',
-          `${count(hosts.drift, 'device')} reported drift.`,
-          link('#/fleet?drift=true', 'Show devices'),
-        ),
-      hosts.silent > 0 &&
-        task(
-          'none',
-          `${count(hosts.silent, 'device')} sent no report for a day.`,
-          link('#/fleet?silent=true', 'Show devices'),
-        ),
-      requests &&
-        requests.pending > 0 &&
-        task(
-          'busy',
-          [
-            count(requests.pending, 'access request waits', 'access requests wait'),
-            ' for a decision.',
-          ],
-          link('#/approvals', 'Review'),
-          requests.oldestAt,
-        ),
-    ],
-    empty(
-      'Nothing needs you now.',
-      'Failed resources, expiring releases, drift and requests appear here.',
+/** @param {NonNullable<Data['failed']>} failed */
+const failedResources = ({ items, matched }) => [
+  items.map((item) => {
+    const { id, name } = resourceOf(item);
+    const wait = item.waitsFor.find((one) => one.state === 'failed');
+    return task(
+      'bad',
+      [`${name} failed in ${wait?.adapter}. `, quote(wait?.message)],
+      named('resources', id, 'Open resource'),
+      item.since,
+    );
+  }),
+  matched > items.length &&
+    task(
+      'bad',
+      `${count(matched - items.length, 'more resource')} failed.`,
+      link('#/resources?wait=:failed', 'Show them'),
     ),
-  );
+];
+
+function exhaustedBudgets() {
+  const answer = fullCounters();
+  const all = link('#/budgets', 'Open budgets');
+  if (!answer) return [task('busy', 'Checking the budgets…', all)];
+  if (answer === 'failed') return [task('none', 'The budgets could not be read.', all)];
+  const more = (answer.matched ?? 0) - answer.budgets.length;
+  return [
+    answer.budgets.map(({ budget, scope, key, action }) => {
+      const name = key.slice(scope.length + 1);
+      return task(
+        action === 'enforce' ? 'bad' : 'warn',
+        [
+          scope === 'user'
+            ? named('users', name)
+            : ['The ', name ? `${scope} ${name}` : 'organisation'],
+          ` has used up the budget ${budget}.`,
+          action === 'enforce' && ' Calls are refused.',
+        ],
+        named('budgets', budget, 'Open budget'),
+      );
+    }),
+    more > 0 &&
+      task(
+        'warn',
+        `${count(more, 'more budget limit is', 'more budget limits are')} reached.`,
+        all,
+      ),
+  ];
+}
+
+/** @param {Api['RingRelease']} release */
+function releaseTask(release) {
+  const [tone, , problem] = releaseState(release);
+  const words = `The release of ring ${release.ring} ${problem}`;
+  return problem && task(tone, words, link('#/releases', 'Open releases'), release.expiresAt);
+}
+
+/** @param {State} tone @param {number} total @param {string} what @param {string} filter */
+const deviceTask = (tone, total, what, filter) =>
+  total > 0 &&
+  task(tone, `${count(total, 'device')} ${what}.`, link(`#/fleet?${filter}=true`, 'Show devices'));
+
+/** @param {Data} data */
+function tasks({ summary: { hosts, requests }, failed, releases, rollouts, audit, sinks }) {
+  const failing = sinks?.sinks.filter((sink) => sink.lastError).length ?? 0;
+  const all = [
+    audit?.verified === false &&
+      task('bad', 'The audit chain is broken.', link('#/audit', 'Open the log')),
+    failing > 0 &&
+      task(
+        'bad',
+        `${count(failing, 'audit sink is', 'audit sinks are')} failing.`,
+        link('#/sinks', 'Open export'),
+      ),
+    stoppedRollouts(rollouts),
+    failed && failedResources(failed),
+    releases?.registry && releases.rings.map(releaseTask),
+    state.me.features.budgets && exhaustedBudgets(),
+    deviceTask('bad', hosts.errors, 'reported an error', 'error'),
+    deviceTask('warn', hosts.drift, 'reported drift from the managed settings', 'drift'),
+    deviceTask('warn', hosts.silent, 'sent no report for a day', 'silent'),
+    requests &&
+      requests.pending > 0 &&
+      task(
+        'busy',
+        `${count(requests.pending, 'access request is', 'access requests are')} pending.`,
+        link('#/approvals', 'Review'),
+        requests.oldestAt,
+      ),
+  ];
+  return rows('12px 1fr auto 112px', all.flat(2), empty(status('ok', 'Nothing needs attention.')));
 }
 
 /** @param {Data} data */
 function controlPlane({ summary: { commits, replicas, lostHistory }, audit }) {
   const p99 = commits.hour.p99Ms === undefined ? 'no commits' : `${number(commits.hour.p99Ms)} ms`;
+  const live = `${number(replicas)} running`;
   return h(
     'div.stack',
     h(
       'div',
-      h('p.ends', soft('Commit, p99, last hour'), p99),
+      h('p.ends', soft('Commit latency (p99), last hour'), p99),
       spark(
         `Commit time of each minute. The hour’s 99th percentile: ${p99}`,
         commits.minutes.map((minute) => minute.p99Ms),
@@ -159,7 +191,7 @@ function controlPlane({ summary: { commits, replicas, lostHistory }, audit }) {
     ),
     facts({
       Commits: `${number(commits.hour.count)} on this replica`,
-      Replicas: status('ok', `${number(replicas)} live`),
+      Replicas: status('ok', mayOpen('replicas') ? link('#/replicas', live) : live),
       'Audit chain':
         audit &&
         link(
@@ -176,60 +208,80 @@ function controlPlane({ summary: { commits, replicas, lostHistory }, audit }) {
 const figure = (page, value, what, ...remark) =>
   h('li', link(`#/${page}`, h('b.big', number(value)), ' ', what, ' ', note(remark)));
 
+/** @param {Api['KindSummary'][]} kinds */
+function resourceFigures(kinds) {
+  const [total, pending, failed] = /** @type {const} */ (['total', 'pending', 'failed']).map(
+    (member) => sum(kinds.map((kind) => kind[member])),
+  );
+  const all = total === 1 ? 'resource' : 'resources';
+  if (state.me.features.devices) {
+    return figure(
+      'resources',
+      total,
+      all,
+      `${number(pending - failed)} pending, ${number(failed)} failed`,
+    );
+  }
+  return [
+    figure('resources', total, all),
+    figure('resources', total - pending, status('ok', 'reconciled')),
+    figure('resources', pending - failed, status(pending > failed ? 'busy' : 'off', 'pending')),
+    figure('resources?wait=:failed', failed, status(failed ? 'bad' : 'off', 'failed')),
+  ];
+}
+
 /** @param {Data} data */
 function figures({ summary, releases, experiments, kinds }) {
   const { hosts, devices, requests, kills, runningExperiments: running } = summary;
+  const { features } = state.me;
   const published = releases?.rings.filter((ring) => ring.published) ?? [];
+  const machines = hosts.total + devices.unreported;
   return h(
     'ul.figures',
-    figure(
-      'fleet',
-      hosts.total,
-      hosts.total === 1 ? 'device' : 'devices',
-      published.length
-        ? `${number(sum(published.map((ring) => ring.convergence.onDigest)))} on their release`
-        : `${number(devices.active)} enrolled`,
-    ),
-    figure(
-      'fleet?drift=true',
-      hosts.drift,
-      hosts.drift ? status('warn', 'with drift') : 'with drift',
-      `${number(hosts.silent)} silent`,
-    ),
-    experiments
-      ? [
-          figure(
-            'releases',
-            published.length,
-            published.length === 1 ? 'release' : 'releases',
-            `for ${count(releases?.rings.length ?? 0, 'ring')}`,
-          ),
-          figure(
-            'experiments',
-            running,
-            running === 1 ? 'experiment runs' : 'experiments run',
-            `${number(experiments.length)} in the policy`,
-          ),
-          requests &&
-            figure(
-              'approvals',
-              requests.pending,
-              requests.pending === 1 ? 'request waits' : 'requests wait',
-              requests.oldestAt && ['oldest: ', time(requests.oldestAt)],
-            ),
-        ]
-      : figure('resources', sum(kinds.map((kind) => kind.total)), 'resources'),
-    figure(
-      'kills',
-      kills.total,
-      kills.total ? status('kill', 'killed') : 'killed',
-      kills.lastAt && ['latest: ', time(kills.lastAt)],
-    ),
+    features.resources && resourceFigures(kinds),
+    features.devices &&
+      figure(
+        'fleet',
+        machines,
+        machines === 1 ? 'device' : 'devices',
+        `${number(devices.active + devices.unreported)} enrolled`,
+        devices.unreported > 0 && `, ${number(devices.unreported)} not reported yet`,
+      ),
+    features.releases &&
+      figure(
+        'releases',
+        published.length,
+        published.length === 1 ? 'release' : 'releases',
+        `for ${count(releases?.rings.length ?? 0, 'ring')}`,
+      ),
+    features.experiments &&
+      figure(
+        'experiments',
+        running,
+        running === 1 ? 'experiment running' : 'experiments running',
+        `${number(experiments.length)} in the policy`,
+      ),
+    features.requests &&
+      requests &&
+      figure(
+        'approvals',
+        requests.pending,
+        requests.pending === 1 ? 'pending request' : 'pending requests',
+        requests.oldestAt && ['oldest: ', time(requests.oldestAt)],
+      ),
+    features.kills &&
+      figure(
+        'kills',
+        kills.total,
+        status(kills.total ? 'kill' : 'off', kills.total === 1 ? 'active kill' : 'active kills'),
+        kills.lastAt && ['latest: ', time(kills.lastAt)],
+      ),
   );
 }
 
 /** @param {Api['RingRelease'][]} rings @param {Api['Fleet']} fleet */
 function ringTable(rings, fleet) {
+  const isPublished = rings.some((ring) => ring.published);
   /** @param {Api['RingRelease']} row */
   const mostRun = (row) =>
     some(
@@ -244,23 +296,23 @@ function ringTable(rings, fleet) {
       { title: 'Ring', cell: ({ ring }) => link(href('fleet', '', { ring }), ring) },
       { title: 'Devices', look: 'num', cell: (row) => number(row.convergence.total) },
       {
-        title: 'Of all',
+        title: 'Share of fleet',
         look: 'num wide',
         cell: (row) => share(row.convergence.total, fleet.total),
       },
-      {
+      isPublished && {
         title: 'Release',
         look: 'wide word',
         cell: (row) => [digest(row.digest), ' ', soft(row.published ? time(row.issuedAt) : 'none')],
       },
-      { title: 'On it', look: 'chart', cell: convergence },
-      {
-        title: 'Share',
+      isPublished && { title: 'Devices up to date', look: 'chart', cell: convergence },
+      isPublished && {
+        title: 'Percent',
         look: 'num',
         cell: (row) => row.published && share(row.convergence.onDigest, row.convergence.total),
       },
       { title: 'Drift', look: 'num', cell: (row) => number(row.driftHosts) },
-      { title: 'Most run', look: 'wide', cell: mostRun },
+      { title: 'Most common versions', look: 'wide', cell: mostRun },
     ],
     { otherwise: empty('The policy has no rings.') },
   );
@@ -273,52 +325,61 @@ const kindTable = (kinds) =>
       title: 'Kind',
       cell: (row) => link(href('resources', '', { kind: row.kind }), capital(pluralName(row))),
     },
-    { title: 'All', look: 'num', cell: (row) => number(row.total) },
+    { title: 'Total', look: 'num', cell: (row) => number(row.total) },
     {
-      title: 'As wanted',
+      title: 'Reconciled',
       look: 'chart',
       cell: ({ total, pending, failed }) =>
-        bar(`${total - pending} of ${total} as wanted`, total, {
+        bar(`${total - pending} of ${total} reconciled`, total, {
           done: total - pending,
           busy: pending - failed,
           bad: failed,
         }),
     },
-    { title: 'Wait', look: 'num', cell: (row) => number(row.pending - row.failed) },
+    { title: 'Percent', look: 'num wide', cell: (row) => share(row.reconciled, row.total) },
+    { title: 'Pending', look: 'num', cell: (row) => number(row.pending - row.failed) },
     { title: 'Failed', look: 'num', cell: (row) => number(row.failed) },
   ]);
 
 export async function load() {
   const data = await read();
-  const running = (data.experiments ?? [])
+  const { releases, fleet, kills, rollouts } = data;
+  const running = data.experiments
     .filter((one) => one.status === 'running')
     .slice(0, 10)
-    .map((one) => withRollout(one, data.rollouts ?? []));
+    .map((one) => withRollout(one, rollouts));
   const kinds = data.kinds.filter((kind) => kind.total);
   return () => [
     head('Overview'),
-    columns(
-      part('Needs a person', null, tasks(data)),
-      part('Control plane', null, controlPlane(data)),
-    ),
+    columns(part('Needs attention', null, tasks(data)), part('Server', null, controlPlane(data))),
     figures(data),
-    data.releases && part('Rings', null, ringTable(data.releases.rings, data.fleet)),
-    running.length > 0 && part('Experiments', null, experimentTable(running, data.kills)),
-    data.rollouts
-      ?.filter((one) => one.timeline.status === 'active')
-      .slice(0, 5)
-      .map(rolloutPart),
-    kinds.length > 0 && part('Resources', null, kindTable(kinds)),
-    !data.releases &&
+    state.me.features.resources &&
       part(
-        'Policy',
+        'Resources',
         null,
-        empty(
-          'This server has no policy.',
-          'Start it with ',
-          h('code', '--policy-dir'),
-          ' to get rings, experiments, toggles and access requests.',
-        ),
+        kindTable(kinds) ??
+          empty('There are no resources yet.', link('#/resources', 'Create the first one')),
       ),
+    releases &&
+      fleet &&
+      part(
+        'Rings',
+        'the groups that get a release one after another',
+        ringTable(releases.rings, fleet),
+      ),
+    kills && running.length > 0 && part('Experiments', null, experimentTable(running, kills)),
+    kills &&
+      rollouts
+        .filter((one) => one.timeline.status === 'active')
+        .slice(0, 5)
+        .map((one) => rolloutPart(one, kills)),
+    h(
+      'p.part',
+      h(
+        'small',
+        'The console shows the features that this server uses. ',
+        link('#/features', 'See all features'),
+      ),
+    ),
   ];
 }

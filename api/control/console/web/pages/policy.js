@@ -15,8 +15,8 @@ const members = ({ users, groups, percent, optIn, default: isDefault }) =>
   [
     some(users, 5),
     groups?.length && `group ${some(groups, 5)}`,
-    percent && `${percent}% of people`,
-    optIn && 'people who opt in',
+    percent && `${percent}% of users`,
+    optIn && 'users who opt in',
     isDefault && 'everyone else',
   ]
     .filter(Boolean)

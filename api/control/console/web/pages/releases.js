@@ -46,7 +46,7 @@ function ringRow(release) {
         ', published ',
         time(release.issuedAt),
         note(
-          `Pointer ${release.seq}, ${release.expired ? 'expired' : 'expires'} `,
+          `Publication ${release.seq}; its signature ${release.expired ? 'expired' : 'expires'} `,
           time(release.expiresAt),
         ),
       ],
@@ -58,7 +58,7 @@ function ringRow(release) {
       h(
         'small',
         published
-          ? `${number(onDigest)} of ${count(total, 'device')} on it`
+          ? `${number(onDigest)} of ${count(total, 'device')} up to date`
           : count(total, 'device'),
         release.driftHosts > 0 && `, ${number(release.driftHosts)} with drift`,
       ),
@@ -77,7 +77,14 @@ function channelStatus(channel) {
 export async function load() {
   const { rings, registry, stale } = await get('releases');
   return () => [
-    head('Releases', registry && ['The signed pointers come from ', h('code', registry), '.']),
+    head(
+      'Releases',
+      registry && [
+        'Each ring’s current release is signed and published in ',
+        h('code', registry),
+        '.',
+      ],
+    ),
     !registry &&
       say(
         'none',
@@ -92,7 +99,7 @@ export async function load() {
     ),
     part(
       'Channels',
-      null,
+      'the releases of experiment variants',
       table(
         rings.flatMap((ring) => ring.channels),
         [

@@ -4,7 +4,7 @@ import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count, percent, sentence, share } from '../lib/format.js';
 import { effectsPart } from '../shared/effects.js';
-import { killOf } from '../shared/experiments.js';
+import { appliedBy, killOf } from '../shared/experiments.js';
 import { killReason } from '../shared/kills.js';
 import { convergence } from '../shared/releases.js';
 import { liveGates, rolloutHistory } from '../shared/rollout_state.js';
@@ -36,7 +36,7 @@ function notice({ timeline, state, stateError }, kills) {
   if (state?.halted) {
     return say(
       'bad',
-      `It halted for a ${state.halted}.`,
+      `Halted for a ${state.halted}.`,
       sentence(state.haltReason ?? ''),
       killed && ' Its experiment is killed.',
     );
@@ -44,21 +44,27 @@ function notice({ timeline, state, stateError }, kills) {
   if (killed) return say('kill', 'Its experiment is killed.', killReason(killed));
   if (timeline.status !== 'active') return undefined;
   if (!state?.last?.reason) {
-    return say('none', 'Not measured.', 'No controller has judged this step. This is the plan.');
+    return say(
+      'none',
+      'Not evaluated yet.',
+      'This page shows only the plan. Steps are evaluated if the server runs with ',
+      h('code', '--controller'),
+      '.',
+    );
   }
   const holds = state.last.action === 'hold';
   return say(
     holds ? 'busy' : 'ok',
-    holds ? 'It waits.' : `It is ready to ${state.last.action}.`,
+    holds ? 'Waiting.' : `It is ready to ${state.last.action}.`,
     sentence(state.last.reason),
-    note('Judged ', time(state.lastAt)),
+    note('Evaluated ', time(state.lastAt)),
   );
 }
 
 /** @param {Api['RolloutStep']} step */
 function gates({ bake, minSamples, gates: { guardrails = [], scorecard, approval } }) {
   const all = [
-    bake && `It has baked for ${bake}.`,
+    bake && `It has run for ${bake}.`,
     minSamples && `Each variant has ${count(minSamples, 'sample')}.`,
     ...guardrails.map(
       (goal) => `${goal.metric} is at most ${percent(goal.maxRegression ?? 0)} worse.`,
@@ -100,7 +106,7 @@ export async function load({ id: name }) {
         timeline.steps,
         [
           { title: 'Step', cell: (step) => [step.name, note(step.exposure)] },
-          { title: 'Passes when', cell: (step) => gates(rollout.steps[step.index]) },
+          { title: 'Gates to pass', cell: (step) => gates(rollout.steps[step.index]) },
           { title: 'On failure', look: 'word', cell: (step) => step.onFailure },
           { title: 'Earliest start', look: 'num wide', cell: (step) => step.earliestStart },
         ],
@@ -116,9 +122,9 @@ export async function load({ id: name }) {
           [
             { title: 'Ring', cell: (row) => row.ring },
             { title: 'Release', cell: (row) => digest(row.digest) ?? soft('none') },
-            { title: 'Devices on it', look: 'chart', cell: convergence },
+            { title: 'Devices up to date', look: 'chart', cell: convergence },
             {
-              title: 'Share',
+              title: 'Percent',
               look: 'num',
               cell: (row) =>
                 row.published && share(row.convergence.onDigest, row.convergence.total),
@@ -131,7 +137,7 @@ export async function load({ id: name }) {
         null,
         facts({
           Experiment: timeline.experiment && named('experiments', timeline.experiment),
-          Axis: timeline.axis,
+          'Applied by': appliedBy(timeline.axis),
           Release: digest(rollout.change.release),
           Baseline: digest(rollout.baseline.release),
           'Takes at least': timeline.minDuration,

@@ -5,14 +5,21 @@ import { rolloutPart } from '../shared/rollouts.js';
 import { pageThrough, paged } from '../ui/paging.js';
 import { empty, head } from '../ui/parts.js';
 
-export const lists = ['rollouts'];
+export const lists = ['rollouts', 'killswitch'];
 
 export async function load() {
-  const list = await pageThrough('rollouts', await get('rollouts'), (row) => row.rollout.name);
+  const [all, kills] = await Promise.all([get('rollouts'), get('killswitch')]);
+  const list = await pageThrough('rollouts', all, (row) => row.rollout.name);
   return () => [
-    head('Rollouts', 'A rollout moves to its next step when someone merges that into the policy.'),
+    head(
+      'Rollouts',
+      'A rollout spreads a change in steps. Each step starts with a merged pull request.',
+    ),
     list.rows.length
-      ? paged(list, list.rows.map(rolloutPart))
+      ? paged(
+          list,
+          list.rows.map((one) => rolloutPart(one, kills)),
+        )
       : empty('The policy has no rollouts.', 'Add a document of kind Rollout to it.'),
   ];
 }

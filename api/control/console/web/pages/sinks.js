@@ -34,7 +34,7 @@ const row = (sink, total) =>
       'Delivered',
       `${number(sink.cursor.seq)} of ${number(total)}`,
       total && sink.cursor.seq / total,
-      sink.lastError ? 'bad' : 'busy',
+      sink.lastError ? 'bad' : undefined,
     ),
   );
 
@@ -51,8 +51,8 @@ const signature = ({ signing, signedHead, total }) => [
     ? facts({
         Signed: time(signedHead.time),
         Entry: `${number(signedHead.seq)} of ${number(total)}`,
-        'Its hash': h('code', signedHead.head),
-        Log: h('code', signedHead.log),
+        Hash: h('code', signedHead.head),
+        'Log id': h('code', signedHead.log),
         Key: [h('code', signedHead.keyId), ` (${signedHead.alg})`],
         Signature: h('code', signedHead.sig),
       })
@@ -66,7 +66,7 @@ export async function load() {
   return () => [
     head(
       'Audit export',
-      'Each sink gets every entry of the audit log, in order and at least once.',
+      'A sink is a system that receives every entry of the audit log, in order and at least once.',
       signedHead && copyButton(signedHead.head, 'Copy signed head'),
     ),
     failing > 0 &&
@@ -89,6 +89,10 @@ export async function load() {
         ),
       ),
     ),
-    part('Newest signed head', null, signature(answer)),
+    part(
+      'Newest signed head',
+      'it proves that the log up to that entry is unchanged',
+      signature(answer),
+    ),
   ];
 }

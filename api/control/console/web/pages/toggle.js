@@ -4,6 +4,7 @@ import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { number, people, sentence } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
+import { appliedBy } from '../shared/experiments.js';
 import { groupsFilter, groupsIn } from '../shared/groups.js';
 import { auditHistory } from '../shared/history.js';
 import { killButton, killNotice } from '../shared/kills.js';
@@ -32,7 +33,7 @@ export const lists = ['killswitch', 'effects', 'devices'];
 const rules = (toggle) =>
   part(
     'Rules',
-    'the first one that fits decides',
+    'the first match wins',
     rows('12px 1fr auto', [
       ...toggle.rules.map((rule) =>
         h(
@@ -80,7 +81,7 @@ const trace = ({ subject, decision }) => [
 /** @param {Api['TogglePayload']} payload */
 const delivers = ({ harnesses = {}, routes = {} }) =>
   part(
-    'What it delivers',
+    'What it changes',
     null,
     h(
       'div.stack',
@@ -114,20 +115,24 @@ export async function load({ id: name, query: { user, groups, ring } }) {
       may('admin') &&
         (state.me.features.proposals
           ? action('Propose a change…', () => askProposal(toggle))
-          : h('small', 'Proposals need a policy writer.')),
+          : h('small', 'To propose changes here, set policyRepoDir in the portal file.')),
       killButton({ kind: 'toggle', name, people: reached }, toggle.kill),
     ),
     columns(
       [
         killNotice(toggle.kill) ??
           (toggle.stale &&
-            say('warn', 'This toggle is past its date.', 'Remove it, or give it a later one.')),
+            say(
+              'warn',
+              'This toggle is overdue.',
+              'Its expiry date has passed, and it still applies. Remove it, or set a later date.',
+            )),
         rules(toggle),
         part(
           'Who gets it?',
           null,
           filters(
-            textFilter('user', 'Try a user'),
+            textFilter('user', 'Look up a user'),
             groupsFilter(),
             choice('ring', 'Assigned ring', Object.keys(reach.rings)),
           ),
@@ -139,11 +144,15 @@ export async function load({ id: name, query: { user, groups, ring } }) {
         h(
           'div.stack',
           meter(
-            'Its rules reach',
+            toggle.kill ? 'On after a restore for' : 'On for',
             `${number(reached)} of ${people(reach.people)}`,
             reached && reached / reach.people,
           ),
-          facts({ Owner: toggle.owner, Expires: toggle.expires, Axis: toggle.axis }),
+          facts({
+            Owner: toggle.owner,
+            Expires: toggle.expires,
+            'Applied by': appliedBy(toggle.axis),
+          }),
         ),
         delivers(toggle.payload),
       ],

@@ -14,7 +14,7 @@ export const lists = ['killswitch', 'devices'];
 const CHIPS = /** @type {const} */ ([
   ['default', 'On by default'],
   ['kill', 'Killed'],
-  ['stale', 'Stale'],
+  ['stale', 'Overdue'],
 ]);
 
 /** @param {Route} route */
@@ -26,10 +26,15 @@ export async function load({ query }) {
         CHIPS.every(([member]) => !query[member] || one[member]) &&
         matches([one.name, one.owner, one.description], query.q),
     )
-    .map((one) => ({ ...one, people: reach.toggles[one.name] ?? 0 }));
-  const list = await pageThrough('toggles', sortedBy(found, query.sort), (row) => row.name);
+    .map((one) => ({ ...one, people: reach.toggles[one.name] ?? 0 }))
+    .map((one) => ({ ...one, reached: one.kill ? 0 : one.people }));
+  const list = await pageThrough(
+    'toggles',
+    sortedBy(found, query.sort?.replace('people', 'reached')),
+    (row) => row.name,
+  );
   return () => [
-    head('Toggles', 'A toggle turns a feature on for the people whom its rules name.'),
+    head('Toggles', 'A toggle turns a feature on for the users who match its rules.'),
     toggles.length
       ? [
           filters(
@@ -55,10 +60,10 @@ export async function load({ query }) {
                   cell: (row) => (row.kill ? 'Nobody while it is killed' : whoHasIt(row)),
                 },
                 {
-                  title: 'People',
+                  title: 'Users',
                   sort: 'people',
                   look: 'num wide',
-                  cell: (row) => number(row.people),
+                  cell: (row) => number(row.reached),
                 },
                 { title: 'Owner', sort: 'owner', look: 'wide cut', cell: (row) => row.owner },
                 { title: 'Expires', sort: 'expires', look: 'num wide', cell: (row) => row.expires },

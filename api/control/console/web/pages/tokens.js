@@ -91,7 +91,7 @@ const askRevocation = ({ id, name }) =>
 function stateCell({ revoked, expired, scope }) {
   if (revoked) return status('kill', 'Revoked');
   if (expired) return status('off', 'Expired');
-  return Object.keys(scope).length ? status('warn', 'Unusable') : status('tick', 'Active');
+  return Object.keys(scope).length ? status('warn', 'Unusable') : status('ok', 'Active');
 }
 
 /** @param {Token} token */

@@ -1,20 +1,45 @@
-// One user: devices, sessions, revocations and requests, as far as the viewer may read them.
+// One user: devices, spend, groups, sessions and requests, as far as the viewer may read them.
 
 import { href } from '../lib/address.js';
 import { get, post } from '../lib/api.js';
-import { may } from '../lib/state.js';
-import { deviceRows, reasonText, revokeButton } from '../shared/devices.js';
+import { h } from '../lib/dom.js';
+import { age, number } from '../lib/format.js';
+import { may, state } from '../lib/state.js';
+import { limitText, spend, standing } from '../shared/budgets.js';
+import { deviceRows, goodStanding, reasonText, revokeButton } from '../shared/devices.js';
 import { groupsText } from '../shared/groups.js';
 import { requestTimeline } from '../shared/requests.js';
 import { askRevocation, revocationRows } from '../shared/revocations.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
 import { pageThrough, paged } from '../ui/paging.js';
-import { columns, empty, facts, head, link, part, soft, status, time, under } from '../ui/parts.js';
+import {
+  columns,
+  empty,
+  facts,
+  head,
+  link,
+  named,
+  note,
+  part,
+  rows,
+  soft,
+  status,
+  time,
+  under,
+} from '../ui/parts.js';
 import { table } from '../ui/table.js';
 import { toast } from '../ui/toast.js';
 
-export const lists = ['devices', 'fleet', 'releases', 'requests', 'revocations', 'audit'];
+export const lists = [
+  'devices',
+  'fleet',
+  'releases',
+  'requests',
+  'revocations',
+  'audit',
+  'directory',
+];
 
 /** @param {string} id */
 const askEnd = (id) =>
@@ -40,7 +65,7 @@ const sessionPart = ({ logins, revokedAt, revokedBy, error }) =>
       [
         { title: 'Logged in', cell: (row) => time(row.at) },
         { title: 'From', cell: (row) => row.ip },
-        { title: 'Ends', look: 'num', cell: (row) => time(row.expiresAt) },
+        { title: 'Expires', look: 'num', cell: (row) => time(row.expiresAt) },
       ],
       {
         otherwise: error
@@ -53,19 +78,66 @@ const sessionPart = ({ logins, revokedAt, revokedBy, error }) =>
     ),
   );
 
+/** A user must stay revocable while the counters cannot be read. @param {string} id */
+const readSpend = (id) =>
+  get('budgets', { key: `user:${id}` }).then(
+    (answer) => answer.budgets,
+    () => undefined,
+  );
+
+/** @param {Api['BudgetStatus'][] | undefined} counters */
+const spendPart = (counters) =>
+  part(
+    'Spend',
+    null,
+    counters
+      ? rows(
+          '1fr 1fr 1fr',
+          counters.map((one) =>
+            h(
+              'li',
+              { key: one.budget },
+              h(
+                'div',
+                h('b', named('budgets', one.budget)),
+                note(limitText({ ...one, name: one.budget })),
+              ),
+              h('div', standing(one)),
+              spend(one),
+            ),
+          ),
+          empty('No spend is counted for this user.', 'Only budgets for each user count it.'),
+        )
+      : empty('The spend could not be read.'),
+  );
+
+/** An enrollment keeps the groups of its login. @param {Api['UserDetail']} user */
+function groupFacts({ groups, directory }) {
+  const enrolled = groups.join(', ');
+  if (!directory) return { Groups: enrolled || soft('none known') };
+  return {
+    Account: directory.active ? status('ok', 'Active') : status('off', 'Inactive'),
+    Groups: directory.groups.length
+      ? directory.groups.map((name, i) => [i > 0 && ', ', named('directory', name)])
+      : soft('none'),
+    'Groups for the ring': enrolled !== directory.groups.join(', ') && enrolled,
+  };
+}
+
 /** @param {Route} route */
 export async function load({ id }) {
-  const { ring, groups, devices, posture, sessions, revocations, requests } = await get(
-    'users/{id}',
-    { id, posture: true },
-  );
+  const user = await get('users/{id}', { id, posture: true });
+  const { ring, groups, devices, posture, sessions, revocations, requests } = user;
+  const { features } = state.me;
+  const counters = features.budgets ? await readSpend(user.id) : undefined;
+  const live = devices.filter(({ device }) => !device.revoked && age(device.expiresAt) < 0).length;
   const list = await pageThrough('devices', devices, (one) => one.device.id);
   return () => [
     head(
-      under('users', 'People', id),
+      under('users', 'Users', id),
       posture.compliant
-        ? status('ok', 'Their devices are in order.')
-        : status(devices.length ? 'bad' : 'none', reasonText(posture.reason)),
+        ? goodStanding(devices, 'Their')
+        : status(live ? 'bad' : 'none', reasonText(posture.reason)),
       may('admin') && [
         action('End sessions…', () => askEnd(id)),
         action('Revoke credentials…', () => askRevocation(id), { look: 'bad' }),
@@ -73,21 +145,32 @@ export async function load({ id }) {
     ),
     columns(
       [
-        part(
-          'Devices',
-          devices.length,
-          paged(list, deviceRows(list.rows, empty('They have enrolled no device.'), revokeButton)),
-        ),
+        features.budgets && spendPart(counters),
+        features.devices &&
+          part(
+            'Devices',
+            [
+              `${number(live)} enrolled`,
+              devices.length > live && `, ${number(devices.length - live)} revoked or expired`,
+            ],
+            paged(
+              list,
+              deviceRows(list.rows, empty('They have enrolled no device.'), revokeButton),
+            ),
+          ),
         sessions && sessionPart(sessions),
-        revocations && part('Revoked credentials', null, revocationRows(revocations)),
+        features.credentials &&
+          revocations &&
+          part('Revoked credentials', null, revocationRows(revocations)),
       ],
       [
         facts({
           Ring: ring && link(href('debug', '', { user: id, groups: groupsText(groups) }), ring),
-          Groups: groups.join(', ') || soft('none known'),
+          ...groupFacts(user),
           'Audit log': may('audit') && link(href('audit', '', { actor: id }), 'What they did'),
         }),
-        requests &&
+        features.requests &&
+          requests &&
           part('Requests', null, requestTimeline(requests, empty('They have asked for nothing.'))),
       ],
     ),

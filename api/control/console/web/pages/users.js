@@ -1,13 +1,16 @@
-// People: everyone who has enrolled a device.
+// Users: everyone who has enrolled a device.
 
 import { get } from '../lib/api.js';
 import { number } from '../lib/format.js';
+import { state } from '../lib/state.js';
+import { notSetUp } from '../shared/features.js';
+import { userTabs } from '../shared/user_tabs.js';
 import { filters, textFilter } from '../ui/filters.js';
 import { loadPaged, paged } from '../ui/paging.js';
 import { empty, head, named, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
-export const lists = ['devices', 'fleet'];
+export const lists = ['devices', 'fleet', 'directory'];
 
 /** @param {Route} route */
 export async function load({ query: { q = '', sort = 'id' } }) {
@@ -19,21 +22,36 @@ export async function load({ query: { q = '', sort = 'id' } }) {
     },
     (row) => row.id,
   );
+  const directory = state.me.features.directory
+    ? await get('directory').catch(() => undefined)
+    : undefined;
   const otherwise = q.trim()
     ? empty('Nobody with a device matches.', 'Open the page of ', named('users', q.trim()), '.')
     : empty('Nobody has enrolled a device.');
   return () => [
-    head('People', 'These people have enrolled a device. Type a whole id to open anybody else.'),
+    head('Users', 'These users have enrolled a device. To open anybody else, type their whole id.'),
+    notSetUp('devices'),
+    userTabs('devices', directory),
     filters(textFilter('q', 'Filter by id or ring')),
     paged(
       list,
       table(
         list.rows,
         [
-          { title: 'Person', sort: 'id', cell: (row) => named('users', row.id) },
+          { title: 'User', sort: 'id', cell: (row) => named('users', row.id) },
           { title: 'Ring', sort: 'ring', look: 'state', cell: (row) => row.ring },
-          { title: 'Devices', sort: 'devices', look: 'num', cell: (row) => number(row.devices) },
-          { title: 'Seen', sort: 'lastSeen', look: 'num wide', cell: (row) => time(row.lastSeen) },
+          {
+            title: 'Enrolled devices',
+            sort: 'devices',
+            look: 'num',
+            cell: (row) => number(row.devices),
+          },
+          {
+            title: 'Last seen',
+            sort: 'lastSeen',
+            look: 'num wide',
+            cell: (row) => time(row.lastSeen),
+          },
         ],
         { keyOf: list.keyOf, sorted: sort, otherwise },
       ),

@@ -25,17 +25,19 @@ export const used = ({ spentUSD, spentTokens, limitUSD, limitTokens }) =>
 /** @param {Counter} counter */
 function toneOf(counter, fraction = used(counter)) {
   if (fraction >= 1) return 'bad';
-  return counter.alertAt?.some((alert) => fraction >= alert) ? 'warn' : 'busy';
+  return counter.alertAt?.some((alert) => fraction >= alert) ? 'warn' : 'ok';
 }
 
 /** @param {Counter} counter */
 export function standing(counter) {
   const tone = toneOf(counter);
-  const text = `${number(Math.floor(100 * used(counter) + 1e-9))}% used`;
+  // `halo budget` rounds in the same way. In a double, 100 * 0.29 is just below 29.
+  const whole = Math.floor(100 * used(counter) + 1e-9);
+  const text = `${number(tone === 'bad' ? whole : Math.min(whole, 99))}% used`;
   const refuses = tone === 'bad' && counter.action === 'enforce';
   return [
-    status(tone === 'busy' ? 'ok' : tone, text, refuses && ', calls are refused'),
-    (counter.window !== 'rolling' || tone === 'bad') && note('Reset: ', time(counter.resetAt)),
+    status(tone, text, refuses && ', calls are refused'),
+    (counter.window !== 'rolling' || tone === 'bad') && note('Resets ', time(counter.resetAt)),
   ];
 }
 

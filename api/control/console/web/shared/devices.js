@@ -2,11 +2,11 @@
 
 import { post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { DAY, age, sentence } from '../lib/format.js';
-import { may } from '../lib/state.js';
+import { age, sentence } from '../lib/format.js';
+import { may, state } from '../lib/state.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
-import { icon, named, note, rows, time } from '../ui/parts.js';
+import { icon, named, note, rows, status, time } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
 
 /** @typedef {Omit<Api['OwnDevice'], 'expired'>} Device */
@@ -16,7 +16,8 @@ export const nameOf = ({ device, last }) => last?.hostname ?? device.id.slice(0,
 
 /** @param {Api['HostReport']} report @returns {Status} */
 export function reportState({ lastSeen, drift, lastError, errorCode }) {
-  if (age(lastSeen) > DAY) return ['none', 'Silent'];
+  const mostSeconds = state.summary?.postureMaxAgeSeconds ?? Infinity;
+  if (age(lastSeen) > 1000 * mostSeconds) return ['warn', 'Not reporting'];
   if (drift.length) return ['warn', 'Drift'];
   return lastError || errorCode ? ['bad', 'Error'] : ['ok', 'No drift'];
 }
@@ -30,17 +31,24 @@ export function deviceState({ device, last, posture }) {
   if (device.revoked) return ['kill', 'Revoked', again];
   if (age(device.expiresAt) > 0) return ['off', 'Expired', again];
   if (!last) return ['none', 'No report yet', 'Check that halod runs on it.'];
-  if (!posture?.reason) return ['ok', 'In order'];
+  const error = last.lastError ?? last.errorCode;
+  if (!posture?.reason) return error ? ['bad', 'Error', sentence(error)] : ['ok', 'Compliant'];
   if (posture.reason.includes('posture unknown')) {
     return ['none', 'Unknown', 'The server cannot check it now. Tell an administrator.'];
   }
   if (posture.reason.endsWith(' ago')) {
-    return ['bad', 'Not reporting', 'Turn it on, or revoke it if it is no longer in use.'];
+    return ['warn', 'Not reporting', 'Turn it on, or revoke it if it is no longer in use.'];
   }
   return last.drift.length
-    ? ['bad', 'Drift', `Undo the change to ${last.drift[0]}, or wait for halod to repair it.`]
-    : ['bad', 'On another release', 'Keep it online until halod has updated it.'];
+    ? ['warn', 'Drift', `Undo the change to ${last.drift[0]}, or wait for halod to repair it.`]
+    : ['warn', 'Not up to date', 'Keep it online until halod has updated it.'];
 }
+
+/** Sums up devices that pass the posture check. @param {Device[]} devices @param {string} whose */
+export const goodStanding = (devices, whose) =>
+  devices.some((one) => deviceState(one)[1] === 'Error')
+    ? status('warn', `${whose} devices are compliant, but one reports an error.`)
+    : status('ok', `${whose} devices are compliant.`);
 
 /** @param {Device} one @param {'devices/{id}/revoke' | 'me/devices/{id}/revoke'} route */
 const askRevoke = (one, route) =>
@@ -78,11 +86,11 @@ export const deviceRows = (devices, otherwise, button) =>
   rows(
     `12px 1fr ${button ? 'auto' : ''}`,
     devices.map((one) => {
-      const [state, word, advice] = deviceState(one);
+      const [tone, word, advice] = deviceState(one);
       return h(
         'li',
         { key: one.device.id },
-        icon(state),
+        icon(tone),
         h(
           'div',
           named('devices', one.device.id, nameOf(one)),

@@ -20,7 +20,7 @@ const whole = (user) =>
     Id: h('code', user.id),
     'External id': user.externalId && h('code', user.externalId),
     Created: time(user.created),
-    Person: link(href('users', user.userName), 'Devices and sessions'),
+    More: link(href('users', user.userName), 'Devices, spend and sessions'),
   });
 
 /** @param {string} [open] The id of the unfolded user. @returns {Column<Api['DirectoryUser']>[]} */

@@ -14,7 +14,7 @@ const nounOf = ({ kind }) => kind.split('.')[0];
 /** @param {Api['Effect']} effect */
 function what({ channel, url, verdict }) {
   const name = channel ? `${channel === 'slack' ? 'Slack' : 'Webhook'} message` : 'Pull request';
-  return [pullRequest(url) || name, note(verdict?.replace('_', ' ') ?? 'asked for by a person')];
+  return [pullRequest(url) || name, note(verdict?.replace('_', ' ') ?? 'requested by a user')];
 }
 
 /** @param {Api['Effect']} effect */
@@ -22,9 +22,9 @@ function outcome({ state, attempts, lastError }) {
   if (state === 'done') return status('ok', 'Done');
   const tries = count(attempts, 'attempt');
   /** @type {Status} */
-  const open = lastError ? ['warn', `Retrying after ${tries}`] : ['busy', 'Waiting'];
+  const open = lastError ? ['warn', `Retrying after ${tries}`] : ['busy', 'Pending'];
   return [
-    state === 'pending' ? status(...open) : status('bad', `Given up after ${tries}`),
+    state === 'pending' ? status(...open) : status('bad', `Failed after ${tries}`),
     lastError && note(sentence(lastError)),
   ];
 }
@@ -41,10 +41,10 @@ export const effectTable = (effects, showsSubject = true) =>
   table(
     effects,
     [
-      { title: 'What', cell: what },
-      showsSubject && { title: 'For', cell: subject },
+      { title: 'Type', cell: what },
+      showsSubject && { title: 'Subject', cell: subject },
       { title: 'State', cell: outcome },
-      { title: 'Since', look: 'wide word', cell: (effect) => time(effect.createdAt) },
+      { title: 'Created', look: 'wide word', cell: (effect) => time(effect.createdAt) },
     ],
     { keyOf: (effect) => effect.id },
   );

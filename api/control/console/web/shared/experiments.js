@@ -7,26 +7,37 @@ import { table } from '../ui/table.js';
 
 /** @type {Record<string, Status>} */
 const RESULTS = {
-  continue: ['busy', 'Too early to say'],
+  continue: ['busy', 'Collecting data'],
   promote: ['ok', 'Better'],
   rollback: ['bad', 'Worse'],
   expired: ['off', 'Ended without a result'],
   pass: ['ok', 'Passes'],
   fail: ['bad', 'Fails'],
-  inconclusive: ['busy', 'Not sure'],
+  inconclusive: ['busy', 'Inconclusive'],
 };
 
 /** Takes a verdict or a guardrail's status. @returns {Status} */
-export const resultOf = (word = '') => RESULTS[word] ?? ['none', 'Not measured'];
+export const resultOf = (word = '') => RESULTS[word] ?? ['none', 'Not evaluated'];
 
 /** @param {Api['KillList']} kills @param {string} name */
 export const killOf = (kills, name) => kills.killed.find((one) => one.experiment === name);
 
-/** @param {Experiment} experiment @param {Api['KillList']} kills */
-export function experimentStatus({ name, status: word }, kills) {
-  if (killOf(kills, name)) return status('kill', 'Killed');
-  return status(word === 'running' ? 'busy' : 'off', capital(word || 'draft'));
+/** @typedef {{name: string, status: string}} Named */
+
+/** A kill overrides the status. @param {Named} experiment @param {Api['KillList']} [kills] */
+export const stateOf = ({ name, status: word }, kills) =>
+  kills && killOf(kills, name) ? 'killed' : word || 'draft';
+
+/** @param {Named} experiment @param {Api['KillList']} [kills] */
+export function experimentStatus(experiment, kills) {
+  const word = stateOf(experiment, kills);
+  if (word === 'killed') return status('kill', 'Killed');
+  return status(word === 'running' ? 'busy' : 'off', capital(word));
 }
+
+/** Says where a change takes effect. @param {string} [axis] */
+export const appliedBy = (axis) =>
+  axis && `${axis === 'traffic' ? 'Gateways' : 'Devices'} (axis: ${axis})`;
 
 /** @param {Api['Variant'][]} variants */
 export const weightOf = (variants) => sum(variants.map(({ weight }) => weight));
@@ -79,13 +90,16 @@ export function experimentTable(rows, kills, reach) {
     [
       { title: 'Experiment', cell: (row) => named('experiments', row.name) },
       { title: 'State', look: 'word', cell: (row) => experimentStatus(row, kills) },
-      { title: 'For', look: 'wide', cell: audience },
+      { title: 'Audience', look: 'wide', cell: audience },
       reach !== undefined && {
-        title: 'People',
+        title: 'Users in treatment',
         look: 'num wide',
-        cell: (row) => number(reach.experiments[row.name]?.treated ?? 0),
+        cell: (row) =>
+          number(
+            stateOf(row, kills) === 'running' ? (reach.experiments[row.name]?.treated ?? 0) : 0,
+          ),
       },
-      { title: 'Decided by', look: 'wide', cell: (row) => row.metrics.primary.metric },
+      { title: 'Primary metric', look: 'wide', cell: (row) => row.metrics.primary.metric },
       { title: 'Verdict', look: 'word', cell: (row) => status(...resultOf(row.verdict?.verdict)) },
       all.length > 0 && { title: 'Closest guardrail', look: 'chart wide', cell: closest },
     ],

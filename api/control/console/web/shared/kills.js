@@ -45,7 +45,7 @@ const askKill = (target) =>
       SPEED,
       ['ok', 'You can restore it at any time.'],
     ],
-    reason: 'Everyone who sees the kill sees this',
+    reason: 'Shown with the kill',
     cancel: 'Keep it running',
     confirm: `Kill ${target.name}`,
     danger: true,

@@ -14,7 +14,7 @@ const KINDS = {
 
 /** @type {Record<Api['AccessRequest']['status'], Status>} */
 export const DECISIONS = {
-  pending: ['busy', 'Waits for a decision'],
+  pending: ['busy', 'Pending'],
   approved: ['ok', 'Approved'],
   denied: ['off', 'Denied'],
   withdrawn: ['off', 'Withdrawn'],

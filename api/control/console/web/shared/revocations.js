@@ -2,6 +2,7 @@
 
 import { post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
+import { date } from '../lib/format.js';
 import { ask } from '../ui/dialog.js';
 import { empty, field, icon, note, quote, rows, time } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
@@ -24,7 +25,7 @@ export const revocationRows = (revocations) =>
           note(one.jti ? 'One credential' : 'All credentials'),
         ),
         h('p', quote(one.reason), note(one.by, ', ', time(one.at))),
-        h('small', 'Lapses ', time(one.expires)),
+        h('small', 'Listed until ', time(one.expires, date)),
       ),
     ),
     empty(

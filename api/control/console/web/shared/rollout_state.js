@@ -8,7 +8,11 @@ import { guardrailChart, intervalsOf } from './experiments.js';
 import { baking } from './rollouts.js';
 
 /** @type {Record<string, Status>} */
-const GATE_STATES = { pass: ['ok', 'Passes'], pending: ['busy', 'Waits'], fail: ['bad', 'Fails'] };
+const GATE_STATES = {
+  pass: ['ok', 'Passes'],
+  pending: ['busy', 'Waiting'],
+  fail: ['bad', 'Fails'],
+};
 
 /** @param {Api['GateResult']} gate @param {Rollout} rollout */
 function gateChart({ name, status: word }, rollout) {
@@ -17,7 +21,7 @@ function gateChart({ name, status: word }, rollout) {
   if (name === 'bake') {
     const { whole, left } = baking(rollout);
     const figure = left > 0 ? `${duration(left)} left` : 'done';
-    return meter('Baking', figure, 1 - left / whole, tone);
+    return meter('Minimum time', figure, 1 - left / whole, tone);
   }
   const needed = rollout.timeline.steps.find((step) => step.live)?.minSamples;
   if (name === 'samples' && report && needed) {
@@ -41,7 +45,9 @@ export function liveGates(rollout) {
         {
           title: 'Gate',
           cell: ({ name = '', detail }) => [
-            name.startsWith('guardrail:') ? name.replace('guardrail:', '') : capital(name),
+            name.startsWith('guardrail:')
+              ? name.replace('guardrail:', '')
+              : capital(name === 'bake' ? 'bake time' : name),
             detail && note(sentence(detail)),
           ],
         },
@@ -76,7 +82,7 @@ export function rolloutHistory({ state }) {
     shown.length > 0 &&
     part(
       'History',
-      'its hash chain verifies',
+      'verified by its hash chain',
       timeline(
         shown.toReversed().map((entry) => {
           const [tone, words] = happening(entry);

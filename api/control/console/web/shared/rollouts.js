@@ -2,7 +2,8 @@
 
 import { h } from '../lib/dom.js';
 import { DAY, HOUR, MINUTE, age, capital, duration, sum } from '../lib/format.js';
-import { icon, named, note, part } from '../ui/parts.js';
+import { icon, named, note, part, status } from '../ui/parts.js';
+import { killOf } from './experiments.js';
 
 /** @type {Record<string, number>} */
 const UNITS = { d: DAY, h: HOUR, m: MINUTE, s: 1000 };
@@ -36,14 +37,15 @@ export function progress(rollout) {
   const left = word === 'Active' ? baking(rollout).left : 0;
   return (
     `${word} at step ${live.index + 1} of ${timeline.steps.length}` +
-    (left > 0 ? `, which bakes for ${duration(left)} more` : '')
+    (left > 0 ? `, which runs for at least ${duration(left)} more` : '')
   );
 }
 
 /** @param {Rollout} rollout */
 export function steps(rollout) {
-  const { steps: all, status } = rollout.timeline;
-  const live = status === 'completed' ? all.length : all.findIndex((step) => step.live);
+  const all = rollout.timeline.steps;
+  const live =
+    rollout.timeline.status === 'completed' ? all.length : all.findIndex((step) => step.live);
   return h(
     'ol.steps',
     all.map(({ ring, percent, strategy, bake }, i) => {
@@ -54,12 +56,22 @@ export function steps(rollout) {
         { 'aria-current': i === live && 'step' },
         icon(state, i < live ? 'Done' : undefined),
         `${percent === 100 ? 'All' : `${percent}%`} of ${ring.replaceAll(',', ', ')}`,
-        note(strategy, bake && `, bakes for ${bake}`),
+        note(strategy, bake && `, at least ${bake}`),
       );
     }),
   );
 }
 
-/** @param {Rollout} rollout */
-export const rolloutPart = (rollout) =>
-  part(['Rollout ', named('rollouts', rollout.rollout.name)], progress(rollout), steps(rollout));
+/** @param {Rollout} rollout @param {Api['KillList']} kills */
+export const rolloutPart = (rollout, kills) =>
+  part(
+    ['Rollout ', named('rollouts', rollout.rollout.name)],
+    [
+      progress(rollout),
+      killOf(kills, rollout.timeline.experiment) && [
+        '. ',
+        status('kill', 'Its experiment is killed'),
+      ],
+    ],
+    steps(rollout),
+  );

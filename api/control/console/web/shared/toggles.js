@@ -31,7 +31,7 @@ export const whoHasIt = ({ rules, default: isOn }) =>
 /** @param {Api['Toggle']} toggle */
 export function toggleStatus({ kill, stale, rules, default: isOn }) {
   if (kill) return status('kill', 'Killed');
-  if (stale) return status('warn', 'Stale');
-  if (rules.length) return status('busy', 'By rule');
+  if (stale) return status('warn', 'Overdue');
+  if (rules.length) return status('busy', 'Targeted');
   return isOn ? status('ok', 'On') : status('off', 'Off');
 }

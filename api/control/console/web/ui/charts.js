@@ -18,10 +18,10 @@ export const bar = (label, whole, parts) =>
   );
 
 /**
- * A bar below its name and its figure.
+ * A bar below its name and its figure. Without a tone, it turns green when it is full.
  * @param {string} name @param {string} figure @param {number} fraction @param {State | 'done'} tone
  */
-export const meter = (name, figure, fraction, tone = 'busy') =>
+export const meter = (name, figure, fraction, tone = fraction >= 1 ? 'done' : 'busy') =>
   h(
     'div',
     h('p.ends', h('span', name), soft(figure)),

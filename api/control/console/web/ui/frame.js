@@ -5,10 +5,10 @@ import { post } from '../lib/api.js';
 import { find, h } from '../lib/dom.js';
 import { capital, clock, count, number } from '../lib/format.js';
 import { shown } from '../lib/loader.js';
-import { menu, pageAt } from '../lib/routes.js';
+import { mayOpen, menu, pageAt } from '../lib/routes.js';
 import { may, signal, state, stored } from '../lib/state.js';
 import { showKeys } from './keyboard.js';
-import { icon, note, quote, say, status, time } from './parts.js';
+import { icon, link, note, quote, say, status, time } from './parts.js';
 import { search } from './search.js';
 import { brand, explain, tryAgain } from './states.js';
 import { toastFailure } from './toast.js';
@@ -36,33 +36,35 @@ function badge({ path }) {
     return h('b.bad', number(kills.total), h('span.hide', ' killed'));
   }
   return path === 'approvals' && requests?.pending
-    ? h('b', number(requests.pending), h('span.hide', ' waiting'))
+    ? h('b', number(requests.pending), h('span.hide', ' pending'))
     : null;
 }
 
 function navigation() {
   const current = pageAt(currentRoute());
+  /** @param {Page} page */
+  const item = (page) =>
+    h(
+      'li',
+      h(
+        'a',
+        {
+          href: href(page.path),
+          'aria-current': page.path === (current?.tabOf ?? current?.path) && 'page',
+        },
+        page.title,
+        badge(page),
+      ),
+    );
   const onclick = () => find('#nav:popover-open')?.hidePopover();
   return h(
     'nav.nav',
     { id: 'nav', popover: '', 'aria-label': 'Pages', onclick },
     brand(state.me.org),
-    menu().map((pages) =>
-      h(
-        'ul',
-        pages.map((page) =>
-          h(
-            'li',
-            h(
-              'a',
-              { href: href(page.path), 'aria-current': page === current && 'page' },
-              page.title,
-              badge(page),
-            ),
-          ),
-        ),
-      ),
-    ),
+    menu().map(({ title, pages }) => [
+      title && h('p.group', { 'aria-hidden': true }, title),
+      h('ul', { 'aria-label': title || undefined }, pages.map(item)),
+    ]),
   );
 }
 
@@ -93,8 +95,9 @@ function userMenu() {
     h(
       'div.menu.float',
       { id: 'me', popover: '' },
-      h('div', h('b', id), note(capital(roles.join(', ')) || 'No role beyond your own pages')),
+      h('div', h('b', id), note(capital(roles.join(', ')) || 'No role')),
       h('fieldset', { 'aria-label': 'Colours' }, ['system', 'light', 'dark'].map(themeChoice)),
+      may('read') && h('div', link('#/features', 'Features of this server')),
       h('div.wide', h('button.link', { onclick: showKeys }, 'Show keyboard shortcuts')),
       !devInsecure && h('div', h('button.link', { onclick: logOut }, 'Log out everywhere')),
     ),
@@ -104,22 +107,18 @@ function userMenu() {
 function connection() {
   if (isStale()) return status('warn', 'Stale', h('span.wide', ` since ${clock(state.currentAt)}`));
   if (state.connection !== 'live') return status('none', 'Connecting');
-  return status(
-    'ok',
-    'Live',
-    state.position ? h('span.wide', ` at ${number(state.position)}`) : '',
-  );
+  const { position } = state;
+  if (!position) return status('ok', 'Live');
+  const words = `transaction ${number(position)}`;
+  const newest = mayOpen('transactions') ? link(`#/transactions/${position}`, words) : words;
+  return status('ok', 'Live', h('span.wide', ', ', newest));
 }
 
 function notice() {
-  const from = `This is from ${clock(state.currentAt)}.`;
+  const from = `This page was last updated at ${clock(state.currentAt)}.`;
   if (!shown.hasData) return null;
   if (state.connection === 'lost') {
-    return say(
-      'warn',
-      from,
-      'The connection is lost and comes back by itself. You can read, not change.',
-    );
+    return say('warn', from, 'The connection is lost. The page is read-only until it reconnects.');
   }
   if (isStale()) {
     return say('warn', from, explain(shown.error ?? 'Live updates do not arrive', tryAgain()));

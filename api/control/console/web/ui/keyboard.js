@@ -2,7 +2,7 @@
 
 import { href } from '../lib/address.js';
 import { find, h, inputOf } from '../lib/dom.js';
-import { menu } from '../lib/routes.js';
+import { offered } from '../lib/routes.js';
 import { may } from '../lib/state.js';
 
 let afterG = false;
@@ -15,9 +15,7 @@ export async function showKeys() {
     ['k', 'Previous row'],
     ['Enter', 'Open the row'],
     ['?', 'This list'],
-    ...menu()
-      .flat()
-      .map((page) => [`g ${page.key}`, page.title]),
+    ...offered().map((page) => [`g ${page.key}`, page.title]),
   ];
   ask({
     title: 'Keyboard shortcuts',
@@ -44,11 +42,7 @@ function moveToRow(step) {
 export function onKey(event) {
   const isTyping = inputOf(event).matches('input, textarea, select');
   if (isTyping || find('dialog') || event.ctrlKey || event.metaKey || event.altKey) return;
-  const page =
-    afterG &&
-    menu()
-      .flat()
-      .find(({ key }) => key === event.key);
+  const page = afterG && offered().find(({ key }) => key === event.key);
   afterG = event.key === 'g';
   const action = page
     ? () => location.assign(href(page.path))

@@ -36,7 +36,7 @@ export function loginCard({ oidc, token }, hasEnded) {
           'form.stack',
           { onsubmit },
           field(
-            'Operator’s token',
+            'Admin token',
             h('input', {
               name: 'token',
               type: 'password',
@@ -48,7 +48,7 @@ export function loginCard({ oidc, token }, hasEnded) {
           ),
           mistake(failure),
           h(oidc ? 'button.btn' : 'button.btn.go', 'Log in with the token'),
-          h('p', h('small', 'The token follows your name and a colon in the server’s token file.')),
+          h('p', h('small', 'It is the part after the colon in the server’s --admin-token-file.')),
         ),
       !oidc &&
         !token &&

@@ -3,7 +3,7 @@
 import { href } from '../lib/address.js';
 import { get } from '../lib/api.js';
 import { find, h, inputOf } from '../lib/dom.js';
-import { paint } from '../lib/state.js';
+import { paint, state } from '../lib/state.js';
 import { icon } from './parts.js';
 import { explain } from './states.js';
 
@@ -78,6 +78,16 @@ function option(result, i) {
   );
 }
 
+function placeholder() {
+  const { resources, devices, experiments } = state.me.features;
+  const nouns = [
+    resources && 'resources',
+    devices && 'devices, users',
+    experiments && 'experiments',
+  ];
+  return `Search ${nouns.filter(Boolean).join(', ')}`;
+}
+
 export function search() {
   const hasResults = Boolean(found?.results.length);
   return h(
@@ -87,7 +97,7 @@ export function search() {
     h('input', {
       id: 'search',
       role: 'combobox',
-      placeholder: 'Search devices, people, experiments',
+      placeholder: placeholder(),
       autocomplete: 'off',
       maxlength: 128,
       oninput,

@@ -28,7 +28,10 @@ export const loadingPage = () =>
 /** @param {Page | undefined} page */
 export function closedPage(page) {
   if (!page) {
-    return [head('Not found'), empty('No page has this address.', link('#/', 'Go to the start'))];
+    return [
+      head('Not found'),
+      empty('No page has this address.', link('#/', 'Go to the first page')),
+    ];
   }
   return [
     head(page.title),
@@ -56,7 +59,7 @@ export function failedPage(route, error) {
       : say(
           'bad',
           `${title} could not be loaded.`,
-          explain(error, 'What is killed or revoked stays so. ', tryAgain()),
+          explain(error, 'Kills and revocations stay in force. ', tryAgain()),
         ),
   ];
 }
