@@ -14,7 +14,7 @@ import { Server, TOKEN, as, bearer } from './server.mjs';
 async function ownServer() {
   const { folder } = await company();
   const server = new Server(
-    '--memory',
+    '--data-dir=data',
     `--policy-dir=${folder}/policy`,
     `--killswitch-key-file=${folder}/kill.key`,
     `--gateway-token-file=${folder}/gateway`,

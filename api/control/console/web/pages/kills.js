@@ -63,13 +63,7 @@ function killedRow(entry, known, reach) {
     icon('kill'),
     h('div', h('b', known ? named(`${kind}s`, name) : name), note(capital(kind))),
     h('p', killReason(entry)),
-    h(
-      'div',
-      hosts > 0 && [
-        h('small', held),
-        bar(held, hosts, { done: killedHosts, busy: hosts - killedHosts }),
-      ],
-    ),
+    h('div', hosts > 0 && [h('small', held), bar(held, hosts, { done: killedHosts })]),
     h('div.acts', killButton(known ?? { kind, name }, entry)),
   );
 }

@@ -332,7 +332,6 @@ const kindTable = (kinds) =>
       cell: ({ total, pending, failed }) =>
         bar(`${total - pending} of ${total} reconciled`, total, {
           done: total - pending,
-          busy: pending - failed,
           bad: failed,
         }),
     },

@@ -20,12 +20,9 @@ export function releaseState(release) {
 }
 
 /** @param {Api['RingRelease']} release */
-export const convergence = ({ published, convergence: { total, onDigest, other } }) =>
+export const convergence = ({ published, convergence: { total, onDigest } }) =>
   published &&
-  bar(`${number(onDigest)} of ${count(total, 'device')} on the release`, total, {
-    done: onDigest,
-    busy: other,
-  });
+  bar(`${number(onDigest)} of ${count(total, 'device')} on the release`, total, { done: onDigest });
 
 /** Returns the entries, the most frequent first. @param {Api['HostCounts']} counts */
 export const byCount = (counts) => Object.entries(counts).sort((a, b) => b[1] - a[1]);
