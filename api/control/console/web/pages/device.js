@@ -149,7 +149,7 @@ export async function load({ id }) {
       ],
       facts({
         Owner: named('users', device.userID),
-        Groups: device.groups?.join(', '),
+        'Groups at enrollment': device.groups?.join(', '),
         Ring: last?.ring && link(href('fleet', '', { ring: last.ring }), last.ring),
         Release: digest(last?.digest),
         Experiment: last?.experiment && [

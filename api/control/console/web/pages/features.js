@@ -29,7 +29,11 @@ export async function load() {
         look: 'state',
         cell: ({ isOn }) => (isOn ? status('ok', 'On') : status('off', 'Not set up')),
       },
-      { title: 'How to turn it on', look: 'prose', cell: ({ isOn, advice }) => !isOn && advice },
+      all.some(({ isOn }) => !isOn) && {
+        title: 'How to turn it on',
+        look: 'prose',
+        cell: ({ isOn, advice }) => !isOn && advice,
+      },
     ]),
   ];
 }

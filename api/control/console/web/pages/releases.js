@@ -46,8 +46,9 @@ function ringRow(release) {
         ', published ',
         time(release.issuedAt),
         note(
-          `Publication ${release.seq}; its signature ${release.expired ? 'expired' : 'expires'} `,
+          `The signature ${release.expired ? 'expired' : 'expires'} `,
           time(release.expiresAt),
+          ` (sequence number ${release.seq})`,
         ),
       ],
       problem && h('p', `The release ${problem}`),
