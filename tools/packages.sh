@@ -33,7 +33,7 @@ test_packages() {
     rsyslog-gnutls etcd-server wrk tzdata python3-yaml zsh fish "$(promtool_package)"
 }
 patroni_packages() { echo patroni python3-etcd; }
-demo_packages() { echo docker-registry openssl; }
+demo_packages() { echo docker-registry git openssl; }
 deb_packages() { echo build-essential debhelper; }
 image_packages() { echo mmdebstrap umoci; }
 deploy_packages() { echo curl haproxy iproute2 nodejs npm python3-yaml zsh; }

@@ -1,68 +1,79 @@
-"""The demo's clients. They use the same HTTP API as real ones."""
+"""Calls Halo's HTTP API, as real clients do."""
 
 import base64
 import dataclasses
 import hmac
+import http.client
 import json
 import pathlib
-import re
+import random
 import time
 import urllib.error
 import urllib.request
+import uuid
 from typing import Any
+
+RESOURCES = "/api/hyperfleet/v1"
+ATTEMPTS = 5
+
+
+class Refused(OSError):
+    def __init__(self, path: str, answer: urllib.error.HTTPError) -> None:
+        super().__init__(f"{path} answered {answer.code} {answer.read().decode().strip()}")
+        self.status = answer.code
 
 
 @dataclasses.dataclass
 class Client:
-    url: str
+    replicas: list[str]  # The URL of one that is not running is empty.
     headers: dict[str, str]
 
-    def call(self, path: str, body: object = None) -> Any:
-        """Posts `body`, or sends a GET if there is none. A refusal raises HTTPError."""
+    def call(self, path: str, body: object = None, method: str | None = None) -> Any:
+        """Posts `body`, or sends a GET if there is none. If a replica fails, it asks the next."""
         data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(self.url + path, data, self.headers)
-        with urllib.request.urlopen(request, timeout=30) as response:
-            text = response.read().decode()
-            return json.loads(text) if "json" in response.headers.get_content_type() else text
+        headers = dict(self.headers)
+        if path.startswith(RESOURCES) and (data or method) and not path.endswith("/statuses"):
+            headers["Idempotency-Key"] = uuid.uuid4().hex
+        alive = [url for url in self.replicas if url]
+        if not alive:
+            raise OSError("no replica is running")
+        random.shuffle(alive)
+        for attempt in range(ATTEMPTS):
+            url = alive[attempt % len(alive)] + path
+            try:
+                request = urllib.request.Request(url, data, headers, method=method)
+                with urllib.request.urlopen(request, timeout=30) as response:
+                    text = response.read().decode()
+                    is_json = "json" in response.headers.get_content_type()
+                    return json.loads(text) if is_json and text else text
+            except urllib.error.HTTPError as answer:
+                failure: OSError = Refused(path, answer)
+                if answer.code != 503:
+                    break
+            except (OSError, http.client.HTTPException) as error:
+                failure = OSError(f"{path} got no answer: {error}")
+            time.sleep(0.2 * attempt)
+        raise failure
 
+    def with_token(self, token: str) -> "Client":
+        return Client(self.replicas, {"Authorization": f"Bearer {token}"})
 
-def with_token(url: str, token: str) -> Client:
-    return Client(url, {"Authorization": f"Bearer {token}"})
+    def with_token_of(self, file: str) -> "Client":
+        return self.with_token(pathlib.Path(file).read_text())
 
+    def with_reason(self, reason: str) -> "Client":
+        return Client(self.replicas, {**self.headers, "X-Halo-Reason": reason})
 
-def with_session(url: str, user: str) -> Client:
-    """The demo has no identity provider, so it signs its users' sessions itself."""
-    def encode(data: bytes) -> bytes:
-        return base64.urlsafe_b64encode(data).rstrip(b"=")
+    def with_session(self, user: str) -> "Client":
+        """The demo has no identity provider, so it signs its users' sessions itself."""
+        def encode(data: bytes) -> bytes:
+            return base64.urlsafe_b64encode(data).rstrip(b"=")
 
-    body = encode(json.dumps({"s": user, "t": time.time_ns(), "e": int(time.time()) + 60}).encode())
-    mac = encode(hmac.digest(pathlib.Path("session-key").read_bytes(), body, "sha256"))
-    return Client(url, {"Cookie": f"halo_session={body.decode()}.{mac.decode()}"})
+        claims = {"s": user, "t": time.time_ns(), "e": int(time.time()) + 3600}
+        body = encode(json.dumps(claims).encode())
+        mac = encode(hmac.digest(pathlib.Path("session-key").read_bytes(), body, "sha256"))
+        return Client(self.replicas, {"Cookie": f"halo_session={body.decode()}.{mac.decode()}"})
 
-
-class Laptop:
-    """Does what the agent on a device does: it enrolls, asks for its ring, and reports."""
-
-    def __init__(self, owner: Client, hostname: str, digest: str) -> None:
-        self.state: dict[str, object] = {"hostname": hostname, "digest": digest}
-        file = pathlib.Path(f"{hostname}.token")
-        if not file.exists():
-            launch = owner.call("/api/v1/launch/laptop", {})
-            config = Client(owner.url, {}).call("/api/v1/enroll", {"token": launch["token"]})
-            file.write_text(re.findall(r"deviceToken: (\S+)", config)[0])
-        self.file = file
-        self.client = with_token(owner.url, file.read_text())
-
-    def report(self) -> None:
-        if not self.file.exists():
-            return
-        try:
-            ring = self.client.call("/api/v1/fleet/ring")["ring"]
-            version = "2.1.0" if ring == "stable" else "2.2.0"
-            self.client.call("/api/v1/fleet/report", {
-                "ring": ring, "harnesses": {"claude-code": {"want": version, "installed": version}},
-                **self.state})
-        except OSError as error:
-            print(f"demo: {self.state['hostname']} could not report: {error}", flush=True)
-            if isinstance(error, urllib.error.HTTPError) and error.code == 401:
-                self.file.unlink()  # The next run enrolls it again.
+    def with_new_service_token(self, name: str, role: str, description: str) -> "Client":
+        return self.with_token(self.call("/api/v1/service-tokens", {
+            "name": name, "role": role, "owner": "platform", "description": description})["token"])

@@ -1,75 +1,126 @@
-"""Fills the demo's server with a small, made-up company."""
+"""Gives the demo's server a small, made-up company, and plays its people and scripts."""
 
-import datetime
-import pathlib
-import uuid
+import itertools
+import random
+from collections.abc import Iterator
+from typing import Any
 
+import adapters
 import clients
+import evidence
 import files
+import gateway
+import laptops
+import roles
 
-ADAPTERS = ("validation", "dns", "pullsecret", "hypershift")
-CLUSTERS = "/api/hyperfleet/v1/clusters"
-DEVELOPERS = [f"dev{n:02}@example.com" for n in range(24)]
+CLUSTERS = clients.RESOURCES + "/clusters"
+NAMES = ("Ada Bruno Chen Dana Emre Farah Gus Hana Ivan Jonas Kofi Lena Mateo Noor Olga Priya "
+         "Quinn Rosa Sven Tariq Uma Vera Wei Yara").split()
+DEVELOPERS = [f"{name.lower()}@example.com" for name in NAMES]
 TEAMS = ("payments", "search", "mobile")
 REQUESTS = (
-    ("mcp-server", "tickets", "The agent should read the ticket that it works on."),
-    ("model", "large", "The default model cannot hold our database migration."),
     ("model", "large", "I want to compare both models in code review."),
+    ("mcp-server", "tickets", "The agent should read the ticket that it works on."),
+    ("ring-opt-in", "early", "I maintain our plugins and must try new versions first."),
+    ("model", "large", "The default model cannot hold our database migration."),
 )
+STEP_SECONDS = 2
 
 
-def add_clusters(operator: clients.Client) -> None:
-    """The last two clusters still wait for some of their adapters."""
-    done = {"europe-prod": 4, "america-prod": 4, "staging": 4, "asia-prod": 3, "load-test": 1}
-    for name, adapters in done.items():
-        cluster = operator.call(CLUSTERS, {"kind": "Cluster", "name": name, "spec": {"nodes": 3}})
-        for adapter in ADAPTERS[:adapters]:
-            operator.call(cluster["href"] + "/statuses", {
-                "adapter": adapter,
-                "observed_generation": 1,
-                "observed_time": datetime.datetime.now(datetime.timezone.utc).isoformat(),
-                "conditions": [{"type": condition, "status": "True"}
-                               for condition in ("Available", "Applied", "Health")]})
+def add_cluster(client: clients.Client, name: str, region: str, nodes: int) -> Any:
+    return client.call(CLUSTERS, {"kind": "Cluster", "name": name, "labels": {"region": region},
+                                  "spec": {"nodes": nodes, "version": "4.19"}})
 
 
-def add_directory(url: str) -> None:
+def add_directory(provider: clients.Client) -> None:
     """Does what an identity provider does. One user has left the company."""
-    provider = clients.with_token(url, pathlib.Path("scim-token").read_text())
-
     def create(kind: str, **attributes: object) -> object:
         attributes["schemas"] = [f"urn:ietf:params:scim:schemas:core:2.0:{kind}"]
         return provider.call(f"/scim/v2/{kind}s", attributes)["id"]
 
-    members = [{"value": create("User", userName=name, displayName=f"Developer {n}")}
-               for n, name in enumerate(DEVELOPERS)]
-    create("User", userName="former@example.com", displayName="Former Developer", active=False)
+    members = [{"value": create("User", userName=user, displayName=name)}
+               for user, name in zip(DEVELOPERS, NAMES)]
+    create("User", userName="zeno@example.com", displayName="Zeno", active=False)
     for n, team in enumerate(TEAMS):
         create("Group", displayName=team, members=members[n::len(TEAMS)])
 
 
-def add_spend(url: str) -> None:
-    """Does what a gateway does. The first developer is over the daily limit."""
-    gateway = clients.with_token(url, pathlib.Path("gateway-token").read_text())
-    gateway.call("/api/v1/gateway/budget/usage", {"batch": uuid.uuid4().hex, "records": [
-        {"subject": name, "usd": usd, "tokens": int(usd * 90_000)}
-        for name, usd in zip(DEVELOPERS, (51.2, 43.75, 28.4, 17.1, 9.65, 2.3))]})
-
-
-def populate(operator: clients.Client) -> list[clients.Laptop]:
-    """Returns the laptops. The rest is made only in the first run."""
-    is_first_run = not operator.call("/api/v1/devices")
-    developers = [clients.with_session(operator.url, name) for name in DEVELOPERS]
-    owners = {"laptop": operator, **{f"laptop-{n:02}": user for n, user in enumerate(developers)}}
-    laptops = [clients.Laptop(user, name, files.release_digest()) for name, user in owners.items()]
-    laptops[4].state["drift"] = ["/etc/claude-code/managed-settings.json"]
-    laptops[9].state.update(digest="sha256:" + "5e" * 32, lastError="The disk is full.")
-    for laptop in laptops:
+def add_laptops(operator: clients.Client) -> list[laptops.Laptop]:
+    owners = {"laptop": operator, **{f"{name.lower()}-laptop": operator.with_session(user)
+                                     for user, name in zip(DEVELOPERS, NAMES)}}
+    fleet = [laptops.Laptop(user, name, files.release_digest()) for name, user in owners.items()]
+    fleet[4].state["drift"] = ["/etc/claude-code/managed-settings.json"]
+    fleet[9].state.update(digest="sha256:" + "5e" * 32, lastError="The disk is full.")
+    for laptop in fleet:
         laptop.report()
-    if is_first_run:
-        add_clusters(operator)
-        add_directory(operator.url)
-        add_spend(operator.url)
-        for user, (kind, item, why) in zip(developers, REQUESTS):
-            user.call("/api/v1/requests", {"kind": kind, "item": item, "justification": why})
+    return fleet
+
+
+def add_requests(operator: clients.Client) -> None:
+    filed = [operator.with_session(user).call(
+        "/api/v1/requests", {"kind": kind, "item": item, "justification": why})
+        for user, (kind, item, why) in zip(DEVELOPERS, REQUESTS)]
+    operator.call(f"/api/v1/requests/{filed[0]['id']}/deny", {"note": "Wait for the canary."})
+
+
+def revoke_agent(operator: clients.Client) -> None:
+    operator.call("/api/v1/revocations", {
+        "subject": "agent:release-notes", "reason": "Its credential was in a build log."})
+
+
+def story(script: clients.Client, staging: Any) -> Iterator[None]:
+    """Plays a deployment script. Each `yield` waits for one step."""
+    asia = add_cluster(script, "asia-prod", "asia", 12)
+    roles.say("script", "It has created Cluster asia-prod.")
+    yield from itertools.repeat(None, 3)
+    try:
+        script.with_reason("The cleanup job took it for unused.").call(
+            staging["href"], method="DELETE")
+        roles.say("script", "It has deleted Cluster staging by mistake.")
+    except clients.Refused as refusal:
+        roles.say("script", f"It could not delete Cluster staging: {refusal}")
+    while True:
+        yield from itertools.repeat(None, 60)
+        try:
+            spec = script.call(asia["href"])["spec"]
+            nodes = random.choice([n for n in range(8, 25) if n != spec.get("nodes")])
+            script.with_reason("The load has changed.").call(
+                asia["href"], {"spec": {**spec, "nodes": nodes}}, "PATCH")
+            roles.say("script", f"It has scaled Cluster asia-prod to {nodes} nodes.")
+        except OSError:
+            pass  # The visitor may have deleted the cluster, and may restore it.
+
+
+class Company:
+    def __init__(self, operator: clients.Client, store: evidence.Evidence, console: str) -> None:
+        """Makes all that is there before the visitor comes."""
+        self.operator = operator
+        add_directory(operator.with_token_of("scim-token"))
+        self.laptops = add_laptops(operator)
+        add_requests(operator)
+        revoke_agent(operator)
         operator.call("/api/v1/toggles/docs-search/kill", {"reason": "The search index is down."})
-    return laptops
+        self.adapters = adapters.Adapters(operator.with_new_service_token(
+            "adapters", "admin", "They report on clusters and node pools."), console)
+        script = operator.with_new_service_token("deploy", "admin", "It manages the clusters.")
+        europe = add_cluster(script, "europe-prod", "europe", 40)
+        for name in ("general", "gpu"):
+            script.call(europe["href"] + "/nodepools",
+                        {"kind": "NodePool", "name": name, "spec": {"nodes": 20}})
+        add_cluster(script, "america-prod", "america", 60)
+        add_cluster(script, "load-test", "europe", 250)
+        self.story = story(script, add_cluster(script, "staging", "europe", 3))
+        self.adapters.settle()
+        self.gateway = gateway.Gateway(operator, store, DEVELOPERS)
+        self.gateway.report([{"usd": 8200}] + [
+            {"subject": user, "usd": usd}
+            for user, usd in zip(DEVELOPERS, (42.5, 41.75, 28.4, 17.1, 9.65, 2.3))])
+
+    def come_alive(self) -> None:
+        roles.every(STEP_SECONDS, "script", lambda: next(self.story, None))
+        roles.every(STEP_SECONDS, "adapters", self.adapters.step)
+        roles.every(STEP_SECONDS, "gateway", self.gateway.step)
+        turns = itertools.cycle(self.laptops)
+        roles.every(STEP_SECONDS, "laptops", lambda: next(turns).report())
+        # A revocation lapses after an hour.
+        roles.every(3600, "operator", lambda: revoke_agent(self.operator))

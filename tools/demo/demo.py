@@ -1,21 +1,32 @@
-"""Runs a server with an example policy, devices that report, requests, clusters and a kill.
+"""Runs Halo with a small company, and with stand-ins for the programs around it (docs/demo.md).
 
 usage: demo.py STATE_DIR SERVER serve --admin-token-file FILE [FLAG...]
+
+It empties STATE_DIR. With --database-url-file, which must name an empty database, it runs three
+replicas behind the address of --listen.
 """
 
 import argparse
 import contextlib
 import os
 import pathlib
+import shlex
 import signal
-import subprocess
 import sys
 
+import balancer
 import clients
 import company
+import evidence
 import files
+import forge
+import gateway
+import replicas
+import roles
+import sink
 
 THINGS_TO_TRY = """
+The demo serves at {url}. Halo is real; the company and the programs around it are stand-ins.
 Open the console as the operator. The link works once; `build/halo console` prints another.
 
 {link}
@@ -23,70 +34,95 @@ Open the console as the operator. The link works once; `build/halo console` prin
 Or try these from this folder:
 
   export HALO_SERVER={url} HALO_TOKEN=$(cut -d: -f2 {tokens})
-  gateway="Authorization: Bearer $(cat {state}/gateway-token)"
-  laptop="Authorization: Bearer $(cat {state}/laptop.token)"
 
-  # 1. Laptops are enrolled and report. A gateway asks whether a user is compliant.
+  # 1. See the clusters, the laptops, the spend and a team.
+  build/halo get clusters
   build/halo devices
-  curl -sw '\\n' -H "$gateway" "$HALO_SERVER/api/v1/gateway/posture?subject=operator"
-
-  # 2. A toggle is killed. Watch the signed list, and kill an experiment too.
-  curl -sNm 2 -H "$gateway" $HALO_SERVER/api/v1/gateway/killswitch/watch &
-  sleep 1; build/halo kill medium-2 --reason 'too many errors'
-  build/halo kills
-
-  # 3. Edit {state}/policy/rings.yaml. The laptop's next request shows the change.
-  build/halo policy check {state}/policy
-  curl -sw '\\n' -H "$laptop" $HALO_SERVER/api/v1/fleet/ring
-
-  # 4. A gateway has reported spend, and an identity provider has sent users and groups.
   build/halo budget status
   build/halo scim users --group payments
 
-Ctrl-C stops it. Remove {state} to start afresh."""
+  # 2. Watch the signed kill list as a gateway does, kill an experiment, and take that back.
+  gateway="Authorization: Bearer $(cat {state}/gateway-token)"
+  curl -sNm 2 -H "$gateway" $HALO_SERVER/api/v1/gateway/killswitch/watch &
+  sleep 1; build/halo kill medium-2 --reason 'too many errors'
+  build/halo kills
+  build/halo unkill medium-2
+
+  # 3. Edit {state}/policy/rings.yaml. A laptop's next request shows the change.
+  laptop="Authorization: Bearer $(cat {state}/laptop.token)"
+  curl -sw '\\n' -H "$laptop" $HALO_SERVER/api/v1/fleet/ring
+{kill}
+Ctrl-C stops the demo, and each start begins afresh. Its events follow."""
+KILL_A_REPLICA = """
+  # 4. Three replicas serve. Kill the one that you talk to, and the others take over.
+  kill -9 $(cat {state}/replica-1.pid)
+"""
+SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
-def keep_reporting(server: subprocess.Popen[str], laptops: list[clients.Laptop]) -> int:
-    while True:
-        with contextlib.suppress(subprocess.TimeoutExpired):
-            return server.wait(timeout=15)
-        for laptop in laptops:
-            laptop.report()
+def end(*_: object) -> None:
+    for number in SIGNALS:
+        signal.signal(number, signal.SIG_IGN)
+    roles.stopping.set()
+    raise SystemExit(0)
 
 
-def main(state: str, *command: str) -> int:
-    parser = argparse.ArgumentParser(allow_abbrev=False)
+def isolate() -> None:
+    """Keeps the visitor's proxy and git settings, such as signed commits, out of the demo."""
+    for name in [name for name in os.environ if name.startswith("GIT_")]:
+        del os.environ[name]
+    os.environ.update(no_proxy="*", GIT_CONFIG_GLOBAL=os.devnull, GIT_CONFIG_NOSYSTEM="1")
+    os.umask(0o077)
+
+
+def run(cleanup: contextlib.ExitStack, state: str, arguments: list[str]) -> int:
+    parser = argparse.ArgumentParser(usage=__doc__, allow_abbrev=False, add_help=False)
     parser.add_argument("--listen", default=os.environ.get("HALO_LISTEN", "127.0.0.1:8080"))
     parser.add_argument("--admin-token-file", type=pathlib.Path, required=True)
-    flags = parser.parse_known_args(command)[0]
+    parser.add_argument("--database-url-file")
+    flags, command = parser.parse_known_args(arguments)
     token = flags.admin_token_file.read_text().split()[0].split(":")[1]
-    base_url = "http://127.0.0.1:" + flags.listen.rpartition(":")[2]
-    home = os.getcwd()
-    os.environ["no_proxy"] = "*"
-    os.umask(0o077)
-    os.makedirs(state, exist_ok=True)
-    os.chdir(state)
+    servers = replicas.Replicas(3 if flags.database_url_file else 1, os.getcwd())
+    files.enter_afresh(pathlib.Path(state))
     files.prepare()
-    with files.registry() as repository, subprocess.Popen(
-            ["setpriv", "--pdeathsig", "TERM", *command, *files.server_flags(base_url, repository)],
-            cwd=home, stdout=subprocess.PIPE, text=True, start_new_session=True) as server:
-        for number in (signal.SIGINT, signal.SIGTERM):
-            signal.signal(number, lambda received, _: server.send_signal(received))
-        try:
-            for line in server.stdout or []:
-                if line.startswith("listening on "):
-                    url = line.split()[-1]
-                    operator = clients.with_token(url, token)
-                    laptops = company.populate(operator)
-                    link = url + operator.call("/api/v1/login-links", {})["path"]
-                    print(line + THINGS_TO_TRY.format(
-                        url=url, link=link, state=state, tokens=flags.admin_token_file), flush=True)
-                    return keep_reporting(server, laptops)
-            return server.wait()
-        except OSError as error:
-            raise SystemExit(f"demo: {error}. Remove {state} to start afresh.") from error
-        finally:
-            server.terminate()
+    store, repository = evidence.Evidence(), forge.Forge()
+    gateway.add_earlier_sessions(store)
+    command += [f"--admin-token-file={flags.admin_token_file}",
+                *files.shared_flags(store.url, sink.Sink().url)]
+    if flags.database_url_file:
+        url = balancer.serve(flags.listen, servers.urls)
+        command += [f"--database-url-file={flags.database_url_file}", "--auto-migrate",
+                    "--listen=127.0.0.1:0", "--lease-ttl=6s"]
+    else:
+        url = "http://127.0.0.1:" + flags.listen.rpartition(":")[2]
+        command += [f"--data-dir={os.path.abspath('data')}", f"--listen={flags.listen}"]
+    releases = cleanup.enter_context(files.registry())
+    cleanup.callback(servers.stop)
+    for number in range(1, len(servers.urls) + 1):
+        clone = f"clone-{number}"
+        repository.make_clone(clone)
+        servers.start(number, command + files.portal_flags(clone, url, releases))
+    url = url if flags.database_url_file else servers.urls[0]
+    operator = clients.Client(servers.urls, {}).with_token(token)
+    people = company.Company(operator, store, url)
+    state = shlex.quote(state)
+    print(THINGS_TO_TRY.format(
+        url=url, link=url + operator.call("/api/v1/login-links", {})["path"], state=state,
+        tokens=shlex.quote(str(flags.admin_token_file)),
+        kill=KILL_A_REPLICA.format(state=state) if flags.database_url_file else ""), flush=True)
+    people.come_alive()
+    return servers.watch()
+
+
+def main(state: str, *arguments: str) -> int:
+    for number in SIGNALS:
+        signal.signal(number, end)
+    isolate()
+    try:
+        with contextlib.ExitStack() as cleanup:
+            return run(cleanup, state, list(arguments))
+    except OSError as error:
+        raise SystemExit(f"demo: {error}") from error
 
 
 if __name__ == "__main__":

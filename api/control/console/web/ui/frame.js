@@ -7,6 +7,7 @@ import { capital, clock, count, number } from '../lib/format.js';
 import { shown } from '../lib/loader.js';
 import { menu, pageAt } from '../lib/routes.js';
 import { may, signal, state, stored } from '../lib/state.js';
+import { demoBanner } from './demo.js';
 import { showKeys } from './keyboard.js';
 import { icon, note, quote, say, status, time } from './parts.js';
 import { search } from './search.js';
@@ -194,7 +195,7 @@ export const frame = () =>
       h(
         'main.page',
         { 'aria-busy': shown.isLoading && !state.unasked },
-        h('div', { role: 'status' }, notice(), lossBanner(), freezeBanner()),
+        h('div', { role: 'status' }, demoBanner(), notice(), lossBanner(), freezeBanner()),
         h('div', { key: shown.place }, shown.view()),
       ),
     ),
