@@ -16,7 +16,6 @@ import urllib.error
 import urllib.request
 
 DEMO = pathlib.Path(__file__).resolve().parents[2] / "tools/demo/demo.py"
-SERVER = pathlib.Path(os.environ["HALO_TEST_PROGRAMS"].split(":")[0]).resolve()
 TOKEN = "0123456789abcdef" * 2
 CLUSTERS = "/api/hyperfleet/v1/clusters"
 
@@ -45,7 +44,8 @@ def read_if_there(file):
 class DemoTest(unittest.TestCase):
     def setUp(self):
         self.folder = self.scratch()
-        (self.folder / "build").symlink_to(SERVER.parent)
+        self.server = pathlib.Path(os.environ["HALO_TEST_PROGRAMS"].split(":")[0]).resolve()
+        (self.folder / "build").symlink_to(self.server.parent)
         (self.folder / "tokens").write_text(f"operator:{TOKEN}\n")
         self.browser = urllib.request.build_opener(
             urllib.request.ProxyHandler({}),
@@ -79,7 +79,7 @@ class DemoTest(unittest.TestCase):
         return "--database-url-file=url"
 
     def command(self, *flags, state="demo"):
-        return [sys.executable, DEMO, state, SERVER, "serve", "--listen=127.0.0.1:0",
+        return [sys.executable, DEMO, state, self.server, "serve", "--listen=127.0.0.1:0",
                 "--log-level=warn", "--admin-token-file", "tokens", *flags]
 
     def start(self, *flags):
@@ -187,7 +187,7 @@ class DemoTest(unittest.TestCase):
     def test_the_printed_commands_work_on_files_and_a_second_start_begins_afresh(self):
         self.start()
         printed = self.shell("grep '^  ' terminal | bash -e")
-        for shown in ("europe-prod", "ada-laptop", "of 20000.00", "vera@example.com",
+        for shown in ("europe-prod", "bruno@example.com", "of 20000.00", "Vera",
                       "event: killswitch", "The search index is down.", "too many errors",
                       "no longer killed", '"ring":"team"'):
             self.assertIn(shown, printed)

@@ -120,9 +120,10 @@ def main(state: str, *arguments: str) -> int:
     isolate()
     try:
         with contextlib.ExitStack() as cleanup:
-            return run(cleanup, state, list(arguments))
+            status = run(cleanup, state, list(arguments))
     except OSError as error:
         raise SystemExit(f"demo: {error}") from error
+    return status
 
 
 if __name__ == "__main__":
