@@ -37,7 +37,7 @@ def serve(listen: str, replicas: list[str]) -> str:
 
     host, _, port = listen.rpartition(":")
     try:
-        # Replicas trust callers on this machine, and the balancer makes every caller look like one.
+        # A login link works only on this machine, and the balancer would hide other callers.
         if not ipaddress.IPv4Address("127.0.0.1" if host == "localhost" else host).is_loopback:
             raise ValueError("it is not a loopback address")
         server = Server((host, int(port)), Connection)

@@ -101,7 +101,7 @@ def shared_flags(clickhouse: str, sink: str) -> list[str]:
     return [*(f"--{flag}={os.path.abspath(path)}" for flag, path in paths.items()),
             "--controller", "--interval=1m", f"--clickhouse-url={clickhouse}", "--forge=gitea",
             "--notify-webhook-events=verdicts,requests,decisions,budgets",
-            "--audit-checkpoint-interval=1m"]
+            "--audit-checkpoint-interval=1m", "--server-jwt-enabled"]
 
 
 def portal_flags(clone: str, base_url: str, repository: str) -> list[str]:

@@ -14,7 +14,8 @@ PAGE = """<!doctype html>
 <link rel="icon" href="data:,">
 <title>{title}</title>
 <style>
-  :root {{ color-scheme: light dark; font: 15px/1.5 system-ui, sans-serif }}
+  :root {{ color-scheme: light dark; font: 15px/1.5 system-ui, sans-serif;
+    color: CanvasText; background: Canvas }}
   main {{ max-width: 56rem; margin: 2rem auto; padding: 0 1rem; overflow-wrap: anywhere }}
   h1 {{ font-size: 1.5rem }}
   h2 {{ font-size: 1.1rem }}
@@ -29,10 +30,10 @@ PAGE = """<!doctype html>
 <h1>{title} #{number}</h1>
 <p><b>{state}.</b> Halo proposes to merge <code>{branch}</code> into <code>main</code>.</p>
 {action}
-<h2>Description</h2>
-<pre>{body}</pre>
 <h2>Changes</h2>
 <pre>{diff}</pre>
+<h2>Description</h2>
+<pre>{body}</pre>
 </main>
 """
 

@@ -17,15 +17,15 @@ import clients
 import evidence
 import roles
 
-BAD_MODEL = "large-2"
 CALLS_PER_SESSION = 20
+ERROR_RATES = {"large-2": 0.14, "medium-2": 0.015}  # By variant; any other has 0.02.
 SESSIONS_PER_TURN = 12
 TOKENS_PER_USD = 90_000
 VERIFY = "openssl pkeyutl -verify -pubin -inkey kill.pub -rawin -in kills -sigfile kills.sig"
 
 
-def session(variant: str, is_bad: bool) -> evidence.Unit:
-    chance = 0.14 if is_bad else 0.02
+def session(variant: str) -> evidence.Unit:
+    chance = ERROR_RATES.get(variant, 0.02)
     errors = sum(random.random() < chance for _ in range(CALLS_PER_SESSION)) / CALLS_PER_SESSION
     usd = random.uniform(0.001, 0.003)
     return evidence.Unit(variant, usd, {
@@ -38,9 +38,9 @@ def session(variant: str, is_bad: bool) -> evidence.Unit:
 
 def add_earlier_sessions(store: evidence.Evidence) -> None:
     """The controller's first tick finds these, which are too few for a verdict."""
-    for experiment, treated, others in (("medium-2", 300, 2700), (BAD_MODEL, 12, 48)):
+    for experiment, treated, others in (("medium-2", 300, 2700), ("large-2", 12, 48)):
         for variant in [experiment] * treated + ["control"] * others:
-            store.add(experiment, session(variant, variant == BAD_MODEL))
+            store.add(experiment, session(variant))
 
 
 class Gateway:
@@ -75,12 +75,12 @@ class Gateway:
 
     def play_session(self, ring: str, running: list[dict[str, Any]]) -> float:
         """Returns what the session has cost."""
-        unit = session("", False)
+        unit = session("")
         for experiment in running:
             weights = [variant.get("weight", 0) for variant in experiment["variants"]]
             if ring in experiment["rings"] and sum(weights) > 0:
                 variant = random.choices(experiment["variants"], weights)[0]["name"]
-                unit = session(variant, variant == BAD_MODEL)
+                unit = session(variant)
                 self.store.add(experiment["name"], unit)
         return unit.usd
 

@@ -1,12 +1,17 @@
 // The banner of `./dev run --demo`, whose policy has this name as its `org`.
 
+import { h } from '../lib/dom.js';
 import { state } from '../lib/state.js';
-import { say } from './parts.js';
+import { icon } from './parts.js';
 
 export const demoBanner = () =>
   state.me.org === 'halo-demo' &&
-  say(
-    'none',
-    'This is a demo.',
-    'Halo is real; the company, its clusters and its traffic are made up. Change what you like.',
+  h(
+    'div.say',
+    icon('halo'),
+    h(
+      'p',
+      h('b', 'This is a demo.'),
+      ' Halo is real, but the company and its traffic are made up.',
+    ),
   );
