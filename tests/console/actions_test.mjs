@@ -244,7 +244,7 @@ export async function APlainServerKillsByNameAndManagesResources() {
   await tab.answer({ Name: 'workers' }, 'Create the node pool');
   await tab.press('Delete…');
   await tab.answer({ 'to confirm': 'demo' }, 'Delete the cluster');
-  await tab.sees('Being deleted');
+  await tab.sees('Deleting');
   await tab.go('resources?kind=NodePool');
-  await tab.sees(/workers.*Being deleted/);
+  await tab.sees(/workers.*Deleting/);
 }

@@ -117,6 +117,25 @@ class Tab {
     assert.equal(extra, 0, `${this.page.url()} is ${extra} pixels too wide`);
   }
 
+  /** Checks a state that no address leads to, in light, in dark and on a phone. */
+  async assertLooksRight(name, checkPhone) {
+    const { HALO_SCREENSHOTS: folder } = process.env;
+    const shoot = (look) =>
+      folder && this.page.screenshot({ path: `${folder}/${name}-${look}.png` });
+    const size = this.page.viewportSize();
+    await this.assertAccessible();
+    await shoot('light');
+    await this.page.emulateMedia({ colorScheme: 'dark' });
+    await this.assertAccessible({ runOnly: ['color-contrast'] });
+    await shoot('dark');
+    await this.page.emulateMedia({ colorScheme: 'light' });
+    await this.page.setViewportSize({ width: 390, height: 844 });
+    await this.assertNoSidewaysScroll();
+    await checkPhone?.();
+    await shoot('phone');
+    await this.page.setViewportSize(size);
+  }
+
   async assertAccessible(options = {}) {
     if (await this.page.evaluate(() => !window.axe))
       await this.page.evaluate(packages('axe-core').source);

@@ -64,7 +64,7 @@ export async function FiltersAndPreviewsAnswerQuestions() {
   const tab = await open(company(), 'viewer', 'resources');
   tab.expected = /400.*search=/;
   for (const [search, text, where] of [
-    ['prod-01', 'As wanted', ONLY_ROW],
+    ['prod-01', 'Reconciled', ONLY_ROW],
     ['name = ', '', '[role=alert]'],
     ["labels.region = 'us-east'", 'Failed', ONLY_ROW],
     ['', 'prod-03', 'tbody'],
@@ -73,7 +73,7 @@ export async function FiltersAndPreviewsAnswerQuestions() {
     await tab.keys('Enter');
     await tab.sees(text, where);
   }
-  await tab.press('Wait for dns 1');
+  await tab.press('Waiting for dns 1');
   await tab.sees('us-east-batch-11', ONLY_ROW);
 
   await tab.go('fleet?tab=versions');

@@ -10,7 +10,7 @@ const BUTTONS = {
   read: ['Copy'],
   operate: ['Kill…', 'Restore…', 'Propose pause', 'Propose end'],
   approve: ['Approve', 'Deny…'],
-  audit: ['Copy head', 'Copy signed head'],
+  audit: ['Copy head', 'Copy signed head', 'Export CSV…'],
   admin: [
     'Propose a change…',
     'Revoke…',
@@ -20,6 +20,8 @@ const BUTTONS = {
     'Create cluster…',
     'Create node pool…',
     'Delete…',
+    'Edit…',
+    'Show',
   ],
 };
 

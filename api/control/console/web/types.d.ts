@@ -115,6 +115,7 @@ interface Resource {
   created_time: string;
   created_by: string;
   updated_time: string;
+  updated_by: string;
   deleted_time?: string;
   deleted_by?: string;
   status?: { conditions?: Condition[] };

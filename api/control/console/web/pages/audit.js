@@ -1,26 +1,32 @@
 // The audit log, newest first, with the state of its hash chain.
 
-import { here } from '../lib/address.js';
+import { here, setQuery } from '../lib/address.js';
 import { get } from '../lib/api.js';
-import { h } from '../lib/dom.js';
-import { DAY, HOUR, age, clock, count, date, number, sentence } from '../lib/format.js';
-import { state } from '../lib/state.js';
+import { h, inputOf } from '../lib/dom.js';
+import { clock, count, date, number, sentence } from '../lib/format.js';
+import { may, state } from '../lib/state.js';
+import { PERIODS, exportButton, searchOf } from '../shared/audit_search.js';
 import { copyButton } from '../ui/buttons.js';
-import { choice, filters, noMatch, textFilter } from '../ui/filters.js';
+import { filters, noMatch, textFilter } from '../ui/filters.js';
 import { loadPaged, paged } from '../ui/paging.js';
-import { digest, facts, head, named, pullRequest, quote, say, status, time } from '../ui/parts.js';
+import {
+  digest,
+  facts,
+  head,
+  mistake,
+  named,
+  note,
+  pullRequest,
+  quote,
+  say,
+  soft,
+  status,
+  time,
+} from '../ui/parts.js';
 import { table } from '../ui/table.js';
+import { timeInput, utcOf, zone } from '../ui/time_input.js';
 
 export const lists = ['audit'];
-
-const PERIODS = new Map([
-  ['Last hour', HOUR],
-  ['Last 24 hours', DAY],
-  ['Last 7 days', 7 * DAY],
-]);
-
-/** @param {string} at */
-const moment = (at) => (date(at) === date(new Date().toISOString()) ? clock(at) : date(at));
 
 /** @param {Api['AuditEntry']} entry */
 function deed({ action }) {
@@ -59,22 +65,26 @@ const summary = ({ action, details: { reason, prUrl, ...rest } = {} }) => [
   pullRequest(prUrl),
 ];
 
-/** @param {Api['AuditEntry']} entry */
-const whole = (entry) =>
+/** @param {Api['AuditEntry']} entry @param {number} [tx] */
+const whole = (entry, tx) =>
   facts({
     Entry: number(entry.seq),
     Time: entry.time,
     Actor: entry.actor,
     Target: entry.target,
-    From: entry.ip,
+    'IP address': entry.ip,
     Request: entry.requestId,
+    Transaction: tx !== undefined && named('transactions', String(tx)),
     ...entry.details,
-    'Before it': entry.prev && h('code', entry.prev),
-    'Its hash': h('code', entry.hash),
+    'Previous hash': entry.prev && h('code', entry.prev),
+    Hash: h('code', entry.hash),
   });
 
-/** @param {Api['AuditEntry'][]} entries @param {number} open @param {number} broken */
-const chainTable = (entries, open, broken) =>
+/**
+ * @param {Api['AuditEntry'][]} entries @param {number} open @param {number} broken
+ * @param {number} [tx] The transaction of the open entry.
+ */
+const chainTable = (entries, open, broken, tx) =>
   table(
     entries,
     [
@@ -87,11 +97,16 @@ const chainTable = (entries, open, broken) =>
               href: here({ show: seq === open ? '' : seq }),
               'aria-expanded': String(seq === open),
             },
-            time(at, moment),
+            time(at, clock),
+            date(at) !== date(new Date().toISOString()) && note(time(at, date)),
           ),
       },
       { title: 'Actor', look: 'cut', cell: (row) => row.actor },
-      { title: 'Action', look: 'word', cell: deed },
+      {
+        title: 'Action',
+        look: 'word',
+        cell: (row) => [deed(row), h('div.thin.target', target(row))],
+      },
       { title: 'Target', look: 'wide cut', cell: target },
       { title: 'Details', look: 'wide soft prose', cell: summary },
       { title: 'Hash', look: 'wide chain', cell: (row) => digest(row.hash) },
@@ -102,21 +117,89 @@ const chainTable = (entries, open, broken) =>
         'aria-current': seq === open,
         class: seq === broken ? 'broken' : seq > broken && 'unproven',
       }),
-      below: (row) => row.seq === open && whole(row),
+      below: (row) => row.seq === open && whole(row, tx),
       otherwise: noMatch('entry'),
     },
   );
 
-/** @param {Route} route */
+/** @param {'since' | 'until'} name @param {string} label @param {Route['query']} query */
+const bound = (name, label, query) =>
+  timeInput(label, query[name], {
+    onchange(event) {
+      const input = inputOf(event);
+      if (input.checkValidity()) setQuery({ [name]: utcOf(input.value), period: '' });
+    },
+    onkeydown: (event) => event.key !== 'Enter' || inputOf(event).reportValidity(),
+  });
+
+/** @param {Route['query']} query @param {Api['AuditEntry'][]} rows */
+function searchForm(query, rows) {
+  const hasRange = Boolean(query.since || query.until);
+  // The key keeps the focus in the form when a notice comes or goes.
+  return h(
+    'div',
+    { key: 'search' },
+    filters(
+      textFilter('target', 'Target: a whole name or id', { maxlength: 512 }),
+      textFilter('action', 'Action, such as delete', { list: 'action' }),
+      textFilter('actor', 'Actor, in full', { list: 'actor', maxlength: 256 }),
+      /** @type {const} */ (['actor', 'action']).map((id) =>
+        h(
+          'datalist',
+          { id },
+          [...new Set(rows.map((row) => row[id]))].map((value) => h('option', value)),
+        ),
+      ),
+    ),
+    filters(
+      h(
+        'select',
+        {
+          'aria-label': 'Period',
+          value: hasRange ? 'range' : query.period,
+          onchange: (event) => setQuery({ period: inputOf(event).value, since: '', until: '' }),
+        },
+        h('option', { value: '' }, 'All time'),
+        [...PERIODS.keys()].map((period) => h('option', period)),
+        hasRange && h('option', { value: 'range', disabled: true }, 'Time range'),
+      ),
+      bound('since', 'From', query),
+      bound('until', 'To', query),
+      h('span.when', soft(`Times are in ${zone()}.`)),
+    ),
+  );
+}
+
+/** The route goes forwards from `since`, and this page backwards. @param {string} [since] */
+async function firstSeqAfter(since) {
+  if (!since) return 0;
+  const { entries, total, verified } = await get('audit', { since, limit: 1 });
+  return entries[0]?.seq ?? (verified ? total + 1 : 0);
+}
+
+/** An entry's seq is its position in the stream `audit`. @param {number} seq */
+async function transactionOf(seq) {
+  if (!may('admin') || !(seq > 0)) return undefined;
+  const params = { name: 'audit', from: seq, limit: 1 };
+  // The link is not worth a failed page.
+  const page = await get('streams/{name}/records', params).catch(() => undefined);
+  return page?.records.find(({ position }) => position === seq)?.tx;
+}
+
+/** @param {Route} route @returns {Promise<View>} */
 export async function load({ query }) {
-  const filter = { actor: query.actor?.trim(), action: query.action?.trim() };
-  const period = PERIODS.get(query.period ?? '') ?? Infinity;
+  const search = searchOf(query);
+  if (search instanceof Error)
+    return () => [head('Audit log'), searchForm(query, []), mistake(search.message)];
+  const { since, ...filter } = search;
+  const open = Number(query.show);
+  const [oldest, tx] = await Promise.all([firstSeqAfter(since), transactionOf(open)]);
   let chain = /** @type {Api['AuditPage']} */ ({});
   const list = await loadPaged(
     'audit',
-    async (limit, until) => {
+    async (limit, until = filter.until) => {
       chain = await get('audit', { ...filter, limit, until });
-      const rows = chain.entries.filter((entry) => age(entry.time) < period).reverse();
+      const rows = chain.entries.filter(({ seq }) => seq >= oldest).reverse();
       const older = rows.length === limit && chain.entries[0].seq - 1;
       return { rows, next: older ? String(older) : undefined };
     },
@@ -137,6 +220,7 @@ export async function load({ query }) {
         chain.head && ['. Its head is ', digest(chain.head)],
         '.',
       ),
+      exportButton(search),
       chain.head && copyButton(chain.head, 'Copy head'),
     ),
     state.summary?.lostHistory &&
@@ -156,18 +240,7 @@ export async function load({ query }) {
         h('code', 'halo audit verify'),
         '.',
       ),
-    filters(
-      textFilter('actor', 'Actor, in full', { list: 'actor', maxlength: 256 }),
-      textFilter('action', 'Action, as toggle.kill', { list: 'action' }),
-      choice('period', 'All time', [...PERIODS.keys()]),
-      /** @type {const} */ (['actor', 'action']).map((id) =>
-        h(
-          'datalist',
-          { id },
-          [...new Set(list.rows.map((row) => row[id]))].map((value) => h('option', value)),
-        ),
-      ),
-    ),
-    paged(list, chainTable(list.rows, Number(query.show), broken), 'Show older'),
+    searchForm(query, list.rows),
+    paged(list, chainTable(list.rows, open, broken, tx), 'Show older'),
   ];
 }

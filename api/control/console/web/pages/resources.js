@@ -1,9 +1,10 @@
-// Resources: each kind's list, with what every resource waits for.
+// Resources: each kind's list, with what every resource waits for, now or at an earlier point.
 
 import { here, href } from '../lib/address.js';
 import { get, statusOf } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { capital, count, number, some } from '../lib/format.js';
+import { may } from '../lib/state.js';
 import { createButton } from '../shared/resource_actions.js';
 import {
   loadResource,
@@ -11,6 +12,15 @@ import {
   resourceHistory,
   standing,
 } from '../shared/resource_detail.js';
+import {
+  pastNeedsAdmin,
+  pastNotice,
+  readPast,
+  refusedPoint,
+  timePicker,
+  whyRefused,
+} from '../shared/resource_past.js';
+import { revertButton } from '../shared/resource_undo.js';
 import {
   PROGRESS,
   conditionOf,
@@ -63,7 +73,7 @@ const waitsOf = (resource, kind) =>
   });
 
 /** @param {Api['KindSummary']} kind @param {Route['query']} query @returns {Promise<Paged<Row>>} */
-async function loadRows(kind, { q = '', wait, sort = 'name' }) {
+async function loadRows(kind, { q = '', wait, sort = 'name', as_of: point }) {
   const text = q.trim();
   if (wait) {
     const filter = {
@@ -79,8 +89,10 @@ async function loadRows(kind, { q = '', wait, sort = 'name' }) {
     );
   }
   const exact = await Promise.all([
-    kind.pending ? readWaiting({ kind: kind.kind, q: isName(text) ? text : '' }) : undefined,
-    kind.failed ? readWaiting({ kind: kind.kind, failed: true, limit: 1000 }) : undefined,
+    kind.pending && !point
+      ? readWaiting({ kind: kind.kind, q: isName(text) ? text : '' })
+      : undefined,
+    kind.failed && !point ? readWaiting({ kind: kind.kind, failed: true, limit: 1000 }) : undefined,
   ]);
   const known = new Map(exact.flatMap((page) => page?.rows ?? []).map((row) => [row.id, row]));
   // A blank cursor asks for the first page and for the cursor of the next.
@@ -88,7 +100,8 @@ async function loadRows(kind, { q = '', wait, sort = 'name' }) {
     'all',
     async (limit, cursor = ' ') => {
       /** @type {Items<Resource>} */
-      const page = await read(kind.path, {
+      const page = await (point ? readPast : read)(kind.path, {
+        as_of: point,
         search: text && isName(text) ? `name ilike '%${text}%'` : text,
         order: sort.startsWith('-') ? `${sort.slice(1)} desc` : `${sort} asc`,
         fields: 'name,generation,updated_time,deleted_time,status.conditions',
@@ -105,8 +118,8 @@ async function loadRows(kind, { q = '', wait, sort = 'name' }) {
 }
 
 /** @param {Row[]} rows @param {Api['KindSummary']} kind @param {Route['query']} query */
-function matrix(rows, kind, { show, wait, sort = 'name' }) {
-  const hasRoom = matchMedia('(min-width: 1280px)').matches;
+function matrix(rows, kind, { show, wait, sort = 'name', as_of: point }) {
+  const hasRoom = !point && matchMedia('(min-width: 1280px)').matches;
   const adapters = kind.adapters.length <= 6 ? kind.adapters : [];
   /** @param {Row} row @param {string} name */
   const progress = (row, name) => row.waits.find((one) => one.adapter === name)?.state ?? 'done';
@@ -118,7 +131,10 @@ function matrix(rows, kind, { show, wait, sort = 'name' }) {
           title: 'Name',
           sort: 'name',
           cell: ({ id, name }) =>
-            link(hasRoom && id !== show ? here({ show: id }) : href('resources', id), name),
+            link(
+              hasRoom && id !== show ? here({ show: id }) : href('resources', id, { as_of: point }),
+              name,
+            ),
         },
         {
           title: 'Generation',
@@ -130,7 +146,7 @@ function matrix(rows, kind, { show, wait, sort = 'name' }) {
           title: 'State',
           look: 'state',
           cell: (row) => [
-            status(...resourceState(row, row.waits)),
+            status(...resourceState(row, row.waits, Boolean(point))),
             h(
               adapters.length ? 'span.thin' : 'span',
               note(
@@ -153,6 +169,7 @@ function matrix(rows, kind, { show, wait, sort = 'name' }) {
           look: 'num wide',
           cell: (row) => time(row.updated_time),
         },
+        Boolean(point) && { title: '', look: 'num', cell: (row) => revertButton(row) },
       ],
       {
         keyOf: (row) => row.id,
@@ -164,9 +181,9 @@ function matrix(rows, kind, { show, wait, sort = 'name' }) {
       h(
         'p.more.wide',
         status(...PROGRESS.done),
-        status('busy', 'working, or at an older generation'),
+        status('busy', `in progress, ${point ? 'failed, ' : ''}or at an older generation`),
         status(...PROGRESS.missing),
-        status(...PROGRESS.failed),
+        !point && status(...PROGRESS.failed),
       ),
   ];
 }
@@ -193,7 +210,7 @@ const preview = (detail) =>
   );
 
 /** @param {Api['KindSummary']} kind @param {Route['query']} query */
-const search = (kind, { wait }) =>
+const search = (kind, { wait, as_of: point }) =>
   filters(
     textFilter('q', 'Search resources', {
       placeholder: wait ? 'Name' : "Name, or labels.tier = 'prod' and Enter",
@@ -201,11 +218,14 @@ const search = (kind, { wait }) =>
       maxlength: wait ? 128 : 4096,
       style: 'flex-basis: 360px',
     }),
-    kind.adapters.map(
-      ({ name, waiting }) =>
-        (waiting > 0 || wait === name) && chip('wait', name, `Wait for ${name}`, waiting),
-    ),
-    (kind.failed > 0 || wait === ':failed') && chip('wait', ':failed', 'Failed', kind.failed),
+    !point &&
+      kind.adapters.map(
+        ({ name, waiting }) =>
+          (waiting > 0 || wait === name) && chip('wait', name, `Waiting for ${name}`, waiting),
+      ),
+    !point &&
+      (kind.failed > 0 || wait === ':failed') &&
+      chip('wait', ':failed', 'Failed', kind.failed),
   );
 
 /** @param {Api['KindSummary']} kind @returns {Promise<View>} */
@@ -237,11 +257,51 @@ async function loadRemoved(kind) {
   ];
 }
 
+/** @param {Api['KindSummary'][]} kinds @param {Api['KindSummary']} kind @param {string} [point] */
+const kindTabs = (kinds, kind, point) =>
+  tabs(
+    'Kinds',
+    kinds.map((one) => ({
+      title: capital(pluralName(one)),
+      total: point ? undefined : one.total,
+      address: href('resources', '', { kind: one.kind, as_of: point }),
+      isCurrent: one === kind,
+    })),
+  );
+
+/**
+ * The counts of `kinds` and the list of pending resources know only the present.
+ * @param {Api['KindSummary'][]} kinds @param {Api['KindSummary']} kind
+ * @param {Route['query']} asked @param {string} point @returns {Promise<View>}
+ */
+async function loadPast(kinds, kind, { q, sort }, point) {
+  const query = { q, sort, as_of: point };
+  const list = await loadRows(kind, query).catch(refusedPoint);
+  const nothing = q
+    ? noMatch(kindName(kind.kind), { kind: kind.kind, as_of: point })
+    : empty(`There were no ${pluralName(kind)}.`);
+  const total = list instanceof Error || q ? undefined : list.matched;
+  return () => [
+    head(
+      'Resources',
+      total !== undefined && `Halo held ${count(total, kindName(kind.kind), pluralName(kind))}.`,
+    ),
+    pastNotice(point),
+    timePicker(point),
+    kindTabs(kinds, kind, point),
+    search(kind, query),
+    list instanceof Error
+      ? whyRefused(list)
+      : paged(list, list.rows.length ? matrix(list.rows, kind, query) : nothing),
+  ];
+}
+
 /** @param {Route} route @returns {Promise<View>} */
 export async function load({ query }) {
   const { kinds } = await get('kinds');
   const kind = kinds.find((one) => one.kind === query.kind) ?? kinds[0];
   if (!kind) return () => [head('Resources'), empty('The server has no kinds of resources.')];
+  if (query.as_of) return may('admin') ? loadPast(kinds, kind, query, query.as_of) : pastNeedsAdmin;
   if (query.removed) return loadRemoved(kind);
   const [list, detail] = await Promise.all([
     loadRows(kind, query).catch((/** @type {Error} */ error) =>
@@ -263,20 +323,13 @@ export async function load({ query }) {
       'Resources',
       `Halo holds ${all}` +
         (kind.adapters.length && total
-          ? `: ${number(total - pending)} as wanted, ${number(pending - failed)} waiting, ` +
+          ? `: ${number(total - pending)} reconciled, ${number(pending - failed)} pending, ` +
             `${number(failed)} failed.`
           : '.'),
       !parent && createButton(kind),
     ),
-    tabs(
-      'Kinds',
-      kinds.map((one) => ({
-        title: capital(pluralName(one)),
-        total: one.total,
-        address: href('resources', '', { kind: one.kind }),
-        isCurrent: one === kind,
-      })),
-    ),
+    timePicker(undefined),
+    kindTabs(kinds, kind),
     total > 0 && search(kind, query),
     list instanceof Error
       ? mistake(list.message)

@@ -1,14 +1,15 @@
-// Creates and deletes resources.
+// Creates, deletes and force-deletes resources.
 
 import { href } from '../lib/address.js';
 import { send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
+import { some } from '../lib/format.js';
 import { may } from '../lib/state.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
 import { field, link } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
-import { kindName } from './resources.js';
+import { WHO_SEES_IT, kindName } from './resources.js';
 
 /** @param {string} kind @param {string} path */
 const askCreate = (kind, path) =>
@@ -59,6 +60,39 @@ export const deleteButton = ({ name, kind, href: path }) =>
         confirm: `Delete the ${kindName(kind)}`,
         danger: true,
         run: () => send('DELETE', path).then(() => toast(`The deletion of ${name} has begun.`)),
+      }),
+    { look: 'bad' },
+  );
+
+/**
+ * Only a resource that is being deleted can be forced.
+ * @param {Resource} resource @param {import('./resource_detail.js').Detail} detail
+ */
+export const forceDeleteButton = ({ name, kind, href: path }, { position, waits }) =>
+  may('admin') &&
+  action(
+    'Force-delete…',
+    () =>
+      ask({
+        title: `Force-delete ${name}?`,
+        effects: [
+          ['kill', 'Halo removes it at once, together with all resources that it owns.'],
+          waits.length > 0 && [
+            'warn',
+            `Halo stops waiting for ${some(waits.map(({ adapter }) => adapter))}.`,
+          ],
+          ['warn', 'What adapters have not torn down keeps running, and you must remove it.'],
+        ],
+        reason: WHO_SEES_IT,
+        typed: name,
+        cancel: 'Keep waiting',
+        confirm: `Force-delete the ${kindName(kind)}`,
+        danger: true,
+        async run({ reason }) {
+          const headers = { 'If-Match': `"${position}-0"` };
+          await send('POST', `${path}/force-delete`, {}, JSON.stringify({ reason }), headers);
+          toast(`${name} is removed.`);
+        },
       }),
     { look: 'bad' },
   );

@@ -1,10 +1,12 @@
 // One resource with its history, for its own page and for the preview beside the list.
 
+import { href } from '../lib/address.js';
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { some } from '../lib/format.js';
+import { may } from '../lib/state.js';
 import { loadPaged, paged } from '../ui/paging.js';
-import { facts, named, note, quote, status, time, timeline } from '../ui/parts.js';
+import { facts, link, named, note, quote, status, time, timeline } from '../ui/parts.js';
 import { differences } from './resource_differences.js';
 import { revisionActions } from './resource_undo.js';
 import { RESOURCE, conditionOf, kindName, read, resourceState } from './resources.js';
@@ -13,14 +15,14 @@ const DEEDS = { create: 'Created', patch: 'Changed', delete: 'Deleted', remove: 
 
 /** A removed resource has only its history. @param {string} id */
 export async function loadResource(id) {
-  let isRemoved = false;
+  /** @type {Revision | undefined} */
+  let newest;
   const revisions = await loadPaged(
     'history',
     async (limit, cursor) => {
       /** @type {Items<Revision>} */
       const page = await read(`${RESOURCE}/history`, { id, limit: Math.min(limit, 100), cursor });
-      // An older removal was restored.
-      isRemoved ||= !cursor && Boolean(page.items[0]?.removal);
+      newest ??= page.items[0];
       return { rows: page.items, next: page.next };
     },
     (row) => String(row.position),
@@ -28,34 +30,37 @@ export async function loadResource(id) {
   );
   /** @type {[Resource | undefined, Api['PendingResourceList']]} */
   const [resource, pending] = await Promise.all([
-    isRemoved ? undefined : read(RESOURCE, { id }),
+    // An older removal was restored.
+    newest?.removal ? undefined : read(RESOURCE, { id }),
     get('pending-resources', { q: id }),
   ]);
   const name = (resource ?? revisions.rows.find((row) => row.resource)?.resource)?.name ?? id;
-  return { id, name, resource, revisions, waits: pending.items[0]?.waitsFor ?? [] };
+  const position = newest?.position ?? 0;
+  return { id, name, resource, revisions, position, waits: pending.items[0]?.waitsFor ?? [] };
 }
 
 /** @typedef {Awaited<ReturnType<typeof loadResource>>} Detail */
 
-/** @param {Detail} detail */
-export function standing({ resource, waits }) {
+/** @param {Pick<Detail, 'resource' | 'waits'>} detail */
+export function standing({ resource, waits }, isPast = false) {
   if (!resource) return status('off', 'Removed');
-  const [state, word] = resourceState(resource, waits);
+  const [state, word] = resourceState(resource, waits, isPast);
   const failed = waits.find((wait) => wait.state === 'failed');
   if (failed) return status(state, `Failed in ${failed.adapter}. `, quote(failed.message));
   const adapters = some(waits.map(({ adapter }) => adapter));
-  return status(state, word, adapters && `${state === 'off' ? '. It waits' : ''} for ${adapters}`);
+  return status(state, word, adapters && `, waiting for ${adapters}`);
 }
 
-/** @param {Resource} resource */
-export function resourceFacts(resource) {
+/** @param {Resource} resource @param {string} [point] It shows the past. */
+export function resourceFacts(resource, point) {
   const { kind, generation, labels = {}, owner_references: owner } = resource;
   const last = conditionOf(resource, 'LastKnownReconciled');
   return facts({
     Kind: kind,
     Generation: generation,
-    'Last as wanted': last?.status === 'True' && `at generation ${last.observed_generation}`,
-    Owner: owner && named('resources', owner.id, `Its ${kindName(owner.kind)}`),
+    'Last reconciled': last?.status === 'True' && `at generation ${last.observed_generation}`,
+    Owner:
+      owner && link(href('resources', owner.id, { as_of: point }), `Its ${kindName(owner.kind)}`),
     Labels: Object.entries(labels)
       .map((pair) => pair.join('='))
       .join(', '),
@@ -70,23 +75,28 @@ function deed({ action, restored, reverted_to: generation }) {
   return restored ? 'Restored' : DEEDS[action];
 }
 
-/** @param {Detail} detail */
-export const resourceHistory = ({ revisions, resource: current }) =>
+/** @param {Detail} detail @param {number} [shown] The generation that a page of the past shows. */
+export const resourceHistory = ({ revisions, resource: current, position }, shown) =>
   paged(
     revisions,
     timeline(
       revisions.rows.map((revision, i) => {
-        const { action, actor, time: at, resource, reason } = revision;
+        const { action, actor, time: at, resource, reason, tx } = revision;
         const older = revisions.rows[i + 1]?.resource;
         return [
           action === 'create' || action === 'patch' ? 'tick' : 'off',
           [
+            resource && resource.generation === shown && h('b', 'Shown here: '),
             deed(revision),
             actor && ` by ${actor} `,
             quote(reason ?? revision.removal?.reason),
             older && resource && differences(older, resource),
-            note(resource && `Generation ${resource.generation}, `, time(at)),
-            revisionActions(revision, current, revisions.rows[0].position),
+            note(
+              resource && `Generation ${resource.generation}, `,
+              time(at),
+              may('admin') && [', ', named('transactions', String(tx), `transaction ${tx}`)],
+            ),
+            revisionActions(revision, current, position),
           ],
         ];
       }),

@@ -1,18 +1,18 @@
 // Reverts, restores and undoes. Each dialog shows the answer to a dry run before it asks.
 
+import { currentRoute, href } from '../lib/address.js';
 import { send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count, some } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
-import { note } from '../ui/parts.js';
+import { link, note } from '../ui/parts.js';
 import { toast, toastFailure } from '../ui/toast.js';
 import { differences } from './resource_differences.js';
-import { RESOURCE, bodyOf, kindName } from './resources.js';
+import { RESOURCE, WHO_SEES_IT, bodyOf, kindName, read } from './resources.js';
 
 const CHANGES_SHOWN = 20;
-const WHO_SEES_IT = 'The history and the audit show it';
 /** @type {Status} */
 const ONLY_THE_RECORD = [
   'warn',
@@ -36,6 +36,11 @@ const change = (verb, id, position, body) => (reason) =>
     { 'If-Match': `"${position}-0"`, 'X-Halo-Reason': encodeURIComponent(reason ?? '') },
   );
 
+/** A page of the past would not show the result. @param {string} id */
+function leavePast(id) {
+  if (currentRoute().query.as_of) location.hash = href('resources', id);
+}
+
 /** @param {Resource} current @param {number} position @param {number} generation */
 async function askRevert(current, position, generation) {
   const revert = change('revert', current.id, position, { generation });
@@ -52,7 +57,11 @@ async function askRevert(current, position, generation) {
     reason: isSame ? undefined : WHO_SEES_IT,
     cancel: 'Keep it',
     confirm: isSame ? undefined : 'Revert it',
-    run: ({ reason }) => revert(reason).then(() => toast(`${current.name} is reverted.`)),
+    async run({ reason }) {
+      await revert(reason);
+      toast(`${current.name} is reverted.`);
+      leavePast(current.id);
+    },
   });
 }
 
@@ -76,7 +85,11 @@ async function askRestore(id, position) {
     reason: WHO_SEES_IT,
     cancel: 'Cancel',
     confirm: `Restore the ${kindName(kind)}`,
-    run: ({ reason }) => restore(reason).then(() => toast(`${name} is restored.`)),
+    async run({ reason }) {
+      await restore(reason);
+      toast(`${name} is restored.`);
+      leavePast(id);
+    },
   });
 }
 
@@ -85,7 +98,7 @@ function plannedChange({ action: verb, kind, name, from, to }) {
   const states = /** @type {Resource[]} */ (/** @type {unknown} */ ([from, to]));
   return [
     verb === 'delete' ? 'kill' : 'ok',
-    [`The ${kindName(kind)} ${name} ${VERBS[verb]}.`, from && differences(...states)],
+    [`The ${kindName(kind)} ${name} ${VERBS[verb]}.`, from && differences(states[0], states[1])],
   ];
 }
 
@@ -134,10 +147,23 @@ async function askUndo({ actor, tx: since }) {
   });
 }
 
-/** @param {{id: string, revisions: Paged<Revision>}} detail */
-export const restoreButton = ({ id, revisions }) =>
-  may('admin') &&
-  action('Restore…', () => askRestore(id, revisions.rows[0].position), { look: 'go' });
+/** A deleted resource must be restored first. @param {Resource} earlier */
+async function askReturn({ id, generation }) {
+  /** @type {Items<Revision>} */
+  const { items } = await read(`${RESOURCE}/history`, { id, limit: 1 });
+  const [{ resource, position }] = items;
+  return resource && !resource.deleted_time
+    ? askRevert(resource, position, generation)
+    : askRestore(id, position);
+}
+
+/** @param {Resource} earlier @param {'go'} [look] */
+export const revertButton = (earlier, look) =>
+  !earlier.deleted_time && action('Revert…', () => askReturn(earlier), { look, of: earlier.name });
+
+/** @param {{id: string, position: number}} detail */
+export const restoreButton = ({ id, position }) =>
+  may('admin') && action('Restore…', () => askRestore(id, position), { look: 'go' });
 
 /**
  * @param {Revision} revision
@@ -158,6 +184,10 @@ export function revisionActions(revision, current, position) {
     may('admin') &&
     removal?.cause !== 'finalized' &&
     note(
+      resource && [
+        link(href('resources', resource.id, { as_of: revision.tx }), 'View this state'),
+        ' · ',
+      ],
       isEarlier &&
         !current.deleted_time &&
         !resource.deleted_time && [

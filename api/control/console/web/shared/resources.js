@@ -4,13 +4,14 @@ import { send } from '../lib/api.js';
 import { age, duration } from '../lib/format.js';
 
 export const RESOURCE = '/api/hyperfleet/v1/resources/{id}';
+export const WHO_SEES_IT = 'The history and the audit show it';
 
 /** @typedef {Api['AdapterWait']['state'] | 'done'} Progress */
 
 /** @type {Record<Progress, [State, string]>} */
 export const PROGRESS = {
   done: ['tick', 'done'],
-  working: ['busy', 'working'],
+  working: ['busy', 'in progress'],
   behind: ['busy', 'at an older generation'],
   missing: ['none', 'no report'],
   failed: ['bad', 'failed'],
@@ -25,8 +26,11 @@ const exactly = (_key, value, context) =>
     ? JSON.rawJSON(context.source)
     : value;
 
+/** @param {string} text */
+export const parseExactly = (text) => JSON.parse(text, exactly);
+
 /** @template Body @param {Response} response @returns {Promise<Body>} */
-export const bodyOf = async (response) => JSON.parse(await response.text(), exactly);
+export const bodyOf = async (response) => parseExactly(await response.text());
 
 /** @template Body @param {string} path @param {Params} [params] @returns {Promise<Body>} */
 export const read = async (path, params) => bodyOf(await send('GET', path, params));
@@ -47,11 +51,11 @@ export const conditionOf = (resource, type) =>
   resource.status?.conditions?.find((condition) => condition.type === type);
 
 /** @param {Resource} resource @param {Api['AdapterWait'][]} waits @returns {Status} */
-export function resourceState(resource, waits) {
+export function resourceState(resource, waits, isPast = false) {
   const reconciled = conditionOf(resource, 'Reconciled');
   if (waits.some(({ state }) => state === 'failed')) return ['bad', 'Failed'];
-  if (resource.deleted_time) return ['off', 'Being deleted'];
-  if (!waits.length) return ['ok', reconciled?.status === 'True' ? 'As wanted' : 'Stored'];
+  if (resource.deleted_time) return ['off', 'Deleting'];
+  if (!waits.length) return ['ok', reconciled?.status === 'True' ? 'Reconciled' : 'Active'];
   const since = reconciled?.last_transition_time ?? resource.updated_time;
-  return ['busy', `Waits ${duration(age(since))}`];
+  return ['busy', isPast ? 'Pending' : `Pending for ${duration(age(since))}`];
 }

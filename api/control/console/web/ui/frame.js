@@ -103,6 +103,7 @@ function userMenu() {
 
 function connection() {
   if (isStale()) return status('warn', 'Stale', h('span.wide', ` since ${clock(state.currentAt)}`));
+  if (currentRoute().query.as_of) return status('warn', 'Not live');
   if (state.connection !== 'live') return status('none', 'Connecting');
   return status(
     'ok',
