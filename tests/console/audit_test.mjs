@@ -39,6 +39,9 @@ export async function ASearchAndItsCsvMatchTheCommandLine() {
   const server = await new Server('--memory').start();
   const create = (name) => server.call(CLUSTERS, { kind: 'Cluster', name, spec: {} });
   const { href, id } = await create('europe-prod');
+  // A report has no audit entry, so transactions and seqs differ from here on.
+  const conditions = ['Available', 'Applied', 'Health'].map((type) => ({ type, status: 'True' }));
+  await server.call(`${href}/statuses`, { adapter: 'dns', observed_generation: 1, conditions });
   const start = await nextSecond();
   await server.call(href, undefined, undefined, 'DELETE');
   const end = await nextSecond();

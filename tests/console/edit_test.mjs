@@ -70,6 +70,8 @@ export async function AResourceIsEditedAndForceDeleted() {
   await tab.sees('Nothing was saved, because root changed prod meanwhile.', '#mistake');
   await tab.sees(/Changed meanwhilespec.size 1 → 5.*Your changesspec.size 5 → 2/, 'dialog');
   assert.equal((await server.call(href)).spec.size, 5);
+  const { y, height } = await tab.page.locator('#mistake').boundingBox();
+  assert.ok(y + height < tab.page.viewportSize().height - 32, 'The mistake is out of sight.');
   await tab.assertLooksRight('edit');
   await tab.answer({}, 'Save');
   await tab.sees(`Changed by root ${MARKUP} größer`);

@@ -61,6 +61,7 @@ export function ask(question) {
       problem = { words: explain(error) };
       isRunning = false;
       draw();
+      dialog.scrollTo(0, dialog.scrollHeight);
     }
   }
 
