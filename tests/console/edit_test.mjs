@@ -20,6 +20,21 @@ const SCHEMA = {
   },
 };
 
+async function forceDelete(server, tab, href) {
+  await server.call(href, undefined, undefined, 'DELETE');
+  await tab.sees('Deleting, waiting for', '.head');
+  assert.deepEqual(await tab.texts('.head .btn'), ['Restore…', 'Force-delete…']);
+  await tab.press('Force-delete…');
+  await tab.fill('Reason', 'The adapter is gone.');
+  await tab.fill('to confirm', 'pro');
+  await tab.press('Force-delete the cluster');
+  await tab.sees('Type the name exactly', '#mistake');
+  await tab.assertLooksRight('force-delete');
+  await tab.answer({ 'to confirm': 'prod' }, 'Force-delete the cluster');
+  await tab.sees('Removed by root The adapter is gone.');
+  assert.equal((await server.call(CLUSTERS)).total, 0);
+}
+
 export async function AResourceIsEditedAndForceDeleted() {
   const server = new Server('--data-dir=data', '--server-openapi-schema-path=api.json');
   writeFileSync(`${server.folder}/api.json`, JSON.stringify(SCHEMA));
@@ -87,16 +102,5 @@ export async function AResourceIsEditedAndForceDeleted() {
   await tab.sees('This browser would round a number', '.toast');
   await tab.page.reload();
 
-  await server.call(href, undefined, undefined, 'DELETE');
-  await tab.sees('Deleting, waiting for', '.head');
-  assert.deepEqual(await tab.texts('.head .btn'), ['Restore…', 'Force-delete…']);
-  await tab.press('Force-delete…');
-  await tab.fill('Reason', 'The adapter is gone.');
-  await tab.fill('to confirm', 'pro');
-  await tab.press('Force-delete the cluster');
-  await tab.sees('Type the name exactly', '#mistake');
-  await tab.assertLooksRight('force-delete');
-  await tab.answer({ 'to confirm': 'prod' }, 'Force-delete the cluster');
-  await tab.sees('Removed by root The adapter is gone.');
-  assert.equal((await server.call(CLUSTERS)).total, 0);
+  await forceDelete(server, tab, href);
 }

@@ -9,6 +9,26 @@ import { inKolkata, nextSecond } from './times.mjs';
 
 const PAST = 'This is the past, and it is not live.';
 
+async function meetRefusals(tab, prod) {
+  // The page waits for somebody else's replay, and then meets a compacted journal.
+  const statuses = [503, 410];
+  await tab.page.route(/as_of=2$/, (route) => route.fulfill({ status: statuses.shift() ?? 410 }));
+  await (await tab.go(`resources/${prod.id}?as_of=2`)).sees('Compaction has removed that state.');
+  await tab.follow('Back to the present');
+  await tab.sees('Edit…');
+}
+
+async function changeWhileShown(tab, prod) {
+  // A live change updates the comparison with the present, and causes no replay.
+  await tab.settle();
+  const replays = [];
+  tab.page.on('request', (request) => /as_of/.test(request.url()) && replays.push(request.url()));
+  await tab.server.call(prod.href, { spec: { size: 3 } }, undefined, 'PATCH');
+  await tab.sees('spec.size 1 → 3', '.changes');
+  await tab.sees('"size": 1', 'pre');
+  assert.deepEqual(replays, []);
+}
+
 export async function AnEarlierStateIsShownAndReverted() {
   const server = await new Server('--data-dir=data').start();
   const send = (method, path, body) => server.call(path, body, undefined, method);
@@ -53,14 +73,7 @@ export async function AnEarlierStateIsShownAndReverted() {
   assert.deepEqual(await tab.texts('main .btn'), ['Show', 'Revert…', 'Copy']);
   await tab.assertLooksRight('past-detail');
 
-  // A live change updates the comparison with the present, and causes no replay.
-  await tab.settle();
-  const replays = [];
-  tab.page.on('request', (request) => /as_of/.test(request.url()) && replays.push(request.url()));
-  await send('PATCH', prod.href, { spec: { size: 3 } });
-  await tab.sees('spec.size 1 → 3', '.changes');
-  await tab.sees('"size": 1', 'pre');
-  assert.deepEqual(replays, []);
+  await changeWhileShown(tab, prod);
 
   await tab.page.getByRole('link', { name: 'View this state' }).nth(1).click();
   await tab.sees('"size": 2', 'pre');
@@ -80,12 +93,7 @@ export async function AnEarlierStateIsShownAndReverted() {
   ]) {
     await (await tab.go(address)).sees(text);
   }
-  // The page waits for somebody else's replay, and then meets a compacted journal.
-  const statuses = [503, 410];
-  await tab.page.route(/as_of=2$/, (route) => route.fulfill({ status: statuses.shift() ?? 410 }));
-  await (await tab.go(`resources/${prod.id}?as_of=2`)).sees('Compaction has removed that state.');
-  await tab.follow('Back to the present');
-  await tab.sees('Edit…');
+  await meetRefusals(tab, prod);
 }
 
 export async function OnlyAdminsSeeThePast() {
