@@ -90,6 +90,10 @@ executable('devices_bench', files('devices/main.cc', 'devices/site.cc'),
   dependencies: [bench_dep, server_dep, server_support_dep],
   override_options: quick_to_compile)
 
+executable('console_bench', files('console/main.cc', 'console/pages.cc', 'devices/site.cc'),
+  cpp_args: plane_args, dependencies: [bench_dep, kill_client_dep],
+  override_options: quick_to_compile)
+
 executable('growth_bench',
   files('devices/site.cc', 'growth/cases.cc', 'growth/main.cc', 'growth/series.cc',
         'support/writers.cc'),

@@ -9,6 +9,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/commit_times.h"
 #include "engine/history.h"
 
 namespace engine {
@@ -122,6 +123,7 @@ void Coalescer::TakeOffIfDue(State& state) {
   ++state.sent;
   state.is_asked = state.is_due = false;
   state.is_flying = true;
+  state.pending_until = Deadline::After(options().flight_timeout);
   if (!options().loop.when_readable || !AskByLoop(state, flight)) {
     state.handed = Handed{flight, std::nullopt};
     state.changed.Signal();
@@ -131,7 +133,6 @@ void Coalescer::TakeOffIfDue(State& state) {
 bool Coalescer::AskByLoop(State& state, std::uint64_t flight) {
   state.pending_view = follower_.view();
   state.pending = journal_.AskAfterUnlessFarBehind(state.pending_view->cursors());
-  state.pending_until = Deadline::After(options().flight_timeout);
   if (state.pending != nullptr && !WatchPending(state, flight)) {
     state.pending = nullptr;
   }
@@ -250,6 +251,8 @@ Coalescer::Waitings Coalescer::Landed(State& state, std::uint64_t flight,
   state.is_flying = false;
   if (ok) {
     state.succeeded_at = SystemClock().SinceBoot();
+    const Duration took = state.options.flight_timeout - state.pending_until.Remaining();
+    CommitTimes::OfCatchUps().Add(took, state.succeeded_at);
   }
   ++state.counters.flights;
   state.counters.failed += ok ? 0 : 1;

@@ -14,6 +14,11 @@ CommitTimes& CommitTimes::OfProcess() {
   return *times;
 }
 
+CommitTimes& CommitTimes::OfCatchUps() {
+  static auto* const times = new CommitTimes;
+  return *times;
+}
+
 void CommitTimes::Add(Duration took, Duration now) {
   // A bucket holds the times that agree in their first five bits.
   const auto nanos = static_cast<std::uint64_t>(took.count());
@@ -28,13 +33,18 @@ CommitTimes::Hour CommitTimes::LastHour(Duration now) const {
   const std::int64_t first = now / std::chrono::minutes(1) - kMinutesKept + 1;
   Hour hour{{}, std::vector<Period>(kMinutesKept)};
   Histogram whole;
-  MutexLock lock(mutex_);
-  for (const auto& [minute, histogram] : minutes_) {
-    if (minute >= first && minute < first + kMinutesKept) {
-      hour.minutes[minute - first] = Summarize(histogram);
-      for (const auto& [bound, count] : histogram) {
-        whole[bound] += count;
+  for (std::int64_t i = 0; i < kMinutesKept; ++i) {
+    Histogram histogram;
+    {
+      // Reads and commits wait for this mutex, so it is held only to copy one minute.
+      MutexLock lock(mutex_);
+      if (const auto minute = minutes_.find(first + i); minute != minutes_.end()) {
+        histogram = minute->second;
       }
+    }
+    hour.minutes[i] = Summarize(histogram);
+    for (const auto& [bound, count] : histogram) {
+      whole[bound] += count;
     }
   }
   hour.whole = Summarize(whole);

@@ -1,4 +1,4 @@
-// CommitTimes: how long transactions took, minute by minute for the last hour.
+// CommitTimes: how long transactions or catch-ups took, minute by minute for the last hour.
 
 #pragma once
 
@@ -27,6 +27,8 @@ class CommitTimes {
 
   // All committers of the process add to this one.
   static CommitTimes& OfProcess();
+  // All coalescers of the process add their successful catch-ups to this one.
+  static CommitTimes& OfCatchUps();
 
   void Add(Duration took, Duration now);
   Hour LastHour(Duration now) const;

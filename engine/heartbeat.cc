@@ -8,6 +8,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
+#include "engine/roster.h"
 
 namespace engine {
 namespace {
@@ -15,6 +16,8 @@ namespace {
 // Replicas are seldom at one position at the same moment; this many of our own are kept to compare
 // with.
 constexpr std::size_t kRemembered = 64;
+// A replica that was silent for more intervals no longer counts as speaking.
+constexpr int kSilentIntervals = 6;
 
 }  // namespace
 
@@ -87,12 +90,17 @@ void Heartbeat::BeatUntilStopped() {
 }
 
 void Heartbeat::BeatOnce() {
-  Replica self{options_.replica, {}, options_.feature_level, Folded()};
+  const std::vector<FoldedStream> folded = Folded();
+  Replica self{options_.replica, {}, options_.feature_level, folded};
+  Roster::OfProcess().AppendNote(self.streams);
   const Duration sent = SystemClock().SinceBoot();
   const absl::StatusOr<Pulse> pulse = presence_.Beat(self, Deadline::After(options_.timeout));
   if (pulse.ok()) {
-    Remember(self.streams, pulse->life);
+    // The notes of two replicas differ, so they must never be compared as states.
+    Remember(folded, pulse->life);
     Compare(*pulse);
+    const Duration patience = kSilentIntervals * options_.interval;
+    Roster::OfProcess().SetHeard({*pulse, options_.replica, SystemClock().SinceBoot(), patience});
     std::uint32_t level = options_.feature_level;
     for (const Replica& replica : pulse->replicas) {
       level =
@@ -109,7 +117,7 @@ void Heartbeat::BeatOnce() {
     for (const Replica& replica : pulse->replicas) {
       counters_.names.push_back(replica.name);
       const std::chrono::microseconds silence(pulse->now.micros - replica.at.micros);
-      counters_.speaking += silence <= 6 * options_.interval ? 1U : 0U;
+      counters_.speaking += silence <= patience ? 1U : 0U;
     }
     counters_.epoch = pulse->life.epoch;
   } else {

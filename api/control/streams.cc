@@ -40,6 +40,12 @@ void WriteStream(const engine::StreamSpec& spec, const StoreHeads& heads,
     json.Key("head").Uint(engine::Raw(tail->position));
     json.Key("digest").String(engine::ToHex(engine::Raw(tail->digest)));
     json.Key("floor").Uint(engine::Raw(tail->floor.position));
+    json.Key("records").Uint(engine::Raw(tail->position) - engine::Raw(tail->floor.position) +
+                             tail->floor.rows);
+    if (tail->position != engine::Position::kBeforeFirst) {
+      json.Key("tx").Uint(engine::Raw(tail->tx));
+      json.Key("at").String(engine::FormatTimestamp(tail->at));
+    }
   }
   if (replica != nullptr && replica->rebuilding == engine::Rebuilding::kNo) {
     json.Key("position").Uint(engine::Raw(replica->position));

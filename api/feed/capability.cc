@@ -22,6 +22,8 @@ void FeedCapability::Install(Host& host) const {
       {Method::kGet, "/api/v1/streams/{name}/records", Access::kAdmin,
        Read{bind_front(ListRecords, ref(host.store.journal()))},
        KnownParameters{.single = {"from", "limit", "show_secrets", "below_floor"}}},
+      {Method::kGet, "/api/v1/transactions/{tx}", Access::kAdmin,
+       Read{bind_front(ShowTransaction, ref(host.store.journal()))}},
   });
   host.metrics.emplace_back([&feed](Samples& samples) {
     const Feed::Counters& counters = feed.counters();

@@ -64,9 +64,7 @@ std::variant<Response, Query> ParseQuery(const Request& request,
   }
   const std::string_view show = QueryValue(request, "show_secrets").value_or("false");
   if (show == "false") {
-    const auto logged = engine::MaskedLogFields();
-    query.sensitive = logged.empty() ? schemas::ParseSensitiveWords(engine::kDefaultMaskedFields)
-                                     : schemas::SensitiveWords(logged.begin(), logged.end());
+    query.sensitive = MaskedWords();
   } else if (show != "true") {
     return ControlError(400, "show_secrets must be true or false");
   }
@@ -104,11 +102,7 @@ absl::StatusOr<Page> ReadPage(engine::Journal& journal, const Query& query,
     if (bytes > kPageBytes) {
       break;
     }
-    if (!GUARD("records.row", row.checksum == engine::RowChecksum(row))) {
-      return absl::DataLossError(absl::StrFormat("stream %s position %d is damaged",
-                                                 query.stream.name, engine::Raw(row.position)));
-    }
-    ASSIGN_OR_RETURN(std::string record, schemas::RowJson(row, query.stream.name, query.sensitive));
+    ASSIGN_OR_RETURN(std::string record, ShownRecord(row, query.stream.name, query.sensitive));
     bytes += record.size();
     page.records.push_back(std::move(record));
     page.next = engine::Raw(row.position) + 1;
@@ -150,6 +144,21 @@ Response AnswerRecords(const Request& request, const Query& query, engine::Journ
 }
 
 }  // namespace
+
+schemas::SensitiveWords MaskedWords() {
+  const auto logged = engine::MaskedLogFields();
+  return logged.empty() ? schemas::ParseSensitiveWords(engine::kDefaultMaskedFields)
+                        : schemas::SensitiveWords(logged.begin(), logged.end());
+}
+
+absl::StatusOr<std::string> ShownRecord(const engine::Record& row, const std::string& stream,
+                                        const schemas::SensitiveWords& sensitive) {
+  if (!GUARD("records.row", row.checksum == engine::RowChecksum(row))) {
+    return absl::DataLossError(
+        absl::StrFormat("stream %s position %d is damaged", stream, engine::Raw(row.position)));
+  }
+  return schemas::RowJson(row, stream, sensitive);
+}
 
 ReadAnswer ListRecords(engine::Journal& journal, const Call& call, const LatestView& /*view*/) {
   auto query = ParseQuery(*call.request, journal.catalogue());

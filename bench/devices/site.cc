@@ -54,7 +54,7 @@ void SendHostReport(support::HttpClient& client, const EnrolledDevice& device) {
       {"POST", "/api/v1/fleet/report", report, {{"Authorization", "Bearer " + device.token}}});
 }
 
-Site::Site(std::size_t device_count)
+Site::Site(std::size_t device_count, const std::string& session_key)
     : store(OrDie(support::TestStore::OnPostgres())), devices(device_count) {
   const std::string key =
       OrDie(support::RunProcess(
@@ -62,11 +62,15 @@ Site::Site(std::size_t device_count)
                 StepDeadline()))
           .out;
   static const support::ReservedAddress registry;  // Nothing listens here.
-  const std::string portal =
-      absl::StrFormat(R"({"baseURL":"https://halo.example.com",
+  const std::string sessions =
+      session_key.empty() ? ""
+                          : absl::StrFormat(R"("sessionKeyFile":"%s",)",
+                                            OrDie(store->directory().Write("key", session_key)));
+  const std::string portal = absl::StrFormat(
+      R"({%s"baseURL":"https://halo.example.com",
       "registry":"%s/unused","pubKeyFile":"%s","halodSHA256":{"linux-amd64":"%064d"},
       "halodURL":"https://downloads.example.com/halod-{os}-{arch}"})",
-                      registry.text(), OrDie(store->directory().Write("release.pub", key)), 0);
+      sessions, registry.text(), OrDie(store->directory().Write("release.pub", key)), 0);
   // A short retention gives compaction work within the run.
   const std::vector<std::string> flags = {
       "--policy-dir=" + SitePolicy(), "--retention=reports=1m,sightings=1m",

@@ -23,7 +23,8 @@ void AskForRing(support::HttpClient& client, const EnrolledDevice& device);
 void SendHostReport(support::HttpClient& client, const EnrolledDevice& device);
 
 struct Site {
-  explicit Site(std::size_t device_count);
+  // With a `session_key`, the servers accept the sessions that it seals.
+  explicit Site(std::size_t device_count, const std::string& session_key = "");
 
   // Calls `step` with each number below `count`, on 64 connections to both replicas.
   void InParallel(std::size_t count,

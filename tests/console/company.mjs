@@ -266,4 +266,8 @@ export const pagesOf = (server) => [
   ['policy', 'read', 'Read(.env)'],
   ['audit', 'audit', 'Chain intact'],
   ['sinks', 'audit', 'Signature'],
+  ['replicas', 'admin', 'Sends the audit log to a sink'],
+  ['streams', 'admin', 'Kills and restores'],
+  ['streams/devices?from=1&show=devices:1', 'admin', '"token_hash": "***"'],
+  ['transactions/1', 'admin', 'It committed'],
 ];

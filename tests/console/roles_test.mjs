@@ -20,6 +20,8 @@ const BUTTONS = {
     'Create cluster…',
     'Create node pool…',
     'Delete…',
+    'Open',
+    'Next',
   ],
 };
 

@@ -2,6 +2,7 @@
 
 #include "api/control/console/changes.h"
 #include "api/control/console/handlers.h"
+#include "api/control/console/replicas.h"
 
 namespace api {
 namespace {
@@ -28,6 +29,7 @@ Read ConsoleRead(const Host& host, const Fleet& parts, const std::function<Conso
 
 void InstallConsole(Host& host, const Fleet& fleet, policy::Source* policy) {
   AddConsolePages(host, fleet.portal);
+  InstallReplicas(host);
   ChangeFeed& changes = host.Keep<ChangeFeed>(host, policy, fleet.releases);
   host.Keep<Ticker>("changes", std::chrono::milliseconds(100), [&changes] { changes.Tick(); });
   // The first count of a large company takes seconds.

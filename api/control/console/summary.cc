@@ -1,8 +1,8 @@
 // GET /api/v1/summary: the counts of the overview and the menu.
 
 #include "api/control/console/handlers.h"
+#include "api/control/console/replicas.h"
 #include "api/control/governance/freeze.h"
-#include "engine/commit_times.h"
 #include "projections/kill_list.h"
 #include "projections/people/requests.h"
 #include "projections/recovery.h"
@@ -89,16 +89,6 @@ void WriteLossesOfSummary(const ConsoleCall& call, JsonWriter& json) {
   }
 }
 
-void WriteCommitPeriod(const engine::CommitTimes::Period& period, JsonWriter& json) {
-  using Milliseconds = std::chrono::duration<double, std::milli>;
-  json.BeginObject().Key("count").Uint(period.count);
-  if (period.count > 0) {
-    json.Key("p50Ms").Double(Milliseconds(period.p50).count());
-    json.Key("p99Ms").Double(Milliseconds(period.p99).count());
-  }
-  json.EndObject();
-}
-
 }  // namespace
 
 absl::Status WriteConsoleSummary(const ConsoleCall& call, JsonWriter& json) {
@@ -114,14 +104,8 @@ absl::Status WriteConsoleSummary(const ConsoleCall& call, JsonWriter& json) {
   }
   WriteFreezesOfSummary(call, json);
   WriteLossesOfSummary(call, json);
-  json.Key("replicas").Uint(call.host.store.heartbeat().counters().replicas);
-  const auto hour = engine::CommitTimes::OfProcess().LastHour(engine::SystemClock().SinceBoot());
-  WriteCommitPeriod(hour.whole, json.Key("commits").BeginObject().Key("hour"));
-  json.Key("minutes").BeginArray();
-  for (const engine::CommitTimes::Period& minute : hour.minutes) {
-    WriteCommitPeriod(minute, json);
-  }
-  json.EndArray().EndObject();
+  json.Key("replicas").Uint(call.host.store.heartbeat().counters().speaking);
+  WriteLatency(engine::CommitTimes::OfProcess(), json.Key("commits"));
   return absl::OkStatus();
 }
 

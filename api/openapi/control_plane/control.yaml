@@ -349,13 +349,16 @@ components:
     Stream:
       type: object
       additionalProperties: false
-      required: [name, keyed, head, digest, floor]
+      required: [name, keyed, head, digest, floor, records]
       properties:
         name: {type: string}
         keyed: {type: boolean}
         head: {type: integer}
         digest: {type: string}
         floor: {type: integer}
+        records: {type: integer, description: How many records the store has of it.}
+        tx: {type: integer, description: The transaction of the record at the head.}
+        at: {$ref: '#/components/schemas/Time'}
         position: {type: integer}
         state_digest: {type: string}
         fold_version: {type: integer}

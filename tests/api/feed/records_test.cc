@@ -28,11 +28,16 @@ class RecordsTest : public testing::Test {
                         [](const std::function<void()>& task) { task(); });
     dispatcher_->Add({{Method::kGet, "/api/v1/streams/{name}/records", Access::kAdmin,
                        Read{std::bind_front(ListRecords, std::ref(half_->store().journal()))}}});
+    dispatcher_->Add(
+        {{Method::kGet, "/api/v1/transactions/{tx}", Access::kAdmin,
+          Read{std::bind_front(ShowTransaction, std::ref(half_->store().journal()))}}});
   }
   Response Ask(const std::string& query) {
+    return Get("/api/v1/streams/resources/records" + query);
+  }
+  Response Get(const std::string& target) {
     Slot slot;
-    router_.Dispatch(MakeRequest("GET", "/api/v1/streams/resources/records" + query,
-                                 {{"Authorization", "Bearer token"}}),
+    router_.Dispatch(MakeRequest("GET", target, {{"Authorization", "Bearer token"}}),
                      slot.MakeResponder());
     return slot.Wait();
   }
@@ -61,6 +66,25 @@ TEST_F(RecordsTest, ADamagedOneIsNotShown) {
   const Response refused = Ask("");
   EXPECT_EQ(refused.status, 503);
   EXPECT_THAT(refused.body, HasSubstr("damaged"));
+  EXPECT_THAT(Get("/api/v1/transactions/1").body, HasSubstr("damaged"));
+}
+
+TEST_F(RecordsTest, ATransactionShowsOnlyItsOwnWithSecretsMasked) {
+  projections::ResourceState state;
+  state.id = state.name = "vault";
+  state.kind = "Channel";
+  state.spec = R"({"password":"hunter2"})";
+  state.generation = 1;
+  auto transaction = *engine_.journal().Begin(support::Soon());
+  support::RowBuilder rows(*transaction->Read({}));
+  rows.Add(schemas::kResourcesStream, state.id, projections::EncodeResource(state));
+  ASSERT_OK(transaction->Append(rows.rows(), {}));
+  ASSERT_OK(transaction->Commit(support::Soon()).why);
+
+  EXPECT_THAT(Get("/api/v1/transactions/1").body,
+              testing::AllOf(HasSubstr("c-id-10"), testing::Not(HasSubstr("vault"))));
+  EXPECT_THAT(Get("/api/v1/transactions/2").body,
+              testing::AllOf(HasSubstr("password"), testing::Not(HasSubstr("hunter2"))));
 }
 
 }  // namespace

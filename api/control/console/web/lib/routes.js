@@ -163,11 +163,35 @@ const GROUPS = [
       list: () => import('../pages/sinks.js'),
     },
   ],
+  [
+    {
+      path: 'replicas',
+      title: 'Replicas',
+      key: 'c',
+      needs: 'admin',
+      list: () => import('../pages/replicas.js'),
+    },
+    {
+      path: 'streams',
+      title: 'Streams',
+      key: 'm',
+      needs: 'admin',
+      list: () => import('../pages/streams.js'),
+      detail: () => import('../pages/stream.js'),
+    },
+  ],
 ];
 
 /** The menu leaves these out. @type {Page[]} */
 const UNLISTED = [
   { path: 'cli', title: 'Command line', key: '', list: () => import('../pages/cli_login.js') },
+  {
+    path: 'transactions',
+    title: 'Transactions',
+    key: '',
+    needs: 'admin',
+    list: () => import('../pages/transaction.js'),
+  },
 ];
 
 /** @param {Page} page */

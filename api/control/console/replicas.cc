@@ -1,0 +1,127 @@
+// GET /api/v1/replicas: every replica as the last heartbeat showed it, and this one's latencies.
+
+#include <unistd.h>
+
+#include <array>
+#include <charconv>
+
+#include "api/control/console/replicas.h"
+#include "engine/roster.h"
+
+namespace api {
+namespace {
+
+using RosterMember = engine::Roster::Member;
+using FurthestPositions = std::map<engine::StreamId, engine::Position>;
+using FractionalMilliseconds = std::chrono::duration<double, std::milli>;
+
+void WriteLatencyPeriod(const engine::CommitTimes::Period& period, JsonWriter& json) {
+  json.BeginObject().Key("count").Uint(period.count);
+  if (period.count > 0) {
+    json.Key("p50Ms").Double(FractionalMilliseconds(period.p50).count());
+    json.Key("p99Ms").Double(FractionalMilliseconds(period.p99).count());
+  }
+  json.EndObject();
+}
+
+// A name is the version, `_` and a UUID of version 7, whose first 12 digits are the milliseconds
+// of the start. Older releases have only the UUID.
+void WriteFactsOfName(const std::string& name, JsonWriter& json) {
+  const std::size_t version_end = name.find('_');
+  if (version_end != std::string::npos) {
+    json.Key("version").String(name.substr(0, version_end));
+  }
+  const std::string uuid = name.substr(version_end == std::string::npos ? 0 : version_end + 1);
+  if (uuid.size() == 36) {
+    const std::string digits = uuid.substr(0, 8) + uuid.substr(9, 4);
+    const char* const end = digits.data() + digits.size();
+    if (std::int64_t ms = 0; std::from_chars(digits.data(), end, ms, 16).ptr == end && ms > 0) {
+      json.Key("startedAt").String(engine::FormatTimestamp({ms * 1000}));
+    }
+  }
+}
+
+void WriteReplicaLag(const engine::Replica& replica, const FurthestPositions& furthest,
+                     const engine::Catalogue& catalogue, JsonWriter& json) {
+  std::uint64_t lag = 0;
+  json.Key("missingStreams").BeginArray();
+  for (const engine::StreamSpec& spec : catalogue) {
+    const auto own = std::ranges::find(replica.streams, spec.id, &engine::FoldedStream::stream);
+    if (own == replica.streams.end()) {
+      json.String(spec.name);
+    } else {
+      lag += engine::Raw(furthest.at(spec.id)) - engine::Raw(own->position);
+    }
+  }
+  json.EndArray().Key("lag").Uint(lag);
+}
+
+void WriteReplicaList(const engine::Roster::Heard& heard, const engine::Catalogue& catalogue,
+                      JsonWriter& json) {
+  const std::vector<RosterMember> members = heard.Members();
+  FurthestPositions furthest;
+  for (const RosterMember& member : members) {
+    for (const engine::FoldedStream& stream : member.replica.streams) {
+      furthest[stream.stream] = std::max(furthest[stream.stream], stream.position);
+    }
+  }
+  json.BeginArray();
+  for (const RosterMember& member : members) {
+    const engine::Replica& replica = member.replica;
+    json.BeginObject().Key("name").String(replica.name);
+    json.Key("self").Bool(member.is_self).Key("live").Bool(member.is_live);
+    WriteFactsOfName(replica.name, json);
+    json.Key("featureLevel").Uint(replica.feature_level);
+    json.Key("lastHeartbeat").String(engine::FormatTimestamp(replica.at));
+    const std::int64_t silence = heard.pulse.now.micros - replica.at.micros;
+    json.Key("silentMs").Int(std::max<std::int64_t>(silence / 1000, 0));
+    if (!member.host.empty()) {
+      json.Key("host").String(member.host).Key("leases").Value(JsonTexts(member.leases));
+    }
+    WriteReplicaLag(replica, furthest, catalogue, json);
+    json.EndObject();
+  }
+  json.EndArray();
+}
+
+Response ShowReplicas(Store& store) {
+  const auto heard = engine::Roster::OfProcess().heard();
+  if (heard == nullptr) {
+    return StateUnavailable();
+  }
+  Response response;
+  JsonWriter json(response.body);
+  json.BeginObject().Key("backend").String(store.engine().backend());
+  json.Key("ageMs").Int((engine::SystemClock().SinceBoot() - heard->at) /
+                        std::chrono::milliseconds(1));
+  json.Key("differingStreams").Uint(store.heartbeat().counters().differing);
+  WriteReplicaList(*heard, store.journal().catalogue(), json.Key("replicas"));
+  WriteLatency(engine::CommitTimes::OfProcess(), json.Key("commits"));
+  WriteLatency(engine::CommitTimes::OfCatchUps(), json.Key("catchUps"));
+  json.EndObject();
+  return response;
+}
+
+}  // namespace
+
+void WriteLatency(const engine::CommitTimes& times, JsonWriter& json) {
+  const auto hour = times.LastHour(engine::SystemClock().SinceBoot());
+  WriteLatencyPeriod(hour.whole, json.BeginObject().Key("hour"));
+  json.Key("minutes").BeginArray();
+  for (const engine::CommitTimes::Period& minute : hour.minutes) {
+    WriteLatencyPeriod(minute, json);
+  }
+  json.EndArray().EndObject();
+}
+
+void InstallReplicas(Host& host) {
+  std::array<char, 256> name{};
+  const bool has_name = gethostname(name.data(), name.size() - 1) == 0 && name[0] != '\0';
+  engine::Roster::OfProcess().SetHost(has_name ? name.data() : "unknown");
+  const auto show = [&store = host.store](const Call&, const LatestView&) -> ReadAnswer {
+    return [&store](const auto& /*gone*/) { return ShowReplicas(store); };
+  };
+  host.routes.Add({{Method::kGet, "/api/v1/replicas", Access::kAdmin, Read{show}}});
+}
+
+}  // namespace api

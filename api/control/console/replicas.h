@@ -1,0 +1,17 @@
+// The replicas of the store and the latencies of this one (docs/console-api.md).
+
+#pragma once
+
+#include "api/common/json.h"
+#include "api/dispatch/host.h"
+#include "engine/commit_times.h"
+
+namespace api {
+
+// Adds the route, and lets this replica's heartbeats tell its host and leases.
+void InstallReplicas(Host& host);
+
+// Writes the last hour as one object.
+void WriteLatency(const engine::CommitTimes& times, JsonWriter& json);
+
+}  // namespace api

@@ -1,0 +1,217 @@
+// Times each page of the console on a large store, and proven reads beside the pages. Exits with 1
+// if a page takes over a second.
+//
+// Two replicas share one Postgres database. Through the API, 50,000 users enroll two devices each,
+// every device reports, and clusters are created until the journal has 1,000,000 records. A page's
+// time is that of its requests (pages.cc), without the browser's. Then a device asks for its ring
+// every 2 ms, in turn alone and while an admin loads page after page from the same replica.
+//
+//   BENCH_SMOKE=1  200 devices and 2,000 records
+
+#include <atomic>
+#include <cstdlib>
+#include <deque>
+#include <iostream>
+
+#include <absl/strings/str_format.h>
+
+#include "api/common/json.h"
+#include "bench/console/pages.h"
+#include "bench/devices/site.h"
+#include "bench/support/figures.h"
+#include "bench/support/fleet.h"
+#include "bench/support/loop.h"
+#include "bench/support/or_die.h"
+#include "engine/base/logging.h"
+#include "engine/base/thread.h"
+#include "tests/control_plane/plane.h"
+
+namespace bench {
+namespace {
+
+constexpr int kLoadsOfPage = 5;
+constexpr double kPageLimitMicros = 1e6;
+
+std::string BodyOf(support::HttpClient& client, const support::HttpRequest& request) {
+  support::HttpResponse response = OrDie(client.Call(request));
+  OrDie(response.status < 300 ? absl::OkStatus()
+                              : absl::InternalError(request.path + ": " + response.body));
+  return std::move(response.body);
+}
+
+std::string UserOfDevice(std::size_t device) {
+  return absl::StrFormat("user-%d@example.com", device / 2);
+}
+
+EnrolledDevice EnrollFor(support::HttpClient& client, const std::string& user) {
+  const std::string launch =
+      BodyOf(client, {"POST", "/api/v1/launch/laptop", "", plane::Session(user)});
+  const std::string file = BodyOf(client, {"POST", "/api/v1/enroll", launch});
+  return {file.substr(file.find("device ") + 7, 36), file.substr(file.find("Token: ") + 7, 43)};
+}
+
+// Returns its id.
+std::string CreateCluster(support::HttpClient& client, const std::string& name) {
+  const std::string body = absl::StrFormat(
+      R"({"kind":"Cluster","name":"%s","spec":{"nodes":40},"labels":{"region":"eu"}})", name);
+  const std::string created =
+      BodyOf(client, {"POST", "/api/hyperfleet/v1/clusters", body, support::HaloServer::Admin()});
+  return api::TextIn(api::ParseJson(created).value.value().as_object(), "id");
+}
+
+struct JournalSize {
+  std::size_t records = 0;
+  std::size_t tx = 0;
+  std::size_t reports_head = 0;
+};
+
+JournalSize SizeOfJournal(support::HttpClient& client) {
+  const api::JsonValue answer =
+      api::ParseJson(BodyOf(client, {"GET", "/api/v1/streams", "", support::HaloServer::Admin()}))
+          .value.value();
+  JournalSize size{.tx = answer.at("tx").to_number<std::size_t>()};
+  for (const api::JsonValue& stream : answer.at("streams").as_array()) {
+    size.records += stream.at("records").to_number<std::size_t>();
+    if (stream.at("name") == "reports") {
+      size.reports_head = stream.at("head").to_number<std::size_t>();
+    }
+  }
+  return size;
+}
+
+ConsoleSubjects Fill(Site& site, std::size_t devices, std::size_t records) {
+  const engine::Duration began = Now();
+  support::HttpClient client(site.replicas[0]->url());
+  const std::string first_cluster = CreateCluster(client, "europe-prod");
+  site.devices.resize(devices);
+  site.InParallel(devices, [&site](support::HttpClient& own, std::size_t i) {
+    site.devices[i] = EnrollFor(own, UserOfDevice(i));
+    SendHostReport(own, site.devices[i]);
+  });
+  std::size_t clusters = 0;
+  JournalSize size = SizeOfJournal(client);
+  for (; size.records < records; size = SizeOfJournal(client)) {
+    // A cluster makes at most three records.
+    const std::size_t more = (records - size.records + 2) / 3;
+    site.InParallel(more, [clusters](support::HttpClient& own, std::size_t i) {
+      CreateCluster(own, absl::StrFormat("cluster-%d", clusters + i));
+    });
+    clusters += more;
+  }
+  absl::PrintF("%s records, %s devices and %s clusters, written in %s\n\n",
+               WithCommas(size.records), WithCommas(devices), WithCommas(clusters + 1),
+               TimeText(MicrosSince(began)));
+  return {site.devices[devices / 2].id,
+          UserOfDevice(devices / 2),
+          first_cluster,
+          "europe-prod",
+          size.reports_head,
+          size.tx / 2};
+}
+
+// Sends the requests of pages over six connections, as a browser does.
+class Browser {
+ public:
+  explicit Browser(const std::string& url) {
+    while (clients_.size() < 6) {
+      clients_.emplace_back(url);
+    }
+  }
+
+  // Returns the microseconds that it took.
+  double Load(const ConsolePage& page) {
+    const engine::Duration began = Now();
+    for (const std::vector<std::string>& paths : page.steps) {
+      std::atomic<std::size_t> next = 0;
+      std::deque<engine::Thread> threads;
+      for (std::size_t i = 0; i < std::min(paths.size(), clients_.size()); ++i) {
+        threads.emplace_back("browser", [&, i] {
+          for (std::size_t at = next++; at < paths.size(); at = next++) {
+            const std::string& path = paths[at];
+            BodyOf(clients_[i], {"GET", path[0] == '/' ? path : "/api/v1/" + path, "",
+                                 support::HaloServer::Admin()});
+          }
+        });
+      }
+    }
+    return MicrosSince(began);
+  }
+
+ private:
+  std::deque<support::HttpClient> clients_;
+};
+
+// The first load counts too, because it fills the server's caches.
+bool AreAllPagesQuick(Browser& browser, const std::vector<ConsolePage>& pages) {
+  bool are_quick = true;
+  absl::PrintF("%-22s %10s %10s %10s\n", "page", "first ms", "median ms", "slowest ms");
+  for (const ConsolePage& page : pages) {
+    std::vector<double> micros(kLoadsOfPage);
+    std::ranges::generate(micros, [&] { return browser.Load(page); });
+    const double slowest = std::ranges::max(micros);
+    are_quick = are_quick && slowest <= kPageLimitMicros;
+    absl::PrintF("%-22s %10.1f %10.1f %10.1f%s\n", page.name, micros.front() / 1e3,
+                 Median(micros) / 1e3, slowest / 1e3,
+                 slowest > kPageLimitMicros ? "  over a second" : "");
+  }
+  return are_quick;
+}
+
+void ReadRingWhile(const Site& site, const std::function<void()>& work,
+                   std::vector<double>& micros) {
+  std::atomic<bool> has_ended = false;
+  const engine::Thread device("device", [&] {
+    support::HttpClient client(site.replicas[0]->url());
+    while (!has_ended) {
+      const engine::Duration began = Now();
+      AskForRing(client, site.devices.front());
+      micros.push_back(MicrosSince(began));
+      Pause(began + std::chrono::milliseconds(2) - Now());
+    }
+  });
+  work();
+  has_ended = true;
+}
+
+void CompareProvenReads(const Site& site, Browser& browser, const std::vector<ConsolePage>& pages,
+                        int rounds) {
+  std::vector<double> alone;
+  std::vector<double> beside;
+  for (int round = 0; round < rounds; ++round) {
+    const engine::Duration began = Now();
+    const auto load_all = [&] {
+      for (const ConsolePage& page : pages) {
+        browser.Load(page);
+      }
+    };
+    ReadRingWhile(site, load_all, beside);
+    ReadRingWhile(site, [took = Now() - began] { Pause(took); }, alone);
+  }
+  absl::PrintF("\n%-22s %10s %10s %10s %10s\n", "proven read", "reads", "p50 ms", "p99 ms",
+               "slowest ms");
+  for (const auto& [name, micros] : {std::pair("alone", &alone), {"beside the pages", &beside}}) {
+    const LoopSummary summary = Summarize(std::chrono::seconds(1), *micros);
+    absl::PrintF("%-22s %10d %10.2f %10.2f %10.2f\n", name, summary.samples, summary.p50_us / 1e3,
+                 summary.p99_us / 1e3, summary.max_us / 1e3);
+  }
+}
+
+}  // namespace
+}  // namespace bench
+
+int main(int argc, char** /*argv*/) {
+  if (argc > 1) {
+    std::cerr << "error: the console benchmark takes no flags\n";
+    return 2;
+  }
+  unsetenv(bench::kFleetVariable);  // The servers would refuse it.
+  engine::SetLogLevel(engine::Severity::kWarning);
+  const bool is_smoke = std::getenv("BENCH_SMOKE") != nullptr;
+  bench::Site site(0, plane::kSessionKey);
+  const auto pages = bench::ConsolePages(is_smoke ? bench::Fill(site, 200, 2000)
+                                                  : bench::Fill(site, 100'000, 1'000'000));
+  bench::Browser browser(site.replicas[0]->url());
+  const bool are_quick = bench::AreAllPagesQuick(browser, pages);
+  bench::CompareProvenReads(site, browser, pages, is_smoke ? 1 : 3);
+  return are_quick ? 0 : 1;
+}

@@ -1,0 +1,62 @@
+// Roster: which replica runs where and holds which leases, as told in heartbeats.
+//
+// A heartbeat has room only for streams. A replica's host and leases therefore travel as text in
+// elements whose stream numbers no catalogue has (docs/tables.md). Older releases pass them over.
+// They are for people to read: no decision rests on them.
+
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "engine/base/mutex.h"
+#include "engine/presence.h"
+
+namespace engine {
+
+class Term;
+
+// Thread-safe; never blocks.
+class Roster {
+ public:
+  struct Member {
+    Replica replica;  // Its `streams` are only the real ones.
+    bool is_self = false;
+    bool is_live = false;
+    // Empty if the replica has not told it, as older releases do not. Its leases are unknown then.
+    std::string host = {};
+    // Empty if it is not live, because another replica may have them by now.
+    std::vector<std::string> leases = {};
+  };
+  struct Heard {
+    Pulse pulse;
+    std::string self;  // This replica's name.
+    Duration at = {};  // When the pulse arrived, on the boot clock.
+    // A replica that was silent for longer is not live.
+    Duration patience = {};
+
+    std::vector<Member> Members() const;
+  };
+
+  // All heartbeats and electors of the process use this one.
+  static Roster& OfProcess();
+
+  // Heartbeats tell nothing until this is called. `host` has no line break.
+  void SetHost(std::string host);
+  // Heartbeats name the term's lease for as long as the term is valid.
+  void AddTerm(const std::shared_ptr<const Term>& term);
+  void AppendNote(std::vector<FoldedStream>& streams) const;
+
+  void SetHeard(Heard heard);
+  // Null before the first acknowledged heartbeat.
+  std::shared_ptr<const Heard> heard() const;
+
+ private:
+  mutable Mutex mutex_;
+  std::string host_ ABSL_GUARDED_BY(mutex_);
+  std::vector<std::weak_ptr<const Term>> terms_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<const Heard> heard_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace engine
