@@ -12,7 +12,7 @@ std::vector<ConsolePage> PolicyPages() {
        {{"summary", "fleet?limit=0", "kinds", "pending-resources?failed=true&limit=3", "killswitch",
          "releases", "experiments", "rollouts", "audit?limit=1"}}},
       {"kiosk", {{"me/devices?posture=true", "catalog", "requests?limit=50"}}},
-      {"debug", {{"whoami"}}},
+      {"debug", {{"whoami?user=user-1@example.com"}}},
       {"kills", {{"killswitch", "experiments", "toggles", "reach"}}},
       {"experiments", {{"experiments", "rollouts", "killswitch", "reach"}}},
       {"experiments/NAME",

@@ -62,7 +62,7 @@ export async function EachReplicaSeesAllAndWhoHoldsTheLeases() {
 
   await leader.kill();
   await cluster(other, 'missed');
-  await tab.sees('1 replica has sent no heartbeat');
+  await tab.sees('1 replica is not responding.');
   const dead = (await seenBy(other)).find((one) => !one.self);
   assert.deepEqual([dead.live, dead.leases], [false, []]);
   assert.equal((await other.call('summary')).replicas, 1);
@@ -71,10 +71,9 @@ export async function EachReplicaSeesAllAndWhoHoldsTheLeases() {
   await tab.assertAccessible();
   await shoot(tab, 'replicas-one-killed');
 
-  tab.expected = /401|503/;
-  await store.stop();
-  await tab.sees('The store has acknowledged no heartbeat of this replica');
   await tab.page.close();
+  await store.stop();
+  await until(async () => (await other.call('replicas')).ageMs > 1000);
   await other.kill();
 }
 

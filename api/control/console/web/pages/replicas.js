@@ -3,7 +3,7 @@
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { capital, count, number, some } from '../lib/format.js';
-import { latencyChart } from '../ui/latency.js';
+import { latencyChart, minutesNeeded } from '../ui/latency.js';
 import { empty, head, note, part, say, soft, status, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
@@ -122,7 +122,7 @@ function trouble({ replicas, ageMs, differingStreams }) {
   if (silent) {
     return say(
       'warn',
-      `${count(silent, 'replica has', 'replicas have')} sent no heartbeat for 3 seconds.`,
+      `${count(silent, 'replica is', 'replicas are')} not responding.`,
       'A replica that has stopped leaves this list after a minute.',
     );
   }
@@ -132,12 +132,15 @@ function trouble({ replicas, ageMs, differingStreams }) {
   );
 }
 
-/** @param {string} title @param {Api['CommitLatency']} latency @param {string} covers */
-const chart = (title, latency, covers) =>
+/**
+ * @param {string} title @param {Api['CommitLatency']} latency @param {number} span
+ * @param {string} covers
+ */
+const chart = (title, latency, span, covers) =>
   h(
     'div',
     h('h3', `${capital(title)} latency`),
-    latencyChart(latency, title),
+    latencyChart(latency, title, span),
     h('p.footnote', covers),
   );
 
@@ -145,6 +148,8 @@ export async function load() {
   const answer = await get('replicas');
   const { replicas, backend, commits, catchUps } = answer;
   const live = replicas.filter((replica) => replica.live).length;
+  // A replica catches up every second, so catch-ups go back furthest.
+  const span = minutesNeeded(catchUps);
   return () => [
     head('Replicas', `${count(live, 'live replica')} on ${STORES[backend] ?? backend}.`),
     trouble(answer),
@@ -163,11 +168,13 @@ export async function load() {
         chart(
           'commit',
           commits,
+          span,
           'From asking for the journal’s lock until the store acknowledges the transaction.',
         ),
         chart(
           'catch-up',
           catchUps,
+          span,
           'From asking the store for new records until they are applied. Most find none.',
         ),
       ),

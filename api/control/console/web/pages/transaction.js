@@ -50,7 +50,7 @@ const jump = (newest) =>
       min: 1,
       required: true,
       'aria-label': 'Number of a transaction',
-      placeholder: `1 to ${number(newest)}`,
+      placeholder: `Transaction, 1 to ${number(newest)}`,
     }),
     h('button.btn', 'Open'),
   );

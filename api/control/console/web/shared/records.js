@@ -3,7 +3,7 @@
 import { here, href } from '../lib/address.js';
 import { h } from '../lib/dom.js';
 import { clock, date, number } from '../lib/format.js';
-import { facts, link, soft, time } from '../ui/parts.js';
+import { digest, facts, link, soft, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @typedef {Api['JournalRecord']} Row */
@@ -41,7 +41,10 @@ export const transactionLink = (tx) => link(href('transactions', String(tx)), nu
 export const decoded = (row) => /** @type {Decoded} */ (row.record);
 
 /** These say best which record it is, so they come first. */
-const NAMING = ['name', 'hostname', 'user', 'user_id', 'adapter', 'state', 'kind'];
+const NAMING = ['name', 'hostname', 'user', 'user_id', 'adapter', 'state', 'kind', 'generation'];
+
+/** @param {unknown} value */
+const isShortText = (value) => typeof value === 'string' && value !== '' && value.length <= 80;
 
 /** Lists the short fields in one line. @param {Row} row */
 function gist(row) {
@@ -50,7 +53,7 @@ function gist(row) {
   /** @param {string} name */
   const rank = (name) => (NAMING.includes(name) ? NAMING.indexOf(name) : NAMING.length);
   return Object.entries(all)
-    .filter(([, value]) => value && typeof value === 'string' && value.length <= 80)
+    .filter(([name, value]) => name === 'generation' || (name !== 'href' && isShortText(value)))
     .sort(([a], [b]) => rank(a) - rank(b))
     .slice(0, 4)
     .map((pair) => pair.join(': '))
@@ -94,7 +97,7 @@ export const recordTable = (rows, show, of, otherwise) =>
         title: 'Position',
         cell: (row) =>
           h(
-            'a',
+            'a.unfolds',
             {
               href: here({ show: idOf(row) === show ? '' : idOf(row) }),
               'aria-expanded': String(idOf(row) === show),
@@ -112,6 +115,7 @@ export const recordTable = (rows, show, of, otherwise) =>
           },
       { title: 'Type', cell: (row) => String(decoded(row).action ?? decoded(row).type) },
       { title: 'Content', look: 'wide prose', cell: (row) => h('span.gist', soft(gist(row))) },
+      { title: 'Digest', look: 'wide word soft', cell: (row) => digest(row.digest) },
     ],
     {
       keyOf: (row) => idOf(row),

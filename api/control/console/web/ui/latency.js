@@ -30,8 +30,19 @@ function line(name, values, top) {
 const describe = ({ count: n, p50Ms = 0, p99Ms = 0 }, noun) =>
   count(n, noun) + (n ? `, p50 ${milliseconds(p50Ms)}, p99 ${milliseconds(p99Ms)}` : '');
 
-/** @param {Api['CommitLatency']} latency @param {string} noun It names what was timed. */
-export function latencyChart({ hour, minutes }, noun) {
+/** A young replica gets a shorter axis. @param {Api['CommitLatency']} latency */
+export function minutesNeeded({ minutes }) {
+  const used = minutes.length - minutes.findIndex((minute) => minute.count > 0);
+  return [10, 30].find((span) => span >= used) ?? minutes.length;
+}
+
+/**
+ * @param {Api['CommitLatency']} latency
+ * @param {string} noun It names what was timed.
+ * @param {number} span The chart shows so many minutes.
+ */
+export function latencyChart({ hour, minutes: all }, noun, span) {
+  const minutes = all.slice(-span);
   const p50 = minutes.map((minute) => minute.p50Ms);
   const p99 = minutes.map((minute) => minute.p99Ms);
   const top = roundUp(Math.max(...p99.map((ms) => ms ?? 0)) || 1);
@@ -64,7 +75,7 @@ export function latencyChart({ hour, minutes }, noun) {
           h('i', { title: `${when(minutes.length - 1 - x)}: ${describe(minute, noun)}` }),
         ),
       ),
-      h('p', h('span', '1 h ago'), h('span', '30 min ago'), h('span', 'now')),
+      h('p', h('span', when(span)), h('span', when(span / 2)), h('span', 'now')),
     ),
   ];
 }
