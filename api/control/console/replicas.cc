@@ -1,11 +1,12 @@
 // GET /api/v1/replicas: every replica as the last heartbeat showed it, and this one's latencies.
 
-#include <unistd.h>
+#include "api/control/console/replicas.h"
 
 #include <array>
 #include <charconv>
 
-#include "api/control/console/replicas.h"
+#include <unistd.h>
+
 #include "engine/roster.h"
 
 namespace api {

@@ -78,6 +78,7 @@ class RouteCursorTest : public TokenPlane {
     RE2::GlobalReplace(&path, "streams/{name}", "streams/resources");
     RE2::GlobalReplace(&path, "{name}", has("/toggles") ? "github-mcp" : "opus-canary");
     RE2::GlobalReplace(&path, "{id}", cluster_);
+    RE2::GlobalReplace(&path, "{tx}", "1");
     if (method == "GET") {
       // The answer to HEAD ends even if the route is a stream.
       return {"HEAD", path + "?user=a&subject=a&q=a", "", CredentialFor(path)};

@@ -37,7 +37,7 @@ function auditEntry(row) {
 /** @param {number} newest */
 const jump = (newest) =>
   h(
-    'form.filter',
+    'form.filter.jump',
     {
       onsubmit(event) {
         event.preventDefault();
