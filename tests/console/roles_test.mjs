@@ -22,6 +22,8 @@ const BUTTONS = {
     'Delete…',
     'Edit…',
     'Show',
+    'Open',
+    'Next',
   ],
 };
 

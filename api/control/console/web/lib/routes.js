@@ -182,7 +182,26 @@ const GROUPS = [
       },
     ],
   },
-  { title: 'Engine', pages: [] },
+  {
+    title: 'Engine',
+    pages: [
+      {
+        path: 'replicas',
+        title: 'Replicas',
+        key: 'c',
+        needs: 'admin',
+        list: () => import('../pages/replicas.js'),
+      },
+      {
+        path: 'streams',
+        title: 'Streams',
+        key: 'm',
+        needs: 'admin',
+        list: () => import('../pages/streams.js'),
+        detail: () => import('../pages/stream.js'),
+      },
+    ],
+  },
   {
     title: 'Personal',
     pages: [
@@ -214,6 +233,13 @@ const UNLISTED = [
     key: '',
     needs: 'read',
     list: () => import('../pages/features.js'),
+  },
+  {
+    path: 'transactions',
+    title: 'Transactions',
+    key: '',
+    needs: 'admin',
+    list: () => import('../pages/transaction.js'),
   },
 ];
 
