@@ -141,8 +141,9 @@ class DemoTest(unittest.TestCase):
         self.start(self.postgres())
         self.assert_refused(self.command(), "another demo runs in demo")
         self.shell(self.sees(r"kill -9 .*")[0])
-        self.open(self.link)
+        # A request that reaches the replica while it dies gets no answer.
         self.sees("Replica 1 has ended")
+        self.open(self.link)
         self.assertEqual(self.call("/api/v1/me")["org"], "halo-demo")
         spend = self.spend()
         self.assert_converges("asia-prod", 1)

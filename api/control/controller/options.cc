@@ -46,7 +46,7 @@ std::vector<Flag> Options::Flags() {
        TextTo(forge.url)},
       {{"forge-token-file", "", "", "FILE", "holds the forge's token; without it, Halo runs gh"},
        TextTo(forge.token_file)},
-      {{"notify-slack-url-file", "", "", "FILE", "holds the Slack URL for the controller's events"},
+      {{"notify-slack-url-file", "", "", "FILE", "holds the Slack URL for notifications"},
        SecretFileTo(slack_url, true)},
       {{"notify-webhook-url-file", "", "", "FILE", "holds the URL that gets those events as JSON"},
        SecretFileTo(webhook_url, true)},
