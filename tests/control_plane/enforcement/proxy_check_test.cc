@@ -16,6 +16,7 @@ ON_STORES(ProxyCheckTest, "Postgres");
 constexpr char kAlicePasses[] = "200 alice@example.com ga";
 
 TEST_P(ProxyCheckTest, ItTakesAnyRequestButOnlyWithTheProxysToken) {
+  flags["log-level"] = "info";
   flags["log-masking-sensitive-headers"] = "Cookie";
   Start();
   support::HttpClient client(a().server->url());
