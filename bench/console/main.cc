@@ -15,7 +15,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/common/json.h"
+#include "api/common/json_path.h"
 #include "bench/console/pages.h"
 #include "bench/devices/site.h"
 #include "bench/support/figures.h"
@@ -56,7 +56,7 @@ std::string CreateCluster(support::HttpClient& client, const std::string& name) 
       R"({"kind":"Cluster","name":"%s","spec":{"nodes":40},"labels":{"region":"eu"}})", name);
   const std::string created =
       BodyOf(client, {"POST", "/api/hyperfleet/v1/clusters", body, support::HaloServer::Admin()});
-  return api::TextIn(api::ParseJson(created).value.value().as_object(), "id");
+  return api::TextAt(api::ParseJson(created).value.value_or(nullptr), "id");
 }
 
 struct JournalSize {
