@@ -65,15 +65,19 @@ struct JournalSize {
   std::size_t reports_head = 0;
 };
 
+std::size_t Count(const api::JsonValue& object, const char* name) {
+  return static_cast<std::size_t>(api::NumberAt(object, name));
+}
+
 JournalSize SizeOfJournal(support::HttpClient& client) {
   const api::JsonValue answer =
       api::ParseJson(BodyOf(client, {"GET", "/api/v1/streams", "", support::HaloServer::Admin()}))
-          .value.value();
-  JournalSize size{.tx = answer.at("tx").to_number<std::size_t>()};
-  for (const api::JsonValue& stream : answer.at("streams").as_array()) {
-    size.records += stream.at("records").to_number<std::size_t>();
-    if (stream.at("name") == "reports") {
-      size.reports_head = stream.at("head").to_number<std::size_t>();
+          .value.value_or(nullptr);
+  JournalSize size{.tx = Count(answer, "tx")};
+  for (const api::JsonValue& stream : api::ListAt(answer, "streams")) {
+    size.records += Count(stream, "records");
+    if (api::TextAt(stream, "name") == "reports") {
+      size.reports_head = Count(stream, "head");
     }
   }
   return size;
