@@ -22,6 +22,8 @@ endif
 if everyday_build
   # Lines for traces of the stack; variables are what --debug is for. A fifth less to compile.
   project_args += '-g1'
+  # From 1.4 on, meson turns on the checks of libstdc++, which the precompiled headers lack.
+  project_args += '-U_GLIBCXX_ASSERTIONS'
 endif
 if get_option('buildtype') == 'release'
   project_args += ['-fstack-protector-strong', '-fstack-clash-protection', '-fno-plt']

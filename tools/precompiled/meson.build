@@ -6,9 +6,11 @@ if everyday_build and cpp.get_id() == 'gcc'
   sanitizer = get_option('b_sanitize') == 'none' ? [] : ['-fsanitize=' + get_option('b_sanitize')]
   # A sanitizer needs lines to name inlined functions, which its suppressions match.
   test_lines = sanitizer == [] ? ['-g0'] : []
+  # On x86, newer versions of g++ set these at -O2 only, and the targets differ in their level.
+  levelled = cpp.get_supported_arguments('-munroll-only-small-loops', '-mvzeroupper')
   foreach name, extra : {'product': [], 'tests': test_lines + ['-DGTEST_HAS_PTHREAD=1']}
     # g++ takes a precompiled header only where these match; otherwise it warns and reads the text.
-    flags = ['-pthread', '-DNOMINMAX', '-DBOOST_ALL_NO_LIB', '-fpch-deps'] + extra
+    flags = ['-pthread', '-DNOMINMAX', '-DBOOST_ALL_NO_LIB', '-fpch-deps'] + levelled + extra
     header = configure_file(input: 'entry.h.in', output: name + '_entry.h',
       configuration: {'NAME': name})
     compiled = custom_target(name + '_entry.h.gch',
