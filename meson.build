@@ -34,6 +34,8 @@ if cpp.get_id() == 'gcc'
   project_args += '-Wno-subobject-linkage'
   # g++ 12 sees overlaps in std::string's operator+ that are not there (fixed in 13).
   project_args += '-Wno-restrict'
+  # g++ 13 and 14 report any function that takes a temporary and returns a reference.
+  project_args += cpp.get_supported_arguments('-Wno-dangling-reference')
   if everyday_build or meson.is_subproject()
     # Below -O2 it reports std::optional and std::variant falsely.
     project_args += '-Wno-maybe-uninitialized'
