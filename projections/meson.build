@@ -22,7 +22,8 @@ projections_lib = static_library('projections',
         'resources/names.cc', 'resources/order.cc', 'resources/patch.cc',
         'resources/references.cc', 'resources/removal.cc', 'resources/rollback.cc',
         'resources/remove.cc', 'resources/state.cc', 'resources/tenant_scope.cc', 'saved_text.cc'),
-  files('audit_cut.cc'), conditions_sources, list_sources, statuses_sources,
+  files('audit_cut.cc', 'rewind.cc', 'stream_rows.cc'),
+  conditions_sources, list_sources, statuses_sources,
   include_directories: root_inc, dependencies: [pch_dep, cel_dep, engine_dep, schemas_dep])
 # Each keyed projection instantiates large templates, which are slow to optimise.
 control_plane_projections_lib = static_library('control_plane_projections', control_plane_sources,

@@ -54,6 +54,13 @@ class PersistentTree {
     return state_;
   }
 
+  // Goes on from a snapshot of any tree, which stays as it is. No node of a snapshot has a later
+  // edit than its root.
+  void ContinueFrom(const Snapshots& snapshot) {
+    state_ = snapshot;
+    edit_ = state_.root_ && GUARD("persistent-tree.continue", true) ? state_.root_.edit() + 1 : 0;
+  }
+
   std::size_t size() const { return state_.size(); }
   // As in TreeSnapshot; the pointer is good until the next write.
   template <typename Probe>

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "engine/base/status_macros.h"
+#include "projections/stream_rows.h"
 #include "schemas/codec.h"
 #include "schemas/status_generated.h"
 #include "schemas/streams.h"
@@ -70,12 +71,7 @@ class TimeSearch {
   }
 
   absl::StatusOr<engine::Record> ReadRow(engine::StreamId stream, std::uint64_t position) {
-    ASSIGN_OR_RETURN(const auto rows,
-                     journal_.ReadStream(stream, engine::Position{position}, 1, deadline_));
-    if (rows.empty() || engine::Raw(rows.front().position) != position) {
-      return absl::OutOfRangeError("the stream was compacted meanwhile");
-    }
-    return rows.front();
+    return ReadRowAt(journal_, stream, engine::Position{position}, deadline_);
   }
 
   void Include(const engine::Record& row) {

@@ -447,8 +447,9 @@ void Dispatcher::RunBlocking(const JobPtr& job, const Blocking& action) {
 void Dispatcher::ReadAsOf(const JobPtr& job) {
   const engine::ViewPtr audit = store_.audit().Last();
   const auto trail = engine::ImageIn<projections::AuditTrail>(*audit);
-  const auto view = store_.past()->ViewAt(*job->as_of, job->request().deadline(),
-                                          trail.ok() ? &(*trail)->index() : nullptr);
+  const auto view =
+      store_.past()->ViewAt(*job->as_of, job->request().deadline(),
+                            trail.ok() ? &(*trail)->index() : nullptr, store_.main().Last());
   if (!view.ok()) {
     return job->Refuse(RefusePast(job->request(), view.status()));
   }

@@ -10,6 +10,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/follower.h"
 #include "projections/point_in_time.h"
+#include "projections/rewind.h"
 
 namespace api {
 namespace {
@@ -31,7 +32,8 @@ std::optional<PastPoint> ParsePastPoint(std::string_view text) {
 }
 
 absl::StatusOr<engine::ViewPtr> Past::ViewAt(const PastPoint& point, engine::Deadline deadline,
-                                             const projections::AuditIndex* audit) {
+                                             const projections::AuditIndex* audit,
+                                             engine::ViewPtr present) {
   {
     engine::MutexLock lock(mutex_);
     if (!GUARD("past.one-at-a-time", !is_folding_)) {
@@ -41,7 +43,7 @@ absl::StatusOr<engine::ViewPtr> Past::ViewAt(const PastPoint& point, engine::Dea
   }
   absl::StatusOr<engine::ViewPtr> view = nullptr;
   if (const absl::StatusOr<engine::Tx> tx = Resolve(point, deadline, audit); tx.ok()) {
-    view = Fold(*tx, deadline);
+    view = Fold(*tx, std::move(present), deadline);
   } else {
     view = tx.status();
   }
@@ -72,33 +74,51 @@ absl::StatusOr<engine::Tx> Past::Resolve(const PastPoint& point, engine::Deadlin
   return projections::LastTxAt(journal_, audit, time, deadline);
 }
 
-engine::ViewPtr Past::FindKept(engine::Tx tx) const {
+std::optional<Past::Kept> Past::NearestKept(engine::Tx tx) const {
   engine::MutexLock lock(mutex_);
-  const auto found = std::ranges::find(kept_, tx, &Kept::tx);
-  return found == kept_.end() ? nullptr : found->view;
+  std::optional<Kept> nearest;
+  for (const Kept& kept : kept_) {
+    if (kept.tx >= tx && (!nearest || kept.tx < nearest->tx)) {
+      nearest = kept;
+    }
+  }
+  return nearest;
 }
 
-absl::StatusOr<engine::ViewPtr> Past::Fold(engine::Tx tx, engine::Deadline deadline) {
-  if (engine::ViewPtr kept = FindKept(tx)) {
+absl::StatusOr<engine::ViewPtr> Past::Fold(engine::Tx tx, engine::ViewPtr later,
+                                           engine::Deadline deadline) {
+  if (const std::optional<Kept> kept = NearestKept(tx)) {
     // The store may have another history by now, or less of it.
-    absl::Status checked = CheckHistory(journal_, kept->cursors(), deadline);
+    absl::Status checked = CheckHistory(journal_, kept->view->cursors(), deadline);
     if (GUARD("past.kept", checked.ok())) {
-      return kept;
-    }
-    if (!absl::IsFailedPrecondition(checked)) {
+      if (kept->tx == tx) {
+        return kept->view;
+      }
+      later = kept->view;
+    } else if (!absl::IsFailedPrecondition(checked)) {
       return checked;
     }
   }
+  engine::ViewPtr view =
+      later == nullptr ? nullptr
+                       : projections::Rewind(journal_, *later, tx, deadline).value_or(nullptr);
+  if (view == nullptr) {
+    ASSIGN_OR_RETURN(view, Replay(tx, deadline));
+  }
+  engine::MutexLock lock(mutex_);
+  std::erase_if(kept_, [tx](const Kept& kept) { return kept.tx == tx; });
+  kept_.push_front({tx, view});
+  kept_.resize(std::min(kept_.size(), kKept));
+  return view;
+}
+
+absl::StatusOr<engine::ViewPtr> Past::Replay(engine::Tx tx, engine::Deadline deadline) {
   engine::Follower follower(projections_());
   RETURN_IF_ERROR(follower.Replay(journal_, tx, deadline));
   engine::ViewPtr view = follower.view();
   for (const engine::StreamView& stream : view->streams) {
     RETURN_IF_ERROR(stream.health);
   }
-  engine::MutexLock lock(mutex_);
-  std::erase_if(kept_, [tx](const Kept& kept) { return kept.tx == tx; });
-  kept_.push_front({tx, view});
-  kept_.resize(std::min(kept_.size(), kKept));
   return view;
 }
 

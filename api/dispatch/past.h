@@ -1,8 +1,8 @@
 // Past: what resources were at an earlier transaction, or an earlier time (`as_of`).
 //
-// The journal is folded anew up to that point, beside everything that serves the present: one
-// such fold at a time, and the two newest results are kept. So it takes at most the memory of three
-// such states, and never more than one worker.
+// It rewinds the nearest later state, or replays the journal from its start if that is shorter. It
+// works on one point at a time and keeps the two newest results. So it takes at most the memory of
+// three such states, and never more than one worker.
 
 #pragma once
 
@@ -10,6 +10,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -46,9 +47,10 @@ class Past {
   // Fails with kResourceExhausted while another point is being folded, with kOutOfRange where
   // compaction has taken what was true then, with kInvalidArgument for a point that has not come
   // yet, with kDataLoss where a stream is damaged, and as Journal::Scan does.
-  // `audit` helps to place a time: see projections/point_in_time.h.
+  // `audit` helps to place a time: see projections/point_in_time.h. `present` may be rewound.
   absl::StatusOr<engine::ViewPtr> ViewAt(const PastPoint& point, engine::Deadline deadline,
-                                         const projections::AuditIndex* audit = nullptr);
+                                         const projections::AuditIndex* audit = nullptr,
+                                         engine::ViewPtr present = nullptr);
 
  private:
   struct Kept {
@@ -58,8 +60,11 @@ class Past {
 
   absl::StatusOr<engine::Tx> Resolve(const PastPoint& point, engine::Deadline deadline,
                                      const projections::AuditIndex* audit);
-  absl::StatusOr<engine::ViewPtr> Fold(engine::Tx tx, engine::Deadline deadline);
-  engine::ViewPtr FindKept(engine::Tx tx) const;
+  absl::StatusOr<engine::ViewPtr> Fold(engine::Tx tx, engine::ViewPtr later,
+                                       engine::Deadline deadline);
+  absl::StatusOr<engine::ViewPtr> Replay(engine::Tx tx, engine::Deadline deadline);
+  // Returns the earliest result at or after `tx`.
+  std::optional<Kept> NearestKept(engine::Tx tx) const;
 
   engine::Journal& journal_;
   const MakeProjections projections_;

@@ -11,6 +11,7 @@
 #include "engine/base/status_macros.h"
 #include "projections/audit.h"
 #include "projections/point_in_time.h"
+#include "projections/stream_rows.h"
 #include "schemas/codec.h"
 #include "schemas/resource_generated.h"
 #include "schemas/streams.h"
@@ -20,9 +21,6 @@ namespace {
 
 // More than this is not gathered for one page: a record may have a megabyte.
 constexpr std::size_t kPageBytes = std::size_t{4} << 20;
-constexpr std::uint64_t kRowsAtOnce = 1000;
-// Reading so many rows in vain is cheaper than another call of the store.
-constexpr std::uint64_t kRowsSkipped = 16;
 
 // Empty: there is no row (any more).
 absl::StatusOr<std::optional<engine::Record>> RowAt(engine::Journal& journal, std::string_view id,
@@ -60,30 +58,6 @@ engine::Position OlderThan(const engine::Record& row) {
   return link < row.position ? link : engine::Position::kBeforeFirst;
 }
 
-absl::StatusOr<bool> CheckAndTake(const engine::Record& row, const RowTaker& take) {
-  if (row.checksum != engine::RowChecksum(row)) {
-    return absl::DataLossError(
-        absl::StrFormat("stream resources position %d is damaged", engine::Raw(row.position)));
-  }
-  return take(row);
-}
-
-// Returns at least one row.
-absl::StatusOr<std::vector<engine::Record>> ReadPageOfRows(engine::Journal& journal,
-                                                           engine::Position from,
-                                                           std::uint64_t count,
-                                                           engine::Deadline deadline) {
-  if (deadline.HasPassed()) {
-    return absl::DeadlineExceededError("the history is too long for one request");
-  }
-  auto rows =
-      journal.ReadStream(schemas::kResourcesStream, from, static_cast<int>(count), deadline);
-  if (rows.ok() && rows->empty()) {
-    return absl::UnavailableError("the store ends before the view that it gave");
-  }
-  return rows;
-}
-
 }  // namespace
 
 absl::StatusOr<Changes> ReadChanges(engine::Journal& journal, std::string_view id,
@@ -118,61 +92,18 @@ absl::StatusOr<Changes> ReadChanges(engine::Journal& journal, std::string_view i
   return changes;
 }
 
-absl::Status ReadRowsAfter(engine::Journal& journal, engine::Position after, engine::Position last,
-                           engine::Deadline deadline, const RowTaker& take) {
-  // Most callers stop after a few rows, so the pages grow.
-  for (std::uint64_t page = kRowsSkipped; after < last; page = std::min(2 * page, kRowsAtOnce)) {
-    const std::uint64_t count = std::min(page, engine::Raw(last) - engine::Raw(after));
-    ASSIGN_OR_RETURN(const auto rows,
-                     ReadPageOfRows(journal, engine::Next(after), count, deadline));
-    for (const engine::Record& row : rows) {
-      if (row.position != engine::Next(after)) {
-        return absl::OutOfRangeError("compaction has removed some of the changes");
-      }
-      after = row.position;
-      if (const absl::StatusOr<bool> goes_on = CheckAndTake(row, take); !goes_on.value_or(false)) {
-        return goes_on.status();
-      }
-    }
-  }
-  return absl::OkStatus();
-}
-
-absl::Status ReadRowsAt(engine::Journal& journal, std::vector<engine::Position> positions,
-                        engine::Deadline deadline, const RowTaker& take) {
-  std::ranges::sort(positions);
-  for (auto next = positions.begin(); next != positions.end();) {
-    const std::uint64_t first = engine::Raw(*next);
-    std::uint64_t last = first;
-    for (auto near = next; near != positions.end() && engine::Raw(*near) <= last + kRowsSkipped &&
-                           engine::Raw(*near) < first + kRowsAtOnce;
-         ++near) {
-      last = engine::Raw(*near);
-    }
-    ASSIGN_OR_RETURN(const auto rows, ReadPageOfRows(journal, *next, last - first + 1, deadline));
-    for (const engine::Record& row : rows) {
-      const bool is_wanted = std::binary_search(next, positions.end(), row.position);
-      const absl::StatusOr<bool> goes_on = is_wanted ? CheckAndTake(row, take) : true;
-      if (!goes_on.value_or(false)) {
-        return goes_on.status();
-      }
-    }
-    next = std::upper_bound(next, positions.end(), rows.back().position);
-  }
-  return absl::OkStatus();
-}
-
 absl::StatusOr<std::map<engine::Position, engine::Payload>> ReadPayloads(
     engine::Journal& journal, std::vector<engine::Position> positions, std::size_t max_bytes,
     engine::Deadline deadline) {
   std::map<engine::Position, engine::Payload> payloads;
   std::size_t bytes = 0;
-  RETURN_IF_ERROR(
-      ReadRowsAt(journal, std::move(positions), deadline, [&](const engine::Record& row) {
-        payloads[row.position] = row.payload;
-        bytes += row.payload.size();
-        return bytes <= max_bytes;
-      }));
+  const auto take = [&](const engine::Record& row) {
+    payloads[row.position] = row.payload;
+    bytes += row.payload.size();
+    return bytes <= max_bytes;
+  };
+  RETURN_IF_ERROR(projections::ReadRowsAt(journal, schemas::kResourcesStream, std::move(positions),
+                                          deadline, take));
   if (bytes > max_bytes) {
     return absl::InvalidArgumentError("the earlier states are too large");
   }
@@ -185,8 +116,7 @@ absl::StatusOr<std::optional<engine::Record>> RowAtFloor(engine::Journal& journa
   if (floor == engine::Position::kBeforeFirst) {
     return std::nullopt;
   }
-  ASSIGN_OR_RETURN(auto rows, ReadPageOfRows(journal, floor, 1, deadline));
-  return std::move(rows.front());
+  return projections::ReadRowAt(journal, schemas::kResourcesStream, floor, deadline);
 }
 
 absl::StatusOr<std::optional<engine::Tx>> TransactionAt(Store& store, const PastPoint& point,

@@ -5,7 +5,6 @@
 
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
 #include <string_view>
@@ -42,20 +41,8 @@ struct Changes {
 absl::StatusOr<Changes> ReadChanges(engine::Journal& journal, std::string_view id,
                                     engine::Position from, int limit, engine::Deadline deadline);
 
-// Returns whether to go on. An error ends the reading with it.
-using RowTaker = std::function<absl::StatusOr<bool>(const engine::Record& row)>;
-
-// The next three read rows of the stream `resources` in its order, and check their checksums.
-
-// Fails with kOutOfRange if compaction has removed a row after `after` up to `last`.
-absl::Status ReadRowsAfter(engine::Journal& journal, engine::Position after, engine::Position last,
-                           engine::Deadline deadline, const RowTaker& take);
-
-// Leaves out the rows that compaction has removed. Neighbours share a call of the store.
-absl::Status ReadRowsAt(engine::Journal& journal, std::vector<engine::Position> positions,
-                        engine::Deadline deadline, const RowTaker& take);
-
-// Works like ReadRowsAt. Fails with kInvalidArgument as soon as the payloads exceed `max_bytes`.
+// Reads these rows of the stream `resources`, except those that compaction has removed. Fails with
+// kInvalidArgument as soon as the payloads exceed `max_bytes`.
 absl::StatusOr<std::map<engine::Position, engine::Payload>> ReadPayloads(
     engine::Journal& journal, std::vector<engine::Position> positions, std::size_t max_bytes,
     engine::Deadline deadline);

@@ -11,6 +11,8 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/resources/document.h"
+#include "projections/stream_rows.h"
+#include "schemas/streams.h"
 
 namespace api {
 namespace {
@@ -65,14 +67,13 @@ class RemovedList {
                        const projections::ResourcesImage& image) {
     std::map<engine::Position, engine::Record> tombstones;  // By the position of the last state.
     std::vector<engine::Position> states;
-    RETURN_IF_ERROR(
-        ReadRowsAt(journal(), std::move(removals), deadline(), [&](const engine::Record& row) {
-          if (image.Find(row.key) == nullptr) {
-            tombstones[row.previous] = row;
-            states.push_back(row.previous);
-          }
-          return true;
-        }));
+    RETURN_IF_ERROR(ReadRows(std::move(removals), [&](const engine::Record& row) {
+      if (image.Find(row.key) == nullptr) {
+        tombstones[row.previous] = row;
+        states.push_back(row.previous);
+      }
+      return true;
+    }));
     const auto take = [&](const engine::Record& row) -> absl::StatusOr<bool> {
       ASSIGN_OR_RETURN(const schemas::Resource* state, StateIn(row.payload));
       if (state != nullptr && Matches(*state)) {
@@ -80,7 +81,13 @@ class RemovedList {
       }
       return true;
     };
-    return ReadRowsAt(journal(), std::move(states), deadline(), take);
+    return ReadRows(std::move(states), take);
+  }
+
+  absl::Status ReadRows(std::vector<engine::Position> positions,
+                        const projections::RowTaker& take) {
+    return projections::ReadRowsAt(journal(), schemas::kResourcesStream, std::move(positions),
+                                   deadline(), take);
   }
 
   absl::Status Add(const engine::Record& tombstone, const schemas::Resource& state) {

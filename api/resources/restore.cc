@@ -17,6 +17,8 @@
 #include "engine/base/status_macros.h"
 #include "projections/resources/document.h"
 #include "projections/statuses/image.h"
+#include "projections/stream_rows.h"
+#include "schemas/streams.h"
 
 namespace api {
 namespace {
@@ -151,7 +153,8 @@ class DeletionReader {
       rows.push_back(row);
       return true;
     };
-    RETURN_IF_ERROR(ReadRowsAfter(journal(), deletion.position, head_.position, deadline_, take));
+    RETURN_IF_ERROR(projections::ReadRowsAfter(journal(), schemas::kResourcesStream,
+                                               deletion.position, head_.position, deadline_, take));
     return rows;
   }
 

@@ -6,6 +6,8 @@
 #include "api/resources/spec_check.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "projections/stream_rows.h"
+#include "schemas/streams.h"
 
 namespace api {
 namespace {
@@ -33,11 +35,12 @@ RollbackPlan::RollbackPlan(const ResourceApi& api, const engine::View& view,
 
 absl::Status RollbackPlan::CatchUp(engine::Deadline deadline) {
   const engine::Position last = ResourcesHead(*store_.main().Last()).position;
-  return ReadRowsAfter(store_.journal(), reached_.position, last, deadline,
-                       [this](const engine::Record& row) -> absl::StatusOr<bool> {
-                         RETURN_IF_ERROR(Take(row));
-                         return true;
-                       });
+  return projections::ReadRowsAfter(store_.journal(), schemas::kResourcesStream, reached_.position,
+                                    last, deadline,
+                                    [this](const engine::Record& row) -> absl::StatusOr<bool> {
+                                      RETURN_IF_ERROR(Take(row));
+                                      return true;
+                                    });
 }
 
 absl::Status RollbackPlan::Follow(const engine::View& view) {

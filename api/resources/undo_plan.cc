@@ -9,6 +9,8 @@
 #include "api/resources/undo.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "projections/stream_rows.h"
+#include "schemas/streams.h"
 
 namespace api {
 namespace {
@@ -145,11 +147,12 @@ absl::StatusOr<UndoFindings> FindUndoSteps(engine::Journal& journal, const engin
   ASSIGN_OR_RETURN(const engine::Position start,
                    PositionBefore(journal, span.first, head, deadline));
   std::map<std::string, Touched> all;
-  RETURN_IF_ERROR(ReadRowsAfter(journal, start, head, deadline,
-                                [&](const engine::Record& row) -> absl::StatusOr<bool> {
-                                  RETURN_IF_ERROR(NoteUndoRow(row, span, all));
-                                  return true;
-                                }));
+  RETURN_IF_ERROR(
+      projections::ReadRowsAfter(journal, schemas::kResourcesStream, start, head, deadline,
+                                 [&](const engine::Record& row) -> absl::StatusOr<bool> {
+                                   RETURN_IF_ERROR(NoteUndoRow(row, span, all));
+                                   return true;
+                                 }));
   std::vector<engine::Position> positions;
   for (const auto& [id, touched] : all) {
     if (touched.before != engine::Position::kBeforeFirst) {

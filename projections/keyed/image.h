@@ -62,12 +62,12 @@ class KeyedImage<StreamSpec, std::tuple<Tables...>> : public engine::ProjectionI
   }
 
   static const auto& NothingShared() {
-    static const auto nothing = std::make_shared<const typename Spec::Shared>();
+    static const auto nothing = std::make_shared<typename Spec::Shared>();
     return nothing;
   }
 
   decltype(std::tuple_cat(typename KeyedTable<Tables>::Snapshots()...)) trees_;
-  std::shared_ptr<const typename Spec::Shared> shared_ = NothingShared();
+  std::shared_ptr<typename Spec::Shared> shared_ = NothingShared();
   std::uint64_t digest_ = 0;
   std::size_t counted_ = 0;
 };

@@ -21,6 +21,14 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
   using Spec = typename Image::Spec;
 
  public:
+  KeyedProjection() = default;
+  // Starts with the state of `image` and shares its memory; about `changes` keys will change.
+  // REQUIRES: Spec::Shared is thread-safe, because the image's own projection goes on.
+  KeyedProjection(const Image& image, std::size_t changes)
+      : shared_(image.shared_), start_digest_(image.digest_), start_counted_(image.counted_) {
+    (table<Tables>().ContinueFrom(image, changes), ...);
+  }
+
   engine::StreamId stream() const override { return Image::kStream; }
   std::uint32_t fold_version() const override { return Spec::kFoldVersion; }
 
@@ -29,7 +37,7 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
     if (const auto* tombstone = view.As<typename Spec::Tombstone>()) {
       RETURN_IF_ERROR(Check<Spec>(record, *tombstone));
       // After compaction a tombstone can be all that is left of its key.
-      (table<Tables>().Set(record.key, nullptr, *shared_), ...);
+      Remove(record.key);
       return absl::OkStatus();
     }
     if (IsState(view)) {
@@ -42,6 +50,8 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
     }
     return absl::OkStatus();
   }
+
+  void Remove(std::string_view key) { (table<Tables>().Set(key, nullptr, *shared_), ...); }
 
   absl::Status Load(std::string_view part) override {
     ASSIGN_OR_RETURN(engine::Record record, Spec::Restore(part));
@@ -57,12 +67,16 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
     auto image = std::make_shared<Image>();
     image->trees_ = std::tuple_cat(table<Tables>().Publish(*shared_)...);
     image->shared_ = shared_;
-    image->digest_ = (table<Tables>().digest() + ...);
-    image->counted_ = (table<Tables>().counted() + ...);
+    image->digest_ = (table<Tables>().digest() + ... + start_digest_);
+    image->counted_ = (table<Tables>().counted() + ... + start_counted_);
     return image;
   }
 
-  void Reset() override { tables_.emplace(); }
+  void Reset() override {
+    tables_.emplace();
+    start_digest_ = 0;
+    start_counted_ = 0;
+  }
 
  private:
   template <class Table>
@@ -117,6 +131,8 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
 
   std::optional<std::tuple<KeyedTable<Tables>...>> tables_{std::in_place};
   std::shared_ptr<typename Spec::Shared> shared_ = std::make_shared<typename Spec::Shared>();
+  std::uint64_t start_digest_ = 0;
+  std::size_t start_counted_ = 0;
 };
 
 }  // namespace projections

@@ -29,6 +29,14 @@ class KeyedTable<Spec, std::tuple<Primary, Indexes...>> {
   std::size_t counted() const { return counted_; }
   bool Has(std::string_view key) const { return rows_.Find(Primary::ProbeOf(key)) != nullptr; }
 
+  // Takes over the entries of `image`, of which about `changes` will change. digest() and counted()
+  // then tell the difference from the image, modulo 2^64.
+  void ContinueFrom(const auto& image, std::size_t changes) {
+    rows_.ContinueFrom(image.template tree<Primary>());
+    (index<Indexes>().ContinueFrom(image.template tree<Indexes>()), ...);
+    unpublished_ = changes >= ChangesWorthRebuilding() ? changes : 0;
+  }
+
   // Replaces the key's entry; a null `entry` removes it.
   void Set(std::string_view key, std::shared_ptr<const Entry> entry, auto& shared) {
     const auto* row = rows_.Find(Primary::ProbeOf(key));
@@ -64,11 +72,16 @@ class KeyedTable<Spec, std::tuple<Primary, Indexes...>> {
     return std::get<OrderedTree<Index>>(indexes_);
   }
 
-  // Counts a change. Once a quarter of the table has changed, as in a replay, it is cheaper to drop
-  // the indexes and rebuild them in Publish.
-  bool KeepsIndexes() {
+  // Once a quarter of the table has changed, as in a replay, it is cheaper to drop the indexes and
+  // rebuild them in Publish.
+  std::size_t ChangesWorthRebuilding() const {
     constexpr std::size_t kAlwaysIndexed = 1000;
-    if (!indexes_dropped_ && ++unpublished_ >= kAlwaysIndexed + rows_.size() / 4) {
+    return kAlwaysIndexed + (rows_.size() / 4);
+  }
+
+  // Counts a change.
+  bool KeepsIndexes() {
+    if (!indexes_dropped_ && ++unpublished_ >= ChangesWorthRebuilding()) {
       indexes_dropped_ = true;
       (index<Indexes>().Clear(), ...);
     }

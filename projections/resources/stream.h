@@ -2,7 +2,6 @@
 
 #pragma once
 
-#include <set>
 #include <string>
 
 #include "engine/base/guard.h"
@@ -10,6 +9,7 @@
 #include "projections/resources/marks.h"
 #include "projections/resources/target_index.h"
 #include "projections/search/spec_paths.h"
+#include "projections/shared_names.h"
 
 namespace projections {
 
@@ -23,7 +23,7 @@ struct ResourceTable : TableSpec<schemas::Resource, ResourceEntry> {
   }
   static std::shared_ptr<const Entry> Make(const engine::Record& record, const State& resource,
                                            auto& shared) {
-    const std::string& kind = *shared.kinds.emplace(schemas::Text(resource.kind())).first;
+    const std::string& kind = shared.kinds.Add(schemas::Text(resource.kind()));
     return Entry::Make(record, resource, kind, shared.spec_paths);
   }
   static bool IsCounted(const Entry& entry) { return !entry.has_tenancy(); }
@@ -32,7 +32,7 @@ struct ResourceTable : TableSpec<schemas::Resource, ResourceEntry> {
 struct ResourceStream : KeyedStreamSpec<schemas::ResourceTombstone, ResourceTable> {
   static constexpr std::string_view kNoun = "resource";
   struct Shared {
-    std::set<std::string> kinds;
+    SharedNames kinds;
     search::SpecPaths spec_paths;
   };
   static std::string_view KeyOf(const Tombstone& tombstone) {

@@ -46,17 +46,13 @@ bool ByCondition::operator()(const ConditionTimeProbe& a, const ConditionKey& b)
 }
 
 // Of two conditions of one type the first counts, as for StatusEntry::FindCondition.
-IndexKeys<ConditionKey> ByCondition::KeysOf(const StatusEntry& entry, ConditionTypes& types) {
+IndexKeys<ConditionKey> ByCondition::KeysOf(const StatusEntry& entry, SharedNames& types) {
   IndexKeys<ConditionKey> keys;
   for (const schemas::ResourceCondition* condition : *entry.table().conditions()) {
-    const std::string_view type = schemas::Text(condition->type());
-    auto shared = types.find(type);
-    if (shared == types.end()) {
-      shared = types.emplace(type).first;
-    }
+    const std::string* type = &types.Add(schemas::Text(condition->type()));
     if (GUARD("statuses.type-once",
-              std::ranges::find(keys, &*shared, &ConditionKey::type) == keys.end())) {
-      keys.push_back({&*shared, condition->status(), condition->last_updated_time(), &entry});
+              std::ranges::find(keys, type, &ConditionKey::type) == keys.end())) {
+      keys.push_back({type, condition->status(), condition->last_updated_time(), &entry});
     }
   }
   return keys;

@@ -6,11 +6,11 @@
 
 #include <cstdint>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 
 #include "projections/resources/indexes.h"
+#include "projections/shared_names.h"
 #include "projections/statuses/entry.h"
 
 namespace projections {
@@ -61,9 +61,6 @@ struct ByReport {
   bool operator()(const IdProbe& a, const OwnedReport& b) const { return CompareIds(a, b) < 0; }
 };
 
-// Texts of types, shared by conditions. Grows only; texts stay where they are.
-using ConditionTypes = std::set<std::string, std::less<>>;
-
 // One condition of a resource: by type, status, when it was last updated, then resource.
 struct ConditionKey {
   const std::string* type = nullptr;  // Conditions of one type share its text.
@@ -82,7 +79,7 @@ struct ConditionTimeProbe {
 };
 struct ByCondition {
   using Key = ConditionKey;
-  static IndexKeys<Key> KeysOf(const StatusEntry& entry, ConditionTypes& types);
+  static IndexKeys<Key> KeysOf(const StatusEntry& entry, SharedNames& types);
   bool operator()(const ConditionKey& a, const ConditionKey& b) const;
   bool operator()(const ConditionKey& a, const ConditionProbe& b) const;
   bool operator()(const ConditionProbe& a, const ConditionKey& b) const;

@@ -38,7 +38,7 @@ struct ReportTable : TableSpec<schemas::AdapterReport, ReportEntry> {
 
 struct StatusStream : KeyedStreamSpec<schemas::StatusTombstone, StatusTable, ReportTable> {
   static constexpr std::string_view kNoun = "status";
-  using Shared = ConditionTypes;
+  using Shared = SharedNames;  // The types of conditions.
   static std::string KeyOf(const Tombstone& tombstone) {
     const std::string_view id = schemas::Text(tombstone.resource_id());
     return tombstone.adapter() == nullptr ? std::string(id)

@@ -116,6 +116,19 @@ TEST(PersistentTreeTest, ASnapshotDoesNotChange) {
   EXPECT_EQ(tree.Find(1)->value, 11);
 }
 
+TEST(PersistentTreeTest, ATreeThatContinuesASnapshotLeavesItAlone) {
+  Tree first;
+  first.Insert({1, 10});
+  const State taken = first.Snapshot();
+  Tree second;
+  second.ContinueFrom(taken);
+  second.Insert({2, 20});
+  first.Insert({1, 11});
+  ExpectEqual(taken, {{1, 10}});
+  ExpectEqual(first.Snapshot(), {{1, 11}});
+  ExpectEqual(second.Snapshot(), {{1, 10}, {2, 20}});
+}
+
 TEST(PersistentTreeTest, AgreesWithAMapAndKeepsItsSnapshots) {
   const std::uint64_t seed = Seed();
   SCOPED_TRACE(testing::Message() << "HALO_SEED=" << seed);

@@ -12,9 +12,9 @@ import { read } from './resources.js';
 const PAUSES_MS = [250, 500, 1000, 2000];
 const MOST_ANSWERS = 50;
 
-/** A live change cannot alter the past, so it causes no replay. @type {Map<string, unknown>} */
+/** A live change cannot alter the past, so it causes no request. @type {Map<string, unknown>} */
 const answers = new Map();
-/** The server replays one point at a time and refuses others. @type {Promise<unknown>} */
+/** The server builds one point at a time and refuses others. @type {Promise<unknown>} */
 let queue = Promise.resolve();
 
 /** @param {string} path @param {Params} params */

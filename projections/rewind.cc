@@ -1,0 +1,143 @@
+#include "projections/rewind.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <absl/container/flat_hash_map.h>
+
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "projections/resources/projection.h"
+#include "projections/statuses/projection.h"
+#include "projections/stream_rows.h"
+
+namespace projections {
+namespace {
+
+absl::Status OtherHistory() {
+  return absl::FailedPreconditionError("the journal does not lead to the later state");
+}
+
+// Takes one stream back. Call Locate, then Run.
+template <class Image>
+class StreamRewind {
+ public:
+  StreamRewind(engine::Journal& journal, engine::Deadline deadline)
+      : journal_(journal), deadline_(deadline) {}
+
+  // Bisects the stream for its last row up to `tx`.
+  absl::Status Locate(const engine::View& view, const std::vector<engine::StreamTail>& tails,
+                      engine::Tx tx) {
+    const auto tail = std::ranges::find(tails, Image::kStream, &engine::StreamTail::stream);
+    const engine::StreamView* later = view.Find(Image::kStream);
+    if (tail == tails.end() || later == nullptr || !later->health.ok()) {
+      return absl::FailedPreconditionError("the later state lacks a stream");
+    }
+    later_ = *later;
+    std::uint64_t first = std::max<std::uint64_t>(engine::Raw(tail->floor.position), 1);
+    std::uint64_t end = engine::Raw(tail->position) + 1;
+    while (first < end) {
+      const std::uint64_t middle = first + ((end - first) / 2);
+      ASSIGN_OR_RETURN(engine::Record row,
+                       ReadRowAt(journal_, Image::kStream, engine::Position{middle}, deadline_));
+      if (row.tx <= tx) {
+        last_kept_ = std::move(row);
+        first = middle + 1;
+      } else {
+        end = middle;
+      }
+    }
+    if (last_kept_.position < tail->floor.position || last_kept_.position > later_.position) {
+      return absl::FailedPreconditionError("the point is not between the floor and the state");
+    }
+    return absl::OkStatus();
+  }
+
+  std::uint64_t rows_before() const { return engine::Raw(last_kept_.position); }
+  std::uint64_t rows_after() const { return engine::Raw(later_.position) - rows_before(); }
+
+  absl::StatusOr<engine::StreamView> Run() {
+    KeyedProjection<Image> projection(static_cast<const Image&>(*later_.image), rows_after());
+    RETURN_IF_ERROR(RemoveNewKeys(projection));
+    RETURN_IF_ERROR(PutReplacedBack(projection));
+    engine::StreamView earlier = later_;
+    earlier.position = last_kept_.position;
+    earlier.digest = last_kept_.digest;
+    earlier.tx = last_kept_.tx;
+    earlier.at = last_kept_.at;
+    earlier.image = projection.Publish();
+    return earlier;
+  }
+
+ private:
+  // Also notes the rows that were replaced. The chain of digests proves that the rows are those
+  // which the later state was folded from.
+  absl::Status RemoveNewKeys(KeyedProjection<Image>& projection) {
+    engine::Digest digest = last_kept_.digest;
+    const auto take = [&](std::span<const engine::Record> rows) {
+      for (const engine::Record& row : rows) {
+        digest = engine::ChainDigest(digest, engine::RowChecksum(row));
+        if (row.previous == engine::Position::kBeforeFirst) {
+          projection.Remove(row.key);
+        } else if (row.previous <= last_kept_.position) {
+          replaced_.emplace(row.previous, row.key);
+        }
+      }
+      return absl::OkStatus();
+    };
+    if (rows_after() > 0) {
+      const engine::StreamCursor from{Image::kStream, last_kept_.position, digest};
+      RETURN_IF_ERROR(journal_.Scan({.after = {from}, .through = later_.tx}, take, deadline_));
+    }
+    return GUARD("rewind.history", digest == later_.digest) ? absl::OkStatus() : OtherHistory();
+  }
+
+  // This comes second, because a key that was removed and made again is new and replaced at once.
+  absl::Status PutReplacedBack(KeyedProjection<Image>& projection) {
+    std::vector<engine::Position> positions;
+    positions.reserve(replaced_.size());
+    for (const auto& [position, key] : replaced_) {
+      positions.push_back(position);
+    }
+    std::size_t put_back = 0;
+    const auto take = [&](const engine::Record& row) -> absl::StatusOr<bool> {
+      put_back += row.key == replaced_.at(row.position) ? 1 : 0;
+      RETURN_IF_ERROR(projection.Apply(row));
+      return true;
+    };
+    RETURN_IF_ERROR(ReadRowsAt(journal_, Image::kStream, std::move(positions), deadline_, take));
+    return GUARD("rewind.replaced", put_back == replaced_.size()) ? absl::OkStatus()
+                                                                  : OtherHistory();
+  }
+
+  engine::Journal& journal_;
+  const engine::Deadline deadline_;
+  engine::StreamView later_;
+  engine::Record last_kept_;  // Empty if the stream had no row then.
+  absl::flat_hash_map<engine::Position, std::string> replaced_;
+};
+
+}  // namespace
+
+absl::StatusOr<engine::ViewPtr> Rewind(engine::Journal& journal, const engine::View& later,
+                                       engine::Tx tx, engine::Deadline deadline) {
+  ASSIGN_OR_RETURN(const std::vector<engine::StreamTail> tails, journal.Tails(deadline));
+  StreamRewind<ResourcesImage> resources(journal, deadline);
+  StreamRewind<StatusesImage> statuses(journal, deadline);
+  RETURN_IF_ERROR(resources.Locate(later, tails, tx));
+  RETURN_IF_ERROR(statuses.Locate(later, tails, tx));
+  if (resources.rows_after() + statuses.rows_after() >
+      resources.rows_before() + statuses.rows_before()) {
+    return absl::FailedPreconditionError("a replay is shorter");
+  }
+  ASSIGN_OR_RETURN(const engine::StreamView first, resources.Run());
+  ASSIGN_OR_RETURN(const engine::StreamView second, statuses.Run());
+  const engine::StreamView& newest = first.tx > second.tx ? first : second;
+  return std::make_shared<const engine::View>(
+      engine::View{.tx = newest.tx, .at = newest.at, .streams = {first, second}});
+}
+
+}  // namespace projections
