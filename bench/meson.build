@@ -90,7 +90,8 @@ executable('devices_bench', files('devices/main.cc', 'devices/site.cc'),
   dependencies: [bench_dep, server_dep, server_support_dep],
   override_options: quick_to_compile)
 
-executable('console_bench', files('console/main.cc', 'console/pages.cc', 'devices/site.cc'),
+executable('console_bench',
+  files('console/fill.cc', 'console/main.cc', 'console/pages.cc', 'devices/site.cc'),
   cpp_args: plane_args, dependencies: [bench_dep, kill_client_dep],
   override_options: quick_to_compile)
 

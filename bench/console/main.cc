@@ -1,10 +1,9 @@
 // Times each page of the console on a large store, and proven reads beside the pages. Exits with 1
 // if a page takes over a second.
 //
-// Two replicas share one Postgres database. Through the API, 50,000 users enroll two devices each,
-// every device reports, and clusters are created until the journal has 1,000,000 records. A page's
-// time is that of its requests (pages.cc), without the browser's. Then a device asks for its ring
-// every 2 ms, in turn alone and while an admin loads page after page from the same replica.
+// Two replicas share one Postgres database, which fill.cc fills. A page's time is that of its
+// requests (pages.cc), without the browser's. Then a device asks for its ring every 2 ms, in turn
+// alone and while an admin loads page after page from the same replica.
 //
 //   BENCH_SMOKE=1  200 devices and 2,000 records
 
@@ -15,7 +14,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/common/json_path.h"
+#include "bench/console/fill.h"
 #include "bench/console/pages.h"
 #include "bench/devices/site.h"
 #include "bench/support/figures.h"
@@ -31,87 +30,6 @@ namespace {
 
 constexpr int kLoadsOfPage = 5;
 constexpr double kPageLimitMicros = 1e6;
-
-std::string BodyOf(support::HttpClient& client, const support::HttpRequest& request) {
-  support::HttpResponse response = OrDie(client.Call(request));
-  OrDie(response.status < 300 ? absl::OkStatus()
-                              : absl::InternalError(request.path + ": " + response.body));
-  return std::move(response.body);
-}
-
-std::string UserOfDevice(std::size_t device) {
-  return absl::StrFormat("user-%d@example.com", device / 2);
-}
-
-EnrolledDevice EnrollFor(support::HttpClient& client, const std::string& user) {
-  const std::string launch =
-      BodyOf(client, {"POST", "/api/v1/launch/laptop", "", plane::Session(user)});
-  const std::string file = BodyOf(client, {"POST", "/api/v1/enroll", launch});
-  return {file.substr(file.find("device ") + 7, 36), file.substr(file.find("Token: ") + 7, 43)};
-}
-
-// Returns its id.
-std::string CreateCluster(support::HttpClient& client, const std::string& name) {
-  const std::string body = absl::StrFormat(
-      R"({"kind":"Cluster","name":"%s","spec":{"nodes":40},"labels":{"region":"eu"}})", name);
-  const std::string created =
-      BodyOf(client, {"POST", "/api/hyperfleet/v1/clusters", body, support::HaloServer::Admin()});
-  return api::TextAt(api::ParseJson(created).value.value_or(nullptr), "id");
-}
-
-struct JournalSize {
-  std::size_t records = 0;
-  std::size_t tx = 0;
-  std::size_t reports_head = 0;
-};
-
-std::size_t Count(const api::JsonValue& object, const char* name) {
-  return static_cast<std::size_t>(api::NumberAt(object, name));
-}
-
-JournalSize SizeOfJournal(support::HttpClient& client) {
-  const api::JsonValue answer =
-      api::ParseJson(BodyOf(client, {"GET", "/api/v1/streams", "", support::HaloServer::Admin()}))
-          .value.value_or(nullptr);
-  JournalSize size{.tx = Count(answer, "tx")};
-  for (const api::JsonValue& stream : api::ListAt(answer, "streams")) {
-    size.records += Count(stream, "records");
-    if (api::TextAt(stream, "name") == "reports") {
-      size.reports_head = Count(stream, "head");
-    }
-  }
-  return size;
-}
-
-ConsoleSubjects Fill(Site& site, std::size_t devices, std::size_t records) {
-  const engine::Duration began = Now();
-  support::HttpClient client(site.replicas[0]->url());
-  const std::string first_cluster = CreateCluster(client, "europe-prod");
-  site.devices.resize(devices);
-  site.InParallel(devices, [&site](support::HttpClient& own, std::size_t i) {
-    site.devices[i] = EnrollFor(own, UserOfDevice(i));
-    SendHostReport(own, site.devices[i]);
-  });
-  std::size_t clusters = 0;
-  JournalSize size = SizeOfJournal(client);
-  for (; size.records < records; size = SizeOfJournal(client)) {
-    // A cluster makes at most three records.
-    const std::size_t more = (records - size.records + 2) / 3;
-    site.InParallel(more, [clusters](support::HttpClient& own, std::size_t i) {
-      CreateCluster(own, absl::StrFormat("cluster-%d", clusters + i));
-    });
-    clusters += more;
-  }
-  absl::PrintF("%s records, %s devices and %s clusters, written in %s\n\n",
-               WithCommas(size.records), WithCommas(devices), WithCommas(clusters + 1),
-               TimeText(MicrosSince(began)));
-  return {site.devices[devices / 2].id,
-          UserOfDevice(devices / 2),
-          first_cluster,
-          "europe-prod",
-          size.reports_head,
-          size.tx / 2};
-}
 
 // Sends the requests of pages over six connections, as a browser does.
 class Browser {
@@ -132,8 +50,8 @@ class Browser {
         threads.emplace_back("browser", [&, i] {
           for (std::size_t at = next++; at < paths.size(); at = next++) {
             const std::string& path = paths[at];
-            BodyOf(clients_[i], {"GET", path[0] == '/' ? path : "/api/v1/" + path, "",
-                                 support::HaloServer::Admin()});
+            CallOrDie(clients_[i], {"GET", path[0] == '/' ? path : "/api/v1/" + path, "",
+                                    support::HaloServer::Admin()});
           }
         });
       }
@@ -211,9 +129,10 @@ int main(int argc, char** /*argv*/) {
   unsetenv(bench::kFleetVariable);  // The servers would refuse it.
   engine::SetLogLevel(engine::Severity::kWarning);
   const bool is_smoke = std::getenv("BENCH_SMOKE") != nullptr;
-  bench::Site site(0, plane::kSessionKey);
-  const auto pages = bench::ConsolePages(is_smoke ? bench::Fill(site, 200, 2000)
-                                                  : bench::Fill(site, 100'000, 1'000'000));
+  const auto secrets = bench::OrDie(support::PrivateDirectory::Make());
+  bench::Site site(0, plane::kSessionKey, bench::FlagsForFilling(*secrets));
+  const auto pages = bench::ConsolePages(is_smoke ? bench::FillSite(site, 200, 2000)
+                                                  : bench::FillSite(site, 100'000, 1'000'000));
   bench::Browser browser(site.replicas[0]->url());
   const bool are_quick = bench::AreAllPagesQuick(browser, pages);
   bench::CompareProvenReads(site, browser, pages, is_smoke ? 1 : 3);

@@ -11,6 +11,7 @@ std::vector<ConsolePage> PolicyPages() {
       {"overview",
        {{"summary", "fleet?limit=0", "kinds", "pending-resources?failed=true&limit=3", "killswitch",
          "releases", "experiments", "rollouts", "audit?limit=1"}}},
+      {"overview, its budgets", {{"budgets?use=full&sort=-used&limit=3"}}},
       {"kiosk", {{"me/devices?posture=true", "catalog", "requests?limit=50"}}},
       {"debug", {{"whoami?user=user-1@example.com"}}},
       {"kills", {{"killswitch", "experiments", "toggles", "reach"}}},
@@ -26,38 +27,64 @@ std::vector<ConsolePage> PolicyPages() {
       {"releases", {{"releases"}}},
       {"approvals", {{"requests?limit=50", "reach", "effects"}}},
       {"budgets", {{"policy", "budgets?limit=0"}}},
+      {"budgets/NAME", {{"policy"}, {"budgets?budget=each-user&sort=-used&limit=50"}}},
       {"policy", {{"policy", "harnesses"}}},
   };
 }
 
 std::vector<ConsolePage> FleetPages(const ConsoleSubjects& subjects) {
+  const std::string group = "directory/groups/" + subjects.group;
   return {
       {"fleet", {{"summary", "fleet?limit=50"}}},
       {"fleet, searched", {{"summary", "fleet?limit=50&q=laptop&sort=-lastSeen"}}},
       {"fleet, enrolled", {{"summary", "devices?state=active&limit=50"}}},
       {"devices/ID", {{"devices/" + subjects.device + "?posture=true"}}},
-      {"users", {{"users?limit=50"}}},
-      {"users/ID", {{"users/" + subjects.user + "?posture=true"}}},
-      {"directory", {{"directory", "directory/users?limit=50"}}},
+      {"users", {{"users?limit=50"}, {"directory"}}},
+      {"users/ID",
+       {{"users/" + subjects.user + "?posture=true"}, {"budgets?key=user:" + subjects.user}}},
+      {"directory", {{"directory", "directory/users?sort=userName&limit=50"}}},
+      {"directory, groups", {{"directory", "directory/groups?sort=displayName&limit=50"}}},
+      {"directory/GROUP", {{group, group + "/members?sort=userName&limit=50"}}},
       {"revocations", {{"revocations"}}},
       {"tokens", {{"service-tokens"}}},
       {"the search box", {{"search?q=user-1"}}},
   };
 }
 
-std::vector<ConsolePage> JournalPages(const ConsoleSubjects& subjects) {
+std::vector<ConsolePage> ResourcePages(const ConsoleSubjects& subjects) {
   const std::string resource = "/api/hyperfleet/v1/resources/" + subjects.cluster;
   const std::string clusters =
       "/api/hyperfleet/v1/clusters?size=50&cursor=+&order=name+asc"
       "&fields=name,generation,updated_time,deleted_time,status.conditions";
-  const std::string as_of = absl::StrFormat("as_of=%d", subjects.middle_tx);
-  const std::string reports = "streams/reports/records?below_floor=true&from=";
+  const std::vector<std::string> history = {"kinds", resource + "/history?limit=20"};
+  const std::vector<std::string> present = {resource, "pending-resources?q=" + subjects.cluster};
+  // The points rise, so none is rewound from a cached one. The middle is the slowest.
+  const auto as_of = [&subjects](std::size_t percent) {
+    const std::size_t span = subjects.last_tx - subjects.tx_before_clusters;
+    return absl::StrFormat("as_of=%d", subjects.tx_before_clusters + (span * percent / 100));
+  };
   return {
       {"resources", {{"kinds"}, {"pending-resources?kind=Cluster"}, {clusters}}},
-      {"resources, earlier", {{"kinds"}, {clusters + "&" + as_of}}},
-      {"resources/ID",
-       {{"kinds", resource + "/history?limit=20"},
-        {resource, "pending-resources?q=" + subjects.cluster}}},
+      {"resources, searched",
+       {{"kinds"},
+        {"pending-resources?kind=Cluster&q=777"},
+        {clusters + "&search=name+ilike+'%25777%25'"}}},
+      {"resources, removed",
+       {{"kinds"}, {"/api/hyperfleet/v1/resources/removed?kind=Cluster&limit=100"}}},
+      {"resources/ID", {history, present, {resource + "/statuses?size=100"}}},
+      {"resources at 48 %", {{"kinds"}, {clusters + "&" + as_of(48)}}},
+      {"resources/ID at 52 %",
+       {history,
+        present,
+        {resource + "?" + as_of(52)},
+        {resource + "/statuses?size=100&" + as_of(52)}}},
+      {"resources at 99 %", {{"kinds"}, {clusters + "&" + as_of(99)}}},
+  };
+}
+
+std::vector<ConsolePage> JournalPages(const ConsoleSubjects& subjects) {
+  const std::string reports = "streams/reports/records?below_floor=true&from=";
+  return {
       {"audit", {{"audit?limit=200"}}},
       {"audit, searched", {{"audit?limit=200&verb=create&about=" + subjects.cluster_name}}},
       {"sinks", {{"audit/sinks"}}},
@@ -66,7 +93,7 @@ std::vector<ConsolePage> JournalPages(const ConsoleSubjects& subjects) {
       {"streams/NAME",
        {{reports + "9007199254740991&limit=1"},
         {absl::StrFormat("%s%d&limit=50", reports, subjects.reports_head - 49)}}},
-      {"transactions/TX", {{absl::StrFormat("transactions/%d", subjects.middle_tx)}}},
+      {"transactions/TX", {{absl::StrFormat("transactions/%d", subjects.last_tx / 2)}}},
   };
 }
 
@@ -74,7 +101,8 @@ std::vector<ConsolePage> JournalPages(const ConsoleSubjects& subjects) {
 
 std::vector<ConsolePage> ConsolePages(const ConsoleSubjects& subjects) {
   std::vector<ConsolePage> pages;
-  for (const auto& group : {PolicyPages(), FleetPages(subjects), JournalPages(subjects)}) {
+  for (const auto& group :
+       {PolicyPages(), FleetPages(subjects), ResourcePages(subjects), JournalPages(subjects)}) {
     pages.insert(pages.end(), group.begin(), group.end());
   }
   for (ConsolePage& page : pages) {

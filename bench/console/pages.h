@@ -14,14 +14,16 @@ struct ConsolePage {
   std::vector<std::vector<std::string>> steps;
 };
 
-// What the pages of single things show.
+// The pages of one device, user, group or cluster show these.
 struct ConsoleSubjects {
   std::string device;
   std::string user;
+  std::string group;
   std::string cluster;
   std::string cluster_name;
   std::size_t reports_head = 0;
-  std::size_t middle_tx = 0;
+  std::size_t tx_before_clusters = 0;
+  std::size_t last_tx = 0;
 };
 
 // Each page is opened afresh, so it also reads `me` and the menu's `summary`.

@@ -12,15 +12,13 @@
 #include "tests/support/reserved_address.h"
 
 namespace bench {
-namespace {
 
 std::string CallOrDie(support::HttpClient& client, const support::HttpRequest& request) {
   support::HttpResponse response = OrDie(client.Call(request));
-  OrDie(response.status < 300 ? absl::OkStatus() : absl::InternalError(response.body));
+  OrDie(response.status < 300 ? absl::OkStatus()
+                              : absl::InternalError(request.path + ": " + response.body));
   return std::move(response.body);
 }
-
-}  // namespace
 
 std::string SitePolicy() {
   return HALO_SOURCE_ROOT "/tools/demo/policy";
@@ -54,7 +52,7 @@ void SendHostReport(support::HttpClient& client, const EnrolledDevice& device) {
       {"POST", "/api/v1/fleet/report", report, {{"Authorization", "Bearer " + device.token}}});
 }
 
-Site::Site(std::size_t device_count, const std::string& session_key)
+Site::Site(std::size_t device_count, const std::string& session_key, std::vector<std::string> flags)
     : store(OrDie(support::TestStore::OnPostgres())), devices(device_count) {
   const std::string key =
       OrDie(support::RunProcess(
@@ -72,9 +70,9 @@ Site::Site(std::size_t device_count, const std::string& session_key)
       "halodURL":"https://downloads.example.com/halod-{os}-{arch}"})",
       sessions, registry.text(), OrDie(store->directory().Write("release.pub", key)), 0);
   // A short retention gives compaction work within the run.
-  const std::vector<std::string> flags = {
-      "--policy-dir=" + SitePolicy(), "--retention=reports=1m,sightings=1m",
-      "--portal-config=" + OrDie(store->directory().Write("portal.json", portal))};
+  flags.insert(flags.end(),
+               {"--policy-dir=" + SitePolicy(), "--retention=reports=1m,sightings=1m",
+                "--portal-config=" + OrDie(store->directory().Write("portal.json", portal))});
   for (int i = 0; i < 2; ++i) {
     replicas.push_back(OrDie(support::HaloServer::Start(*store, flags)));
   }

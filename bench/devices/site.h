@@ -17,6 +17,9 @@ struct EnrolledDevice {
   std::string token;
 };
 
+// Returns the body of the response.
+std::string CallOrDie(support::HttpClient& client, const support::HttpRequest& request);
+
 EnrolledDevice EnrollDevice(support::HttpClient& client);
 void RevokeDevice(support::HttpClient& client, const EnrolledDevice& device);
 void AskForRing(support::HttpClient& client, const EnrolledDevice& device);
@@ -24,7 +27,8 @@ void SendHostReport(support::HttpClient& client, const EnrolledDevice& device);
 
 struct Site {
   // With a `session_key`, the servers accept the sessions that it seals.
-  explicit Site(std::size_t device_count, const std::string& session_key = "");
+  explicit Site(std::size_t device_count, const std::string& session_key = "",
+                std::vector<std::string> flags = {});
 
   // Calls `step` with each number below `count`, on 64 connections to both replicas.
   void InParallel(std::size_t count,
