@@ -36,11 +36,7 @@ def clone(commit: str) -> pathlib.Path:
 
 @contextlib.contextmanager
 def workshop() -> Iterator[pathlib.Path]:
-    """A fresh clone of the last commit, always at one path, and for one build at a time.
-
-    Meson writes absolute paths into its unity files, so ccache knows only what was compiled at the
-    same path. Here a build compiles just what no earlier build or run has.
-    """
+    """A fresh clone of the last commit, for one build at a time."""
     CACHE.mkdir(parents=True, exist_ok=True)
     source = CACHE.resolve() / "workshop"
     with (CACHE / "workshop.lock").open("w") as lock:
@@ -58,9 +54,11 @@ def installed() -> pathlib.Path:
     """The prefix that `meson install` filled. Its build folder is gone."""
     prefix = SCRATCH / "prefix"
     with workshop() as source:
-        # The folder and the base are those of `./dev package`, so the two share every object.
         run("meson", "setup", "build-release", "--buildtype=release", "-Dtests=false",
             f"--prefix={prefix}", cwd=source)
+        # With the relative paths and the base of `./dev package`, the two share every object.
+        for unit in source.glob("build-release/**/*-unity*.cpp"):
+            unit.write_text(unit.read_text().replace(f"<{source}/build-release/", "<"))
         run("env", f"CCACHE_BASEDIR={source}", "ninja", JOBS, "-C", "build-release", cwd=source)
         run("meson", "install", "-C", "build-release", cwd=source)
     return prefix
