@@ -34,7 +34,7 @@ struct MirrorPosition {
   std::string cursor = {};  // It is sealed, so only the store that wrote it can read it.
 };
 
-// What a transaction finds in the mirror. The texts are empty if `position` has no row.
+// A transaction finds this in the mirror. The texts are empty if `position` has no row.
 struct MirrorClaim {
   std::string lease_token = {};
   std::string cursor = {};

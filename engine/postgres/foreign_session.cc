@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration kForeignConnectTime = std::chrono::seconds(5);
 
-// What follows the SQLSTATE in a message is advice about the store.
+// Cuts a message after its SQLSTATE, because the advice there is about Halo's own database.
 absl::Status WithoutAdvice(const absl::Status& status) {
   const std::string message = MessageOf(status);
   const std::size_t end = message.find("); ", message.rfind("(SQLSTATE "));

@@ -43,8 +43,8 @@ class TestStore {
 
   // `--data-dir DIR` or `--database-url-file F`: for the server and the storage commands alike.
   const std::vector<std::string>& flags() const { return flags_; }
-  // Of the database's owner; empty for files. The owner can change more than rows, so after this
-  // call no later store gets the database.
+  // Returns the URL of the database's owner, or nothing for files. The owner can change more than
+  // rows, so after this call no later store gets the database.
   const std::string& owner_url() const {
     is_reusable_ = false;
     return owner_url_;

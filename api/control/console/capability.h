@@ -9,7 +9,7 @@ namespace api {
 struct Fleet;
 struct SharedParts;
 
-// What the settings of other capabilities say about the console.
+// The console depends on these settings of other capabilities.
 struct ConsoleSetup {
   bool is_login_off = false;
   bool has_fleet_token = false;

@@ -1,4 +1,4 @@
-// What holds for OFREP and for the check of proxies alike.
+// These tests run against both OFREP and the check of proxies.
 
 #include <set>
 

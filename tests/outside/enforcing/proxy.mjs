@@ -1,4 +1,4 @@
-// What every recipe in deploy/examples/proxies must do.
+// Every recipe in deploy/examples/proxies must pass these checks.
 
 import assert from 'node:assert/strict';
 import { createHash, randomUUID } from 'node:crypto';
