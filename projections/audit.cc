@@ -158,7 +158,7 @@ absl::Status AuditProjection::Load(std::string_view part) {
     return LoadCut(part.substr(sizeof(std::uint64_t)));
   }
   if (loading_) {
-    return engine::ReadU64(part) == 0 ? index_->LoadBlock(part, total_) : LoadEntry(part);
+    return AuditIndex::IsBlock(part) ? index_->LoadBlock(part, total_) : LoadEntry(part);
   }
   total_ = engine::ReadU64(part);
   head_ = part.substr(sizeof(std::uint64_t));

@@ -2,19 +2,42 @@
 
 #include <algorithm>
 #include <charconv>
+#include <span>
 
 #include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
+#include "engine/base/guard.h"
 
 namespace projections {
 namespace {
 
 // docs/formats/snapshot.md has the layout.
 constexpr std::size_t kIndexHeadBytes = 16;
-constexpr std::size_t kIndexEntryBytes = 28;
+constexpr std::uint64_t kBlockMark = UINT64_MAX - 1;
+constexpr std::size_t kIndexEntryBytes = 40;
+constexpr std::uint64_t kWordlessBlockMark = 0;
+constexpr std::size_t kWordlessEntryBytes = 28;
 
 std::uint32_t AuditValueHash(std::string_view value) {
   return static_cast<std::uint32_t>(engine::Checksum64(value));
+}
+
+std::uint32_t AuditWordHash(std::string_view word) {
+  return AuditValueHash(word) | 1U;
+}
+
+std::string_view AfterLastMark(std::string_view text, char mark) {
+  return text.substr(text.rfind(mark) + 1);  // npos + 1 is 0.
+}
+
+std::string_view AuditedName(const engine::AuditDraft& entry) {
+  const auto found = entry.details.find("name");
+  return found == entry.details.end() ? std::string_view() : found->second;
+}
+
+std::array<std::uint32_t, 3> ReadThreeHashes(std::string_view bytes) {
+  return {engine::ReadU32(bytes), engine::ReadU32(bytes.substr(4)),
+          engine::ReadU32(bytes.substr(8))};
 }
 
 std::uint64_t AuditHashPrefix(std::string_view hash) {
@@ -28,17 +51,28 @@ std::uint64_t AuditHashPrefix(std::string_view hash) {
 
 bool AuditFilter::Matches(const engine::AuditDraft& entry) const {
   return (!actor || entry.actor == *actor) && (!action || entry.action == *action) &&
-         (!target || entry.target == *target);
+         (!target || entry.target == *target) &&
+         (!verb || entry.action == *verb || AfterLastMark(entry.action, '.') == *verb) &&
+         (!about || entry.target == *about || AfterLastMark(entry.target, '/') == *about ||
+          AuditedName(entry) == *about);
 }
 
 void AuditIndex::Add(const engine::AuditEntry& entry, std::string_view hash) {
   const Keys keys{.time = entry.time,
                   .hash = AuditHashPrefix(hash),
                   .values = {AuditValueHash(entry.what.actor), AuditValueHash(entry.what.action),
-                             AuditValueHash(entry.what.target)}};
+                             AuditValueHash(entry.what.target)},
+                  .words = {AuditWordHash(AfterLastMark(entry.what.action, '.')),
+                            AuditWordHash(AfterLastMark(entry.what.target, '/')),
+                            AuditWordHash(AuditedName(entry.what))}};
   const std::uint64_t seq = engine::Raw(entry.seq);
   engine::MutexLock lock(mutex_);
   if (seq < first_) {
+    return;
+  }
+  if (const Keys* known = Find(seq);
+      known != nullptr && GUARD("audit.index-words", known->hash == keys.hash)) {
+    blocks_.at(BlockStart(seq)).entries[seq - BlockStart(seq)].words = keys.words;
     return;
   }
   // A block has no gaps, so blanks stand for the entries that were cut.
@@ -105,6 +139,18 @@ bool AuditIndex::Has(std::uint64_t seq) const {
   return Find(seq) != nullptr;
 }
 
+bool AuditIndex::HasWords(std::uint64_t seq) const {
+  const std::uint64_t start = BlockStart(seq);
+  const engine::MutexLock lock(mutex_);
+  if (Find(seq) == nullptr) {
+    return false;
+  }
+  const std::span<const Keys> entries = blocks_.at(start).entries;
+  return std::ranges::none_of(
+      entries.first(seq - start + 1).subspan(std::max(start, first_) - start),
+      [](const Keys& keys) { return keys.words[0] == 0; });
+}
+
 bool AuditIndex::HasHash(std::uint64_t seq, std::string_view hash) const {
   engine::MutexLock lock(mutex_);
   const Keys* keys = Find(seq);
@@ -117,6 +163,13 @@ std::vector<std::uint64_t> AuditIndex::Candidates(const AuditFilter& filter, std
     return value ? std::optional(AuditValueHash(*value)) : std::nullopt;
   };
   const std::array wanted = {hash(filter.actor), hash(filter.action), hash(filter.target)};
+  const std::uint32_t verb = AuditWordHash(AfterLastMark(filter.verb.value_or(""), '.'));
+  const std::uint32_t id = AuditWordHash(AfterLastMark(filter.about.value_or(""), '/'));
+  const std::uint32_t name = AuditWordHash(filter.about.value_or(""));
+  const auto may_have_words = [&](const std::array<std::uint32_t, 3>& words) {
+    return words[0] == 0 || ((!filter.verb || words[0] == verb) &&
+                             (!filter.about || words[1] == id || words[2] == name));
+  };
   const std::uint64_t start = BlockStart(first);
   engine::MutexLock lock(mutex_);
   if (Find(last) == nullptr) {
@@ -134,7 +187,8 @@ std::vector<std::uint64_t> AuditIndex::Candidates(const AuditFilter& filter, std
   };
   std::vector<std::uint64_t> found;
   for (std::uint64_t seq = first; seq <= last; ++seq) {
-    if (std::ranges::equal(wanted, block.entries[seq - start].values, fits)) {
+    const Keys& keys = block.entries[seq - start];
+    if (may_have_words(keys.words) && std::ranges::equal(wanted, keys.values, fits)) {
       found.push_back(seq);
     }
   }
@@ -185,33 +239,42 @@ std::string AuditIndex::SaveBlock(std::uint64_t first, std::uint64_t total) cons
     }
   }
   std::string part;
-  engine::AppendU64(0, part);
+  engine::AppendU64(kBlockMark, part);
   engine::AppendU64(first, part);
   for (std::size_t i = 0; i < entries.size() && first + i <= total; ++i) {
     engine::AppendU64(static_cast<std::uint64_t>(entries[i].time.micros), part);
     engine::AppendU64(entries[i].hash, part);
-    for (const std::uint32_t value : entries[i].values) {
-      engine::AppendU32(value, part);
+    for (const auto& hashes : {entries[i].values, entries[i].words}) {
+      for (const std::uint32_t hash : hashes) {
+        engine::AppendU32(hash, part);
+      }
     }
   }
   return part;
 }
 
+bool AuditIndex::IsBlock(std::string_view part) {
+  return engine::ReadU64(part) == kBlockMark || engine::ReadU64(part) == kWordlessBlockMark;
+}
+
 absl::Status AuditIndex::LoadBlock(std::string_view part, std::uint64_t total) {
-  if (part.size() % kIndexEntryBytes != kIndexHeadBytes) {
+  const bool has_words = part.size() >= kIndexHeadBytes && engine::ReadU64(part) == kBlockMark;
+  const std::size_t entry_bytes = has_words ? kIndexEntryBytes : kWordlessEntryBytes;
+  if (part.size() % entry_bytes != kIndexHeadBytes) {
     return absl::DataLossError("a saved block of the audit index is cut off");
   }
   std::uint64_t seq = engine::ReadU64(part.substr(8));
   if (seq % kBlockEntries != 1 || seq > total ||
-      part.size() / kIndexEntryBytes > std::min(kBlockEntries, total - seq + 1)) {
+      part.size() / entry_bytes > std::min(kBlockEntries, total - seq + 1)) {
     return absl::DataLossError("a saved block of the audit index does not fit the chain");
   }
   engine::MutexLock lock(mutex_);
-  for (part.remove_prefix(kIndexHeadBytes); !part.empty(); part.remove_prefix(kIndexEntryBytes)) {
+  for (part.remove_prefix(kIndexHeadBytes); !part.empty(); part.remove_prefix(entry_bytes)) {
     Append(seq++, {.time = {static_cast<std::int64_t>(engine::ReadU64(part))},
                    .hash = engine::ReadU64(part.substr(8)),
-                   .values = {engine::ReadU32(part.substr(16)), engine::ReadU32(part.substr(20)),
-                              engine::ReadU32(part.substr(24))}});
+                   .values = ReadThreeHashes(part.substr(16)),
+                   .words = has_words ? ReadThreeHashes(part.substr(kWordlessEntryBytes))
+                                      : std::array<std::uint32_t, 3>()});
   }
   return absl::OkStatus();
 }

@@ -1,12 +1,13 @@
-// AuditIndex finds audit entries by actor, action, target or time without reading the journal.
+// AuditIndex finds audit entries by actor, action, target, name or time without reading the
+// journal.
 //
-// It keeps 32 bytes per entry in blocks of 1,024, and for each block a Bloom filter and a time
-// range that let a search skip it: 34 bytes per entry in all. All images of one history share it,
+// It keeps 40 bytes per entry in blocks of 1,024, and for each block a Bloom filter and a time
+// range that let a search skip it: 42 bytes per entry in all. All images of one history share it,
 // so an older image may find that a cut has taken its oldest entries. It is not part of the state
 // digest.
 //
-// Older snapshots have no index. After a start from one, blocks are incomplete until a reader adds
-// their entries from the journal.
+// Older snapshots have no index, or one without the words `verb` and `about`. After a start from
+// one, blocks are incomplete until a reader adds their entries from the journal.
 //
 // Thread-safe; never waits for the store.
 
@@ -33,8 +34,13 @@ struct AuditFilter {
   std::optional<std::string> actor = {};
   std::optional<std::string> action = {};
   std::optional<std::string> target = {};
+  // The action, or its part after the last dot.
+  std::optional<std::string> verb = {};
+  // The target, its part after the last slash, or the detail `name`.
+  std::optional<std::string> about = {};
 
-  bool empty() const { return !actor && !action && !target; }
+  bool has_words() const { return verb || about; }
+  bool empty() const { return !actor && !action && !target && !has_words(); }
   bool Matches(const engine::AuditDraft& entry) const;
 };
 
@@ -45,7 +51,8 @@ class AuditIndex {
   // Returns the first `seq` of the block that `seq` belongs to. REQUIRES: seq > 0.
   static std::uint64_t BlockStart(std::uint64_t seq) { return seq - (seq - 1) % kBlockEntries; }
 
-  // Adds a verified entry with its AuditHash. Does nothing unless it is the next one of its block.
+  // Adds a verified entry with its AuditHash. Does nothing unless it is the next one of its block,
+  // or is indexed without its words.
   void Add(const engine::AuditEntry& entry, std::string_view hash);
 
   // Forgets the entries before `first`, which a cut has taken.
@@ -57,6 +64,8 @@ class AuditIndex {
 
   // Whether this entry is indexed. If so, the earlier ones of its block from first() on are too.
   bool Has(std::uint64_t seq) const;
+  // Whether this entry and the earlier ones of its block are indexed with their words.
+  bool HasWords(std::uint64_t seq) const;
   // Whether the entry is indexed with this AuditHash, judged by its first 64 bits.
   bool HasHash(std::uint64_t seq, std::string_view hash) const;
 
@@ -74,6 +83,8 @@ class AuditIndex {
   std::vector<std::uint64_t> BlockStarts() const;
   // Returns a snapshot part with the block that starts at `first`, cut off after entry `total`.
   std::string SaveBlock(std::uint64_t first, std::uint64_t total) const;
+  // Whether a part of a snapshot is for LoadBlock. REQUIRES: it has at least 8 bytes.
+  static bool IsBlock(std::string_view part);
   // Fails with kDataLoss if SaveBlock cannot have made `part` for this `total`.
   absl::Status LoadBlock(std::string_view part, std::uint64_t total);
 
@@ -82,6 +93,8 @@ class AuditIndex {
     engine::Timestamp time;
     std::uint64_t hash = 0;
     std::array<std::uint32_t, 3> values = {};  // Hashes of actor, action and target.
+    // Hashes of the verb, the end of the target and the name. They are 0 only if unknown.
+    std::array<std::uint32_t, 3> words = {};
   };
   struct Block {
     std::vector<Keys> entries;  // Never empty.

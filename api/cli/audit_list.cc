@@ -9,13 +9,13 @@
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/terminal_text.h"
-#include "api/control/audit_words.h"
 #include "api/dispatch/flag.h"
 #include "engine/audit_cover.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
+#include "projections/audit_index.h"
 
 namespace api::cli {
 namespace {
@@ -39,7 +39,7 @@ struct AuditListQuery {
   std::string since;
   std::string until;
   std::string actor;
-  AuditWords words;
+  projections::AuditFilter words;
 };
 
 // The route's `since` leaves out an entry of exactly that time, but the flag includes it.
@@ -102,7 +102,7 @@ std::uint64_t SeqOfListedEntry(const JsonValue& entry) {
 }
 
 // An older server ignores the words and sends every entry, so they are checked here again.
-bool HasAuditWords(const JsonValue& entry, const AuditWords& words) {
+bool HasAuditWords(const JsonValue& entry, const projections::AuditFilter& words) {
   return words.Matches({.action = TextAt(entry, "action"),
                         .target = TextAt(entry, "target"),
                         .details = {{"name", TextAt(entry, "details.name")}}});

@@ -40,12 +40,11 @@ std::optional<Response> CheckAuditQuery(const Call& call) {
   return status.ok() ? std::nullopt : std::optional(ControlError(400, engine::MessageOf(status)));
 }
 
-ReadAnswer ListAudit(ControlSetup setup, Store& store, AuditMonitor& monitor, AuditWordIndex& words,
-                     const Call& call, const LatestView& view) {
-  return [&store, &monitor, &words, view, request = call.request,
+ReadAnswer ListAudit(ControlSetup setup, Store& store, AuditMonitor& monitor, const Call& call,
+                     const LatestView& view) {
+  return [&store, &monitor, view, request = call.request,
           serves_fleet = setup.ServesFleet(call)](const auto& /*gone*/) {
-    AuditQuery query = *ParseAuditQuery(*request);
-    query.word_index = &words;
+    const AuditQuery query = *ParseAuditQuery(*request);
     auto page = ReadAuditPage(query, *view.ptr()->Find(schemas::kAuditStream), store.journal(),
                               request->deadline());
     if (!page.ok()) {

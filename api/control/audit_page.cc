@@ -199,10 +199,6 @@ class AuditSearch {
     }
     RETURN_IF_ERROR(CompleteIndex(last));
     std::vector<std::uint64_t> seqs = trail_.index().Candidates(query_, first, last);
-    if (!query_.words.empty() && !seqs.empty()) {
-      RETURN_IF_ERROR(CompleteWords(last));
-      query_.word_index->Narrow(query_.words, seqs);
-    }
     if (!query_.since) {
       std::ranges::reverse(seqs);
     }
@@ -227,9 +223,9 @@ class AuditSearch {
     return entries;
   }
 
-  // Indexes the block of `last` up to it, if the snapshot that we started from had no index.
+  // Indexes the block of `last` up to it, if the snapshot that we started from lacked that.
   absl::Status CompleteIndex(std::uint64_t last) {
-    if (trail_.index().Has(last)) {
+    if (query_.has_words() ? trail_.index().HasWords(last) : trail_.index().Has(last)) {
       return absl::OkStatus();
     }
     reader_.ForgetLinks();
@@ -238,27 +234,6 @@ class AuditSearch {
       ASSIGN_OR_RETURN(const auto decoded, engine::DecodeAuditEntry(entry.payload.view()));
       trail_.index().Add(decoded, engine::AuditHash(entry.payload.view()));
     }
-    return absl::OkStatus();
-  }
-
-  // Indexes the words of the block of `last` up to it, unless an earlier search has done so.
-  absl::Status CompleteWords(std::uint64_t last) {
-    if (query_.word_index->Has(last, trail_.index())) {
-      return absl::OkStatus();
-    }
-    reader_.ForgetLinks();
-    ASSIGN_OR_RETURN(const Entries entries, reader_.Read(KeptStart(last), last));
-    query_.word_index->ForgetBefore(page_.first);
-    // Blanks stand for the entries of the block that were cut.
-    std::vector<AuditWordIndex::Hashes> hashes(KeptStart(last) - Index::BlockStart(last),
-                                               AuditWordIndex::Hashes(engine::AuditDraft()));
-    hashes.reserve(hashes.size() + entries.size());
-    for (const Entry& entry : entries) {
-      ASSIGN_OR_RETURN(const auto decoded, DecodeIndexed(entry));
-      hashes.emplace_back(decoded.what);
-    }
-    query_.word_index->Put(Index::BlockStart(last), std::move(hashes),
-                           engine::AuditHash(entries.back().payload.view()));
     return absl::OkStatus();
   }
 
@@ -284,7 +259,7 @@ class AuditSearch {
       return true;
     }
     ASSIGN_OR_RETURN(const auto decoded, DecodeIndexed(entry));
-    return query_.Matches(decoded.what) && query_.words.Matches(decoded.what);
+    return query_.Matches(decoded.what);
   }
 
   absl::StatusOr<engine::AuditEntry> DecodeIndexed(const Entry& entry) const {
@@ -344,8 +319,8 @@ absl::StatusOr<AuditQuery> ParseAuditQuery(const Request& request) {
   query.actor = QueryValue(request, "actor");
   query.action = QueryValue(request, "action");
   query.target = QueryValue(request, "target");
-  query.words.verb = QueryValue(request, "verb");
-  query.words.about = QueryValue(request, "about");
+  query.verb = QueryValue(request, "verb");
+  query.about = QueryValue(request, "about");
   return query;
 }
 

@@ -15,7 +15,6 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/control/audit_words.h"
 #include "api/http/request.h"
 #include "engine/base/clock.h"
 #include "engine/base/deadline.h"
@@ -33,10 +32,6 @@ struct AuditQuery : projections::AuditFilter {
   std::size_t limit = 100;
   std::optional<AuditPoint> since;  // The oldest entries after it. Absent: the newest ones.
   std::optional<AuditPoint> until;  // No entries after it.
-  AuditWords words = {};
-  AuditWordIndex* word_index = nullptr;  // A query with words needs it.
-
-  bool empty() const { return AuditFilter::empty() && words.empty(); }
 };
 
 // Fails with kInvalidArgument and a text for the client.

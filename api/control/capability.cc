@@ -36,7 +36,6 @@ void InstallKillsAndAudit(Host& host, const SharedParts& shared) {
   AddSignedKillRoutes(host, shared);
   const auto setup = ControlSetup::Of(shared);
   const auto monitor = std::ref(host.Keep<AuditMonitor>(host.store));
-  const auto words = std::ref(host.Keep<AuditWordIndex>());
   using std::bind_front;
   const auto store = std::ref(host.store);
   host.routes.Add({
@@ -50,8 +49,7 @@ void InstallKillsAndAudit(Host& host, const SharedParts& shared) {
        Mutate{bind_front(PrepareKill, setup, kToggle, false)}},
       {Method::kGet, "/api/v1/killswitch", Access::kRead, ProvenRead{ShowKillList}},
       {Method::kGet, "/api/v1/audit", Access::kAudit,
-       Read{bind_front(ListAudit, setup, store, monitor, words), Read::Lanes::kAudit,
-            CheckAuditQuery},
+       Read{bind_front(ListAudit, setup, store, monitor), Read::Lanes::kAudit, CheckAuditQuery},
        KnownParameters{
            .single = {"limit", "since", "until", "actor", "action", "target", "verb", "about"}}},
       {Method::kGet, "/api/v1/streams", Access::kAdmin,

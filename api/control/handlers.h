@@ -3,7 +3,6 @@
 #pragma once
 
 #include "api/control/audit_monitor.h"
-#include "api/control/audit_words.h"
 #include "api/control/shared/parts.h"
 #include "api/dispatch/route.h"
 
@@ -36,8 +35,8 @@ Prepared PrepareKill(ControlSetup setup, KillTarget target, bool killed, const C
 Response ShowKillList(const Call& call, const ProvenView& view);
 // audit.cc. REQUIRES of ListAudit: CheckAuditQuery has passed.
 std::optional<Response> CheckAuditQuery(const Call& call);
-ReadAnswer ListAudit(ControlSetup setup, Store& store, AuditMonitor& monitor, AuditWordIndex& words,
-                     const Call& call, const LatestView& view);
+ReadAnswer ListAudit(ControlSetup setup, Store& store, AuditMonitor& monitor, const Call& call,
+                     const LatestView& view);
 // streams.cc
 ReadAnswer ListStreams(Store& store, const Call& call, const LatestView& view);
 

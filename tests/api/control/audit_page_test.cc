@@ -258,12 +258,27 @@ class LongAuditTest : public AuditPageTest {
     }
   }
 
-  // Saves and loads the state. Older snapshots lack the parts that begin with a zero.
-  void Restart(bool with_index) {
+  enum class Saved { kWhole, kWithoutWords, kWithoutIndex };
+
+  // Returns the block as releases saved it before the index had words.
+  static std::string WithoutWords(std::string_view block) {
+    std::string older = std::string(8, '\0').append(block.substr(8, 8));
+    for (std::size_t at = 16; at < block.size(); at += 40) {
+      older += block.substr(at, 28);
+    }
+    return older;
+  }
+
+  // Saves and loads the state.
+  void Restart(Saved saved) {
     const auto image = projection_.Publish();
     projection_.Reset();
     ASSERT_OK(image->Save([&](std::string_view part) {
-      return with_index || engine::ReadU64(part) != 0 ? projection_.Load(part) : absl::OkStatus();
+      if (saved == Saved::kWhole || !projections::AuditIndex::IsBlock(part)) {
+        return projection_.Load(part);
+      }
+      return saved == Saved::kWithoutWords ? projection_.Load(WithoutWords(part))
+                                           : absl::OkStatus();
     }));
     EXPECT_EQ(projection_.Publish()->StateDigest(), image->StateDigest());
   }
@@ -287,23 +302,49 @@ TEST_F(LongAuditTest, AFilterReadsOnlyWhatItFinds) {
     EXPECT_EQ(journal_.reads, 0);
     EXPECT_THAT(Find("target=t1"), ElementsAre(1, 1025, 2049));
     EXPECT_EQ(journal_.reads, 3);
+    EXPECT_THAT(Find("about=t1"), ElementsAre(1, 1025, 2049));
+    EXPECT_EQ(journal_.reads, 3);
+    EXPECT_THAT(Find("verb=none"), ElementsAre());
+    EXPECT_EQ(journal_.reads, 0);
     EXPECT_THAT(Find("target=t0&since=0"), ElementsAre(1024, 2048));
     EXPECT_THAT(Find("actor=ann&until=1027&limit=3"), ElementsAre(1020, 1023, 1026));
     EXPECT_THAT(Find("since=1023&limit=2"), ElementsAre(1024, 1025));
     EXPECT_THAT(Find("since=1970-01-02T00:00:00Z&limit=1"), ElementsAre(1441));
-    Restart(true);
+    Restart(Saved::kWhole);
   }
 }
 
 TEST_F(LongAuditTest, ASnapshotWithoutAnIndexIsIndexedOnce) {
-  Restart(false);
+  Restart(Saved::kWithoutIndex);
   EXPECT_THAT(Find("target=t1&since=0&limit=1"), ElementsAre(1));
-  Restart(true);
+  Restart(Saved::kWhole);
   EXPECT_THAT(Find("since=1970-01-02T00:00:00Z&limit=1"), ElementsAre(1441));
   EXPECT_THAT(Find("target=t1"), ElementsAre(1, 1025, 2049));
-  Restart(true);
+  Restart(Saved::kWhole);
   EXPECT_THAT(Find("action=none"), ElementsAre());
   EXPECT_EQ(journal_.reads, 0);
+}
+
+TEST_F(LongAuditTest, ASnapshotWithoutWordsGetsThemOnce) {
+  Restart(Saved::kWithoutWords);
+  Restart(Saved::kWhole);
+  EXPECT_THAT(Find("target=t1"), ElementsAre(1, 1025, 2049));
+  EXPECT_EQ(journal_.reads, 3);
+  EXPECT_THAT(Find("about=t1"), ElementsAre(1, 1025, 2049));
+  Restart(Saved::kWhole);
+  EXPECT_THAT(Find("about=t1"), ElementsAre(1, 1025, 2049));
+  EXPECT_EQ(journal_.reads, 3);
+}
+
+TEST(AuditIndexTest, OnlyTheVerifiedEntryGivesItsWords) {
+  projections::AuditIndex index;
+  engine::AuditEntry entry;
+  entry.seq = engine::Position{1};
+  entry.what.target = "clusters/true";
+  index.Add(entry, "aa");
+  entry.what.target = "clusters/forged";
+  index.Add(entry, "bb");
+  EXPECT_THAT(index.Candidates({.about = "true"}, 1, 1), ElementsAre(1));
 }
 
 TEST(AuditIndexTest, OneWrongTimeDoesNotMisplaceTheOthers) {
@@ -325,7 +366,7 @@ TEST(AuditIndexTest, ADamagedBlockIsRefused) {
   projections::AuditIndex index;
   const std::string head = index.SaveBlock(1, 1);
   for (const std::string& part :
-       {head.substr(1), head + std::string(56, 'x'), index.SaveBlock(1025, 1)}) {
+       {head.substr(1), head + std::string(80, 'x'), index.SaveBlock(1025, 1)}) {
     EXPECT_THAT(index.LoadBlock(part, 1), StatusIs(absl::StatusCode::kDataLoss));
   }
 }
