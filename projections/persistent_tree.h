@@ -58,7 +58,9 @@ class PersistentTree {
   // edit than its root.
   void ContinueFrom(const Snapshots& snapshot) {
     state_ = snapshot;
-    edit_ = state_.root_ && GUARD("persistent-tree.continue", true) ? state_.root_.edit() + 1 : 0;
+    if (state_.root_ && GUARD_AGAINST("persistent-tree.continue", true)) {
+      edit_ = state_.root_.edit() + 1;
+    }
   }
 
   std::size_t size() const { return state_.size(); }

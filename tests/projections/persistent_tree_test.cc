@@ -122,11 +122,11 @@ TEST(PersistentTreeTest, ATreeThatContinuesASnapshotLeavesItAlone) {
   const State taken = first.Snapshot();
   Tree second;
   second.ContinueFrom(taken);
-  second.Insert({2, 20});
+  second.Insert({0, 20});
   first.Insert({1, 11});
   ExpectEqual(taken, {{1, 10}});
   ExpectEqual(first.Snapshot(), {{1, 11}});
-  ExpectEqual(second.Snapshot(), {{1, 10}, {2, 20}});
+  ExpectEqual(second.Snapshot(), {{0, 20}, {1, 10}});
 }
 
 TEST(PersistentTreeTest, AgreesWithAMapAndKeepsItsSnapshots) {
