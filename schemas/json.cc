@@ -12,7 +12,6 @@
 #include "engine/base/check.h"
 #include "engine/base/clock.h"
 #include "engine/base/guard.h"
-#include "engine/base/log_format.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "schemas/codec.h"
@@ -78,7 +77,7 @@ class TableWriter {
       out_.push_back(':');
       const bool is_sensitive_label =
           Is(object.name(), "schemas.KeyValue") && Is(field->name(), "value") &&
-          engine::ContainsWord(Text(flatbuffers::GetFieldS(table, *fields.front())), sensitive_);
+          IsSensitive(Text(flatbuffers::GetFieldS(table, *fields.front())), sensitive_);
       const bool is_service_token =
           Is(object.name(), "schemas.Document") && Is(field->name(), "body") &&
           GUARD_AGAINST("schemas.service-token",

@@ -45,14 +45,26 @@ SensitiveWords ParseSensitiveWords(std::string_view list) {
   return words;
 }
 
+bool IsSensitive(std::string_view name, const SensitiveWords& words) {
+  static const SensitiveWords keys = ParseSensitiveWords(
+      "apikey,privatekey,accesskey,accountkey,sshkey,signingkey,encryptionkey,"
+      "passphrase,kubeconfig");
+  if (words.empty()) {
+    return false;
+  }
+  std::string joined(name);
+  std::erase_if(joined, [](char c) { return c == '_' || c == '-'; });
+  return engine::ContainsWord(name, words) ||
+         GUARD_AGAINST("schemas.key-names", engine::ContainsWord(joined, keys));
+}
+
 std::string MaskJson(std::string_view json, const SensitiveWords& words) {
   std::string masked;
   masked.reserve(json.size());
   while (!json.empty()) {
     const std::string_view token = TakeJsonToken(json);
     masked += token;
-    if (json.starts_with(':') &&
-        GUARD_AGAINST("schemas.sensitive", engine::ContainsWord(token, words))) {
+    if (json.starts_with(':') && GUARD_AGAINST("schemas.sensitive", IsSensitive(token, words))) {
       SkipMemberValue(json);
       masked.append(":").append(kMaskedValue);
     }

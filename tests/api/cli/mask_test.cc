@@ -67,5 +67,13 @@ TEST(MaskJsonTest, ReplacesWholeValuesAndNothingElse) {
             R"({"a":"pin\":1","pin":"***","c":{"PIN":"***"}})");
 }
 
+TEST(MaskJsonTest, MasksKeysInEverySpelling) {
+  for (const std::string name : {"apiKey", "api-key", "private_key", "sshKey", "adminKubeconfig"}) {
+    const std::string json = R"({"key":1,")" + name + R"(":2})";
+    EXPECT_EQ(schemas::MaskJson(json, {"pin"}), R"({"key":1,")" + name + R"(":"***"})");
+    EXPECT_EQ(schemas::MaskJson(json, {}), json);
+  }
+}
+
 }  // namespace
 }  // namespace api::cli
