@@ -83,6 +83,19 @@ TEST_F(PastTest, WhatWasCompactedIsRefused) {
               StatusIs(absl::StatusCode::kOutOfRange));
 }
 
+TEST_F(PastTest, AKeptResultDoesNotChangeTheAnswer) {
+  Write();
+  Write();
+  Write();
+  // A floor at the first row has removed nothing.
+  engine::Compactor compactor(journal_, {});
+  ASSERT_OK(compactor.RaiseTo(support::kThings, Position{1}, std::chrono::seconds(30)));
+  ASSERT_OK(At(Tx{0}));
+  ASSERT_OK(At(Tx{0}));
+  ASSERT_OK(compactor.RaiseTo(support::kThings, Position{2}, std::chrono::seconds(30)));
+  EXPECT_THAT(At(Tx{0}), StatusIs(absl::StatusCode::kOutOfRange));
+}
+
 TEST_F(PastTest, TheNewestResultsAreKept) {
   Write();
   Write();
