@@ -8,10 +8,11 @@ import { TOKEN, lane, packages, session } from './server.mjs';
 
 let browser;
 
+/** The headless shell comes first, because it takes a third less processor time. */
 export const executablePath =
   process.env.HALO_CHROMIUM ??
-  process.env.PATH.split(':')
-    .flatMap((bin) => [`${bin}/chromium`, `${bin}/google-chrome`])
+  ['chromium-headless-shell', 'chromium', 'google-chrome']
+    .flatMap((name) => process.env.PATH.split(':').map((bin) => `${bin}/${name}`))
     .find(existsSync);
 
 /** Chromium would start extra processes for each window, and background services. */
