@@ -243,8 +243,9 @@ export async function APlainServerKillsByNameAndManagesResources() {
   await tab.press('Create node pool…');
   await tab.answer({ Name: 'workers' }, 'Create the node pool');
   await tab.press('Delete…');
-  await tab.answer({ 'to confirm': 'demo' }, 'Delete the cluster');
+  await tab.answer({ Reason: 'Zürich has closed.', 'to confirm': 'demo' }, 'Delete the cluster');
   await tab.sees('Deleting');
+  await tab.sees('Deleted by root Zürich has closed.');
   await tab.go('resources?kind=NodePool');
   await tab.sees(/workers.*Deleting/);
 }

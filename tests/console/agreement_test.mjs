@@ -138,4 +138,9 @@ export async function WhatIsKilledRunsOnNoPage() {
   await (await tab.go('toggles?q=github')).sees(/^1$/, 'td.num');
   await server.call('toggles/github-mcp/kill', { reason: 'It leaks.' });
   await tab.sees(/^0$/, 'td.num');
+
+  const draft = 'experiments/long-context-search-for-very-large-repositories-in-all-regions';
+  await server.call(`${draft}/kill`, { reason: 'It must not start.' });
+  await (await tab.go(draft)).sees('Killed, and draft in the policy', '.head');
+  await (await tab.go('experiments/smart-next')).sees('Killed. Audience', '.head');
 }

@@ -31,7 +31,7 @@ async function forceDelete(server, tab, href) {
   await tab.sees('Type the name exactly', '#mistake');
   await tab.assertLooksRight('force-delete');
   await tab.answer({ 'to confirm': 'prod' }, 'Force-delete the cluster');
-  await tab.sees('Removed by root The adapter is gone.');
+  await tab.sees('Force-deleted by root The adapter is gone.');
   assert.equal((await server.call(CLUSTERS)).total, 0);
 }
 

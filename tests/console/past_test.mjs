@@ -10,6 +10,10 @@ import { inKolkata, nextSecond } from './times.mjs';
 const PAST = 'This is the past, and it is not live.';
 
 async function meetRefusals(tab, prod) {
+  await (await tab.go('resources?as_of=2999-01-01T00:00:00Z')).sees('is in the future');
+  const [shown] = await tab.texts('main');
+  assert.equal(shown.match(/is in the future/g).length, 1);
+  assert.ok(!shown.includes(PAST));
   // The page waits for somebody else's replay, and then meets a compacted journal.
   const statuses = [503, 410];
   await tab.page.route(/as_of=2$/, (route) => route.fulfill({ status: statuses.shift() ?? 410 }));
@@ -88,7 +92,6 @@ export async function AnEarlierStateIsShownAndReverted() {
   for (const [address, text] of [
     [`resources/${later.id}?as_of=${then}`, 'It did not exist at that point.'],
     [`resources/${gone.id}?as_of=${then}`, 'It has been removed.'],
-    ['resources?as_of=2999-01-01T00:00:00Z', 'is in the future'],
     ['resources?as_of=noon', 'must be a transaction or a time'],
   ]) {
     await (await tab.go(address)).sees(text);

@@ -27,10 +27,13 @@ const OUTCOMES = {
 async function refusal(response) {
   /** @type {Record<string, string> & {errors?: {field: string, message: string}[]}} */
   const body = await response.json().catch(() => ({}));
+  const summary = body.error ?? body.detail ?? `The server answered ${response.status}`;
   return new ApiError(
     [
-      body.error ?? body.detail ?? `The server answered ${response.status}`,
-      ...(body.errors ?? []).map(({ field, message }) => `${field}: ${message}`),
+      summary,
+      ...(body.errors ?? [])
+        .filter(({ field, message }) => !summary.includes(field) || !summary.includes(message))
+        .map(({ field, message }) => `${field}: ${message}`),
       OUTCOMES[body.outcome],
     ]
       .filter(Boolean)

@@ -140,7 +140,7 @@ function searchForm(query, rows) {
     'div',
     { key: 'search' },
     filters(
-      textFilter('target', 'Target: a whole name or id', { maxlength: 512 }),
+      textFilter('target', 'Target: a resource or an id', { maxlength: 512 }),
       textFilter('action', 'Action, such as delete', { list: 'action' }),
       textFilter('actor', 'Actor, in full', { list: 'actor', maxlength: 256 }),
       /** @type {const} */ (['actor', 'action']).map((id) =>

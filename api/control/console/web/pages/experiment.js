@@ -12,6 +12,7 @@ import {
   intervalsOf,
   killOf,
   resultOf,
+  stateOf,
   weightOf,
   withRollout,
 } from '../shared/experiments.js';
@@ -240,7 +241,11 @@ export async function load({ id: name }) {
   return () => [
     head(
       under('experiments', 'Experiments', name),
-      [experimentStatus(experiment, kills), `. Audience: ${audience(experiment)}.`],
+      [
+        experimentStatus(experiment, kills),
+        killed && experiment.status !== 'running' && `, and ${stateOf(experiment)} in the policy`,
+        `. Audience: ${audience(experiment)}.`,
+      ],
       may('operate') && proposals(experiment),
       killButton({ kind: 'experiment', name, people: reach?.treated }, killed),
     ),

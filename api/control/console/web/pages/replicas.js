@@ -156,8 +156,8 @@ export async function load() {
     replicaTable(answer),
     h(
       'p.footnote',
-      'Each replica sends a heartbeat twice a second. Lag counts the records that another replica ',
-      'had applied at its last heartbeat and this one had not, so a busy store always shows some. ',
+      'Each replica sends a heartbeat twice a second. Lag is how many records its last heartbeat ',
+      'was behind the newest of any replica, so a busy store always shows some. ',
       'A replica catches up before it answers a read.',
     ),
     part(

@@ -18,8 +18,8 @@ function what({ channel, url, verdict }) {
 }
 
 /** @param {Api['Effect']} effect */
-function outcome({ state, attempts, lastError }) {
-  if (state === 'done') return status('ok', 'Done');
+function outcome({ state, attempts, lastError, url }) {
+  if (state === 'done') return [status('ok', 'Done'), url && note('Halo has opened it')];
   const tries = count(attempts, 'attempt');
   /** @type {Status} */
   const open = lastError ? ['warn', `Retrying after ${tries}`] : ['busy', 'Pending'];

@@ -55,11 +55,16 @@ export const deleteButton = ({ name, kind, href: path }) =>
           ['kill', 'Its adapters tear it down, together with the resources that it owns.'],
           ['warn', 'A restore brings back the record, but not what they have torn down.'],
         ],
+        reason: WHO_SEES_IT,
         typed: name,
         cancel: 'Keep it',
         confirm: `Delete the ${kindName(kind)}`,
         danger: true,
-        run: () => send('DELETE', path).then(() => toast(`The deletion of ${name} has begun.`)),
+        async run({ reason }) {
+          const headers = { 'X-Halo-Reason': encodeURIComponent(reason) };
+          await send('DELETE', path, {}, undefined, headers);
+          toast(`The deletion of ${name} has begun.`);
+        },
       }),
     { look: 'bad' },
   );

@@ -70,8 +70,9 @@ export function resourceFacts(resource, point) {
 }
 
 /** @param {Revision} revision */
-function deed({ action, restored, reverted_to: generation }) {
+function deed({ action, restored, removal, reverted_to: generation }) {
   if (generation) return `Reverted to generation ${generation}`;
+  if (removal?.cause === 'forced') return 'Force-deleted';
   return restored ? 'Restored' : DEEDS[action];
 }
 

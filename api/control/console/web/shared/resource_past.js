@@ -3,6 +3,7 @@
 import { here } from '../lib/address.js';
 import { statusOf } from '../lib/api.js';
 import { h, valuesOf } from '../lib/dom.js';
+import { MINUTE } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
 import { empty, head, link, named, say, time } from '../ui/parts.js';
 import { explain } from '../ui/states.js';
@@ -53,7 +54,8 @@ export function whyRefused(error) {
     'p.err',
     { role: 'alert' },
     statusOf(error) === 410
-      ? 'Compaction has removed that state. Choose a later time.'
+      ? 'Compaction has removed that state. The server keeps reports of adapters for a day, ' +
+          'unless --retention says otherwise. The history of a resource reaches further back.'
       : explain(error),
   );
 }
@@ -86,8 +88,9 @@ export const timePicker = (point, ...actions) =>
   );
 
 /** @param {string} point */
-export const pastNotice = (point) =>
-  say(
+export function pastNotice(point) {
+  if (parseTime(point) > Date.now() + MINUTE) return h('p', toPresent());
+  return say(
     'warn',
     'This is the past, and it is not live.',
     /^\d+$/.test(point) && [
@@ -98,3 +101,4 @@ export const pastNotice = (point) =>
     parseTime(point) > 0 && ['It is the state at ', time(point, dateAndClock), '. '],
     toPresent(),
   );
+}

@@ -1,7 +1,7 @@
 // Reads resources, and says what they wait for.
 
 import { send } from '../lib/api.js';
-import { age, duration } from '../lib/format.js';
+import { MINUTE, age, duration } from '../lib/format.js';
 
 export const RESOURCE = '/api/hyperfleet/v1/resources/{id}';
 export const WHO_SEES_IT = 'The history and the audit show it';
@@ -56,6 +56,6 @@ export function resourceState(resource, waits, isPast = false) {
   if (waits.some(({ state }) => state === 'failed')) return ['bad', 'Failed'];
   if (resource.deleted_time) return ['off', 'Deleting'];
   if (!waits.length) return ['ok', reconciled?.status === 'True' ? 'Reconciled' : 'Active'];
-  const since = reconciled?.last_transition_time ?? resource.updated_time;
-  return ['busy', isPast ? 'Pending' : `Pending for ${duration(age(since))}`];
+  const waited = age(reconciled?.last_transition_time ?? resource.updated_time);
+  return ['busy', isPast || waited < MINUTE ? 'Pending' : `Pending for ${duration(waited)}`];
 }
