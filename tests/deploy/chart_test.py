@@ -125,8 +125,9 @@ class ChartTest(unittest.TestCase):
     def test_published_files_give_what_their_charts_gave(self):
         files = published_values()
         for version in HELM_VERSIONS:
-            said = run(sys.executable, PUBLISHED / "check.py", CHART,
-                       "--helm", helm_program(version))
+            # Helm 3 warns if its folder of settings is /dev/null, and check.py reads that.
+            said = run("env", f"XDG_CONFIG_HOME={SCRATCH}", sys.executable, PUBLISHED / "check.py",
+                       CHART, "--helm", helm_program(version))
             self.assertEqual(said, f"{len(files)} passed, 0 failed\n")
 
     def test_refusals_name_the_keys(self):

@@ -140,6 +140,8 @@ alice logout
 
 # These results differ on purpose. Each has its reason, and a pattern for the part that differs.
 LINE_SEPARATOR = ("JSON now escapes a line separator, which keeps its value", r"\u2028|\\u2028")
+NEW_STREAM = ("the stream `recovery` is new",
+              r'recovery  .*\n|,\{"name":"recovery"[^{}]*(\{\})?\}|\{\}\n\Z')
 CORRECTED = {
     "toggle eval --user alice@example.com": (
         "a toggle that the server has killed was shown as on",
@@ -151,7 +153,10 @@ CORRECTED = {
     "whoami --user alice@example.com --groups Platform": (
         "JSON has a new member for names in another case", r',"warnings":\[.*?matters"\]'),
     f"journal cat {STORE}": LINE_SEPARATOR,
-    f"replay {STORE} --print": LINE_SEPARATOR,
+    f"journal streams {STORE}": NEW_STREAM,
+    f"journal diff {STORE} --compare ../data": NEW_STREAM,
+    f"journal verify {STORE}": NEW_STREAM,
+    f"replay {STORE} --print": tuple(map("|".join, zip(LINE_SEPARATOR, NEW_STREAM))),
     "scim token": ("each token is random", r"[\w-]{43,64}"),
 }
 WRITES_FILES = "exp (start|pause|conclude)|backup|controller|journal (export|trim)"
