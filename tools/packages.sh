@@ -53,7 +53,7 @@ outside_packages() { echo nodejs npm; }
 # Ubuntu has Chromium only as a snap. There the console's tests use a browser that is on PATH.
 console_packages() {
   if grep -qx ID=debian /etc/os-release; then
-    echo chromium fonts-dejavu-core
+    echo chromium-headless-shell fonts-dejavu-core
   fi
 }
 
@@ -119,12 +119,15 @@ install_packages() {
   ((status == 0)) || die "apt could not install: $*"
 }
 
+packages_of() {
+  local group
+  for group in "$@"; do
+    "${group}_packages"
+  done
+}
+
 # setup_for GROUP...: installs what is missing of each GROUP_packages.
 setup_for() {
-  local group packages=()
-  for group in "$@"; do
-    # shellcheck disable=SC2207
-    packages+=($("${group}_packages"))
-  done
-  setup "${packages[@]}"
+  # shellcheck disable=SC2046
+  setup $(packages_of "$@")
 }
