@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "engine/base/guard.h"
 #include "projections/audit.h"
 #include "projections/documents.h"
 #include "projections/fleet/devices.h"
@@ -165,6 +166,13 @@ bool TrailHas(const projections::AuditTrail& trail, const Record& row) {
              : trail.index().HasHash(Raw(row.position), engine::AuditHash(row.payload.view()));
 }
 
+bool WasWrittenAfterClockFell(const Record& audit_row) {
+  // Writers estimate the store's clock, so their times differ a little.
+  constexpr std::int64_t kToleranceMicros = 100'000;
+  const auto entry = engine::DecodeAuditEntry(audit_row.payload.view());
+  return entry.ok() && entry->time.micros + kToleranceMicros < audit_row.at.micros;
+}
+
 std::string KeyOfRow(const Record& row) {
   const auto kill = schemas::DecodeAs<schemas::Kill>(row.payload);
   return kill.ok() ? (*kill)->name()->str() : row.key;
@@ -177,12 +185,17 @@ class HistoryComparer {
 
   absl::StatusOr<Comparison> Run() && {
     ASSIGN_OR_RETURN(tails_, journal_.Tails(QueryDeadline()));
-    RETURN_IF_ERROR(CompareCursors());
+    ASSIGN_OR_RETURN(const std::vector<HistoryPoint> agreeing, CompareCursors());
+    result_.parted_by = result_.head.tx;
+    if (!differing_.empty()) {
+      BoundByLosses();
+      RETURN_IF_ERROR(SearchAudits());
+    }
+    for (const HistoryPoint& point : agreeing) {
+      NoteCommon(point);
+    }
     if (differing_.empty()) {
       return std::move(result_);
-    }
-    for (const engine::ViewPtr& audit : input_.audits) {
-      RETURN_IF_ERROR(SearchAudit(*audit));
     }
     for (const StreamId stream : input_.streams) {
       RETURN_IF_ERROR(CollectKeys(stream, result_.streams));
@@ -206,17 +219,14 @@ class HistoryComparer {
   }
 
   // A row that was written after the loss proves nothing, even if it equals a lost one.
-  bool IsBeforeHead(const HistoryPoint& point) const {
-    return point.tx <= result_.head.tx && point.at <= result_.head.at;
-  }
-
   void NoteCommon(const HistoryPoint& point) {
-    if (IsBeforeHead(point) && point.tx > result_.common.tx) {
+    if (result_.MayShare(point) && point.tx > result_.common.tx) {
       result_.common = point;
     }
   }
 
-  absl::Status CompareCursors() {
+  // Returns the cursors whose rows the store has.
+  absl::StatusOr<std::vector<HistoryPoint>> CompareCursors() {
     std::vector<HistoryPoint> agreeing;
     for (const engine::StreamView& stream : input_.kept->streams) {
       if (stream.position == Position::kBeforeFirst) {
@@ -244,21 +254,65 @@ class HistoryComparer {
     if (!result_.is_lost()) {
       result_.head = {input_.kept->tx, input_.kept->at};
     }
-    for (const HistoryPoint& point : agreeing) {
-      NoteCommon(point);
-    }
-    return absl::OkStatus();
+    return agreeing;
   }
 
-  absl::Status SearchAudit(const engine::View& view) {
-    const auto& trail = KeptImage<projections::AuditTrail>(view);
-    const auto is_common = [&](const Record& row) {
-      return IsBeforeHead({row.tx, row.at}) && TrailHas(trail, row);
-    };
+  // Denials that another replica has committed again equal the lost ones, and follow its record of
+  // the loss.
+  void BoundByLosses() {
+    using projections::LossTable;
+    using projections::Recovery;
+    if (input_.kept->Find(Recovery::kStream) == nullptr) {
+      return;
+    }
+    const std::vector<projections::Loss> losses = KeptImage<Recovery>(*input_.now).Losses();
+    for (auto loss = losses.rbegin(); loss != losses.rend(); ++loss) {
+      const auto* known =
+          KeptImage<Recovery>(*input_.kept).Lookup<LossTable>(LossTable::KeyFor(loss->id));
+      if (GUARD("recovery.parted-by-loss", known != nullptr)) {
+        break;
+      }
+      result_.parted_by = std::min(result_.parted_by, loss->recorded_after);
+    }
+  }
+
+  absl::StatusOr<std::optional<Record>> LastEntryIn(
+      const projections::AuditTrail& trail, const std::function<bool(const Record&)>& holds) {
     const Position last = std::min(Position{trail.total()}, TailOf(schemas::kAuditStream).position);
-    ASSIGN_OR_RETURN(const auto row, LastRowWith(journal_, schemas::kAuditStream, last, is_common));
-    if (row) {
-      NoteCommon({row->tx, row->at});
+    return LastRowWith(journal_, schemas::kAuditStream, last,
+                       [&](const Record& row) { return TrailHas(trail, row) && holds(row); });
+  }
+
+  // The first entry in which a trail and the store differ is an upper bound, and an earlier one is
+  // a lower bound. A trail that differs in none may have followed both histories, so only the times
+  // of its entries tell.
+  absl::Status SearchAudits() {
+    std::vector<std::pair<const projections::AuditTrail*, bool>> trails;
+    std::optional<engine::Tx> first_other;
+    for (const engine::ViewPtr& view : input_.audits) {
+      const auto& trail = KeptImage<projections::AuditTrail>(*view);
+      ASSIGN_OR_RETURN(const auto same, LastEntryIn(trail, [](const Record&) { return true; }));
+      const bool differs = same && Raw(same->position) < trail.total();
+      trails.emplace_back(&trail, differs);
+      if (differs) {
+        ASSIGN_OR_RETURN(const auto other,
+                         RowFrom(journal_, schemas::kAuditStream, Raw(same->position) + 1));
+        // Each trail may be that of another loss.
+        first_other = std::max(first_other, other ? std::optional(other->tx) : std::nullopt);
+      }
+    }
+    if (GUARD_AGAINST("recovery.parted-by-audit", first_other.has_value())) {
+      result_.parted_by = std::min(result_.parted_by, engine::Tx{Raw(first_other.value()) - 1});
+    }
+    for (const auto& [trail, differs] : trails) {
+      const auto is_common = [this, differs = differs](const Record& row) {
+        return result_.MayShare({row.tx, row.at}) &&
+               GUARD("recovery.fallen-clock", differs || !WasWrittenAfterClockFell(row));
+      };
+      ASSIGN_OR_RETURN(const auto row, LastEntryIn(*trail, is_common));
+      if (row) {
+        NoteCommon({row->tx, row->at});
+      }
     }
     return absl::OkStatus();
   }

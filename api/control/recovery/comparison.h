@@ -1,7 +1,8 @@
 // Compares a kept state with the history that the store has now.
 //
-// A state has no rows, so the point where the two histories part is known only from below: it is
-// the newest row of the store that the state is proved to have had.
+// A state has no rows, so the point where the two histories part is known only within bounds. The
+// lower one is the newest row of the store that the state is proved to have had. Times alone give
+// no upper one, because all rows get the same time while the store's clock is behind.
 
 #pragma once
 
@@ -44,12 +45,15 @@ struct Comparison {
   // Whether the store lacks a row of the state, rather than having compacted it.
   bool is_lost() const { return !lost_streams.empty(); }
   bool is_foreign() const { return common.tx == engine::Tx::kBeforeFirst; }
+  // Whether a row of the store can be from before the histories parted.
+  bool MayShare(const HistoryPoint& row) const { return row.tx <= parted_by && row.at <= head.at; }
 
   engine::ViewPtr kept;
   engine::ViewPtr now;
   std::vector<engine::StreamId> lost_streams = {};
   HistoryPoint head = {};  // The newest row of the lost streams.
   HistoryPoint common = {};
+  engine::Tx parted_by = engine::Tx::kBeforeFirst;  // No later transaction is in both histories.
   std::map<engine::StreamId, StreamDifferences> streams = {};
   // A stream could not be compared, because it is damaged in the store.
   bool is_partial = false;
@@ -59,7 +63,8 @@ struct Comparison {
 std::vector<engine::StreamId> DenialStreams();
 
 // Finds the differences in `streams`. `now` is a view of the store's history in which nothing is
-// being rebuilt. `audits` are views of the audit lane that have entries of the kept history.
+// being rebuilt. `audits` are one or more views of the audit lane that have entries of the kept
+// history.
 // Blocks. Fails as the journal does, and with kAborted if the history has changed again.
 struct ComparisonInput {
   engine::ViewPtr kept;

@@ -375,13 +375,22 @@ class WriteFinder {
     return d.common || d.now->position <= differences_.common;
   }
 
+  // Whether both histories may have the row, before the kept record. It then says nothing about it.
+  bool MayPrecede(const engine::Record& row, const KeyDifference& d) const {
+    return GUARD_AGAINST("recovery.earlier-decision", row.position < d.kept.value().position &&
+                                                          comparison_.MayShare({row.tx, row.at}));
+  }
+
   // Whether the store's history has had the kept record and gone on, or has removed its key.
   bool IsObsolete(const KeyDifference& d, const LostWrite& write) const {
     const KeyState& kept = d.kept.value();
     const auto is_kept_row = [&kept](const engine::Record& row) {
       return row.position == kept.position && row.payload == kept.payload;
     };
-    if (kept.position <= differences_.common || std::ranges::any_of(d.rows, is_kept_row)) {
+    // A denial that the store has had can be gone only through a later row, or through compaction.
+    const bool has_gone_on = GUARD("recovery.gone-on", !write.is_denial || !d.rows.empty());
+    if ((kept.position <= differences_.common && has_gone_on) ||
+        std::ranges::any_of(d.rows, is_kept_row)) {
       return true;
     }
     // Nothing lifts such a denial, so a key that is there without it has never had it.
@@ -391,7 +400,8 @@ class WriteFinder {
     }
     const bool is_compacted = kept.position <= differences_.floor;
     if (!d.now && stream_ != schemas::kKillSwitchStream) {
-      return d.rows.empty() ? is_compacted : d.rows.back().at >= write.at;
+      return d.rows.empty() ? is_compacted
+                            : d.rows.back().at >= write.at && !MayPrecede(d.rows.back(), d);
     }
     // The store may have had the record. It had, if the record is older than the common point.
     const bool is_old = write.at.micros != 0 && write.at <= comparison_.common.at;
@@ -400,7 +410,7 @@ class WriteFinder {
 
   // Whether the store's history has lifted this denial, or a later one. A denial that was committed
   // again keeps its time, so the clocks of two database servers need not agree on that.
-  static bool WasLiftedSince(const KeyDifference& d, Timestamp since) {
+  bool WasLiftedSince(const KeyDifference& d, Timestamp since) const {
     bool was_denied = false;
     bool is_this_or_later = false;
     const auto note = [&](const std::optional<Timestamp>& denied) {
@@ -414,7 +424,8 @@ class WriteFinder {
       const std::optional<Timestamp> denies = DeniedSince(row.payload, row.at);
       const bool is_user = TableIn<schemas::DirectoryUser>(row.payload) != nullptr;
       // An active user's record decides nothing unless the user was inactive before.
-      if (!denies && (was_denied || !is_user) && (row.at > since || is_this_or_later)) {
+      if (!denies && (was_denied || !is_user) && (row.at > since || is_this_or_later) &&
+          !MayPrecede(row, d)) {
         return true;
       }
       note(denies);

@@ -1,1 +1,1 @@
-cases += files('lost_test.cc')
+cases += files('fallen_clock_test.cc', 'lost_test.cc')

@@ -1,0 +1,119 @@
+// A plane whose store can go back to a backup.
+
+#pragma once
+
+#include <filesystem>
+
+#include "api/common/json_path.h"
+#include "tests/control_plane/plane.h"
+
+namespace plane {
+
+class LostPlane : public Plane {
+ protected:
+  static constexpr char kKill[] = "/api/v1/experiments/opus-canary/kill";
+  static constexpr char kUnkill[] = "/api/v1/experiments/opus-canary/unkill";
+  static constexpr char kClusters[] = "/api/hyperfleet/v1/clusters";
+  static constexpr char kWhy[] = R"({"reason":"errors"})";
+
+  // Starts the servers on a store that has a record.
+  void Begin() {
+    StartTwo();
+    ASSERT_EQ(a().Post("/api/v1/toggles/github-mcp/kill", kWhy).status, 200);
+  }
+
+  void BackUp() {
+    if (GetParam() == "Files") {
+      std::filesystem::remove(PathOf("backup.db"));
+      const auto copy =
+          support::RunHalo({"backup", "--data-dir", store->data_dir(), PathOf("backup.db")});
+      ASSERT_EQ(Must(copy).exit.code, 0);
+    } else {
+      last_tx_ = Must(support::SqlValue(store->owner_url(), "select max(tx) from halo_journal"));
+    }
+  }
+
+  // A server on files must be stopped.
+  void PutBack() {
+    if (GetParam() != "Files") {
+      Must(support::Sql(store->owner_url(), "delete from halo_journal where tx > " + last_tx_));
+      return;
+    }
+    std::filesystem::remove(store->data_dir() + "/halo.db-wal");
+    std::filesystem::remove(store->data_dir() + "/halo.db-shm");
+    std::filesystem::copy(PathOf("backup.db"), store->data_dir() + "/halo.db",
+                          std::filesystem::copy_options::overwrite_existing);
+  }
+
+  void Lose() {
+    const std::string before = b().Get("/api/v1/recovery").At("/losses");
+    if (GetParam() == "Files") {
+      Must(a().server->Stop());
+      PutBack();
+      Start();
+    } else {
+      PutBack();
+    }
+    for (const Replica* replica : {&a(), &b()}) {
+      ASSERT_TRUE(Eventually([&] {
+        const Answer recovery = replica->Get("/api/v1/recovery");
+        return recovery.At("/recovering") == "false" && recovery.At("/losses") != before &&
+               replica->Get("/readyz").status == 200;
+      })) << replica->server->process().Stderr();
+    }
+  }
+
+  static std::vector<std::string> Rows(const Answer& answer, const char* list) {
+    std::vector<std::string> rows;
+    for (const api::JsonValue& row : api::ListAt(answer.json, list)) {
+      rows.push_back(api::TextAt(row, "action"));
+    }
+    return rows;
+  }
+  static std::vector<std::string> Recovered(const Replica& replica) {
+    return Rows(replica.Get("/api/v1/audit?limit=100&actor=halo-recovery"), "entries");
+  }
+  std::vector<std::string> Listed(std::size_t count) {
+    Eventually([&] { return a().Get("/api/v1/recovery").At("/total") == std::to_string(count); });
+    return Rows(a().Get("/api/v1/recovery"), "writes");
+  }
+  static bool IsKilled(const Replica& replica) {
+    const Answer list = replica.Get("/api/v1/killswitch");
+    EXPECT_EQ(list.status, 200) << list.body;
+    return list.body.find("opus-canary") != std::string::npos;
+  }
+  std::string Cluster(const std::string& name) {
+    const Answer made =
+        a().Post(kClusters, R"({"kind":"Cluster","spec":{},"name":")" + name + "\"}");
+    EXPECT_EQ(made.status, 201) << made.body;
+    return made.At("/href");
+  }
+  Answer Send(const char* method, const std::string& path, const std::string& body = "") {
+    return a().Call({method, path, body, support::HaloServer::Admin()});
+  }
+  support::Finished Recover(std::vector<std::string> args) {
+    args.insert(args.begin(), {support::Program("halo"), "recover"});
+    return Must(support::RunProcess(
+        {.argv = args,
+         .env = {"HALO_SERVER=" + a().server->url(),
+                 "HALO_TOKEN=" + support::HaloServer::Admin()[0].second.substr(7)}},
+        engine::Deadline::After(std::chrono::seconds(30))));
+  }
+  Answer EraseAlice() {
+    const std::string order = R"({"user":"alice@example.com","reason":"ticket"})";
+    return a().Post(a().Post("/api/v1/users/erase", order).At("/confirm").substr(5), order,
+                    As(kCarol));
+  }
+  static std::size_t CountLostFiles(const std::string& folder) {
+    std::size_t count = 0;
+    for (const auto& file : std::filesystem::directory_iterator(folder)) {
+      count += file.path().filename().string().starts_with("lost-") ? 1U : 0U;
+    }
+    return count;
+  }
+
+ private:
+  std::string last_tx_;
+};
+
+}  // namespace plane
