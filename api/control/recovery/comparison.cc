@@ -297,8 +297,9 @@ class HistoryComparer {
       if (differs) {
         ASSIGN_OR_RETURN(const auto other,
                          RowFrom(journal_, schemas::kAuditStream, Raw(same->position) + 1));
-        // Each trail may be that of another loss.
-        first_other = std::max(first_other, other ? std::optional(other->tx) : std::nullopt);
+        // A trail may be that of an earlier loss, so it bounds only where times cannot.
+        const bool bounds = other && WasWrittenAfterClockFell(*other);
+        first_other = std::max(first_other, bounds ? std::optional(other->tx) : std::nullopt);
       }
     }
     if (GUARD_AGAINST("recovery.parted-by-audit", first_other.has_value())) {

@@ -387,8 +387,9 @@ class WriteFinder {
     const auto is_kept_row = [&kept](const engine::Record& row) {
       return row.position == kept.position && row.payload == kept.payload;
     };
-    // A denial that the store has had can be gone only through a later row, or through compaction.
-    const bool has_gone_on = GUARD("recovery.gone-on", !write.is_denial || !d.rows.empty());
+    // The common point may be too late, so a denial also needs a later row that removed its key.
+    const bool has_gone_on =
+        GUARD("recovery.gone-on", !write.is_denial || (!d.now && !d.rows.empty()));
     if ((kept.position <= differences_.common && has_gone_on) ||
         std::ranges::any_of(d.rows, is_kept_row)) {
       return true;
