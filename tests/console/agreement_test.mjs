@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 
 import { open } from './browser.mjs';
-import { company } from './company.mjs';
+import { CLUSTERS, company } from './company.mjs';
 import { Server, TOKEN, as, bearer } from './server.mjs';
 
 /** These tests change what others count, so they have a server of their own. */
@@ -143,4 +143,12 @@ export async function WhatIsKilledRunsOnNoPage() {
   await server.call(`${draft}/kill`, { reason: 'It must not start.' });
   await (await tab.go(draft)).sees('Killed, and draft in the policy', '.head');
   await (await tab.go('experiments/smart-next')).sees('Killed. Audience', '.head');
+}
+
+export async function ANewClusterIsPendingWithoutADuration() {
+  const server = await new Server('--data-dir=data').start();
+  const tab = await open(server);
+  const { id } = await server.call(CLUSTERS, { kind: 'Cluster', name: 'young', spec: {} });
+  await (await tab.go(`resources/${id}`)).sees('Pending', '.head');
+  assert.doesNotMatch((await tab.texts('.head')).join(), /Pending for/);
 }

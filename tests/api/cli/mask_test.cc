@@ -27,7 +27,7 @@ class MaskTest : public KillsTest {
     resource.kind = "Channel";
     resource.generation = 1;
     resource.spec = R"({"db":[{"Password":"hidden-1"}],"region":"north"})";
-    resource.labels = {{"token", "hidden-2"}};
+    resource.labels = {{"ssh-key", "hidden-4"}, {"token", "hidden-2"}};
     support::AppendOne(store->journal(), schemas::kResourcesStream, "id",
                        projections::EncodeResource(resource));
     projections::ReportState report;
