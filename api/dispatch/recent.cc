@@ -155,6 +155,24 @@ Recent::Step Recent::Next(const engine::Cursors& after) const {
   return step;
 }
 
+std::optional<std::vector<RecentPtr>> Recent::Between(engine::StreamId id, engine::Position after,
+                                                      engine::Position last) const {
+  if (last == after) {
+    return std::vector<RecentPtr>();
+  }
+  engine::MutexLock lock(mutex_);
+  const Stream& stream = streams_.at(id);
+  if (stream.rows.empty() || stream.rows.front()->record.position > engine::Next(after) ||
+      stream.end.position < last || last < after) {
+    return std::nullopt;
+  }
+  const auto end_of = [&stream](engine::Position position) {
+    return stream.rows.end() -
+           static_cast<std::ptrdiff_t>(engine::Raw(stream.end.position) - engine::Raw(position));
+  };
+  return std::vector<RecentPtr>(end_of(after), end_of(last));
+}
+
 std::optional<engine::Digest> Recent::DigestAt(const Stream& stream, engine::Position position) {
   if (position == stream.end.position) {
     return stream.end.digest;

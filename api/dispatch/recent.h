@@ -69,6 +69,11 @@ class Recent {
   // it the lowest stream, in that the lowest position. REQUIRES: they are followed.
   Step Next(const engine::Cursors& after) const;
 
+  // Returns the records of a stream after `after` and up to `last`, or nothing if one of them is
+  // not held. It answers also while the stream is withheld. REQUIRES: the stream is followed.
+  std::optional<std::vector<RecentPtr>> Between(engine::StreamId id, engine::Position after,
+                                                engine::Position last) const;
+
   // Whether the history that is held agrees with these cursors; empty where it does not reach back
   // to one of them.
   std::optional<bool> Agrees(const engine::Cursors& cursors) const;

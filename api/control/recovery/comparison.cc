@@ -173,11 +173,6 @@ bool WasWrittenAfterClockFell(const Record& audit_row) {
   return entry.ok() && entry->time.micros + kToleranceMicros < audit_row.at.micros;
 }
 
-std::string KeyOfRow(const Record& row) {
-  const auto kill = schemas::DecodeAs<schemas::Kill>(row.payload);
-  return kill.ok() ? (*kill)->name()->str() : row.key;
-}
-
 class HistoryComparer {
  public:
   HistoryComparer(engine::Journal& journal, const ComparisonInput& input)
@@ -185,13 +180,13 @@ class HistoryComparer {
 
   absl::StatusOr<Comparison> Run() && {
     ASSIGN_OR_RETURN(tails_, journal_.Tails(QueryDeadline()));
-    ASSIGN_OR_RETURN(const std::vector<HistoryPoint> agreeing, CompareCursors());
+    ASSIGN_OR_RETURN(std::vector<HistoryPoint> shared, CompareCursors());
     result_.parted_by = result_.head.tx;
     if (!differing_.empty()) {
       BoundByLosses();
-      RETURN_IF_ERROR(SearchAudits());
+      RETURN_IF_ERROR(SearchAudits(shared));
     }
-    for (const HistoryPoint& point : agreeing) {
+    for (const HistoryPoint& point : shared) {
       NoteCommon(point);
     }
     if (differing_.empty()) {
@@ -276,44 +271,43 @@ class HistoryComparer {
     }
   }
 
-  absl::StatusOr<std::optional<Record>> LastEntryIn(
-      const projections::AuditTrail& trail, const std::function<bool(const Record&)>& holds) {
+  absl::StatusOr<std::optional<Record>> LastSharedEntry(const projections::AuditTrail& trail,
+                                                        bool before_clock_fell) {
     const Position last = std::min(Position{trail.total()}, TailOf(schemas::kAuditStream).position);
-    return LastRowWith(journal_, schemas::kAuditStream, last,
-                       [&](const Record& row) { return TrailHas(trail, row) && holds(row); });
+    return LastRowWith(journal_, schemas::kAuditStream, last, [&](const Record& row) {
+      return result_.MayShare({row.tx, row.at}) && TrailHas(trail, row) &&
+             !(before_clock_fell && WasWrittenAfterClockFell(row));
+    });
   }
 
-  // The first entry in which a trail and the store differ is an upper bound, and an earlier one is
-  // a lower bound. A trail that differs in none may have followed both histories, so only the times
-  // of its entries tell.
-  absl::Status SearchAudits() {
-    std::vector<std::pair<const projections::AuditTrail*, bool>> trails;
+  // Adds the last entry that each trail shares with the store to `shared`. Where the clock fell,
+  // the first entry that differs is an upper bound. A trail without one may have followed both
+  // histories, so only its entries from before the fall count.
+  absl::Status SearchAudits(std::vector<HistoryPoint>& shared) {
     std::optional<engine::Tx> first_other;
     for (const engine::ViewPtr& view : input_.audits) {
       const auto& trail = KeptImage<projections::AuditTrail>(*view);
-      ASSIGN_OR_RETURN(const auto same, LastEntryIn(trail, [](const Record&) { return true; }));
-      const bool differs = same && Raw(same->position) < trail.total();
-      trails.emplace_back(&trail, differs);
-      if (differs) {
-        ASSIGN_OR_RETURN(const auto other,
-                         RowFrom(journal_, schemas::kAuditStream, Raw(same->position) + 1));
-        // A trail may be that of an earlier loss, so it bounds only where times cannot.
-        const bool bounds = other && WasWrittenAfterClockFell(*other);
-        first_other = std::max(first_other, bounds ? std::optional(other->tx) : std::nullopt);
+      ASSIGN_OR_RETURN(std::optional<Record> same, LastSharedEntry(trail, false));
+      std::optional<Record> next;
+      const bool goes_on = same && Raw(same->position) < trail.total();
+      if (goes_on) {
+        ASSIGN_OR_RETURN(next, RowFrom(journal_, schemas::kAuditStream, Raw(same->position) + 1));
+      }
+      const bool differs = goes_on && !(next && TrailHas(trail, *next));
+      if (differs && next && WasWrittenAfterClockFell(*next)) {
+        // A trail may be that of an earlier loss.
+        first_other = std::max(first_other, std::optional(next->tx));
+      }
+      if (GUARD_AGAINST("recovery.fallen-clock",
+                        same && !differs && WasWrittenAfterClockFell(*same))) {
+        ASSIGN_OR_RETURN(same, LastSharedEntry(trail, true));
+      }
+      if (same) {
+        shared.push_back({same->tx, same->at});
       }
     }
     if (GUARD_AGAINST("recovery.parted-by-audit", first_other.has_value())) {
       result_.parted_by = std::min(result_.parted_by, engine::Tx{Raw(first_other.value()) - 1});
-    }
-    for (const auto& [trail, differs] : trails) {
-      const auto is_common = [this, differs = differs](const Record& row) {
-        return result_.MayShare({row.tx, row.at}) &&
-               GUARD("recovery.fallen-clock", differs || !WasWrittenAfterClockFell(row));
-      };
-      ASSIGN_OR_RETURN(const auto row, LastEntryIn(*trail, is_common));
-      if (row) {
-        NoteCommon({row->tx, row->at});
-      }
     }
     return absl::OkStatus();
   }
@@ -398,6 +392,11 @@ class HistoryComparer {
 };
 
 }  // namespace
+
+std::string KeyOfRow(const Record& row) {
+  const auto kill = schemas::DecodeAs<schemas::Kill>(row.payload);
+  return kill.ok() ? (*kill)->name()->str() : row.key;
+}
 
 std::vector<StreamId> DenialStreams() {
   return {schemas::kKillSwitchStream,  schemas::kDocumentsStream,

@@ -59,6 +59,9 @@ struct Comparison {
   bool is_partial = false;
 };
 
+// Returns the key of the state that a row changes.
+std::string KeyOfRow(const engine::Record& row);
+
 // The streams that hold denials.
 std::vector<engine::StreamId> DenialStreams();
 

@@ -1,6 +1,7 @@
 #include "api/control/recovery/recoverer.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "engine/base/guard.h"
@@ -57,21 +58,40 @@ struct DenialRound {
       return position(view) == position(compared);
     }
     const bool is_kill = write.action.ends_with(".kill");
+    if (!is_kill && write.action != "freeze.on") {
+      return true;
+    }
     const engine::StreamId stream =
         is_kill ? schemas::kKillSwitchStream : schemas::kDocumentsStream;
+    return IsUntouched(write, *view.Find(stream));
+  }
+
+  // The state does not show a lifted kill or freeze, so this reads the rows since the comparison.
+  bool IsUntouched(const LostWrite& write, const engine::StreamView& now) {
     engine::MutexLock lock(mutex);
-    return (!is_kill && write.action != "freeze.on") ||
-           Raw(view.Find(stream)->position) == Raw(compared.Find(stream)->position) + rows[stream];
+    const engine::Position compared = comparison.now->Find(now.stream)->position;
+    engine::Position& read = read_through.try_emplace(now.stream, compared).first->second;
+    const auto rows = recent.Between(now.stream, read, now.position);
+    if (!rows) {
+      return false;
+    }
+    for (const RecentPtr& row : *rows) {
+      touched.insert(LostWrite::IdOf(now.stream, KeyOfRow(row->record)));
+      read = row->record.position;
+    }
+    return !touched.contains(write.id);
   }
 
   const Comparison& comparison;
   const RedoRules& rules;
+  const Recent& recent;
   const engine::Deadline deadline = StepDeadline();
   engine::Mutex mutex = {};
   engine::CondVar finished = {};
   std::size_t unfinished ABSL_GUARDED_BY(mutex) = 0;
   std::uint64_t committed ABSL_GUARDED_BY(mutex) = 0;
-  std::map<engine::StreamId, std::uint64_t> rows ABSL_GUARDED_BY(mutex) = {};
+  std::map<engine::StreamId, engine::Position> read_through ABSL_GUARDED_BY(mutex) = {};
+  std::set<std::string> touched ABSL_GUARDED_BY(mutex) = {};  // As ids of lost writes.
   absl::Status failure ABSL_GUARDED_BY(mutex) = {};
 };
 
@@ -96,9 +116,6 @@ class DenialCommand final : public engine::Command {
     engine::MutexLock lock(round_.mutex);
     round_.failure.Update(outcome.why);
     round_.committed += outcome.kind == engine::CommandOutcome::Kind::kCommitted ? 1 : 0;
-    for (const engine::Record& row : outcome.records) {
-      ++round_.rows[row.stream];
-    }
     --round_.unfinished;
     round_.finished.SignalAll();
   }
@@ -324,7 +341,10 @@ absl::Status Recoverer::Reapply(const KeptState& state, Comparison comparison) {
 
 absl::Status Recoverer::CommitDenials(const Comparison& comparison,
                                       std::span<const LostWrite> denials) {
-  DenialRound round{.comparison = comparison, .rules = rules_, .unfinished = denials.size()};
+  DenialRound round{.comparison = comparison,
+                    .rules = rules_,
+                    .recent = store_.recent(),
+                    .unfinished = denials.size()};
   for (const LostWrite& denial : denials) {
     store_.committer().Submit(std::make_unique<DenialCommand>(round, denial));
   }

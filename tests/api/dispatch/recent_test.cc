@@ -99,6 +99,21 @@ TEST_F(RecentTest, TheOldestGoFirst) {
   EXPECT_EQ(ReadFrom(0, 44).second, Recent::Reach::kBehind) << "one stream is enough";
 }
 
+TEST_F(RecentTest, BetweenGivesAllRecordsOrNothing) {
+  rebuilding_ = engine::Rebuilding::kWithheld;
+  recent_.Start(View());
+  for (int i = 0; i < 50; ++i) {
+    Commit({kA});
+  }
+  const auto rows = recent_.Between(kA, Position{47}, Position{49}).value();
+  ASSERT_EQ(rows.size(), 2U);
+  EXPECT_EQ(rows.front()->record.position, Position{48});
+  EXPECT_THAT(recent_.Between(kB, {}, {}), testing::Optional(testing::IsEmpty()));
+  EXPECT_EQ(recent_.Between(kA, Position{1}, Position{50}), std::nullopt);
+  EXPECT_EQ(recent_.Between(kA, Position{49}, Position{51}), std::nullopt);
+  EXPECT_EQ(recent_.Between(kA, Position{50}, Position{49}), std::nullopt);
+}
+
 TEST_F(RecentTest, WhatTombstonesHeldBeforeCounts) {
   recent_.Start(View(),
                 [](const engine::Record&) { return engine::Payload(std::string(2000, 'x')); });

@@ -1,12 +1,15 @@
 // The store loses writes, under running replicas and between their starts.
 
+#include <atomic>
 #include <filesystem>
 
 #include <absl/strings/str_format.h>
 
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
+#include "engine/base/thread.h"
 #include "tests/control_plane/lost/lost_plane.h"
+#include "tests/support/fault_proxy.h"
 
 namespace plane {
 namespace {
@@ -231,6 +234,26 @@ TEST_P(LostOnPostgresTest, AKillThatTheNewHistoryMadeAndLiftedStaysLifted) {
   ASSERT_EQ(a().Post(kKill, R"({"reason":"again"})").status, 200);
   ASSERT_EQ(a().Post(kUnkill).status, 200);
   EXPECT_FALSE(IsKilled(StartLate()));
+}
+
+TEST_P(LostOnPostgresTest, AKillComesBackWhileOtherKillsKeepChanging) {
+  ASSERT_NO_FATAL_FAILURE(LoseWhileStopped());
+  Start();
+  // Each read of the late replica takes as long as many changes.
+  const auto& cluster = support::SharedCluster();
+  const auto proxy = Must(support::FaultProxy::Start(cluster.socket_directory(), cluster.port()));
+  proxy->Delay(std::chrono::milliseconds(5));
+  std::atomic<bool> is_done = false;
+  const engine::Thread changer("changer", [&] {
+    while (!is_done) {
+      a().Post("/api/v1/toggles/github-mcp/unkill");
+      a().Post("/api/v1/toggles/github-mcp/kill", kWhy);
+    }
+  });
+  Write("url", proxy->Through(store->url()));
+  const Replica late = StartLate();
+  EXPECT_TRUE(Eventually([&] { return IsKilled(a()); }));
+  is_done = true;
 }
 
 TEST_P(LostOnPostgresTest, ALateReplicaListsNothingOfAnErasedUser) {
