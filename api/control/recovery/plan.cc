@@ -425,7 +425,7 @@ class WriteFinder {
       const std::optional<Timestamp> denies = DeniedSince(row.payload, row.at);
       const bool is_user = TableIn<schemas::DirectoryUser>(row.payload) != nullptr;
       // An active user's record decides nothing unless the user was inactive before.
-      if (!denies && (was_denied || !is_user) && (row.at > since || is_this_or_later) &&
+      if (!denies && (was_denied || !is_user) && (row.at >= since || is_this_or_later) &&
           !MayPrecede(row, d)) {
         return true;
       }

@@ -135,5 +135,16 @@ TEST_P(LostAfterClockFellTest, AnEarlierUnkillDoesNotLiftALostKill) {
   EXPECT_TRUE(IsKilled(a()));
 }
 
+TEST_P(LostAfterClockFellTest, AnUnkillOfTheNewHistoryStands) {
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  BackUp();
+  ASSERT_EQ(a().Post(kUnkill).status, 200);
+  ASSERT_EQ(a().Post(kKill, R"({"reason":"again"})").status, 200);
+  GoBackWith("empty");
+  ASSERT_EQ(a().Post(kUnkill).status, 200);
+  ComeLate();
+  EXPECT_FALSE(IsKilled(a()));
+}
+
 }  // namespace
 }  // namespace plane
