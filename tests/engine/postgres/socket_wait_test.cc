@@ -33,8 +33,13 @@ class TlsRecordTest : public testing::Test {
                    support::SharedCluster().socket_directory(), support::SharedCluster().port());
     ASSERT_EQ(connect(server_.get(), reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
     proxy_ = Thread("tls-proxy", [this] { Forward(); });
+  }
+
+  std::string port() const { return std::to_string(listener_.port); }
+
+  void Connect() {
     const ServerParams params = {{"host", "127.0.0.1"},
-                                 {"port", std::to_string(listener_.port)},
+                                 {"port", port()},
                                  {"user", "postgres"},
                                  {"sslmode", "require"},
                                  {"gssencmode", "disable"}};
@@ -88,6 +93,7 @@ class TlsRecordTest : public testing::Test {
 };
 
 TEST_F(TlsRecordTest, AQueryGetsItsWholeAnswer) {
+  ASSERT_NO_FATAL_FAILURE(Connect());
   const Statement query{"", Query()};
   const RunOutcome outcome = connection().Run({{query, {}}}, Soon());
   ASSERT_OK(outcome.status);
@@ -95,6 +101,7 @@ TEST_F(TlsRecordTest, AQueryGetsItsWholeAnswer) {
 }
 
 TEST_F(TlsRecordTest, ACopyGetsAllRows) {
+  ASSERT_NO_FATAL_FAILURE(Connect());
   ASSERT_OK(connection().StartCopy("copy (" + Query() + ") to stdout", Soon()));
   for (int i = 0; i <= kRows; ++i) {
     ASSERT_OK_AND_ASSIGN(const std::string_view row, connection().NextCopyRow(Soon()));
@@ -103,6 +110,7 @@ TEST_F(TlsRecordTest, ACopyGetsAllRows) {
 }
 
 TEST_F(TlsRecordTest, AnEventLoopMayWaitOnTheSocket) {
+  ASSERT_NO_FATAL_FAILURE(Connect());
   const Statement query{"", Query()};
   ASSERT_OK(connection().Start({query, {}}));
   std::optional<RunOutcome> outcome;
@@ -113,6 +121,20 @@ TEST_F(TlsRecordTest, AnEventLoopMayWaitOnTheSocket) {
   }
   ASSERT_OK(outcome->status);
   EXPECT_EQ(outcome->results[0].rows(), kRows);
+}
+
+// Newer versions of libpq leave nothing in OpenSSL, so this test takes a record off the socket
+// itself.
+TEST_F(TlsRecordTest, AWaitSeesDecryptedBytes) {
+  const std::string settings =
+      "host=127.0.0.1 user=postgres sslmode=require gssencmode=disable port=" + port();
+  const std::unique_ptr<PGconn, decltype(&PQfinish)> raw(PQconnectdb(settings.c_str()), PQfinish);
+  ASSERT_EQ(PQsendQuery(raw.get(), "select 1"), 1) << PQerrorMessage(raw.get());
+  for (char first = 0; first == 0;) {
+    ASSERT_TRUE(WaitForSocket(raw.get(), POLLIN, Soon()));
+    SSL_peek(static_cast<SSL*>(PQsslStruct(raw.get(), "OpenSSL")), &first, 1);
+  }
+  EXPECT_TRUE(WaitForSocket(raw.get(), POLLIN, Deadline::After(std::chrono::milliseconds(10))));
 }
 
 }  // namespace
