@@ -1,4 +1,4 @@
-// The routes of the console (docs/console-api.md).
+// The routes of the console (docs/console.md#routes).
 
 #pragma once
 

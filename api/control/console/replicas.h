@@ -1,4 +1,4 @@
-// The replicas of the store and the latencies of this one (docs/console-api.md).
+// The replicas of the store and the latencies of this one (docs/console.md#the-engine).
 
 #pragma once
 
