@@ -1,4 +1,4 @@
-"""Runs the fuzz targets and reports what they found (docs/fuzzing.md).
+"""Runs the fuzz targets and reports what they found (docs/fault-testing.md).
 
 Exit code 1 means a finding.
 """

@@ -1,4 +1,4 @@
-// The faults that lose acknowledged writes share one course, and one table (docs/soak.md).
+// The faults that lose acknowledged writes share one course, and one table (docs/fault-testing.md).
 //
 // One thread. LoseWrites blocks, and throws a Violation if a denial does not outlive the loss.
 

@@ -1,4 +1,4 @@
-// Schedule: the endless sequence of faults that a seed stands for (docs/soak.md).
+// Schedule: the endless sequence of faults that a seed stands for (docs/fault-testing.md).
 //
 // One thread; never blocks.
 

@@ -1,4 +1,4 @@
-// Runs a soak: a seed's faults under load, checked against the model (docs/soak.md).
+// Runs a soak: a seed's faults under load, checked against the model (docs/fault-testing.md).
 
 #pragma once
 
