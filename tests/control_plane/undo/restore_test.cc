@@ -209,7 +209,7 @@ TEST_P(UndoTest, AChildKindKeepsThePathRestore) {
 class UndoBesideTest : public UndoTest {};
 ON_STORES(UndoBesideTest, "Postgres");
 
-// schemas/released has the tables as the last release reads them.
+// The schema beside this file has the tables as release 0.3.0 reads them.
 TEST_P(UndoBesideTest, AnOlderReleaseReadsEveryRecord) {
   Serve();
   Must(support::Sql(store->owner_url(),
@@ -231,7 +231,7 @@ TEST_P(UndoBesideTest, AnOlderReleaseReadsEveryRecord) {
 
   flatbuffers::Parser released;
   const std::string text =
-      Must(api::ReadTextFile(HALO_SOURCE_ROOT "/schemas/released/resource.fbs"));
+      Must(api::ReadTextFile(HALO_SOURCE_ROOT "/tests/control_plane/undo/resource_0.3.0.fbs"));
   ASSERT_TRUE(released.Parse(text.c_str()));
   released.Serialize();
   const reflection::Schema& schema = *reflection::GetSchema(released.builder_.GetBufferPointer());
