@@ -65,7 +65,8 @@ TEST_F(GuesserTest, AGuessNeedsARecentClockOfTheSameServer) {
 }
 
 TEST_F(GuesserTest, ThereIsNoGuessWhileOtherWritersKeepComingFirst) {
-  guesser().NoteLockedAttempt(true, kLong);
+  // No attempt can have begun before the machine started.
+  guesser().NoteLockedAttempt(true, SystemClock().SinceBoot());
   guesser().NoteAttempt(true, kLong);
   EXPECT_TRUE(guesser().Current());
   guesser().NoteAttempt(true, kLong);
