@@ -1,0 +1,63 @@
+#!/usr/bin/env python3
+"""Writes the OpenAPI documents that a halo-server serves to docs/openapi.
+
+The control plane's document has every route, whichever features are on. That of the resource API
+depends on the kinds, and is written for the stock ones.
+"""
+
+import argparse
+import json
+import os
+import pathlib
+import select
+import subprocess
+import sys
+import tempfile
+import urllib.request
+
+FOLDER = pathlib.Path(__file__).resolve().parents[1] / "docs/openapi"
+ROUTES = {"resources.json": "/api/hyperfleet/v1/openapi",
+          "control-plane.json": "/api/v1/openapi.json"}
+TIMEOUT_SECONDS = 60
+
+
+def fetch(url: str) -> str:
+    without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with without_proxy.open(url, timeout=TIMEOUT_SECONDS) as answer:
+        return json.dumps(json.load(answer), indent=2, ensure_ascii=False) + "\n"
+
+
+def documents(program: pathlib.Path) -> dict[str, str]:
+    """The text of each file by its name. The caller's settings do not reach the server."""
+    environment = {name: value for name, value in os.environ.items()
+                   if name.endswith("SAN_OPTIONS")}
+    with tempfile.TemporaryDirectory(prefix="halo.") as scratch, subprocess.Popen(
+        [str(program.absolute()), "serve", "--listen=127.0.0.1:0", "--data-dir=data",
+         f"--config={os.devnull}", "--server-jwt-enabled=false", "--log-level=error"],
+        cwd=scratch, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True,
+    ) as server:
+        try:
+            assert server.stdout
+            ready, _, _ = select.select([server.stdout], [], [], TIMEOUT_SECONDS)
+            line = server.stdout.readline() if ready else ""
+            if not line.startswith("listening on "):
+                raise OSError(f"{program} did not start to listen")
+            return {name: fetch(line.split()[2] + route) for name, route in ROUTES.items()}
+        finally:
+            server.kill()
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("server", type=pathlib.Path, help="the path of halo-server")
+    try:
+        for name, text in documents(parser.parse_args().server).items():
+            FOLDER.mkdir(exist_ok=True)
+            (FOLDER / name).write_text(text, encoding="utf-8")
+            print(os.path.relpath(FOLDER / name))
+    except OSError as error:
+        sys.exit(f"openapi: {error}")
+
+
+if __name__ == "__main__":
+    main()
