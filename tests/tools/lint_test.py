@@ -7,10 +7,12 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PACKAGES = pathlib.Path(os.environ.get("BUILD_DIR", ""), "tools/lint/node_modules")
 FINDING = "inline int* Nothing() {\n  return 0;\n}\n"
+WORKFLOW = "on: push\njobs:\n  one:\n    runs-on: ubuntu-latest\n    steps:\n      - run: echo %s\n"
 
 
 @unittest.skipUnless(all(map(shutil.which, ["clang-format-19", "flake8", "mypy", "shellcheck"])),
@@ -54,6 +56,21 @@ class LintTest(unittest.TestCase):
         output = self.lint({"api/new.js": "export const f = (x)=>{ x.innerHTML = 1 };\n"}, 1)
         for expected in ("Code style issues", "Text must stay text", "implicitly has an 'any'"):
             self.assertIn(expected, output)
+
+    @unittest.skipUnless(shutil.which("actionlint"), "actionlint is not on PATH")
+    def test_workflow_with_untrusted_text_in_its_script_fails(self):
+        self.lint({".github/workflows/new.yml": WORKFLOW % "hello"}, 0)
+        unsafe = WORKFLOW % "${{ github.event.head_commit.message }}"
+        self.assertRegex(self.lint({".github/workflows/new.yml": unsafe}, 1),
+                         "new.yml:6:.*untrusted")
+
+    def test_without_actionlint_the_workflows_are_reported_as_skipped(self):
+        programs = pathlib.Path(tempfile.mkdtemp(dir=self.scratch))
+        for program in pathlib.Path("/usr/bin").glob("clang*"):
+            (programs / program.name).symlink_to(program)
+        with mock.patch.dict(os.environ, PATH=str(programs)):
+            output = self.lint({".github/workflows/new.yml": WORKFLOW % "hello"}, 0)
+        self.assertIn("SKIPPED the workflows", output)
 
     def test_exempt_header_is_not_reported_through_a_new_source(self):
         self.lint({"engine/view.h": FINDING, "engine/new.cc": '#include "engine/view.h"\n'}, 0)

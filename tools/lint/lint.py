@@ -2,6 +2,7 @@
 
 C++ gets clang-format and clang-tidy, shell scripts get shellcheck, Python gets flake8 and mypy.
 JavaScript gets prettier and eslint, and the browser's modules (*.js) also get tsc.
+GitHub's workflows get actionlint, if it is on PATH.
 BUILD is a configured build folder with its generated headers and the npm packages of this folder.
 Exit code 1 means a finding.
 """
@@ -17,7 +18,7 @@ import sys
 
 import clang_tidy
 
-NOT_SOURCES = re.compile(r"build.*|halo-data|\.(?!ci$).*")
+NOT_SOURCES = re.compile(r"build.*|halo-data|\.(?!(ci|github)$).*")
 
 
 def all_files() -> list[pathlib.Path]:
@@ -52,6 +53,17 @@ def web_passes(build: pathlib.Path, files: list[pathlib.Path]) -> bool:
                [path for path in files if path.suffix in (".js", ".mjs")]),
         passes([f"{there}/check_types.mjs"], [path for path in files if path.suffix == ".js"]),
     ])
+
+
+def workflows_pass(files: list[pathlib.Path]) -> bool:
+    workflows = [path for path in files
+                 if str(path.parent) == ".github/workflows" and path.suffix in (".yml", ".yaml")]
+    # Debian 12 has no package of it.
+    if workflows and not shutil.which("actionlint"):
+        print("lint: SKIPPED the workflows: actionlint is not on PATH;"
+              " with micromamba, `./dev lint` installs it", flush=True)
+        return True
+    return passes(["actionlint"], workflows)
 
 
 def lower_priority() -> None:
@@ -91,6 +103,7 @@ def main() -> int:
         passes(["mypy", "--strict", "--no-error-summary", f"--cache-dir={cache / 'mypy'}"],
                [path for path in python if not path.name.endswith("_test.py")]),
         web_passes(options.build, new),
+        workflows_pass(new),
         clang_tidy.ClangTidy(options.build, cache / "clang-tidy", options.analyze).passes(
             cpp, options.jobs),
     ]
