@@ -1,0 +1,48 @@
+name: Release tier
+
+on:
+  schedule:
+    - cron: '17 3 * * 6'
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [all, mutants, deploy, asan, tsan, sweep, soak, fuzz]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    container:
+      image: debian:12
+      # The deploy tests make namespaces and mounts, and the first step sets a kernel parameter.
+      options: --init --shm-size=1g --privileged
+    steps:
+      - name: Randomize addresses no more than the sanitizers of g++ 12 can take
+        run: echo 28 >/proc/sys/vm/mmap_rnd_bits
+      - name: Install git, without which the checkout has no history
+        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Own the checkout, as git demands
+        run: chown -R root:root .
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - run: ./dev test release "$PART"
+        env:
+          PART: ${{ matrix.part }}
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: log-${{ matrix.part }}-${{ github.run_attempt }}
+          path: |
+            build/release-tier/*.log
+            build/sweep-*.log
+            build-fuzz/fuzz
