@@ -1,6 +1,7 @@
 # What `meson install` adds to the programs (docs/install.md).
 doc_dir = get_option('datadir') / 'doc/halo'
-install_data('../README.md', '../CHANGELOG.md', '../LICENSE', install_dir: doc_dir)
+install_data('../README.md', '../CHANGELOG.md', '../CONTRIBUTING.md', '../SECURITY.md',
+  '../LICENSE', install_dir: doc_dir)
 install_subdir('examples', install_dir: doc_dir)
 install_subdir('../docs', install_dir: doc_dir)
 
