@@ -142,7 +142,7 @@ def sections(tree: Tree) -> list[Section]:
     text = tree.read(CHANGELOG)
     # The first alternative passes over blocks of code.
     lines = [line for line in re.finditer(r"(?m)^```(?s:.*?)^```|^##[ \t](.*)", text) if line[1]]
-    found = []
+    found: list[Section] = []
     for line, end in zip(lines, [line.start() for line in lines[1:]] + [len(text)]):
         heading = re.fullmatch(rf"({NUMBER})\s+\(({UNRELEASED}|\d{{4}}-\d\d-\d\d)\)",
                                line[1].strip().lower())
