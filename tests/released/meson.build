@@ -2,7 +2,8 @@ released_program = executable('program_53b8433', files('53b8433/program.cc'),
   override_options: unoptimised, dependencies: [engine_postgres_dep, file_dep, memory_dep])
 
 released_test = executable('released_test',
-  files('../control_plane/export/receiver.cc', 'headers_test.cc', 'stores_test.cc'),
+  files('../control_plane/controller/clickhouse.cc', '../control_plane/export/receiver.cc',
+        'headers_test.cc', 'recording.cc', 'stores_test.cc'),
   override_options: unoptimised,
   cpp_args: ['-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
              '-DHALO_RELEASED_PROGRAM="' + released_program.full_path() + '"'],

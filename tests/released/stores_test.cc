@@ -2,9 +2,8 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <map>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -13,8 +12,11 @@
 #include <gtest/gtest.h>
 
 #include "api/common/json.h"
+#include "tests/control_plane/controller/clickhouse.h"
 #include "tests/control_plane/export/receiver.h"
 #include "tests/control_plane/plane.h"
+#include "tests/released/recording.h"
+#include "tests/support/exposition.h"
 #include "tests/support/halo_server.h"
 #include "tests/support/paths.h"
 #include "tests/support/status_matchers.h"
@@ -25,45 +27,6 @@ namespace {
 using api::JsonValue;
 using support::HaloServer;
 using support::TestStore;
-
-constexpr char kFolder[] = HALO_SOURCE_ROOT "/tests/released/";
-
-std::vector<std::string> Releases() {
-  std::vector<std::string> names;
-  for (const auto& entry : std::filesystem::directory_iterator(kFolder)) {
-    if (entry.is_directory()) {
-      names.push_back(entry.path().filename());
-    }
-  }
-  std::ranges::sort(names);
-  return names;
-}
-
-JsonValue Parse(const std::string& text) {
-  const api::JsonParse parsed = api::ParseJson(text);
-  EXPECT_TRUE(parsed.ok()) << text;
-  return parsed.value.value_or(nullptr);
-}
-
-JsonValue ExpectedOf(const std::string& release) {
-  std::ifstream file(kFolder + release + "/expected.json");
-  return Parse({std::istreambuf_iterator<char>(file), {}});
-}
-
-// The first release kept no credentials.
-std::vector<std::string> ReleasesWithCredentials() {
-  std::vector<std::string> names = Releases();
-  std::erase(names, "53b8433");
-  return names;
-}
-
-std::vector<std::string> ReleasesWithKeptFiles() {
-  std::vector<std::string> names = Releases();
-  std::erase_if(names, [](const std::string& name) {
-    return !std::filesystem::exists(kFolder + name + "/kept.tar.gz");
-  });
-  return names;
-}
 
 void ReplaceAll(std::string& text, std::string_view from, const std::string& to) {
   for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size())) {
@@ -80,31 +43,9 @@ api::JsonObject ByName(const JsonValue& replay) {
   return projections;
 }
 
-// Expects everything of `before` in `now`, whose objects may have more members.
-void ExpectKept(const JsonValue& before, const JsonValue& now, const std::string& path) {
-  if (before.is_object() && now.is_object()) {
-    for (const auto& member : before.get_object()) {
-      const std::string key = member.key();
-      // These two report the progress of a background check.
-      const bool is_progress = key == "verifiedThrough" || key == "fullScanAt";
-      // The releases counted the drift of revoked devices.
-      if (!is_progress && key != "driftHosts") {
-        ASSERT_TRUE(now.get_object().contains(key)) << path << "." << key << " is gone";
-        ExpectKept(member.value(), now.at(key), path + "." + key);
-      }
-    }
-  } else if (before.is_array() && now.is_array()) {
-    ASSERT_EQ(now.get_array().size(), before.get_array().size()) << path;
-    for (std::size_t i = 0; i < before.get_array().size(); ++i) {
-      ExpectKept(before.at(i), now.at(i), path + "." + std::to_string(i));
-    }
-  } else {
-    EXPECT_EQ(api::CanonicalJson(now), api::CanonicalJson(before)) << path;
-  }
-}
-
 // The parameters are the release and the store: "files" or "postgres", or out of the kept files
-// "backup", "export" or "imported", which is the export imported into Postgres.
+// "backup", "export", "large_group", "restored", which is the backup after `halo restore-backup`,
+// or "imported", which is the export imported into Postgres.
 class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, std::string>> {
  protected:
   void SetUp() override {
@@ -114,8 +55,12 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
       const std::int64_t now = engine::SystemClock().Now().micros / 1'000'000;
       clock_ = plane::ClockOffBy(absl::StrFormat("%+d", time->as_int64() - now));
     }
-    backend_ = source == "files" || source == "backup" ? "files" : "postgres";
-    answers_ = expected_.at(backend_);
+    const std::map<std::string, std::string> originals = {{"backup", "files"},
+                                                          {"restored", "files"},
+                                                          {"export", "postgres"},
+                                                          {"imported", "postgres"}};
+    original_ = originals.contains(source) ? originals.at(source) : source;
+    answers_ = source == "large_group" ? api::JsonObject() : expected_.at(original_);
     if (source == "postgres" || source == "imported") {
       ASSERT_OK_AND_ASSIGN(cluster_, support::PostgresCluster::Start(
                                          {.settings = {{"fsync", "off"}}, .env = clock_}));
@@ -140,6 +85,8 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
                         psql -Xq -v ON_ERROR_STOP=1 "$1")"},
         {"backup", "mkdir -m 700 data; cp kept/backup.db data/halo.db"},
         {"export", "mv kept/export data"},
+        {"large_group", "mv kept/large-group data"},
+        {"restored", ""},
         {"imported", ""}};
     const std::string kept =
         R"([ ! -e "$0/kept.tar.gz" ] || tar --no-same-owner -xzf "$0/kept.tar.gz"; )";
@@ -151,6 +98,8 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
     if (source == "imported") {
       Execute("halo-server",
               OnStore({"import", "--auto-migrate", "--from-data-dir", "kept/export"}));
+    } else if (source == "restored") {
+      Halo({"restore-backup", "--create", "kept/backup.db"});
     }
   }
 
@@ -158,7 +107,7 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
     return store_->directory().path() + "/" + name;
   }
 
-  // Puts this test's folder and receiver in the place of the recorded ones. The receiver answers
+  // Puts this test's folder and servers in the place of the recorded ones. The receiver answers
   // 404 to other paths, as a registry without releases does.
   std::string Expand(const JsonValue& value) const {
     std::string text(value.as_string());
@@ -166,6 +115,8 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
     const std::size_t host = url.find("//") + 2;
     ReplaceAll(text, "$DIR", store_->directory().path());
     ReplaceAll(text, "http://127.0.0.1:1/audit", url);
+    ReplaceAll(text, "http://127.0.0.1:1/events", url);
+    ReplaceAll(text, "http://127.0.0.1:1/clickhouse", clickhouse_.url());
     ReplaceAll(text, "127.0.0.1:1/", url.substr(host, url.rfind('/') + 1 - host));
     return text;
   }
@@ -202,6 +153,10 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
     return support::HttpClient(server_->url()).Get(path).value_or(support::HttpResponse());
   }
 
+  std::optional<double> Metric(const std::string& name) const {
+    return plane::Must(support::Exposition::Parse(Get("/metrics").body)).Value(name);
+  }
+
   // A heartbeat that takes over a second proves nothing, so the server refuses the request before
   // it changes anything (docs/guarantees.md, P5). This repeats such a request, but no other 503.
   absl::StatusOr<support::HttpResponse> Send(const support::HttpRequest& request) {
@@ -209,9 +164,7 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
     plane::Eventually([&] {
       response = support::HttpClient(server_->url()).Call(request);
       return !response.ok() || response->status != 503 ||
-             Get("/metrics")
-                     .body.find(absl::StrFormat("\nhalo_unproven_reads_total %d\n", ++unproven_)) ==
-                 std::string::npos;
+             Metric("halo_unproven_reads_total") != ++unproven_;
     });
     return response;
   }
@@ -258,7 +211,7 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
   // Expects the recorded positions and digests. Returns whether all fold versions are the recorded
   // ones, because a state digest holds only within its fold version.
   bool ExpectRecordedReplay() {
-    api::JsonObject recorded = ByName(expected_.at(backend_ + "_digests"));
+    api::JsonObject recorded = ByName(expected_.at(original_ + "_digests"));
     const api::JsonObject now = ByName(Parse(Halo({"replay", "--output", "json"})));
     bool is_same_fold = true;
     for (auto& projection : recorded) {
@@ -274,9 +227,10 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
   }
 
   JsonValue expected_;
-  std::string backend_;  // Whose recorded answers the store has to give.
+  std::string original_;  // Whose recorded answers the store has to give.
   JsonValue answers_;
   plane::Receiver receiver_;
+  plane::FakeClickHouse clickhouse_;
   std::vector<std::string> clock_;
   std::unique_ptr<support::PostgresCluster> cluster_;
   std::unique_ptr<TestStore> store_;
@@ -290,6 +244,14 @@ TEST_P(ReleasedStoreTest, AnswersAndReplaysAsItsReleaseDid) {
   ASSERT_NO_FATAL_FAILURE(Start());
   ASSERT_FALSE(answers_.as_object().empty());
   ExpectKept(answers_, ReadRecordedPaths(), "");
+  // Resources need a credential where baseURL is https, as it is in every recorded configuration.
+  for (const auto& recorded : answers_.as_object()) {
+    if (recorded.key().starts_with("/api/hyperfleet/")) {
+      ASSERT_OK_AND_ASSIGN(const auto anonymous, Send({"GET", recorded.key()}));
+      EXPECT_EQ(anonymous.status, expected_.as_object().contains("config") ? 401 : 200)
+          << recorded.key();
+    }
+  }
   ASSERT_OK(server_->Stop());
   ExpectRecordedReplay();
 }
@@ -322,21 +284,25 @@ TEST_P(ReleasedStoreTest, TakesWritesAndOpensAgain) {
 class ReleasedCredentialsTest : public ReleasedStoreTest {
  protected:
   void ExpectRecordedAnswers() {
-    const api::JsonObject& requests = expected_.at(backend_ + "_requests").as_object();
+    const api::JsonObject& requests = expected_.at(original_ + "_requests").as_object();
     ASSERT_FALSE(requests.empty());
     for (const auto& named : requests) {
-      const api::JsonObject& recorded = named.value().as_object();
-      const auto text = [&](const char* key) { return std::string(recorded.at(key).as_string()); };
-      support::HttpRequest request{text("method"), text("path"), text("body")};
-      for (const auto& header : recorded.at("headers").as_object()) {
-        request.headers.emplace_back(header.key(), api::ViewOf(header.value()));
-      }
-      ASSERT_OK_AND_ASSIGN(const auto response, Send(request));
-      EXPECT_EQ(response.status, recorded.at("status").as_int64())
-          << named.key() << ": " << response.body << server_->process().Stderr();
-      if (const JsonValue* answer = recorded.if_contains("answer")) {
-        ExpectKept(*answer, Parse(response.body), named.key());
-      }
+      ExpectRecordedAnswer(named.key());
+    }
+  }
+
+  void ExpectRecordedAnswer(const std::string& name) {
+    const api::JsonObject& recorded = expected_.at(original_ + "_requests").at(name).as_object();
+    const auto text = [&](const char* key) { return std::string(recorded.at(key).as_string()); };
+    support::HttpRequest request{text("method"), text("path"), text("body")};
+    for (const auto& header : recorded.at("headers").as_object()) {
+      request.headers.emplace_back(header.key(), api::ViewOf(header.value()));
+    }
+    ASSERT_OK_AND_ASSIGN(const auto response, Send(request));
+    EXPECT_EQ(response.status, recorded.at("status").as_int64())
+        << name << ": " << response.body << server_->process().Stderr();
+    if (const JsonValue* answer = recorded.if_contains("answer")) {
+      ExpectKept(*answer, Parse(response.body), name);
     }
   }
 };
@@ -344,6 +310,8 @@ class ReleasedCredentialsTest : public ReleasedStoreTest {
 TEST_P(ReleasedCredentialsTest, LiveOnesWorkAndRevokedOnesDoNot) {
   ASSERT_NO_FATAL_FAILURE(Start());
   ExpectRecordedAnswers();
+  ASSERT_OK(server_->Stop());
+  Halo({"journal", "verify"});
 }
 
 TEST_P(ReleasedCredentialsTest, TheSameHoldsAfterACrashAndWithoutSnapshots) {
@@ -367,13 +335,54 @@ TEST_P(ReleasedCopyTest, AnswersAndReplaysAsItsOriginalDid) {
   Halo({"audit", "verify", "--public-key-file", "audit.pub"});
 }
 
+class ReleasedLargeGroupTest : public ReleasedCredentialsTest {};
+
+TEST_P(ReleasedLargeGroupTest, KeepsItsMembersAndTakesChanges) {
+  ExpectRecordedReplay();
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ExpectRecordedAnswers();
+  ASSERT_OK(server_->Stop());
+  Halo({"journal", "verify"});
+  Halo({"audit", "verify"});
+}
+
+class ReleasedControllerTest : public ReleasedCredentialsTest {};
+
+// The release's controller killed `harmful` and an operator lifted that. It is still as harmful.
+TEST_P(ReleasedControllerTest, RepeatsNoKillAndNoEvent) {
+  clickhouse_.SetWindow(
+      "harmful",
+      {.start = engine::Timestamp{(expected_.at("time").as_int64() - 3600) * 1'000'000}});
+  clickhouse_.Set("harmful", "halo.api.error_rate", "gateway", plane::WorseSamples());
+  AddFlags("controller_flags");
+  ASSERT_NO_FATAL_FAILURE(Start());
+  // The notifier sends in one round what it has found in the round before.
+  ASSERT_TRUE(plane::Eventually([this] {
+    return Metric("halo_controller_ticks_total") >= 1 && Metric("halo_notifier_rounds_total") >= 2;
+  }));
+  // It judges the other experiments, but not a run that it has rolled back.
+  EXPECT_THAT(clickhouse_.Asked("opus-canary"), testing::Not(testing::IsEmpty()));
+  EXPECT_THAT(clickhouse_.Asked("harmful"), testing::IsEmpty());
+  EXPECT_EQ(Metric("halo_controller_errors_total"), 0) << server_->process().Stderr();
+  for (const char* path :
+       {"/api/v1/killswitch", "/api/v1/effects", "/api/v1/rollouts/new-model/approvals"}) {
+    ExpectKept(answers_.at(path), Call("GET", path), path);
+  }
+
+  ExpectRecordedAnswer("decision of a pending request");
+  ASSERT_TRUE(plane::Eventually(
+      [this] { return receiver_.Bodies().find("request.denied") != std::string::npos; }));
+  ASSERT_OK(server_->Stop());
+  EXPECT_EQ(receiver_.requests().size(), 1) << receiver_.Bodies();
+}
+
 class ReleasedKeptFilesTest : public ReleasedCredentialsTest {
  protected:
   std::string Kept(const std::string& name) const {
-    return absl::StrFormat("kept/%s-%s.jsonl", backend_, name);
+    return absl::StrFormat("kept/%s-%s.jsonl", original_, name);
   }
   const JsonValue& Recorded(const char* member) const {
-    return expected_.at(backend_ + "_audit").at(member);
+    return expected_.at(original_ + "_audit").at(member);
   }
   api::JsonArray Received() const {
     api::JsonArray entries;
@@ -387,16 +396,19 @@ class ReleasedKeptFilesTest : public ReleasedCredentialsTest {
 
 TEST_P(ReleasedKeptFilesTest, SnapshotsMatchTheJournalAndAreUsed) {
   const std::string cache =
-      PathOf(backend_ == "files" ? "data/snapshots" : "kept/postgres-snapshots");
+      PathOf(original_ == "files" ? "data/snapshots" : "kept/postgres-snapshots");
   const bool is_same_fold = ExpectRecordedReplay();
-  int snapshots = 0;
+  std::map<std::string, int> counts;
   for (const auto& file : std::filesystem::directory_iterator(cache)) {
     if (is_same_fold) {
       Halo({"replay", "--compare", file.path()});
     }
-    ++snapshots;
+    const std::string name = file.path().filename();
+    ++counts[name.substr(0, name.rfind('-'))];
   }
-  EXPECT_EQ(snapshots, 2);
+  const int per_lane = std::get<0>(GetParam()) == "cd2696b" ? 1 : 2;
+  EXPECT_THAT(counts, testing::ElementsAre(testing::Pair("snapshot-audit", per_lane),
+                                           testing::Pair("snapshot-main", per_lane)));
   serve_flags_.push_back("--cache-dir=" + cache);
   ASSERT_NO_FATAL_FAILURE(Start());
   ExpectKept(answers_, ReadRecordedPaths(), "");
@@ -412,6 +424,9 @@ TEST_P(ReleasedKeptFilesTest, TheAuditCopiesVerifyAndTheSinkAndTheSignerContinue
                      api::CanonicalJson(Recorded("total"))});
   }
   Execute("halo", {"audit", "check", Kept("proof"), "--public-key-file", "audit.pub"});
+
+  // The sink's copy also has the entries that retention has cut from the store.
+  Halo({"audit", "verify", "--file", Kept("sink"), "--public-key-file", "audit.pub"});
 
   AddFlags("audit_flags");
   ASSERT_NO_FATAL_FAILURE(Start());
@@ -439,15 +454,24 @@ INSTANTIATE_TEST_SUITE_P(Releases, ReleasedStoreTest,
                                           testing::Values("files", "postgres")),
                          NameOf);
 INSTANTIATE_TEST_SUITE_P(Releases, ReleasedCredentialsTest,
-                         testing::Combine(testing::ValuesIn(ReleasesWithCredentials()),
+                         testing::Combine(testing::ValuesIn(ReleasesWith("files_requests")),
                                           testing::Values("files", "postgres")),
                          NameOf);
 INSTANTIATE_TEST_SUITE_P(Releases, ReleasedCopyTest,
-                         testing::Combine(testing::ValuesIn(ReleasesWithKeptFiles()),
-                                          testing::Values("backup", "export", "imported")),
+                         testing::Combine(testing::ValuesIn(ReleasesWith("audit_flags")),
+                                          testing::Values("backup", "restored", "export",
+                                                          "imported")),
+                         NameOf);
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedLargeGroupTest,
+                         testing::Combine(testing::ValuesIn(ReleasesWith("large_group_requests")),
+                                          testing::Values("large_group")),
+                         NameOf);
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedControllerTest,
+                         testing::Combine(testing::ValuesIn(ReleasesWith("controller_flags")),
+                                          testing::Values("files", "postgres")),
                          NameOf);
 INSTANTIATE_TEST_SUITE_P(Releases, ReleasedKeptFilesTest,
-                         testing::Combine(testing::ValuesIn(ReleasesWithKeptFiles()),
+                         testing::Combine(testing::ValuesIn(ReleasesWith("audit_flags")),
                                           testing::Values("files", "postgres")),
                          NameOf);
 

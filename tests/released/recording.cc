@@ -1,0 +1,89 @@
+#include "tests/released/recording.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <map>
+
+#include <gtest/gtest.h>
+
+namespace released {
+
+using api::JsonValue;
+
+namespace {
+
+JsonValue ReadCorrected(const std::string& release) {
+  std::ifstream file(kFolder + release + "/expected.json");
+  JsonValue expected = Parse({std::istreambuf_iterator<char>(file), {}});
+  // This release counted the drift of a revoked laptop.
+  if (release == "cd2696b") {
+    for (const char* backend : {"files", "postgres"}) {
+      JsonValue& fleet = expected.at(backend).at("/api/v1/fleet").at(1);
+      fleet.at("driftHosts") = 0;
+      fleet.at_pointer("/rings/0/driftHosts") = 0;
+    }
+  }
+  return expected;
+}
+
+}  // namespace
+
+std::vector<std::string> Releases() {
+  std::vector<std::string> names;
+  for (const auto& entry : std::filesystem::directory_iterator(kFolder)) {
+    if (entry.is_directory()) {
+      names.push_back(entry.path().filename());
+    }
+  }
+  std::ranges::sort(names);
+  return names;
+}
+
+std::vector<std::string> ReleasesWith(const std::string& member) {
+  std::vector<std::string> names = Releases();
+  std::erase_if(names, [&](const std::string& name) {
+    return !ExpectedOf(name).as_object().contains(member);
+  });
+  return names;
+}
+
+const JsonValue& ExpectedOf(const std::string& release) {
+  static const auto all = [] {
+    std::map<std::string, JsonValue> read;
+    for (const std::string& name : Releases()) {
+      read[name] = ReadCorrected(name);
+    }
+    return read;
+  }();
+  return all.at(release);
+}
+
+JsonValue Parse(const std::string& text) {
+  const api::JsonParse parsed = api::ParseJson(text);
+  EXPECT_TRUE(parsed.ok()) << text;
+  return parsed.value.value_or(nullptr);
+}
+
+void ExpectKept(const JsonValue& before, const JsonValue& now, const std::string& path) {
+  if (before.is_object() && now.is_object()) {
+    for (const auto& member : before.get_object()) {
+      const std::string key = member.key();
+      // These two report the progress of a background check.
+      if (key != "verifiedThrough" && key != "fullScanAt") {
+        ASSERT_TRUE(now.get_object().contains(key)) << path << "." << key << " is gone";
+        ExpectKept(member.value(), now.at(key), path + "." + key);
+      }
+    }
+  } else if (before.is_array() && now.is_array()) {
+    ASSERT_EQ(now.get_array().size(), before.get_array().size()) << path;
+    for (std::size_t i = 0; i < before.get_array().size(); ++i) {
+      ExpectKept(before.at(i), now.at(i), path + "." + std::to_string(i));
+    }
+  } else {
+    EXPECT_EQ(api::CanonicalJson(now), api::CanonicalJson(before)) << path;
+  }
+}
+
+}  // namespace released

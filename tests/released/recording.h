@@ -1,0 +1,29 @@
+// What the releases recorded in their folders (README.md), and how today's answers compare with it.
+
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "api/common/json.h"
+
+namespace released {
+
+inline constexpr char kFolder[] = HALO_SOURCE_ROOT "/tests/released/";
+
+// Returns the names of the releases' folders.
+std::vector<std::string> Releases();
+// Returns those whose expected.json has this member.
+std::vector<std::string> ReleasesWith(const std::string& member);
+
+// Returns a release's expected.json, with the right value wherever the release gave a wrong one.
+const api::JsonValue& ExpectedOf(const std::string& release);
+
+// Fails the test and returns null unless `text` is JSON.
+api::JsonValue Parse(const std::string& text);
+
+// Expects everything of `before` in `now`, whose objects may have more members. Failures name the
+// place below `path`.
+void ExpectKept(const api::JsonValue& before, const api::JsonValue& now, const std::string& path);
+
+}  // namespace released
