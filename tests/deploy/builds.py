@@ -3,19 +3,26 @@
 import contextlib
 import fcntl
 import functools
+import json
 import os
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
 from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tools"))
+from release import releases  # noqa: E402
+
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "halo")
 # Removed when the tests end.
 _SCRATCH = tempfile.TemporaryDirectory(prefix="halo-deploy.")
 SCRATCH = pathlib.Path(_SCRATCH.name)
-LAST_RELEASE = "cd2696b"
+# The commit of each version, newest first.
+RELEASES = releases()
+LAST_RELEASE = next(iter(RELEASES.values()))
 JOBS = f"-j{os.environ.get('HALO_JOBS') or os.cpu_count()}"
 
 
@@ -53,10 +60,11 @@ def workshop() -> Iterator[pathlib.Path]:
 def installed() -> pathlib.Path:
     """The prefix that `meson install` filled. Its build folder is gone."""
     prefix = SCRATCH / "prefix"
+    werror = ["-Dwerror=true"] if os.environ.get("HALO_WERROR") == "1" else []
     with workshop() as source:
-        run("meson", "setup", "build-release", "--buildtype=release", "-Dtests=false",
+        run("meson", "setup", "build-release", "--buildtype=release", "-Dtests=false", *werror,
             f"--prefix={prefix}", cwd=source)
-        # With the relative paths and the base of `./dev package`, the two share every object.
+        # With the flags, relative paths and base of `./dev package`, the two share every object.
         for unit in source.glob("build-release/**/*-unity*.cpp"):
             unit.write_text(unit.read_text().replace(f"<{source}/build-release/", "<"))
         run("env", f"CCACHE_BASEDIR={source}", "ninja", JOBS, "-C", "build-release", cwd=source)
@@ -84,9 +92,12 @@ def released_programs(commit: str) -> pathlib.Path:
     kept = CACHE / "released" / commit
     if not kept.exists():
         source = clone(commit)
-        programs = ["api/main/halo-server", "api/cli/halo"]
         run("meson", "setup", "build", "-Doptimization=g", "-Ddebug=false", "-Dwerror=false",
             "-Dmutants=false", cwd=source)
+        # `halo` has not always been in the same folder.
+        targets = json.loads((source / "build/meson-info/intro-targets.json").read_text())
+        programs = [os.path.relpath(target["filename"][0], (source / "build").resolve())
+                    for target in targets if target["name"] in ("halo-server", "halo")]
         run("ninja", JOBS, *programs, cwd=source / "build")
         run("install", "-Dt", f"{kept}.new", *programs, cwd=source / "build")
         os.rename(f"{kept}.new", kept)
@@ -95,7 +106,10 @@ def released_programs(commit: str) -> pathlib.Path:
 
 @functools.cache
 def released_package(commit: str) -> pathlib.Path:
-    """Today's packaging around the programs of a release."""
+    """Today's packaging around the programs of a release. It is older than `package()`."""
     tree = shutil.copytree(package().with_name("installed"), SCRATCH / f"installed-{commit}")
     shutil.copytree(released_programs(commit), tree / "usr/bin", dirs_exist_ok=True)
-    return pathlib.Path(run(clone("HEAD") / "deploy/build-deb", tree, SCRATCH).splitlines()[-1])
+    deb = pathlib.Path(run(clone("HEAD") / "deploy/build-deb", tree, SCRATCH).splitlines()[-1])
+    old, new = (run("dpkg-deb", "--field", file, "Version").strip() for file in (deb, package()))
+    run("dpkg", "--compare-versions", old, "lt", new)
+    return deb

@@ -1,4 +1,4 @@
-"""An erasure waits for the last release to stop, which can serve the store afterwards."""
+"""An erasure waits for release 0.3.0 to stop, which can serve the store afterwards."""
 
 import contextlib
 import os
@@ -7,7 +7,7 @@ import shutil
 import sys
 import unittest
 
-from builds import LAST_RELEASE, ROOT, released_programs
+from builds import RELEASES, ROOT, released_programs
 
 sys.path.append(str(ROOT / "tests/operations"))
 from machine import Folder, until  # noqa: E402
@@ -27,7 +27,7 @@ STORE = '--database-url-file "$etc/database-url"'
 class ErasureBesideTest(unittest.TestCase):
     def setUp(self):
         cleanup = self.enterContext(contextlib.ExitStack())
-        old = self.old = Folder(cleanup, list(released_programs(LAST_RELEASE).iterdir()))
+        old = self.old = Folder(cleanup, list(released_programs(RELEASES["0.3.0"]).iterdir()))
         new = self.new = Folder(cleanup, os.environ["HALO_BUILT_PROGRAMS"].split(":"))
         old.configure()
         Postgres(cleanup, old)
@@ -70,7 +70,7 @@ class ErasureBesideTest(unittest.TestCase):
         self.assertTrue(self.old.call("/api/v1/audit")["verified"])
         self.await_level(1)
 
-    def test_the_last_release_blocks_an_erasure_and_reads_the_store_after_one(self):
+    def test_the_old_release_blocks_an_erasure_and_reads_the_store_after_one(self):
         old, new = self.old, self.new
         her_cookie, her_device = self.cookie(ALICE), self.enroll(ALICE)
         his_device = self.enroll("bob@example.com")
@@ -94,7 +94,7 @@ class ErasureBesideTest(unittest.TestCase):
         self.assertEqual(set(re.findall(r"laptop-of-\w+", str(old.call("/api/v1/fleet")))),
                          {"laptop-of-bob"})
 
-        # The last release cannot look up her hash, so going back needs a new session key.
+        # Release 0.3.0 cannot look up her hash, so going back needs a new session key.
         old.call("/api/v1/me", header=her_cookie)
         old.run("openssl rand -hex 32 | put session-key")
         old.configure()

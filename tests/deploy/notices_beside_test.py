@@ -1,4 +1,4 @@
-"""The last release leads the controller while this build has notifications waiting."""
+"""Release 0.3.0 leads the controller while this build has notifications waiting."""
 
 import contextlib
 import json
@@ -8,7 +8,7 @@ import shutil
 import sys
 import unittest
 
-from builds import LAST_RELEASE, ROOT, released_programs
+from builds import RELEASES, ROOT, released_programs
 
 sys.path.append(str(ROOT / "tests/operations"))
 from machine import Folder, reserve_port, until  # noqa: E402
@@ -24,9 +24,9 @@ def counted(machine, metric):
 
 
 class NoticesBesideTest(unittest.TestCase):
-    def test_the_last_release_neither_sends_nor_withdraws_a_notice(self):
+    def test_the_old_release_neither_sends_nor_withdraws_a_notice(self):
         cleanup = self.enterContext(contextlib.ExitStack())
-        old = Folder(cleanup, list(released_programs(LAST_RELEASE).iterdir()))
+        old = Folder(cleanup, list(released_programs(RELEASES["0.3.0"]).iterdir()))
         new = Folder(cleanup, os.environ["HALO_BUILT_PROGRAMS"].split(":"))
         receiver = Receiver(cleanup)
         old.configure()
@@ -53,12 +53,12 @@ class NoticesBesideTest(unittest.TestCase):
         old.call("/api/v1/gateway/budget/usage",
                  {"batch": "b", "records": [{"subject": "al", "usd": 1e6, "tokens": 1}]},
                  f"Authorization: Bearer {token}")
-        until(notices, "the usage that the last release counted is noticed")
+        until(notices, "the usage that release 0.3.0 counted is noticed")
 
         (old.etc / "hook").write_text(f"{receiver.url}/old")
         old.configure(HALO_CONTROLLER="true", HALO_CLICKHOUSE_URL=f"{receiver.url}/clickhouse",
                       HALO_NOTIFY_WEBHOOK_URL_FILE=old.etc / "hook")
-        until(lambda: counted(old, "halo_controller_ticks_total"), "the last release has ticked")
+        until(lambda: counted(old, "halo_controller_ticks_total"), "release 0.3.0 has ticked")
         old.call("/api/v1/effects")
         self.assertEqual(set(notices()), {"pending"})
 

@@ -7,7 +7,7 @@ import shlex
 import shutil
 import unittest
 
-from builds import ROOT, SCRATCH, package, released_package, run
+from builds import RELEASES, SCRATCH, package, released_package, run
 from serving import serving, try_readme
 
 
@@ -110,9 +110,8 @@ class PackageTest(unittest.TestCase):
         self.assertEqual(self.inside("systemd-analyze", "verify", "halo.service"), "")
 
     def test_upgrade_from_each_release_keeps_data_token_and_settings(self):
-        releases = [path.parent.name for path in ROOT.glob("tests/released/*/expected.json")]
-        self.assertTrue(releases)
-        for release in releases:
+        self.assertTrue(RELEASES)
+        for release in RELEASES.values():
             self.setUp()
             self.upgrade_from(release)
 

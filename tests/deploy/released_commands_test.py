@@ -1,4 +1,4 @@
-"""Every command of the last release prints the same through a pipe as it does in this build.
+"""Every command of a release prints the same through a pipe as it does in this build.
 
 Both programs get the release's recorded policy and store, and one server that serves them. A relay
 before the server repeats its first answer, so a change and a new token are the same for both.
@@ -21,17 +21,16 @@ import sys
 import tempfile
 import threading
 import time
-import unittest
 
-from builds import LAST_RELEASE, ROOT, released_programs
+from builds import ROOT, released_programs
+from command_cases import COMMANDS, CORRECTED, VARYING, WRITES_FILES
+from each_release import ReleaseCase, for_each_release
 
 sys.path.append(str(ROOT / "tools"))
 from from_help import read_commands  # noqa: E402
 
-KEPT = ROOT / "tests/released" / LAST_RELEASE
+ALICE = "alice@example.com"
 TOKEN = "0123456789abcdef0123456789abcdef"
-DEVICE = "1b73a8ec-4765-4038-bf39-872a638498f3"
-STORE = "--data-dir ../data"
 
 ROLLOUT = """\
 apiVersion: halos.dev/v1
@@ -48,148 +47,44 @@ steps:
 """
 # The server's policy lacks this toggle, as it does while a pull request is open.
 UNMERGED = "{apiVersion: halos.dev/v1, kind: Toggle, name: old, expires: 2020-01-01}"
-
-# The commands run in this order in a checkout, with HALO_SERVER set. A number at the start is the
-# exit code, and `alice` stands for her session instead of the operator's token.
-COMMANDS = f"""\
---version
-2
-2 exp
-2 devics
-2 kill opus-canary
-policy check
-1 policy check nowhere
-policy compile
-whoami --user alice@example.com --groups platform
-whoami --user alice@example.com --groups Platform
-toggle list
-toggle stale
-toggle eval --user alice@example.com
-toggle eval --user alice@example.com --policy-dir . --ring team --killed old
-exp list
-exp list --server $SERVER
-exp show opus-canary
-exp show opus-canary --server $SERVER
-exp analyze opus-canary --clickhouse-url $SERVER/clickhouse
-exp start checkout
-exp pause opus-canary
-exp conclude opus-canary
-1 exp start opus-canary
-rollout list
-rollout plan next
-rollout status next
-rollout status next {STORE}
-rollout status next --server $SERVER --policy-dir .
-rollout simulate next
-rollout advance next --reason r --dry-run
-rollout pause next --reason r --dry-run
-rollout rollback next --reason r --dry-run
-controller run --once --no-pr --data-dir ../new --clickhouse-url $SERVER/clickhouse
-agents list
-audit verify {STORE} --public-key-file ../../audit.pub
-audit verify --file ../kept/files-audit.jsonl
-audit prove 3 {STORE}
-audit check ../kept/files-proof.jsonl --public-key-file ../../audit.pub
-backup ../copy.db {STORE}
-doctor --policy-dir . {STORE}
-journal streams {STORE}
-journal cat {STORE}
-journal tail {STORE} --stream killswitch --from 4 --to 5
-journal export {STORE} --stream resources --file ../out
-journal trim {STORE} --stream resources --older-than 1d --file ../out
-journal diff {STORE} --compare ../data
-journal verify {STORE}
-replay {STORE} --print
-kills
-devices
-devices list
-devices show {DEVICE}
-1 devices show none
-users show alice@example.com
-requests
-requests list --status pending
-effects
-alice me
-alice me devices
-alice catalog
-alice launch laptop
-console
-budget
-budget status --key org
-scim
-scim status
-scim users
-scim groups
-scim token
-agents revocations
-alice agents delegate planner
-agents egress search --credential-file ../../credential
-agents revoke --subject agent:planner --reason r
-kill opus-canary --reason r
-unkill opus-canary
-toggle kill github-mcp --unkill
-toggle propose github-mcp --default on --reason r
-exp propose opus-canary --status paused
-requests approve wgxzxe8uxfmo
-requests deny wgxzxe8uxfmo --note r
-alice requests create mcp-server wiki --justification r
-devices revoke {DEVICE}
-users revoke-sessions bob@example.com
-alice logout
-""".splitlines()
-
-# These results differ on purpose. Each has its reason, and a pattern for the part that differs.
-LINE_SEPARATOR = ("JSON now escapes a line separator, which keeps its value", r"\u2028|\\u2028")
-NEW_STREAM = ("the stream `recovery` is new",
-              r'recovery  .*\n|,\{"name":"recovery"[^{}]*(\{\})?\}|\{\}\n\Z')
-CORRECTED = {
-    "toggle eval --user alice@example.com": (
-        "a toggle that the server has killed was shown as on",
-        r'(on |off)(?=  github-mcp)| +(the toggle is killed|killed by .*)\n'
-        r'|\{"kill(ed)?":[^\]]*"name":"github-mcp".*?"why":"[^"]*"\}'),
-    f"doctor --policy-dir . {STORE}": (
-        "it has more checks to skip, and `1 issues` lost its s; free space changes by itself",
-        r'skip .*\n|\{"advice":"","area":"\w+","grade":"skip"[^}]*\},|(?<=1 issue)s|\d+ of \d+'),
-    "whoami --user alice@example.com --groups Platform": (
-        "JSON has a new member for names in another case", r',"warnings":\[.*?matters"\]'),
-    f"journal cat {STORE}": LINE_SEPARATOR,
-    f"journal streams {STORE}": NEW_STREAM,
-    f"journal diff {STORE} --compare ../data": NEW_STREAM,
-    f"journal verify {STORE}": NEW_STREAM,
-    f"replay {STORE} --print": tuple(map("|".join, zip(LINE_SEPARATOR, NEW_STREAM))),
-    "scim token": ("each token is random", r"[\w-]{43,64}"),
-}
-WRITES_FILES = "exp (start|pause|conclude)|backup|controller|journal (export|trim)"
+CLUSTER = "{kind: Cluster, name: cluster-05, spec: {replicas: 50}}"
 
 # The server has no forge and no ClickHouse, so the relay answers for them.
 PULL_REQUEST = {"prURL": "https://git.example.com/acme/policy/pull/1"}
 CANNED = {"/clickhouse": "", "/propose": json.dumps(PULL_REQUEST),
           "/status": json.dumps(PULL_REQUEST),
-          "/approve": json.dumps({"id": "a", "status": "approved", **PULL_REQUEST})}
+          "/requests/.*/approve": json.dumps({"id": "a", "status": "approved", **PULL_REQUEST})}
 
 
 class Relay(http.server.BaseHTTPRequestHandler):
     def answer(self, body):
         path = self.path.split("?")[0].rstrip("/")
         for end, text in CANNED.items():
-            if self.command == "POST" and path.endswith(end):
-                return 200, text.encode()
+            if self.command == "POST" and re.search(end + "$", path):
+                return 200, {}, text.encode()
         with contextlib.closing(http.client.HTTPConnection(self.server.target)) as connection:
             connection.request(self.command, self.path, body, dict(self.headers))
             response = connection.getresponse()
-            return response.status, response.read()
+            headers = {name: response.headers[name] for name in ("ETag", "X-Halo-Cursor")
+                       if name in response.headers}
+            return response.status, headers, response.read()
 
     def do_GET(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        key = (self.command, self.path)
+        # A preview and the change that follows it can have the same path.
+        request = (self.command, self.path)
+        key = (request, self.server.requests.count(request))
+        self.server.requests.append(request)
         if key not in self.server.answers:
             self.server.answers[key] = self.answer(body)
-        status, text = self.server.answers[key]
+        status, headers, text = self.server.answers[key]
         self.send_response(status)
+        for name, value in headers.items():
+            self.send_header(name, value)
         self.end_headers()
         self.wfile.write(text)
 
-    do_POST = do_GET
+    do_POST = do_PATCH = do_DELETE = do_GET
 
     def log_message(self, *_):
         pass
@@ -211,14 +106,19 @@ def parts_of(case):
     return int(code or 0), bool(user), words
 
 
-class ReleasedCommandsTest(unittest.TestCase):
+@for_each_release
+class ReleasedCommandsTest(ReleaseCase):
     def setUp(self):
-        self.old = released_programs(LAST_RELEASE) / "halo"
+        self.old = released_programs(self.commit) / "halo"
         self.server, self.new = os.environ["HALO_BUILT_PROGRAMS"].split(":")
+        self.cases = [case for since, cases in COMMANDS.items() if self.is_at_least(since)
+                      for case in cases.splitlines()]
+        self.corrected = CORRECTED.get(self.version, {})
 
     def write_files(self):
         self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.recorded = json.loads((KEPT / "expected.json").read_text())
+        kept = ROOT / "tests/released" / self.commit
+        self.recorded = json.loads((kept / "expected.json").read_text())
         requests = self.recorded["files_requests"]
         self.session = requests["live login"]["headers"]["Cookie"].split("=", 1)[1]
         files = {**self.recorded["config"], "policy/next.yaml": ROLLOUT, "admins": f"ops:{TOKEN}",
@@ -229,9 +129,10 @@ class ReleasedCommandsTest(unittest.TestCase):
             (self.top / name).write_text(text.replace("$DIR", str(self.top)))
             (self.top / name).chmod(0o600)
         for archive, folder in (("files", "."), ("files", "fresh"), ("kept", "fresh")):
-            shutil.unpack_archive(KEPT / f"{archive}.tar.gz", self.top / folder)
+            shutil.unpack_archive(kept / f"{archive}.tar.gz", self.top / folder)
         shutil.copytree(self.top / "policy", self.top / "fresh/checkout")
         (self.top / "fresh/checkout/old.yaml").write_text(UNMERGED)
+        (self.top / "cluster.yaml").write_text(CLUSTER)
 
     def start_server(self):
         flags = [flag.replace("$DIR", str(self.top)) for flag in self.recorded["flags"]]
@@ -246,44 +147,73 @@ class ReleasedCommandsTest(unittest.TestCase):
         threading.Thread(target=self.relay.serve_forever, args=[0.01]).start()
         self.addCleanup(self.relay.shutdown)
 
+    def get(self, path):
+        with contextlib.closing(http.client.HTTPConnection(self.relay.target)) as connection:
+            connection.request("GET", "/api/v1/" + path, None, {"Authorization": f"Bearer {TOKEN}"})
+            return json.load(connection.getresponse())
+
+    def expand(self, words):
+        """Asks the server for ids, which differ in each store and may come from an earlier case."""
+        def id_in(path, **members):
+            return next(item["id"] for item in self.get(path) if members.items() <= item.items())
+
+        values = {
+            "SERVER": lambda: f"http://127.0.0.1:{self.relay.server_port}",
+            "START": lambda: time.strftime("%FT%TZ", time.gmtime(self.recorded["time"])),
+            "DEVICE": lambda: id_in("devices", userID=ALICE),
+            "REQUEST": lambda: id_in("requests", user=ALICE, status="pending"),
+            "ENTRY": lambda: str(self.get("audit?limit=500")["entries"][2]["seq"]),
+            "LOST_WRITE": lambda: self.get("recovery")["writes"][0]["id"]}
+        return re.sub(r"\$(\w+)", lambda name: values[name[1]](), words)
+
     def run_halo(self, program, words, as_alice):
         """The clock stands still, and a command that writes files gets new copies of them."""
         folder = self.top / "fresh"
         if re.match(WRITES_FILES, words):
             shutil.rmtree(self.top / "work", ignore_errors=True)
             folder = shutil.copytree(folder, self.top / "work")
-        url = f"http://127.0.0.1:{self.relay.server_port}"
+        url = self.expand("$SERVER")
         now = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(self.recorded["time"] + 300))
         login = {"HALO_SESSION": self.session} if as_alice else {"HALO_TOKEN": TOKEN}
-        return subprocess.run(
-            [program, *shlex.split(words.replace("$SERVER", url))], cwd=folder / "checkout",
-            env={"HOME": str(self.top), "PATH": os.defpath, "TERM": "xterm", "HALO_SERVER": url,
-                 **login, **clock(now)},
-            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=False)
+
+        def run(halo, line):
+            return subprocess.run(
+                [halo, *shlex.split(line)], cwd=folder / "checkout",
+                env={"HOME": str(folder), "PATH": os.defpath, "TERM": "xterm",
+                     "HALO_SERVER": url, **login, **clock(now)},
+                input=TOKEN if "--with-token" in line else "", capture_output=True, text=True,
+                timeout=60, check=False)
+
+        self.relay.requests = []
+        if words.startswith("context"):
+            run(self.old, f"login {url} --with-token --name prod").check_returncode()
+        return run(program, words)
 
     def test_every_released_command_has_a_case_that_succeeds(self):
         tried = {re.match(r"[a-z][a-z-]*( [a-z][a-z-]*)?|", words)[0]
-                 for code, _, words in map(parts_of, COMMANDS) if code == 0}
+                 for code, _, words in map(parts_of, self.cases) if code == 0}
         for command in read_commands([str(self.old)])[1:]:
             name = command.name.removeprefix("halo ")
             if not command.usage.endswith(" SUBCOMMAND"):
                 first_words = set() if command.subcommands else {t.split(" ")[0] for t in tried}
                 self.assertIn(name, tried | first_words)
-        self.assertLessEqual(set(CORRECTED), set(COMMANDS))
+        self.assertLessEqual(set(self.corrected), set(self.cases))
+        self.assertLessEqual(set(VARYING), set("".join(COMMANDS.values()).splitlines()))
 
     def test_output_and_exit_code_are_the_same(self):
         self.write_files()
         self.start_server()
-        for case in COMMANDS:
-            code, as_alice, words = parts_of(case)
+        for case in self.cases:
+            code, as_alice, words = parts_of(self.expand(case))
             self.relay.answers = {}
-            for output in ("", " --output json"):
+            # A script for a shell has no JSON.
+            for output in [""] if words.startswith("completion") else ["", " --output json"]:
                 with self.subTest(case + output):
                     old, new = (self.run_halo(program, words + output, as_alice)
                                 for program in (self.old, self.new))
                     self.assertEqual((old.returncode, new.returncode), (code, code),
                                      old.stderr + new.stderr)
-                    _, differing = CORRECTED.get(case, ("", "^$"))
+                    _, differing = (VARYING | self.corrected).get(case, ("", "^$"))
                     before, after = (re.sub(differing, "", run.stdout).splitlines(keepends=True)
                                      for run in (old, new))
                     changes = "".join(difflib.unified_diff(before, after, n=0))

@@ -1,4 +1,4 @@
-"""This build removes nothing while the last release serves the same database."""
+"""This build removes nothing while release 0.3.0 serves the same database."""
 
 import contextlib
 import hashlib
@@ -9,7 +9,7 @@ import shutil
 import sys
 import unittest
 
-from builds import LAST_RELEASE, ROOT, released_programs
+from builds import RELEASES, ROOT, released_programs
 
 sys.path.append(str(ROOT / "tests/operations"))
 from machine import Folder, until  # noqa: E402
@@ -41,9 +41,9 @@ def write_old_data(folder):
 
 
 class RetentionBesideTest(unittest.TestCase):
-    def test_nothing_is_removed_until_the_last_release_has_gone(self):
+    def test_nothing_is_removed_until_the_old_release_has_gone(self):
         cleanup = self.enterContext(contextlib.ExitStack())
-        old = Folder(cleanup, list(released_programs(LAST_RELEASE).iterdir()))
+        old = Folder(cleanup, list(released_programs(RELEASES["0.3.0"]).iterdir()))
         new = Folder(cleanup, os.environ["HALO_BUILT_PROGRAMS"].split(":"))
         Postgres(cleanup, old)
         create, _, switch = blocks("Move to Postgres")

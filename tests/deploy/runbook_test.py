@@ -7,7 +7,8 @@ import subprocess
 import sys
 import unittest
 
-from builds import LAST_RELEASE, ROOT, package, released_package
+from builds import ROOT, package, released_package
+from each_release import ReleaseCase, for_each_release
 
 sys.path.append(str(ROOT / "tests/operations"))
 from machine import Machine, scratch, until  # noqa: E402
@@ -31,7 +32,7 @@ exec chroot system bash -c 'echo booted; read -r'
 """
 
 
-class RunbookTest(unittest.TestCase):
+class RunbookCase(unittest.TestCase):
     def setUp(self):
         self.cleanup = self.enterContext(contextlib.ExitStack())
         # When its input closes, the first process ends and takes all others with it.
@@ -56,9 +57,8 @@ class RunbookTest(unittest.TestCase):
         make, name = blocks("Make the keys")
         self.machine.run(make + name)
 
-    def serves_last_release(self):
-        return f'commit="{LAST_RELEASE}' in self.machine.call("/metrics")
 
+class RunbookTest(RunbookCase):
     def test_installs_backs_up_and_restores_as_root(self):
         machine = self.machine
         self.install(package())
@@ -75,50 +75,6 @@ class RunbookTest(unittest.TestCase):
         self.assertEqual(machine.clusters(), {"before", "again"})
         self.assertEqual(machine.run('find "$data" ! -user halo'), "")
         self.assertEqual(machine.run('stat -c"%U:%G %a" "$etc/kill.pem"'), "root:halo 640\n")
-
-    def use_controller(self):
-        """Makes records of the controller. Its own port refuses the calls."""
-        machine = self.machine
-        shutil.copytree(ROOT / "tools/demo/policy", machine.etc / "policy")
-        (machine.etc / "policy/rollouts.yaml").unlink()
-        machine.run('halo kill medium-2 --reason errors; echo "$HALO_SERVER" | put slack-url')
-        settings = (machine.etc / "halo.env").read_text()
-        machine.configure(HALO_CONTROLLER="true", HALO_CLICKHOUSE_URL="http://127.0.0.1:8080",
-                          HALO_POLICY_DIR="/etc/halo/policy",
-                          HALO_NOTIFY_SLACK_URL_FILE="/etc/halo/slack-url")
-        until(lambda: "medium-2" in machine.run("halo effects"), "the controller has acted")
-        (machine.etc / "halo.env").write_text(settings)
-
-    def upgrade_and_go_back(self):
-        machine = self.machine
-        self.assertTrue(self.serves_last_release())
-        machine.add_cluster("old")
-        _, upgrade = blocks("Upgrade")
-        self.follow(upgrade, package())
-        self.assertFalse(self.serves_last_release())
-        machine.add_cluster("new")
-        self.use_controller()
-        [go_back] = blocks("Go back")
-        self.follow(go_back, released_package(LAST_RELEASE))
-        self.assertTrue(self.serves_last_release())
-        machine.add_cluster("back")
-        self.assertEqual(machine.clusters(), {"old", "new", "back"})
-        self.assertIn("medium-2", machine.run("halo kills"))
-        self.assertTrue(machine.call("/api/v1/audit")["verified"])
-
-    def test_upgrades_and_goes_back_on_a_data_directory(self):
-        self.install(released_package(LAST_RELEASE))
-        self.upgrade_and_go_back()
-
-    def test_upgrades_and_goes_back_on_postgres(self):
-        self.install(released_package(LAST_RELEASE))
-        postgres = Postgres(self.cleanup, self.machine, self.network, fsync="on")
-        move_to_postgres(self.machine)
-        migrate, _ = blocks("Upgrade")
-        self.follow(migrate, package())
-        self.assertEqual(postgres.sql(PRIMARY, "select count(*) from halo_schema_migrations",
-                                      "halo"), str(len(list(ROOT.glob("migrations/*.sql")))))
-        self.upgrade_and_go_back()
 
     def test_replaces_tls_keys_without_a_restart(self):
         machine = self.machine
@@ -139,3 +95,53 @@ class RunbookTest(unittest.TestCase):
         machine.run(replace, key="/new.key", certificate="/new.crt")
         until(lambda: serves("new"), "the second certificate is served")
         self.assertFalse(serves("old"))
+
+
+@for_each_release
+class RunbookUpgradeTest(RunbookCase, ReleaseCase):
+    def serves_release(self):
+        return f'commit="{self.commit}' in self.machine.call("/metrics")
+
+    def use_controller(self):
+        """Makes records of the controller. Its own port refuses the calls."""
+        machine = self.machine
+        shutil.copytree(ROOT / "tools/demo/policy", machine.etc / "policy")
+        (machine.etc / "policy/rollouts.yaml").unlink()
+        machine.run('halo kill medium-2 --reason errors; echo "$HALO_SERVER" | put slack-url')
+        settings = (machine.etc / "halo.env").read_text()
+        machine.configure(HALO_CONTROLLER="true", HALO_CLICKHOUSE_URL="http://127.0.0.1:8080",
+                          HALO_POLICY_DIR="/etc/halo/policy",
+                          HALO_NOTIFY_SLACK_URL_FILE="/etc/halo/slack-url")
+        until(lambda: "medium-2" in machine.run("halo effects"), "the controller has acted")
+        (machine.etc / "halo.env").write_text(settings)
+
+    def upgrade_and_go_back(self):
+        machine = self.machine
+        self.assertTrue(self.serves_release())
+        machine.add_cluster("old")
+        _, upgrade = blocks("Upgrade")
+        self.follow(upgrade, package())
+        self.assertFalse(self.serves_release())
+        machine.add_cluster("new")
+        self.use_controller()
+        [go_back] = blocks("Go back")
+        self.follow(go_back, released_package(self.commit))
+        self.assertTrue(self.serves_release())
+        machine.add_cluster("back")
+        self.assertEqual(machine.clusters(), {"old", "new", "back"})
+        self.assertIn("medium-2", machine.run("halo kills"))
+        self.assertTrue(machine.call("/api/v1/audit")["verified"])
+
+    def test_upgrades_and_goes_back_on_a_data_directory(self):
+        self.install(released_package(self.commit))
+        self.upgrade_and_go_back()
+
+    def test_upgrades_and_goes_back_on_postgres(self):
+        self.install(released_package(self.commit))
+        postgres = Postgres(self.cleanup, self.machine, self.network, fsync="on")
+        move_to_postgres(self.machine)
+        migrate, _ = blocks("Upgrade")
+        self.follow(migrate, package())
+        self.assertEqual(postgres.sql(PRIMARY, "select count(*) from halo_schema_migrations",
+                                      "halo"), str(len(list(ROOT.glob("migrations/*.sql")))))
+        self.upgrade_and_go_back()

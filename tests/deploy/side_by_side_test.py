@@ -1,4 +1,4 @@
-"""The last release and this build serve one database, as they do during an upgrade."""
+"""A release and this build serve one database, as they do during an upgrade."""
 
 import concurrent.futures
 import contextlib
@@ -9,11 +9,11 @@ import os
 import re
 import shutil
 import sys
-import unittest
 import urllib.error
 import urllib.request
 
-from builds import LAST_RELEASE, ROOT, released_programs
+from builds import ROOT, released_programs
+from each_release import ReleaseCase, for_each_release
 
 sys.path.append(str(ROOT / "tests/operations"))
 from machine import CLUSTERS, Folder, until  # noqa: E402
@@ -23,6 +23,7 @@ from receiver import Receiver  # noqa: E402
 from runbook import blocks  # noqa: E402
 
 SCIM_TOKEN = "5c" * 32
+SECOND_ADMIN_TOKEN = "2d" * 32
 STORE = '--database-url-file "$etc/database-url"'
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -31,10 +32,11 @@ def bearer(token):
     return {"Authorization": f"Bearer {token}"}
 
 
-class SideBySideTest(unittest.TestCase):
+@for_each_release
+class SideBySideTest(ReleaseCase):
     def setUp(self):
         cleanup = self.enterContext(contextlib.ExitStack())
-        old = self.old = Folder(cleanup, list(released_programs(LAST_RELEASE).iterdir()))
+        old = self.old = Folder(cleanup, list(released_programs(self.commit).iterdir()))
         new = self.new = Folder(cleanup, os.environ["HALO_BUILT_PROGRAMS"].split(":"))
         old.configure()
         Postgres(cleanup, old)
@@ -42,6 +44,8 @@ class SideBySideTest(unittest.TestCase):
         make, name = blocks("Make the keys")
         old.run(make + name)
         (old.etc / "scim-hashes").write_text(hashlib.sha256(SCIM_TOKEN.encode()).hexdigest())
+        with (old.etc / "admin-tokens").open("a") as tokens:
+            tokens.write(f"second:{SECOND_ADMIN_TOKEN}\n")
         old.configure(HALO_SCIM_TOKEN_SHA256_FILE=old.etc / "scim-hashes",
                       **add_portal(old, Receiver(cleanup).address))
 
@@ -71,14 +75,18 @@ class SideBySideTest(unittest.TestCase):
         return json.loads(text) if text.startswith(("{", "[")) else text
 
     def test_both_write_and_each_sees_the_writes_of_the_other(self):
-        self.assertIn(f'commit="{LAST_RELEASE}', self.call(self.old, "/metrics"))
-        self.assertNotIn(f'commit="{LAST_RELEASE}', self.call(self.new, "/metrics"))
+        self.assertIn(f'commit="{self.commit}', self.call(self.old, "/metrics"))
+        self.assertNotIn(f'commit="{self.commit}', self.call(self.new, "/metrics"))
+        shares = [self.share_resources, self.share_kills, self.share_devices, self.share_people,
+                  self.share_spend]
+        if self.is_at_least("0.4.0"):
+            shares += [self.share_service_tokens, self.share_freezes, self.share_erasures]
         for name, writer, reader in (("old", self.old, self.new), ("new", self.new, self.old)):
-            for share in (self.share_resources, self.share_kills, self.share_devices,
-                          self.share_people, self.share_spend):
+            for share in shares:
                 with self.subTest(writer=name, facts=share.__name__):
                     share(name, writer, reader)
-        self.keep_service_tokens()
+        if not self.is_at_least("0.4.0"):
+            self.keep_service_tokens()
         self.write_at_once()
         self.check_agreement()
 
@@ -154,8 +162,35 @@ class SideBySideTest(unittest.TestCase):
         self.assertEqual({item["spentUSD"] for item in counters if item["key"] == f"user:{user}"},
                          {1.5})
 
+    def share_service_tokens(self, name, writer, reader):
+        made = self.call(writer, "/api/v1/service-tokens", {"name": name, "role": "viewer"})
+        token = bearer(made["token"])
+        for server in (reader, writer):
+            self.call(server, "/api/v1/me", headers=token)
+        self.call(reader, f"/api/v1/service-tokens/{made['serviceToken']['id']}/revoke",
+                  {"reason": "retired"})
+        self.call(writer, "/api/v1/me", headers=token, status=[401])
+
+    def share_freezes(self, name, writer, reader):
+        self.call(writer, "/api/v1/freeze", {"frozen": True, "reason": name})
+        self.assertEqual(self.call(reader, "/api/v1/freeze")["incident"]["reason"], name)
+        self.call(reader, "/api/v1/freeze", {"frozen": False, "reason": name})
+        self.assertIsNone(self.call(writer, "/api/v1/freeze").get("incident"))
+
+    def share_erasures(self, name, writer, reader):
+        """Erases the owner of the device that `share_devices` enrolled."""
+        order = {"user": f"owner-{name}@example.com", "reason": "ticket 4711"}
+        person = self.log_in(order["user"])
+        self.call(writer, "/api/v1/me", headers=person)
+        asked = self.call(writer, "/api/v1/users/erase", order)
+        done = self.call(reader, f"/api/v1/users/erase/{asked['id']}/confirm", order,
+                         bearer(SECOND_ADMIN_TOKEN))
+        self.assertEqual(done["erased"]["devices"], 1)
+        self.assertNotIn(order["user"], str(self.call(writer, "/api/v1/devices")))
+        self.call(writer, "/api/v1/me", headers=person, status=[401])
+
     def keep_service_tokens(self):
-        """The last release accepts no token, but it must follow and verify their records."""
+        """Release 0.3.0 accepts no token, but it must follow and verify their records."""
         made = self.call(self.new, "/api/v1/service-tokens", {"name": "ci", "role": "viewer"})
         token = bearer(made["token"])
         self.call(self.new, "/api/v1/me", headers=token)
