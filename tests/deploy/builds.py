@@ -22,7 +22,6 @@ _SCRATCH = tempfile.TemporaryDirectory(prefix="halo-deploy.")
 SCRATCH = pathlib.Path(_SCRATCH.name)
 # The commit of each version, newest first.
 RELEASES = releases()
-LAST_RELEASE = next(iter(RELEASES.values()))
 JOBS = f"-j{os.environ.get('HALO_JOBS') or os.cpu_count()}"
 
 
@@ -60,7 +59,7 @@ def workshop() -> Iterator[pathlib.Path]:
 def installed() -> pathlib.Path:
     """The prefix that `meson install` filled. Its build folder is gone."""
     prefix = SCRATCH / "prefix"
-    werror = ["-Dwerror=true"] if os.environ.get("HALO_WERROR") == "1" else []
+    werror = ["-Dwerror=true"] if os.environ.get("DEV_WERROR") == "1" else []
     with workshop() as source:
         run("meson", "setup", "build-release", "--buildtype=release", "-Dtests=false", *werror,
             f"--prefix={prefix}", cwd=source)

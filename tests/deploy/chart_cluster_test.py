@@ -5,7 +5,7 @@ import sys
 import threading
 import unittest
 
-from builds import LAST_RELEASE, released_programs
+from builds import RELEASES, released_programs
 from chart_secrets import OPERATOR, Namespace
 from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, Refused, own_values, parse, pod_spec,
                          programs, published_values, render)
@@ -21,7 +21,7 @@ class ChartClusterTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         api_server_programs()
-        cls.images = {"last": released_programs(LAST_RELEASE), "this": programs()}
+        cls.images = {"last": released_programs(RELEASES["0.3.0"]), "this": programs()}
         cls.machine = cls.enterClassContext(Machine())
         cls.api = ApiServer(cls.machine)
         cls.namespace = Namespace(cls.machine)
