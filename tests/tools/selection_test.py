@@ -4,10 +4,10 @@ import os
 import pathlib
 import subprocess
 import sys
-import tempfile
 import unittest
 
 from mutation import sample
+from repository import RepositoryTestCase
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 
@@ -31,29 +31,46 @@ class TargetsTest(unittest.TestCase):
                          {"engine_test", "postgres_test", "sqlite_test"})
 
 
-class GuardSampleTest(unittest.TestCase):
-    GUARDS = {f"guard{i}": f"file{i}" for i in range(30)}
+class GuardSampleTest(RepositoryTestCase):
+    GUARDS = {f"guard{i:02}": f"file{i}.cc" for i in range(30)}
 
-    def setUp(self):
-        self.source = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        subprocess.run(["git", "init", "-q", self.source], check=True)
+    def change(self, name, text="int a;"):
+        self.write(name, text)
+        self.commit()
 
-    def commit(self, name):
-        (self.source / name).touch()
-        sample.git(self.source, "add", name)
-        sample.git(self.source, "-c", "user.name=test", "-c", "user.email=test@halo.invalid",
-                   "-c", "commit.gpgsign=false", "commit", "-m", name)
+    def choose(self, commits=1):
+        return sample.choose(self.tree, self.GUARDS, commits)
 
     def test_ten_commits_take_out_every_guard_once(self):
         taken = []
         for i in range(10):
-            self.commit(f"unrelated{i}")
-            taken += sample.choose(self.source, self.GUARDS, 1)
+            self.change(f"unrelated{i}.cc")
+            taken += self.choose()
         self.assertCountEqual(taken, self.GUARDS)
 
     def test_guards_in_recently_changed_files_are_taken_out(self):
-        for name in ("file4", "file5", "file6"):
-            self.commit(name)
-        (self.source / "file7").touch()
-        self.assertEqual(sample.choose(self.source, self.GUARDS, 2) & {
-            "guard4", "guard5", "guard6", "guard7"}, {"guard5", "guard6", "guard7"})
+        for name in ("file4.cc", "file5.cc", "file6.cc"):
+            self.change(name)
+        self.write("file7.cc", "int a;")
+        self.assertEqual(self.choose(2) & {"guard04", "guard05", "guard06", "guard07"},
+                         {"guard05", "guard06", "guard07"})
+
+    def test_docs_and_comments_do_not_move_the_sample(self):
+        self.change("file4.cc", "int a = 1'000;\nchar b = '\"';\n")
+        self.change("file5.cc")
+        before = self.choose()
+        for name, text in [
+            ("README.md", "Words."),
+            ("tool.py", "# A comment."),
+            ("file4.cc", "int a = 1'000;  // It's new.\nchar b = '\"';  // So is \"this\".\n"),
+            ("file4.cc", "/* Two\nlines. */\nint a =\n    /*count=*/1'000;\nchar b = '\"';\n"),
+        ]:
+            with self.subTest(text):
+                self.write(name, text)
+                self.assertEqual(self.choose(), before)
+                self.commit()
+                self.assertEqual(self.choose(), before)
+
+    def test_slashes_in_a_string_are_code(self):
+        for text in (b'"http://a"', b'"\\" // a"', b'R"x(\n)" // a\n)x"', b'"/*" a "*/"'):
+            self.assertNotEqual(sample.tokens(text), sample.tokens(text.replace(b"a", b"b")))
