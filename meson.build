@@ -4,15 +4,16 @@ project('halo', 'cpp',
   version: '0.5.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
-  default_options: ['cpp_std=c++20', 'warning_level=3', 'werror=true', 'buildtype=debugoptimized',
+  default_options: ['cpp_std=c++20', 'warning_level=3', 'buildtype=debugoptimized',
                     'b_ndebug=false', 'b_pie=true', 'b_staticpic=false', 'unity=on',
                     'unity_size=1000'])
 
 cpp = meson.get_compiler('cpp')
+is_clang = cpp.get_id() == 'clang'
 # The builds of `./dev run` and `./dev test`, which are tuned for the time they take to compile.
 everyday_build = get_option('buildtype') == 'debugoptimized' and not meson.is_subproject()
-# For code whose speed the everyday build does not need. -Og compiles faster than -O0.
-quick_to_compile = everyday_build ? ['optimization=g'] : []
+# For code whose speed the everyday build does not need. g++ compiles -Og faster than -O0.
+quick_to_compile = everyday_build and not is_clang ? ['optimization=g'] : []
 
 project_args = ['-DBOOST_ASIO_SEPARATE_COMPILATION', '-DBOOST_ASIO_NO_DEPRECATED',
                 '-DBOOST_BEAST_SEPARATE_COMPILATION']
@@ -43,10 +44,18 @@ if cpp.get_id() == 'gcc'
   # g++ collects its garbage from 1 GiB on instead of 128 MiB, which saves a tenth of the time.
   project_args += '--param=ggc-min-heapsize=1048576'
 endif
+if is_clang
+  # From version 18 on, clang names some templates otherwise than the g++ that built the libraries.
+  project_args += cpp.get_supported_arguments('-fclang-abi-compat=17')
+  # It reports what libstdc++ 12 calls inside std::stable_sort.
+  project_args += '-Wno-deprecated-declarations'
+  # From version 22 on, it reports the __COUNTER__ in Google Benchmark's macros.
+  project_args += cpp.get_supported_arguments('-Wno-c2y-extensions')
+endif
 if get_option('fuzzer')
   # The checks of libstdc++ find a bad index that stays within allocated memory.
   project_args += ['-fsanitize=fuzzer-no-link', '-fno-sanitize-recover=all',
-                   '-D_GLIBCXX_ASSERTIONS', '-Wno-deprecated-declarations']
+                   '-D_GLIBCXX_ASSERTIONS']
   # These shorten the build. The address sanitizer still checks each use of a pointer.
   project_args += ['-fno-sanitize=null,alignment,vptr,function,pointer-overflow,object-size',
                    '-fsanitize-address-outline-instrumentation', '-gline-tables-only',
@@ -98,6 +107,7 @@ flatc = find_program('flatc')
 subdir('engine/base/json')
 subdir('schemas')
 subdir('projections')
+subdir('tools/precompiled/api')
 subdir('api')
 # The linter needs these of a build.
 alias_target('generated-headers', generated_headers)

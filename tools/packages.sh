@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The apt packages that `./dev` needs, and how it installs them. `./dev` sources this file.
+# The packages that `./dev` needs, and how it installs them. `./dev` sources this file.
 # Names differ between releases; what is listed exists on all three.
 
 boost_package() {
@@ -13,8 +13,8 @@ boost_package() {
 }
 
 build_packages() {
-  echo g++ meson ninja-build pkgconf python3 ccache mold curl ca-certificates \
-    libpq-dev libpqxx-dev libssl-dev libabsl-dev libxxhash-dev libflatbuffers-dev \
+  echo g++ "clang-$(clang_version)" meson ninja-build pkgconf python3 ccache mold curl \
+    ca-certificates libpq-dev libpqxx-dev libssl-dev libabsl-dev libxxhash-dev libflatbuffers-dev \
     flatbuffers-compiler "$(boost_package)" libyaml-cpp-dev prometheus-cpp-dev zlib1g-dev \
     libspdlog-dev libfmt-dev libcli11-dev libgtest-dev libgmock-dev librapidcheck-dev \
     libbenchmark-dev libcurl4-openssl-dev libre2-dev libicu-dev libsqlite3-dev libmimalloc-dev
@@ -48,7 +48,7 @@ clang_version() {
 lint_packages() {
   echo {clang,clang-tidy}-"$(clang_version)" clang-format-19 shellcheck flake8 mypy
 }
-fuzz_packages() { echo "clang-$(clang_version)" "libclang-rt-$(clang_version)-dev"; }
+fuzz_packages() { echo "libclang-rt-$(clang_version)-dev"; }
 outside_packages() { echo nodejs npm; }
 # Ubuntu has Chromium only as a snap. There the console's tests use a browser that is on PATH.
 console_packages() {
@@ -130,4 +130,19 @@ packages_of() {
 setup_for() {
   # shellcheck disable=SC2046
   setup $(packages_of "$@")
+}
+
+# conda_bin NAME PACKAGE PROGRAM: installs a package of conda-forge once, and prints the folder with
+# its PROGRAM. It goes to /var/tmp, where the user of a test's server can read it.
+conda_bin() {
+  local tools
+  tools=/var/tmp/halo-tools-$(id -u)
+  [[ -e $tools ]] || mkdir -m 755 "$tools"
+  [[ -O $tools && ! -L $tools ]] || die "$tools is not ours"
+  if [[ ! -x $tools/$1/bin/$3 ]]; then
+    command -v micromamba >/dev/null || die "$2 needs micromamba, which is not installed"
+    micromamba create --quiet --yes --prefix "$tools/$1" --override-channels \
+      --channel conda-forge "$2" >&2 || die "micromamba could not install $2"
+  fi
+  echo "$tools/$1/bin"
 }

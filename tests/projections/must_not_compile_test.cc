@@ -61,12 +61,11 @@ TEST_F(MustNotCompileTest, AWriterWithoutAFence) {
   constexpr char kRest[] =
       "return DocumentWriter<Documents>(writer).Put({}, engine::Deadline::Infinite());\n";
   EXPECT_EQ(Compile(std::string("engine::FencedWriter writer(committer, fence);") + kRest), "");
-  ExpectRefused(std::string("engine::FencedWriter writer(committer);") + kRest,
-                "no matching function for call to");
+  ExpectRefused(std::string("engine::FencedWriter writer(committer);") + kRest, "no matching");
   ExpectRefused(
       "return DocumentWriter<Documents>(committer).Put({}, "
       "engine::Deadline::Infinite());\n",
-      "no matching function for call to");
+      "no matching");
 }
 
 TEST_F(MustNotCompileTest, AProposalOutsideOfATerm) {
@@ -85,7 +84,7 @@ TEST_F(MustNotCompileTest, AProposalOutsideOfATerm) {
   const std::string both = "const engine::DecideContext& context, const engine::InTerm& term";
   EXPECT_EQ(Compile(body(both, "term, ")), "");
   ExpectRefused(body(both, ""), "ProposeDocument");
-  ExpectRefused(body(both, "engine::InTerm(engine::Fence()), "), "is private within this context");
+  ExpectRefused(body(both, "engine::InTerm(engine::Fence()), "), " private ");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Headers of other libraries that nearly every test program includes.
+// Headers that nearly every test program includes.
 
 #pragma once
 
@@ -10,3 +10,7 @@
 
 #include "tools/precompiled/product.h"
 #include "tools/precompiled/shared_suites.h"
+
+#ifdef __clang__
+#include "tools/precompiled/engine.h"
+#endif

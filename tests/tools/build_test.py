@@ -1,0 +1,88 @@
+"""What `./dev build` compiles after an edit, and when a warning stops it, in a tiny project."""
+
+import os
+import re
+import subprocess
+
+from repository import ROOT, RepositoryTestCase
+
+
+class BuildTest(RepositoryTestCase):
+    def setUp(self):
+        super().setUp()
+        self.copy("dev", "meson_options.txt", "tools/compile-unit", "tools/packages.sh")
+        project = re.search(r"(?ms)^project\(.*?\)$", (ROOT / "meson.build").read_text())[0]
+        self.project = project + "\n"
+        self.write("meson.build", self.project + "executable('sum', 'a.cc', 'b.cc', 'main.cc')")
+        self.write("a.h", "constexpr int kA = 1;\n")
+        self.write("b.h", "constexpr int kB = 10;\n")
+        self.edit_a("kA")
+        self.write("b.cc", '#include "b.h"\nint B() { return kB; }\n')
+        self.write("main.cc", "int A();\nint B();\nint main() { return A() + B(); }\n")
+        # ccache starts the compiler through this script, unless it has the result.
+        self.write("log", '#!/bin/bash\n[[ " $*" =~ \\ (sum.p/[^\\ ]*.cpp)( |$) ]] &&\n'
+                          '  cat "${BASH_REMATCH[1]}" >>compiled\nexec "$@"\n')
+        (self.tree / "log").chmod(0o755)
+        self.commit()
+
+    def edit_a(self, value, before=""):
+        self.write("a.cc", f'#include "a.h"\n{before}\nint A() {{ return {value}; }}\n')
+
+    def build(self, *kind, code=0, **settings):
+        """Returns the sources that the compiler read."""
+        self.write("build/compiled", "")
+        done = subprocess.run([self.tree / "dev", "build", *kind], env={
+            "PATH": os.defpath, "CCACHE_DIR": self.tree / "build-cache",
+            "CCACHE_PREFIX": self.tree / "log", **settings}, capture_output=True, text=True)
+        self.output = done.stdout + done.stderr
+        self.assertEqual(done.returncode, code, self.output)
+        return re.findall(r"(\w+)\.cc", (self.tree / "build/compiled").read_text())
+
+    def sum(self):
+        return subprocess.run([self.tree / "build/sum"]).returncode
+
+    def test_second_edit_compiles_only_its_source_and_headers_still_count(self):
+        self.assertEqual((self.build(), self.sum()), (["a", "b", "main"], 11))
+        self.edit_a("kA + 1")
+        self.assertEqual((self.build(), self.sum()), (["a", "b", "main"], 12))
+        self.edit_a("kA + 2")
+        self.assertEqual((self.build(), self.sum()), (["a"], 13))
+        self.build()
+        self.assertIn("no work to do", self.output)
+        self.write("a.h", "constexpr int kA = 2;\n")
+        self.assertEqual((self.build(), self.sum()), (["a"], 14))
+        self.write("b.h", "constexpr int kB = 20;\n")
+        self.assertEqual((self.build(), self.sum()), (["b", "main"], 24))
+        self.edit_a("missing")
+        self.build(code=1)
+        self.assertIn("a.cc:3", self.output)
+
+    def test_precompiled_header_leaves_nothing_to_build(self):
+        self.write("meson.build", self.project + """
+header = custom_target(input: 'all.h', output: 'all.pch', command: [
+  meson.get_compiler('cpp').cmd_array(), '-Xclang', '-fno-pch-timestamp', '-std=c++20', '-x',
+  'c++-header', '-c', '@INPUT@', '-o', '@OUTPUT@'])
+executable('sum', 'a.cc', 'b.cc', 'main.cc', header, cpp_args: ['-include-pch', 'all.pch'])
+""")
+        self.write("all.h", '#include "c.h"\n')
+        self.write("c.h", "constexpr int kC = 100;\n")
+        self.edit_a("kC")
+        self.build()
+        self.build()
+        self.assertIn("no work to do", self.output)
+        self.assertEqual(self.sum(), 110)
+
+    def test_whole_units_show_a_name_that_two_sources_define(self):
+        self.edit_a("kA + kB", before="constexpr int kB = 5;")
+        self.build()
+        self.build(code=1, DEV_WHOLE_UNITS="1")
+        self.assertIn("redefinition", self.output)
+
+    def test_warning_is_an_error_only_on_request(self):
+        self.edit_a("kA", before="static void Unused() {}")
+        self.build(code=1, DEV_WERROR="1")
+        self.assertIn("unused-function", self.output)
+        self.build()
+        self.build(code=1, DEV_WERROR="1")
+        self.build("--release")
+        self.assertIn("unused-function", self.output)

@@ -1,0 +1,19 @@
+// The engine's headers that most of the server and the tests include.
+
+#pragma once
+
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/mutex.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/thread.h"
+#include "engine/coalescer.h"
+#include "engine/committer.h"
+#include "engine/engine.h"
+#include "engine/follower.h"
+#include "engine/view.h"
+#include "tools/precompiled/product.h"
+
+// strings.cc defines them.
+extern template class std::basic_string<char>;
+extern template class std::basic_string_view<char>;
