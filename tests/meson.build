@@ -1,6 +1,6 @@
 # The folders mirror the source tree, and small ones share a program. Suites: unit (no server),
 # postgres (needs throwaway clusters), e2e (real server processes), tidy. docs/testing.md says what
-# `priority`, `is_parallel` and HALO_TEST_SHARDS mean to the runner.
+# the suites `quick` and `servers`, `priority`, `is_parallel` and HALO_TEST_SHARDS mean.
 
 # Half the time to compile, and no test measures time.
 unoptimised = everyday_build ? quick_to_compile : ['optimization=0']

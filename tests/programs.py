@@ -2,8 +2,8 @@
 
 usage: programs.py BUILD_DIR [SUITE] [NAME]    prints the ninja targets that they need
 
-NAME is a program, a suite, or a part of a test's name; `*` matches anything, `:` separates names.
-After a SUITE, it selects among the tests of that suite.
+NAME is a tier, a program, a suite, or a part of a test's name; `*` matches anything, `:` separates
+names. After a SUITE, it selects among the tests of that suite. The default is the quick tier.
 """
 
 import fnmatch
@@ -19,6 +19,8 @@ from typing import Any
 # An item of `meson introspect --tests`.
 Program = dict[str, Any]
 
+# What each of these names runs. `rest` is what `all` adds to the quick tier.
+TIERS = {"quick": {"quick"}, "rest": {"rest"}, "all": {"quick", "rest"}}
 TEST = re.compile(r"^(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)", re.MULTILINE)
 
 
@@ -32,20 +34,26 @@ def suites(program: Program) -> set[str]:
     return {suite.split(":")[-1] for suite in program["suite"]}
 
 
+def tier(program: Program) -> str:
+    if "deploy" in suites(program):
+        return "release"
+    return "quick" if "quick" in suites(program) else "rest"
+
+
 def is_script(program: Program) -> bool:
     return any(word.endswith((".py", ".mjs")) for word in program["cmd"])
 
 
 @functools.cache
-def sources(build: str, executable: str) -> list[str]:
-    """The texts of the sources under tests/ that are linked into a program."""
+def sources(build: str, executable: str) -> list[pathlib.Path]:
+    """The sources under tests/ that are linked into a program."""
     commands = subprocess.check_output(
         ["ninja", "-C", build, "-t", "commands", os.path.relpath(executable, build)],
         text=True)
-    units = [pathlib.Path(build, unit).read_text()
+    units = [pathlib.Path(build, unit)
              for unit in re.findall(r" -c (\S*tests/\S+)$", commands, re.MULTILINE)]
-    return units + [pathlib.Path(build, path).read_text()
-                    for unit in units for path in re.findall(r"#include ?<(.+\.cc)>", unit)]
+    return units + [pathlib.Path(build, path) for unit in units
+                    for path in re.findall(r"#include ?<(.+\.cc)>", unit.read_text())]
 
 
 def script_tests(program: Program) -> list[str]:
@@ -61,7 +69,7 @@ def script_tests(program: Program) -> list[str]:
 def has_test(build: str, program: Program, pattern: str) -> bool:
     if is_script(program):
         return bool(fnmatch.filter(script_tests(program), pattern))
-    texts = sources(build, program["cmd"][0])
+    texts = [source.read_text() for source in sources(build, program["cmd"][0])]
     names = [".".join(test) for text in texts for test in TEST.findall(text)]
     # A parameterised test is `Prefix/Suite.Case/Parameter`; the outer parts are made at run time.
     parts = [part for part in pattern.split("/") if "." in part] or pattern.split("/")
@@ -72,17 +80,18 @@ def has_test(build: str, program: Program, pattern: str) -> bool:
 
 
 def select(build: str, *words: str) -> tuple[list[Program], str]:
-    """The programs and the --gtest_filter for `[SUITE] [NAME]`. `deploy` runs only by its name."""
+    """The programs and the --gtest_filter for `[SUITE] [NAME]`. Only a tier has no filter."""
     suite, name = ["", "", *words][-2:]
+    name = name or "quick"
     programs: list[Program] = [program for program in introspect(build, "tests")
                                if not suite or suite in suites(program)]
+    if name in TIERS:
+        return [program for program in programs if tier(program) in TIERS[name]], ""
     named = [program for program in programs if name in {program["name"], *suites(program)}]
     if named:
         return named, "*"
     if not suite:
-        programs = [program for program in programs if "deploy" not in suites(program)]
-    if not name:
-        return programs, ""
+        programs = [program for program in programs if tier(program) != "release"]
     if not name.startswith("Mutants"):
         programs = [program for program in programs if program["name"] != "mutants"]
     patterns = [part if "*" in part else f"*{part}*" for part in name.split(":")]
@@ -98,7 +107,7 @@ def targets(build: str, program: Program, test_filter: str) -> list[str]:
         # A guard needs the program of the test that fails without it.
         killers = "" if test_filter in ("", "*") else subprocess.check_output(
             [*program["cmd"], f"--gtest_filter={test_filter}", "--list-killers"], text=True)
-        programs, _ = select(build, ":".join(killers.split()))
+        programs, _ = select(build, ":".join(killers.split()) or "all")
     files = {target["id"]: target["filename"][0] for target in introspect(build, "targets")}
     return sorted({os.path.relpath(files[needed], build)
                    for each in programs for needed in each["depends"]})

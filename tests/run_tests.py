@@ -18,12 +18,13 @@ import signal
 import subprocess
 import sys
 import tempfile
+import textwrap
 import threading
 import time
 import xml.etree.ElementTree
 
 from compiling import Compiler
-from programs import Program, introspect, select, suites, targets
+from programs import TIERS, Program, select, targets
 
 # Most of the time a test waits for a server that it starts.
 PARALLEL = int(os.environ.get("HALO_TEST_PARALLEL", "4"))
@@ -179,7 +180,7 @@ def run(job: Job, scratch: pathlib.Path) -> Result:
     command = [*test["cmd"], f"--gtest_output=xml:{report}", *filter_flag(job.test_filter)]
     limit = (test.get("timeout") or 0) * TIMEOUT_FACTOR or NO_TIMEOUT_LIMIT
     environment = {**SANITIZERS, **os.environ, **test.get("env", {}),
-                   "HALO_TEST_PASSED": str(scratch), "HALO_TEST_TEMPLATES": str(scratch)}
+                   "HALO_TEST_TEMPLATES": str(scratch)}
     begin = time.monotonic()
     with starting:
         process = subprocess.Popen(
@@ -257,15 +258,15 @@ def show_skipped(results: list[Result]) -> None:
         print(f"\nskipped: {why}", *names, sep="\n  ")
 
 
-def show_left_out(build: str) -> None:
-    """What runs only when it is named."""
-    programs = introspect(build, "tests")
-    if any(program["name"] == "mutants" for program in programs):
-        print("\nskipped: the guards outside this commit's sample\n"
-              "  `./dev test mutants` takes out every guard")
-    if any("deploy" in suites(program) for program in programs):
-        print("\nskipped: the suite deploy, which needs a fresh root, Helm and a Kubernetes API "
-              "server\n  `./dev test deploy` runs it, as root")
+def show_left_out(build: str, name: str) -> None:
+    """Says what a tier did not run, and which command runs it."""
+    for other, command in ("quick", "./dev test"), ("rest", "./dev test rest"):
+        names = sorted(program["name"] for program in select(build, other)[0])
+        if names and other not in TIERS[name]:
+            print(f"\nleft out; `{command}` and `./dev test all` run these programs:")
+            print(textwrap.indent(textwrap.fill(", ".join(names), 96), "  "))
+    print("\nleft out; `./dev test release` runs these:\n  every guard, the suite deploy, servers "
+          "under the sanitizers, the whole sweep, the soak, the fuzzers")
 
 
 def say(line: str) -> None:
@@ -301,7 +302,7 @@ class Runner:
             self.not_passed[name].remove(job.name)
         if not self.not_passed[name] and not self.test_filter:
             # This tells run_mutants.py that the program's tests pass with every guard in place.
-            (self.scratch / f"{name}.passed").touch()
+            pathlib.Path(os.environ["HALO_TEST_PASSED"], f"{name}.passed").touch()
         with printing:
             show(result)
         return result
@@ -346,22 +347,24 @@ def main() -> int:
     parser.add_argument("build")
     parser.add_argument("words", nargs="*", metavar="[SUITE] NAME")
     options = parser.parse_args()
-    pattern = " ".join(options.words)
+    pattern = " ".join(options.words) or "quick"
     with tempfile.TemporaryDirectory(prefix="halo-tests.") as scratch:
+        # .ci/run gives its two runs one folder.
+        os.environ.setdefault("HALO_TEST_PASSED", scratch)
         results = build_and_run(options, pathlib.Path(scratch))
     passed = sum(r.passed for r in results)
     failed = [name for r in results for name in r.failed]
     skipped = sum(len(r.skipped) for r in results)
     show_skipped(results)
-    if not pattern:
-        show_left_out(options.build)
+    if pattern in TIERS:
+        show_left_out(options.build, pattern)
         show_failed_again(results)
     if failed:
         print("\nfailed tests:")
         for name in failed:
             print(f"  {name}")
     if passed + len(failed) == 0:
-        print(f"no test ran{f' that matches {pattern!r}' if pattern else ''}")
+        print(f"no test ran that matches {pattern!r}")
     print(f"{passed} passed, {len(failed)} failed" + (f", {skipped} skipped" if skipped else ""))
     return 0 if passed > 0 and not failed else 1
 

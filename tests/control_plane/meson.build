@@ -20,6 +20,7 @@ foreach name, folders : {
   endforeach
   program = executable(name + '_test', cases, link_with: plane_lib,
     override_options: unoptimised, cpp_args: plane_args, dependencies: [plane_needs, needs])
-  test(name, program, protocol: 'gtest', suite: ['e2e', 'control_plane'], is_parallel: false,
+  suites = ['e2e', 'control_plane', 'servers'] + (name == 'fleet_cases' ? ['quick'] : [])
+  test(name, program, protocol: 'gtest', suite: suites, is_parallel: false,
     timeout: 600, env: {'HALO_TEST_SHARDS': '3'}, depends: [halo_server, halo, halo_shadow])
 endforeach

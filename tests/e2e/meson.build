@@ -6,8 +6,8 @@ e2e_test = executable('e2e_test',
   cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [collector_support_dep, server_support_dep, json_dep, file_dep,
                  engine_postgres_dep, curl_dep])
-test('e2e', e2e_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 1200,
-  depends: [halo_server, halo])
+test('e2e', e2e_test, protocol: 'gtest', suite: ['e2e', 'servers'], is_parallel: false,
+  timeout: 1200, depends: [halo_server, halo])
 
 # The behaviour cases over HTTP, and the program as people start it.
 e2e_api_test = executable('e2e_api_test',
@@ -15,5 +15,5 @@ e2e_api_test = executable('e2e_api_test',
         'lifecycle_test.cc', 'nginx_test.cc', 'spare_databases_test.cc'),
   override_options: unoptimised,
   dependencies: [cases_dep, server_support_dep])
-test('e2e_api', e2e_api_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 600,
-  depends: [halo_server, halo])
+test('e2e_api', e2e_api_test, protocol: 'gtest', suite: ['e2e', 'quick', 'servers'],
+  is_parallel: false, timeout: 600, depends: [halo_server, halo])

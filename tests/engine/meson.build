@@ -14,5 +14,5 @@ engine_test = executable('engine_test', files(
   memory_cases, postgres_unit_cases,
   override_options: unoptimised,
   dependencies: [conformance_dep, engine_postgres_dep, memory_dep])
-test('engine', engine_test, protocol: 'gtest', suite: 'unit')
+test('engine', engine_test, protocol: 'gtest', suite: ['unit', 'quick'])
 subdir('sqlite')

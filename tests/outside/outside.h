@@ -16,7 +16,7 @@
 namespace outside {
 
 inline constexpr std::string_view kMissing =
-    "the npm packages of tests/outside are not installed: `./dev test` does it, given a registry";
+    "the npm packages of tests/outside are not installed: `./dev test outside` does it, if it can";
 
 // Whether this package is installed and there is a Node.js to run it.
 bool Has(const std::string& package);

@@ -1,4 +1,4 @@
-# `./dev soak` (docs/soak.md), the tests of its checker, and a short run of it.
+# `./dev soak` (docs/fault-testing.md), the tests of its checker, and a short run of it.
 soak_model_lib = static_library('soak_model',
   files('checker.cc', 'ledger.cc', 'model.cc', 'schedule.cc'),
   override_options: unoptimised, dependencies: [support_dep])
@@ -26,5 +26,5 @@ test('soak_checker', soak_checker_test, protocol: 'gtest', suite: 'unit')
 soak_smoke_test = executable('soak_smoke_test', files('smoke_test.cc'),
   cpp_args: '-DSOAK_PROGRAM="' + soak.full_path() + '"',
   override_options: unoptimised, dependencies: [support_dep])
-test('soak_smoke', soak_smoke_test, protocol: 'gtest', suite: 'nemesis', is_parallel: false,
-  timeout: 360, depends: [soak, stepped_clock, halo_server, halo])
+test('soak_smoke', soak_smoke_test, protocol: 'gtest', suite: ['nemesis', 'servers'],
+  is_parallel: false, timeout: 360, depends: [soak, stepped_clock, halo_server, halo])

@@ -4,4 +4,4 @@ tidy_test = executable('tidy_test',
   override_options: unoptimised,
   cpp_args: ['-DHALO_SOURCE_ROOT="@0@"'.format(meson.project_source_root())],
   dependencies: [support_dep])
-test('tidy', tidy_test, protocol: 'gtest', suite: 'tidy')
+test('tidy', tidy_test, protocol: 'gtest', suite: ['tidy', 'quick'])

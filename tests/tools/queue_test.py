@@ -57,7 +57,7 @@ class QueueTest(unittest.TestCase):
 
     def add(self, name, compiler="true", body="", depends=(), **settings):
         self.add_target(name, compiler, body)
-        self.programs.append({"name": name, "suite": ["halo:unit"], "is_parallel": True,
+        self.programs.append({"name": name, "suite": ["halo:quick"], "is_parallel": True,
                               "cmd": [str(self.build / name)], "depends": [name, *depends],
                               **settings})
 
@@ -154,7 +154,14 @@ class QueueTest(unittest.TestCase):
     def test_guard_reuses_the_pass_of_this_run(self):
         self.add("Killer")
         self.add_guard("Killer.B")
-        self.run_tests(last="4 passed, 0 failed", HALO_TEST_PARALLEL="1")
+        self.run_tests("all", last="4 passed, 0 failed", HALO_TEST_PARALLEL="1")
+        self.assertEqual(self.ran(), ["Killer.A", "Killer.B", "Killer.C", "Killer.B-out"])
+
+    def test_quick_tier_and_the_rest_run_nothing_twice(self):
+        self.add("Killer")
+        self.add_guard("Killer.B")
+        self.run_tests(last="3 passed, 0 failed", HALO_TEST_PASSED=self.build)
+        self.run_tests("rest", last="1 passed, 0 failed", HALO_TEST_PASSED=self.build)
         self.assertEqual(self.ran(), ["Killer.A", "Killer.B", "Killer.C", "Killer.B-out"])
 
     def test_guards_alone_build_their_tests_and_run_them_both_ways(self):
@@ -167,4 +174,4 @@ class QueueTest(unittest.TestCase):
         self.add("Killer", body="assert 'B' not in cases", env={"HALO_TEST_SHARDS": "2"})
         self.add_guard("Killer.B")
         self.assertIn("Killer.B fails with the guard in place", self.run_tests(
-            code=1, last="2 passed, 2 failed", HALO_TEST_PARALLEL="1"))
+            "all", code=1, last="2 passed, 2 failed", HALO_TEST_PARALLEL="1"))

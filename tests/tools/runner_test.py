@@ -1,6 +1,7 @@
 """What `./dev test` runs and what it says it skipped, over a build folder of small programs."""
 
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -27,7 +28,7 @@ class RunnerTest(unittest.TestCase):
     def setUp(self):
         self.build = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.programs = []
-        self.add_tests("quick", "unit", "def test_adds(self): pass")
+        self.add_tests("fast", "quick", "def test_adds(self): pass")
         self.add_tests("slow", "deploy",
                        "def test_image(self): pass\ndef test_chart(self): self.fail()")
 
@@ -46,28 +47,30 @@ class RunnerTest(unittest.TestCase):
         (self.build / "meson-info").mkdir(exist_ok=True)
         (self.build / "meson-info/intro-tests.json").write_text(json.dumps(self.programs))
         done = subprocess.run([sys.executable, TESTS / "run_tests.py", self.build, *words],
+                              env={**os.environ, "HALO_TEST_PASSED": self.build},
                               stdout=subprocess.PIPE, text=True)
         self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (code, last), done.stdout)
         return done.stdout
 
-    def test_plain_run_names_the_deploy_suite_and_how_to_run_it(self):
+    def test_each_tier_runs_its_programs_and_says_what_it_left_out(self):
+        self.add_tests("web", "e2e", "def test_a(self): pass\ndef test_b(self): pass")
         self.assertRegex(self.run_tests(last="1 passed, 0 failed"),
-                         r"\nskipped: the suite deploy.*\n  `\./dev test deploy` runs it")
-        self.assertNotIn("skipped", self.run_tests("adds", last="1 passed, 0 failed"))
-
-    def test_plain_run_says_that_it_samples_the_guards(self):
-        self.add_tests("mutants", "mutation", "def test_guard(self): pass")
-        self.assertIn("`./dev test mutants`", self.run_tests(last="2 passed, 0 failed"))
+                         r"\nleft out; `\./dev test rest`.*\n  web\n")
+        self.assertRegex(self.run_tests("rest", last="2 passed, 0 failed"),
+                         r"\nleft out; `\./dev test`.*\n  fast\n")
+        self.assertRegex(self.run_tests("all", last="3 passed, 0 failed"),
+                         r" s\n\nleft out; `\./dev test release`.*\n  every guard, the suite deploy")
+        self.assertNotIn("left out", self.run_tests("adds", last="1 passed, 0 failed"))
 
     def test_plain_run_ends_with_the_output_of_what_failed(self):
-        self.add_tests("web", "e2e", "def test_a(self): self.fail('the button is gone')")
+        self.add_tests("web", "quick", "def test_a(self): self.fail('the button is gone')")
         output = self.run_tests(code=1, last="1 passed, 1 failed")
         self.assertIn("the button is gone", output.split("the tests ended after")[1])
 
     def test_each_skipped_test_is_named_under_its_reason(self):
-        self.add_tests("web", "e2e", "def test_a(self): self.skipTest('no browser')\n"
+        self.add_tests("web", "quick", "def test_a(self): self.skipTest('no browser')\n"
                                      "def test_b(self): self.skipTest('no browser')")
-        self.add("disk", "unit", "-c",
+        self.add("disk", "quick", "-c",
                  f"import sys; open(sys.argv[1].split(':', 1)[1], 'w').write({REPORT!r})")
         output = self.run_tests(last="1 passed, 0 failed, 4 skipped")
         self.assertIn("\nskipped: no browser\n  Web.test_a\n  Web.test_b\n", output)
@@ -75,15 +78,15 @@ class RunnerTest(unittest.TestCase):
         self.assertIn("\nskipped: the test gives no reason\n  Disk.Syncs\n", output)
 
     def test_skip_before_a_crash_is_named(self):
-        self.add("disk", "unit", "-c", f"print({OUTPUT!r}); exit(1)")
+        self.add("disk", "quick", "-c", f"print({OUTPUT!r}); exit(1)")
         self.assertIn("\nskipped: only root can lock\n  Disk.Locks\n",
                       self.run_tests(code=1, last="1 passed, 1 failed, 1 skipped"))
 
     def test_tests_of_a_class_that_was_not_set_up_do_not_pass(self):
         body = ("@classmethod\ndef setUpClass(cls): raise {}\n"
                 "def test_a(self): pass\ndef test_b(self): pass")
-        self.add_tests("helm", "e2e", body.format("unittest.SkipTest('no Helm')"))
-        self.add_tests("broken", "e2e", body.format("OSError"))
+        self.add_tests("helm", "quick", body.format("unittest.SkipTest('no Helm')"))
+        self.add_tests("broken", "quick", body.format("OSError"))
         self.assertIn("\nskipped: no Helm\n  Helm.test_a\n  Helm.test_b\n",
                       self.run_tests(code=1, last="1 passed, 2 failed, 2 skipped"))
 
@@ -94,7 +97,7 @@ class RunnerTest(unittest.TestCase):
         self.run_tests("image", code=1, last="0 passed, 0 failed")
 
     def test_filter_does_not_hide_a_file_that_does_not_load(self):
-        (self.build / "quick/other_test.py").write_text("import no_such_module")
+        (self.build / "fast/other_test.py").write_text("import no_such_module")
         done = subprocess.run([*self.programs[0]["cmd"], "--gtest_filter=*adds*"],
                               stderr=subprocess.PIPE, text=True)
         self.assertEqual(done.returncode, 1)

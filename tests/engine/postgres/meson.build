@@ -17,5 +17,5 @@ postgres_test = executable('postgres_test',
         'standby_wait_test.cc', 'small_pooler_test.cc', 'routines_test.cc', 'guesser_test.cc'),
   override_options: unoptimised,
   dependencies: [conformance_dep, postgres_support_dep, engine_postgres_dep, ssl_dep])
-test('postgres', postgres_test, protocol: 'gtest', suite: 'postgres', is_parallel: false,
+test('postgres', postgres_test, protocol: 'gtest', suite: ['postgres', 'quick'], is_parallel: false,
      timeout: 600, priority: 2, env: {'HALO_TEST_SHARDS': '2'})

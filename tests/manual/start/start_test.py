@@ -4,7 +4,7 @@ import contextlib
 import re
 import unittest
 
-from reader import ROOT, Reader, Step, page, section, steps
+from manual.reader import ROOT, Reader, Step, page, section, steps
 
 TEXT = page("start.md")
 COMPANY, FLEET = section(TEXT, "## A company"), section(TEXT, "## A fleet of resources")
