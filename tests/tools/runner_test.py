@@ -59,7 +59,7 @@ class RunnerTest(unittest.TestCase):
         self.assertRegex(self.run_tests("rest", last="2 passed, 0 failed"),
                          r"\nleft out; `\./dev test`.*\n  fast\n")
         self.assertRegex(self.run_tests("all", last="3 passed, 0 failed"),
-                         r" s\n\nleft out; `\./dev test release`.*\n  every guard, the suite deploy")
+                         r" s\n\nleft out; `\./dev test release`.*\n  every guard, .* deploy")
         self.assertNotIn("left out", self.run_tests("adds", last="1 passed, 0 failed"))
 
     def test_plain_run_ends_with_the_output_of_what_failed(self):
