@@ -1,0 +1,30 @@
+"""g++ accepts the release build, which has no precompiled headers and fixed guards.
+
+The suite `deploy` also optimises and links it, which takes too long for every change.
+"""
+
+import json
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+class ReleaseBuildTest(unittest.TestCase):
+    def call(self, *command):
+        done = subprocess.run(command, cwd=self.build, env={**os.environ, "CXX": "g++"},
+                              capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, (done.stdout + done.stderr)[-4000:])
+
+    def test_every_unit_of_the_product_passes_the_compiler(self):
+        self.build = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        werror = ["--werror"] if os.environ.get("DEV_WERROR") == "1" else []
+        self.call("meson", "setup", "--buildtype=release", "-Dtests=false", *werror, ".", ROOT)
+        self.call("ninja", "generated-headers")
+        units = json.loads((self.build / "compile_commands.json").read_text())
+        self.assertTrue(any("halo-server" in unit["file"] for unit in units))
+        for unit in units:
+            self.call("sh", "-c", f"$CCACHE_PREFIX {unit['command']} -fsyntax-only")
