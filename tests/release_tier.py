@@ -90,7 +90,7 @@ def main() -> int:
     commit = git("rev-parse", "HEAD")
     if options.list:
         for part in parts:
-            state = "passed" if has_passed(part, commit) else "open"
+            state = "passed" if has_passed(part, commit) else "to run"
             print(f"{part:<8} {state:<7} ./dev {PARTS[part]}")
         return 0
     require_unchanged(commit)

@@ -32,7 +32,7 @@ class ReleaseTierTest(RepositoryTestCase):
         self.run_tier(part='echo "output of $1"; [ "$1" != sweep ]', code=1)
         self.assertRegex(self.output, r"(?s)sweep +FAILED.*output of sweep.*\n7 passed, 1 failed")
         self.assertEqual(self.run_tier("--list"), [])
-        self.assertRegex(self.output, r"sweep +open.*\nsoak +passed")
+        self.assertRegex(self.output, r"sweep +to run.*\nsoak +passed")
         self.assertEqual(self.run_tier(), ["sweep"])
 
     def test_interrupt_ends_the_part_and_the_next_run_resumes_with_it(self):

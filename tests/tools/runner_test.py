@@ -69,7 +69,7 @@ class RunnerTest(unittest.TestCase):
 
     def test_each_skipped_test_is_named_under_its_reason(self):
         self.add_tests("web", "quick", "def test_a(self): self.skipTest('no browser')\n"
-                                     "def test_b(self): self.skipTest('no browser')")
+                       "def test_b(self): self.skipTest('no browser')")
         self.add("disk", "quick", "-c",
                  f"import sys; open(sys.argv[1].split(':', 1)[1], 'w').write({REPORT!r})")
         output = self.run_tests(last="1 passed, 0 failed, 4 skipped")
