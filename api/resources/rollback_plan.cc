@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "api/resources/change_text.h"
 #include "api/resources/changes.h"
 #include "api/resources/spec_check.h"
 #include "engine/base/guard.h"

@@ -10,6 +10,7 @@
 #include "api/identity/secrets.h"
 #include "api/server/maintenance/retention_sweep.h"
 #include "bench/support/or_die.h"
+#include "engine/base/check.h"
 #include "engine/compactor.h"
 #include "engine/file/file.h"
 #include "projections/all.h"

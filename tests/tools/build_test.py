@@ -72,6 +72,12 @@ executable('sum', 'a.cc', 'b.cc', 'main.cc', header, cpp_args: ['-include-pch', 
         self.assertIn("no work to do", self.output)
         self.assertEqual(self.sum(), 110)
 
+    def test_source_that_borrows_an_include_compiles_with_its_unit(self):
+        self.write("b.cc", "int B() { return kA; }\n")
+        self.build()
+        self.assertRegex(self.output, r"whole unit was compiled.*\n.*b.cc:1.*kA")
+        self.assertEqual(self.sum(), 2)
+
     def test_whole_units_show_a_name_that_two_sources_define(self):
         self.edit_a("kA + kB", before="constexpr int kB = 5;")
         self.build()

@@ -1,5 +1,6 @@
 // Freeze windows, the incident freeze and `halo freeze`.
 
+#include "api/common/json_path.h"
 #include "tests/control_plane/commands/rollouts.h"
 
 namespace plane {

@@ -1,5 +1,6 @@
 // Retention as servers run it: the flags, tokens, sinks, and replicas of an older release.
 
+#include "api/identity/ed25519.h"
 #include "tests/control_plane/export/receiver.h"
 #include "tests/control_plane/fleet/calls.h"
 #include "tests/control_plane/retention/fixture.h"

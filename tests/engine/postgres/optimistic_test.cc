@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/check.h"
 #include "engine/postgres/journal.h"
 #include "engine/postgres/session.h"
 #include "tests/engine/postgres/fixture.h"

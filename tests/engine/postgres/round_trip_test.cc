@@ -3,6 +3,7 @@
 
 #include <poll.h>
 
+#include "engine/base/check.h"
 #include "engine/committer.h"
 #include "engine/postgres/session.h"
 #include "tests/engine/postgres/fixture.h"
