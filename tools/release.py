@@ -165,7 +165,17 @@ def check(tree: Tree) -> Section:
     if past != listed:
         raise Refused(f"the past releases are {past} in {CHANGELOG}, but {listed} in {UPGRADING}")
     require_above(version, listed[0])
+    if described[0].date != UNRELEASED:
+        require_frozen_schemas()
     return described[0]
+
+
+def require_frozen_schemas() -> None:
+    for schema in sorted(ROOT.glob("schemas/*.fbs")):
+        frozen = schema.parent / "released" / schema.name
+        if not frozen.exists() or frozen.read_bytes() != schema.read_bytes():
+            raise Refused(f"schemas/{schema.name} changed after `prepare`;"
+                          " run `ninja -C build release-schemas`, and commit")
 
 
 def require_clean() -> None:

@@ -99,6 +99,14 @@ class ReleaseScriptTest(unittest.TestCase):
         self.assertEqual(self.git("tag"), "")
         self.assert_refused("prepared already", "prepare")
 
+    def test_schema_that_changed_after_prepare_stops_the_release(self):
+        self.release("prepare")
+        (self.tree / "schemas/added.fbs").write_text("table Added { a: int; late: int; }\n")
+        self.commit()
+        self.git("tag", "v0.10.0")
+        for command in ("check", "notes v0.10.0", "next"):
+            self.assert_refused("added.fbs changed after", *command.split())
+
     def test_prepare_takes_another_number(self):
         self.release("prepare", "0.9.1")
         self.assert_committed("0.9.1")
