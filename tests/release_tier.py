@@ -8,6 +8,7 @@ import contextlib
 import fcntl
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -27,6 +28,9 @@ PARTS = {
     "fuzz": "fuzz",
 }
 TAIL_LINES = 20
+STOP_TIMEOUT_SECONDS = 30
+# Other tiers may skip the tests that need these tools. Only CI needs the linters.
+MISSING_TOOL = re.compile(r"(?im)^skipped: (?!\./dev lint).*\b(?:npm|chromium|micromamba)\b.*")
 
 
 def git(*arguments: str) -> str:
@@ -48,6 +52,18 @@ def has_passed(part: str, commit: str) -> bool:
     return record.exists() and record.read_text() == commit
 
 
+def stop(dev: subprocess.Popen[bytes]) -> None:
+    """Waits for the part's processes to end, so that the next run does not start beside them."""
+    deadline = time.monotonic() + STOP_TIMEOUT_SECONDS
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(dev.pid, signal.SIGTERM)
+        while time.monotonic() < deadline:
+            time.sleep(0.05)
+            dev.poll()
+            os.killpg(dev.pid, 0)
+        os.killpg(dev.pid, signal.SIGKILL)
+
+
 def call_dev(arguments: str, log: pathlib.Path) -> bool:
     with log.open("w") as output, subprocess.Popen(
             ["./dev", *arguments.split()], stdin=subprocess.DEVNULL, stdout=output, stderr=output,
@@ -55,8 +71,7 @@ def call_dev(arguments: str, log: pathlib.Path) -> bool:
         try:
             return dev.wait() == 0
         except KeyboardInterrupt:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(dev.pid, signal.SIGTERM)
+            stop(dev)
             raise
 
 
@@ -69,10 +84,14 @@ def run(part: str, commit: str) -> bool:
     begin = time.monotonic()
     passed = call_dev(PARTS[part], log)
     require_unchanged(commit)
+    output = log.read_text(errors="replace")
+    for skip in MISSING_TOOL.findall(output):
+        print(f"{part:<8} lacks a tool, and {skip}")
+        passed = False
     if passed:
         (STATE / f"{part}.passed").write_text(commit)
     print(f"{part:<8} {'passed' if passed else 'FAILED'} after {time.monotonic() - begin:.0f} s")
-    for line in log.read_text(errors="replace").splitlines()[-1 if passed else -TAIL_LINES:]:
+    for line in output.splitlines()[-1 if passed else -TAIL_LINES:]:
         print(f"  | {line}")
     return passed
 

@@ -23,7 +23,7 @@ class ReleaseBuildTest(unittest.TestCase):
         self.build = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         werror = ["--werror"] if os.environ.get("DEV_WERROR") == "1" else []
         self.call("meson", "setup", "--buildtype=release", "-Dtests=false", *werror, ".", ROOT)
-        self.call("ninja", "generated-headers")
+        self.call("ninja", "generated-headers", "api/common/version.cc")
         units = json.loads((self.build / "compile_commands.json").read_text())
         self.assertTrue(any("halo-server" in unit["file"] for unit in units))
         for unit in units:

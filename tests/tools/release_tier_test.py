@@ -40,6 +40,17 @@ class ReleaseTierTest(RepositoryTestCase):
         self.assertIn("interrupted", self.output)
         self.assertEqual(self.run_tier(), ["soak", "fuzz"])
 
+    def test_interrupt_waits_until_the_part_has_cleaned_up(self):
+        self.run_tier("soak", code=1, part="trap 'sleep 1; touch build/clean' TERM\n"
+                                           "sleep 600 & sleep 0.2; kill $PPID; wait")
+        self.assertTrue((self.tree / "build/clean").exists())
+
+    def test_part_fails_if_it_skipped_tests_for_lack_of_a_tool(self):
+        self.run_tier("deploy", part="echo skipped: micromamba is missing", code=1)
+        self.assertIn("lacks a tool", self.output)
+        self.assertEqual(self.run_tier("deploy", part="echo skipped: nothing survives"),
+                         ["test deploy"])
+
     def test_named_part_runs_alone_and_again_on_a_new_commit(self):
         self.assertEqual(self.run_tier("soak"), ["soak"])
         self.assertIn("not yet passed on this commit: all, mutants", self.output)

@@ -29,7 +29,9 @@ def files_run_by(program):
         return {source.resolve() for source in programs.sources(BUILD, program["cmd"][0])}
     last = pathlib.Path(program["cmd"][-1]).resolve()
     folder = last if last.is_dir() else last.parent
-    return set(folder.glob("*_test.mjs" if "node" in program["cmd"] else "*_test.py"))
+    if "node" in program["cmd"]:
+        return set(folder.glob("*_test.mjs"))
+    return {path for path in folder.glob("*_test.py") if path.stem.isidentifier()}
 
 
 class TiersTest(unittest.TestCase):
