@@ -16,6 +16,13 @@ Response ScimError(int status, std::string_view detail, std::string_view type) {
   return response;
 }
 
+Response AppendScimDetail(Response error, std::string_view text) {
+  const JsonObject body = ParseJson(error.body).value.value_or(JsonObject()).as_object();
+  const std::string detail = std::string(TextIn(body, "detail")).append("; ").append(text);
+  error.body = ScimError(error.status, detail, TextIn(body, "scimType")).body;
+  return error;
+}
+
 Response AsScimError(Response error) {
   if (error.content_type == kScimContentType) {
     return error;

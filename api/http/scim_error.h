@@ -16,4 +16,7 @@ Response ScimError(int status, std::string_view detail, std::string_view type = 
 // Converts a ControlError and keeps its headers. Returns a SCIM response as it is.
 Response AsScimError(Response error);
 
+// Adds a clause to the detail of one of SCIM's errors.
+Response AppendScimDetail(Response error, std::string_view text);
+
 }  // namespace api

@@ -165,6 +165,8 @@ std::optional<Response> ScimChange::DecideGroup() {
       return work.refusal;
     }
     // A name that is taken must not keep the removed members in.
+    work.refusal = AppendScimDetail(*work.refusal,
+                                    "the members were still removed, and nothing else was changed");
     work.changes.added.clear();
     group = before;
     group.Touch(context.clock);

@@ -141,7 +141,7 @@ void DeprovisionFormerNames(ScimChange& change, const std::string& user_id) {
 }
 
 // A fault in another attribute must not keep a leaver in. If the request deactivates the user, that
-// alone is committed, and the answer is still the refusal.
+// alone is committed, and the answer is the refusal, which says so.
 std::optional<Response> RefuseAllButDeactivation(ScimChange& change, const DirectoryUser* old,
                                                  const Response& refusal) {
   bool stays_active = true;
@@ -161,7 +161,11 @@ std::optional<Response> RefuseAllButDeactivation(ScimChange& change, const Direc
   change.outcome.details = {{"id", user.id}, {"active", "false"}, {"restRefused", "true"}};
   change.outcome.deprovisioned = {user.canonical_name};
   DeprovisionFormerNames(change, user.id);
-  change.outcome.show = [refusal](const ScimPresenter&) { return refusal; };
+  change.outcome.show = [refusal](const ScimPresenter&) {
+    return AppendScimDetail(refusal,
+                            "the user was still deactivated, which revoked their sessions and "
+                            "devices, and nothing else was changed");
+  };
   return std::nullopt;
 }
 

@@ -36,7 +36,12 @@ class ScimWrite {
       CommitAll().IgnoreError();
     }
     if (!status.ok()) {
-      return AsScimError(StoreFailure(*call_.request, status));
+      refusal_ = AsScimError(StoreFailure(*call_.request, status));
+    }
+    if (refusal_ && GUARD_AGAINST("scim.names-committed-part", has_committed_)) {
+      return AppendScimDetail(*refusal_, route_.is_of_users
+                                             ? "sessions and devices of the user were still revoked"
+                                             : "a part of the members was still changed");
     }
     if (refusal_) {
       return *refusal_;
@@ -50,6 +55,7 @@ class ScimWrite {
     do {
       RETURN_IF_ERROR(Commit(route_.store.committer(), std::bind_front(&ScimWrite::Propose, this),
                              call_.request->deadline()));
+      has_committed_ = has_committed_ || !refusal_;
       work_ = outcome_.continues && outcome_.work ? outcome_.Rest() : nullptr;
     } while (!refusal_ && (!is_complete_ || outcome_.continues));
     return absl::OkStatus();
@@ -102,6 +108,7 @@ class ScimWrite {
   ScimInput input_;
   const std::optional<Response> body_refusal_;
   bool only_revokes_ = false;
+  bool has_committed_ = false;
   std::shared_ptr<const ScimGroupWork> work_;  // Earlier transactions have left this.
 
   // Propose sets these. The directory is that from before the change.

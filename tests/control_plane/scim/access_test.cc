@@ -155,7 +155,9 @@ TEST_P(ScimOutageTest, ABrokenAuditLetsOnlyTheRevocationsStand) {
   Must(support::Sql(store->owner_url(),
                     "alter table halo_journal add constraint c check (stream_id <> 1) not valid"));
   EXPECT_EQ(Scim(a(), "POST", "Users", R"({"userName":"bob"})").status, 500);
-  EXPECT_EQ(ScimPatch(a(), user, kDeactivate).status, 500);
+  const Answer failed = ScimPatch(a(), user, kDeactivate);
+  EXPECT_EQ(failed.status, 500);
+  EXPECT_THAT(failed.At("/detail"), HasSubstr("devices of the user were still revoked"));
   EXPECT_EQ(Scim(a(), "GET", user).At("/active"), "true");
   EXPECT_EQ(Try(alice), "401 401 401");
   Must(support::Sql(store->owner_url(), "alter table halo_journal drop constraint c"));

@@ -80,6 +80,25 @@ TEST_P(ScimLeaverTest, ADeactivationStandsThoughTheRestIsRefused) {
   }
 }
 
+TEST_P(ScimLeaverTest, AnErrorSaysWhatWasCommitted) {
+  Start();
+  const std::string id = ProvisionUser(a(), kAlice);
+  const std::string faulty = std::string(kDeactivate) + R"(,{"op":"remove","path":"userName"})";
+  const Answer first = ScimPatch(a(), "Users/" + id, faulty);
+  EXPECT_EQ(ScimVerdict(first), "400 mutability");
+  EXPECT_THAT(first.At("/detail"), HasSubstr("cannot be removed; the user was still deactivated"));
+  EXPECT_FALSE(IsAdmitted());
+  EXPECT_EQ(ScimPatch(a(), "Users/" + id, faulty).At("/detail"), "userName cannot be removed");
+
+  const std::string taken = R"({"displayName":"taken"})";
+  Scim(a(), "POST", "Groups", taken);
+  const std::string with_her = R"({"displayName":"g","members":[{"value":")" + id + "\"}]}";
+  const std::string group = "Groups/" + Scim(a(), "POST", "Groups", with_her).At("/id");
+  EXPECT_THAT(Scim(a(), "PUT", group, taken).At("/detail"),
+              HasSubstr("members were still removed"));
+  EXPECT_EQ(Scim(a(), "PUT", group, taken).At("/detail"), "displayName is already provisioned");
+}
+
 TEST_P(ScimLeaverTest, TheFormerNameOfAnInactiveUserStaysRefused) {
   Start();
   const std::string user = "Users/" + ProvisionUser(a(), kAlice);
