@@ -2,10 +2,22 @@
 
 #include <algorithm>
 
+#include "engine/base/guard.h"
 #include "engine/base/sha256.h"
+#include "projections/audit_cut.h"
 #include "projections/record_fields.h"
 
 namespace projections {
+namespace {
+
+// 0.4.0 listed these because a key was absent, without proof that it had been removed.
+bool IsInferredRemoval(const LostWrite& write) {
+  return write.at.micros == 0 &&
+         (write.action.ends_with(".delete") || write.action == "scim.group.remove-members" ||
+          write.by == kRetentionActor);
+}
+
+}  // namespace
 
 Loss Loss::From(const schemas::Loss& record) {
   return {TextOf(record.id()),
@@ -28,8 +40,12 @@ LostWrite LostWrite::From(const schemas::LostWrite& record) {
                   .user = TextOf(record.user()),
                   .is_denial = record.denial(),
                   .id = TextOf(record.id()),
-                  .lost_at = {record.lost_at()}};
-  if (const auto* bytes = record.payload()) {
+                  .lost_at = {record.lost_at()},
+                  .deprovisioned_epoch = record.deprovisioned_epoch()};
+  write.is_uncertain =
+      record.uncertain().value_or(GUARD_AGAINST("recovery.older-list", IsInferredRemoval(write)));
+  if (const auto* bytes =
+          record.payload() != nullptr ? record.payload() : record.uncertain_payload()) {
     write.payload = engine::Payload(
         std::string_view(reinterpret_cast<const char*>(bytes->data()), bytes->size()));
   }
@@ -86,9 +102,12 @@ engine::RecordDraft Recovery::Draft(const LostWrite& write, engine::Footprint& f
   if (!bytes.empty() && bytes.size() + texts + 1024 <= engine::kMaxRecordBytes) {
     payload = body.CreateVector(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
   }
+  const decltype(payload) none;
   const auto record = schemas::CreateLostWrite(
-      body, text(write.id), text(write.action), text(write.target), payload, write.is_denial,
-      text(write.by), text(write.reason), text(write.user), write.at.micros, write.lost_at.micros);
+      body, text(write.id), text(write.action), text(write.target),
+      write.is_uncertain ? none : payload, write.is_denial, text(write.by), text(write.reason),
+      text(write.user), write.at.micros, write.lost_at.micros, write.is_uncertain,
+      write.is_uncertain ? payload : none, write.deprovisioned_epoch);
   const std::string key = LostWriteTable::KeyFor(write.id);
   return DraftPut(kStream, key, PositionOf(Lookup<LostWriteTable>(key)),
                   schemas::Encode(body, record), footprint);

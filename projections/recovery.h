@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,8 @@ struct LostWrite {
   bool is_denial = false;
   std::string id = {};
   engine::Timestamp lost_at = {};
+  bool is_uncertain = false;
+  std::optional<std::int64_t> deprovisioned_epoch = {};
 };
 
 struct LossTable : TableSpec<schemas::Loss> {

@@ -48,9 +48,12 @@ absl::StatusOr<JsonValue> ReadLostWrites(const ServerFlags& server) {
 void PrintLostWrites(JsonArray writes, std::ostream& out) {
   for (JsonValue& write : writes) {
     if (JsonObject* row = write.if_object()) {
-      const std::string how =
-          FlagAt(write, "applicable") ? "yes" : "no: " + TextAt(write, "advice");
-      (*row)["apply"] = how;
+      const bool is_uncertain = FlagAt(write, "uncertain");
+      std::string how = is_uncertain ? "only by its id" : "yes";
+      if (!FlagAt(write, "applicable")) {
+        how = "no: " + TextAt(write, "advice");
+      }
+      (*row)["apply"] = how + (is_uncertain ? " (uncertain: maybe nobody did this)" : "");
     }
   }
   PrintList(writes,
@@ -124,6 +127,10 @@ absl::StatusOr<std::string> ConfirmLostWrites(const RecoverFlags& flags, const c
 void PrintAppliedWrites(const JsonValue& result, std::ostream& out) {
   out << "applied " << ListAt(result, "applied").size() << "; " << Cell(result, "remaining")
       << " still listed\n";
+  if (NumberAt(result, "uncertain") > 0) {
+    out << "left out as uncertain: " << Cell(result, "uncertain")
+        << "; apply one by its id only if you know that somebody made it\n";
+  }
   for (const JsonValue& conflict : ListAt(result, "conflicts")) {
     out << "conflict: " << Cell(conflict, "id") << " " << Cell(conflict, "action") << " "
         << Cell(conflict, "target") << ": " << Cell(conflict, "error") << "\n";
@@ -178,7 +185,9 @@ void AddRecoverCommands(Command& halo) {
   dismiss.Bind(RecoverDismiss, flags);
   for (Command* command : {&apply, &dismiss}) {
     command->Add("ID", &flags.ids, "ids as `halo recover` shows them");
-    command->Add("--all", &flags.is_all, "take the whole list");
+    command->Add(
+        "--all", &flags.is_all,
+        command == &apply ? "take all writes but the uncertain ones" : "take the whole list");
     command->Add("--reason", &flags.reason, "why; the audit keeps it",
                  {.required = command == &dismiss});
     command->Add("-y,--yes", &flags.is_confirmed, "do not ask");

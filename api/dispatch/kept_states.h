@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/dispatch/recent.h"
 #include "engine/base/mutex.h"
 #include "engine/view.h"
 
@@ -32,13 +33,23 @@ struct KeptState {
   bool is_main = true;
   engine::ViewPtr view;
   bool is_on_disk = false;
+  RecentRows rows = {};  // The view's newest rows, if a running main lane has dropped it.
 };
 
 // Thread-safe; only WaitUntil blocks.
 class KeptStates {
  public:
+  // From now on each state of the main lane gets its rows. `recent` must outlive the last Add.
+  void SetRecent(const Recent& recent) {
+    engine::MutexLock lock(mutex_);
+    recent_ = &recent;
+  }
+
   void Add(KeptState state) {
     engine::MutexLock lock(mutex_);
+    if (state.is_main && recent_ != nullptr) {
+      state.rows = recent_->All();
+    }
     states_.push_back(std::move(state));
     is_woken_ = true;
     woken_.SignalAll();
@@ -68,6 +79,7 @@ class KeptStates {
   engine::Mutex mutex_;
   engine::CondVar woken_;
   std::vector<KeptState> states_ ABSL_GUARDED_BY(mutex_);
+  const Recent* recent_ ABSL_GUARDED_BY(mutex_) = nullptr;
   bool is_woken_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

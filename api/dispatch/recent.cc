@@ -173,6 +173,15 @@ std::optional<std::vector<RecentPtr>> Recent::Between(engine::StreamId id, engin
   return std::vector<RecentPtr>(end_of(after), end_of(last));
 }
 
+RecentRows Recent::All() const {
+  RecentRows all;
+  engine::MutexLock lock(mutex_);
+  for (const auto& [id, stream] : streams_) {
+    all[id] = stream.rows;
+  }
+  return all;
+}
+
 std::optional<engine::Digest> Recent::DigestAt(const Stream& stream, engine::Position position) {
   if (position == stream.end.position) {
     return stream.end.digest;

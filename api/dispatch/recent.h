@@ -41,6 +41,7 @@ class RecentRecord {
   mutable std::optional<std::string> text_ ABSL_GUARDED_BY(mutex_);
 };
 using RecentPtr = std::shared_ptr<const RecentRecord>;
+using RecentRows = std::map<engine::StreamId, std::deque<RecentPtr>>;
 
 // Thread-safe; never blocks. Fold and Publish are called by one follower, under its lock.
 class Recent {
@@ -73,6 +74,9 @@ class Recent {
   // not held. It answers also while the stream is withheld. REQUIRES: the stream is followed.
   std::optional<std::vector<RecentPtr>> Between(engine::StreamId id, engine::Position after,
                                                 engine::Position last) const;
+
+  // Returns all records that are held. Those of a stream have no gap, and end where the view does.
+  RecentRows All() const;
 
   // Whether the history that is held agrees with these cursors; empty where it does not reach back
   // to one of them.

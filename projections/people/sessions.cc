@@ -26,7 +26,8 @@ engine::RecordDraft DraftEpochAfter(const SessionEpoch& last, const SessionRevoc
   flatbuffers::FlatBufferBuilder body;
   const auto id = body.CreateString(key);
   const auto table = schemas::CreateSessionRevocation(body, id, next.generation, next.nanos,
-                                                      context.clock.micros, body.CreateString(by));
+                                                      context.clock.micros, body.CreateString(by),
+                                                      revocations.DeprovisionedEpochOf(key));
   return DraftPut(SessionRevocations::kStream, key,
                   PositionOf(revocations.Lookup<SessionRevocationTable>(key)),
                   schemas::Encode(body, table), context.footprint);
@@ -56,6 +57,15 @@ SessionEpoch SessionRevocations::Of(std::string_view user) const {
     last = erased;
   }
   return last == nullptr ? SessionEpoch() : SessionEpoch{last->generation(), last->epoch()};
+}
+
+std::optional<std::int64_t> SessionRevocations::DeprovisionedEpochOf(std::string_view user) const {
+  const auto* entry = Lookup<SessionRevocationTable>(user);
+  if (entry == nullptr) {
+    return std::nullopt;
+  }
+  const schemas::SessionRevocation& last = entry->table();
+  return schemas::Text(last.by()) == kScimActor ? last.epoch() : last.deprovisioned_epoch();
 }
 
 bool SessionRevocations::HasErasures() const {

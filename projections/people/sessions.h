@@ -15,6 +15,9 @@ namespace projections {
 inline constexpr std::string_view kErasedPrefix = "Erased:";
 std::string ErasedKey(std::string_view user);
 
+// A revocation by this actor is a deprovisioning, which also ends devices and requests.
+inline constexpr char kScimActor[] = "scim";
+
 struct SessionRevocationTable : TableSpec<schemas::SessionRevocation> {
   static std::string_view KeyOf(const State& state) { return schemas::Text(state.user()); }
 };
@@ -41,6 +44,8 @@ struct SessionRevocations final : KeyedImage<SessionRevocationStream> {
 
   // Returns the later of the user's own revocation and that of an erasure.
   SessionEpoch Of(std::string_view user) const;
+  // Returns `nanos` of the user's last deprovisioning, if there was one.
+  std::optional<std::int64_t> DeprovisionedEpochOf(std::string_view user) const;
 
   bool HasErasures() const;
   // Returns null unless the user was erased at some time.

@@ -57,6 +57,43 @@ absl::StatusOr<std::optional<Record>> LastRowWith(engine::Journal& journal, Stre
   return found;
 }
 
+// Whether the record has a random part that no recovery copies, so only one history has written it.
+bool IsUniqueRecord(const engine::Payload& payload) {
+  const auto record = schemas::Decode(payload);
+  const auto is_new = [](const auto* entry) {
+    return entry != nullptr && entry->created_at() == entry->modified_at();
+  };
+  return record.ok() && (record->As<schemas::SessionRevocation>() != nullptr ||
+                         is_new(record->As<schemas::DirectoryUser>()) ||
+                         is_new(record->As<schemas::DirectoryGroup>()));
+}
+
+// The rows of the store that the kept state is proven to have had.
+struct ProvenRows {
+  bool Has(const Record& row) const {
+    // Both histories can write equal rows while the time stands still, so an equal cursor proves
+    // only the rows with an earlier time.
+    const bool is_before_cursor =
+        row.tx <= cursor.tx && GUARD("recovery.equal-cursor", row.at < cursor.at);
+    return row.tx <= through || is_before_cursor;
+  }
+
+  engine::Tx through = engine::Tx::kBeforeFirst;
+  HistoryPoint cursor = {};  // The newest end of a stream whose digest the store has too.
+};
+
+// Returns the losses that `view` has recorded since its history parted from that of `other`.
+std::vector<projections::Loss> LossesOnlyIn(const engine::View& view, const engine::View& other) {
+  using projections::LossTable;
+  using projections::Recovery;
+  std::vector<projections::Loss> losses = KeptImage<Recovery>(view).Losses();
+  const auto last_shared = std::find_if(losses.rbegin(), losses.rend(), [&other](const auto& loss) {
+    return GUARD("recovery.parted-by-loss", KeptImage<Recovery>(other).Lookup<LossTable>(
+                                                LossTable::KeyFor(loss.id)) != nullptr);
+  });
+  return {last_shared.base(), losses.end()};
+}
+
 // Collects the keys of one stream that differ between two views.
 struct KeyCollector {
   void Add(std::string key, std::optional<KeyState> ours, std::optional<KeyState> theirs) {
@@ -64,6 +101,11 @@ struct KeyCollector {
       keys[std::move(key)] = {std::move(ours), std::move(theirs)};
     } else if (ours->position == theirs->position) {
       agreed = std::max(agreed, ours->position);
+      const bool may_be_unique =
+          stream == schemas::kDirectoryStream || stream == schemas::kSessionRevocationsStream;
+      if (may_be_unique && ours->position > unique && IsUniqueRecord(ours->payload)) {
+        unique = ours->position;
+      }
     }
   }
 
@@ -157,6 +199,7 @@ struct KeyCollector {
   StreamId stream;
   std::map<std::string, KeyDifference, std::less<>> keys = {};
   Position agreed = Position::kBeforeFirst;  // Of the newest record that is the same in both.
+  Position unique = Position::kBeforeFirst;  // Of the newest of those that is unique.
 };
 
 bool TrailHas(const projections::AuditTrail& trail, const Record& row) {
@@ -180,15 +223,16 @@ class HistoryComparer {
 
   absl::StatusOr<Comparison> Run() && {
     ASSIGN_OR_RETURN(tails_, journal_.Tails(QueryDeadline()));
-    ASSIGN_OR_RETURN(std::vector<HistoryPoint> shared, CompareCursors());
+    ASSIGN_OR_RETURN(const std::vector<HistoryPoint> cursors, CompareCursors());
     result_.parted_by = result_.head.tx;
+    std::vector<HistoryPoint> entries;
     if (!differing_.empty()) {
       BoundByLosses();
-      RETURN_IF_ERROR(SearchAudits(shared));
+      RETURN_IF_ERROR(SearchAudits(entries));
     }
-    for (const HistoryPoint& point : shared) {
-      NoteCommon(point);
-    }
+    std::ranges::for_each(cursors, std::bind_front(&HistoryComparer::NoteCommon, this));
+    proven_.cursor = result_.common;
+    std::ranges::for_each(entries, std::bind_front(&HistoryComparer::NoteCommon, this));
     if (differing_.empty()) {
       return std::move(result_);
     }
@@ -200,8 +244,9 @@ class HistoryComparer {
       RETURN_IF_ERROR(CollectKeys(schemas::kResourcesStream, unused));
     }
     for (auto& [stream, differences] : result_.streams) {
-      RETURN_IF_ERROR(ReadRows(stream, differences));
-      if (stream == schemas::kDirectoryStream || stream == schemas::kResourcesStream) {
+      if (!differences.keys.empty()) {
+        ASSIGN_OR_RETURN(const engine::StreamCursor common, FindCommonRow(stream, differences));
+        RETURN_IF_ERROR(ReadRows(common, differences));
         RETURN_IF_ERROR(ReadCommonRecords(stream, differences));
       }
     }
@@ -252,23 +297,33 @@ class HistoryComparer {
     return agreeing;
   }
 
-  // Denials that another replica has committed again equal the lost ones, and follow its record of
-  // the loss.
+  // Writes that a recovery has repeated in either history equal their originals, and follow its
+  // record of the loss.
   void BoundByLosses() {
-    using projections::LossTable;
-    using projections::Recovery;
-    if (input_.kept->Find(Recovery::kStream) == nullptr) {
+    if (input_.kept->Find(projections::Recovery::kStream) == nullptr) {
       return;
     }
-    const std::vector<projections::Loss> losses = KeptImage<Recovery>(*input_.now).Losses();
-    for (auto loss = losses.rbegin(); loss != losses.rend(); ++loss) {
-      const auto* known =
-          KeptImage<Recovery>(*input_.kept).Lookup<LossTable>(LossTable::KeyFor(loss->id));
-      if (GUARD("recovery.parted-by-loss", known != nullptr)) {
-        break;
-      }
-      result_.parted_by = std::min(result_.parted_by, loss->recorded_after);
+    for (const projections::Loss& loss : LossesOnlyIn(*input_.now, *input_.kept)) {
+      result_.parted_by = std::min(result_.parted_by, loss.recorded_after);
     }
+    for (const projections::Loss& loss : LossesOnlyIn(*input_.kept, *input_.now)) {
+      result_.parted_by = std::min(result_.parted_by, loss.recorded_after);
+      kept_loss_ = loss.id;
+    }
+  }
+
+  // A trail that the store has lost may also be left from a history before the kept one.
+  bool IsOfKeptHistory(const projections::AuditTrail& trail) const {
+    if (kept_loss_.empty()) {
+      return input_.is_only_state;
+    }
+    const projections::AuditIndex& index = trail.index();
+    return std::ranges::any_of(index.BlockStarts(), [&](std::uint64_t first) {
+      const auto last = std::min(first + projections::AuditIndex::kBlockEntries - 1, trail.total());
+      return first <= last && index.Has(last) &&
+             !index.Candidates({.action = "history.lost", .target = kept_loss_}, first, last)
+                  .empty();
+    });
   }
 
   absl::StatusOr<std::optional<Record>> LastSharedEntry(const projections::AuditTrail& trail,
@@ -282,9 +337,10 @@ class HistoryComparer {
 
   // Adds the last entry that each trail shares with the store to `shared`. Where the clock fell,
   // the first entry that differs is an upper bound. A trail without one may have followed both
-  // histories, so only its entries from before the fall count.
+  // histories, so it proves nothing, and only its entries from before the fall count.
   absl::Status SearchAudits(std::vector<HistoryPoint>& shared) {
     std::optional<engine::Tx> first_other;
+    std::vector<engine::Tx> proven;
     for (const engine::ViewPtr& view : input_.audits) {
       const auto& trail = KeptImage<projections::AuditTrail>(*view);
       ASSIGN_OR_RETURN(std::optional<Record> same, LastSharedEntry(trail, false));
@@ -294,6 +350,9 @@ class HistoryComparer {
         ASSIGN_OR_RETURN(next, RowFrom(journal_, schemas::kAuditStream, Raw(same->position) + 1));
       }
       const bool differs = goes_on && !(next && TrailHas(trail, *next));
+      if (same && GUARD("recovery.own-audit", differs && IsOfKeptHistory(trail))) {
+        proven.push_back(same->tx);
+      }
       if (differs && next && WasWrittenAfterClockFell(*next)) {
         // A trail may be that of an earlier loss.
         first_other = std::max(first_other, std::optional(next->tx));
@@ -305,6 +364,9 @@ class HistoryComparer {
       if (same) {
         shared.push_back({same->tx, same->at});
       }
+    }
+    if (!proven.empty()) {
+      proven_.through = std::ranges::min(proven);
     }
     if (GUARD_AGAINST("recovery.parted-by-audit", first_other.has_value())) {
       result_.parted_by = std::min(result_.parted_by, engine::Tx{Raw(first_other.value()) - 1});
@@ -323,29 +385,72 @@ class HistoryComparer {
     KeyCollector collector{*input_.kept, *input_.now, stream};
     collector.Collect();
     streams[stream] = {.floor = TailOf(stream).floor.position, .keys = std::move(collector.keys)};
-    if (collector.agreed != Position::kBeforeFirst) {
-      ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream, Raw(collector.agreed)));
-      if (row && row->position == collector.agreed) {
-        NoteCommon({row->tx, row->at});
-      }
-    }
+    ASSIGN_OR_RETURN(const HistoryPoint agreed, PointOf(stream, collector.agreed));
+    ASSIGN_OR_RETURN(const HistoryPoint unique, PointOf(stream, collector.unique));
+    NoteCommon(agreed);
+    NoteCommon(unique);
+    proven_.through = std::max(proven_.through, unique.tx);
     return absl::OkStatus();
   }
 
-  // Reads the stream from the common point to where the current view has it.
-  absl::Status ReadRows(StreamId stream, StreamDifferences& differences) {
-    constexpr int kPageRows = 1000;
-    if (differences.keys.empty()) {
-      return absl::OkStatus();
+  // Returns the start of the history if the store has no such row.
+  absl::StatusOr<HistoryPoint> PointOf(StreamId stream, Position position) {
+    if (position == Position::kBeforeFirst) {
+      return HistoryPoint();
     }
+    ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream, Raw(position)));
+    return row && row->position == position ? HistoryPoint{row->tx, row->at} : HistoryPoint();
+  }
+
+  // Returns the store's last row that a kept row continues. It finds none if the histories part
+  // before the kept rows begin.
+  absl::StatusOr<std::optional<Record>> LastContinuedRow(StreamId stream, Position end) {
+    const auto found = input_.kept_rows.find(stream);
+    if (GUARD("recovery.kept-rows", found == input_.kept_rows.end() || found->second.empty())) {
+      return std::nullopt;
+    }
+    const std::deque<RecentPtr>& kept = found->second;
+    const Position first = kept.front()->record.position;
+    const auto is_earlier = [first](const Record& row) { return Next(row.position) < first; };
+    const auto is_continued = [&](const Record& row) {
+      const Record& next = kept.at(Raw(row.position) + 1 - Raw(first))->record;
+      return next.digest == engine::ChainDigest(row.digest, next.checksum);
+    };
+    end = std::min(end, Position{Raw(kept.back()->record.position) - 1});
+    ASSIGN_OR_RETURN(const auto last, LastRowWith(journal_, stream, end, [&](const Record& row) {
+                       return is_earlier(row) || is_continued(row);
+                     }));
+    return last && is_earlier(*last) ? std::nullopt : last;
+  }
+
+  // Sets the positions of `differences`, and returns the cursor of the common one.
+  absl::StatusOr<engine::StreamCursor> FindCommonRow(StreamId stream,
+                                                     StreamDifferences& differences) {
+    const Position end = input_.now->Find(stream)->position;
+    ASSIGN_OR_RETURN(std::optional<Record> common, LastContinuedRow(stream, end));
+    differences.is_exact = common.has_value();
+    if (!common) {
+      const engine::Tx known = std::min(result_.common.tx, input_.kept->Find(stream)->tx);
+      ASSIGN_OR_RETURN(common, LastRowWith(journal_, stream, end,
+                                           [known](const Record& row) { return row.tx <= known; }));
+    }
+    if (!common) {
+      return engine::StreamCursor{stream, Position::kBeforeFirst, engine::Digest::kEmpty};
+    }
+    differences.proven = differences.common = common->position;
+    if (!differences.is_exact && !proven_.Has(*common)) {
+      ASSIGN_OR_RETURN(const auto proven, LastRowWith(journal_, stream, common->position,
+                                                      std::bind_front(&ProvenRows::Has, proven_)));
+      differences.proven = proven ? proven->position : Position::kBeforeFirst;
+    }
+    return engine::StreamCursor{stream, common->position, common->digest};
+  }
+
+  // Reads a stream from after `last` to where the current view has it.
+  absl::Status ReadRows(engine::StreamCursor last, StreamDifferences& differences) {
+    constexpr int kPageRows = 1000;
+    const StreamId stream = last.stream;
     const engine::StreamView& end = *input_.now->Find(stream);
-    const engine::Tx known = std::min(result_.common.tx, input_.kept->Find(stream)->tx);
-    ASSIGN_OR_RETURN(const auto common,
-                     LastRowWith(journal_, stream, end.position,
-                                 [known](const Record& row) { return row.tx <= known; }));
-    differences.common = common ? common->position : Position::kBeforeFirst;
-    engine::StreamCursor last{stream, differences.common,
-                              common ? common->digest : engine::Digest{}};
     while (last.position < end.position) {
       ASSIGN_OR_RETURN(std::vector<Record> rows, journal_.ReadStream(stream, Next(last.position),
                                                                      kPageRows, QueryDeadline()));
@@ -369,15 +474,16 @@ class HistoryComparer {
     for (auto& [key, difference] : differences.keys) {
       if (difference.rows.empty()) {
         if (difference.now && difference.now->position <= differences.common) {
-          difference.common = difference.now->payload;
+          difference.common = difference.now;
         }
         continue;
       }
       const Position previous = difference.rows.front().previous;
-      if (previous != Position::kBeforeFirst && previous <= differences.common) {
+      if ((stream == schemas::kDirectoryStream || stream == schemas::kResourcesStream) &&
+          previous != Position::kBeforeFirst && previous <= differences.common) {
         ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream, Raw(previous)));
         if (row && row->position == previous) {
-          difference.common = row->payload;
+          difference.common = {previous, row->payload};
         }
       }
     }
@@ -387,6 +493,8 @@ class HistoryComparer {
   engine::Journal& journal_;
   const ComparisonInput& input_;
   Comparison result_;
+  ProvenRows proven_;
+  std::string kept_loss_;  // The id of the newest loss that only the kept state has recorded.
   std::vector<engine::StreamTail> tails_;
   std::vector<StreamId> differing_;  // Lost, or compacted past the kept state.
 };

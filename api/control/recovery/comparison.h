@@ -1,8 +1,9 @@
 // Compares a kept state with the history that the store has now.
 //
-// A state has no rows, so the point where the two histories part is known only within bounds. The
-// lower one is the newest row of the store that the state is proved to have had. Times alone give
-// no upper one, because all rows get the same time while the store's clock is behind.
+// A state has at most its newest rows, so the point where the two histories part is often an
+// estimate, the common point. It can be too late, because both histories can write equal records,
+// and all rows get the same time while the store's clock is behind. So nothing may be removed on
+// that estimate, but only on the position that is proven for a stream.
 
 #pragma once
 
@@ -12,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "api/dispatch/recent.h"
 #include "projections/recovery.h"
 
 namespace api::recovery {
@@ -30,13 +32,16 @@ struct KeyDifference {
   std::optional<KeyState> now;
   // The key's rows in the store after the common point, oldest first.
   std::vector<engine::Record> rows = {};
-  // The key's record at the common point. Only the directory and the resources have it.
-  std::optional<engine::Payload> common = {};
+  // The key's record at the common point. If there are `rows`, only the directory and the
+  // resources have it.
+  std::optional<KeyState> common = {};
 };
 
 struct StreamDifferences {
-  // Both histories have the rows up to here.
+  // The kept state has had the store's rows up to `proven`, and probably up to `common`.
+  engine::Position proven = engine::Position::kBeforeFirst;
   engine::Position common = engine::Position::kBeforeFirst;
+  bool is_exact = false;  // It has had no later one.
   engine::Position floor = engine::Position::kBeforeFirst;
   std::map<std::string, KeyDifference, std::less<>> keys = {};
 };
@@ -74,6 +79,9 @@ struct ComparisonInput {
   engine::ViewPtr now;
   std::span<const engine::ViewPtr> audits;
   std::vector<engine::StreamId> streams;
+  const RecentRows& kept_rows;
+  // Whether no other state of the lane is kept. Otherwise `audits` may belong to that one.
+  bool is_only_state = false;
 };
 absl::StatusOr<Comparison> CompareHistories(engine::Journal& journal, const ComparisonInput& input);
 

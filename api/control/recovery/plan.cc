@@ -61,15 +61,35 @@ std::optional<Timestamp> DeniedSince(const engine::Payload& payload, Timestamp r
   return freeze == nullptr ? std::nullopt : std::optional(TimeOfFreeze(*freeze));
 }
 
-bool IsTombstoneRow(const engine::Record& row) {
-  return (row.flags & engine::kTombstone) != 0;
+// Whether the record is neither an unkill nor a resource that is being deleted.
+bool IsPresent(const engine::Payload& payload) {
+  const auto* kill = TableIn<schemas::Kill>(payload);
+  const auto* resource = TableIn<schemas::Resource>(payload);
+  return (kill == nullptr || kill->state() == schemas::KillState::kKilled) &&
+         (resource == nullptr || resource->deletion() == nullptr);
 }
+
+// Says whether the kept history has removed something that it lacks, or has never had it.
+enum class Evidence : std::uint8_t { kNeverHad, kUncertain, kRemoved };
 
 bool ShardHas(const engine::Payload& payload, std::string_view user) {
   const auto* shard = TableIn<schemas::GroupMembers>(payload);
   return shard != nullptr && std::ranges::any_of(*shard->users(), [user](const auto* member) {
            return schemas::Text(member) == user;
          });
+}
+
+// Whether the directory has the version of a user or a group that a listed write has made.
+bool IsInDirectory(const LostWrite& write, const engine::View& view) {
+  const auto& directory = KeptImage<projections::Directory>(view);
+  const auto has_write = [&write](const auto* entry) {
+    return entry != nullptr && entry->modified_at() == write.at.micros;
+  };
+  if (write.action.starts_with("scim.user.")) {
+    return has_write(directory.FindUser(write.user, projections::DirectoryField::kCanonicalName));
+  }
+  return write.action.starts_with("scim.group.") &&
+         has_write(directory.FindGroup(write.target, projections::DirectoryField::kName));
 }
 
 // Finds the writes behind the differences of one stream.
@@ -118,16 +138,17 @@ class WriteFinder {
   void ExamineRemovedDevice(const schemas::Device& device, const std::string& key,
                             const KeyDifference& d) {
     const std::string user = TextOf(device.canonical_user());
-    if (GUARD_AGAINST("recovery.removed-device", WasRemovedInLostPart(d)) &&
-        KeptImage<projections::SessionRevocations>(*comparison_.kept).ErasureOf(user) == nullptr) {
-      Add(projections::DeviceRevocationTable::KeyFor(key), {"device.revoke",
-                                                            key,
-                                                            d.now.value().payload,
-                                                            projections::kRetentionActor,
-                                                            {},
-                                                            "",
-                                                            user,
-                                                            true});
+    const auto& sessions = KeptImage<projections::SessionRevocations>(*comparison_.kept);
+    if (GUARD_AGAINST("recovery.removed-device", sessions.ErasureOf(user) == nullptr)) {
+      AddRemoval(projections::DeviceRevocationTable::KeyFor(key), EvidenceOf(d),
+                 {"device.revoke",
+                  key,
+                  d.now.value().payload,
+                  projections::kRetentionActor,
+                  {},
+                  "",
+                  user,
+                  true});
     }
   }
 
@@ -178,7 +199,8 @@ class WriteFinder {
       ExamineRequest(projections::AccessRequest::From(*request), d);
     } else if (const auto* listed = record.As<schemas::LostWrite>()) {
       // The list of an earlier loss was lost too.
-      if (LostWrite write = LostWrite::From(*listed); !d.now && !IsObsolete(d, write)) {
+      if (LostWrite write = LostWrite::From(*listed);
+          !d.now && !IsObsolete(d, write) && !IsInDirectory(write, *comparison_.now)) {
         found_.try_emplace(write.id, write);
       }
     }
@@ -198,8 +220,8 @@ class WriteFinder {
                        TextOf(kill.reason()),
                        "",
                        true});
-    } else if (WasRemovedInLostPart(d)) {
-      Add(key, {noun + ".unkill", name});
+    } else if (!d.kept) {
+      AddRemoval(key, EvidenceOf(d), {noun + ".unkill", name});
     }
   }
 
@@ -212,8 +234,8 @@ class WriteFinder {
       AddUnlessLifted(key, d,
                       {"freeze.on", name, d.kept.value().payload, TextAt(body, "by"),
                        TimeOfFreeze(document), TextAt(body, "reason"), "", true});
-    } else if (kind == governance::kFreezeKind && WasRemovedInLostPart(d)) {
-      Add(key, {"freeze.off", name});
+    } else if (kind == governance::kFreezeKind && !d.kept) {
+      AddRemoval(key, EvidenceOf(d), {"freeze.off", name});
     } else if (kind == governance::kRolloutApprovalsKind && d.kept) {
       AddUnlessObsolete(key, d, {"rollout.approve", name});
     } else if (kind == schemas::kServiceTokenKind && d.kept) {
@@ -275,11 +297,12 @@ class WriteFinder {
     }
     if (d.kept && user.active()) {
       AddUnlessObsolete(key, d, std::move(write));
-    } else if (d.kept || WasRemovedInLostPart(d)) {
+    } else {
       write.action = d.kept ? "scim.user.deactivate" : "scim.user.delete";
       write.payload = (d.kept ? d.kept : d.now).value().payload;
       write.is_denial = true;
-      d.kept ? AddUnlessLifted(key, d, std::move(write)) : Add(key, std::move(write));
+      d.kept ? AddUnlessLifted(key, d, std::move(write))
+             : AddRemoval(key, EvidenceOf(d), std::move(write));
     }
   }
 
@@ -287,9 +310,10 @@ class WriteFinder {
                     const KeyDifference& d) {
     const std::string name = TextOf(group.name());
     const auto* now = TableIn<schemas::DirectoryGroup>(d.now);
-    if (WasRemovedInLostPart(d)) {
-      Add(key, {"scim.group.delete", name, d.now.value().payload, "", {}, "", "", true});
-    } else if (d.kept && (now == nullptr || schemas::Text(now->name()) != name)) {
+    if (!d.kept) {
+      AddRemoval(key, EvidenceOf(d),
+                 {"scim.group.delete", name, d.now.value().payload, "", {}, "", "", true});
+    } else if (now == nullptr || schemas::Text(now->name()) != name) {
       AddUnlessObsolete(key, d,
                         {.action = now == nullptr ? "scim.group.create" : "scim.group.update",
                          .target = name,
@@ -315,32 +339,31 @@ class WriteFinder {
     if (d.kept && std::ranges::any_of(*shard.users(), is_missing) && !IsObsolete(d, update)) {
       Add(projections::DirectoryGroupTable::KeyFor(id), update);
     }
-    const auto* common = d.common ? TableIn<schemas::GroupMembers>(*d.common) : nullptr;
-    if (common == nullptr) {
+    const auto* stored = TableIn<schemas::GroupMembers>(d.now);
+    if (stored == nullptr) {
       return;
     }
-    // A member who left in the store's history too, and is back, was added later.
-    std::vector<std::string> removed = projections::TextsOf(*common->users());
-    std::erase_if(removed, [&](const std::string& user) {
-      const auto has_user = [&user](const engine::Record& row) {
-        return ShardHas(row.payload, user);
-      };
-      return kept.FindUser(user) == nullptr || kept.IsMember(id, user) ||
-             !std::ranges::all_of(d.rows, has_user);
-    });
-    if (!removed.empty()) {
+    std::map<Evidence, std::vector<std::string>> absent;
+    for (const std::string& user : projections::TextsOf(*stored->users())) {
+      if (kept.FindUser(user) != nullptr && !kept.IsMember(id, user)) {
+        const auto has_user = [&user](const auto& payload) { return ShardHas(payload, user); };
+        absent[EvidenceOf(d, has_user)].push_back(user);
+      }
+    }
+    for (const auto& [evidence, removed] : absent) {
       flatbuffers::FlatBufferBuilder body;
       const auto users = body.CreateVectorOfStrings(removed);
       const auto record =
           schemas::CreateGroupMembers(body, body.CreateString(id), body.CreateString(""), users);
-      Add(key, {"scim.group.remove-members",
-                update.target,
-                engine::Payload(schemas::Encode(body, record)),
-                "",
-                {},
-                "",
-                "",
-                true});
+      AddRemoval(evidence == Evidence::kRemoved ? key : key + "/uncertain", evidence,
+                 {"scim.group.remove-members",
+                  update.target,
+                  engine::Payload(schemas::Encode(body, record)),
+                  "",
+                  {},
+                  "",
+                  "",
+                  true});
     }
   }
 
@@ -361,18 +384,27 @@ class WriteFinder {
       write.by = TextOf(resource.deletion()->by());
       write.at = {resource.deletion()->time()};
       AddUnlessObsolete(key, d, std::move(write));
-    } else if (is_active_now && WasRemovedInLostPart(d)) {
-      Add(key, std::move(write));
+    } else if (is_active_now) {
+      AddRemoval(key, EvidenceOf(d), std::move(write));
     }
   }
 
-  // A key that the kept state lacks may also be one that it never had. So the key must be proved
-  // to be from before the histories parted.
-  bool WasRemovedInLostPart(const KeyDifference& d) const {
-    if (d.kept || !d.now || std::ranges::any_of(d.rows, IsTombstoneRow)) {
-      return false;
+  // The kept state lacks something that the store has, and `has` finds it in a record. Somebody has
+  // removed it only if the store has had it without a break since a row that both histories have.
+  Evidence EvidenceOf(const KeyDifference& d,
+                      const std::function<bool(const engine::Payload&)>& has = IsPresent) const {
+    const auto gap = std::find_if(d.rows.rbegin(), d.rows.rend(), [&has](const auto& row) {
+      return (row.flags & engine::kTombstone) != 0 || !has(row.payload);
+    });
+    if (gap == d.rows.rend() && d.common &&
+        GUARD("recovery.present-at-fork", has(d.common->payload))) {
+      return d.common->position <= differences_.proven ? Evidence::kRemoved : Evidence::kUncertain;
     }
-    return d.common || d.now->position <= differences_.common;
+    const auto first = gap.base();
+    const bool may_have_had = first != d.rows.end() && !differences_.is_exact &&
+                              first->position < comparison_.kept->Find(stream_)->position &&
+                              comparison_.MayShare({first->tx, first->at});
+    return may_have_had ? Evidence::kUncertain : Evidence::kNeverHad;
   }
 
   // Whether both histories may have the row, before the kept record. It then says nothing about it.
@@ -419,7 +451,7 @@ class WriteFinder {
       is_this_or_later = denied >= since;
     };
     if (d.common) {
-      note(DeniedSince(*d.common, {}));
+      note(DeniedSince(d.common->payload, {}));
     }
     for (const engine::Record& row : d.rows) {
       const std::optional<Timestamp> denies = DeniedSince(row.payload, row.at);
@@ -446,9 +478,18 @@ class WriteFinder {
     }
   }
 
+  void AddRemoval(const std::string& key, Evidence evidence, LostWrite write) {
+    write.is_uncertain = GUARD_AGAINST("recovery.uncertain", evidence == Evidence::kUncertain);
+    if (evidence != Evidence::kNeverHad) {
+      Add(key, std::move(write));
+    }
+  }
+
   void Add(const std::string& key, LostWrite write) {
     write.id = LostWrite::IdOf(stream_, key);
     write.lost_at = comparison_.head.at;
+    write.deprovisioned_epoch = KeptImage<projections::SessionRevocations>(*comparison_.kept)
+                                    .DeprovisionedEpochOf(write.user);
     LostWrite& place = found_[write.id];
     place = std::move(write);
   }

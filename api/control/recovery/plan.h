@@ -11,7 +11,8 @@ namespace api::recovery {
 using projections::LostWrite;
 
 // Returns the writes that only the kept state has, except those on which the store's history has a
-// later decision. A denial may be in force all the same; ProposeAgain tells.
+// later decision. A denial may be in force all the same; ProposeAgain tells. A removal is
+// uncertain unless the kept state is proven to have had what it lacks.
 std::vector<LostWrite> FindLostWrites(const Comparison& comparison);
 
 // A device's revocation has neither time nor reason, so this takes them from its audit entry, if

@@ -63,7 +63,7 @@ struct DenialRound {
     }
     const engine::StreamId stream =
         is_kill ? schemas::kKillSwitchStream : schemas::kDocumentsStream;
-    return IsUntouched(write, *view.Find(stream));
+    return GUARD("recovery.untouched", IsUntouched(write, *view.Find(stream)));
   }
 
   // The state does not show a lifted kill or freeze, so this reads the rows since the comparison.
@@ -133,7 +133,9 @@ Recoverer::Recoverer(Store& store, RedoRules rules, RecovererOptions options)
       reapplies_denials_(options.reapplies_denials),
       owes_waiver_(!options.reapplies_denials),
       owes_loss_(options.is_loss_known),
-      thread_("recovery", [this] { RecoverUntilStopped(); }) {}
+      thread_("recovery", [this] { RecoverUntilStopped(); }) {
+  store.kept().SetRecent(store.recent());
+}
 
 Recoverer::~Recoverer() {
   is_stopping_ = true;
@@ -266,9 +268,10 @@ absl::StatusOr<Comparison> Recoverer::Compare(const KeptState& state,
   const engine::ViewPtr now = store_.main().follower().ViewForWriters();
   RETURN_IF_ERROR(CheckRebuilt(*now));
   const auto audits = state.is_main ? AuditViews() : std::vector{state.view};
-  ASSIGN_OR_RETURN(
-      Comparison comparison,
-      CompareHistories(store_.journal(), {state.view, now, audits, std::move(streams)}));
+  const auto states = std::ranges::count_if(pending_, &KeptState::is_main, &Pending::state);
+  ASSIGN_OR_RETURN(Comparison comparison,
+                   CompareHistories(store_.journal(), {state.view, now, audits, std::move(streams),
+                                                       state.rows, states == 1}));
   met_damage_ = met_damage_ || comparison.is_partial;
   return comparison;
 }
@@ -277,7 +280,7 @@ std::vector<LostWrite> Recoverer::MissingWrites(const Comparison& comparison,
                                                 bool or_conflict) const {
   std::vector<LostWrite> writes = FindLostWrites(comparison);
   std::erase_if(writes, [&](const LostWrite& write) {
-    if (!or_conflict && !write.is_denial) {
+    if (!or_conflict && (!write.is_denial || write.is_uncertain)) {
       return true;
     }
     engine::Footprint unused;

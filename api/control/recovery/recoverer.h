@@ -46,7 +46,8 @@ class Recoverer {
   absl::Status Write(const Proposer& propose);
   std::vector<engine::ViewPtr> AuditViews() const;
   absl::StatusOr<Comparison> Compare(const KeptState& state, std::vector<engine::StreamId> streams);
-  // Returns those that would change the state, and with `or_conflict` those that conflict with it.
+  // Returns the certain denials that would change the state. With `or_conflict` it returns all
+  // writes that would change it or conflict with it.
   std::vector<LostWrite> MissingWrites(const Comparison& comparison, bool or_conflict) const;
   absl::Status ReadStoreClock();
   absl::Status RecordLosses(const std::vector<Comparison>& comparisons);

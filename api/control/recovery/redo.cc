@@ -3,6 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/control/service_tokens/token.h"
+#include "engine/base/guard.h"
 #include "engine/base/random.h"
 #include "projections/documents.h"
 #include "projections/fleet/devices.h"
@@ -62,9 +63,20 @@ struct Redoer {
     return image->template Lookup<Table>(key);
   }
 
+  // A deprovisioning would have ended the write, even if the directory admits the user again.
   absl::Status CheckAdmitted() {
+    using projections::SessionRevocations;
     ASSIGN_OR_RETURN(const bool is_admitted, rules.provisioning.Admits(context, write.user));
-    return is_admitted ? absl::OkStatus() : absl::FailedPreconditionError(kNotProvisioned);
+    if (!is_admitted) {
+      return absl::FailedPreconditionError(kNotProvisioned);
+    }
+    context.footprint.Read(projections::FactOf(SessionRevocations::kStream, write.user));
+    ASSIGN_OR_RETURN(const auto* sessions, engine::ImageIn<SessionRevocations>(context.view));
+    return GUARD("recovery.deprovisioned",
+                 sessions->DeprovisionedEpochOf(write.user) <= write.deprovisioned_epoch)
+               ? absl::OkStatus()
+               : absl::FailedPreconditionError(
+                     "the identity provider has deactivated, deleted or renamed the user since");
   }
 
   absl::Status Kill(const schemas::Kill& kill) {
@@ -126,7 +138,8 @@ struct Redoer {
     const auto id = body.CreateString(user);
     const auto record = schemas::CreateSessionRevocation(
         body, id, kLeastGeneration + engine::SystemRandom().Below(kLeastGeneration), lost.epoch(),
-        lost.at(), body.CreateString(write.by));
+        lost.at(), body.CreateString(write.by),
+        std::max(lost.deprovisioned_epoch(), revocations->DeprovisionedEpochOf(user)));
     records.push_back(projections::DraftPut(SessionRevocations::kStream, user, PositionOf(entry),
                                             schemas::Encode(body, record), context.footprint));
     return absl::OkStatus();

@@ -25,25 +25,40 @@ projections::RequestedReferences RequestedOf(const ResourceState& state) {
   return requested;
 }
 
-// Returns the resource, or one below it, if that was changed after `time`.
-const ResourceEntry* ChangedAfter(const ResourceEntry& entry, engine::Timestamp time,
-                                  projections::TrackedResources& resources) {
-  std::vector<const ResourceEntry*> left = {&entry};
-  while (!left.empty()) {
-    const ResourceEntry* next = left.back();
-    left.pop_back();
-    if (!next->is_deleting() && next->table().updated_time() > time.micros) {
-      return next;
-    }
-    std::ranges::copy(resources.Children(next->id()), std::back_inserter(left));
-  }
-  return nullptr;
-}
-
 absl::Status ChangedSince(const ResourceEntry& entry) {
   return absl::FailedPreconditionError(absl::StrFormat("%s has changed %s '%s' since",
                                                        schemas::Text(entry.table().updated_by()),
                                                        entry.kind(), entry.name()));
+}
+
+// A deletion takes the resources below too, so the lost history must have deleted each of them.
+absl::Status CheckLostDeletion(const projections::LostWrite& write, const ResourceEntry& root,
+                               projections::TrackedResources& resources, const engine::View& view) {
+  using projections::LostWrite;
+  ASSIGN_OR_RETURN(const auto* recovery, engine::ImageIn<projections::Recovery>(view));
+  const auto was_deleted = [recovery](const ResourceEntry& entry) {
+    const auto* listed =
+        recovery->FindWrite(LostWrite::IdOf(schemas::kResourcesStream, entry.id()));
+    return listed != nullptr && schemas::Text(listed->action()) == "resource.delete" &&
+           !LostWrite::From(*listed).is_uncertain;
+  };
+  for (std::vector<const ResourceEntry*> left = {&root}; !left.empty();) {
+    const ResourceEntry& next = *left.back();
+    left.pop_back();
+    std::ranges::copy(resources.Children(next.id()), std::back_inserter(left));
+    if (next.is_deleting()) {
+      continue;
+    }
+    if (next.table().updated_time() > write.Latest().micros) {
+      return ChangedSince(next);
+    }
+    if (!GUARD("recovery.cascade", &next == &root || was_deleted(next))) {
+      return absl::FailedPreconditionError(
+          absl::StrFormat("it would also delete %s '%s', which nobody is known to have deleted",
+                          next.kind(), next.name()));
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CheckLostSpec(const ResourceState& lost, const RedoRules& rules) {
@@ -114,9 +129,7 @@ absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWri
     if (entry == nullptr || entry->is_deleting()) {
       return engine::Proposal();
     }
-    if (const ResourceEntry* changed = ChangedAfter(*entry, write.lost_at, resources)) {
-      return ChangedSince(*changed);
-    }
+    RETURN_IF_ERROR(CheckLostDeletion(write, *entry, resources, context.view));
     judgement = projections::JudgeDelete({{lost.id, "", ""}, {}, actor}, judge);
   } else if (entry == nullptr && write.action != "resource.create") {
     return absl::FailedPreconditionError("the resource has been deleted since");

@@ -6,6 +6,7 @@
 #include "api/common/json_fields.h"
 #include "api/dispatch/commit.h"
 #include "api/dispatch/listing.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
 #include "engine/base/utf8.h"
@@ -34,17 +35,19 @@ void WriteLossRow(const Loss& loss, JsonWriter& json) {
   json.EndObject();
 }
 
-void WriteLostWriteRow(const schemas::LostWrite& write, JsonWriter& json) {
-  using schemas::Text;
-  json.BeginObject().Key("id").String(Text(write.id())).Key("action").String(Text(write.action()));
-  json.Key("target").String(Text(write.target())).Key("denial").Bool(write.denial());
-  json.Key("by").String(Text(write.by())).Key("reason").String(Text(write.reason()));
-  if (write.at() != 0) {
-    json.Key("at").String(engine::FormatTimestamp({write.at()}));
+void WriteLostWriteRow(const LostWrite& write, JsonWriter& json) {
+  json.BeginObject().Key("id").String(write.id).Key("action").String(write.action);
+  json.Key("target").String(write.target).Key("denial").Bool(write.is_denial);
+  json.Key("by").String(write.by).Key("reason").String(write.reason);
+  if (write.at.micros != 0) {
+    json.Key("at").String(engine::FormatTimestamp(write.at));
   }
-  json.Key("applicable").Bool(write.payload() != nullptr);
-  if (write.payload() == nullptr) {
-    json.Key("advice").String(AdviceFor(Text(write.action())));
+  json.Key("applicable").Bool(write.payload.size() != 0);
+  if (write.payload.size() == 0) {
+    json.Key("advice").String(AdviceFor(write.action));
+  }
+  if (write.is_uncertain) {
+    json.Key("uncertain").Bool(true);
   }
   json.EndObject();
 }
@@ -77,7 +80,7 @@ Response ShowRecovery(const Call& call, const LatestView& view) {
     }
     json.Key("writes").BeginArray();
     for (const Listing::Row& row : listing.TakePage()) {
-      WriteLostWriteRow(*(*recovery)->FindWrite(row.id), json);
+      WriteLostWriteRow(LostWrite::From(*(*recovery)->FindWrite(row.id)), json);
     }
     listing.WritePlace(json.EndArray());
   }
@@ -96,6 +99,8 @@ class Settlement {
     }
     std::erase_if(chosen_,
                   [this](const LostWrite& one) { return is_all_ && one.payload.size() == 0; });
+    const std::size_t uncertain =
+        std::erase_if(chosen_, std::bind_front(&Settlement::LeavesOut, this));
     // Denials come first. An owner is older than its children, so deletions go the other way.
     std::ranges::stable_sort(chosen_, {}, [](const LostWrite& write) {
       return std::tuple(!write.is_denial, write.action != "resource.delete", write.Latest());
@@ -126,7 +131,11 @@ class Settlement {
         }
       }
     }
-    return Conclude({{"applied", applied}, {"conflicts", conflicts}, {"more", stop.HasPassed()}});
+    JsonObject answer{{"applied", applied}, {"conflicts", conflicts}, {"more", stop.HasPassed()}};
+    if (uncertain > 0) {
+      answer["uncertain"] = uncertain;
+    }
+    return Conclude(std::move(answer));
   }
 
   Response Dismiss() {
@@ -164,6 +173,10 @@ class Settlement {
   }
 
   engine::Deadline deadline() const { return call_.request->deadline(); }
+
+  bool LeavesOut(const LostWrite& write) const {
+    return GUARD_AGAINST("recovery.all-is-certain", is_all_ && write.is_uncertain);
+  }
 
   engine::AuditDraft Entry(const char* action, const std::string& target) const {
     engine::AuditDraft entry = AuditDraftOf(call_, action, target);
@@ -227,8 +240,12 @@ class Settlement {
       if (write == nullptr) {
         return engine::Proposal();
       }
+      const LostWrite lost = LostWrite::From(*write);
+      if (LeavesOut(lost)) {
+        return absl::FailedPreconditionError("another replica has listed the write as uncertain");
+      }
       ASSIGN_OR_RETURN(engine::Proposal proposal,
-                       ProposeAgain(LostWrite::From(*write), rules, call_.caller.actor, context));
+                       ProposeAgain(lost, rules, call_.caller.actor, context));
       engine::AuditDraft entry = proposal.audit.value_or(Entry("recovery.apply", id));
       entry.ip = call_.caller.address;
       entry.request_id = call_.request->id();

@@ -11,6 +11,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
+#include "projections/people/sessions.h"
 
 namespace api {
 namespace {
@@ -28,7 +29,7 @@ class ScimGate final : public Gate {
   // A valid token passes from a blocked address, because a provider's customers share addresses.
   Verdict Admit(Access /*access*/, Call& call) override {
     if (GUARD("scim.token", hashes_.contains(BearerHash(*call.request)))) {
-      call.caller.actor = "scim";
+      call.caller.actor = projections::kScimActor;
       return Passed::kYes;
     }
     if (std::optional<Denial> blocked = limiter_.Check(FailureClass::kScim, call)) {

@@ -100,6 +100,9 @@ components:
         at: {$ref: '#/components/schemas/Time'}
         applicable: {type: boolean}
         advice: {type: string, description: What a person does if it is not applicable.}
+        uncertain:
+          type: boolean
+          description: Halo cannot prove that anybody made this removal. Only its id applies it.
     LostWriteChoice:
       type: object
       additionalProperties: false
@@ -125,4 +128,5 @@ components:
               target: {type: string}
               error: {type: string}
         remaining: {type: integer}
+        uncertain: {type: integer, description: The writes that `all` left out as uncertain.}
         more: {type: boolean, description: The time ran out. Send the request again.}

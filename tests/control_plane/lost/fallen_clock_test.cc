@@ -29,9 +29,6 @@ class LostAfterClockFellTest : public LostPlane {
   void Revoke(const Device& device) {
     EXPECT_EQ(a().Post("/api/v1/devices/" + device.id + "/revoke", kWhy).status, 204);
   }
-  int StatusFor(const Device& device) {
-    return a().Get("/api/v1/fleet/killswitch", Bearer(device.token)).status;
-  }
 
   // Without its file `streams`, the data directory does not notice the loss, like Postgres.
   void GoBackWith(const std::string& cache) {
@@ -56,17 +53,6 @@ class LostAfterClockFellTest : public LostPlane {
     flags["cache-dir"] = PathOf("late");
     Start();
     EXPECT_TRUE(Eventually([&] { return CountLostFiles(PathOf("late")) == 0; }));
-  }
-
- private:
-  static std::vector<std::filesystem::path> AuditSnapshotsIn(const std::string& folder) {
-    std::vector<std::filesystem::path> files;
-    for (const auto& file : std::filesystem::directory_iterator(folder)) {
-      if (file.path().filename().string().starts_with("snapshot-audit-")) {
-        files.push_back(file);
-      }
-    }
-    return files;
   }
 };
 ON_STORES(LostAfterClockFellTest, "Files");
@@ -111,17 +97,34 @@ TEST_P(LostAfterClockFellTest, ARevocationThatAPersonRepeatedEndsNoNewDevice) {
   Revoke(old);
   ComeLate();
   EXPECT_EQ(StatusFor(young), 200);
+  EXPECT_THAT(a().Get("/api/v1/recovery").body, Not(HasSubstr(young.id)));
 }
 
 TEST_P(LostAfterClockFellTest, ANewDeviceIsNotTakenForOneThatWasRemoved) {
   BackUp();
   Fill();
-  Enroll();
+  const Device lost = Enroll();
   GoBackWith("empty");
   const Device young = Enroll();
   ShareAudit();
   ComeLate();
+  EXPECT_THAT(a().Get("/api/v1/recovery").body, HasSubstr(lost.id));
   EXPECT_EQ(StatusFor(young), 200);
+}
+
+TEST_P(LostAfterClockFellTest, AnEqualRowInBothHistoriesDeletesNoCluster) {
+  const Device device = Enroll();
+  BackUp();
+  Cluster("lost");
+  Revoke(device);
+  Fill();
+  GoBackWith("empty");
+  const std::string young = Cluster("young");
+  Revoke(device);
+  ShareAudit();
+  ComeLate();
+  EXPECT_THAT(Recover({"apply", "--all", "--yes"}).out, HasSubstr("left out as uncertain: 1"));
+  EXPECT_EQ(a().Get(young).At("/generation"), "1");
 }
 
 TEST_P(LostAfterClockFellTest, AnEarlierUnkillDoesNotLiftALostKill) {

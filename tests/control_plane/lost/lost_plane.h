@@ -22,11 +22,11 @@ class LostPlane : public Plane {
     ASSERT_EQ(a().Post("/api/v1/toggles/github-mcp/kill", kWhy).status, 200);
   }
 
-  void BackUp() {
+  // Only a store on files can have several backups.
+  void BackUp(const std::string& file = "backup.db") {
     if (GetParam() == "Files") {
-      std::filesystem::remove(PathOf("backup.db"));
-      const auto copy =
-          support::RunHalo({"backup", "--data-dir", store->data_dir(), PathOf("backup.db")});
+      std::filesystem::remove(PathOf(file));
+      const auto copy = support::RunHalo({"backup", "--data-dir", store->data_dir(), PathOf(file)});
       ASSERT_EQ(Must(copy).exit.code, 0);
     } else {
       last_tx_ = Must(support::SqlValue(store->owner_url(), "select max(tx) from halo_journal"));
@@ -34,14 +34,14 @@ class LostPlane : public Plane {
   }
 
   // A server on files must be stopped.
-  void PutBack() {
+  void PutBack(const std::string& file = "backup.db") {
     if (GetParam() != "Files") {
       Must(support::Sql(store->owner_url(), "delete from halo_journal where tx > " + last_tx_));
       return;
     }
     std::filesystem::remove(store->data_dir() + "/halo.db-wal");
     std::filesystem::remove(store->data_dir() + "/halo.db-shm");
-    std::filesystem::copy(PathOf("backup.db"), store->data_dir() + "/halo.db",
+    std::filesystem::copy(PathOf(file), store->data_dir() + "/halo.db",
                           std::filesystem::copy_options::overwrite_existing);
   }
 
@@ -110,6 +110,18 @@ class LostPlane : public Plane {
       count += file.path().filename().string().starts_with("lost-") ? 1U : 0U;
     }
     return count;
+  }
+  static std::vector<std::filesystem::path> AuditSnapshotsIn(const std::string& folder) {
+    std::vector<std::filesystem::path> files;
+    for (const auto& file : std::filesystem::directory_iterator(folder)) {
+      if (file.path().filename().string().starts_with("snapshot-audit-")) {
+        files.push_back(file);
+      }
+    }
+    return files;
+  }
+  int StatusFor(const Device& device) {
+    return a().Get("/api/v1/fleet/killswitch", Bearer(device.token)).status;
   }
 
  private:

@@ -1,1 +1,2 @@
-cases += files('fallen_clock_test.cc', 'lost_test.cc')
+cases += files('fallen_clock_test.cc', 'lost_test.cc', 'random_restores_test.cc',
+  'restores_test.cc')

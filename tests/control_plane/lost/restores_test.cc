@@ -1,0 +1,219 @@
+// A recovery repeats only what somebody did, and today's rules judge it.
+
+#include "engine/base/thread.h"
+#include "tests/control_plane/lost/restore_plane.h"
+#include "tests/support/fault_proxy.h"
+
+namespace plane {
+namespace {
+
+class SecondRestoreTest : public RestorePlane {};
+ON_BOTH_STORES(SecondRestoreTest);
+
+TEST_P(SecondRestoreTest, RemovesNothingThatTheFirstBackupLacked) {
+  const std::size_t first = Save();
+  std::vector<std::tuple<std::string, Device, std::string>> made;
+  for (const std::string name : {"ann", "ben", "cat", "dan", "eve"}) {
+    made.emplace_back(AddUser(name), EnrollAs(name), Cluster(name));
+  }
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  const std::size_t second = Save();
+  Restore(first);
+  for (int i = 0; i < 25; ++i) {
+    Cluster("later-" + std::to_string(i));
+  }
+  AddUser("late");
+  EnrollAs("late");
+  Restore(second);
+  EXPECT_EQ(ApplyAll().At("/remaining"), "1");  // The provider must send the late user again.
+  for (const auto& [user, device, cluster] : made) {
+    EXPECT_EQ(Scim("GET", user).At("/active"), "true");
+    EXPECT_EQ(StatusFor(device), 200);
+    EXPECT_TRUE(IsActive(cluster));
+  }
+  EXPECT_TRUE(IsKilled(a()));
+}
+
+class LostRemovalTest : public RestorePlane {};
+ON_STORES(LostRemovalTest, "Files");
+
+TEST_P(LostRemovalTest, IsOnlyAppliedByItsIdWhenItIsUncertain) {
+  const std::string user = AddUser(kAlice);
+  const std::size_t backup = Save();
+  ASSERT_EQ(Scim("DELETE", user).status, 204);
+  Restore(backup, [this] { RemoveAuditSnapshots(); });
+  const Answer list = a().Get("/api/v1/recovery");
+  ASSERT_EQ(list.At("/writes/0/action") + list.At("/writes/0/uncertain"), "scim.user.deletetrue");
+  EXPECT_THAT(Recover({}).out, HasSubstr("only by its id (uncertain"));
+  EXPECT_THAT(Recover({"apply", "--all", "--yes"}).out, HasSubstr("left out as uncertain: 1"));
+  EXPECT_EQ(Scim("GET", user).status, 200);
+
+  Restore(backup);
+  EXPECT_EQ(ApplyAll().At("/uncertain"), "1");
+  EXPECT_EQ(Recover({"apply", list.At("/writes/0/id"), "--yes"}).exit.code, 0);
+  EXPECT_EQ(Scim("GET", user).status, 404);
+}
+
+TEST_P(LostRemovalTest, IsProvenByALaterUserOfBothHistories) {
+  const std::string user = AddUser(kAlice);
+  AddUser(kCarol);
+  const std::size_t backup = Save();
+  ASSERT_EQ(Scim("DELETE", user).status, 204);
+  Restore(backup, [this] { RemoveAuditSnapshots(); });
+  EXPECT_EQ(Scim("GET", user).status, 404);
+}
+
+TEST_P(LostRemovalTest, IsNotProvenByTheAuditOfAnotherHistory) {
+  const std::size_t first = Save();
+  const std::string user = AddUser(kAlice);
+  const std::size_t second = Save();
+  Restore(first, [this] { flags["cache-dir"] = PathOf("other"); });
+  AddUser("ann");
+  AddUser("ben");
+  Restore(second, [this] {
+    RemoveAuditSnapshots();
+    for (const auto& file : AuditSnapshotsIn(PathOf("cache"))) {
+      std::filesystem::copy(file, PathOf("other"));
+    }
+  });
+  ApplyAll();
+  EXPECT_EQ(Scim("GET", user).status, 200);
+}
+
+TEST_P(LostRemovalTest, DeletesNoChildThatOnlyTheStoreHas) {
+  const std::string cluster = Cluster("parent");
+  const std::string other = Cluster("other");
+  const std::string known = AddPool(other, "known");
+  const std::size_t first = Save();
+  const std::string pool = AddPool(cluster, "unknown");
+  const std::size_t second = Save();
+  Restore(first);
+  ASSERT_EQ(Send("DELETE", cluster).status, 202);
+  ASSERT_EQ(Send("DELETE", other).status, 202);
+  Restore(second);
+  EXPECT_THAT(ApplyAll().At("/conflicts/0/error"), HasSubstr("also delete NodePool 'unknown'"));
+  EXPECT_TRUE(IsActive(pool));
+  EXPECT_FALSE(IsActive(other) || IsActive(known));
+}
+
+TEST_P(LostRemovalTest, DoesNotUndoTheRestoreOfAResource) {
+  const std::string cluster = Cluster("restored");
+  const std::string forced = Cluster("forced");
+  ASSERT_EQ(Send("DELETE", cluster).status, 202);
+  const std::size_t first = Save();
+  ASSERT_EQ(a().Post(cluster + "/restore").status, 200);
+  const std::size_t second = Save();
+  Restore(first);
+  ASSERT_EQ(Send("DELETE", forced).status, 202);
+  for (const std::string& path : {cluster, forced}) {
+    ASSERT_EQ(a().Post(path + "/force-delete", kWhy).status, 204);
+  }
+  Restore(second);
+  ApplyAll();
+  EXPECT_TRUE(IsActive(cluster));
+  EXPECT_FALSE(IsActive(forced));
+}
+
+class LostEnrollmentTest : public RestorePlane {};
+ON_STORES(LostEnrollmentTest, "Files");
+
+TEST_P(LostEnrollmentTest, ConflictsWithALaterDeprovisioning) {
+  std::map<std::string, std::string> paths;
+  std::map<std::string, Device> devices;
+  for (const char* name : {"deleted", "reactivated", "renamed", "logged-out", kAlice}) {
+    paths[name] = AddUser(name);
+  }
+  // Alice left and came back before she enrolled.
+  SetActive(paths[kAlice], false);
+  SetActive(paths[kAlice], true);
+  const std::size_t backup = Save();
+  for (const auto& [name, path] : paths) {
+    devices[name] = name == kAlice ? Enroll() : EnrollAs(name);
+  }
+  Restore(backup);
+  ASSERT_EQ(Scim("DELETE", paths["deleted"]).status, 204);
+  SetActive(paths["reactivated"], false);
+  SetActive(paths["reactivated"], true);
+  Patch(paths["renamed"], R"({"op":"replace","path":"userName","value":"new"})");
+  for (const std::string name : {"reactivated", "logged-out"}) {
+    ASSERT_EQ(a().Post("/api/v1/users/" + name + "/revoke-sessions").status, 204);
+  }
+  // The second restore loses the deprovisionings too.
+  for (int restores = 1; restores <= 2; ++restores) {
+    const Answer applied = ApplyAll();
+    EXPECT_EQ(applied.Count("/conflicts"), 3);
+    EXPECT_THAT(applied.At("/conflicts/0/error"), HasSubstr("deleted or renamed the user since"));
+    for (const auto& [name, device] : devices) {
+      EXPECT_EQ(StatusFor(device), name == "logged-out" || name == kAlice ? 200 : 401) << name;
+    }
+    Restore(backup);
+  }
+}
+
+class RunningRecoveryTest : public LostPlane {};
+ON_STORES(RunningRecoveryTest, "Postgres");
+
+TEST_P(RunningRecoveryTest, ProvesARemovalWithoutTheAudit) {
+  flags["scim-token-sha256-file"] = Write("scim", engine::ToHex(engine::Sha256Of("the-idp")));
+  const HttpHeaders scim = Bearer("the-idp");
+  Start();
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  const std::string user =
+      "/scim/v2/Users/" + a().Post("/scim/v2/Users", R"({"userName":"ann"})", scim).At("/id");
+  ASSERT_EQ(a().Call({"DELETE", user, "", scim}).status, 204);
+  // The audit lane drops nothing, like one that had not yet read the lost entry.
+  Must(support::Sql(store->owner_url(),
+                    "delete from halo_journal where position > 1 and stream_id = "
+                    "(select stream_id from halo_streams where name = 'directory')"));
+  ASSERT_TRUE(Eventually([&] {
+    const Answer recovery = a().Get("/api/v1/recovery");
+    return recovery.At("/open") == "true" && recovery.At("/recovering") == "false";
+  }));
+  EXPECT_EQ(a().Get(user, scim).status, 404);
+}
+
+TEST_P(RunningRecoveryTest, LeavesAKillThatWasLiftedAfterTheComparison) {
+  flags["cache-dir"] = PathOf("cache");
+  Start();
+  ASSERT_EQ(a().Post("/api/v1/toggles/github-mcp/kill", kWhy).status, 200);
+  BackUp();
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  Must(a().server->Stop());
+  PutBack();
+  flags.erase("cache-dir");
+  Start();
+  // The record of the loss lies between the comparison and the kill, and its commit waits here.
+  const std::string owner = store->owner_url();
+  Must(support::Sql(owner, R"(
+      create table gate ();
+      create function wait() returns trigger security definer language plpgsql as $$ begin
+        while not exists (select from public.gate) loop perform pg_sleep(0.01); end loop;
+        return null;
+      end $$;
+      create constraint trigger wait after insert on halo_journal initially deferred
+        for each row when (new.key like 'loss/%') execute function wait())"));
+  const auto& cluster = support::SharedCluster();
+  const auto proxy = Must(support::FaultProxy::Start(cluster.socket_directory(), cluster.port()));
+  engine::Thread lifter("lifter", [&] {
+    EXPECT_TRUE(Eventually([&] {
+      return support::SqlValue(owner,
+                               "select count(*) from pg_stat_activity where wait_event = "
+                               "'PgSleep' and datname = current_database()")
+                 .value_or("") == "1";
+    }));
+    proxy->Hold(support::FaultProxy::Direction::kToClient);
+    EXPECT_TRUE(support::Sql(owner, "insert into gate default values").ok());
+    EXPECT_EQ(a().Post(kKill, kWhy).status, 200);
+    EXPECT_EQ(a().Post(kUnkill).status, 200);
+    proxy->Release();
+  });
+  Write("url", proxy->Through(store->url()));
+  flags["cache-dir"] = PathOf("cache");
+  const Replica late = StartAnother();
+  lifter.Join();
+  EXPECT_TRUE(Eventually([&] { return CountLostFiles(PathOf("cache")) == 0; }));
+  EXPECT_FALSE(IsKilled(a()));
+}
+
+}  // namespace
+}  // namespace plane
