@@ -40,36 +40,59 @@ bool MaySystemDo(const Request& request) {
   return !IsMutation(request) || IsStatusReport(request);
 }
 
-// Whether an operator who names no tenant acts on all of them. A request for resources that may
-// have come through the gateway does not: a gateway that holds an operator's token and omits a
-// header must not expose every tenant. A new resource always needs a tenant.
-bool IsForAllTenants(const Request& request, const IdentityOptions& options) {
-  if (NamesTenant(request, options.tenant)) {
+enum class CallerKind {
+  kClient,  // It has an issuer's token or no credential, and cannot choose its tenant.
+  kOperator,
+  kSessionOrServiceToken,
+};
+
+// Whether a caller that may choose its tenant acts on all of them. An operator's request for
+// resources that may have come through the gateway does not: a gateway that holds an operator's
+// token and omits a header must not expose every tenant. A new resource always needs a tenant.
+bool IsForAllTenants(CallerKind kind, const Request& request, const IdentityOptions& options) {
+  if (GUARD_AGAINST("tenant.named-confines", NamesTenant(request, options.tenant))) {
     return false;
   }
-  const bool is_direct =
-      options.tenant.claims_enabled || !options.trusted_proxies.Trust(request.remote_address());
+  const bool is_direct = kind != CallerKind::kOperator || options.tenant.claims_enabled ||
+                         !options.trusted_proxies.Trust(request.remote_address());
   return !AnswersProblems(request) ||
          GUARD("tenant.operator-direct", is_direct && !CreatesResource(request));
 }
 
-std::variant<RequestTenant, std::string> TenantOfCaller(const Caller& caller,
-                                                        const Request& request,
+std::variant<RequestTenant, std::string> TenantOfCaller(CallerKind kind, const Request& request,
                                                         const JsonObject& claims,
                                                         const IdentityOptions& options) {
   if (!options.tenant.enabled) {
     return RequestTenant{};
   }
-  if (GUARD("tenant.operator-only", caller.is_admin)) {
-    if (IsForAllTenants(request, options)) {
+  if (GUARD("tenant.operator-only", kind != CallerKind::kClient)) {
+    if (IsForAllTenants(kind, request, options)) {
       return RequestTenant{};
     }
-    // An operator's headers count from every address.
+    // Such a caller's headers count from every address.
     return ResolveTenant(request, options.tenant, TrustedProxies());
   }
   return GUARD("tenant.claims-only", !options.tenant.claims_enabled)
              ? ResolveTenant(request, options.tenant, options.trusted_proxies)
              : ResolveTenantClaims(claims, options.tenant);
+}
+
+// Gives the caller its tenant, or returns the refusal. Every credential comes through here.
+std::optional<Response> ApplyTenantRules(CallerKind kind, const Request& request,
+                                         const JsonObject& claims, const IdentityOptions& options,
+                                         Caller& caller) {
+  auto tenant = TenantOfCaller(kind, request, claims, options);
+  if (const auto* reason = std::get_if<std::string>(&tenant)) {
+    return RefuseRequest(request, ProblemCode::kPermissionDenied, *reason);
+  }
+  auto& resolved = std::get<RequestTenant>(tenant);
+  if (!GUARD("tenant.system-writes", !resolved.is_system || MaySystemDo(request))) {
+    return RefuseRequest(request, ProblemCode::kPermissionDenied,
+                         "a system caller may report statuses but may not change resources");
+  }
+  caller.tenant = std::move(resolved.scope);
+  caller.is_system = resolved.is_system;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -95,21 +118,9 @@ AdminTokens Admission::tokens() const {
 }
 
 std::optional<Response> Admission::NameTenant(Call& call) const {
-  const auto& options = authenticator_.options().tenant;
-  const bool creates = CreatesResource(*call.request);
-  if (!options.enabled ||
-      !(creates || GUARD_AGAINST("tenant.named-confines", NamesTenant(*call.request, options)))) {
-    return std::nullopt;
-  }
-  const auto named = ResolveTenant(*call.request, options, TrustedProxies());
-  const auto* tenant = std::get_if<RequestTenant>(&named);
-  if (tenant == nullptr || (tenant->is_system && creates)) {
-    return RefuseRequest(
-        *call.request, ProblemCode::kPermissionDenied,
-        tenant == nullptr ? std::get<std::string>(named) : "a new resource needs a tenant");
-  }
-  call.caller.tenant = tenant->scope;
-  return std::nullopt;
+  const CallerKind kind =
+      OperatorOf(*call.request) ? CallerKind::kOperator : CallerKind::kSessionOrServiceToken;
+  return ApplyTenantRules(kind, *call.request, {}, authenticator_.options(), call.caller);
 }
 
 Gate* Admission::GateFor(Access access, const Request& request) const {
@@ -238,17 +249,10 @@ Admission::Verdict Admission::JudgeResources(const Request& request, bool may_ne
   if (!GUARD("resources.same-origin", !cross_origin)) {
     return RefuseRequest(request, ProblemCode::kPermissionDenied, "Cross-origin request rejected");
   }
-  auto tenant = TenantOfCaller(*caller, request, claims, authenticator_.options());
-  if (auto* reason = std::get_if<std::string>(&tenant)) {
-    return RefuseRequest(request, ProblemCode::kPermissionDenied, *reason);
+  const CallerKind kind = caller->is_admin ? CallerKind::kOperator : CallerKind::kClient;
+  if (auto refusal = ApplyTenantRules(kind, request, claims, authenticator_.options(), *caller)) {
+    return *std::move(refusal);
   }
-  auto& resolved = std::get<RequestTenant>(tenant);
-  if (!GUARD("tenant.system-writes", !resolved.is_system || MaySystemDo(request))) {
-    return RefuseRequest(request, ProblemCode::kPermissionDenied,
-                         "a system caller may report statuses but may not change resources");
-  }
-  caller->tenant = std::move(resolved.scope);
-  caller->is_system = resolved.is_system;
   return verdict;
 }
 

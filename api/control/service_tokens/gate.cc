@@ -23,10 +23,14 @@ Response RefuseServiceToken(const Request& request, ProblemCode code, std::strin
 
 // A new route that acts for the caller or decides something needs a person by its access alone.
 bool NeedsAPerson(Access access, const Request& request) {
+  // A waiting erasure names its subject, so reading it needs a person too.
+  if (GUARD_AGAINST("service-token.no-erasure",
+                    request.route().starts_with("/api/v1/users/erase"))) {
+    return true;
+  }
   return IsMutation(request) &&
          (access == Access::kSession || access == Access::kApprove ||
           request.route() == kServiceTokensPath || request.route() == "/api/v1/login-links" ||
-          request.route().starts_with("/api/v1/users/erase") ||
           request.route() == "/api/v1/recovery/apply");
 }
 
