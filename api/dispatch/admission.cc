@@ -3,6 +3,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/dispatch/csrf.h"
 #include "api/dispatch/service_account.h"
 #include "api/http/problem.h"
 #include "api/identity/bearer.h"
@@ -166,8 +167,7 @@ Admission::Verdict Admission::JudgeOperator(const Request& request) const {
     refusal.With("WWW-Authenticate", presented ? "Bearer error=\"invalid_token\"" : "Bearer");
     return refusal;
   }
-  const bool cross_origin = IsMutation(request) && IsCrossOrigin(request);
-  if (!GUARD("admin.same-origin", !cross_origin)) {
+  if (!GUARD("admin.same-origin", !MayBeForged(request))) {
     return ControlError(403, "cross-origin request rejected");
   }
   Caller caller;
@@ -245,8 +245,7 @@ Admission::Verdict Admission::JudgeResources(const Request& request, bool may_ne
     return verdict;
   }
   // A page of another site, open in a browser on this machine, must not reach an open server.
-  const bool cross_origin = IsMutation(request) && IsCrossOrigin(request);
-  if (!GUARD("resources.same-origin", !cross_origin)) {
+  if (!GUARD("resources.same-origin", !MayBeForged(request, authenticator_.enabled()))) {
     return RefuseRequest(request, ProblemCode::kPermissionDenied, "Cross-origin request rejected");
   }
   const CallerKind kind = caller->is_admin ? CallerKind::kOperator : CallerKind::kClient;

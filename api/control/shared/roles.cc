@@ -4,6 +4,7 @@
 
 #include "api/common/quoting.h"
 #include "api/dispatch/commit.h"
+#include "api/dispatch/csrf.h"
 #include "api/policy/assign.h"
 #include "engine/base/guard.h"
 
@@ -62,7 +63,7 @@ void Authorizer::Grant(Call& call) {
 
 std::optional<Denial> Authorizer::Check(Access access, const Call& call) {
   const Request& request = *call.request;
-  if (!GUARD("people.same-origin", !IsMutation(request) || !IsCrossOrigin(request))) {
+  if (!GUARD("people.same-origin", !MayBeForged(request))) {
     return Denial{
         RefuseRequest(request, ProblemCode::kPermissionDenied, "cross-origin request rejected")};
   }

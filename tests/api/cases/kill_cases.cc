@@ -136,10 +136,11 @@ TEST_P(KillCases, OtherOriginsMayNot) {
   const std::pair<std::string, std::string> token = {"Authorization",
                                                      "Bearer " + std::string(kAdminToken)};
   const std::uint64_t tx = Tx();
-  for (const Headers& headers :
+  for (Headers headers :
        {Headers{token, {"Origin", "https://evil.example"}}, Headers{token, {"Origin", "null"}},
         Headers{token, {"Sec-Fetch-Site", "cross-site"}},
         Headers{token, {"Sec-Fetch-Site", "same-site"}}}) {
+    headers.emplace_back("Cookie", "proxy=1");
     const Answer refused = Call("POST", path, kReason, headers);
     EXPECT_EQ(refused.status, 403);
     EXPECT_EQ(Text(refused.Json(), "error"), "cross-origin request rejected");

@@ -177,7 +177,10 @@ TEST_F(DispatcherTest, OperatorsAreKnownByTheirTokens) {
   EXPECT_EQ(Ask("GET", kControl, {kAdmin}).body, "ops");
   EXPECT_EQ(Ask("GET", kControl).status, 401);
   EXPECT_EQ(Ask("POST", kControl, {}, "x").status, 401);
-  EXPECT_EQ(Ask("POST", kControl, {kAdmin, {"Origin", "https://evil.example"}}, "x").status, 403);
+  EXPECT_EQ(Ask("POST", kControl,
+                {kAdmin, {"Origin", "https://evil.example"}, {"Cookie", "proxy=1"}}, "x")
+                .status,
+            403);
 }
 
 TEST_F(DispatcherTest, APageOfAnotherSiteChangesNoResource) {

@@ -2,6 +2,7 @@
 
 #include "tests/control_plane/plane.h"
 #include "tests/support/paths.h"
+#include "tests/support/token_key.h"
 
 namespace plane::caller_cases {
 namespace {
@@ -70,6 +71,52 @@ TEST_P(ResourceCallerTest, ServiceTokenCannotReadAWaitingErasure) {
   EXPECT_EQ(a().Get(path, AdminServiceToken()).status, 403);
   EXPECT_EQ(a().Get(path, As(kAlice)).status, 200);
   EXPECT_EQ(a().Get(path, Session(kAlice, {"admins"})).status, 200);
+}
+
+TEST_P(ResourceCallerTest, OtherOriginWritesWithATokenAndNoCookie) {
+  const auto key = support::TokenKey::Make("ES256", "k");
+  flags["config"] = Write("config.yaml",
+                          "server: {jwt: {configs: [{issuer_url: 'https://sso.example', header: "
+                          "X-Token, jwk_cert_file: '" +
+                              Write("keys.json", support::KeySetText({&key})) + "'}]}}");
+  Start();
+  const std::string jwt =
+      key.Token(R"({"exp":4102444800,"iss":"https://sso.example","email":"a@example.com"})");
+  int number = 0;
+  const auto expect = [&](const std::string& path, const std::string& body, HttpHeaders headers,
+                          int status) {
+    SCOPED_TRACE(path + " " + headers[0].second);
+    headers.emplace_back("Origin", "https://ui.example");
+    EXPECT_EQ(a().Post(path, body, headers).status, status);
+    headers.emplace_back("Cookie", "proxy=1");
+    EXPECT_EQ(a().Post(path, body, headers).status, 403);
+  };
+  expect(support::kClusters, ClusterBody(++number), {{"X-Token", "Bearer " + jwt}}, 201);
+  expect(support::kClusters, ClusterBody(++number), Session(kAlice, {"admins"}), 403);
+  for (const HttpHeaders& token : {As(kAlice), AdminServiceToken()}) {
+    expect(support::kClusters, ClusterBody(++number), token, 201);
+    expect("/api/v1/freeze", R"({"frozen":true,"reason":"outage"})", token, 200);
+  }
+}
+
+TEST_P(ResourceCallerTest, OpenServerRefusesWhatABrowserSendsByItself) {
+  flags["server-jwt-enabled"] = "false";
+  Start();
+  const HttpHeaders::value_type origin = {"Origin", "https://ui.example"};
+  for (const auto& header : HttpHeaders{{"Accept-Language", "Bearer x"},
+                                        {"Authorization", "Basic YTpi"},
+                                        {"Authorization", "Negotiate YTpi"},
+                                        {"Authorization", "Bearer"}}) {
+    EXPECT_EQ(a().Post(support::kClusters, ClusterBody(1), {origin, header}).status, 403);
+  }
+  // A gateway has checked this token. Without one, the browser stops at the preflight.
+  EXPECT_EQ(a().Post(support::kClusters, ClusterBody(1), {origin, Bearer("x")[0]}).status, 201);
+  EXPECT_EQ(a().Call({"OPTIONS",
+                      support::kClusters,
+                      "",
+                      {origin, {"Access-Control-Request-Method", "POST"}}})
+                .status,
+            405);
 }
 
 }  // namespace
