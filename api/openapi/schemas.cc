@@ -308,12 +308,15 @@ JsonObject GenerationSchema(std::int64_t minimum, std::string_view description) 
 }
 
 JsonObject ReportedConditionSchema() {
+  const auto cut_text = [](const std::string& description, std::size_t max_bytes) {
+    return Text(description + " The server cuts it to " + std::to_string(max_bytes) + " bytes.");
+  };
   return ObjectOf(
       "A condition that an adapter reports.",
       {{"type", Text("The condition type, unique in a report.")},
        {"status", Choice({"True", "False", "Unknown"}, "Whether it holds.")},
-       {"reason", Text("A one-word reason.", projections::kMaxReportedReason)},
-       {"message", Text("A human-readable explanation.", projections::kMaxReportedMessage)}},
+       {"reason", cut_text("A one-word reason.", projections::kMaxReportedReason)},
+       {"message", cut_text("A human-readable explanation.", projections::kMaxReportedMessage)}},
       {"type", "status"});
 }
 

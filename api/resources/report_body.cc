@@ -10,6 +10,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json.h"
+#include "api/common/shortened.h"
 #include "api/resources/problems.h"
 #include "engine/base/clock.h"
 #include "engine/base/guard.h"
@@ -108,13 +109,11 @@ std::optional<Problem> ReadTime(const JsonObject& object, std::string_view key,
 }
 
 // Parts of all reports about a resource come together in one record.
-std::optional<Problem> CheckSize(const std::string& field, std::string_view text,
-                                 std::size_t max_bytes) {
+// Refusing a long text would hide the failure that it reports.
+void CutReportedText(std::string& text, std::size_t max_bytes) {
   if (!GUARD("statuses.text", text.size() <= max_bytes)) {
-    return FieldProblem(field, absl::StrFormat("%s is over %d bytes", field, max_bytes),
-                        "max_length");
+    text = ShortenedToBytes(std::move(text), max_bytes);
   }
-  return std::nullopt;
 }
 
 std::optional<Problem> ReadCondition(const JsonValue& value, std::size_t index,
@@ -144,13 +143,8 @@ std::optional<Problem> ReadCondition(const JsonValue& value, std::size_t index,
     return FieldProblem(at + ".type",
                         absl::StrFormat("duplicate condition type '%s'", condition.type), "unique");
   }
-  if (auto problem = CheckSize(at + ".reason", condition.reason, projections::kMaxReportedReason)) {
-    return problem;
-  }
-  if (auto problem =
-          CheckSize(at + ".message", condition.message, projections::kMaxReportedMessage)) {
-    return problem;
-  }
+  CutReportedText(condition.reason, projections::kMaxReportedReason);
+  CutReportedText(condition.message, projections::kMaxReportedMessage);
   for (const auto& [key, text] : {texts[2], texts[3]}) {
     if (Present(object, key) != nullptr && text->empty()) {
       *text = projections::kEmptyText;

@@ -82,11 +82,10 @@ TEST_P(StatusCases, TextsOfConditionsAreBounded) {
   };
   for (const auto& [member, limit] :
        std::vector<std::pair<std::string, std::size_t>>{{"reason", 1024}, {"message", 32768}}) {
-    const Answer refused = Put(cluster, with(member, limit + 1));
-    EXPECT_EQ(refused.status, 400) << refused.body;
-    EXPECT_EQ(Text(refused.Json(), "code"), "HYPERFLEET-VAL-000");
-    EXPECT_THAT(refused.body, HasSubstr("conditions[0]." + member));
-    EXPECT_EQ(Put(cluster, with(member, limit)).status, 201);
+    EXPECT_THAT(Put(cluster, with(member, limit + 1)).body,
+                HasSubstr('"' + std::string(limit - 3, 'x') + "\u2026\""));
+    EXPECT_THAT(Put(cluster, with(member, limit)).body,
+                HasSubstr('"' + std::string(limit, 'x') + '"'));
   }
   EXPECT_EQ(Text(*Condition(Get(cluster).Json(), "DnsSuccessful"), "message"),
             std::string(8192, 'x'));
