@@ -8,6 +8,7 @@
 #include <utility>
 #include <variant>
 
+#include "engine/base/guard.h"
 #include "projections/resources/candidate_ranges.h"
 #include "projections/search/tree.h"
 
@@ -146,7 +147,8 @@ class Finder {
         texts.insert(*text);
       }
     }
-    if (test.field.kind == FieldKind::kLabel) {
+    // The index has texts, and a number has many spellings.
+    if (test.field.kind == FieldKind::kLabel && GUARD("search.numeric-label", !texts.empty())) {
       OfferMarks(
           texts,
           [&test](std::string_view kind, std::string_view value) {

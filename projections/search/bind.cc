@@ -74,7 +74,7 @@ bool IsCondition(FieldKind kind) {
   return kind != FieldKind::kColumn && kind != FieldKind::kLabel && kind != FieldKind::kSpec;
 }
 
-// What a field holds; a spec holds either texts or numbers.
+// What a field holds; a spec or a label holds either texts or numbers.
 enum class Holds { kText, kNumber, kInt32, kTime, kStatus };
 
 Holds HoldsOf(const Field& field) {
@@ -143,16 +143,6 @@ absl::StatusOr<Value> BindNumber(const Field& field, const Literal& literal, boo
   return literal.number;
 }
 
-absl::StatusOr<Value> BindText(const Field& field, const Literal& literal) {
-  const bool is_spec = field.kind == FieldKind::kSpec;
-  if (!is_spec && (literal.kind == LiteralKind::kNumber || literal.kind == LiteralKind::kBool)) {
-    return WrongAt(
-        literal.offset,
-        absl::StrFormat("%s must be compared with a string: put it in quotes", Print(field)));
-  }
-  return literal.text;
-}
-
 absl::StatusOr<Value> BindValue(const Field& field, const Literal& literal, bool as_numbers) {
   switch (HoldsOf(field)) {
     case Holds::kNumber:
@@ -178,7 +168,7 @@ absl::StatusOr<Value> BindValue(const Field& field, const Literal& literal, bool
   if (as_numbers) {
     return literal.number;
   }
-  return BindText(field, literal);
+  return literal.text;
 }
 
 // A comparison with null; empty when it is none.
@@ -245,7 +235,7 @@ absl::StatusOr<Node> BindTest(Field field, Operator op, std::vector<Literal> lit
   }
   const bool is_like = op == Operator::kLike || op == Operator::kILike;
   const bool as_numbers =
-      field.kind == FieldKind::kSpec && !is_like &&
+      (field.kind == FieldKind::kSpec || field.kind == FieldKind::kLabel) && !is_like &&
       std::ranges::all_of(literals, [](const Literal& literal) {
         return literal.kind == LiteralKind::kNumber || literal.kind == LiteralKind::kNull;
       });

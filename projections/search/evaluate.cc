@@ -69,15 +69,18 @@ Truth TruthOfCell(const Test& test, const Cell& cell) {
   return is_absent ? Truth::kUnknown : TruthOf(Holds(test, cell));
 }
 
+Cell NumberCell(std::string_view text) {
+  auto number = Decimal::Parse(text);
+  return number ? Cell(*std::move(number)) : Cell();
+}
+
 Cell ReadMember(const JsonSlice& member, bool as_number, std::string& scratch) {
   if (member.kind == JsonKind::kMissing || member.kind == JsonKind::kNull) {
     return {};
   }
-  if (as_number) {
-    auto number = member.kind == JsonKind::kNumber ? Decimal::Parse(member.text) : std::nullopt;
-    return number ? Cell(*std::move(number)) : Cell();
-  }
-  return member.kind == JsonKind::kString ? TextOf(member, scratch) : member.text;
+  const std::string_view text =
+      member.kind == JsonKind::kString ? TextOf(member, scratch) : member.text;
+  return as_number ? NumberCell(text) : Cell(text);
 }
 
 class Row {
@@ -86,7 +89,18 @@ class Row {
       const StatusEntry* conditions = nullptr)
       : entry_(entry), statuses_(statuses), conditions_(conditions) {}
 
-  Truth Judge(const Test& test) { return TruthOfCell(test, Read(test.field, IsOfNumbers(test))); }
+  Truth Judge(const Test& test) {
+    Cell cell = Read(test.field, IsOfNumbers(test));
+    if (const auto* label = std::get_if<std::string_view>(&cell);
+        label != nullptr && IsOfNumbers(test)) {
+      cell = NumberCell(*label);
+      // A label that is no number differs from every number.
+      if (std::holds_alternative<std::monostate>(cell)) {
+        return TruthOf(test.op == Operator::kNe);
+      }
+    }
+    return TruthOfCell(test, cell);
+  }
 
  private:
   Cell Read(const Field& field, bool as_number) {

@@ -150,11 +150,14 @@ std::optional<Truth> Matcher::TruthOfOutlined(const Part& part, const OutlinedMe
   }
   const bool is_number = kind == MemberKind::kNumber || kind == MemberKind::kExactNumber;
   const bool is_of_numbers = !part.numbers.empty();
-  if (kind == MemberKind::kNull || (kind == MemberKind::kText && is_of_numbers)) {
+  if (kind == MemberKind::kNull) {
     return Truth::kUnknown;
   }
-  if (is_number && is_of_numbers) {
-    return TruthOfNumber(part.test->op, member, part.numbers);
+  if (is_of_numbers) {
+    // The code of a text does not say which number it spells.
+    return GUARD("search.numeric-text", is_number)
+               ? TruthOfNumber(part.test->op, member, part.numbers)
+               : std::nullopt;
   }
   return kind == MemberKind::kText ? TruthOfText(part.test->op, member, part.texts) : std::nullopt;
 }

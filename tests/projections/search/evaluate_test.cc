@@ -79,10 +79,9 @@ TEST_F(EvaluateTest, SpecsAsExactNumbers) {
   EXPECT_TRUE(Finds("spec.n between 10 and 11"));
 }
 
-// Text is greater than '9' where it is compared as text, and never where numbers are.
-TEST_F(EvaluateTest, ANumberIsNoText) {
-  EXPECT_FALSE(Finds("spec.text = 10 or spec.text > 9 or spec.text != 3 or spec.on = 1"));
-  EXPECT_FALSE(Finds("not spec.text = 3"));
+TEST_F(EvaluateTest, NumericTextComparesAsANumber) {
+  EXPECT_TRUE(Finds("spec.text = 10 and spec.text > 9 and not spec.text = 3 and spec.text < '9'"));
+  EXPECT_FALSE(Finds("spec.on = 1 or spec.list = 1 or spec.say != 3 or not spec.say = 3"));
   EXPECT_TRUE(Finds("spec.text in [10, 'x']"));
 }
 

@@ -96,9 +96,9 @@ TEST(ParserTest, WhatDoesNotFitItsFieldIsRefused) {
   ExpectRefused("created_time = '2026-13-01'", "created_time must be compared with a date");
   ExpectRefused("created_time like '2026%'", "created_time is not a string");
   ExpectRefused("generation ilike '1'", "generation is not a string");
-  ExpectRefused("name = 5", "put it in quotes");
-  ExpectRefused("labels.n = 5", "put it in quotes");
-  ExpectRefused("name = true", "put it in quotes");
+  EXPECT_EQ(Parsed("name = 5"), "name = '5'");
+  EXPECT_EQ(Parsed("labels.n = 5.0"), Parsed("labels.n = 5"));
+  EXPECT_EQ(Parsed("name = true"), "name = 'true'");
   ExpectRefused("name < null", "position 8: name cannot be compared with null by this operator");
   ExpectRefused("generation in [null]", "needs a value");
   ExpectRefused("name in []", "needs a value");
