@@ -133,7 +133,8 @@ absl::Status CheckUnique(const Entities& entities) {
 bool IsConditionType(std::string_view type) {
   return !type.empty() && type.size() <= kMaxConditionType && type.front() >= 'A' &&
          type.front() <= 'Z' && std::ranges::all_of(type, [](char c) {
-           return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+           return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                  c == '_';
          });
 }
 
@@ -153,8 +154,8 @@ absl::Status CheckConditions(const EntityDescriptor& entity,
   std::set<std::string_view> types;
   for (const ConditionRule& rule : entity.conditions) {
     if (!IsConditionType(rule.type)) {
-      return Wrong(entity, absl::StrFormat("condition type \"%s\" must be up to 100 letters and "
-                                           "digits, an upper-case letter first",
+      return Wrong(entity, absl::StrFormat("condition type \"%s\" must be up to 100 letters, "
+                                           "digits and _, an upper-case letter first",
                                            rule.type));
     }
     if (!types.insert(rule.type).second) {
@@ -189,9 +190,6 @@ absl::Status CheckParent(const EntityDescriptor& entity, const Entities& entitie
   const bool has_policy = entity.on_parent_delete != OnParentDelete::kUnset;
   if (entity.is_root()) {
     return has_policy ? Wrong(entity, "on_parent_delete needs a parent_kind") : absl::OkStatus();
-  }
-  if (!has_policy) {
-    return Wrong(entity, "on_parent_delete must be restrict or cascade, since it has a parent");
   }
   // One step for each kind is enough to come back to where it started.
   const EntityDescriptor* at = &entity;

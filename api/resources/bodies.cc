@@ -1,10 +1,13 @@
 #include "api/resources/bodies.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include <absl/strings/str_format.h>
 
 #include "api/common/json.h"
+#include "api/resources/body_members.h"
 #include "api/resources/problems.h"
 #include "api/resources/spec_check.h"
 #include "engine/base/utf8.h"
@@ -38,7 +41,7 @@ Problem NotAnObject() {
 
 // Reads a string member; an absent one is empty.
 std::optional<Problem> ReadText(const JsonObject& object, std::string_view key, std::string& text) {
-  const JsonValue* value = Present(object, key);
+  const JsonValue* value = PresentInAnyCase(object, key);
   if (value == nullptr) {
     return std::nullopt;
   }
@@ -62,7 +65,7 @@ std::optional<Problem> CheckRoom(std::string_view spec, const projections::Label
 std::optional<Problem> CheckSpec(const JsonObject& object,
                                  const projections::EntityDescriptor& kind,
                                  const SpecSchemas& schemas) {
-  const JsonValue* spec = object.if_contains("spec");
+  const JsonValue* spec = FindInAnyCase(object, "spec");
   if (spec == nullptr) {
     return std::nullopt;
   }
@@ -81,7 +84,7 @@ std::optional<Problem> CheckSpec(const JsonObject& object,
 }
 
 std::optional<Problem> ReadSpec(const JsonObject& object, std::string& spec) {
-  const JsonValue* value = object.if_contains("spec");
+  const JsonValue* value = FindInAnyCase(object, "spec");
   if (value == nullptr) {
     return FieldProblem("spec", "spec is required", "required");
   }
@@ -93,7 +96,7 @@ std::optional<Problem> ReadSpec(const JsonObject& object, std::string& spec) {
 }
 
 std::optional<Problem> ReadLabels(const JsonObject& object, projections::Labels& labels) {
-  const JsonValue* value = Present(object, "labels");
+  const JsonValue* value = PresentInAnyCase(object, "labels");
   if (value == nullptr) {
     return std::nullopt;
   }
@@ -105,12 +108,12 @@ std::optional<Problem> ReadLabels(const JsonObject& object, projections::Labels&
     if (errors.size() >= projections::kLabelErrorsTold) {
       return FieldProblem(errors);
     }
-    if (!label.is_string()) {
+    if (!label.is_string() && !label.is_null()) {
       errors.push_back({absl::StrFormat("labels[%s]", std::string_view(key)),
                         "the value of a label must be a string", "format"});
       continue;
     }
-    labels.emplace(std::string(key), std::string(ViewOf(label.get_string())));
+    labels.emplace(std::string(key), label.is_null() ? "" : ViewOf(label.get_string()));
   }
   for (projections::FieldError& error : projections::CheckLabels(labels)) {
     errors.push_back(std::move(error));
@@ -130,7 +133,7 @@ std::optional<Problem> ReadTarget(const JsonValue& value, const std::string& fie
   const std::pair<std::string_view, std::string*> texts[] = {{"id", &target.id},
                                                              {"kind", &target.kind}};
   for (const auto& [key, text] : texts) {
-    const JsonValue* found = Present(value.get_object(), key);
+    const JsonValue* found = PresentInAnyCase(value.get_object(), key);
     if (found != nullptr && !found->is_string()) {
       return FieldProblem(field, absl::StrFormat("%s: %s must be a string", field, key), "format");
     }
@@ -141,7 +144,7 @@ std::optional<Problem> ReadTarget(const JsonValue& value, const std::string& fie
 
 std::optional<Problem> ReadReferences(const JsonObject& object,
                                       projections::RequestedReferences& references) {
-  const JsonValue* value = Present(object, "references");
+  const JsonValue* value = PresentInAnyCase(object, "references");
   if (value == nullptr) {
     return std::nullopt;
   }
@@ -151,10 +154,14 @@ std::optional<Problem> ReadReferences(const JsonObject& object,
   for (const auto& [key, targets] : value->get_object()) {
     const std::string type(key);
     const std::string field = "references." + type;
+    auto& requested = references[type];
+    // Go writes a list that was never filled as null.
+    if (targets.is_null()) {
+      continue;
+    }
     if (!targets.is_array()) {
       return FieldProblem(field, field + " must be a list of targets", "format");
     }
-    auto& requested = references[type];
     for (const JsonValue& target : targets.get_array()) {
       if (auto problem = ReadTarget(target, field, requested.emplace_back())) {
         return problem;
@@ -260,8 +267,10 @@ std::variant<Problem, CreateBody> ParseCreate(std::string_view body, CreateBody 
 std::optional<Problem> CheckPatchKeys(const JsonObject& object) {
   Problem problem;
   bool any = false;
+  const std::array known = {FindInAnyCase(object, "spec"), FindInAnyCase(object, "labels"),
+                            FindInAnyCase(object, "references")};
   for (const auto& [key, value] : object) {
-    if (key != "spec" && key != "labels" && key != "references") {
+    if (std::ranges::find(known, &value) == known.end()) {
       problem.code = ProblemCode::kMalformed;
       problem.detail = absl::StrFormat("'%s' cannot be patched", std::string_view(key));
       return problem;
@@ -282,22 +291,22 @@ std::optional<Problem> ReadPatch(const JsonObject& object,
   if (auto problem = CheckPatchKeys(object)) {
     return problem;
   }
-  if (object.contains("spec")) {
+  if (const JsonValue* spec = FindInAnyCase(object, "spec")) {
     if (auto problem = ReadSpec(object, patch.spec.emplace())) {
       return problem;
     }
     if (kind == nullptr) {
-      patch.unchecked_spec = object.at("spec");
+      patch.unchecked_spec = *spec;
     } else if (auto problem = CheckSpec(object, *kind, schemas)) {
       return problem;
     }
   }
-  if (Present(object, "labels") != nullptr) {
+  if (PresentInAnyCase(object, "labels") != nullptr) {
     if (auto problem = ReadLabels(object, patch.labels.emplace())) {
       return problem;
     }
   }
-  if (Present(object, "references") != nullptr) {
+  if (PresentInAnyCase(object, "references") != nullptr) {
     if (auto problem = ReadReferences(object, patch.references.emplace())) {
       return problem;
     }
@@ -369,8 +378,8 @@ std::variant<Problem, RevertBody> ParseRevert(std::string_view body) {
   if (auto problem = ParseObject(body, object)) {
     return *std::move(problem);
   }
-  const JsonValue* generation = Present(object, "generation");
-  const JsonValue* as_of = Present(object, "asOf");
+  const JsonValue* generation = PresentInAnyCase(object, "generation");
+  const JsonValue* as_of = PresentInAnyCase(object, "asOf");
   if (object.size() != 1 || (generation == nullptr && as_of == nullptr)) {
     return ProblemWith(ProblemCode::kBadRequest,
                        "a revert needs either generation or asOf, and nothing else");

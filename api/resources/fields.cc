@@ -31,6 +31,9 @@ constexpr std::array<std::string_view, 8> kConditionMembers = {"type",
                                                                "last_updated_time",
                                                                "last_transition_time"};
 
+constexpr std::string_view kOwnerPrefix = "owner_references.";
+constexpr std::array<std::string_view, 3> kOwnerMembers = {"id", "kind", "href"};
+
 // A query has room for thousands of names.
 constexpr std::size_t kErrorsTold = 20;
 
@@ -68,10 +71,18 @@ void AppendMembers(std::string_view object, const std::vector<std::string>& name
 std::variant<Problem, FieldSelection> FieldSelection::Parse(const Request& request) {
   FieldSelection selection;
   bool has_all_conditions = false;
+  bool has_whole_owner = false;
   Problem problem;
   problem.code = ProblemCode::kValidation;
   for (const std::string_view name : QueryItems(request, "fields")) {
-    if (IsOneOf(name, kMembers)) {
+    if (name == "owner_references" || name == "owner_references.*") {
+      has_whole_owner = true;
+      AddOnce("owner_references", selection.members_);
+    } else if (name.starts_with(kOwnerPrefix) &&
+               IsOneOf(name.substr(kOwnerPrefix.size()), kOwnerMembers)) {
+      AddOnce("owner_references", selection.members_);
+      AddOnce(name.substr(kOwnerPrefix.size()), selection.owner_);
+    } else if (IsOneOf(name, kMembers)) {
       AddOnce(name, selection.members_);
     } else if (IsOneOf(name, kAllConditions)) {
       has_all_conditions = true;
@@ -94,6 +105,9 @@ std::variant<Problem, FieldSelection> FieldSelection::Parse(const Request& reque
   if (has_all_conditions) {
     selection.conditions_.clear();
   }
+  if (has_whole_owner) {
+    selection.owner_.clear();
+  }
   if (!selection.members_.empty()) {
     AddOnce("id", selection.members_);
   }
@@ -110,6 +124,9 @@ void FieldSelection::Append(std::string_view document, std::string& out) const {
       [this, &out](std::string_view key, std::string_view value) {
         if (key == "status" && !conditions_.empty()) {
           AppendStatus(value, out);
+        } else if (key == "owner_references" && !owner_.empty()) {
+          AppendMembers(
+              value, owner_, [&out](std::string_view, std::string_view text) { out += text; }, out);
         } else {
           out += value;
         }

@@ -26,6 +26,7 @@ class FieldSelection {
   //
   // Fields are the members of the document; of `status`: `status.conditions` (also `status.*`,
   // `status.conditions.*`) and single members of all conditions (`status.conditions.reason`).
+  // The same goes for `owner_references.*` and `owner_references.id`.
   static std::variant<Problem, FieldSelection> Parse(const Request& request);
 
   bool is_all() const { return members_.empty(); }
@@ -39,6 +40,7 @@ class FieldSelection {
 
   std::vector<std::string> members_;     // Of the document, with `id`. Empty: all.
   std::vector<std::string> conditions_;  // Of each condition. Empty: all.
+  std::vector<std::string> owner_;       // Of `owner_references`. Empty: all.
 };
 
 // All names that `fields` takes, for those who ask.

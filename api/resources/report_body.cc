@@ -11,6 +11,7 @@
 
 #include "api/common/json.h"
 #include "api/common/shortened.h"
+#include "api/resources/body_members.h"
 #include "api/resources/problems.h"
 #include "engine/base/clock.h"
 #include "engine/base/guard.h"
@@ -36,7 +37,7 @@ Problem Malformed(std::string detail) {
 // `field` is the name of the member as an answer shows it; an absent one leaves `text` as it is.
 std::optional<Problem> ReadText(const JsonObject& object, std::string_view key,
                                 std::string_view field, std::string& text) {
-  const JsonValue* value = Present(object, key);
+  const JsonValue* value = PresentInAnyCase(object, key);
   if (value == nullptr) {
     return std::nullopt;
   }
@@ -74,7 +75,7 @@ std::optional<std::int64_t> IntegerIn(const JsonValue& value) {
 
 std::optional<Problem> ReadGeneration(const JsonObject& object, ReportRequest& report) {
   constexpr std::string_view kField = "observed_generation";
-  const JsonValue* value = Present(object, kField);
+  const JsonValue* value = PresentInAnyCase(object, kField);
   if (value == nullptr) {
     return FieldProblem(kField, "observed_generation is required", "required");
   }
@@ -146,7 +147,7 @@ std::optional<Problem> ReadCondition(const JsonValue& value, std::size_t index,
   CutReportedText(condition.reason, projections::kMaxReportedReason);
   CutReportedText(condition.message, projections::kMaxReportedMessage);
   for (const auto& [key, text] : {texts[2], texts[3]}) {
-    if (Present(object, key) != nullptr && text->empty()) {
+    if (PresentInAnyCase(object, key) != nullptr && text->empty()) {
       *text = projections::kEmptyText;
     }
   }
@@ -160,7 +161,7 @@ std::optional<Problem> ReadCondition(const JsonValue& value, std::size_t index,
 }
 
 std::optional<Problem> ReadConditions(const JsonObject& object, ReportRequest& report) {
-  const JsonValue* value = Present(object, "conditions");
+  const JsonValue* value = PresentInAnyCase(object, "conditions");
   if (value == nullptr) {
     return std::nullopt;
   }
@@ -182,7 +183,7 @@ std::optional<Problem> ReadConditions(const JsonObject& object, ReportRequest& r
 }
 
 std::optional<Problem> ReadData(const JsonObject& object, ReportRequest& report) {
-  const JsonValue* value = Present(object, "data");
+  const JsonValue* value = PresentInAnyCase(object, "data");
   if (value != nullptr && !value->is_object()) {
     return FieldProblem("data", "data must be an object", "format");
   }
@@ -195,7 +196,7 @@ std::optional<Problem> CopyText(const JsonObject& from, std::string_view key, Js
   if (auto problem = ReadText(from, key, "metadata." + std::string(key), text)) {
     return problem;
   }
-  if (Present(from, key) != nullptr) {
+  if (PresentInAnyCase(from, key) != nullptr) {
     to[key] = std::string_view(text);
   }
   return std::nullopt;
@@ -208,7 +209,7 @@ std::optional<Problem> CopyTime(const JsonObject& from, std::string_view key, Js
   }
   if (time) {
     to[key] = std::string_view(engine::FormatTimestamp(*time));
-  } else if (const JsonValue* given = Present(from, key);
+  } else if (const JsonValue* given = PresentInAnyCase(from, key);
              given != nullptr && ViewOf(given->get_string()) == kZeroTime) {
     to[key] = kZeroTime;
   }
@@ -216,7 +217,7 @@ std::optional<Problem> CopyTime(const JsonObject& from, std::string_view key, Js
 }
 
 std::optional<Problem> CopyAttempt(const JsonObject& from, JsonObject& to) {
-  const JsonValue* value = Present(from, "attempt");
+  const JsonValue* value = PresentInAnyCase(from, "attempt");
   if (value == nullptr) {
     return std::nullopt;
   }
@@ -231,7 +232,7 @@ std::optional<Problem> CopyAttempt(const JsonObject& from, JsonObject& to) {
 
 // What it may have; anything else is left out.
 std::optional<Problem> ReadMetadata(const JsonObject& object, ReportRequest& report) {
-  const JsonValue* value = Present(object, "metadata");
+  const JsonValue* value = PresentInAnyCase(object, "metadata");
   if (value == nullptr) {
     return std::nullopt;
   }

@@ -21,8 +21,8 @@ constexpr std::string_view kSpec = "spec.";
 constexpr std::string_view kConditions = "status.conditions.";
 constexpr std::size_t kMaxPatternWithAny = 256;
 
-bool IsAlphanumeric(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+bool IsInConditionType(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
 }
 bool IsUpper(char c) {
   return c >= 'A' && c <= 'Z';
@@ -50,9 +50,9 @@ absl::StatusOr<Field> BindCondition(std::string_view rest, std::size_t offset) {
   const std::size_t dot = rest.find('.');
   Field field{.kind = FieldKind::kConditionStatus, .name = std::string(rest.substr(0, dot))};
   if (field.name.empty() || !IsUpper(field.name.front()) ||
-      !std::ranges::all_of(field.name, IsAlphanumeric)) {
+      !std::ranges::all_of(field.name, IsInConditionType)) {
     return WrongAt(offset,
-                   "the type of a condition is letters and digits, an upper-case letter "
+                   "the type of a condition is letters, digits and _, an upper-case letter "
                    "first");
   }
   const std::string_view member = dot == std::string_view::npos ? "" : rest.substr(dot + 1);

@@ -80,10 +80,10 @@ TEST(RegistryTest, ParentsAreKnownAndFormNoCycle) {
       Registry::Create({Root("A", "as"), Child("B", "bs", "A"), Child("C", "cs", "B")}).ok());
 }
 
-TEST(RegistryTest, ChildrenSayWhatBecomesOfThem) {
+TEST(RegistryTest, OnParentDeleteIsOptionalAndNeedsAParent) {
   EntityDescriptor child = Child("B", "bs", "A");
   child.on_parent_delete = OnParentDelete::kUnset;
-  ExpectRefused({Root("A", "as"), child}, "B: on_parent_delete must be restrict or cascade");
+  EXPECT_TRUE(Registry::Create({Root("A", "as"), child}).ok());
   EntityDescriptor root = Root("A", "as");
   root.on_parent_delete = OnParentDelete::kRestrict;
   ExpectRefused({root}, "A: on_parent_delete needs a parent_kind");

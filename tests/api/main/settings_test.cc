@@ -432,7 +432,6 @@ TEST_F(SettingsTest, EveryContradictionOfKindsRefusesToStartAndNamesTheKind) {
       {"- {kind: B, plural: bs, parent_kind: C, on_parent_delete: cascade}\n"
        "- {kind: C, plural: cs, parent_kind: B, on_parent_delete: cascade}\n",
        "B: its parents form a cycle"},
-      {a + "- {kind: B, plural: bs, parent_kind: A}\n", "B: on_parent_delete must be"},
       {"- {kind: B, plural: resources}\n", "B: plural \"resources\" is reserved"},
       {"- {kind: B, plural: bs, references: [{ref_type: x, target_kind: No}]}\n",
        "B: reference \"x\": target_kind \"No\" is not registered"},

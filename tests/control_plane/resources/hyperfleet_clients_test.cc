@@ -66,5 +66,57 @@ TEST_P(HyperFleetClientTest, NumericTextComparesAsANumber) {
   }
 }
 
+TEST_P(HyperFleetClientTest, BodiesAreReadAsGoReadsThem) {
+  Serve();
+  const plane::Answer made = a().Post(
+      std::string(kApi) + "channels",
+      R"({"Kind":"Channel","Name":"other","name":"a","SPEC":{"Key":1},"Labels":{"Team":null},
+          "references":{"next":null}})");
+  ASSERT_EQ(made.status, 201) << made.body;
+  EXPECT_EQ(made.At("/name"), "a");
+  EXPECT_EQ(made.At("/spec"), R"({"Key":1})");
+  EXPECT_EQ(made.At("/labels"), R"({"Team":""})");
+  const auto patch = [&](const std::string& body) {
+    return a().Call({"PATCH", made.At("/href"), body, plane::As(plane::kAlice)});
+  };
+  EXPECT_EQ(patch(R"({"Spec":{"Key":2}})").At("/spec/Key"), "2");
+  for (const char* wrong : {R"({"spec":{},"Spec":{}})", R"({"Name":"b"})", R"({"Spec":1})",
+                            R"({"labels":{"a":1}})", R"({"references":{"unknown":null}})"}) {
+    EXPECT_EQ(patch(wrong).status, 400) << wrong;
+  }
+  constexpr char kReport[] = R"({"Adapter":"dns","observed_generation":2,"Conditions":[
+      {"Type":"Available","Status":"True"},{"type":"Applied","status":"True"},
+      {"type":"Health","status":"True"}]})";
+  EXPECT_EQ(a().Post(made.At("/href") + "/statuses", kReport).status, 201);
+}
+
+TEST_P(HyperFleetClientTest, FieldsSelectMembersOfTheOwner) {
+  Serve();
+  Apply(Doc("Cluster", "prod") + Doc("NodePool", "p", "spec: {}, owner_references: {name: prod}"));
+  const std::string path = std::string(kApi) + "nodepools?fields=owner_references";
+  EXPECT_EQ(a().Get(path + ".*").body, a().Get(path).body);
+  EXPECT_EQ(a().Get(path + ",owner_references.id").body, a().Get(path).body);
+  EXPECT_EQ(a().Get(path + ".kind").At("/items/0/owner_references"), R"({"kind":"Cluster"})");
+  EXPECT_EQ(a().Get(path + ".name").status, 400);
+}
+
+TEST_P(HyperFleetClientTest, KindsMayOmitOnParentDeleteAndUseUnderscores) {
+  flags["config"] = Write("config.yaml", R"(entities:
+- kind: Cluster
+  plural: clusters
+  conditions:
+  - {type: Quota_OK, when: {expression: 'true'}, output: {status: {expression: 'true'}}}
+- {kind: Note, plural: notes, parent_kind: Cluster}
+)");
+  Start();
+  const std::string cluster =
+      a().Post(support::kClusters, R"({"kind":"Cluster","name":"a","spec":{}})").At("/href");
+  EXPECT_EQ(
+      a().Get(std::string(kApi) + "clusters?search=status.conditions.Quota_OK='True'").At("/total"),
+      "1");
+  EXPECT_EQ(a().Post(cluster + "/notes", R"({"kind":"Note","name":"n","spec":{}})").status, 201);
+  EXPECT_EQ(a().Call({"DELETE", cluster, "", plane::As(plane::kAlice)}).status, 409);
+}
+
 }  // namespace
 }  // namespace resource_cli

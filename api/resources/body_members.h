@@ -1,0 +1,31 @@
+// Finds the members of a request's body in any case, as Go's decoder does for HyperFleet. The exact
+// spelling wins. Thread-safe; never blocks.
+
+#pragma once
+
+#include <string_view>
+
+#include "api/common/json.h"
+#include "api/http/request.h"
+
+namespace api {
+
+inline const JsonValue* FindInAnyCase(const JsonObject& object, std::string_view name) {
+  if (const JsonValue* exact = object.if_contains(name)) {
+    return exact;
+  }
+  for (const auto& member : object) {
+    if (EqualsIgnoreCase(member.key(), name)) {
+      return &member.value();
+    }
+  }
+  return nullptr;
+}
+
+// Treats a member that is null as absent.
+inline const JsonValue* PresentInAnyCase(const JsonObject& object, std::string_view name) {
+  const JsonValue* value = FindInAnyCase(object, name);
+  return value == nullptr || value->is_null() ? nullptr : value;
+}
+
+}  // namespace api
