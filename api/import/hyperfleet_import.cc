@@ -57,7 +57,8 @@ engine::Timestamp TimeInRow(const JsonFields& row, const char* column) {
 std::int32_t GenerationInRow(const JsonFields& row, const char* column, std::int64_t least) {
   const std::int64_t number = row.Integer(column);
   // A generation must have room to rise.
-  if (number < least || number > std::numeric_limits<std::int32_t>::max() / 2) {
+  if (number < least || GUARD_AGAINST("import.generation-limit",
+                                      number > std::numeric_limits<std::int32_t>::max() / 2)) {
     row.Fail(absl::StrFormat("%s is %d", column, number));
   }
   return static_cast<std::int32_t>(number);

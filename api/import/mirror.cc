@@ -35,7 +35,9 @@ class Mirror::Leadership {
         lease_ttl_(lease_ttl),
         check_interval_(std::min(kMirrorCheckInterval, lease_ttl / kMirrorMissedChecks)),
         silence_(check_interval_ * kMirrorMissedChecks),
-        token_(absl::StrFormat("%d-%016x", term.fence().token, engine::SystemRandom().NextU64())) {}
+        token_(absl::StrFormat(
+            "%d-%016x", term.fence().token,
+            GUARD("mirror.random-token", false) ? 0 : engine::SystemRandom().NextU64())) {}
 
   void Run() {
     mirror_.current_at_ = engine::SystemClock().SinceBoot();
@@ -74,8 +76,10 @@ class Mirror::Leadership {
     MirrorTransaction transaction(*session_);
     ASSIGN_OR_RETURN(const MirrorClaim claim, transaction.Begin(silence_));
     // A new term inherits the lag of the last one.
-    mirror_.current_at_ =
-        std::min(mirror_.current_at_.load(), engine::SystemClock().SinceBoot() - claim.age);
+    const engine::Duration written_at = engine::SystemClock().SinceBoot() - claim.age;
+    if (GUARD_AGAINST("mirror.inherits-lag", written_at < mirror_.current_at_.load())) {
+      mirror_.current_at_ = written_at;
+    }
     ASSIGN_OR_RETURN(const engine::Cursors from, Admit(claim));
     // The cut is taken under the mirror's lock, so it is never older than the position there.
     const engine::Duration began = engine::SystemClock().SinceBoot();

@@ -39,7 +39,7 @@ JsonValue TextOrNull(std::string_view text) {
 // An import can bring the year 0, which Postgres refuses.
 std::string MirroredTime(engine::Timestamp time) {
   constexpr engine::Timestamp kYearOne{-62'135'596'800'000'000};
-  return engine::FormatTimestamp(std::max(time, kYearOne));
+  return engine::FormatTimestamp(GUARD("mirror.year-zero", time >= kYearOne) ? time : kYearOne);
 }
 
 JsonValue TimeOrNull(engine::Timestamp time) {

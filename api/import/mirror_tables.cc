@@ -169,15 +169,17 @@ absl::StatusOr<MirrorClaim> MirrorTransaction::Begin(engine::Duration silence) {
   for (const MirrorLayout& layout : kMirrorLayouts) {
     names.emplace_back(layout.name);
   }
+  const engine::Duration timeout =
+      GUARD("mirror.begin-timeout", false) ? kMirrorBatchTime : kMirrorBeginTime;
   steps_ = {{"begin isolation level read committed read write"},
             {kMirrorSettingsSql},
             {kMirrorLockSql},
             {kMirrorTablesSql, {CanonicalJson(names)}}};
-  ASSIGN_OR_RETURN(const auto existing, Send(kMirrorBeginTime));
+  ASSIGN_OR_RETURN(const auto existing, Send(timeout));
   const bool lacked_tables = QueueMissingTables(existing);
   const auto silence_ms = std::chrono::ceil<std::chrono::milliseconds>(silence).count();
   steps_.push_back({kMirrorClaimSql, {absl::StrFormat("%d ms", silence_ms)}});
-  ASSIGN_OR_RETURN(const auto rows, Send(kMirrorBeginTime));
+  ASSIGN_OR_RETURN(const auto rows, Send(timeout));
   if (rows.empty()) {
     return MirrorClaim();
   }

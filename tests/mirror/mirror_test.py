@@ -29,7 +29,7 @@ KINDS = {"server": {"jwt": {"enabled": False}}, "extra_entities": [
 AS_HALO = "set halo_mirror.writer = on; %s; reset halo_mirror.writer"
 
 
-class MirrorTest(unittest.TestCase):
+class MirrorCase(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cleanup = cls.enterClassContext(contextlib.ExitStack())
@@ -111,6 +111,13 @@ class MirrorTest(unittest.TestCase):
         self.assertEqual(self.mirror.column("id", "devices"),
                          sorted(one["id"] for one in server.call("GET", "/api/v1/devices")))
 
+    def hold_back_by_an_hour(self):
+        """Makes the position old, and every further update fail."""
+        self.mirror.sql(AS_HALO % "update halo_mirror.position "
+                        "set checked_time = now() - interval '1h'")
+        self.mirror.sql("alter table halo_mirror.position "
+                        "add constraint stuck check (false) not valid")
+
     def enroll(self, server, user):
         """Gives the user a device and a request, and returns both."""
         person = {"Cookie": f"halo_session={session(self.machine, user)}"}
@@ -123,6 +130,8 @@ class MirrorTest(unittest.TestCase):
             "kind": "mcp-server", "item": "tickets", "justification": "for work"}, person)
         return device | {"token": token}, request
 
+
+class MirrorTest(MirrorCase):
     def test_it_equals_the_export_and_answers_the_queries_of_the_page(self):
         server = self.serve(env=self.portal)
         self.populate(server, "prod")
@@ -365,6 +374,50 @@ class MirrorTest(unittest.TestCase):
               or self.mirror.has_kill("of-the-copy"), "the copy has tried")
         self.assertTrue(copy.has_logged("another term of the lease still writes"))
         self.check(server)
+
+    def test_a_copy_with_the_same_lease_number_does_not_write(self):
+        # After a term in the future, both stores grant the next number.
+        early = self.serve(env=clock_off_by("+1h"))
+        self.settle(early)
+        early.stop()
+        backup = early.copy(self.cleanup)
+        self.mirror.sql("delete from halo_mirror.position")
+        server = self.serve(early.store, ttl="15s")
+        self.settle(server)
+        number = self.mirror.column("split_part(lease_token, '-', 1)", "position")
+        copy = self.serve(backup, ttl="15s")
+        until(lambda: copy.has_logged("another term of the lease still writes")
+              or copy.metric("halo_mirror_refills_total") > 0, "the copy has tried")
+        self.assertEqual(copy.metric("halo_mirror_refills_total"), 0)
+        server.stop()
+        self.mirror.sql("delete from halo_mirror.position")
+        self.settle(copy)
+        self.assertEqual(self.mirror.column("split_part(lease_token, '-', 1)", "position"), number)
+
+    def test_a_new_term_inherits_the_lag(self):
+        server = self.serve()
+        self.settle(server)
+        server.stop()
+        self.hold_back_by_an_hour()
+        server = self.serve(server.store)
+        until(lambda: server.metric("halo_mirror_errors_total") > 0, "an update has failed")
+        self.assertGreater(server.metric("halo_mirror_lag_seconds"), 3599)
+        self.mirror.sql("alter table halo_mirror.position drop constraint stuck")
+        until(lambda: server.metric("halo_mirror_lag_seconds") < 3599, "the lag falls")
+
+    def test_a_hung_server_is_given_up(self):
+        self.mirror.sql("""
+            create function hang() returns event_trigger language plpgsql as
+              $$ begin perform pg_sleep(600); end $$;
+            create event trigger hang on ddl_command_start execute function hang()""")
+        sleepers = ("from pg_stat_activity where wait_event = 'PgSleep' "
+                    "and datname = current_database()")
+        server = self.serve(ttl="1h")
+        until(lambda: self.mirror.sql(f"select pid {sleepers}"), "the mirror hangs")
+        hung, self.mirror = self.mirror, Database(self.cleanup, self.postgres)
+        self.cleanup.callback(hung.sql, f"select pg_terminate_backend(pid) {sleepers}")
+        hung.file.write_text(self.mirror.url)
+        self.settle(server)
 
     def test_a_leader_that_has_lost_its_lease_writes_nothing(self):
         server = self.serve(f"--database-url-file={self.mirror.file}", ttl="1h")
