@@ -3,6 +3,7 @@
 #include <set>
 
 #include "api/common/json_fields.h"
+#include "api/common/stored_json.h"
 #include "api/control/governance/advance.h"
 #include "api/control/service_tokens/token.h"
 #include "api/identity/base64.h"
@@ -79,7 +80,7 @@ JsonObject RequestLine(const schemas::AccessRequest& request) {
                   {"decidedBy", Text(request.decided_by())},
                   {"prURL", Text(request.pr_url())},
                   {"note", Text(request.note())}};
-  const JsonValue review = ParseJson(Text(request.review())).value.value_or(nullptr);
+  const JsonValue review = ParseStoredJson(Text(request.review()));
   for (const auto& member : MapAt(review, "")) {
     line[member.key()] = member.value();
   }
@@ -238,8 +239,7 @@ struct HalosRenderer {
       if (kind == "action") {
         write("controller-state.jsonl", body);
       } else if (kind == "audit-cursor" && name.find('/') == std::string::npos) {
-        write("audit-forward/" + name + ".json",
-              CanonicalJson(ParseJson(body).value.value_or(nullptr)));
+        write("audit-forward/" + name + ".json", CanonicalJson(ParseStoredJson(body)));
       } else if (kind == rollouts::kStateKind && name.find('/') == std::string::npos) {
         write("rollouts/" + name + ".json", body);
       } else if (kind == governance::kFreezeKind) {
@@ -247,11 +247,11 @@ struct HalosRenderer {
         if (TextAt(held_kill, "experiment") != kHalosFreezeKey) {
           WriteHeldKill();
         }
-        held_kill = MapAt(ParseJson(body).value.value_or(nullptr), "");
+        held_kill = MapAt(ParseStoredJson(body), "");
         held_kill["experiment"] = kHalosFreezeKey;
         held_kill["killed"] = true;
       } else if (kind == governance::kRolloutApprovalsKind) {
-        const JsonValue holder = ParseJson(body).value.value_or(nullptr);
+        const JsonValue holder = ParseStoredJson(body);
         for (const JsonValue& approval : ListAt(holder, "approvals")) {
           write("approvals.jsonl", CanonicalJson(approval));
         }

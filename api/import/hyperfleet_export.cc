@@ -1,5 +1,7 @@
 // Writes resources and reports as the rows of a HyperFleet database.
 
+#include <absl/strings/str_format.h>
+
 #include "api/import/hyperfleet.h"
 #include "api/import/hyperfleet_rows.h"
 #include "api/import/hyperfleet_tables.h"
@@ -7,11 +9,46 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/resources/state.h"
+#include "projections/statuses/empty_text.h"
 #include "projections/statuses/keys.h"
 #include "schemas/streams.h"
 
 namespace api::importing {
 namespace {
+
+std::string WithoutNul(std::string text) {
+  for (std::size_t at = text.find('\0'); at != std::string::npos; at = text.find('\0', at)) {
+    text.replace(at, 1, "\xEF\xBF\xBD");
+  }
+  return text;
+}
+
+// These return what the tables must hold. Bodies cannot have U+0000, but the configuration and the
+// name of an imported credential can.
+projections::ResourceState ExportedState(const schemas::Resource& resource) {
+  projections::ResourceState state = projections::StateOf(resource);
+  state.created_by = WithoutNul(state.created_by);
+  state.updated_by = WithoutNul(state.updated_by);
+  if (state.deletion) {
+    state.deletion->by = WithoutNul(state.deletion->by);
+  }
+  for (const auto& [key, value] : std::exchange(state.tenancy, {})) {
+    state.tenancy[WithoutNul(key)] = value;
+  }
+  return state;
+}
+
+projections::ConditionStates ExportedState(const schemas::ResourceStatus& status) {
+  projections::ConditionStates conditions = projections::StateOf(status);
+  for (projections::ConditionState& condition : conditions) {
+    for (std::string* text : {&condition.reason, &condition.message}) {
+      if (*text != projections::kEmptyText) {
+        *text = WithoutNul(*text);
+      }
+    }
+  }
+  return conditions;
+}
 
 // Inserts the rows of one table a few MiB at a time, and keeps the first failure.
 class RowBatch {
@@ -20,7 +57,9 @@ class RowBatch {
       : database_(database), table_(table) {}
 
   void Add(const std::string& row) {
-    rows_.append(rows_.empty() ? "[" : ",").append(row);
+    const std::string storable = GUARD("export.nul", false) ? row : WithoutNulEscapes(row);
+    rows_.append(rows_.empty() ? "[" : ",").append(storable);
+    changed_ += storable == row ? 0 : 1;
     ++count_;
     if (rows_.size() > engine::kMaxTransactionBytes) {
       Flush();
@@ -36,6 +75,11 @@ class RowBatch {
   absl::Status Finish(Report& report) {
     Flush();
     report.copied.emplace_back(kHyperFleetTables[table_], count_);
+    if (changed_ > 0) {
+      report.notes.push_back(
+          absl::StrFormat("%d rows of %s have U+FFFD for U+0000, which Postgres cannot store",
+                          changed_, kHyperFleetTables[table_]));
+    }
     return At(kHyperFleetTables[table_], status_);
   }
 
@@ -51,6 +95,7 @@ class RowBatch {
   const HyperFleetTable table_;
   std::string rows_;
   std::uint64_t count_ = 0;
+  std::uint64_t changed_ = 0;
   absl::Status status_;
 };
 
@@ -94,11 +139,11 @@ class HyperFleetWriter {
     };
     state_.ForEach<schemas::Resource>(schemas::kResourcesStream, [&](const auto& resource) {
       expect(schemas::kResourcesStream, resource.id()->str(),
-             EncodeResource(projections::StateOf(resource)));
+             EncodeResource(ExportedState(resource)));
     });
     state_.ForEach<schemas::ResourceStatus>(schemas::kStatusesStream, [&](const auto& status) {
       const std::string id = status.resource_id()->str();
-      projections::ConditionStates conditions = projections::StateOf(status);
+      projections::ConditionStates conditions = ExportedState(status);
       SortConditions(registry.FindKind(kinds_[id]), conditions);
       if (!conditions.empty()) {
         expect(schemas::kStatusesStream, id, EncodeStatus(id, conditions));

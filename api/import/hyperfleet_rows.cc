@@ -3,6 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json_fields.h"
+#include "engine/base/guard.h"
 #include "engine/base/random.h"
 #include "engine/base/sha256.h"
 #include "projections/statuses/document.h"
@@ -116,6 +117,18 @@ std::string ReportRowOf(const schemas::AdapterReport& report, std::string_view k
                         {"updated_time", "0001-01-01T00:00:00Z"}};
   document.back() = ',';
   return document + CanonicalJson(more).substr(1);
+}
+
+std::string WithoutNulEscapes(std::string json) {
+  if (GUARD("mirror.nul", false)) {
+    return json;
+  }
+  for (std::size_t at = json.find('\\'); at != std::string::npos; at = json.find('\\', at + 2)) {
+    if (json.compare(at, 6, "\\u0000") == 0) {
+      json.replace(at, 6, "\\ufffd");
+    }
+  }
+  return json;
 }
 
 }  // namespace api::importing

@@ -19,4 +19,7 @@ std::vector<std::string> ConditionRowsOf(const schemas::ResourceStatus& status);
 // `kind` is that of the report's resource.
 std::string ReportRowOf(const schemas::AdapterReport& report, std::string_view kind);
 
+// Postgres has no text with U+0000, so U+FFFD takes its place.
+std::string WithoutNulEscapes(std::string json);
+
 }  // namespace api::importing

@@ -1,6 +1,7 @@
 #include "api/import/mirror_changes.h"
 
 #include "api/common/json_fields.h"
+#include "api/common/stored_json.h"
 #include "api/import/hyperfleet_rows.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -77,7 +78,6 @@ std::string KillRowOf(const projections::Killed& kill) {
 }
 
 std::string RequestRowOf(const projections::AccessRequest& request) {
-  const JsonParse review = ParseJson(request.review, JsonNumbers::kNearest, /*allow_nul=*/true);
   return CanonicalJson(JsonObject{{"id", request.id},
                                   {"user_id", request.user},
                                   {"canonical_user", request.canonical_user},
@@ -91,7 +91,7 @@ std::string RequestRowOf(const projections::AccessRequest& request) {
                                   {"decided_by", TextOrNull(request.decided_by)},
                                   {"note", TextOrNull(request.note)},
                                   {"pr_url", TextOrNull(request.pr_url)},
-                                  {"review", review.value.value_or(nullptr)}});
+                                  {"review", ParseStoredJson(request.review)}});
 }
 
 absl::StatusOr<std::string> AuditRowOf(const engine::Record& record) {

@@ -6,6 +6,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json.h"
+#include "api/import/hyperfleet_rows.h"
 #include "api/import/hyperfleet_tables.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -147,19 +148,6 @@ std::string MirrorRemovalSql(const MirrorLayout& layout) {
                    "delete from halo_mirror.%s "
                    "where %s = any(array(select jsonb_array_elements_text($1::text::jsonb)))",
                    layout.name, layout.key);
-}
-
-// Postgres has no text with U+0000, so U+FFFD takes its place.
-std::string WithoutNulEscapes(std::string json) {
-  if (GUARD("mirror.nul", false)) {
-    return json;
-  }
-  for (std::size_t at = json.find('\\'); at != std::string::npos; at = json.find('\\', at + 2)) {
-    if (json.compare(at, 6, "\\u0000") == 0) {
-      json.replace(at, 6, "\\ufffd");
-    }
-  }
-  return json;
 }
 
 }  // namespace

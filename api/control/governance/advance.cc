@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/stored_json.h"
 #include "api/identity/secrets.h"
 #include "api/policy/evidence/run.h"
 #include "api/policy/rollouts/state.h"
@@ -79,7 +80,7 @@ AdvanceReview AdvanceReview::In(const engine::View& view, const Rollout& rollout
   Ballot& ballot = review.ballot;
   ballot.key += RunOfLiveStep(*state, rollout);
   if (const auto* document = (*documents)->Find({kRolloutApprovalsKind, rollout.name})) {
-    ballot.approvals = ApprovalsIn(ParseJson(document->body).value.value_or(nullptr));
+    ballot.approvals = ApprovalsIn(ParseStoredJson(document->body));
     std::erase_if(ballot.approvals, [&](const Approval& one) { return one.key != ballot.key; });
   }
   return review;

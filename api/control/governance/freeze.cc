@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/stored_json.h"
 #include "engine/base/guard.h"
 #include "projections/documents.h"
 
@@ -67,7 +68,7 @@ Incident IncidentIn(const engine::View& view) {
   if (document == nullptr) {
     return std::nullopt;
   }
-  const JsonValue body = ParseJson(document->body).value.value_or(nullptr);
+  const JsonValue body = ParseStoredJson(document->body);
   incident.reason = TextOr(body, "reason", incident.reason);
   incident.by = TextAt(body, "by");
   return incident;

@@ -1,5 +1,6 @@
 #include "api/control/requests/review.h"
 
+#include "api/common/stored_json.h"
 #include "api/control/governance/freeze.h"
 #include "api/control/requests/items.h"
 #include "api/control/requests/rules.h"
@@ -72,7 +73,7 @@ std::string KeyOfRequest(const policy::Policy& org, const projections::AccessReq
 }  // namespace
 
 JsonValue ReviewOf(const projections::AccessRequest& request) {
-  return request.review.empty() ? JsonValue() : ParseJson(request.review).value.value_or(nullptr);
+  return request.review.empty() ? JsonValue() : ParseStoredJson(request.review);
 }
 
 RequestReviewer::RequestReviewer(const policy::Policy* org)

@@ -1,0 +1,18 @@
+// Parses JSON that is in the store. Thread-safe; never blocks.
+
+#pragma once
+
+#include <string_view>
+
+#include "api/common/json.h"
+#include "engine/base/guard.h"
+
+namespace api {
+
+// Returns null if the text is no JSON. Unlike a request's body, imported text may have U+0000.
+inline JsonValue ParseStoredJson(std::string_view text) {
+  const bool allow_nul = GUARD_AGAINST("json.stored-nul", true);
+  return ParseJson(text, JsonNumbers::kNearest, allow_nul).value.value_or(nullptr);
+}
+
+}  // namespace api
