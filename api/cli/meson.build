@@ -1,5 +1,6 @@
 cli_needs = [projections_dep, schemas_dep, file_dep, engine_postgres_dep, http_client_dep,
-             identity_dep, policy_dep, policy_actions_dep, control_dep, crypto_dep, memory_dep]
+             identity_dep, policy_dep, policy_actions_dep, control_dep, crypto_dep, memory_dep,
+             import_dep]
 cli_lib = static_library('cli',
   files('agents.cc', 'audit.cc', 'audit_copy.cc', 'audit_list.cc', 'audit_proof.cc', 'backup.cc',
         'budgets.cc', 'cat.cc', 'client.cc', 'command.cc', 'completion.cc', 'contexts.cc',
@@ -12,7 +13,7 @@ cli_lib = static_library('cli',
   files('recover.cc', 'restore_backup.cc'),
   files('doctor/database.cc', 'doctor/doctor.cc', 'doctor/files.cc', 'doctor/forge.cc',
         'doctor/issuers.cc', 'doctor/registry.cc', 'doctor/rules.cc', 'doctor/server.cc',
-        'doctor/store.cc'),
+        'doctor/sql_mirror.cc', 'doctor/store.cc'),
   files('init/answers.cc', 'init/init.cc', 'init/texts.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,

@@ -124,7 +124,26 @@ end $$)sql";
 constexpr char kMirrorClaimSql[] = R"sql(select format::text, lease_token, cursor,
   (clock_timestamp() not between checked_time and checked_time + $1::text::interval)::text,
   greatest(0, extract(epoch from clock_timestamp() - checked_time) * 1000)::bigint::text
-from halo_mirror.position for update)sql";
+from halo_mirror.position)sql";
+
+// It returns the first fault, and whether all tables exist.
+constexpr char kMirrorInspectionSql[] = R"sql(with tables as (
+  select name, c.oid from jsonb_array_elements_text($1::text::jsonb) name
+  left join pg_class c on relname = name and relnamespace = to_regnamespace('halo_mirror'))
+select case
+  when current_setting('server_encoding') <> 'UTF8' then 'the encoding is not UTF8'
+  when schema is null and not has_database_privilege(current_database(), 'create')
+    then 'the role may not create the schema halo_mirror'
+  when not has_schema_privilege(schema, 'usage') then 'the role may not use the schema halo_mirror'
+  when not is_whole and not has_schema_privilege(schema, 'create')
+    then 'the role may not create tables in halo_mirror'
+  else (select min(format('the role lacks %s on halo_mirror.%s', privilege, name))
+    from tables, unnest(array['select', 'insert',
+      case name when 'position' then 'update' else 'delete' end]) privilege
+    where not has_table_privilege(oid, privilege))
+  end, is_whole::text
+from (select to_regnamespace('halo_mirror')::oid, every(oid is not null) from tables)
+  facts (schema, is_whole))sql";
 
 constexpr char kMirrorPositionSql[] = R"sql(insert into halo_mirror.position (tx, committed_time,
   checked_time, lease_token, cursor, format)
@@ -150,33 +169,56 @@ std::string MirrorRemovalSql(const MirrorLayout& layout) {
                    layout.name, layout.key);
 }
 
-}  // namespace
-
-absl::StatusOr<MirrorClaim> MirrorTransaction::Begin(engine::Duration silence) {
+std::string MirrorTableNames() {
   JsonArray names;
   for (const MirrorLayout& layout : kMirrorLayouts) {
     names.emplace_back(layout.name);
   }
+  return CanonicalJson(names);
+}
+
+absl::StatusOr<MirrorClaim> ParseMirrorClaim(const engine::SqlRow& row, bool lacked_tables) {
+  if (row[0] != kMirrorFormat) {
+    return absl::FailedPreconditionError("the mirror has format " + row[0] +
+                                         ", which only a newer release can write");
+  }
+  return MirrorClaim{row[1], row[2], row[3] == "true", lacked_tables,
+                     std::chrono::milliseconds(std::strtoll(row[4].c_str(), nullptr, 10))};
+}
+
+}  // namespace
+
+absl::StatusOr<MirrorInspection> InspectMirror(engine::SqlSession& session) {
+  const engine::Deadline deadline = engine::Deadline::After(kMirrorBeginTime);
+  const std::vector<engine::SqlStep> steps = {{"begin isolation level read committed read only"},
+                                              {kMirrorSettingsSql},
+                                              {kMirrorInspectionSql, {MirrorTableNames()}}};
+  ASSIGN_OR_RETURN(const auto facts, session.Run(steps, deadline));
+  MirrorInspection found{.fault = facts[0][0]};
+  if (!found.fault.empty() || facts[0][1] != "true") {
+    return found;
+  }
+  ASSIGN_OR_RETURN(const auto rows, session.Run({{kMirrorClaimSql, {"0"}}}, deadline));
+  if (!rows.empty()) {
+    ASSIGN_OR_RETURN(found.claim, ParseMirrorClaim(rows[0], /*lacked_tables=*/false));
+  }
+  return found;
+}
+
+absl::StatusOr<MirrorClaim> MirrorTransaction::Begin(engine::Duration silence) {
   const engine::Duration timeout =
       GUARD("mirror.begin-timeout", false) ? kMirrorBatchTime : kMirrorBeginTime;
   steps_ = {{"begin isolation level read committed read write"},
             {kMirrorSettingsSql},
             {kMirrorLockSql},
-            {kMirrorTablesSql, {CanonicalJson(names)}}};
+            {kMirrorTablesSql, {MirrorTableNames()}}};
   ASSIGN_OR_RETURN(const auto existing, Send(timeout));
   const bool lacked_tables = QueueMissingTables(existing);
   const auto silence_ms = std::chrono::ceil<std::chrono::milliseconds>(silence).count();
-  steps_.push_back({kMirrorClaimSql, {absl::StrFormat("%d ms", silence_ms)}});
+  steps_.push_back(
+      {std::string(kMirrorClaimSql) + " for update", {absl::StrFormat("%d ms", silence_ms)}});
   ASSIGN_OR_RETURN(const auto rows, Send(timeout));
-  if (rows.empty()) {
-    return MirrorClaim();
-  }
-  if (rows[0][0] != kMirrorFormat) {
-    return absl::FailedPreconditionError("the mirror has format " + rows[0][0] +
-                                         ", which only a newer release can write");
-  }
-  return MirrorClaim{rows[0][1], rows[0][2], rows[0][3] == "true", lacked_tables,
-                     std::chrono::milliseconds(std::strtoll(rows[0][4].c_str(), nullptr, 10))};
+  return rows.empty() ? MirrorClaim() : ParseMirrorClaim(rows[0], lacked_tables);
 }
 
 bool MirrorTransaction::QueueMissingTables(const std::vector<engine::SqlRow>& existing) {

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <set>
 
 #include "engine/base/deadline.h"
@@ -42,6 +43,14 @@ struct MirrorClaim {
   bool lacked_tables = false;  // The cursor then says nothing about the rows.
   engine::Duration age = {};   // The time since the last write.
 };
+
+struct MirrorInspection {
+  std::string fault = {};                 // It says why this role could not write the mirror.
+  std::optional<MirrorClaim> claim = {};  // It is absent unless all tables and a position exist.
+};
+
+// Only reads, and never holds the writer up. Drop the session afterwards.
+absl::StatusOr<MirrorInspection> InspectMirror(engine::SqlSession& session);
 
 // Drop the session if Commit is not reached or fails.
 class MirrorTransaction {

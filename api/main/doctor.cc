@@ -21,6 +21,7 @@ absl::StatusOr<Settings> LoadSettingsForDoctor(DoctorFlags& flags) {
                        {"database-insecure-tls", flags.store.insecure_tls ? "true" : ""},
                        {"policy-dir", flags.policy_dir},
                        {"portal-config", flags.portal_config},
+                       {"mirror-url-file", flags.mirror_url_file},
                        {"audit-config", flags.audit_config}};
   std::erase_if(given, [](const auto& flag) { return flag.second.empty(); });
   // An operator's shell may have variables that the server never sees.
@@ -83,6 +84,7 @@ absl::Status TakeSettingsForDoctor(DoctorFlags& flags) {
   RETURN_IF_ERROR(ReadBool(settings, "database-insecure-tls", flags.store.insecure_tls));
   RETURN_IF_ERROR(ReadText(settings, "policy-dir", flags.policy_dir));
   RETURN_IF_ERROR(ReadText(settings, "portal-config", flags.portal_config));
+  RETURN_IF_ERROR(ReadText(settings, "mirror-url-file", flags.mirror_url_file));
   if (flags.cert_files.empty()) {
     RETURN_IF_ERROR(TakeCertificatesForDoctor(settings, flags.cert_files));
   }

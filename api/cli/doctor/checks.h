@@ -27,6 +27,7 @@ struct Findings {
 
   std::vector<Finding> all;
   std::map<std::string, std::string> policy_digests;  // The keys are URLs and directories.
+  bool has_mirror = false;                            // A server has --mirror-url-file.
 };
 
 // database.cc: it returns whether the journal can be read, and whether servers run on it.
@@ -42,6 +43,10 @@ void CheckJournal(const DoctorFlags& flags, bool is_served, Findings& findings);
 
 // server.cc
 void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& findings);
+
+// sql_mirror.cc. Call CheckMirror after CheckServer.
+void CheckMirror(const DoctorFlags& flags, StoreAccess access, Findings& findings);
+void JudgeMirrorLag(const std::string& name, double seconds, Findings& findings);
 
 // files.cc
 void CheckFiles(const DoctorFlags& flags, Findings& findings);

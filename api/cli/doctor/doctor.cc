@@ -37,6 +37,7 @@ constexpr std::pair<const char*, const char*> kAreas[] = {
     {"login", "--policy-dir with identity.issuer"},
     {"workloads", "--policy-dir with workloads.issuers"},
     {"releases", "--policy-dir with rings, and --portal-config with a registry"},
+    {"mirror", ""},
     {"sinks", "--audit-config and the store, or the API's --server and HALO_TOKEN"}};
 
 void JudgeConfig(const DoctorConfig& config, Findings& findings) {
@@ -138,7 +139,7 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
   if (flags.servers.empty() && flags.cert_files.empty() && !has_database &&
       flags.config.refusal.ok() &&
       (store.data_dir + flags.policy_dir + flags.portal_config + flags.audit_config +
-       flags.repo_directory + flags.config.path)
+       flags.repo_directory + flags.mirror_url_file + flags.config.path)
           .empty()) {
     if (std::error_code error; std::filesystem::exists("halo-data", error)) {
       store.data_dir = "./halo-data";
@@ -164,6 +165,7 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
   for (const std::string& url : flags.servers) {
     doctor::CheckServer(url, flags, findings);
   }
+  doctor::CheckMirror(flags, access, findings);
   doctor::CheckFiles(flags, findings);
   doctor::CheckForges(flags, findings);
   doctor::CheckPoliciesAgree(findings);
@@ -199,6 +201,8 @@ void AddDoctorFlags(Command& doctor, DoctorFlags& flags) {
   AddForgeFlags(doctor, flags.forge);
   doctor.Add("--audit-config", &flags.audit_config, "the file with the audit's sinks",
              {.variable = "HALO_AUDIT_CONFIG"});
+  doctor.Add("--mirror-url-file", &flags.mirror_url_file, "the file with the SQL mirror's URL",
+             {.variable = "HALO_MIRROR_URL_FILE"});
   doctor.Add("--cert-file", &flags.cert_files, "a certificate in PEM; repeat it for more",
              {.one_at_a_time = true, .variable = "HALO_SERVER_HTTPS_CERT_FILE"});
 }

@@ -24,6 +24,7 @@ struct DoctorFlags {
   std::string repo_base = "main";
   proposals::ForgeSettings forge;
   std::string audit_config;
+  std::string mirror_url_file;
   std::vector<std::string> cert_files;
   DoctorConfig config;
 };

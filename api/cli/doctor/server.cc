@@ -56,6 +56,10 @@ void JudgeMetrics(const std::string& name, Series series, Findings& findings) {
       findings.all.push_back(finding);
     }
   }
+  findings.has_mirror |= series.contains("halo_mirror_lag_seconds");
+  if (series[R"(halo_leader{lease="mirror"})"] > 0) {
+    JudgeMirrorLag("the mirror of " + name, series["halo_mirror_lag_seconds"], findings);
+  }
   JudgeClock(name, series["halo_clock_skew_seconds"], findings);
   JudgeOrderTime(series["halo_order_time_ahead_seconds"], findings);
   constexpr std::string_view kVersions = "halo_replica_versions{version=\"";
