@@ -18,7 +18,7 @@ namespace projections {
 
 // What becomes of a resource when its parent is deleted.
 enum class OnParentDelete {
-  kUnset,     // Only for kinds without a parent.
+  kUnset,     // A child then counts as kRestrict.
   kRestrict,  // While it is active, its parent cannot be deleted.
   kCascade,   // It is deleted with its parent.
 };
@@ -73,7 +73,7 @@ class Registry {
 
   // Fails with kInvalidArgument, naming the kind and what is wrong with it: an empty or duplicate
   // kind or plural, a reserved or malformed plural, an unknown parent, a cycle of parents, a
-  // parent without `on_parent_delete` or the reverse, bounds that contradict each other, an empty,
+  // root that has `on_parent_delete`, bounds that contradict each other, an empty,
   // overlong or duplicate adapter, two adapters that make one condition, over 64 adapters or
   // conditions, an unknown target or duplicate type
   // of a reference, a cycle of required references, a condition without type or expressions, whose

@@ -32,7 +32,7 @@ class Admission {
   void SetTokens(AdminTokens tokens);
   AdminTokens tokens() const;
   bool IsOperatorToken(std::string_view token) const;
-  // Confines a caller that sees all tenants to the one that it names. A new resource needs one.
+  // Applies the tenant rules to an operator, a session or a service token, and returns any refusal.
   std::optional<Response> NameTenant(Call& call) const;
 
   // Call it before the first request. `gate` must outlive every request.

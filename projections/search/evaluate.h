@@ -51,7 +51,7 @@ Truth TruthOfTree(const AnyNode& node, const Judge& judge) {
   return all;
 }
 
-// Whether the test compares numbers of a spec. Else it compares texts.
+// Whether the test compares numbers. Else it compares texts.
 bool IsOfNumbers(const Test& test);
 
 // `statuses` has the conditions; null: there are none.
