@@ -7,6 +7,16 @@
 #include "engine/base/status_message.h"
 
 namespace engine {
+namespace {
+
+// A heartbeat that is under way when a reader asks has ended by then.
+constexpr Duration kProofRetryWindow = std::chrono::seconds(2);
+
+absl::Status ProofTooOldError() {
+  return absl::UnavailableError("the store acknowledged no commit of ours recently");
+}
+
+}  // namespace
 
 Proof::~Proof() {
   Failed(absl::UnavailableError("shutting down"));
@@ -52,7 +62,7 @@ absl::Status Proof::CheckLocked(const Origin& origin) const {
         "another incarnation of the store acknowledged this replica's last commit");
   }
   if (!GUARD("proof.bound", clock_.SinceBoot() - sent_ <= bound_)) {
-    return absl::UnavailableError("the store acknowledged no commit of ours recently");
+    return ProofTooOldError();
   }
   return absl::OkStatus();
 }
@@ -63,19 +73,39 @@ absl::Status Proof::Check(const Origin& origin) const {
 }
 
 void Proof::Ask(const Origin& origin, Asker asker) {
-  absl::Status now;
-  {
-    MutexLock lock(mutex_);
-    now = CheckLocked(origin);
-    if (!now.ok() && objection_.ok()) {
-      waiting_.push_back({origin, std::move(asker)});
-      if (on_wanted_) {
-        on_wanted_();
+  struct Attempt {
+    Proof* proof;
+    Origin origin;
+    Asker asker;
+    Duration retry_until;
+
+    void Start() const {
+      absl::Status now;
+      {
+        MutexLock lock(proof->mutex_);
+        now = proof->CheckLocked(origin);
+        if (!now.ok() && proof->objection_.ok()) {
+          proof->waiting_.push_back({origin, *this});
+          if (proof->on_wanted_) {
+            proof->on_wanted_();
+          }
+          return;
+        }
       }
-      return;
+      asker(now);
     }
-  }
-  asker(now);
+
+    // After a pause of the store, the commits that were under way are too old to prove anything.
+    // The next one can.
+    void operator()(const absl::Status& status) const {
+      if (GUARD_AGAINST("proof.late-commit", status == ProofTooOldError()) &&
+          GUARD("proof.retry-window", proof->clock_.SinceBoot() < retry_until)) {
+        return Start();
+      }
+      asker(status);
+    }
+  };
+  Attempt{this, origin, std::move(asker), clock_.SinceBoot() + kProofRetryWindow}.Start();
 }
 
 void Proof::SetOnWanted(std::function<void()> on_wanted) {

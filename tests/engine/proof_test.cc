@@ -83,6 +83,33 @@ TEST_F(ProofTest, WhoAsksTooEarlyIsToldByTheNextCommit) {
   EXPECT_EQ(wanted, 2);
 }
 
+TEST_F(ProofTest, WaitsForTheNextCommitAfterLateOnes) {
+  const Duration sent = clock_.SinceBoot();
+  std::vector<absl::Status> told;
+  proof_.Ask(ours_, [&](const absl::Status& status) { told.push_back(status); });
+  bool is_wanted = false;
+  proof_.SetOnWanted([&] { is_wanted = true; });
+  clock_.Advance(std::chrono::milliseconds(1600));
+  // A heartbeat and an append were both under way.
+  proof_.Acknowledged(ours_, sent);
+  proof_.Acknowledged(ours_, sent);
+  EXPECT_THAT(told, testing::IsEmpty());
+  EXPECT_TRUE(is_wanted);
+  proof_.Acknowledged(ours_, clock_.SinceBoot());
+  EXPECT_THAT(told, testing::ElementsAre(absl::OkStatus()));
+}
+
+TEST_F(ProofTest, FailsWhenEveryCommitIsLate) {
+  const auto told = std::make_shared<absl::Status>();
+  proof_.Ask(ours_, [told](const absl::Status& status) { *told = status; });
+  for (int i = 0; i < 2; ++i) {
+    const Duration sent = clock_.SinceBoot();
+    clock_.Advance(std::chrono::milliseconds(1100));
+    proof_.Acknowledged(ours_, sent);
+  }
+  EXPECT_THAT(*told, StatusIs(absl::StatusCode::kUnavailable, testing::HasSubstr("recently")));
+}
+
 TEST_F(ProofTest, ACommitThatFailsDeniesWhoWaits) {
   absl::Status told;
   proof_.Ask(ours_, [&](const absl::Status& status) { told = status; });
