@@ -25,6 +25,23 @@ std::string Remedy(const absl::Status& store) {
              : "";
 }
 
+Readiness::State StateAfterRead(const absl::StatusOr<engine::ViewPtr>& view) {
+  if (view.ok()) {
+    const auto is_healthy = [](const engine::StreamView& stream) { return stream.health.ok(); };
+    if (!std::ranges::all_of((*view)->streams, is_healthy)) {
+      return {"not_ready", "the stored history is damaged; /readyz says where"};
+    }
+    return {"ok", ""};
+  }
+  // Taking a busy replica out would only overload the others.
+  const bool is_busy = absl::IsResourceExhausted(view.status()) &&
+                       engine::ReasonOf(view.status()) == engine::Reason::kNone;
+  if (GUARD("readiness.reads", is_busy)) {
+    return {"ok", ""};
+  }
+  return {"not_ready", Told(view.status()) + Remedy(view.status()), true};
+}
+
 }  // namespace
 
 Readiness::Readiness(Store& store, ReadinessOptions options)
@@ -53,17 +70,40 @@ void Readiness::Probe() {
   }
 }
 
+Readiness::State Readiness::LifecycleState() const {
+  engine::MutexLock lock(mutex_);
+  if (draining_) {
+    return {"shutting_down", "the server is shutting down"};
+  }
+  return serving_ ? State{"ok", ""} : State{"not_ready", "the server is starting"};
+}
+
+Readiness::State Readiness::HeartbeatState() const {
+  if (const absl::Status writes = store_.heartbeat().CanWrite(options_.max_write_age);
+      !GUARD("readiness.writes", writes.ok())) {
+    return {"not_ready", engine::MessageOf(writes) + Remedy(writes), true};
+  }
+  return {"ok", ""};
+}
+
+void Readiness::CheckReads(const Callback& done) const {
+  for (const State& state : {LifecycleState(), HeartbeatState()}) {
+    if (!state.ready()) {
+      return done(state);
+    }
+  }
+  store_.main().coalescer().JoinProven(
+      [done](const absl::StatusOr<engine::ViewPtr>& view) { done(StateAfterRead(view)); });
+}
+
 Readiness::State Readiness::Get() const {
+  if (State state = LifecycleState(); !state.ready()) {
+    return state;
+  }
   absl::Status store;
   bool probed = false;
   {
     engine::MutexLock lock(mutex_);
-    if (draining_) {
-      return {"shutting_down", "the server is shutting down"};
-    }
-    if (!serving_) {
-      return {"not_ready", "the server is starting"};
-    }
     store = last_;
     probed = last_at_ && engine::SystemClock().SinceBoot() - *last_at_ < options_.max_age;
   }
@@ -73,9 +113,8 @@ Readiness::State Readiness::Get() const {
   if (!GUARD("readiness.store", store.ok())) {
     return {"not_ready", Told(store) + Remedy(store), true};
   }
-  if (const absl::Status writes = store_.heartbeat().CanWrite(options_.max_write_age);
-      !GUARD("readiness.writes", writes.ok())) {
-    return {"not_ready", engine::MessageOf(writes) + Remedy(writes), true};
+  if (State state = HeartbeatState(); !state.ready()) {
+    return state;
   }
   if (const absl::Status streams = store_.StreamHealth();
       !GUARD("readiness.streams", streams.ok())) {

@@ -9,6 +9,7 @@
 
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -44,6 +45,11 @@ class Readiness {
   };
   State Get() const;
 
+  // Says whether reads and checks work, even if appends do not. It makes a proven read, so `done`
+  // may run later and on another thread. `done` must not block.
+  using Callback = std::function<void(const State&)>;
+  void CheckReads(const Callback& done) const;
+
   // Returns once the store has been asked and written to for the first time, or when a probe had
   // its time.
   void WaitForFirstProbe();
@@ -54,6 +60,9 @@ class Readiness {
 
  private:
   void Probe();
+  // These two are ready unless the server starts or stops, or its heartbeats fail.
+  State LifecycleState() const;
+  State HeartbeatState() const;
 
   Store& store_;
   const ReadinessOptions options_;

@@ -4,7 +4,7 @@ namespace api {
 
 bool IsProbe(const Request& request) {
   return request.path() == "/healthz" || request.path() == "/readyz" ||
-         request.path() == "/metrics";
+         request.path() == "/readyz/reads" || request.path() == "/metrics";
 }
 
 std::string_view ResourceTypeOf(const Request& request) {

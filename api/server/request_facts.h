@@ -10,7 +10,7 @@
 
 namespace api {
 
-// Whether it is a probe or a scrape: /healthz, /readyz, /metrics.
+// Whether it is a probe or a scrape: /healthz, /readyz, /readyz/reads, /metrics.
 bool IsProbe(const Request& request);
 
 // The plural of the kind that the request is about: of

@@ -159,7 +159,10 @@ void Server::SetUpRouters() {
 
 void Server::AddProbesAndMetrics() {
   for (Router* router : {&router_, &metrics_router_, &health_router_}) {
-    AddHealthRoutes(*router, [this] { return readiness_->Get(); }, options_.backend_facts, policy_);
+    AddHealthRoutes(
+        *router, [this](const Readiness::Callback& done) { done(readiness_->Get()); },
+        [this](const Readiness::Callback& done) { readiness_->CheckReads(done); },
+        options_.backend_facts, policy_);
   }
   AddMetricsRoute(metrics_router_, metrics_);
   if (options_.metrics_on_main) {

@@ -47,44 +47,49 @@ Response StatusResponse(Readiness::State state, const BackendFacts& facts = {},
   return response;
 }
 
+void AddReadinessRoute(Router& router, const char* path, ReadinessCheck check, BackendFacts facts,
+                       policy::Source* source) {
+  const auto respond = [check = std::move(check), facts = std::move(facts),
+                        source](const std::shared_ptr<Responder>& responder) {
+    const policy::Current current = source ? source->Get() : policy::Current();
+    check([responder, facts, current](const Readiness::State& state) {
+      responder->Answer(StatusResponse(state, facts, current));
+    });
+  };
+  const auto handle = [respond, source](const RequestPtr&, Responder responder) {
+    const auto answer = std::bind_front(respond, std::make_shared<Responder>(std::move(responder)));
+    // A server that has a policy must not fail a probe because the directory is slow.
+    if (source == nullptr || !LacksPolicy(source->Get()) || !source->AfterReload(answer)) {
+      answer();
+    }
+  };
+  router.Handle(Method::kGet, path, handle, {.never_refused = true});
+}
+
 }  // namespace
 
-void AddHealthRoutes(Router& router, std::function<Readiness::State()> readiness,
+void AddHealthRoutes(Router& router, ReadinessCheck readiness, ReadinessCheck reads,
                      BackendFacts facts, policy::Source* source) {
-  const RouteOptions always{.never_refused = true};
   router.Handle(
       Method::kGet, "/healthz",
       [](const RequestPtr&, Responder responder) { responder.Answer(StatusResponse({"ok", ""})); },
-      always);
-  const auto ready = [readiness = std::move(readiness), facts = std::move(facts), source] {
-    return StatusResponse(readiness(), facts, source ? source->Get() : policy::Current());
-  };
-  router.Handle(
-      Method::kGet, "/readyz",
-      [ready, source](const RequestPtr&, Responder responder) {
-        const auto answer = [ready, shared = std::make_shared<Responder>(std::move(responder))] {
-          shared->Answer(ready());
-        };
-        // A server that has a policy must not fail a probe because the directory is slow.
-        if (source == nullptr || !LacksPolicy(source->Get()) || !source->AfterReload(answer)) {
-          answer();
-        }
-      },
-      always);
+      {.never_refused = true});
+  AddReadinessRoute(router, "/readyz", std::move(readiness), std::move(facts), source);
+  AddReadinessRoute(router, "/readyz/reads", std::move(reads), {}, source);
 }
 
 EarlyHandler StartupHandler(const std::function<bool()>& is_away) {
   static constexpr char kAway[] = "the server is starting: the store cannot be reached";
-  const auto state = [is_away] {
+  const auto starting = [is_away](const Readiness::Callback& done) {
     const bool away = is_away();
-    return Readiness::State{"not_ready", away ? kAway : "the server is starting", away};
+    done({"not_ready", away ? kAway : "the server is starting", away});
   };
   const auto probes = std::make_shared<Router>();
-  AddHealthRoutes(*probes, state, {});
+  AddHealthRoutes(*probes, starting, starting, {});
   return [probes, is_away](const Router& router, const std::shared_ptr<Request>& request,
                            Responder& responder) {
     const std::string_view name = engine::Trim(request->path(), "/");
-    if (name == "healthz" || name == "readyz") {
+    if (name == "healthz" || name == "readyz" || name == "readyz/reads") {
       probes->Dispatch(request, std::move(responder));
       return true;
     }

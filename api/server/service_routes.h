@@ -17,15 +17,18 @@
 namespace api {
 
 // All arguments must outlive the router's use. These routes are served however many requests are
-// parked, and never wait for the store.
+// parked, and only /readyz/reads waits for the store.
 
 // Settings of the store that promises rest on, by name, as it was last seen. Empty: nothing to say.
 using BackendFacts = std::function<std::vector<std::pair<std::string, std::string>>()>;
 
+// Gives the state to its callback, at once or later. Must not block.
+using ReadinessCheck = std::function<void(const Readiness::Callback&)>;
+
 // GET /healthz: 200 `{"status":"ok"}`, always. GET /readyz: 200 `{"status":"ok"}`, or 503 with
 // `not_ready` or `shutting_down` and a reason; `store` has the facts. A server with a `source` is
-// not ready until that has a policy.
-void AddHealthRoutes(Router& router, std::function<Readiness::State()> readiness,
+// not ready until that has a policy. GET /readyz/reads answers alike from `reads`, without facts.
+void AddHealthRoutes(Router& router, ReadinessCheck readiness, ReadinessCheck reads,
                      BackendFacts facts, policy::Source* source = nullptr);
 
 // Answers requests while the server starts: /healthz with 200, /readyz with 503 and the reason.

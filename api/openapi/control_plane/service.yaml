@@ -15,6 +15,14 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Probe'}
         '503': {$ref: '#/components/responses/Probe'}
+  /readyz/reads:
+    get:
+      operationId: getReadReadiness
+      summary: Check that reads and the checks of proxies work, even if writes do not
+      security: []
+      responses:
+        '200': {$ref: '#/components/responses/Probe'}
+        '503': {$ref: '#/components/responses/Probe'}
   /metrics:
     get:
       operationId: getMetrics
