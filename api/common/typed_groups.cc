@@ -1,13 +1,43 @@
 #include "api/common/typed_groups.h"
 
+#include <re2/re2.h>
+
+#include "engine/base/guard.h"
 #include "engine/base/text.h"
 
 namespace api {
+namespace {
+
+std::string DistinguishedNamePattern() {
+  const std::string type = R"((?:[a-z][a-z0-9-]*|\d+(?:\.\d+)+))";
+  const std::string escape = R"(\\(?:[ "#+,;<=>\\]|[0-9a-f]{2}))";
+  const auto any_but = [&escape](const std::string& more) {
+    return R"((?:[^\x00"+,;<>\\)" + more + "]|" + escape + ")";
+  };
+  const std::string text = any_but(" #") + "(?:" + any_but("") + "*" + any_but(" ") + ")?";
+  const std::string strict = type + "=(?:#(?:[0-9a-f]{2})+|" + text + ")?";
+  // If these were split, all groups of a company would share a piece such as `DC=com`.
+  const std::string older =
+      R"( *(?:cn|l|st|o|ou|c|street|dc|uid) *=(?: *"[^"]*" *|(?:[^,\\]|\\.)*))";
+  return "(?i)" + strict + "(?:[,+]" + strict + ")*|" + older + "(?:," + older + ")*";
+}
+
+}  // namespace
+
+bool IsDistinguishedName(std::string_view text) {
+  if (text.find('=') == std::string_view::npos) {
+    return false;
+  }
+  static const RE2 name(DistinguishedNamePattern(), RE2::Latin1);
+  // Trimming would take an escaped space from the end, so the text is tried as it is too.
+  return GUARD("groups.ldap-name", RE2::FullMatch(std::string(text), name) ||
+                                       RE2::FullMatch(std::string(engine::Trim(text)), name));
+}
 
 std::vector<std::string> TypedGroups(const std::vector<std::string>& values) {
   std::vector<std::string> groups;
   for (const std::string& value : values) {
-    const bool is_list = value.find('=') == std::string::npos;
+    const bool is_list = !IsDistinguishedName(value);
     groups.emplace_back();
     for (const char c : value) {
       if (c != ',' || !is_list) {

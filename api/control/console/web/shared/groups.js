@@ -2,12 +2,18 @@
 
 import { textFilter } from '../ui/filters.js';
 
+const USUAL_LDAP_NAME = /^((cn|ou|o|dc)=([^,\\]|\\.)*(, *(?=\w)|$))+$/i;
+
 /**
- * The server splits a value without `=` at commas that have no backslash.
+ * The server splits a value at commas that have no backslash, unless it is an LDAP name. No such
+ * name ends in a comma.
  * @param {string[]} names
  */
 export const escapeGroups = (names) =>
-  names.map((name) => (name.includes('=') ? name : name.replaceAll(',', '\\,')));
+  names.map((name) => {
+    if (!name.includes(',') || USUAL_LDAP_NAME.test(name)) return name;
+    return name.replaceAll(',', '\\,') + (name.includes('=') ? ',' : '');
+  });
 
 /** Returns the text of the field. @param {string[]} names */
 export const groupsText = (names) => escapeGroups(names).join('; ');
