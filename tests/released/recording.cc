@@ -25,6 +25,18 @@ JsonValue ReadCorrected(const std::string& release) {
       fleet.at_pointer("/rings/0/driftHosts") = 0;
     }
   }
+  // This release gave killed flags a reason for which some providers drop the value.
+  if (release == "ca59039") {
+    for (const char* requests : {"files_requests", "postgres_requests"}) {
+      JsonValue& answer = expected.at(requests).at("flags of an application").at("answer");
+      for (JsonValue& flag : answer.at("flags").as_array()) {
+        if (flag.at("reason") == "DISABLED") {
+          flag.at("reason") = "STATIC";
+          flag.at("metadata").as_object()["killed"] = true;
+        }
+      }
+    }
+  }
   return expected;
 }
 

@@ -15,8 +15,8 @@
 namespace api {
 namespace {
 
-constexpr std::size_t kMaxEvaluationBytes = std::size_t{128} << 10;
-// A policy with more flags is evaluated on a worker.
+// A longer body is read on a worker, and more flags are evaluated there.
+constexpr std::size_t kContextBytesInPlace = std::size_t{128} << 10;
 constexpr std::size_t kFlagsInPlace = 64;
 // With this, a key names the experiment even if a toggle has the same name.
 constexpr std::string_view kExperimentKey = "experiment:";
@@ -45,28 +45,31 @@ struct Evaluation {
     const char* reason = rule == nullptr ? "STATIC" : rule->percent ? "SPLIT" : "TARGETING_MATCH";
     json.BeginObject().Key("key").String(toggle.name);
     json.Key("value").Bool(is_on).Key("variant").String(is_on ? "on" : "off");
-    End(is_killed ? "DISABLED" : reason, json);
+    End(reason, is_killed, json);
   }
 
-  // Some providers report a missing value as an error, so a user outside the experiment gets the
-  // control's name. She gets no variant, which would count her as a participant.
+  // Some providers fail without `value` or `variant`. A user outside the experiment gets the
+  // control's name, and an empty variant so that she does not count as a participant.
   void WriteExperiment(std::string_view key, const policy::Experiment& experiment,
                        JsonWriter& json) const {
     const auto [variant, is_killed] = VariantServedTo(user, ring, experiment, *kills);
     json.BeginObject().Key("key").String(key);
-    if (variant != nullptr) {
-      json.Key("value").String(variant->name).Key("variant").String(variant->name);
-    } else if (const policy::Variant* control = ControlOf(experiment)) {
-      json.Key("value").String(control->name);
-    }
-    End(is_killed ? "DISABLED" : variant == nullptr ? "STATIC" : "SPLIT", json);
+    const policy::Variant* value = variant == nullptr ? ControlOf(experiment) : variant;
+    json.Key("value").String(value == nullptr ? std::string_view() : value->name);
+    json.Key("variant").String(variant == nullptr ? std::string_view() : variant->name);
+    End(variant == nullptr ? "STATIC" : "SPLIT", is_killed, json);
   }
 
   std::string_view RingName() const { return ring == nullptr ? std::string_view() : ring->name; }
 
-  void End(const char* reason, JsonWriter& json) const {
-    json.Key("reason").String(reason);
-    json.Key("metadata").BeginObject().Key("ring").String(RingName()).EndObject().EndObject();
+  // For the reason DISABLED, the providers of Go and Ruby would return the code's default.
+  void End(const char* reason, bool is_killed, JsonWriter& json) const {
+    json.Key("reason").String(is_killed ? "STATIC" : reason);
+    json.Key("metadata").BeginObject().Key("ring").String(RingName());
+    if (GUARD_AGAINST("flags.marks-kill", is_killed)) {
+      json.Key("killed").Bool(true);
+    }
+    json.EndObject().EndObject();
   }
 };
 
@@ -75,9 +78,6 @@ std::optional<Response> ReadEvaluationContext(const Request& request, Evaluation
   const auto invalid = [&request](const char* details) {
     return EvaluationFailure(request, 400, "INVALID_CONTEXT", details);
   };
-  if (request.body().size() > kMaxEvaluationBytes) {
-    return invalid("the body is over 128 KiB");
-  }
   const JsonParse body = ParseJson(request.body());
   if (!body.ok() || !body.value->is_object()) {
     return EvaluationFailure(request, 400, "PARSE_ERROR",
@@ -141,7 +141,7 @@ std::variant<Evaluation, Response> PrepareEvaluation(Provisioning provisioning, 
   return evaluation;
 }
 
-ReadAnswer EvaluateOneFlag(const Evaluation& evaluation, const Call& call) {
+Response EvaluateOneFlag(const Evaluation& evaluation, const Call& call) {
   const policy::Policy& policy = *call.policy.good;
   const std::string_view key = call.request->PathParameter("key");
   const std::string_view name =
@@ -160,7 +160,7 @@ ReadAnswer EvaluateOneFlag(const Evaluation& evaluation, const Call& call) {
   return response;
 }
 
-Response AllFlagsResponse(const Evaluation& evaluation, const Call& call) {
+Response EvaluateAllFlags(const Evaluation& evaluation, const Call& call) {
   const policy::Policy& policy = *call.policy.good;
   Response response;
   JsonWriter json(response.body);
@@ -182,14 +182,23 @@ Response AllFlagsResponse(const Evaluation& evaluation, const Call& call) {
   return response.With("ETag", tag);
 }
 
-ReadAnswer EvaluateAllFlags(const Evaluation& evaluation, const Call& call) {
-  const policy::Policy& policy = *call.policy.good;
-  if (policy.toggles.size() + policy.experiments.size() <= kFlagsInPlace) {
-    return AllFlagsResponse(evaluation, call);
+ReadAnswer EvaluateFlags(Provisioning provisioning, const Call& call, const ProvenView& view) {
+  const bool wants_all = call.request->PathParameter("key").empty();
+  const auto respond = [provisioning, wants_all](const Call& asked, const ProvenView& proven) {
+    auto prepared = PrepareEvaluation(provisioning, asked, proven);
+    const auto* evaluation = std::get_if<Evaluation>(&prepared);
+    if (evaluation == nullptr) {
+      return std::get<Response>(std::move(prepared));
+    }
+    return wants_all ? EvaluateAllFlags(*evaluation, asked) : EvaluateOneFlag(*evaluation, asked);
+  };
+  const policy::Policy* policy = call.policy.good.get();
+  const std::size_t flags =
+      wants_all && policy != nullptr ? policy->toggles.size() + policy->experiments.size() : 1;
+  if (flags <= kFlagsInPlace && call.request->body().size() <= kContextBytesInPlace) {
+    return respond(call, view);
   }
-  // The dispatcher holds the view, and so the kill list, until the answer is sent.
-  return LongRead(
-      [evaluation, call](const auto& /*gone*/) { return AllFlagsResponse(evaluation, call); });
+  return LongRead([respond, call, view](const auto& /*gone*/) { return respond(call, view); });
 }
 
 Response AnswerPreflight(const Call& /*call*/) {
@@ -204,22 +213,15 @@ Response AnswerPreflight(const Call& /*call*/) {
 
 void AddFlagRoutes(Host& host, Provisioning provisioning) {
   Workers* const pool = &host.Keep<Workers>(2, 4096);
-  const auto add = [&](const char* path, ReadAnswer (*evaluate)(const Evaluation&, const Call&)) {
-    const auto show = [provisioning, evaluate](const Call& call, const ProvenView& view) {
-      auto prepared = PrepareEvaluation(provisioning, call, view);
-      const auto* evaluation = std::get_if<Evaluation>(&prepared);
-      return evaluation == nullptr ? std::get<Response>(std::move(prepared))
-                                   : evaluate(*evaluation, call);
-    };
+  const auto show = std::bind_front(EvaluateFlags, provisioning);
+  for (const char* path : {"/ofrep/v1/evaluate/flags", "/ofrep/v1/evaluate/flags/{key}"}) {
     // Providers send these two after an event. Every answer is current, so they change nothing.
     const KnownParameters known{.single = {"flagConfigEtag", "flagConfigLastModified"}};
     host.routes.Add(
         {{Method::kPost, path, Access::kFlags,
           ProvenRead{.show = show, .without_store = StateUnavailable, .pool = pool}, known},
          {Method::kOptions, path, Access::kPublic, Immediate{AnswerPreflight}}});
-  };
-  add("/ofrep/v1/evaluate/flags", EvaluateAllFlags);
-  add("/ofrep/v1/evaluate/flags/{key}", EvaluateOneFlag);
+  }
 }
 
 }  // namespace api

@@ -65,6 +65,7 @@ paths:
       description: >-
         It takes every method and every path below this one, and ignores the query and the body.
         The user is the credential that Halo issued, in `Authorization`, or else `X-Halo-Subject`.
+        With `--gateway-trust-subject=false` only a credential counts.
       security: [{proxy: []}]
       parameters:
         - {name: X-Halo-Subject, in: header, schema: {type: string, maxLength: 256}}
@@ -139,15 +140,17 @@ components:
     FlagEvaluation:
       type: object
       additionalProperties: false
-      required: [key, reason, metadata]
+      required: [key, value, variant, reason, metadata]
       properties:
         key: {type: string}
         value:
-          description: A user outside an experiment gets its control, if it has one.
+          description: A user outside an experiment gets its control, or an empty string if it has none.
           oneOf: [{type: boolean}, {type: string}]
-        variant: {type: string, description: It is missing for a user outside the experiment.}
-        reason: {type: string, enum: [STATIC, TARGETING_MATCH, SPLIT, DISABLED]}
+        variant: {type: string, description: It is empty for a user outside the experiment.}
+        reason: {type: string, enum: [STATIC, TARGETING_MATCH, SPLIT]}
         metadata:
           type: object
           required: [ring]
-          properties: {ring: {type: string}}
+          properties:
+            ring: {type: string}
+            killed: {type: boolean, description: Only a killed flag has it.}

@@ -94,6 +94,7 @@ TEST_P(EnforcementTest, WithoutItsPolicyNeitherRouteDecides) {
   Start();
   EXPECT_EQ(a().Get(kCheckPath, ProxyLogin(kAlice)).Said(), "503 policy not loaded");
   EXPECT_EQ(Evaluate("", ContextOf(kAlice)).Said(), "503 policy not loaded");
+  EXPECT_EQ(a().Get("/readyz/reads", {}).Said(), "503 policy not loaded");
 }
 
 TEST_P(EnforcementTest, BothRoutesAgreeWithWhoamiOnTenThousandUsers) {
@@ -173,7 +174,7 @@ class EnforcementReplicasTest : public EnforcementPlane {
         continue;
       }
       write("experiments/e" + lane + (kills ? "/kill" : "/unkill"));
-      ask([&] { EXPECT_EQ(evaluate(), kills ? "old DISABLED" : "new SPLIT"); },
+      ask([&] { EXPECT_EQ(evaluate(), kills ? "old killed" : "new SPLIT"); },
           [&] {
             EXPECT_THAT(Must(reader.Get(kCheckPath, ProxyLogin(kAlice))).Header("x-halo-variants"),
                         HasSubstr("e" + lane + (kills ? "=old" : "=new")));

@@ -35,10 +35,11 @@ inline std::string CheckOutcome(const support::HttpResponse& answer) {
   return text;
 }
 
-// Returns "VALUE REASON", or the status with the error's code.
+// Returns "VALUE REASON" or "VALUE killed", or the status with the error's code.
 inline std::string FlagOutcome(const Answer& answer) {
   const std::string code = api::TextAt(answer.json, "errorCode");
-  return answer.status == 200 ? answer.At("/value") + " " + answer.At("/reason")
+  const std::string why = answer.At("/metadata/killed") == "true" ? "killed" : answer.At("/reason");
+  return answer.status == 200 ? answer.At("/value") + " " + why
                               : std::to_string(answer.status) + (code.empty() ? "" : " " + code);
 }
 

@@ -22,9 +22,9 @@ TEST_P(FlagsTest, AKillGivesOffOrTheControlAndANewTag) {
   EXPECT_EQ(Evaluate("staff", ContextOf(kAlice, {"b", " platform", "b"})).At("/value"), "true");
   EXPECT_EQ(FlagOutcome(Evaluate("twin", staff)), "true STATIC");
   EXPECT_EQ(FlagOutcome(Evaluate("experiment:twin", staff)), "new SPLIT");
-  EXPECT_EQ(
-      Evaluate("experiment:twin", ContextOf(kAlice)).body,
-      R"({"key":"experiment:twin","value":"old","reason":"STATIC","metadata":{"ring":"ga"}})");
+  EXPECT_EQ(Evaluate("experiment:twin", ContextOf(kAlice)).body,
+            R"({"key":"experiment:twin","value":"old","variant":"","reason":"STATIC",)"
+            R"("metadata":{"ring":"ga"}})");
   const Answer all = Evaluate("", staff);
   EXPECT_EQ(all.Count("/flags"), 5);
   EXPECT_THAT(all.body, HasSubstr(Evaluate("experiment:twin", staff).body));
@@ -36,10 +36,10 @@ TEST_P(FlagsTest, AKillGivesOffOrTheControlAndANewTag) {
 
   a().Post("/api/v1/toggles/twin/kill", kBecause);
   EXPECT_EQ(Evaluate("", staff, holding).status, 200);
-  EXPECT_EQ(FlagOutcome(Evaluate("twin", staff)), "false DISABLED");
+  EXPECT_EQ(FlagOutcome(Evaluate("twin", staff)), "false killed");
   EXPECT_EQ(FlagOutcome(Evaluate("experiment:twin", staff)), "new SPLIT");
   a().Post("/api/v1/experiments/twin/kill", kBecause);
-  EXPECT_EQ(FlagOutcome(Evaluate("experiment:twin", staff)), "old DISABLED");
+  EXPECT_EQ(FlagOutcome(Evaluate("experiment:twin", staff)), "old killed");
   EXPECT_THAT(a().Get(kCheckPath, ProxyLogin(kAlice, {{"X-Halo-Groups", "x, platform"}}))
                   .Header("x-halo-variants"),
               HasSubstr("twin=old"));
@@ -55,7 +55,18 @@ TEST_P(FlagsTest, AWorkerEvaluatesALargePolicy) {
   a().Post("/api/v1/toggles/t99/kill", kBecause);
   const Answer all = Evaluate("", ContextOf(kAlice));
   EXPECT_EQ(all.Count("/flags"), 102);
-  EXPECT_THAT(all.body, HasSubstr(R"("t99","value":false,"variant":"off","reason":"DISABLED")"));
+  EXPECT_THAT(all.body, HasSubstr(R"("t99","value":false,"variant":"off","reason":"STATIC")"));
+}
+
+TEST_P(FlagsTest, CountsTheLastOfManyGroups) {
+  Start();
+  std::vector<std::string> groups(5000);
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    groups[i] = "CN=Team " + std::to_string(i) + ",OU=Groups,DC=example,DC=com";
+  }
+  groups.back() = "platform";
+  EXPECT_EQ(FlagOutcome(Evaluate("staff", ContextOf(kAlice, groups))), "true TARGETING_MATCH");
+  EXPECT_EQ(Evaluate("", ContextOf(kAlice, groups)).At("/flags/0/metadata/ring"), "team");
 }
 
 TEST_P(FlagsTest, AUsersCredentialAsksOnlyAboutThatUser) {
@@ -90,8 +101,7 @@ TEST_P(FlagsTest, ABadRequestNamesItsFault) {
       {R"({"context":{"targetingKey":7}})", "400 INVALID_CONTEXT"},
       {R"({"context":{"targetingKey":"a","groups":"platform"}})", "400 INVALID_CONTEXT"},
       {R"({"context":{"targetingKey":"a","groups":[1]}})", "400 INVALID_CONTEXT"},
-      {ContextOf(std::string(257, 'a')), "400 INVALID_CONTEXT"},
-      {ContextOf("a", {std::string(128 << 10, 'a')}), "400 INVALID_CONTEXT"}};
+      {ContextOf(std::string(257, 'a')), "400 INVALID_CONTEXT"}};
   for (const auto& [body, outcome] : faults) {
     const Answer one = Evaluate("staff", body);
     EXPECT_EQ(FlagOutcome(one), outcome) << body.substr(0, 80);

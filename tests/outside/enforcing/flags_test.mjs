@@ -52,7 +52,7 @@ export async function aServiceObeysKillsAndKnowsAnOutage() {
   assert.equal(await shell('X-Halo-Gateway-Token'), printed);
 
   await site.killBoth();
-  const killed = `false control false/DISABLED control/DISABLED ${errors}`;
+  const killed = `false control false/STATIC control/STATIC ${errors}`;
   assert.equal(await ask(GATEWAY_TOKEN), killed);
   assert.equal(await ask(revoked.token), noAnswer);
   await site.store.stop();
@@ -143,7 +143,7 @@ export async function pagesOfBothOriginsObeyKillsAndKnowAnOutage() {
   assert.equal(await other.flags(), 'true/TARGETING_MATCH opus/SPLIT');
   for (const page of [own, other]) await page.gets(304);
 
-  const killed = 'false/DISABLED control/DISABLED';
+  const killed = 'false/STATIC control/STATIC';
   await site.killBoth();
   for (const page of [own, other]) await page.shows(killed);
 

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -13,6 +14,7 @@ import {
   postgres,
   reserveUrl,
   session,
+  start,
 } from '../../console/server.mjs';
 
 export const GATEWAY_TOKEN = randomBytes(32).toString('hex');
@@ -53,7 +55,7 @@ name: strict
 order: 2
 profile: engineering
 posture: enforce
-membership: {users: [sam@example.com]}
+membership: {users: [sam@example.com], groups: [finance]}
 `;
 
 const newKey = () =>
@@ -62,11 +64,11 @@ const newKey = () =>
 class Site extends Server {
   store = postgres();
 
-  async setUp() {
+  async setUp(documents) {
     this.url = await reserveUrl();
     const policy = makeFolder({
       'halos.yaml': `${block('policy.md', 'org: acme')}agents: {actors: [{name: planner}]}\n`,
-      'acme.yaml': block('policy.md', 'kind: Toggle') + STRICT_RING,
+      'acme.yaml': block('policy.md', 'kind: Toggle') + STRICT_RING + documents,
     });
     const keys = makeFolder({
       gateway: GATEWAY_TOKEN,
@@ -112,6 +114,17 @@ class Site extends Server {
     return (await answer.json()).access_token;
   }
 
+  /** Keeps writers from a table, and returns the function that lets them in again. */
+  async lock(table) {
+    const command = ['psql', '-X', readFileSync(this.store.urlFile, 'utf8')];
+    command.push('-c', `begin; lock table ${table} in exclusive mode`, '-f', '-');
+    const { child } = await start(command, /LOCK TABLE/);
+    return () => {
+      child.stdin.end();
+      return once(child, 'exit');
+    };
+  }
+
   killBoth = () =>
     Promise.all(
       ['toggles/docs-search', 'experiments/opus-canary'].map((name) =>
@@ -120,4 +133,5 @@ class Site extends Server {
     );
 }
 
-export const newSite = () => new Site().setUp();
+/** `documents` are added to the policy. */
+export const newSite = (documents = '') => new Site().setUp(documents);
