@@ -48,6 +48,8 @@ halo:
   killswitch_key_file: @KILL@
   workload_key_file: @WORKLOAD@
   audit_signing_key_file: @AUDIT@
+  # Set this to true only if your proxy logs people in and removes their own X-Halo-* headers.
+  gateway_trust_subject: false
 @PROXY@
 # Kinds of your own are served beside the stock ones (docs/resources.md).
 @KINDS@)";

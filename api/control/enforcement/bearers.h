@@ -26,6 +26,7 @@ struct Bearer {
   Kind kind = Kind::kPerson;
   std::string user = {};
   std::vector<std::string> groups = {};
+  bool is_named_by_proxy = false;
 };
 
 // Thread-safe; never blocks. Each function fails if a stream of the view is not healthy.

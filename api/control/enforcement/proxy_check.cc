@@ -1,15 +1,16 @@
-// Tells a proxy whether to pass a request on: nginx's auth_request, Traefik's forwardAuth and
-// Envoy's ext_authz.
+// Tells a proxy whether to pass a request on: nginx's auth_request, Traefik's forwardAuth,
+// Caddy's forward_auth and Envoy's ext_authz.
 
 #include <variant>
 
 #include "api/common/quoting.h"
-#include "api/common/typed_groups.h"
 #include "api/control/budgets/service.h"
 #include "api/control/enforcement/capability.h"
+#include "api/control/enforcement/proxy_groups.h"
 #include "api/control/enforcement/routes.h"
 #include "api/control/enforcement/variants.h"
 #include "api/control/fleet/posture.h"
+#include "api/control/tokens/credential_groups.h"
 #include "api/dispatch/service_account.h"
 #include "api/identity/bearer.h"
 #include "api/identity/user_id.h"
@@ -23,16 +24,6 @@ namespace api {
 namespace {
 
 constexpr char kSubjectHeader[] = "X-Halo-Subject";
-
-std::vector<std::string> HeaderLines(const Request& request, std::string_view name) {
-  std::vector<std::string> lines;
-  for (const HeaderField& field : request.headers()) {
-    if (EqualsIgnoreCase(field.name, name)) {
-      lines.push_back(field.value);
-    }
-  }
-  return lines;
-}
 
 bool IsRepeated(const Request& request, std::string_view name) {
   return std::ranges::count_if(request.headers(), [name](const HeaderField& field) {
@@ -49,7 +40,9 @@ bool FitsSubjectHeader(std::string_view id) {
 
 // A request that may pass unless its posture or a budget stops it.
 struct Admitted {
-  Spender spender;
+  std::string user;  // Canonical.
+  // The user with each list of groups to which an enforced budget applies.
+  std::vector<Spender> spenders = {};
   bool needs_posture = false;
   Response response = {};
 };
@@ -65,7 +58,7 @@ struct ProxyCheck {
     if (admitted == nullptr) {
       return std::get<Response>(std::move(judged));
     }
-    const bool needs_budgets = budgets.Enforces(call.policy.good, admitted->spender);
+    const bool needs_budgets = !admitted->spenders.empty();
     if (!admitted->needs_posture && !needs_budgets) {
       return Counted("allowed", std::move(admitted->response));
     }
@@ -73,31 +66,37 @@ struct ProxyCheck {
     if (!state.ok()) {
       return WithoutStore();
     }
-    std::optional<Posture> posture = admitted->needs_posture
-                                         ? PeekPosture(fleet, call, *state, admitted->spender.user)
-                                         : Posture();
+    std::optional<Posture> posture =
+        admitted->needs_posture ? PeekPosture(fleet, call, *state, admitted->user) : Posture();
     if (posture && (!posture->reason.empty() || !needs_budgets)) {
       return Finish(call, std::move(*admitted), *posture);
     }
     return LongRead([this, call, state = *state, admitted = std::move(*admitted),
                      posture](const auto& /*gone*/) {
       return Finish(call, admitted,
-                    posture ? *posture : PostureOfUser(fleet, call, state, admitted.spender.user));
+                    posture ? *posture : PostureOfUser(fleet, call, state, admitted.user));
     });
   }
 
   // A credential that Halo has issued decides. The proxy's word counts only without one.
   absl::StatusOr<Bearer> Identify(const Call& call, const engine::View& view) const {
     const Request& request = *call.request;
+    const bool trusts_subject = GUARD("check.trust-subject", fleet.settings.trusts_proxy_subject);
     // Halo and the application could each take another of them.
-    if (GUARD_AGAINST("check.one-identity", IsRepeated(request, "Authorization") ||
-                                                IsRepeated(request, kSubjectHeader))) {
+    if (GUARD_AGAINST("check.one-identity",
+                      IsRepeated(request, "Authorization") ||
+                          (trusts_subject && IsRepeated(request, kSubjectHeader)))) {
       return Bearer{Bearer::Standing::kInvalid, "send Authorization and X-Halo-Subject only once"};
     }
     const std::string_view token = BearerToken(request.Header("Authorization").value_or(""));
     ASSIGN_OR_RETURN(Bearer bearer, bearers.OfToken(token, call.policy.good.get(), view));
     if (GUARD_AGAINST("check.credential-wins", bearer.standing != Bearer::Standing::kForeign)) {
       return bearer;
+    }
+    if (!trusts_subject) {
+      return Bearer{.why =
+                        "no user: send a credential that Halo issued; X-Halo-Subject needs "
+                        "--gateway-trust-subject"};
     }
     const std::string_view subject = request.Header(kSubjectHeader).value_or("");
     if (subject.empty()) {
@@ -106,8 +105,30 @@ struct ProxyCheck {
     if (IsServiceAccount(subject)) {
       return Bearer{.why = "ids that start with service-account: are reserved"};
     }
-    return bearers.OfPerson(std::string(subject),
-                            TypedGroups(HeaderLines(request, "X-Halo-Groups")), view);
+    ASSIGN_OR_RETURN(bearer, bearers.OfPerson(std::string(subject),
+                                              ProxyGroups(request, call.policy.good.get()), view));
+    bearer.is_named_by_proxy = true;
+    return bearer;
+  }
+
+  // Notes the posture and the budgets that apply to the bearer with `groups`, and returns that
+  // ring.
+  const policy::Ring* Restrict(const Call& call, const Bearer& bearer, policy::Names groups,
+                               Admitted& admitted) const {
+    const policy::Policy& policy = *call.policy.good;
+    const policy::Ring* ring = policy::RingOf(policy, bearer.user, groups);
+    // Workloads and services have no devices.
+    if (ring != nullptr && bearer.kind == Bearer::Kind::kPerson &&
+        TextAt(ring->json, "posture") == "enforce") {
+      admitted.needs_posture = true;
+    }
+    Spender spender{admitted.user, NamedGroups(policy, std::move(groups)),
+                    ring == nullptr ? "" : ring->name};
+    if (std::ranges::count(admitted.spenders, spender.groups, &Spender::groups) == 0 &&
+        budgets.Enforces(call.policy.good, spender)) {
+      admitted.spenders.push_back(std::move(spender));
+    }
+    return ring;
   }
 
   std::variant<Admitted, Response> Admit(const Call& call, const ProvenView& view) const {
@@ -132,18 +153,24 @@ struct ProxyCheck {
           "unauthenticated",
           Unauthorized("the user's id must be at most 256 printable characters of UTF-8"));
     }
+    Admitted admitted{CanonicalUser(bearer->user)};
     const policy::Ring* ring =
-        policy == nullptr ? nullptr : policy::RingOf(*policy, bearer->user, bearer->groups);
-    Admitted admitted{{CanonicalUser(bearer->user), std::move(bearer->groups),
-                       ring == nullptr ? "" : ring->name}};
-    // Workloads and services have no devices.
-    admitted.needs_posture = ring != nullptr && bearer->kind == Bearer::Kind::kPerson &&
-                             TextAt(ring->json, "posture") == "enforce";
+        policy == nullptr ? nullptr : Restrict(call, *bearer, bearer->groups, admitted);
+    if (policy != nullptr && bearer->is_named_by_proxy) {
+      auto possible =
+          PossibleGroups(*call.request, *policy, admitted.user, fleet.provisioning, *view.ptr());
+      if (!possible.ok()) {
+        return WithoutStore();
+      }
+      for (policy::Names& groups : *possible) {
+        Restrict(call, *bearer, std::move(groups), admitted);
+      }
+    }
     // Each header is sent even if it is empty, so that a proxy overwrites the client's.
     admitted.response.content_type.clear();
     admitted.response.headers.reserve(3);
     admitted.response.With(kSubjectHeader, bearer->user)
-        .With("X-Halo-Ring", PercentEncode(admitted.spender.ring))
+        .With("X-Halo-Ring", ring == nullptr ? "" : PercentEncode(ring->name))
         .With("X-Halo-Variants",
               policy == nullptr ? "" : VariantsText(*policy, bearer->user, ring, **kills));
     return admitted;
@@ -170,14 +197,17 @@ struct ProxyCheck {
     if (!GUARD("check.posture", posture.reason.empty())) {
       return Deny("posture", posture.reason);
     }
-    const absl::StatusOr<std::string> used_up =
-        budgets.FindUsedUp(call.policy.good, admitted.spender, call.request->deadline());
-    if (!used_up.ok()) {
-      return WithoutStore();
+    for (const Spender& spender : admitted.spenders) {
+      const absl::StatusOr<std::string> used_up =
+          budgets.FindUsedUp(call.policy.good, spender, call.request->deadline());
+      if (!used_up.ok()) {
+        return WithoutStore();
+      }
+      if (!GUARD("check.budget", used_up->empty())) {
+        return Deny("budget", "the budget " + *used_up + " is used up");
+      }
     }
-    return GUARD("check.budget", used_up->empty())
-               ? Counted("allowed", std::move(admitted.response))
-               : Deny("budget", "the budget " + *used_up + " is used up");
+    return Counted("allowed", std::move(admitted.response));
   }
 
   Response Deny(const char* reason, std::string_view why) const {

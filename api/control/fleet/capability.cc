@@ -33,6 +33,12 @@ std::vector<Flag> FleetCapability::Flags() {
     is_fleet_token_strong = CheckTokenStrength(token).ok();
     return absl::OkStatus();
   };
+  const auto set_posture_unknown = [this](const std::string& text) {
+    is_unknown_posture_unavailable = text == "unavailable";
+    return is_unknown_posture_unavailable || text == "noncompliant"
+               ? absl::OkStatus()
+               : absl::InvalidArgumentError("must be noncompliant or unavailable");
+  };
   return {
       {{"fleet-token-file", "token-file", "halo.fleet_token_file", "FILE",
         "a token with which hosts that are not enrolled may report"},
@@ -43,6 +49,13 @@ std::vector<Flag> FleetCapability::Flags() {
       {{"posture-max-age", "", "halo.posture_max_age", "DURATION",
         "a device whose last report is older is not compliant; at least 1m (45m)"},
        DurationIn(posture_max_age, "1m")},
+      {{"posture-unknown", "", "halo.posture_unknown", "MODE",
+        "how gateways learn of an unknown posture: noncompliant, or unavailable for 503 "
+        "(noncompliant)"},
+       set_posture_unknown},
+      {{"gateway-trust-subject", "", "halo.gateway_trust_subject", "",
+        "let a proxy name the user in X-Halo-Subject and X-Halo-Groups (true)"},
+       SwitchTo(trusts_proxy_subject)},
   };
 }
 

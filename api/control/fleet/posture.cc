@@ -97,6 +97,11 @@ Response TellGateway(const Fleet& fleet, const Posture& posture) {
   fleet.gateways.CountLookup("posture", !posture.is_known        ? "unknown"
                                         : posture.reason.empty() ? "compliant"
                                                                  : "noncompliant");
+  // Gateways let users pass after a long run of errors, so by default an outage is a verdict.
+  if (!posture.is_known &&
+      GUARD("posture.unknown-mode", fleet.settings.is_unknown_posture_unavailable)) {
+    return ControlError(503, posture.reason).With("Retry-After", "1");
+  }
   return JsonResponse(200, CanonicalJson(posture.ToJson()));
 }
 
@@ -159,7 +164,6 @@ Route PostureRoute(const Fleet& fleet) {
     return {Method::kGet, kPosturePath, Access::kPublic,
             Immediate{[](const Call&) { return ControlError(404, "posture not configured"); }}};
   }
-  // Gateways let users pass after a long run of errors, so an outage is a verdict and not a 503.
   return {Method::kGet, kPosturePath, Access::kGateway,
           ProvenRead{.show = std::bind_front(ShowPosture, std::cref(fleet)),
                      .without_store = [&fleet] { return PostureWithoutStore(fleet); }},

@@ -60,7 +60,8 @@ TEST_P(ProxyCheckTest, TheProxyNamesOneUser) {
   for (int i = 0; i < 2; ++i) {
     for (const HttpHeaders& nobody :
          {ViaProxy(), ViaProxy(Bearer("other")), ViaProxy(Session(kAlice)), ProxyLogin(""),
-          ProxyLogin("\xff"), ProxyLogin(std::string(257, 'a')), ProxyLogin("service-account:a:b"),
+          ProxyLogin("\xff"), ProxyLogin(std::string(257, 'a')),
+          ProxyLogin("service-account:a:0123456789abcdef"),
           ProxyLogin(kAlice, {{"X-Halo-Subject", kCarol}}),
           ViaProxy({device[0], Bearer("other")[0]})}) {
       EXPECT_EQ(Check(nobody), "401") << nobody.front().second;

@@ -30,6 +30,9 @@ TEST_P(InitTest, FiveCommandsLeadToAnEnrolledDeviceAndAKill) {
               testing::AllOf(StartsWith("0 "), Not(HasSubstr("warn "))));
   EXPECT_EQ(server->Stderr(), "");
   EXPECT_THAT(Sh("curl -si $HALO_SERVER/api/hyperfleet/v1/clusters"), HasSubstr(" 401 "));
+  EXPECT_THAT(Sh("curl -s -H \"X-Halo-Gateway-Token: $(cat acme/gateway-token)\" "
+                 "-H 'X-Halo-Subject: boss' $HALO_SERVER/api/v1/gateway/check"),
+              HasSubstr("needs --gateway-trust-subject"));
 }
 
 TEST_P(InitTest, SecretsArePrivateAndThePolicyHasEachKindAndNoIssue) {
