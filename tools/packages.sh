@@ -29,7 +29,7 @@ promtool_package() {
   fi
 }
 test_packages() {
-  echo git pgbouncer nginx-light docker-registry libfaketime openssl sqlite3 rsyslog \
+  echo git pgbouncer nginx-light caddy docker-registry libfaketime openssl sqlite3 rsyslog \
     rsyslog-gnutls etcd-server wrk tzdata python3-yaml zsh fish "$(promtool_package)"
 }
 patroni_packages() { echo patroni python3-etcd; }
@@ -67,6 +67,8 @@ missing_packages() {
     if grep -qxF -- "$package" <<<"$installed"; then
       continue
     elif [[ $package == nginx-light ]] && command -v nginx >/dev/null; then
+      continue
+    elif [[ $package == caddy ]] && command -v caddy >/dev/null; then
       continue
     elif [[ $package =~ ^(prometheus|promtool)$ ]] && command -v promtool >/dev/null; then
       continue

@@ -9,6 +9,9 @@ entryPoints:
   # Only Traefik itself calls this one, so keep it on loopback.
   halo:
     address: 127.0.0.1:8001
+# The middleware halo-anonymous calls this.
+ping:
+  entryPoint: halo
 providers:
   file:
     filename: traefik-routes.yaml
