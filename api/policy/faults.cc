@@ -136,10 +136,14 @@ class FaultCloser {
       rule.at("percent") = turns_on ? 0 : 100;
     }
     for (const std::string list : {"rings", "groups", "users"}) {
-      if (GUARD_AGAINST("toggle.emptied", IsEmptiedList(rule, list))) {
+      const bool is_empty = GUARD_AGAINST("toggle.emptied", IsEmptiedList(rule, list));
+      if (is_empty && GUARD("toggle.emptied-ban", turns_on)) {
         Error(path, list, list + " is empty", kNobody);
         // Other readers take an empty list for no condition, and 0 percent for nobody.
         rule.get_object()["percent"] = 0;
+      } else if (is_empty) {
+        Error(path, list, list + " is empty", "the rule applies without this condition");
+        rule.get_object().stable_erase(list);
       }
     }
     if (!turns_on) {

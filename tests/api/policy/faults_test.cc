@@ -36,7 +36,7 @@ TEST_F(PolicyFaultTest, NoFaultyRuleTurnsAToggleOn) {
         {"rules: [{effect: off, percent: -5}, {}]", "off toggles[t].rules[0].percent"},
         {"rules: [{effect: off, rings: [GA]}, {}]", "off toggles[t].rules[0].rings[0]"},
         {"rules: [{effect: True}]", "on "},
-        {"rules: [{effect: off, users: []}, {}]", "on toggles[t].rules[0].users"}}) {
+        {"rules: [{effect: off, users: []}, {}]", "off toggles[t].rules[0].users"}}) {
     Write("a.yaml", Doc("Toggle", "t", std::string("expires: 2999-01-01, ") + row.given));
     const bool is_on = DecideToggle(Compiled()->toggles.at(0), "pat", {}, "ga", false).on;
     EXPECT_EQ((is_on ? "on " : "off ") + IssuePaths(), row.expected) << row.given;
@@ -52,6 +52,18 @@ TEST_F(PolicyFaultTest, AFaultyRingTakesNobodyAndKeepsItsGates) {
   ExpectJson(policy->FindRing("r")->json, "posture", "'enforce'");
   ExpectJson(policy->FindRing("r")->json, "versionGate", "'enforce'");
   EXPECT_EQ(IssuePaths(), "rings[r].posture rings[r].versionGate rings[r].membership.percent");
+}
+
+TEST_F(PolicyFaultTest, AnEmptyListKeepsTheOtherConditionsOfABan) {
+  const Names contractors = {"contractors"};
+  for (const std::string empty : {"users: []", "users: ", "users: ['']", "rings: []"}) {
+    Write("a.yaml",
+          Doc("Toggle", "t",
+              "default: true, rules: [{effect: off, groups: [contractors], " + empty + "}]"));
+    const Toggle toggle = Compiled()->toggles.at(0);
+    EXPECT_FALSE(DecideToggle(toggle, "pat", contractors, "ga", false).on) << empty;
+    EXPECT_TRUE(DecideToggle(toggle, "pat", {}, "ga", false).on) << empty;
+  }
 }
 
 TEST_F(PolicyFaultTest, AFaultyExperimentTreatsNobody) {
