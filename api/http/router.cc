@@ -56,15 +56,12 @@ struct Router::Node {
     return exact.get();
   }
 
-  bool IsRoute() const {
-    return std::any_of(routes.begin(), routes.end(), [](const auto& r) { return r != nullptr; });
-  }
-
-  std::string Allow() const {
+  // Returns the methods of all routes that match `path`.
+  std::string Allow(std::string_view path) const {
     std::string allow;
     for (std::size_t i = 0; i < kMethodCount; ++i) {
       const auto method = static_cast<Method>(i);
-      if (RouteFor(method) != nullptr) {
+      if (std::vector<std::string> values; Find(method, path, values) != nullptr) {
         allow += allow.empty() ? "" : ", ";
         allow += MethodName(method);
       }
@@ -86,17 +83,18 @@ struct Router::Node {
     }
   }
 
-  // Literal segments first; comes back and tries the variable when they lead nowhere.
-  const Node* Find(std::string_view path, std::vector<std::string>& values) const {
+  // Literal segments first; comes back and tries the variable when they lead to no route of
+  // this method.
+  const Route* Find(Method method, std::string_view path, std::vector<std::string>& values) const {
     if (path.empty()) {
-      return IsRoute() ? this : nullptr;
+      return RouteFor(method);
     }
     const std::optional<std::string> segment = PercentDecode(TakeSegment(path), false);
     if (!segment || segment->empty()) {
       return nullptr;
     }
     if (const auto literal = literals.find(*segment); literal != literals.end()) {
-      if (const Node* found = literal->second->Find(path, values)) {
+      if (const Route* found = literal->second->Find(method, path, values)) {
         return found;
       }
     }
@@ -104,7 +102,7 @@ struct Router::Node {
       return nullptr;
     }
     values.push_back(*segment);
-    const Node* const found = variable->Find(path, values);
+    const Route* const found = variable->Find(method, path, values);
     if (found == nullptr) {
       values.pop_back();
     }
@@ -221,16 +219,6 @@ Response Router::Refuse(const Request& request, Refusal refusal, std::string det
   return response;
 }
 
-const Router::Node* Router::Find(std::string_view path, std::vector<std::string>& values) const {
-  if (!path.starts_with('/')) {
-    return nullptr;
-  }
-  if (path.ends_with('/')) {
-    path.remove_suffix(1);
-  }
-  return root_->Find(path, values);
-}
-
 void Router::Dispatch(const std::shared_ptr<Request>& request, Responder responder,
                       bool overloaded) const {
   if (arrival_observer_) {
@@ -258,19 +246,21 @@ void Router::Dispatch(const std::shared_ptr<Request>& request, Responder respond
     return refuse(Refusal::kBadRequest, "The path or query string is not well-formed");
   }
   std::vector<std::string> values;
-  const Node* const node = Find(request->path(), values);
-  if (node == nullptr) {
+  std::string_view path = request->path();
+  const bool is_absolute = path.starts_with('/');
+  path.remove_suffix(path.ends_with('/') ? 1 : 0);
+  if (const Route* route = is_absolute ? root_->Find(request->method(), path, values) : nullptr) {
+    return run(*route, std::move(values));
+  }
+  const std::string allow = is_absolute ? root_->Allow(path) : "";
+  if (allow.empty()) {
     return refuse(Refusal::kNotFound,
                   "The requested endpoint " + std::string(request->path()) + " does not exist");
   }
-  const Route* const route = node->RouteFor(request->method());
-  if (route == nullptr) {
-    Response response =
-        Refuse(*request, Refusal::kMethodNotAllowed,
-               "Method " + std::string(request->method_name()) + " is not allowed here");
-    return responder.Answer(std::move(response.With("Allow", node->Allow())));
-  }
-  run(*route, std::move(values));
+  Response response =
+      Refuse(*request, Refusal::kMethodNotAllowed,
+             "Method " + std::string(request->method_name()) + " is not allowed here");
+  responder.Answer(std::move(response.With("Allow", allow)));
 }
 
 void Router::Run(const Route& route, const std::shared_ptr<Request>& request,

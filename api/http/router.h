@@ -93,7 +93,8 @@ class Router {
   ~Router();
 
   // `pattern` is an absolute path whose segments are literal or `{name}`; a literal segment wins
-  // over a variable one. A GET route answers HEAD too. Requests may have one trailing slash more.
+  // over a variable one if its route has the method. A GET route answers HEAD too. Requests may
+  // have one trailing slash more.
   // REQUIRES: the method and pattern are not taken; a pattern of kAnyMethod has no variable.
   void Handle(Method method, std::string_view pattern, Handler handler, RouteOptions options = {});
   void AddFamily(Family family);
@@ -117,7 +118,6 @@ class Router {
   struct Route;
   struct Node;
 
-  const Node* Find(std::string_view path, std::vector<std::string>& variables) const;
   void Run(const Route& route, const std::shared_ptr<Request>& request,
            std::vector<std::string> variables, Responder responder) const;
 

@@ -276,20 +276,19 @@ std::vector<std::string> OpenApi::Operations() const {
 
 OpenApi::Found OpenApi::Find(const std::string& method, const std::string& path) const {
   const std::vector<std::string> segments = Segments(path);
-  const JsonObject* best = nullptr;
+  const std::string wanted = Lower(method == "HEAD" ? "GET" : method);
+  Found best{};
   int best_fit = -1;
   for (const auto& [pattern, item] : document_.at("paths").as_object()) {
     const int fit = Fit(Segments(pattern), segments);
-    if (fit > best_fit) {
+    const JsonValue* operation = item.as_object().if_contains(wanted);
+    best.has_path = best.has_path || fit >= 0;
+    if (operation != nullptr && fit > best_fit) {
       best_fit = fit;
-      best = &item.as_object();
+      best.operation = &operation->as_object();
     }
   }
-  if (best == nullptr) {
-    return {};
-  }
-  const JsonValue* operation = best->if_contains(Lower(method == "HEAD" ? "GET" : method));
-  return {true, operation == nullptr ? nullptr : &operation->as_object()};
+  return best;
 }
 
 std::vector<std::string> OpenApi::CheckAnswer(const SeenAnswer& answer) const {

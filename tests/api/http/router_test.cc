@@ -74,6 +74,17 @@ TEST_F(RouterTest, MatchesLiteralsBeforeVariables) {
   EXPECT_EQ(Send("GET", "/a/fixed/2/x").body, "/a/fixed/{id}/x /a/fixed/-/x 2,");
 }
 
+TEST_F(RouterTest, FallsBackToAVariableWhenTheLiteralLacksTheMethod) {
+  Add(Method::kGet, "/a/{id}");
+  Add(Method::kPost, "/a/fixed");
+  Add(Method::kGet, "/a/fixed/{sub}");
+  Add(Method::kPost, "/a/{id}/x");
+  EXPECT_EQ(Send("GET", "/a/fixed").body, "/a/{id} /a/- fixed,");
+  EXPECT_EQ(Send("POST", "/a/fixed").body, "/a/fixed /a/fixed ,");
+  EXPECT_EQ(Send("POST", "/a/fixed/x").body, "/a/{id}/x /a/-/x fixed,");
+  EXPECT_EQ(HeaderOf(Send("PUT", "/a/fixed"), "Allow"), "GET, HEAD, POST");
+}
+
 TEST_F(RouterTest, StripsOneTrailingSlash) {
   Add(Method::kGet, "/a/{id}");
   Add(Method::kGet, "/");
