@@ -102,7 +102,8 @@ std::string IssuerAsInToken(const JsonObject& claims, const std::string& issuer)
 }
 
 bool UserInfoMayHaveGroups(std::string_view url) {
-  return !url.starts_with("https://graph.microsoft.com/");
+  return !url.starts_with("https://graph.microsoft.com/") &&
+         !url.starts_with("https://openidconnect.googleapis.com/");
 }
 
 bool LacksClaims(const JsonObject& claims, const policy::Policy& policy, bool needs_groups) {
@@ -153,7 +154,7 @@ absl::StatusOr<std::string> UserInClaims(const JsonObject& claims,
     return absl::PermissionDeniedError("ids that start with workload: or agent: are reserved");
   }
   if (GUARD_AGAINST("login.service-account", IsServiceAccount(user))) {
-    return absl::PermissionDeniedError("ids that start with service-account: are reserved");
+    return absl::PermissionDeniedError(kServiceAccountReserved);
   }
   if (identity.user_claim == "email" && !GUARD("login.verified", IsEmailVerified(claims))) {
     return absl::PermissionDeniedError(

@@ -14,7 +14,7 @@ namespace api {
 // scheme.
 std::string IssuerAsInToken(const JsonObject& claims, const std::string& issuer);
 
-// Entra ID's UserInfo is on another host than its login, and never has groups.
+// Entra ID and Google serve UserInfo from another host than their logins, and never with groups.
 bool UserInfoMayHaveGroups(std::string_view url);
 // Whether a claim that the policy needs is missing, so that UserInfo is to be asked.
 bool LacksClaims(const JsonObject& claims, const policy::Policy& policy, bool needs_groups);

@@ -31,6 +31,10 @@ TEST(GoogleClaimsTest, OnlyGoogleMayWriteItsIssuerWithoutAScheme) {
   EXPECT_EQ(expected("example.com", "https://example.com"), "https://example.com");
 }
 
+TEST(GoogleClaimsTest, MissingGroupsNeedNoCallToUserInfo) {
+  EXPECT_FALSE(api::UserInfoMayHaveGroups("https://openidconnect.googleapis.com/v1/userinfo"));
+}
+
 TEST(EntraClaimsTest, AUserWithoutGroupsNeedsNoCallToGraph) {
   EXPECT_FALSE(api::UserInfoMayHaveGroups("https://graph.microsoft.com/oidc/userinfo"));
   EXPECT_TRUE(api::UserInfoMayHaveGroups("https://example.okta.com/oauth2/v1/userinfo"));

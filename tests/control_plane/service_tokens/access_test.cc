@@ -198,6 +198,8 @@ TEST_P(ServiceTokenTest, AnAdapterReportsForAllTenantsBesideAnIssuer) {
             "admin permission required");
   EXPECT_EQ(a().Call({"PUT", href + "/statuses", report, Bearer(adapter)}).status, 201);
   EXPECT_EQ(a().Get(href + "/statuses", viewer).At("/items/0/adapter"), "dns");
+  EXPECT_EQ(create(jwt_of("service-account:sentinel"), "d").At("/created_by"),
+            "service-account:sentinel");
 }
 
 TEST(ServiceAccountTest, NoLoginHasTheIdOfAToken) {
@@ -207,7 +209,13 @@ TEST(ServiceAccountTest, NoLoginHasTheIdOfAToken) {
     return api::UserInClaims(api::JsonObject{{"sub", id}}, identity).ok();
   };
   EXPECT_FALSE(may_log_in("service-account:ci:0123456789abcdef"));
-  EXPECT_FALSE(may_log_in(" Service-Account:ci"));
+  EXPECT_FALSE(may_log_in(" Service-Account:a:b:0123456789ABCDEF "));
+  for (const char* other :
+       {"service-account:", "service-account:ci", "service-account:ns:dns",
+        "service-account:0123456789abcdef", "service-account:ci:0123456789abcde",
+        "service-account:ci:0123456789abcdef0"}) {
+    EXPECT_TRUE(may_log_in(other)) << other;
+  }
   EXPECT_TRUE(may_log_in("service-account-ci"));
   EXPECT_FALSE(api::IsServiceAccount("system:serviceaccount:default:dns"));
 }
