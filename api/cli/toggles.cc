@@ -1,6 +1,7 @@
 // `halo toggle`.
 
 #include <algorithm>
+#include <iostream>
 #include <map>
 
 #include "api/cli/local_policy.h"
@@ -146,12 +147,14 @@ absl::StatusOr<ToggleEvaluation> EvaluateTogglesOnServer(const ToggleEvalFlags& 
   return evaluation;
 }
 
-absl::StatusOr<std::map<std::string, JsonValue>> FetchToggleKills(const ServerFlags& server) {
+// Only warns of a failure, because a check of a checkout must work offline and without a login.
+std::map<std::string, JsonValue> FetchToggleKills(const ServerFlags& server) {
   const auto list = HavingMember("killed", CallServer(server, "killswitch"));
   if (!list.ok()) {
-    return absl::Status(list.status().code(),
-                        "cannot read the kills: " + engine::MessageOf(list.status()) +
-                            "; `--policy-dir .` reads only the files");
+    std::cerr << "warning: cannot read the kills, so a killed toggle may show as on: "
+              << Printable(engine::MessageOf(list.status()))
+              << "; `--policy-dir .` reads only the files\n";
+    return {};
   }
   constexpr std::string_view kPrefix = "toggle:";
   std::map<std::string, JsonValue> kills;
@@ -182,7 +185,7 @@ absl::StatusOr<ToggleEvaluation> EvaluateTogglesInFiles(const ToggleEvalFlags& f
   }
   // No file knows of a kill, and `on` would be wrong for a toggle that the user's server killed.
   if (!flags.has_directory && GUARD_AGAINST("cli.eval-asks-kills", HasServer(flags.server))) {
-    ASSIGN_OR_RETURN(evaluation.kills, FetchToggleKills(flags.server));
+    evaluation.kills = FetchToggleKills(flags.server);
   }
   return evaluation;
 }

@@ -67,8 +67,16 @@ TEST_P(PolicySourceTest, AKilledToggleIsOffUnlessOnlyFilesAreAskedFor) {
     EXPECT_EQ(Sh("cd policy; " + eval + format), Sh(eval + format));
   }
   EXPECT_THAT(Sh(eval + " --policy-dir policy"), HasSubstr("\non   github-mcp\n"));
-  EXPECT_THAT(Sh("cd policy; export HALO_TOKEN=wrong; " + eval),
-              AllOf(StartsWith("1 error: cannot read the kills"), HasSubstr("--policy-dir .")));
+}
+
+TEST_P(PolicySourceTest, EvalInACheckoutWarnsWhenTheKillsCannotBeRead) {
+  Start();
+  const std::string eval = "; cd policy; halo toggle eval --user alice@example.com";
+  for (const char* login : {"unset HALO_TOKEN", "export HALO_TOKEN=wrong"}) {
+    EXPECT_THAT(Sh(login + eval), AllOf(StartsWith("0 "), HasSubstr("\non   github-mcp\n"),
+                                        HasSubstr("warning: cannot read the kills")));
+    EXPECT_THAT(Sh(login + eval + " --server $HALO_SERVER"), StartsWith("1 error: "));
+  }
 }
 
 }  // namespace
