@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/common/nearest.h"
 #include "api/common/text_file.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
@@ -18,6 +19,17 @@ bool IsSpellingOf(std::string_view sent, std::string_view name) {
     }
   }
   return name.empty();
+}
+
+// Whether one letter is added, dropped or changed, or two are swapped. Short names are that close
+// to unrelated ones, as `usd` is to `uid` and `at` to `iat`, so less counts for them.
+bool IsTypoOf(const std::string& sent, const std::string& name) {
+  if (name.size() < 3 || sent.size() > name.size() + 1 || name.size() > sent.size() + 1) {
+    return false;
+  }
+  const std::size_t distance = EditDistance(sent, name);
+  return distance == 1 ? name.size() > 4 || sent.size() != name.size()
+                       : distance == 2 && std::ranges::is_permutation(sent, name);
 }
 
 bool FitsWithShortEscapes(std::string_view body, std::size_t max_bytes) {
@@ -97,13 +109,13 @@ std::vector<std::string> JsonFields::Names() const {
   return names;
 }
 
-std::vector<std::string> JsonFields::Unknown(NameList known, NameList also_known) const {
+std::vector<std::string> JsonFields::Unknown(NameList known, ExtraTexts texts) const {
   std::vector<std::string> names;
   if (object_ != nullptr) {
     for (const auto& member : *object_) {
       const auto is_it = [&](std::string_view name) { return IsSpellingOf(member.key(), name); };
       if (!member.value().is_null() && std::ranges::none_of(known, is_it) &&
-          std::ranges::none_of(also_known, is_it)) {
+          (texts == ExtraTexts::kInclude || !member.value().is_string())) {
         names.emplace_back(member.key());
       }
     }
@@ -111,10 +123,29 @@ std::vector<std::string> JsonFields::Unknown(NameList known, NameList also_known
   return names;
 }
 
-void JsonFields::RefuseUnknown(NameList known) const {
-  if (const auto names = Unknown(known); !GUARD("body.unknown-member", names.empty())) {
+void JsonFields::RefuseUnknown(NameList known, ExtraTexts texts) const {
+  if (const auto names = Unknown(known, texts); !GUARD("body.unknown-member", names.empty())) {
     Fail(CanonicalJson(JsonValue(names.front())) + " is an unknown member");
   }
+}
+
+std::string JsonFields::FindMisspelling(NameList known) const {
+  const std::vector<std::string> unknown = Unknown(known);
+  for (const std::string_view name : known) {
+    if (unknown.empty() || Has(name)) {
+      continue;
+    }
+    const std::string meant = engine::LowerCase(name);
+    for (const std::string& sent : unknown) {
+      std::string letters = engine::LowerCase(sent);
+      std::erase_if(letters, [](char c) { return c == '_' || c == '-'; });
+      if (GUARD_AGAINST("body.misspelled-member", IsTypoOf(letters, meant))) {
+        return CanonicalJson(JsonValue(sent)) + " is unknown, and " + std::string(name) +
+               " is missing";
+      }
+    }
+  }
+  return "";
 }
 
 const JsonValue& JsonFields::Value(std::string_view name) const {

@@ -45,10 +45,15 @@ class JsonFields {
 
   // The caller takes this object for a map, so from now on its names match exactly.
   std::vector<std::string> Names() const;
-  // Returns the names of the members that are in neither list and are not null.
-  std::vector<std::string> Unknown(NameList known, NameList also_known = {}) const;
+  // A client may add texts for its own use, such as `model`. Other values more likely mean
+  // something.
+  enum class ExtraTexts { kInclude, kIgnore };
+  // Returns the names of the members that are not in the list and are not null.
+  std::vector<std::string> Unknown(NameList known, ExtraTexts texts = ExtraTexts::kInclude) const;
   // Makes such a member a fault.
-  void RefuseUnknown(NameList known) const;
+  void RefuseUnknown(NameList known, ExtraTexts texts = ExtraTexts::kInclude) const;
+  // Describes an unknown member that is one typo away from a missing one, or returns an empty text.
+  std::string FindMisspelling(NameList known) const;
   bool Has(std::string_view name) const { return !Value(name).is_null(); }
   const JsonValue& Value(std::string_view name) const;
   // Returns null unless the member is there and has that type.

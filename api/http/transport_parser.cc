@@ -160,8 +160,11 @@ void WireParser::on_request_impl(http::verb, StringView method_name, StringView 
   parts_.target = ToString(target);
   is_http_1_0_ = version == 10;
   // An identity provider sends a whole group in one body, at up to 200 bytes a member.
+  // A gateway repeats a user's groups in each record, and never splits a batch that was refused.
   // The path may still have the prefix of `baseURL`.
-  if (parts_.target.find("/scim/v2/Groups") < parts_.target.find('?')) {
+  const std::size_t query = parts_.target.find('?');
+  if (parts_.target.find("/scim/v2/Groups") < query ||
+      parts_.target.find("/api/v1/gateway/budget/usage") < query) {
     max_body_ *= 4;
     body_limit(max_body_);
   }

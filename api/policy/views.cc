@@ -1,5 +1,6 @@
 #include "api/policy/views.h"
 
+#include "api/policy/group_order.h"
 #include "api/policy/secrets.h"
 #include "api/policy/unenforced.h"
 #include "engine/base/status_message.h"
@@ -103,7 +104,7 @@ void WriteAssignment(const policy::Policy& policy, std::string_view user, policy
   const policy::Ring* ring = policy::RingOf(policy, user, groups);
   json.BeginObject();
   json.Key("user").String(user);
-  WriteTexts("groups", groups, json);
+  WriteTexts("groups", policy::NamedGroupsFirst(&policy, {groups.begin(), groups.end()}), json);
   json.Key("ring").String(ring == nullptr ? "" : ring->name);
   if (ring != nullptr) {
     WriteIfSet("profile", ring->profile, json);

@@ -16,16 +16,16 @@
 namespace api {
 namespace {
 
-constexpr std::size_t kMaxBudgetCheckBytes = 64 << 10;
-constexpr std::size_t kMaxUsageBytes = 8 << 20;
+constexpr std::size_t kMaxCorrectionBytes = 64 << 10;
 constexpr std::size_t kMaxUsageRecords = 5000;
 
 // A wrong type is a fault of the fields, and gets 400. A value out of range gets 422.
 class BudgetBody : public JsonFields {
  public:
-  // One odd subject must not block a gateway's whole batch, so NUL is accepted.
+  // One odd subject must not block a gateway's whole batch, so NUL is accepted. The size depends on
+  // the groups of users, so only the transport limits it.
   explicit BudgetBody(const Request& request)
-      : JsonFields(OfBody(request.body(), kMaxUsageBytes, true)) {}
+      : JsonFields(OfBody(request.body(), request.body().size(), true)) {}
 
   void Require(bool holds, std::string_view reason) {
     if (!holds && invalid_.empty()) {
@@ -34,22 +34,24 @@ class BudgetBody : public JsonFields {
     }
   }
 
-  // A newer gateway may send more members. But beside a missing one of `needed`, an unknown member
-  // is probably that one under a wrong name, and ignoring it would leave spending uncounted.
-  void RequireUnderstood(const JsonFields& object, JsonFields::NameList needed,
-                         JsonFields::NameList optional) {
-    const std::vector<std::string> unknown = object.Unknown(needed, optional);
-    if (unknown.empty()) {
-      return;
+  // A newer gateway may send more members. But one that stands for a missing member is refused,
+  // because ignoring it would leave spending uncounted.
+  void RefuseMisnamed(const JsonFields& object, NameList known) {
+    constexpr std::pair<const char*, std::string_view> kOtherNames[] = {
+        {"cost", "usd"}, {"costUSD", "usd"}, {"user", "subject"}, {"userID", "subject"}};
+    for (const auto& [other, meant] : kOtherNames) {
+      if (std::ranges::count(known, meant) > 0 && !object.Has(meant) && object.Has(other)) {
+        RefuseInPlaceOf(meant, {other});
+      }
     }
-    const auto* missing =
-        std::ranges::find_if_not(needed, [&](std::string_view one) { return object.Has(one); });
-    const bool is_complete = missing == needed.end();
-    if (!GUARD("budgets.understood", is_complete && !object.Has("group"))) {
-      const std::string name = is_complete ? "group" : unknown.front();
-      const std::string meant(is_complete ? "groups" : *missing);
+    const std::string misspelling = object.FindMisspelling(known);
+    Require(misspelling.empty(), misspelling);
+  }
+
+  void RefuseInPlaceOf(std::string_view missing, const std::vector<std::string>& unknown) {
+    if (!GUARD("budgets.understood", unknown.empty())) {
       Require(false, absl::StrFormat("%s is unknown, and %s is missing",
-                                     CanonicalJson(JsonValue(name)), meant));
+                                     CanonicalJson(JsonValue(unknown.front())), missing));
     }
   }
 
@@ -72,13 +74,11 @@ class BudgetBody : public JsonFields {
     Require(subject.size() <= 256, "subject is over 256 bytes");
     Require(spender.ring.size() <= 128, "ring is over 128 bytes");
     if (const JsonValue* groups = parent.Member("groups", boost::json::kind::array)) {
-      Require(groups->get_array().size() <= 512, "more than 512 groups");
       for (const JsonValue& group : groups->get_array()) {
         if (!group.is_string()) {
           Fail("groups must hold strings");
-        } else if (invalid_.empty()) {
-          const std::string& name = spender.groups.emplace_back(ViewOf(group));
-          Require(!name.empty() && name.size() <= 256, "a group must have 1 to 256 bytes");
+        } else if (!ViewOf(group).empty()) {
+          spender.groups.emplace_back(ViewOf(group));
         }
       }
     }
@@ -99,8 +99,13 @@ class BudgetBody : public JsonFields {
       return Fail("records must hold objects");
     }
     const JsonFields record = Inner(value, "records");
-    RequireUnderstood(record, {"usd", "tokens", "subject"},
-                      {"groups", "ring", "at", "reservation"});
+    const NameList known = {"usd", "tokens", "subject", "groups", "ring", "at", "reservation"};
+    RefuseMisnamed(record, known);
+    if (!record.Has("usd") && !record.Has("tokens")) {
+      // A record that cancels a reservation needs no amount.
+      const auto texts = record.Has("reservation") ? ExtraTexts::kIgnore : ExtraTexts::kInclude;
+      RefuseInPlaceOf("usd", record.Unknown(known, texts));
+    }
     report.records.push_back({ReadSpender(record), ReadSpend(record), ReadTime(record)});
     if (const std::string_view id = Bytes(record, "reservation"); !id.empty()) {
       Require(id.size() <= 64, "reservation is over 64 bytes");
@@ -147,15 +152,12 @@ engine::Spend SpendOf(const JsonValue& usd, const JsonValue& tokens) {
 }
 
 std::optional<Response> ReadBudgetCheck(const Request& request, BudgetCheck& check) {
-  if (request.body().size() > kMaxBudgetCheckBytes) {
-    return ControlError(413, "the body is over 64 KiB");
-  }
   BudgetBody body(request);
-  body.RequireUnderstood(body, {"subject"}, {"groups", "ring", "reserve", "usd", "tokens", "at"});
+  body.RefuseMisnamed(body, {"subject", "groups", "ring", "reserve"});
   check.spender = body.ReadSpender(body);
   if (body.Member("reserve", boost::json::kind::object) != nullptr) {
     const JsonFields reserve = body.Object("reserve");
-    body.RequireUnderstood(reserve, {"usd", "tokens"}, {"ttlSeconds"});
+    body.RefuseMisnamed(reserve, {"usd", "tokens", "ttlSeconds"});
     check.reserve = body.ReadSpend(reserve);
     if (const JsonValue* ttl = reserve.Member("ttlSeconds", boost::json::kind::int64)) {
       check.ttl_seconds = ttl->get_int64();
@@ -168,14 +170,13 @@ std::optional<Response> ReadBudgetCheck(const Request& request, BudgetCheck& che
 }
 
 std::optional<Response> ReadUsageReport(const Request& request, UsageReport& report) {
-  if (request.body().size() > kMaxUsageBytes) {
-    return ControlError(413, "the body is over 8 MiB");
-  }
   BudgetBody body(request);
   report.batch = body.Bytes(body, "batch");
   body.Require(!report.batch.empty() && report.batch.size() <= 64,
                "batch id required (<=64 chars)");
-  body.RequireUnderstood(body, {"records"}, {"batch"});
+  if (!body.Has("records")) {
+    body.RefuseInPlaceOf("records", body.Unknown({"batch"}, JsonFields::ExtraTexts::kIgnore));
+  }
   if (const JsonValue* member = body.Member("records", boost::json::kind::array)) {
     const JsonArray& records = member->get_array();
     body.Require(records.size() <= kMaxUsageRecords, "more than 5000 records");
@@ -187,7 +188,7 @@ std::optional<Response> ReadUsageReport(const Request& request, UsageReport& rep
 }
 
 std::optional<Response> ReadBudgetCorrection(const Request& request, BudgetCorrection& correction) {
-  if (request.body().size() > kMaxBudgetCheckBytes) {
+  if (request.body().size() > kMaxCorrectionBytes) {
     return ControlError(413, "the body is over 64 KiB");
   }
   BudgetBody body(request);

@@ -1,8 +1,10 @@
 #include "api/control/budgets/rule.h"
 
+#include "engine/base/bytes.h"
 #include "engine/base/check.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/base/sha256.h"
 
 namespace api {
 namespace {
@@ -13,6 +15,14 @@ constexpr std::int64_t kOldestUsageMicros = std::chrono::days(95) / std::chrono:
 
 bool IsZeroLimit(const JsonValue& budget, const char* field) {
   return ValueAt(budget, field).is_number() && NumberAt(budget, field) == 0;
+}
+
+// A key that is too long for the store would fail every batch that has it.
+std::string GroupCounterKey(std::string_view group) {
+  const std::string key = "group:" + std::string(group);
+  return key.size() <= engine::kMaxBudgetNameBytes
+             ? key
+             : "group:sha256:" + engine::ToHex(engine::Sha256Of(group));
 }
 
 BudgetRule ParseBudgetRule(const JsonValue& budget) {
@@ -67,7 +77,7 @@ std::vector<std::string> BudgetRule::KeysFor(const Spender& spender) const {
     keys.push_back("user:" + spender.user);
   } else if (scope == "group" && !spender.user.empty()) {
     for (const auto& [position, group] : matches) {
-      keys.push_back("group:" + std::string(group));
+      keys.push_back(GroupCounterKey(group));
     }
   }
   return keys;
@@ -78,7 +88,9 @@ bool BudgetRule::HasKey(const std::string& key) const {
     return scope == "org" && key == "org";
   }
   const std::string member = key.substr(scope.size() + 1);
-  return !member.empty() && (scope != "group" || groups.contains(member)) &&
+  const auto has_key = [&key](const auto& group) { return GroupCounterKey(group.first) == key; };
+  return !member.empty() &&
+         (scope != "group" || groups.contains(member) || std::ranges::any_of(groups, has_key)) &&
          (scope != "ring" || rings.empty() || rings.contains(member));
 }
 
@@ -97,7 +109,7 @@ std::vector<std::string> BudgetRule::StandingKeys(const policy::Policy& policy) 
     keys.emplace_back("org");
   } else if (scope == "group") {
     for (const auto& [group, position] : groups) {
-      keys.push_back("group:" + group);
+      keys.push_back(GroupCounterKey(group));
     }
   } else if (scope == "ring" && rings.empty()) {
     for (const policy::Ring& ring : policy.rings) {

@@ -4,6 +4,7 @@
 #include "api/control/fleet/launchers.h"
 #include "api/control/handlers.h"
 #include "api/dispatch/service_account.h"
+#include "api/policy/group_order.h"
 #include "api/policy/views.h"
 #include "engine/base/guard.h"
 
@@ -50,7 +51,7 @@ Response ShowMe(const ServerFeatures& features, const Call& call, const engine::
   JsonWriter json(response.body);
   json.BeginObject().Key("id").String(caller.actor).Key("org").String(org.org);
   WriteIfSet("kind", IsServiceAccount(caller.actor) ? "service-account" : "", json);
-  WriteTexts("groups", caller.groups, json);
+  WriteTexts("groups", policy::NamedGroupsFirst(&org, caller.groups), json);
   WriteTexts("roles", caller.roles, json);
   json.Key("admin").Bool(caller.is_admin);
   WriteTexts("permissions", PermissionNames(caller), json);

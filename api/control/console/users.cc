@@ -9,6 +9,7 @@
 #include "api/control/requests/review.h"
 #include "api/control/tokens/revocations.h"
 #include "api/identity/user_id.h"
+#include "api/policy/group_order.h"
 #include "engine/base/guard.h"
 #include "projections/scim/directory.h"
 
@@ -80,7 +81,8 @@ void WriteDirectoryEntryOfUser(const ConsoleCall& call, const std::string& user,
   if (const auto* known =
           (*directory)->FindUser(user, projections::DirectoryField::kCanonicalName)) {
     json.Key("directory").BeginObject().Key("active").Bool(known->active());
-    WriteTexts("groups", (*directory)->GroupNamesOf(schemas::Text(known->id())), json);
+    const policy::Names groups = (*directory)->GroupNamesOf(schemas::Text(known->id()));
+    WriteTexts("groups", policy::NamedGroupsFirst(&call.policy, groups), json);
     json.EndObject();
   }
 }
@@ -122,7 +124,8 @@ absl::Status WriteUserDetail(const ConsoleCall& call, JsonWriter& json) {
   json.Key("id").String(user);
   // Only an enrollment records the groups on which the ring depends.
   json.Key("ring").String(owners.empty() ? "" : owners[0].RingIn(call.policy));
-  WriteTexts("groups", owners.empty() ? policy::Names() : owners[0].Groups(), json);
+  const policy::Names groups = owners.empty() ? policy::Names() : owners[0].Groups();
+  WriteTexts("groups", policy::NamedGroupsFirst(&call.policy, groups), json);
   WriteDirectoryEntryOfUser(call, user, json);
   WriteDevicesOfUser(call.fleet_parts, call.admitted, call.fleet, user, json);
   if (GUARD("user.requests", caller.May(Access::kApprove) || CanonicalUser(caller.actor) == user)) {

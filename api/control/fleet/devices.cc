@@ -5,6 +5,7 @@
 #include "api/dispatch/listing.h"
 #include "api/identity/user_id.h"
 #include "api/policy/assign.h"
+#include "api/policy/group_order.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 #include "engine/base/utf8.h"
@@ -96,7 +97,8 @@ Response ShowRing(const Call& call) {
   json.BeginObject();
   json.Key("ring").String(ring->name);
   json.Key("subject").String(caller.actor);
-  json.Key("groups").Value(caller.groups.empty() ? JsonValue() : JsonTexts(caller.groups));
+  const policy::Names groups = policy::GroupsForClients(call.policy.good.get(), caller.groups);
+  json.Key("groups").Value(groups.empty() ? JsonValue() : JsonTexts(groups));
   json.EndObject();
   return response;
 }
@@ -123,7 +125,7 @@ absl::StatusOr<Response> ListDevices(const Call& call, const FleetView& state) {
   JsonWriter json(response.body);
   json.BeginArray();
   for (const Listing::Row& row : listing.TakePage()) {
-    state.WriteDevice(*devices[row.index], json, with_hostname);
+    state.WriteDevice(*devices[row.index], call.policy.good.get(), json, with_hostname);
   }
   json.EndArray();
   response.With("X-Halo-Matched", std::to_string(listing.matched()));
@@ -146,7 +148,7 @@ ReadAnswer ShowDevice(const Fleet& fleet, const Call& call, const LatestView& vi
   return LongRead([&fleet, call, state = *state, device, id](const auto& /*gone*/) {
     Response response;
     JsonWriter json(response.body);
-    state.WriteDeviceAndLast(device->table(), json.BeginObject());
+    state.WriteDeviceAndLast(device->table(), call.policy.good.get(), json.BeginObject());
     WritePostureIfAsked(fleet, call, state, device->table(), json);
     json.Key("history").BeginArray();
     if (const projections::HostEntry* host = state.reports->OfDevice(id)) {
@@ -179,7 +181,7 @@ void WriteDevicesOfUser(const Fleet& fleet, const Call& call, const FleetView& s
                         const std::string& canonical_user, JsonWriter& json) {
   json.Key("devices").BeginArray();
   for (const schemas::Device* device : OldestFirst(state.devices->OfUser(canonical_user))) {
-    state.WriteDeviceAndLast(*device, json.BeginObject());
+    state.WriteDeviceAndLast(*device, call.policy.good.get(), json.BeginObject());
     json.Key("expired").Bool(projections::HasExpired(*device, engine::SystemClock().Now()));
     WritePostureIfAsked(fleet, call, state, *device, json);
     json.EndObject();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/policy/group_order.h"
 #include "projections/fleet/current_hosts.h"
 
 namespace api {
@@ -53,8 +54,8 @@ std::optional<engine::Timestamp> FleetView::LastUse(const schemas::Device& devic
   return used;
 }
 
-void FleetView::WriteDevice(const schemas::Device& device, JsonWriter& json,
-                            bool with_hostname) const {
+void FleetView::WriteDevice(const schemas::Device& device, const policy::Policy* org,
+                            JsonWriter& json, bool with_hostname) const {
   const std::string_view id = schemas::Text(device.id());
   const engine::Timestamp created{device.created_at()};
   const std::optional<engine::Timestamp> used = LastUse(device);
@@ -62,7 +63,8 @@ void FleetView::WriteDevice(const schemas::Device& device, JsonWriter& json,
   json.Key("id").String(id);
   json.Key("userID").String(schemas::Text(device.user()));
   if (device.groups()->size() > 0) {
-    json.Key("groups").Value(JsonTexts(projections::TextsOf(*device.groups())));
+    json.Key("groups").Value(
+        JsonTexts(policy::NamedGroupsFirst(org, projections::TextsOf(*device.groups()))));
   }
   json.Key("createdAt").String(engine::FormatTimestamp(created));
   json.Key("lastSeen").String(engine::FormatTimestamp(used.value_or(created)));
@@ -78,8 +80,9 @@ void FleetView::WriteDevice(const schemas::Device& device, JsonWriter& json,
   json.EndObject();
 }
 
-void FleetView::WriteDeviceAndLast(const schemas::Device& device, JsonWriter& json) const {
-  WriteDevice(device, json.Key("device"));
+void FleetView::WriteDeviceAndLast(const schemas::Device& device, const policy::Policy* org,
+                                   JsonWriter& json) const {
+  WriteDevice(device, org, json.Key("device"));
   if (const projections::HostEntry* host = reports->OfDevice(schemas::Text(device.id()))) {
     WriteHostReport(host->table(), json.Key("last"));
   }

@@ -4,6 +4,7 @@
 
 #include "api/common/json.h"
 #include "api/control/shared/provisioning.h"
+#include "api/policy/policy.h"
 #include "projections/fleet/devices.h"
 #include "projections/fleet/reports.h"
 #include "projections/fleet/sightings.h"
@@ -26,11 +27,12 @@ struct FleetView {
   // Returns nothing if the device has never used its token.
   std::optional<engine::Timestamp> LastUse(const schemas::Device& device) const;
 
-  // The token's hash is never written.
-  void WriteDevice(const schemas::Device& device, JsonWriter& json,
+  // The token's hash is never written. `org` orders the groups, and may be null.
+  void WriteDevice(const schemas::Device& device, const policy::Policy* org, JsonWriter& json,
                    bool with_hostname = false) const;
   // Writes the members `device` and, if it has reported, `last`.
-  void WriteDeviceAndLast(const schemas::Device& device, JsonWriter& json) const;
+  void WriteDeviceAndLast(const schemas::Device& device, const policy::Policy* org,
+                          JsonWriter& json) const;
 
   engine::ViewPtr view;  // It keeps the images alive.
   const projections::Devices* devices = nullptr;

@@ -6,6 +6,7 @@
 #include "api/control/audit_page.h"
 #include "api/control/policy/handlers.h"
 #include "api/dispatch/store_response.h"
+#include "api/policy/group_order.h"
 #include "api/policy/views.h"
 #include "engine/base/status_macros.h"
 #include "projections/kill_list.h"
@@ -143,7 +144,7 @@ PreviewSubject WritePreviewSubject(const PolicyCall& call, std::string_view user
   const std::string ring(QueryValue(call.request, "ring").value_or(own));
   json.Key("subject").BeginObject();
   json.Key("id").String(user);
-  WriteTexts("groups", groups, json);
+  WriteTexts("groups", policy::NamedGroupsFirst(&call.policy, groups), json);
   WriteIfSet("ring", ring, json);
   json.EndObject();
   return {user, groups, ring};

@@ -125,8 +125,12 @@ std::optional<Response> PlanToggleChange(const Call& call, EffectWork& work) {
   const auto body = JsonFields::OfBody(call.request->body(), kMaxRequestBodyBytes);
   const std::string reason = TrimTyped(body.Text("reason"));
   const ToggleChange change(name, body);
-  body.RefuseUnknown({"reason", "rule", "default", "expires", "percent", "addRings", "removeRings",
-                      "addGroups", "removeGroups", "addUsers", "removeUsers"});
+  const JsonFields::NameList known = {"reason",       "rule",     "default",     "expires",
+                                      "percent",      "addRings", "removeRings", "addGroups",
+                                      "removeGroups", "addUsers", "removeUsers"};
+  // A member that may ask for a change is refused, so that no change is proposed in part.
+  body.RefuseUnknown(known, JsonFields::ExtraTexts::kIgnore);
+  body.Fail(body.Has("effect") ? "a proposal cannot change effect" : body.FindMisspelling(known));
   if (!body.fault().empty()) {
     return ControlError(400, body.Refusal());
   }

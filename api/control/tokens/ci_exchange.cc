@@ -136,8 +136,7 @@ class CiExchange {
     credential_.Begin(StoreSeconds(context), ttl > 0 ? ttl : kDefaultCredentialSeconds);
     credential_.auth_time = credential_.issued_at;
     ASSIGN_OR_RETURN(const std::string revoked, WhyRevoked(credential_, context));
-    const std::string fault =
-        revoked.empty() ? WhyTooLarge(*call_.policy.good, service_.key, credential_) : revoked;
+    const std::string fault = revoked.empty() ? WhyTooLarge(service_.key, credential_) : revoked;
     if (!fault.empty()) {
       return Deny(fault);
     }

@@ -5,6 +5,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/identity/secrets.h"
+#include "api/policy/group_order.h"
 #include "engine/base/guard.h"
 
 namespace api {
@@ -22,14 +23,13 @@ std::string MarkOfNamedGroups(const policy::Policy& policy) {
   return std::string(kMarkPrefix) + TokenHash(text).substr(0, 16);
 }
 
-bool FitBudgetRoutes(const policy::Names& groups) {
-  return groups.size() <= 512 &&
-         std::ranges::all_of(groups, [](const std::string& group) { return group.size() <= 256; });
-}
-
-// 8 KiB hold the 200 ids of an Entra token, and leave room for the other claims.
+// 8 KiB hold the 200 ids of an Entra token, and leave room for the other claims. The other limits
+// are those of the budget routes up to release 0.4.0, which may serve beside this one.
 bool FitInCredential(const policy::Names& groups) {
-  return FitBudgetRoutes(groups) && CanonicalJson(JsonTexts(groups)).size() <= 8192;
+  return groups.size() <= 512 &&
+         std::ranges::all_of(groups,
+                             [](const std::string& group) { return group.size() <= 256; }) &&
+         CanonicalJson(JsonTexts(groups)).size() <= 8192;
 }
 
 }  // namespace
@@ -40,6 +40,7 @@ policy::Names NamedGroups(const policy::Policy& policy, policy::Names groups) {
 }
 
 std::string NarrowGroups(const policy::Policy& policy, Credential& credential) {
+  credential.groups = policy::NamedGroupsFirst(&policy, std::move(credential.groups));
   if (GUARD("credential.groups-fit", FitInCredential(credential.groups))) {
     return "";
   }
@@ -48,19 +49,13 @@ std::string NarrowGroups(const policy::Policy& policy, Credential& credential) {
   return credential.groups.size() == count ? "" : MarkOfNamedGroups(policy);
 }
 
-std::string WhyTooLarge(const policy::Policy& policy, const CredentialKey& key,
-                        const Credential& credential) {
+std::string WhyTooLarge(const CredentialKey& key, const Credential& credential) {
   if (const std::size_t bytes = key.SignedBytes(credential);
       !GUARD("credential.size", bytes <= kMaxIssuedBytes)) {
     return absl::StrFormat(
         "the credential would have %d bytes with its %d groups, but the limit is %d; the policy "
         "must name fewer of the subject's groups",
         bytes, credential.groups.size(), kMaxIssuedBytes);
-  }
-  const bool has_budgets = policy.gateway && !ListAt(policy.gateway->json, "budgets").empty();
-  if (has_budgets && !GUARD("credential.budget-groups", FitBudgetRoutes(credential.groups))) {
-    return "budgets take at most 512 groups of 256 bytes each; the policy must name fewer or "
-           "shorter groups of the subject";
   }
   return "";
 }

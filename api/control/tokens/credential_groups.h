@@ -19,13 +19,13 @@ inline constexpr std::int64_t kNarrowedCredentialSeconds = 300;
 // Returns those of `groups` that any part of the policy names.
 policy::Names NamedGroups(const policy::Policy& policy, policy::Names groups);
 
-// Returns the mark for the jti, or an empty text if the credential keeps all its groups.
+// Puts the named groups first. Returns the mark for the jti, or an empty text if the credential
+// keeps all its groups.
 std::string NarrowGroups(const policy::Policy& policy, Credential& credential);
 
-// Says why a route of Halo would refuse the credential for its size or its groups. The text is
-// empty if none would.
-std::string WhyTooLarge(const policy::Policy& policy, const CredentialKey& key,
-                        const Credential& credential);
+// Says why a route of Halo would refuse the credential for its size. The text is empty if none
+// would.
+std::string WhyTooLarge(const CredentialKey& key, const Credential& credential);
 
 // Whether the chain began with a narrowed credential, and the policy names other groups since.
 bool MayLackNamedGroups(const policy::Policy& policy, const Credential& credential);

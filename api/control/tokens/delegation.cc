@@ -87,8 +87,7 @@ class Delegation {
                   absl::StrFormat("the policy and the parent limit expires_in to %d", longest));
     }
     child_.models = *models_;
-    if (const std::string why = WhyTooLarge(*call_.policy.good, service.key, child_);
-        !why.empty()) {
+    if (const std::string why = WhyTooLarge(service.key, child_); !why.empty()) {
       return Deny("invalid_grant", why);
     }
     engine::AuditDraft entry = Entry("agent.token.exchange");

@@ -147,7 +147,7 @@ Response AnswerEgress(const TokenService& service, const Call& call) {
   const auto body = JsonFields::OfBody(call.request->body(), 4096);
   const EgressQuestion question{body.Text("agent"), body.Text("url"), body.Text("skill")};
   if (question.skill.empty()) {
-    body.RefuseUnknown({"agent", "url", "skill"});
+    body.Fail(body.FindMisspelling({"agent", "url", "skill"}));
   }
   if (!body.fault().empty()) {
     return ControlError(400, body.Refusal());

@@ -9,6 +9,7 @@
 #include "api/control/tokens/subjects.h"
 #include "api/dispatch/commit.h"
 #include "api/identity/user_id.h"
+#include "api/policy/group_order.h"
 #include "api/policy/policy.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
@@ -163,7 +164,8 @@ Response DirectoryWithoutStore(GatewayGate& gate) {
   return StateUnavailable();
 }
 
-// Budgets take at most 512 groups, so a gateway gets a group's id only if the policy names it.
+// A gateway repeats the groups in each usage record, so it gets a group's id only if the policy
+// names it.
 void DropUnnamedGroupIds(const Call& call, const ProvenView& view,
                          std::vector<std::string>& groups) {
   const auto directory = view.Get<projections::Directory>();
@@ -194,7 +196,7 @@ Response ShowGatewaySubject(GatewayGate& gate, const Call& call, const ProvenVie
   JsonObject json{{"active", *is_active}};
   if (*is_active) {
     DropUnnamedGroupIds(call, view, groups);
-    json["groups"] = JsonTexts(groups);
+    json["groups"] = JsonTexts(policy::GroupsForClients(call.policy.good.get(), std::move(groups)));
   }
   return JsonResponse(200, CanonicalJson(json));
 }

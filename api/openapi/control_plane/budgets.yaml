@@ -165,7 +165,7 @@ components:
         full: {type: integer, description: These have reached a limit.}
         near: {type: integer, description: These have reached an alert but no limit.}
         fullest: {$ref: '#/components/schemas/BudgetStatus'}
-    BudgetGroups: {type: array, maxItems: 512, items: {type: string, minLength: 1, maxLength: 256}}
+    BudgetGroups: {type: array, items: {type: string}}
     BudgetStatus:
       type: object
       additionalProperties: false

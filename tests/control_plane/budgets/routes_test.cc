@@ -85,21 +85,18 @@ TEST_P(BudgetTest, GV13ARefusedBatchCountsNothingAndKeepsItsId) {
       {R"({"tokens":-1})", "422 records[1]: usd and tokens"},
       {R"({"subject":)" + text(257) + "}", "422 records[1]: subject"},
       {R"({"ring":)" + text(129) + "}", "422 records[1]: ring"},
-      {R"({"groups":[""]})", "422 records[1]: a group"},
-      {R"({"groups":[)" + text(257) + "]}", "422 records[1]: a group"},
-      {R"({"groups":[)" + NumberedItems(513, "\"#\"") + "]}", "422 records[1]: more than 512"},
       {R"({"usd":-1},{"usd":"1"})", "400 invalid JSON"},
       {R"({"usd":1e999})", "400 invalid JSON"},
       {R"({"at":"today"})", "400 invalid JSON"},
       {"7", "400 invalid JSON"},
-      {text(8 << 20), "413"}};
+      {text(32 << 20), "413"}};
   const std::string id(64, 'i');
   for (const auto& [record, said] : refused) {
     EXPECT_THAT(Use(a(), id, R"({"usd":1},)" + record).Said(), testing::StartsWith(said));
   }
   EXPECT_EQ(Use(a(), id + "i").Said(), "422 batch id required (<=64 chars)");
   EXPECT_EQ(Use(a(), "").Said(), "422 batch id required (<=64 chars)");
-  EXPECT_EQ(Check(a(), text(64 << 10)).status, 413);
+  EXPECT_EQ(Check(a(), text(8 << 20)).status, 413);
   EXPECT_EQ(Check(a(), "").status, 400);
   Use(a(), id,
       NumberedItems(4999, R"({"subject":"\u0000#","usd":1e-9})") +
@@ -142,7 +139,11 @@ TEST_P(BudgetRulesTest, UsageIsCountedOrRefusedHoweverItsMembersAreSpelled) {
       {R"({"subject":"al","cost":1,"tokens":1})", R"("cost" is unknown, and usd is missing)"},
       {R"({"user":"al","usd":1,"tokens":1})", R"("user" is unknown, and subject is missing)"},
       {R"({"subject":"al","usd":1,"tokens":1,"group":"ml"})", R"("group" is unknown)"},
-      {R"({"subject":"al","usd":1,"tokens":1,"Group":"ml"})", R"("group" is unknown)"},
+      {R"({"subject":"al","usd":1,"tokens":1,"Group":"ml"})", R"("Group" is unknown)"},
+      {R"({"subject":"al","usd":1,"tokns":1})", "tokens is missing"},
+      {R"({"subjcet":"al","usd":1})", "subject is missing"},
+      {R"({"subject":"al","price":"1"})", "usd is missing"},
+      {R"({"reservation":"r","price":1})", "usd is missing"},
       {R"({"usd":0,"USD":1})", "usd is given twice"}};
   for (const auto& [record, said] : refused) {
     EXPECT_THAT(Use(a(), "x", record).Said(), HasSubstr(said));
@@ -150,6 +151,39 @@ TEST_P(BudgetRulesTest, UsageIsCountedOrRefusedHoweverItsMembersAreSpelled) {
   EXPECT_EQ(Check(a(), R"({"user":"al"})").status, 422);
   EXPECT_EQ(Check(a(), R"({"reserve":{"cost":99,"tokens":1}})").status, 422);
   EXPECT_EQ(Check(a(), R"({"reserve":{"usd":1,"ttl_seconds":0}})").status, 422);
+}
+
+TEST_P(BudgetRulesTest, ExtraMembersAreIgnoredWhenOptionalOnesAreMissing) {
+  Start();
+  EXPECT_EQ(Use(a(), "one", R"({"usd":1,"tokens":1,"model":"m","project":"p","object":"o"},
+                               {"subject":"al","usd":2,"model":"m","cachedTokens":0},
+                               {"subject":"al","tokens":4,"uid":7,"iat":8},
+                               {"reservation":"lapsed","model":"m"})")
+                .Said(),
+            "200");
+  EXPECT_EQ(Spent(Check(a())), "user:al=2 org=3");
+  EXPECT_EQ(
+      Check(a(), R"({"model":"m","reserve":{"usd":1,"model":"m"}})").At("/reservation/granted"),
+      "true");
+  EXPECT_EQ(a().Post("/api/v1/gateway/budget/usage", R"({"batch":"idle","gateway":"eu"})",
+                     Bearer(kGatewayToken))
+                .Said(),
+            "200");
+}
+
+TEST_P(BudgetRulesTest, AnyNumberAndLengthOfGroupsIsCounted) {
+  const std::string longest(600, 'g');
+  Edit("[ml, eng]", "[ml, " + longest + "]");
+  Start();
+  const std::string spender =
+      absl::StrFormat(R"("subject":"al","groups":["",%s,"ml","%s"])",
+                      NumberedItems(513, "\"#" + std::string(300, 'x') + '"'), longest);
+  // The batch is over 8 MiB, and the check over 64 KiB.
+  EXPECT_EQ(Use(a(), "one", NumberedItems(60, R"({"tokens":#,"usd":1,)" + spender + "}")).Said(),
+            "200");
+  EXPECT_THAT(Spent(Check(a(), "{" + spender + "}")),
+              testing::MatchesRegex("user:al=60 group:ml=60 group:sha256:[0-9a-f]{64}=60 org=60"));
+  EXPECT_THAT(Listed("?budget=teams"), testing::MatchesRegex("group:ml=60 group:sha256:.{64}=60"));
 }
 
 // A search of the record for each of its unknown members would take minutes.

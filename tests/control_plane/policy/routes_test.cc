@@ -111,7 +111,7 @@ ON_STORES(PolicyRoutesTest, "Files");
 TEST_P(PolicyRoutesTest, WhoamiShowsRingProfileAndVariants) {
   Start();
   EXPECT_EQ(a().Get("/api/v1/whoami?user=bob@example.com&groups=x,+platform").body,
-            R"({"user":"bob@example.com","groups":["x","platform"],"ring":"team","profile":"base",)"
+            R"({"user":"bob@example.com","groups":["platform","x"],"ring":"team","profile":"base",)"
             R"("assignments":[{"experiment":"opus-canary","status":"running","variant":"control",)"
             R"("control":true}]})");
   EXPECT_EQ(a().Get("/api/v1/whoami").status, 400);

@@ -188,6 +188,8 @@ TEST_P(AccessRequestTest, P15AToggleChangeIsCheckedAndProposed) {
   const char* const refused[][2] = {
       {R"("default":null)", "422 nothing to change"},
       {R"("other":1)", "400 .*other.* is an unknown member"},
+      {R"("default":true,"expire":"2998-01-01")", "400 .*expires is missing"},
+      {R"("default":true,"effect":"off")", "400 .*cannot change effect"},
       {R"("default":"yes")", "400 invalid JSON"},
       {R"("expires":"2030-02-30")", "422 expires"},
       {R"("percent":5)", "422 rule is required"},
@@ -208,7 +210,7 @@ TEST_P(AccessRequestTest, P15AToggleChangeIsCheckedAndProposed) {
   EXPECT_EQ(a().Get("/api/v1/effects").Count("/effects"), 0);
 
   ASSERT_EQ(propose(R"("expires":"2998-01-01","rule":"early","percent":0,"removeRings":["team"],)"
-                    R"("addGroups":["no"],"removeGroups":["eng"])"),
+                    R"("addGroups":["no"],"removeGroups":["eng"],"ticket":"OPS-7")"),
             "200");
   EXPECT_EQ(forge->Changes(1),
             "-expires: 2999-01-01\n+expires: 2998-01-01\n"

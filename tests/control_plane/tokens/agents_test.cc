@@ -144,6 +144,20 @@ TEST_P(DelegationTest, AgentsFollowAnAuthoritativeDirectory) {
   EXPECT_EQ(EgressOn(a(), Agent(Workload(), "planner")).status, 200);
 }
 
+TEST_P(DelegationTest, ACredentialListsNamedGroupsFirst) {
+  Start();
+  const std::string agent = Agent(SessionValue(kAlice, {"chess", "platform"}), "planner");
+  EXPECT_EQ(VerifiedClaims(agent).At("/groups"), R"(["platform","chess"])");
+}
+
+TEST_P(DelegationTest, EgressIgnoresExtraMembersAndRefusesMisspelledOnes) {
+  Start();
+  const std::string agent = Agent(SessionValue(kAlice), "planner");
+  EXPECT_EQ(EgressOn(a(), agent, R"({"agent":"search","traceId":"7"})").At("/allow"), "true");
+  EXPECT_EQ(EgressOn(a(), agent, R"({"agent":"pay","action":"quote"})").At("/allow"), "false");
+  EXPECT_EQ(EgressOn(a(), agent, R"({"agent":"pay","skills":"quote"})").status, 400);
+}
+
 TEST_P(DelegationTest, GV20EgressIsDecidedByNameOrOriginAndAudited) {
   Start();
   const std::string agent = Agent(SessionValue(kAlice), "planner");

@@ -169,13 +169,13 @@ TEST_P(PlatformTokenTest, NoCredentialIsIssuedThatHaloWouldRefuse) {
               HasSubstr("the credential would have"));
 }
 
-TEST_P(PlatformTokenTest, NoCredentialIsIssuedThatBudgetsWouldRefuse) {
+TEST_P(PlatformTokenTest, ALongGroupNameGetsACredentialAlsoWithBudgets) {
   Replace("policy/halos.yaml", "groups: [ci]", "groups: [" + std::string(257, 'g') + "]");
   Start();
   EXPECT_EQ(ExchangeOn(a(), CiToken()).status, 200);
   Replace("policy/policy.yaml",
           "upstreams:", "budgets: [{name: b, scope: user, window: day, limitUSD: 5}]\nupstreams:");
-  EXPECT_THAT(OAuthOutcome(ExchangeOn(a(), CiToken())), HasSubstr("budgets take at most"));
+  EXPECT_EQ(ExchangeOn(a(), CiToken()).status, 200);
 }
 
 TEST_P(PlatformTokenTest, TheGroupsOfAnAuthoritativeDirectoryAreNarrowedToo) {
