@@ -1,15 +1,26 @@
 #include "api/control/fleet/device_gate.h"
 
+#include "api/common/typed_token.h"
+#include "api/identity/bearer.h"
 #include "api/identity/secrets.h"
 #include "engine/base/guard.h"
 
 namespace api {
+namespace {
+
+// A host may have a copy of the server's file and send it as it stands, with quotes or a comment.
+std::string FleetTokenHash(const Request& request) {
+  const std::string_view sent = BearerToken(request.Header("Authorization").value_or(""));
+  return TokenHash(BareToken(WithoutComment(sent)));
+}
+
+}  // namespace
 
 // A valid token passes from a blocked address, so a neighbour cannot cut a device off from kills.
 // But a weak fleet token could be guessed there, so it gets the answer of a wrong one.
 Gate::Verdict DeviceGate::Admit(Access access, Call& call) {
   if (GUARD("device.fleet-token", access == Access::kFleetOrDevice) &&
-      BearerHash(*call.request) == fleet_token_hash_ &&
+      FleetTokenHash(*call.request) == fleet_token_hash_ &&
       GUARD("device.fleet-strength",
             is_fleet_token_strong_ || !limiter_.Blocks(FailureClass::kDevice, call))) {
     call.caller.actor = "fleet";

@@ -51,7 +51,12 @@ TEST_P(CommandTest, TokenFilesMayHaveCommentsAndQuotes) {
        {"1" + secret, "2" + secret, "3" + secret, "4" + secret, "5" + secret + " #part"}) {
     EXPECT_EQ(a().Get("/api/v1/killswitch", Bearer(sent)).status, 200) << sent;
   }
-  EXPECT_EQ(a().Post("/api/v1/fleet/report", R"({"hostname":"h"})", Bearer(secret)).status, 204);
+  const auto report = [this](const std::string& sent) {
+    return a().Post("/api/v1/fleet/report", R"({"hostname":"h"})", Bearer(sent)).status;
+  };
+  EXPECT_EQ(report(secret), 204);
+  EXPECT_EQ(report("'" + secret + "' # since May"), 204);
+  EXPECT_EQ(report("'' # since May"), 401);
   EXPECT_EQ(a().Get("/api/v1/gateway/killswitch", Bearer(kGatewayToken)).status, 200);
   token = "# from the vault\n\"1" + secret + "\" # mine\n";
   EXPECT_EQ(Halo("kills"), "0 nothing is killed\n");
