@@ -53,7 +53,10 @@ param([string]$Token)
   }
   # An emulated or 32-bit PowerShell has another value in its own environment.
   $arch = "$([Environment]::GetEnvironmentVariable('PROCESSOR_ARCHITECTURE', 'Machine'))".ToLower()
-  $expected = (ConvertFrom-StringData $checksums.Replace(' ', "`n"))["windows-$arch"]
+  $builds = ConvertFrom-StringData $checksums.Replace(' ', "`n")
+  # Windows on Arm can emulate amd64, and the trial run below shows whether it does.
+  if ($arch -eq 'arm64' -and -not $builds['windows-arm64']) { $arch = 'amd64' }
+  $expected = $builds["windows-$arch"]
   if (-not $expected) { throw "The server has no halod checksum for windows-$arch." }
 
   # halod and halod.yaml name this folder, wherever Windows keeps its other programs.

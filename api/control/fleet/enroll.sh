@@ -43,9 +43,12 @@ detect_platform() {
     x86_64) arch=amd64 ;;
     aarch64) arch=arm64 ;;
   esac
-  # Under Rosetta, uname names the processor that is emulated.
+  # Under Rosetta, uname names the processor that is emulated. That build runs too, so it stays
+  # if the server has no other.
   if [ $os = darwin ] && [ "$(PATH=$PATH:/usr/sbin sysctl -n hw.optional.arm64 2>/dev/null)" = 1 ]
-  then arch=arm64; fi
+  then
+    case $checksums in *darwin-arm64=*) arch=arm64 ;; esac
+  fi
 }
 
 download_halod() {

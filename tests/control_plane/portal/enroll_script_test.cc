@@ -19,8 +19,8 @@ std::string HalodAt(std::string_view target) {
 
 class EnrollScriptTest : public Plane {
  protected:
-  // `builds` replace the downloads of some platforms.
-  void Serve(const std::map<std::string, std::string>& builds = {}) {
+  // `builds` replace the downloads of some platforms. The server has no checksum for `missing`.
+  void Serve(const std::map<std::string, std::string>& builds = {}, const char* missing = "") {
     downloads_.emplace([builds](const api::Request& request) {
       const auto build = builds.find(std::string(request.path().substr(1)));
       return api::TextResponse(200,
@@ -37,6 +37,7 @@ class EnrollScriptTest : public Plane {
     for (const auto& [platform, bytes] : builds) {
       portal["halodSHA256"].as_object()[platform] = engine::ToHex(engine::Sha256Of(bytes));
     }
+    portal["halodSHA256"].as_object().erase(missing);
     // The port is known only after the start, so .curlrc maps the public URL to it.
     portal["baseURL"] = "http://localhost";
     Start();
@@ -129,6 +130,13 @@ TEST_P(EnrollScriptTest, ATerminalUnderRosettaGetsTheBuildOfTheHardware) {
                   fs::perms::owner_all);
   EXPECT_THAT(RunOn("Darwin", "x86_64"), HasSubstr("This machine is enrolled."));
   EXPECT_THAT(Installed("/Library/Halos/bin/halod"), HasSubstr("darwin-arm64"));
+}
+
+TEST_P(EnrollScriptTest, RosettaRunsTheAmd64BuildWhenThereIsNoOther) {
+  Serve({{"darwin-amd64", HalodAt("emulated")}}, "darwin-arm64");
+  fs::permissions(Write("bin/sysctl", "#!/bin/sh\necho 1\n"), fs::perms::owner_all);
+  EXPECT_THAT(RunOn("Darwin", "x86_64"), HasSubstr("This machine is enrolled."));
+  EXPECT_EQ(Installed("/Library/Halos/bin/halod"), HalodAt("emulated"));
 }
 
 // halod reads its configuration from this folder, whatever Windows calls its folder of programs.
