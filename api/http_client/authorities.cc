@@ -5,13 +5,19 @@
 
 #include <filesystem>
 #include <fstream>
+#include <memory>
 #include <set>
 #include <sstream>
 
 #include <absl/strings/str_format.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
 
 #include "api/http_client/curl_rules.h"
+#include "engine/base/logging.h"
+#include "engine/base/mutex.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
@@ -67,6 +73,48 @@ absl::Status ReadAuthorityFolders(const std::string& list, Authorities& found) {
                           "SSL_CERT_DIR %s cannot be used: it names no readable folder", list));
 }
 
+bool IsReadableCertificate(const std::string& pem) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> input(
+      BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
+  const std::unique_ptr<X509, decltype(&X509_free)> certificate(
+      PEM_read_bio_X509_AUX(input.get(), nullptr, nullptr, nullptr), X509_free);
+  ERR_clear_error();
+  return certificate != nullptr;
+}
+
+// Every connection meets the same fault, so each is logged once.
+void WarnOfSkippedAuthorities(const absl::Status& fault) {
+  static auto* const mutex = new engine::Mutex();
+  static auto* const logged = new std::set<std::string>();
+  const engine::MutexLock lock(*mutex);
+  if (!fault.ok() && logged->insert(engine::MessageOf(fault)).second) {
+    engine::Log(engine::Severity::kWarning, "some certificate authorities are skipped",
+                {{"cause", engine::MessageOf(fault)}});
+  }
+}
+
+// The variables only add authorities and may be meant for another program, so a fault in them must
+// not stop the calls to servers that the system trusts.
+void AddAuthoritiesOfVariables(const std::string& file, const std::string& folders,
+                               Authorities& found) {
+  Authorities added;
+  if (!file.empty()) {
+    WarnOfSkippedAuthorities(ReadAuthorityFile("SSL_CERT_FILE", file, added));
+  }
+  if (!folders.empty()) {
+    WarnOfSkippedAuthorities(ReadAuthorityFolders(folders, added));
+  }
+  for (const std::string& certificate : added) {
+    // libcurl would refuse all certificates for one that is damaged.
+    if (found.contains(certificate) || IsReadableCertificate(certificate)) {
+      found.insert(certificate);
+    } else {
+      WarnOfSkippedAuthorities(
+          absl::UnavailableError("a certificate of SSL_CERT_FILE or SSL_CERT_DIR cannot be read"));
+    }
+  }
+}
+
 struct AuthoritySources {
   std::string file;
   std::string folders;
@@ -93,12 +141,6 @@ absl::Status TrustAuthorities(CURL* curl, const TransferRequest& request) {
     return absl::OkStatus();
   }
   Authorities found;
-  if (!file.empty()) {
-    RETURN_IF_ERROR(ReadAuthorityFile("SSL_CERT_FILE", file, found));
-  }
-  if (!folders.empty()) {
-    RETURN_IF_ERROR(ReadAuthorityFolders(folders, found));
-  }
   if (!request.ca_file.empty()) {
     RETURN_IF_ERROR(ReadAuthorityFile("the CA file", request.ca_file, found));
   }
@@ -106,6 +148,10 @@ absl::Status TrustAuthorities(CURL* curl, const TransferRequest& request) {
   curl_easy_getinfo(curl, CURLINFO_CAINFO, &system_file);
   if (system_file != nullptr) {
     ReadAuthorityFile("the system's file", system_file, found).IgnoreError();
+  }
+  AddAuthoritiesOfVariables(file, folders, found);
+  if (found.empty()) {
+    return absl::OkStatus();
   }
   std::string pem;
   for (const std::string& certificate : found) {
@@ -118,9 +164,8 @@ absl::Status TrustAuthorities(CURL* curl, const TransferRequest& request) {
 }
 
 std::string CurlErrorText(CURLcode code) {
-  return code == CURLE_SSL_CACERT_BADFILE
-             ? "a certificate of the CA file, SSL_CERT_FILE or SSL_CERT_DIR cannot be read"
-             : curl_easy_strerror(code);
+  return code == CURLE_SSL_CACERT_BADFILE ? "a certificate of the CA file cannot be read"
+                                          : curl_easy_strerror(code);
 }
 
 }  // namespace api

@@ -69,6 +69,14 @@ TEST_P(PrivateAuthorityTest, AFileThatCannotBeUsedIsNamed) {
   EXPECT_THAT(ListWith("", "absent"), HasSubstr("SSL_CERT_DIR absent cannot be used"));
 }
 
+TEST_P(PrivateAuthorityTest, AnUnusableVariableLeavesTheOtherAuthoritiesInForce) {
+  for (const char* file : {"absent", "own.key", "damaged.pem"}) {
+    EXPECT_EQ(ListWith(file, "absent", "own.pem"), "trusted") << file;
+    EXPECT_THAT(ListWith(file, "absent"), HasSubstr("peer certificate")) << file;
+  }
+  EXPECT_THAT(ListWith("own.pem", "", "absent"), HasSubstr("absent"));
+}
+
 TEST_P(PrivateAuthorityTest, TheConnectionOfASyslogSinkHeedsTheVariable) {
   api::Uplink uplink("", "", [] { return true; });
   const api::TransferRequest request = {.url = url, .body = "line"};
