@@ -12,10 +12,6 @@ namespace {
 // A heartbeat that is under way when a reader asks has ended by then.
 constexpr Duration kProofRetryWindow = std::chrono::seconds(2);
 
-absl::Status ProofTooOldError() {
-  return absl::UnavailableError("the store acknowledged no commit of ours recently");
-}
-
 }  // namespace
 
 Proof::~Proof() {
@@ -31,10 +27,21 @@ void Proof::Acknowledged(const Origin& origin, Duration sent) {
       origin_ = origin;
       sent_ = sent;
     }
-    for (Waiting& waiting : waiting_) {
-      told.emplace_back(std::move(waiting.asker), CheckLocked(waiting.origin));
+    for (Waiting& waiting : std::exchange(waiting_, {})) {
+      const absl::Status status = CheckLocked(waiting.origin);
+      // After a pause of the store, the commits that were under way are too old to prove anything.
+      // The next one can.
+      const bool is_late = !status.ok() && objection_.ok() && origin_ == waiting.origin;
+      if (GUARD_AGAINST("proof.late-commit", is_late) &&
+          GUARD("proof.retry-window", clock_.SinceBoot() < waiting.retry_until)) {
+        waiting_.push_back(std::move(waiting));
+      } else {
+        told.emplace_back(std::move(waiting.asker), status);
+      }
     }
-    waiting_.clear();
+    if (!waiting_.empty() && on_wanted_) {
+      on_wanted_();
+    }
   }
   for (const auto& [asker, status] : told) {
     asker(status);
@@ -62,7 +69,7 @@ absl::Status Proof::CheckLocked(const Origin& origin) const {
         "another incarnation of the store acknowledged this replica's last commit");
   }
   if (!GUARD("proof.bound", clock_.SinceBoot() - sent_ <= bound_)) {
-    return ProofTooOldError();
+    return absl::UnavailableError("the store acknowledged no commit of ours recently");
   }
   return absl::OkStatus();
 }
@@ -73,39 +80,19 @@ absl::Status Proof::Check(const Origin& origin) const {
 }
 
 void Proof::Ask(const Origin& origin, Asker asker) {
-  struct Attempt {
-    Proof* proof;
-    Origin origin;
-    Asker asker;
-    Duration retry_until;
-
-    void Start() const {
-      absl::Status now;
-      {
-        MutexLock lock(proof->mutex_);
-        now = proof->CheckLocked(origin);
-        if (!now.ok() && proof->objection_.ok()) {
-          proof->waiting_.push_back({origin, *this});
-          if (proof->on_wanted_) {
-            proof->on_wanted_();
-          }
-          return;
-        }
+  absl::Status now;
+  {
+    MutexLock lock(mutex_);
+    now = CheckLocked(origin);
+    if (!now.ok() && objection_.ok()) {
+      waiting_.push_back({origin, std::move(asker), clock_.SinceBoot() + kProofRetryWindow});
+      if (on_wanted_) {
+        on_wanted_();
       }
-      asker(now);
+      return;
     }
-
-    // After a pause of the store, the commits that were under way are too old to prove anything.
-    // The next one can.
-    void operator()(const absl::Status& status) const {
-      if (GUARD_AGAINST("proof.late-commit", status == ProofTooOldError()) &&
-          GUARD("proof.retry-window", proof->clock_.SinceBoot() < retry_until)) {
-        return Start();
-      }
-      asker(status);
-    }
-  };
-  Attempt{this, origin, std::move(asker), clock_.SinceBoot() + kProofRetryWindow}.Start();
+  }
+  asker(now);
 }
 
 void Proof::SetOnWanted(std::function<void()> on_wanted) {

@@ -42,7 +42,7 @@ class Proof {
   // Whether an answer of this life proves something now.
   absl::Status Check(const Origin& origin) const;
   // Calls `asker` with Check, at once if that is ok, else after the next commit: a heartbeat that
-  // came late is no reason to deny.
+  // came late is no reason to deny. For two seconds it also waits past commits that are too old.
   void Ask(const Origin& origin, Asker asker);
   // Called when somebody waits for a commit, under a lock: it must not call back. Not called any
   // more once another one was set.
@@ -58,6 +58,7 @@ class Proof {
   struct Waiting {
     Origin origin;
     Asker asker;
+    Duration retry_until;
   };
 
   absl::Status CheckLocked(const Origin& origin) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
