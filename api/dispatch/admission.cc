@@ -207,8 +207,7 @@ Admission::Verdict Admission::Authenticate(const Request& request, bool may_need
                              "the token names no user; writes need one");
   }
   if (has_name && GUARD_AGAINST("identity.service-account", IsServiceAccount(*known->actor))) {
-    return RefuseCredentials(request, ProblemCode::kInvalidCredentials,
-                             "ids that start with service-account: are reserved");
+    return RefuseCredentials(request, ProblemCode::kInvalidCredentials, kServiceAccountReserved);
   }
   if (has_name) {
     caller.actor = *known->actor;

@@ -103,7 +103,7 @@ struct ProxyCheck {
       return Bearer{.why = "no user: send a credential that Halo issued, or X-Halo-Subject"};
     }
     if (IsServiceAccount(subject)) {
-      return Bearer{.why = "ids that start with service-account: are reserved"};
+      return Bearer{.why = kServiceAccountReserved};
     }
     ASSIGN_OR_RETURN(bearer, bearers.OfPerson(std::string(subject),
                                               ProxyGroups(request, call.policy.good.get()), view));

@@ -5,6 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/typed_groups.h"
 #include "api/dispatch/service_account.h"
 #include "api/identity/claim_path.h"
 #include "api/identity/user_id.h"
@@ -249,7 +250,7 @@ std::vector<std::string> CommaSeparated(const std::string& text) {
 }
 
 std::vector<std::string> GroupsInLoginText(const std::string& text) {
-  if (GUARD_AGAINST("login.one-group", text.find('=') != std::string::npos)) {
+  if (GUARD_AGAINST("login.one-group", IsDistinguishedName(text))) {
     return {std::string(engine::Trim(text))};
   }
   return CommaSeparated(text);

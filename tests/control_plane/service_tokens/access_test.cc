@@ -93,7 +93,8 @@ TEST_P(ServiceTokenTest, OnEveryRouteATokenIsASessionOfItsRoleButNoPerson) {
         continue;
       }
       const std::string session = VerdictOn(a(), request, Session(kCarol, {role + "s"}));
-      const bool needs_person = request.method != "GET" && request.method != "HEAD" &&
+      const bool is_change = request.method != "GET" && request.method != "HEAD";
+      const bool needs_person = (is_change || pattern == "/api/v1/users/erase/{id}") &&
                                 !ChangesOpenToTokens().contains(pattern) &&
                                 !session.ends_with("permission required");
       EXPECT_EQ(got, needs_person ? kNoPerson : session);
