@@ -88,20 +88,24 @@ absl::Status WriteContextsIn(const std::string& folder,
       return engine::DiskError("cannot make " + made.string());
     }
   }
-  const engine::Fd lock(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (lock.get() < 0 || fchmod(lock.get(), 0700) != 0 ||
-      !GUARD("contexts.lock", flock(lock.get(), LOCK_EX) == 0)) {
-    return engine::DiskError("cannot lock " + folder);
+  if (chmod(folder.c_str(), 0700) != 0) {
+    return engine::DiskError("cannot protect " + folder);
+  }
+  ASSIGN_OR_RETURN(const std::string path, ResolveLinks(folder + kContextsFile));
+  // All links to one file share this lock.
+  const std::string parent = std::filesystem::path(path).parent_path();
+  const engine::Fd lock(open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (lock.get() < 0 || !GUARD("contexts.lock", flock(lock.get(), LOCK_EX) == 0)) {
+    return engine::DiskError("cannot lock " + parent);
   }
   ASSIGN_OR_RETURN(Contexts contexts, ReadContexts());
   RETURN_IF_ERROR(change(contexts));
-  const std::string path = folder + kContextsFile;
   const std::string text = ContextsText(contexts);
   if (text.size() > kMaxSecretFileBytes) {
     return absl::ResourceExhaustedError(path + " is full; run `halo context delete`");
   }
-  RETURN_IF_ERROR(ReplaceFile(path, path + ".new", text, "cannot write " + path));
-  return SyncFolder(folder) ? absl::OkStatus() : engine::DiskError("cannot sync " + folder);
+  RETURN_IF_ERROR(ReplaceFile(path, path + ".halo-tmp", text, "cannot write " + path));
+  return SyncFolder(parent) ? absl::OkStatus() : engine::DiskError("cannot sync " + parent);
 }
 
 }  // namespace

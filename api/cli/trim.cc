@@ -89,7 +89,8 @@ class ExportFile {
 // Writes all rows of the stream up to `last` that are there; how many.
 absl::StatusOr<std::uint64_t> Export(engine::Journal& journal, const engine::StreamSpec& spec,
                                      Position first, Position last, const std::string& path) {
-  ExportFile file(path);
+  ASSIGN_OR_RETURN(const std::string target, ResolveLinks(path));
+  ExportFile file(target);
   RETURN_IF_ERROR(file.Open());
   std::uint64_t count = 0;
   Progress progress("exporting records:", 0);

@@ -1,13 +1,31 @@
 #include "api/common/durable_file.h"
 
+#include <cerrno>
+#include <filesystem>
+
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "engine/base/disk.h"
+#include "engine/base/guard.h"
 #include "engine/base/owner.h"
 
 namespace api {
+
+absl::StatusOr<std::string> ResolveLinks(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  fs::path target = path;
+  while (GUARD_AGAINST("files.follow-links", fs::is_symlink(target, error))) {
+    // The kernel refuses a loop, and a link that another user has put into a folder such as /tmp.
+    if (struct stat file = {}; stat(target.c_str(), &file) != 0 && errno != ENOENT) {
+      return engine::DiskError("cannot follow the link " + path);
+    }
+    target = target.parent_path() / fs::read_symlink(target, error);
+  }
+  return target.string();
+}
 
 absl::Status ReplaceFile(const std::string& path, const std::string& draft, std::string_view bytes,
                          const std::string& what) {

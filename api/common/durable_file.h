@@ -5,9 +5,13 @@
 #include <string>
 #include <string_view>
 
-#include <absl/status/status.h>
+#include <absl/status/statusor.h>
 
 namespace api {
+
+// Returns the path that `path` leads to through symbolic links. The file need not exist.
+// A rename must go there, or it would replace the link and leave the old content in its target.
+absl::StatusOr<std::string> ResolveLinks(const std::string& path);
 
 // Writes `bytes` to `draft`, syncs it, and renames it to `path`, whose permissions it keeps. A
 // failure is an engine::DiskError that begins with `what`, and leaves no draft.

@@ -89,8 +89,11 @@ absl::StatusOr<std::int64_t> PrunePairs(const std::string& path, const std::stri
     return 0;
   }
   file.seekg(0);
-  RETURN_IF_ERROR(AppendLines(scratch, ""));
-  std::ofstream kept(scratch);
+  ASSIGN_OR_RETURN(const std::string target, ResolveLinks(path));
+  // The target of a link may be on another file system.
+  const std::string draft = target == path ? scratch : target + ".halo-tmp";
+  RETURN_IF_ERROR(AppendLines(draft, ""));
+  std::ofstream kept(draft);
   std::int64_t removed = 0;
   while (kept && std::getline(file, row)) {
     if (IsRowOlder(row, before)) {
@@ -101,11 +104,11 @@ absl::StatusOr<std::int64_t> PrunePairs(const std::string& path, const std::stri
   }
   kept.close();
   absl::Status status =
-      kept && file.eof() ? AppendLines(scratch, "") : engine::DiskError("cannot rewrite " + path);
+      kept && file.eof() ? AppendLines(draft, "") : engine::DiskError("cannot rewrite " + path);
   if (status.ok()) {
-    status = RenameDurably(scratch, path);
+    status = RenameDurably(draft, target);
   }
-  unlink(scratch.c_str());
+  unlink(draft.c_str());
   RETURN_IF_ERROR(status);
   return removed;
 }

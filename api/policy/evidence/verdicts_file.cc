@@ -117,8 +117,7 @@ absl::Status UpsertVerdicts(const std::string& path, const std::vector<Report>& 
                             engine::Deadline deadline) {
   RETURN_IF_ERROR(CheckVerdictsFile(path));
   // A symbolic link stays one, and its writers share the lock of its target.
-  const std::unique_ptr<char, decltype(&free)> real(realpath(path.c_str(), nullptr), free);
-  const std::string target = real == nullptr ? path : real.get();
+  ASSIGN_OR_RETURN(const std::string target, ResolveLinks(path));
   ASSIGN_OR_RETURN(const engine::Fd lock, LockVerdicts(target, deadline));
   ASSIGN_OR_RETURN(const JsonArray rows, ReadVerdictRows(target));
   const std::string text = MergeVerdictRows(rows, reports);

@@ -121,5 +121,18 @@ TEST_P(ContextsTest, LoginsAtOnceLoseNoContext) {
       "0 5\n");
 }
 
+TEST_P(ContextsTest, LogoutRemovesTheTokenFromTheTargetOfALink) {
+  Start();
+  // The chain of two relative links has no target yet.
+  Run("mkdir -p ${FILE%/*}; mkdir -m 755 dots; ln -s ../../dots/link $FILE; ln -s real dots/link");
+  ASSERT_THAT(Run(LogIn(kAlice)), StartsWith("0 logged in"));
+  EXPECT_THAT(Run("cat dots/real"), HasSubstr(engine::ToHex(kAlice)));
+  EXPECT_THAT(Run("halo logout"), StartsWith("0 the token is removed"));
+  EXPECT_EQ(Run("grep -r " + engine::ToHex(kAlice) + " dots config"), "1 ");
+  EXPECT_EQ(Run("test -L $FILE; stat -c %a dots dots/real; ls dots"), "0 755\n600\nlink\nreal\n");
+  EXPECT_THAT(Run("rm dots/real; ln -s link dots/real; " + LogIn(kAlice)),
+              StartsWith("1 error: cannot follow the link"));
+}
+
 }  // namespace
 }  // namespace plane::cli_login

@@ -112,5 +112,12 @@ TEST_P(VerdictsFileTest, AnalyzeWritesAVerdictThatCommandsAndRoutesShow) {
   EXPECT_EQ(listed.At("/0/name") + listed.At("/0/verdict"), "opus-canary<absent>");
 }
 
+TEST_P(VerdictsFileTest, AnUpsertCreatesTheTargetOfALink) {
+  std::filesystem::create_symlink("real.json", file());
+  Must(UpsertVerdicts(file(), {{"a"}}));
+  EXPECT_TRUE(std::filesystem::is_symlink(file()));
+  EXPECT_TRUE(Must(ReadVerdicts(PathOf("real.json"))).contains("a"));
+}
+
 }  // namespace
 }  // namespace plane

@@ -197,5 +197,11 @@ TEST_P(AuditCopyTest, AProofNeedsAHeadThatATrustedKeySigned) {
   EXPECT_THAT(Verify("$STORE --public-key-file new.pub"), HasSubstr("signed through seq 7"));
 }
 
+TEST_P(AuditCopyTest, AnExportCreatesTheTargetOfALink) {
+  EXPECT_EQ(Shell("ln -s old/rows link; halo journal export $STORE --stream audit --file link > "
+                  "out; wc -l < old/rows"),
+            "0 6\n");
+}
+
 }  // namespace
 }  // namespace plane

@@ -2,6 +2,7 @@
 
 #include "api/policy/load.h"
 #include "api/shadow/file_store.h"
+#include "api/shadow/pair_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
 #include "tests/control_plane/shadow/fixture.h"
@@ -81,6 +82,13 @@ TEST_P(ShadowPoolerTest, ExportPagesByTimeAndIdAndPruningRemovesOldPairs) {
   EXPECT_EQ(Shell(exported), Shell("seq 1200"));
   Serve();
   EXPECT_EQ(Shell(exported), Shell("seq 700 1200"));
+}
+
+TEST_P(ShadowFileTest, PruningReachesTheTargetOfALink) {
+  Shell("ln -s real link");
+  Write("real", "{\"time\":\"2001-01-01T00:00:00Z\"}\n{}\n");
+  Must(api::shadow::PrunePairs(PathOf("link"), PathOf("scratch"), engine::SystemClock().Now()));
+  EXPECT_EQ(Shell("test -L link && cat real"), "0 {}\n");
 }
 
 }  // namespace
