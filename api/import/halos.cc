@@ -20,6 +20,8 @@
 namespace api::importing {
 namespace {
 
+constexpr char kSigningRecordFile[] = "audit-signing.json";
+
 struct HalosPart {
   const char* pattern;
   const char* label;
@@ -50,9 +52,9 @@ bool IsAuditSegment(const std::string& name) {
 }
 
 bool IsImportable(const std::string& name) {
-  return IsAuditSegment(name) || std::ranges::any_of(kHalosParts, [&](const HalosPart& part) {
-           return NameMatches(part.pattern, name);
-         });
+  return IsAuditSegment(name) || name == kSigningRecordFile ||
+         std::ranges::any_of(
+             kHalosParts, [&](const HalosPart& part) { return NameMatches(part.pattern, name); });
 }
 
 struct SourceEntry {
@@ -112,6 +114,8 @@ absl::Status ReadHalosDirectory(const std::string& dir, const SourceListing& lis
   for (const auto& [name, entry] : listing) {
     if (IsAuditSegment(name)) {
       audit.segments.emplace_back(name, std::bind_front(ForEachLine, folder + name));
+    } else if (name == kSigningRecordFile) {
+      ASSIGN_OR_RETURN(audit.signing_record, ReadTextFile(folder + name));
     } else if (!IsImportable(name) && entry.size > 0) {
       report.ignored.push_back(name);
     }
@@ -194,6 +198,30 @@ absl::Status HalosFile::ReadLines(const std::function<absl::Status(const JsonFie
     return last_fault.empty() ? absl::OkStatus() : CheckSkippedLine(bytes);
   }));
   return At(last_fault, CheckSomeLineRead(copied, skipped - torn));
+}
+
+absl::StatusOr<std::set<std::string>> HalosFile::ReadLinesAndRemovals(
+    const std::function<absl::Status(const JsonFields&)>& take) {
+  std::set<std::string> removed;
+  std::uint64_t records = 0;
+  std::uint64_t unreadable = 0;
+  RETURN_IF_ERROR(ReadLines([&](const JsonFields& line) {
+    const std::vector<std::string> ids = line.Texts("erase");
+    if (!line.fault().empty()) {
+      // Skipping a removal would bring its devices back.
+      return line.Has("erase") ? absl::DataLossError(line.fault()) : absl::OkStatus();
+    }
+    if (GUARD("import.removals", ids.empty())) {
+      RETURN_IF_ERROR(take(line));
+      ++(line.fault().empty() ? records : unreadable);
+      return absl::OkStatus();
+    }
+    removed.insert(ids.begin(), ids.end());
+    return absl::OkStatus();
+  }));
+  // A removal must not hide that no record could be read.
+  RETURN_IF_ERROR(CheckSomeLineRead(records, unreadable));
+  return removed;
 }
 
 absl::StatusOr<Source> OpenHalosDirectory(const std::string& dir, Covers covers) {

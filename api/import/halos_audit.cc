@@ -68,6 +68,9 @@ struct HalosAuditReader {
     for (const auto& [name, value] : details) {
       is_trimmed |= entry->what.action == projections::kAuditCutAction && value == missing.head;
     }
+    if (details.contains("sig") && details.contains("since")) {
+      last_signed = details;
+    }
     if (covers == Covers::kRefuse && (details.contains(engine::kCoverRecordsDetail) ||
                                       details.contains(engine::kCoverHashDetail))) {
       return absl::FailedPreconditionError(
@@ -87,7 +90,28 @@ struct HalosAuditReader {
   AuditChain missing = {};
   bool is_trimmed = false;
   std::uint64_t skipped = 0;
+  std::map<std::string, std::string> last_signed = {};  // The details of the newest signed entry.
 };
+
+// The record reveals a chain that has lost its signed entries. They repeat it, so it is not copied.
+absl::Status CheckSigningRecord(const std::string& text,
+                                std::map<std::string, std::string> last_signed) {
+  const JsonFields record(text.empty() ? "{}" : text);
+  const std::int64_t since = record.Integer("since");
+  const std::string log = record.Text("log");
+  if (!record.fault().empty()) {
+    return absl::DataLossError("audit-signing: " + record.fault());
+  }
+  const bool matches =
+      last_signed["since"] == std::to_string(since) && (log.empty() || last_signed["log"] == log);
+  if (GUARD("import.signing-record", since == 0 || matches)) {
+    return absl::OkStatus();
+  }
+  return absl::DataLossError(absl::StrFormat(
+      "%s: audit-signing says that signing began at seq %d, but the chain's signed entries are "
+      "missing or of another log; restore both from one backup",
+      kBrokenSourceChain, since));
+}
 
 }  // namespace
 
@@ -112,6 +136,7 @@ absl::StatusOr<AuditChain> ReadHalosAudit(const HalosAudit& audit, JournalBuilde
                           : "",
         audit.remedy));
   }
+  RETURN_IF_ERROR(CheckSigningRecord(audit.signing_record, reader.last_signed));
   report.AddCount("audit", reader.chain.total - reader.missing.total);
   return reader.chain;
 }

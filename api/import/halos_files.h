@@ -3,6 +3,8 @@
 
 #pragma once
 
+#include <set>
+
 #include "api/common/json_fields.h"
 #include "api/import/checker.h"
 #include "api/import/halos.h"
@@ -19,6 +21,10 @@ struct HalosFile {
   // Calls `take` with each line, and counts it as skipped if it has a fault afterwards. So `take`
   // must read all members first, and keep nothing of a line with a fault.
   absl::Status ReadLines(const std::function<absl::Status(const JsonFields& line)>& take);
+  // The same for a log with lines `{"erase": [ids]}`, which `take` does not get. Returns those ids.
+  // They stay removed even if a later line has them.
+  absl::StatusOr<std::set<std::string>> ReadLinesAndRemovals(
+      const std::function<absl::Status(const JsonFields& line)>& take);
 
   // A log is read by its `lines`. A document is read by its `name` and `text`.
   LineSource lines;
@@ -39,7 +45,8 @@ absl::Status CheckSomeLineRead(std::uint64_t copied, std::uint64_t skipped);
 struct HalosAudit {
   std::vector<std::pair<std::string, LineSource>> segments;  // By name, oldest first.
   Covers covers = Covers::kRefuse;
-  std::string remedy;  // It says what to do if the oldest entries are missing.
+  std::string remedy;               // It says what to do if the oldest entries are missing.
+  std::string signing_record = {};  // Halos keeps this JSON beside a chain that it signs.
 };
 absl::StatusOr<AuditChain> ReadHalosAudit(const HalosAudit& audit, JournalBuilder& journal,
                                           Report& report);

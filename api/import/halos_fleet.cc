@@ -74,7 +74,7 @@ projections::NewReport HalosReportIn(const JsonFields& line) {
 
 absl::Status ReadHalosDevices(HalosFile& file) {
   std::map<std::string, HalosDevice> devices;
-  RETURN_IF_ERROR(file.ReadLines([&devices](const JsonFields& line) {
+  const auto take = [&devices](const JsonFields& line) {
     HalosDevice next = HalosDeviceIn(line);
     if (line.fault().empty()) {
       HalosDevice& known = devices[next.device.id];
@@ -82,7 +82,11 @@ absl::Status ReadHalosDevices(HalosFile& file) {
       known = std::move(next);
     }
     return absl::OkStatus();
-  }));
+  };
+  ASSIGN_OR_RETURN(const auto removed, file.ReadLinesAndRemovals(take));
+  for (const std::string& id : removed) {
+    devices.erase(id);
+  }
   for (const auto& [id, device] : devices) {
     RETURN_IF_ERROR(AddHalosDevice(device, file.journal));
   }

@@ -50,7 +50,7 @@ ServiceToken HalosServiceTokenIn(const JsonFields& line) {
 
 absl::Status ReadHalosRequests(HalosFile& file) {
   std::map<std::string, engine::RecordDraft> newest;
-  RETURN_IF_ERROR(file.ReadLines([&newest](const JsonFields& line) {
+  const auto take = [&newest](const JsonFields& line) {
     JsonObject review;
     for (const char* member : {"ticket", "target", "approvals"}) {
       if (line.Has(member)) {
@@ -76,7 +76,11 @@ absl::Status ReadHalosRequests(HalosFile& file) {
       newest[request.id] = projections::Requests().Draft(request, unused);
     }
     return absl::OkStatus();
-  }));
+  };
+  ASSIGN_OR_RETURN(const auto removed, file.ReadLinesAndRemovals(take));
+  for (const std::string& id : removed) {
+    newest.erase(id);
+  }
   for (auto& [id, draft] : newest) {
     RETURN_IF_ERROR(file.journal.Add(std::move(draft)));
   }

@@ -89,6 +89,7 @@ std::vector<HalosRows> CopiedHalosRows() {
 const std::map<std::string, const char*>& DispensableHalosRows() {
   static const std::map<std::string, const char*> rows = {
       {"halo_budget_batches", "the ids of usage reports"},
+      {"halo_docs/audit-signing", "which the signed audit entries repeat"},
       {"halo_docs/verdict", "which the next tick judges again"},
       {"halo_kv", "such as enrollment tokens and logins under way"},
       {"halo_leases", "which servers take again"},
@@ -156,6 +157,11 @@ absl::Status ReadHalosDatabase(engine::SqlTransaction& database, const HalosCont
   JournalBuilder journal(sink, now);
   HalosAudit audit{{}, Covers::kRefuse, "restore the older rows of halo_audit from a backup"};
   audit.segments.emplace_back("halo_audit", HalosRowsAsLines(database, kHalosAuditSql));
+  ASSIGN_OR_RETURN(const auto signing,
+                   database.Run(absl::StrFormat(kHalosDocumentsSql, "audit-signing"), {}));
+  if (!signing.empty()) {
+    audit.signing_record = engine::FromHex(signing[0][1]).value_or("");
+  }
   ASSIGN_OR_RETURN(const AuditChain chain, ReadHalosAudit(audit, journal, report));
   RETURN_IF_ERROR(CheckHalosHead(database, chain));
   for (const HalosRows& rows : CopiedHalosRows()) {

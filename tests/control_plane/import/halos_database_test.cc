@@ -135,5 +135,46 @@ TEST_P(HalosDatabaseToFilesTest, HaloDoesNotMoveIntoTheSameDatabase) {
   EXPECT_THAT(ImportTables(), StartsWith("0 copied audit"));
 }
 
+TEST_P(HalosDatabaseToFilesTest, ErasedDevicesAndRequestsStayRemoved) {
+  Append("devices.jsonl", R"({"erase":["$D","compacted"]})");
+  ASSERT_THAT(Import({"--dry-run"}), StartsWith("0 "));
+  Append("devices.jsonl", R"({"id":"a","hash":"ab","createdAt":"yesterday"})");
+  EXPECT_THAT(Import({"--dry-run"}), HasSubstr("no line is a record"));
+  WriteExample();
+  Append("devices.jsonl", R"({"erase":["$D","late"]})");
+  Append("devices.jsonl", R"({"id":"late","hash":"cd","userID":"alice@example.com"})");
+  Append("devices.jsonl", R"({"id":"kept","hash":"ab","userID":"bob","createdAt":"$T"})");
+  Append("requests.jsonl", R"({"erase":["r1"]})");
+  FillFromFiles();
+  Append("devices.jsonl", R"({"erase":"kept"})");
+  EXPECT_THAT(Import(), AllOf(StartsWith("1 "), HasSubstr("erase")));
+  ASSERT_THAT(ImportTables(), AllOf(StartsWith("0 "), Not(HasSubstr("skipped"))));
+  EXPECT_THAT(Halo({"journal", "cat", "--stream", "devices"}),
+              AllOf(HasSubstr("kept"), Not(HasSubstr(kAlice))));
+  EXPECT_THAT(Halo({"journal", "cat", "--stream", "requests"}), Not(HasSubstr(kAlice)));
+  Start();
+  EXPECT_EQ(a().Get("/api/v1/fleet/ring", Bearer("example-device-token")).status, 401);
+}
+
+TEST_P(HalosDatabaseToFilesTest, TheSigningRecordMustMatchTheChain) {
+  WriteChain(
+      {kPlainEntry,
+       R"("time":"2026-10-20T08:00:00Z","actor":"halo-server",)"
+       R"("action":"audit.signing.enabled","details":{"log":"ab","sig":"c2ln","since":"2"})"});
+  FillFromFiles();
+  for (const auto& [record, outcome] : std::map<std::string, std::string>{
+           {R"({"since":2,"log":"ab","key":"sha256:00","keyFrom":2})", "0 "},
+           {R"({"since":2})", "0 "},
+           {R"({"since":2,"log":"cd"})", "1 "},
+           {R"({"since":3,"log":"ab"})", "1 "},
+           {R"({"since":)", "1 "}}) {
+    Write("source/audit-signing.json", record);
+    Run("delete from halo_docs; insert into halo_docs values ('audit-signing', 'since', '" +
+        record + "')");
+    EXPECT_THAT(Import({"--dry-run"}), StartsWith(outcome)) << record;
+    EXPECT_THAT(ImportTables({"--dry-run"}), StartsWith(outcome)) << record;
+  }
+}
+
 }  // namespace
 }  // namespace plane
