@@ -54,6 +54,9 @@ struct DecideContext {
   // The store's clock. Use it for every time that is compared with a caller's: after the clock was
   // set back, `now` lies in the future.
   Timestamp clock = now;
+  // The audit's newest entry, which may be of this batch. The command's entry follows it and the
+  // entries that are owed. Null if the store has no audit.
+  const StreamTail* audit_tail = nullptr;
 };
 
 struct CommandOutcome {

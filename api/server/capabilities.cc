@@ -46,7 +46,7 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   InstallGovernance(host);
   get<TokensCapability>(settings).Install(host, shared, sessions);
   get<ServiceTokensCapability>(settings).Install(host, shared);
-  InstallErasure(host, sessions);
+  InstallErasure(host, sessions, get<ExportCapability>(settings).signing_key);
   BudgetService& budgets = InstallBudgets(host, shared.gateways, policy);
   InstallEnforcement(host, fleet, budgets, get<TokensCapability>(settings).workload_key);
   const auto& exports = get<ExportCapability>(settings);

@@ -28,9 +28,9 @@ std::string FolderAt(const std::string& path, int depth) {
 // The empty name stands for the files at the top of api/control.
 bool MayIncludeInControl(const std::string& from, const std::string& to) {
   static const std::set<std::pair<std::string, std::string>> kArrows = {
-      {"fleet", "releases"},      {"tokens", "people"},          {"requests", "controller"},
-      {"requests", "governance"}, {"controller", "budgets"},     {"controller", "governance"},
-      {"recovery", "governance"}, {"recovery", "service_tokens"}};
+      {"fleet", "releases"},      {"tokens", "people"},           {"requests", "controller"},
+      {"requests", "governance"}, {"controller", "budgets"},      {"controller", "governance"},
+      {"recovery", "governance"}, {"recovery", "service_tokens"}, {"erasure", "export"}};
   return from == to || to == "shared" || (to.empty() && from != "shared") || from == "console" ||
          from == "enforcement" || (from == "erasure" && (to == "people" || to == "controller")) ||
          kArrows.contains({from, to});

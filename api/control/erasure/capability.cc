@@ -4,6 +4,7 @@
 #include "api/common/quoting.h"
 #include "api/control/erasure/eraser.h"
 #include "api/control/erasure/order.h"
+#include "api/control/export/chain.h"
 #include "api/control/people/sessions.h"
 #include "api/control/shared/limiter.h"
 #include "api/dispatch/seal.h"
@@ -57,10 +58,11 @@ struct PendingErasure {
 
 class ErasureRoutes {
  public:
-  ErasureRoutes(Host& host, const Sessions& sessions)
+  ErasureRoutes(Host& host, const Sessions& sessions, const std::optional<Ed25519Key>& audit_key)
       : store_(host.store),
         admission_(host.admission),
         sessions_(sessions),
+        audit_key_(audit_key),
         eraser_(host.store, host.lease_ttl) {}
 
   Eraser& eraser() { return eraser_; }
@@ -184,6 +186,27 @@ class ErasureRoutes {
     return decision;
   }
 
+  // Commits the beginning. Its entry is signed unless it comes before the log's first checkpoint.
+  StepResult Begin(const Call& call, const PendingErasure& pending, ErasureLease& lease) const {
+    const engine::ViewPtr audit = store_.audit().Last();
+    std::optional<SignedHead> head;
+    if (audit_key_) {
+      ASSIGN_OR_RETURN(head, FindSignedHead(*audit, store_.journal()));
+    }
+    return lease.Run([&](const engine::DecideContext& context,
+                         const engine::InTerm& /*term*/) -> absl::StatusOr<StepDecision> {
+      if (audit_key_ && !head && Raw(context.audit_tail->position) != AuditTotal(*audit)) {
+        return StepDecision{ControlError(503, "the audit has no signed head yet", Outcome::kNone)
+                                .With("Retry-After", "5")};
+      }
+      ASSIGN_OR_RETURN(StepDecision decision, DecideBeginning(call, pending, context));
+      if (head && decision.proposal.audit) {
+        RETURN_IF_ERROR(head->SignRemoval(*audit_key_, context.clock, *decision.proposal.audit));
+      }
+      return decision;
+    });
+  }
+
   absl::StatusOr<Response> Erase(const Call& call, const ErasureOrder& order) {
     ASSIGN_OR_RETURN(const PendingErasure pending, FindPending(call));
     if (!GUARD("erasure.second-admin",
@@ -202,10 +225,13 @@ class ErasureRoutes {
     RETURN_IF_ERROR(lease.Hold());
     // Another admin may have confirmed it meanwhile.
     RETURN_IF_ERROR(FindPending(call).status());
-    const auto begin = [&](const engine::DecideContext& context, const engine::InTerm& /*term*/) {
-      return DecideBeginning(call, pending, context);
-    };
-    ASSIGN_OR_RETURN(const std::optional<Response> refusal, lease.Run(begin));
+    ASSIGN_OR_RETURN(std::optional<Response> refusal, Begin(call, pending, lease));
+    // The audit lane may only have lagged.
+    for (int tries = 0; tries < 20 && refusal && refusal->status == 503; ++tries) {
+      store_.audit().Wake();
+      PauseErasure(std::chrono::milliseconds(100));
+      ASSIGN_OR_RETURN(refusal, Begin(call, pending, lease));
+    }
     if (refusal) {
       return *refusal;
     }
@@ -227,13 +253,15 @@ class ErasureRoutes {
   Store& store_;
   const Admission& admission_;
   const Sessions& sessions_;
+  const std::optional<Ed25519Key> audit_key_;
   Eraser eraser_;  // It is last, because its threads use the other members.
 };
 
 }  // namespace
 
-void InstallErasure(Host& host, const Sessions& sessions) {
-  auto* routes = &host.Keep<ErasureRoutes>(host, sessions);
+void InstallErasure(Host& host, const Sessions& sessions,
+                    const std::optional<Ed25519Key>& audit_key) {
+  auto* routes = &host.Keep<ErasureRoutes>(host, sessions, audit_key);
   const auto pooled = [routes](Response (ErasureRoutes::*handler)(const Call&)) {
     return Blocking{routes->eraser().pool(), std::bind_front(handler, routes)};
   };

@@ -8,6 +8,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
+#include "projections/audit_cut.h"
 
 namespace api {
 namespace {
@@ -22,6 +23,17 @@ std::uint64_t CheckpointNumber(const std::string& text) {
   engine::AuditReader reader(text);
   const std::uint64_t number = reader.Number().value_or(0);
   return reader.AtEnd() ? number : 0;
+}
+
+absl::Status AddSignature(const SignedHead& head, const Ed25519Key& key, const std::string& text,
+                          engine::AuditDraft& entry) {
+  ASSIGN_OR_RETURN(const std::string bytes, key.Sign(text));
+  entry.details.insert({{"log", head.log},
+                        {"since", std::to_string(head.since)},
+                        {"alg", kCheckpointAlgorithm},
+                        {"keyId", SigningKeyId(key)},
+                        {"sig", EncodeBase64(bytes)}});
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -44,16 +56,25 @@ std::optional<SignedHead> SignedHead::In(const ExportedEntry& entry) {
 }
 
 absl::StatusOr<engine::AuditDraft> SignedHead::SignWith(const Ed25519Key& key) const {
-  ASSIGN_OR_RETURN(const std::string bytes, key.Sign(CheckpointText(*this)));
-  return engine::AuditDraft{.actor = "halo-server",
-                            .action = kCheckpointAction,
-                            .details = {{"log", log},
-                                        {"since", std::to_string(since)},
-                                        {"seq", std::to_string(seq)},
-                                        {"head", head},
-                                        {"alg", kCheckpointAlgorithm},
-                                        {"keyId", SigningKeyId(key)},
-                                        {"sig", EncodeBase64(bytes)}}};
+  engine::AuditDraft entry{.actor = "halo-server",
+                           .action = kCheckpointAction,
+                           .details = {{"seq", std::to_string(seq)}, {"head", head}}};
+  RETURN_IF_ERROR(AddSignature(*this, key, CheckpointText(*this), entry));
+  return entry;
+}
+
+absl::Status SignedHead::SignRemoval(const Ed25519Key& key, engine::Timestamp at,
+                                     engine::AuditDraft& entry) const {
+  auto& details = entry.details;
+  // An erasure's last line lists the entries that it redacts, and Halo redacts none.
+  const std::string text =
+      entry.action == projections::kAuditCutAction
+          ? absl::StrFormat("halos.audit.retention.v3\n%s\n%d\n%s\n%s\n%s\n%s", log, since,
+                            details["through"], details["throughHash"], details["cutoff"],
+                            engine::FormatTimestamp(at))
+          : absl::StrFormat("halos.audit.erase.v3\n%s\n%d\n%s\n", log, since, details["subject"]);
+  return GUARD("heads.signed-removals", false) ? absl::OkStatus()
+                                               : AddSignature(*this, key, text, entry);
 }
 
 bool SignedHead::IsSignedBy(const Ed25519Key& key) const {

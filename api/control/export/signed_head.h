@@ -20,6 +20,9 @@ struct SignedHead {
   // Returns the checkpoint, which must be committed with the time `time`.
   absl::StatusOr<engine::AuditDraft> SignWith(const Ed25519Key& key) const;
   bool IsSignedBy(const Ed25519Key& key) const;
+  // Signs an erasure or a cut for this head's log. It must be committed with the time `at`.
+  absl::Status SignRemoval(const Ed25519Key& key, engine::Timestamp at,
+                           engine::AuditDraft& entry) const;
 
   std::string log = {};     // A random id, drawn for the log's first signed head.
   std::uint64_t since = 0;  // The `seq` at which signing began.

@@ -6,12 +6,33 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 #include "projections/audit.h"
+#include "projections/audit_debts.h"
 
 namespace api {
 namespace {
 
 constexpr int kEntriesVerifiedAtOnce = 1000;
 constexpr engine::Duration kSigningRetry = std::chrono::seconds(30);
+// Halos' verifier remembers only this many entries, the checkpoint included.
+constexpr std::uint64_t kCheckpointWindow = 256;
+
+// Returns `verified` while that is within the window, and otherwise the newest entry. Verifying
+// again instead would never end under steady load.
+absl::StatusOr<AuditCursor> ChooseHeadToSign(const AuditCursor& verified,
+                                             const engine::DecideContext& context) {
+  // Any number of them could come before the checkpoint.
+  if (!projections::StoredAuditDebts().Oldest(context.view, 1).empty()) {
+    return absl::UnavailableError("audit entries are still owed");
+  }
+  const std::uint64_t newest = Raw(context.audit_tail->position);
+  if (newest < verified.seq) {
+    return absl::AbortedError("the store has lost the entries that were verified");
+  }
+  if (GUARD("heads.window", newest + 1 - verified.seq < kCheckpointWindow)) {
+    return verified;
+  }
+  return AuditCursor{newest, engine::AuditHash(context.audit_tail->last_payload.view())};
+}
 
 }  // namespace
 
@@ -54,13 +75,16 @@ absl::Status HeadSigner::SignIfMoved(engine::Term& term, engine::FencedWriter& w
   ASSIGN_OR_RETURN(const AuditCursor end, VerifyToEnd(from, *audit, term));
   if (!last) {
     head.log = engine::ToHex(RandomBytes(16));
-    head.since = end.seq + 1;
   }
-  head.seq = end.seq;
-  head.head = end.hash;
-  // The signature covers the entry's time, which is known only under the journal's lock.
-  const auto sign = [this, &head](const engine::DecideContext& context,
-                                  const engine::InTerm&) -> absl::StatusOr<engine::Proposal> {
+  // The entry's time and place are known only under the journal's lock.
+  const auto sign = [&](const engine::DecideContext& context,
+                        const engine::InTerm&) -> absl::StatusOr<engine::Proposal> {
+    ASSIGN_OR_RETURN(const AuditCursor chosen, ChooseHeadToSign(end, context));
+    head.seq = chosen.seq;
+    head.head = chosen.hash;
+    if (!last) {
+      head.since = Raw(context.audit_tail->position) + 1;
+    }
     head.time = engine::FormatTimestamp(context.clock);
     ASSIGN_OR_RETURN(engine::AuditDraft entry, head.SignWith(key_));
     return engine::Proposal{.records = {}, .audit = std::move(entry), .audits_alone = true};
