@@ -70,6 +70,11 @@ class ChartPodsTest(unittest.TestCase):
                 self.check_starts(file)
             self.doCleanups()
 
+    def test_pods_start_with_the_ids_that_openshift_assigns(self):
+        ids = {"runAsUser": 1000680000, "runAsGroup": 0, "fsGroup": 1000680000}
+        self.check_starts(OWN_VALUES / "halos-all-parts.yaml",
+                          {"halo": {"platform": "openshift"}, "podSecurityContext": ids})
+
     def test_the_manuals_values_start(self):
         manual = (ROOT / "docs/kubernetes.md").read_text()
         server = self.start(yaml.safe_load(manual.split("```yaml")[1].split("```")[0]))

@@ -141,36 +141,37 @@ class ChartTest(unittest.TestCase):
     def test_a_call_that_the_network_policies_block_is_refused(self):
         for settings, key, port in CALLS:
             with self.subTest(settings):
-                flags = (f"--set=compat=halos,{settings}",)
+                flags = (f"--set=compat=halos,halo.checkEgress=true,{settings}",)
                 message = f"{key} (port {port}): add a rule to networkPolicy.egress.server"
                 with self.assertRaisesRegex(Refused, re.escape(message)):
                     render(allowing("server", port=port + 1), flags=flags, version=3)
                 render(allowing("server", port=port), flags=flags)
 
     def test_a_call_that_may_pass_is_not_refused(self):
-        git = f"compat=halos,{CALLS[0][0]}"
+        git = f"halo.checkEgress=true,{CALLS[0][0]}"
         self.assertRaisesRegex(Refused, "networkPolicy.egress.server", with_set, git)
         with self.assertRaises(Refused):
             render(allowing("server", port=443, protocol="UDP"), flags=(f"--set={git}",))
         pods = {"to": [{"podSelector": {}}], "ports": [{"port": 3000}]}
-        for values in ({"halo": {"checkEgress": False}}, {"networkPolicy": {"enabled": False}},
+        with_set(f"{git},halo.checkEgress=false")
+        for values in ({"networkPolicy": {"enabled": False}},
                        allowing("server", port=400, endPort=500), allowing("server", port="web"),
                        {"networkPolicy": {"egress": {"server": [pods]}}}):
             render(values, flags=(f"--set={git}",))
         with_set(f"policy.gitSync.repo=file:///policy,{SINK}.url=http://127.0.0.1:9000,"
-                 f"{ISSUER}.jwk_cert_file=/keys.json")
+                 f"{ISSUER}.jwk_cert_file=/keys.json,halo.checkEgress=true")
 
-    def test_only_values_of_this_chart_are_refused_for_a_blocked_call(self):
+    def test_a_blocked_call_is_refused_only_on_request(self):
         git = CALLS[0][0]
-        with_set(git)
-        for own in ("compat=halos", "halo.image.registry=r.example.com", "halo.checkEgress=true"):
-            self.assertRaisesRegex(Refused, "networkPolicy.egress.server", with_set, f"{git},{own}")
+        with_set(f"{git},compat=halos,halo.image.registry=r.example.com")
+        with self.assertRaisesRegex(Refused, "networkPolicy.egress.server"):
+            with_set(f"{git},halo.checkEgress=true")
 
     def test_shadow_needs_its_own_way_out(self):
         with self.assertRaisesRegex(Refused, "its models: add a rule to networkPolicy.egress.sh"):
-            with_set("compat=halos,shadow.enabled=true")
+            with_set("halo.checkEgress=true,shadow.enabled=true")
         synced = ("--set=server.enabled=false,shadow.enabled=true,shadow.policy.source=gitSync,"
-                  "compat=halos,policy.gitSync.repo=git@git.example.com:p.git",)
+                  "halo.checkEgress=true,policy.gitSync.repo=git@git.example.com:p.git",)
         with self.assertRaisesRegex(Refused, r"port 22\): add a rule to networkPolicy.egress.sh"):
             render(allowing("shadow", port=443), flags=synced)
         render(allowing("shadow", port=22), flags=synced)
@@ -199,8 +200,8 @@ class ChartTest(unittest.TestCase):
         self.assertEqual(names(pod["initContainers"]), ["proxy", "wait-for-db", "db-migrate"])
         self.assertEqual(names(pod["containers"]), ["hyperfleet-api", "logs"])
         with self.assertRaisesRegex(Refused, "Kubernetes 1.29"):
-            render(*values, flags=("--kube-version=1.28.15",))
-        render(*values, flags=("--kube-version=1.29.0",))
+            render(*values, flags=("--kube-version=1.27.16",))
+        render(*values, flags=("--kube-version=1.28.0",))
 
     def test_compat_follows_the_keys(self):
         for settings, service in [("labels.a=b", "halo-halos-server"),

@@ -1,6 +1,6 @@
 # This file has only Halo's own keys. The chart also takes every key of the charts `halos` and
 # `hyperfleet-api`. Their defaults are in defaults/, because they depend on `compat`.
-# docs/kubernetes.md is the manual.
+# docs/kubernetes.md is the manual. defaults/own.yaml must repeat every value of this file.
 
 # Whose names, selectors, ports and defaults apply: halos, hyperfleet, or auto to tell by the keys.
 compat: auto
@@ -56,9 +56,15 @@ halo:
   # The first start imports HyperFleet's tables from the same database. Stop HyperFleet before.
   importHyperFleetData: false
 
-  # Refuses values whose outgoing calls the chart's network policies would block. With auto, values
-  # that set neither compat nor halo.image get a warning instead. Set it to false if other policies
-  # or a proxy allow those calls.
+  # openshift or gke adds the defaults that this platform needs.
+  platform: ""
+
+  # The server's readiness probe. With /readyz/reads, pods stay in the Service while the store
+  # serves reads but takes no writes.
+  readinessPath: /readyz
+
+  # Looks for outgoing calls that the chart's network policies would block. true refuses such values.
+  # auto warns in the notes, because other policies or a proxy may allow the calls.
   checkEgress: auto
 
   # The address of a copy of this repository. Alerts link to docs/operations.md below it.

@@ -124,6 +124,8 @@ kong: {enabled: false}
 networkPolicy:
   enabled: false
   dnsNamespaceSelector: {kubernetes.io/metadata.name: kube-system}
+  dnsCIDRs: []
+  dnsPorts: [53]
   metricsFrom:
     - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}
   ingressFrom: {}

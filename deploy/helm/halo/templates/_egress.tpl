@@ -79,14 +79,12 @@ pods has their port, which need not be the port of their Service.
 {{- end -}}
 
 {{/*
-It is refuse, warn or empty. An unchanged file of the other charts only gets a warning, because
-those render the same policies and the file may be in use.
+It is refuse, warn or empty. The default only warns: the chart cannot see what else allows a call,
+and under `helm template` it cannot tell a running installation from a new one.
 */}}
 {{- define "halo.egress.mode" -}}
-  {{- $image := .halo.image -}}
-  {{- $isOurs := or (ne .given.compat "auto") $image.registry $image.tag $image.digest (ne $image.repository "halo") -}}
   {{- if and .networkPolicy.enabled .halo.checkEgress -}}
-    {{- if or $isOurs (ne (toString .halo.checkEgress) "auto") -}}refuse{{- else -}}warn{{- end -}}
+    {{- if ne (toString .halo.checkEgress) "auto" -}}refuse{{- else -}}warn{{- end -}}
   {{- end -}}
 {{- end -}}
 

@@ -21,7 +21,15 @@
 - to:
     - namespaceSelector:
         matchLabels: {{- default dict .networkPolicy.dnsNamespaceSelector | toYaml | nindent 10 }}
-  ports: [{protocol: UDP, port: 53}, {protocol: TCP, port: 53}]
+    {{- range .networkPolicy.dnsCIDRs }}
+    - ipBlock: {cidr: {{ quote . }}}
+    {{- end }}
+  ports:
+    {{- /* A rule without ports would allow all. */}}
+    {{- range default (list 53) .networkPolicy.dnsPorts }}
+    - {protocol: UDP, port: {{ toJson . }}}
+    - {protocol: TCP, port: {{ toJson . }}}
+    {{- end }}
 {{- end -}}
 
 {{- define "halo.network.database" -}}

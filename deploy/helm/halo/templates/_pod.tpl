@@ -35,7 +35,8 @@ args:
 {{- end -}}
 
 {{/*
-(list PORT IS_TLS READINESS_PERIOD READINESS_FAILURES). The listeners open before the store, so
+(list PORT IS_TLS READINESS_PERIOD READINESS_FAILURES READINESS_PATH).
+The listeners open before the store, so
 /healthz answers during a long replay. /readyz needs up to 2.5 s to see that the store is gone.
 */}}
 {{- define "halo.probes" -}}
@@ -46,7 +47,7 @@ startupProbe:
   timeoutSeconds: 2
   failureThreshold: 30
 readinessProbe:
-  httpGet: {path: /readyz, {{ $target }}}
+  httpGet: {path: {{ last . }}, {{ $target }}}
   periodSeconds: {{ index . 2 }}
   timeoutSeconds: 3
   failureThreshold: {{ index . 3 }}

@@ -164,8 +164,8 @@ the network policies would block the database: set networkPolicy.databaseEgress.
 {{/* (list SETTINGS KUBERNETES_VERSION) */}}
 {{- define "halo.refusals.cluster" -}}
   {{- $h := first . -}}
-  {{- if and (or $h.server.nativeSidecars $h.halo.pooler.enabled) (semverCompare "<1.29.0-0" (last .)) }}
-nativeSidecars and halo.pooler need Kubernetes 1.29 or newer, not {{ last . }}
+  {{- if and (or $h.server.nativeSidecars $h.halo.pooler.enabled) (semverCompare "<1.28.0-0" (last .)) }}
+nativeSidecars and halo.pooler need Kubernetes 1.29, or 1.28 with the feature gate SidecarContainers, not {{ last . }}
   {{- end }}
   {{- $kinds := dict "Deployment" "apps/v1" "Service" "v1" "ConfigMap" "v1" "NetworkPolicy" "networking.k8s.io/v1" }}
   {{- range $kind, $version := $h.isHyperfleet | ternary (pick $kinds "Deployment") $kinds }}

@@ -18,7 +18,9 @@ The settings in force, as JSON. Every template starts from them, and the other h
   {{- $given := toJson .Values | fromJson -}}
   {{- $compat := include "halo.compat" $given -}}
   {{- $h := .Files.Get "defaults/common.yaml" | fromYaml -}}
-  {{- include "halo.overlay" (list $h (printf "defaults/%s.yaml" $compat | .Files.Get | fromYaml)) -}}
+  {{- range list "own" $compat ($given.halo).platform | compact -}}
+    {{- include "halo.overlay" (list $h (printf "defaults/%s.yaml" . | $.Files.Get | fromYaml)) -}}
+  {{- end -}}
   {{- include "halo.resolveSynonyms" (list $given (.Files.Get "defaults/synonyms.yaml" | fromYaml).pairs) -}}
   {{- include "halo.yieldDefaults" (list $h $given .Values) -}}
   {{- include "halo.overlay" (list $h (deepCopy $given)) -}}
@@ -113,6 +115,10 @@ The settings in force, as JSON. Every template starts from them, and the other h
   {{- $defaults := first . -}}
   {{- if ((index . 1).server.database).existingSecret -}}
     {{- $_ := set $defaults.database.postgresql "enabled" false -}}
+  {{- end -}}
+  {{- /* Helm has merged these already, and has dropped those that the user set to null. */ -}}
+  {{- if (((last .).halo).pooler).poolSize -}}
+    {{- $_ := unset $defaults.halo.pooler "resources" -}}
   {{- end -}}
   {{- if hasKey (default dict ((last .).server).pdb) "maxUnavailable" -}}
     {{- $_ := unset $defaults.server.pdb "minAvailable" -}}

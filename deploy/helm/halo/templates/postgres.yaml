@@ -52,6 +52,10 @@ spec:
             - {name: postgresql, containerPort: {{ int $postgres.port }}, protocol: TCP}
           env:
             - {name: PGPORT, value: {{ int $postgres.port | quote }}}
+            {{- if and (eq (toString $h.halo.platform) "openshift") (not $postgres.persistence.enabled) }}
+            {{- /* Postgres must own its folder. On a volume, another folder would hide the data. */}}
+            - {name: PGDATA, value: /tmp/pgdata}
+            {{- end }}
             {{- range $name, $key := dict "DB" "db.name" "USER" "db.user" "PASSWORD" "db.password" }}
             {{- include "halo.secretVariable" (list (print "POSTGRES_" $name) $h.names.postgresSecret $key) | nindent 12 }}
             {{- end }}

@@ -45,7 +45,7 @@ spec:
             - {name: metrics, containerPort: {{ int $s.metrics.port }}, protocol: TCP}
             {{- end }}
           {{- $readiness := $h.isHyperfleet | ternary (list 5 3) (list 10 2) }}
-          {{- include "halo.probes" (concat (list (replace "server" "http" $probed) $isTLS) $readiness) | nindent 10 }}
+          {{- include "halo.probes" (concat (list (replace "server" "http" $probed) $isTLS) $readiness (list $h.halo.readinessPath)) | nindent 10 }}
           {{- include "halo.fields" (list $h "lifecycle") | nindent 10 }}
           volumeMounts: {{- include "halo.server.mounts" $h | nindent 12 }}
         {{- if $h.hasPolicy }}

@@ -33,7 +33,7 @@ spec:
             {{- with include "halo.shadow.metricsPort" $h }}
             - {name: metrics, containerPort: {{ . }}, protocol: TCP}
             {{- end }}
-          {{- include "halo.probes" (list "http" false 10 2) | nindent 10 }}
+          {{- include "halo.probes" (list "http" false 10 2 "/readyz") | nindent 10 }}
           # halo-shadow has no shutdown delay, and the Service needs time to drop the pod.
           lifecycle:
             preStop: {exec: {command: [sleep, "5"]}}
