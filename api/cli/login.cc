@@ -20,6 +20,7 @@
 #include "api/common/quoting.h"
 #include "api/common/text_file.h"
 #include "api/common/typed_token.h"
+#include "api/http_client/rate_limit.h"
 #include "engine/base/deadline.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -31,6 +32,7 @@ namespace {
 
 constexpr std::size_t kMaxContextNameBytes = 200;
 constexpr std::size_t kMaxStoredSecretBytes = 8192;
+constexpr char kLoginPollPath[] = "/auth/cli/poll";
 // A restart or an older replica fails some polls, and the login goes on.
 constexpr int kMaxFailedLoginPolls = 30;
 
@@ -145,9 +147,15 @@ absl::StatusOr<JsonValue> AwaitConfirmation(const Context& context, const JsonVa
   const std::string body = CanonicalJson(JsonObject{{"secret", TextAt(started, "secret")}});
   const auto deadline = engine::Deadline::After(std::chrono::seconds(
       static_cast<int>(std::clamp(NumberAt(started, "expiresIn"), 0.0, 3600.0))));
+  const TransferRequest poll{.url = context.server + kLoginPollPath};
   for (int failures = 0; !deadline.HasPassed();) {
-    std::this_thread::sleep_for(std::chrono::seconds(1));
-    auto answer = HavingMember("status", CallAs(context, "/auth/cli/poll", body));
+    const engine::Duration pause = RemainingPause(poll);
+    if (pause > deadline.Remaining()) {
+      return absl::UnavailableError(engine::MessageOf(CheckNotPaused(poll)) +
+                                    "; run `halo login` again after it");
+    }
+    std::this_thread::sleep_for(std::max<engine::Duration>(pause, std::chrono::seconds(1)));
+    auto answer = HavingMember("status", CallAs(context, kLoginPollPath, body));
     if (IsRefusalWith(answer.status(), 400)) {
       break;
     }

@@ -28,6 +28,11 @@ HeaderList PrepareCurl(CURL* curl, const TransferRequest& request);
 // Makes `curl` trust the authorities of SSL_CERT_FILE and SSL_CERT_DIR, beside the system's and the
 // request's. Blocks to read them. Fails with kUnavailable and names what cannot be used.
 absl::Status TrustAuthorities(CURL* curl, const TransferRequest& request);
+// Returns a header of the last answer, or an empty text.
+std::string AnswerHeader(CURL* curl, const char* name);
+// Returns the wait that the last answer asks for, and starts that pause after a 403, 429 or 5xx.
+// Call it after a failed transfer too, whose headers may have arrived.
+engine::Duration ObeyRetryAfter(CURL* curl, const TransferRequest& request);
 // Says why a transfer failed.
 std::string CurlErrorText(CURLcode code);
 

@@ -1,8 +1,7 @@
 #include "api/http_client/kept_connection.h"
 
-#include <algorithm>
-
 #include "api/http_client/curl_rules.h"
+#include "api/http_client/rate_limit.h"
 #include "engine/base/status_macros.h"
 
 namespace api {
@@ -39,6 +38,7 @@ std::size_t ReceiveKeptAnswer(char* data, std::size_t size, std::size_t count, v
 absl::StatusOr<TransferAnswer> KeptConnection::Call(const char* method,
                                                     const TransferRequest& request,
                                                     const Reader& reader) {
+  RETURN_IF_ERROR(CheckNotPaused(request));
   if (curl_ == nullptr) {
     Curl fresh = NewCurl();
     if (fresh == nullptr) {
@@ -59,21 +59,16 @@ absl::StatusOr<TransferAnswer> KeptConnection::Call(const char* method,
   curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, ReceiveKeptAnswer);
   curl_easy_setopt(curl, CURLOPT_WRITEDATA, &answer);
   const CURLcode code = curl_easy_perform(curl);
+  const engine::Duration wait = ObeyRetryAfter(curl, request);
   if (code != CURLE_OK && !answer.reader_is_done) {
     return absl::UnavailableError(answer.body.is_too_long ? "the answer is too long"
                                                           : CurlErrorText(code));
   }
-  curl_off_t wait = 0;
-  curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &wait);
-  return TransferAnswer{answer.status(), std::move(answer.body.text),
-                        std::chrono::seconds(std::clamp<curl_off_t>(wait, 0, 3600))};
+  return TransferAnswer{answer.status(), std::move(answer.body.text), wait};
 }
 
 std::string KeptConnection::Header(const char* name) const {
-  curl_header* header = nullptr;
-  const bool is_there = curl_ != nullptr && curl_easy_header(curl_.get(), name, 0, CURLH_HEADER, -1,
-                                                             &header) == CURLHE_OK;
-  return is_there ? header->value : "";
+  return curl_ == nullptr ? "" : AnswerHeader(curl_.get(), name);
 }
 
 }  // namespace api

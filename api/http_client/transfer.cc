@@ -8,8 +8,10 @@
 #include "api/http_client/curl_rules.h"
 #include "api/http_client/head.h"
 #include "api/http_client/long_transfer.h"
+#include "api/http_client/rate_limit.h"
 #include "engine/base/deadline.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/base/text.h"
 
 namespace api {
@@ -118,20 +120,13 @@ std::string CertificateOf(CURL* curl) {
   return "";
 }
 
-TransferAnswer AnswerOf(CURL* curl, std::string body) {
+TransferAnswer AnswerOf(CURL* curl, std::string body, engine::Duration wait) {
   long status = 0;
-  curl_off_t wait = 0;
   curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-  curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &wait);
   const char* location = nullptr;
   curl_easy_getinfo(curl, CURLINFO_REDIRECT_URL, &location);
-  constexpr curl_off_t kMaxWaitSeconds = 1'000'000'000;  // More would overflow a Duration.
-  return {static_cast<int>(status),
-          std::move(body),
-          std::chrono::seconds(std::clamp<curl_off_t>(wait, 0, kMaxWaitSeconds)),
-          location == nullptr ? "" : location,
-          ChallengeOf(curl),
-          CertificateOf(curl)};
+  return {static_cast<int>(status), std::move(body),    wait, location == nullptr ? "" : location,
+          ChallengeOf(curl),        CertificateOf(curl)};
 }
 
 }  // namespace
@@ -139,6 +134,12 @@ TransferAnswer AnswerOf(CURL* curl, std::string body) {
 void KeepAnswer(CURL* curl, AnswerBody& body) {
   curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, TakeBytes);
   curl_easy_setopt(curl, CURLOPT_WRITEDATA, &body);
+}
+
+std::string AnswerHeader(CURL* curl, const char* name) {
+  curl_header* header = nullptr;
+  return curl_easy_header(curl, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK ? header->value
+                                                                                 : "";
 }
 
 Curl NewCurl() {
@@ -194,6 +195,9 @@ absl::StatusOr<TransferAnswer> TransferWith(const Curl& curl, const TransferRequ
   if (curl == nullptr) {
     return absl::UnavailableError("libcurl cannot be used");
   }
+  if (const absl::Status paused = CheckNotPaused(request); !paused.ok()) {
+    return absl::UnavailableError(request.url + ": " + engine::MessageOf(paused));
+  }
   const HeaderList headers = PrepareCurl(curl.get(), request);
   RETURN_IF_ERROR(TrustAuthorities(curl.get(), request));
   StopRule rule{curl.get(), stop};
@@ -204,6 +208,7 @@ absl::StatusOr<TransferAnswer> TransferWith(const Curl& curl, const TransferRequ
   AnswerBody body{{}, request.max_answer_bytes};
   KeepAnswer(curl.get(), body);
   const CURLcode code = curl_easy_perform(curl.get());
+  const engine::Duration wait = ObeyRetryAfter(curl.get(), request);
   if (code == CURLE_WRITE_ERROR) {
     return absl::UnavailableError(
         absl::StrFormat("%s: more than %d bytes", request.url, request.max_answer_bytes));
@@ -214,7 +219,7 @@ absl::StatusOr<TransferAnswer> TransferWith(const Curl& curl, const TransferRequ
   if (code != CURLE_OK) {
     return absl::UnavailableError(absl::StrFormat("%s: %s", request.url, CurlErrorText(code)));
   }
-  return AnswerOf(curl.get(), std::move(body.text));
+  return AnswerOf(curl.get(), std::move(body.text), wait);
 }
 
 }  // namespace
@@ -238,10 +243,7 @@ absl::StatusOr<TransferAnswer> TransferHead(const TransferRequest& request, cons
   const Curl curl = NewCurl();
   curl_easy_setopt(curl.get(), CURLOPT_NOBODY, 1L);
   ASSIGN_OR_RETURN(TransferAnswer answer, TransferWith(curl, request, stop));
-  curl_header* header = nullptr;
-  if (curl_easy_header(curl.get(), name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK) {
-    answer.body = header->value;
-  }
+  answer.body = AnswerHeader(curl.get(), name);
   return answer;
 }
 

@@ -7,6 +7,7 @@
 //   TLS           1.2 at least; the certificate and the name in it are verified
 //   redirects     not followed: a redirect is the answer
 //   limits        a time for the whole, a size for the answer, and a flag that ends it early
+//   pauses        after `Retry-After`, calls fail without being sent (rate_limit.h)
 //
 // Whether an URL may be called at all is its user's to say (IsSecureUrl of api/identity/fetch.h).
 
@@ -41,12 +42,16 @@ struct TransferRequest {
   std::chrono::milliseconds connect_timeout = {};
   engine::Duration header_timeout = {};
   bool wants_certificate = false;
+  // Requests with the same scope share a pause. The default is the URL without its query, together
+  // with the header `Authorization`, so that one user's limit does not stop another.
+  std::string rate_limit_scope = {};
+  engine::Duration max_pause = std::chrono::hours(1);
 };
 
 struct TransferAnswer {
   int status = 0;
   std::string body = {};
-  // What `Retry-After` asks for; zero: nothing.
+  // What `Retry-After` or an exhausted `X-RateLimit-*` asks for; zero: nothing.
   engine::Duration wait = {};
   // The absolute URL that a redirect points to; empty for other answers.
   std::string location = {};

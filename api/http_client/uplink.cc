@@ -5,6 +5,7 @@
 #include <sys/ioctl.h>
 
 #include "api/http_client/curl_rules.h"
+#include "api/http_client/rate_limit.h"
 #include "engine/base/backoff.h"
 #include "engine/base/deadline.h"
 #include "engine/base/guard.h"
@@ -39,12 +40,16 @@ class Uplink::Channel {
     curl_multi_cleanup(multi_);
   }
 
-  absl::StatusOr<int> Post(const TransferRequest& request, AnswerBody* body = nullptr) {
-    RETURN_IF_ERROR(Perform(request, body));
+  absl::StatusOr<TransferAnswer> Post(const TransferRequest& request, AnswerBody* body = nullptr) {
+    RETURN_IF_ERROR(CheckNotPaused(request));
+    const absl::Status performed = Perform(request, body);
+    const engine::Duration wait = ObeyRetryAfter(curl_.get(), request);
+    RETURN_IF_ERROR(performed);
     long status = 0;
     curl_easy_getinfo(curl_.get(), CURLINFO_RESPONSE_CODE, &status);
     curl_multi_remove_handle(multi_, curl_.get());
-    return static_cast<int>(status);
+    return TransferAnswer{static_cast<int>(status), body == nullptr ? "" : std::move(body->text),
+                          wait};
   }
 
   void UseMethod(const char* method) {
@@ -155,22 +160,22 @@ Uplink::~Uplink() = default;
 
 absl::StatusOr<int> Uplink::Post(const TransferRequest& request) {
   auto channel = channel_ == nullptr ? std::make_unique<Channel>(*this) : std::move(channel_);
-  ASSIGN_OR_RETURN(const int status, channel->Post(request));
+  ASSIGN_OR_RETURN(const TransferAnswer answer, channel->Post(request));
   channel_ = std::move(channel);
-  return status;
+  return answer.status;
 }
 
 absl::StatusOr<TransferAnswer> Uplink::Fetch(const TransferRequest& request) {
   AnswerBody body{{}, request.max_answer_bytes};
   auto channel = channel_ == nullptr ? std::make_unique<Channel>(*this) : std::move(channel_);
-  const absl::StatusOr<int> status = channel->Post(request, &body);
+  absl::StatusOr<TransferAnswer> answer = channel->Post(request, &body);
   if (body.is_too_long) {
     return absl::UnavailableError("the answer has more than " + std::to_string(body.max_bytes) +
                                   " bytes");
   }
-  RETURN_IF_ERROR(status.status());
+  RETURN_IF_ERROR(answer.status());
   channel_ = std::move(channel);
-  return TransferAnswer{*status, std::move(body.text)};
+  return answer;
 }
 
 absl::StatusOr<TransferAnswer> Uplink::Call(const char* method, const TransferRequest& request) {

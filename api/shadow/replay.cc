@@ -71,13 +71,16 @@ Side CallTarget(const Job& job, const Target& target, const UpstreamHeaders& cre
   }
   const ModelCall call = job.CallTo(target.place);
   // Without streaming, the headers come only when the whole reply is ready.
-  const TransferRequest request{.url = JoinUrl(target.url, call),
-                                .timeout = std::chrono::minutes(11),
-                                .max_answer_bytes = std::size_t{8} << 20,
-                                .headers = {headers.begin(), headers.end()},
-                                .body = call.body,
-                                .connect_timeout = std::chrono::seconds(10),
-                                .header_timeout = std::chrono::minutes(10)};
+  const TransferRequest request{
+      .url = JoinUrl(target.url, call),
+      .timeout = std::chrono::minutes(11),
+      .max_answer_bytes = std::size_t{8} << 20,
+      .headers = {headers.begin(), headers.end()},
+      .body = call.body,
+      .connect_timeout = std::chrono::seconds(10),
+      .header_timeout = std::chrono::minutes(10),
+      // Providers limit each model by itself.
+      .rate_limit_scope = "model " + target.upstream + "\n" + target.place.model};
   const engine::Duration start = engine::SystemClock().SinceBoot();
   const auto [answer, was_sent] = TransferLong(request, stop);
   const engine::Duration latency = engine::SystemClock().SinceBoot() - start;

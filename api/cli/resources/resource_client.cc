@@ -11,6 +11,7 @@
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
 #include "api/dispatch/intent.h"
+#include "api/http_client/rate_limit.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/random.h"
@@ -223,6 +224,10 @@ absl::StatusOr<Reply> ResourceClient::Send(const char* method, const TransferReq
   const engine::Deadline last = engine::Deadline::After(kRetryTime).EarlierOf(deadline_);
   engine::Duration pause = kFirstPause;
   while (absl::IsUnavailable(reply.status())) {
+    pause = std::max(pause, RemainingPause(request));
+    if (pause > kRetryTime) {
+      break;
+    }
     BackOff(pause, last);
     if (last.HasPassed()) {
       break;

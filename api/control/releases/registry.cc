@@ -10,6 +10,7 @@
 #include "api/common/quoting.h"
 #include "api/common/text_file.h"
 #include "api/http_client/head.h"
+#include "api/http_client/rate_limit.h"
 #include "api/identity/base64.h"
 #include "api/identity/fetch.h"
 #include "engine/base/bytes.h"
@@ -244,9 +245,6 @@ absl::Status Registry::Authorize(const std::string& challenge, const FetchLimit&
 
 absl::StatusOr<TransferAnswer> Registry::Follow(std::string url, const std::string& authorization,
                                                 std::size_t max_bytes, const FetchLimit& limit) {
-  if (!GUARD("releases.retry-after", pause_ends_.HasPassed())) {
-    return absl::UnavailableError(pause_reason_);
-  }
   const std::string first_origin = OriginText(url);
   for (int redirects = 0; redirects <= kMaxRedirects; ++redirects) {
     const std::string origin = OriginText(url);
@@ -258,7 +256,9 @@ absl::StatusOr<TransferAnswer> Registry::Follow(std::string url, const std::stri
         .url = url,
         .timeout = limit.deadline.Remaining(),
         .max_answer_bytes = max_bytes,
-        .headers = {{"Accept", "application/vnd.oci.image.manifest.v1+json, */*"}}};
+        .headers = {{"Accept", "application/vnd.oci.image.manifest.v1+json, */*"}},
+        .rate_limit_scope = "registry " + host_ + "/" + repository_,
+        .max_pause = kMaxRegistryPause};
     // A timeout below a millisecond would mean none.
     if (limit.stop || request.timeout < std::chrono::milliseconds(1)) {
       return absl::DeadlineExceededError("the registry has not answered in time");
@@ -273,12 +273,10 @@ absl::StatusOr<TransferAnswer> Registry::Follow(std::string url, const std::stri
       return absl::UnavailableError(
           Substitute(engine::MessageOf(answer.status()), {{url, origin}}));
     }
-    if ((answer->status == 429 || answer->status == 503) && answer->wait.count() > 0) {
-      const auto pause = std::min(answer->wait, kMaxRegistryPause);
-      pause_ends_ = engine::Deadline::After(pause);
-      pause_reason_ = absl::StrFormat("the registry answered %d and asked for a pause of %d s",
-                                      answer->status, pause / std::chrono::seconds(1));
-      return absl::UnavailableError(pause_reason_);
+    if (answer->status >= 400 && !CheckNotPaused(request).ok()) {
+      return absl::UnavailableError(
+          absl::StrFormat("the registry answered %d and asked for a pause of %d s", answer->status,
+                          std::min(answer->wait, kMaxRegistryPause) / std::chrono::seconds(1)));
     }
     // Storage behind a redirect could otherwise name a token service, and so get the login.
     if (answer->status == 401 && !GUARD("releases.challenge-origin", origin == first_origin)) {

@@ -70,8 +70,6 @@ class Registry {
   // The header `Authorization` for the registry, or empty.
   std::string authorization_;
   engine::Deadline authorization_ends_ = engine::Deadline::Infinite();
-  engine::Deadline pause_ends_ = engine::Deadline::After({});
-  std::string pause_reason_;
   // Registries ration the downloads of manifests, so these are kept, by digest.
   std::map<std::string, std::string> manifests_;
   std::size_t manifest_bytes_ = 0;

@@ -21,6 +21,11 @@ absl::Status InstallRequests(Host& host, const Portal& portal, const policy::Wat
   });
   AddDecisionRoutes(host, writer);
   AddProposalRoutes(host, writer);
+  host.metrics.emplace_back([](Samples& samples) {
+    samples.Counter("halo_pull_request_failures_total",
+                    "Attempts to open a pull request that failed, including the controller's.",
+                    proposals::CountFailedPullRequests());
+  });
   return absl::OkStatus();
 }
 

@@ -3,7 +3,7 @@
 #include <re2/re2.h>
 
 #include "api/common/json_path.h"
-#include "api/http_client/transfer.h"
+#include "api/http_client/rate_limit.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -60,7 +60,15 @@ class GhForge final : public ForgeApi {
     if (GUARD_AGAINST("forges.gh-repository", !origin_.project.empty())) {
       extras.variables = {"GH_REPO=" + OriginOfUrl(origin_.site).host + "/" + origin_.project};
     }
-    return RunProgram(repository_.directory, std::move(arguments), limit_, extras);
+    const TransferRequest calls{.url = origin_.site, .rate_limit_scope = "gh " + origin_.site};
+    RETURN_IF_ERROR(CheckNotPaused(calls));
+    auto output = RunProgram(repository_.directory, std::move(arguments), limit_, extras);
+    // gh shows GitHub's message, but not its headers.
+    static const RE2 rate_limit("(API|secondary) rate limit");
+    if (RE2::PartialMatch(engine::MessageOf(output.status()), rate_limit)) {
+      StartPause(calls, kDefaultForgePause);
+    }
+    return output;
   }
 
   absl::StatusOr<Pulls> List(const char* filter, const std::string& value,

@@ -9,6 +9,8 @@
 namespace api::proposals {
 
 inline constexpr std::size_t kMaxPullUrlBytes = 2048;
+// GitHub demands this pause after a rate limit that names no time.
+inline constexpr std::chrono::minutes kDefaultForgePause(1);
 
 struct Pull {
   bool is_open() const { return state == "open"; }

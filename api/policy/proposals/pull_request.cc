@@ -1,5 +1,7 @@
 #include "api/policy/proposals/pull_request.h"
 
+#include <atomic>
+
 #include <re2/re2.h>
 
 #include "api/policy/messages.h"
@@ -87,6 +89,34 @@ absl::StatusOr<std::string> WholeBody(const Worktree& worktree, const PullReques
   return request.has_marker ? body + "\n\n" + IntentMarker(request.intent) : body;
 }
 
+absl::StatusOr<std::string> FindOrCreatePullRequest(const Repository& repository,
+                                                    const PullRequest& request,
+                                                    const Limit& limit) {
+  ASSIGN_OR_RETURN(const std::string branch, BranchOf(request));
+  Worktree worktree(repository, limit);
+  RETURN_IF_ERROR(worktree.Fetch());
+  ASSIGN_OR_RETURN(const std::string seen, worktree.RemoteCommit(branch));
+  const auto forge = ForgeOf(repository, worktree.origin(), limit);
+  absl::StatusOr<std::string> found = "";
+  if (!GUARD("proposals.found-again", seen.empty() && !request.is_repeated)) {
+    found = FindPullRequest(*forge, request, branch);
+  }
+  // If the look-up fails, the forge still refuses a second open pull request for the branch.
+  if (found.ok() ? !found->empty() : request.has_marker || !absl::IsUnavailable(found.status())) {
+    return found;
+  }
+  RETURN_IF_ERROR(worktree.Stage(request));
+  ASSIGN_OR_RETURN(const std::string body, WholeBody(worktree, request, branch));
+  const std::string title = TitleOf(request);
+  RETURN_IF_ERROR(PushCurrentEdit(worktree, title, branch, seen, !found.ok()));
+  return forge->Create(branch, title, body);
+}
+
+std::atomic<std::uint64_t>& PullRequestFailures() {
+  static std::atomic<std::uint64_t> count = 0;
+  return count;
+}
+
 }  // namespace
 
 std::string BranchEnding(const std::string& intent) {
@@ -113,24 +143,17 @@ absl::StatusOr<std::string> BranchOf(const PullRequest& request) {
 
 absl::StatusOr<std::string> OpenPullRequest(const Repository& repository,
                                             const PullRequest& request, const Limit& limit) {
-  ASSIGN_OR_RETURN(const std::string branch, BranchOf(request));
-  Worktree worktree(repository, limit);
-  RETURN_IF_ERROR(worktree.Fetch());
-  ASSIGN_OR_RETURN(const std::string seen, worktree.RemoteCommit(branch));
-  const auto forge = ForgeOf(repository, worktree.origin(), limit);
-  absl::StatusOr<std::string> found = "";
-  if (!GUARD("proposals.found-again", seen.empty() && !request.is_repeated)) {
-    found = FindPullRequest(*forge, request, branch);
+  absl::StatusOr<std::string> url = FindOrCreatePullRequest(repository, request, limit);
+  const absl::Status& why = url.status();
+  if (!why.ok() && !absl::IsInvalidArgument(why) && !absl::IsAlreadyExists(why) &&
+      !absl::IsCancelled(why)) {
+    ++PullRequestFailures();
   }
-  // If the look-up fails, the forge still refuses a second open pull request for the branch.
-  if (found.ok() ? !found->empty() : request.has_marker || !absl::IsUnavailable(found.status())) {
-    return found;
-  }
-  RETURN_IF_ERROR(worktree.Stage(request));
-  ASSIGN_OR_RETURN(const std::string body, WholeBody(worktree, request, branch));
-  const std::string title = TitleOf(request);
-  RETURN_IF_ERROR(PushCurrentEdit(worktree, title, branch, seen, !found.ok()));
-  return forge->Create(branch, title, body);
+  return url;
+}
+
+std::uint64_t CountFailedPullRequests() {
+  return PullRequestFailures().load();
 }
 
 absl::StatusOr<std::string> FindByIntent(const Repository& repository, const std::string& intent,

@@ -66,6 +66,9 @@ std::string TitleOf(const PullRequest& request);
 // commit is in the way. A retry cannot cure kInvalidArgument or kAlreadyExists.
 absl::StatusOr<std::string> OpenPullRequest(const Repository& repository,
                                             const PullRequest& request, const Limit& limit = {});
+// Counts the calls of OpenPullRequest in this process that failed, except for those that were
+// cancelled or that no retry can cure.
+std::uint64_t CountFailedPullRequests();
 
 // Returns the URL of the pull request that has the marker of `intent`, or the empty text. Blocks
 // and fails as RunProgram does.

@@ -5,6 +5,7 @@
 
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
+#include "api/http_client/rate_limit.h"
 #include "api/http_client/uplink.h"
 #include "api/policy/proposals/forge.h"
 #include "engine/base/guard.h"
@@ -46,6 +47,16 @@ std::string ForgeExplanation(const JsonValue& answer) {
     }
   }
   return text;
+}
+
+// Returns whether a pause follows the refusal. GitHub's secondary limit may show only in the text.
+bool PauseIfRateLimited(const TransferRequest& request, const TransferAnswer& answer) {
+  const bool names_limit = answer.body.find("rate limit") != std::string::npos;
+  if (answer.wait == engine::Duration::zero() &&
+      (answer.status == 429 || (answer.status == 403 && names_limit))) {
+    StartPause(request, kDefaultForgePause);
+  }
+  return !CheckNotPaused(request).ok();
 }
 
 class RestForge final : public ForgeApi {
@@ -164,7 +175,8 @@ class RestForge final : public ForgeApi {
         .headers = {{"Authorization", "Bearer " + token},
                     {"Accept", "application/json"},
                     {"Content-Type", "application/json"}},
-        .body = body};
+        .body = body,
+        .rate_limit_scope = origin_.api + "\n" + token};
     const absl::StatusOr<TransferAnswer> answer =
         Uplink("", "", [this] { return limit_.Check().ok(); }).Call(method, request);
     const std::string label = absl::StrFormat("%s %s", method, request.url);
@@ -177,9 +189,10 @@ class RestForge final : public ForgeApi {
     }
     JsonValue json = ParseJson(answer->body).value.value_or(nullptr);
     if (answer->status / 100 != 2) {
-      return absl::UnavailableError(absl::StrFormat("%s answered %d%s%s", label, answer->status,
-                                                    SafeMessage(ForgeExplanation(json), token),
-                                                    AdviceOn(answer->status)));
+      return absl::UnavailableError(absl::StrFormat(
+          "%s answered %d%s%s", label, answer->status, SafeMessage(ForgeExplanation(json), token),
+          PauseIfRateLimited(request, *answer) ? "; " + engine::MessageOf(CheckNotPaused(request))
+                                               : AdviceOn(answer->status)));
     }
     if (json.is_null()) {
       return Unexpected("JSON");

@@ -51,7 +51,8 @@ TEST_F(TransferTest, ABodyIsPostedWithItsHeaders) {
       Transfer({.url = collector.url() + "/v1/traces",
                 .max_answer_bytes = 100,
                 .headers = {{"Content-Type", "application/json"}, {"X-Tenant", "us"}},
-                .body = body},
+                .body = body,
+                .max_pause = {}},
                stop_));
   EXPECT_EQ(answer.status, 503);
   EXPECT_EQ(answer.body, "later");

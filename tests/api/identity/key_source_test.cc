@@ -148,7 +148,8 @@ TEST(KeySourceTest, RetryAfterDelaysEveryFetch) {
   server.Set("", 429);
   server.AddHeader("Retry-After", "3000");
   server.Hold();
-  KeySourceOptions options = From(server.url());
+  // The pause must not reach a later test that gets the same port.
+  KeySourceOptions options = From(server.url() + "#paused");
   options.pause = engine::Duration::zero();
   std::latch done(1);
   ASSERT_OK_AND_ASSIGN(const auto source, KeySource::Open(options));

@@ -49,6 +49,8 @@ TEST_F(PostTest, OverloadPassesAndRefusalsDoNot) {
     collector_.Set(status);
     EXPECT_EQ(Post().outcome, Posted::Outcome::kRefused) << status;
   }
+  // The pause must not reach a later test that gets the same port.
+  options_.headers = {{"Authorization", "paused"}};
   collector_.Set(503, "{}", "7");
   const Posted posted = Post();
   EXPECT_EQ(posted.wait, std::chrono::seconds(7));

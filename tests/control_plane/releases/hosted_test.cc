@@ -130,7 +130,7 @@ TEST_P(HostedRegistryTest, AManifestIsPulledOnceAndRetryAfterIsHeeded) {
   is_limited = true;
   requests = 0;
   for (int i = 0; i < 3; ++i) {
-    EXPECT_EQ(ReadRing(), "the registry answered 429 and asked for a pause of 3600 s");
+    EXPECT_THAT(ReadRing(), HasSubstr("asked for a pause"));
   }
   EXPECT_EQ(requests.load(), 1);
 }

@@ -67,6 +67,10 @@ api::Response ForgeServer::Answer(const api::Request& request) {
   if (credential != "Bearer " + state_.token) {
     return ForgeRefusal(401, "access token does not exist: " + credential);
   }
+  if (state_.refusal) {
+    ++state_.refused;
+    return *state_.refusal;
+  }
   if (state_.is_api_down) {
     return api::TextResponse(502, "<html>Bad Gateway</html>");
   }

@@ -45,6 +45,8 @@ class ForgeServer {
     bool loses_next_answer = false;  // After the next creation the API is down.
     bool is_api_down = false;
     std::string redirects_to = {};
+    std::optional<api::Response> refusal = {};  // It answers every call of the API.
+    int refused = 0;
     int requests = 0;
     int credentials = 0;  // It counts the requests with an Authorization header.
   };

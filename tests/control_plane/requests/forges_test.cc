@@ -161,5 +161,42 @@ TEST_P(ControllersForgeTest, EachForgeFindsALostPullRequestAfterItsVerdictHasEnd
   }
 }
 
+TEST_P(ForgesTest, ARateLimitPausesTheTokenAndCountsAsAFailure) {
+  StartOn(kForgeManners[0]);
+  const std::string id = AskAs("ann");
+  const auto use_new_token = [&](const std::optional<api::Response>& refusal) {
+    server->Change([&](ForgeServer::State& state) {
+      Write("token", state.token += "x");
+      state.refusal = refusal;
+      state.refused = 0;
+    });
+  };
+  use_new_token(api::JsonResponse(403, R"({"message":"Resource not accessible"})"));
+  EXPECT_THAT(Decide(a(), id).Said(), HasSubstr("the token may write"));
+  for (const api::Response& refusal : std::vector<api::Response>{
+           api::JsonResponse(403, "{}").With("Retry-After", "300"),
+           api::JsonResponse(403, R"({"message":"You have exceeded a secondary rate limit."})")}) {
+    use_new_token(refusal);
+    EXPECT_THAT(Decide(a(), id).Said(),
+                testing::AllOf(HasSubstr("asked for a pause"), Not(HasSubstr("token"))));
+    EXPECT_EQ(Decide(a(), id).status, 502);
+    EXPECT_EQ(server->state().refused, 1);
+  }
+  EXPECT_THAT(a().Get("/metrics").body,
+              testing::ContainsRegex("halo_pull_request_failures_total [1-9]"));
+  use_new_token(std::nullopt);
+  Decide(a(), id);
+  EXPECT_EQ(server->state().pulls.size(), 1U);
+}
+
+TEST_P(ForgesTest, GhIsNotRunAgainAfterARateLimit) {
+  StartWriters();
+  const std::string id = AskAs("ann");
+  forge->BeforeGh("echo GraphQL: API rate limit exceeded >&2; exit 1");
+  EXPECT_EQ(Decide(a(), id).status, 502);
+  forge->BeforeGh("");
+  EXPECT_THAT(Decide(a(), id).Said(), HasSubstr("asked for a pause"));
+}
+
 }  // namespace
 }  // namespace plane
