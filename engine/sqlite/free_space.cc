@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <vector>
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -22,30 +23,31 @@ std::size_t BigEndianAt(std::string_view bytes, std::size_t at, std::size_t size
   return number;
 }
 
-void ZeroBytes(std::string& page, std::size_t from, std::size_t to) {
-  if (from < to && to <= page.size()) {
-    page.replace(from, to - from, to - from, '\0');
-  }
-}
+struct PageRange {
+  std::size_t from;
+  std::size_t to;
+};
 
-// Clears the gap before the cells and the free blocks among them. Other kinds of pages stay.
-void ClearTreePage(std::string& page, std::size_t header) {
+// Returns the gap before the cells and the free blocks among them. Other kinds of pages have none.
+std::vector<PageRange> UnusedRangesOf(std::string_view page, std::size_t header) {
+  std::vector<PageRange> ranges;
   const std::size_t kind = BigEndianAt(page, header, 1);
   const bool is_leaf = kind == 10 || kind == 13;
   if (!is_leaf && kind != 2 && kind != 5) {
-    return;
+    return ranges;
   }
   const std::size_t cells = BigEndianAt(page, header + 3, 2);
   const std::size_t content = BigEndianAt(page, header + 5, 2);
   std::size_t end = content == 0 ? page.size() : content;
   if (!GUARD("sqlite.clear-gaps", false)) {
-    ZeroBytes(page, header + (is_leaf ? 8 : 12) + 2 * cells, end);
+    ranges.push_back({header + (is_leaf ? 8 : 12) + 2 * cells, end});
   }
   for (std::size_t block = BigEndianAt(page, header + 1, 2);
        block >= end && block + 4 <= page.size(); block = BigEndianAt(page, block, 2)) {
     end = block + std::max<std::size_t>(BigEndianAt(page, block + 2, 2), 4);
-    ZeroBytes(page, block + 4, end);
+    ranges.push_back({block + 4, end});
   }
+  return ranges;
 }
 
 // Goes through SQLite's own descriptor, because closing another one would drop its locks.
@@ -62,9 +64,13 @@ class PageFile {
         file_->pMethods->xRead(file_, page.data(), static_cast<int>(bytes_), OffsetOf(number))));
     return page;
   }
-  absl::Status Write(std::uint64_t number, const std::string& page) const {
-    return writer_.StatusOf(
-        file_->pMethods->xWrite(file_, page.data(), static_cast<int>(bytes_), OffsetOf(number)));
+  absl::Status Write(std::uint64_t number, const std::string& page, PageRange range) const {
+    if (GUARD("sqlite.clear-only-unused", false)) {
+      range = {0, page.size()};
+    }
+    return writer_.StatusOf(file_->pMethods->xWrite(file_, page.data() + range.from,
+                                                    static_cast<int>(range.to - range.from),
+                                                    OffsetOf(number) + Signed(range.from)));
   }
   absl::Status Sync() const {
     return writer_.StatusOf(file_->pMethods->xSync(file_, SQLITE_SYNC_NORMAL));
@@ -128,16 +134,19 @@ absl::StatusOr<std::uint64_t> ClearFreeSpace(Connection& writer, std::uint64_t d
   ASSIGN_OR_RETURN(const auto free_pages, FreePagesBetween(file, header, done + 1, last));
   bool has_written = false;
   for (std::uint64_t number = done + 1; number <= last; ++number) {
-    ASSIGN_OR_RETURN(const std::string before, file.Read(number));
-    std::string page = before;
+    ASSIGN_OR_RETURN(std::string page, file.Read(number));
+    std::vector<PageRange> ranges;
     if (const auto unused = free_pages.find(number); unused == free_pages.end()) {
-      ClearTreePage(page, number == 1 ? kFileHeaderBytes : 0);
+      ranges = UnusedRangesOf(page, number == 1 ? kFileHeaderBytes : 0);
     } else if (!GUARD("sqlite.clear-free-pages", false)) {
-      ZeroBytes(page, unused->second, page.size());
+      ranges.push_back({unused->second, page.size()});
     }
-    if (page != before) {
-      RETURN_IF_ERROR(file.Write(number, page));
-      has_written = true;
+    for (const auto& [from, to] : ranges) {
+      if (to <= page.size() && page.find_first_not_of('\0', from) < to) {
+        page.replace(from, to - from, to - from, '\0');
+        RETURN_IF_ERROR(file.Write(number, page, {from, to}));
+        has_written = true;
+      }
     }
   }
   RETURN_IF_ERROR(has_written ? file.Sync() : absl::OkStatus());

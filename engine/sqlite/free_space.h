@@ -3,8 +3,8 @@
 // `secure_delete` clears a row where it is deleted. It misses the copies that a row left behind
 // when SQLite moved it to another page, and all that was deleted without the setting. Only `vacuum`
 // removes those through SQL, and it stops all writes while it copies the whole file. So this writes
-// zeros into the file itself (sqlite.org/fileformat.html). It changes no byte that SQLite reads, so
-// neither a reader nor a crash can meet a half-written page.
+// zeros into the file itself (sqlite.org/fileformat.html). An interrupted write can leave any bytes
+// in its range (sqlite.org/psow.html), so no write covers a byte that SQLite reads.
 
 #pragma once
 
