@@ -29,6 +29,11 @@ void RequestedEffect::ScheduleRetry(engine::Timestamp now) {
               engine::NthPause(attempts, kEffectFirstWait, kEffectLongestWait).count()};
 }
 
+bool HasMissedRetries(const schemas::Effect& record) {
+  return std::chrono::microseconds(record.expires_at() - record.retry_at()) >
+         kEffectRetention + std::chrono::hours(1);
+}
+
 std::vector<const schemas::Effect*> Effects::NewestFirst() const {
   std::vector<const schemas::Effect*> found;
   for (const auto& row : tree<ByRecordKey<EffectTable::Entry>>()) {

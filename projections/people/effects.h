@@ -32,6 +32,10 @@ struct RequestedEffect {
   void ScheduleRetry(engine::Timestamp now);
 };
 
+// Returns whether the effect was last written over an hour after its retry was due, as after
+// downtime, a restore or a jump of the clock.
+bool HasMissedRetries(const schemas::Effect& record);
+
 struct EffectTable : TableSpec<schemas::Effect> {
   using ByState = TextIndex<State, &State::state>;
   using Orders = std::tuple<ByRecordKey<Entry>, ByState>;

@@ -52,6 +52,9 @@ class EndedEffects {
         // A request that is still pending gets the same pull request at its next approval.
         const auto request = (*requests)->Find(schemas::Text(record->target()));
         is_refused = GUARD("upkeep.denied", request && request->status == "denied");
+      } else if (GUARD_AGAINST("upkeep.missed-retries", projections::HasMissedRetries(*record))) {
+        // Only time has ended this proposal, and a lost history may have completed it.
+        is_refused = false;
       }
       if (is_refused || state == "done") {
         by_ending_.emplace(proposals::BranchEnding(std::string(schemas::Text(record->id()))),
