@@ -157,6 +157,12 @@ absl::StatusOr<CompactionStep> PlanCompaction(const Floor& from, const Record* a
 
 absl::StatusOr<CompactionReport> Compactor::Run(const std::function<bool()>& go_on,
                                                 Duration patience) {
+  return RunAsOf({std::numeric_limits<std::int64_t>::max()}, go_on, patience);
+}
+
+absl::StatusOr<CompactionReport> Compactor::RunAsOf(Timestamp latest,
+                                                    const std::function<bool()>& go_on,
+                                                    Duration patience) {
   CompactionReport report;
   if (options_.retentions.empty() || !go_on()) {
     return report;
@@ -174,7 +180,7 @@ absl::StatusOr<CompactionReport> Compactor::Run(const std::function<bool()>& go_
       continue;
     }
     const Timestamp before{
-        state.clock.value_or(state.now).micros -
+        std::min(state.clock.value_or(state.now), latest).micros -
         std::chrono::duration_cast<std::chrono::microseconds>(retention->second).count()};
     // The last row of a stream stays above the floor.
     const Position last{Raw(tail.position) - std::min<std::uint64_t>(Raw(tail.position), 1)};

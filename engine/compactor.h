@@ -70,6 +70,9 @@ class Compactor {
   // Fails as the journal's calls do; what was done until then stays. Another compactor at work is
   // no failure: that stream is left to it.
   absl::StatusOr<CompactionReport> Run(const std::function<bool()>& go_on, Duration patience);
+  // Works as Run, but measures ages at `latest` if the store's clock is later than that.
+  absl::StatusOr<CompactionReport> RunAsOf(Timestamp latest, const std::function<bool()>& go_on,
+                                           Duration patience);
 
   // Raises one stream's floor to `to`, however young its rows are; the stream has to go on above.
   // Fails as Run does, with kInvalidArgument for a stream that is never compacted or ends there,

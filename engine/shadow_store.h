@@ -74,6 +74,11 @@ class ShadowStore {
 
   // Removes older pairs and records of lost jobs. Returns the number of pairs.
   virtual absl::StatusOr<std::int64_t> Prune(Timestamp before) = 0;
+
+  // These let the caller check the clock before it prunes. A missing checkpoint is an empty text.
+  virtual absl::StatusOr<Timestamp> Now(Deadline deadline) = 0;
+  virtual absl::StatusOr<std::string> LoadClockCheckpoint(Deadline deadline) = 0;
+  virtual absl::Status SaveClockCheckpoint(const std::string& text, Deadline deadline) = 0;
 };
 
 }  // namespace engine

@@ -9,7 +9,7 @@ namespace projections {
 namespace {
 
 template <class Image, class Table>
-void RemoveLapsed(const engine::DecideContext& context, std::chrono::microseconds grace,
+void RemoveLapsed(const engine::DecideContext& context, engine::Timestamp before,
                   engine::Proposal& proposal) {
   const auto image = engine::ImageIn<Image>(context.view);
   if (!image.ok()) {
@@ -19,8 +19,7 @@ void RemoveLapsed(const engine::DecideContext& context, std::chrono::microsecond
     if (proposal.records.size() == kExpiryBatch) {
       return;
     }
-    if (GUARD("expiry.lapsed",
-              entry->table().expires_at() < context.clock.micros - grace.count())) {
+    if (GUARD("expiry.lapsed", entry->table().expires_at() < before.micros)) {
       proposal.records.push_back(
           DraftRemoval(Image::kStream, key, entry->position(), context.footprint));
     }
@@ -29,12 +28,14 @@ void RemoveLapsed(const engine::DecideContext& context, std::chrono::microsecond
 
 }  // namespace
 
-engine::Proposal ProposeExpiry(const engine::DecideContext& context) {
+engine::Proposal ProposeExpiry(engine::Timestamp now, const engine::DecideContext& context) {
+  constexpr std::chrono::microseconds kEnrollmentGrace = std::chrono::days(1);
   engine::Proposal proposal;
-  RemoveLapsed<Enrollments, EnrollmentTable>(context, std::chrono::hours(24), proposal);
-  RemoveLapsed<Credentials, CredentialRevocationTable>(context, {}, proposal);
-  RemoveLapsed<Credentials, UsedTokenTable>(context, {}, proposal);
-  RemoveLapsed<Effects, EffectTable>(context, {}, proposal);
+  RemoveLapsed<Enrollments, EnrollmentTable>(context, {now.micros - kEnrollmentGrace.count()},
+                                             proposal);
+  RemoveLapsed<Credentials, CredentialRevocationTable>(context, now, proposal);
+  RemoveLapsed<Credentials, UsedTokenTable>(context, now, proposal);
+  RemoveLapsed<Effects, EffectTable>(context, now, proposal);
   return proposal;
 }
 

@@ -10,6 +10,6 @@ inline constexpr std::size_t kExpiryBatch = 1000;
 
 // Proposes up to kExpiryBatch tombstones, without an audit entry. An enrollment lapses a day after
 // its token has expired, and the others at their `expires_at`.
-engine::Proposal ProposeExpiry(const engine::DecideContext& context);
+engine::Proposal ProposeExpiry(engine::Timestamp now, const engine::DecideContext& context);
 
 }  // namespace projections

@@ -72,6 +72,10 @@ server_support_lib = static_library('server_test_support',
 server_support_dep = declare_dependency(link_with: server_support_lib,
   dependencies: [postgres_support_dep])
 
+# The soak and the tests of wrong clocks preload this into Postgres.
+stepped_clock = shared_module('stepped_clock', files('soak/stepped_clock.cc'),
+  include_directories: root_inc, override_options: ['b_sanitize=none'])
+
 subdir('support')
 subdir('conformance')
 subdir('engine')

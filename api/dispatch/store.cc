@@ -6,11 +6,11 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/dispatch/trusted_clock.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/status_message.h"
 #include "engine/history.h"
 #include "engine/stream_name.h"
 #include "projections/audit.h"
@@ -23,8 +23,6 @@ namespace {
 
 // Between two lines about a replay under way.
 constexpr engine::Duration kProgressInterval = std::chrono::seconds(2);
-// Of one batch of old answers.
-constexpr engine::Duration kPruneTimeout = std::chrono::seconds(5);
 // Of getting the key of cursors.
 constexpr engine::Duration kKeyTimeout = std::chrono::seconds(30);
 
@@ -81,22 +79,8 @@ absl::Status Replay(engine::Follower& follower, engine::Journal& journal, std::s
   return absl::OkStatus();
 }
 
-// In batches, so that no statement takes long; what is left waits for the next time.
-void PruneAnswers(engine::Journal& journal) {
-  constexpr int kBatch = 1000;
-  constexpr int kMostBatches = 100;
-  for (int i = 0; i < kMostBatches; ++i) {
-    const absl::StatusOr<int> pruned = journal.PruneAnswers(engine::kAnswerLifetime, kBatch,
-                                                            engine::Deadline::After(kPruneTimeout));
-    if (!pruned.ok()) {
-      engine::Log(engine::Severity::kWarning, "expired idempotency keys could not be pruned",
-                  {{"error", engine::MessageOf(pruned.status())}});
-      return;
-    }
-    if (*pruned < kBatch) {
-      return;
-    }
-  }
+std::optional<engine::Timestamp> LastWriteIn(const engine::View& view) {
+  return view.tx == engine::Tx::kBeforeFirst ? std::nullopt : std::optional(view.at);
 }
 
 }  // namespace
@@ -171,6 +155,10 @@ void Store::StartKeeping(Parts& parts, const KeepingOptions& options,
 
 Store::Store(engine::Engine& engine, Parts parts, const StoreOptions& options)
     : engine_(engine),
+      clock_(std::make_shared<TrustedClock>(
+          ClockStore::Of(engine),
+          std::max(LastWriteIn(*parts.main->view()), LastWriteIn(*parts.audit->view())),
+          *options.local_clock)),
       cursors_(std::move(parts.cursors)),
       past_(options.past ? std::make_unique<Past>(engine.journal(), options.past) : nullptr),
       kept_(std::move(parts.kept)),
@@ -190,8 +178,6 @@ Store::Store(engine::Engine& engine, Parts parts, const StoreOptions& options)
       heartbeat_(engine.presence(), proof_, {&main_.follower(), &audit_.follower()},
                  Named(options.heartbeat)),
       background_("background", options.look_interval, [this] { LookAtStore(); }),
-      prune_ticker_("answers-prune", options.prune_interval,
-                    [&engine] { PruneAnswers(engine.journal()); }),
       wake_ups_(
           engine.SubscribeToWakeUps({.catch_up = [this] { main_.Wake(); },
                                      .has_watchers = [this] { return recent_.HasSubscribers(); }})),

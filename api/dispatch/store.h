@@ -35,6 +35,8 @@
 
 namespace api {
 
+class TrustedClock;
+
 // Thread-safe; never blocks.
 class Lane {
  public:
@@ -65,8 +67,6 @@ struct StoreOptions {
   engine::Duration flight_timeout = std::chrono::seconds(5);
   // Between two looks at the store in the background.
   engine::Duration look_interval = std::chrono::seconds(1);
-  // Answers that were kept for retries are forgotten this often, if they are old enough.
-  engine::Duration prune_interval = std::chrono::minutes(1);
   std::size_t max_queue = 4096;  // Readers, and writers, that wait at once.
   // Its name is made up when it is empty.
   engine::HeartbeatOptions heartbeat = {.feature_level = schemas::kFeatureLevel};
@@ -76,6 +76,8 @@ struct StoreOptions {
   // Of the newest records and what is made of them, kept for those who watch.
   std::size_t recent_bytes = std::size_t{16} << 20;
   KeepingOptions keeping = {};
+  // TrustedClock compares the store's clock with this one.
+  const engine::Clock* local_clock = &engine::SystemClock();
 };
 
 class Store {
@@ -96,6 +98,8 @@ class Store {
   engine::Committer& committer() { return committer_; }
   engine::Heartbeat& heartbeat() { return heartbeat_; }
   const engine::Heartbeat& heartbeat() const { return heartbeat_; }
+  // Whatever removes data by age takes its time from here.
+  TrustedClock& clock() { return *clock_; }
   // Makes and reads the cursors that clients hold.
   CursorSeal& cursors() { return *cursors_; }
 
@@ -144,6 +148,7 @@ class Store {
   void LookAtStore();
 
   engine::Engine& engine_;
+  const std::shared_ptr<TrustedClock> clock_;
   const std::unique_ptr<CursorSeal> cursors_;
   const std::unique_ptr<Past> past_;
   const std::shared_ptr<KeptStates> kept_;  // The followers add to it.
@@ -157,7 +162,6 @@ class Store {
   engine::Committer committer_;
   engine::Heartbeat heartbeat_;
   Ticker background_;
-  Ticker prune_ticker_;
   const std::unique_ptr<engine::WakeUpSubscription> wake_ups_;
   std::unique_ptr<Snapshots> snapshots_;  // Null: none. Last: it reads from the lanes at its end.
 };

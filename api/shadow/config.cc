@@ -7,6 +7,7 @@
 
 #include "api/common/version.h"
 #include "api/dispatch/flag.h"
+#include "api/dispatch/trusted_clock.h"
 #include "api/http/host_and_port.h"
 #include "api/identity/secrets.h"
 #include "engine/base/status_message.h"
@@ -88,6 +89,8 @@ std::vector<ShadowFlag> ShadowFlags(Config& config, const Variables& variables) 
       {"workers", "", "N", "how many jobs run at once (4)", IntegerIn(config.workers, 1, 256)},
       {"retention", "", "DURATION", "how long pairs are kept; 0 is for ever (720h)",
        DurationIn(config.retention, "0")},
+      {"confirm-time", "CONFIRM_TIME", "TIME", kConfirmTimeHelp,
+       ConfirmedTimeTo(config.confirmed_time)},
       {"budget-usd", "", "USD", "the cap on spend (50)", DollarsTo(config.budget_usd, false)},
       {"price-in", "", "USD", "for a million input tokens, if the policy has no price (3)",
        DollarsTo(config.prices.input, true)},

@@ -32,6 +32,7 @@ struct Config {
   std::size_t queue = 64;
   std::size_t workers = 4;
   engine::Duration retention = std::chrono::hours(720);
+  std::optional<engine::Timestamp> confirmed_time;
   double budget_usd = 50;
   Prices prices;  // For the models that the policy has no price for.
 

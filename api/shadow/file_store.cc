@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/common/durable_file.h"
 #include "api/common/json.h"
 #include "api/shadow/pair_file.h"
 #include "api/shadow/raw_json.h"
@@ -156,6 +157,16 @@ class FileStore final : public engine::ShadowStore {
       }
     }
     return PrunePairs(path_, folder_ + "pairs.tmp", before);
+  }
+
+  absl::StatusOr<engine::Timestamp> Now(Deadline) override { return engine::SystemClock().Now(); }
+
+  absl::StatusOr<std::string> LoadClockCheckpoint(Deadline) override {
+    return LineOfFile(folder_ + ".clock", 1);
+  }
+
+  absl::Status SaveClockCheckpoint(const std::string& text, Deadline) override {
+    return ReplaceFile(folder_ + ".clock", folder_ + ".clock.tmp", text, "cannot save the time");
   }
 
  private:

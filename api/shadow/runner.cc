@@ -25,11 +25,18 @@ Deadline StoreDeadline() {
 
 Runner::Runner(const Config& config, engine::ShadowStore& store, PolicySource& policy,
                JobCounts& counts)
-    : config_(config), store_(store), policy_(policy), counts_(counts) {
-  Prune();
+    : config_(config),
+      store_(store),
+      policy_(policy),
+      counts_(counts),
+      clock_({std::bind_front(&engine::ShadowStore::Now, &store),
+              std::bind_front(&engine::ShadowStore::LoadClockCheckpoint, &store),
+              std::bind_front(&engine::ShadowStore::SaveClockCheckpoint, &store)}) {
+  clock_.Confirm(config.confirmed_time);
+  PruneIfDue();
   threads_.emplace_back("prune", [this] {
-    while (Pause(std::chrono::hours(1))) {
-      Prune();
+    while (Pause(std::chrono::minutes(1))) {
+      PruneIfDue();
     }
   });
   threads_.emplace_back("heartbeat", [this] { TendUntilDrained(); });
@@ -255,12 +262,18 @@ absl::StatusOr<bool> Runner::ChargeLost(const std::string& id, const std::string
   return job.has_value();
 }
 
-void Runner::Prune() {
+void Runner::PruneIfDue() {
   if (GUARD("shadow.retention", config_.retention == engine::Duration::zero())) {
     return;
   }
-  const auto removed = store_.Prune(
-      {engine::SystemClock().Now().micros - config_.retention / std::chrono::microseconds(1)});
+  const absl::StatusOr<engine::Timestamp> now = clock_.Now();
+  if (absl::IsOutOfRange(now.status()) || !next_prune_.HasPassed()) {
+    return;
+  }
+  next_prune_ = Deadline::After(std::chrono::hours(1));
+  const absl::StatusOr<std::int64_t> removed =
+      now.ok() ? store_.Prune({now->micros - config_.retention / std::chrono::microseconds(1)})
+               : now.status();
   if (!removed.ok()) {
     ++counts_.errors;
     Log(Severity::kError, "pruning failed", {{"error", MessageOf(removed.status())}});

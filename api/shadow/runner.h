@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "api/dispatch/trusted_clock.h"
 #include "api/shadow/config.h"
 #include "api/shadow/policy_source.h"
 #include "engine/base/thread.h"
@@ -37,6 +38,8 @@ class Runner {
   // Starts no further job, and waits for the running ones until the deadline.
   void Drain(engine::Deadline deadline);
 
+  bool is_removal_paused() const { return clock_.is_paused(); }
+
  private:
   struct Task {
     std::string id;
@@ -60,12 +63,14 @@ class Runner {
   // These two return whether they found a job.
   absl::StatusOr<bool> AdoptOne();
   absl::StatusOr<bool> ChargeLost(const std::string& id, const std::string& reason);
-  void Prune();
+  void PruneIfDue();
 
   const Config& config_;
   engine::ShadowStore& store_;
   PolicySource& policy_;
   JobCounts& counts_;
+  TrustedClock clock_;
+  engine::Deadline next_prune_ = engine::Deadline::After({});
   std::atomic<bool> cancels_calls_ = false;
   engine::Mutex mutex_;
   engine::CondVar changed_;

@@ -143,6 +143,8 @@ Response Service::Metrics(const Request&, engine::Deadline deadline) {
   samples.Gauge("spend_usd", "Dollars charged to the budget.", Usd(spent_));
   samples.Gauge("reserved_usd", "Dollars that open jobs hold.", Usd(reserved_));
   samples.Gauge("budget_usd", "The cap on spend.", config_.budget_usd);
+  samples.Gauge("removal_paused", "1 while a doubtful clock stops the pruning of pairs.",
+                runner_ && runner_->is_removal_paused());
   Response response = TextResponse(200, "");
   response.content_type = "text/plain; version=0.0.4; charset=utf-8";
   for (const Sample& sample : samples) {

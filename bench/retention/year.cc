@@ -7,6 +7,7 @@
 
 #include "api/control/fleet/sighting_writer.h"
 #include "api/dispatch/commit.h"
+#include "api/dispatch/trusted_clock.h"
 #include "api/identity/secrets.h"
 #include "api/server/maintenance/retention_sweep.h"
 #include "bench/support/or_die.h"
@@ -68,6 +69,7 @@ class FleetYear {
 
   DayOfFleet Live(int day) {
     clock_.Advance(std::chrono::days(1));
+    store_->clock().Confirm(clock_.Now());
     const auto machines = static_cast<int>(ids_.size());
     for (int machine = day % kDaysOfEnrollment; machine < machines; machine += kDaysOfEnrollment) {
       Enroll(machine);
@@ -168,7 +170,8 @@ class FleetYear {
 
   void Maintain() {
     const auto go_on = [] { return true; };
-    OrDie(api::Commit(store_->committer(), projections::ProposeExpiry,
+    OrDie(api::Commit(store_->committer(),
+                      std::bind_front(projections::ProposeExpiry, clock_.Now()),
                       engine::Deadline::After(kYearPatience)));
     OrDie(sweep_.Run(go_on));
     ENGINE_CHECK(OrDie(compactor_.Run(go_on, kYearPatience)).damaged.empty());
@@ -195,9 +198,9 @@ class FleetYear {
   const std::string dir_ = directory_->path() + "/data";
   const std::unique_ptr<engine::Engine> files_ =
       OrDie(engine::file::Open(schemas::Streams(), {.dir = dir_, .clock = &clock_}));
-  const std::unique_ptr<api::Store> store_ =
-      OrDie(api::Store::Open(*files_, projections::MainProjections(),
-                             projections::AuditProjections(), api::StoreOptions()));
+  const std::unique_ptr<api::Store> store_ = OrDie(
+      api::Store::Open(*files_, projections::MainProjections(), projections::AuditProjections(),
+                       {.snapshots = {}, .local_clock = &clock_}));
   std::vector<std::string> ids_;  // The current device of each machine.
   api::SightingWriter sightings_{*store_};
   api::RetentionSweep sweep_;

@@ -97,6 +97,11 @@ returning 1)sql"};
 const Statement kPruneLostSql{"", R"sql(delete from halo_shadow_jobs
 where lost_at < least($1::timestamptz, statement_timestamp() - interval '1 day'))sql"};
 
+const Statement kShadowClockSql{"", "select statement_timestamp()"};
+const Statement kLoadShadowClockSql{"", "select value from halo_kv where key = 'clock/shadow'"};
+const Statement kSaveShadowClockSql{"", R"sql(insert into halo_kv (key, value)
+values ('clock/shadow', $1::bytea) on conflict (key) do update set value = excluded.value)sql"};
+
 const Statement kPairPageSql{"", R"sql(select at, id, pair from (
   select *, sum(octet_length(pair)) over (order by at, id rows unbounded preceding) as bytes
   from halo_shadow_pairs where (at, id) > ($1::timestamptz, $2::text)
@@ -117,8 +122,8 @@ struct ShadowDatabase {
           return connector.Connect(statements, deadline);
         }) {}
 
-  absl::StatusOr<Result> Ask(const Step& step) {
-    const Deadline deadline = Deadline::After(kShadowTimeout);
+  absl::StatusOr<Result> Ask(const Step& step,
+                             Deadline deadline = Deadline::After(kShadowTimeout)) {
     ASSIGN_OR_RETURN(const Pool::Lease lease, pool.Acquire(Lane::kShared, deadline));
     return AskOn(*lease, statements, step, deadline);
   }
@@ -231,6 +236,20 @@ class PostgresShadowStore final : public ShadowStore {
       }
       removed += rows.rows();
     }
+  }
+
+  absl::StatusOr<Timestamp> Now(Deadline deadline) override {
+    ASSIGN_OR_RETURN(const Result row, database_->Ask({kShadowClockSql, {}}, deadline));
+    return row.Time(0, 0);
+  }
+
+  absl::StatusOr<std::string> LoadClockCheckpoint(Deadline deadline) override {
+    ASSIGN_OR_RETURN(const Result row, database_->Ask({kLoadShadowClockSql, {}}, deadline));
+    return row.rows() == 0 ? std::string() : std::string(row.Bytes(0, 0));
+  }
+
+  absl::Status SaveClockCheckpoint(const std::string& text, Deadline deadline) override {
+    return database_->Write({{kSaveShadowClockSql, Params().Text(text)}}, deadline).status();
   }
 
  private:

@@ -11,7 +11,7 @@ foreach name, folders : {
   'controller_cases': ['requests', 'commands', 'controller'],
   'data_cases': ['export', 'import', 'shadow', 'doctor'],
   'first_use_cases': ['init', 'shell', 'cli_login', 'watch', 'resources', 'service_tokens'],
-  'recovery_cases': ['undo', 'lost', 'retention', 'erasure'],
+  'recovery_cases': ['undo', 'lost', 'retention', 'erasure', 'irreversible'],
 }
   cases = []
   needs = []
@@ -22,5 +22,6 @@ foreach name, folders : {
     override_options: unoptimised, cpp_args: plane_args, dependencies: [plane_needs, needs])
   suites = ['e2e', 'control_plane', 'servers'] + (name == 'fleet_cases' ? ['quick'] : [])
   test(name, program, protocol: 'gtest', suite: suites, is_parallel: false,
-    timeout: 600, env: {'HALO_TEST_SHARDS': '3'}, depends: [halo_server, halo, halo_shadow])
+    timeout: 600, env: {'HALO_TEST_SHARDS': '3'},
+    depends: [halo_server, halo, halo_shadow, stepped_clock])
 endforeach

@@ -57,6 +57,8 @@ CASES = {
     "HaloPolicyDiffers": ([{POLICY % ("x", "a"): ONE, POLICY % ("y", "b"): ONE}],
                           [{POLICY % ("x", "a"): ONE, POLICY % ("x", "b"): ONE}]),
     "HaloClockSetBack": one("halo_order_time_ahead_seconds", ["61x90"], ["60x90"]),
+    "HaloRemovalPaused": one("halo_removal_paused", [once(10)], [ZERO, once(9)]),
+    "HaloShadowRemovalPaused": one("halo_shadow_removal_paused", [once(10)], [ZERO, once(9)]),
     "HaloOverloaded": one("halo_http_refused_total", [RISING], [ONE, once(3)]),
     "HaloIssuerKeysUnavailable": one("halo_jwks_fetch_failures_total", [RISING], [once(10)]),
     "HaloMirrorBehind": ([{MIRROR_LAG: "0x84 61x5"}, {MIRROR_LEADER: ZERO}],

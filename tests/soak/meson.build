@@ -3,9 +3,6 @@ soak_model_lib = static_library('soak_model',
   files('checker.cc', 'ledger.cc', 'model.cc', 'schedule.cc'),
   override_options: unoptimised, dependencies: [support_dep])
 
-stepped_clock = shared_module('stepped_clock', files('stepped_clock.cc'),
-  include_directories: root_inc, override_options: ['b_sanitize=none'])
-
 soak_site_lib = static_library('soak_site',
   files('database.cc', 'pair.cc', 'patroni.cc', 'probes.cc', 'site.cc'),
   cpp_args: [plane_args, '-DSOAK_STEPPED_CLOCK="' + stepped_clock.full_path() + '"'],

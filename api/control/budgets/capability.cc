@@ -3,8 +3,28 @@
 #include "api/control/budgets/service.h"
 #include "api/dispatch/listing.h"
 #include "api/dispatch/ticker.h"
+#include "api/dispatch/trusted_clock.h"
+#include "engine/base/guard.h"
 
 namespace api {
+namespace {
+
+// Prunes once a minute, and as soon as a pause of removal has ended.
+void PruneBudgetsIfDue(BudgetService& service, policy::Watcher* watcher, TrustedClock& clock,
+                       engine::Deadline& due) {
+  if (!due.HasPassed()) {
+    return;
+  }
+  const absl::Status trusted = clock.Now().status();
+  if (GUARD("budgets.prune-clock", trusted.ok())) {
+    service.Prune(watcher == nullptr ? nullptr : watcher->Get().good);
+  }
+  if (!absl::IsOutOfRange(trusted)) {
+    due = engine::Deadline::After(std::chrono::minutes(1));
+  }
+}
+
+}  // namespace
 
 BudgetService& InstallBudgets(Host& host, GatewayGate& gateways, policy::Watcher* watcher) {
   constexpr char kCheck[] = "/api/v1/gateway/budget/check";
@@ -30,9 +50,9 @@ BudgetService& InstallBudgets(Host& host, GatewayGate& gateways, policy::Watcher
       {Method::kPost, kCheck, Access::kGateway, pooled(&BudgetService::Check, 4, 4096)},
       {Method::kPost, kUsage, Access::kGateway, pooled(&BudgetService::Usage, 2, 512)},
   });
-  host.Keep<Ticker>("budget-pruner", std::chrono::minutes(1), [&service, watcher] {
-    service.Prune(watcher == nullptr ? nullptr : watcher->Get().good);
-  });
+  host.Keep<Ticker>("budget-pruner", std::chrono::seconds(1),
+                    std::bind_front(PruneBudgetsIfDue, std::ref(service), watcher,
+                                    std::ref(host.store.clock()), engine::Deadline::After({})));
   return service;
 }
 

@@ -1,5 +1,7 @@
 #include "api/control/controller/leader.h"
 
+#include "api/dispatch/trusted_clock.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
 namespace api::controller {
@@ -19,6 +21,15 @@ absl::StatusOr<engine::ViewPtr> FencedStore::Commit(const engine::FencedWriter::
     return CatchUp();
   }
   return view;
+}
+
+// One reading serves many entries, and an old reading only keeps them longer.
+bool FencedStore::HasPassed(engine::Timestamp time) {
+  if (trusted_time_ < time && next_clock_read_.HasPassed()) {
+    trusted_time_ = store_.clock().Now().value_or(trusted_time_);
+    next_clock_read_ = engine::Deadline::After(std::chrono::seconds(10));
+  }
+  return GUARD("controller.trusted-age", time <= trusted_time_);
 }
 
 Leader::Leader(Store& store, Schedule schedule, std::function<absl::Status(TermStore&)> tick)

@@ -16,12 +16,15 @@ class FencedStore final : public TermStore {
   bool leads() const override { return term_.valid() && !writer_.ended(); }
   absl::StatusOr<engine::ViewPtr> CatchUp() override;
   absl::StatusOr<engine::ViewPtr> Commit(const engine::FencedWriter::Body& body) override;
+  bool HasPassed(engine::Timestamp time) override;
   bool LeadsAfter(engine::Duration pause) { return StillLeadsAfter(pause, term_, writer_); }
 
  private:
   Store& store_;
   engine::Term& term_;
   engine::FencedWriter writer_;
+  engine::Timestamp trusted_time_;
+  engine::Deadline next_clock_read_ = engine::Deadline::After({});
 };
 
 struct Schedule {

@@ -52,7 +52,8 @@ void ForgetOldNotices(const std::map<std::string, OutboxEntry>& entries, Records
   const std::int64_t oldest = engine::SystemClock().Now().micros - kNoticeRetention.count();
   std::size_t count = 0;
   for (const auto& [ended_at, id] : newest_first) {
-    if (++count > kMaxEndedNotices || ended_at < oldest) {
+    if (++count > kMaxEndedNotices ||
+        (ended_at < oldest && records.ConfirmsAge({ended_at}, kNoticeRetention))) {
       records.Defer({Stream::kControllerState, {kNoticeKind, *id}, std::nullopt});
     }
   }

@@ -206,7 +206,8 @@ void Outbox::Deliver(engine::Deadline deadline, const FailureSink& fail) {
   for (const auto& [id, entry] : entries_) {
     // An entry that is still wanted must stay, or it would begin again.
     if (!entry.is_pending() && IsOlder(entry.ended_at, kEntryRetention) && !wanted_.contains(id) &&
-        !unjudged_.contains(entry.subject())) {
+        !unjudged_.contains(entry.subject()) &&
+        records_.ConfirmsAge(entry.ended_at, kEntryRetention)) {
       records_.Defer({Stream::kControllerState, {kOutboxKind, id}, std::nullopt});
     }
   }
@@ -333,6 +334,7 @@ absl::Status Outbox::RecordFailure(OutboxEntry& entry, const absl::Status& why) 
   const auto pull = entries_.find(entry.follows);
   const bool has_waited = pull != entries_.end() && !entry.is_urgent;
   if (IsOlder(entry.created_at, kRetryPeriod) &&
+      records_.ConfirmsAge(entry.created_at, kRetryPeriod) &&
       GUARD("controller.own-day", !has_waited || IsOlder(pull->second.ended_at, kRetryPeriod))) {
     entry.state = "abandoned";
     entry.last_error = "given up after 24 hours: " + entry.last_error;

@@ -37,6 +37,10 @@ class Records {
   Records(TermStore& store, engine::ViewPtr view) : store_(store), view_(std::move(view)) {}
 
   bool leads() const { return store_.leads(); }
+  // Returns whether the trusted clock confirms that `time` lies `age` in the past. Blocks.
+  bool ConfirmsAge(engine::Timestamp time, std::chrono::microseconds age) const {
+    return store_.HasPassed({time.micros + age.count()});
+  }
   // Returns a limit that also ends with the term.
   proposals::Limit LimitAt(engine::Deadline deadline) const;
   // Shows what is committed. The reference is valid until the next commit.

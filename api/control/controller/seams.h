@@ -27,6 +27,8 @@ class TermStore {
   virtual absl::StatusOr<engine::ViewPtr> CatchUp() = 0;
   // Commits under the term's fence and returns a view with the result. Fails as FencedWriter does.
   virtual absl::StatusOr<engine::ViewPtr> Commit(const engine::FencedWriter::Body& body) = 0;
+  // Returns whether `time` has certainly passed. Ask this before dropping anything for its age.
+  virtual bool HasPassed(engine::Timestamp time) = 0;
 };
 
 // A forge behaves as proposals::OpenPullRequest does.

@@ -4,6 +4,7 @@
 
 #include "api/control/shared/documents.h"
 #include "api/control/shared/erasures.h"
+#include "api/dispatch/trusted_clock.h"
 #include "api/identity/secrets.h"
 #include "engine/base/guard.h"
 #include "engine/budgets.h"
@@ -26,6 +27,11 @@ constexpr std::chrono::milliseconds kTimeForReplicas(1500);
 
 engine::Deadline ErasureCallDeadline() {
   return engine::Deadline::After(kErasureCallTime);
+}
+
+// An erasure goes on while removal by age is paused, but then nothing counts as lapsed.
+engine::Timestamp TrustedTimeOrZero(Store& store) {
+  return store.clock().Now().value_or(engine::Timestamp());
 }
 
 // Counts the subject's buckets by key. Her keys are there even without any, if they are known.
@@ -127,10 +133,11 @@ class ErasureJob {
   }
 
   absl::Status RemoveRecords() {
+    const engine::Timestamp trusted_now = TrustedTimeOrZero(store_);
     for (ErasureDrafts drafts{.records = {}, .is_complete = false}; !drafts.is_complete;) {
       const auto step = [&](const engine::DecideContext& context,
                             const engine::InTerm& term) -> absl::StatusOr<StepDecision> {
-        ASSIGN_OR_RETURN(drafts, DraftErasure(subject_, scan_, context, &term));
+        ASSIGN_OR_RETURN(drafts, DraftErasure(subject_, scan_, context, &term, trusted_now));
         store_time_ = context.clock;
         return StepDecision{.proposal = {drafts.records, {}}};
       };
@@ -327,7 +334,8 @@ absl::StatusOr<ErasureReport> PreviewErasure(Store& store, const ErasureSubject&
   RETURN_IF_ERROR(Commit(store.committer(), look, ErasureCallDeadline()));
   const engine::ViewPtr view = store.main().Last();
   engine::Footprint unused;
-  ASSIGN_OR_RETURN(const auto drafts, DraftErasure(subject, scan, {*view, now, unused}, nullptr));
+  ASSIGN_OR_RETURN(const auto drafts, DraftErasure(subject, scan, {*view, now, unused}, nullptr,
+                                                   TrustedTimeOrZero(store)));
   ErasureReport report;
   drafts.AddTo(report.erased);
   CountRetained(scan, report);

@@ -39,8 +39,9 @@ absl::StatusOr<engine::Proposal> ProposeControllerDocument(const engine::Documen
 class ErasureDrafter {
  public:
   ErasureDrafter(const ErasureSubject& subject, const MentionScan& scan,
-                 const engine::DecideContext& context, const engine::InTerm* term)
-      : subject_(subject), scan_(scan), context_(context), term_(term) {}
+                 const engine::DecideContext& context, const engine::InTerm* term,
+                 engine::Timestamp trusted_now)
+      : subject_(subject), scan_(scan), context_(context), term_(term), trusted_now_(trusted_now) {}
 
   // A record that leads to others is removed after them, so a later run still finds the rest.
   absl::StatusOr<ErasureDrafts> Run() && {
@@ -107,7 +108,7 @@ class ErasureDrafter {
     for (const auto* entry : entries) {
       const std::string_view key = Text(entry->table().key());
       if (key.starts_with(kPrefix) && subject_.Is(key.substr(kPrefix.size())) &&
-          GUARD("erasure.live-revocation", entry->table().expires_at() <= context_.clock.micros)) {
+          GUARD("erasure.live-revocation", entry->table().expires_at() <= trusted_now_.micros)) {
         Remove(projections::Credentials::kStream, key, entry->position());
       }
     }
@@ -244,6 +245,7 @@ class ErasureDrafter {
   const MentionScan& scan_;
   const engine::DecideContext& context_;
   const engine::InTerm* term_;
+  const engine::Timestamp trusted_now_;
   ErasureDrafts drafts_;
 };
 
@@ -273,8 +275,9 @@ void ErasureDrafts::AddTo(ErasedCounts& counts) const {
 
 absl::StatusOr<ErasureDrafts> DraftErasure(const ErasureSubject& subject, const MentionScan& scan,
                                            const engine::DecideContext& context,
-                                           const engine::InTerm* term) {
-  return ErasureDrafter(subject, scan, context, term).Run();
+                                           const engine::InTerm* term,
+                                           engine::Timestamp trusted_now) {
+  return ErasureDrafter(subject, scan, context, term, trusted_now).Run();
 }
 
 absl::StatusOr<engine::Proposal> ProposePadding(engine::StreamId stream,

@@ -23,10 +23,12 @@ struct ErasureDrafts {
 };
 
 // Looks at the keys that `scan` has found. Without a term it drafts everything, for a dry run, and
-// those drafts cannot be committed. Fails if a stream is damaged.
+// those drafts cannot be committed. A revocation stays unless it has lapsed at `trusted_now`.
+// Fails if a stream is damaged.
 absl::StatusOr<ErasureDrafts> DraftErasure(const ErasureSubject& subject, const MentionScan& scan,
                                            const engine::DecideContext& context,
-                                           const engine::InTerm* term);
+                                           const engine::InTerm* term,
+                                           engine::Timestamp trusted_now);
 
 // Drafts a record that names nobody and changes no state that anybody reads. Compaction keeps the
 // last row of a stream and the row at its floor, so two of these must follow the subject's.

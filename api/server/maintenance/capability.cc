@@ -14,15 +14,22 @@ void RemoveLapsedKeys(Store& store, const engine::Elector& elector, engine::Dead
   if (!due.HasPassed() || !elector.state().leading) {
     return;
   }
+  const absl::StatusOr<engine::Timestamp> now = store.clock().Now();
+  if (!now.ok()) {
+    due = engine::Deadline::After(std::chrono::seconds(10));
+    return;
+  }
+  // A small jump goes unnoticed, and must not end a revocation early.
+  const auto propose = std::bind_front(projections::ProposeExpiry,
+                                       engine::Timestamp{now->micros - kClockTolerance.count()});
   // A look at the last view spares the journal's lock when there is nothing to do.
   engine::Footprint unused;
   const engine::ViewPtr view = store.main().Last();
-  if (projections::ProposeExpiry({*view, engine::SystemClock().Now(), unused}).records.empty()) {
+  if (propose(engine::DecideContext{*view, *now, unused}).records.empty()) {
     due = engine::Deadline::After(std::chrono::hours(1));
     return;
   }
-  Commit(store.committer(), projections::ProposeExpiry,
-         engine::Deadline::After(std::chrono::seconds(2)))
+  Commit(store.committer(), propose, engine::Deadline::After(std::chrono::seconds(2)))
       .IgnoreError();
 }
 
@@ -47,18 +54,23 @@ std::vector<Flag> MaintenanceCapability::Flags() {
       {{"lease-ttl", "", "", "DURATION",
         "how long replicas wait before replacing a lost leader; the same on all replicas (15s)"},
        DurationIn(compaction.lease_ttl, "1s", "1h")},
+      {{"confirm-time", "", "", "TIME", kConfirmTimeHelp}, ConfirmedTimeTo(confirmed_time)},
   };
 }
 
 void MaintenanceCapability::Install(Host& host) const {
-  host.Keep<Sweeper>(host.store.engine().key_value());
-  const auto& compactor = host.Keep<Compaction>(host.store.engine(), compaction);
+  TrustedClock& clock = host.store.clock();
+  clock.Confirm(confirmed_time);
+  host.Keep<Sweeper>(host.store.engine().key_value(), host.store.journal(), clock);
+  const auto& compactor = host.Keep<Compaction>(host.store.engine(), clock, compaction);
   host.Keep<Ticker>("expiry", std::chrono::seconds(1),
                     std::bind_front(RemoveLapsedKeys, std::ref(host.store),
                                     std::cref(compactor.elector()), engine::Deadline::After({})));
   const auto& order_time =
       host.Keep<OrderTimeMonitor>(host.store.main().follower(), compactor.clock_skew());
-  host.metrics.emplace_back([&compactor, &order_time](Samples& samples) {
+  host.metrics.emplace_back([&compactor, &order_time, &clock](Samples& samples) {
+    samples.Gauge("halo_removal_paused", "1 while a doubtful clock stops all removal by age.",
+                  clock.is_paused());
     samples.Counter("halo_compacted_rows_total", "Replaced records that this process removed.",
                     compactor.counters().removed);
     samples.Gauge("halo_order_time_ahead_seconds",

@@ -10,6 +10,7 @@ namespace api {
 
 struct MaintenanceCapability {
   CompactionOptions compaction = {.retentions = *engine::ParseRetentions(schemas::Streams(), "")};
+  std::optional<engine::Timestamp> confirmed_time = {};
 
   std::vector<Flag> Flags();
   void Install(Host& host) const;

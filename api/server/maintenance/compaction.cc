@@ -10,8 +10,10 @@ constexpr engine::Duration kPatience = std::chrono::seconds(30);
 
 }  // namespace
 
-Compaction::Compaction(engine::Engine& engine, const CompactionOptions& options)
-    : interval_(options.interval),
+Compaction::Compaction(engine::Engine& engine, TrustedClock& clock,
+                       const CompactionOptions& options)
+    : clock_(clock),
+      interval_(options.interval),
       compactor_(engine.journal(), {.retentions = options.retentions}),
       elector_(engine.leases(),
                {.lease = "compaction", .ttl = options.lease_ttl, .skew = &clock_skew_},
@@ -25,8 +27,14 @@ void Compaction::Lead(engine::Term& term) {
 
 void Compaction::RunOnce(engine::Term& term) {
   ++runs_;
+  const absl::StatusOr<engine::Timestamp> now = clock_.Now();
+  if (absl::IsOutOfRange(now.status())) {
+    return;  // The clock has logged the pause.
+  }
   const absl::StatusOr<engine::CompactionReport> report =
-      compactor_.Run([&term] { return term.valid(); }, kPatience);
+      now.ok() ? compactor_.RunAsOf(
+                     *now, [&term] { return term.valid(); }, kPatience)
+               : now.status();
   if (!report.ok()) {
     ++failed_;
     engine::Log(engine::Severity::kWarning, "compaction was interrupted and will resume later",

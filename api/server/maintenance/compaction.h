@@ -10,6 +10,7 @@
 #include <cstdint>
 
 #include "api/dispatch/leader_job.h"
+#include "api/dispatch/trusted_clock.h"
 #include "engine/clock_skew.h"
 #include "engine/compactor.h"
 #include "engine/elector.h"
@@ -28,8 +29,8 @@ struct CompactionOptions {
 // Thread-safe. Works on threads of its own.
 class Compaction {
  public:
-  // `engine` must outlive the object.
-  Compaction(engine::Engine& engine, const CompactionOptions& options);
+  // `engine` and `clock` must outlive the object.
+  Compaction(engine::Engine& engine, TrustedClock& clock, const CompactionOptions& options);
 
   struct Counters {
     std::uint64_t runs = 0;
@@ -45,6 +46,7 @@ class Compaction {
   void Lead(engine::Term& term);
   void RunOnce(engine::Term& term);
 
+  TrustedClock& clock_;
   const engine::Duration interval_;
   engine::Compactor compactor_;
   std::atomic<std::uint64_t> runs_ = 0;

@@ -12,6 +12,7 @@
 #include "api/control/export/chain.h"
 #include "api/control/export/forwarder.h"
 #include "api/dispatch/commit.h"
+#include "api/dispatch/trusted_clock.h"
 #include "api/server/maintenance/retention_sweep.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -43,8 +44,10 @@ absl::StatusOr<SlowestSink> FindSlowestSink(const engine::View& main,
   return slowest;
 }
 
-// A failover or a restore may have lost the entry since this replica folded it.
-absl::Status CheckCutIsStored(const projections::AuditCut& cut, engine::Journal& journal) {
+// A failover or a restore may have lost the entry since this replica folded it. An older release
+// may have written it while the clock was ahead.
+absl::Status CheckCutIsStored(const projections::AuditCut& cut, engine::Timestamp now,
+                              engine::Journal& journal) {
   ASSIGN_OR_RETURN(
       const auto rows,
       journal.ReadStream(schemas::kAuditStream, engine::Position{cut.seq}, 1, ExportDeadline()));
@@ -52,7 +55,10 @@ absl::Status CheckCutIsStored(const projections::AuditCut& cut, engine::Journal&
     ASSIGN_OR_RETURN(const auto entry, engine::DecodeAuditEntry(rows.front().payload.view()));
     const auto stored = projections::AuditCut::In(Raw(entry.seq), entry.time, entry.what);
     if (stored && stored->through == cut.through) {
-      return absl::OkStatus();
+      return GUARD("retention.future-cut", CutoffOf(entry.time, kClockTolerance) <= now)
+                 ? absl::OkStatus()
+                 : absl::OutOfRangeError(absl::StrFormat(
+                       "the cut's entry %d is dated in the future, so its rows stay", cut.seq));
     }
   }
   return absl::UnavailableError(
@@ -103,20 +109,20 @@ absl::Status RetentionSweep::CutAudit(engine::Timestamp now, const GoOn& go_on) 
       held_ = Hold::kSignature;
       return absl::OkStatus();
     }
-    RETURN_IF_ERROR(RemoveCutRows(trail->cut(), floor, go_on));
+    RETURN_IF_ERROR(RemoveCutRows(trail->cut(), floor, now, go_on));
   }
   ASSIGN_OR_RETURN(const projections::AuditCut cut,
                    PlanCut(*audit, most, CutoffOf(now, options_.audit), go_on));
-  return cut.through < trail->first() || !go_on() ? absl::OkStatus() : RecordCut(cut);
+  return cut.through < trail->first() || !go_on() ? absl::OkStatus() : RecordCut(cut, now);
 }
 
 absl::Status RetentionSweep::RemoveCutRows(const projections::AuditCut& cut, engine::Floor floor,
-                                           const GoOn& go_on) {
+                                           engine::Timestamp now, const GoOn& go_on) {
   engine::Journal& journal = store_.journal();
   while (Raw(floor.position) <= cut.through && go_on()) {
-    RETURN_IF_ERROR(CheckFeatureLevel());
+    RETURN_IF_ERROR(CheckMayRemove());
     ASSIGN_OR_RETURN(const engine::CompactionStep step, PlanCutStep(floor, cut.through, journal));
-    RETURN_IF_ERROR(CheckCutIsStored(cut, journal));
+    RETURN_IF_ERROR(CheckCutIsStored(cut, now, journal));
     ASSIGN_OR_RETURN(floor, journal.Compact(step, ExportDeadline()));
     removed_[kAuditEntries] += step.remove.size();
   }
@@ -124,19 +130,29 @@ absl::Status RetentionSweep::RemoveCutRows(const projections::AuditCut& cut, eng
 }
 
 // It reads and checks every entry that is to go, because a cut must not hide damage.
+//
+// An entry that is dated well before an earlier one has an unknown age, until a later entry is old
+// too. The cut never ends just before such an entry, or the next sweep could not recognize it.
 absl::StatusOr<projections::AuditCut> RetentionSweep::PlanCut(const engine::View& audit,
                                                               std::uint64_t most,
                                                               engine::Timestamp cutoff,
                                                               const GoOn& go_on) {
   ASSIGN_OR_RETURN(const SlowestSink sink, FindSlowestSink(*store_.main().Last(), options_));
   projections::AuditCut cut{.cutoff = {INT64_MIN}};
+  projections::AuditCut read = cut;
+  bool is_backdated = false;
   for (int limit = 1; go_on(); limit = kRowsAtOnce) {
-    ASSIGN_OR_RETURN(const auto entries, ReadChainAfter({cut.through, cut.through_hash}, limit,
+    ASSIGN_OR_RETURN(const auto entries, ReadChainAfter({read.through, read.through_hash}, limit,
                                                         audit, store_.journal()));
     if (entries.empty()) {
       return cut;
     }
     for (const ExportedEntry& entry : entries) {
+      const bool follows_backdated = std::exchange(
+          is_backdated, entry.time.micros + kClockTolerance.count() < read.cutoff.micros);
+      if (GUARD("retention.backdated-entry", !is_backdated && !follows_backdated)) {
+        cut = read;
+      }
       if (!GUARD("retention.audit-age", entry.time <= cutoff) || entry.seq > most) {
         return cut;
       }
@@ -148,19 +164,20 @@ absl::StatusOr<projections::AuditCut> RetentionSweep::PlanCut(const engine::View
                     {{"sink", sink.name}, {"received", sink.received}});
         return cut;
       }
-      cut = {entry.seq, entry.hash, std::max(cut.cutoff, entry.time)};
+      read = {entry.seq, entry.hash, std::max(read.cutoff, entry.time)};
     }
   }
   return cut;
 }
 
-absl::Status RetentionSweep::RecordCut(const projections::AuditCut& planned) {
+absl::Status RetentionSweep::RecordCut(const projections::AuditCut& planned,
+                                       engine::Timestamp now) {
   const auto propose =
       [&](const engine::DecideContext& context) -> absl::StatusOr<engine::Proposal> {
-    RETURN_IF_ERROR(CheckFeatureLevel());
+    RETURN_IF_ERROR(CheckMayRemove());
     ASSIGN_OR_RETURN(const SlowestSink sink, FindSlowestSink(context.view, options_));
     projections::AuditCut cut = planned;
-    cut.cutoff = CutoffOf(context.clock, options_.audit);
+    cut.cutoff = CutoffOf(std::min(context.clock, now), options_.audit);
     // A sink may have appeared since the plan, or the clock was set back.
     if (sink.received < cut.through || cut.cutoff < planned.cutoff) {
       return engine::Proposal();

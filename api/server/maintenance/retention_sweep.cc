@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "api/dispatch/commit.h"
+#include "api/dispatch/trusted_clock.h"
 #include "engine/base/guard.h"
+#include "engine/history.h"
 #include "projections/fleet/devices.h"
 #include "projections/fleet/reports.h"
 #include "projections/people/requests.h"
@@ -55,6 +57,7 @@ absl::StatusOr<engine::Position> LastRevocationUntil(engine::Timestamp cutoff,
 struct RetentionSweep::Candidate {
   Kind kind;
   std::string id;
+  engine::Position newest_report = engine::Position::kBeforeFirst;
 };
 
 // Says what is due. A view finds the candidates, and the view under the lock judges them again.
@@ -92,17 +95,59 @@ struct RetentionSweep::Plan {
     return absl::OkStatus();
   }
 
-  absl::Status FindHosts(const engine::View& view) {
+  // A report that arrived while the clock was behind looks old. Its row does not, because the times
+  // of rows never fall. An imported row is young too, so the host's other reports decide then.
+  absl::StatusOr<bool> AreAllReportsDue(const projections::HostEntry& host,
+                                        engine::Journal& journal) const {
+    auto positions = host.slots;
+    std::ranges::sort(positions, std::greater<>());
+    for (const engine::Position position : positions) {
+      if (position == engine::Position::kBeforeFirst) {
+        break;
+      }
+      ASSIGN_OR_RETURN(const auto rows, journal.ReadStream(projections::Reports::kStream, position,
+                                                           1, SweepDeadline()));
+      if (rows.empty() || rows.front().position != position) {
+        return false;
+      }
+      if (GUARD("retention.backdated-report",
+                rows.front().at <= CutoffOf(now, options.fleet_reports))) {
+        break;
+      }
+      ASSIGN_OR_RETURN(const auto report,
+                       schemas::DecodeAs<schemas::HostReport>(rows.front().payload));
+      if (!IsDue(*report)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  absl::Status FindHosts(const engine::View& view, engine::Journal& journal, const GoOn& go_on) {
     ASSIGN_OR_RETURN(const auto* devices, engine::ImageIn<projections::Devices>(view));
     ASSIGN_OR_RETURN(const auto* reports, engine::ImageIn<projections::Reports>(view));
     constexpr std::string_view kPrefix = projections::kDeviceHostPrefix;
     for (const schemas::HostReport* report : reports->Newest()) {
       const std::string_view host = schemas::Text(report->host());
+      const auto* device =
+          host.starts_with(kPrefix) ? devices->Find(host.substr(kPrefix.size())) : nullptr;
       // A device takes its reports along, and no key may be removed twice.
-      if (IsDue(*report) &&
-          !(host.starts_with(kPrefix) && devices->Find(host.substr(kPrefix.size())) != nullptr &&
-            IsDue(*devices, host.substr(kPrefix.size())))) {
-        candidates.push_back({kFleetReports, std::string(host)});
+      if (!IsDue(*report) || (device != nullptr && IsDue(*devices, host.substr(kPrefix.size())))) {
+        continue;
+      }
+      // No report is older than its device, whatever its date says.
+      if (GUARD_AGAINST("retention.young-device",
+                        device != nullptr && device->table().created_at() >
+                                                 CutoffOf(now, options.fleet_reports).micros)) {
+        continue;
+      }
+      const projections::HostEntry& entry = *reports->Find(host);
+      ASSIGN_OR_RETURN(const bool is_due, AreAllReportsDue(entry, journal));
+      if (is_due) {
+        candidates.push_back({kFleetReports, std::string(host), entry.position()});
+      }
+      if (!go_on()) {
+        break;
       }
     }
     return absl::OkStatus();
@@ -130,7 +175,8 @@ struct RetentionSweep::Plan {
     if (candidate.kind == kFleetReports) {
       ASSIGN_OR_RETURN(const auto* reports, engine::ImageIn<projections::Reports>(context.view));
       const projections::HostEntry* host = reports->Find(candidate.id);
-      return host != nullptr && IsDue(host->table())
+      return host != nullptr &&
+                     GUARD("retention.no-new-report", host->position() == candidate.newest_report)
                  ? projections::DraftHostRemoval(context, candidate.id, records)
                  : absl::OkStatus();
     }
@@ -153,6 +199,8 @@ absl::Status RetentionSweep::Run(const GoOn& go_on) {
   absl::Status status = Sweep(go_on);
   if (status.ok()) {
     last_success_seconds_ = engine::SystemClock().Now().micros / 1'000'000;
+  } else if (absl::IsOutOfRange(status)) {
+    held_ = Hold::kClock;
   } else if (held_ != Hold::kOlderRelease && go_on()) {
     ++errors_;
   }
@@ -161,15 +209,13 @@ absl::Status RetentionSweep::Run(const GoOn& go_on) {
 
 absl::Status RetentionSweep::Sweep(const GoOn& go_on) {
   held_ = Hold::kNone;
+  history_changes_ = engine::HistoryChanges();
   store_.heartbeat().WaitForFirst(SweepDeadline());
-  RETURN_IF_ERROR(CheckFeatureLevel());
-  // The store tells its time only to a writer. This also brings the main lane up to date.
-  engine::Timestamp now;
-  const auto read_clock = [&now](const engine::DecideContext& context) {
-    now = context.clock;
-    return engine::Proposal();
-  };
-  RETURN_IF_ERROR(Commit(store_.committer(), read_clock, SweepDeadline()));
+  RETURN_IF_ERROR(CheckMayRemove());
+  ASSIGN_OR_RETURN(const engine::Timestamp now, store_.clock().Now());
+  // An empty commit brings the main lane up to date.
+  const auto nothing = [](const engine::DecideContext& /*context*/) { return engine::Proposal(); };
+  RETURN_IF_ERROR(Commit(store_.committer(), nothing, SweepDeadline()));
   absl::Status status = RemoveRecords(now, go_on);
   if (options_.audit != engine::Duration::zero()) {
     status.Update(CutAudit(now, go_on));
@@ -177,7 +223,11 @@ absl::Status RetentionSweep::Sweep(const GoOn& go_on) {
   return status;
 }
 
-absl::Status RetentionSweep::CheckFeatureLevel() {
+absl::Status RetentionSweep::CheckMayRemove() {
+  // A plan names positions and hashes, which mean other records in another history.
+  if (!GUARD("retention.same-history", history_changes_ == engine::HistoryChanges())) {
+    return absl::UnavailableError("the store's history has changed during the sweep");
+  }
   // The level is only as recent as the last heartbeat.
   RETURN_IF_ERROR(store_.heartbeat().CanWrite(std::chrono::seconds(5)));
   if (GUARD("retention.older-release", store_.feature_level() >= schemas::kRecoveryLevel)) {
@@ -194,7 +244,9 @@ absl::Status RetentionSweep::RemoveRecords(engine::Timestamp now, const GoOn& go
   const engine::ViewPtr view = store_.main().Last();
   RETURN_IF_ERROR(options_.devices == kForEver ? absl::OkStatus()
                                                : plan.FindDevices(*view, store_.journal()));
-  RETURN_IF_ERROR(options_.fleet_reports == kForEver ? absl::OkStatus() : plan.FindHosts(*view));
+  RETURN_IF_ERROR(options_.fleet_reports == kForEver
+                      ? absl::OkStatus()
+                      : plan.FindHosts(*view, store_.journal(), go_on));
   RETURN_IF_ERROR(options_.requests == kForEver ? absl::OkStatus() : plan.FindRequests(*view));
   for (std::span<const Candidate> rest = plan.candidates; !rest.empty() && go_on();) {
     ASSIGN_OR_RETURN(const std::size_t done, RemoveSome(plan, rest));
@@ -210,7 +262,7 @@ absl::StatusOr<std::size_t> RetentionSweep::RemoveSome(const Plan& plan,
   std::array<std::uint64_t, kKinds> counts = {};
   const auto propose =
       [&](const engine::DecideContext& context) -> absl::StatusOr<engine::Proposal> {
-    RETURN_IF_ERROR(CheckFeatureLevel());
+    RETURN_IF_ERROR(CheckMayRemove());
     engine::Proposal proposal;
     counts = {};
     for (done = 0;
@@ -244,7 +296,8 @@ void RetentionSweep::AddMetrics(Samples& samples) const {
   }
   for (const auto& [hold, name] : {std::pair{Hold::kOlderRelease, "older_release"},
                                    {Hold::kSink, "sink"},
-                                   {Hold::kSignature, "signature"}}) {
+                                   {Hold::kSignature, "signature"},
+                                   {Hold::kClock, "clock"}}) {
     samples.Gauge("halo_retention_held", "1 if the last sweep kept data that was due.",
                   held_ == hold, {{"reason", name}});
   }

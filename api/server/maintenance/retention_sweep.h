@@ -26,11 +26,12 @@ class RetentionSweep {
   RetentionSweep(Store& store, RetentionOptions options)
       : store_(store), options_(std::move(options)) {}
 
-  // Sweeps once, by the store's clock, and asks `go_on` between transactions. It removes the rows
+  // Sweeps once, by the trusted clock, and asks `go_on` between transactions. It removes the rows
   // of the audit's last cut and then records the next cut, so each takes two sweeps. Blocks.
   //
-  // Fails with kFailedPrecondition while an older release is alive, with kDataLoss for damage, and
-  // as the store does. What was done until then stays.
+  // Fails with kFailedPrecondition while an older release is alive, with kOutOfRange while it waits
+  // for the clock, with kDataLoss for damage, and as the store does. What was done until then
+  // stays.
   absl::Status Run(const GoOn& go_on);
 
   // Clears what the last sweep waited for, because another replica sweeps now.
@@ -39,12 +40,13 @@ class RetentionSweep {
 
  private:
   enum Kind : std::size_t { kDevices, kFleetReports, kRequests, kAuditEntries, kKinds };
-  enum class Hold { kNone, kOlderRelease, kSink, kSignature };
+  enum class Hold { kNone, kOlderRelease, kSink, kSignature, kClock };
   struct Candidate;
   struct Plan;
 
   absl::Status Sweep(const GoOn& go_on);
-  absl::Status CheckFeatureLevel();
+  // Fails if an older release is alive, or if the store's history has changed during this sweep.
+  absl::Status CheckMayRemove();
   absl::Status RemoveRecords(engine::Timestamp now, const GoOn& go_on);
   // Commits one transaction, and returns how many of `candidates` it has dealt with.
   absl::StatusOr<std::size_t> RemoveSome(const Plan& plan, std::span<const Candidate> candidates);
@@ -52,14 +54,15 @@ class RetentionSweep {
   // These are in retention_cut.cc.
   absl::Status CutAudit(engine::Timestamp now, const GoOn& go_on);
   absl::Status RemoveCutRows(const projections::AuditCut& cut, engine::Floor floor,
-                             const GoOn& go_on);
+                             engine::Timestamp now, const GoOn& go_on);
   // Returns the longest prefix up to entry `most` that may go. Its cutoff is its latest time.
   absl::StatusOr<projections::AuditCut> PlanCut(const engine::View& audit, std::uint64_t most,
                                                 engine::Timestamp cutoff, const GoOn& go_on);
-  absl::Status RecordCut(const projections::AuditCut& planned);
+  absl::Status RecordCut(const projections::AuditCut& planned, engine::Timestamp now);
 
   Store& store_;
   const RetentionOptions options_;
+  std::uint64_t history_changes_ = 0;  // The count when the sweep began.
   std::array<std::atomic<std::uint64_t>, kKinds> removed_ = {};
   std::atomic<std::uint64_t> errors_ = 0;
   std::atomic<std::int64_t> last_success_seconds_ = 0;

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 
@@ -13,22 +14,30 @@ constexpr int kBatch = 1000;
 constexpr int kMaxBatches = 100;
 constexpr engine::Duration kBatchTime = std::chrono::seconds(5);
 
-}  // namespace
-
-void SweepExpired(engine::KeyValue& key_value) {
-  for (int batch = 0; batch < kMaxBatches; ++batch) {
-    const absl::StatusOr<int> removed =
-        key_value.Sweep(kBatch, engine::Deadline::After(kBatchTime));
+// The store judges by its own clock, so that is checked before each batch.
+void RemoveInBatches(TrustedClock& clock, const char* failure,
+                     const std::function<absl::StatusOr<int>(engine::Deadline)>& remove) {
+  for (int batch = 0; batch < kMaxBatches && GUARD("sweeper.clock", clock.Now().ok()); ++batch) {
+    const absl::StatusOr<int> removed = remove(engine::Deadline::After(kBatchTime));
     if (!removed.ok()) {
-      const absl::Status& why = removed.status();
-      engine::Log(engine::Severity::kWarning, "expired key-value rows could not be removed",
-                  {{"why", engine::MessageOf(why)}});
-      return;
+      engine::Log(engine::Severity::kWarning, failure,
+                  {{"why", engine::MessageOf(removed.status())}});
     }
-    if (*removed < kBatch) {
+    if (removed.value_or(0) < kBatch) {
       return;
     }
   }
+}
+
+}  // namespace
+
+void SweepExpired(engine::KeyValue& key_value, engine::Journal& journal, TrustedClock& clock) {
+  RemoveInBatches(clock, "expired key-value rows could not be removed",
+                  [&](engine::Deadline deadline) { return key_value.Sweep(kBatch, deadline); });
+  RemoveInBatches(clock, "expired idempotency keys could not be pruned",
+                  [&](engine::Deadline deadline) {
+                    return journal.PruneAnswers(engine::kAnswerLifetime, kBatch, deadline);
+                  });
 }
 
 }  // namespace api

@@ -37,10 +37,11 @@ class CompactionTest : public testing::Test {
   }
 
   std::unique_ptr<engine::Engine> engine_ = engine::memory::Open(schemas::Streams());
+  TrustedClock clock_{ClockStore::Of(*engine_)};
 };
 
 TEST_F(CompactionTest, WhoHoldsTheLeaseCompacts) {
-  const Compaction compaction(*engine_, Eager());
+  const Compaction compaction(*engine_, clock_, Eager());
   EXPECT_TRUE(
       support::WaitFor([&] { return compaction.counters().removed == 18; }, support::Soon()));
   ASSERT_OK_AND_ASSIGN(const auto tails, journal().Tails(support::Soon()));
@@ -49,9 +50,9 @@ TEST_F(CompactionTest, WhoHoldsTheLeaseCompacts) {
 }
 
 TEST_F(CompactionTest, OneServerOfAllDoesIt) {
-  const auto first = std::make_unique<Compaction>(*engine_, Eager());
+  const auto first = std::make_unique<Compaction>(*engine_, clock_, Eager());
   ASSERT_TRUE(support::WaitFor([&] { return first->counters().runs > 2; }, support::Soon()));
-  const Compaction second(*engine_, Eager());
+  const Compaction second(*engine_, clock_, Eager());
   const std::uint64_t runs = first->counters().runs;
   EXPECT_TRUE(
       support::WaitFor([&] { return first->counters().runs > runs + 20; }, support::Soon()));

@@ -5,6 +5,7 @@
 #include <latch>
 
 #include "api/dispatch/readiness.h"
+#include "api/server/maintenance/sweeper.h"
 #include "engine/base/reason.h"
 #include "engine/history.h"
 #include "engine/memory/memory.h"
@@ -12,6 +13,7 @@
 #include "schemas/codec.h"
 #include "schemas/killswitch_generated.h"
 #include "tests/api/dispatch/hooked_engine.h"
+#include "tests/support/clocks.h"
 #include "tests/support/poll.h"
 #include "tests/support/private_directory.h"
 #include "tests/support/row_builder.h"
@@ -95,18 +97,8 @@ bool BecomesStatus(const Readiness& readiness, const std::string& status) {
   return support::WaitFor([&] { return readiness.Get().status == status; }, support::Soon());
 }
 
-// Time that is set by hand.
-class HandClock final : public engine::Clock {
- public:
-  engine::Timestamp Now() const override { return {micros.load()}; }
-  engine::Duration SinceBoot() const override { return engine::SystemClock().SinceBoot(); }
-
-  std::atomic<std::int64_t> micros = 1'000'000;
-};
-
 TEST(StoreTest, KeptAnswersAreForgottenAfterTheirTime) {
-  constexpr std::int64_t kDay = 24LL * 3600 * 1'000'000;
-  HandClock clock;
+  support::HandClock clock;
   const auto engine = engine::memory::Open(schemas::Streams(), clock);
   const std::string key(engine::kAnswerHashBytes, 'k');
   const auto kept = [&] {
@@ -123,14 +115,13 @@ TEST(StoreTest, KeptAnswersAreForgottenAfterTheirTime) {
     ASSERT_OK(transaction->Append({row}, {{key, key, "answer", row.tx, row.at}}));
     ASSERT_EQ(transaction->Commit(support::Soon()).kind, engine::CommitOutcome::Kind::kCommitted);
   }
-  StoreOptions options = Quiet();
-  options.prune_interval = std::chrono::milliseconds(1);
-  ASSERT_OK_AND_ASSIGN(const auto store,
-                       Store::Open(*engine, {}, projections::AuditProjections(), options));
-  clock.micros += kDay - 1'000'000;
+  TrustedClock trusted(ClockStore::Of(*engine), {}, clock);
+  clock.Advance(std::chrono::days(1) - std::chrono::seconds(1));
+  SweepExpired(engine->key_value(), engine->journal(), trusted);
   EXPECT_TRUE(kept());
-  clock.micros += 2'000'000;
-  EXPECT_TRUE(support::WaitFor([&] { return !kept(); }, support::Soon()));
+  clock.Advance(std::chrono::seconds(2));
+  SweepExpired(engine->key_value(), engine->journal(), trusted);
+  EXPECT_FALSE(kept());
 }
 
 TEST(StoreTest, AStoppedStreamIsNamedWithItsPosition) {

@@ -24,7 +24,8 @@ TEST(SweeperTest, RemovesAllThatHasExpiredInAsManyBatchesAsItTakes) {
   }
   ASSERT_OK(kv.Put("alive", "x", std::nullopt, Soon()));
   EXPECT_TRUE(support::WaitFor([&] { return !(*kv.Get("2499", Soon())).has_value(); }, Soon()));
-  SweepExpired(kv);
+  TrustedClock clock(ClockStore::Of(*store));
+  SweepExpired(kv, store->journal(), clock);
   ASSERT_OK_AND_ASSIGN(const int left, kv.Sweep(10, Soon()));
   EXPECT_EQ(left, 0);
   EXPECT_TRUE((*kv.Get("alive", Soon())).has_value());
@@ -54,7 +55,9 @@ class CountingRows final : public engine::memory::Rows {
 TEST(SweeperTest, SweepsAgainAndAgainWhateverFails) {
   CountingRows rows;
   engine::memory::RowKeyValue kv(rows);
-  const Sweeper sweeper(kv, std::chrono::milliseconds(1));
+  const auto store = engine::memory::Open({});
+  TrustedClock clock(ClockStore::Of(*store));
+  const Sweeper sweeper(kv, store->journal(), clock, std::chrono::milliseconds(1));
   EXPECT_TRUE(support::WaitFor([&] { return rows.sweeps >= 5; }, Soon()));
 }
 

@@ -65,6 +65,7 @@ TEST_P(BudgetCalendarTest, ALongerWindowKeepsWhatWasCounted) {
   Use(a(), "one");
   UseWindow("month");
   // The server prunes at its start, and a batch's id shows when it has done so.
+  flags["confirm-time"] = "2028-02-17T08:00:00Z";
   StartAt("02-17 08:00");
   ASSERT_TRUE(Eventually([&] {
     return Sql("select count(*) from halo_budget_batches where cast(id as text) = 'one'") == "0";

@@ -79,6 +79,7 @@ class World : public api::controller::TermStore {
     return static_cast<int>(random_.NextU64() % static_cast<unsigned>(bound));
   }
 
+  bool HasPassed(engine::Timestamp /*time*/) override { return true; }
   bool leads() const override { return !is_dead_; }
   absl::StatusOr<engine::ViewPtr> CatchUp() override { return fenced_->CatchUp(); }
   absl::StatusOr<engine::ViewPtr> Commit(const engine::FencedWriter::Body& body) override {

@@ -5,6 +5,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/identity/secrets.h"
+#include "tests/control_plane/clocks.h"
 #include "tests/control_plane/export/receiver.h"
 #include "tests/control_plane/requests/fixture.h"
 #include "tests/support/exposition.h"
@@ -129,7 +130,7 @@ TEST_P(NoticeTest, SwitchingThemOnTellsNothingOfThePast) {
   StartAfresh();
   Ask(a(), kCarol);
   flags[events.key()] = "requests";
-  StartAfresh(ClockOffBy("+25h"));
+  StartAfresh(ConfirmedClock(std::chrono::hours(25)));
   ASSERT_TRUE(Eventually([&] { return Count("rounds") > 2; }));
   EXPECT_THAT(hook.Bodies(), Not(HasSubstr("request.created")));
 }

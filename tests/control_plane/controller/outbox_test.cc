@@ -66,6 +66,7 @@ class OutboxTest : public Site, public api::controller::TermStore, public api::e
     return count;
   }
 
+  bool HasPassed(engine::Timestamp time) override { return time <= clock.Now(); }
   bool leads() const override { return fenced.leads(); }
   absl::StatusOr<engine::ViewPtr> CatchUp() override { return fenced.CatchUp(); }
   absl::StatusOr<engine::ViewPtr> Commit(const engine::FencedWriter::Body& body) override {

@@ -4,6 +4,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/file/file.h"
+#include "tests/control_plane/clocks.h"
 #include "tests/control_plane/erasure/fixture.h"
 #include "tests/control_plane/scim/calls.h"
 
@@ -279,6 +280,8 @@ TEST_P(ErasureOnFilesTest, ARevocationThatGatewaysNeedStaysUntilItHasLapsed) {
   EXPECT_EQ(EraseAlice().At("/retained/credentialRevocations/count"), "1");
   EXPECT_EQ(a().Get("/api/v1/revocations").Count("/revocations"), 1);
   Start(ClockOffBy("+2h"));
+  EXPECT_EQ(EraseAlice().At("/retained/credentialRevocations/count"), "1") << "The clock jumped.";
+  Start(ConfirmedClock(std::chrono::hours(2)));
   EXPECT_EQ(EraseAlice().At("/retained/credentialRevocations"), "<absent>");
   EXPECT_THAT(Traces(), IsEmpty());
 }

@@ -1,3 +1,4 @@
+#include "tests/control_plane/clocks.h"
 #include "tests/control_plane/fleet/calls.h"
 
 namespace plane {
@@ -14,7 +15,7 @@ TEST_P(ExpiryTest, OnlyLapsedEnrollmentsAreRemoved) {
   Replace("policy/halos.yaml", "900", "360000");
   const std::string live = EnrollmentToken();
   Must(a().server->Stop());
-  Start();
+  Start(ConfirmedClock({}));
   EXPECT_TRUE(Eventually([this] {
     return a().Get("/api/v1/streams/enrollments/records").body.find("removal") != std::string::npos;
   }));

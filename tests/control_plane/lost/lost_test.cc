@@ -8,6 +8,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
 #include "engine/base/thread.h"
+#include "tests/control_plane/clocks.h"
 #include "tests/control_plane/lost/lost_plane.h"
 #include "tests/support/fault_proxy.h"
 
@@ -189,7 +190,7 @@ TEST_P(LostOnFilesTest, ADeviceThatRetentionRemovedStaysRefused) {
   BackUp();
   ASSERT_EQ(a().Post("/api/v1/devices/" + device.id + "/revoke", kWhy).status, 204);
   flags["retention-devices"] = "1h";
-  Start(ClockOffBy("+2h"));
+  Start(ConfirmedClock(std::chrono::hours(2)));
   ASSERT_TRUE(Eventually(
       [&] { return a().Get("/api/v1/audit?action=retention.sweep").Count("/entries") == 1; }));
   flags.erase("retention-devices");

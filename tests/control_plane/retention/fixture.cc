@@ -1,6 +1,7 @@
 #include "tests/control_plane/retention/fixture.h"
 
 #include "api/control/expected_head.h"
+#include "api/dispatch/trusted_clock.h"
 #include "api/identity/secrets.h"
 #include "engine/compactor.h"
 #include "engine/file/file.h"
@@ -19,7 +20,9 @@ engine::Deadline RetentionPatience() {
 }  // namespace
 
 void RetentionPlane::Open() {
+  api::StoreOptions store_options;
   if (GetParam() == "Files") {
+    store_options.local_clock = &clock;
     engine_ =
         Must(engine::file::Open(schemas::Streams(), {.dir = store->data_dir(), .clock = &clock}));
   } else {
@@ -28,7 +31,7 @@ void RetentionPlane::Open() {
     engine_ = Must(engine::postgres::Open(schemas::Streams(), options));
   }
   replica_ = Must(api::Store::Open(*engine_, projections::MainProjections(),
-                                   projections::AuditProjections(), api::StoreOptions()));
+                                   projections::AuditProjections(), store_options));
 }
 
 void RetentionPlane::Close() {
@@ -132,6 +135,7 @@ std::uint64_t RetentionPlane::AuditFloor() {
 
 absl::Status RetentionPlane::Sweep(const api::RetentionOptions& options) {
   AuditNow();
+  replica().clock().Confirm(clock.Now());
   return api::RetentionSweep(replica(), options).Run([] { return true; });
 }
 

@@ -1,10 +1,12 @@
 // Retention as servers run it: the flags, tokens, sinks, and replicas of an older release.
 
 #include "api/identity/ed25519.h"
+#include "tests/control_plane/clocks.h"
 #include "tests/control_plane/export/receiver.h"
 #include "tests/control_plane/fleet/calls.h"
 #include "tests/control_plane/retention/fixture.h"
 #include "tests/support/exposition.h"
+#include "tests/support/logs.h"
 
 namespace plane {
 namespace {
@@ -37,7 +39,7 @@ TEST_P(RetentionServedTest, ARemovedDevicesTokenStaysRefusedAndASignedCutVerifie
   ASSERT_EQ(SendReport(a(), revoked.token).Said(), "204");
   ASSERT_EQ(Revoke(a(), revoked.id).Said(), "204");
 
-  Start();
+  Start(ConfirmedClock({}));
   ASSERT_TRUE(
       Eventually([&] { return RetentionMetric(a(), "removed_total", "kind", "audit") > 0; }));
   EXPECT_EQ(RetentionMetric(a(), "removed_total", "kind", "devices"), 1);
@@ -151,6 +153,30 @@ TEST_P(RetentionReplicasTest, TheCutWaitsForTheSinkOfAnotherReplica) {
   Start();
   ASSERT_TRUE(Delivers(10));
   EXPECT_THAT(fresh.Bodies(), testing::StartsWith(R"([{"seq":8,)"));
+}
+
+TEST_P(RetentionReplicasTest, DropsItsPlanWhenTheStoreIsRestored) {
+  support::ExpectErrorLogs();
+  Open();
+  AppendAged(4, kRetentionOverdue);
+  AuditNow();
+  int calls = 0;
+  // The sweep asks before each of its two reads, and then before it records the cut.
+  const auto restore_after_plan = [&] {
+    if (++calls == 3) {
+      Must(support::Sql(store->owner_url(), "delete from halo_journal"));
+      EXPECT_TRUE(Eventually([&] {
+        const engine::StreamView audit = replica().audit().Last()->streams.front();
+        return audit.position == engine::Position::kBeforeFirst && audit.health.ok();
+      }));
+      AppendAged(5, {});
+      AuditNow();
+    }
+    return true;
+  };
+  api::RetentionSweep sweep(replica(), {.audit = kRetentionMonth});
+  EXPECT_THAT(sweep.Run(restore_after_plan).ToString(), HasSubstr("changed during the sweep"));
+  EXPECT_EQ(FirstKept(), 1U);
 }
 
 }  // namespace

@@ -186,5 +186,36 @@ TEST_P(RetentionSweepTest, AReportOrSightingInFlightBringsNothingBack) {
   EXPECT_EQ(Kept(), "live ");
 }
 
+TEST_P(RetentionSweepTest, KeepsAHostThatReportsDuringTheSweep) {
+  PutReports({"host:back"}, Ago(2 * kHour));
+  Must(api::RetentionSweep(replica(), all).Run([this] {
+    PutReports({"host:back"}, Ago({}));
+    return true;
+  }));
+  EXPECT_EQ(Kept(), "host:back ");
+}
+
+TEST_P(RetentionSweepTest, KeepsAuditEntriesThatWereDatedByAClockThatWasBehind) {
+  AppendAged(3, kRetentionOverdue);
+  AppendAged(2, std::chrono::days(730));
+  AppendAged(2, {});
+  for (int sweep = 0; sweep < 3; ++sweep) {
+    Must(Sweep({.audit = kRetentionMonth}));
+    ASSERT_EQ(FirstKept(), 3U);
+  }
+  clock.Advance(kRetentionOverdue);
+  Must(Sweep({.audit = kRetentionMonth}));
+  EXPECT_EQ(FirstKept(), 8U);
+}
+
+TEST_P(RetentionSweepTest, KeepsTheRowsOfACutThatIsDatedInTheFuture) {
+  AppendAged(3, {});
+  projections::AuditCut cut = CutThrough(2);
+  cut.cutoff = Ago(std::chrono::days(-700));
+  AppendEntries({cut.Draft()}, Ago(std::chrono::days(-730)));
+  EXPECT_THAT(Sweep({.audit = kRetentionMonth}).ToString(), HasSubstr("dated in the future"));
+  EXPECT_EQ(AuditFloor(), 0U);
+}
+
 }  // namespace
 }  // namespace plane

@@ -94,6 +94,14 @@ groups:
         annotations:
           summary: 'The clock of the store is behind its newest record.'
           runbook_url: docs/operations.md#haloclocksetback
+      - alert: HaloRemovalPaused
+        expr: 'halo_removal_paused{job=~".+"} > 0'
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} doubts the clock and removes nothing by age.'
+          runbook_url: docs/operations.md#haloremovalpaused
       - alert: HaloOverloaded
         expr: 'rate(halo_http_refused_total{job=~".+"}[5m]) > 0'
         for: 10m
@@ -118,6 +126,14 @@ groups:
         annotations:
           summary: 'The SQL mirror is over a minute behind the store, or no replica writes it.'
           runbook_url: docs/operations.md#halomirrorbehind
+      - alert: HaloShadowRemovalPaused
+        expr: 'halo_shadow_removal_paused{job=~".+"} > 0'
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} doubts the clock and prunes no pairs.'
+          runbook_url: docs/operations.md#haloshadowremovalpaused
       - alert: HaloShadowJobsLost
         expr: '((halo_shadow_lost_total{job=~".+"} unless halo_shadow_lost_total{job=~".+"} offset 1h) or increase(halo_shadow_lost_total{job=~".+"}[1h])) > 0'
         for: 0m
