@@ -68,19 +68,20 @@ absl::StatusOr<std::optional<evidence::ExperimentRun>> RecordedRun(const Experim
   return std::nullopt;
 }
 
-// Returns nothing if all rows count.
-absl::StatusOr<std::optional<engine::Timestamp>> StartOfAnalysis(
-    const ExperimentFlags& flags, const policy::Policy& org, const policy::Experiment& experiment) {
+// The result has no `since` if all rows count.
+absl::StatusOr<evidence::ExperimentRun> RunToAnalyze(const ExperimentFlags& flags,
+                                                     const policy::Policy& org,
+                                                     const policy::Experiment& experiment) {
   if (!flags.since.empty()) {
     const auto since = engine::ParseTimestamp(flags.since);
     if (!since) {
       return absl::InvalidArgumentError("--since must be a time such as 2026-10-22T09:00:00Z");
     }
-    return since;
+    return evidence::ExperimentRun{"", since};
   }
   ASSIGN_OR_RETURN(const auto run, RecordedRun(flags));
   if (!run) {
-    return std::nullopt;
+    return evidence::ExperimentRun();
   }
   if (run->treatment != evidence::TreatmentDigest(org, experiment) ||
       (run->has_ended && experiment.status == "running")) {
@@ -88,7 +89,7 @@ absl::StatusOr<std::optional<engine::Timestamp>> StartOfAnalysis(
                                          flags.name +
                                          "; wait for its next tick, or give --since instead");
   }
-  return run->since;
+  return *run;
 }
 
 bool MayChangeStatus(const std::string& from, const std::string& to) {
@@ -228,7 +229,10 @@ absl::Status ExperimentAnalyze(const ExperimentFlags& flags, Format format, std:
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));
   ASSIGN_OR_RETURN(const policy::Experiment experiment, ExperimentNamed(flags.name, *loaded));
   ASSIGN_OR_RETURN(evidence::Plan plan, evidence::PlanOf(experiment));
-  ASSIGN_OR_RETURN(plan.since, StartOfAnalysis(flags, *loaded, experiment));
+  ASSIGN_OR_RETURN(const auto run, RunToAnalyze(flags, *loaded, experiment));
+  plan.since = run.since;
+  // `--since` only selects rows, and may lie long before the run.
+  plan.started_at = flags.since.empty() ? run.started_at() : std::nullopt;
   ASSIGN_OR_RETURN(const auto source, evidence::OpenClickHouse(flags.clickhouse));
   ASSIGN_OR_RETURN(const evidence::Report report,
                    evidence::Evaluate(plan, *source, engine::SystemClock().Now()));

@@ -257,7 +257,7 @@ constexpr Field kStopping[] = {
     Number("alpha", "The accepted chance of a false verdict.").UpTo(1).Default("0.05"),
     Integer("minSamples", "The samples that each variant needs before a metric is judged.",
             kKeptBlank),
-    Integer("maxDays", "The days after its first data at which a run expires; 0 sets no limit.",
+    Integer("maxDays", "The days after its start at which a run expires; 0 sets no limit.",
             kKeptBlank | kDecides),
     Number("maxSpendUSD", "The cost in dollars at which a run expires; 0 sets no limit.",
            kKeptBlank | kDecides),

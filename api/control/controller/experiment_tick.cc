@@ -87,23 +87,35 @@ absl::Status FinishRollback(Tick& tick, const policy::Experiment& experiment,
 }
 
 // `removals` remove all actions of the experiment, which may have left the policy.
-absl::Status FollowRun(Tick& tick, const std::string& name, Writes removals) {
+// `has_recorded_runs` says that an earlier tick has recorded every experiment of its policy.
+absl::Status FollowRun(Tick& tick, const std::string& name, Writes removals,
+                       bool has_recorded_runs) {
   using evidence::ExperimentRun;
   ASSIGN_OR_RETURN(const auto recorded, ExperimentRun::In(tick.records.view(), name));
+  const engine::DocumentId id{evidence::kRunKind, name};
+  const bool can_record = engine::CheckDocumentId(id).ok();
+  const engine::Timestamp now = tick.setup.clock->Now();
   ExperimentRun run = recorded.value_or(ExperimentRun());
   run.has_ended = true;
   if (const policy::Experiment* experiment = tick.policy.FindExperiment(name)) {
-    run = NextRun(recorded, tick.policy, *experiment, tick.setup.clock->Now());
+    run = NextRun(recorded, tick.policy, *experiment, now);
   }
   const bool has_changed = recorded && run != *recorded;
+  if (!run.has_ended && !run.started_at()) {
+    if (GUARD_AGAINST("evidence.new-name", !recorded && has_recorded_runs && can_record)) {
+      run.since = now;
+    } else {
+      run.first_seen = now;
+    }
+  }
   Writes writes;
   if (GUARD_AGAINST("controller.forgets", run.has_ended || has_changed)) {
     writes = std::move(removals);
   }
-  Write write{Stream::kControllerState, {evidence::kRunKind, name}, CanonicalJson(run.ToJson())};
+  Write write{Stream::kControllerState, id, CanonicalJson(run.ToJson())};
   if (has_changed) {
     writes.push_back(std::move(write));
-  } else if (!recorded && engine::CheckDocumentId(write.id).ok()) {
+  } else if (recorded != run && can_record) {
     tick.records.Defer(std::move(write));
   }
   RETURN_IF_ERROR(tick.records.Commit(writes));
@@ -114,6 +126,7 @@ absl::Status FollowRun(Tick& tick, const std::string& name, Writes removals) {
 absl::StatusOr<evidence::Plan> PlanOfRun(const Tick& tick, const policy::Experiment& experiment) {
   ASSIGN_OR_RETURN(evidence::Plan plan, evidence::PlanOf(experiment));
   ASSIGN_OR_RETURN(plan.since, tick.StartOfRun(experiment.name));
+  plan.started_at = tick.runs.at(experiment.name).started_at();
   return plan;
 }
 
@@ -175,9 +188,15 @@ absl::Status FollowRuns(Tick& tick) {
   for (const policy::Experiment& experiment : tick.policy.experiments) {
     removals.try_emplace(experiment.name);
   }
+  // This document shows that a tick has seen a policy without experiments.
+  const engine::DocumentId marker{"experiment-runs", "none"};
+  ASSIGN_OR_RETURN(const auto had_none, tick.records.Find(Stream::kControllerState, marker));
+  if (removals.empty() && !had_none) {
+    tick.records.Defer({Stream::kControllerState, marker, "{}"});
+  }
   absl::Status status;
   for (auto& [name, writes] : removals) {
-    status.Update(FollowRun(tick, name, std::move(writes)));
+    status.Update(FollowRun(tick, name, std::move(writes), had_none || !runs.empty()));
   }
   return status;
 }

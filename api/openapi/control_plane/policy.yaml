@@ -326,6 +326,10 @@ components:
       properties:
         treatment: {type: string, description: A digest of what the variants get.}
         since: {type: string, format: date-time, description: 'Without it, all rows count.'}
+        firstSeen:
+          type: string
+          format: date-time
+          description: A run without since counts maxDays from here.
         ended: {type: boolean}
     Verdict:
       type: object

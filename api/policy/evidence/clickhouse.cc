@@ -61,8 +61,9 @@ absl::Status TakeWindowRow(Window& window, const JsonValue& row) {
   ASSIGN_OR_RETURN(const double spend, NumberInRow(row, "spend"));
   ASSIGN_OR_RETURN(const double refused, NumberInRow(row, "refused"));
   // The minimum of no rows is the year 1970.
-  if (GUARD("evidence.empty-window", rows != 0 && start > 0) && start < kYear10000) {
-    window.start = engine::Timestamp{std::llround(start * 1e6)};
+  if (GUARD("evidence.empty-window", rows != 0)) {
+    window.start =
+        engine::Timestamp{std::llround((start > 0 ? std::min(start, kYear10000) : 0) * 1e6)};
   }
   window.spend_usd = std::isfinite(spend) ? spend : 0;
   window.has_cumulative_points = refused > 0;

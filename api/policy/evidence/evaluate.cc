@@ -32,11 +32,16 @@ std::string BreachReason(const GuardrailReport& guardrail) {
 }
 
 // Returns "" if the experiment has not expired.
-std::string ExpiryReason(const Expiry& expiry, const Window& window, engine::Timestamp now) {
-  const double days =
-      static_cast<double>(now.micros - window.start.value_or(now).micros) / 86'400e6;
-  if (expiry.max_days > 0 && days > expiry.max_days) {
-    return absl::StrFormat("the first data is older than maxDays (%.0f)", expiry.max_days);
+std::string ExpiryReason(const Expiry& expiry, std::optional<engine::Timestamp> started_at,
+                         const Window& window, engine::Timestamp now) {
+  // Clients date the rows, so those must not set the age of a run.
+  const bool has_run = GUARD_AGAINST("evidence.run-age", started_at.has_value());
+  const engine::Timestamp start = (has_run ? started_at : window.start).value_or(now);
+  const double days = static_cast<double>(now.micros - start.micros) / 86'400e6;
+  if (expiry.max_days > 0 && days > expiry.max_days &&
+      GUARD("evidence.expiry-needs-rows", window.start.has_value())) {
+    return absl::StrFormat("the %s is older than maxDays (%.0f)", has_run ? "run" : "first data",
+                           expiry.max_days);
   }
   if (expiry.max_spend_usd > 0 && window.spend_usd >= expiry.max_spend_usd) {
     return absl::StrFormat("the spend of $%.2f has reached maxSpendUSD ($%.2f)", window.spend_usd,
@@ -59,7 +64,7 @@ class Evaluation {
     std::string expiry_reason;
     if (plan_.expiry) {
       ASSIGN_OR_RETURN(const Window window, source_.ReadWindow(plan_.experiment, limits_));
-      expiry_reason = ExpiryReason(*plan_.expiry, window, now);
+      expiry_reason = ExpiryReason(*plan_.expiry, plan_.started_at, window, now);
       has_cumulative_points_ = window.has_cumulative_points;
     }
     RETURN_IF_ERROR(MeasurePrimary());

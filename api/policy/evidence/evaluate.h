@@ -38,6 +38,9 @@ struct Plan {
   // If it is set, a guardrail can fail with this many samples, although it needs more to pass.
   std::optional<double> min_samples_to_fail = {};
   std::optional<engine::Timestamp> since = {};  // Earlier rows do not count.
+  // `maxDays` counts from here. Only an analysis without a recorded run leaves it empty, and then
+  // the oldest row stands in.
+  std::optional<engine::Timestamp> started_at = {};
 };
 
 // `step` is an entry of a rollout's `steps`. Its guardrails replace the experiment's of the same

@@ -11,7 +11,7 @@ namespace api::evidence {
 
 ExperimentRun ExperimentRun::From(const JsonValue& json) {
   return {TextAt(json, "treatment"), engine::ParseTimestamp(TextAt(json, "since")),
-          FlagAt(json, "ended")};
+          FlagAt(json, "ended"), engine::ParseTimestamp(TextAt(json, "firstSeen"))};
 }
 
 absl::StatusOr<std::optional<ExperimentRun>> ExperimentRun::In(const engine::View& view,
@@ -28,6 +28,9 @@ JsonValue ExperimentRun::ToJson() const {
   JsonObject json{{"treatment", treatment}, {"ended", has_ended}};
   if (since) {
     json["since"] = engine::FormatTimestamp(*since);
+  }
+  if (first_seen) {
+    json["firstSeen"] = engine::FormatTimestamp(*first_seen);
   }
   return json;
 }

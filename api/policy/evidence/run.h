@@ -24,11 +24,14 @@ struct ExperimentRun {
                                                          const std::string& experiment);
   JsonValue ToJson() const;
   bool operator==(const ExperimentRun&) const = default;
+  std::optional<engine::Timestamp> started_at() const { return since ? since : first_seen; }
 
   std::string treatment;  // See TreatmentDigest.
-  // It is empty if the run had begun when a controller first saw the experiment.
+  // It is empty if the run had begun before any controller recorded runs.
   std::optional<engine::Timestamp> since = {};
   bool has_ended = false;
+  // A run without `since` has this time instead, from which `maxDays` counts.
+  std::optional<engine::Timestamp> first_seen = {};
 };
 
 // Covers the axis, the variants without their weights, and the treatment's own profile. The steps

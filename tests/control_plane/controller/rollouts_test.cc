@@ -252,6 +252,7 @@ TEST_P(RolloutOnFilesTest, C49KC16AnImportedStateCountsAndAChangedOneStopsOnlyIt
   StopA();
   StoreRolloutState(store->data_dir(), "r1", api::Substitute(state.Encode(), {{"12%", "13%"}}));
   Write("policy/s.yaml", CanaryRollout("r2"));
+  RunTick();
   MakeBetter("r2-exp");
   EXPECT_EQ(RunTick(), 1);
   EXPECT_EQ(View().At("/stateError"), "history hash chain does not verify at seq 2");

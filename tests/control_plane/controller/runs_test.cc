@@ -1,5 +1,7 @@
 // Which rows count for a run, and who judges it, on real servers.
 
+#include "api/common/text_file.h"
+#include "tests/control_plane/clocks.h"
 #include "tests/control_plane/controller/runs_fixture.h"
 
 namespace plane {
@@ -115,8 +117,10 @@ TEST_P(RunsTest, AHaltAnswersOnlyItsOwnFailureInItsOwnRun) {
 
   Write("policy/a.yaml", CanaryRollout("s"));
   Unkill("r-exp");
+  RunTick();
   MakeWorse("s-exp");
   RunTick();
+  ASSERT_EQ(Killed(), "s-exp ");
   Unkill("s-exp");
   RunTick();
   EXPECT_EQ(Killed(), "");
@@ -125,6 +129,60 @@ TEST_P(RunsTest, AHaltAnswersOnlyItsOwnFailureInItsOwnRun) {
   MakeWorse("s-exp");
   RunTick();
   EXPECT_EQ(Killed(), "s-exp ");
+}
+
+TEST_P(RunsTest, ANewNameBeginsARun) {
+  // The first name comes into a policy without experiments, and the second joins it.
+  const std::string policy = Must(api::ReadTextFile(PathOf("policy/policy.yaml")));
+  const std::size_t from = policy.rfind("---", policy.find("kind: Experiment"));
+  Write("policy/policy.yaml", std::string(policy).erase(from, policy.find("---", from + 1) - from));
+  ASSERT_EQ(RunTick(), 0);
+  for (const std::string name : {"a", "b"}) {
+    Write("policy/" + name + ".yaml", GuardedExperiment(name));
+    MakeWorse(name);
+    EXPECT_EQ(RunTick(), 0);
+    EXPECT_EQ(a().Get("/api/v1/experiments/" + name).At("/verdict/nControl"), "0");
+  }
+  MakeWorse("a");
+  RunTick();
+  EXPECT_EQ(Killed(), "a ");
+}
+
+TEST_P(RunsTest, NoRowSetsTheAgeOfARun) {
+  const std::vector<std::string> names = {"epoch", "last-year", "no-rows"};
+  for (const std::string& name : names) {
+    Write("policy/" + name + ".yaml", GuardedExperiment(name));
+    Replace("policy/" + name + ".yaml", "maxSpendUSD: 50", "maxDays: 14");
+  }
+  constexpr std::chrono::microseconds kYear = std::chrono::days(365);
+  clickhouse.SetWindow("epoch", {engine::Timestamp()});
+  clickhouse.SetWindow("last-year",
+                       {engine::Timestamp{engine::SystemClock().Now().micros - kYear.count()}});
+  const auto verdicts_on_day = [&](int day) {
+    TickAt(24 * day);
+    std::string verdicts;
+    for (const std::string& name : names) {
+      verdicts += a().Get("/api/v1/experiments/" + name).At("/verdict/verdict") + " ";
+    }
+    return verdicts;
+  };
+  EXPECT_EQ(verdicts_on_day(0), "continue continue continue ");
+  EXPECT_THAT(Printed({"exp", "analyze", "last-year", "--server=" + a().server->url()}),
+              HasSubstr("continue"));
+  EXPECT_EQ(verdicts_on_day(13), "continue continue continue ");
+  EXPECT_EQ(verdicts_on_day(15), "expired expired continue ");
+}
+
+TEST_P(RunsTest, AJumpOfTheClockGivesUpNoDelivery) {
+  Write("policy/a.yaml", GuardedExperiment("e"));
+  MakeWorse("e");
+  UseForge();
+  forge->BeforeGh("exit 1");
+  RunTick();
+  RunTick(ClockOffBy("+25h"));
+  EXPECT_THAT(a().Get("/api/v1/effects").body, Not(HasSubstr("given up")));
+  RunTick(ConfirmedClock(std::chrono::hours(25)));
+  EXPECT_THAT(a().Get("/api/v1/effects").body, HasSubstr("given up"));
 }
 
 }  // namespace
