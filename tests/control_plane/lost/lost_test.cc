@@ -3,6 +3,7 @@
 #include <atomic>
 #include <filesystem>
 
+#include <absl/cleanup/cleanup.h>
 #include <absl/strings/str_format.h>
 
 #include "engine/base/bytes.h"
@@ -251,10 +252,11 @@ TEST_P(LostOnPostgresTest, AKillComesBackWhileOtherKillsKeepChanging) {
       a().Post("/api/v1/toggles/github-mcp/kill", kWhy);
     }
   });
+  // This also stops the thread if the start throws.
+  const absl::Cleanup stop = [&is_done] { is_done = true; };
   Write("url", proxy->Through(store->url()));
   const Replica late = StartLate();
   EXPECT_TRUE(Eventually([&] { return IsKilled(a()); }));
-  is_done = true;
 }
 
 TEST_P(LostOnPostgresTest, ALateReplicaListsNothingOfAnErasedUser) {
