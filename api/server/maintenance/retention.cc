@@ -90,7 +90,7 @@ void RetentionCapability::Install(Host& host, const ExportCapability& audit_expo
     return;
   }
   RetentionOptions all = options;
-  all.signs_heads = audit_export.signing_key.has_value();
+  all.signing_key = audit_export.signing_key;
   for (const SinkConfig& sink : audit_export.config.sinks) {
     all.sinks.insert(sink.name);
   }

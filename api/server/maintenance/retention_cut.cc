@@ -97,7 +97,7 @@ absl::Status RetentionSweep::CutAudit(engine::Timestamp now, const GoOn& go_on) 
   // The row at the floor must not be the last one.
   std::uint64_t most = std::max<std::uint64_t>(trail->total(), 1) - 1;
   std::uint64_t signed_through = UINT64_MAX;
-  if (options_.signs_heads) {
+  if (options_.signing_key) {
     ASSIGN_OR_RETURN(const auto head, FindSignedHead(*audit, store_.journal()));
     signed_through = head ? head->seq : 0;
     // The signer goes on from its newest checkpoint and the entry that this names.
@@ -172,6 +172,10 @@ absl::StatusOr<projections::AuditCut> RetentionSweep::PlanCut(const engine::View
 
 absl::Status RetentionSweep::RecordCut(const projections::AuditCut& planned,
                                        engine::Timestamp now) {
+  std::optional<SignedHead> head;
+  if (options_.signing_key) {
+    ASSIGN_OR_RETURN(head, FindSignedHead(*store_.audit().Last(), store_.journal()));
+  }
   const auto propose =
       [&](const engine::DecideContext& context) -> absl::StatusOr<engine::Proposal> {
     RETURN_IF_ERROR(CheckMayRemove());
@@ -182,7 +186,11 @@ absl::Status RetentionSweep::RecordCut(const projections::AuditCut& planned,
     if (sink.received < cut.through || cut.cutoff < planned.cutoff) {
       return engine::Proposal();
     }
-    return engine::Proposal{.records = {}, .audit = cut.Draft(), .audits_alone = true};
+    engine::AuditDraft entry = cut.Draft();
+    if (head) {
+      RETURN_IF_ERROR(head->SignRemoval(*options_.signing_key, context.clock, entry));
+    }
+    return engine::Proposal{.records = {}, .audit = std::move(entry), .audits_alone = true};
   };
   return Commit(store_.committer(), propose, ExportDeadline());
 }

@@ -2,9 +2,11 @@
 
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 
+#include "api/identity/ed25519.h"
 #include "engine/base/clock.h"
 
 namespace api {
@@ -19,7 +21,7 @@ struct RetentionOptions {
   std::set<std::string> sinks = {};
   // The cut does not wait for these sinks in the store.
   std::set<std::string> retired_sinks = {};
-  bool signs_heads = false;
+  std::optional<Ed25519Key> signing_key = {};
 };
 
 // Returns the time that lies `age` before `now`.

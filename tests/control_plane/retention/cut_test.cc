@@ -196,7 +196,7 @@ TEST_P(RetentionLocalCutTest, AReplicaThatHasTheEntriesRefusesACutOfYoungOnes) {
 
 TEST_P(RetentionLocalCutTest, TheRowsStayUntilASignedHeadCoversTheCut) {
   api::RetentionOptions options = kCutAfterAMonth;
-  options.signs_heads = true;
+  options.signing_key = Must(api::Ed25519Key::FromPrivatePem(PrivateKeyPem("audit")));
   AppendAged(5, kRetentionOverdue);
   SignHead();
   Must(Sweep(options));
