@@ -145,11 +145,17 @@ struct Redoer {
     return absl::OkStatus();
   }
 
+  // The store's clock may be ahead, so the lost history must have reached that time too.
+  bool HasLapsed(std::int64_t expires_at) const {
+    return expires_at <= context.clock.micros &&
+           GUARD("recovery.lapsed", expires_at <= write.lost_at.micros);
+  }
+
   absl::Status UseEnrollment(const schemas::Enrollment& lost) {
     using projections::Enrollments;
     const std::string id = lost.id()->str();
     ASSIGN_OR_RETURN(const auto* entry, (Find<Enrollments, projections::EnrollmentTable>(id)));
-    if (entry == nullptr ? lost.expires_at() > context.clock.micros : !entry->table().used()) {
+    if (entry == nullptr ? !HasLapsed(lost.expires_at()) : !entry->table().used()) {
       Put(Enrollments::kStream, id, PositionOf(entry));
     }
     return absl::OkStatus();
@@ -159,7 +165,7 @@ struct Redoer {
   absl::Status Credential(const typename Table::State& lost) {
     const std::string key = lost.key()->str();
     ASSIGN_OR_RETURN(const auto* entry, (Find<projections::Credentials, Table>(key)));
-    if (lost.expires_at() > context.clock.micros &&
+    if (!HasLapsed(lost.expires_at()) &&
         (entry == nullptr || entry->table().expires_at() < lost.expires_at())) {
       Put(projections::Credentials::kStream, key, PositionOf(entry));
     }

@@ -201,6 +201,27 @@ TEST_P(TwoClocksTest, RemovesNothingWhenTheStoresClockJumps) {
   ExpectResumed();
 }
 
+TEST_P(TwoClocksTest, RecoversARevocationWhileEitherClockIsAhead) {
+  flags["cache-dir"] = PathOf("cache");
+  for (const std::string side : {"replica", "store"}) {
+    Start();
+    const std::string last =
+        Must(support::SqlValue(store->owner_url(), "select max(tx) from halo_journal"));
+    const std::string body = R"({"reason":"left","subject":")" + side + "\"}";
+    ASSERT_LT(a().Post("/api/v1/revocations", body).status, 300);
+    Stop();
+    Must(support::Sql(store->owner_url(), "delete from halo_journal where tx > " + last));
+    SetStoreClock(kJump * (side == "store" ? 1 : 0));
+    Start(ClockOffBy(side == "store" ? "+0" : "+730d"));
+    EXPECT_TRUE(Eventually([&] { return a().Get("/readyz").status == 200; }));
+    EXPECT_THAT(a().Get("/api/v1/audit?actor=halo-recovery&target=" + side).body,
+                HasSubstr("credential.revoke"));
+    EXPECT_EQ(a().Get("/api/v1/audit?actor=halo-recovery&action=device.revoke").Count("/entries"),
+              0);
+    Stop();
+  }
+}
+
 TEST_P(TwoClocksTest, RemovesNothingWhenTheReplicasClockIsWrong) {
   Start(ClockOffBy("+730d"));
   ExpectNothingRemoved(false);
