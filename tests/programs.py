@@ -19,7 +19,7 @@ from typing import Any
 # An item of `meson introspect --tests`.
 Program = dict[str, Any]
 
-# What each of these names runs. `rest` is what `all` adds to the quick tier.
+# Each name selects programs. `rest` is what `all` adds to the quick tier.
 TIERS = {"quick": {"quick"}, "rest": {"rest"}, "all": {"quick", "rest"}}
 TEST = re.compile(r"^(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)", re.MULTILINE)
 

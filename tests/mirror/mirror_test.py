@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import datetime
 import hashlib
 import itertools
 import json
@@ -295,7 +296,8 @@ class MirrorTest(MirrorCase):
         self.populate(alone, "unseen", settles=False)
         alone.stop()
         alone = Server(self.cleanup, server.store, f"--config={self.config}",
-                       "--retention=resources=1h,statuses=1h", env=clock_off_by("+2h"))
+                       "--retention=resources=1h,statuses=1h", confirm_time(2),
+                       env=clock_off_by("+2h"))
         until(lambda: alone.metric("halo_compacted_rows_total") > 0, "rows were compacted")
         alone.stop()
         server = self.serve(server.store)
@@ -341,7 +343,7 @@ class MirrorTest(MirrorCase):
                              ["bob@example.com", "old@example.com"])
         server.stop()
         server = self.serve(server.store, "--retention-devices=1d", "--retention-requests=1d",
-                            "--retention-audit=720h", "--retention-interval=100ms")
+                            "--retention-audit=720h", "--retention-interval=100ms", confirm_time())
         until(lambda: server.metric('halo_retention_removed_total{kind="audit"}') > 0,
               "the audit is cut")
         for _ in "as it follows", "after a refill":
@@ -502,6 +504,11 @@ class MirrorTest(MirrorCase):
             self.assertRegex(done.stderr, f"--mirror-url-file.*{why}")
             self.assertNotIn("hunter2", done.stderr)
         self.settle(self.serve(store, "--database-insecure-tls"))
+
+
+def confirm_time(hours_ahead=0):
+    then = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=hours_ahead)
+    return f"--confirm-time={then:%Y-%m-%dT%H:%M:%SZ}"
 
 
 def clock_off_by(offset):

@@ -1,4 +1,4 @@
-// What the releases recorded in their folders (README.md), and how today's answers compare with it.
+// Reads what the releases recorded (README.md), and compares today's answers with it.
 
 #pragma once
 
