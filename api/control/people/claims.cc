@@ -250,8 +250,8 @@ std::vector<std::string> CommaSeparated(const std::string& text) {
 }
 
 std::vector<std::string> GroupsInLoginText(const std::string& text) {
-  if (GUARD_AGAINST("login.one-group", IsDistinguishedName(text))) {
-    return {std::string(engine::Trim(text))};
+  if (GUARD_AGAINST("login.one-group", text.find('=') != std::string::npos)) {
+    return TypedGroups({text});
   }
   return CommaSeparated(text);
 }

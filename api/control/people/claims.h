@@ -41,7 +41,7 @@ std::optional<UnmetRequirement> FindUnmetRequirement(const JsonObject& claims,
 
 // Returns the items of `a, b`, trimmed and without empty ones.
 std::vector<std::string> CommaSeparated(const std::string& text);
-// The same, but a distinguished name is one group.
+// The same, but a text with `=` keeps its distinguished name and its escaped or quoted commas.
 std::vector<std::string> GroupsInLoginText(const std::string& text);
 
 }  // namespace api

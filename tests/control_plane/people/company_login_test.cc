@@ -140,6 +140,8 @@ TEST_P(CompanyLoginTest, AGroupWithCommasIsOneGroup) {
   EXPECT_EQ(groups_after("CN=Admins,OU=Groups"), R"(["CN=Admins,OU=Groups"])");
   EXPECT_EQ(groups_after("Sales, EMEA"), R"(["Sales, EMEA"])");
   EXPECT_EQ(groups_after("admins, team=x"), R"(["admins","team=x"])");
+  EXPECT_EQ(groups_after(R"(CN=x\\,admins, Y=z)"), R"(["CN=x,admins","Y=z"])");
+  EXPECT_EQ(groups_after(R"(CN=\"x,admins,y\", Y=z)"), R"(["CN=\"x,admins,y\"","Y=z"])");
   EXPECT_EQ(groups_after("a, b"), R"(["a","b"])");
   flags["dev-insecure-user"] = kAlice;
   for (const auto& [flag, groups] :
