@@ -137,12 +137,14 @@ class FaultCloser {
     }
     for (const std::string list : {"rings", "groups", "users"}) {
       const bool is_empty = GUARD_AGAINST("toggle.emptied", IsEmptiedList(rule, list));
-      if (is_empty && GUARD("toggle.emptied-ban", turns_on)) {
+      // A list of blank names is a condition that nobody meets.
+      if (is_empty && GUARD("toggle.emptied-ban", turns_on || !NamesAt(rule, list).empty())) {
         Error(path, list, list + " is empty", kNobody);
         // Other readers take an empty list for no condition, and 0 percent for nobody.
         rule.get_object()["percent"] = 0;
       } else if (is_empty) {
-        Error(path, list, list + " is empty", "the rule applies without this condition");
+        Error(path, list, list + " is empty",
+              "the rule turns the toggle off for all who meet its other conditions");
         rule.get_object().stable_erase(list);
       }
     }

@@ -56,7 +56,7 @@ TEST_F(PolicyFaultTest, AFaultyRingTakesNobodyAndKeepsItsGates) {
 
 TEST_F(PolicyFaultTest, AnEmptyListKeepsTheOtherConditionsOfABan) {
   const Names contractors = {"contractors"};
-  for (const std::string empty : {"users: []", "users: ", "users: ['']", "rings: []"}) {
+  for (const std::string empty : {"users: []", "users: ", "rings: []"}) {
     Write("a.yaml",
           Doc("Toggle", "t",
               "default: true, rules: [{effect: off, groups: [contractors], " + empty + "}]"));
@@ -64,6 +64,8 @@ TEST_F(PolicyFaultTest, AnEmptyListKeepsTheOtherConditionsOfABan) {
     EXPECT_FALSE(DecideToggle(toggle, "pat", contractors, "ga", false).on) << empty;
     EXPECT_TRUE(DecideToggle(toggle, "pat", {}, "ga", false).on) << empty;
   }
+  Write("a.yaml", Doc("Toggle", "t", "default: true, rules: [{effect: off, users: ['']}]"));
+  EXPECT_TRUE(DecideToggle(Compiled()->toggles.at(0), "pat", {}, "ga", false).on);
 }
 
 TEST_F(PolicyFaultTest, AFaultyExperimentTreatsNobody) {
