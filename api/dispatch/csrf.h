@@ -17,8 +17,9 @@ inline bool MayBeForged(const Request& request, bool has_verified_token = false)
   if (!IsMutation(request) || !IsCrossOrigin(request)) {
     return false;
   }
-  const bool has_token =
-      has_verified_token || !BearerToken(request.Header("Authorization").value_or("")).empty();
+  const auto authorization = request.Header("Authorization");
+  // A browser sends other schemes by itself, such as Basic and Negotiate.
+  const bool has_token = authorization ? !BearerToken(*authorization).empty() : has_verified_token;
   return !has_token || GUARD_AGAINST("csrf.cookie", request.Header("Cookie").has_value());
 }
 

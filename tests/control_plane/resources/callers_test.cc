@@ -92,6 +92,8 @@ TEST_P(ResourceCallerTest, OtherOriginWritesWithATokenAndNoCookie) {
     EXPECT_EQ(a().Post(path, body, headers).status, 403);
   };
   expect(support::kClusters, ClusterBody(++number), {{"X-Token", "Bearer " + jwt}}, 201);
+  expect(support::kClusters, ClusterBody(++number),
+         {{"X-Token", "Bearer " + jwt}, {"Authorization", "Basic YTpi"}}, 403);
   expect(support::kClusters, ClusterBody(++number), Session(kAlice, {"admins"}), 403);
   for (const HttpHeaders& token : {As(kAlice), AdminServiceToken()}) {
     expect(support::kClusters, ClusterBody(++number), token, 201);
