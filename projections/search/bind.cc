@@ -236,8 +236,11 @@ absl::StatusOr<Node> BindTest(Field field, Operator op, std::vector<Literal> lit
   const bool is_like = op == Operator::kLike || op == Operator::kILike;
   const bool as_numbers =
       (field.kind == FieldKind::kSpec || field.kind == FieldKind::kLabel) && !is_like &&
-      std::ranges::all_of(literals, [](const Literal& literal) {
-        return literal.kind == LiteralKind::kNumber || literal.kind == LiteralKind::kNull;
+      std::ranges::all_of(literals, [&field](const Literal& literal) {
+        // A label such as `1Gi` is no number, so a literal with a suffix must match it as text.
+        const bool is_number = literal.kind == LiteralKind::kNumber &&
+                               (field.kind == FieldKind::kSpec || Decimal::Parse(literal.text));
+        return is_number || literal.kind == LiteralKind::kNull;
       });
   Test test{.field = std::move(field), .op = op};
   for (const Literal& literal : literals) {

@@ -52,6 +52,7 @@ TEST_P(HyperFleetClientTest, NumericTextComparesAsANumber) {
                                           {"labels.shard > 9", "c"},
                                           {"labels.shard in [1, 'none']", "ad"},
                                           {"labels.shard in [10] or name = 7", "7c"},
+                                          {"labels.size = 1Gi", "a"},
                                           {"labels.live = true", "a"}}) {
     std::string path = std::string(kApi) + "channels?order=name&search=";
     for (const char c : search) {
