@@ -93,8 +93,8 @@ void PrintRecovery(const JsonValue& result, std::ostream& out) {
   }
   PrintLostWrites(ListAt(result, "writes"), out);
   if (FlagAt(result, "open")) {
-    std::cerr << "`halo recover apply` makes writes again; `halo recover dismiss --all` ends the "
-                 "alert\n";
+    std::cerr << (NumberAt(result, "total") > 0 ? "`halo recover apply` makes writes again; " : "")
+              << "`halo recover dismiss --all --reason TEXT` ends the alert\n";
   }
 }
 

@@ -71,8 +71,12 @@ absl::StatusOr<engine::Timestamp> TrustedClock::Now() {
   ASSIGN_OR_RETURN(const bool is_explained, IsExplained(reading, deadline));
   if (!GUARD("clock.jump", is_explained || HasWaitedEnough(reading))) {
     SaveIfDue(reading, deadline);
-    return Pause("the clock has jumped or Halo was off; if the clock is right, use --confirm-time",
-                 reading.store, Expected(reading));
+    return Pause(
+        std::string("the clock has jumped or Halo was off; ") +
+            (confirmed_
+                 ? "--confirm-time is ignored, because it is over an hour from the store's time"
+                 : "if the clock is right, use --confirm-time"),
+        reading.store, Expected(reading));
   }
   trusted_ = reading.store;
   trusted_at_ = reading.boot;
@@ -80,7 +84,7 @@ absl::StatusOr<engine::Timestamp> TrustedClock::Now() {
   waited_until_.reset();
   if (is_paused_.exchange(false)) {
     next_save_ = {};
-    engine::Log(engine::Severity::kInfo, "removal by age has resumed");
+    engine::Log(engine::Severity::kWarning, "removal by age has resumed");
   }
   SaveIfDue(reading, deadline);
   return GUARD("clock.earlier", reading.local <= reading.store) ? reading.local : reading.store;

@@ -33,6 +33,7 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   using std::get;
   const auto& people = get<PeopleCapability>(settings);
 
+  host.store.clock().Confirm(get<MaintenanceCapability>(settings).confirmed_time);
   const SharedParts& shared = InstallSharedParts(settings, host);
   get<RecoveryCapability>(settings).Install(host, shared,
                                             get<ResourcesCapability>(settings).spec_schemas);

@@ -41,7 +41,7 @@ absl::StatusOr<bool> IsCursorOfStore(const std::string& cursor, const StorageFla
 }  // namespace
 
 void JudgeMirrorLag(const std::string& name, double seconds, Findings& findings) {
-  const std::string what = absl::StrFormat("%s has a lag of %.0f seconds", name, seconds);
+  const std::string what = absl::StrFormat("%s has a lag of %.0f s", name, seconds);
   if (GUARD("doctor.mirror-lag", seconds <= kMaxMirrorLagSeconds)) {
     findings.Ok("mirror", what);
   } else {
@@ -61,14 +61,14 @@ void CheckMirror(const DoctorFlags& flags, StoreAccess access, Findings& finding
   }
   const auto found = ConnectAndInspectMirror(flags);
   if (!found.ok()) {
-    findings.Fail(
-        "mirror", "the mirror cannot be checked: " + engine::MessageOf(found.status()),
-        "Check its URL file, the password and that Postgres runs; use the server's release.");
+    findings.Fail("mirror", "the mirror cannot be checked: " + engine::MessageOf(found.status()),
+                  "Check its URL file, the password and that Postgres runs.");
     return;
   }
   if (!found->fault.empty()) {
-    findings.Fail("mirror", found->fault,
-                  "Use a database in UTF8, and let the role own halo_mirror and its tables.");
+    findings.Fail(
+        "mirror", found->fault,
+        "The role must own halo_mirror or have CREATE on the database, which must be in UTF8.");
     return;
   }
   if (!found->claim) {
@@ -78,8 +78,9 @@ void CheckMirror(const DoctorFlags& flags, StoreAccess access, Findings& finding
   // CheckJournal reports a store that cannot be read.
   if (access.is_readable && access.is_served &&
       !IsCursorOfStore(found->claim->cursor, flags.store).value_or(true)) {
-    findings.Fail("mirror", "the mirror belongs to another store",
-                  "Use another database, or stop that store and empty halo_mirror.position.");
+    findings.Fail(
+        "mirror", "the mirror belongs to another store",
+        "Use another database, or stop that store and run `delete from halo_mirror.position`.");
   }
   JudgeMirrorLag("the mirror", std::chrono::duration<double>(found->claim->age).count(), findings);
 }

@@ -94,9 +94,10 @@ struct ProxyCheck {
       return bearer;
     }
     if (!trusts_subject) {
-      return Bearer{.why =
-                        "no user: send a credential that Halo issued; X-Halo-Subject needs "
-                        "--gateway-trust-subject"};
+      return Bearer{
+          .why = request.Header(kSubjectHeader).value_or("").empty()
+                     ? "no user: send the token of a device, a service, a workload or an agent"
+                     : "no user: X-Halo-Subject needs --gateway-trust-subject"};
     }
     const std::string_view subject = request.Header(kSubjectHeader).value_or("");
     if (subject.empty()) {

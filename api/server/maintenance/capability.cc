@@ -60,7 +60,6 @@ std::vector<Flag> MaintenanceCapability::Flags() {
 
 void MaintenanceCapability::Install(Host& host) const {
   TrustedClock& clock = host.store.clock();
-  clock.Confirm(confirmed_time);
   host.Keep<Sweeper>(host.store.engine().key_value(), host.store.journal(), clock);
   const auto& compactor = host.Keep<Compaction>(host.store.engine(), clock, compaction);
   host.Keep<Ticker>("expiry", std::chrono::seconds(1),
