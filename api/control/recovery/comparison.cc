@@ -202,6 +202,11 @@ struct KeyCollector {
   Position unique = Position::kBeforeFirst;  // Of the newest of those that is unique.
 };
 
+bool HasRemovals(StreamId stream) {
+  return stream == schemas::kDevicesStream || stream == schemas::kDirectoryStream ||
+         stream == schemas::kResourcesStream;
+}
+
 bool TrailHas(const projections::AuditTrail& trail, const Record& row) {
   const projections::RecentEntry* recent = trail.recent().Find(row.position);
   return recent != nullptr
@@ -303,12 +308,18 @@ class HistoryComparer {
     if (input_.kept->Find(projections::Recovery::kStream) == nullptr) {
       return;
     }
+    engine::Tx restored_to = input_.now->tx;
     for (const projections::Loss& loss : LossesOnlyIn(*input_.now, *input_.kept)) {
+      restored_to = loss.recorded_after;
       result_.parted_by = std::min(result_.parted_by, loss.recorded_after);
     }
     for (const projections::Loss& loss : LossesOnlyIn(*input_.kept, *input_.now)) {
       result_.parted_by = std::min(result_.parted_by, loss.recorded_after);
       kept_loss_ = loss.id;
+      if (GUARD_AGAINST("recovery.earlier-head",
+                        loss.common.tx < restored_to && restored_to < loss.head.tx)) {
+        result_.earlier_head = loss.head;
+      }
     }
   }
 
@@ -375,7 +386,8 @@ class HistoryComparer {
   }
 
   absl::Status CollectKeys(StreamId stream, std::map<StreamId, StreamDifferences>& streams) {
-    if (std::ranges::count(differing_, stream) == 0) {
+    if (std::ranges::count(differing_, stream) == 0 &&
+        !(result_.earlier_head && HasRemovals(stream))) {
       return absl::OkStatus();
     }
     if (!input_.now->Find(stream)->health.ok()) {

@@ -59,6 +59,9 @@ struct Comparison {
   HistoryPoint head = {};  // The newest row of the lost streams.
   HistoryPoint common = {};
   engine::Tx parted_by = engine::Tx::kBeforeFirst;  // No later transaction is in both histories.
+  // The end of a history that the kept state had lost itself, if the store stops before that. The
+  // store may be a part of it, and lack its last removals.
+  std::optional<HistoryPoint> earlier_head = {};
   std::map<engine::StreamId, StreamDifferences> streams = {};
   // A stream could not be compared, because it is damaged in the store.
   bool is_partial = false;

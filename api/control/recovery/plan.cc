@@ -401,10 +401,25 @@ class WriteFinder {
       return d.common->position <= differences_.proven ? Evidence::kRemoved : Evidence::kUncertain;
     }
     const auto first = gap.base();
-    const bool may_have_had = first != d.rows.end() && !differences_.is_exact &&
+    if (first == d.rows.end()) {
+      return Evidence::kNeverHad;
+    }
+    const bool may_have_had = !differences_.is_exact &&
                               first->position < comparison_.kept->Find(stream_)->position &&
                               comparison_.MayShare({first->tx, first->at});
-    return may_have_had ? Evidence::kUncertain : Evidence::kNeverHad;
+    return may_have_had || MayBeRemovedEarlier(*first) ? Evidence::kUncertain : Evidence::kNeverHad;
+  }
+
+  // Whether an earlier lost history may have had the row and removed it. If that history had kept
+  // it, its loss would have listed it.
+  bool MayBeRemovedEarlier(const engine::Record& row) const {
+    const auto* shard = TableIn<schemas::GroupMembers>(row.payload);
+    const std::string key =
+        shard == nullptr ? KeyOfRow(row)
+                         : projections::DirectoryGroupTable::KeyFor(schemas::Text(shard->group()));
+    const auto& list = KeptImage<projections::Recovery>(*comparison_.kept);
+    return comparison_.earlier_head && row.at <= comparison_.earlier_head->at &&
+           list.FindWrite(LostWrite::IdOf(stream_, key)) == nullptr;
   }
 
   // Whether both histories may have the row, before the kept record. It then says nothing about it.

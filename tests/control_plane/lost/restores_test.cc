@@ -54,6 +54,21 @@ TEST_P(LostRemovalTest, IsOnlyAppliedByItsIdWhenItIsUncertain) {
   EXPECT_EQ(Scim("GET", user).status, 404);
 }
 
+TEST_P(LostRemovalTest, IsListedAfterADetourThroughAnOlderBackup) {
+  const std::size_t wrong = Save();
+  const std::string leaver = AddUser(kAlice);
+  AddUser(kCarol);
+  Cluster("stays");
+  const std::size_t right = Save();
+  ASSERT_EQ(Scim("DELETE", leaver).status, 204);
+  Restore(wrong);
+  Restore(right);
+  const Answer list = a().Get("/api/v1/recovery");
+  EXPECT_THAT(Rows(list, "writes"), testing::ElementsAre("scim.user.delete"));
+  EXPECT_EQ(list.At("/writes/0/target"), kAlice);
+  EXPECT_EQ(list.At("/writes/0/uncertain"), "true");
+}
+
 TEST_P(LostRemovalTest, IsProvenByALaterUserOfBothHistories) {
   const std::string user = AddUser(kAlice);
   AddUser(kCarol);
