@@ -158,6 +158,9 @@ DirectoryUser DirectoryUser::From(const schemas::DirectoryUser& record) {
   for (const schemas::DirectoryEmail* email : *record.emails()) {
     user.emails.push_back({TextOf(email->value()), TextOf(email->type()), email->primary()});
   }
+  if (!user.active) {
+    user.deactivated_at = {record.deactivated_at().value_or(record.modified_at())};
+  }
   return user;
 }
 
@@ -190,7 +193,8 @@ void DirectoryDrafts::PutUser(const DirectoryUser& user) {
       body.CreateSharedString(user.name), body.CreateSharedString(user.canonical_name),
       user.created_at.micros, user.modified_at.micros, user.active, optional(user.display_name),
       optional(user.formatted_name), optional(user.given_name), optional(user.family_name),
-      body.CreateVector(emails));
+      body.CreateVector(emails),
+      user.deactivated_at ? std::optional(user.deactivated_at->micros) : std::nullopt);
   DraftDirectoryKey<DirectoryUserTable>(*this, DirectoryUserTable::KeyFor(user.id),
                                         schemas::Encode(body, record));
 }

@@ -28,6 +28,8 @@ struct DirectoryUser : DirectoryResource {
   bool active = true;
   std::string display_name, formatted_name, given_name, family_name;
   std::vector<Email> emails;
+  // It is empty if the user is active, or if this version deactivates her.
+  std::optional<engine::Timestamp> deactivated_at = {};
 };
 
 struct DirectoryGroup : DirectoryResource {

@@ -7,10 +7,11 @@
 #include "api/control/governance/freeze.h"
 #include "api/control/handlers.h"
 #include "api/control/recovery/redo.h"
+#include "api/control/recovery/revoked_devices.h"
 #include "api/control/service_tokens/token.h"
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
-#include "projections/audit.h"
+#include "projections/audit_cut.h"
 #include "projections/fleet/devices.h"
 #include "projections/people/credentials.h"
 #include "projections/people/requests.h"
@@ -47,6 +48,13 @@ Timestamp TimeOfFreeze(const schemas::Document& document) {
   return engine::ParseTimestamp(TextAt(JsonOfDocument(document), "at")).value_or(Timestamp());
 }
 
+// An edit of an inactive user is no new deactivation, and neither is one that a recovery repeats.
+Timestamp TimeOfUser(const schemas::DirectoryUser& user) {
+  const auto deactivated =
+      GUARD("recovery.deactivation-time", false) ? std::nullopt : user.deactivated_at();
+  return {deactivated.value_or(user.modified_at())};
+}
+
 // Returns the time of the denial if the record is one of those that can be lifted.
 std::optional<Timestamp> DeniedSince(const engine::Payload& payload, Timestamp row_time) {
   if (const auto* kill = TableIn<schemas::Kill>(payload);
@@ -55,7 +63,7 @@ std::optional<Timestamp> DeniedSince(const engine::Payload& payload, Timestamp r
   }
   if (const auto* user = TableIn<schemas::DirectoryUser>(payload);
       user != nullptr && !user->active()) {
-    return Timestamp{user->modified_at()};
+    return TimeOfUser(*user);
   }
   const auto* freeze = TableIn<schemas::Document>(payload);
   return freeze == nullptr ? std::nullopt : std::optional(TimeOfFreeze(*freeze));
@@ -140,15 +148,19 @@ class WriteFinder {
     const std::string user = TextOf(device.canonical_user());
     const auto& sessions = KeptImage<projections::SessionRevocations>(*comparison_.kept);
     if (GUARD_AGAINST("recovery.removed-device", sessions.ErasureOf(user) == nullptr)) {
-      AddRemoval(projections::DeviceRevocationTable::KeyFor(key), EvidenceOf(d),
-                 {"device.revoke",
-                  key,
-                  d.now.value().payload,
-                  projections::kRetentionActor,
-                  {},
-                  "",
-                  user,
-                  true});
+      const bool may_have_expired = GUARD_AGAINST(
+          "recovery.expired-device", projections::HasExpired(device, comparison_.head.at));
+      AddRemoval(
+          projections::DeviceRevocationTable::KeyFor(key),
+          std::min(EvidenceOf(d), may_have_expired ? Evidence::kUncertain : Evidence::kRemoved),
+          {"device.revoke",
+           key,
+           d.now.value().payload,
+           projections::kRetentionActor,
+           {},
+           "",
+           user,
+           true});
     }
   }
 
@@ -158,6 +170,9 @@ class WriteFinder {
     if (const auto* ended = record.As<schemas::SessionRevocation>()) {
       // Nothing lifts it, and only an erasure, which keeps it in force, removes it.
       Add(key, {"session.revoke", key, payload, TextOf(ended->by()), {ended->at()}, "", key, true});
+      for (LostWrite& write : FindDevicesOfLeaver(comparison_, key)) {
+        found_[write.id] = write;
+      }
     } else if (const auto* revoked = record.As<schemas::DeviceRevocation>()) {
       ExamineRevokedDevice(*revoked, key, d);
     } else if (const auto* device = record.As<schemas::Device>()) {
@@ -293,7 +308,7 @@ class WriteFinder {
                     .target = TextOf(user.name()),
                     .user = TextOf(user.canonical_name())};
     if (d.kept) {
-      write.at = {user.modified_at()};
+      write.at = TimeOfUser(user);
     }
     if (d.kept && user.active()) {
       AddUnlessObsolete(key, d, std::move(write));
@@ -383,6 +398,10 @@ class WriteFinder {
     } else if (is_active_now && d.kept) {
       write.by = TextOf(resource.deletion()->by());
       write.at = {resource.deletion()->time()};
+      // If the store has restored it, this may be the very deletion that somebody took back.
+      write.is_uncertain = std::ranges::any_of(d.rows, [](const engine::Record& row) {
+        return (row.flags & engine::kTombstone) != 0 || !IsPresent(row.payload);
+      });
       AddUnlessObsolete(key, d, std::move(write));
     } else if (is_active_now) {
       AddRemoval(key, EvidenceOf(d), std::move(write));
@@ -542,30 +561,6 @@ std::vector<LostWrite> FindLostWrites(const Comparison& comparison) {
   }
   std::ranges::stable_sort(writes, {}, &LostWrite::Latest);
   return writes;
-}
-
-void AddFactsFromAudit(std::span<const engine::ViewPtr> audits, std::vector<LostWrite>& writes) {
-  constexpr std::string_view kAction = "device.revoke";
-  if (std::ranges::count(writes, kAction, &LostWrite::action) == 0) {
-    return;
-  }
-  std::map<std::string, engine::AuditEntry> entries;
-  for (const engine::ViewPtr& audit : audits) {
-    for (const auto& recent : KeptImage<projections::AuditTrail>(*audit).recent()) {
-      if (const auto entry = engine::DecodeAuditEntry(recent.payload.view());
-          entry.ok() && entry->what.action == kAction) {
-        entries[entry->what.target] = *entry;
-      }
-    }
-  }
-  for (LostWrite& write : writes) {
-    if (const auto entry = entries.find(write.target);
-        write.action == kAction && entry != entries.end()) {
-      std::map<std::string, std::string>& details = entry->second.what.details;
-      write.at = engine::ParseTimestamp(details[kOriginalTime]).value_or(entry->second.time);
-      write.reason = details["reason"];
-    }
-  }
 }
 
 }  // namespace api::recovery

@@ -15,8 +15,4 @@ using projections::LostWrite;
 // uncertain unless the kept state is proven to have had what it lacks.
 std::vector<LostWrite> FindLostWrites(const Comparison& comparison);
 
-// A device's revocation has neither time nor reason, so this takes them from its audit entry, if
-// one of `audits` still has that.
-void AddFactsFromAudit(std::span<const engine::ViewPtr> audits, std::vector<LostWrite>& writes);
-
 }  // namespace api::recovery

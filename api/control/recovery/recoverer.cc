@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "api/control/recovery/revoked_devices.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/random.h"

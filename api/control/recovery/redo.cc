@@ -248,6 +248,7 @@ struct Redoer {
         user.canonical_name = lost.canonical_name;
       }
       user.active = false;
+      user.deactivated_at = lost.deactivated_at;
       user.Touch(std::max(context.clock, lost.modified_at));
       drafts.PutUser(user);
     }

@@ -129,6 +129,10 @@ absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWri
     if (entry == nullptr || entry->is_deleting()) {
       return engine::Proposal();
     }
+    if (GUARD_AGAINST("recovery.deleted-generation",
+                      entry->table().generation() > lost.generation)) {
+      return ChangedSince(*entry);
+    }
     RETURN_IF_ERROR(CheckLostDeletion(write, *entry, resources, context.view));
     judgement = projections::JudgeDelete({{lost.id, "", ""}, {}, actor}, judge);
   } else if (entry == nullptr && write.action != "resource.create") {

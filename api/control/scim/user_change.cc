@@ -102,6 +102,7 @@ bool EditScimUser(ScimInput& input, DirectoryUser& user, const ScimOperation& op
       input.Fail("mutability", "active cannot be removed");
     }
     user.active = input.Boolean(operation.value, "active");
+    user.deactivated_at.reset();
     return true;
   }
   if (operation.attribute == "displayname") {
@@ -189,6 +190,7 @@ std::optional<Response> ScimChange::DecideUser() {
   }
   DirectoryUser user = Is(Method::kPatch) ? before : DirectoryUser();
   user.active = before.active;
+  user.deactivated_at = before.deactivated_at;
   Edit(old, "userName", user, std::bind_front(EditScimUser, std::ref(input), std::ref(user)));
   LimitScimEmails(input, user.emails.size(), kMaxScimEmails);
   std::erase_if(user.emails, [](const auto& email) { return email.value.empty(); });

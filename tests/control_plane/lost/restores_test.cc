@@ -1,6 +1,7 @@
 // A recovery repeats only what somebody did, and today's rules judge it.
 
 #include "engine/base/thread.h"
+#include "tests/control_plane/clocks.h"
 #include "tests/control_plane/lost/restore_plane.h"
 #include "tests/support/fault_proxy.h"
 
@@ -129,8 +130,68 @@ TEST_P(LostRemovalTest, DoesNotUndoTheRestoreOfAResource) {
   EXPECT_FALSE(IsActive(forced));
 }
 
+TEST_P(LostRemovalTest, StaysTakenBackAfterTwoOlderBackups) {
+  const std::string user = AddUser(kAlice);
+  const std::string marked = Cluster("marked");
+  const std::string forced = Cluster("forced");
+  const std::size_t first = Save();
+  SetActive(user, false);
+  Send("DELETE", marked);
+  Send("DELETE", forced);
+  ASSERT_EQ(a().Post(forced + "/force-delete", kWhy).status, 204);
+  const std::size_t second = Save();
+  SetActive(user, true);
+  ASSERT_EQ(a().Post(marked + "/restore").status, 200);
+  ASSERT_LT(a().Post(forced + "/restore").status, 300);
+  const std::size_t third = Save();
+  for (const bool applies : {false, true}) {
+    Restore(second);
+    Patch(user, R"({"op":"replace","path":"displayName","value":"Al"})");
+    Restore(first);
+    EXPECT_EQ(Scim("GET", user).At("/active"), "false");
+    if (applies) {
+      ApplyAll();
+    }
+    Restore(third);
+    ApplyAll();
+    EXPECT_EQ(Scim("GET", user).At("/active"), "true");
+    EXPECT_TRUE(IsActive(marked) && IsActive(forced)) << applies;
+  }
+  // The provider's own repetition is a new decision.
+  Restore(second);
+  SetActive(user, false);
+  Restore(third);
+  EXPECT_EQ(Scim("GET", user).At("/active"), "false");
+}
+
+TEST_P(LostRemovalTest, IsUncertainForADeviceThatAWrongClockMayHaveEnded) {
+  const Device device = Enroll();
+  const std::size_t backup = Save();
+  flags["retention-devices"] = "1h";
+  Start(ConfirmedClock(std::chrono::days(730)));
+  ASSERT_TRUE(Eventually([&] { return a().Get("/api/v1/devices/" + device.id).status == 404; }));
+  flags.erase("retention-devices");
+  Restore(backup);
+  EXPECT_EQ(ApplyAll().At("/uncertain"), "1");
+  EXPECT_EQ(StatusFor(device), 200);
+}
+
 class LostEnrollmentTest : public RestorePlane {};
 ON_STORES(LostEnrollmentTest, "Files");
+
+TEST_P(LostEnrollmentTest, IsRevokedIfABackupBringsItBackAfterItsUserLeft) {
+  const std::string leaver = AddUser(kAlice);
+  const std::size_t first = Save();
+  const Device hers = Enroll();
+  const Device other = Enroll(kCarol);
+  const std::size_t second = Save();
+  Restore(first);
+  ASSERT_EQ(Scim("DELETE", leaver).status, 204);
+  ASSERT_EQ(a().Post("/api/v1/users/carol@example.com/revoke-sessions").status, 204);
+  Restore(second);
+  EXPECT_EQ(StatusFor(hers), 401);
+  EXPECT_EQ(StatusFor(other), 200);
+}
 
 TEST_P(LostEnrollmentTest, ConflictsWithALaterDeprovisioning) {
   std::map<std::string, std::string> paths;

@@ -1,0 +1,17 @@
+// Finds what the stream of devices does not tell about lost revocations. Never blocks.
+
+#pragma once
+
+#include "api/control/recovery/plan.h"
+
+namespace api::recovery {
+
+// A deprovisioning ends all devices of its user. If the store has lost one, this returns a
+// revocation for each older device that only the store has.
+std::vector<LostWrite> FindDevicesOfLeaver(const Comparison& comparison, const std::string& user);
+
+// A device's revocation has neither time nor reason, so this takes them from its audit entry, if
+// one of `audits` still has that.
+void AddFactsFromAudit(std::span<const engine::ViewPtr> audits, std::vector<LostWrite>& writes);
+
+}  // namespace api::recovery
