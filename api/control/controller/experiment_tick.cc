@@ -2,6 +2,7 @@
 
 #include "api/control/controller/governed.h"
 #include "api/control/controller/tick.h"
+#include "api/dispatch/trusted_clock.h"
 #include "api/policy/proposals/markdown.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -107,6 +108,13 @@ absl::Status FollowRun(Tick& tick, const std::string& name, Writes removals,
     } else {
       run.first_seen = now;
     }
+  }
+  // A run that begins now is no older than the newest record, whatever the clock says.
+  const engine::Timestamp newest = tick.records.view().at;
+  if (GUARD_AGAINST(
+          "evidence.slow-clock",
+          run.started_at() == now && now.micros + kClockTolerance.count() < newest.micros)) {
+    run.first_seen = newest;
   }
   Writes writes;
   if (GUARD_AGAINST("controller.forgets", run.has_ended || has_changed)) {

@@ -24,13 +24,13 @@ struct ExperimentRun {
                                                          const std::string& experiment);
   JsonValue ToJson() const;
   bool operator==(const ExperimentRun&) const = default;
-  std::optional<engine::Timestamp> started_at() const { return since ? since : first_seen; }
+  std::optional<engine::Timestamp> started_at() const { return first_seen ? first_seen : since; }
 
   std::string treatment;  // See TreatmentDigest.
   // It is empty if the run had begun before any controller recorded runs.
   std::optional<engine::Timestamp> since = {};
   bool has_ended = false;
-  // A run without `since` has this time instead, from which `maxDays` counts.
+  // `maxDays` counts from this time if the run has no `since`, or one from a clock that was behind.
   std::optional<engine::Timestamp> first_seen = {};
 };
 

@@ -173,6 +173,18 @@ TEST_P(RunsTest, NoRowSetsTheAgeOfARun) {
   EXPECT_EQ(verdicts_on_day(15), "expired expired continue ");
 }
 
+TEST_P(RunsTest, AClockThatIsBehindDoesNotAgeANewRun) {
+  TickAt(0);
+  Write("policy/a.yaml", GuardedExperiment("a"));
+  Edit("maxSpendUSD: 50", "maxDays: 14");
+  clickhouse.SetWindow("a", {engine::SystemClock().Now()});
+  RunTick(ClockOffBy("-730d"));
+  TickAt(0);
+  EXPECT_EQ(a().Get("/api/v1/experiments/a").At("/verdict/verdict"), "continue");
+  TickAt(24 * 15);
+  EXPECT_EQ(a().Get("/api/v1/experiments/a").At("/verdict/verdict"), "expired");
+}
+
 TEST_P(RunsTest, AJumpOfTheClockGivesUpNoDelivery) {
   Write("policy/a.yaml", GuardedExperiment("e"));
   MakeWorse("e");
