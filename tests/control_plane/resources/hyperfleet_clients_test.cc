@@ -34,7 +34,8 @@ TEST_P(HyperFleetClientTest, FailureWithLongTextsIsStored) {
 
 TEST_P(HyperFleetClientTest, NumericTextComparesAsANumber) {
   Serve();
-  ASSERT_THAT(Apply(Doc("Channel", "a", "spec: {v: '4.14'}, labels: {shard: '1', live: 'true'}") +
+  ASSERT_THAT(Apply(Doc("Channel", "a",
+                        "spec: {v: '4.14'}, labels: {shard: '1', live: 'true', size: 1Gi}") +
                     Doc("Channel", "b", "spec: {v: 4.15}, labels: {shard: '01'}") +
                     Doc("Channel", "c", "spec: {v: '10'}, labels: {shard: '10'}") +
                     Doc("Channel", "d", "spec: {v: '4.14.2'}, labels: {shard: none}") +
