@@ -329,7 +329,7 @@ components:
         firstSeen:
           type: string
           format: date-time
-          description: A run without since counts maxDays from here.
+          description: If it is set, maxDays counts from here instead of since.
         ended: {type: boolean}
     Verdict:
       type: object

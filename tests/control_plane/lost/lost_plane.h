@@ -53,6 +53,11 @@ class LostPlane : public Plane {
       Start();
     } else {
       PutBack();
+      // Within one incarnation, a replica may find a stream's loss only at its look once a second.
+      for (const Replica* replica : {&a(), &b()}) {
+        const int beats = Counter(*replica, "halo_heartbeats_total");
+        Eventually([&] { return Counter(*replica, "halo_heartbeats_total") >= beats + 3; });
+      }
     }
     for (const Replica* replica : {&a(), &b()}) {
       ASSERT_TRUE(Eventually([&] {
@@ -63,6 +68,10 @@ class LostPlane : public Plane {
     }
   }
 
+  static int Counter(const Replica& replica, const std::string& name) {
+    const std::string text = replica.Get("/metrics").body;
+    return std::stoi(text.substr(text.find("\n" + name + " ") + name.size() + 2));
+  }
   static std::vector<std::string> Rows(const Answer& answer, const char* list) {
     std::vector<std::string> rows;
     for (const api::JsonValue& row : api::ListAt(answer.json, list)) {

@@ -346,10 +346,7 @@ TEST_P(LostOnPostgresTest, UntilTheDenialsAreBackNothingIsAnsweredWithoutThem) {
 TEST_P(LostOnPostgresTest, OnlyReplicasWithOneHistoryCompareDigests) {
   Start();
   ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
-  const auto metric = [&](const std::string& name) {
-    const std::string text = a().Get("/metrics").body;
-    return std::stoi(text.substr(text.find("\n" + name + " ") + name.size() + 2));
-  };
+  const auto metric = [&](const std::string& name) { return Counter(a(), name); };
   // Another replica has another state of the kill list, at the same position.
   const auto speak = [&](int history_offset) {
     Must(support::Sql(

@@ -239,8 +239,8 @@ TEST_P(RunningRecoveryTest, ProvesARemovalWithoutTheAudit) {
   ASSERT_EQ(a().Call({"DELETE", user, "", scim}).status, 204);
   // The audit lane drops nothing, like one that had not yet read the lost entry.
   Must(support::Sql(store->owner_url(),
-                    "delete from halo_journal where position > 1 and stream_id = "
-                    "(select stream_id from halo_streams where name = 'directory')"));
+                    "delete from halo_journal where stream_id <> 1 and tx = "
+                    "(select max(tx) from halo_journal)"));
   ASSERT_TRUE(Eventually([&] {
     const Answer recovery = a().Get("/api/v1/recovery");
     return recovery.At("/open") == "true" && recovery.At("/recovering") == "false";

@@ -26,6 +26,7 @@ const std::set<std::string> kRoutesWithoutStore = {
     "GET /healthz",
     "GET /metrics",
     "GET /readyz",
+    "GET /readyz/reads",
     "GET /scim/v2/ResourceTypes",
     "GET /scim/v2/ResourceTypes/{id}",
     "GET /scim/v2/Schemas",
