@@ -111,9 +111,9 @@ absl::Status FollowRun(Tick& tick, const std::string& name, Writes removals,
   }
   // A run that begins now is no older than the newest record, whatever the clock says.
   const engine::Timestamp newest = tick.records.view().at;
-  if (GUARD_AGAINST(
-          "evidence.slow-clock",
-          run.started_at() == now && now.micros + kClockTolerance.count() < newest.micros)) {
+  const bool is_behind = now.micros + kClockTolerance.count() < newest.micros;
+  const bool begins_now = recorded != run && run.started_at() == now;
+  if (GUARD_AGAINST("evidence.slow-clock", is_behind && begins_now)) {
     run.first_seen = newest;
   }
   Writes writes;

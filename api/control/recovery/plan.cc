@@ -148,19 +148,21 @@ class WriteFinder {
     const std::string user = TextOf(device.canonical_user());
     const auto& sessions = KeptImage<projections::SessionRevocations>(*comparison_.kept);
     if (GUARD_AGAINST("recovery.removed-device", sessions.ErasureOf(user) == nullptr)) {
-      const bool may_have_expired = GUARD_AGAINST(
-          "recovery.expired-device", projections::HasExpired(device, comparison_.head.at));
-      AddRemoval(
-          projections::DeviceRevocationTable::KeyFor(key),
-          std::min(EvidenceOf(d), may_have_expired ? Evidence::kUncertain : Evidence::kRemoved),
-          {"device.revoke",
-           key,
-           d.now.value().payload,
-           projections::kRetentionActor,
-           {},
-           "",
-           user,
-           true});
+      Evidence evidence = EvidenceOf(d);
+      // The clock by which it expired may have been wrong.
+      const bool had_expired = projections::HasExpired(device, comparison_.head.at);
+      if (GUARD_AGAINST("recovery.expired-device", had_expired)) {
+        evidence = std::min(evidence, Evidence::kUncertain);
+      }
+      AddRemoval(projections::DeviceRevocationTable::KeyFor(key), evidence,
+                 {"device.revoke",
+                  key,
+                  d.now.value().payload,
+                  projections::kRetentionActor,
+                  {},
+                  "",
+                  user,
+                  true});
     }
   }
 
