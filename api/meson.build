@@ -26,6 +26,7 @@ subdir('control')
 
 subdir('server')
 subdir('import')
+subdir('mirror')
 subdir('shadow')
 subdir('cli')
 subdir('main')

@@ -1,6 +1,6 @@
 cli_needs = [projections_dep, schemas_dep, file_dep, engine_postgres_dep, http_client_dep,
              identity_dep, policy_dep, policy_actions_dep, control_dep, crypto_dep, memory_dep,
-             import_dep]
+             mirror_dep]
 cli_lib = static_library('cli',
   files('agents.cc', 'audit.cc', 'audit_copy.cc', 'audit_list.cc', 'audit_proof.cc', 'backup.cc',
         'budgets.cc', 'cat.cc', 'client.cc', 'command.cc', 'completion.cc', 'contexts.cc',

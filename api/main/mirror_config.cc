@@ -7,8 +7,8 @@
 
 namespace api {
 
-absl::StatusOr<std::shared_ptr<importing::Mirror>> ConfigureMirror(const Settings& settings,
-                                                                   ServerOptions& server) {
+absl::StatusOr<std::shared_ptr<mirror::Mirror>> ConfigureMirror(const Settings& settings,
+                                                                ServerOptions& server) {
   const std::optional<Settings::Value> file = settings.Find("mirror-url-file");
   if (!file) {
     return nullptr;
@@ -16,7 +16,7 @@ absl::StatusOr<std::shared_ptr<importing::Mirror>> ConfigureMirror(const Setting
   const auto options = ReadMirrorDatabase(settings);
   auto connector = options.ok() ? engine::postgres::ForeignConnector(*options) : options.status();
   RETURN_IF_ERROR(importing::At(file->source, connector.status()));
-  auto mirror = std::make_shared<importing::Mirror>(*std::move(connector));
+  auto mirror = std::make_shared<mirror::Mirror>(*std::move(connector));
   server.backend_metrics = [mirror, others = server.backend_metrics](Samples& samples) {
     if (others) {
       others(samples);

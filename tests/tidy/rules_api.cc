@@ -16,7 +16,8 @@ namespace {
 // A folder may include those before it. A new folder needs a place here, and there is room for 18.
 constexpr auto kApiFolders = std::to_array<std::string_view>(
     {"common", "http", "http_client", "tracing", "identity", "spec_schema", "policy", "dispatch",
-     "resources", "feed", "openapi", "control", "server", "import", "shadow", "cli", "main"});
+     "resources", "feed", "openapi", "control", "server", "import", "mirror", "shadow", "cli",
+     "main"});
 static_assert(kApiFolders.size() <= 18);
 
 // Returns the folder at `depth` of a path, where `api` has 0. It is empty if the file lies higher.

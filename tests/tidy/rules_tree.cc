@@ -55,13 +55,11 @@ bool IsOnePlace(const std::string& folder, const std::string& other) {
     return path.starts_with("api/control") || path.starts_with("api/server") ||
            kBehindServer.contains(path);
   };
-  // The tests of the commands `import`, `export` and `doctor` run the programs.
+  // The tests of the mirror and of the commands `import`, `export` and `doctor` run the programs.
   static const std::set<std::pair<std::string, std::string>> kParts = {
-      {"engine/file", "engine/sqlite"},
-      {"api/control/policy", "api/policy"},
-      {"api/main", "api/import"},
-      {"api/main", "engine/postgres"},
-      {"api/cli/doctor", "engine/postgres"}};
+      {"engine/file", "engine/sqlite"}, {"api/control/policy", "api/policy"},
+      {"api/main", "api/import"},       {"api/main", "api/mirror"},
+      {"api/main", "engine/postgres"},  {"api/cli/doctor", "engine/postgres"}};
   return folder == other || other == "api/common" || kParts.contains({folder, other}) ||
          (is_behind_server(folder) && is_behind_server(other));
 }

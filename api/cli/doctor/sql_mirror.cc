@@ -5,7 +5,7 @@
 #include "api/cli/doctor/checks.h"
 #include "api/common/text_file.h"
 #include "api/dispatch/cursor.h"
-#include "api/import/mirror_tables.h"
+#include "api/mirror/tables.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -19,14 +19,14 @@ constexpr double kMaxMirrorLagSeconds = 60;
 constexpr char kMirrorLagAdvice[] =
     "Run a server with --mirror-url-file, and look for `mirror was not updated` in its log.";
 
-absl::StatusOr<importing::MirrorInspection> ConnectAndInspectMirror(const DoctorFlags& flags) {
+absl::StatusOr<mirror::MirrorInspection> ConnectAndInspectMirror(const DoctorFlags& flags) {
   engine::postgres::Options options;
   ASSIGN_OR_RETURN(options.url, ReadTextFile(flags.mirror_url_file));
   options.insecure_tls = flags.store.insecure_tls;
   options.application_name = "halo";
   ASSIGN_OR_RETURN(const auto connect, engine::postgres::ForeignConnector(options));
   ASSIGN_OR_RETURN(const auto session, connect([] { return true; }));
-  return importing::InspectMirror(*session);
+  return mirror::InspectMirror(*session);
 }
 
 // REQUIRES: a server runs on the store. It has made the key of cursors, so this writes nothing.

@@ -1,4 +1,4 @@
-#include "api/import/mirror_changes.h"
+#include "api/mirror/changes.h"
 
 #include "api/common/json_fields.h"
 #include "api/common/stored_json.h"
@@ -16,7 +16,7 @@
 #include "projections/statuses/image.h"
 #include "schemas/killswitch_generated.h"
 
-namespace api::importing {
+namespace api::mirror {
 namespace {
 
 constexpr std::uint64_t kMirrorPageRecords = 1000;
@@ -237,7 +237,7 @@ class ChangeWriter {
     if (key.find('/') == std::string_view::npos) {
       const projections::StatusEntry* status = statuses.Find(key);
       if (mirror_.Remove(MirrorTable::kConditions, key) && status != nullptr) {
-        AddAll(MirrorTable::kConditions, ConditionRowsOf(status->table()));
+        AddAll(MirrorTable::kConditions, importing::ConditionRowsOf(status->table()));
       }
       return;
     }
@@ -263,15 +263,16 @@ class ChangeWriter {
 
   void AddResource(const projections::ResourceEntry& entry) {
     const projections::ResourceState state = projections::StateOf(entry.table());
-    mirror_.Add(MirrorTable::kResources, ResourceRowOf(state));
-    AddAll(MirrorTable::kLabels, LabelRowsOf(state));
-    AddAll(MirrorTable::kReferences, ReferenceRowsOf(state));
+    mirror_.Add(MirrorTable::kResources, importing::ResourceRowOf(state));
+    AddAll(MirrorTable::kLabels, importing::LabelRowsOf(state));
+    AddAll(MirrorTable::kReferences, importing::ReferenceRowsOf(state));
   }
 
   void AddReport(const projections::ReportEntry& report) {
     const auto* resource = image<projections::ResourcesImage>().Find(report.resource_id());
-    mirror_.Add(MirrorTable::kReports,
-                ReportRowOf(report.table(), resource == nullptr ? "" : resource->kind()));
+    mirror_.Add(
+        MirrorTable::kReports,
+        importing::ReportRowOf(report.table(), resource == nullptr ? "" : resource->kind()));
   }
 
   void AddAll(MirrorTable table, const std::vector<std::string>& rows) {
@@ -299,7 +300,8 @@ class ChangeWriter {
       const auto& statuses = image<projections::StatusesImage>();
       RETURN_IF_ERROR(Fill(MirrorTable::kConditions, statuses.tree<projections::ByStatusId>(),
                            [this](const auto& row) {
-                             AddAll(MirrorTable::kConditions, ConditionRowsOf(row.entry->table()));
+                             AddAll(MirrorTable::kConditions,
+                                    importing::ConditionRowsOf(row.entry->table()));
                            }));
       return Fill(MirrorTable::kReports, statuses.tree<projections::ByReport>(),
                   [this](const auto& row) { AddReport(*row.entry); });
@@ -390,4 +392,4 @@ absl::StatusOr<MirrorChanges> WriteMirrorChanges(Store& store, const engine::Cur
   return ChangeWriter(store, to, mirror).Write(from);
 }
 
-}  // namespace api::importing
+}  // namespace api::mirror

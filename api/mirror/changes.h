@@ -7,9 +7,9 @@
 #pragma once
 
 #include "api/dispatch/leader_job.h"
-#include "api/import/mirror_tables.h"
+#include "api/mirror/tables.h"
 
-namespace api::importing {
+namespace api::mirror {
 
 // The store after one transaction.
 struct MirrorCut {
@@ -31,4 +31,4 @@ struct MirrorChanges {
 absl::StatusOr<MirrorChanges> WriteMirrorChanges(Store& store, const engine::Cursors& from,
                                                  const MirrorCut& to, MirrorTransaction& mirror);
 
-}  // namespace api::importing
+}  // namespace api::mirror

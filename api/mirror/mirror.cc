@@ -1,8 +1,8 @@
-#include "api/import/mirror.h"
+#include "api/mirror/mirror.h"
 
 #include <absl/strings/str_format.h>
 
-#include "api/import/mirror_changes.h"
+#include "api/mirror/changes.h"
 #include "engine/base/backoff.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -10,7 +10,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 
-namespace api::importing {
+namespace api::mirror {
 namespace {
 
 // The writes of this time share one transaction of the mirror.
@@ -177,4 +177,4 @@ void Mirror::AddMetrics(Samples& samples) const {
   }
 }
 
-}  // namespace api::importing
+}  // namespace api::mirror

@@ -9,7 +9,7 @@
 #include "api/dispatch/leader_job.h"
 #include "engine/sql_session.h"
 
-namespace api::importing {
+namespace api::mirror {
 
 // Thread-safe; never blocks.
 class Mirror {
@@ -33,4 +33,4 @@ class Mirror {
   std::atomic<std::uint64_t> refills_ = 0;
 };
 
-}  // namespace api::importing
+}  // namespace api::mirror

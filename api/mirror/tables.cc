@@ -1,4 +1,4 @@
-#include "api/import/mirror_tables.h"
+#include "api/mirror/tables.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -11,7 +11,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
-namespace api::importing {
+namespace api::mirror {
 namespace {
 
 // A release that changes the tables raises it.
@@ -33,27 +33,27 @@ struct MirrorLayout {
 // They are in the order of MirrorTable. No constraint may refuse what the store has taken, so texts
 // have no limit and there are no foreign keys.
 constexpr std::array<MirrorLayout, kMirrorTables + 1> kMirrorLayouts = {{
-    {kHyperFleetTables[kResourceRows],
+    {importing::kHyperFleetTables[importing::kResourceRows],
      R"sql(id text primary key, created_time timestamptz not null,
   updated_time timestamptz not null, deleted_time timestamptz, kind text not null,
   name text not null, href text, created_by text not null, updated_by text not null,
   deleted_by text, owner_id text, owner_kind text, owner_href text, spec jsonb not null,
   generation integer not null, tenancy jsonb not null)sql",
      "id", "owner_id"},
-    {kHyperFleetTables[kLabelRows],
+    {importing::kHyperFleetTables[importing::kLabelRows],
      "resource_id text, key text, value text not null, primary key (resource_id, key)",
      "resource_id"},
-    {kHyperFleetTables[kReferenceRows],
+    {importing::kHyperFleetTables[importing::kReferenceRows],
      R"sql(source_id text, ref_type text, target_id text, target_kind text not null,
   primary key (source_id, ref_type, target_id))sql",
      "source_id", "target_id"},
-    {kHyperFleetTables[kConditionRows],
+    {importing::kHyperFleetTables[importing::kConditionRows],
      R"sql(resource_id text, type text, status text not null, reason text, message text,
   observed_generation integer not null, created_time timestamptz not null,
   last_updated_time timestamptz not null, last_transition_time timestamptz not null,
   primary key (resource_id, type))sql",
      "resource_id"},
-    {kHyperFleetTables[kReportRows],
+    {importing::kHyperFleetTables[importing::kReportRows],
      R"sql(id text not null, created_time timestamptz not null, updated_time timestamptz not null,
   resource_type text not null, resource_id text, adapter text,
   observed_generation integer not null, last_report_time timestamptz not null,
@@ -161,7 +161,7 @@ where resource_id = any(array(
     is true)sql";
 
 std::string MirrorRemovalSql(const MirrorLayout& layout) {
-  return std::string_view(layout.name) == kHyperFleetTables[kReportRows]
+  return std::string_view(layout.name) == importing::kHyperFleetTables[importing::kReportRows]
              ? kMirrorRemoveReportsSql
              : absl::StrFormat(
                    "delete from halo_mirror.%s "
@@ -297,15 +297,15 @@ void MirrorTransaction::QueueSteps() {
     Queued queued = std::exchange(queued_[i], {});
     if (!queued.removed.empty()) {
       const JsonArray keys(queued.removed.begin(), queued.removed.end());
-      steps_.push_back(
-          {MirrorRemovalSql(kMirrorLayouts[i]), {WithoutNulEscapes(CanonicalJson(keys))}});
+      steps_.push_back({MirrorRemovalSql(kMirrorLayouts[i]),
+                        {importing::WithoutNulEscapes(CanonicalJson(keys))}});
     }
     if (!queued.rows.empty()) {
       steps_.push_back({absl::StrFormat("insert into halo_mirror.%1$s select * from "
                                         "jsonb_populate_recordset(null::halo_mirror.%1$s, "
                                         "$1::text::jsonb)",
                                         kMirrorLayouts[i].name),
-                        {WithoutNulEscapes(std::move(queued.rows) + "]")}});
+                        {importing::WithoutNulEscapes(std::move(queued.rows) + "]")}});
     }
   }
 }
@@ -317,4 +317,4 @@ absl::StatusOr<std::vector<engine::SqlRow>> MirrorTransaction::Send(engine::Dura
   return rows;
 }
 
-}  // namespace api::importing
+}  // namespace api::mirror

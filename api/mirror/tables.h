@@ -12,7 +12,7 @@
 #include "engine/journal.h"
 #include "engine/sql_session.h"
 
-namespace api::importing {
+namespace api::mirror {
 
 enum class MirrorTable : std::uint8_t {
   kResources,
@@ -88,4 +88,4 @@ class MirrorTransaction {
   engine::Deadline due_ = engine::Deadline::Infinite();
 };
 
-}  // namespace api::importing
+}  // namespace api::mirror
