@@ -7,6 +7,7 @@
 #include "api/main/copy_ends.h"
 #include "api/main/database_url.h"
 #include "api/main/values.h"
+#include "api/shadow/postgres_store.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/dump.h"
 #include "engine/sqlite/load.h"
@@ -44,9 +45,10 @@ absl::StatusOr<ExportConfig> ReadExportConfig(const Settings& settings) {
 
 importing::Source DatabaseSource(const engine::postgres::Options& options) {
   return [options](engine::LoadSink& sink, engine::Timestamp, importing::Report& report) {
-    const auto remarks = engine::postgres::DumpDatabase(schemas::Streams(), options, sink);
+    const auto remarks =
+        engine::postgres::DumpDatabase(schemas::Streams(), options, shadow::kPairsTable, sink);
     if (remarks.ok()) {
-      report.LeaveOut(static_cast<std::uint64_t>(remarks->shadow_pairs),
+      report.LeaveOut(static_cast<std::uint64_t>(remarks->skipped_rows),
                       "shadow pairs, which `halo-shadow export-pairs` prints");
       if (remarks->live_replicas > 0) {
         report.notes.push_back(

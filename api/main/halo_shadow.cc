@@ -13,13 +13,14 @@
 #include "api/main/signals.h"
 #include "api/server/async_log.h"
 #include "api/shadow/file_store.h"
+#include "api/shadow/postgres_store.h"
 #include "api/shadow/service.h"
 #include "engine/base/disk.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/postgres/migrate.h"
-#include "engine/postgres/shadow.h"
+#include "engine/postgres/sql_pool.h"
 
 namespace api::shadow {
 namespace {
@@ -42,7 +43,7 @@ absl::StatusOr<engine::postgres::Options> DatabaseOptions(const Config& config) 
   return options;
 }
 
-absl::StatusOr<std::unique_ptr<engine::ShadowStore>> OpenStore(const Config& config) {
+absl::StatusOr<std::unique_ptr<ShadowStore>> OpenStore(const Config& config) {
   if (config.database_url_file.empty()) {
     return OpenFileStore(config.out);
   }
@@ -53,7 +54,8 @@ absl::StatusOr<std::unique_ptr<engine::ShadowStore>> OpenStore(const Config& con
       engine::Log(engine::Severity::kInfo, "applied migration", {{"migration", name}});
     }
   }
-  return engine::postgres::OpenShadowStore(options, config.budget_scope, config.keys.id());
+  ASSIGN_OR_RETURN(auto database, engine::postgres::OpenSqlPool(options, kPairsTable));
+  return OpenPostgresStore(std::move(database), config.budget_scope, config.keys.id());
 }
 
 absl::Status ServeJobs(const Config& config) {
@@ -86,7 +88,8 @@ absl::Status RunCommand(const Config& config) {
     ASSIGN_OR_RETURN(auto options, DatabaseOptions(config));
     options.connect_attempts = 1;
     engine::SetLogLevel(engine::Severity::kError);
-    return engine::postgres::ExportShadowPairs(options, PrintPair);
+    ASSIGN_OR_RETURN(const auto database, engine::postgres::OpenSqlPool(options, kPairsTable));
+    return ExportPairs(*database, PrintPair);
   }
   return ServeJobs(config);
 }

@@ -8,9 +8,9 @@
 #include "api/policy/fields.h"
 #include "api/shadow/effects.h"
 #include "api/shadow/raw_json.h"
+#include "api/shadow/store.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
-#include "engine/shadow_store.h"
 
 namespace api::shadow {
 namespace {
@@ -31,7 +31,7 @@ bool HasTokenCount(const RawObject& object, std::initializer_list<std::string_vi
 // Reads the spellings of Anthropic, OpenAI's two APIs, Bedrock's Converse and Amazon Nova.
 void AddTokenCounts(const RawObject& counts, Usage& usage) {
   const auto add = [](std::int64_t& sum, std::int64_t more) {
-    sum = std::min(sum + more, engine::kMaxShadowAmount);
+    sum = std::min(sum + more, kMaxShadowAmount);
   };
   add(usage.input, counts.Largest({"input_tokens", "prompt_tokens", "inputTokens"}));
   add(usage.output, counts.Largest({"output_tokens", "completion_tokens", "outputTokens"}));
@@ -117,7 +117,7 @@ double MostOutputTokens(const RawObject& body) {
 }  // namespace
 
 std::int64_t NanoUsd(double usd) {
-  return std::llround(std::min(usd * 1e9, static_cast<double>(engine::kMaxShadowAmount)));
+  return std::llround(std::min(usd * 1e9, static_cast<double>(kMaxShadowAmount)));
 }
 
 double Usd(std::int64_t amount) {

@@ -24,7 +24,6 @@ namespace {
 
 using engine::Deadline;
 using engine::MutexLock;
-using engine::ShadowJob;
 
 std::string LineOfFile(const std::string& path, int number) {
   std::ifstream file(path);
@@ -44,7 +43,7 @@ std::string FirstLineOf(const ShadowJob& job) {
   return head + "\n";
 }
 
-class FileStore final : public engine::ShadowStore {
+class FileStore final : public ShadowStore {
  public:
   explicit FileStore(const std::string& path) : path_(path), folder_(path + ".jobs/") {}
 
@@ -77,7 +76,7 @@ class FileStore final : public engine::ShadowStore {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<engine::ShadowTotals> Totals(Deadline) override {
+  absl::StatusOr<ShadowTotals> Totals(Deadline) override {
     MutexLock lock(mutex_);
     return totals_;
   }
@@ -109,7 +108,7 @@ class FileStore final : public engine::ShadowStore {
   }
 
   // The pair's line is the commit: Open completes what a crash leaves undone after it.
-  absl::StatusOr<Settlement> Settle(const engine::ShadowPair& pair, Deadline) override {
+  absl::StatusOr<Settlement> Settle(const ShadowPair& pair, Deadline) override {
     MutexLock pairs_lock(pairs_mutex_);
     MutexLock lock(mutex_);
     RETURN_IF_ERROR(AppendLines(path_, pair.row + "\n"));
@@ -198,7 +197,7 @@ class FileStore final : public engine::ShadowStore {
       const std::string line = LineOfFile(PathOf(id, state), 1);
       const RawObject head(CheckJson(line).ok() ? std::string_view(line) : "");
       const ShadowJob job{id, head.Text("experiment"), head.Largest({"reserved"})};
-      if (head.members.empty() || job.reserved > engine::kMaxShadowAmount - totals_.reserved ||
+      if (head.members.empty() || job.reserved > kMaxShadowAmount - totals_.reserved ||
           !open_.emplace(id, OpenJob{job, state, std::string_view(state) == ".started"}).second) {
         return absl::DataLossError(PathOf(id, state) + " is damaged; remove it to start");
       }
@@ -224,7 +223,7 @@ class FileStore final : public engine::ShadowStore {
 
   void Close(const std::string& id, std::int64_t charge) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     totals_.reserved -= open_.at(id).job.reserved;
-    totals_.spent = std::min(totals_.spent + charge, engine::kMaxShadowAmount);
+    totals_.spent = std::min(totals_.spent + charge, kMaxShadowAmount);
     open_.erase(id);
     left_started_.erase(id);
   }
@@ -234,7 +233,7 @@ class FileStore final : public engine::ShadowStore {
   engine::Fd folder_lock_;
   engine::Mutex pairs_mutex_;  // Guards the pair file, and is taken first.
   engine::Mutex mutex_;
-  engine::ShadowTotals totals_ ABSL_GUARDED_BY(mutex_);
+  ShadowTotals totals_ ABSL_GUARDED_BY(mutex_);
   std::map<std::string, OpenJob> open_ ABSL_GUARDED_BY(mutex_);
   // These open jobs are abandoned.
   std::set<std::string> left_queued_ ABSL_GUARDED_BY(mutex_);
@@ -243,7 +242,7 @@ class FileStore final : public engine::ShadowStore {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<engine::ShadowStore>> OpenFileStore(const std::string& path) {
+absl::StatusOr<std::unique_ptr<ShadowStore>> OpenFileStore(const std::string& path) {
   std::error_code error;
   if (std::filesystem::exists(path, error) && !std::filesystem::is_regular_file(path, error)) {
     return absl::FailedPreconditionError(path + " is not a regular file");

@@ -10,11 +10,11 @@
 #include <memory>
 #include <string>
 
-#include "engine/shadow_store.h"
+#include "api/shadow/store.h"
 
 namespace api::shadow {
 
 // Blocks. Fails if the files cannot be written or another process uses them.
-absl::StatusOr<std::unique_ptr<engine::ShadowStore>> OpenFileStore(const std::string& path);
+absl::StatusOr<std::unique_ptr<ShadowStore>> OpenFileStore(const std::string& path);
 
 }  // namespace api::shadow

@@ -8,9 +8,9 @@
 #include "api/http_client/transfer.h"
 #include "api/policy/messages.h"
 #include "api/policy/policy.h"
+#include "api/shadow/store.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/shadow_store.h"
 
 namespace api::shadow {
 namespace {
@@ -73,7 +73,7 @@ absl::StatusOr<Target> TargetOf(const Job& job, const JsonValue& gateway, const 
 }  // namespace
 
 std::int64_t Plan::Reservation() const {
-  return std::min(control.reserved + candidate.reserved, engine::kMaxShadowAmount);
+  return std::min(control.reserved + candidate.reserved, kMaxShadowAmount);
 }
 
 absl::StatusOr<Plan> PlanJob(std::string_view text, const policy::Policy* policy,

@@ -133,10 +133,10 @@ Sides Replay(const Plan& plan, const UpstreamHeaders& credentials, const std::at
   return sides;
 }
 
-engine::ShadowPair MakePair(const std::string& id, engine::Timestamp time, const Plan& plan,
-                            const Sides& sides) {
+ShadowPair MakePair(const std::string& id, engine::Timestamp time, const Plan& plan,
+                    const Sides& sides) {
   const auto& [control, candidate] = sides;
-  const std::int64_t cost = std::min(control.cost + candidate.cost, engine::kMaxShadowAmount);
+  const std::int64_t cost = std::min(control.cost + candidate.cost, kMaxShadowAmount);
   std::string row;
   JsonWriter json(row);
   json.BeginObject().Key("id").String(id).Key("time").String(engine::FormatTimestamp(time));

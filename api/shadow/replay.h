@@ -7,7 +7,7 @@
 #include <string>
 
 #include "api/shadow/plan.h"
-#include "engine/shadow_store.h"
+#include "api/shadow/store.h"
 
 namespace api::shadow {
 
@@ -29,7 +29,7 @@ struct Sides {
 Sides Replay(const Plan& plan, const UpstreamHeaders& credentials, const std::atomic<bool>& stop);
 
 // The row of the result is not sealed.
-engine::ShadowPair MakePair(const std::string& id, engine::Timestamp time, const Plan& plan,
-                            const Sides& sides);
+ShadowPair MakePair(const std::string& id, engine::Timestamp time, const Plan& plan,
+                    const Sides& sides);
 
 }  // namespace api::shadow

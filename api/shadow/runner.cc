@@ -23,15 +23,14 @@ Deadline StoreDeadline() {
 
 }  // namespace
 
-Runner::Runner(const Config& config, engine::ShadowStore& store, PolicySource& policy,
-               JobCounts& counts)
+Runner::Runner(const Config& config, ShadowStore& store, PolicySource& policy, JobCounts& counts)
     : config_(config),
       store_(store),
       policy_(policy),
       counts_(counts),
-      clock_({std::bind_front(&engine::ShadowStore::Now, &store),
-              std::bind_front(&engine::ShadowStore::LoadClockCheckpoint, &store),
-              std::bind_front(&engine::ShadowStore::SaveClockCheckpoint, &store)}) {
+      clock_({std::bind_front(&ShadowStore::Now, &store),
+              std::bind_front(&ShadowStore::LoadClockCheckpoint, &store),
+              std::bind_front(&ShadowStore::SaveClockCheckpoint, &store)}) {
   clock_.Confirm(config.confirmed_time);
   PruneIfDue();
   threads_.emplace_back("prune", [this] {
@@ -62,10 +61,10 @@ Runner::~Runner() {
 
 absl::StatusOr<Runner::Intake> Runner::Submit(const std::string& id, Plan plan, Deadline deadline) {
   const std::int64_t cap = NanoUsd(config_.budget_usd);
-  engine::ShadowJob job{id, plan.job.experiment, plan.Reservation()};
+  ShadowJob job{id, plan.job.experiment, plan.Reservation()};
   if (!Hold(id)) {
     // An exhausted budget is reported before a full queue.
-    ASSIGN_OR_RETURN(const engine::ShadowTotals totals, store_.Totals(deadline));
+    ASSIGN_OR_RETURN(const ShadowTotals totals, store_.Totals(deadline));
     return totals.Admits(job.reserved, cap) ? Intake::kQueueFull : Intake::kOverBudget;
   }
   job.payload = config_.keys.Seal(id, engine::SystemClock().Now(), plan.job.Encode());
@@ -158,7 +157,7 @@ void Runner::Run(const Task& task) {
   Settle(pair);
 }
 
-void Runner::Settle(const engine::ShadowPair& pair) {
+void Runner::Settle(const ShadowPair& pair) {
   const Deadline deadline = StoreDeadline();
   auto settled = store_.Settle(pair, deadline);
   while (!settled.ok() && deadline.Remaining() > 2 * kRetryInterval) {
@@ -177,7 +176,7 @@ void Runner::Settle(const engine::ShadowPair& pair) {
     return;
   }
   ++counts_.mirrored;
-  if (*settled == engine::ShadowStore::Settlement::kAlreadyCharged) {
+  if (*settled == ShadowStore::Settlement::kAlreadyCharged) {
     Log(Severity::kWarning, "the pair is stored; its job was already charged", {{"job", pair.id}});
   }
 }
@@ -232,7 +231,7 @@ absl::StatusOr<bool> Runner::AdoptOne() {
   if (!GUARD("shadow.adopt-dearer", plan->Reservation() <= job->reserved)) {
     return ChargeLost(job->id, "it may now cost more than it reserved");
   }
-  ASSIGN_OR_RETURN(const engine::ShadowTotals totals, store_.Totals(StoreDeadline()));
+  ASSIGN_OR_RETURN(const ShadowTotals totals, store_.Totals(StoreDeadline()));
   if (!GUARD("shadow.adopt-lower-cap", totals.Admits(0, NanoUsd(config_.budget_usd)))) {
     return ChargeLost(job->id, "this worker's budget has no room for it");
   }

@@ -29,7 +29,7 @@ class Runner {
   enum class Intake { kQueued, kOverBudget, kQueueFull };
 
   // Prunes once, which blocks, and starts the threads. The arguments must outlive the runner.
-  Runner(const Config& config, engine::ShadowStore& store, PolicySource& policy, JobCounts& counts);
+  Runner(const Config& config, ShadowStore& store, PolicySource& policy, JobCounts& counts);
   // Cuts the running calls short, stores their pairs, and hands the queued jobs over.
   ~Runner();
 
@@ -56,7 +56,7 @@ class Runner {
 
   std::optional<Task> NextTask();
   void Run(const Task& task);
-  void Settle(const engine::ShadowPair& pair);
+  void Settle(const ShadowPair& pair);
 
   void TendUntilDrained();
   absl::Status Tend();
@@ -66,7 +66,7 @@ class Runner {
   void PruneIfDue();
 
   const Config& config_;
-  engine::ShadowStore& store_;
+  ShadowStore& store_;
   PolicySource& policy_;
   JobCounts& counts_;
   TrustedClock clock_;

@@ -20,7 +20,7 @@ Response PlainAnswer(int status, const std::string& text) {
 
 }  // namespace
 
-Service::Service(const Config& config, engine::ShadowStore& store)
+Service::Service(const Config& config, ShadowStore& store)
     : config_(config), store_(store), policy_(config.policy) {
   constexpr std::chrono::seconds kProbeLimit(2);
   constexpr std::chrono::seconds kIntakeLimit(5);

@@ -15,7 +15,7 @@ namespace api::shadow {
 class Service {
  public:
   // The arguments must outlive the service.
-  Service(const Config& config, engine::ShadowStore& store);
+  Service(const Config& config, ShadowStore& store);
 
   // Returns the address of the main listener. If it fails, no job has been touched.
   absl::StatusOr<std::string> Start();
@@ -37,7 +37,7 @@ class Service {
   Response Metrics(const Request& request, engine::Deadline deadline);
 
   const Config& config_;
-  engine::ShadowStore& store_;
+  ShadowStore& store_;
   PolicySource policy_;
   JobCounts counts_;
   std::atomic<std::int64_t> spent_ = 0;  // These two keep their values while the store is away.

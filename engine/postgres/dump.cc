@@ -84,11 +84,11 @@ absl::Status DumpSideTable(LongTransaction& transaction, const SideTable& table,
   }
 }
 
-absl::StatusOr<DumpRemarks> ReadRemarks(LongTransaction& transaction) {
-  ASSIGN_OR_RETURN(const bool has_pairs, TableExists(transaction, "halo_shadow_pairs"));
+absl::StatusOr<DumpRemarks> ReadRemarks(LongTransaction& transaction, const char* skipped_table) {
+  ASSIGN_OR_RETURN(const bool exists, TableExists(transaction, skipped_table));
   const std::string sql = absl::StrFormat(
       "select count(*), %s from halo_heartbeat where at > now() - interval '3 seconds'",
-      has_pairs ? "(select count(*) from halo_shadow_pairs)" : "0::int8");
+      exists ? absl::StrFormat("(select count(*) from %s)", skipped_table) : "0::int8");
   ASSIGN_OR_RETURN(const Result counts, transaction.Run({"", sql}));
   return DumpRemarks{counts.Int64(0, 0), counts.Int64(0, 1)};
 }
@@ -96,7 +96,7 @@ absl::StatusOr<DumpRemarks> ReadRemarks(LongTransaction& transaction) {
 }  // namespace
 
 absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& options,
-                                         LoadSink& sink) {
+                                         const char* skipped_table, LoadSink& sink) {
   ASSIGN_OR_RETURN(auto connection, ConnectToFirst(options));
   ASSIGN_OR_RETURN(const std::string schema, SchemaToDump(*connection));
   const Statements statements(schema);
@@ -112,7 +112,7 @@ absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& 
     ASSIGN_OR_RETURN(const bool exists, TableExists(transaction, table.name));
     RETURN_IF_ERROR(exists ? DumpSideTable(transaction, table, sink) : absl::OkStatus());
   }
-  return ReadRemarks(transaction);
+  return ReadRemarks(transaction, skipped_table);
 }
 
 }  // namespace engine::postgres

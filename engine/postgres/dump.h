@@ -10,12 +10,12 @@ namespace engine::postgres {
 // What a dump does not hold.
 struct DumpRemarks {
   std::int64_t live_replicas = 0;
-  std::int64_t shadow_pairs = 0;
+  std::int64_t skipped_rows = 0;  // The rows of `skipped_table`, if that exists.
 };
 
 // Gives `sink` the journal and the side tables. Fails with kFailedPrecondition if the schema is
 // missing or newer than this release, or if a stream with records is not `known`.
 absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& options,
-                                         LoadSink& sink);
+                                         const char* skipped_table, LoadSink& sink);
 
 }  // namespace engine::postgres

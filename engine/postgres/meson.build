@@ -2,14 +2,14 @@
 migrations_lib = static_library('migrations', files('migration_file.cc'), embedded_migrations,
   kwargs: engine_part, dependencies: [pch_dep, base_dep])
 
-# The only folder that includes libpqxx or libpq, or holds a statement.
+# The only folder that includes libpqxx or libpq.
 engine_postgres_lib = static_library('engine_postgres',
   files('address.cc', 'append_probe.cc', 'compaction.cc', 'connection.cc', 'journal.cc',
         'key_value.cc', 'leases.cc', 'listener.cc', 'lives.cc', 'migrate.cc', 'nested_limits.cc',
         'notifier.cc', 'params.cc', 'pool.cc', 'postgres.cc', 'presence.cc', 'query_times.cc',
         'reconnect.cc', 'result.cc', 'rows.cc', 'scan.cc', 'schema.cc', 'server_facts.cc',
         'server_picker.cc', 'session.cc', 'socket_wait.cc', 'sqlstate.cc', 'statements.cc',
-        'transaction.cc', 'url_source.cc', 'write.cc', 'budgets.cc', 'loader.cc', 'shadow.cc',
+        'transaction.cc', 'url_source.cc', 'write.cc', 'budgets.cc', 'loader.cc', 'sql_pool.cc',
         'dump.cc', 'foreign.cc', 'inspect.cc', 'long_transaction.cc', 'backlog.cc',
         'clock_estimate.cc', 'optimistic.cc', 'read_ahead.cc', 'guesser.cc', 'incarnation.cc',
         'watchdog.cc', 'catch_ups.cc', 'routines.cc', 'foreign_session.cc'),

@@ -25,7 +25,7 @@ struct CountingNonce final : engine::Random {
 
 TEST_P(ShadowFileTest, KC27TheSealedExampleDecryptsOnlyWithItsKey) {
   const auto policy = Must(api::policy::Load(PathOf("policy")));
-  const engine::ShadowPair pair =
+  const api::shadow::ShadowPair pair =
       api::shadow::MakePair("00112233445566aa", *engine::ParseTimestamp("2026-10-22T09:00:00Z"),
                             Must(api::shadow::PlanJob(MirrorJob(), policy.get(), {})),
                             {{200, 12, {3, 5}, 84'000, R"({"ok":true})"},

@@ -1,6 +1,7 @@
 #include <csignal>
 
-#include "engine/postgres/shadow.h"
+#include "api/shadow/postgres_store.h"
+#include "engine/postgres/sql_pool.h"
 #include "tests/control_plane/shadow/fixture.h"
 #include "tests/support/fault_proxy.h"
 #include "tests/support/postgres.h"
@@ -84,11 +85,12 @@ TEST_P(ShadowFileTest, ACrashWhileStoringLeavesEitherThePairOrALostJob) {
   EXPECT_EQ(Shell("cat pairs.jsonl; ls pairs.jsonl.jobs"), "0 {\"id\":\"1\"}\n2.lost\n");
 }
 
-std::unique_ptr<engine::ShadowStore> ShadowStoreAt(const std::string& url,
-                                                   const char* key_id = "") {
+std::unique_ptr<api::shadow::ShadowStore> ShadowStoreAt(const std::string& url,
+                                                        const char* key_id = "") {
   engine::postgres::Options options;
   options.url = url;
-  return Must(engine::postgres::OpenShadowStore(options, "default", key_id));
+  auto database = Must(engine::postgres::OpenSqlPool(options, api::shadow::kPairsTable));
+  return Must(api::shadow::OpenPostgresStore(std::move(database), "default", key_id));
 }
 
 TEST_P(ShadowDatabaseTest, OnlyMissedHeartbeatsCostAWorkerItsJobsAndLateSettlingAddsTheExcess) {
@@ -109,7 +111,7 @@ TEST_P(ShadowDatabaseTest, OnlyMissedHeartbeatsCostAWorkerItsJobsAndLateSettling
   EXPECT_FALSE(Must(slow->Start("queued", soon)));
   for (int attempt = 0; attempt < 2; ++attempt) {
     EXPECT_TRUE(Must(slow->Settle({"running", {}, "row", 13}, soon)) ==
-                engine::ShadowStore::Settlement::kAlreadyCharged);
+                api::shadow::ShadowStore::Settlement::kAlreadyCharged);
     EXPECT_EQ(Must(slow->Totals(soon)).spent, 13);
   }
   EXPECT_EQ(Shell("halo-shadow export-pairs"), "0 row\n");
