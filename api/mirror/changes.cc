@@ -22,10 +22,9 @@ namespace {
 constexpr std::uint64_t kMirrorPageRecords = 1000;
 constexpr engine::Duration kMirrorReadTime = std::chrono::seconds(5);
 
-// They are ascending, and follow the audit.
-constexpr std::array kMirroredStreams = {schemas::kKillSwitchStream, schemas::kResourcesStream,
-                                         schemas::kStatusesStream,   schemas::kDevicesStream,
-                                         schemas::kSightingsStream,  schemas::kRequestsStream};
+constexpr bool IsMirroredFromMain(engine::StreamId stream) {
+  return stream != schemas::kAuditStream && schemas::IsMirrored(stream);
+}
 
 // REQUIRES: the stream is healthy.
 template <class Image>
@@ -121,7 +120,7 @@ class ChangeWriter {
     if (!GUARD("mirror.audit-cut", first == 1)) {
       mirror_.RemoveAuditBefore(first);
     }
-    for (const engine::StreamId id : kMirroredStreams) {
+    for (const engine::StreamId id : schemas::StreamsWhere(IsMirroredFromMain)) {
       const engine::StreamView& stream = *view_.Find(id);
       RETURN_IF_ERROR(Advance(from, stream));
       changes_.cursors.push_back({id, stream.position, stream.digest});
@@ -140,7 +139,7 @@ class ChangeWriter {
       }
     }
     changes_.refilled.push_back(engine::NameInCatalogue(store_.journal().catalogue(), to.stream));
-    return Refill(to.stream);
+    return to.stream == schemas::kAuditStream ? RefillAudit() : (this->*CaseOf(to.stream).refill)();
   }
 
   // Writes what the records after `at` have changed. Returns whether their digests lead to `to`.
@@ -185,24 +184,15 @@ class ChangeWriter {
   }
 
   absl::Status Change(const engine::Record& record) {
-    const std::string_view key = record.key;
     if (record.stream == schemas::kAuditStream) {
       return AddAuditEntry(record);
     }
-    if (record.stream == schemas::kKillSwitchStream) {
+    const auto change = CaseOf(record.stream).change;
+    if (record.stream != schemas::kKillSwitchStream) {
+      (this->*change)(record.key);
+    } else if (const auto kill = schemas::DecodeAs<schemas::Kill>(record.payload); kill.ok()) {
       // The list leaves out a record of a type that this release does not know.
-      if (const auto kill = schemas::DecodeAs<schemas::Kill>(record.payload); kill.ok()) {
-        ChangeKill(schemas::Text((*kill)->name()));
-      }
-    } else if (record.stream == schemas::kResourcesStream) {
-      ChangeResource(key);
-    } else if (record.stream == schemas::kStatusesStream) {
-      ChangeStatus(key);
-    } else if (record.stream == schemas::kRequestsStream) {
-      ChangeRequest(key);
-    } else {
-      const std::string revoked = projections::DeviceRevocationTable::KeyFor("");
-      ChangeDevice(key.starts_with(revoked) ? key.substr(revoked.size()) : key);
+      (this->*change)(schemas::Text((*kill)->name()));
     }
     return absl::OkStatus();
   }
@@ -247,6 +237,11 @@ class ChangeWriter {
     }
   }
 
+  void ChangeDeviceByKey(std::string_view key) {
+    const std::string revoked = projections::DeviceRevocationTable::KeyFor("");
+    ChangeDevice(key.starts_with(revoked) ? key.substr(revoked.size()) : key);
+  }
+
   void ChangeDevice(std::string_view id) {
     const projections::DeviceEntry* device = image<projections::Devices>().Find(id);
     if (mirror_.Remove(MirrorTable::kDevices, id) && device != nullptr) {
@@ -281,36 +276,37 @@ class ChangeWriter {
     }
   }
 
-  absl::Status Refill(engine::StreamId stream) {
-    if (stream == schemas::kAuditStream) {
-      return RefillAudit();
-    }
-    if (stream == schemas::kKillSwitchStream) {
-      return Fill(MirrorTable::kKills, image<projections::KillList>().killed(),
-                  [this](const auto& kill) { mirror_.Add(MirrorTable::kKills, KillRowOf(*kill)); });
-    }
-    if (stream == schemas::kResourcesStream) {
-      mirror_.RemoveAll(MirrorTable::kLabels);
-      mirror_.RemoveAll(MirrorTable::kReferences);
-      return Fill(MirrorTable::kResources,
-                  image<projections::ResourcesImage>().tree<projections::ById>(),
-                  [this](const auto& row) { AddResource(*row.entry); });
-    }
-    if (stream == schemas::kStatusesStream) {
-      const auto& statuses = image<projections::StatusesImage>();
-      RETURN_IF_ERROR(Fill(MirrorTable::kConditions, statuses.tree<projections::ByStatusId>(),
-                           [this](const auto& row) {
-                             AddAll(MirrorTable::kConditions,
-                                    importing::ConditionRowsOf(row.entry->table()));
-                           }));
-      return Fill(MirrorTable::kReports, statuses.tree<projections::ByReport>(),
-                  [this](const auto& row) { AddReport(*row.entry); });
-    }
-    if (stream == schemas::kRequestsStream) {
-      using ById = projections::ByRecordKey<projections::AccessRequestTable::Entry>;
-      return Fill(MirrorTable::kRequests, image<projections::Requests>().tree<ById>(),
-                  [this](const auto& row) { ChangeRequest(row.key); });
-    }
+  absl::Status RefillKills() {
+    return Fill(MirrorTable::kKills, image<projections::KillList>().killed(),
+                [this](const auto& kill) { mirror_.Add(MirrorTable::kKills, KillRowOf(*kill)); });
+  }
+
+  absl::Status RefillResources() {
+    mirror_.RemoveAll(MirrorTable::kLabels);
+    mirror_.RemoveAll(MirrorTable::kReferences);
+    return Fill(MirrorTable::kResources,
+                image<projections::ResourcesImage>().tree<projections::ById>(),
+                [this](const auto& row) { AddResource(*row.entry); });
+  }
+
+  absl::Status RefillStatuses() {
+    const auto& statuses = image<projections::StatusesImage>();
+    RETURN_IF_ERROR(Fill(MirrorTable::kConditions, statuses.tree<projections::ByStatusId>(),
+                         [this](const auto& row) {
+                           AddAll(MirrorTable::kConditions,
+                                  importing::ConditionRowsOf(row.entry->table()));
+                         }));
+    return Fill(MirrorTable::kReports, statuses.tree<projections::ByReport>(),
+                [this](const auto& row) { AddReport(*row.entry); });
+  }
+
+  absl::Status RefillRequests() {
+    using ById = projections::ByRecordKey<projections::AccessRequestTable::Entry>;
+    return Fill(MirrorTable::kRequests, image<projections::Requests>().tree<ById>(),
+                [this](const auto& row) { ChangeRequest(row.key); });
+  }
+
+  absl::Status RefillDevices() {
     // The sightings come after the devices, and must not add a queued row again.
     using ById = projections::ByRecordKey<projections::DeviceEntry>;
     return Fill(MirrorTable::kDevices, image<projections::Devices>().tree<ById>(),
@@ -352,6 +348,25 @@ class ChangeWriter {
     return HealthyImage<Image>(view_);
   }
 
+  struct Case {
+    engine::StreamId stream;
+    void (ChangeWriter::*change)(std::string_view key);
+    absl::Status (ChangeWriter::*refill)();
+  };
+  static constexpr Case kCases[] = {
+      {schemas::kKillSwitchStream, &ChangeWriter::ChangeKill, &ChangeWriter::RefillKills},
+      {schemas::kResourcesStream, &ChangeWriter::ChangeResource, &ChangeWriter::RefillResources},
+      {schemas::kStatusesStream, &ChangeWriter::ChangeStatus, &ChangeWriter::RefillStatuses},
+      {schemas::kDevicesStream, &ChangeWriter::ChangeDeviceByKey, &ChangeWriter::RefillDevices},
+      {schemas::kSightingsStream, &ChangeWriter::ChangeDeviceByKey, &ChangeWriter::RefillDevices},
+      {schemas::kRequestsStream, &ChangeWriter::ChangeRequest, &ChangeWriter::RefillRequests}};
+  static_assert(schemas::CoversStreams(kCases, IsMirroredFromMain));
+  static_assert(schemas::IsMirrored(schemas::kAuditStream));
+
+  static const Case& CaseOf(engine::StreamId stream) {
+    return *std::ranges::find(kCases, stream, &Case::stream);
+  }
+
   Store& store_;
   const MirrorCut& cut_;
   const engine::View& view_;
@@ -370,7 +385,7 @@ absl::StatusOr<MirrorCut> MirrorCut::Take(Store& store, engine::Term& term) {
   MirrorCut cut;
   ASSIGN_OR_RETURN(cut.main, CatchUpInTerm(store.main(), term));
   ASSIGN_OR_RETURN(cut.audit, CatchUpInTerm(store.audit(), term));
-  for (const engine::StreamId stream : kMirroredStreams) {
+  for (const engine::StreamId stream : schemas::StreamsWhere(IsMirroredFromMain)) {
     RETURN_IF_ERROR(cut.main->Find(stream)->health);
   }
   ASSIGN_OR_RETURN(const auto* trail, engine::ImageIn<projections::AuditTrail>(*cut.audit));

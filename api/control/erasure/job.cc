@@ -62,7 +62,7 @@ absl::StatusOr<std::map<std::string, std::int64_t>> BudgetKeysOf(engine::Budgets
 void CountRetained(const MentionScan& scan, ErasureReport& report) {
   for (const auto& [stream, mentions] : scan.streams()) {
     report.retained[stream] +=
-        std::ssize(mentions.live) + (IsErasedFrom(stream) ? 0 : mentions.past);
+        std::ssize(mentions.live) + (schemas::IsErasedFrom(stream) ? 0 : mentions.past);
   }
   const std::chrono::microseconds lifetime =
       std::chrono::duration_cast<std::chrono::microseconds>(engine::kAnswerLifetime);
@@ -176,7 +176,7 @@ class ErasureJob {
     std::map<StreamId, Position> floors;
     for (const engine::StreamTail& tail : tails) {
       const Position last = std::max(scan_.In(tail.stream).past_until, written_[tail.stream]);
-      if (!IsErasedFrom(tail.stream) || last == Position::kBeforeFirst ||
+      if (!schemas::IsErasedFrom(tail.stream) || last == Position::kBeforeFirst ||
           last < tail.floor.position) {
         continue;
       }
@@ -346,7 +346,7 @@ absl::StatusOr<ErasureReport> PreviewErasure(Store& store, const ErasureSubject&
     compacted.insert(draft.stream);
   }
   for (const auto& [stream, mentions] : scan.streams()) {
-    if (compacted.contains(stream) || (IsErasedFrom(stream) && mentions.past > 0)) {
+    if (compacted.contains(stream) || (schemas::IsErasedFrom(stream) && mentions.past > 0)) {
       report.compacted.push_back(stream);
     }
   }

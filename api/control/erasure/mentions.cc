@@ -1,7 +1,6 @@
 #include "api/control/erasure/mentions.h"
 
 #include <algorithm>
-#include <array>
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -15,17 +14,6 @@ constexpr int kRowsInMentionPage = 2000;
 constexpr std::chrono::seconds kMentionPageTime(10);
 
 }  // namespace
-
-bool IsErasedFrom(engine::StreamId stream) {
-  static constexpr std::array kStreams = {
-      schemas::kControllerStateStream, schemas::kEnrollmentsStream,
-      schemas::kDevicesStream,         schemas::kSightingsStream,
-      schemas::kReportsStream,         schemas::kSessionRevocationsStream,
-      schemas::kCredentialsStream,     schemas::kRequestsStream,
-      schemas::kEffectsStream,         schemas::kDirectoryStream,
-      schemas::kRecoveryStream};
-  return std::ranges::find(kStreams, stream) != kStreams.end();
-}
 
 MentionScan::MentionScan(engine::Journal& journal, const ErasureSubject& subject)
     : journal_(journal), subject_(subject) {
@@ -72,8 +60,8 @@ void MentionScan::Take(const engine::Record& row, StreamMentions& mentions) {
     mentions.past_until = row.position;
   }
   // No stored response comes from a notification, or from the tombstones of an erasure.
-  const bool is_unanswered =
-      row.stream == schemas::kControllerStateStream || (is_tombstone && IsErasedFrom(row.stream));
+  const bool is_unanswered = row.stream == schemas::kControllerStateStream ||
+                             (is_tombstone && schemas::IsErasedFrom(row.stream));
   if (!GUARD_AGAINST("erasure.keeps-responses", is_unanswered)) {
     last_change_ = std::max(last_change_.value_or(row.at), row.at);
   }

@@ -13,9 +13,6 @@
 
 namespace api {
 
-// Whether an erasure removes records from the stream and compacts it.
-bool IsErasedFrom(engine::StreamId stream);
-
 struct StreamMentions {
   // These keys have such a row as their newest. The value is true for a report that the subject or
   // her host has sent.

@@ -65,44 +65,40 @@ std::string FaultOfErasureOrder(const ErasureOrder& order, const policy::Policy*
 }
 
 struct RetainedPlace {
+  engine::StreamId stream;
   const char* name;
   const char* why;
 };
 
-const std::map<engine::StreamId, RetainedPlace>& RetainedPlaces() {
-  static const std::map<engine::StreamId, RetainedPlace> places = {
-      {schemas::kAuditStream,
-       {"auditEntries", "the audit is never edited; --retention-audit cuts old entries"}},
-      {schemas::kAuditDebtsStream,
-       {"owedAuditEntries", "they were kept while the audit was unavailable, and are compacted"}},
-      {schemas::kKillSwitchStream, {"kills", "a kill keeps its author and its reason"}},
-      {schemas::kResourcesStream,
-       {"resources", "a resource and its history keep their authors, specs and reasons"}},
-      {schemas::kStatusesStream, {"statuses", "an adapter's report is kept as it was sent"}},
-      {schemas::kDocumentsStream,
-       {"documents", "service tokens, freezes and approvals keep their owners and authors"}},
-      {schemas::kControllerStateStream,
-       {"notifications", "they are about others, and wait to be delivered"}},
-      {schemas::kEnrollmentsStream, {"enrollments", "they belong to others"}},
-      {schemas::kDevicesStream,
-       {"devices", "they belong to others; a revocation keeps its author"}},
-      {schemas::kReportsStream,
-       {"fleetReports", "others' devices sent them, or a host goes on reporting this name"}},
-      {schemas::kSessionRevocationsStream,
-       {"sessionRevocations", "a revocation of another user keeps its author"}},
-      {schemas::kCredentialsStream,
-       {"credentialRevocations",
-        "gateways need a revocation for about an hour; erase again after that"}},
-      {schemas::kRequestsStream,
-       {"requests", "the requests of others keep their texts, approvals and decisions"}},
-      {schemas::kEffectsStream, {"effects", "a pull request keeps its author for 30 days"}},
-      {schemas::kRecoveryStream,
-       {"lostWrites", "a lost write keeps its author until it is applied or dismissed"}},
-      {schemas::kDirectoryStream,
-       {"directoryEntries",
-        "they have another userName; give that as an alias if it is the same person"}}};
-  return places;
-}
+constexpr RetainedPlace kRetainedPlaces[] = {
+    {schemas::kAuditStream, "auditEntries",
+     "the audit is never edited; --retention-audit cuts old entries"},
+    {schemas::kAuditDebtsStream, "owedAuditEntries",
+     "they were kept while the audit was unavailable, and are compacted"},
+    {schemas::kKillSwitchStream, "kills", "a kill keeps its author and its reason"},
+    {schemas::kResourcesStream, "resources",
+     "a resource and its history keep their authors, specs and reasons"},
+    {schemas::kStatusesStream, "statuses", "an adapter's report is kept as it was sent"},
+    {schemas::kDocumentsStream, "documents",
+     "service tokens, freezes and approvals keep their owners and authors"},
+    {schemas::kControllerStateStream, "notifications",
+     "they are about others, and wait to be delivered"},
+    {schemas::kEnrollmentsStream, "enrollments", "they belong to others"},
+    {schemas::kDevicesStream, "devices", "they belong to others; a revocation keeps its author"},
+    {schemas::kReportsStream, "fleetReports",
+     "others' devices sent them, or a host goes on reporting this name"},
+    {schemas::kSessionRevocationsStream, "sessionRevocations",
+     "a revocation of another user keeps its author"},
+    {schemas::kCredentialsStream, "credentialRevocations",
+     "gateways need a revocation for about an hour; erase again after that"},
+    {schemas::kRequestsStream, "requests",
+     "the requests of others keep their texts, approvals and decisions"},
+    {schemas::kEffectsStream, "effects", "a pull request keeps its author for 30 days"},
+    {schemas::kRecoveryStream, "lostWrites",
+     "a lost write keeps its author until it is applied or dismissed"},
+    {schemas::kDirectoryStream, "directoryEntries",
+     "they have another userName; give that as an alias if it is the same person"}};
+static_assert(schemas::CoversStreams(kRetainedPlaces, schemas::RetainsPersonalData));
 
 JsonObject RetainedJson(const ErasureReport& report, const ErasureSubject& subject,
                         const AdminTokens& operators, engine::Engine& engine) {
@@ -113,8 +109,9 @@ JsonObject RetainedJson(const ErasureReport& report, const ErasureSubject& subje
     }
   };
   for (const auto& [stream, count] : report.retained) {
-    if (const auto place = RetainedPlaces().find(stream); place != RetainedPlaces().end()) {
-      add(place->second.name, count, place->second.why);
+    const auto* place = std::ranges::find(kRetainedPlaces, stream, &RetainedPlace::stream);
+    if (place != std::end(kRetainedPlaces)) {
+      add(place->name, count, place->why);
     } else {
       add(engine::NameInCatalogue(engine.journal().catalogue(), stream), count,
           "these records are about others");

@@ -1,6 +1,7 @@
 #include "api/control/erasure/removal.h"
 
 #include <set>
+#include <utility>
 
 #include "api/common/json_path.h"
 #include "api/control/controller/outbox_entry.h"
@@ -43,13 +44,12 @@ class ErasureDrafter {
                  engine::Timestamp trusted_now)
       : subject_(subject), scan_(scan), context_(context), term_(term), trusted_now_(trusted_now) {}
 
-  // A record that leads to others is removed after them, so a later run still finds the rest.
   absl::StatusOr<ErasureDrafts> Run() && {
-    for (const auto part :
-         {&ErasureDrafter::Sessions, &ErasureDrafter::Credentials, &ErasureDrafter::Enrollments,
-          &ErasureDrafter::DevicesAndReports, &ErasureDrafter::Effects, &ErasureDrafter::Notices,
-          &ErasureDrafter::Requests, &ErasureDrafter::Directory, &ErasureDrafter::LostWrites}) {
-      RETURN_IF_ERROR((this->*part)());
+    Finder last = nullptr;
+    for (const Case& one : kCases) {
+      if (std::exchange(last, one.find) != one.find) {
+        RETURN_IF_ERROR((this->*one.find)());
+      }
     }
     return std::move(drafts_);
   }
@@ -247,24 +247,35 @@ class ErasureDrafter {
   const engine::InTerm* term_;
   const engine::Timestamp trusted_now_;
   ErasureDrafts drafts_;
+
+ public:
+  using Finder = absl::Status (ErasureDrafter::*)();
+  struct Case {
+    engine::StreamId stream;
+    const char* count_name;
+    Finder find;  // It runs once for adjacent cases that share it.
+  };
+  // A record that leads to others is removed after them, so a later run still finds the rest.
+  static constexpr Case kCases[] = {
+      {schemas::kSessionRevocationsStream, "sessionRevocations", &ErasureDrafter::Sessions},
+      {schemas::kCredentialsStream, "credentialRevocations", &ErasureDrafter::Credentials},
+      {schemas::kEnrollmentsStream, "enrollments", &ErasureDrafter::Enrollments},
+      {schemas::kDevicesStream, "devices", &ErasureDrafter::DevicesAndReports},
+      {schemas::kSightingsStream, "sightings", &ErasureDrafter::DevicesAndReports},
+      {schemas::kReportsStream, "fleetReports", &ErasureDrafter::DevicesAndReports},
+      {schemas::kEffectsStream, "effects", &ErasureDrafter::Effects},
+      {schemas::kControllerStateStream, "notifications", &ErasureDrafter::Notices},
+      {schemas::kRequestsStream, "requests", &ErasureDrafter::Requests},
+      {schemas::kDirectoryStream, "directoryEntries", &ErasureDrafter::Directory},
+      {schemas::kRecoveryStream, "lostWrites", &ErasureDrafter::LostWrites}};
+  static_assert(schemas::CoversStreams(kCases, schemas::IsErasedFrom));
+  static_assert(std::ranges::all_of(kCases, schemas::IsErasedFrom, &Case::stream));
 };
 
 }  // namespace
 
 void ErasureDrafts::AddTo(ErasedCounts& counts) const {
-  static const std::map<engine::StreamId, const char*> names = {
-      {schemas::kControllerStateStream, "notifications"},
-      {schemas::kEnrollmentsStream, "enrollments"},
-      {schemas::kDevicesStream, "devices"},
-      {schemas::kSightingsStream, "sightings"},
-      {schemas::kReportsStream, "fleetReports"},
-      {schemas::kSessionRevocationsStream, "sessionRevocations"},
-      {schemas::kCredentialsStream, "credentialRevocations"},
-      {schemas::kRequestsStream, "requests"},
-      {schemas::kEffectsStream, "effects"},
-      {schemas::kDirectoryStream, "directoryEntries"},
-      {schemas::kRecoveryStream, "lostWrites"}};
-  for (const auto& [stream, name] : names) {
+  for (const auto& [stream, name, find] : ErasureDrafter::kCases) {
     counts[name] += std::ranges::count_if(records, [id = stream](const engine::RecordDraft& draft) {
       return draft.stream == id && !draft.key.starts_with(projections::kErasedPrefix) &&
              (id != schemas::kDevicesStream || !draft.key.starts_with("revoked/")) &&

@@ -2,17 +2,10 @@
 
 #include <algorithm>
 
+#include "api/control/recovery/tables.h"
 #include "engine/base/guard.h"
 #include "projections/audit.h"
-#include "projections/documents.h"
-#include "projections/fleet/devices.h"
-#include "projections/fleet/enrollments.h"
 #include "projections/kill_list.h"
-#include "projections/people/credentials.h"
-#include "projections/people/requests.h"
-#include "projections/people/sessions.h"
-#include "projections/resources/image.h"
-#include "projections/scim/directory.h"
 #include "schemas/killswitch_generated.h"
 
 namespace api::recovery {
@@ -148,7 +141,12 @@ struct KeyCollector {
   }
 
   template <class Table, class Image>
-  void AddTable(const Image& ours, const Image& theirs) {
+  void AddTable(ComparedTable<Image, Table> table) {
+    if (table.stream != stream) {
+      return;
+    }
+    const Image& ours = KeptImage<Image>(kept);
+    const Image& theirs = KeptImage<Image>(now);
     using Primary = std::tuple_element_t<0, typename Table::Orders>;
     for (const auto& row : ours.template tree<Primary>()) {
       const std::string key = KeyOf<Table>(*row.entry);
@@ -158,13 +156,6 @@ struct KeyCollector {
       if (std::string key = KeyOf<Table>(*row.entry); ours.template Lookup<Table>(key) == nullptr) {
         Add(std::move(key), std::nullopt, StateOf(row.entry.get()));
       }
-    }
-  }
-
-  template <class Image, class... Tables>
-  void AddTables() {
-    if (stream == Image::kStream) {
-      (AddTable<Tables>(KeptImage<Image>(kept), KeptImage<Image>(now)), ...);
     }
   }
 
@@ -179,19 +170,10 @@ struct KeyCollector {
   }
 
   void Collect() {
-    namespace p = projections;
     if (stream == schemas::kKillSwitchStream) {
       AddKills();
     }
-    AddTables<p::Documents, p::DocumentTable>();
-    AddTables<p::Enrollments, p::EnrollmentTable>();
-    AddTables<p::Devices, p::DeviceTable, p::DeviceRevocationTable>();
-    AddTables<p::SessionRevocations, p::SessionRevocationTable>();
-    AddTables<p::Credentials, p::CredentialRevocationTable, p::UsedTokenTable>();
-    AddTables<p::Requests, p::AccessRequestTable>();
-    AddTables<p::Directory, p::DirectoryUserTable, p::DirectoryGroupTable, p::GroupMembersTable>();
-    AddTables<p::ResourcesImage, p::ResourceTable>();
-    AddTables<p::Recovery, p::LostWriteTable>();
+    std::apply([this](auto... tables) { (this->AddTable(tables), ...); }, kComparedTables);
   }
 
   const engine::View& kept;
@@ -519,10 +501,7 @@ std::string KeyOfRow(const Record& row) {
 }
 
 std::vector<StreamId> DenialStreams() {
-  return {schemas::kKillSwitchStream,  schemas::kDocumentsStream,
-          schemas::kEnrollmentsStream, schemas::kDevicesStream,
-          schemas::kCredentialsStream, schemas::kSessionRevocationsStream,
-          schemas::kRequestsStream,    schemas::kDirectoryStream};
+  return schemas::StreamsWhere(schemas::HoldsDenials);
 }
 
 absl::StatusOr<Comparison> CompareHistories(engine::Journal& journal,

@@ -8,16 +8,12 @@
 #include "api/control/handlers.h"
 #include "api/control/recovery/redo.h"
 #include "api/control/recovery/revoked_devices.h"
+#include "api/control/recovery/tables.h"
 #include "api/control/service_tokens/token.h"
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
 #include "projections/audit_cut.h"
-#include "projections/fleet/devices.h"
-#include "projections/people/credentials.h"
-#include "projections/people/requests.h"
-#include "projections/people/sessions.h"
 #include "projections/record_fields.h"
-#include "projections/scim/directory.h"
 #include "schemas/document_generated.h"
 #include "schemas/killswitch_generated.h"
 #include "schemas/resource_generated.h"
@@ -115,30 +111,30 @@ class WriteFinder {
       const auto record =
           schemas::Decode((difference.kept ? difference.kept : difference.now).value().payload);
       if (record.ok()) {
-        Examine(*record, key, difference);
+        ExamineRecord(*record, key, difference);
       }
     }
   }
 
  private:
   // `record` is the kept one, or else the current one.
-  void Examine(const schemas::RecordView& record, const std::string& key, const KeyDifference& d) {
+  void ExamineRecord(const schemas::RecordView& record, const std::string& key,
+                     const KeyDifference& d) {
     if (const auto* kill = record.As<schemas::Kill>()) {
-      ExamineKill(*kill, key, d);
-    } else if (const auto* document = record.As<schemas::Document>()) {
-      ExamineDocument(*document, key, d);
-    } else if (const auto* user = record.As<schemas::DirectoryUser>()) {
-      ExamineUser(*user, key, d);
-    } else if (const auto* group = record.As<schemas::DirectoryGroup>()) {
-      ExamineGroup(*group, key, d);
-    } else if (const auto* shard = record.As<schemas::GroupMembers>()) {
-      ExamineMembers(*shard, key, d);
-    } else if (const auto* resource = record.As<schemas::Resource>()) {
-      ExamineResource(*resource, key, d);
-    } else if (d.kept) {
-      ExamineKept(record, key, d);
-    } else if (const auto* device = record.As<schemas::Device>()) {
-      ExamineRemovedDevice(*device, key, d);
+      Examine(*kill, key, d);
+    }
+    const auto examine = [&]<class Image, class Table>(ComparedTable<Image, Table>) {
+      if (const auto* state = record.As<typename Table::State>()) {
+        this->Examine(*state, key, d);
+      }
+    };
+    std::apply([&](auto... tables) { (examine(tables), ...); }, kComparedTables);
+  }
+
+  // A type without its own overload matters only if the kept state has the record.
+  void Examine(const auto& state, const std::string& key, const KeyDifference& d) {
+    if (d.kept) {
+      ExamineKept(state, key, d);
     }
   }
 
@@ -166,64 +162,58 @@ class WriteFinder {
     }
   }
 
-  void ExamineKept(const schemas::RecordView& record, const std::string& key,
-                   const KeyDifference& d) {
-    const engine::Payload& payload = d.kept.value().payload;
-    if (const auto* ended = record.As<schemas::SessionRevocation>()) {
-      // Nothing lifts it, and only an erasure, which keeps it in force, removes it.
-      Add(key, {"session.revoke", key, payload, TextOf(ended->by()), {ended->at()}, "", key, true});
-      for (LostWrite& write : FindDevicesOfLeaver(comparison_, key)) {
-        found_[write.id] = write;
-      }
-    } else if (const auto* revoked = record.As<schemas::DeviceRevocation>()) {
-      ExamineRevokedDevice(*revoked, key, d);
-    } else if (const auto* device = record.As<schemas::Device>()) {
-      if (!KeptImage<projections::Devices>(*comparison_.kept).IsRevoked(key)) {
-        AddUnlessObsolete(key, d,
-                          {"device.enroll",
-                           key,
-                           payload,
-                           TextOf(device->user()),
-                           {device->created_at()},
-                           "",
-                           TextOf(device->canonical_user())});
-      }
-    } else if (const auto* token = record.As<schemas::Enrollment>(); token && token->used()) {
+  void Examine(const schemas::Device& device, const std::string& key, const KeyDifference& d) {
+    if (!d.kept) {
+      ExamineRemovedDevice(device, key, d);
+    } else if (!KeptImage<projections::Devices>(*comparison_.kept).IsRevoked(key)) {
       AddUnlessObsolete(key, d,
-                        {"enrollment.use",
-                         key,
-                         payload,
-                         "",
-                         {},
-                         "",
-                         CanonicalUser(schemas::Text(token->user())),
-                         true});
-    } else if (const auto* credential = record.As<schemas::CredentialRevocation>()) {
-      const bool is_subject = key.starts_with(projections::kRevokedSubject);
-      const std::string target = key.substr(key.find('/', key.find('/') + 1) + 1);
-      AddUnlessObsolete(key, d,
-                        {"credential.revoke",
-                         target,
-                         payload,
-                         TextOf(credential->by()),
-                         {credential->at()},
-                         TextOf(credential->reason()),
-                         is_subject ? CanonicalUser(target) : "",
-                         true});
-    } else if (record.As<schemas::UsedToken>() != nullptr) {
-      AddUnlessObsolete(key, d, {"token.use", key, payload, "", {}, "", "", true});
-    } else if (const auto* request = record.As<schemas::AccessRequest>()) {
-      ExamineRequest(projections::AccessRequest::From(*request), d);
-    } else if (const auto* listed = record.As<schemas::LostWrite>()) {
-      // The list of an earlier loss was lost too.
-      if (LostWrite write = LostWrite::From(*listed);
-          !d.now && !IsObsolete(d, write) && !IsInDirectory(write, *comparison_.now)) {
-        found_.try_emplace(write.id, write);
-      }
+                        {"device.enroll", key, d.kept->payload, TextOf(device.user()),
+                         Timestamp{device.created_at()}, "", TextOf(device.canonical_user())});
     }
   }
 
-  void ExamineKill(const schemas::Kill& kill, const std::string& key, const KeyDifference& d) {
+  // Nothing lifts it, and only an erasure, which keeps it in force, removes it.
+  void ExamineKept(const schemas::SessionRevocation& ended, const std::string& key,
+                   const KeyDifference& d) {
+    Add(key, {"session.revoke", key, d.kept.value().payload, TextOf(ended.by()),
+              Timestamp{ended.at()}, "", key, true});
+    for (LostWrite& write : FindDevicesOfLeaver(comparison_, key)) {
+      found_[write.id] = write;
+    }
+  }
+
+  void ExamineKept(const schemas::Enrollment& token, const std::string& key,
+                   const KeyDifference& d) {
+    if (token.used()) {
+      AddUnlessObsolete(key, d,
+                        {"enrollment.use", key, d.kept.value().payload, "", Timestamp(), "",
+                         CanonicalUser(schemas::Text(token.user())), true});
+    }
+  }
+
+  void ExamineKept(const schemas::CredentialRevocation& credential, const std::string& key,
+                   const KeyDifference& d) {
+    const bool is_subject = key.starts_with(projections::kRevokedSubject);
+    const std::string target = key.substr(key.find('/', key.find('/') + 1) + 1);
+    AddUnlessObsolete(key, d,
+                      {"credential.revoke", target, d.kept.value().payload, TextOf(credential.by()),
+                       Timestamp{credential.at()}, TextOf(credential.reason()),
+                       is_subject ? CanonicalUser(target) : "", true});
+  }
+
+  void ExamineKept(const schemas::UsedToken&, const std::string& key, const KeyDifference& d) {
+    AddUnlessObsolete(key, d, {"token.use", key, d.kept.value().payload, "", {}, "", "", true});
+  }
+
+  // The list of an earlier loss was lost too.
+  void ExamineKept(const schemas::LostWrite& listed, const std::string&, const KeyDifference& d) {
+    if (LostWrite write = LostWrite::From(listed);
+        !d.now && !IsObsolete(d, write) && !IsInDirectory(write, *comparison_.now)) {
+      found_.try_emplace(write.id, write);
+    }
+  }
+
+  void Examine(const schemas::Kill& kill, const std::string& key, const KeyDifference& d) {
     const KillTarget target = key.starts_with(kToggle.prefix) ? kToggle : kExperiment;
     const std::string noun(target.noun);
     const std::string name = key.substr(target.prefix.size());
@@ -242,8 +232,7 @@ class WriteFinder {
     }
   }
 
-  void ExamineDocument(const schemas::Document& document, const std::string& key,
-                       const KeyDifference& d) {
+  void Examine(const schemas::Document& document, const std::string& key, const KeyDifference& d) {
     const std::string_view kind = schemas::Text(document.kind());
     const std::string name = TextOf(document.name());
     if (kind == governance::kFreezeKind && !d.now) {
@@ -268,8 +257,8 @@ class WriteFinder {
   }
 
   // The write carries the device, which the store may have lost too.
-  void ExamineRevokedDevice(const schemas::DeviceRevocation& revocation, const std::string& key,
-                            const KeyDifference& d) {
+  void ExamineKept(const schemas::DeviceRevocation& revocation, const std::string& key,
+                   const KeyDifference& d) {
     const std::string id = TextOf(revocation.device());
     const auto* device = KeptImage<projections::Devices>(*comparison_.kept).Find(id);
     if (device == nullptr || d.now) {
@@ -289,7 +278,9 @@ class WriteFinder {
     }
   }
 
-  void ExamineRequest(const projections::AccessRequest& request, const KeyDifference& d) {
+  void ExamineKept(const schemas::AccessRequest& record, const std::string&,
+                   const KeyDifference& d) {
+    const auto request = projections::AccessRequest::From(record);
     LostWrite write{"request.create",   request.id, d.kept.value().payload, request.user,
                     request.created_at, "",         request.canonical_user};
     if (!request.is_pending()) {
@@ -304,8 +295,7 @@ class WriteFinder {
     AddUnlessObsolete(request.id, d, std::move(write));
   }
 
-  void ExamineUser(const schemas::DirectoryUser& user, const std::string& key,
-                   const KeyDifference& d) {
+  void Examine(const schemas::DirectoryUser& user, const std::string& key, const KeyDifference& d) {
     LostWrite write{.action = d.now ? "scim.user.update" : "scim.user.create",
                     .target = TextOf(user.name()),
                     .user = TextOf(user.canonical_name())};
@@ -323,8 +313,8 @@ class WriteFinder {
     }
   }
 
-  void ExamineGroup(const schemas::DirectoryGroup& group, const std::string& key,
-                    const KeyDifference& d) {
+  void Examine(const schemas::DirectoryGroup& group, const std::string& key,
+               const KeyDifference& d) {
     const std::string name = TextOf(group.name());
     const auto* now = TableIn<schemas::DirectoryGroup>(d.now);
     if (!d.kept) {
@@ -338,8 +328,7 @@ class WriteFinder {
     }
   }
 
-  void ExamineMembers(const schemas::GroupMembers& shard, const std::string& key,
-                      const KeyDifference& d) {
+  void Examine(const schemas::GroupMembers& shard, const std::string& key, const KeyDifference& d) {
     const auto& kept = KeptImage<projections::Directory>(*comparison_.kept);
     const auto& now = KeptImage<projections::Directory>(*comparison_.now);
     const std::string id = TextOf(shard.group());
@@ -384,8 +373,7 @@ class WriteFinder {
     }
   }
 
-  void ExamineResource(const schemas::Resource& resource, const std::string& key,
-                       const KeyDifference& d) {
+  void Examine(const schemas::Resource& resource, const std::string& key, const KeyDifference& d) {
     const auto* now = TableIn<schemas::Resource>(d.now);
     const bool is_active_now = now != nullptr && now->deletion() == nullptr;
     LostWrite write{"resource.delete", TextOf(resource.kind()) + "/" + TextOf(resource.name()),
