@@ -33,29 +33,86 @@ void CollectGroups(const JsonValue& value, bool holds_groups, NameSet& groups) {
   }
 }
 
-void ReadRootFields(const JsonValue& root, Policy& policy) {
-  policy.org = TextAt(root, "org");
-  Identity& identity = policy.identity;
-  identity.issuer = TextAt(root, "identity.issuer");
-  identity.client_id = TextAt(root, "identity.clientID");
-  identity.audience = TextOr(root, "identity.audience", identity.client_id);
-  identity.user_claim = TextOr(root, "identity.userClaim", "email");
-  identity.groups_claim = TextOr(root, "identity.groupsClaim", "groups");
-  for (const char* role : kRoleNames) {
-    identity.roles[role] = NameSetAt(root, MemberPath("identity.roles", role));
-  }
-  identity.roles["admin"].merge(NameSetAt(root, "identity.adminGroups"));
+AllowedNames AllowedNamesAt(const JsonValue& value, std::string_view path) {
+  return ValueAt(value, path).is_null() ? AllowedNames() : NamesAt(value, path);
+}
 
-  SelfService& service = policy.self_service;
-  service.enabled = FlagAt(root, "selfService.enabled");
-  service.launchers = NamesAt(root, "selfService.launchers");
-  service.requestable = NamesAt(root, "selfService.requestable");
-  service.catalog = ListAt(root, "selfService.catalog");
-  if (const double ttl = NumberAt(root, "selfService.enrollmentTTLSeconds"); ttl > 0) {
-    // The cap of about 30 years keeps arithmetic on times from overflowing.
-    service.enrollment_ttl_seconds = static_cast<std::int64_t>(std::min(ttl, 1e9));
+// The cap, about 30 years in seconds, keeps arithmetic on times from overflowing.
+std::optional<std::int64_t> PositiveAt(const JsonValue& value, std::string_view path) {
+  const double number = std::min(NumberAt(value, path), 1e9);
+  return number > 0 ? std::optional(static_cast<std::int64_t>(number)) : std::nullopt;
+}
+
+void ReadIdentity(const JsonValue& json, Identity& identity) {
+  identity.issuer = TextAt(json, "issuer");
+  identity.client_id = TextAt(json, "clientID");
+  identity.audience = TextOr(json, "audience", identity.client_id);
+  identity.user_claim = TextOr(json, "userClaim", "email");
+  identity.groups_claim = TextOr(json, "groupsClaim", "groups");
+  for (const char* role : kRoleNames) {
+    identity.roles[role] = NameSetAt(json, MemberPath("roles", role));
   }
-  policy.workload_rules = ListAt(root, "workloads.rules");
+  identity.roles["admin"].merge(NameSetAt(json, "adminGroups"));
+  identity.scopes = NamesAt(json, "scopes");
+  identity.ca_file = TextAt(json, "caFile");
+  identity.allowed_domains = AllowedNamesAt(json, "allowedDomains");
+  if (const JsonValue* claims = MapAt(json, "").if_contains("requiredClaims")) {
+    auto& required = identity.required_claims.emplace();
+    for (const auto& [claim, values] : MapAt(*claims, "")) {
+      required.push_back({std::string(claim), NamesAt(values, "")});
+    }
+  }
+  identity.required_acr = NamesAt(json, "requireAcr");
+  identity.required_amr = NamesAt(json, "requireAmr");
+}
+
+void ReadSelfService(const JsonValue& json, SelfService& service) {
+  service.enabled = FlagAt(json, "enabled");
+  service.launchers = NamesAt(json, "launchers");
+  service.requestable = NamesAt(json, "requestable");
+  service.catalog = ListAt(json, "catalog");
+  service.enrollment_ttl_seconds =
+      PositiveAt(json, "enrollmentTTLSeconds").value_or(service.enrollment_ttl_seconds);
+}
+
+void ReadWorkloads(const JsonValue& json, Workloads& workloads) {
+  workloads.is_configured = !json.is_null();
+  workloads.audience = TextAt(json, "audience");
+  for (const JsonValue& issuer : ListAt(json, "issuers")) {
+    workloads.issuers.push_back({TextAt(issuer, "name"), TextAt(issuer, "url"),
+                                 TextAt(issuer, "audience"), TextAt(issuer, "tenantClaim"),
+                                 TextAt(issuer, "caFile"), FlagAt(issuer, "allowReuse")});
+  }
+  for (const JsonValue& rule : ListAt(json, "rules")) {
+    std::vector<ClaimMatch> matches;
+    for (const auto& [claim, pattern] : MapAt(rule, "match")) {
+      matches.push_back({std::string(claim), TextAt(pattern, "")});
+    }
+    workloads.rules.push_back({TextAt(rule, "name"), TextAt(rule, "issuer"), std::move(matches),
+                               TextAt(rule, "subject"), NamesAt(rule, "groups"),
+                               PositiveAt(rule, "maxTTLSeconds"), CanonicalJson(rule)});
+  }
+}
+
+void ReadAgents(const JsonValue& json, Agents& agents) {
+  agents.is_configured = !json.is_null();
+  agents.max_depth = PositiveAt(json, "maxDepth").value_or(agents.max_depth);
+  agents.max_ttl_seconds = PositiveAt(json, "maxTTLSeconds");
+  agents.allowed_models = AllowedNamesAt(json, "allowedModels");
+  for (const JsonValue& actor : ListAt(json, "actors")) {
+    agents.actors.push_back({TextAt(actor, "name"), AllowedNamesAt(actor, "harnesses"),
+                             AllowedNamesAt(actor, "groups"), AllowedNamesAt(actor, "models")});
+  }
+  for (const JsonValue& remote : ListAt(json, "remote")) {
+    agents.remote.push_back({TextAt(remote, "name"), TextAt(remote, "cardURL"),
+                             TextAt(remote, "digest"), TextAt(remote, "publicKey"),
+                             AllowedNamesAt(remote, "skills"), AllowedNamesAt(remote, "rings"),
+                             AllowedNamesAt(remote, "units")});
+  }
+}
+
+AgentLimits ReadAgentLimits(const JsonValue& profile) {
+  return {PositiveAt(profile, "agents.maxDepth"), AllowedNamesAt(profile, "agents.remote")};
 }
 
 template <class Kind>
@@ -114,6 +171,7 @@ void AddUnit(Document& document, Policy& policy) {
   unit.parent = TextAt(unit.json, "parent");
   unit.groups = NameSetAt(unit.json, "members.groups");
   unit.users = NameSetAt(unit.json, "members.users");
+  unit.agents = ReadAgentLimits(ValueAt(unit.json, "overlay"));
 }
 
 absl::Status RefuseDuplicates(const std::vector<Document>& documents) {
@@ -174,6 +232,7 @@ absl::Status ResolveProfiles(Policy& policy) {
           profile->file, profile->LineOf("extends"),
           absl::StrFormat("the merged profiles exceed %d MiB", kMaxMergedBytes / kMebibyte));
     }
+    profile->agents = ReadAgentLimits(merged);
     profile->resolved = std::move(merged);
   }
   return absl::OkStatus();
@@ -183,8 +242,12 @@ absl::Status ResolveProfiles(Policy& policy) {
 
 absl::Status Assemble(Document root, std::vector<Document> documents, Policy& policy) {
   RETURN_IF_ERROR(RefuseDuplicates(documents));
+  policy.org = TextAt(root.json, "org");
+  ReadIdentity(ValueAt(root.json, "identity"), policy.identity);
+  ReadSelfService(ValueAt(root.json, "selfService"), policy.self_service);
+  ReadWorkloads(ValueAt(root.json, "workloads"), policy.workloads);
+  ReadAgents(ValueAt(root.json, "agents"), policy.agents);
   policy.root = std::move(root);
-  ReadRootFields(policy.root.json, policy);
   std::map<std::string, Document*> profiles;
   std::multimap<std::int64_t, Document*> rings;
   for (Document& document : documents) {

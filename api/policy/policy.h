@@ -36,6 +36,14 @@ struct Issue {
 
 inline constexpr const char* kRoleNames[] = {"viewer", "operator", "approver", "auditor", "admin"};
 
+// A missing list sets no limit, and an empty one allows nothing.
+using AllowedNames = std::optional<Names>;
+
+struct RequiredClaim {
+  std::string claim;
+  Names values;
+};
+
 // Defaults are filled in.
 struct Identity {
   std::string issuer;
@@ -45,6 +53,12 @@ struct Identity {
   std::string groups_claim;
   // The groups of each role. `admin` includes `adminGroups`.
   std::map<std::string, NameSet, std::less<>> roles;
+  Names scopes;
+  std::string ca_file;
+  AllowedNames allowed_domains;
+  std::optional<std::vector<RequiredClaim>> required_claims;  // An empty list admits nobody.
+  Names required_acr;
+  Names required_amr;
 };
 
 struct SelfService {
@@ -53,6 +67,65 @@ struct SelfService {
   Names requestable;
   JsonArray catalog;
   std::int64_t enrollment_ttl_seconds = 900;
+};
+
+struct WorkloadIssuer {
+  std::string name;
+  std::string url;
+  std::string audience;  // If it is empty, that of Workloads applies.
+  std::string tenant_claim;
+  std::string ca_file;
+  bool allows_reuse = false;
+};
+
+struct ClaimMatch {
+  std::string claim;
+  std::string pattern;
+};
+
+struct WorkloadRule {
+  std::string name;
+  std::string issuer;
+  std::vector<ClaimMatch> matches;
+  std::string subject;
+  Names groups;
+  std::optional<std::int64_t> max_ttl_seconds;
+  std::string canonical_json;
+};
+
+struct Workloads {
+  bool is_configured = false;
+  std::string audience;
+  std::vector<WorkloadIssuer> issuers;
+  std::vector<WorkloadRule> rules;  // Those in force. A refused policy can stop some of them.
+};
+
+struct Agent {
+  std::string name;
+  AllowedNames harnesses, groups, models;
+};
+
+struct RemoteAgent {
+  std::string name;
+  std::string card_url;
+  std::string digest;
+  std::string public_key;
+  AllowedNames skills, rings, units;
+};
+
+struct Agents {
+  bool is_configured = false;
+  std::int64_t max_depth = 2;
+  std::optional<std::int64_t> max_ttl_seconds;
+  AllowedNames allowed_models;
+  std::vector<Agent> actors;
+  std::vector<RemoteAgent> remote;
+};
+
+// A profile or a unit's overlay narrows Agents by these.
+struct AgentLimits {
+  std::optional<std::int64_t> max_depth;
+  AllowedNames remote;
 };
 
 struct Ring : Document {
@@ -101,12 +174,14 @@ struct Toggle : Document {
 struct Profile : Document {
   // The profile merged over its ancestors. A cycle or a missing parent is an error.
   absl::StatusOr<JsonValue> resolved;
+  AgentLimits agents;  // Those of `resolved`.
 };
 
 struct Unit : Document {
   std::string parent;
   NameSet groups;
   NameSet users;
+  AgentLimits agents;
 };
 
 struct Policy {
@@ -116,6 +191,8 @@ struct Policy {
   Document root;  // halos.yaml
   Identity identity;
   SelfService self_service;
+  Workloads workloads;
+  Agents agents;
   std::optional<Document> gateway;
   std::string gateway_url;              // The gateway's `baseURL`, or empty.
   std::vector<Profile> profiles;        // By name.
@@ -125,9 +202,7 @@ struct Policy {
   std::vector<Document> rollouts;
   std::vector<Unit> units;
   std::vector<Issue> issues;  // Those that do not depend on the date; see IssuesAt.
-  // The entries of `workloads.rules` that are in force. A refused policy can stop some of them.
-  JsonArray workload_rules;
-  NameSet groups;  // Those that any part names.
+  NameSet groups;             // Those that any part names.
 
   // Positions in the lists above. The first of two equal names counts.
   struct Indexes {

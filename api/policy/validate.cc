@@ -34,12 +34,11 @@ void CheckHeaders(const Policy& policy, Findings& findings) {
   }
 }
 
-void CheckLoginIssuer(const Document& root, Findings& findings) {
-  if (!TextAt(root.json, "identity.clientID").empty() &&
-      TextAt(root.json, "identity.issuer").empty()) {
+void CheckLoginIssuer(const Document& root, const Identity& identity, Findings& findings) {
+  if (!identity.client_id.empty() && identity.issuer.empty()) {
     findings.Warn(root, "identity.clientID", "identity has no issuer, so nobody can log in");
   }
-  if (GUARD_AGAINST("policy.open-issuer", LetsEverybodyLogIn(root))) {
+  if (GUARD_AGAINST("policy.open-issuer", LetsEverybodyLogIn(identity))) {
     findings.Warn(root, "identity.issuer",
                   "this issuer serves everybody, so anybody can log in; set "
                   "identity.allowedDomains or identity.requiredClaims");
@@ -196,7 +195,7 @@ void CheckArtifacts(const Document& root, const Contents& contents, Findings& fi
 
 }  // namespace
 
-bool LetsEverybodyLogIn(const Document& root) {
+bool LetsEverybodyLogIn(const Identity& identity) {
   // Anybody can get an account at these. The GUID is Entra's tenant of personal accounts.
   static const RE2 open_to_all(
       R"((?i)(https://)?((accounts\.google\.com|gitlab\.com|login\.live\.com|appleid\.apple\.com|)"
@@ -205,12 +204,11 @@ bool LetsEverybodyLogIn(const Document& root) {
       R"((common|organizations|consumers|\{tenantid\})|)"
       R"(.*/9188040d-6c67-4c5b-b112-36a304b66dad)(/.*)?)");
   // Anybody can have a verified address, too.
-  const JsonObject& claims = MapAt(root.json, "identity.requiredClaims");
-  const bool is_only_verified = claims.size() == 1 && claims.contains("email_verified");
-  const bool is_restricted =
-      !ValueAt(root.json, "identity.allowedDomains").is_null() ||
-      (!ValueAt(root.json, "identity.requiredClaims").is_null() && !is_only_verified);
-  return !is_restricted && RE2::FullMatch(TextAt(root.json, "identity.issuer"), open_to_all);
+  const auto& claims = identity.required_claims;
+  const bool is_only_verified =
+      claims && claims->size() == 1 && claims->front().claim == "email_verified";
+  const bool is_restricted = identity.allowed_domains || (claims && !is_only_verified);
+  return !is_restricted && RE2::FullMatch(identity.issuer, open_to_all);
 }
 
 NameSet ShippedProfiles(const Policy& policy) {
@@ -228,9 +226,9 @@ NameSet ShippedProfiles(const Policy& policy) {
 
 void Validate(const Policy& policy, const Contents& contents, Findings& findings) {
   CheckFields(policy, findings);
-  CheckLoginIssuer(policy.root, findings);
-  CheckWorkloads(policy.root, findings);
-  CheckAgents(policy.root, findings);
+  CheckLoginIssuer(policy.root, policy.identity, findings);
+  CheckWorkloads(policy, findings);
+  CheckAgents(policy, findings);
   CheckDelegation(policy.root, findings);
   CheckUnits(policy, findings);
   CheckOverlays(policy, findings);

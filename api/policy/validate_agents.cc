@@ -39,22 +39,23 @@ bool IsStrongPublicKey(const std::string& pem) {
 
 }  // namespace
 
-void CheckAgents(const Document& root, Findings& findings) {
-  const NameSet allowed = NameSetAt(root.json, "agents.allowedModels");
+void CheckAgents(const Policy& policy, Findings& findings) {
+  const Document& root = policy.root;
+  const Names listed = policy.agents.allowed_models.value_or(Names());
+  const NameSet allowed(listed.begin(), listed.end());
   std::size_t index = 0;
-  for (const JsonValue& actor : ListAt(root.json, "agents.actors")) {
+  for (const Agent& actor : policy.agents.actors) {
     const std::string path = ElementPath("agents.actors", index++);
-    for (const std::string& model : NamesAt(actor, "models")) {
+    for (const std::string& model : actor.models.value_or(Names())) {
       if (!allowed.empty() && !allowed.contains(model)) {
         findings.Error(root, path + ".models", Quoted(model) + " is not in agents.allowedModels");
       }
     }
   }
   index = 0;
-  for (const JsonValue& remote : ListAt(root.json, "agents.remote")) {
+  for (const RemoteAgent& remote : policy.agents.remote) {
     const std::string path = ElementPath("agents.remote", index++);
-    if (const std::string key = TextAt(remote, "publicKey");
-        !key.empty() && !IsStrongPublicKey(key)) {
+    if (!remote.public_key.empty() && !IsStrongPublicKey(remote.public_key)) {
       findings.Error(root, path + ".publicKey",
                      "publicKey must be PEM: Ed25519, P-256, P-384, or RSA of at least 2048 bits");
     }

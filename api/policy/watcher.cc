@@ -171,11 +171,11 @@ class Watcher::Loop {
     std::shared_ptr<const Policy> good = Get().good;
     std::size_t stopped = 0;
     if (good != nullptr && contents.root.ok()) {
-      JsonArray kept = UnchangedWorkloadRules(*good, *contents.root);
-      stopped = good->workload_rules.size() - kept.size();
+      std::vector<WorkloadRule> kept = UnchangedWorkloadRules(*good, *contents.root);
+      stopped = good->workloads.rules.size() - kept.size();
       if (stopped > 0) {
         const auto tightened = std::make_shared<Policy>(*good);
-        tightened->workload_rules = std::move(kept);
+        tightened->workloads.rules = std::move(kept);
         good = tightened;
       }
     }

@@ -52,13 +52,10 @@ bool NamesOneTenant(const std::string& pattern) {
           !GUARD_AGAINST("policy.shared_prefix", RE2::FullMatch(head, shared)));
 }
 
-bool PinsTenant(const JsonValue& rule, std::string_view claims) {
-  for (const auto& match : MapAt(rule, "match")) {
-    if (IsOneOf(match.key(), claims) && NamesOneTenant(TextAt(match.value(), ""))) {
-      return true;
-    }
-  }
-  return false;
+bool PinsTenant(const WorkloadRule& rule, std::string_view claims) {
+  return std::ranges::any_of(rule.matches, [claims](const ClaimMatch& match) {
+    return IsOneOf(match.claim, claims) && NamesOneTenant(match.pattern);
+  });
 }
 
 // Returns a hash of what each issuer's name stands for. Two issuers of one name both count.
@@ -76,30 +73,31 @@ std::map<std::string, std::string> IssuerHashes(const Document& root) {
 
 }  // namespace
 
-void CheckWorkloads(const Document& root, Findings& findings) {
+void CheckWorkloads(const Policy& policy, Findings& findings) {
+  const Document& root = policy.root;
   std::map<std::string, std::string> tenant_claims;
   NameSet urls;
   std::size_t index = 0;
-  for (const JsonValue& issuer : ListAt(root.json, "workloads.issuers")) {
+  for (const WorkloadIssuer& issuer : policy.workloads.issuers) {
     const std::string path = ElementPath("workloads.issuers", index++);
-    if (!urls.insert(TextAt(issuer, "url")).second) {
+    if (!urls.insert(issuer.url).second) {
       findings.Error(root, path + ".url", "another issuer has the same url");
     }
-    const std::string known = KnownTenantClaims(TextAt(issuer, "url"));
-    const std::string named = TextAt(issuer, "tenantClaim");
+    const std::string known = KnownTenantClaims(issuer.url);
+    const std::string& named = issuer.tenant_claim;
     if (known.empty() && (named.empty() || named.size() > engine::kMaxJsonKeyBytes)) {
       findings.Error(root, path + ".tenantClaim",
                      "tenantClaim must name the claim that identifies your tenant at this issuer");
     } else if (!known.empty() && !named.empty() && !IsOneOf(named, known)) {
       findings.Error(root, path + ".tenantClaim", "tenantClaim must be one of " + known);
     } else {
-      tenant_claims[TextAt(issuer, "name")] = named.empty() ? known : named;
+      tenant_claims[issuer.name] = named.empty() ? known : named;
     }
   }
   index = 0;
-  for (const JsonValue& rule : ListAt(root.json, "workloads.rules")) {
+  for (const WorkloadRule& rule : policy.workloads.rules) {
     const std::string path = ElementPath("workloads.rules", index++);
-    const auto claims = tenant_claims.find(TextAt(rule, "issuer"));
+    const auto claims = tenant_claims.find(rule.issuer);
     if (claims != tenant_claims.end() &&
         !GUARD("policy.tenant_pinned", PinsTenant(rule, claims->second))) {
       findings.Error(
@@ -111,18 +109,17 @@ void CheckWorkloads(const Document& root, Findings& findings) {
   }
 }
 
-JsonArray UnchangedWorkloadRules(const Policy& good, const Document& newer_root) {
+std::vector<WorkloadRule> UnchangedWorkloadRules(const Policy& good, const Document& newer_root) {
   auto old_issuers = IssuerHashes(good.root);
   auto new_issuers = IssuerHashes(newer_root);
   NameSet new_rules;
   for (const JsonValue& rule : ListAt(newer_root.json, "workloads.rules")) {
     new_rules.insert(CanonicalJson(rule));
   }
-  JsonArray kept;
-  for (const JsonValue& rule : good.workload_rules) {
-    const std::string issuer = TextAt(rule, "issuer");
-    const bool is_same =
-        new_rules.contains(CanonicalJson(rule)) && old_issuers[issuer] == new_issuers[issuer];
+  std::vector<WorkloadRule> kept;
+  for (const WorkloadRule& rule : good.workloads.rules) {
+    const bool is_same = new_rules.contains(rule.canonical_json) &&
+                         old_issuers[rule.issuer] == new_issuers[rule.issuer];
     if (GUARD("policy.withdrawn_rules", is_same)) {
       kept.push_back(rule);
     }

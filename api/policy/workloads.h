@@ -7,10 +7,10 @@
 namespace api::policy {
 
 // Checks that issuers are distinct and that every rule is pinned to one tenant of its issuer.
-void CheckWorkloads(const Document& root, Findings& findings);
+void CheckWorkloads(const Policy& policy, Findings& findings);
 
-// Returns those of `good.workload_rules` that `newer_root` has unchanged, with the same issuer and
+// Returns those of `good.workloads.rules` that `newer_root` has unchanged, with the same issuer and
 // audience. A mistake elsewhere in a policy must not keep a withdrawn rule alive.
-JsonArray UnchangedWorkloadRules(const Policy& good, const Document& newer_root);
+std::vector<WorkloadRule> UnchangedWorkloadRules(const Policy& good, const Document& newer_root);
 
 }  // namespace api::policy

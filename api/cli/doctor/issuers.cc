@@ -76,7 +76,7 @@ void JudgeProviderScopes(const policy::Policy& policy, const policy::Names& offe
   const auto lacks = [&offered](const std::string& scope) {
     return !offered.empty() && std::ranges::count(offered, scope) == 0;
   };
-  const policy::Names asked = NamesAt(policy.root.json, "identity.scopes");
+  const policy::Names& asked = policy.identity.scopes;
   const bool gives_roles = std::ranges::any_of(
       policy.identity.roles, [](const auto& role) { return !role.second.empty(); });
   if (gives_roles && policy.identity.groups_claim == "groups" && !asked.empty() &&
@@ -183,12 +183,12 @@ void CheckLogin(const policy::Policy& policy, const Portal* portal, Findings& fi
     findings.Fail("login", "nobody can log in without baseURL and sessionKeyFile",
                   "Set both in the file of --portal-config.");
   }
-  if (policy::LetsEverybodyLogIn(policy.root)) {
+  if (policy::LetsEverybodyLogIn(identity)) {
     findings.Warn("login", "anybody with an account at " + identity.issuer + " can log in",
                   "Set identity.allowedDomains or identity.requiredClaims.");
   }
-  const FetchOptions access = AccessToIssuer(identity.issuer, ValueAt(policy.root.json, "identity"),
-                                             portal == nullptr ? Portal() : *portal);
+  const FetchOptions access =
+      AccessToIssuer(identity.issuer, identity.ca_file, portal == nullptr ? Portal() : *portal);
   const std::optional<Discovery> provider = TryIssuer(
       {"login", "the identity provider", "identity", "issuer", access, EdDsa::kRefused}, findings);
   if (!provider || identity.client_id.empty()) {
@@ -213,12 +213,10 @@ void CheckLogin(const policy::Policy& policy, const Portal* portal, Findings& fi
 
 void CheckWorkloadIssuers(const policy::Policy& policy, const Portal& portal, Findings& findings) {
   policy::NameSet urls = {policy.identity.issuer};
-  for (const JsonValue& issuer : ListAt(policy.root.json, "workloads.issuers")) {
-    const std::string url = TextAt(issuer, "url");
-    const std::string name = TextAt(issuer, "name");
-    urls.insert(url);
-    TryIssuer({"workloads", "issuer " + name, "its entry of workloads.issuers", "url",
-               AccessToIssuer(url, issuer, portal), EdDsa::kAccepted},
+  for (const policy::WorkloadIssuer& issuer : policy.workloads.issuers) {
+    urls.insert(issuer.url);
+    TryIssuer({"workloads", "issuer " + issuer.name, "its entry of workloads.issuers", "url",
+               AccessToIssuer(issuer.url, issuer.ca_file, portal), EdDsa::kAccepted},
               findings);
   }
   for (const auto& [url, file] : portal.issuer_token_files) {

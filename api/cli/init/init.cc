@@ -119,7 +119,7 @@ absl::Status WriteOne(const Target& target, const File& file, NewFiles& made) {
 // Returns the policy's warnings. Only an answer can have caused an error.
 absl::StatusOr<JsonArray> CheckWrittenPolicy(const Setup& setup) {
   ASSIGN_OR_RETURN(const auto loaded, policy::Load(setup.PathOf("policy")));
-  if (GUARD_AGAINST("init.open-provider", policy::LetsEverybodyLogIn(loaded->root))) {
+  if (GUARD_AGAINST("init.open-provider", policy::LetsEverybodyLogIn(loaded->identity))) {
     return absl::InvalidArgumentError(
         "anybody can get an account at this provider; name your domain with --allowed-domain");
   }

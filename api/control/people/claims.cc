@@ -49,10 +49,6 @@ std::string UserClaimText(const JsonObject& claims, const policy::Identity& iden
   return claim == nullptr || claim->is_bool() ? "" : TextOfClaimValue(*claim);
 }
 
-bool LimitsLoginDomains(const policy::Policy& policy) {
-  return MapAt(policy.root.json, "identity").contains("allowedDomains");
-}
-
 void AddMissingClaims(const JsonObject& more, JsonObject& claims) {
   for (const auto& [name, value] : more) {
     JsonValue& own = claims[name];
@@ -66,8 +62,7 @@ void AddMissingClaims(const JsonObject& more, JsonObject& claims) {
 
 // Says why `allowedDomains` refuses the user. The text is empty if it does not.
 std::string DomainRefusal(const JsonObject& claims, const std::string& user,
-                          const policy::Policy& policy) {
-  const policy::Names domains = NamesAt(policy.root.json, "identity.allowedDomains");
+                          const policy::Names& domains, const std::string& issuer) {
   const auto is_allowed = [&domains](const std::string& domain) {
     return !domain.empty() && std::ranges::any_of(domains, [&domain](const std::string& one) {
       return engine::LowerCase(one) == engine::LowerCase(domain);
@@ -88,7 +83,7 @@ std::string DomainRefusal(const JsonObject& claims, const std::string& user,
   }
   // A private Google account can have a verified address of any domain, and keeps it when its owner
   // leaves the company. Only `hd` says who manages the account.
-  if (policy.identity.issuer == kGoogleLoginIssuer && domain != "gmail.com" &&
+  if (issuer == kGoogleLoginIssuer && domain != "gmail.com" &&
       !GUARD("login.google-domain", is_allowed(TextIn(claims, "hd")))) {
     return "no Google Workspace of identity.allowedDomains manages the account (hd)";
   }
@@ -108,18 +103,17 @@ bool UserInfoMayHaveGroups(std::string_view url) {
 }
 
 bool LacksClaims(const JsonObject& claims, const policy::Policy& policy, bool needs_groups) {
-  const JsonValue& root = policy.root.json;
   const policy::Identity& identity = policy.identity;
   const auto lacks = [&claims](std::string_view path) { return ClaimAt(claims, path) == nullptr; };
-  const bool needs_email = identity.user_claim == "email" ||
-                           (LimitsLoginDomains(policy) &&
-                            UserClaimText(claims, identity).find('@') == std::string::npos);
+  const bool needs_email =
+      identity.user_claim == "email" ||
+      (identity.allowed_domains && UserClaimText(claims, identity).find('@') == std::string::npos);
   return lacks(identity.user_claim) || (needs_groups && lacks(identity.groups_claim)) ||
          (needs_email && (lacks("email") || EmailVerification(claims) == nullptr)) ||
-         (!ListAt(root, "identity.requireAcr").empty() && lacks("acr")) ||
-         (!ListAt(root, "identity.requireAmr").empty() && lacks("amr")) ||
-         std::ranges::any_of(MapAt(root, "identity.requiredClaims"),
-                             [&lacks](const auto& required) { return lacks(required.key()); });
+         (!identity.required_acr.empty() && lacks("acr")) ||
+         (!identity.required_amr.empty() && lacks("amr")) ||
+         (identity.required_claims &&
+          std::ranges::any_of(*identity.required_claims, lacks, &policy::RequiredClaim::claim));
 }
 
 bool AddUserInfo(JsonObject info, JsonObject& claims) {
@@ -205,33 +199,32 @@ bool WithholdsGroups(const JsonObject& claims, const policy::Policy& policy) {
 std::optional<UnmetRequirement> FindUnmetRequirement(const JsonObject& claims,
                                                      const std::string& user,
                                                      const policy::Policy& policy) {
-  const JsonValue& root = policy.root.json;
-  if (LimitsLoginDomains(policy)) {
-    if (std::string refusal = DomainRefusal(claims, user, policy); !refusal.empty()) {
+  const policy::Identity& identity = policy.identity;
+  if (const auto& domains = identity.allowed_domains) {
+    if (std::string refusal = DomainRefusal(claims, user, *domains, identity.issuer);
+        !refusal.empty()) {
       return UnmetRequirement{"domain", std::move(refusal)};
     }
   }
-  const JsonObject& required = MapAt(root, "identity.requiredClaims");
-  if (GUARD_AGAINST("login.no-required-claims",
-                    required.empty() && MapAt(root, "identity").contains("requiredClaims"))) {
+  const auto required = identity.required_claims.value_or(std::vector<policy::RequiredClaim>());
+  if (GUARD_AGAINST("login.no-required-claims", required.empty() && identity.required_claims)) {
     return UnmetRequirement{"claims", "identity.requiredClaims is empty, so it admits nobody"};
   }
   for (const auto& [path, values] : required) {
-    if (!GUARD("login.required-claims", ClaimIsAnyOf(claims, path, NamesAt(values, "")))) {
-      return UnmetRequirement{"claims", "the claim " + std::string(path) +
-                                            " has no value that identity.requiredClaims lists"};
+    if (!GUARD("login.required-claims", ClaimIsAnyOf(claims, path, values))) {
+      return UnmetRequirement{
+          "claims", "the claim " + path + " has no value that identity.requiredClaims lists"};
     }
   }
-  const auto meets = [&](const char* claim, const char* setting) {
-    const policy::Names values = NamesAt(root, setting);
+  const auto meets = [&](const char* claim, const policy::Names& values) {
     return values.empty() || ClaimIsAnyOf(claims, claim, values);
   };
   const std::string advice = "; log in again with a stronger method";
-  if (!GUARD("login.acr", meets("acr", "identity.requireAcr"))) {
+  if (!GUARD("login.acr", meets("acr", identity.required_acr))) {
     return UnmetRequirement{"authn_context",
                             "the ID token's acr is not in identity.requireAcr" + advice};
   }
-  if (!GUARD("login.amr", meets("amr", "identity.requireAmr"))) {
+  if (!GUARD("login.amr", meets("amr", identity.required_amr))) {
     return UnmetRequirement{"authn_context",
                             "the ID token's amr has no method of identity.requireAmr" + advice};
   }

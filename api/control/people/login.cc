@@ -207,7 +207,7 @@ class ProviderLogin {
     const bool is_of_scopes = error == "invalid_scope";
     // Keycloak lists the scopes of the whole realm, and refuses those that the client lacks.
     if (is_of_scopes && !login.state.starts_with(kPlainLoginMark) && call.policy.good != nullptr &&
-        ListAt(call.policy.good->root.json, "identity.scopes").empty()) {
+        call.policy.good->identity.scopes.empty()) {
       LogLoginFault(call, "the login begins again without the scope groups",
                     text + "; allow the client that scope, or set identity.scopes");
       return Begin(call, kPlainLoginMark);

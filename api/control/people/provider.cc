@@ -29,7 +29,7 @@ policy::Names ScopesOfLogin(const policy::Policy& org, const Discovery& endpoint
   const auto has = [](const policy::Names& scopes, std::string_view scope) {
     return std::ranges::find(scopes, scope) != scopes.end();
   };
-  policy::Names given = NamesAt(org.root.json, "identity.scopes");
+  policy::Names given = org.identity.scopes;
   if (has(given, "openid")) {
     return given;
   }
@@ -60,7 +60,7 @@ std::string ProviderErrorText(std::string_view error, std::string_view descripti
 }
 
 FetchOptions IdentityProvider::IssuerOf(const policy::Policy& org) const {
-  return AccessToIssuer(org.identity.issuer, ValueAt(org.root.json, "identity"), portal_);
+  return AccessToIssuer(org.identity.issuer, org.identity.ca_file, portal_);
 }
 
 // The last good document stays in use while the provider gives no other.
@@ -113,8 +113,8 @@ absl::StatusOr<std::string> IdentityProvider::AuthorizationUrl(const policy::Pol
       url.find('?') == std::string::npos ? '?' : '&', QueryEscape(JoinTexts(scopes, " ")),
       QueryEscape(org.identity.client_id), RedirectParameter(), login.state, login.nonce,
       EncodeBase64Url(engine::Sha256Of(login.verifier)));
-  if (const auto classes = NamesAt(org.root.json, "identity.requireAcr"); !classes.empty()) {
-    url += "&acr_values=" + QueryEscape(JoinTexts(classes, " "));
+  if (!org.identity.required_acr.empty()) {
+    url += "&acr_values=" + QueryEscape(JoinTexts(org.identity.required_acr, " "));
   }
   // AD FS honours this scope only if it may answer with a form.
   if (std::ranges::any_of(scopes, [](const auto& one) { return one.ends_with("allatclaims"); })) {

@@ -13,23 +13,23 @@
 namespace api {
 namespace {
 
-bool ListsAnyOf(const JsonValue& entry, const char* list, const policy::Names& names) {
-  const policy::NameSet listed = policy::NameSetAt(entry, list);
+const policy::Agent kUnlistedAgent{};
+
+policy::NameSet ListedNames(const policy::AllowedNames& list) {
+  return list ? policy::NameSet(list->begin(), list->end()) : policy::NameSet();
+}
+
+bool ListsAnyOf(const policy::AllowedNames& list, const policy::Names& names) {
+  const policy::NameSet listed = ListedNames(list);
   return std::ranges::any_of(names, [&](const std::string& name) { return listed.contains(name); });
 }
 
-// A missing list sets no limit, and an empty one allows nothing.
-bool SetsNoLimit(const JsonValue& entry, const char* list) {
-  return ListAt(entry, list).empty() && GUARD("agents.emptied", ValueAt(entry, list).is_null());
+bool SetsNoLimit(const policy::AllowedNames& list) {
+  return (!list || list->empty()) && GUARD("agents.emptied", !list);
 }
 
-bool AdmitsAnyOf(const JsonValue& entry, const char* list, const policy::Names& names) {
-  return SetsNoLimit(entry, list) || ListsAnyOf(entry, list, names);
-}
-
-std::int64_t PositiveOr(const JsonValue& entry, const char* name, std::int64_t fallback) {
-  const double number = NumberAt(entry, name);
-  return number > 0 ? static_cast<std::int64_t>(std::min(number, 1e9)) : fallback;
+bool AdmitsAnyOf(const policy::AllowedNames& list, const policy::Names& names) {
+  return SetsNoLimit(list) || ListsAnyOf(list, names);
 }
 
 }  // namespace
@@ -37,49 +37,42 @@ std::int64_t PositiveOr(const JsonValue& entry, const char* name, std::int64_t f
 AgentRules::AgentRules(const policy::Policy& policy, const Credential& credential)
     : policy_(policy),
       credential_(credential),
-      agents_(ValueAt(policy.root.json, "agents")),
       ring_(RingOf(policy, credential.subject, credential.groups)),
       unit_(UnitOf(policy, credential.subject, credential.groups)) {
   if (ring_ != nullptr) {
     const policy::Profile* profile = policy.FindProfile(ring_->profile);
     has_broken_profile_ = profile == nullptr || !profile->resolved.ok();
     if (!has_broken_profile_) {
-      limits_.push_back(ValueAt(*profile->resolved, "agents"));
+      limits_.push_back(&profile->agents);
     }
   }
   if (unit_ != nullptr) {
     for (const policy::Unit* unit : UnitChain(policy, *unit_)) {
       units_.push_back(unit->name);
-      limits_.push_back(ValueAt(unit->json, "overlay.agents"));
+      limits_.push_back(&unit->agents);
     }
   }
 }
 
 std::int64_t AgentRules::MaxSeconds() const {
-  return PositiveOr(agents_, "maxTTLSeconds", kDefaultCredentialSeconds);
+  return policy_.agents.max_ttl_seconds.value_or(kDefaultCredentialSeconds);
 }
 
-// Returns null for an unknown name.
-const JsonValue& AgentRules::FindActor(const std::string& name) const {
-  static const JsonValue none;
-  for (const JsonValue& actor : ListAt(agents_, "actors")) {
-    if (TextAt(actor, "name") == name) {
-      return actor;
-    }
-  }
-  return none;
+const policy::Agent& AgentRules::FindActor(const std::string& name) const {
+  const auto actor = std::ranges::find(policy_.agents.actors, name, &policy::Agent::name);
+  return actor == policy_.agents.actors.end() ? kUnlistedAgent : *actor;
 }
 
 std::string AgentRules::ActorFault(const AgentActor& actor) const {
-  const JsonValue& entry = FindActor(actor.name);
+  const policy::Agent& entry = FindActor(actor.name);
   const std::string agent = "agent " + policy::Quoted(actor.name);
-  if (GUARD_AGAINST("agents.listed", entry.is_null())) {
+  if (GUARD_AGAINST("agents.listed", &entry == &kUnlistedAgent)) {
     return "agents.actors does not list " + agent;
   }
-  if (!GUARD("agents.harness", AdmitsAnyOf(entry, "harnesses", {actor.harness}))) {
+  if (!GUARD("agents.harness", AdmitsAnyOf(entry.harnesses, {actor.harness}))) {
     return agent + " may not run in harness " + policy::Quoted(actor.harness);
   }
-  if (!GUARD("agents.group", AdmitsAnyOf(entry, "groups", credential_.groups))) {
+  if (!GUARD("agents.group", AdmitsAnyOf(entry.groups, credential_.groups))) {
     return "the subject is in none of the groups of " + agent;
   }
   if (!GUARD("agents.once",
@@ -101,9 +94,9 @@ std::string AgentRules::ChainFault() const {
   if (has_broken_profile_) {
     return "the profile of the subject's ring cannot be resolved";
   }
-  std::int64_t depth = PositiveOr(agents_, "maxDepth", 2);
-  for (const JsonValue& limit : limits_) {
-    depth = std::min(depth, PositiveOr(limit, "maxDepth", depth));
+  std::int64_t depth = policy_.agents.max_depth;
+  for (const policy::AgentLimits* limit : limits_) {
+    depth = std::min(depth, limit->max_depth.value_or(depth));
   }
   if (!GUARD("agents.depth", std::ssize(credential_.actors) <= depth)) {
     return absl::StrFormat("the chain has depth %d, but maxDepth is %d", credential_.actors.size(),
@@ -112,18 +105,19 @@ std::string AgentRules::ChainFault() const {
   return "";
 }
 
-std::string AgentRules::RemoteFault(const JsonValue& remote, const std::string& skill) const {
-  const bool is_for_all = SetsNoLimit(remote, "rings") && SetsNoLimit(remote, "units");
-  if (!GUARD("egress.cohort", is_for_all || ListsAnyOf(remote, "rings", {ring()}) ||
-                                  ListsAnyOf(remote, "units", units_))) {
+std::string AgentRules::RemoteFault(const policy::RemoteAgent& remote,
+                                    const std::string& skill) const {
+  const bool is_for_all = SetsNoLimit(remote.rings) && SetsNoLimit(remote.units);
+  if (!GUARD("egress.cohort", is_for_all || ListsAnyOf(remote.rings, {ring()}) ||
+                                  ListsAnyOf(remote.units, units_))) {
     return "the remote agent is not listed for the subject's ring or unit";
   }
-  for (const JsonValue& limit : limits_) {
-    if (!AdmitsAnyOf(limit, "remote", {TextAt(remote, "name")})) {
+  for (const policy::AgentLimits* limit : limits_) {
+    if (!AdmitsAnyOf(limit->remote, {remote.name})) {
       return "the subject's profile or unit excludes the remote agent";
     }
   }
-  if (!GUARD("egress.skill", AdmitsAnyOf(remote, "skills", {skill}))) {
+  if (!GUARD("egress.skill", AdmitsAnyOf(remote.skills, {skill}))) {
     return "the remote agent's skills do not include " + policy::Quoted(skill);
   }
   return "";
@@ -148,16 +142,17 @@ absl::StatusOr<policy::Names> AgentRules::ModelsFor(const std::string& scope) co
                                  names_exactly(NamedGroups(policy_, credential_.groups)))) {
     return absl::PermissionDeniedError("scope must name all groups of the subject, or none");
   }
-  const JsonValue& actor = FindActor(credential_.actors.back().name);
-  for (const auto& [entry, list] : {std::pair(&agents_, "allowedModels"), {&actor, "models"}}) {
-    if (ListAt(*entry, list).empty() && !SetsNoLimit(*entry, list)) {
-      return absl::PermissionDeniedError(absl::StrFormat("the policy's list %s is empty", list));
+  const policy::AllowedNames& allowed = policy_.agents.allowed_models;
+  const policy::Agent& actor = FindActor(credential_.actors.back().name);
+  for (const auto& [list, name] :
+       {std::pair(&allowed, "allowedModels"), {&actor.models, "models"}}) {
+    if (*list == policy::Names() && !SetsNoLimit(*list)) {
+      return absl::PermissionDeniedError(absl::StrFormat("the policy's list %s is empty", name));
     }
   }
   NameSet models;
-  for (const NameSet& limit :
-       {NameSet(credential_.models.begin(), credential_.models.end()),
-        policy::NameSetAt(agents_, "allowedModels"), policy::NameSetAt(actor, "models")}) {
+  for (const NameSet& limit : {NameSet(credential_.models.begin(), credential_.models.end()),
+                               ListedNames(allowed), ListedNames(actor.models)}) {
     if (models.empty()) {
       models = limit;
     } else if (!limit.empty()) {

@@ -22,24 +22,22 @@ class AgentRules {
 
   // Checks every actor, that none appears twice, and the depth.
   std::string ChainFault() const;
-  // `remote` is an entry of `agents.remote`.
-  std::string RemoteFault(const JsonValue& remote, const std::string& skill) const;
+  std::string RemoteFault(const policy::RemoteAgent& remote, const std::string& skill) const;
   // Narrows the credential's models by the policy, its last actor and the OAuth `scope`. Fails with
   // kPermissionDenied, whose message is for the client.
   absl::StatusOr<policy::Names> ModelsFor(const std::string& scope) const;
 
  private:
-  const JsonValue& FindActor(const std::string& name) const;
+  const policy::Agent& FindActor(const std::string& name) const;
   std::string ActorFault(const AgentActor& actor) const;
 
   const policy::Policy& policy_;
   const Credential& credential_;
-  const JsonValue& agents_;
   const policy::Ring* ring_;
   const policy::Unit* unit_;
   bool has_broken_profile_ = false;
-  policy::Names units_;  // The unit and its ancestors.
-  JsonArray limits_;     // `agents` of the profile and of each unit's overlay. All must hold.
+  policy::Names units_;                             // The unit and its ancestors.
+  std::vector<const policy::AgentLimits*> limits_;  // Of the profile and each unit. All must hold.
 };
 
 }  // namespace api

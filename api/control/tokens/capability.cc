@@ -14,10 +14,12 @@ Response AnswerExchange(TokenService& service, const Call& call) {
   }
   const ExchangeForm form(*call.request);
   const std::string section = form.IsDelegation() ? "agents" : "workloads";
-  const JsonObject& root = MapAt(call.policy.good->root.json, "");
+  const bool has_agents = call.policy.good->agents.is_configured;
+  const bool has_section =
+      form.IsDelegation() ? has_agents : call.policy.good->workloads.is_configured;
   const std::optional<Response> refusal = form.Refusal();
   // A malformed form may have been meant as a delegation.
-  if (Present(root, section) == nullptr && !(refusal && Present(root, "agents") != nullptr)) {
+  if (!has_section && !(refusal && has_agents)) {
     return OAuthError(404, "unsupported_grant_type", "the policy has no " + section);
   }
   if (refusal) {

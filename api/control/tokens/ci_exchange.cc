@@ -23,11 +23,10 @@ constexpr double kIssuerSkewSeconds = 300;
 // A token that names a trusted issuer. Its signature is not checked yet.
 struct CiToken {
   Token token;
-  std::string issuer_name;
+  const policy::WorkloadIssuer* issuer;  // It points into the call's policy.
   ClaimRules expected;
   std::string replay_hash;
   FetchOptions access;
-  bool allows_reuse = false;
 
   const JsonObject& claims() const { return *token.Claims(); }
   // Returns 0 unless the claim is a number. The bound keeps microseconds within 64 bits.
@@ -59,16 +58,11 @@ absl::StatusOr<CiToken> ReadCiToken(const std::string& text, const policy::Polic
   // The hash leaves the signature out, because anybody can turn one ECDSA signature into another.
   const std::string hash =
       TokenHash(jti.empty() ? text.substr(0, text.rfind('.')) : url + " " + jti);
-  const JsonValue& workloads = ValueAt(policy.root.json, "workloads");
-  for (const JsonValue& issuer : ListAt(workloads, "issuers")) {
-    if (TextAt(issuer, "url") == url) {
-      const std::string audience = TextOr(issuer, "audience", TextAt(workloads, "audience"));
-      return CiToken{*token,
-                     TextAt(issuer, "name"),
-                     {url, audience},
-                     hash,
-                     AccessToIssuer(url, issuer, portal),
-                     FlagAt(issuer, "allowReuse")};
+  for (const policy::WorkloadIssuer& issuer : policy.workloads.issuers) {
+    if (issuer.url == url) {
+      const auto& audience = issuer.audience.empty() ? policy.workloads.audience : issuer.audience;
+      return CiToken{
+          *token, &issuer, {url, audience}, hash, AccessToIssuer(url, issuer.ca_file, portal)};
     }
   }
   return absl::InvalidArgumentError("workloads.issuers does not list its issuer " +
@@ -82,12 +76,12 @@ class CiExchange {
       : service_(service),
         call_(call),
         token_(token),
-        match_(MatchWorkload(*call.policy.good, token.issuer_name, token.claims())) {
+        match_(MatchWorkload(*call.policy.good, token.issuer->name, token.claims())) {
     if (match_) {
       credential_ = {.subject = match_->subject,
-                     .groups = NamesAt(*match_->rule, "groups"),
+                     .groups = match_->rule->groups,
                      .has_workload_root = true,
-                     .rule = TextAt(*match_->rule, "name")};
+                     .rule = match_->rule->name};
       const policy::Ring* ring = RingOf(*call.policy.good, credential_.subject, credential_.groups);
       ring_ = ring == nullptr ? "" : ring->name;
     }
@@ -106,7 +100,7 @@ class CiExchange {
       const std::string found = audience == nullptr ? "" : CanonicalJson(*audience);
       engine::Log(engine::Severity::kInfo, "a CI token has a wrong aud, exp, nbf or iat",
                   {{"request_id", call_.request->id()},
-                   {"issuer", token_.issuer_name},
+                   {"issuer", token_.issuer->name},
                    {"aud", found.size() <= 300 ? found : std::string("over 300 bytes")}});
     } else {
       AuditDenial();
@@ -129,11 +123,11 @@ class CiExchange {
         static_cast<std::int64_t>((token_.Seconds("exp") + kIssuerSkewSeconds) * 1e6)};
     // The first use is always recorded, so a token ends once its issuer loses `allowReuse`.
     const auto used = DraftUsedToken(*credentials, token_.replay_hash, keep_until, context);
-    if (!used && !GUARD("exchange.reuse", token_.allows_reuse)) {
+    if (!used && !GUARD("exchange.reuse", token_.issuer->allows_reuse)) {
       return Deny("subject token already exchanged (replay)");
     }
-    const auto ttl = static_cast<std::int64_t>(NumberAt(*match_->rule, "maxTTLSeconds"));
-    credential_.Begin(StoreSeconds(context), ttl > 0 ? ttl : kDefaultCredentialSeconds);
+    credential_.Begin(StoreSeconds(context),
+                      match_->rule->max_ttl_seconds.value_or(kDefaultCredentialSeconds));
     credential_.auth_time = credential_.issued_at;
     ASSIGN_OR_RETURN(const std::string revoked, WhyRevoked(credential_, context));
     const std::string fault = revoked.empty() ? WhyTooLarge(service_.key, credential_) : revoked;
@@ -155,7 +149,7 @@ class CiExchange {
 
   engine::AuditDraft GrantEntry() const {
     engine::AuditDraft entry = AuditDraftOf(call_, "workload.token.exchange", credential_.rule,
-                                            {{"issuer", token_.issuer_name},
+                                            {{"issuer", token_.issuer->name},
                                              {"rule", credential_.rule},
                                              {"ciSubject", TextIn(token_.claims(), "sub")},
                                              {"ring", ring_}});
@@ -164,9 +158,8 @@ class CiExchange {
     if (const std::string jti = TextIn(token_.claims(), "jti"); !jti.empty()) {
       entry.details["jti"] = jti;
     }
-    for (const auto& match : MapAt(*match_->rule, "match")) {
-      entry.details["claim." + std::string(match.key())] =
-          MatchingClaim(token_.claims(), match).value_or("");
+    for (const auto& match : match_->rule->matches) {
+      entry.details["claim." + match.claim] = MatchingClaim(token_.claims(), match).value_or("");
     }
     return entry;
   }
@@ -174,21 +167,21 @@ class CiExchange {
   // Every customer of a public issuer can get signed tokens, and must not fill the audit with them.
   void AuditDenial() const {
     const engine::Deadline deadline = call_.request->deadline();
-    const std::string key =
-        "workload-denials/" + TokenHash(token_.issuer_name) + "/" + ClientKey(call_.caller.address);
+    const std::string key = "workload-denials/" + TokenHash(token_.issuer->name) + "/" +
+                            ClientKey(call_.caller.address);
     const auto count =
         service_.store.engine().key_value().Count(key, std::chrono::minutes(1), 1, deadline);
     if (GUARD("exchange.denials", count.value_or(0) == 1)) {
       engine::AuditDraft entry =
           AuditDraftOf(call_, "workload.token.denied", "",
-                       {{"issuer", token_.issuer_name}, {"reason", denial_}});
-      entry.actor = token_.issuer_name + ":" + TextIn(token_.claims(), "sub");
+                       {{"issuer", token_.issuer->name}, {"reason", denial_}});
+      entry.actor = token_.issuer->name + ":" + TextIn(token_.claims(), "sub");
       CommitAudit(service_.store.committer(), entry, deadline).IgnoreError();
       if (!match_) {
         engine::Log(engine::Severity::kWarning, "no workloads rule matches a CI token",
                     {{"request_id", call_.request->id()},
-                     {"issuer", token_.issuer_name},
-                     {"cause", WhyNoWorkloadMatches(*call_.policy.good, token_.issuer_name,
+                     {"issuer", token_.issuer->name},
+                     {"cause", WhyNoWorkloadMatches(*call_.policy.good, token_.issuer->name,
                                                     token_.claims())}});
       }
     }

@@ -73,13 +73,11 @@ EgressDecision DecideEgress(const policy::Policy& policy, const AgentRules& rule
   }
   const std::string origin = EgressOrigin(question.url);
   EgressDecision decision{"agents.remote does not list the remote agent"};
-  for (const JsonValue& remote : ListAt(policy.root.json, "agents.remote")) {
-    const std::string name = TextAt(remote, "name");
-    if ((question.agent.empty() || question.agent == name) &&
+  for (const policy::RemoteAgent& remote : policy.agents.remote) {
+    if ((question.agent.empty() || question.agent == remote.name) &&
         (question.url.empty() ||
-         GUARD("egress.origin",
-               !origin.empty() && origin == EgressOrigin(TextAt(remote, "cardURL"))))) {
-      decision = {rules.RemoteFault(remote, question.skill), name, TextAt(remote, "digest")};
+         GUARD("egress.origin", !origin.empty() && origin == EgressOrigin(remote.card_url)))) {
+      decision = {rules.RemoteFault(remote, question.skill), remote.name, remote.digest};
       if (decision.fault.empty()) {
         break;
       }

@@ -88,11 +88,11 @@ class ClaimPattern {
   std::optional<RE2> expression_;
 };
 
-std::string WhyRuleFails(const JsonValue& rule, const JsonObject& claims) {
-  for (const auto& match : MapAt(rule, "match")) {
+std::string WhyRuleFails(const policy::WorkloadRule& rule, const JsonObject& claims) {
+  for (const auto& match : rule.matches) {
     if (!MatchingClaim(claims, match)) {
-      return policy::Quoted(match.key()) +
-             (ClaimAt(claims, match.key()) == nullptr ? " is missing" : " does not match");
+      return policy::Quoted(match.claim) +
+             (ClaimAt(claims, match.claim) == nullptr ? " is missing" : " does not match");
     }
   }
   return "a claim of its subject is missing, empty, a list, an object or not printable";
@@ -105,12 +105,12 @@ bool MatchesClaimPattern(std::string_view pattern, const std::string& text) {
 }
 
 std::optional<std::string> MatchingClaim(const JsonObject& claims,
-                                         const boost::json::key_value_pair& match) {
-  const JsonValue* claim = ClaimAt(claims, match.key());
+                                         const policy::ClaimMatch& match) {
+  const JsonValue* claim = ClaimAt(claims, match.claim);
   if (claim == nullptr) {
     return std::nullopt;
   }
-  const ClaimPattern pattern(TextAt(match.value(), ""));
+  const ClaimPattern pattern(match.pattern);
   const JsonArray* list = claim->if_array();
   for (const JsonValue& item :
        list == nullptr ? std::span(claim, 1) : std::span(list->data(), list->size())) {
@@ -123,13 +123,13 @@ std::optional<std::string> MatchingClaim(const JsonObject& claims,
 
 std::optional<WorkloadMatch> MatchWorkload(const policy::Policy& policy, std::string_view issuer,
                                            const JsonObject& claims) {
-  const auto holds = [&claims](const boost::json::key_value_pair& match) {
+  const auto holds = [&claims](const policy::ClaimMatch& match) {
     return MatchingClaim(claims, match).has_value();
   };
-  for (const JsonValue& rule : policy.workload_rules) {
-    if (GUARD("workload.issuer", TextAt(rule, "issuer") == issuer) &&
-        GUARD("workload.match", std::ranges::all_of(MapAt(rule, "match"), holds))) {
-      if (auto subject = ExpandSubject(TextAt(rule, "subject"), claims)) {
+  for (const policy::WorkloadRule& rule : policy.workloads.rules) {
+    if (GUARD("workload.issuer", rule.issuer == issuer) &&
+        GUARD("workload.match", std::ranges::all_of(rule.matches, holds))) {
+      if (auto subject = ExpandSubject(rule.subject, claims)) {
         return WorkloadMatch{&rule, *std::move(subject)};
       }
     }
@@ -140,9 +140,9 @@ std::optional<WorkloadMatch> MatchWorkload(const policy::Policy& policy, std::st
 std::string WhyNoWorkloadMatches(const policy::Policy& policy, std::string_view issuer,
                                  const JsonObject& claims) {
   std::string why;
-  for (const JsonValue& rule : policy.workload_rules) {
-    if (TextAt(rule, "issuer") == issuer && why.size() < kMaxMismatchBytes) {
-      absl::StrAppendFormat(&why, "%srule %s: %s", why.empty() ? "" : "; ", TextAt(rule, "name"),
+  for (const policy::WorkloadRule& rule : policy.workloads.rules) {
+    if (rule.issuer == issuer && why.size() < kMaxMismatchBytes) {
+      absl::StrAppendFormat(&why, "%srule %s: %s", why.empty() ? "" : "; ", rule.name,
                             WhyRuleFails(rule, claims));
     }
   }

@@ -14,11 +14,10 @@ bool MatchesClaimPattern(std::string_view pattern, const std::string& text);
 
 // Returns the claim that an entry of a rule's `match` names, as text, if it fits the entry's
 // pattern. Of a list, it returns the first item that fits.
-std::optional<std::string> MatchingClaim(const JsonObject& claims,
-                                         const boost::json::key_value_pair& match);
+std::optional<std::string> MatchingClaim(const JsonObject& claims, const policy::ClaimMatch& match);
 
 struct WorkloadMatch {
-  const JsonValue* rule;  // It points into the policy.
+  const policy::WorkloadRule* rule;  // It points into the policy.
   std::string subject;
 };
 

@@ -164,8 +164,8 @@ TEST_F(PolicyWatcherTest, ARefusedPolicyStopsTheWorkloadRulesThatItChanges) {
     Ask();
     const Current current = watcher->Get();
     std::string names;
-    for (const JsonValue& rule : current.good->workload_rules) {
-      names += TextAt(rule, "name");
+    for (const WorkloadRule& rule : current.good->workloads.rules) {
+      names += rule.name;
     }
     return absl::StrFormat("[%s] tightened %d skipped %d", names, watcher->counts().tightened_total,
                            watcher->counts().workload_rules_skipped);

@@ -10,8 +10,7 @@ constexpr char kGoogleAccounts[] = "https://accounts.google.com";
 TEST(GoogleClaimsTest, AnAllowedDomainMustManageTheAccount) {
   api::policy::Policy policy;
   policy.identity.issuer = kGoogleAccounts;
-  policy.root.json =
-      *api::ParseJson(R"({"identity":{"allowedDomains":["example.com","gmail.com"]}})").value;
+  policy.identity.allowed_domains = api::policy::Names{"example.com", "gmail.com"};
   const auto admits = [&policy](const char* user, const char* workspace) {
     const api::JsonObject claims{{"hd", workspace}};
     return !api::FindUnmetRequirement(claims, user, policy).has_value();
