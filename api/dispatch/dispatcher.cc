@@ -6,7 +6,6 @@
 
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
-#include "api/http/scim_error.h"
 #include "api/http/trace.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -97,8 +96,8 @@ struct Dispatcher::Job {
     return mutate != nullptr && mutate->reads_history;
   }
   void Refuse(Response response) {
-    const bool is_scim = route->pattern.starts_with(kScimPrefix);
-    responder.Answer(is_scim ? AsScimError(std::move(response)) : std::move(response));
+    const auto format = route->format_error;
+    responder.Answer(format != nullptr ? format(std::move(response)) : std::move(response));
   }
 
   void JoinProven(Store& store, engine::Coalescer::Reader reader) const {
@@ -368,10 +367,9 @@ void Dispatcher::Respond(const JobPtr& job) {
   const auto* rest = std::get_if<LongRead>(&job->answer);
   Response response = rest == nullptr ? std::get<Response>(std::move(job->answer))
                                       : (*rest)([&job] { return job->responder.Gone(); });
-  // Proxies and OpenFeature's providers know of no cursors.
-  const Access access = job->route->access;
-  if ((job->read() == nullptr || !job->read()->is_stream) && access != Access::kProxy &&
-      access != Access::kFlags) {
+  const auto* proven = std::get_if<ProvenRead>(&job->route->action);
+  if ((job->read() == nullptr || !job->read()->is_stream) &&
+      (proven == nullptr || proven->sends_cursor)) {
     AddPosition(store_, job->call.caller, job->view->tx, *job->view, response);
   }
   if (job->stale_for) {

@@ -54,6 +54,8 @@ struct ProvenRead {
   std::function<Response()> without_store = {};
   // If set, the LongRead runs here as Work::kShort, so that it waits behind no list or search.
   Workers* pool = nullptr;
+  // False for clients that know no cursors, such as proxies and OpenFeature's providers.
+  bool sends_cursor = true;
 };
 
 // A change. `prepare` checks everything that needs no state, on a worker if the body is large.
@@ -88,18 +90,21 @@ struct Route {
 
   // `pattern` is as for Router::Handle.
   Route(Method method, std::string_view pattern, Access access, Action action,
-        KnownParameters parameters = {})
+        KnownParameters parameters = {}, Response (*format_error)(Response) = nullptr)
       : method(method),
         pattern(pattern),
         access(access),
         action(std::move(action)),
-        parameters(std::move(parameters)) {}
+        parameters(std::move(parameters)),
+        format_error(format_error) {}
 
   Method method;
   std::string pattern;
   Access access;
   Action action;
   KnownParameters parameters;
+  // If set, this converts the refusals of the gate and the dispatcher to the route's protocol.
+  Response (*format_error)(Response);
 };
 
 inline Response PolicyNotLoaded() {

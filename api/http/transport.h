@@ -33,6 +33,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <absl/status/statusor.h>
 
@@ -57,6 +58,9 @@ struct TransportOptions {
   const engine::Clock* clock = nullptr;                         // nullptr: SystemClock()
   // A request may have this before its path. Routers and handlers see the path without it.
   std::string path_prefix = {};
+  // A path that contains one of these may have four times `max_body`. This is no field of a route,
+  // because requests are read while the server starts and has no routes yet.
+  std::vector<std::string> large_body_paths = {};
 };
 
 // A snapshot for /metrics.

@@ -273,7 +273,8 @@ bool Connection::ParseOne() {
     if (in_begin_ == in_end_) {
       return false;
     }
-    parser_.emplace(WireLimits{core_.options().max_head, core_.options().max_body});
+    parser_.emplace(WireLimits{core_.options().max_head, core_.options().max_body,
+                               core_.options().large_body_paths});
     sent_continue_ = false;
     arrival_ = core_.Now();
     SetWait(Wait::kHead);

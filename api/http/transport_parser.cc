@@ -24,8 +24,7 @@ std::string ToString(boost::beast::string_view text) {
 
 }  // namespace
 
-WireParser::WireParser(const WireLimits& limits)
-    : max_head_(limits.max_head), max_body_(limits.max_body) {
+WireParser::WireParser(const WireLimits& limits) : limits_(limits) {
   eager(true);
   // The head was measured before it is parsed; this bounds trailers.
   header_limit(static_cast<std::uint32_t>(limits.max_head + 1));
@@ -90,9 +89,9 @@ std::size_t WireParser::ScanHead(std::string_view bytes) {
       return 0;
     }
     const std::size_t feed = bytes.find('\n', scanned_);
-    if (std::min(feed, bytes.size()) > max_head_) {
+    if (std::min(feed, bytes.size()) > limits_.max_head) {
       Refuse(Refusal::kHeadTooLarge,
-             absl::StrFormat("Request line and headers are over %d bytes", max_head_));
+             absl::StrFormat("Request line and headers are over %d bytes", limits_.max_head));
       return 0;
     }
     if (feed == std::string_view::npos) {
@@ -159,14 +158,11 @@ void WireParser::on_request_impl(http::verb, StringView method_name, StringView 
   parts_.method = ToString(method_name);
   parts_.target = ToString(target);
   is_http_1_0_ = version == 10;
-  // An identity provider sends a whole group in one body, at up to 200 bytes a member.
-  // A gateway repeats a user's groups in each record, and never splits a batch that was refused.
   // The path may still have the prefix of `baseURL`.
   const std::size_t query = parts_.target.find('?');
-  if (parts_.target.find("/scim/v2/Groups") < query ||
-      parts_.target.find("/api/v1/gateway/budget/usage") < query) {
-    max_body_ *= 4;
-    body_limit(max_body_);
+  const auto is_in_path = [&](const std::string& part) { return parts_.target.find(part) < query; };
+  if (std::ranges::any_of(limits_.large_body_paths, is_in_path)) {
+    body_limit(limits_.max_body * 4);
   }
 }
 

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -22,6 +23,7 @@ namespace api {
 struct WireLimits {
   std::size_t max_head = 0;
   std::size_t max_body = 0;
+  std::span<const std::string> large_body_paths = {};  // As in TransportOptions.
 };
 
 class WireParser final : private boost::beast::http::basic_parser<true> {
@@ -74,8 +76,7 @@ class WireParser final : private boost::beast::http::basic_parser<true> {
   std::size_t on_chunk_body_impl(std::uint64_t remain, StringView body, ErrorCode& error) override;
   void on_finish_impl(ErrorCode& error) override;
 
-  std::size_t max_head_;
-  std::size_t max_body_;
+  WireLimits limits_;
   State state_ = State::kHead;
   RequestParts parts_;
   Refusal refusal_ = Refusal::kBadRequest;

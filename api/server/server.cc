@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "api/common/replica_name.h"
+#include "api/control/budgets/capability.h"
 #include "api/control/enforcement/capability.h"
 #include "api/http/path_prefix.h"
+#include "api/http/scim_error.h"
 #include "api/policy/watcher.h"
 #include "api/server/core_metrics.h"
 #include "api/server/process_metrics.h"
@@ -63,6 +65,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(engine::Engine& engine,
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Listen(ServerOptions options) {
   options.transport.path_prefix = PathPrefixOf(options.of<PortalCapability>().portal.base_url);
+  // An identity provider sends a whole group in one body, at up to 200 bytes a member.
+  // A gateway repeats a user's groups in each record, and never splits a batch that was refused.
+  options.transport.large_body_paths = {std::string(kScimPrefix) + "Groups", kBudgetUsagePath};
   std::unique_ptr<Server> server(new Server(std::move(options)));
   server->SetUpRouters();
   RETURN_IF_ERROR(server->OpenListeners());

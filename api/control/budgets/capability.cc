@@ -28,7 +28,6 @@ void PruneBudgetsIfDue(BudgetService& service, policy::Watcher* watcher, Trusted
 
 BudgetService& InstallBudgets(Host& host, GatewayGate& gateways, policy::Watcher* watcher) {
   constexpr char kCheck[] = "/api/v1/gateway/budget/check";
-  constexpr char kUsage[] = "/api/v1/gateway/budget/usage";
   auto& service = host.Keep<BudgetService>(host, gateways);
   // Each route has its own pool, so that checks never wait behind batches or lists.
   const auto pooled = [&](BudgetService::Handler handler, int at_once, std::size_t waiting) {
@@ -43,12 +42,12 @@ BudgetService& InstallBudgets(Host& host, GatewayGate& gateways, policy::Watcher
   if (!gateways.Opens("budget")) {
     const Immediate off{[](const Call&) { return ControlError(404, "budgets not configured"); }};
     host.routes.Add({{Method::kPost, kCheck, Access::kPublic, off},
-                     {Method::kPost, kUsage, Access::kPublic, off}});
+                     {Method::kPost, kBudgetUsagePath, Access::kPublic, off}});
     return service;
   }
   host.routes.Add({
       {Method::kPost, kCheck, Access::kGateway, pooled(&BudgetService::Check, 4, 4096)},
-      {Method::kPost, kUsage, Access::kGateway, pooled(&BudgetService::Usage, 2, 512)},
+      {Method::kPost, kBudgetUsagePath, Access::kGateway, pooled(&BudgetService::Usage, 2, 512)},
   });
   host.Keep<Ticker>("budget-pruner", std::chrono::seconds(1),
                     std::bind_front(PruneBudgetsIfDue, std::ref(service), watcher,

@@ -9,6 +9,8 @@ namespace api {
 
 class BudgetService;
 
+inline constexpr char kBudgetUsagePath[] = "/api/v1/gateway/budget/usage";
+
 // `watcher` is null on a server without a policy.
 BudgetService& InstallBudgets(Host& host, GatewayGate& gateways, policy::Watcher* watcher);
 

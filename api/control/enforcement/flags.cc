@@ -212,15 +212,15 @@ Response AnswerPreflight(const Call& /*call*/) {
 }  // namespace
 
 void AddFlagRoutes(Host& host, Provisioning provisioning) {
-  Workers* const pool = &host.Keep<Workers>(2, 4096);
-  const auto show = std::bind_front(EvaluateFlags, provisioning);
+  const ProvenRead read{.show = std::bind_front(EvaluateFlags, provisioning),
+                        .without_store = StateUnavailable,
+                        .pool = &host.Keep<Workers>(2, 4096),
+                        .sends_cursor = false};
   for (const char* path : {"/ofrep/v1/evaluate/flags", "/ofrep/v1/evaluate/flags/{key}"}) {
     // Providers send these two after an event. Every answer is current, so they change nothing.
     const KnownParameters known{.single = {"flagConfigEtag", "flagConfigLastModified"}};
-    host.routes.Add(
-        {{Method::kPost, path, Access::kFlags,
-          ProvenRead{.show = show, .without_store = StateUnavailable, .pool = pool}, known},
-         {Method::kOptions, path, Access::kPublic, Immediate{AnswerPreflight}}});
+    host.routes.Add({{Method::kPost, path, Access::kFlags, read, known},
+                     {Method::kOptions, path, Access::kPublic, Immediate{AnswerPreflight}}});
   }
 }
 

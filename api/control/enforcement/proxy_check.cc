@@ -234,7 +234,8 @@ void AddProxyCheckRoute(Host& host, const Fleet& fleet, BudgetService& budgets, 
   host.routes.Add({{kAnyMethod, kProxyCheckPath, Access::kProxy,
                     ProvenRead{.show = std::bind_front(&ProxyCheck::Show, &check),
                                .without_store = [&check] { return check.WithoutStore(); },
-                               .pool = &host.Keep<Workers>(4, 4096)}}});
+                               .pool = &host.Keep<Workers>(4, 4096),
+                               .sends_cursor = false}}});
 }
 
 }  // namespace api

@@ -101,7 +101,8 @@ void AddScimDiscovery(Host& host, const std::string& base) {
   for (const auto& [path, body] : ScimDiscoveryDocuments(base)) {
     Response response{200, kScimContentType, {}, body};
     host.routes.Add({{Method::kGet, kScimPrefix + path, Access::kScim,
-                      Immediate{[response](const Call&) { return response; }}}});
+                      Immediate{[response](const Call&) { return response; }}, KnownParameters(),
+                      AsScimError}});
   }
 }
 

@@ -103,9 +103,10 @@ void AddScimReads(Host& host, const std::string& base) {
     const Read read{std::bind_front(ReadScimResources, base, is_of_users)};
     host.routes.Add({
         {Method::kGet, path, Access::kScim, read,
-         KnownParameters{{"filter", "startIndex", "count"}, {"attributes", "excludedAttributes"}}},
+         KnownParameters{{"filter", "startIndex", "count"}, {"attributes", "excludedAttributes"}},
+         AsScimError},
         {Method::kGet, path + "/{id}", Access::kScim, read,
-         KnownParameters{.lists = {"attributes", "excludedAttributes"}}},
+         KnownParameters{.lists = {"attributes", "excludedAttributes"}}, AsScimError},
     });
   }
 }

@@ -132,9 +132,10 @@ void AddScimWrites(Host& host, const std::string& base) {
     for (const auto& [method, verb] : kVerbs) {
       const ScimWriteRoute route{host.store, base, is_of_users, noun + verb};
       const auto write = [route](const Call& call) { return ScimWrite(route, call).Run(); };
-      host.routes.Add({{method, method == Method::kPost ? path : path + "/{id}", Access::kScim,
-                        Blocking{&pool, write},
-                        KnownParameters{.lists = {"attributes", "excludedAttributes"}}}});
+      host.routes.Add(
+          {{method, method == Method::kPost ? path : path + "/{id}", Access::kScim,
+            Blocking{&pool, write}, KnownParameters{.lists = {"attributes", "excludedAttributes"}},
+            AsScimError}});
     }
   }
 }
