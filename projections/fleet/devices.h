@@ -31,6 +31,12 @@ struct DeviceStream : RemovableStream<DeviceTable, DeviceRevocationTable> {
   static constexpr std::string_view kNoun = "device";
 };
 
+inline bool HasExpired(const schemas::Device& device, engine::Timestamp now) {
+  return now.micros >= device.expires_at();
+}
+
+enum class DeviceStatus { kLive, kRevoked, kExpired };
+
 struct Devices : KeyedImage<DeviceStream> {
   static constexpr engine::StreamId kStream = schemas::kDevicesStream;
   // Lists may be stale. Authentication and posture take a proven view.
@@ -44,11 +50,16 @@ struct Devices : KeyedImage<DeviceStream> {
   std::vector<const schemas::Device*> OfUser(std::string_view canonical_user) const;
 
   bool IsRevoked(std::string_view id) const;
+  DeviceStatus StatusOf(const schemas::Device& device, engine::Timestamp now) const {
+    if (IsRevoked(schemas::Text(device.id()))) {
+      return DeviceStatus::kRevoked;
+    }
+    return HasExpired(device, now) ? DeviceStatus::kExpired : DeviceStatus::kLive;
+  }
+  bool IsLive(const schemas::Device& device, engine::Timestamp now) const {
+    return StatusOf(device, now) == DeviceStatus::kLive;
+  }
 };
-
-inline bool HasExpired(const schemas::Device& device, engine::Timestamp now) {
-  return now.micros >= device.expires_at();
-}
 
 struct NewDevice {
   std::string id;

@@ -86,11 +86,11 @@ absl::StatusOr<Bearer> Bearers::OfDevice(const std::string& hash, const engine::
     return Bearer();
   }
   const schemas::Device& device = entry->table();
-  if (GUARD_AGAINST("enforce.revoked-device", devices->IsRevoked(schemas::Text(device.id())))) {
+  const auto status = devices->StatusOf(device, engine::SystemClock().Now());
+  if (GUARD_AGAINST("enforce.revoked-device", status == projections::DeviceStatus::kRevoked)) {
     return Bearer{Bearer::Standing::kRevoked, "the device is revoked"};
   }
-  if (GUARD_AGAINST("enforce.expired-device",
-                    projections::HasExpired(device, engine::SystemClock().Now()))) {
+  if (GUARD_AGAINST("enforce.expired-device", status == projections::DeviceStatus::kExpired)) {
     return Bearer{Bearer::Standing::kInvalid, "device enrollment expired: re-enroll"};
   }
   // An enrollment proves no later login: its token may be older than a revocation.

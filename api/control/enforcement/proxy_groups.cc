@@ -52,10 +52,8 @@ absl::StatusOr<std::vector<policy::Names>> StoredGroups(const std::string& user,
   const auto newest = std::ranges::max_element(own, {}, &schemas::Device::created_at);
   const engine::Timestamp now = engine::SystemClock().Now();
   for (const schemas::Device* device : own) {
-    const bool is_live =
-        !devices->IsRevoked(schemas::Text(device->id())) && !projections::HasExpired(*device, now);
     // A user must not get out of her ring by revoking her laptop.
-    if (GUARD_AGAINST("check.device-groups", is_live) ||
+    if (GUARD_AGAINST("check.device-groups", devices->IsLive(*device, now)) ||
         GUARD_AGAINST("check.newest-device", device == *newest)) {
       lists.push_back(projections::TextsOf(*device->groups()));
     }

@@ -39,13 +39,14 @@ std::optional<Denial> DeviceGate::Confirm(Access /*access*/, Call& call, const P
     return limiter_.RefuseGuess(FailureClass::kDevice, "device", call,
                                 Unauthorized("unauthorized"));
   }
-  if (GUARD_AGAINST("device.revoked", (*devices)->IsRevoked(schemas::Text(entry->table().id())))) {
+  const schemas::Device& device = entry->table();
+  const engine::Timestamp now = engine::SystemClock().Now();
+  const auto status = (*devices)->StatusOf(device, now);
+  if (GUARD_AGAINST("device.revoked", status == projections::DeviceStatus::kRevoked)) {
     limiter_.Count("device", "revoked");
     return Denial{Unauthorized("unauthorized")};
   }
-  const schemas::Device& device = entry->table();
-  const engine::Timestamp now = engine::SystemClock().Now();
-  if (GUARD_AGAINST("device.expired", projections::HasExpired(device, now))) {
+  if (GUARD_AGAINST("device.expired", status == projections::DeviceStatus::kExpired)) {
     limiter_.Count("device", "expired");
     return Denial{
         Unauthorized("device enrollment expired: re-enroll", "Bearer error=\"invalid_token\"")};
@@ -69,8 +70,7 @@ std::optional<Denial> DeviceGate::Confirm(Access /*access*/, Call& call, const P
 bool DeviceGate::StillAdmits(const Call& call, const ProvenView& view) const {
   const auto devices = view.Get<projections::Devices>();
   const auto* entry = devices.ok() ? (*devices)->Find(call.caller.device) : nullptr;
-  return entry != nullptr && !(*devices)->IsRevoked(call.caller.device) &&
-         !projections::HasExpired(entry->table(), engine::SystemClock().Now()) &&
+  return entry != nullptr && (*devices)->IsLive(entry->table(), engine::SystemClock().Now()) &&
          provisioning_.Admits(*view.ptr(), call.caller.actor).value_or(false);
 }
 

@@ -43,7 +43,7 @@ absl::Status WriteReportHistory(engine::Journal& journal, const projections::Hos
 void WritePostureIfAsked(const Fleet& fleet, const Call& call, const FleetView& state,
                          const schemas::Device& device, JsonWriter& json) {
   if (QueryValue(*call.request, "posture") == "true" &&
-      state.IsLive(device, engine::SystemClock().Now())) {
+      state.devices->IsLive(device, engine::SystemClock().Now())) {
     json.Key("posture").Value(PostureOfDevice(fleet, call, state, device).ToJson());
   }
 }

@@ -31,7 +31,7 @@ std::vector<DeviceOwner> OwnersOfDevices(const std::vector<const schemas::Device
       owner.newest = device;
     }
     owner.source = &fleet;
-    owner.live_devices += fleet.IsLive(*device, now) ? 1 : 0;
+    owner.live_devices += fleet.devices->IsLive(*device, now) ? 1 : 0;
     owner.devices.push_back(device);
   }
   return owners;

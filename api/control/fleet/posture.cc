@@ -30,7 +30,8 @@ struct PostureCheck {
 
   std::optional<Posture> OfUser(const std::string& user) const {
     std::vector<const schemas::Device*> live = state.devices->OfUser(user);
-    std::erase_if(live, [this](const auto* device) { return !state.IsLive(*device, now); });
+    std::erase_if(live,
+                  [this](const auto* device) { return !state.devices->IsLive(*device, now); });
     for (const schemas::Device* device : live) {
       std::optional<Posture> posture = OfDevice(*device);
       if (posture && GUARD("posture.every-device", posture->reason.empty())) {

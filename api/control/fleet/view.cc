@@ -28,13 +28,9 @@ std::vector<std::string> FleetView::GroupsOf(const schemas::Device& device) cons
   return groups;
 }
 
-bool FleetView::IsLive(const schemas::Device& device, engine::Timestamp now) const {
-  return !devices->IsRevoked(schemas::Text(device.id())) && !projections::HasExpired(device, now);
-}
-
 std::string_view FleetView::StateOf(const schemas::Device& device, engine::Timestamp now) const {
   const std::string_view id = schemas::Text(device.id());
-  if (IsLive(device, now)) {
+  if (devices->IsLive(device, now)) {
     return reports->OfDevice(id) == nullptr ? "unreported" : "active";
   }
   return devices->IsRevoked(id) ? "revoked" : "expired";

@@ -18,8 +18,6 @@ struct FleetView {
 
   // Returns the groups of an authoritative directory, or else those of the enrollment.
   std::vector<std::string> GroupsOf(const schemas::Device& device) const;
-  // Whether the device is neither revoked nor expired.
-  bool IsLive(const schemas::Device& device, engine::Timestamp now) const;
   // Returns `active`, `unreported`, `expired` or `revoked`.
   std::string_view StateOf(const schemas::Device& device, engine::Timestamp now) const;
   // Returns the newest report of each host, except devices that are not live.
