@@ -94,13 +94,11 @@ absl::StatusOr<engine::AuditEntry> AuditProjection::Verify(const engine::Record&
 
 // Whoever still has the entries can tell whether a cut is honest, and keeps a false one unsigned.
 absl::Status AuditProjection::CheckCut(const engine::Record& record, const AuditCut& cut) const {
-  if (index_->Has(cut.through) && !index_->HasHash(cut.through, cut.through_hash)) {
-    return Broken(record, "its throughHash is not the hash of the entry that it names");
-  }
-  if (GUARD_AGAINST("cut.spares-the-young", index_->HasLaterThan(cut.cutoff, cut.through))) {
-    return Broken(record, "it cuts entries that are later than its cutoff");
-  }
-  return absl::OkStatus();
+  const CutEvidence found{
+      .has_other_hash = index_->Has(cut.through) && !index_->HasHash(cut.through, cut.through_hash),
+      .has_entry_after_cutoff =
+          GUARD_AGAINST("cut.spares-the-young", index_->HasLaterThan(cut.cutoff, cut.through))};
+  return found.Fault().empty() ? absl::OkStatus() : Broken(record, found.Fault());
 }
 
 void AuditProjection::Cut(AuditCut cut) {

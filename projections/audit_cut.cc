@@ -42,6 +42,13 @@ engine::AuditDraft AuditCut::Draft() const {
                       {kCutFloorDetail, std::to_string(through + 1)}}};
 }
 
+std::string_view CutEvidence::Fault() const {
+  if (has_other_hash) {
+    return "its throughHash is not the hash of the entry that it names";
+  }
+  return has_entry_after_cutoff ? "it cuts entries that are later than its cutoff" : "";
+}
+
 void AuditStart::Take(std::uint64_t seq, engine::Timestamp time, const engine::AuditDraft& what,
                       std::string_view prev) {
   if (first_ == 0) {

@@ -37,6 +37,15 @@ struct AuditCut {
   bool is_own = true;
 };
 
+// What a reader finds in the entries that a cut names, as far as it still has them.
+struct CutEvidence {
+  // Says why the cut is false, or returns an empty text.
+  std::string_view Fault() const;
+
+  bool has_other_hash = false;
+  bool has_entry_after_cutoff = false;
+};
+
 // Judges the start of a chain while it is read. The caller checks the links. One thread.
 class AuditStart {
  public:

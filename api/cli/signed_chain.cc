@@ -66,15 +66,11 @@ absl::Status SignedChain::CheckCut(const ExportedEntry& entry) {
   if (!cut || !cut->is_own || cut->through < first_) {
     return absl::OkStatus();
   }
-  if (!HasHash(cut->through, cut->through_hash)) {
-    return BadEntry(entry.seq, "its throughHash is not the hash of the entry that it names");
-  }
+  projections::CutEvidence found{.has_other_hash = !HasHash(cut->through, cut->through_hash)};
   for (; uncut_times_.size() > last_ - cut->through; uncut_times_.pop_front()) {
-    if (!GUARD("heads.young-cut", uncut_times_.front() <= cut->cutoff)) {
-      return BadEntry(entry.seq, "it cuts entries that are later than its cutoff");
-    }
+    found.has_entry_after_cutoff |= !GUARD("heads.young-cut", uncut_times_.front() <= cut->cutoff);
   }
-  return absl::OkStatus();
+  return found.Fault().empty() ? absl::OkStatus() : BadEntry(entry.seq, std::string(found.Fault()));
 }
 
 absl::Status SignedChain::CompareWithHeadsIn(const std::string& path) {
