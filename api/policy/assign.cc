@@ -119,7 +119,8 @@ const ToggleRule* MatchingRule(const Toggle& toggle, std::string_view user, Grou
 ToggleDecision DecideToggle(const Toggle& toggle, std::string_view user, Groups groups,
                             std::string_view ring, bool killed) {
   ToggleDecision decision;
-  decision.on = toggle.is_on_by_default;
+  const ToggleRule* matched = MatchingRule(toggle, user, groups, ring);
+  decision.on = toggle.IsOn(matched);
   decision.why =
       absl::StrFormat("no rule matched, and the default is %s", decision.on ? "on" : "off");
   const int bucket = BucketIn(toggle, user);
@@ -130,12 +131,11 @@ ToggleDecision DecideToggle(const Toggle& toggle, std::string_view user, Groups 
     if (unmet == kBucketTooHigh) {
       unmet = absl::StrFormat("bucket %d is not below %d", bucket, BucketsOfPercent(*rule.percent));
     }
-    if (!unmet.empty()) {
+    if (&rule != matched) {
       decision.trace.push_back(absl::StrFormat("rule %s did not match: %s", label, unmet));
       continue;
     }
     decision.rule = static_cast<int>(i);
-    decision.on = rule.turns_on;
     decision.why =
         absl::StrFormat("rule %s matched and turns it %s", label, decision.on ? "on" : "off");
     decision.trace.push_back(decision.why);

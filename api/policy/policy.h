@@ -165,6 +165,10 @@ struct Toggle : Document {
   bool is_on_by_default = false;
   std::vector<ToggleRule> rules;
 
+  // `matched` is null if no rule matches.
+  bool IsOn(const ToggleRule* matched) const {
+    return matched == nullptr ? is_on_by_default : matched->turns_on;
+  }
   // Returns the start of the day named by `expires`, if that is a date.
   std::optional<engine::Timestamp> LastDay() const;
   // Whether the day named by `expires` is over in UTC.

@@ -68,8 +68,7 @@ std::size_t Census::UpdateToggles(const policy::Policy& org, const Turnover& tur
         // People with the same ring and groups are neighbours, and often share one decision.
         if (is_personal || last == nullptr || last->ring != person->ring ||
             last->groups != person->groups) {
-          is_on =
-              policy::DecideToggle(toggle, person->user, person->groups, person->ring, false).on;
+          is_on = toggle.IsOn(MatchingRule(toggle, person->user, person->groups, person->ring));
           ++decisions;
         }
         last = person;

@@ -41,7 +41,7 @@ struct Evaluation {
     const bool is_killed =
         GUARD_AGAINST("enforce.killed-toggle", kills->Find("toggle:" + toggle.name) != nullptr);
     const policy::ToggleRule* rule = policy::MatchingRule(toggle, user, groups, RingName());
-    const bool is_on = !is_killed && (rule == nullptr ? toggle.is_on_by_default : rule->turns_on);
+    const bool is_on = !is_killed && toggle.IsOn(rule);
     const char* reason = rule == nullptr ? "STATIC" : rule->percent ? "SPLIT" : "TARGETING_MATCH";
     json.BeginObject().Key("key").String(toggle.name);
     json.Key("value").Bool(is_on).Key("variant").String(is_on ? "on" : "off");
