@@ -1,4 +1,5 @@
 // Texts in what projections save and take their digests over: a length of 32 bits and the bytes.
+// Stored responses and the cursors of lists have the same encoding.
 //
 // Thread-safe; never blocks.
 

@@ -53,8 +53,8 @@ absl::StatusOr<std::string> AuditBoundOf(const std::optional<std::string>& text,
     micros = time->micros;
   } else if (const auto midnight = engine::ParseTimestamp(*text + "T00:00:00Z")) {
     micros = midnight->micros + (is_since ? 0 : kAuditDayMicros - 1);
-  } else if (const auto age = ParseDaysOrDuration(*text)) {
-    micros = engine::SystemClock().Now().micros - *age / std::chrono::microseconds(1);
+  } else if (const auto past = ParseTimeAgo(*text)) {
+    micros = past->micros;
   } else {
     return absl::InvalidArgumentError(absl::StrFormat(
         "%s takes a time (2026-11-30T14:02:00Z), a date (2026-11-30), an age (30m, 2h, 7d) or a "

@@ -28,6 +28,13 @@ using engine::Present;
 using engine::TextIn;
 using engine::ViewOf;
 
+// Leaves the member out if `text` is empty.
+inline void WriteIfSet(std::string_view key, std::string_view text, JsonWriter& json) {
+  if (!text.empty()) {
+    json.Key(key).String(text);
+  }
+}
+
 inline JsonArray JsonTexts(const std::vector<std::string>& texts) {
   return JsonArray(texts.begin(), texts.end());
 }

@@ -32,12 +32,9 @@ std::string Substitute(
   return out;
 }
 
-std::string JoinTexts(const std::vector<std::string>& texts, std::string_view separator) {
-  std::string joined;
-  for (const std::string& text : texts) {
-    joined.append(joined.empty() ? "" : separator).append(text);
-  }
-  return joined;
+bool HasControl(std::string_view text) {
+  return std::ranges::any_of(
+      text, [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F; });
 }
 
 std::string ShellWord(std::string_view text) {

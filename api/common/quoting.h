@@ -12,12 +12,21 @@ namespace api {
 
 // Returns whether `text` is not empty and has only ASCII letters, digits and `punctuation`.
 bool IsWordWith(std::string_view text, std::string_view punctuation);
+// Returns whether `text` has an ASCII control character.
+bool HasControl(std::string_view text);
 
 // Replaces each placeholder by its value. A placeholder inside a value is left alone.
 std::string Substitute(std::string_view text,
                        std::initializer_list<std::pair<std::string_view, std::string_view>> values);
 
-std::string JoinTexts(const std::vector<std::string>& texts, std::string_view separator = ",");
+template <class Texts = std::vector<std::string>>
+std::string JoinTexts(const Texts& texts, std::string_view separator = ",") {
+  std::string joined;
+  for (const auto& text : texts) {
+    joined.append(joined.empty() ? "" : separator).append(text);
+  }
+  return joined;
+}
 
 std::string ShellWord(std::string_view text);
 std::string PowerShellString(std::string_view text);

@@ -25,9 +25,7 @@ Response ShowPage(const AuditPage& page) {
   }
   json.Key("total").Uint(page.total);
   json.Key("verified").Bool(page.verify_error.empty());
-  if (!page.verify_error.empty()) {
-    json.Key("verifyError").String(page.verify_error);
-  }
+  WriteIfSet("verifyError", page.verify_error, json);
   json.Key("head").String(page.head);
   json.EndObject();
   return response;

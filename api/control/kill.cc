@@ -132,9 +132,7 @@ Response ShowKillList(const Call& call, const ProvenView& view) {
     json.Key("experiment").String(killed->name);
     json.Key("killed").Bool(true);
     json.Key("by").String(killed->by);
-    if (!killed->reason.empty()) {
-      json.Key("reason").String(killed->reason);
-    }
+    WriteIfSet("reason", killed->reason, json);
     json.Key("at").String(engine::FormatTimestamp(killed->at));
     json.EndObject();
   }

@@ -5,6 +5,7 @@
 #include <absl/status/status.h>
 #include <absl/strings/str_format.h>
 
+#include "api/common/quoting.h"
 #include "api/common/typed_token.h"
 #include "api/identity/bearer.h"
 #include "engine/base/guard.h"
@@ -32,11 +33,6 @@ std::pair<std::string_view, std::string_view> NameAndTokenIn(std::string_view na
     }
   }
   return {WithoutQuotes(name), BareToken(rest)};
-}
-
-bool HasControl(std::string_view text) {
-  return std::ranges::any_of(
-      text, [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F; });
 }
 
 // Looks at every byte, whatever differs first.

@@ -44,6 +44,15 @@ std::optional<engine::Duration> ParseDaysOrDuration(std::string_view text) {
   return days.ok() ? std::optional<engine::Duration>(std::chrono::days(*days)) : std::nullopt;
 }
 
+std::optional<engine::Timestamp> ParseTimeAgo(std::string_view text) {
+  const auto age = ParseDaysOrDuration(text);
+  if (!age) {
+    return std::nullopt;
+  }
+  return engine::Timestamp{engine::SystemClock().Now().micros -
+                           *age / std::chrono::microseconds(1)};
+}
+
 std::optional<engine::Duration> ParseDelay(std::string_view text) {
   if (text == "0") {
     return engine::Duration::zero();

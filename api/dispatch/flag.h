@@ -52,6 +52,8 @@ absl::StatusOr<std::int64_t> ParseInteger(std::string_view text, std::int64_t mi
 std::optional<engine::Duration> ParseDuration(std::string_view text);
 // As ParseDuration, but whole days such as `30d` are accepted too.
 std::optional<engine::Duration> ParseDaysOrDuration(std::string_view text);
+// Reads an age as ParseDaysOrDuration does, and returns the time that long ago.
+std::optional<engine::Timestamp> ParseTimeAgo(std::string_view text);
 // As ParseDuration, but `0` and `0s` are accepted.
 std::optional<engine::Duration> ParseDelay(std::string_view text);
 

@@ -8,6 +8,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
+#include "projections/saved_text.h"
 
 namespace api {
 namespace {
@@ -15,11 +16,6 @@ namespace {
 constexpr std::string_view kHeader = "Idempotency-Key";
 constexpr std::string_view kContentHashHeader = "X-Halo-Request-Hash";
 constexpr std::uint8_t kAnswerVersion = 1;
-
-void AppendText(std::string_view text, std::string& out) {
-  engine::AppendU32(static_cast<std::uint32_t>(text.size()), out);
-  out += text;
-}
 
 // With their lengths, so that no part can pass for the end of the one before it.
 std::string HashOf(std::initializer_list<std::string_view> parts) {
@@ -89,11 +85,11 @@ class Reader {
 std::string TenantOf(const Caller& caller) {
   std::string text;
   if (caller.is_system) {
-    AppendText("system", text);
+    projections::AppendText("system", text);
   }
   for (const auto& [key, value] : caller.tenant.dims()) {
-    AppendText(key, text);
-    AppendText(value, text);
+    projections::AppendText(key, text);
+    projections::AppendText(value, text);
   }
   return text;
 }
@@ -135,7 +131,7 @@ absl::StatusOr<std::optional<engine::RetryKey>> RetryKeyOf(const Request& reques
 std::string ContentHashOf(const Request& request) {
   std::string tags;
   for (const std::string_view tag : HeaderItems(request, "If-Match")) {
-    AppendText(tag, tags);
+    projections::AppendText(tag, tags);
   }
   const JsonParse json = ParseJson(request.body(), JsonNumbers::kExact);
   const std::string body = json.ok() ? CanonicalJson(*json.value) : std::string(request.body());
@@ -160,13 +156,13 @@ std::string EncodeAnswer(const Response& response) {
   std::string bytes;
   engine::AppendU8(kAnswerVersion, bytes);
   engine::AppendU16(static_cast<std::uint16_t>(response.status), bytes);
-  AppendText(response.content_type, bytes);
+  projections::AppendText(response.content_type, bytes);
   engine::AppendU16(static_cast<std::uint16_t>(response.headers.size()), bytes);
   for (const HeaderField& field : response.headers) {
-    AppendText(field.name, bytes);
-    AppendText(field.value, bytes);
+    projections::AppendText(field.name, bytes);
+    projections::AppendText(field.value, bytes);
   }
-  AppendText(response.body, bytes);
+  projections::AppendText(response.body, bytes);
   return bytes;
 }
 

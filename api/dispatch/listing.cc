@@ -141,9 +141,7 @@ const std::vector<Listing::Row>& Listing::TakePage() {
 
 void Listing::WritePlace(JsonWriter& json) const {
   json.Key("matched").Uint(matched_);
-  if (!next_.empty()) {
-    json.Key("next").String(next_);
-  }
+  WriteIfSet("next", next_, json);
 }
 
 }  // namespace api

@@ -71,9 +71,7 @@ std::string EventText(const engine::Record& record, const engine::Catalogue& cat
   json.BeginObject();
   json.Key("stream").String(NameOf(catalogue, record.stream));
   json.Key("time").String(engine::FormatTimestamp(record.at));
-  if (!record.key.empty()) {
-    json.Key("key").String(record.key);
-  }
+  WriteIfSet("key", record.key, json);
   json.EndObject();
   text = text.substr(1, text.size() - 2);
   const absl::StatusOr<std::string> members = MembersOf(record, registry);

@@ -70,9 +70,7 @@ void WriteFieldErrors(const std::vector<FieldError>& errors, JsonWriter& json) {
     if (error.value) {
       json.Key("value").String(*error.value);
     }
-    if (!error.constraint.empty()) {
-      json.Key("constraint").String(error.constraint);
-    }
+    WriteIfSet("constraint", error.constraint, json);
     json.EndObject();
   }
   json.EndArray();

@@ -152,8 +152,8 @@ std::vector<std::string_view> Request::QueryAll(std::string_view name) const {
   return values;
 }
 
-std::optional<std::string_view> Request::Header(std::string_view name) const {
-  for (const HeaderField& field : parts_.headers) {
+std::optional<std::string_view> FindHeader(const RequestParts& parts, std::string_view name) {
+  for (const HeaderField& field : parts.headers) {
     if (EqualsIgnoreCase(field.name, name)) {
       return field.value;
     }

@@ -47,6 +47,8 @@ struct RequestParts {
   engine::Deadline deadline = engine::Deadline::Infinite();
 };
 
+std::optional<std::string_view> FindHeader(const RequestParts& parts, std::string_view name);
+
 class Request {
  public:
   explicit Request(RequestParts parts);
@@ -72,7 +74,9 @@ class Request {
   std::vector<std::string_view> QueryAll(std::string_view name) const;
 
   // The first of that name, whatever the case.
-  std::optional<std::string_view> Header(std::string_view name) const;
+  std::optional<std::string_view> Header(std::string_view name) const {
+    return FindHeader(parts_, name);
+  }
   const std::vector<HeaderField>& headers() const { return parts_.headers; }
 
   std::string_view body() const { return parts_.body; }

@@ -9,9 +9,7 @@ Response ScimError(int status, std::string_view detail, std::string_view type) {
   JsonWriter json(response.body);
   json.BeginObject().Key("schemas").Raw(R"(["urn:ietf:params:scim:api:messages:2.0:Error"])");
   json.Key("status").String(std::to_string(status));
-  if (!type.empty()) {
-    json.Key("scimType").String(type);
-  }
+  WriteIfSet("scimType", type, json);
   json.Key("detail").String(detail).EndObject();
   return response;
 }

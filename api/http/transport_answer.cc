@@ -1,8 +1,9 @@
 #include "api/http/transport_answer.h"
 
 #include <array>
-#include <charconv>
 #include <cstddef>
+
+#include "engine/base/json/text.h"
 
 namespace api {
 namespace {
@@ -69,12 +70,6 @@ bool IsOneLine(std::string_view text) {
   return text.find('\r') == kNone && text.find('\n') == kNone && text.find('\0') == kNone;
 }
 
-void AppendNumber(std::size_t number, std::string& out) {
-  std::array<char, 24> digits;
-  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr;
-  out.append(digits.data(), end);
-}
-
 void AppendLine(std::string_view name, std::string_view value, std::string& out) {
   out += name;
   out += ": ";
@@ -91,7 +86,7 @@ bool AnswerHasBody(const Request& request, int status) {
 void AppendAnswerHead(const Request& request, const Response& response, const AnswerFrame& frame,
                       std::string& out) {
   out += "HTTP/1.1 ";
-  AppendNumber(static_cast<std::size_t>(response.status), out);
+  engine::AppendInteger(static_cast<std::size_t>(response.status), out);
   out.push_back(' ');
   out += Reason(response.status);
   out += "\r\n";
@@ -107,7 +102,7 @@ void AppendAnswerHead(const Request& request, const Response& response, const An
     }
   } else if (response.status != 204 && response.status != 304) {
     out += "Content-Length: ";
-    AppendNumber(response.body.size(), out);
+    engine::AppendInteger(response.body.size(), out);
     out += "\r\n";
   }
   if (!frame.keeps_alive) {

@@ -19,15 +19,6 @@ namespace {
 // Bodies up to this size are copied behind their head; larger ones are sent from where they are.
 constexpr std::size_t kSmallBody = std::size_t{16} << 10;
 
-std::optional<std::string_view> FindHeader(const RequestParts& parts, std::string_view name) {
-  for (const HeaderField& field : parts.headers) {
-    if (EqualsIgnoreCase(field.name, name)) {
-      return field.value;
-    }
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 Exchange::Exchange(std::shared_ptr<TransportCore> core, std::weak_ptr<Connection> connection,

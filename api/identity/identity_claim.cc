@@ -8,6 +8,7 @@
 #include <re2/re2.h>
 
 #include "api/common/json.h"
+#include "api/common/quoting.h"
 #include "api/identity/tenant_headers.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
@@ -22,11 +23,6 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kAliases 
     {"client_id", "clientId"},
     {"issuer", "iss"},
 }};
-
-bool HasControl(std::string_view text) {
-  return std::ranges::any_of(
-      text, [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F; });
-}
 
 // Half of `name`, where an issuer has no claims for the halves.
 std::string HalfOfName(const JsonObject& claims, bool first) {

@@ -36,12 +36,6 @@ void WriteTexts(std::string_view key, std::span<const std::string> texts, JsonWr
   json.EndArray();
 }
 
-void WriteIfSet(std::string_view key, std::string_view text, JsonWriter& json) {
-  if (!text.empty()) {
-    json.Key(key).String(text);
-  }
-}
-
 void WritePolicy(const policy::Policy& policy, engine::Timestamp now, JsonWriter& json) {
   json.BeginObject();
   json.Key("org").String(policy.org);

@@ -28,7 +28,5 @@ void WriteUserVariants(const policy::Policy& policy, std::string_view user,
                        const policy::Ring* ring, JsonWriter& json);
 
 void WriteTexts(std::string_view key, std::span<const std::string> texts, JsonWriter& json);
-// Leaves the member out if `text` is empty.
-void WriteIfSet(std::string_view key, std::string_view text, JsonWriter& json);
 
 }  // namespace api

@@ -39,19 +39,6 @@ Problem NotAnObject() {
   return FieldProblem("spec", "spec field must be an object", "format");
 }
 
-// Reads a string member; an absent one is empty.
-std::optional<Problem> ReadText(const JsonObject& object, std::string_view key, std::string& text) {
-  const JsonValue* value = PresentInAnyCase(object, key);
-  if (value == nullptr) {
-    return std::nullopt;
-  }
-  if (!value->is_string()) {
-    return FieldProblem(key, absl::StrFormat("%s must be a string", key), "format");
-  }
-  text = ViewOf(value->get_string());
-  return std::nullopt;
-}
-
 std::optional<Problem> CheckRoom(std::string_view spec, const projections::Labels& labels,
                                  const projections::RequestedReferences& references) {
   if (const auto refusal = projections::CheckSize(spec, labels, references)) {
@@ -180,7 +167,7 @@ std::optional<Problem> JudgeReferences(const projections::RequestedReferences& r
 }
 
 std::optional<Problem> ReadName(const JsonObject& object, CreateBody& create) {
-  if (auto problem = ReadText(object, "name", create.name)) {
+  if (auto problem = ReadText(object, "name", "name", create.name)) {
     return problem;
   }
   if (const auto errors = projections::CheckName(create.name, *create.kind); !errors.empty()) {
@@ -195,7 +182,7 @@ std::optional<Problem> ReadTypedCreate(const JsonObject& object, const SpecSchem
     return problem;
   }
   std::string kind;
-  if (auto problem = ReadText(object, "kind", kind)) {
+  if (auto problem = ReadText(object, "kind", "kind", kind)) {
     return problem;
   }
   if (kind.empty()) {
@@ -223,7 +210,7 @@ std::optional<Problem> ReadRootCreate(const JsonObject& object,
     return problem;
   }
   std::string kind;
-  if (auto problem = ReadText(object, "kind", kind)) {
+  if (auto problem = ReadText(object, "kind", "kind", kind)) {
     return problem;
   }
   create.kind = registry.FindKind(kind);
@@ -361,7 +348,7 @@ std::variant<Problem, std::string> ParseForceDelete(std::string_view body) {
     return *std::move(problem);
   }
   std::string reason;
-  if (auto problem = ReadText(object, "reason", reason)) {
+  if (auto problem = ReadText(object, "reason", "reason", reason)) {
     return *std::move(problem);
   }
   if (reason.find_first_not_of(" \t\r\n") == std::string::npos) {

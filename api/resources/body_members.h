@@ -7,6 +7,7 @@
 
 #include "api/common/json.h"
 #include "api/http/request.h"
+#include "api/resources/problems.h"
 
 namespace api {
 
@@ -26,6 +27,20 @@ inline const JsonValue* FindInAnyCase(const JsonObject& object, std::string_view
 inline const JsonValue* PresentInAnyCase(const JsonObject& object, std::string_view name) {
   const JsonValue* value = FindInAnyCase(object, name);
   return value == nullptr || value->is_null() ? nullptr : value;
+}
+
+// `field` is the name of the member as an answer shows it; an absent one leaves `text` as it is.
+inline std::optional<Problem> ReadText(const JsonObject& object, std::string_view key,
+                                       std::string_view field, std::string& text) {
+  const JsonValue* value = PresentInAnyCase(object, key);
+  if (value == nullptr) {
+    return std::nullopt;
+  }
+  if (!value->is_string()) {
+    return FieldProblem(field, std::string(field) + " must be a string", "format");
+  }
+  text = ViewOf(value->get_string());
+  return std::nullopt;
 }
 
 }  // namespace api

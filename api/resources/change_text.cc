@@ -36,9 +36,7 @@ std::string_view ActorOfState(const schemas::Resource& state) {
 }
 
 void WriteReasonOfChange(const flatbuffers::String* reason, JsonWriter& json) {
-  if (!schemas::Text(reason).empty()) {
-    json.Key("reason").String(schemas::Text(reason));
-  }
+  WriteIfSet("reason", schemas::Text(reason), json);
 }
 
 void WriteState(const engine::Record& record, const schemas::Resource& state,

@@ -5,6 +5,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
+#include "projections/saved_text.h"
 
 namespace api {
 namespace {
@@ -23,11 +24,6 @@ std::uint32_t ChecksumOf(std::string_view bytes) {
 std::uint8_t ByteOf(const projections::OrderTerm& term) {
   const auto column = static_cast<std::uint8_t>(term.column);
   return term.descending ? column | kDescending : column;
-}
-
-void AppendText(std::string_view text, std::string& out) {
-  engine::AppendU32(static_cast<std::uint32_t>(text.size()), out);
-  out += text;
 }
 
 // Reads from the front; what is cut off makes it fail for good.
@@ -74,9 +70,9 @@ std::string EncodeListCursor(const projections::Order& order, const projections:
     engine::AppendU8(ByteOf(order[i]), body);
     engine::AppendU8(place.values[i].absent ? 1 : 0, body);
     engine::AppendU64(static_cast<std::uint64_t>(place.values[i].number), body);
-    AppendText(place.values[i].text, body);
+    projections::AppendText(place.values[i].text, body);
   }
-  AppendText(place.id, body);
+  projections::AppendText(place.id, body);
   std::string bytes;
   engine::AppendU32(ChecksumOf(body), bytes);
   return engine::ToHex(bytes + body);

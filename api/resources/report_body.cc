@@ -34,20 +34,6 @@ Problem Malformed(std::string detail) {
   return problem;
 }
 
-// `field` is the name of the member as an answer shows it; an absent one leaves `text` as it is.
-std::optional<Problem> ReadText(const JsonObject& object, std::string_view key,
-                                std::string_view field, std::string& text) {
-  const JsonValue* value = PresentInAnyCase(object, key);
-  if (value == nullptr) {
-    return std::nullopt;
-  }
-  if (!value->is_string()) {
-    return FieldProblem(field, absl::StrFormat("%s must be a string", field), "format");
-  }
-  text = ViewOf(value->get_string());
-  return std::nullopt;
-}
-
 std::optional<Problem> ReadAdapter(const JsonObject& object, ReportRequest& report) {
   if (auto problem = ReadText(object, "adapter", "adapter", report.adapter)) {
     return problem;

@@ -86,13 +86,6 @@ absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
   return absl::OkStatus();
 }
 
-bool HaveSameContent(const schemas::Resource& a, const schemas::Resource& b) {
-  const projections::ResourceState left = projections::StateOf(a);
-  const projections::ResourceState right = projections::StateOf(b);
-  return left.spec == right.spec && left.labels == right.labels &&
-         left.references == right.references;
-}
-
 // `before` is empty if the resource did not exist.
 absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& all,
                         const engine::Payload& before, const projections::ResourceEntry* entry,
@@ -123,7 +116,8 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
     findings.conflicts.push_back(
         {state, "it was being deleted before, and its force-delete cannot be taken back"});
   }
-  if (was_active == is_active && (!is_active || HaveSameContent(*earlier, entry->table()))) {
+  if (was_active == is_active &&
+      (!is_active || projections::HaveSameContent(*earlier, entry->table()))) {
     return absl::OkStatus();
   }
   if (!GUARD("undo.others-change", touched.later_change.empty())) {

@@ -38,12 +38,8 @@ void WriteSpan(const Span& span, JsonWriter& json) {
   json.BeginObject();
   json.Key("traceId").String(span.trace_id);
   json.Key("spanId").String(span.span_id);
-  if (!span.parent_id.empty()) {
-    json.Key("parentSpanId").String(span.parent_id);
-  }
-  if (!span.trace_state.empty()) {
-    json.Key("traceState").String(span.trace_state);
-  }
+  WriteIfSet("parentSpanId", span.parent_id, json);
+  WriteIfSet("traceState", span.trace_state, json);
   json.Key("name").String(span.name);
   json.Key("kind").Int(kServerKind);
   WriteTimes(span, json);

@@ -117,6 +117,12 @@ ResourceState StateOf(const schemas::Resource& resource) {
   return state;
 }
 
+bool HaveSameContent(const schemas::Resource& a, const schemas::Resource& b) {
+  const ResourceState one = StateOf(a);
+  const ResourceState other = StateOf(b);
+  return one.spec == other.spec && one.labels == other.labels && one.references == other.references;
+}
+
 std::string EncodeResource(const ResourceState& state) {
   Builder builder(RecordSizeBound(state.spec, state.labels, state.references) - kFixedBytes / 2);
   const auto reason = state.reason.empty() ? flatbuffers::Offset<flatbuffers::String>()

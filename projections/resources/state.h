@@ -65,6 +65,8 @@ struct ResourceState {
 ResourceState StateOf(const schemas::Resource& resource);
 // The references alone.
 std::vector<ReferenceState> ReferencesOf(const schemas::Resource& resource);
+// Compares spec, labels and references.
+bool HaveSameContent(const schemas::Resource& a, const schemas::Resource& b);
 
 // The payload of a record. The same state always gives the same bytes.
 std::string EncodeResource(const ResourceState& state);

@@ -74,11 +74,8 @@ absl::Status FailForConflicts(const JsonValue& plan) {
 
 // Turns an age into a time, and leaves the rest to the server.
 std::string PointOfUndo(const std::string& text) {
-  const auto age =
-      std::ranges::all_of(text, engine::IsDigit) ? std::nullopt : ParseDaysOrDuration(text);
-  return age ? engine::FormatTimestamp(
-                   {engine::SystemClock().Now().micros - *age / std::chrono::microseconds(1)})
-             : text;
+  const auto time = ParseTimeAgo(text);
+  return time ? engine::FormatTimestamp(*time) : text;
 }
 
 }  // namespace

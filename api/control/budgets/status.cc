@@ -21,9 +21,7 @@ void WriteBudgetStatus(const BudgetRule& rule, const std::string& key,
                        StatusReader reader, JsonWriter& json) {
   json.BeginObject().Key("budget").String(rule.name).Key("scope").String(rule.scope);
   json.Key("key").String(key).Key("window").String(rule.window_name);
-  if (!rule.period.empty()) {
-    json.Key("period").String(rule.period);
-  }
+  WriteIfSet("period", rule.period, json);
   json.Key("action").String(rule.enforces ? "enforce" : "warn");
   engine::Spend limit = rule.is_closed ? engine::Spend() : rule.limit;
   engine::Spend spent = counter.Spent();

@@ -21,9 +21,7 @@ std::string Action::Encode() const {
   JsonWriter json(text);
   json.BeginObject().Key("experiment").String(experiment);
   json.Key("verdict").String(verdict).Key("action").String(action);
-  if (!detail.empty()) {
-    json.Key("detail").String(detail);
-  }
+  WriteIfSet("detail", detail, json);
   json.Key("at").String(engine::FormatTimestamp(at)).EndObject();
   return text;
 }

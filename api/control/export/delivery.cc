@@ -30,13 +30,9 @@ std::string SplunkLine(const SinkConfig& sink, const std::string& host, engine::
   std::string line;
   JsonWriter json(line);
   json.BeginObject().Key("time").Double(static_cast<double>(time.micros) / 1e6);
-  if (!host.empty()) {
-    json.Key("host").String(host);
-  }
+  WriteIfSet("host", host, json);
   json.Key("source").String("halo-server").Key("sourcetype").String(sink.source_type);
-  if (!sink.index.empty()) {
-    json.Key("index").String(sink.index);
-  }
+  WriteIfSet("index", sink.index, json);
   json.Key("event").Raw(event).EndObject();
   return line + "\n";
 }

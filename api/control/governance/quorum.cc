@@ -3,20 +3,13 @@
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
+#include "api/common/quoting.h"
 #include "api/http/problem.h"
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
 
 namespace api::governance {
 namespace {
-
-std::string JoinedNames(const policy::NameSet& names, const char* separator = ", ") {
-  std::string text;
-  for (const std::string& name : names) {
-    text.append(text.empty() ? "" : separator).append(name);
-  }
-  return text;
-}
 
 policy::NameSet ApproverGroupsOf(const std::vector<policy::ApprovalRule>& rules,
                                  const Caller& caller) {
@@ -105,8 +98,8 @@ void CountUnderRule(const policy::ApprovalRule& rule, const std::vector<Approval
   }
   absl::StrAppendFormat(&text, "%s has %d of %d approvals from %s%s", rule.name, approvers.size(),
                         rule.quorum, rule.needs_distinct_groups ? "different groups among " : "",
-                        JoinedNames(rule.groups));
-  text += approvers.empty() ? "" : " (" + JoinedNames(approvers) + ")";
+                        JoinTexts(rule.groups, ", "));
+  text += approvers.empty() ? "" : " (" + JoinTexts(approvers, ", ") + ")";
   text += has_ticket ? "" : " and needs a ticket that matches " + rule.ticket_pattern;
 }
 
@@ -193,7 +186,7 @@ bool Ballot::Add(const Caller& caller, const std::string& offered_ticket, engine
 }
 
 std::string Ballot::LastGroups() const {
-  return JoinedNames(approvals.back().groups, ",");
+  return JoinTexts(approvals.back().groups, ",");
 }
 
 Quorum Ballot::Count() const {

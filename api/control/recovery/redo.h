@@ -7,6 +7,7 @@
 #include "api/control/shared/provisioning.h"
 #include "api/spec_schema/spec_schemas.h"
 #include "projections/recovery.h"
+#include "projections/resources/state.h"
 #include "schemas/document_generated.h"
 #include "schemas/resource_generated.h"
 
@@ -37,8 +38,7 @@ absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWri
                                                       const RedoRules& rules,
                                                       const std::string& actor,
                                                       const engine::DecideContext& context);
-// Compares spec, labels and references.
-bool HaveSameContent(const schemas::Resource& a, const schemas::Resource& b);
+using projections::HaveSameContent;
 inline std::string_view BodyOfDocument(const schemas::Document& document) {
   return {reinterpret_cast<const char*>(document.body()->data()), document.body()->size()};
 }

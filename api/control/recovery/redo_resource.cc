@@ -107,12 +107,6 @@ Judgement JudgeLostState(const ResourceState& lost, bool exists, const std::stri
 
 }  // namespace
 
-bool HaveSameContent(const schemas::Resource& a, const schemas::Resource& b) {
-  const ResourceState one = projections::StateOf(a);
-  const ResourceState other = projections::StateOf(b);
-  return one.spec == other.spec && one.labels == other.labels && one.references == other.references;
-}
-
 absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWrite& write,
                                                       const RedoRules& rules,
                                                       const std::string& actor,

@@ -6,7 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/common/json.h"
+#include "api/common/json_path.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
@@ -64,9 +64,7 @@ absl::StatusOr<std::string_view> ManifestInTar(std::string_view tar) {
 // An absent list is empty.
 absl::StatusOr<JsonArray> NamedObjectsIn(const JsonValue& object, const char* member) {
   const JsonValue* list = Present(object.get_object(), member);
-  const auto is_named = [](const JsonValue& item) {
-    return item.is_object() && !TextIn(item.get_object(), "name").empty();
-  };
+  const auto is_named = [](const JsonValue& item) { return !TextAt(item, "name").empty(); };
   if (list != nullptr && !(list->is_array() && std::ranges::all_of(list->get_array(), is_named))) {
     return absl::DataLossError(
         absl::StrFormat("%s in manifest.json must be a list of objects with a name", member));
@@ -103,8 +101,7 @@ absl::StatusOr<std::vector<std::string>> ChannelsInBundle(std::string_view tar,
           absl::StrFormat("manifest.json names more than %d channels", kMaxChannels));
     }
     for (const JsonValue& variant : variants) {
-      channels.push_back(ChannelName(ring, TextIn(experiment.get_object(), "name"),
-                                     TextIn(variant.get_object(), "name")));
+      channels.push_back(ChannelName(ring, TextAt(experiment, "name"), TextAt(variant, "name")));
     }
   }
   return channels;

@@ -56,9 +56,7 @@ void WritePointer(const PointerState& state, engine::Timestamp now, JsonWriter& 
   json.Key("expired").Bool(state.pointer && state.pointer->expires_at <= now);
   json.Key("stale").Bool(state.is_stale);
   json.Key("suspicious").Bool(state.is_suspicious);
-  if (!state.error.empty()) {
-    json.Key("error").String(state.error);
-  }
+  WriteIfSet("error", state.error, json);
 }
 
 void WriteConvergence(const RingState& state, const RingHosts& hosts, JsonWriter& json) {

@@ -71,9 +71,7 @@ std::string ShownRequestStatus(std::string_view status, std::string_view user,
 void WriteAccessRequest(const projections::AccessRequest& request, JsonWriter& json,
                         const RequestReviewer* reviewer) {
   const auto write = [&json](std::string_view key, std::string_view text) {
-    if (!text.empty()) {
-      json.Key(key).String(text);
-    }
+    WriteIfSet(key, text, json);
   };
   json.BeginObject();
   write("id", request.id);

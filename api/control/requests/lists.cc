@@ -80,9 +80,7 @@ std::string EffectJson(const projections::RequestedEffect& effect, controller::T
   more["lastError"] = effect.last_error;
   more["url"] = effect.url;
   for (const auto& [name, value] : more) {
-    if (!value.empty()) {
-      json.Key(name).String(value);
-    }
+    WriteIfSet(name, value, json);
   }
   json.Key("createdAt").String(engine::FormatTimestamp(effect.created_at));
   if (effect.state == "done") {

@@ -138,7 +138,7 @@ class DirectoryListings {
 
   void BeginRecord(const char* name, const auto& record) {
     json_.BeginObject().Key("id").String(schemas::Text(record.id()));
-    WriteOptionalText("externalId", schemas::Text(record.external_id()), json_);
+    WriteIfSet("externalId", schemas::Text(record.external_id()), json_);
     json_.Key(name).String(schemas::Text(record.name()));
     json_.Key("created").String(engine::FormatTimestamp({record.created_at()}));
     json_.Key("lastModified").String(engine::FormatTimestamp({record.modified_at()}));
@@ -146,7 +146,7 @@ class DirectoryListings {
 
   void Write(const schemas::DirectoryUser& user) {
     BeginRecord("userName", user);
-    WriteOptionalText("displayName", schemas::Text(user.display_name()), json_);
+    WriteIfSet("displayName", schemas::Text(user.display_name()), json_);
     json_.Key("active").Bool(user.active()).Key("emails").BeginArray();
     for (const schemas::DirectoryEmail* email : *user.emails()) {
       json_.String(schemas::Text(email->value()));

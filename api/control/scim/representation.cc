@@ -20,7 +20,7 @@ struct ScimFields {
     return parent.empty() ? selection.Shows(key) : selection.Shows(parent, key);
   }
   void Text(std::string_view key, std::string_view text) const {
-    WriteOptionalText(key, Shows(key) ? text : "", json);
+    WriteIfSet(key, Shows(key) ? text : "", json);
   }
   ScimFields Within(std::string_view key) const { return {selection, json, key}; }
 
@@ -104,12 +104,6 @@ Response ScimList(const std::vector<std::string>& resources, std::size_t total,
   }
   json.EndArray().EndObject();
   return response;
-}
-
-void WriteOptionalText(std::string_view key, std::string_view text, JsonWriter& json) {
-  if (!text.empty()) {
-    json.Key(key).String(text);
-  }
 }
 
 ScimSelection::ScimSelection(const Request& request) {

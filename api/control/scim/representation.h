@@ -17,8 +17,6 @@ std::string ScimVersion(engine::Timestamp modified_at);
 // Each of `resources` is JSON.
 Response ScimList(const std::vector<std::string>& resources, std::size_t total,
                   std::size_t start_index = 1);
-// Writes the member unless `text` is empty.
-void WriteOptionalText(std::string_view key, std::string_view text, JsonWriter& json);
 
 // Picks an answer's attributes by `attributes` and `excludedAttributes` (RFC 7644, 3.9).
 class ScimSelection {

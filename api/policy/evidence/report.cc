@@ -22,9 +22,7 @@ constexpr std::pair<const char*, double Estimate::*> kEstimateMembers[] = {
 
 void WriteGuardrail(const GuardrailReport& guardrail, JsonWriter& json) {
   json.BeginObject().Key("metric").String(guardrail.metric);
-  if (!guardrail.source.empty()) {
-    json.Key("source").String(guardrail.source);
-  }
+  WriteIfSet("source", guardrail.source, json);
   json.Key("result").BeginObject().Key("status").String(guardrail.result.status);
   for (const auto& [name, member] : kResultMembers) {
     json.Key(name).Double(guardrail.result.*member);
@@ -62,9 +60,7 @@ std::string Report::Encode() const {
     WriteGuardrail(guardrail, json);
   }
   json.EndArray();
-  if (!source.empty()) {
-    json.Key("source").String(source);
-  }
+  WriteIfSet("source", source, json);
   json.Key("evaluatedAt").String(engine::FormatTimestamp(evaluated_at));
   if (since) {
     json.Key("since").String(engine::FormatTimestamp(*since));
