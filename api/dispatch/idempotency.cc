@@ -3,6 +3,7 @@
 #include <initializer_list>
 #include <utility>
 
+#include "api/common/byte_reader.h"
 #include "api/common/json.h"
 #include "api/dispatch/parameters.h"
 #include "engine/base/bytes.h"
@@ -49,37 +50,6 @@ std::string_view PathOf(const Request& request) {
   }
   return path;
 }
-
-// Takes bytes one field after another.
-class Reader {
- public:
-  explicit Reader(std::string_view bytes) : rest_(bytes) {}
-
-  std::uint8_t U8() { return static_cast<std::uint8_t>(Take(1)[0]); }
-  std::uint16_t U16() { return engine::ReadU16(Take(2)); }
-  std::string Text() {
-    const std::size_t size = engine::ReadU32(Take(4));
-    return good_ && size <= rest_.size() ? std::string(Take(size)) : (good_ = false, "");
-  }
-  bool good() const { return good_; }
-  bool AtEnd() const { return good_ && rest_.empty(); }
-
- private:
-  // Zeros when there are not as many.
-  std::string_view Take(std::size_t size) {
-    static constexpr char kZeros[4] = {};
-    if (rest_.size() < size) {
-      good_ = false;
-      return {kZeros, sizeof(kZeros)};
-    }
-    const std::string_view taken = rest_.substr(0, size);
-    rest_.remove_prefix(size);
-    return taken;
-  }
-
-  std::string_view rest_;
-  bool good_ = true;
-};
 
 // One text for each tenant; empty where tenants are not told apart.
 std::string TenantOf(const Caller& caller) {
@@ -167,7 +137,7 @@ std::string EncodeAnswer(const Response& response) {
 }
 
 absl::StatusOr<Response> DecodeAnswer(std::string_view bytes) {
-  Reader reader(bytes);
+  ByteReader reader(bytes);
   if (const std::uint8_t version = reader.U8(); reader.good() && version != kAnswerVersion) {
     return absl::DataLossError("the stored idempotent response has an unsupported version");
   }
@@ -180,7 +150,7 @@ absl::StatusOr<Response> DecodeAnswer(std::string_view bytes) {
     response.With(std::move(name), reader.Text());
   }
   response.body = reader.Text();
-  if (!reader.AtEnd()) {
+  if (!reader.IsAtEnd()) {
     return absl::DataLossError("the stored idempotent response is damaged");
   }
   return response;

@@ -14,16 +14,6 @@ namespace {
 constexpr std::array<std::string_view, 9> kMethods = {
     "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "CONNECT"};
 
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') {
-    return c - '0';
-  }
-  if (c >= 'a' && c <= 'f') {
-    return c - 'a' + 10;
-  }
-  return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 // False when a name or value does not decode.
 bool ParseQuery(std::string_view query, std::vector<QueryParameter>& out) {
   while (!query.empty()) {
@@ -84,12 +74,11 @@ std::optional<std::string> PercentDecode(std::string_view text, bool plus_is_spa
   for (std::size_t i = 0; i < text.size(); ++i) {
     char c = text[i];
     if (c == '%') {
-      const int high = i + 2 < text.size() ? HexDigit(text[i + 1]) : -1;
-      const int low = i + 2 < text.size() ? HexDigit(text[i + 2]) : -1;
-      if (high < 0 || low < 0) {
+      const auto byte = i + 2 < text.size() ? engine::FromHex(text.substr(i + 1, 2)) : std::nullopt;
+      if (!byte) {
         return std::nullopt;
       }
-      c = static_cast<char>(high * 16 + low);
+      c = byte->front();
       i += 2;
     } else if (c == '+' && plus_is_space) {
       c = ' ';

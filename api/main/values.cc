@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/quoting.h"
 #include "api/http/request.h"
 #include "engine/base/status_message.h"
 
@@ -53,11 +54,7 @@ absl::Status ReadChoice(const Settings& settings, std::string_view name,
   const auto choice = std::ranges::find_if(
       choices, [&value](std::string_view one) { return EqualsIgnoreCase(one, value->text); });
   if (choice == choices.end()) {
-    std::string list;
-    for (const std::string_view one : choices) {
-      list += (list.empty() ? "" : ", ") + std::string(one);
-    }
-    return BadValue(*value, "must be one of " + list);
+    return BadValue(*value, "must be one of " + JoinTexts(choices, ", "));
   }
   out = static_cast<std::size_t>(choice - choices.begin());
   return absl::OkStatus();

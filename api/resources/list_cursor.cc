@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "api/common/byte_reader.h"
 #include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
 #include "projections/saved_text.h"
@@ -25,41 +26,6 @@ std::uint8_t ByteOf(const projections::OrderTerm& term) {
   const auto column = static_cast<std::uint8_t>(term.column);
   return term.descending ? column | kDescending : column;
 }
-
-// Reads from the front; what is cut off makes it fail for good.
-class Reader {
- public:
-  explicit Reader(std::string_view bytes) : rest_(bytes) {}
-
-  std::uint8_t U8() {
-    const std::string_view bytes = Take(1);
-    return bytes.empty() ? 0 : static_cast<std::uint8_t>(bytes.front());
-  }
-  std::uint32_t U32() {
-    const std::string_view bytes = Take(4);
-    return bytes.empty() ? 0 : engine::ReadU32(bytes);
-  }
-  std::uint64_t U64() {
-    const std::string_view bytes = Take(8);
-    return bytes.empty() ? 0 : engine::ReadU64(bytes);
-  }
-  std::string Text() { return std::string(Take(U32())); }
-  bool IsAtEnd() const { return !failed_ && rest_.empty(); }
-
- private:
-  std::string_view Take(std::size_t count) {
-    if (failed_ || rest_.size() < count) {
-      failed_ = true;
-      return {};
-    }
-    const std::string_view taken = rest_.substr(0, count);
-    rest_.remove_prefix(count);
-    return taken;
-  }
-
-  std::string_view rest_;
-  bool failed_ = false;
-};
 
 }  // namespace
 
@@ -85,7 +51,7 @@ std::optional<projections::ListPlace> DecodeListCursor(std::string_view token,
     return std::nullopt;
   }
   const std::string_view body = std::string_view(*bytes).substr(kChecksumBytes);
-  Reader reader(body);
+  ByteReader reader(body);
   if (engine::ReadU32(*bytes) != ChecksumOf(body) || reader.U8() != kListCursorVersion) {
     return std::nullopt;
   }

@@ -50,10 +50,7 @@ std::size_t ReadNumber(const Request& request, std::string_view name, std::int64
 }
 
 Problem BadOrder(std::string detail) {
-  Problem problem;
-  problem.code = ProblemCode::kBadRequest;
-  problem.detail = std::move(detail);
-  return problem;
+  return ProblemWith(ProblemCode::kBadRequest, std::move(detail));
 }
 
 bool IsColumnName(std::string_view name) {
@@ -141,10 +138,7 @@ std::optional<Problem> ReadSearch(const Request& request, projections::ListOptio
   }
   auto search = projections::search::ParseSearch(*text);
   if (!search.ok()) {
-    Problem problem;
-    problem.code = ProblemCode::kBadRequest;
-    problem.detail = std::string(search.status().message());
-    return problem;
+    return ProblemWith(ProblemCode::kBadRequest, std::string(search.status().message()));
   }
   options.search = std::make_shared<const projections::search::Node>(*std::move(search));
   return std::nullopt;

@@ -104,14 +104,6 @@ Response TooLong(const Request& request) {
   return response;
 }
 
-std::size_t BytesOf(const projections::ListPage& page) {
-  std::size_t bytes = 0;
-  for (const projections::ResourceEntry* entry : page.items) {
-    bytes += entry->payload().size();
-  }
-  return bytes;
-}
-
 }  // namespace
 
 ReadAnswer ShowList(const ResourceApi& api, RouteScope scope, const Call& call,
@@ -147,7 +139,7 @@ ReadAnswer ShowList(const ResourceApi& api, RouteScope scope, const Call& call,
     };
   }
   projections::ListPage page = plan->Run();
-  if (BytesOf(page) > kShownInPlace) {
+  if (PayloadBytes(page.items) > kShownInPlace) {
     return [call, view, page = std::move(page), &all = **statuses, params,
             &registry](const auto& /*gone*/) { return ShowPage(page, all, *params, registry); };
   }

@@ -28,10 +28,7 @@ using projections::ReportRequest;
 constexpr std::string_view kZeroTime = "0001-01-01T00:00:00Z";
 
 Problem Malformed(std::string detail) {
-  Problem problem;
-  problem.code = ProblemCode::kMalformed;
-  problem.detail = std::move(detail);
-  return problem;
+  return ProblemWith(ProblemCode::kMalformed, std::move(detail));
 }
 
 std::optional<Problem> ReadAdapter(const JsonObject& object, ReportRequest& report) {

@@ -37,6 +37,14 @@ bool WasTarget(const projections::Target& target, const schemas::Resource& state
 // requests.
 inline constexpr std::size_t kShownInPlace = std::size_t{1} << 20;
 
+std::size_t PayloadBytes(const auto& entries) {
+  std::size_t bytes = 0;
+  for (const auto* entry : entries) {
+    bytes += entry->payload().size();
+  }
+  return bytes;
+}
+
 // lists.cc, reads.cc, statuses.cc, history.cc, removed_list.cc
 using ResourceRead = ReadAnswer(const ResourceApi& api, RouteScope scope, const Call& call,
                                 const LatestView& view);

@@ -45,14 +45,6 @@ Response ShowPage(const std::vector<const ReportEntry*>& reports, const PagePara
   return response;
 }
 
-std::size_t BytesOf(const std::vector<const ReportEntry*>& reports) {
-  std::size_t bytes = 0;
-  for (const ReportEntry* report : reports) {
-    bytes += report->payload().size();
-  }
-  return bytes;
-}
-
 }  // namespace
 
 ReadAnswer ShowStatuses(const ResourceApi& api, RouteScope scope, const Call& call,
@@ -74,7 +66,7 @@ ReadAnswer ShowStatuses(const ResourceApi& api, RouteScope scope, const Call& ca
   }
   std::vector<const ReportEntry*> reports = (*statuses)->Reports(found.entry->id());
   const PageParams page = std::get<PageParams>(params);
-  if (BytesOf(reports) > kShownInPlace) {
+  if (PayloadBytes(reports) > kShownInPlace) {
     return [view, reports = std::move(reports), page](const auto& /*gone*/) {
       return ShowPage(reports, page);
     };

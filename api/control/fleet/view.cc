@@ -101,9 +101,7 @@ void WriteHostReport(const schemas::HostReport& report, JsonWriter& json) {
   json.Key("time").String(report.time() == nullptr ? received : Text(report.time()));
   json.Key("hostname").String(Text(report.hostname()));
   json.Key("user").String(Text(report.user()));
-  if (const std::string_view device = DeviceOfHost(report); !device.empty()) {
-    json.Key("device").String(device);
-  }
+  WriteIfSet("device", DeviceOfHost(report), json);
   json.Key("ring").String(Text(report.ring()));
   json.Key("digest").String(Text(report.digest()));
   json.Key("harnesses").BeginObject();

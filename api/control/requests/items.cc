@@ -70,24 +70,22 @@ std::string ShownRequestStatus(std::string_view status, std::string_view user,
 
 void WriteAccessRequest(const projections::AccessRequest& request, JsonWriter& json,
                         const RequestReviewer* reviewer) {
-  const auto write = [&json](std::string_view key, std::string_view text) {
-    WriteIfSet(key, text, json);
-  };
   json.BeginObject();
-  write("id", request.id);
-  write("user", request.user);
-  write("kind", request.kind);
-  write("item", request.item);
-  write("justification", request.justification);
-  write("ring", request.ring);
-  write("status", ShownRequestStatus(request.status, request.user, request.decided_by));
-  write("createdAt", engine::FormatTimestamp(request.created_at));
-  write("decidedBy", request.decided_by);
-  write("decidedAt", request.is_pending() ? "" : engine::FormatTimestamp(request.decided_at));
-  write("prURL", request.pr_url);
-  write("note", request.note);
+  WriteIfSet("id", request.id, json);
+  WriteIfSet("user", request.user, json);
+  WriteIfSet("kind", request.kind, json);
+  WriteIfSet("item", request.item, json);
+  WriteIfSet("justification", request.justification, json);
+  WriteIfSet("ring", request.ring, json);
+  WriteIfSet("status", ShownRequestStatus(request.status, request.user, request.decided_by), json);
+  WriteIfSet("createdAt", engine::FormatTimestamp(request.created_at), json);
+  WriteIfSet("decidedBy", request.decided_by, json);
+  WriteIfSet("decidedAt", request.is_pending() ? "" : engine::FormatTimestamp(request.decided_at),
+             json);
+  WriteIfSet("prURL", request.pr_url, json);
+  WriteIfSet("note", request.note, json);
   const JsonValue review = ReviewOf(request);
-  write("ticket", TextAt(review, "ticket"));
+  WriteIfSet("ticket", TextAt(review, "ticket"), json);
   if (auto approvals = governance::ApprovalsIn(review); !approvals.empty()) {
     // A key is a hash of a catalog entry, whose headers may be secret.
     for (governance::Approval& approval : approvals) {
