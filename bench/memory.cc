@@ -17,7 +17,7 @@
 
 #include "bench/support/fleet.h"
 #include "bench/support/or_die.h"
-#include "projections/persistent_tree.h"
+#include "engine/base/persistent_tree.h"
 #include "projections/resources/projection.h"
 #include "projections/statuses/projection.h"
 
@@ -52,7 +52,7 @@ void Print(const char* what, double filled, double grown = -1) {
 template <typename Key, typename Less>
 double SizeOfTree(const std::vector<Key>& keys) {
   const double before = Allocated();
-  projections::PersistentTree<Key, Less> tree;
+  engine::PersistentTree<Key, Less> tree;
   for (const Key& key : keys) {
     tree.Insert(key);
   }

@@ -88,8 +88,8 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
   Footprint footprint;
   const auto& tails = kept_.empty() ? state.tails : tails_;
   const auto audit = std::ranges::find(tails, audit_stream_, &StreamTail::stream);
-  Proposal proposal = pending.command->Decide(
-      {view, state.now, footprint, StoreClockOf(state), audit == tails.end() ? nullptr : &*audit});
+  Proposal proposal = pending.command->Decide({view, state.now, footprint, StoreClockOf(state),
+                                               audit == tails.end() ? nullptr : &*audit, tails});
   // A refusal rests on the view, which is committed state, only while nothing it read was changed
   // by an earlier command of this batch.
   if (!GUARD("committer.conflict", !Conflicts(footprint))) {

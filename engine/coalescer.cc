@@ -252,7 +252,9 @@ Coalescer::Waitings Coalescer::Landed(State& state, std::uint64_t flight,
   if (ok) {
     state.succeeded_at = SystemClock().SinceBoot();
     const Duration took = state.options.flight_timeout - state.pending_until.Remaining();
-    CommitTimes::OfCatchUps().Add(took, state.succeeded_at);
+    if (state.options.times != nullptr) {
+      state.options.times->Add(took, state.succeeded_at);
+    }
   }
   ++state.counters.flights;
   state.counters.failed += ok ? 0 : 1;

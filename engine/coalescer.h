@@ -47,6 +47,8 @@ struct FlightLoop {
   void Run(std::function<void()> task) const;
 };
 
+class CommitTimes;
+
 struct CoalescerOptions {
   Duration flight_timeout = std::chrono::seconds(5);
   // Readers waiting at once; one more is refused with kResourceExhausted.
@@ -57,6 +59,7 @@ struct CoalescerOptions {
   Proof* proof = nullptr;
   // The stream that JoinStamped stamps.
   StreamId stamped_stream = StreamId::kInvalid;
+  CommitTimes* times = nullptr;  // Private to Halo, which shows them in its console.
 };
 
 // Thread-safe. Join and JoinProven never block.

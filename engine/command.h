@@ -57,6 +57,8 @@ struct DecideContext {
   // The audit's newest entry, which may be of this batch. The command's entry follows it and the
   // entries that are owed. Null if the store has no audit.
   const StreamTail* audit_tail = nullptr;
+  // Where all streams end, with the rows of this batch. The command's records follow, in order.
+  std::span<const StreamTail> tails = {};
 };
 
 struct CommandOutcome {

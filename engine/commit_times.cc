@@ -9,16 +9,6 @@ constexpr std::int64_t kMinutesKept = 60;
 
 }  // namespace
 
-CommitTimes& CommitTimes::OfProcess() {
-  static auto* const times = new CommitTimes;
-  return *times;
-}
-
-CommitTimes& CommitTimes::OfCatchUps() {
-  static auto* const times = new CommitTimes;
-  return *times;
-}
-
 void CommitTimes::Add(Duration took, Duration now) {
   // A bucket holds the times that agree in their first five bits.
   const auto nanos = static_cast<std::uint64_t>(took.count());

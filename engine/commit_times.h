@@ -25,11 +25,6 @@ class CommitTimes {
     std::vector<Period> minutes;  // There are 60, and the last one is under way.
   };
 
-  // All committers of the process add to this one.
-  static CommitTimes& OfProcess();
-  // All coalescers of the process add their successful catch-ups to this one.
-  static CommitTimes& OfCatchUps();
-
   void Add(Duration took, Duration now);
   Hour LastHour(Duration now) const;
 

@@ -215,7 +215,9 @@ void Committer::FinishAll(Leftovers& left) {
 
 void Committer::NoteCommit(const Origin& origin, Duration began, Duration sent) const {
   const Duration ended = SystemClock().SinceBoot();
-  CommitTimes::OfProcess().Add(ended - began, ended);
+  if (options_.times != nullptr) {
+    options_.times->Add(ended - began, ended);
+  }
   if (options_.proof != nullptr) {
     options_.proof->Acknowledged(origin, sent);
   }

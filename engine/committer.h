@@ -50,6 +50,8 @@
 
 namespace engine {
 
+class CommitTimes;
+
 struct CommitterOptions {
   // Commands that wait at once, in the queue or because a conflict moved them to a later batch;
   // one more is refused with kResourceExhausted.
@@ -64,6 +66,7 @@ struct CommitterOptions {
   // Checks the stored entry that the next one would be chained to against the audit's healthy
   // projection. Optional.
   absl::Status (*check_audit_tail)(const StreamView& audit, const StreamTail& tail) = nullptr;
+  CommitTimes* times = nullptr;  // Private to Halo, which shows them in its console.
 };
 
 // Thread-safe. Submit never blocks.

@@ -139,6 +139,9 @@ absl::StatusOr<CompactionStep> PlanCompaction(const Floor& from, const Record* a
   }
   for (const Record& row : rows) {
     RETURN_IF_ERROR(CheckFollows(row, before, digest));
+    if (GUARD_AGAINST("compactor.events", (row.flags & kEventRecord) != 0)) {
+      return Damage(row, "the stream holds events, which are never compacted");
+    }
     before = row.position;
     digest = row.digest;
     step.sum += row.checksum;

@@ -6,7 +6,6 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
-#include "engine/roster.h"
 
 namespace engine {
 namespace {
@@ -220,7 +219,9 @@ void Elector::Serve(const std::shared_ptr<Term>& term) {
     wanted = !stopping_;
   }
   Log(Severity::kInfo, "leading", {{"lease", options_.lease}, {"token", term->fence().token}});
-  Roster::OfProcess().AddTerm(term);
+  if (options_.on_term) {
+    options_.on_term(term);
+  }
   Thread timer("lease-timer", [&] { term->RunTimer(); });
   Thread keeper("lease-keeper", [&] { Keep(*term); });
   if (wanted) {  // Else Stop came while the lease was being asked for.

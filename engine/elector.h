@@ -91,6 +91,8 @@ class Term {
 // Thread-safe. One thread of its own, two more during a term.
 class Elector {
  public:
+  using OnTerm = std::function<void(const std::shared_ptr<const Term>&)>;
+
   struct Options {
     std::string lease;
     // The same for all who campaign for the lease. Renewed after a third of it.
@@ -100,6 +102,8 @@ class Elector {
     Random* random = &SystemRandom();
     // Optional: is told what the store's clock says.
     ClockSkew* skew = nullptr;
+    // Optional: is told of each term before its work begins.
+    OnTerm on_term = {};
   };
 
   // Runs for each term, on the elector's thread. Returns soon after the term has ended; when it

@@ -54,6 +54,9 @@ class Engine {
     return 0;
   }
 
+  // Returns how many streams the backend itself found with another history when it was opened.
+  virtual std::uint64_t history_changes_at_open() const { return 0; }
+
   // One word for logs and metrics: `memory`, `file`, `postgres`.
   virtual std::string backend() const = 0;
 };

@@ -134,6 +134,10 @@ class Follower {
   void Withhold();
   void Release();
 
+  // How often one of its streams was found with another history. Whoever reports that counts it.
+  std::uint64_t history_changes() const { return history_changes_; }
+  void CountHistoryChange() { ++history_changes_; }
+
   ViewPtr view() const;
   // The same, except that streams which are withheld can be read.
   ViewPtr ViewForWriters() const;
@@ -187,6 +191,7 @@ class Follower {
   void GiveBack(Follower& aside, bool refolded) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_, aside.door_);
   void Publish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
 
+  std::atomic<std::uint64_t> history_changes_ = 0;
   mutable Mutex door_;
   const std::atomic<bool>* cancelled_ = nullptr;  // Ends a replay; set before it.
   std::vector<Followed> streams_ ABSL_GUARDED_BY(door_);

@@ -92,7 +92,9 @@ void Heartbeat::BeatUntilStopped() {
 void Heartbeat::BeatOnce() {
   const std::vector<FoldedStream> folded = Folded();
   Replica self{options_.replica, {}, options_.feature_level, folded};
-  Roster::OfProcess().AppendNote(self.streams);
+  if (options_.roster != nullptr) {
+    options_.roster->AppendNote(self.streams);
+  }
   const Duration sent = SystemClock().SinceBoot();
   const absl::StatusOr<Pulse> pulse = presence_.Beat(self, Deadline::After(options_.timeout));
   if (pulse.ok()) {
@@ -100,7 +102,9 @@ void Heartbeat::BeatOnce() {
     Remember(folded, pulse->life);
     Compare(*pulse);
     const Duration patience = kSilentIntervals * options_.interval;
-    Roster::OfProcess().SetHeard({*pulse, options_.replica, SystemClock().SinceBoot(), patience});
+    if (options_.roster != nullptr) {
+      options_.roster->SetHeard({*pulse, options_.replica, SystemClock().SinceBoot(), patience});
+    }
     std::uint32_t level = options_.feature_level;
     for (const Replica& replica : pulse->replicas) {
       level =

@@ -27,6 +27,8 @@
 
 namespace engine {
 
+class Roster;
+
 struct HeartbeatOptions {
   Duration interval = std::chrono::milliseconds(500);
   // A beat that is not acknowledged by then has failed.
@@ -34,6 +36,7 @@ struct HeartbeatOptions {
   // See Replica.
   std::string replica = {};
   std::uint32_t feature_level = 1;
+  Roster* roster = nullptr;  // Optional; must outlive the heartbeat.
 };
 
 // Has a thread of its own, which blocks on the store. Thread-safe; no call blocks, except for

@@ -68,7 +68,9 @@ absl::StatusOr<std::optional<std::vector<Compared>>> Compare(Journal& journal,
   return compared;
 }
 
-void Tell(const Journal& journal, const Compared& stream, const Origin& origin) {
+void Tell(const Journal& journal, Follower& follower, const Compared& stream,
+          const Origin& origin) {
+  follower.CountHistoryChange();
   ReportHistoryChange(NameInCatalogue(journal.catalogue(), stream.ours.stream), stream.ours,
                       stream.theirs, origin);
 }
@@ -91,7 +93,7 @@ absl::Status CheckStopped(Journal& journal, Follower& follower, const View& view
       compared.theirs = rows.front().digest;
     }
     if (!GUARD("history.stopped", !compared.Differs())) {
-      Tell(journal, compared, {});
+      Tell(journal, follower, compared, {});
       const StreamId streams[] = {stream.stream};
       follower.RebuildDiverged(streams);
     }
@@ -122,7 +124,7 @@ absl::Status ConfirmHistory(Journal& journal, Follower& follower, Deadline deadl
       // What was only compacted is read anew, and no cause for alarm.
       if (std::ranges::find(differing, stream.ours.stream) != differing.end() &&
           !stream.compacted) {
-        Tell(journal, stream, origin);
+        Tell(journal, follower, stream, origin);
       }
     }
     return absl::OkStatus();

@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "engine/base/checksum.h"
+#include "engine/base/status_macros.h"
 
 namespace engine {
 
@@ -60,6 +61,21 @@ std::uint64_t RowChecksum(const Record& record) {
 Digest ChainDigest(Digest before, std::uint64_t checksum) {
   const std::uint64_t words[] = {Raw(before), checksum};  // The build requires little-endian.
   return Digest{Checksum64({reinterpret_cast<const char*>(words), sizeof(words)})};
+}
+
+absl::StatusOr<std::vector<Record>> Journal::ReadKeyHistory(StreamId stream, Position newest,
+                                                            int limit, Deadline deadline) {
+  std::vector<Record> rows;
+  std::size_t bytes = 0;
+  while (newest != Position::kBeforeFirst && std::ssize(rows) < limit && bytes <= kNewsPageBytes) {
+    ASSIGN_OR_RETURN(std::vector<Record> found, ReadStream(stream, newest, 1, deadline));
+    if (found.empty() || found.front().position != newest) {
+      break;
+    }
+    bytes += CostOf(found);
+    newest = rows.emplace_back(std::move(found.front())).previous;
+  }
+  return rows;
 }
 
 }  // namespace engine

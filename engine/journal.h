@@ -107,6 +107,9 @@ enum RecordFlag : std::uint16_t {
   kTombstone = 1,
   // The record was committed without its audit entry, which follows later (engine/audit_debts.h).
   kAuditOwed = 2,
+  // A Store marks each record with its stream's kind (engine/table.h). Events are never compacted.
+  kEventRecord = 4,
+  kStateRecord = 8,
 };
 
 // The bytes that a row's checksum is taken over, all integers little-endian:
@@ -409,6 +412,11 @@ class Journal {
   // REQUIRES: limit > 0.
   virtual absl::StatusOr<std::vector<Record>> ReadStream(StreamId stream, Position from, int limit,
                                                          Deadline deadline) = 0;
+
+  // Returns the row at `newest` and those that `previous` leads to, newest first. It stops after
+  // `limit` rows, when the page is full, and at a missing row. REQUIRES: limit > 0.
+  virtual absl::StatusOr<std::vector<Record>> ReadKeyHistory(StreamId stream, Position newest,
+                                                             int limit, Deadline deadline);
 
   // Where every stream of the catalogue ends, as one cut.
   virtual absl::StatusOr<std::vector<StreamTail>> Tails(Deadline deadline) = 0;

@@ -29,9 +29,13 @@ subdir('memory')
 subdir('sqlite')
 subdir('file')
 subdir('postgres')
+subdir('runtime')
+subdir('store')
+subdir('examples')
 
 # halo-engine is the library for other programs. docs/embedding.md lists the same headers.
 public_headers = [
+  'store.h', 'table.h', 'base/log_sink.h',
   'answer_table.h', 'append_check.h', 'audit_chain.h', 'audit_cover.h', 'audit_debts.h',
   'base/checksum.h', 'base/clock.h', 'base/deadline.h', 'base/disk.h', 'base/guard.h',
   'base/mutex.h', 'base/payload.h', 'base/random.h', 'base/status_macros.h', 'base/thread.h',
@@ -44,7 +48,7 @@ public_headers = [
 ]
 engine_objects = []
 foreach part : [base_lib, engine_lib, memory_lib, engine_sqlite_lib, file_lib, migrations_lib,
-                engine_postgres_lib]
+                engine_postgres_lib, runtime_lib, store_lib]
   engine_objects += part.extract_all_objects(recursive: false)
 endforeach
 engine_needs = [absl_dep, sqlite_dep, pqxx_dep, pq_dep, ssl_dep, crypto_dep, xxhash_dep]

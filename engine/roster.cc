@@ -63,11 +63,6 @@ std::vector<Roster::Member> Roster::Heard::Members() const {
   return members;
 }
 
-Roster& Roster::OfProcess() {
-  static auto* const roster = new Roster;
-  return *roster;
-}
-
 void Roster::SetHost(std::string host) {
   MutexLock lock(mutex_);
   host_ = std::move(host);

@@ -39,9 +39,6 @@ class Roster {
     std::vector<Member> Members() const;
   };
 
-  // All heartbeats and electors of the process use this one.
-  static Roster& OfProcess();
-
   // Heartbeats tell nothing until this is called. `host` has no line break.
   void SetHost(std::string host);
   // Heartbeats name the term's lease for as long as the term is valid.

@@ -322,6 +322,7 @@ absl::StatusOr<std::optional<SnapshotHeader>> SnapshotDirectory::Restore(const s
     if (!GUARD("snapshot.lost-history", !candidate.IsLost())) {
       for (const Standing& standing : candidate.standings) {
         if (standing.IsLost() && reported.insert(standing.saved.stream).second) {
+          follower.CountHistoryChange();
           ReportHistoryChange(NameInCatalogue(journal.catalogue(), standing.saved.stream),
                               standing.saved, standing.stored, {name});
         }

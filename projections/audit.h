@@ -14,11 +14,11 @@
 #include <absl/status/status.h>
 
 #include "engine/audit_chain.h"
+#include "engine/base/persistent_tree.h"
 #include "engine/projection.h"
 #include "engine/view.h"
 #include "projections/audit_cut.h"
 #include "projections/audit_index.h"
-#include "projections/persistent_tree.h"
 #include "schemas/streams.h"
 
 namespace projections {
@@ -40,7 +40,7 @@ class AuditTrail final : public engine::ProjectionImage {
  public:
   static constexpr engine::StreamId kStream = schemas::kAuditStream;
   static constexpr engine::Freshness kNeeds = engine::Freshness::kLatest;
-  using Entries = TreeSnapshot<RecentEntry, RecentLess>;
+  using Entries = engine::TreeSnapshot<RecentEntry, RecentLess>;
 
   // The newest entry's `seq`, which is the number of entries ever written.
   std::uint64_t total() const { return total_; }
@@ -105,7 +105,7 @@ class AuditProjection final : public engine::Projection {
   std::string head_;
   AuditCut cut_;
   AuditStart start_;  // Only a replay from the first row feeds it.
-  PersistentTree<RecentEntry, RecentLess> recent_;
+  engine::PersistentTree<RecentEntry, RecentLess> recent_;
   engine::Position oldest_ = engine::Position::kBeforeFirst;  // Of `recent_`.
   std::size_t recent_bytes_ = 0;
   std::shared_ptr<AuditIndex> index_ = std::make_shared<AuditIndex>();

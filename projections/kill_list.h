@@ -13,10 +13,10 @@
 
 #include <absl/status/status.h>
 
+#include "engine/base/persistent_tree.h"
 #include "engine/command.h"
 #include "engine/projection.h"
 #include "engine/view.h"
-#include "projections/persistent_tree.h"
 #include "schemas/streams.h"
 
 namespace projections {
@@ -42,7 +42,7 @@ class KillList : public engine::ProjectionImage {
  public:
   static constexpr engine::StreamId kStream = schemas::kKillSwitchStream;
   static constexpr engine::Freshness kNeeds = engine::Freshness::kLatest;
-  using Entries = TreeSnapshot<KilledPtr, KilledLess>;
+  using Entries = engine::TreeSnapshot<KilledPtr, KilledLess>;
 
   // Equal on every replica, never falls: the base plus the number of records.
   std::uint64_t version() const { return version_; }
@@ -93,7 +93,7 @@ class KillListProjection final : public engine::Projection {
   void Remove(std::string_view name);
 
   const std::uint64_t version_base_;
-  PersistentTree<KilledPtr, KilledLess> killed_;
+  engine::PersistentTree<KilledPtr, KilledLess> killed_;
   std::uint64_t entries_digest_ = 0;
   std::uint64_t version_;
   std::uint64_t carried_ = 0;

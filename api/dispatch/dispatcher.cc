@@ -401,7 +401,7 @@ void Dispatcher::CheckCursor(const JobPtr& job) {
         return job->Refuse(StoreFailure(
             job->request(), absl::UnavailableError("the store is behind the client's cursor")));
       }
-      return store_.AfterNextLook([this, job] { Park(job); });
+      return store_.runtime().AfterNextLook([this, job] { Park(job); });
   }
 }
 

@@ -127,4 +127,12 @@ Flag::Setter TextTo(std::string& out) {
   };
 }
 
+Flag::Setter ConfirmedTimeTo(std::optional<engine::Timestamp>& out) {
+  return [&out](const std::string& text) {
+    out = engine::ParseTimestamp(text);
+    return out ? absl::OkStatus()
+               : absl::InvalidArgumentError("must be a time such as 2026-10-22T09:00:00Z");
+  };
+}
+
 }  // namespace api

@@ -74,4 +74,9 @@ std::optional<bool> ParseBool(std::string_view text);
 Flag::Setter SwitchTo(bool& out);
 Flag::Setter TextTo(std::string& out);
 
+// The help and the setter of `--confirm-time`.
+inline constexpr char kConfirmTimeHelp[] =
+    "the current time in RFC 3339; resumes removal by age after a jump of the clock";
+Flag::Setter ConfirmedTimeTo(std::optional<engine::Timestamp>& out);
+
 }  // namespace api

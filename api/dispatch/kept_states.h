@@ -11,11 +11,11 @@
 
 #include "api/dispatch/recent.h"
 #include "engine/base/mutex.h"
-#include "engine/view.h"
+#include "engine/runtime/snapshots.h"
 
 namespace api {
 
-using Projections = std::vector<std::unique_ptr<engine::Projection>>;
+using engine::Projections;
 
 // Without `main` and `audit`, a store keeps nothing and withholds nothing.
 struct KeepingOptions {

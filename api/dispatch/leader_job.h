@@ -9,14 +9,12 @@
 
 namespace api {
 
-inline constexpr engine::Duration kDefaultLeaseTtl = std::chrono::seconds(15);
-
 // Thread-safe. Destruction ends the term, waits for the work, and then releases the lease.
 class LeaderJob {
  public:
   struct Options {
     std::string lease;
-    engine::Duration ttl = kDefaultLeaseTtl;
+    engine::Duration ttl = engine::kDefaultLeaseTtl;
     // If this is set, the work runs at a lower priority on a thread of this name.
     std::string background_thread = {};
   };

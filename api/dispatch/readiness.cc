@@ -116,7 +116,7 @@ Readiness::State Readiness::Get() const {
   if (State state = HeartbeatState(); !state.ready()) {
     return state;
   }
-  if (const absl::Status streams = store_.StreamHealth();
+  if (const absl::Status streams = store_.runtime().StreamHealth();
       !GUARD("readiness.streams", streams.ok())) {
     return {"not_ready", engine::MessageOf(streams)};
   }

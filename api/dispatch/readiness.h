@@ -16,8 +16,8 @@
 #include <absl/status/status.h>
 
 #include "api/dispatch/store.h"
-#include "api/dispatch/ticker.h"
 #include "engine/base/mutex.h"
+#include "engine/runtime/ticker.h"
 
 namespace api {
 

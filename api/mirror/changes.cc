@@ -5,7 +5,6 @@
 #include "api/import/hyperfleet_rows.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/history.h"
 #include "engine/stream_name.h"
 #include "projections/audit.h"
 #include "projections/fleet/devices.h"
@@ -380,7 +379,7 @@ class ChangeWriter {
 // The audit has a lane of its own. The main view is newer than `before`, so it lacks nothing up to
 // that transaction, and the last view of the audit lacks nothing up to the main one's.
 absl::StatusOr<MirrorCut> MirrorCut::Take(Store& store, engine::Term& term) {
-  const std::uint64_t history_changes = engine::HistoryChanges();
+  const std::uint64_t history_changes = store.runtime().history_changes();
   const engine::ViewPtr before = store.audit().Last();
   MirrorCut cut;
   ASSIGN_OR_RETURN(cut.main, CatchUpInTerm(store.main(), term));
@@ -389,7 +388,7 @@ absl::StatusOr<MirrorCut> MirrorCut::Take(Store& store, engine::Term& term) {
     RETURN_IF_ERROR(cut.main->Find(stream)->health);
   }
   ASSIGN_OR_RETURN(const auto* trail, engine::ImageIn<projections::AuditTrail>(*cut.audit));
-  if (engine::HistoryChanges() != history_changes) {
+  if (store.runtime().history_changes() != history_changes) {
     return absl::UnavailableError("the store's history has changed");
   }
   const auto earlier = engine::ImageIn<projections::AuditTrail>(*before);

@@ -14,8 +14,8 @@
 #include <string>
 
 #include "api/dispatch/store.h"
-#include "api/dispatch/ticker.h"
 #include "api/resources/reconciliations.h"
+#include "engine/runtime/ticker.h"
 #include "projections/registry.h"
 
 namespace api {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "api/common/replica_name.h"
-#include "engine/history.h"
 
 namespace api {
 namespace {
@@ -72,9 +71,6 @@ void AddHeartbeat(const engine::Heartbeat::Counters& counters, std::uint32_t fea
                 counters.differing);
   samples.Counter("halo_replica_digest_mismatch_total", "State mismatches between replicas.",
                   counters.mismatches);
-  samples.Counter("halo_history_changes_total",
-                  "Times that a stream's history in the store diverged from the known one.",
-                  engine::HistoryChanges());
 }
 
 }  // namespace
@@ -85,6 +81,9 @@ void AddStore(const Host& host, Samples& samples) {
   AddLane("audit", store.audit(), store.journal().catalogue(), samples);
   AddCommitter(store.committer().counters(), samples);
   AddHeartbeat(store.heartbeat().counters(), store.feature_level(), samples);
+  samples.Counter("halo_history_changes_total",
+                  "Times that a stream's history in the store diverged from the known one.",
+                  store.runtime().history_changes());
   samples.Counter("halo_stale_answers_total",
                   "Reads answered from an old view because the store was unreachable.",
                   host.routes.stale_answers());

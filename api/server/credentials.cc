@@ -4,9 +4,9 @@
 
 #include "api/common/text_file.h"
 #include "api/control/shared/limiter.h"
-#include "api/dispatch/ticker.h"
 #include "api/server/token_file.h"
 #include "engine/base/status_message.h"
+#include "engine/runtime/ticker.h"
 
 namespace api {
 namespace {

@@ -15,7 +15,6 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
-#include "engine/history.h"
 #include "projections/all.h"
 #include "schemas/own_level.h"
 
@@ -41,7 +40,6 @@ absl::StatusOr<std::string> ListenOn(Transport& transport, std::string_view addr
 
 Server::Server(ServerOptions options)
     : options_(std::move(options)),
-      history_changes_(engine::HistoryChanges()),
       access_log_(options_.access_log),
       transport_(options_.transport),
       side_transport_(SideTransport(options_.transport)) {}
@@ -96,7 +94,6 @@ absl::Status Server::Serve(engine::Engine& engine) {
   store.snapshots.dir = options_.snapshot_dir;
   store.past = projections::ResourceProjections;
   store.keeping = RecoveryCapability::Keeping();
-  options_.of<RecoveryCapability>().is_loss_known = engine::HistoryChanges() > history_changes_;
   // A reader may have to wait for the flight under way and then for its own, all in its time.
   store.flight_timeout = std::min(store.flight_timeout, options_.transport.request_timeout / 2);
   store.loop = {.run = [this](std::function<void()> task) { transport_.Post(std::move(task)); },

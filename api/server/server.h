@@ -129,7 +129,6 @@ class Server {
   void RefreshCertificates();
 
   ServerOptions options_;
-  const std::uint64_t history_changes_;  // Their number before the engine was opened.
   std::atomic<bool> has_engine_{false};
   const AccessLog access_log_;
   Metrics metrics_;

@@ -7,7 +7,6 @@
 
 #include "api/common/version.h"
 #include "api/dispatch/flag.h"
-#include "api/dispatch/trusted_clock.h"
 #include "api/http/host_and_port.h"
 #include "api/identity/secrets.h"
 #include "engine/base/status_message.h"

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "api/dispatch/trusted_clock.h"
 #include "api/shadow/config.h"
 #include "api/shadow/policy_source.h"
 #include "engine/base/thread.h"
+#include "engine/runtime/trusted_clock.h"
 
 namespace api::shadow {
 
@@ -69,7 +69,7 @@ class Runner {
   ShadowStore& store_;
   PolicySource& policy_;
   JobCounts& counts_;
-  TrustedClock clock_;
+  engine::TrustedClock clock_;
   engine::Deadline next_prune_ = engine::Deadline::After({});
   std::atomic<bool> cancels_calls_ = false;
   engine::Mutex mutex_;

@@ -7,13 +7,13 @@
 
 #include "api/control/fleet/sighting_writer.h"
 #include "api/dispatch/commit.h"
-#include "api/dispatch/trusted_clock.h"
 #include "api/identity/secrets.h"
 #include "api/server/maintenance/retention_sweep.h"
 #include "bench/support/or_die.h"
 #include "engine/base/check.h"
 #include "engine/compactor.h"
 #include "engine/file/file.h"
+#include "engine/runtime/trusted_clock.h"
 #include "projections/all.h"
 #include "projections/audit.h"
 #include "projections/expiry.h"
@@ -95,6 +95,12 @@ class FleetYear {
   }
 
  private:
+  api::StoreOptions OptionsOfStore() const {
+    api::StoreOptions options;
+    options.local_clock = &clock_;
+    return options;
+  }
+
   void Submit(UnawaitedChange::Propose propose) {
     store_->committer().Submit(std::make_unique<UnawaitedChange>(std::move(propose)));
   }
@@ -198,9 +204,8 @@ class FleetYear {
   const std::string dir_ = directory_->path() + "/data";
   const std::unique_ptr<engine::Engine> files_ =
       OrDie(engine::file::Open(schemas::Streams(), {.dir = dir_, .clock = &clock_}));
-  const std::unique_ptr<api::Store> store_ = OrDie(
-      api::Store::Open(*files_, projections::MainProjections(), projections::AuditProjections(),
-                       {.snapshots = {}, .local_clock = &clock_}));
+  const std::unique_ptr<api::Store> store_ = OrDie(api::Store::Open(
+      *files_, projections::MainProjections(), projections::AuditProjections(), OptionsOfStore()));
   std::vector<std::string> ids_;  // The current device of each machine.
   api::SightingWriter sightings_{*store_};
   api::RetentionSweep sweep_;

@@ -17,10 +17,9 @@
 #include <variant>
 
 #include "engine/base/json/text.h"
+#include "engine/base/log_sink.h"
 
 namespace engine {
-
-enum class Severity { kDebug, kInfo, kWarning, kError };
 
 struct LogField {
   std::string_view key;
@@ -39,12 +38,5 @@ struct LogField {
 };
 
 void Log(Severity severity, std::string_view message, std::initializer_list<LogField> fields = {});
-
-// Lines below `severity` are dropped. kInfo at start.
-void SetLogLevel(Severity severity);
-
-// Replaces where lines go (tests, the server's asynchronous sink). The line has no newline.
-// An empty function restores standard error. REQUIRES: `sink` is thread-safe.
-void SetLogSink(std::function<void(Severity, std::string_view line)> sink);
 
 }  // namespace engine

@@ -28,6 +28,7 @@ struct OpenFiles {
   sqlite::Directory directory;
   std::unique_ptr<sqlite::DiskVfs> vfs = {};
   Fd mark = {};
+  std::uint64_t lost_streams = 0;
 };
 
 class FileEngine final : public Engine {
@@ -47,6 +48,7 @@ class FileEngine final : public Engine {
   Leases& leases() override { return leases_; }
   Presence& presence() override { return presence_; }
   Budgets* budgets() override { return budgets_.get(); }
+  std::uint64_t history_changes_at_open() const override { return files_.lost_streams; }
   std::string backend() const override { return "file"; }
 
   absl::StatusOr<std::uint64_t> ClearFreeSpace(std::uint64_t done, Deadline deadline) override {
@@ -118,7 +120,8 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options
     parameters += "&vfs=" + files.vfs->name();
   }
   RETURN_IF_ERROR(sqlite::CreateIfMissing(files.directory, catalogue, parameters));
-  ASSIGN_OR_RETURN(auto writer, sqlite::OpenWriter(files.directory, parameters));
+  ASSIGN_OR_RETURN(auto writer,
+                   sqlite::OpenWriter(files.directory, parameters, &files.lost_streams));
   ASSIGN_OR_RETURN(const std::string warning, sqlite::WalResetWarning(*writer));
   if (!warning.empty()) {
     Log(Severity::kWarning, warning, {{"advice", sqlite::kWalResetAdvice}});

@@ -6,6 +6,7 @@
 #include "engine/postgres/rights.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/server_facts.h"
+#include "engine/postgres/session.h"
 
 namespace engine::postgres {
 namespace {
@@ -119,6 +120,27 @@ absl::StatusOr<Inspection> Inspect(const Options& options) {
     best = found;
   }
   return best;
+}
+
+absl::StatusOr<Catalogue> ReadCatalogue(Options options) {
+  options.stats = std::make_shared<Stats>();
+  ASSIGN_OR_RETURN(std::vector<ServerParams> servers,
+                   ParseAddress(options.url, options.insecure_tls, options.application_name));
+  const Connector connector(std::move(servers), options.pooler, options, options.read_url);
+  Catalogue catalogue;
+  const auto read = [&catalogue](pqxx::nontransaction& work) -> absl::Status {
+    ASSIGN_OR_RETURN(const std::optional<std::string> schema, FindSchema(work));
+    if (schema) {
+      for (const auto& row : work.exec("select stream_id, name from " + work.quote_name(*schema) +
+                                       ".halo_streams order by 1")) {
+        catalogue.push_back({StreamId{row[0].as<std::uint32_t>()}, row[1].as<std::string>()});
+      }
+    }
+    return absl::OkStatus();
+  };
+  const auto prepare = [&read](Connection& connection) { return connection.WithPqxx(read); };
+  RETURN_IF_ERROR(connector.ConnectPatiently(options, prepare).status());
+  return catalogue;
 }
 
 }  // namespace engine::postgres

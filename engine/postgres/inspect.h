@@ -1,4 +1,4 @@
-// Looks at a database for `halo doctor`, even one that a server would refuse. It writes nothing.
+// Looks at a database, even one that a server would refuse. It writes nothing.
 
 #pragma once
 
@@ -39,5 +39,9 @@ struct Inspection {
 
 // Blocks. Fails if it cannot connect.
 absl::StatusOr<Inspection> Inspect(const Options& options);
+
+// Returns the numbers and names of the stored streams, or none before the first migration. It
+// connects as Open does.
+absl::StatusOr<Catalogue> ReadCatalogue(Options options);
 
 }  // namespace engine::postgres

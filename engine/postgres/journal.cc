@@ -1,5 +1,6 @@
 #include "engine/postgres/journal.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "engine/base/check.h"
@@ -93,15 +94,28 @@ absl::Status PostgresJournal::ReadBacklog(const Cursors& after, const NewsSink& 
 
 absl::StatusOr<std::vector<Record>> PostgresJournal::ReadStream(StreamId stream, Position from,
                                                                 int limit, Deadline deadline) {
-  ENGINE_CHECK(limit > 0);
   const std::uint64_t before = Raw(from) == 0 ? 0 : Raw(from) - 1;
-  const Cursors after = {{stream, Position{before}, Digest::kEmpty}};
+  return ReadRows(statements_.rows, {stream, Position{before}}, limit, deadline);
+}
+
+absl::StatusOr<std::vector<Record>> PostgresJournal::ReadKeyHistory(StreamId stream,
+                                                                    Position newest, int limit,
+                                                                    Deadline deadline) {
+  ASSIGN_OR_RETURN(auto rows, ReadRows(statements_.key_history, {stream, newest}, limit, deadline));
+  std::ranges::reverse(rows);
+  return rows;
+}
+
+absl::StatusOr<std::vector<Record>> PostgresJournal::ReadRows(const Statement& statement,
+                                                              StreamCursor cursor, int limit,
+                                                              Deadline deadline) {
+  ENGINE_CHECK(limit > 0);
   const Deadline bounded = Bounded(deadline);
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, bounded));
   ASSIGN_OR_RETURN(
       const Result result,
       AskOn(*lease, statements_,
-            {statements_.rows, NewsParams(after, limit, static_cast<std::int64_t>(kNewsPageBytes))},
+            {statement, NewsParams({cursor}, limit, static_cast<std::int64_t>(kNewsPageBytes))},
             bounded));
   const absl::StatusOr<Origin> origin = OriginOf(result, kServerStart);
   RETURN_IF_ERROR(lease->CloseOnError(origin.status()));

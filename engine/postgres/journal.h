@@ -44,12 +44,16 @@ class PostgresJournal final : public Journal {
   absl::Status ReadBacklog(const Cursors& after, const NewsSink& sink, Deadline deadline) override;
   absl::StatusOr<std::vector<Record>> ReadStream(StreamId stream, Position from, int limit,
                                                  Deadline deadline) override;
+  absl::StatusOr<std::vector<Record>> ReadKeyHistory(StreamId stream, Position newest, int limit,
+                                                     Deadline deadline) override;
   absl::StatusOr<std::vector<StreamTail>> Tails(Deadline deadline) override;
   absl::Status Scan(const ScanOptions& options, const RowSink& sink, Deadline deadline) override;
   absl::StatusOr<int> PruneAnswers(Duration age, int limit, Deadline deadline) override;
   absl::StatusOr<Floor> Compact(const CompactionStep& step, Deadline deadline) override;
 
  private:
+  absl::StatusOr<std::vector<Record>> ReadRows(const Statement& statement, StreamCursor cursor,
+                                               int limit, Deadline deadline);
   absl::StatusOr<std::unique_ptr<Transaction>> Open(const Question* question, Deadline deadline);
   Deadline Bounded(Deadline deadline) const { return deadline.EarlierOf(writes_.Patience()); }
 

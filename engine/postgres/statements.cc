@@ -84,6 +84,22 @@ constexpr std::string_view kNewsSql =
     "   union all select null, null, null, null, null, null, null, null, null where f.gone"
     "  ) r) n on true";
 
+// The inner limit keeps each step a look-up in the primary key.
+constexpr std::string_view kKeyHistorySql =
+    "with recursive chain as ("
+    " select j.*, 1 as depth, pg_catalog.octet_length(j.record) + 128 as bytes from @JOURNAL@ j"
+    "  where j.stream_id = ($1::int4[])[1] and j.position = ($2::int8[])[1]"
+    " union all"
+    " select j.*, c.depth + 1, c.bytes + pg_catalog.octet_length(j.record) + 128 from chain c,"
+    "  lateral (select * from @JOURNAL@ j"
+    "   where j.stream_id = c.stream_id and j.position = c.previous limit 1) j"
+    "  where c.depth < $3::int8 and c.bytes <= $4::int8)"
+    " select o.*, c.stream_id, c.position, c.tx, c.key, c.previous, c.flags, c.at, c.checksum,"
+    "  c.digest, c.record from"
+    " (select pg_catalog.pg_postmaster_start_time(),"
+    "  pg_catalog.to_regclass('@JOURNAL@')::pg_catalog.oid,"
+    "  pg_catalog.pg_is_in_recovery()) o left join chain c on true";
+
 constexpr std::string_view kTailsSql =
     "select s.stream_id, s.floor, s.floor_digest, s.floor_rows, s.floor_sum, t.position, t.tx, "
     "t.at, t.digest,"
@@ -409,6 +425,7 @@ Statements::Statements(const std::string& schema_name)
   const std::string news_sql = ForSchema(kNewsSql, quoted);
   news = {"halo_news", Replace(news_sql, "@GONE@", "s.floor > c.position + 1")};
   rows = {"halo_rows", Replace(news_sql, "@GONE@", "false")};
+  key_history = {"", ForSchema(kKeyHistorySql, quoted)};
   lock_floor = {"", ForSchema(kLockFloorSql, quoted)};
   remove = {"", ForSchema(kRemoveSql, quoted)};
   raise_floor = {"", ForSchema(kRaiseFloorSql, quoted)};

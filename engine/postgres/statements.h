@@ -134,6 +134,7 @@ struct Statements {
   // Both: $1 streams, $2 positions, $3 rows a stream, $4 bytes a stream.
   Statement news;  // A stream whose floor lies above its position: one row without a position.
   Statement rows;  // With the gaps that compaction left.
+  Statement key_history;  // As `rows`, but of one stream, and back along `previous`.
   // These call the routines, whose parameters migrations/0005_routines.sql lists. The last two do
   // what `tails`, `insert` and `keep` do, and need no planning behind a pooler.
   Statement catch_up;

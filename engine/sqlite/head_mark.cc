@@ -56,9 +56,10 @@ Cursors ReadMark(const Directory& directory) {
   return cursors;
 }
 
-absl::Status CheckMark(const Directory& directory, const Cursors& mark, Connection& connection) {
+absl::StatusOr<std::uint64_t> CheckMark(const Directory& directory, const Cursors& mark,
+                                        Connection& connection) {
   ASSIGN_OR_RETURN(const Catalogue catalogue, ReadCatalogue(connection));
-  bool checked_pages = false;
+  std::uint64_t lost = 0;
   for (const StreamCursor& marked : mark) {
     std::optional<Digest> stored;
     RETURN_IF_ERROR(
@@ -76,12 +77,12 @@ absl::Status CheckMark(const Directory& directory, const Cursors& mark, Connecti
           "acknowledged. Restore a backup, or remove %s to accept the loss",
           directory.PathOf(kLogName), stream, Raw(marked.position), directory.PathOf(kMarkName)));
     }
-    if (!std::exchange(checked_pages, true)) {
+    if (lost++ == 0) {
       RETURN_IF_ERROR(CheckPages(connection));
     }
     ReportHistoryChange(stream, marked, stored, {"file"});
   }
-  return absl::OkStatus();
+  return lost;
 }
 
 }  // namespace engine::sqlite

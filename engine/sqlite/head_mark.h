@@ -21,7 +21,9 @@ absl::StatusOr<Fd> OpenMark(const Directory& directory, std::size_t streams);
 Cursors ReadMark(const Directory& directory);
 
 // Reports each stream that lacks its marked row as a changed history. Fails with kDataLoss instead
-// if no restore explains that: the file is damaged, or it came with a write-ahead log.
-absl::Status CheckMark(const Directory& directory, const Cursors& mark, Connection& connection);
+// if no restore explains that: the file is damaged, or it came with a write-ahead log. Returns
+// the number of such streams.
+absl::StatusOr<std::uint64_t> CheckMark(const Directory& directory, const Cursors& mark,
+                                        Connection& connection);
 
 }  // namespace engine::sqlite

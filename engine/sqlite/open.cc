@@ -66,7 +66,8 @@ absl::Status CheckLastRows(Connection& connection, const Catalogue& catalogue) {
 
 // Returns a connection with an open read transaction.
 absl::StatusOr<std::unique_ptr<Connection>> OpenChecked(const Directory& directory,
-                                                        const std::string& parameters) {
+                                                        const std::string& parameters,
+                                                        std::uint64_t* lost_streams = nullptr) {
   // The mark is read first, because a running server moves both forward.
   const Cursors mark = ReadMark(directory);
   RETURN_IF_ERROR(directory.CheckRegular(kDatabaseName));
@@ -79,15 +80,19 @@ absl::StatusOr<std::unique_ptr<Connection>> OpenChecked(const Directory& directo
   RETURN_IF_ERROR(CheckFormat(*connection));
   ASSIGN_OR_RETURN(const Catalogue catalogue, ReadCatalogue(*connection));
   RETURN_IF_ERROR(CheckLastRows(*connection, catalogue));
-  RETURN_IF_ERROR(CheckMark(directory, mark, *connection));
+  ASSIGN_OR_RETURN(const std::uint64_t lost, CheckMark(directory, mark, *connection));
+  if (lost_streams != nullptr) {
+    *lost_streams = lost;
+  }
   return connection;
 }
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Connection>> OpenWriter(const Directory& directory,
-                                                       const std::string& parameters) {
-  ASSIGN_OR_RETURN(auto writer, OpenChecked(directory, parameters));
+                                                       const std::string& parameters,
+                                                       std::uint64_t* lost_streams) {
+  ASSIGN_OR_RETURN(auto writer, OpenChecked(directory, parameters, lost_streams));
   sqlite3_db_config(writer->handle(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, nullptr);
   RETURN_IF_ERROR(writer->RunScript(
       absl::StrFormat("rollback; pragma journal_mode = wal; pragma synchronous = %s; pragma "

@@ -8,8 +8,10 @@
 namespace engine::sqlite {
 
 // Returns the connection that writes. Its commits are durable, and so is all that it can read.
+// `lost_streams` gets the result of CheckMark.
 absl::StatusOr<std::unique_ptr<Connection>> OpenWriter(const Directory& directory,
-                                                       const std::string& parameters);
+                                                       const std::string& parameters,
+                                                       std::uint64_t* lost_streams = nullptr);
 
 // Returns a connection that sees the store as it is now for as long as it stays open.
 absl::StatusOr<std::unique_ptr<Connection>> OpenSnapshot(const Directory& directory);

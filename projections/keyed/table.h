@@ -6,13 +6,13 @@
 #include <iterator>
 #include <vector>
 
+#include "engine/base/persistent_tree.h"
 #include "projections/keyed/spec.h"
-#include "projections/persistent_tree.h"
 
 namespace projections {
 
 template <class Order>
-using OrderedTree = PersistentTree<typename Order::Key, Order>;
+using OrderedTree = engine::PersistentTree<typename Order::Key, Order>;
 
 template <class Spec, class Orders = typename Spec::Orders>
 class KeyedTable;

@@ -94,7 +94,7 @@ class ResourcesImage final : public KeyedImage<ResourceStream> {
   // Every resource, newest first: `for (const ResourceEntry* entry : image)`.
   class Iterator {
    public:
-    explicit Iterator(TreeSnapshot<AgeKey, ByAge>::Iterator at) : at_(at) {}
+    explicit Iterator(engine::TreeSnapshot<AgeKey, ByAge>::Iterator at) : at_(at) {}
     const ResourceEntry* operator*() const { return at_->entry; }
     Iterator& operator++() {
       ++at_;
@@ -103,7 +103,7 @@ class ResourcesImage final : public KeyedImage<ResourceStream> {
     friend bool operator==(const Iterator&, const Iterator&) = default;
 
    private:
-    TreeSnapshot<AgeKey, ByAge>::Iterator at_;
+    engine::TreeSnapshot<AgeKey, ByAge>::Iterator at_;
   };
   Iterator begin() const { return Iterator(tree<ByAge>().begin()); }
   Iterator end() const { return Iterator(tree<ByAge>().end()); }

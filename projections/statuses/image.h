@@ -25,7 +25,7 @@ namespace projections {
 // The resources that have some condition, the one that was updated longest ago first. Valid while
 // the image it came from lives.
 class ConditionRange {
-  using Inner = TreeSnapshot<ConditionKey, ByCondition>::Iterator;
+  using Inner = engine::TreeSnapshot<ConditionKey, ByCondition>::Iterator;
 
  public:
   class Iterator {

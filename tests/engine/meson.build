@@ -16,3 +16,5 @@ engine_test = executable('engine_test', files(
   dependencies: [conformance_dep, engine_postgres_dep, memory_dep])
 test('engine', engine_test, protocol: 'gtest', suite: ['unit', 'quick'])
 subdir('sqlite')
+subdir('runtime')
+subdir('store')

@@ -28,7 +28,8 @@ std::string_view RoomOf(std::string_view path) {
     }
   }
   for (const std::string_view room :
-       {"engine/base", "engine", "migrations", "schemas", "projections", "api", "tests", "bench"}) {
+       {"engine/base", "engine/runtime", "engine/store", "engine", "migrations", "schemas",
+        "projections", "api", "tests", "bench"}) {
     if (Starts(path, room)) {
       return room;
     }
@@ -45,10 +46,14 @@ const std::vector<std::string_view>* RoomsBelow(std::string_view room) {
       {"engine/sqlite", {"engine", "engine/base", "engine/memory"}},
       {"engine/file", {"engine", "engine/base", "engine/memory", "engine/sqlite"}},
       {"engine/postgres", {"engine", "engine/base", "migrations"}},
+      {"engine/runtime", {"engine", "engine/base"}},
+      {"engine/store",
+       {"engine", "engine/base", "engine/runtime", "engine/memory", "engine/file",
+        "engine/postgres"}},
       {"migrations", {"engine/base"}},
       {"schemas", {"engine", "engine/base"}},
       {"projections", {"schemas", "engine", "engine/base"}},
-      {"api", {"projections", "schemas", "engine", "engine/base", "migrations"}},
+      {"api", {"projections", "schemas", "engine", "engine/base", "engine/runtime", "migrations"}},
   };
   const auto found = kBelow.find(room);
   return found == kBelow.end() ? nullptr : &found->second;
@@ -57,6 +62,7 @@ const std::vector<std::string_view>* RoomsBelow(std::string_view room) {
 // Main files put a server together and so may name the backends.
 bool IsMainFile(const SourceFile& file) {
   return file.IsUnder("api/main") || file.IsUnder("api/cli") || file.IsUnder("api/server") ||
+         file.IsUnder("engine/examples") ||
          (file.IsUnder("api") && file.FileName().starts_with("main"));
 }
 
@@ -77,7 +83,7 @@ std::optional<std::string> WrongArrow(const SourceFile& file, const Include& inc
   if (to == from || std::find(below->begin(), below->end(), to) != below->end()) {
     return std::nullopt;
   }
-  if (IsBackend(to) && IsMainFile(file)) {
+  if (IsBackend(to) && (IsMainFile(file) || file.path == "engine/store.h")) {
     return std::nullopt;
   }
   return absl::StrFormat("%s may not include %s", std::string(from), include.path);

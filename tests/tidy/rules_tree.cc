@@ -35,6 +35,9 @@ std::vector<std::string> HeadersOf(const SourceTree& tree, const SourceFile& fil
       headers.push_back(include.path);
     }
   }
+  if (tree.Has(file.Folder() + ".h")) {
+    headers.push_back(file.Folder() + ".h");
+  }
   return headers;
 }
 

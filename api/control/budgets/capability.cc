@@ -2,16 +2,16 @@
 
 #include "api/control/budgets/service.h"
 #include "api/dispatch/listing.h"
-#include "api/dispatch/ticker.h"
-#include "api/dispatch/trusted_clock.h"
 #include "engine/base/guard.h"
+#include "engine/runtime/ticker.h"
+#include "engine/runtime/trusted_clock.h"
 
 namespace api {
 namespace {
 
 // Prunes once a minute, and as soon as a pause of removal has ended.
-void PruneBudgetsIfDue(BudgetService& service, policy::Watcher* watcher, TrustedClock& clock,
-                       engine::Deadline& due) {
+void PruneBudgetsIfDue(BudgetService& service, policy::Watcher* watcher,
+                       engine::TrustedClock& clock, engine::Deadline& due) {
   if (!due.HasPassed()) {
     return;
   }

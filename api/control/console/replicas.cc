@@ -86,7 +86,7 @@ void WriteReplicaList(const engine::Roster::Heard& heard, const engine::Catalogu
 }
 
 Response ShowReplicas(Store& store) {
-  const auto heard = engine::Roster::OfProcess().heard();
+  const auto heard = store.runtime().roster().heard();
   if (heard == nullptr) {
     return StateUnavailable();
   }
@@ -97,8 +97,8 @@ Response ShowReplicas(Store& store) {
                         std::chrono::milliseconds(1));
   json.Key("differingStreams").Uint(store.heartbeat().counters().differing);
   WriteReplicaList(*heard, store.journal().catalogue(), json.Key("replicas"));
-  WriteLatency(engine::CommitTimes::OfProcess(), json.Key("commits"));
-  WriteLatency(engine::CommitTimes::OfCatchUps(), json.Key("catchUps"));
+  WriteLatency(store.runtime().commit_times(), json.Key("commits"));
+  WriteLatency(store.runtime().catch_up_times(), json.Key("catchUps"));
   json.EndObject();
   return response;
 }
@@ -118,7 +118,7 @@ void WriteLatency(const engine::CommitTimes& times, JsonWriter& json) {
 void InstallReplicas(Host& host) {
   std::array<char, 256> name{};
   const bool has_name = gethostname(name.data(), name.size() - 1) == 0 && name[0] != '\0';
-  engine::Roster::OfProcess().SetHost(has_name ? name.data() : "unknown");
+  host.store.runtime().roster().SetHost(has_name ? name.data() : "unknown");
   const auto show = [&store = host.store](const Call&, const LatestView&) -> ReadAnswer {
     return [&store](const auto& /*gone*/) { return ShowReplicas(store); };
   };

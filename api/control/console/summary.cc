@@ -111,7 +111,7 @@ absl::Status WriteConsoleSummary(const ConsoleCall& call, JsonWriter& json) {
   WriteFreezesOfSummary(call, json);
   WriteLossesOfSummary(call, json);
   json.Key("replicas").Uint(call.host.store.heartbeat().counters().speaking);
-  WriteLatency(engine::CommitTimes::OfProcess(), json.Key("commits"));
+  WriteLatency(call.host.store.runtime().commit_times(), json.Key("commits"));
   return absl::OkStatus();
 }
 

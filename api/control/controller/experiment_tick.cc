@@ -2,10 +2,10 @@
 
 #include "api/control/controller/governed.h"
 #include "api/control/controller/tick.h"
-#include "api/dispatch/trusted_clock.h"
 #include "api/policy/proposals/markdown.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/runtime/trusted_clock.h"
 
 namespace api::controller {
 namespace {
@@ -111,7 +111,7 @@ absl::Status FollowRun(Tick& tick, const std::string& name, Writes removals,
   }
   // A run that begins now is no older than the newest record, whatever the clock says.
   const engine::Timestamp newest = tick.records.view().at;
-  const bool is_behind = now.micros + kClockTolerance.count() < newest.micros;
+  const bool is_behind = now.micros + engine::kClockTolerance.count() < newest.micros;
   const bool begins_now = recorded != run && run.started_at() == now;
   if (GUARD_AGAINST("evidence.slow-clock", is_behind && begins_now)) {
     run.first_seen = newest;

@@ -1,8 +1,8 @@
 #include "api/control/controller/leader.h"
 
-#include "api/dispatch/trusted_clock.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/runtime/trusted_clock.h"
 
 namespace api::controller {
 

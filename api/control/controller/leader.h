@@ -29,7 +29,7 @@ class FencedStore final : public TermStore {
 
 struct Schedule {
   engine::Duration interval;
-  engine::Duration lease_ttl = kDefaultLeaseTtl;
+  engine::Duration lease_ttl = engine::kDefaultLeaseTtl;
 };
 
 // Leader runs `tick` as soon as a term begins, and then as PauseAfter says. Destruction cancels a

@@ -20,7 +20,7 @@ class Notifier {
     Channel send;
     std::set<std::string> topics;  // It acts on `requests`, `decisions` and `budgets`.
     const policy::Source* policy = nullptr;
-    engine::Duration lease_ttl = kDefaultLeaseTtl;
+    engine::Duration lease_ttl = engine::kDefaultLeaseTtl;
   };
 
   Notifier(Store& store, Settings settings);

@@ -38,7 +38,7 @@ Eraser::~Eraser() {
 }
 
 void Eraser::LookAgain(Store& store, const std::shared_ptr<Link>& link) {
-  store.AfterNextLook([&store, link] {
+  store.runtime().AfterNextLook([&store, link] {
     const engine::MutexLock lock(link->mutex);
     if (link->eraser != nullptr) {
       link->eraser->Look();

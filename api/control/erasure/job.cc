@@ -4,12 +4,11 @@
 
 #include "api/control/shared/documents.h"
 #include "api/control/shared/erasures.h"
-#include "api/dispatch/trusted_clock.h"
 #include "api/identity/secrets.h"
 #include "engine/base/guard.h"
 #include "engine/budgets.h"
 #include "engine/compactor.h"
-#include "engine/history.h"
+#include "engine/runtime/trusted_clock.h"
 #include "projections/people/sessions.h"
 #include "projections/scim/directory.h"
 
@@ -274,7 +273,7 @@ ErasureLease::ErasureLease(Store& store, engine::Duration ttl, std::function<abs
     : store_(store),
       ttl_(ttl),
       go_on_(std::move(go_on)),
-      history_changes_(engine::HistoryChanges()),
+      history_changes_(store_.runtime().history_changes()),
       fence_{"erasure", RandomToken(12), 0} {}
 
 ErasureLease::~ErasureLease() {
@@ -287,7 +286,7 @@ ErasureLease::~ErasureLease() {
 }
 
 absl::Status ErasureLease::CheckHistory() const {
-  return history_changes_ == engine::HistoryChanges()
+  return history_changes_ == store_.runtime().history_changes()
              ? absl::OkStatus()
              : absl::UnavailableError("the store's history has changed");
 }

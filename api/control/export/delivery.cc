@@ -12,7 +12,6 @@
 #include "api/http_client/webhook_signature.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/history.h"
 
 namespace api {
 namespace {
@@ -93,12 +92,11 @@ std::string RenderBatch(const SinkConfig& sink, const std::string& host,
 Delivery::Delivery(const SinkConfig& sink, std::function<bool()> is_wanted)
     : sink_(sink),
       is_wanted_(std::move(is_wanted)),
-      uplink_(sink.cert_file, sink.key_file, is_wanted_),
-      history_changes_(engine::HistoryChanges()) {}
+      uplink_(sink.cert_file, sink.key_file, is_wanted_) {}
 
-AuditCursor Delivery::ResumeAfter(const AuditCursor& saved) {
+AuditCursor Delivery::ResumeAfter(const AuditCursor& saved, std::uint64_t history_changes) {
   // A cursor of a lost history would stop the sink for good.
-  const std::uint64_t known = std::exchange(history_changes_, engine::HistoryChanges());
+  const std::uint64_t known = std::exchange(history_changes_, history_changes);
   if (!GUARD("export.same-history", known == history_changes_)) {
     pending_.clear();
   }

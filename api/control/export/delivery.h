@@ -37,7 +37,7 @@ class Delivery {
 
   // Returns the entry that the next batch follows: the last pending one, or else `saved`.
   // It first drops the pending batches if the store's history has changed.
-  AuditCursor ResumeAfter(const AuditCursor& saved);
+  AuditCursor ResumeAfter(const AuditCursor& saved, std::uint64_t history_changes);
   // Blocks and fails as Uplink does. An answer other than 2xx is kUnavailable, but
   // kResourceExhausted if the receiver finds a batch of several entries too large.
   // REQUIRES: there is an entry.
@@ -64,7 +64,7 @@ class Delivery {
   Uplink uplink_;
   SplunkChannel splunk_;
   std::deque<Pending> pending_;
-  std::uint64_t history_changes_;
+  std::uint64_t history_changes_ = 0;
 };
 
 }  // namespace api

@@ -173,7 +173,8 @@ absl::StatusOr<bool> Forwarder::Step(Leadership& leadership) {
   ASSIGN_OR_RETURN(SinkState state, ReadSinkState(*main, sink_.name));
   RETURN_IF_ERROR(Register(state, leadership));
   ASSIGN_OR_RETURN(const engine::ViewPtr audit, view_of(store_.audit()));
-  const AuditCursor from = leadership.delivery.ResumeAfter(state.cursor);
+  const AuditCursor from =
+      leadership.delivery.ResumeAfter(state.cursor, store_.runtime().history_changes());
   const auto batch = ReadChainAfter(from, leadership.limit.next(), *audit, store_.journal());
   if (batch.ok() && !batch->empty() && leadership.term.valid()) {
     const int size = static_cast<int>(batch->size());

@@ -20,8 +20,8 @@ std::vector<Flag> RecoveryCapability::Flags() {
 void RecoveryCapability::Install(Host& host, const SharedParts& shared,
                                  const SpecSchemas& schemas) const {
   const recovery::RedoRules rules{host.registry, schemas, shared.provisioning};
-  auto& recoverer = host.Keep<recovery::Recoverer>(
-      host.store, rules, recovery::RecovererOptions{reapplies_denials, is_loss_known});
+  auto& recoverer = host.Keep<recovery::Recoverer>(host.store, rules,
+                                                   recovery::RecovererOptions{reapplies_denials});
   recovery::AddRecoveryRoutes(host, rules);
   host.metrics.emplace_back([&store = host.store, &recoverer](Samples& samples) {
     const engine::ViewPtr view = store.main().Last();

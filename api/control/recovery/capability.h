@@ -11,8 +11,6 @@ struct SharedParts;
 
 struct RecoveryCapability {
   bool reapplies_denials = true;
-  // The server sets this if the store reported a loss when it was opened.
-  bool is_loss_known = false;
 
   // A store that is opened with these options needs this capability, which releases its streams.
   static KeepingOptions Keeping();

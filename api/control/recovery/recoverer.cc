@@ -133,7 +133,7 @@ Recoverer::Recoverer(Store& store, RedoRules rules, RecovererOptions options)
       rules_(rules),
       reapplies_denials_(options.reapplies_denials),
       owes_waiver_(!options.reapplies_denials),
-      owes_loss_(options.is_loss_known),
+      owes_loss_(store.engine().history_changes_at_open() > 0),
       thread_("recovery", [this] { RecoverUntilStopped(); }) {
   store.kept().SetRecent(store.recent());
 }
@@ -181,7 +181,7 @@ bool Recoverer::TakeKept() {
   const std::vector<KeptState> taken = store_.kept().Take();
   for (const KeptState& state : taken) {
     if (store_.snapshots() != nullptr && !GUARD("recovery.on-disk", state.is_on_disk)) {
-      store_.snapshots()->SaveDropped(state);
+      store_.snapshots()->SaveDropped(state.lane(), *state.view);
     }
     pending_.push_back({state, state.is_main});
     owes_waiver_ = !reapplies_denials_;

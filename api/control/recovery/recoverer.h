@@ -17,8 +17,6 @@ namespace api::recovery {
 
 struct RecovererOptions {
   bool reapplies_denials = true;
-  // The store itself reported a loss when it was opened.
-  bool is_loss_known = false;
 };
 
 // It has a thread of its own. Thread-safe.

@@ -11,8 +11,8 @@
 #include <string>
 #include <tuple>
 
-#include "api/dispatch/ticker.h"
 #include "engine/committer.h"
+#include "engine/runtime/ticker.h"
 
 namespace api {
 

@@ -3,7 +3,6 @@
 #include "api/dispatch/commit.h"
 #include "api/dispatch/leader_job.h"
 #include "api/server/maintenance/order_time.h"
-#include "api/server/maintenance/sweeper.h"
 #include "projections/expiry.h"
 
 namespace api {
@@ -20,8 +19,8 @@ void RemoveLapsedKeys(Store& store, const engine::Elector& elector, engine::Dead
     return;
   }
   // A small jump goes unnoticed, and must not end a revocation early.
-  const auto propose = std::bind_front(projections::ProposeExpiry,
-                                       engine::Timestamp{now->micros - kClockTolerance.count()});
+  const auto propose = std::bind_front(
+      projections::ProposeExpiry, engine::Timestamp{now->micros - engine::kClockTolerance.count()});
   // A look at the last view spares the journal's lock when there is nothing to do.
   engine::Footprint unused;
   const engine::ViewPtr view = store.main().Last();
@@ -59,9 +58,8 @@ std::vector<Flag> MaintenanceCapability::Flags() {
 }
 
 void MaintenanceCapability::Install(Host& host) const {
-  TrustedClock& clock = host.store.clock();
-  host.Keep<Sweeper>(host.store.engine().key_value(), host.store.journal(), clock);
-  const auto& compactor = host.Keep<Compaction>(host.store.engine(), clock, compaction);
+  engine::TrustedClock& clock = host.store.clock();
+  const auto& compactor = host.store.runtime().StartMaintenance(compaction);
   host.Keep<Ticker>("expiry", std::chrono::seconds(1),
                     std::bind_front(RemoveLapsedKeys, std::ref(host.store),
                                     std::cref(compactor.elector()), engine::Deadline::After({})));

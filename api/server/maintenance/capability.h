@@ -3,13 +3,14 @@
 #pragma once
 
 #include "api/dispatch/host.h"
-#include "api/server/maintenance/compaction.h"
+#include "engine/runtime/compaction.h"
 #include "schemas/streams.h"
 
 namespace api {
 
 struct MaintenanceCapability {
-  CompactionOptions compaction = {.retentions = *engine::ParseRetentions(schemas::Streams(), "")};
+  engine::CompactionOptions compaction = {.retentions =
+                                              *engine::ParseRetentions(schemas::Streams(), "")};
   std::optional<engine::Timestamp> confirmed_time = {};
 
   std::vector<Flag> Flags();

@@ -7,10 +7,10 @@
 
 #include <optional>
 
-#include "api/dispatch/ticker.h"
 #include "engine/base/deadline.h"
 #include "engine/clock_skew.h"
 #include "engine/follower.h"
+#include "engine/runtime/ticker.h"
 
 namespace api {
 

@@ -12,11 +12,11 @@
 #include "api/control/export/chain.h"
 #include "api/control/export/forwarder.h"
 #include "api/dispatch/commit.h"
-#include "api/dispatch/trusted_clock.h"
 #include "api/server/maintenance/retention_sweep.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/compactor.h"
+#include "engine/runtime/trusted_clock.h"
 #include "projections/audit.h"
 
 namespace api {
@@ -55,7 +55,7 @@ absl::Status CheckCutIsStored(const projections::AuditCut& cut, engine::Timestam
     ASSIGN_OR_RETURN(const auto entry, engine::DecodeAuditEntry(rows.front().payload.view()));
     const auto stored = projections::AuditCut::In(Raw(entry.seq), entry.time, entry.what);
     if (stored && stored->through == cut.through) {
-      return GUARD("retention.future-cut", CutoffOf(entry.time, kClockTolerance) <= now)
+      return GUARD("retention.future-cut", CutoffOf(entry.time, engine::kClockTolerance) <= now)
                  ? absl::OkStatus()
                  : absl::OutOfRangeError(absl::StrFormat(
                        "the cut's entry %d is dated in the future, so its rows stay", cut.seq));
@@ -149,7 +149,7 @@ absl::StatusOr<projections::AuditCut> RetentionSweep::PlanCut(const engine::View
     }
     for (const ExportedEntry& entry : entries) {
       const bool follows_backdated = std::exchange(
-          is_backdated, entry.time.micros + kClockTolerance.count() < read.cutoff.micros);
+          is_backdated, entry.time.micros + engine::kClockTolerance.count() < read.cutoff.micros);
       if (GUARD("retention.backdated-entry", !is_backdated && !follows_backdated)) {
         cut = read;
       }

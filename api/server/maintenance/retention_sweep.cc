@@ -5,9 +5,8 @@
 #include <vector>
 
 #include "api/dispatch/commit.h"
-#include "api/dispatch/trusted_clock.h"
 #include "engine/base/guard.h"
-#include "engine/history.h"
+#include "engine/runtime/trusted_clock.h"
 #include "projections/fleet/devices.h"
 #include "projections/fleet/reports.h"
 #include "projections/people/requests.h"
@@ -209,7 +208,7 @@ absl::Status RetentionSweep::Run(const GoOn& go_on) {
 
 absl::Status RetentionSweep::Sweep(const GoOn& go_on) {
   held_ = Hold::kNone;
-  history_changes_ = engine::HistoryChanges();
+  history_changes_ = store_.runtime().history_changes();
   store_.heartbeat().WaitForFirst(SweepDeadline());
   RETURN_IF_ERROR(CheckMayRemove());
   ASSIGN_OR_RETURN(const engine::Timestamp now, store_.clock().Now());
@@ -225,7 +224,7 @@ absl::Status RetentionSweep::Sweep(const GoOn& go_on) {
 
 absl::Status RetentionSweep::CheckMayRemove() {
   // A plan names positions and hashes, which mean other records in another history.
-  if (!GUARD("retention.same-history", history_changes_ == engine::HistoryChanges())) {
+  if (!GUARD("retention.same-history", history_changes_ == store_.runtime().history_changes())) {
     return absl::UnavailableError("the store's history has changed during the sweep");
   }
   // The level is only as recent as the last heartbeat.

@@ -5,10 +5,10 @@
 #include <latch>
 
 #include "api/dispatch/readiness.h"
-#include "api/server/maintenance/sweeper.h"
 #include "engine/base/reason.h"
 #include "engine/history.h"
 #include "engine/memory/memory.h"
+#include "engine/runtime/sweeper.h"
 #include "engine/snapshot.h"
 #include "schemas/codec.h"
 #include "schemas/killswitch_generated.h"
@@ -115,12 +115,12 @@ TEST(StoreTest, KeptAnswersAreForgottenAfterTheirTime) {
     ASSERT_OK(transaction->Append({row}, {{key, key, "answer", row.tx, row.at}}));
     ASSERT_EQ(transaction->Commit(support::Soon()).kind, engine::CommitOutcome::Kind::kCommitted);
   }
-  TrustedClock trusted(ClockStore::Of(*engine), {}, clock);
+  engine::TrustedClock trusted(engine::ClockStore::Of(*engine), {}, clock);
   clock.Advance(std::chrono::days(1) - std::chrono::seconds(1));
-  SweepExpired(engine->key_value(), engine->journal(), trusted);
+  engine::SweepExpired(engine->key_value(), engine->journal(), trusted);
   EXPECT_TRUE(kept());
   clock.Advance(std::chrono::seconds(2));
-  SweepExpired(engine->key_value(), engine->journal(), trusted);
+  engine::SweepExpired(engine->key_value(), engine->journal(), trusted);
   EXPECT_FALSE(kept());
 }
 
@@ -130,7 +130,7 @@ TEST(StoreTest, AStoppedStreamIsNamedWithItsPosition) {
   support::AppendOne(engine.journal(), schemas::kKillSwitchStream, "", "second");
   support::ExpectErrorLogs();
   ASSERT_OK_AND_ASSIGN(const auto store, OpenBroken(engine));
-  EXPECT_THAT(store->StreamHealth(),
+  EXPECT_THAT(store->runtime().StreamHealth(),
               StatusIs(absl::StatusCode::kDataLoss,
                        testing::AllOf(HasSubstr("killswitch"), HasSubstr("position 2"))));
 }
@@ -138,7 +138,7 @@ TEST(StoreTest, AStoppedStreamIsNamedWithItsPosition) {
 TEST(StoreTest, AReplayThatFailsIsTold) {
   HookedEngine engine;
   ASSERT_OK_AND_ASSIGN(const auto store, OpenStore(engine));
-  EXPECT_OK(store->StreamHealth());
+  EXPECT_OK(store->runtime().StreamHealth());
   EXPECT_EQ(store->main().Last()->tx, engine::Tx::kBeforeFirst);
 }
 
@@ -191,7 +191,7 @@ TEST(StoreSnapshotTest, AHistoryThatIsLostWhileServingKeepsItsSnapshot) {
   ASSERT_OK_AND_ASSIGN(const auto directory, support::PrivateDirectory::Make());
   ASSERT_OK_AND_ASSIGN(const auto files, engine::SnapshotDirectory::Open(directory->path()));
   engine::Follower follower(projections::MainProjections());
-  auto snapshots = Snapshots::Open({.dir = directory->path()});
+  auto snapshots = engine::Snapshots::Open({.dir = directory->path()});
   ASSERT_OK(snapshots->Restore("main", follower, journal));
   ASSERT_OK(follower.Replay(journal, std::nullopt, support::Soon()));
   ASSERT_OK(files.Save("main", *follower.view()));
@@ -225,9 +225,9 @@ TEST(StoreSnapshotTest, DamageBehindASnapshotIsFoundAfterTheStart) {
   };
   support::ExpectErrorLogs();
   ASSERT_OK_AND_ASSIGN(const auto store, OpenAt(engine, WithSnapshots(directory->path())));
-  EXPECT_TRUE(
-      support::WaitFor([&] { return absl::IsDataLoss(store->StreamHealth()); }, support::Soon()));
-  EXPECT_THAT(store->StreamHealth(),
+  EXPECT_TRUE(support::WaitFor([&] { return absl::IsDataLoss(store->runtime().StreamHealth()); },
+                               support::Soon()));
+  EXPECT_THAT(store->runtime().StreamHealth(),
               StatusIs(absl::StatusCode::kDataLoss,
                        testing::AllOf(HasSubstr("killswitch"), HasSubstr("position 4"))));
 }

@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
-#include "api/dispatch/ticker.h"
+#include "engine/runtime/ticker.h"
 #include "tests/support/logs.h"
 #include "tests/support/poll.h"
 

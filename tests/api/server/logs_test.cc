@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "api/dispatch/leader_job.h"
 #include "api/server/access_log.h"
 #include "api/server/async_log.h"
 #include "api/server/maintenance/capability.h"

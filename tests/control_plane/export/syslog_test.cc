@@ -4,7 +4,6 @@
 
 #include "api/common/text_file.h"
 #include "api/control/export/delivery.h"
-#include "engine/history.h"
 #include "tests/control_plane/export/fixture.h"
 #include "tests/control_plane/export/relay.h"
 #include "tests/support/logs.h"
@@ -109,7 +108,7 @@ class DeliveryTest : public ExportPlane {
     entry.line = std::string(bytes, 'x');
     return delivery.Send({&entry, 1});
   }
-  std::uint64_t LastPending() { return delivery.ResumeAfter({}).seq; }
+  std::uint64_t LastPending() { return delivery.ResumeAfter({}, 0).seq; }
   void EndConnection() {
     relay->Disconnect();
     ASSERT_TRUE(Eventually([&] { return relay->connections_ended() == 1; }));
@@ -151,10 +150,8 @@ TEST_P(DeliveryTest, BytesThatTheOtherMachineNeverTookAreNotSent) {
 }
 
 TEST_P(DeliveryTest, PendingBatchesOfALostHistoryAreDropped) {
-  support::ExpectErrorLogs();
   Must(Send(1));
-  engine::ReportHistoryChange("audit", {}, std::nullopt, {});
-  EXPECT_EQ(LastPending(), 0U);
+  EXPECT_EQ(delivery.ResumeAfter({}, /*history_changes=*/1).seq, 0U);
 }
 
 }  // namespace

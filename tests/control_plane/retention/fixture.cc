@@ -1,11 +1,11 @@
 #include "tests/control_plane/retention/fixture.h"
 
 #include "api/control/expected_head.h"
-#include "api/dispatch/trusted_clock.h"
 #include "api/identity/secrets.h"
 #include "engine/compactor.h"
 #include "engine/file/file.h"
 #include "engine/postgres/postgres.h"
+#include "engine/runtime/trusted_clock.h"
 #include "projections/all.h"
 #include "projections/fleet/devices.h"
 #include "projections/fleet/reports.h"

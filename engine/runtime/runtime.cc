@@ -1,0 +1,170 @@
+#include "engine/runtime/runtime.h"
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/logging.h"
+#include "engine/base/status_macros.h"
+#include "engine/history.h"
+#include "engine/stream_name.h"
+
+namespace engine {
+namespace {
+
+// Between two lines about a replay under way.
+constexpr Duration kProgressInterval = std::chrono::seconds(2);
+
+absl::Status Replay(Follower& follower, Journal& journal, std::string_view what) {
+  const Duration start = SystemClock().SinceBoot();
+  Duration told = start;
+  RETURN_IF_ERROR(follower.Replay(
+      journal, std::nullopt, Deadline::Infinite(), [&told, what](std::uint64_t rows) {
+        const Duration now = SystemClock().SinceBoot();
+        if (now - told < kProgressInterval) {
+          return;
+        }
+        told = now;
+        Log(Severity::kInfo, "replaying", {{"lane", what}, {"rows", rows}});
+      }));
+  const Duration took = SystemClock().SinceBoot() - start;
+  Log(Severity::kInfo, "replayed",
+      {{"lane", what},
+       {"tx", Raw(follower.view()->tx)},
+       {"seconds", std::chrono::duration<double>(took).count()}});
+  return absl::OkStatus();
+}
+
+std::optional<Timestamp> LastWriteIn(const View& view) {
+  return view.tx == Tx::kBeforeFirst ? std::nullopt : std::optional(view.at);
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Runtime>> Runtime::Start(Engine& engine, RuntimeSetup setup) {
+  Parts parts{std::make_unique<Follower>(std::move(setup.main)),
+              std::make_unique<Follower>(std::move(setup.audit)),
+              Snapshots::Open(setup.options.snapshots, engine.history_changes_at_open() > 0)};
+  if (parts.snapshots != nullptr) {
+    RETURN_IF_ERROR(parts.snapshots->Restore("main", *parts.main, engine.journal()));
+    RETURN_IF_ERROR(parts.snapshots->Restore("audit", *parts.audit, engine.journal()));
+  }
+  if (setup.before_replay) {
+    setup.before_replay(*parts.main, *parts.audit, parts.snapshots.get());
+  }
+  RETURN_IF_ERROR(Replay(*parts.main, engine.journal(), "main"));
+  RETURN_IF_ERROR(Replay(*parts.audit, engine.journal(), "audit"));
+  RETURN_IF_ERROR(setup.after_replay(*parts.main, *parts.audit));
+  return std::unique_ptr<Runtime>(new Runtime(engine, std::move(parts), setup));
+}
+
+Runtime::Runtime(Engine& engine, Parts parts, const RuntimeSetup& setup)
+    : engine_(engine),
+      clock_(ClockStore::Of(engine),
+             std::max(LastWriteIn(*parts.main->view()), LastWriteIn(*parts.audit->view())),
+             *setup.options.local_clock),
+      look_interval_(setup.options.look_interval),
+      main_(engine.journal(), std::move(parts.main), CoalescerOptionsOf(setup), setup.on_rebuilt),
+      audit_(engine.journal(), std::move(parts.audit), CoalescerOptionsOf(setup), setup.on_rebuilt),
+      committer_(engine.journal(), main_.follower(), &audit_.follower(), CommitterOptionsOf(setup)),
+      heartbeat_(engine.presence(), proof_, {&main_.follower(), &audit_.follower()},
+                 HeartbeatOptionsOf(setup)),
+      background_("background", look_interval_, [this] { LookAtStore(); }),
+      wake_ups_(engine.SubscribeToWakeUps(
+          {.catch_up = [this] { main_.Wake(); }, .has_watchers = setup.has_watchers})),
+      snapshots_(std::move(parts.snapshots)) {
+  if (snapshots_ != nullptr) {
+    snapshots_->Start(engine.journal());
+  }
+}
+
+CoalescerOptions Runtime::CoalescerOptionsOf(const RuntimeSetup& setup) {
+  return {.flight_timeout = setup.options.flight_timeout,
+          .max_waiters = setup.options.max_queue,
+          .loop = setup.options.loop,
+          .proof = &proof_,
+          .stamped_stream = setup.stamped_stream,
+          .times = &catch_up_times_};
+}
+
+CommitterOptions Runtime::CommitterOptionsOf(const RuntimeSetup& setup) {
+  CommitterOptions options = setup.committer;
+  options.max_queue = setup.options.max_queue;
+  options.proof = &proof_;
+  options.times = &commit_times_;
+  return options;
+}
+
+HeartbeatOptions Runtime::HeartbeatOptionsOf(const RuntimeSetup& setup) {
+  HeartbeatOptions options = setup.options.heartbeat;
+  if (options.replica.empty()) {
+    options.replica = NewUuidV7(SystemClock().Now(), SystemRandom());
+  }
+  options.roster = &roster_;
+  return options;
+}
+
+const Compaction& Runtime::StartMaintenance(const CompactionOptions& options) {
+  sweeper_ = std::make_unique<Sweeper>(engine_.key_value(), journal(), clock_);
+  compaction_ = std::make_unique<Compaction>(engine_, clock_, options,
+                                             std::bind_front(&Roster::AddTerm, &roster_));
+  return *compaction_;
+}
+
+Elector Runtime::Elect(Elector::Options options, Elector::Lead lead) {
+  options.on_term = std::bind_front(&Roster::AddTerm, &roster_);
+  return {engine_.leases(), std::move(options), std::move(lead)};
+}
+
+std::uint64_t Runtime::history_changes() {
+  return engine_.history_changes_at_open() + main_.follower().history_changes() +
+         audit_.follower().history_changes();
+}
+
+void Runtime::LookAtStore() {
+  Follower* const followers[] = {&main_.follower(), &audit_.follower()};
+  // A store that cannot be asked fails the flights below as well, and there it is counted.
+  CheckHeads(engine_.journal(), followers, Deadline::After(std::chrono::seconds(2))).IgnoreError();
+  const auto nobody = [](const absl::StatusOr<ViewPtr>&) {};
+  audit_.coalescer().Join(nobody);
+  if (main_.coalescer().Age() >= look_interval_) {
+    main_.coalescer().Join(nobody);
+  }
+  std::vector<std::function<void()>> tasks;
+  {
+    MutexLock lock(later_mutex_);
+    tasks.swap(later_);
+  }
+  for (const std::function<void()>& task : tasks) {
+    task();
+  }
+}
+
+void Runtime::AfterNextLook(std::function<void()> task) {
+  MutexLock lock(later_mutex_);
+  later_.push_back(std::move(task));
+}
+
+absl::Status Runtime::StreamHealth() const {
+  absl::Status withheld;
+  for (const Lane* lane : {&main_, &audit_}) {
+    const ViewPtr view = lane->Last();
+    for (const StreamView& stream : view->streams) {
+      const std::string name = NameInCatalogue(engine_.journal().catalogue(), stream.stream);
+      if (stream.rebuilding == Rebuilding::kWithheld) {
+        withheld = stream.health;
+        continue;
+      }
+      if (stream.rebuilding != Rebuilding::kNo) {
+        return absl::UnavailableError(
+            absl::StrFormat("stream %s is being rebuilt: the store's history has changed", name));
+      }
+      if (!stream.health.ok()) {
+        return absl::DataLossError(
+            absl::StrFormat("stream %s is stopped: its history is damaged at position %d", name,
+                            Raw(Next(stream.position))));
+      }
+    }
+  }
+  return withheld;
+}
+
+}  // namespace engine

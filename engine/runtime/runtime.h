@@ -1,0 +1,123 @@
+// Runtime: the threads and the state of one replica of a store.
+//
+// Two lanes, each a follower with its coalescer: the main one over all streams but the audit,
+// which requests wait for, and one over the audit alone, which nobody's request pays for. Plus
+// the committer, the heartbeat, and a background look at the store every second, which verifies
+// new audit entries and notices a changed history when nobody asks for anything. A commit of
+// another replica wakes the main lane at once (engine/wake_up.h).
+
+#pragma once
+
+#include "engine/commit_times.h"
+#include "engine/committer.h"
+#include "engine/heartbeat.h"
+#include "engine/roster.h"
+#include "engine/runtime/compaction.h"
+#include "engine/runtime/lane.h"
+#include "engine/runtime/snapshots.h"
+#include "engine/runtime/sweeper.h"
+
+namespace engine {
+
+struct RuntimeOptions {
+  FlightLoop loop = {};
+  Duration flight_timeout = std::chrono::seconds(5);
+  // Between two looks at the store in the background.
+  Duration look_interval = std::chrono::seconds(1);
+  std::size_t max_queue = 4096;  // Readers, and writers, that wait at once.
+  // Its name is made up when it is empty.
+  HeartbeatOptions heartbeat = {};
+  SnapshotOptions snapshots = {};
+  // TrustedClock compares the store's clock with this one.
+  const Clock* local_clock = &SystemClock();
+};
+
+struct RuntimeSetup {
+  RuntimeOptions options;
+  Projections main;
+  Projections audit;
+  CommitterOptions committer;  // Only its fields about the audit count.
+  StreamId stamped_stream = StreamId::kInvalid;
+  // Optional. The snapshots, if there are any, have been loaded.
+  std::function<void(Follower& main, Follower& audit, Snapshots* snapshots)> before_replay;
+  // No thread runs yet. An error fails the start.
+  std::function<absl::Status(Follower& main, Follower& audit)> after_replay;
+  std::function<void()> on_rebuilt;  // Optional; must not block.
+  std::function<bool()> has_watchers;
+};
+
+// Thread-safe.
+class Runtime {
+ public:
+  // Brings both lanes up to date, from their snapshots if they have some, else from the first row
+  // (progress goes to the log), and starts the threads. Blocks until then. A damaged stream is no
+  // failure: it is stopped, see engine/follower.h.
+  //
+  // Fails as Journal::Scan does. `engine` must outlive the result.
+  static absl::StatusOr<std::unique_ptr<Runtime>> Start(Engine& engine, RuntimeSetup setup);
+
+  // Starts to compact and to remove expired rows. Call it once, when the store has been accepted.
+  const Compaction& StartMaintenance(const CompactionOptions& options);
+
+  // Returns an elector whose terms the heartbeats name. It must not outlive the runtime.
+  Elector Elect(Elector::Options options, Elector::Lead lead);
+
+  Engine& engine() { return engine_; }
+  Journal& journal() { return engine_.journal(); }
+  Lane& main() { return main_; }
+  Lane& audit() { return audit_; }
+  Committer& committer() { return committer_; }
+  Heartbeat& heartbeat() { return heartbeat_; }
+  TrustedClock& clock() { return clock_; }
+  Snapshots* snapshots() { return snapshots_.get(); }  // Null if there are none.
+  Roster& roster() { return roster_; }
+  const CommitTimes& commit_times() const { return commit_times_; }
+  const CommitTimes& catch_up_times() const { return catch_up_times_; }
+  // How often this replica has found a stream with another history.
+  std::uint64_t history_changes();
+
+  // Runs `task` after the next look at the store in the background, on its thread: for what waits
+  // for the store to come to know something. It must not block. Dropped when the store ends.
+  void AfterNextLook(std::function<void()> task);
+
+  // The first stream that is stopped because its history is damaged: kDataLoss with its name and
+  // the first position that is not believed; or that is being rebuilt: kUnavailable with its name.
+  // Otherwise the health of a stream that is withheld. Ok when there is none.
+  absl::Status StreamHealth() const;
+
+ private:
+  // Start makes these before any thread starts.
+  struct Parts {
+    std::unique_ptr<Follower> main;
+    std::unique_ptr<Follower> audit;
+    std::unique_ptr<Snapshots> snapshots;
+  };
+
+  Runtime(Engine& engine, Parts parts, const RuntimeSetup& setup);
+
+  CoalescerOptions CoalescerOptionsOf(const RuntimeSetup& setup);
+  CommitterOptions CommitterOptionsOf(const RuntimeSetup& setup);
+  HeartbeatOptions HeartbeatOptionsOf(const RuntimeSetup& setup);
+  void LookAtStore();
+
+  Engine& engine_;
+  TrustedClock clock_;
+  Roster roster_;
+  CommitTimes commit_times_;
+  CommitTimes catch_up_times_;
+  const Duration look_interval_;
+  Mutex later_mutex_;
+  std::vector<std::function<void()>> later_ ABSL_GUARDED_BY(later_mutex_);
+  Proof proof_;
+  Lane main_;
+  Lane audit_;
+  Committer committer_;
+  Heartbeat heartbeat_;
+  Ticker background_;
+  const std::unique_ptr<WakeUpSubscription> wake_ups_;
+  std::unique_ptr<Snapshots> snapshots_;  // It reads from the lanes at its end.
+  std::unique_ptr<Sweeper> sweeper_;
+  std::unique_ptr<Compaction> compaction_;
+};
+
+}  // namespace engine

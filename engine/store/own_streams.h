@@ -1,0 +1,20 @@
+// The two streams that Store::Open adds to the embedder's: the audit, and subscribers' checkpoints.
+
+#pragma once
+
+#include "engine/runtime/runtime.h"
+#include "engine/store.h"
+
+namespace engine {
+
+// Numbers from this one on, and names with this prefix, are the store's.
+inline constexpr std::uint32_t kFirstOwnStream = 1'000'000;
+inline constexpr std::string_view kOwnStreamPrefix = "halo-";
+
+// A key is the subscribed stream's name, a slash, and the subscriber's name.
+const StateTable<Checkpoint>& CheckpointTable();
+
+// Makes the audit lane verify the hash chain of Store::AuditLog().
+void AddAuditLog(RuntimeSetup& setup);
+
+}  // namespace engine

@@ -1,0 +1,133 @@
+#include "engine/store/subscription.h"
+
+#include <charconv>
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/guard.h"
+#include "engine/row_damage.h"
+#include "engine/store/user_code.h"
+
+namespace engine {
+namespace {
+
+constexpr std::uint64_t kSubscriptionPageRows = 1000;
+constexpr Duration kLongestWait = std::chrono::years(100);  // Longer ones overflow a deadline.
+constexpr char kHistoryChangedMark[] = "halo/history-changed";
+
+absl::Status HistoryChangedError(const Stream& stream, Checkpoint after) {
+  absl::Status status = absl::AbortedError(
+      absl::StrFormat("the history of %s has changed: it does not have the checkpoint %s",
+                      stream.name(), after.ToString()));
+  status.SetPayload(kHistoryChangedMark, absl::Cord());
+  return status;
+}
+
+absl::Status ExplainGap(Journal& journal, const Stream& stream, Position missing,
+                        Deadline deadline) {
+  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
+  const StreamTail& tail = *std::ranges::find(tails, stream.id(), &StreamTail::stream);
+  const std::string record = absl::StrFormat("record %d of %s", Raw(missing), stream.name());
+  if (missing < tail.floor.position) {
+    return absl::OutOfRangeError("compaction has removed " + record +
+                                 "; read the table, and subscribe from Reader::End");
+  }
+  return absl::DataLossError(record + " is missing");
+}
+
+}  // namespace
+
+std::string Checkpoint::ToString() const {
+  return absl::StrFormat("%d-%016x", Raw(position_), Raw(digest_));
+}
+
+absl::StatusOr<Checkpoint> Checkpoint::Parse(std::string_view text) {
+  const auto number = [](std::string_view digits, int base) {
+    std::uint64_t value = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), value, base);
+    return value;
+  };
+  const Checkpoint parsed(Position{number(text, 10)},
+                          Digest{number(text.substr(text.find('-') + 1), 16)});
+  if (parsed.ToString() != text) {
+    return absl::InvalidArgumentError("a checkpoint is a text such as 42-00c0ffee00c0ffee");
+  }
+  return parsed;
+}
+
+bool IsHistoryChanged(const absl::Status& status) {
+  return status.GetPayload(kHistoryChangedMark).has_value();
+}
+
+absl::StatusOr<std::vector<Record>> ReadPage(Journal& journal, const View& view,
+                                             const Stream& stream, Checkpoint after,
+                                             Deadline deadline) {
+  const StreamView& end = *view.Find(stream.id());
+  if (end.position <= after.position()) {
+    if (!GUARD("library.checkpoint-at-end", after == Checkpoint(end.position, end.digest))) {
+      return HistoryChangedError(stream, after);
+    }
+    return std::vector<Record>();
+  }
+  const auto limit = std::min(Raw(end.position) - Raw(after.position()), kSubscriptionPageRows);
+  ASSIGN_OR_RETURN(auto records, journal.ReadStream(stream.id(), Next(after.position()),
+                                                    static_cast<int>(limit), deadline));
+  if (records.empty()) {
+    return ExplainGap(journal, stream, Next(after.position()), deadline);
+  }
+  for (const Record& record : records) {
+    if (!GUARD("library.no-gap", record.position == Next(after.position()))) {
+      return ExplainGap(journal, stream, Next(after.position()), deadline);
+    }
+    if (!GUARD("library.page-checksum", record.checksum == RowChecksum(record))) {
+      return Damage(record, "the checksum does not match the row");
+    }
+    const Digest expected = ChainDigest(after.digest(), record.checksum);
+    if (!GUARD("library.checkpoint-digest", record.digest == expected)) {
+      return &record == &records.front()
+                 ? HistoryChangedError(stream, after)
+                 : Damage(record, "the digest does not continue the rows before");
+    }
+    after = Checkpoint::After(record);
+  }
+  return records;
+}
+
+Subscription Store::Subscribe(const Stream& stream, Checkpoint after) {
+  return {core_, stream, after};
+}
+
+absl::StatusOr<std::vector<Record>> Subscription::Next(Duration wait) {
+  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kReads));
+  if (&stream_.definition() != &Store::AuditLog().definition()) {
+    RETURN_IF_ERROR(core_->CheckOpened(stream_));
+  }
+  Lane& lane = core_->LaneOf(stream_);
+  const Deadline until = Deadline::After(std::clamp(wait, Duration::zero(), kLongestWait));
+  while (true) {
+    const Deadline deadline = core_->NewDeadline();
+    ViewPtr view = lane.Last();
+    // A subscriber that is behind this process needs no catch-up, unless its read fails.
+    const bool is_behind = checkpoint_.position() < view->Find(stream_.id())->position;
+    bool needs_catch_up = !is_behind || !CheckHealthy(*view).ok();
+    std::vector<Record> records;
+    const auto attempt = [&]() -> absl::Status {
+      if (std::exchange(needs_catch_up, true)) {
+        ASSIGN_OR_RETURN(view, HealthyView(lane, Freshness::kLatest, deadline));
+      }
+      ASSIGN_OR_RETURN(records,
+                       ReadPage(core_->runtime().journal(), *view, stream_, checkpoint_, deadline));
+      return absl::OkStatus();
+    };
+    RETURN_IF_ERROR(RetryUntil(deadline, attempt));
+    if (!records.empty()) {
+      checkpoint_ = Checkpoint::After(records.back());
+    }
+    if (!records.empty() || until.HasPassed()) {
+      return records;
+    }
+    core_->WaitForChange(stream_, *view, until);
+  }
+}
+
+}  // namespace engine

@@ -1,0 +1,51 @@
+// The projection of every stream that engine/table.h describes.
+
+#pragma once
+
+#include "engine/base/persistent_tree.h"
+#include "engine/table.h"
+#include "engine/view.h"
+
+namespace engine {
+
+// A key, its newest record's place, and its state.
+struct TableRow {
+  std::string key;
+  Position position;
+  Digest digest;
+  std::uint64_t records;  // How many were folded into the state.
+  Stream::Definition::State state;
+};
+using TableRowPtr = std::shared_ptr<const TableRow>;
+
+struct TableOrder {
+  static std::string_view KeyOf(const TableRowPtr& row) { return row->key; }
+  static std::string_view KeyOf(std::string_view key) { return key; }
+  bool operator()(const auto& a, const auto& b) const { return KeyOf(a) < KeyOf(b); }
+};
+// A commit copies the nodes on its path, which touches every entry of theirs. Small ones are cheap.
+using TableTree = PersistentTree<TableRowPtr, TableOrder, 16>;
+
+struct TableImage final : ProjectionImage {
+  // REQUIRES: MakeTableProjection made the stream's projection.
+  static const TableImage& In(const View& view, const Stream& stream);
+
+  explicit TableImage(Stream of) : stream(std::move(of)) {}
+
+  const TableRow* Find(std::string_view key) const;
+  std::uint64_t StateDigest() const override { return digest; }
+  absl::Status Save(const StatePartSink& sink) const override;
+
+  Stream stream;
+  TableTree::Snapshots rows;
+  std::uint64_t digest = 0;    // The sum of the rows' digests.
+  std::uint64_t rebuilds = 0;  // Two images with the same number are of one history.
+};
+
+// Returns the key's row after `record`, or null after a tombstone. Fails as the table's function.
+absl::StatusOr<TableRowPtr> EvolveRow(const Stream& table, const TableRow* before,
+                                      const Record& record);
+
+std::unique_ptr<Projection> MakeTableProjection(Stream stream);
+
+}  // namespace engine

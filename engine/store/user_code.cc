@@ -1,0 +1,40 @@
+#include "engine/store/user_code.h"
+
+#include <exception>
+#include <string>
+#include <utility>
+
+#include "engine/base/guard.h"
+
+namespace engine {
+namespace {
+
+thread_local AllowedCalls allowed_calls = AllowedCalls::kAll;
+
+}  // namespace
+
+absl::Status RunUserCode(AllowedCalls allowed, absl::FunctionRef<absl::Status()> function) {
+  const AllowedCalls before = std::exchange(allowed_calls, allowed);
+  absl::Status status;
+  try {
+    status = function();
+  } catch (const std::exception& exception) {
+    status = absl::InternalError(std::string("a function threw an exception: ") + exception.what());
+  } catch (...) {
+    status = absl::InternalError("a function threw an exception");
+  }
+  allowed_calls = before;
+  return status;
+}
+
+absl::Status CheckCallAllowed(AllowedCalls needed) {
+  if (GUARD("library.nested-call", needed <= allowed_calls)) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      allowed_calls == AllowedCalls::kNone
+          ? "the function of a write or a table cannot call a store; use its arguments"
+          : "Write cannot be called inside Read; read through the Reader that Write passes");
+}
+
+}  // namespace engine

@@ -1,0 +1,166 @@
+// The streams of a Store (engine/store.h). A stream holds either events or states, for good:
+//
+//   EventTable  events with keys; a key's state is folded from all its events; never compacted
+//   EventLog    events without keys, and no state; never compacted
+//   StateTable  a key's newest record is its state; compaction removes replaced records
+//
+// These objects only describe a stream. They are immutable and cheap to copy, and any number of
+// stores and threads can share one. Each store keeps the states in a persistent tree, so a write
+// costs O(log keys) and readers take no lock.
+//
+// A stream's number (1 to 999,999) and its name ([a-z0-9-]{1,64}, not `halo-...`) are stored, and
+// can never change. A key has 1 to kMaxKeyBytes bytes, and a payload at most kMaxRecordBytes.
+
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "engine/journal.h"
+
+namespace engine {
+
+// Any of the three kinds, without the type of its state.
+class Stream {
+ public:
+  // The classes below fill this in, and the store reads it.
+  struct Definition {
+    using State = std::shared_ptr<const void>;
+
+    StreamSpec spec;
+    bool holds_events = true;
+    // `before` is null for a new key.
+    std::function<absl::StatusOr<State>(const void* before, const Record&)> evolve = {};
+    std::uint16_t version = 1;
+    std::function<std::string(const void*)> save = {};
+    std::function<absl::StatusOr<State>(std::string_view)> load = {};
+  };
+
+  const Definition& definition() const { return *definition_; }
+  StreamId id() const { return definition_->spec.id; }
+  const std::string& name() const { return definition_->spec.name; }
+
+ protected:
+  explicit Stream(Definition definition)
+      : definition_(std::make_shared<const Definition>(std::move(definition))) {}
+
+ private:
+  std::shared_ptr<const Definition> definition_;
+};
+
+// A record to be written. Append, Put and Remove make one; return it from Store::Write's function.
+struct [[nodiscard]] Change {
+  Stream stream;
+  std::string key;
+  std::string payload;
+  bool removes = false;
+};
+using Changes = std::vector<Change>;
+
+// How a table's states are saved in snapshots. Only StoreOptions::snapshot_dir needs this.
+template <class State>
+struct StateCodec {
+  // Raise it whenever the table's function or these two change. Older snapshots are then ignored.
+  std::uint16_t version = 1;
+  std::function<std::string(const State&)> save = {};  // At most kMaxRecordBytes.
+  std::function<absl::StatusOr<State>(std::string_view)> load = {};
+};
+
+// A stream with a state for each key. State must be copyable and have a default value.
+//
+// The table's function runs on the store's threads, in every process and again at every start. It
+// must depend only on its state and the record's key, payload, position and time. A write tries it
+// first, and is refused if it fails or throws. If it fails on a stored record, the store stops.
+template <class State>
+class Table : public Stream {
+ protected:
+  using Fold = std::function<absl::StatusOr<State>(const State* before, const Record&)>;
+
+  Table(Definition definition, Fold fold, StateCodec<State> codec)
+      : Stream(Complete(std::move(definition), std::move(fold), std::move(codec))) {}
+
+ private:
+  static absl::StatusOr<Definition::State> Share(absl::StatusOr<State> state) {
+    if (!state.ok()) {
+      return state.status();
+    }
+    return Definition::State(std::make_shared<const State>(*std::move(state)));
+  }
+
+  static Definition Complete(Definition definition, Fold fold, StateCodec<State> codec) {
+    definition.spec.keyed = true;
+    definition.evolve = [fold = std::move(fold)](const void* before, const Record& record) {
+      return Share(fold(static_cast<const State*>(before), record));
+    };
+    definition.version = codec.version;
+    if (codec.save && codec.load) {
+      definition.save = [save = std::move(codec.save)](const void* state) {
+        return save(*static_cast<const State*>(state));
+      };
+      definition.load = [load = std::move(codec.load)](std::string_view bytes) {
+        return Share(load(bytes));
+      };
+    }
+    return definition;
+  }
+};
+
+template <class State>
+class EventTable : public Table<State> {
+ public:
+  // Returns the state after the event. It gets a copy of the state before, or State() at first.
+  using Evolve = std::function<absl::StatusOr<State>(State state, const Record& event)>;
+
+  EventTable(std::uint32_t number, std::string name, Evolve evolve, StateCodec<State> codec = {})
+      : Table<State>(
+            {.spec = {.id = StreamId{number}, .name = std::move(name)}},
+            [evolve = std::move(evolve)](const State* before, const Record& event) {
+              return evolve(before == nullptr ? State() : *before, event);
+            },
+            std::move(codec)) {}
+
+  Change Append(std::string key, std::string event) const {
+    return {*this, std::move(key), std::move(event)};
+  }
+};
+
+template <class State>
+class StateTable : public Table<State> {
+ public:
+  // It gets no earlier state, because compaction removes the records which led to that.
+  using Decode = std::function<absl::StatusOr<State>(const Record& record)>;
+
+  // Replaced records stay for `retention`, or for ever if that is zero.
+  StateTable(std::uint32_t number, std::string name, Decode decode,
+             Duration retention = std::chrono::days(30), StateCodec<State> codec = {})
+      : Table<State>(
+            {.spec = {.id = StreamId{number}, .name = std::move(name), .retention = retention},
+             .holds_events = false},
+            [decode = std::move(decode)](const State* /*before*/, const Record& record) {
+              return decode(record);
+            },
+            std::move(codec)) {}
+
+  Change Put(std::string key, std::string payload) const {
+    return {*this, std::move(key), std::move(payload)};
+  }
+  // Subscribers get a record with the flag kTombstone. Nothing is written for a missing key.
+  Change Remove(std::string key) const { return {*this, std::move(key), "", true}; }
+};
+
+class EventLog : public Stream {
+ public:
+  EventLog(std::uint32_t number, std::string name)
+      : Stream({.spec = {.id = StreamId{number}, .name = std::move(name)}}) {}
+
+  Change Append(std::string event) const { return {*this, "", std::move(event)}; }
+};
+
+}  // namespace engine

@@ -1,0 +1,109 @@
+#include "engine/runtime/awaited.h"
+#include "tests/engine/store/fixture.h"
+
+namespace engine {
+namespace {
+
+Decision AddToTotal(const Reader& state, const Record& event) {
+  return Changes{
+      kLimits.Put("total", std::to_string(AddNumber(state.Get(kLimits, "total"), event)))};
+}
+
+// Returns the total once it has reached `least`.
+int AwaitTotal(Store& store, int least) {
+  int total = 0;
+  support::WaitFor([&] { return (total = store.Read(kLimits, "total").value()) >= least; },
+                   support::Soon());
+  return total;
+}
+
+TEST_F(LibraryTest, FormerLeaderCannotWrite) {
+  const auto fence = std::make_shared<Awaited<Fence>>();
+  auto job = store->RunAsLeader("job", [&](Term& term) {
+    EXPECT_OK(Commit(*store, {kNotes.Append("")}, {.fence = term.fence()}));
+    fence->Set(term.fence());
+    term.WaitUntilEnded(Deadline::Infinite());
+    return absl::OkStatus();
+  });
+  const Fence former = fence->Wait(support::Soon()).value();
+  EXPECT_TRUE(job.value()->is_leading());
+  job->reset();
+  EXPECT_TRUE(IsFenced(Commit(*store, {kNotes.Append("")}, {.fence = former})));
+}
+
+TEST_F(LibraryTest, RefusesInvalidJobs) {
+  for (const auto& job : {store->RunAsLeader("My Job", {}), store->RunAsLeader("halo/x", {}),
+                          store->SubscribeAsLeader("totals", kLimits, AddToTotal)}) {
+    EXPECT_THAT(job.status(), StatusIs(StatusCode::kInvalidArgument));
+  }
+}
+
+TEST_F(LibraryTest, NextLeaderGoesOnFromTheCheckpoint) {
+  ASSERT_OK(Commit(*store, Changes(1200, kAccounts.Append("a", "1"))));
+  auto job = store->SubscribeAsLeader("totals", kAccounts, AddToTotal).value();
+  EXPECT_EQ(AwaitTotal(*store, 1200), 1200);
+  job.reset();
+  job = OpenPeer()->SubscribeAsLeader("totals", kAccounts, AddToTotal).value();
+  Book("a", {10'000});
+  EXPECT_EQ(AwaitTotal(*store, 10'000), 11'200);
+}
+
+TEST_F(LibraryTest, ReactionListsItsEarlierChanges) {
+  Book("a", {1, 2, 4});
+  // Each event replaces the only key by a new one.
+  const auto move = [](const Reader& state, const Record& event) {
+    Changes changes;
+    int sum = NumberIn(event);
+    state.ForEach(kLimits, "", [&](std::string_view key, int value) {
+      changes.push_back(kLimits.Remove(std::string(key)));
+      sum += value;
+    });
+    changes.push_back(
+        kLimits.Put(NumberIn(event) == 4 ? "total" : std::to_string(sum), std::to_string(sum)));
+    return changes;
+  };
+  const auto job = store->SubscribeAsLeader("totals", kAccounts, move).value();
+  EXPECT_EQ(AwaitTotal(*store, 1), 7);
+}
+
+TEST_F(LibraryTest, RefusedEventIsRetriedAndLeavesNothingBehind) {
+  Book("a", {1, 10, 100});
+  std::atomic<bool> is_broken = true;
+  const auto react = [&](const Reader& state, const Record& event) {
+    Decision changes = AddToTotal(state, event);
+    changes->push_back(kLimits.Put("x", is_broken && NumberIn(event) == 10 ? "ten" : "0"));
+    return changes;
+  };
+  const auto job = store->SubscribeAsLeader("totals", kAccounts, react).value();
+  ASSERT_EQ(AwaitTotal(*store, 1), 1);
+  ASSERT_TRUE(support::WaitFor([&] { return !job->status().ok(); }, support::Soon()));
+  EXPECT_THAT(job->status().ToString(), HasSubstr("event 2 of accounts"));
+  is_broken = false;
+  EXPECT_EQ(AwaitTotal(*store, 100), 111);
+}
+
+TEST_F(LibraryTest, ReactionIgnoresEventsThatARestoreHasTaken) {
+  Book("a", {1, 10});
+  engine->after_rows.Set([this] {
+    RestoreTo(1);
+    Book("a", {100});
+  });
+  const auto job = store->SubscribeAsLeader("totals", kAccounts, AddToTotal).value();
+  EXPECT_EQ(AwaitTotal(*store, 2), 101);
+}
+
+TEST_F(LibraryTest, ReactionRepeatsWhatARestoreHasTaken) {
+  Book("a", {1, 10});
+  auto job =
+      store->SubscribeAsLeader("totals", kAccounts, [](const auto& state, const auto& event) {
+        return NumberIn(event) == 1 ? AddToTotal(state, event) : absl::AbortedError("later");
+      });
+  ASSERT_EQ(AwaitTotal(*store, 1), 1);
+  job->reset();
+  engine->after_rows.Set([this] { RestoreTo(2); });
+  job = store->SubscribeAsLeader("totals", kAccounts, AddToTotal);
+  EXPECT_EQ(AwaitTotal(*store, 10), 11);
+}
+
+}  // namespace
+}  // namespace engine

@@ -1,0 +1,6 @@
+store_test = executable('store_test',
+  files('history_test.cc', 'job_test.cc', 'open_test.cc', 'subscription_test.cc', 'write_test.cc'),
+  runtime_cases,
+  override_options: unoptimised,
+  dependencies: [engine_support_dep, postgres_support_dep, store_dep])
+test('store', store_test, protocol: 'gtest', suite: 'postgres', timeout: 300)

@@ -1,0 +1,122 @@
+#include <filesystem>
+
+#include "engine/file/file.h"
+#include "tests/engine/store/fixture.h"
+#include "tests/support/private_directory.h"
+
+namespace engine {
+namespace {
+
+class LibraryOpenTest : public testing::Test {
+ protected:
+  const std::unique_ptr<support::PrivateDirectory> directory =
+      support::PrivateDirectory::Make().value();
+  const std::string data = directory->path() + "/data";
+};
+
+TEST_F(LibraryOpenTest, RefusesInvalidArgumentsAndCreatesNothing) {
+  const std::vector<Stream> invalid[] = {{},
+                                         {EventLog(0, "a")},
+                                         {EventLog(1'000'000, "a")},
+                                         {EventLog(1, "Orders")},
+                                         {EventLog(1, "halo-audit")},
+                                         {EventLog(1, "a"), EventLog(1, "b")},
+                                         {EventLog(1, "a"), EventLog(2, "a")}};
+  for (const auto& streams : invalid) {
+    EXPECT_THAT(Store::Open(data, streams).status(), StatusIs(StatusCode::kInvalidArgument));
+  }
+  for (const StoreOptions& options : {StoreOptions{.timeout = {}}, {.snapshot_dir = data}}) {
+    EXPECT_THAT(Store::Open(data, {kAccounts}, options).status(),
+                StatusIs(StatusCode::kInvalidArgument));
+  }
+  EXPECT_FALSE(std::filesystem::exists(data));
+  for (const char* where : {"", "postgresql:/ledger", "sqlite:///ledger", ":memory", "bdname=a"}) {
+    EXPECT_THAT(Store::Open(where, {kNotes}).status(), StatusIs(StatusCode::kInvalidArgument));
+    EXPECT_FALSE(std::filesystem::exists(where));
+  }
+}
+
+TEST_F(LibraryTest, RefusesAnotherProgramsStoreAndTakesNewStreams) {
+  const auto directory = support::PrivateDirectory::Make().value();
+  ASSERT_OK(Store::Open(directory->path(), {kAccounts}));
+  for (const std::string& where : {url, directory->path()}) {
+    EXPECT_THAT(Store::Open(where, {EventLog(9, "foreign")}).status(),
+                StatusIs(StatusCode::kFailedPrecondition, HasSubstr("accounts")));
+    EXPECT_OK(Store::Open(where, {kAccounts, EventLog(9, "added")}));
+  }
+}
+
+TEST_F(LibraryOpenTest, CompactsStatesAndKeepsEvents) {
+  const StateTable<int> limits(2, "limits", NumberIn, Duration(1));
+  const StoreOptions eager = {.compaction_interval = std::chrono::milliseconds(5)};
+  auto store = Store::Open(data, {kAccounts, limits}, eager).value();
+  for (const char* amount : {"100", "-30", "0"}) {
+    ASSERT_OK(Commit(*store, {kAccounts.Append("a", amount), limits.Put("a", amount)}));
+  }
+  EXPECT_TRUE(support::WaitFor([&] { return store->History(limits, "a").value().size() == 2; },
+                               support::Soon()));
+  Compactor by_hand(store->runtime().journal(), {});
+  EXPECT_THAT(by_hand.RaiseTo(kAccounts.id(), Position{2}, eager.timeout).status().ToString(),
+              HasSubstr("never compacted"));
+  store.reset();
+  EXPECT_EQ(Store::Open(data, {kAccounts}).value()->Read(kAccounts, "a").value(), 70);
+}
+
+TEST_F(LibraryOpenTest, RefusesAStreamOfAnotherKind) {
+  support::ExpectErrorLogs();
+  ASSERT_OK(Commit(*Store::Open(data, {kAccounts, kLimits, kNotes}).value(),
+                   {kAccounts.Append("a", "1"), kLimits.Put("a", "1"), kNotes.Append("1")}));
+  const Stream others[] = {StateTable<int>(1, "accounts", NumberIn), EventLog(1, "accounts"),
+                           EventTable<int>(2, "limits", AddNumber),
+                           EventTable<int>(3, "notes", AddNumber)};
+  for (const Stream& other : others) {
+    EXPECT_THAT(Store::Open(data, {other}).status(),
+                StatusIs(StatusCode::kDataLoss, HasSubstr(other.name() + ": the stream h")));
+  }
+  EXPECT_OK(Store::Open(data, {kAccounts, kLimits, kNotes}));
+}
+
+TEST_F(LibraryOpenTest, AdoptsEventsOfTheAdvancedApiUnlessTheyWereCompacted) {
+  const auto open = [this] { return file::Open({kAccounts.definition().spec}, {.dir = data}); };
+  {
+    const auto engine = open().value();
+    const auto transaction = engine->journal().Begin(support::Soon()).value();
+    support::RowBuilder rows(transaction->Read({}).value());
+    rows.Add(kAccounts.id(), "a", "100").Add(kAccounts.id(), "a", "-30", Position{1});
+    ASSERT_OK(transaction->Append(rows.Add(kAccounts.id(), "b", "1").rows(), {}));
+    ASSERT_OK(transaction->Commit(support::Soon()).why);
+  }
+  EXPECT_EQ(Store::Open(data, {kAccounts}).value()->Read(kAccounts, "a").value(), 70);
+  ASSERT_OK(Compactor(open().value()->journal(), {})
+                .RaiseTo(kAccounts.id(), Position{2}, std::chrono::seconds(30)));
+  support::ExpectErrorLogs();
+  EXPECT_THAT(Store::Open(data, {kAccounts}).status(),
+              StatusIs(StatusCode::kDataLoss, HasSubstr("compaction has removed")));
+}
+
+TEST_F(LibraryOpenTest, StartsFromASnapshotOfTheSameVersion) {
+  std::atomic<int> folds = 0;
+  // Returns how many events the start has folded.
+  const auto run = [&](std::uint16_t version, int events) {
+    const EventTable<int> accounts(
+        1, "accounts", [&](int sum, const Record& event) { return ++folds, AddNumber(sum, event); },
+        {.version = version,
+         .save = [](int sum) { return std::to_string(sum); },
+         .load = [](std::string_view text) { return std::stoi(std::string(text)); }});
+    folds = 0;
+    const auto store =
+        Store::Open(data, {accounts, kNotes}, {.snapshot_dir = directory->path() + "/c"}).value();
+    const int at_start = folds;
+    EXPECT_OK(Commit(*store, {accounts.Append("a", "5"), kNotes.Append("")},
+                     {.audit = AuditDraft{"ada", "deposit"}}));
+    EXPECT_EQ(store->Read(accounts, "a").value(), 5 * events);
+    EXPECT_EQ(std::ssize(store->History(accounts, "a").value()), events);
+    return at_start;
+  };
+  EXPECT_EQ(run(1, 1), 0);
+  EXPECT_EQ(run(1, 2), 0);
+  EXPECT_EQ(run(2, 3), 2);
+}
+
+}  // namespace
+}  // namespace engine
