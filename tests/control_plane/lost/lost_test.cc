@@ -64,6 +64,7 @@ TEST_P(LostDenialsTest, EachKindIsCommittedAgainOnceAlsoAfterASecondLoss) {
   a().Call({"DELETE", deleted, "", scim});
   a().Call({"PUT", group, R"({"displayName":"g","members":[]})", scim});
   const Answer before = b().Get("/api/v1/killswitch");
+  b().Get("/api/v1/audit");  // The reasons come from the audit, which has a lane of its own.
 
   for (int loss = 0; loss < 2; ++loss) {
     ASSERT_NO_FATAL_FAILURE(Lose());
