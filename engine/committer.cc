@@ -110,7 +110,7 @@ void Committer::CommitUntilStopped() {
 }
 
 bool Committer::RunOptimistic(Leftovers& left) {
-  static const Question no_question;
+  static const auto& no_question = *new Question;
   const Duration began = SystemClock().SinceBoot();
   // The commands are taken first, so that the transaction's clock is not before their arrival.
   Commands commands = TakeWaitingForGuess();

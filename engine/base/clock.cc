@@ -90,7 +90,7 @@ char* PutSecond(std::int64_t second, char* at) {
 }  // namespace
 
 const Clock& SystemClock() {
-  static const MachineClock clock;
+  static const auto& clock = *new MachineClock;
   return clock;
 }
 

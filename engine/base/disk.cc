@@ -57,7 +57,7 @@ std::uint64_t Disk::FileSystemType(int fd) {
 }
 
 Disk& SystemDisk() {
-  static Disk disk;
+  static auto& disk = *new Disk;
   return disk;
 }
 

@@ -22,7 +22,7 @@ struct FormatHolder {
 };
 
 FormatHolder& Holder() {
-  static FormatHolder holder;
+  static auto& holder = *new FormatHolder;
   return holder;
 }
 

@@ -21,7 +21,7 @@ struct SinkHolder {
 };
 
 SinkHolder& GlobalSink() {
-  static SinkHolder holder;
+  static auto& holder = *new SinkHolder;
   return holder;
 }
 

@@ -37,7 +37,7 @@ std::uint64_t Random::Below(std::uint64_t bound) {
 }
 
 Random& SystemRandom() {
-  static MachineRandom random;
+  static auto& random = *new MachineRandom;
   return random;
 }
 

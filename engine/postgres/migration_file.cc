@@ -184,10 +184,10 @@ absl::StatusOr<std::vector<Migration>> ParseMigrations(std::span<const Migration
 }
 
 const std::vector<Migration>& EmbeddedMigrations() {
-  static const std::vector<Migration> migrations = [] {
+  static const std::vector<Migration>& migrations = *[] {
     absl::StatusOr<std::vector<Migration>> parsed = ParseMigrations(kEmbeddedMigrations);
     ENGINE_CHECK(parsed.ok());
-    return *std::move(parsed);
+    return new std::vector(*std::move(parsed));
   }();
   return migrations;
 }

@@ -17,7 +17,7 @@ namespace {
 constexpr Duration kPresenceLockTimeout = std::chrono::seconds(1);
 
 // $1 replica, $2 feature level, $3..$6 streams, positions, fold versions, state digests.
-const Statement kBeatSql{
+const Statement& kBeatSql = *new Statement{
     "",
     "insert into halo_heartbeat as h (replica, at, server_start, feature_level, streams,"
     " positions, fold_versions, state_digests)"
@@ -30,14 +30,14 @@ const Statement kBeatSql{
 
 // A row that somebody else removes or writes at this moment is left to them. A time that lies
 // ahead is from a server whose clock was ahead of this one's.
-const Statement kSweepSql{
+const Statement& kSweepSql = *new Statement{
     "",
     "delete from halo_heartbeat where replica in (select d.replica from halo_heartbeat d"
     " where d.at not between pg_catalog.clock_timestamp() - '1 minute'::interval"
     " and pg_catalog.clock_timestamp() + '1 minute'::interval for update skip locked)"};
 
 // One row a replica and stream; a replica that has folded none has one without.
-const Statement kReadSql{
+const Statement& kReadSql = *new Statement{
     "",
     "select h.replica, h.at, h.feature_level, pg_catalog.clock_timestamp(),"
     " s.stream, s.position, s.fold_version, s.state_digest"

@@ -11,7 +11,7 @@ namespace engine::postgres {
 namespace {
 
 // $1 schema, $2 the routines' names.
-const Statement kRoutinesSql{
+const Statement& kRoutinesSql = *new Statement{
     "",
     "select pg_catalog.count(*), pg_catalog.count(*) filter"
     "  (where pg_catalog.has_function_privilege(p.oid, 'execute'))"

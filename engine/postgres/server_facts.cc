@@ -16,7 +16,7 @@ constexpr int kOldestServer = 140000;
 // Less may end the very statement that sets another timeout.
 constexpr int kLeastTimeoutMs = 1000;
 
-const Statement kFactsSql{
+const Statement& kFactsSql = *new Statement{
     "",
     "select pg_catalog.pg_backend_pid(), pg_catalog.current_setting('server_version_num')::int4,"
     " pg_catalog.current_setting('fsync'), pg_catalog.current_setting('full_page_writes'),"

@@ -86,8 +86,8 @@ inline constexpr Setting kPins[] = {{"enable_indexscan", "on"},
 // `local` is "true" for the transaction, "false" for the session.
 std::string NoTransactionTimeoutSql(std::string_view local);
 
-inline const Statement kListenSql{"", "listen halo_journal"};
-inline const Statement kNotifySql{"", "notify halo_journal"};
+inline const Statement& kListenSql = *new Statement{"", "listen halo_journal"};
+inline const Statement& kNotifySql = *new Statement{"", "notify halo_journal"};
 
 // Returns the statement that limits a transaction of simple queries whose client has stalled.
 std::string StallLimitSql();

@@ -36,12 +36,13 @@ const std::string kMarkedSql = absl::StrFormat(
     GUARD("postgres.slow-call", false) ? "" : "call %", kMarkClass);
 
 enum MarkedColumn { kMarkedName, kMarkedMark, kIsStalled, kWaitsForStandby };
-const Statement kListMarkedSql{
+const Statement& kListMarkedSql = *new Statement{
     "", "select t.name, t.mark, t.is_stalled, t.waits_for_standby from " + kMarkedSql};
-const Statement kEndSessionSql{.name = "",
-                               .sql = "select pg_catalog.pg_terminate_backend(t.pid) from " +
-                                      kMarkedSql + " where t.name = $1::text and t.is_stalled",
-                               .is_optional = true};
+const Statement& kEndSessionSql =
+    *new Statement{.name = "",
+                   .sql = "select pg_catalog.pg_terminate_backend(t.pid) from " + kMarkedSql +
+                          " where t.name = $1::text and t.is_stalled",
+                   .is_optional = true};
 
 }  // namespace
 

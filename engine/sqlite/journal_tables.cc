@@ -93,9 +93,10 @@ absl::Status WriteFloor(Connection& connection, StreamId stream, const Floor& fl
 absl::Status Insert(Connection& connection, const Appending& appending) {
   // A statement costs as much as a row, so rows go in eight at a time.
   static constexpr char kRow[] = "(?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
-  static const std::string one = std::string("insert or fail into halo_journal values ") + kRow;
-  static const std::string eight =
-      one + absl::StrFormat(",%1$s,%1$s,%1$s,%1$s,%1$s,%1$s,%1$s", kRow);
+  static const auto& one =
+      *new std::string(absl::StrFormat("insert or fail into halo_journal values %s", kRow));
+  static const auto& eight =
+      *new std::string(one + absl::StrFormat(",%1$s,%1$s,%1$s,%1$s,%1$s,%1$s,%1$s", kRow));
   std::vector<Value> values;
   for (std::span<const Record> rest = appending.rows; !rest.empty(); values.clear()) {
     const std::size_t count = rest.size() < 8 ? 1 : 8;

@@ -3,6 +3,7 @@
 #include <set>
 
 #include <absl/strings/str_format.h>
+#include <openssl/crypto.h>
 
 #include "engine/base/guard.h"
 #include "engine/file/file.h"
@@ -124,6 +125,8 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
                                                    std::vector<Stream> streams,
                                                    const StoreOptions& options) {
   RETURN_IF_ERROR(CheckArguments(streams, options));
+  // The store's threads use OpenSSL, and may still run while the process exits.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   streams.push_back(CheckpointTable());
   Catalogue catalogue = {AuditLog().definition().spec};
   for (const Stream& stream : streams) {

@@ -1,6 +1,9 @@
+late_exit = executable('late_exit', files('late_exit.cc'),
+  override_options: unoptimised, dependencies: store_dep)
 store_test = executable('store_test',
   files('history_test.cc', 'job_test.cc', 'open_test.cc', 'subscription_test.cc', 'write_test.cc'),
   runtime_cases,
   override_options: unoptimised,
+  cpp_args: '-DHALO_LATE_EXIT="@0@"'.format(late_exit.full_path()),
   dependencies: [engine_support_dep, postgres_support_dep, store_dep])
-test('store', store_test, protocol: 'gtest', suite: 'postgres', timeout: 300)
+test('store', store_test, protocol: 'gtest', suite: 'postgres', timeout: 300, depends: late_exit)

@@ -46,6 +46,14 @@ TEST_F(LibraryTest, RefusesAnotherProgramsStoreAndTakesNewStreams) {
   }
 }
 
+TEST_F(LibraryTest, StoreInAGlobalVariableWorksWhileTheProcessExits) {
+  const auto directory = support::PrivateDirectory::Make().value();
+  for (const std::string& where : {url, directory->path()}) {
+    const auto done = support::RunProcess({.argv = {HALO_LATE_EXIT, where}}, support::Soon());
+    EXPECT_EQ(done.value().exit.code, 0) << done->err;
+  }
+}
+
 TEST_F(LibraryOpenTest, CompactsStatesAndKeepsEvents) {
   const StateTable<int> limits(2, "limits", NumberIn, Duration(1));
   const StoreOptions eager = {.compaction_interval = std::chrono::milliseconds(5)};
