@@ -110,3 +110,11 @@ executable('budgets_bench', files('budgets.cc', '../tests/nemesis/budget_site.cc
 
 executable('enforcement_bench', files('enforcement.cc'), cpp_args: plane_args,
   dependencies: [bench_dep, kill_client_dep], override_options: quick_to_compile)
+
+# Like an embedder's program, it has neither the server nor the server's allocator.
+executable('library_bench',
+  files('library/ledgers.cc', 'library/main.cc', 'peers/connection.cc', 'support/loop.cc',
+        'targets/table.cc'),
+  cpp_args: '-DHALO_PEERS="' + meson.current_build_dir() / 'library' + '"',
+  dependencies: [benchmark_dep, postgres_support_dep, store_dep],
+  override_options: quick_to_compile)

@@ -1,9 +1,9 @@
 """Lints every source under the current folder that exempt.txt does not list.
 
 C++ gets clang-format and clang-tidy, shell scripts get shellcheck, Python gets flake8 and mypy.
-JavaScript gets prettier and eslint, and the browser's modules (*.js) also get tsc.
+JavaScript gets prettier and eslint; the browser's modules (*.js) and the benchmarks' also get tsc.
 GitHub's workflows get actionlint, if it is on PATH.
-BUILD is a configured build folder with its generated headers and the npm packages of this folder.
+BUILD is a build folder after `./dev lint --prepare`.
 Exit code 1 means a finding.
 """
 
@@ -46,12 +46,18 @@ def web_passes(build: pathlib.Path, files: list[pathlib.Path]) -> bool:
     there.mkdir(parents=True, exist_ok=True)
     for module in pathlib.Path(__file__).parent.glob("*.mjs"):
         shutil.copy(module, there)
+    benchmarks = [path for path in files if path.suffix == ".mjs" and path.parts[0] == "bench"]
+    for module in benchmarks:
+        shutil.copy(module, build / module)
     return all([
         passes([f"{there}/node_modules/.bin/prettier", "--log-level=warn", "--check"],
                [path for path in files if path.suffix in (".js", ".mjs", ".ts", ".css")]),
         passes([f"{there}/node_modules/.bin/eslint", f"--config={there}/eslint.config.mjs"],
                [path for path in files if path.suffix in (".js", ".mjs")]),
         passes([f"{there}/check_types.mjs"], [path for path in files if path.suffix == ".js"]),
+        passes([f"{there}/node_modules/.bin/tsc", "--strict", "--allowJs", "--checkJs", "--noEmit",
+                "--skipLibCheck", "--module", "nodenext", "--lib", "es2023"],
+               [build / module for module in benchmarks]),
     ])
 
 
