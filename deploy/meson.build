@@ -3,6 +3,8 @@ doc_dir = get_option('datadir') / 'doc/halo'
 install_data('../README.md', '../CHANGELOG.md', '../CONTRIBUTING.md', '../SECURITY.md',
   '../LICENSE', install_dir: doc_dir)
 install_subdir('examples', install_dir: doc_dir)
+install_data('../engine/examples/ledger.cc', install_dir: doc_dir / 'examples',
+  install_tag: 'devel')
 install_subdir('../docs', install_dir: doc_dir)
 
 configure_file(input: 'systemd/halo.service.in', output: 'halo.service',

@@ -81,16 +81,17 @@ class PackageTest(unittest.TestCase):
                           shell(f"cd {self.root}/tmp; {read_kill_list}"))
 
     def test_server_package_has_no_development_files(self):
-        self.assertNotRegex(run("dpkg-deb", "--contents", package()), r"(?m)\.(h|a|pc)$")
+        self.assertNotRegex(run("dpkg-deb", "--contents", package()), r"(?m)\.(h|a|pc|cc)$")
 
     def test_library_package_builds_the_documented_program(self):
         self.install(package().with_name(package().name.replace("halo", "libhalo-engine-dev")))
         self.inside("apt-get", "install", "-y", "--no-install-recommends", "g++", "pkgconf")
-        page = (self.root / "usr/share/doc/libhalo-engine-dev/embedding.md").read_text()
+        docs = self.root / "usr/share/doc/libhalo-engine-dev"
+        page = (docs / "embedding.md").read_text()
         blocks = dict(re.findall(r"^```(\w+)\n(.*?)^```", page, re.MULTILINE | re.DOTALL))
-        (self.root / "notes.cc").write_text(blocks["cpp"])
+        shutil.copy(docs / "examples/ledger.cc", self.root)
         self.inside("sh", "-ec", blocks["sh"])
-        self.assertIn(blocks["text"], self.inside("/notes", "/tmp/data"))
+        self.assertIn(blocks["text"], self.inside("/ledger", "/tmp/data"))
         # The whole archive links into a shared library.
         self.inside("sh", "-ec", "g++ -shared -Wl,--no-undefined,--whole-archive -lhalo-engine "
                     "-Wl,--no-whole-archive $(pkg-config --libs halo-engine)")
