@@ -1,3 +1,6 @@
+#include <algorithm>
+#include <string>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -18,10 +21,55 @@ TEST_F(EmbeddingTest, InstalledHeadersAreTheListedOnesAndIncludeNoOthers) {
   EXPECT_THAT(Shell("cat halo-engine.pc"), testing::Not(testing::HasSubstr("HALO_MUTANTS")));
 }
 
+TEST_F(EmbeddingTest, PageShowsTheExampleWhichIsShortAndHasNoSubclass) {
+  const std::string example = Shell(R"sh(cat "$SOURCE/engine/examples/ledger.cc")sh");
+  EXPECT_EQ(Shell("block cpp"), example);
+  EXPECT_LE(std::ranges::count(example, '\n'), 60);
+  EXPECT_THAT(example, testing::Not(testing::ContainsRegex("(class|struct) [^;{]*:")));
+}
+
 TEST_F(EmbeddingTest, ProgramRunsWithTheInstalledLibrary) {
   Install();
-  Shell("block cpp >notes.cc; block sh | PKG_CONFIG_PATH=$PWD sh -e");
-  ExpectRunsOnBothStores("./notes");
+  Shell(R"sh(cp "$(find root -name ledger.cc)" .; block sh | PKG_CONFIG_PATH=$PWD sh -e)sh");
+  ExpectRunsOnBothStores("./ledger");
+}
+
+// Each later block of C++ gets its own scope in the example's Run, after the store has opened.
+TEST_F(EmbeddingTest, FragmentsOfThePageCompile) {
+  Install();
+  Shell(R"sh(
+    awk '/^```$/ && inside { print "}"; inside = 0 }
+         inside
+         /^```cpp$/ && blocks++ { print "{\n#line " NR + 1 " \"embedding.md\""; inside = 1 }
+        ' "$page" >fragments
+    block cpp | sed '/Store::Open/r fragments' >fragments.cc
+    grep -q '^#line' fragments.cc
+    g++ -std=c++20 -fsyntax-only fragments.cc $(pkg-config --cflags ./halo-engine.pc)
+  )sh");
+}
+
+TEST_F(EmbeddingTest, ReleasedProgramCompilesUnchangedAndOpensItsOldStores) {
+  ASSERT_OK_AND_ASSIGN(const std::string new_url, support::SharedCluster().CreateDatabase("new"));
+  ASSERT_OK_AND_ASSIGN(const std::string old_url, support::SharedCluster().CreateDatabase("old"));
+  Install();
+  Shell(R"sh(
+    cp "$SOURCE/tests/released/ca59039/notes.cc.txt" notes.cc
+    g++ -std=c++20 notes.cc -o notes $(pkg-config --cflags --libs ./halo-engine.pc)
+    tar -xf "$SOURCE/tests/released/ca59039/notes.tar.gz"
+    psql -X -v ON_ERROR_STOP=1 -f notes.sql "$1"
+  )sh",
+        old_url);
+  for (const std::string& store : {std::string("new-data"), new_url}) {
+    EXPECT_EQ(Shell("./notes \"$1\"", store),
+              "replayed: ''\nnewest: '#1 hello'\nas leader: '#2 signed'\n")
+        << store;
+  }
+  for (const std::string& store :
+       {std::string("new-data"), new_url, std::string("notes-data"), old_url}) {
+    EXPECT_EQ(Shell("./notes \"$1\"", store),
+              "replayed: '#2 signed'\nnewest: '#3 hello'\nas leader: '#4 signed'\n")
+        << store;
+  }
 }
 
 TEST_F(EmbeddingTest, SubprojectNeedsOnlyTheEnginesDependenciesAndInstallsNothing) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "tests/support/postgres.h"
@@ -12,11 +13,11 @@
 
 namespace embedding {
 
-// `block LANGUAGE` prints the page's code block in that language.
+// `block LANGUAGE` prints the page's first code block in that language.
 inline constexpr char kShellPrelude[] = R"sh(
   set -euo pipefail
   page=$SOURCE/docs/embedding.md
-  block() { sed -n '/^```'"$1"'$/,/^```$/{/^```/!p}' "$page"; }
+  block() { sed -n '/^```'"$1"'$/,${/^```$/q;/^```/!p}' "$page"; }
 )sh";
 
 class EmbeddingTest : public testing::Test {
@@ -56,7 +57,7 @@ class EmbeddingTest : public testing::Test {
       git -C halo -c user.name=Ada -c user.email=ada@example.com commit -qm Engine
       mkdir subprojects
       block ini | sed "s,^url = .*,url = file://$PWD/halo," >subprojects/halo.wrap
-      block cpp >notes.cc
+      block cpp >ledger.cc
       block meson >meson.build
       echo "shared_library('whole', dependencies: dependency('halo-engine').as_link_whole())" \
         >>meson.build
@@ -65,16 +66,16 @@ class EmbeddingTest : public testing::Test {
   }
 
   void ExpectRunsOnBothStores(const std::string& program) const {
-    ASSERT_OK_AND_ASSIGN(const std::string url, support::SharedCluster().CreateDatabase("notes"));
+    ASSERT_OK_AND_ASSIGN(const std::string url, support::SharedCluster().CreateDatabase("ledger"));
     for (const std::string& store : {std::string("data"), url}) {
       SCOPED_TRACE(store);
       EXPECT_EQ(Shell(program + " \"$1\"", store), Shell("block text"));
-      EXPECT_EQ(Shell(program + " \"$1\"", store),
-                "replayed: '#2 signed'\nnewest: '#3 hello'\nas leader: '#4 signed'\n");
+      EXPECT_THAT(Shell(program + " \"$1\"", store), testing::StartsWith("balance: 140\n"));
     }
-    ASSERT_OK_AND_ASSIGN(const std::string rows,
-                         support::SqlValue(url, "select count(*) from halo_journal"));
-    EXPECT_EQ(rows, "4");
+    ASSERT_OK_AND_ASSIGN(
+        const std::string rows,
+        support::SqlValue(url, "select count(*) from halo_journal where stream_id = 1"));
+    EXPECT_EQ(rows, "6");
   }
 
  private:

@@ -8,7 +8,7 @@ namespace {
 TEST_F(EmbeddingTest, ProgramRunsWithTheEngineAsASubproject) {
   ConfigureSubproject();
   Shell("ninja -C build -j2");
-  ExpectRunsOnBothStores("build/notes");
+  ExpectRunsOnBothStores("build/ledger");
 }
 
 }  // namespace
