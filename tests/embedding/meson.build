@@ -3,14 +3,20 @@ if get_option('b_sanitize') != 'none'
   subdir_done()
 endif
 
+ledger_replica = executable('ledger_replica', files('ledger_replica.cc'),
+  override_options: unoptimised, dependencies: [store_dep])
+
 # `subproject` compiles the whole engine again, so it belongs to the slow suite.
-foreach source, suite : {'embedding_test.cc': 'e2e', 'subproject_test.cc': 'deploy'}
-  name = source.split('_')[0]
-  program = executable(name + '_test', files(source),
+foreach name, part : {
+  'embedding': {'suite': 'e2e', 'sources': files('embedding_test.cc', 'replicas_test.cc')},
+  'subproject': {'suite': 'deploy', 'sources': files('subproject_test.cc')},
+}
+  program = executable(name + '_test', part['sources'],
     override_options: unoptimised,
     cpp_args: ['-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
-               '-DHALO_BUILD_ROOT="' + meson.project_build_root() + '"'],
+               '-DHALO_BUILD_ROOT="' + meson.project_build_root() + '"',
+               '-DHALO_LEDGER_REPLICA="' + ledger_replica.full_path() + '"'],
     dependencies: [postgres_support_dep])
-  test(name, program, protocol: 'gtest', suite: suite, is_parallel: false, timeout: 300,
-    depends: halo_engine_lib)
+  test(name, program, protocol: 'gtest', suite: part['suite'], is_parallel: false, timeout: 300,
+    depends: [halo_engine_lib, ledger_replica])
 endforeach

@@ -1,0 +1,144 @@
+// The ledger of engine/examples, driven by commands. It must have no retries and no recovery code,
+// because replicas_test.cc shows that a program needs none.
+//
+// usage: ledger_replica DATABASE_URL
+//
+// A line of input is `ID COMMAND ARGUMENTS`, and runs on its own thread. Each line of the answer
+// begins with the ID, and the last one is `ID end STATUS`.
+
+#include <atomic>
+#include <iostream>
+#include <sstream>
+
+#include "engine/store.h"
+
+namespace {
+
+// An event is an amount, followed by a reference that makes it unique.
+std::int64_t ParseAmount(const engine::Record& record) {
+  return std::stoll(std::string(record.payload.view()));
+}
+std::int64_t AddAmount(std::int64_t balance, const engine::Record& event) {
+  return balance + ParseAmount(event);
+}
+const engine::EventTable<std::int64_t> kAccounts(1, "accounts", AddAmount);
+const engine::StateTable<std::int64_t> kTotals(2, "totals", ParseAmount);
+
+// The sum of the positions reveals a skipped event that a repeated one hides from the count.
+engine::Decision Count(const engine::Reader& state, const engine::Record& event) {
+  const auto add = [&](const std::string& key, std::int64_t amount) {
+    return kTotals.Put(key, std::to_string(state.Get(kTotals, key) + amount));
+  };
+  return engine::Changes{add("events", 1),
+                         add("positions", static_cast<std::int64_t>(event.position))};
+}
+
+void Print(const std::string& id, const std::string& text) {
+  std::cout << id + " " + text + "\n" << std::flush;
+}
+
+void Print(const std::string& id, const std::vector<engine::Record>& events) {
+  for (const engine::Record& event : events) {
+    Print(id, std::to_string(engine::Raw(event.position)) + " " + event.key + " " +
+                  std::string(event.payload.view()));
+  }
+}
+
+// Books the amount `count` times in one write, and prints the status code with each event.
+absl::Status Book(engine::Store& store, const std::string& id, const std::string& account,
+                  std::int64_t amount, int count) {
+  static std::atomic<int> serial = 0;
+  engine::Changes changes;
+  for (int i = 0; i < count; ++i) {
+    changes.push_back(kAccounts.Append(
+        account, std::to_string(amount) + "/" + id + "/" + std::to_string(++serial)));
+  }
+  const auto decide = [&](const engine::Reader& state) -> engine::Decision {
+    if (state.Get(kAccounts, account) + amount * count < 0) {
+      return absl::FailedPreconditionError("insufficient funds");
+    }
+    return changes;
+  };
+  const absl::Status status = store.Write(decide).status();
+  for (const engine::Change& change : changes) {
+    Print(id, "write " + change.payload + " " + absl::StatusCodeToString(status.code()));
+  }
+  return status;
+}
+
+// Prints events until the first error.
+absl::Status Subscribe(engine::Store& store, const std::string& id, const std::string& saved) {
+  engine::Checkpoint after;
+  if (!saved.empty()) {
+    ASSIGN_OR_RETURN(after, engine::Checkpoint::Parse(saved));
+  }
+  engine::Subscription subscription = store.Subscribe(kAccounts, after);
+  while (true) {
+    ASSIGN_OR_RETURN(const auto events, subscription.Next(std::chrono::hours(1)));
+    Print(id, "checkpoint " + subscription.checkpoint().ToString());
+    Print(id, events);
+  }
+}
+
+absl::Status Execute(engine::Store& store, const engine::Job& counter, const std::string& id,
+                     const std::string& line) {
+  static std::atomic<bool> is_load_on = false;
+  std::string command;
+  std::string argument;
+  std::int64_t amount = 0;
+  int count = 0;
+  std::istringstream(line) >> command >> argument >> amount >> count;
+  if (command == "book") {
+    return Book(store, id, argument, amount, count);
+  }
+  if (command == "subscribe") {
+    return Subscribe(store, id, argument);
+  }
+  if (command == "load") {
+    is_load_on = argument == "on";
+  } else if (command == "deposit-under-load") {
+    while (is_load_on) {
+      Book(store, id, argument, 1, 1).IgnoreError();  // It has printed its status.
+    }
+  } else if (command == "balance") {
+    ASSIGN_OR_RETURN(const std::int64_t balance, store.Read(kAccounts, argument));
+    Print(id, std::to_string(balance));
+  } else if (command == "total") {
+    ASSIGN_OR_RETURN(const std::int64_t total, store.Read(kTotals, argument));
+    Print(id, std::to_string(total));
+  } else if (command == "history") {
+    ASSIGN_OR_RETURN(const auto history, store.History(kAccounts, argument));
+    Print(id, history);
+  } else if (command == "role") {
+    Print(id, counter.is_leading() ? "leader" : "follower");
+  } else {
+    return absl::InvalidArgumentError("unknown command " + command);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Run(const std::string& where) {
+  ASSIGN_OR_RETURN(const auto store, engine::Store::Open(where, {kAccounts, kTotals},
+                                                         {.lease_ttl = std::chrono::seconds(1)}));
+  ASSIGN_OR_RETURN(const auto counter, store->SubscribeAsLeader("counter", kAccounts, Count));
+  std::vector<engine::Thread> threads;
+  for (std::string id, line; std::getline(std::cin >> id, line);) {
+    threads.emplace_back("command", [&, id, line] {
+      const absl::Status status = Execute(*store, *counter, id, line);
+      Print(id,
+            engine::IsHistoryChanged(status) ? "end history changed" : "end " + status.ToString());
+    });
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  const absl::Status status =
+      argc == 2 ? Run(argv[1]) : absl::InvalidArgumentError("usage: ledger_replica DATABASE_URL");
+  if (!status.ok()) {
+    std::cerr << status << "\n";
+  }
+  return status.ok() ? 0 : 1;
+}

@@ -1,0 +1,306 @@
+// Three processes of ledger_replica.cc share a Postgres. Their answers are compared with the
+// journal's rows, which the tests read in SQL.
+
+#include <array>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/embedding/replica.h"
+#include "tests/support/pgbouncer.h"
+#include "tests/support/postgres.h"
+#include "tests/support/status_matchers.h"
+
+namespace embedding {
+namespace {
+
+constexpr char kOverdraft[] = "FAILED_PRECONDITION: insufficient funds";
+constexpr char kHistoryChanged[] = "history changed";
+
+struct Node : Replica {
+  int subscription = 0;
+  std::size_t subscribed_after = 0;  // The position of the checkpoint that it started from.
+  std::vector<int> writers;
+};
+
+class LedgerReplicasTest : public testing::Test {
+ protected:
+  // All three open the empty database at once.
+  void SetUp() override {
+    ASSERT_OK_AND_ASSIGN(cluster_, support::PostgresCluster::Start());
+    ASSERT_OK(support::Sql(cluster_->Url("postgres"), "create database ledger"));
+    url_ = cluster_->Url("ledger");
+    for (Node& node : nodes_) {
+      ASSERT_OK(node.Start(url_));
+      node.subscription = node.Send("subscribe");
+    }
+    ExpectAllServe();
+    ASSERT_FALSE(HasFailure());
+  }
+
+  // Runs a script in the cluster's directory, with its superuser as the default for libpq.
+  void RunScript(const std::string& script) const {
+    EXPECT_OK(support::RunToSuccess(
+        {.argv = {"sh", "-ec", script},
+         .env = {"PGHOST=" + cluster_->socket_directory(),
+                 "PGPORT=" + std::to_string(cluster_->port()), "PGUSER=postgres"},
+         .working_directory = cluster_->socket_directory()},
+        engine::Deadline::After(std::chrono::minutes(1))));
+  }
+
+  Lines Select(const std::string& column, const std::string& clauses = "") const {
+    const auto rows = support::Sql(
+        url_,
+        "with events as (select position, encode(key, 'escape') as account, "
+        "encode(record, 'escape') as payload from halo_journal where stream_id = 1) select " +
+            column + " from events " + clauses);
+    EXPECT_OK(rows);
+    Lines lines;
+    for (const Lines& row : rows.value_or(support::Rows())) {
+      lines.push_back(row[0]);
+    }
+    return lines;
+  }
+
+  // Returns rows as the program prints them.
+  Lines Events(const std::string& where = "") const {
+    return Select("concat_ws(' ', position, account, payload)", where + " order by position");
+  }
+
+  // Kills the process, and resumes its subscription from `saved` in a new one.
+  void Restart(Node& node, const Answer& saved) const {
+    ASSERT_OK(node.Start(url_));
+    node.subscription = node.Send("subscribe " + saved.checkpoint);
+    node.subscribed_after += saved.lines.size();
+  }
+
+  Node& Leader() {
+    std::size_t i = 0;
+    EXPECT_TRUE(Eventually([&] { return nodes_[++i % 3].Ask("role") == Lines{"leader"}; }));
+    return nodes_[i % 3];
+  }
+
+  // Each process writes to a shared account and to one of its own.
+  void StartLoad() {
+    for (std::size_t i = 0; i < nodes_.size(); ++i) {
+      nodes_[i].Ask("load on");
+      nodes_[i].writers = {nodes_[i].Send("deposit-under-load shared"),
+                           nodes_[i].Send("deposit-under-load own" + std::to_string(i))};
+    }
+    WaitForWrites();
+  }
+
+  void WaitForWrites() {
+    for (Node& node : nodes_) {
+      const std::size_t goal = node.writes().size() + 5 * node.writers.size();
+      EXPECT_TRUE(Eventually([&] { return node.writes().size() >= goal; }));
+    }
+  }
+
+  void StopLoad() {
+    WaitForWrites();
+    for (Node& node : nodes_) {
+      node.Ask("load off");
+      for (const int writer : node.writers) {
+        node.Wait(writer);
+      }
+    }
+  }
+
+  void ExpectOneWithdrawalWins() {
+    const std::string account = "race" + std::to_string(++races_);
+    nodes_[0].Ask("book " + account + " 100 1");
+    std::array<int, 50> ids = {};
+    for (std::size_t i = 0; i < ids.size(); ++i) {
+      ids[i] = nodes_[i % 3].Send("book " + account + " -100 1");
+    }
+    std::map<std::string, int> outcomes;
+    for (std::size_t i = 0; i < ids.size(); ++i) {
+      ++outcomes[nodes_[i % 3].Wait(ids[i]).status];
+    }
+    EXPECT_EQ(outcomes, (std::map<std::string, int>{{"OK", 1}, {kOverdraft, 49}}));
+    EXPECT_EQ(Select("count(*)", "where account = '" + account + "'"), Lines{"2"});
+  }
+
+  void ExpectAcknowledgedWritesOnce() {
+    const Lines payloads = Select("payload");
+    const std::set<std::string> stored(payloads.begin(), payloads.end());
+    EXPECT_EQ(stored.size(), payloads.size());
+    for (Node& node : nodes_) {
+      for (const auto& [payload, code] : node.writes()) {
+        if (code != "UNKNOWN") {
+          // No outage lasts as long as the timeout, so only a withdrawal may be refused.
+          ASSERT_TRUE(code == "OK" || payload.starts_with('-')) << payload << " " << code;
+          ASSERT_EQ(stored.contains(payload), code == "OK" && !lost_.contains(payload)) << payload;
+        }
+      }
+    }
+  }
+
+  void ExpectAccountMatchesJournal(const std::string& account) {
+    const std::string where = "where account = '" + account + "'";
+    const Lines balance = Select("coalesce(sum(split_part(payload, '/', 1)::bigint), 0)", where);
+    const Lines history = Events(where);
+    for (Node& node : nodes_) {
+      EXPECT_EQ(node.Ask("balance " + account), balance);
+      EXPECT_EQ(node.Ask("history " + account), history);
+    }
+  }
+
+  Answer ExpectSubscriberCatchesUp(Node& node) const {
+    const Lines events = Events("where position > " + std::to_string(node.subscribed_after));
+    const Answer answer = node.Wait(node.subscription, events.size());
+    EXPECT_EQ(answer.status, "");
+    EXPECT_EQ(answer.lines, events);
+    return answer;
+  }
+
+  void ExpectEachEventCountedOnce() {
+    const Lines count = Select("count(*)");
+    const Lines positions = Select("sum(position)");
+    EXPECT_TRUE(Eventually([&] { return nodes_[0].Ask("total events") == count; }));
+    for (Node& node : nodes_) {
+      EXPECT_EQ(node.Ask("total events"), count);
+      EXPECT_EQ(node.Ask("total positions"), positions);
+    }
+  }
+
+  void ExpectAllServe() {
+    for (Node& node : nodes_) {
+      node.Ask("book shared 7 1");
+    }
+    ExpectOneWithdrawalWins();
+    ExpectAcknowledgedWritesOnce();
+    ExpectAccountMatchesJournal("shared");
+    for (Node& node : nodes_) {
+      ExpectSubscriberCatchesUp(node);
+    }
+    ExpectEachEventCountedOnce();
+  }
+
+  // Neither the running subscriber nor one that resumes from `saved` may get a further event.
+  static void ExpectHistoryChanged(Node& node, const Answer& saved) {
+    const Answer resumed = node.Wait(node.Send("subscribe " + saved.checkpoint), 1);
+    EXPECT_EQ(resumed.status, kHistoryChanged);
+    EXPECT_EQ(resumed.lines, Lines());
+    const Answer running = node.Wait(node.subscription, saved.lines.size() + 1);
+    EXPECT_EQ(running.status, kHistoryChanged);
+    EXPECT_EQ(running.lines, saved.lines);
+  }
+
+  // `restore` must bring back the database as it is at this call. The first process runs all the
+  // time. The others are paused, so the first new history they see is a shorter and a longer one.
+  void ExpectSurvivesRestore(const std::function<void()>& restore) {
+    const Answer at_backup = ExpectSubscriberCatchesUp(nodes_[0]);
+    nodes_[0].Ask("book lost 100 1");
+    ExpectAllServe();
+    const Answer saved = ExpectSubscriberCatchesUp(nodes_[0]);
+    const Lines lost =
+        Select("payload", "where position > " + std::to_string(at_backup.lines.size()));
+    lost_.insert(lost.begin(), lost.end());
+
+    nodes_[1].Signal(SIGSTOP);
+    nodes_[2].Signal(SIGSTOP);
+    restore();
+    ASSERT_EQ(Events(), at_backup.lines);
+    nodes_[0].Ask("book shared 3 2");
+    ASSERT_LT(Events().size(), saved.lines.size());
+    ExpectHistoryChanged(nodes_[0], saved);
+    nodes_[1].Signal(SIGCONT);
+    ExpectHistoryChanged(nodes_[1], saved);
+
+    for (int i = 0; i < 20; ++i) {
+      nodes_[1].Ask("book shared 5 1");
+    }
+    ASSERT_GT(Events().size(), saved.lines.size());
+    const int withdrawal = nodes_[2].Send("book lost -100 1");
+    nodes_[2].Signal(SIGCONT);
+    EXPECT_EQ(nodes_[2].Wait(withdrawal).status, kOverdraft);
+    ExpectHistoryChanged(nodes_[2], saved);
+
+    // A new process has only the checkpoint to tell the two histories apart.
+    Replica fresh;
+    ASSERT_OK(fresh.Start(url_));
+    EXPECT_EQ(fresh.Wait(fresh.Send("subscribe " + saved.checkpoint), 1).status, kHistoryChanged);
+    fresh.Signal(SIGKILL);
+
+    // A checkpoint that the backup covers is still valid.
+    for (Node& node : nodes_) {
+      node.subscription = node.Send("subscribe " + at_backup.checkpoint);
+      node.subscribed_after = at_backup.lines.size();
+    }
+    ExpectAllServe();
+    ExpectAccountMatchesJournal("lost");
+  }
+
+  std::unique_ptr<support::PostgresCluster> cluster_;
+  std::string url_;
+  std::array<Node, 3> nodes_;
+  std::set<std::string> lost_;  // The payloads that a restore has discarded.
+  int races_ = 0;
+};
+
+TEST_F(LedgerReplicasTest, SurviveKillsOfTheLeaderUnderLoad) {
+  for (int round = 0; round < 2; ++round) {
+    Node& leader = Leader();
+    const Answer saved = ExpectSubscriberCatchesUp(leader);
+    StartLoad();
+    Restart(leader, saved);
+    leader.writers.clear();
+    StopLoad();
+    ExpectAllServe();
+  }
+}
+
+TEST_F(LedgerReplicasTest, SurviveARestartAndACrashOfPostgresUnderLoad) {
+  for (const auto mode : {support::StopMode::kFast, support::StopMode::kImmediate}) {
+    StartLoad();
+    ASSERT_OK(cluster_->Stop(mode));
+    ASSERT_OK(cluster_->StartAgain());
+    StopLoad();
+    ExpectAllServe();
+  }
+}
+
+TEST_F(LedgerReplicasTest, SurviveTheRestoreOfADump) {
+  RunScript("pg_dump --format=custom --file backup ledger");
+  ExpectSurvivesRestore([&] {
+    RunScript(R"sh(
+      dropdb --force ledger
+      createdb ledger
+      pg_restore --single-transaction --dbname ledger backup
+    )sh");
+  });
+}
+
+TEST_F(LedgerReplicasTest, SurviveTheRestoreOfADataDirectory) {
+  const auto run_while_stopped = [&](const std::string& script) {
+    ASSERT_OK(cluster_->Stop(support::StopMode::kFast));
+    RunScript(script);
+    ASSERT_OK(cluster_->StartAgain());
+  };
+  run_while_stopped("cp -a data backup");
+  ExpectSurvivesRestore([&] { run_while_stopped("rm -r data; mv backup data"); });
+}
+
+TEST_F(LedgerReplicasTest, ReadALongHistoryDirectlyAndThroughPgBouncer) {
+  ASSERT_OK_AND_ASSIGN(const auto pooler, support::PgBouncer::Start(*cluster_));
+  ASSERT_OK(nodes_[2].Start(pooler->Through(url_)));
+  nodes_[2].subscription = nodes_[2].Send("subscribe");
+  for (std::size_t i = 0; i < 26; ++i) {
+    nodes_[i % 3].Ask("book shared 1 100");
+    nodes_[i % 3].Ask("book other 1 1");
+  }
+  ASSERT_GT(Events("where account = 'shared'").size(), 2'600U);
+  ExpectAllServe();
+  ExpectAccountMatchesJournal("other");
+}
+
+}  // namespace
+}  // namespace embedding
