@@ -42,6 +42,7 @@ struct PendingCommand {
   // It came after the store was asked for keys, so it may be a retry all the same.
   bool is_key_unchecked = false;
   bool has_met_kept_key = false;  // Such a command has failed its transaction.
+  int deferrals = 0;              // How often it was moved to a later batch.
 };
 
 // Adds the command's key, and its fence unless that is there.

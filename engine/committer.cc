@@ -20,6 +20,8 @@ namespace {
 // Between two attempts to reach the store while an outcome is unknown.
 constexpr Duration kSettleInterval = std::chrono::milliseconds(50);
 
+constexpr int kMaxDeferrals = 2;
+
 // The batch's own rows, as news after the tails that were read under the lock.
 News OwnNews(const std::vector<Record>& rows, const LockedState& state) {
   News news;
@@ -114,6 +116,11 @@ bool Committer::RunOptimistic(Leftovers& left) {
   const Duration began = SystemClock().SinceBoot();
   // The commands are taken first, so that the transaction's clock is not before their arrival.
   Commands commands = TakeWaitingForGuess();
+  // A command that conflicts with every batch would wait for as long as one is not yet folded.
+  const bool is_starving = !commands.empty() && commands.front().deferrals >= kMaxDeferrals;
+  if (GUARD_AGAINST("committer.starvation", is_starving)) {
+    AnswerLast(left);
+  }
   const auto transaction = commands.empty() ? nullptr : journal_.BeginOptimistic();
   const ViewPtr view = follower_.ViewForWriters();
   if (transaction == nullptr || !MayGuess(transaction->expected(), *view, left.last.get())) {
@@ -399,6 +406,7 @@ void Committer::JudgeAll(Commands& commands, const View& view, const LockedState
       continue;
     }
     if (batch.Judge(pending, view, state) == Batch::Verdict::kDeferred) {
+      ++pending.deferrals;
       later.push_back(std::move(pending));
       ++deferred;
     } else {

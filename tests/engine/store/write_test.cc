@@ -66,6 +66,29 @@ TEST_F(LibraryTest, IndependentWritesShareTransactionsAndKeepTheirHistories) {
   }
 }
 
+TEST_F(LibraryTest, BusyWritersDoNotStarveAWriteThatReadsAllKeys) {
+  constexpr std::uint64_t kWriters = 32;
+  const auto peer = OpenPeer();
+  std::atomic<bool> is_done = false;
+  std::vector<Thread> writers;
+  writers.reserve(kWriters);
+  for (std::uint64_t i = 0; i < kWriters; ++i) {
+    writers.emplace_back("writer", [&, i] {
+      while (!is_done && Commit(*peer, {kAccounts.Append(std::to_string(i), "1")}).ok()) {
+      }
+    });
+  }
+  for (int i = 0; i < 60 && !HasFailure(); ++i) {
+    std::vector<std::uint64_t> ends;
+    EXPECT_OK(peer->Write([&](const Reader& state) {
+      ends.push_back(Raw(state.End(kAccounts).position()));
+      return Changes{kNotes.Append("")};
+    }));
+    EXPECT_LE(ends.back() - ends.front(), 10 * kWriters);
+  }
+  is_done = true;
+}
+
 TEST_F(LibraryTest, RefusesARecordThatTheTableCannotFold) {
   ASSERT_THAT(Commit(*store, {kAccounts.Append("a", "5"), kAccounts.Append("a", "five")}),
               StatusIs(StatusCode::kInternal, HasSubstr("stoi")));
