@@ -228,10 +228,10 @@ class Store {
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunAsLeader(const std::string& lease,
                                                                  Lead lead);
 
-  // Passes each event of the stream to `react`, in the process that holds the lease `name`. Its
-  // changes commit with a checkpoint under that name, so each event takes effect exactly once, also
-  // across crashes and restores. `react` runs as Write's function does, and sees its changes for
-  // all earlier events. An event that it refuses is tried again every second, and never skipped.
+  // Passes each event of the stream to `react`, in the process that holds the lease `NAME/STREAM`.
+  // Its changes commit with a checkpoint, so each event takes effect exactly once, also across
+  // crashes and restores. `react` runs as Write's function does, and sees its changes for all
+  // earlier events. An event that it refuses is tried again every second, and never skipped.
   using React = std::function<Decision(const Reader& state, const Record& event)>;
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> SubscribeAsLeader(const std::string& name,
                                                                        const Stream& events,

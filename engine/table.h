@@ -18,6 +18,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -73,13 +74,18 @@ struct StateCodec {
   std::function<absl::StatusOr<State>(std::string_view)> load = {};
 };
 
-// A stream with a state for each key. State must be copyable and have a default value.
+// A stream with a state for each key. State must be a value: it has a default, its copies share
+// nothing that can change, and it points into no record.
 //
 // The table's function runs on the store's threads, in every process and again at every start. It
 // must depend only on its state and the record's key, payload, position and time. A write tries it
 // first, and is refused if it fails or throws. If it fails on a stored record, the store stops.
 template <class State>
 class Table : public Stream {
+  static_assert(!std::is_convertible_v<State, std::shared_ptr<void>> && !std::is_pointer_v<State> &&
+                    !std::is_same_v<State, std::string_view>,
+                "a state must be a value, or a shared_ptr to const");
+
  protected:
   using Fold = std::function<absl::StatusOr<State>(const State* before, const Record&)>;
 

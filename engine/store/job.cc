@@ -18,6 +18,7 @@ constexpr Duration kReactionRetryPause = std::chrono::seconds(1);
 // writers wait for it.
 constexpr std::size_t kReactionBytes = std::size_t{256} << 10;
 constexpr Duration kReactionTime = std::chrono::milliseconds(20);
+constexpr std::size_t kCheckpointBytes = RowCost(128, 64);
 // The destruction of a job waits for the transaction under way.
 constexpr Duration kReactionTimeout = std::chrono::seconds(5);
 
@@ -77,6 +78,7 @@ struct Subscriber {
         core.WaitForChange(stream, *view, Deadline::After(kReactionRetryPause), &term);
       }
     }
+    job.Report(term, absl::OkStatus());  // The next leader reports what still fails.
   }
 
   absl::StatusOr<bool> CommitPage(const View& view, const Fence& fence) const {
@@ -107,7 +109,8 @@ struct Subscriber {
     const Deadline until = Deadline::After(kReactionTime);
     Checkpoint done;
     for (const Record& event : events) {
-      const absl::Status status = state.Decide([&] { return react(state, event); });
+      const absl::Status status =
+          state.Decide([&] { return react(state, event); }, kCheckpointBytes);
       if (!GUARD("library.skips-no-event", status.ok())) {
         if (&event != &events.front()) {
           break;
@@ -144,8 +147,8 @@ absl::StatusOr<std::unique_ptr<Job>> Store::SubscribeAsLeader(const std::string&
     return absl::InvalidArgumentError("stream " + events.name() +
                                       " holds states, which compaction could remove unseen");
   }
-  return LeasedJob::Start(core_, name,
-                          Subscriber{*core_, events, events.name() + "/" + name, std::move(react)});
+  const std::string lease = name + "/" + events.name();
+  return LeasedJob::Start(core_, lease, Subscriber{*core_, events, lease, std::move(react)});
 }
 
 }  // namespace engine

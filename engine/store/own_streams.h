@@ -11,7 +11,7 @@ namespace engine {
 inline constexpr std::uint32_t kFirstOwnStream = 1'000'000;
 inline constexpr std::string_view kOwnStreamPrefix = "halo-";
 
-// A key is the subscribed stream's name, a slash, and the subscriber's name.
+// A key is the name of the subscriber's lease.
 const StateTable<Checkpoint>& CheckpointTable();
 
 // Makes the audit lane verify the hash chain of Store::AuditLog().

@@ -32,7 +32,8 @@ absl::Status ExplainGap(Journal& journal, const Stream& stream, Position missing
     return absl::OutOfRangeError("compaction has removed " + record +
                                  "; read the table, and subscribe from Reader::End");
   }
-  return absl::DataLossError(record + " is missing");
+  return tail.position < missing ? absl::UnavailableError("the store now ends before " + record)
+                                 : absl::DataLossError(record + " is missing");
 }
 
 }  // namespace

@@ -67,7 +67,18 @@ const void* ViewReader::FindState(const Stream& table, std::string_view key) con
   return row == nullptr ? nullptr : row->state.get();
 }
 
+// A record gets its digest only in the commit. The error moves a reaction to the next transaction.
+void ViewReader::RequireCommitted(bool is_committed) const {
+  if (!GUARD("library.committed-version", is_committed)) {
+    error_.Update(absl::AbortedError("an earlier reaction has not committed yet"));
+  }
+}
+
 std::uint64_t ViewReader::Version(const Stream& table, std::string_view key) const {
+  if (!table.definition().spec.keyed) {
+    error_.Update(absl::InvalidArgumentError("stream " + table.name() + " has no keys; use End"));
+  }
+  RequireCommitted(!changed_.contains(FactOf(table, key)));
   const TableRow* row = FindRow(table, key);
   return row == nullptr ? 0 : Raw(row->digest);
 }
@@ -76,6 +87,7 @@ Checkpoint ViewReader::End(const Stream& stream) const {
   if (!IsOpened(stream)) {
     return {};
   }
+  RequireCommitted(!counts_.contains(stream.id()));
   TrackPrefix(stream, "");
   const StreamView& end = *view_.Find(stream.id());
   return {end.position, end.digest};
@@ -109,7 +121,7 @@ void ViewReader::VisitStates(const Stream& table, std::string_view prefix,
   }
 }
 
-absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide) {
+absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_t spare_bytes) {
   Changes changes;
   const absl::Status decided = RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
     ASSIGN_OR_RETURN(changes, decide());
@@ -121,7 +133,8 @@ absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide) {
   const std::size_t bytes_before = bytes_;
   Rows added;
   for (Change& change : changes) {
-    if (absl::Status status = Add(std::move(change), added); !status.ok()) {
+    if (absl::Status status = Add(std::move(change), kMaxTransactionBytes - spare_bytes, added);
+        !status.ok()) {
       for (; records_.size() > records_before; records_.pop_back()) {
         --counts_[records_.back().stream];
       }
@@ -136,14 +149,14 @@ absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide) {
   return absl::OkStatus();
 }
 
-absl::Status ViewReader::Add(Change change, Rows& added) {
+absl::Status ViewReader::Add(Change change, std::size_t max_bytes, Rows& added) {
   const Stream& stream = change.stream;
   RETURN_IF_ERROR(core_.CheckOpened(stream));
   RETURN_IF_ERROR(CheckChange(change));
   bytes_ += RowCost(change.key.size(), change.payload.size());
-  if (bytes_ > kMaxTransactionBytes) {
+  if (bytes_ > max_bytes) {
     return absl::InvalidArgumentError(
-        absl::StrFormat("the records of one write exceed %d bytes", kMaxTransactionBytes));
+        absl::StrFormat("the records of one write exceed %d bytes", max_bytes));
   }
   Record record;
   record.stream = stream.id();
@@ -163,7 +176,6 @@ absl::Status ViewReader::Add(Change change, Rows& added) {
     record.previous = before == nullptr ? Position::kBeforeFirst : before->position;
     record.at = context_->now;
     record.payload = Payload(change.payload);
-    record.digest = ChainDigest(tail->digest, Raw(record.position));  // It serves as a version.
     // A committed record that the table's function refuses would stop every process for good.
     const absl::StatusOr<TableRowPtr> row = EvolveRow(stream, before, record);
     if (!GUARD("library.trial", row.ok())) {

@@ -22,12 +22,13 @@ class ViewReader final : public Reader {
   Timestamp now() const override;
 
   const View& view() const { return view_; }
-  // An accessor cannot fail, so it notes a foreign stream here and returns nothing.
+  // An accessor cannot fail, so it notes its error here and returns nothing.
   const absl::Status& error() const { return error_; }
 
   // Runs the embedder's function and adds all its changes or none. Later reads see them.
+  // They must leave `spare_bytes` of the transaction free.
   // REQUIRES: this is a write.
-  absl::Status Decide(absl::FunctionRef<Decision()> decide);
+  absl::Status Decide(absl::FunctionRef<Decision()> decide, std::size_t spare_bytes = 0);
   std::size_t bytes() const { return bytes_; }
   std::vector<RecordDraft> TakeRecords() { return std::move(records_); }
 
@@ -40,9 +41,10 @@ class ViewReader final : public Reader {
                    const StateVisitor& visit) const override;
 
   bool IsOpened(const Stream& stream) const;
+  void RequireCommitted(bool is_committed) const;
   const TableRow* FindRow(const Stream& table, std::string_view key) const;
   void TrackPrefix(const Stream& table, std::string_view prefix) const;
-  absl::Status Add(Change change, Rows& added);
+  absl::Status Add(Change change, std::size_t max_bytes, Rows& added);
 
   const StoreCore& core_;
   const View& view_;

@@ -66,6 +66,37 @@ TEST_F(LibraryTest, ReactionListsItsEarlierChanges) {
   EXPECT_EQ(AwaitTotal(*store, 1), 7);
 }
 
+TEST_F(LibraryTest, OneNameSubscribesToTwoStreams) {
+  ASSERT_OK(Commit(*store, {kAccounts.Append("a", "1"), kNotes.Append("10")}));
+  const auto first = store->SubscribeAsLeader("totals", kAccounts, AddToTotal).value();
+  const auto second = store->SubscribeAsLeader("totals", kNotes, AddToTotal).value();
+  EXPECT_EQ(AwaitTotal(*store, 11), 11);
+}
+
+TEST_F(LibraryTest, ReactionSeesOnlyCommittedVersions) {
+  Book("a", {1, 10});
+  std::atomic<std::uint64_t> seen = 0;
+  const auto react = [&](const Reader& state, const Record& event) {
+    seen = state.Version(kLimits, "total");
+    return AddToTotal(state, event);
+  };
+  const auto job = store->SubscribeAsLeader("totals", kAccounts, react).value();
+  EXPECT_EQ(AwaitTotal(*store, 11), 11);
+  EXPECT_EQ(seen, Raw(store->History(kLimits, "total").value().front().digest));
+  EXPECT_THAT(store->Read([](const Reader& state) { state.Version(kNotes, "a"); }),
+              StatusIs(StatusCode::kInvalidArgument));
+}
+
+TEST_F(LibraryTest, NamesTheEventWhoseChangesLeaveNoRoomForTheCheckpoint) {
+  Book("a", {1});
+  const auto react = [](const Reader&, const Record&) {
+    return Changes(4, kNotes.Append(std::string(kMaxRecordBytes - RowCost(0, 0), 'x')));
+  };
+  const auto job = store->SubscribeAsLeader("large", kAccounts, react).value();
+  ASSERT_TRUE(support::WaitFor([&] { return !job->status().ok(); }, support::Soon()));
+  EXPECT_THAT(job->status().ToString(), HasSubstr("event 1 of accounts"));
+}
+
 TEST_F(LibraryTest, RefusedEventIsRetriedAndLeavesNothingBehind) {
   Book("a", {1, 10, 100});
   std::atomic<bool> is_broken = true;
