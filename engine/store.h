@@ -59,7 +59,7 @@ class Checkpoint {
   static Checkpoint After(const Record& record) { return {record.position, record.digest}; }
   Checkpoint(Position position, Digest digest) : position_(position), digest_(digest) {}
 
-  // Parse reads what ToString returned, and fails with kInvalidArgument on any other text.
+  // Parse reads what ToString returned, also as a line of a file. It fails with kInvalidArgument.
   std::string ToString() const;
   static absl::StatusOr<Checkpoint> Parse(std::string_view text);
 
@@ -118,8 +118,15 @@ class Reader {
                            const StateVisitor& visit) const = 0;
 };
 
-// The records to commit together, or why the write is refused.
-using Decision = absl::StatusOr<Changes>;
+// The records to commit together, or why the write is refused. An OK status means no changes.
+struct Decision : absl::StatusOr<Changes> {
+  // NOLINTBEGIN(google-explicit-constructor): A function returns any of these.
+  Decision(Changes changes = {}) : StatusOr(std::move(changes)) {}
+  Decision(StatusOr changes) : StatusOr(std::move(changes)) {}
+  Decision(const absl::Status& status)
+      : StatusOr(status.ok() ? StatusOr(Changes()) : StatusOr(status)) {}
+  // NOLINTEND(google-explicit-constructor)
+};
 
 struct WriteOptions {
   // Of the writes with one key, at most one commits within kAnswerLifetime. The later ones get its

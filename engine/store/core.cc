@@ -54,6 +54,9 @@ absl::Status StoreCore::CheckOpened(const Stream& stream) const {
       GUARD("library.same-table", &found->definition() == &stream.definition())) {
     return absl::OkStatus();
   }
+  if (stream.definition().spec.chained) {
+    return absl::InvalidArgumentError("only Subscribe takes the audit log");
+  }
   return absl::InvalidArgumentError(
       "stream " + stream.name() + " was not given to Store::Open; use that object or a copy of it");
 }

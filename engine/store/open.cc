@@ -6,6 +6,7 @@
 #include <openssl/crypto.h>
 
 #include "engine/base/guard.h"
+#include "engine/base/status_message.h"
 #include "engine/file/file.h"
 #include "engine/memory/memory.h"
 #include "engine/postgres/inspect.h"
@@ -89,10 +90,21 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenPostgres(const std::string& url,
                                                      const StoreOptions& store) {
   postgres::Options options = store.postgres;
   options.url = url;
+  if (url.find('=') == std::string::npos && url.find("postgres") == std::string::npos) {
+    return absl::InvalidArgumentError(
+        "a store is postgresql://..., :memory: or a directory; begin with ./ if its name has a "
+        "colon");
+  }
   ASSIGN_OR_RETURN(const Catalogue stored, postgres::ReadCatalogue(options));
   RETURN_IF_ERROR(CheckSameProgram(stored, catalogue));
   if (store.migrate) {
-    RETURN_IF_ERROR(postgres::Migrate(options).status());
+    const absl::Status migrated = postgres::Migrate(options).status();
+    if (absl::IsPermissionDenied(migrated)) {
+      return absl::PermissionDeniedError(
+          "the role needs CREATE on the schema to make the tables, and must own them to upgrade: " +
+          MessageOf(migrated));
+    }
+    RETURN_IF_ERROR(migrated);
   }
   return postgres::Open(catalogue, options);
 }

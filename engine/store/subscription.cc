@@ -17,7 +17,7 @@ constexpr char kHistoryChangedMark[] = "halo/history-changed";
 
 absl::Status HistoryChangedError(const Stream& stream, Checkpoint after) {
   absl::Status status = absl::AbortedError(
-      absl::StrFormat("the history of %s has changed: it does not have the checkpoint %s",
+      absl::StrFormat("the history of %s has changed, or the checkpoint %s is of another stream",
                       stream.name(), after.ToString()));
   status.SetPayload(kHistoryChangedMark, absl::Cord());
   return status;
@@ -43,6 +43,8 @@ std::string Checkpoint::ToString() const {
 }
 
 absl::StatusOr<Checkpoint> Checkpoint::Parse(std::string_view text) {
+  text.remove_prefix(text.starts_with("\xEF\xBB\xBF") ? 3 : 0);
+  text = text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
   const auto number = [](std::string_view digits, int base) {
     std::uint64_t value = 0;
     std::from_chars(digits.data(), digits.data() + digits.size(), value, base);

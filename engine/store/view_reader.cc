@@ -4,6 +4,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
+#include "engine/base/status_message.h"
 #include "engine/store/user_code.h"
 
 namespace engine {
@@ -179,7 +180,8 @@ absl::Status ViewReader::Add(Change change, std::size_t max_bytes, Rows& added) 
     // A committed record that the table's function refuses would stop every process for good.
     const absl::StatusOr<TableRowPtr> row = EvolveRow(stream, before, record);
     if (!GUARD("library.trial", row.ok())) {
-      return row.status();
+      return {row.status().code(),
+              stream.name() + " refuses the record: " + MessageOf(row.status())};
     }
     added[fact] = row.value_or(nullptr);
   }

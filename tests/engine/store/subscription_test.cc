@@ -47,6 +47,7 @@ TEST_F(LibraryTest, SubscriptionReportsThatCompactionPassedIt) {
 TEST(CheckpointTest, ParsesOnlyWholeCheckpoints) {
   for (const Checkpoint one : {Checkpoint(), Checkpoint(Position{UINT64_MAX}, Digest{1})}) {
     EXPECT_EQ(Checkpoint::Parse(one.ToString()).value(), one);
+    EXPECT_EQ(Checkpoint::Parse("\xEF\xBB\xBF" + one.ToString() + " \r\n").value(), one);
   }
   for (const char* text : {"", "7", "-", "7-", "7-00c0ffee", "-7-00c0ffee00c0ffee",
                            "99999999999999999999-00c0ffee00c0ffee", "7-00c0ffee00c0ffeex"}) {

@@ -14,7 +14,8 @@ Decision OnlyIf(bool condition, const Change& change) {
 
 TEST_F(LibraryTest, RefusalReachesTheCallerAndIsNotRetried) {
   for (const absl::Status& refusal :
-       {absl::FailedPreconditionError("insufficient funds"), absl::UnavailableError("closed")}) {
+       {absl::OkStatus(), absl::FailedPreconditionError("insufficient funds"),
+        absl::UnavailableError("closed")}) {
     int calls = 0;
     const auto refuse = [&](const Reader&) -> Decision { return ++calls, refusal; };
     EXPECT_EQ(store->Write(refuse, {.audit = AuditDraft{"ada", "withdraw"}}).status(), refusal);
@@ -91,7 +92,7 @@ TEST_F(LibraryTest, BusyWritersDoNotStarveAWriteThatReadsAllKeys) {
 
 TEST_F(LibraryTest, RefusesARecordThatTheTableCannotFold) {
   ASSERT_THAT(Commit(*store, {kAccounts.Append("a", "5"), kAccounts.Append("a", "five")}),
-              StatusIs(StatusCode::kInternal, HasSubstr("stoi")));
+              StatusIs(StatusCode::kInternal, HasSubstr("accounts refuses the record")));
   EXPECT_EQ(store->Read(kAccounts, "a").value(), 0);
 }
 
