@@ -3,6 +3,7 @@
 #include "api/common/json_fields.h"
 #include "api/common/stored_json.h"
 #include "api/import/hyperfleet_rows.h"
+#include "engine/base/check.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/stream_name.h"
@@ -363,7 +364,9 @@ class ChangeWriter {
   static_assert(schemas::IsMirrored(schemas::kAuditStream));
 
   static const Case& CaseOf(engine::StreamId stream) {
-    return *std::ranges::find(kCases, stream, &Case::stream);
+    const Case* found = std::ranges::find(kCases, stream, &Case::stream);
+    ENGINE_CHECK(found != std::end(kCases));
+    return *found;
   }
 
   Store& store_;
