@@ -1,6 +1,6 @@
 #include "api/dispatch/leader_job.h"
 
-#include "engine/runtime/awaited.h"
+#include "engine/runtime/await.h"
 
 namespace api {
 

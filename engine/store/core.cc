@@ -3,7 +3,7 @@
 #include "engine/base/backoff.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
-#include "engine/runtime/awaited.h"
+#include "engine/runtime/await.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/table_projection.h"
 

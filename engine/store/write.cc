@@ -2,7 +2,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
-#include "engine/runtime/awaited.h"
+#include "engine/runtime/await.h"
 #include "engine/store/user_code.h"
 
 namespace engine {

@@ -1,4 +1,4 @@
-#include "engine/runtime/awaited.h"
+#include "engine/runtime/await.h"
 #include "tests/engine/store/fixture.h"
 
 namespace engine {
