@@ -11,8 +11,8 @@ from collections.abc import Sequence
 from machine import Machine, Word, reserve_port, scratch, until
 from runbook import blocks
 
-# Both listen on the same port, as two machines would.
-PRIMARY, STANDBY = "127.0.0.1", "127.0.0.2"
+# All listen on the same port, as separate machines would.
+PRIMARY, STANDBY, TARGET = "127.0.0.1", "127.0.0.2", "127.0.0.3"
 
 
 def programs() -> pathlib.Path:
@@ -27,7 +27,7 @@ class Postgres:
     def __init__(self, cleanup: contextlib.ExitStack, machine: Machine,
                  enter: Sequence[Word] = (), fsync: str = "off") -> None:
         self.cleanup, self.folder = cleanup, scratch(cleanup)
-        self.port = reserve_port(cleanup, (PRIMARY, STANDBY))
+        self.port = reserve_port(cleanup, (PRIMARY, STANDBY, TARGET))
         self.prefix, self.fsync = [*enter], fsync
         self.servers: dict[str, subprocess.Popen[bytes]] = {}
         if os.geteuid() == 0:
@@ -35,13 +35,9 @@ class Postgres:
             self.prefix += ["setpriv", "--init-groups", "--reuid=postgres", "--regid=postgres"]
         self.run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
                  "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=db",
-                 "-addext", f"subjectAltName=IP:{PRIMARY},IP:{STANDBY}",
+                 "-addext", f"subjectAltName=IP:{PRIMARY},IP:{STANDBY},IP:{TARGET}",
                  "-days", "1", "-keyout", "tls.key", "-out", "tls.crt")
-        self.run(programs() / "initdb", "--username=postgres", "--auth=trust", "--encoding=UTF8",
-                 "--locale=C", "--no-sync", PRIMARY)
-        (self.folder / PRIMARY / "pg_hba.conf").write_text(
-            "host all,replication postgres 127.0.0.0/8 trust\n"
-            "hostssl all all 127.0.0.0/8 scram-sha-256\n")
+        self.create(PRIMARY)
         self.start(PRIMARY)
         shutil.copy(self.folder / "tls.crt", machine.etc / "database-ca.pem")
         machine.site |= {"db-a.example.com": PRIMARY, "db-b.example.com": STANDBY,
@@ -57,13 +53,28 @@ class Postgres:
         return self.run(programs() / "psql", "-XAt", "-h", host, "-p", str(self.port),
                         "-U", "postgres", "-d", database, "-c", statement)
 
-    def start(self, host: str) -> None:
+    def shell(self, script: str, **variables: Word) -> str:
+        """Runs the script as an administrator on the primary's machine would."""
+        variables |= {"PGHOST": PRIMARY, "PGPORT": str(self.port), "PGUSER": "postgres",
+                      "PGDATA": self.folder / PRIMARY, "PATH": f"{programs()}:{os.environ['PATH']}"}
+        return self.run("env", *(f"{name}={value}" for name, value in variables.items()),
+                        "bash", "-euo", "pipefail", "-c", script)
+
+    def create(self, host: str, binaries: pathlib.Path | None = None) -> None:
+        self.run((binaries or programs()) / "initdb", "--username=postgres", "--auth=trust",
+                 "--encoding=UTF8", "--locale=C", "--no-sync", host)
+        (self.folder / host / "pg_hba.conf").write_text(
+            "local all postgres trust\n"
+            "host all,replication postgres 127.0.0.0/8 trust\n"
+            "hostssl all all 127.0.0.0/8 scram-sha-256\n")
+
+    def start(self, host: str, binaries: pathlib.Path | None = None) -> None:
         settings = {"listen_addresses": host, "port": self.port, "unix_socket_directories": "",
                     "ssl": "on", "ssl_cert_file": "../tls.crt", "ssl_key_file": "../tls.key",
                     "fsync": self.fsync, "shared_buffers": "16MB"}
         with (self.folder / f"{host}.log").open("w") as log:
             server = self.servers[host] = subprocess.Popen(
-                [*self.prefix, programs() / "postgres", "-D", host,
+                [*self.prefix, (binaries or programs()) / "postgres", "-D", host,
                  *(f"--{name}={value}" for name, value in settings.items())],
                 cwd=self.folder, stdout=log, stderr=log)
         self.cleanup.callback(self.crash, host)
@@ -73,6 +84,10 @@ class Postgres:
             assert server.poll() is None, text
             return "is ready to accept" in text
         until(is_up, "Postgres accepts connections")
+
+    def stop(self, host: str) -> None:
+        self.servers[host].send_signal(signal.SIGINT)
+        self.servers[host].wait()
 
     def crash(self, host: str) -> None:
         self.servers[host].send_signal(signal.SIGQUIT)

@@ -157,7 +157,8 @@ class TasksTest(unittest.TestCase):
 class PageTest(unittest.TestCase):
     def test_each_section_with_commands_has_a_test(self):
         sources = "".join(file.read_text() for file in [
-            *ROOT.glob("tests/operations/*.py"), ROOT / "tests/deploy/runbook_test.py"])
+            *ROOT.glob("tests/operations/*.py"), ROOT / "tests/deploy/runbook_test.py",
+            ROOT / "tests/deploy/database_test.py"])
         self.assertEqual({heading for text in runbook.PAGES.values()
                           for heading in runbook.sections(text) if blocks(heading)},
                          set(re.findall(r'blocks\("(.+?)"\)', sources)))
