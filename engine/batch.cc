@@ -11,6 +11,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
+#include "engine/lineage_writer.h"
 
 namespace engine {
 namespace {
@@ -74,6 +75,10 @@ Batch::Verdict Batch::AnswerFromState(PendingCommand& pending, const CommandOutc
 Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const LockedState& state) {
   if (!GUARD("committer.deadline", !pending.command->deadline().HasPassed())) {
     Fail(*pending.command, absl::DeadlineExceededError("the deadline passed in the queue"));
+    return Verdict::kFinished;
+  }
+  if (!GUARD("committer.other-store", view.refusal.ok())) {
+    Fail(*pending.command, view.refusal);
     return Verdict::kFinished;
   }
   if (const std::optional<Verdict> plain = JudgeTerms(pending, state)) {
@@ -171,14 +176,24 @@ std::optional<Batch::Verdict> Batch::JudgeKey(PendingCommand& pending, const Loc
 
 Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const View& view,
                            const LockedState& state) {
+  const bool begins_branch =
+      kept_.empty() && lineage_ != nullptr && lineage_->IsDue(proposal, view, state);
+  if (begins_branch ? lineage_->IsBehind(view, state)
+                    : !kept_.empty() && proposal.changes_lineage()) {
+    return Verdict::kDeferred;
+  }
   if (kept_.empty()) {
     tails_ = state.tails;
     tx_ = Next(state.last_tx);
   }
-  const std::size_t first_row = rows_.size();
+  const std::size_t rows_before = rows_.size();
   const std::size_t bytes_before = bytes_;
+  absl::Status sealed = begins_branch ? BeginBranch(proposal, view, state) : absl::OkStatus();
+  const std::size_t first_row = rows_.size();
   const absl::Status& audit_health = audit_health_.ok() ? pending.audit_refusal : audit_health_;
-  absl::Status sealed = Seal(std::move(proposal), audit_health, view, state);
+  if (sealed.ok()) {
+    sealed = Seal(std::move(proposal), audit_health, view, state);
+  }
   if (sealed.ok() && pending.command->retry_key() != nullptr) {
     sealed = AddAnswer(*pending.command, first_row);
   }
@@ -186,7 +201,7 @@ Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const Vie
     kept_.push_back({std::move(pending), first_row, rows_.size() - first_row});
     return Verdict::kKept;
   }
-  rows_.resize(first_row);
+  rows_.resize(rows_before);
   bytes_ = bytes_before;
   tails_ = TailsAfter(catalogue_, state.tails, rows_);
   if (absl::IsResourceExhausted(sealed) && ReasonOf(sealed) == Reason::kNone) {
@@ -197,6 +212,12 @@ Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const Vie
     sealed = absl::InvalidArgumentError(std::string(sealed.message()));
   }
   return Refuse(pending, {.kind = CommandOutcome::Kind::kFailed, .why = std::move(sealed)});
+}
+
+absl::Status Batch::BeginBranch(const Proposal& proposal, const View& view,
+                                const LockedState& state) {
+  ASSIGN_OR_RETURN(RecordDraft record, lineage_->Draft(proposal, view, state));
+  return AppendRow(std::move(record), state);
 }
 
 absl::Status Batch::AddAnswer(Command& command, std::size_t first_row) {

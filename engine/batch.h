@@ -19,6 +19,8 @@
 
 namespace engine {
 
+class LineageWriter;
+
 struct BatchLimits {
   // A batch takes no more commands once its rows reach this, by RowCost.
   std::size_t bytes = kMaxTransactionBytes / 2;
@@ -67,6 +69,8 @@ class Batch {
   // answer, and assumes that fences hold. `earlier`, if not null, has committed, but the view may
   // not show its rows yet.
   void MakeOptimistic(const Batch* earlier);
+  // Lets `lineage`, if not null, put its record before the first command's rows.
+  void SetLineage(LineageWriter* lineage) { lineage_ = lineage; }
 
   // Judges `pending` and keeps it, or hands it back:
   //   kept      it proposed records; they are rows now
@@ -134,6 +138,7 @@ class Batch {
                const LockedState& state);
   absl::Status Seal(Proposal proposal, const absl::Status& audit_health, const View& view,
                     const LockedState& state);
+  absl::Status BeginBranch(const Proposal& proposal, const View& view, const LockedState& state);
   absl::Status Owe(Proposal proposal, const LockedState& state);
   std::vector<AuditDebts::Debt> OpenDebts(const View& view, std::size_t limit) const;
   absl::Status SealDebts(const View& view, const LockedState& state);
@@ -149,6 +154,7 @@ class Batch {
   const absl::Status audit_health_;
   const BatchLimits limits_;
   const AuditDebts* const debts_;
+  LineageWriter* lineage_ = nullptr;
   bool is_optimistic_ = false;
   const Batch* earlier_ = nullptr;  // Only Judge looks at it.
   ChangedFacts changed_;

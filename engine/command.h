@@ -45,6 +45,12 @@ struct Proposal {
   // The records repeat writes that the store has lost, so a fenced stream takes them without a
   // term. The term that made them is over.
   bool repeats_lost_writes = false;
+  // These two are private to Halo, and go into a lineage record. They need another record, or an
+  // audit entry. The first gives the store a new id, and the second records a finished upgrade.
+  bool detaches = false;
+  std::uint32_t finishes_level = 0;
+
+  bool changes_lineage() const { return detaches || finishes_level != 0; }
 };
 
 struct DecideContext {

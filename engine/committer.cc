@@ -13,6 +13,7 @@
 #include "engine/commit_resolution.h"
 #include "engine/commit_times.h"
 #include "engine/history.h"
+#include "engine/lineage_writer.h"
 
 namespace engine {
 namespace {
@@ -168,6 +169,7 @@ void Committer::CommitOptimistic(OptimisticTransaction& transaction, Batch batch
     return Settle(std::move(batch), transaction.expected(), transaction.expires());
   }
   NoteCommit(transaction.expected().news.origin, began, sent);
+  NoteBranch(batch);
   left.last = std::make_unique<Unanswered>(std::move(batch), transaction.expected());
   MutexLock lock(mutex_);
   ++counters_.optimistic;
@@ -217,6 +219,12 @@ void Committer::FinishAll(Leftovers& left) {
     if (audit_ != nullptr) {
       audit_->Deliver(own);
     }
+  }
+}
+
+void Committer::NoteBranch(const Batch& batch) const {
+  if (options_.lineage != nullptr) {
+    options_.lineage->NoteCommit(batch.rows());
   }
 }
 
@@ -387,8 +395,10 @@ absl::Status Committer::AuditHealth(const LockedState& state) const {
 }
 
 Batch Committer::NewBatch(const Question& question, absl::Status audit_health) const {
-  return {journal_.catalogue(),    question,        options_.audit_stream,
-          std::move(audit_health), options_.limits, options_.debts};
+  Batch batch(journal_.catalogue(), question, options_.audit_stream, std::move(audit_health),
+              options_.limits, options_.debts);
+  batch.SetLineage(options_.lineage);
+  return batch;
 }
 
 // Leaves in `commands` what belongs to a later batch.
@@ -427,6 +437,7 @@ void Committer::JudgeAll(Commands& commands, const View& view, const LockedState
 }
 
 void Committer::Committed(Batch& batch, const LockedState& state) {
+  NoteBranch(batch);
   const News own = OwnNews(batch.rows(), state);
   follower_.Deliver(own);
   if (audit_ != nullptr) {

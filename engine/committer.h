@@ -66,7 +66,8 @@ struct CommitterOptions {
   // Checks the stored entry that the next one would be chained to against the audit's healthy
   // projection. Optional.
   absl::Status (*check_audit_tail)(const StreamView& audit, const StreamTail& tail) = nullptr;
-  CommitTimes* times = nullptr;  // Private to Halo, which shows them in its console.
+  CommitTimes* times = nullptr;      // Private to Halo, which shows them in its console.
+  LineageWriter* lineage = nullptr;  // Private to Halo. A Store sets it.
 };
 
 // Thread-safe. Submit never blocks.
@@ -152,6 +153,7 @@ class Committer {
   // False if there is no such batch.
   bool AnswerLast(Leftovers& left);
   void FinishAll(Leftovers& left);
+  void NoteBranch(const Batch& batch) const;
   void NoteCommit(const Origin& origin, Duration began, Duration sent) const;
   void RunTransaction(Deadline patience);
   absl::StatusOr<std::unique_ptr<Transaction>> BeginCaughtUp(Deadline patience, Session& session);

@@ -170,11 +170,15 @@ void Elector::Run() {
   }
 }
 
+bool Elector::MayLead() const {
+  return GUARD("elector.may-lead", !options_.may_lead || options_.may_lead());
+}
+
 std::shared_ptr<Term> Elector::Campaign() {
   const std::string holder = NewUuidV7(options_.clock->Now(), *options_.random);
   while (!stopping()) {
-    Duration pause{};
-    if (std::shared_ptr<Term> term = TryOnce(holder, pause)) {
+    Duration pause = options_.ttl / 30;
+    if (std::shared_ptr<Term> term = MayLead() ? TryOnce(holder, pause) : nullptr) {
       return term;
     }
     if (!PauseFor(pause)) {
@@ -248,7 +252,7 @@ void Elector::Keep(Term& term) {
   Duration next = term.until() - Safe(options_.ttl) + options_.ttl / 3;
   while (
       !term.WaitUntilEnded(Deadline::After(next - options_.clock->SinceBoot(), *options_.clock))) {
-    if (!RenewOnce(term, next)) {
+    if (!MayLead() || !RenewOnce(term, next)) {
       term.End();
     }
   }

@@ -104,6 +104,8 @@ class Elector {
     ClockSkew* skew = nullptr;
     // Optional: is told of each term before its work begins.
     OnTerm on_term = {};
+    // Optional: while it returns false, the lease is neither acquired nor renewed.
+    std::function<bool()> may_lead = {};
   };
 
   // Runs for each term, on the elector's thread. Returns soon after the term has ended; when it
@@ -137,6 +139,7 @@ class Elector {
   void Serve(const std::shared_ptr<Term>& term);
   void Keep(Term& term);
   bool RenewOnce(Term& term, Duration& next);
+  bool MayLead() const;
   void Run();
   bool PauseFor(Duration pause);
   void Observe(const LeaseAnswer& answer, Timestamp sent);

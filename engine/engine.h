@@ -57,6 +57,17 @@ class Engine {
   // Returns how many streams the backend itself found with another history when it was opened.
   virtual std::uint64_t history_changes_at_open() const { return 0; }
 
+  // Returns the lowest feature level that the store admitted when it was opened, or after
+  // RequireLevel. It is 0 if the store admits every release. Never blocks.
+  virtual std::uint32_t required_level() const { return 0; }
+
+  // Makes the store refuse releases below `level` for good, also those that are running. Blocks.
+  // Fails with kFailedPrecondition if the store needs a migration first, and otherwise as a write
+  // does. It may be repeated.
+  virtual absl::Status RequireLevel(std::uint32_t /*level*/, Deadline /*deadline*/) {
+    return absl::UnimplementedError("this backend cannot refuse older releases");
+  }
+
   // One word for logs and metrics: `memory`, `file`, `postgres`.
   virtual std::string backend() const = 0;
 };

@@ -425,6 +425,9 @@ void Follower::Publish() {
     }
   }
   view->is_recovering = holds_ > 0;
+  if (check_store_) {
+    view->refusal = check_store_(*view);
+  }
   const ViewPtr shown = WithoutWithheld(view);
   {
     MutexLock lock(published_mutex_);

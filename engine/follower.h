@@ -126,13 +126,18 @@ class Follower {
   // called under the door's lock, and must neither block nor call this object.
   //
   // If `withheld` names streams, each such view also counts as one call of Withhold, so no view
-  // shows them without what was lost.
+  // shows them without what was lost. A view with a refusal does not count.
   using Keeper = std::function<void(ViewPtr dropped)>;
   void KeepLostHistory(Keeper keep, std::vector<StreamId> withheld);
   // Until each Withhold has had its Release, views mark those streams with RecoveringError(), and
   // the committer takes only proposals that outlive the audit. The streams are still folded.
   void Withhold();
   void Release();
+  // From now on `check` gives each view its refusal, with which all its streams are withheld. It is
+  // called like a Keeper. Call CheckStoreAgain when its result may have changed.
+  using StoreCheck = std::function<absl::Status(const View& view)>;
+  void SetStoreCheck(StoreCheck check);
+  void CheckStoreAgain();
 
   // How often one of its streams was found with another history. Whoever reports that counts it.
   std::uint64_t history_changes() const { return history_changes_; }
@@ -201,6 +206,7 @@ class Follower {
   std::optional<Origin> origin_ ABSL_GUARDED_BY(door_);  // The life that is believed.
   std::uint64_t rebuilds_ ABSL_GUARDED_BY(door_) = 0;
   std::function<void()> on_rebuild_ ABSL_GUARDED_BY(door_);
+  StoreCheck check_store_ ABSL_GUARDED_BY(door_);
   Keeper keep_ ABSL_GUARDED_BY(door_);
   std::vector<StreamId> withheld_ ABSL_GUARDED_BY(door_);
   std::uint64_t holds_ ABSL_GUARDED_BY(door_) = 0;

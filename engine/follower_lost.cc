@@ -29,6 +29,17 @@ void Follower::Release() {
   Publish();
 }
 
+void Follower::SetStoreCheck(StoreCheck check) {
+  MutexLock lock(door_);
+  check_store_ = std::move(check);
+  Publish();
+}
+
+void Follower::CheckStoreAgain() {
+  MutexLock lock(door_);
+  Publish();
+}
+
 ViewPtr Follower::ViewForWriters() const {
   MutexLock lock(published_mutex_);
   return for_writers_;
@@ -49,20 +60,22 @@ void Follower::RebuildDiverged(std::span<const StreamId> streams) {
 void Follower::ForgetDiverged(std::span<const StreamId> streams) {
   if (!GUARD("follower.keeps-lost", keep_ == nullptr)) {
     Publish();  // Rows of a backlog may be folded and in no view yet.
-    holds_ += withheld_.empty() ? 0 : 1;
-    keep_(ViewForWriters());
+    const ViewPtr dropped = ViewForWriters();
+    holds_ += withheld_.empty() || !dropped->refusal.ok() ? 0 : 1;
+    keep_(dropped);
   }
   Forget(streams, absl::UnavailableError("the history in the store has diverged"));
 }
 
 ViewPtr Follower::WithoutWithheld(const ViewPtr& view) const {
-  if (GUARD("follower.withholds", !view->is_recovering)) {
+  const bool is_refused = !view->refusal.ok();
+  if (GUARD("follower.withholds", !view->is_recovering) && !is_refused) {
     return view;
   }
   auto shown = std::make_shared<View>(*view);
   for (StreamView& stream : shown->streams) {
-    if (stream.health.ok() && std::ranges::count(withheld_, stream.stream) > 0) {
-      stream.health = RecoveringError();
+    if (stream.health.ok() && (is_refused || std::ranges::count(withheld_, stream.stream) > 0)) {
+      stream.health = is_refused ? view->refusal : RecoveringError();
       stream.rebuilding = Rebuilding::kWithheld;
     }
   }

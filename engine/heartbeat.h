@@ -37,6 +37,7 @@ struct HeartbeatOptions {
   std::string replica = {};
   std::uint32_t feature_level = 1;
   Roster* roster = nullptr;  // Optional; must outlive the heartbeat.
+  std::string version = {};  // The program's release.
 };
 
 // Has a thread of its own, which blocks on the store. Thread-safe; no call blocks, except for

@@ -20,7 +20,7 @@ engine_lib = static_library('engine',
         'heartbeat.cc', 'history.cc', 'history_verifier.cc', 'journal.cc', 'key_value.cc',
         'lease.cc', 'local_presence.cc', 'news_page.cc', 'proof.cc', 'rebuilder.cc',
         'snapshot.cc', 'snapshot_format.cc', 'view.cc', 'load.cc', 'commit_resolution.cc',
-        'follower_lost.cc', 'roster.cc'),
+        'follower_lost.cc', 'roster.cc', 'lineage.cc', 'lineage_writer.cc'),
   kwargs: engine_part,
   dependencies: [pch_dep, base_dep])
 engine_dep = declare_dependency(link_with: engine_lib, dependencies: [base_dep])

@@ -2,8 +2,8 @@
 // work on it.
 //
 // A replica says twice a second that it is there (engine/heartbeat.h). That is a commit as real as
-// any append: whoever acknowledges it may decide. Backends: engine/postgres (halo_heartbeat and
-// halo_epoch), engine/local_presence.h for stores in one process. tests/conformance holds for all.
+// any append: whoever acknowledges it may decide. Backends: engine/postgres (docs/tables.md), and
+// engine/local_presence.h for stores in one process. tests/conformance holds for all.
 
 #pragma once
 
@@ -45,6 +45,10 @@ struct Replica {
   // The newest record types that it can read: 1 or more.
   std::uint32_t feature_level = 1;
   std::vector<FoldedStream> streams;
+  // These are for people to read, and are empty if the replica has not told them.
+  std::string version = {};
+  std::string host = {};
+  std::vector<std::string> leases = {};
 };
 
 struct Pulse {

@@ -50,6 +50,9 @@ struct StoreOptions {
   std::string snapshot_dir = {};
   bool migrate = true;  // Whether Open creates and upgrades the tables in Postgres.
   engine::postgres::Options postgres = {};  // Open sets `url`.
+  // If it is set and the store has another Store::Id, or none, Open fails with kFailedPrecondition.
+  // Later, reads and writes of tables fail with kUnavailable until that store is back.
+  std::string expect_store = {};
 };
 
 // A place in one stream's history. The default one lies before the first record.
@@ -120,7 +123,7 @@ class Reader {
 
 // The records to commit together, or why the write is refused. An OK status means no changes.
 struct Decision : absl::StatusOr<Changes> {
-  // NOLINTBEGIN(google-explicit-constructor): A function returns any of these.
+  // NOLINTBEGIN(google-explicit-constructor): The function of a write returns any of these.
   Decision(Changes changes = {}) : StatusOr(std::move(changes)) {}
   Decision(StatusOr changes) : StatusOr(std::move(changes)) {}
   Decision(const absl::Status& status)
@@ -243,6 +246,10 @@ class Store {
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> SubscribeAsLeader(const std::string& name,
                                                                        const Stream& events,
                                                                        React react);
+
+  // Returns the id that the store got with its first write, or an empty text before that. Backups
+  // and copies have the same id.
+  absl::StatusOr<std::string> Id();
 
   // Every store has this stream, for Subscribe. DecodeAuditEntry reads its records.
   static const Stream& AuditLog();

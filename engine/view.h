@@ -61,6 +61,9 @@ struct View {
   std::vector<StreamView> streams;  // Ascending.
   std::optional<Stamp> stamp = {};  // Only Coalescer::JoinStamped sets it.
   bool is_recovering = false;       // The follower withholds streams.
+  // Unless it is Ok, the store may be another one, and nothing is served or written
+  // (Follower::SetStoreCheck).
+  absl::Status refusal = absl::OkStatus();
 
   // Null when the stream is not followed.
   const StreamView* Find(StreamId stream) const;

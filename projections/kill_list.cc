@@ -142,8 +142,14 @@ void KillListProjection::Reset() {
   loading_ = false;
 }
 
+std::optional<std::int64_t> OwnTimeOfKill(const engine::DecideContext& context) {
+  return GUARD("kill-list.own-time", context.clock == context.now)
+             ? std::nullopt
+             : std::optional(context.clock.micros);
+}
+
 engine::Proposal ProposeKill(const KillRequest& request, const KillList& list,
-                             engine::Footprint& footprint) {
+                             engine::Footprint& footprint, std::optional<std::int64_t> at) {
   const std::string fact = "kill/" + request.name;
   footprint.Read(fact);
   if ((list.Find(request.name) != nullptr) == request.killed) {
@@ -166,7 +172,7 @@ engine::Proposal ProposeKill(const KillRequest& request, const KillList& list,
   proposal.records.push_back(
       {.stream = KillList::kStream,
        .key = {},
-       .payload = schemas::Encode(body, schemas::CreateKill(body, name, state, by, reason))});
+       .payload = schemas::Encode(body, schemas::CreateKill(body, name, state, by, reason, at))});
   proposal.audit = std::move(audit);
   return proposal;
 }

@@ -107,10 +107,14 @@ struct KillRequest {
   std::string reason;
 };
 
+// Rows have one time while the store's clock is behind. A recovery tells kills apart by their
+// times, so this returns the clock for the record in that case.
+std::optional<std::int64_t> OwnTimeOfKill(const engine::DecideContext& context);
+
 // What `request` writes, judged against `list` under the lock: one record and its audit entry, or
 // nothing when the name is in the wanted state already. The caller adds address and request id to
 // the audit draft. Facts: `kill/<name>`.
 engine::Proposal ProposeKill(const KillRequest& request, const KillList& list,
-                             engine::Footprint& footprint);
+                             engine::Footprint& footprint, std::optional<std::int64_t> at = {});
 
 }  // namespace projections

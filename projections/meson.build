@@ -5,11 +5,11 @@ statuses_sources = files(
   'statuses/document.cc', 'statuses/image.cc', 'statuses/indexes.cc', 'statuses/last_known.cc',
   'statuses/pending.cc', 'statuses/reconciled.cc', 'statuses/state.cc')
 list_sources = files('resources/candidates.cc', 'resources/lists.cc', 'resources/marks.cc')
-control_plane_sources = files('all.cc', 'audit_debts.cc', 'expiry.cc',
+control_plane_sources = files('all.cc', 'audit_debts.cc', 'expiry.cc', 'lineage.cc',
   'fleet/devices.cc', 'fleet/enrollments.cc',
   'fleet/reports.cc', 'fleet/sightings.cc', 'people/credentials.cc', 'people/effects.cc',
   'people/requests.cc', 'people/sessions.cc', 'recovery.cc', 'removals.cc', 'scim/directory.cc',
-  'scim/drafts.cc')
+  'resources/generations.cc', 'scim/drafts.cc')
 
 subdir('cel')
 conditions_sources = files('conditions/redaction.cc', 'conditions/rules.cc')

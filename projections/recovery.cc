@@ -20,15 +20,22 @@ bool IsInferredRemoval(const LostWrite& write) {
 }  // namespace
 
 Loss Loss::From(const schemas::Loss& record) {
-  return {TextOf(record.id()),
-          TextOf(record.denials()),
-          record.open(),
-          {record.recorded_at()},
-          engine::Tx{record.recorded_after_tx()},
-          {engine::Tx{record.common_tx()}, {record.common_at()}},
-          {engine::Tx{record.lost_tx()}, {record.lost_at()}},
-          {record.listed_through()},
-          TextsOf(*record.streams())};
+  Loss loss{TextOf(record.id()),
+            TextOf(record.denials()),
+            record.open(),
+            {record.recorded_at()},
+            engine::Tx{record.recorded_after_tx()},
+            {engine::Tx{record.common_tx()}, {record.common_at()}},
+            {engine::Tx{record.lost_tx()}, {record.lost_at()}},
+            {record.listed_through()},
+            TextsOf(*record.streams())};
+  for (std::uint32_t i = 0; i < flatbuffers::VectorLength(record.branches()); ++i) {
+    const schemas::LostBranch& branch = *record.branches()->Get(i);
+    const auto& positions = *branch.listed_positions();
+    loss.branches[TextOf(branch.id())] = {engine::Tx{branch.listed_tx()},
+                                          {positions.begin(), positions.end()}};
+  }
+  return loss;
 }
 
 LostWrite LostWrite::From(const schemas::LostWrite& record) {
@@ -72,9 +79,9 @@ const schemas::LostWrite* Recovery::FindWrite(std::string_view id) const {
   return entry == nullptr ? nullptr : &entry->table();
 }
 
-engine::Timestamp Recovery::WaivedThrough() const {
+const schemas::DenialWaiver* Recovery::FindWaiver() const {
   const auto* entry = Lookup<DenialWaiverTable>(DenialWaiverTable::kKey);
-  return {entry == nullptr ? 0 : entry->table().through()};
+  return entry == nullptr ? nullptr : &entry->table();
 }
 
 engine::RecordDraft Recovery::Draft(const Loss& loss, engine::Footprint& footprint) const {
@@ -82,10 +89,16 @@ engine::RecordDraft Recovery::Draft(const Loss& loss, engine::Footprint& footpri
   const auto id = body.CreateString(loss.id);
   const auto denials = body.CreateString(loss.denials);
   const auto streams = body.CreateVectorOfStrings(loss.streams);
-  const auto record = schemas::CreateLoss(body, id, denials, loss.is_open, loss.recorded_at.micros,
-                                          Raw(loss.recorded_after), Raw(loss.common.tx),
-                                          loss.common.at.micros, Raw(loss.head.tx),
-                                          loss.head.at.micros, loss.listed_through.micros, streams);
+  std::vector<flatbuffers::Offset<schemas::LostBranch>> branches;
+  branches.reserve(loss.branches.size());
+  for (const auto& [name, branch] : loss.branches) {
+    branches.push_back(schemas::CreateLostBranchDirect(body, name.c_str(), Raw(branch.listed_tx),
+                                                       &branch.listed_positions));
+  }
+  const auto record = schemas::CreateLoss(
+      body, id, denials, loss.is_open, loss.recorded_at.micros, Raw(loss.recorded_after),
+      Raw(loss.common.tx), loss.common.at.micros, Raw(loss.head.tx), loss.head.at.micros,
+      loss.listed_through.micros, streams, body.CreateVector(branches));
   const std::string key = LossTable::KeyFor(loss.id);
   return DraftPut(kStream, key, PositionOf(Lookup<LossTable>(key)), schemas::Encode(body, record),
                   footprint);
@@ -114,9 +127,11 @@ engine::RecordDraft Recovery::Draft(const LostWrite& write, engine::Footprint& f
 }
 
 engine::RecordDraft Recovery::DraftWaiver(engine::Timestamp through,
+                                          const std::vector<std::string>& branches,
                                           engine::Footprint& footprint) const {
   flatbuffers::FlatBufferBuilder body;
-  const auto record = schemas::CreateDenialWaiver(body, through.micros);
+  const auto record =
+      schemas::CreateDenialWaiver(body, through.micros, body.CreateVectorOfStrings(branches));
   return DraftPut(kStream, DenialWaiverTable::kKey,
                   PositionOf(Lookup<DenialWaiverTable>(DenialWaiverTable::kKey)),
                   schemas::Encode(body, record), footprint);

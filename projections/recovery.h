@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,7 +20,17 @@ struct HistoryPoint {
   engine::Timestamp at = {};
 };
 
-// These two are copies of the records of schemas/recovery.fbs.
+// These three are copies of the records of schemas/recovery.fbs.
+struct LostBranch {
+  bool Has(const engine::StreamCursor& row) const {
+    return Raw(row.stream) < listed_positions.size() && Raw(row.position) > 0 &&
+           Raw(row.position) <= listed_positions[Raw(row.stream)];
+  }
+
+  engine::Tx listed_tx = engine::Tx::kBeforeFirst;
+  std::vector<std::uint64_t> listed_positions = {};
+};
+
 struct Loss {
   static Loss From(const schemas::Loss& record);
 
@@ -32,6 +43,7 @@ struct Loss {
   HistoryPoint head = {};
   engine::Timestamp listed_through = {};
   std::vector<std::string> streams = {};
+  std::map<std::string, LostBranch> branches = {};
 };
 
 struct LostWrite {
@@ -53,6 +65,10 @@ struct LostWrite {
   engine::Timestamp lost_at = {};
   bool is_uncertain = false;
   std::optional<std::int64_t> deprovisioned_epoch = {};
+  // These two are not stored: the lost record, and the action of a lifting that the write
+  // overrides.
+  engine::StreamCursor row = {};
+  std::string overrides = {};
 };
 
 struct LossTable : TableSpec<schemas::Loss> {
@@ -84,13 +100,14 @@ struct Recovery final : KeyedImage<RecoveryStream> {
   const schemas::LostWrite* FindWrite(std::string_view id) const;
   // Whether anything waits for a person.
   bool IsOpen() const { return counted() > 0 || !writes().empty(); }
-  // It is zero if no denials were ever waived.
-  engine::Timestamp WaivedThrough() const;
+  const schemas::DenialWaiver* FindWaiver() const;  // Null if there is none.
 
   // Each of these adds, replaces or removes one record.
   engine::RecordDraft Draft(const Loss& loss, engine::Footprint& footprint) const;
   engine::RecordDraft Draft(const LostWrite& write, engine::Footprint& footprint) const;
-  engine::RecordDraft DraftWaiver(engine::Timestamp through, engine::Footprint& footprint) const;
+  engine::RecordDraft DraftWaiver(engine::Timestamp through,
+                                  const std::vector<std::string>& branches,
+                                  engine::Footprint& footprint) const;
   engine::RecordDraft DraftLossRemoval(std::string_view id, engine::Footprint& footprint) const;
   engine::RecordDraft DraftWriteRemoval(std::string_view id, engine::Footprint& footprint) const;
 };

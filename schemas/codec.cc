@@ -17,6 +17,7 @@
 #include "schemas/effect_generated.h"
 #include "schemas/fleet_generated.h"
 #include "schemas/killswitch_generated.h"
+#include "schemas/lineage_generated.h"
 #include "schemas/recovery_generated.h"
 #include "schemas/removal_generated.h"
 #include "schemas/request_generated.h"
@@ -79,6 +80,7 @@ constexpr std::array kRecordTypes = {
     RecordType{Tag::kLoss, "loss", VerifyBody<Loss>},
     RecordType{Tag::kLostWrite, "lost write", VerifyBody<LostWrite>},
     RecordType{Tag::kDenialWaiver, "denial waiver", VerifyBody<DenialWaiver>},
+    RecordType{Tag::kBranch, "branch", VerifyBody<Branch>},
 };
 
 const RecordType* FindType(Tag tag) {

@@ -28,6 +28,7 @@ namespace schemas {
 struct AccessRequest;
 struct AdapterReport;
 struct AuditDebt;
+struct Branch;
 struct CredentialRevocation;
 struct DenialWaiver;
 struct Device;
@@ -106,6 +107,8 @@ template <>
 inline constexpr Tag kTagOf<LostWrite> = Tag::kLostWrite;
 template <>
 inline constexpr Tag kTagOf<DenialWaiver> = Tag::kDenialWaiver;
+template <>
+inline constexpr Tag kTagOf<Branch> = Tag::kBranch;
 
 // Whether readers that do not know the record's type may leave it out of their state.
 enum class Skippable : bool { kNo = false, kYes = true };

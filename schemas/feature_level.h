@@ -6,16 +6,21 @@
 //   if (store.feature_level() >= schemas::kRecoveryLevel) { ... }
 //
 // The types of a new stream need no level, because an older replica does not follow that stream.
+//
+// An older replica can come back at any time. What would end the way back therefore waits for
+// `halo upgrade finish`, and asks `store.finished_level()`.
 
 #pragma once
 
 #include <cstdint>
+
+#include "engine/lineage.h"
 
 namespace schemas {
 
 // Removals by retention, a cut audit and erasure.
 inline constexpr std::uint32_t kRecoveryLevel = 2;
 
-inline constexpr std::uint32_t kFeatureLevel = kRecoveryLevel;
+inline constexpr std::uint32_t kFeatureLevel = engine::kLineageLevel;
 
 }  // namespace schemas

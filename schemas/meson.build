@@ -8,6 +8,7 @@ schema_names = [
   'envelope',
   'fleet',
   'killswitch',
+  'lineage',
   'recovery',
   'removal',
   'request',

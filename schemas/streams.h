@@ -32,6 +32,7 @@ inline constexpr engine::StreamId kRequestsStream{14};
 inline constexpr engine::StreamId kEffectsStream{15};
 inline constexpr engine::StreamId kDirectoryStream{16};
 inline constexpr engine::StreamId kRecoveryStream{17};
+inline constexpr engine::StreamId kLineageStream{18};
 
 // A field without a default. An initializer that leaves it out does not compile.
 template <class T>
@@ -187,6 +188,11 @@ inline constexpr StreamRow kStreamRows[] = {
      .keyed = true,
      .retention = std::chrono::hours(1),
      .personal_data = PersonalData::kErased,
+     .holds_denials = false,
+     .mirrored = false},
+    {.id = kLineageStream,
+     .name = "lineage",
+     .personal_data = PersonalData::kNone,
      .holds_denials = false,
      .mirrored = false},
 };

@@ -49,7 +49,9 @@ absl::StatusOr<Decision> DecideKill(ControlSetup setup, KillTarget target,
     return Decision{ControlError(
         409, absl::StrFormat("the kill list is full (%d names); lift a kill first", kMaxKills))};
   }
-  Decision decision{{}, projections::ProposeKill(request, *list, context.footprint)};
+  Decision decision{{},
+                    projections::ProposeKill(request, *list, context.footprint,
+                                             projections::OwnTimeOfKill(context))};
   decision.outlives_audit = request.killed;
   const std::string name = request.name.substr(target.prefix.size());
   if (auto& audit = decision.proposal.audit) {

@@ -421,6 +421,10 @@ void Dispatcher::RunBlocking(const JobPtr& job, const Blocking& action) {
   if (auto refusal = action.check ? action.check(job->call) : std::nullopt) {
     return job->Refuse(*std::move(refusal));
   }
+  if (const absl::Status refusal = store_.main().Last()->refusal;
+      GUARD_AGAINST("identity.blocking-routes", action.needs_own_store && !refusal.ok())) {
+    return job->Refuse(StoreFailure(job->request(), refusal, Outcome::kNone));
+  }
   job->confirmed = nullptr;
   const auto task = [this, job, &action] {
     Contain(job->request(), [&] {

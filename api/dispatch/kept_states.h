@@ -25,6 +25,11 @@ struct KeepingOptions {
   // The main lane withholds these streams once for each of its states, until the taker of that
   // state calls Follower::Release.
   std::vector<engine::StreamId> withheld = {};
+  // The values of `--expect-store` and `--accept-store`.
+  std::string expected_store = {};
+  std::string accepted_store = {};
+  // The start treats these states of the main lane like lost snapshots.
+  std::vector<engine::ViewPtr> saved = {};
 };
 
 struct KeptState {

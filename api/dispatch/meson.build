@@ -3,7 +3,7 @@ dispatch_lib = static_library('dispatch',
   files('admission.cc', 'caller.cc', 'commit.cc', 'cursor.cc', 'dispatcher.cc',
         'event_feed.cc', 'flag.cc', 'idempotency.cc', 'intent.cc', 'leader_job.cc', 'listing.cc',
         'mutation.cc', 'parameters.cc', 'past.cc', 'readiness.cc', 'recent.cc', 'seal.cc',
-        'store.cc', 'store_response.cc', 'workers.cc'),
+        'store.cc', 'store_identity.cc', 'store_response.cc', 'workers.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc, link_with: version_lib,
   dependencies: [pch_dep, store_dep, http_dep, identity_dep, projections_dep, schemas_dep])

@@ -83,6 +83,8 @@ struct Blocking {
   std::function<std::optional<Response>(const Call&)> check = {};
   // If this returns true, the request waits without a thread until `resume` is called.
   std::function<bool(const Call&, std::function<void()> resume)> park = {};
+  // The answer is 503 while the replica refuses its store (api/dispatch/store_identity.h).
+  bool needs_own_store = true;
 };
 
 struct Route {

@@ -1,9 +1,11 @@
 #include "api/dispatch/store.h"
 
+#include "api/dispatch/store_identity.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/audit.h"
 #include "projections/audit_debts.h"
+#include "projections/lineage.h"
 #include "projections/resources/image.h"
 #include "schemas/streams.h"
 
@@ -32,6 +34,20 @@ void Feed(engine::Follower& follower, Recent& recent) {
                        [&recent](const engine::ViewPtr& view) { recent.Publish(*view); });
 }
 
+// A stream that was being rebuilt may be of another history than the rest, so it counts as unread.
+engine::ViewPtr WithoutRebuiltStreams(const engine::View& view) {
+  auto kept = std::make_shared<engine::View>(view);
+  kept->tx = engine::Tx::kBeforeFirst;
+  for (engine::StreamView& stream : kept->streams) {
+    if (stream.rebuilding != engine::Rebuilding::kNo) {
+      stream.position = engine::Position::kBeforeFirst;
+      stream.tx = engine::Tx::kBeforeFirst;
+    }
+    kept->tx = std::max(kept->tx, stream.tx);
+  }
+  return kept;
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Store>> Store::Open(engine::Engine& engine, Projections main,
@@ -45,11 +61,17 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(engine::Engine& engine, Proje
                      .debts = &projections::StoredAuditDebts(),
                      .check_audit_tail = projections::CheckAuditTail};
   setup.stamped_stream = schemas::kKillSwitchStream;
-  if (options.keeping.main && options.keeping.audit) {
+  setup.lineage = {projections::LineageFormat(),
+                   std::bind_front(&StoreIdentity::known_id, store->identity_)};
+  const bool keeps = options.keeping.main && options.keeping.audit;
+  if (keeps) {
     setup.before_replay = std::bind_front(&Store::StartKeeping, store.get(), options.keeping,
                                           engine.journal().catalogue());
   }
-  setup.after_replay = [&](engine::Follower& follower, engine::Follower&) -> absl::Status {
+  setup.after_replay = [&](engine::Follower& follower, engine::Follower& of_audit) -> absl::Status {
+    if (keeps) {
+      store->identity_->Attach(follower, of_audit);
+    }
     Feed(follower, store->recent_);
     ASSIGN_OR_RETURN(store->cursors_,
                      CursorSeal::Open(engine.key_value(), engine::Deadline::After(kKeyTimeout)));
@@ -66,29 +88,36 @@ void Store::StartKeeping(const KeepingOptions& options, const engine::Catalogue&
                          engine::Follower& main, engine::Follower& audit,
                          engine::Snapshots* snapshots) {
   const auto keeper = [this](bool is_main) {
-    return [this, is_main](engine::ViewPtr view) { kept_.Add({is_main, std::move(view)}); };
+    return [this, is_main](const engine::ViewPtr& view) {
+      if (identity_->NoteDrop(is_main, *view)) {
+        kept_.Add({is_main, WithoutRebuiltStreams(*view)});
+      }
+    };
   };
   main.KeepLostHistory(keeper(true), options.withheld);
   audit.KeepLostHistory(keeper(false), {});
-  if (GUARD("store.loads-lost", snapshots == nullptr)) {
-    return;
+  std::vector<engine::ViewPtr> lost;
+  if (!GUARD("store.loads-lost", snapshots == nullptr)) {
+    lost = snapshots->LoadLost("main", options.main, options.withheld, catalogue);
+    for (const auto& view : snapshots->LoadLost("audit", options.audit, {}, catalogue)) {
+      kept_.Add({false, view, true});
+    }
   }
-  const auto lost = snapshots->LoadLost("main", options.main, options.withheld, catalogue);
+  lost.insert(lost.end(), options.saved.begin(), options.saved.end());
   for (const engine::ViewPtr& view : lost) {
     main.Withhold();
     kept_.Add({true, view, true});
   }
-  for (const auto& view : snapshots->LoadLost("audit", options.audit, {}, catalogue)) {
-    kept_.Add({false, view, true});
-  }
-  // Before its replay, the audit lane has only entries that the earlier history had too.
-  if (!lost.empty()) {
-    kept_.Add({false, audit.view(), true});
-  }
+  identity_->Begin(*main.view(), !lost.empty());
 }
 
 Store::Store(engine::Engine& engine, const StoreOptions& options)
     : past_(options.past ? std::make_unique<Past>(engine.journal(), options.past) : nullptr),
-      recent_(options.recent_bytes) {}
+      recent_(options.recent_bytes),
+      identity_(std::make_shared<StoreIdentity>(options.keeping)) {}
+
+std::uint32_t Store::finished_level() const {
+  return projections::LineageIn(*runtime_->main().Last()).newest().finished_level;
+}
 
 }  // namespace api

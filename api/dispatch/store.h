@@ -18,6 +18,8 @@ namespace api {
 using engine::Lane;
 using engine::Ticker;
 
+class StoreIdentity;
+
 struct StoreOptions : engine::RuntimeOptions {
   StoreOptions() { heartbeat.feature_level = schemas::kFeatureLevel; }
 
@@ -50,6 +52,7 @@ class Store {
   // The newest records of the main lane.
   Recent& recent() { return recent_; }
 
+  StoreIdentity& identity() { return *identity_; }
   KeptStates& kept() { return kept_; }
   // Null if there are none.
   engine::Snapshots* snapshots() { return runtime_->snapshots(); }
@@ -65,6 +68,8 @@ class Store {
   // The newest record types that every replica which is alive can read; see
   // schemas/feature_level.h.
   std::uint32_t feature_level() const { return heartbeat().feature_level(); }
+  // No release below this level can use the store any more. It is 0 before a finished upgrade.
+  std::uint32_t finished_level() const;
 
  private:
   Store(engine::Engine& engine, const StoreOptions& options);
@@ -76,6 +81,7 @@ class Store {
   const std::unique_ptr<Past> past_;
   KeptStates kept_;  // The followers add to it.
   Recent recent_;    // The main lane's follower feeds it.
+  const std::shared_ptr<StoreIdentity> identity_;
   // Callbacks use this pointer while the store below stops.
   engine::Runtime* runtime_ = nullptr;
   std::unique_ptr<engine::Store> store_;

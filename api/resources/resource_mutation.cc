@@ -6,6 +6,7 @@
 #include "api/resources/problems.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "projections/recovery.h"
 
 namespace api {
 namespace {
@@ -63,7 +64,9 @@ absl::StatusOr<RuleContext> RulesOf(const ResourceApi& api, std::string_view rea
                                     const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<ResourcesImage>(context.view));
   ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<StatusesImage>(context.view));
-  return RuleContext{api.registry, *resources, *statuses, context.clock, context.footprint, reason};
+  const auto* recovery = engine::ImageIn<projections::Recovery>(context.view).value_or(nullptr);
+  return RuleContext{api.registry,      *resources, *statuses, context.clock,
+                     context.footprint, reason,     recovery};
 }
 
 Decision DecisionOf(const ResourceApi& api, const Call& call, projections::Judgement judgement,

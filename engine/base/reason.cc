@@ -30,6 +30,7 @@ constexpr Entry kEntries[] = {
     {Reason::kAuditUnavailable, "audit-unavailable", "audit log unavailable; action not recorded"},
     {Reason::kRecovering, "recovering",
      "the store's history has changed, and the server is committing the lost denials again"},
+    {Reason::kOtherStore, "other-store", "the store is not the one that this server knows"},
 };
 
 }  // namespace

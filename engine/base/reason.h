@@ -24,6 +24,7 @@ enum class Reason {
   kLimitReached,  // The database has no transaction ids left, or reached another internal limit.
   kAuditUnavailable,  // The audit log takes no entries, but the other streams work.
   kRecovering,        // The store has lost writes, and some of them have to be committed again.
+  kOtherStore,        // The store is not the one that this process knows or expects.
 };
 
 // `status` with the reason on it. REQUIRES: it is not ok.

@@ -11,7 +11,7 @@ constexpr Duration kPatience = std::chrono::seconds(30);
 }  // namespace
 
 Compaction::Compaction(Engine& engine, TrustedClock& clock, const CompactionOptions& options,
-                       Elector::OnTerm on_term)
+                       Elector::OnTerm on_term, std::function<bool()> may_lead)
     : clock_(clock),
       interval_(options.interval),
       compactor_(engine.journal(), {.retentions = options.retentions}),
@@ -19,7 +19,8 @@ Compaction::Compaction(Engine& engine, TrustedClock& clock, const CompactionOpti
                {.lease = options.lease,
                 .ttl = options.lease_ttl,
                 .skew = &clock_skew_,
-                .on_term = std::move(on_term)},
+                .on_term = std::move(on_term),
+                .may_lead = std::move(may_lead)},
                [this](Term& term) { Lead(term); }) {}
 
 void Compaction::Lead(Term& term) {

@@ -33,7 +33,7 @@ class Compaction {
  public:
   // `engine` and `clock` must outlive the object.
   Compaction(Engine& engine, TrustedClock& clock, const CompactionOptions& options,
-             Elector::OnTerm on_term = {});
+             Elector::OnTerm on_term = {}, std::function<bool()> may_lead = {});
 
   struct Counters {
     std::uint64_t runs = 0;

@@ -62,8 +62,9 @@ Runtime::Runtime(Engine& engine, Parts parts, const RuntimeSetup& setup)
              std::max(LastWriteIn(*parts.main->view()), LastWriteIn(*parts.audit->view())),
              *setup.options.local_clock),
       look_interval_(setup.options.look_interval),
-      main_(engine.journal(), std::move(parts.main), CoalescerOptionsOf(setup), setup.on_rebuilt),
       audit_(engine.journal(), std::move(parts.audit), CoalescerOptionsOf(setup), setup.on_rebuilt),
+      main_(engine.journal(), std::move(parts.main), CoalescerOptionsOf(setup), setup.on_rebuilt),
+      lineage_(setup.lineage, engine.required_level(), [this] { return history_changes(); }),
       committer_(engine.journal(), main_.follower(), &audit_.follower(), CommitterOptionsOf(setup)),
       heartbeat_(engine.presence(), proof_, {&main_.follower(), &audit_.follower()},
                  HeartbeatOptionsOf(setup)),
@@ -90,6 +91,7 @@ CommitterOptions Runtime::CommitterOptionsOf(const RuntimeSetup& setup) {
   options.max_queue = setup.options.max_queue;
   options.proof = &proof_;
   options.times = &commit_times_;
+  options.lineage = &lineage_;
   return options;
 }
 
@@ -105,12 +107,14 @@ HeartbeatOptions Runtime::HeartbeatOptionsOf(const RuntimeSetup& setup) {
 const Compaction& Runtime::StartMaintenance(const CompactionOptions& options) {
   sweeper_ = std::make_unique<Sweeper>(engine_.key_value(), journal(), clock_);
   compaction_ = std::make_unique<Compaction>(engine_, clock_, options,
-                                             std::bind_front(&Roster::AddTerm, &roster_));
+                                             std::bind_front(&Roster::AddTerm, &roster_),
+                                             [this] { return IsOwnStore(); });
   return *compaction_;
 }
 
 Elector Runtime::Elect(Elector::Options options, Elector::Lead lead) {
   options.on_term = std::bind_front(&Roster::AddTerm, &roster_);
+  options.may_lead = [this] { return IsOwnStore(); };
   return {engine_.leases(), std::move(options), std::move(lead)};
 }
 

@@ -11,6 +11,7 @@
 #include "engine/commit_times.h"
 #include "engine/committer.h"
 #include "engine/heartbeat.h"
+#include "engine/lineage_writer.h"
 #include "engine/roster.h"
 #include "engine/runtime/compaction.h"
 #include "engine/runtime/lane.h"
@@ -37,6 +38,7 @@ struct RuntimeSetup {
   Projections main;
   Projections audit;
   CommitterOptions committer;  // Only its fields about the audit count.
+  LineageOptions lineage;      // Its stream is one of `main`.
   StreamId stamped_stream = StreamId::kInvalid;
   // Optional. The snapshots, if there are any, have been loaded.
   std::function<void(Follower& main, Follower& audit, Snapshots* snapshots)> before_replay;
@@ -98,6 +100,7 @@ class Runtime {
   CoalescerOptions CoalescerOptionsOf(const RuntimeSetup& setup);
   CommitterOptions CommitterOptionsOf(const RuntimeSetup& setup);
   HeartbeatOptions HeartbeatOptionsOf(const RuntimeSetup& setup);
+  bool IsOwnStore() const { return main_.Last()->refusal.ok(); }
   void LookAtStore();
 
   Engine& engine_;
@@ -109,8 +112,9 @@ class Runtime {
   Mutex later_mutex_;
   std::vector<std::function<void()>> later_ ABSL_GUARDED_BY(later_mutex_);
   Proof proof_;
-  Lane main_;
   Lane audit_;
+  Lane main_;  // Its check of the store may call the other lane.
+  LineageWriter lineage_;
   Committer committer_;
   Heartbeat heartbeat_;
   Ticker background_;

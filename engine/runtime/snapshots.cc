@@ -6,6 +6,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/history.h"
 
 namespace engine {
 namespace {
@@ -36,6 +37,20 @@ Timestamp NewestTimeIn(const SnapshotHeader& header) {
     newest = std::max(newest, stream.at);
   }
   return newest;
+}
+
+// A restore looks like damage to the verifier, but the follower must keep the state that it drops.
+// Returns whether the follower has dropped the snapshot's history since it had counted `changes`.
+bool WasRestored(Journal& journal, Follower& follower, const StreamCursor& saved,
+                 std::uint64_t changes) {
+  const auto deadline = Deadline::After(kPageTimeout);
+  if (!ConfirmHistory(journal, follower, deadline).ok()) {
+    follower.RebuildDiverged({&saved.stream, 1});
+    return true;
+  }
+  const SnapshotHeader header{.streams = {{.cursor = saved, .at = {}}}};
+  return follower.history_changes() != changes &&
+         absl::IsFailedPrecondition(CheckAgrees(journal, header, deadline));
 }
 
 }  // namespace
@@ -100,9 +115,13 @@ void Snapshots::Start(Journal& journal) {
     }
     lane.verifier = std::make_unique<HistoryVerifier>(
         journal, lane.unverified,
-        [follower = lane.follower](StreamId stream, const absl::Status& why) {
-          // Reading it again ends where the damage is.
-          follower->Rebuild({&stream, 1}, why);
+        [&lane, changes = lane.history_changes](StreamId stream, const absl::Status& why) {
+          const auto saved = std::ranges::find(lane.unverified, stream, &StreamCursor::stream);
+          if (GUARD("snapshots.restore-is-no-damage",
+                    !WasRestored(*lane.journal, *lane.follower, *saved, changes))) {
+            // Reading it again ends where the damage is.
+            lane.follower->Rebuild({&stream, 1}, why);
+          }
         });
   }
   saver_ = std::make_unique<Ticker>("snapshots", options_.interval, [this] {

@@ -24,6 +24,15 @@ void SleepFor(Duration pause) {
   Awaited<bool>().Wait(Deadline::After(pause)).IgnoreError();
 }
 
+absl::Status CheckStoreId(const std::string& expected, const View& view) {
+  RETURN_IF_ERROR(view.Find(kOwnLineageStream)->health);
+  const std::string& id = Lineage::In(view, kOwnLineageStream).newest().store_id;
+  return GUARD("library.expect-store", id == expected)
+             ? absl::OkStatus()
+             : absl::UnavailableError("expect_store is " + expected + ", but the store has " +
+                                      (id.empty() ? "no id" : "the id " + id));
+}
+
 }  // namespace
 
 RuntimeSetup StoreCore::MakeSetup() {
@@ -32,12 +41,19 @@ RuntimeSetup StoreCore::MakeSetup() {
   for (const Stream& stream : streams_) {
     setup.main.push_back(MakeTableProjection(stream));
   }
+  setup.lineage.format.stream = kOwnLineageStream;
+  setup.main.push_back(MakeLineageProjection(setup.lineage.format));
   AddAuditLog(setup);
   setup.after_replay = [this](Follower& main, Follower& audit) {
     for (Follower* follower : {&main, &audit}) {
       follower->SetObserver({}, [this](const ViewPtr& /*view*/) { WakeSubscribers(); });
     }
-    return CheckHealthy(*main.view());
+    if (!options_.expect_store.empty()) {
+      main.SetStoreCheck(std::bind_front(CheckStoreId, options_.expect_store));
+    }
+    const ViewPtr view = main.view();
+    return view->refusal.ok() ? CheckHealthy(*view)
+                              : absl::FailedPreconditionError(MessageOf(view->refusal));
   };
   setup.has_watchers = [this] { return waiting_ > 0; };
   return setup;

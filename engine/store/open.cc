@@ -140,7 +140,7 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
   // The store's threads use OpenSSL, and may still run while the process exits.
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   streams.push_back(CheckpointTable());
-  Catalogue catalogue = {AuditLog().definition().spec};
+  Catalogue catalogue = {AuditLog().definition().spec, {kOwnLineageStream, "halo-lineage"}};
   for (const Stream& stream : streams) {
     catalogue.push_back(stream.definition().spec);
   }
@@ -160,6 +160,18 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(Engine& engine, RuntimeSetup 
   auto core = std::make_shared<StoreCore>(nullptr, std::vector<Stream>(), StoreOptions());
   RETURN_IF_ERROR(core->Start(engine, std::move(setup)));
   return std::unique_ptr<Store>(new Store(std::move(core)));
+}
+
+absl::StatusOr<std::string> Store::Id() {
+  std::string id;
+  const Deadline deadline = core_->NewDeadline();
+  RETURN_IF_ERROR(RetryUntil(deadline, [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(const ViewPtr view,
+                     HealthyView(runtime().main(), Freshness::kLatest, deadline));
+    id = Lineage::In(*view, kOwnLineageStream).newest().store_id;
+    return absl::OkStatus();
+  }));
+  return id;
 }
 
 Runtime& Store::runtime() const {

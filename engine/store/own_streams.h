@@ -1,4 +1,5 @@
-// The two streams that Store::Open adds to the embedder's: the audit, and subscribers' checkpoints.
+// Store::Open adds three streams to the embedder's: the audit, subscribers' checkpoints, and the
+// lineage.
 
 #pragma once
 
@@ -10,6 +11,8 @@ namespace engine {
 // Numbers from this one on, and names with this prefix, are the store's.
 inline constexpr std::uint32_t kFirstOwnStream = 1'000'000;
 inline constexpr std::string_view kOwnStreamPrefix = "halo-";
+
+inline constexpr StreamId kOwnLineageStream{kFirstOwnStream + 2};
 
 // A key is the name of the subscriber's lease.
 const StateTable<Checkpoint>& CheckpointTable();

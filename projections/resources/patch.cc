@@ -79,7 +79,7 @@ Judgement JudgePatch(const PatchRequest& request, const RuleContext& context) {
   if (std::optional<Refusal> refusal = CheckSize(state)) {
     return Refuse(*std::move(refusal));
   }
-  ++state.generation;
+  RaiseGeneration(state, context.recovery);
   state.updated_time = context.now;
   state.updated_by = request.actor;
   state.reason = context.reason;

@@ -271,7 +271,7 @@ bool RemovalPlan::WaitsForAdapters(const ResourceEntry& entry) {
 ResourceState MarkedState(const ResourceEntry& entry, const Removal& removal) {
   ResourceState state = StateOf(entry.table());
   if (!state.deletion.has_value()) {
-    ++state.generation;
+    RaiseGeneration(state, removal.recovery);
     state.updated_time = removal.now;
     state.deletion = DeletionState{removal.now, removal.actor};
     state.references.clear();

@@ -91,6 +91,7 @@ struct Removal {
   std::string actor;
   std::string reason;
   engine::Timestamp now;
+  const Recovery* recovery = nullptr;  // As in RuleContext.
 };
 std::optional<Refusal> DraftChanges(const std::vector<RemovalPlan::Change>& changes,
                                     const Removal& removal, TrackedResources& resources,

@@ -32,8 +32,10 @@ Judgement JudgeDelete(const DeleteRequest& request, const RuleContext& context) 
     return Refuse(*std::move(refusal));
   }
   const std::vector<RemovalPlan::Change> changes = plan.TakeChanges();
-  const Removal removal{
-      .actor = request.actor, .reason = std::string(context.reason), .now = context.now};
+  const Removal removal{.actor = request.actor,
+                        .reason = std::string(context.reason),
+                        .now = context.now,
+                        .recovery = context.recovery};
   Judgement judgement;
   if (auto refusal = DraftChanges(changes, removal, resources, judgement.proposal)) {
     return Refuse(*std::move(refusal));

@@ -234,7 +234,8 @@ engine::RecordDraft DraftReturn(const RollbackStep& step, std::string_view actor
     resources.NoteCreated(state, NameOfState(state));
   }
   if (!GUARD("rollback.generation", false)) {
-    state.generation = step.generation + 1;
+    state.generation = step.generation;
+    RaiseGeneration(state, context.recovery);
   }
   state.updated_time = context.now;
   state.updated_by = actor;
@@ -311,7 +312,7 @@ Judgement JudgeRollback(const RollbackRequest& request, const RuleContext& conte
     }
   }
   TrackedResources resources(context.image, context.footprint);
-  const Removal removal{request.actor, std::string(context.reason), context.now};
+  const Removal removal{request.actor, std::string(context.reason), context.now, context.recovery};
   if (auto refusal = DraftChanges(PlanDeletions(request, context), removal, resources, proposal)) {
     return Refuse(*std::move(refusal));
   }

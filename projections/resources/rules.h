@@ -109,6 +109,8 @@ struct ForceDeleteRequest {
   std::string reason;
 };
 
+struct Recovery;
+
 // What a rule looks at and writes to.
 struct RuleContext {
   const Registry& registry;
@@ -116,8 +118,12 @@ struct RuleContext {
   const StatusesImage& statuses;
   engine::Timestamp now;  // The store's clock, not the order time of the rows.
   engine::Footprint& footprint;
-  std::string_view reason = {};  // Why the caller asks; the records of resources keep it.
+  std::string_view reason = {};        // Why the caller asks; the records of resources keep it.
+  const Recovery* recovery = nullptr;  // Optional.
 };
+
+// Gives the state its next generation, which is above the one in the list of lost writes.
+void RaiseGeneration(ResourceState& state, const Recovery* recovery);
 
 // A resource is not reconciled from now on, and was before, or did not exist.
 struct ReconciliationStart {

@@ -3,25 +3,31 @@
 #include "api/control/recovery/recoverer.h"
 #include "api/control/recovery/routes.h"
 #include "api/control/shared/parts.h"
+#include "api/dispatch/store_identity.h"
 #include "projections/all.h"
 
 namespace api {
 
-KeepingOptions RecoveryCapability::Keeping() {
-  return {projections::MainProjections, projections::AuditProjections, recovery::DenialStreams()};
+KeepingOptions RecoveryCapability::Keeping() const {
+  KeepingOptions options = keeping;
+  options.main = projections::MainProjections;
+  options.audit = projections::AuditProjections;
+  options.withheld = recovery::DenialStreams();
+  return options;
 }
 
 std::vector<Flag> RecoveryCapability::Flags() {
-  return {{{"reapply-denials", "", "", "BOOL",
-            "false: record that the kills and revocations lost so far stay lost (true)"},
-           SwitchTo(reapplies_denials)}};
+  std::vector<Flag> flags = StoreIdentityFlags(keeping);
+  flags.push_back({{"reapply-denials", "", "", "BOOL",
+                    "false: record that the kills and revocations lost so far stay lost (true)"},
+                   SwitchTo(reapplies_denials)});
+  return flags;
 }
 
 void RecoveryCapability::Install(Host& host, const SharedParts& shared,
                                  const SpecSchemas& schemas) const {
   const recovery::RedoRules rules{host.registry, schemas, shared.provisioning};
-  auto& recoverer = host.Keep<recovery::Recoverer>(host.store, rules,
-                                                   recovery::RecovererOptions{reapplies_denials});
+  auto& recoverer = host.Keep<recovery::Recoverer>(host.store, rules, reapplies_denials);
   recovery::AddRecoveryRoutes(host, rules);
   host.metrics.emplace_back([&store = host.store, &recoverer](Samples& samples) {
     const engine::ViewPtr view = store.main().Last();

@@ -11,9 +11,10 @@ struct SharedParts;
 
 struct RecoveryCapability {
   bool reapplies_denials = true;
+  KeepingOptions keeping;  // The flags set a part of it.
 
   // A store that is opened with these options needs this capability, which releases its streams.
-  static KeepingOptions Keeping();
+  KeepingOptions Keeping() const;
 
   std::vector<Flag> Flags();
   // Waits a few seconds for a recovery that the start has found necessary.

@@ -61,39 +61,13 @@ bool IsUniqueRecord(const engine::Payload& payload) {
                          is_new(record->As<schemas::DirectoryGroup>()));
 }
 
-// The rows of the store that the kept state is proven to have had.
-struct ProvenRows {
-  bool Has(const Record& row) const {
-    // Both histories can write equal rows while the time stands still, so an equal cursor proves
-    // only the rows with an earlier time.
-    const bool is_before_cursor =
-        row.tx <= cursor.tx && GUARD("recovery.equal-cursor", row.at < cursor.at);
-    return row.tx <= through || is_before_cursor;
-  }
-
-  engine::Tx through = engine::Tx::kBeforeFirst;
-  HistoryPoint cursor = {};  // The newest end of a stream whose digest the store has too.
-};
-
-// Returns the losses that `view` has recorded since its history parted from that of `other`.
-std::vector<projections::Loss> LossesOnlyIn(const engine::View& view, const engine::View& other) {
-  using projections::LossTable;
-  using projections::Recovery;
-  std::vector<projections::Loss> losses = KeptImage<Recovery>(view).Losses();
-  const auto last_shared = std::find_if(losses.rbegin(), losses.rend(), [&other](const auto& loss) {
-    return GUARD("recovery.parted-by-loss", KeptImage<Recovery>(other).Lookup<LossTable>(
-                                                LossTable::KeyFor(loss.id)) != nullptr);
-  });
-  return {last_shared.base(), losses.end()};
-}
-
 // Collects the keys of one stream that differ between two views.
 struct KeyCollector {
   void Add(std::string key, std::optional<KeyState> ours, std::optional<KeyState> theirs) {
     if (!ours || !theirs || !(ours->payload == theirs->payload)) {
       keys[std::move(key)] = {std::move(ours), std::move(theirs)};
     } else if (ours->position == theirs->position) {
-      agreed = std::max(agreed, ours->position);
+      has_equal_record = true;
       const bool may_be_unique =
           stream == schemas::kDirectoryStream || stream == schemas::kSessionRevocationsStream;
       if (may_be_unique && ours->position > unique && IsUniqueRecord(ours->payload)) {
@@ -180,27 +154,13 @@ struct KeyCollector {
   const engine::View& now;
   StreamId stream;
   std::map<std::string, KeyDifference, std::less<>> keys = {};
-  Position agreed = Position::kBeforeFirst;  // Of the newest record that is the same in both.
+  bool has_equal_record = false;
   Position unique = Position::kBeforeFirst;  // Of the newest of those that is unique.
 };
 
 bool HasRemovals(StreamId stream) {
   return stream == schemas::kDevicesStream || stream == schemas::kDirectoryStream ||
          stream == schemas::kResourcesStream;
-}
-
-bool TrailHas(const projections::AuditTrail& trail, const Record& row) {
-  const projections::RecentEntry* recent = trail.recent().Find(row.position);
-  return recent != nullptr
-             ? recent->payload == row.payload
-             : trail.index().HasHash(Raw(row.position), engine::AuditHash(row.payload.view()));
-}
-
-bool WasWrittenAfterClockFell(const Record& audit_row) {
-  // Writers estimate the store's clock, so their times differ a little.
-  constexpr std::int64_t kToleranceMicros = 100'000;
-  const auto entry = engine::DecodeAuditEntry(audit_row.payload.view());
-  return entry.ok() && entry->time.micros + kToleranceMicros < audit_row.at.micros;
 }
 
 class HistoryComparer {
@@ -210,26 +170,18 @@ class HistoryComparer {
 
   absl::StatusOr<Comparison> Run() && {
     ASSIGN_OR_RETURN(tails_, journal_.Tails(QueryDeadline()));
-    ASSIGN_OR_RETURN(const std::vector<HistoryPoint> cursors, CompareCursors());
-    result_.parted_by = result_.head.tx;
-    std::vector<HistoryPoint> entries;
-    if (!differing_.empty()) {
-      BoundByLosses();
-      RETURN_IF_ERROR(SearchAudits(entries));
+    fork_ = engine::FindFork(*input_.kept, *input_.now, schemas::kLineageStream);
+    RETURN_IF_ERROR(CompareCursors());
+    if (GUARD("recovery.fork", false)) {
+      fork_.proven = fork_.latest = input_.now->tx;
     }
-    std::ranges::for_each(cursors, std::bind_front(&HistoryComparer::NoteCommon, this));
-    proven_.cursor = result_.common;
-    std::ranges::for_each(entries, std::bind_front(&HistoryComparer::NoteCommon, this));
-    if (differing_.empty()) {
-      return std::move(result_);
-    }
+    FindEarlierHistory();
     for (const StreamId stream : input_.streams) {
-      RETURN_IF_ERROR(CollectKeys(stream, result_.streams));
+      RETURN_IF_ERROR(CollectKeys(stream));
     }
-    if (result_.is_foreign()) {
-      std::map<StreamId, StreamDifferences> unused;
-      RETURN_IF_ERROR(CollectKeys(schemas::kResourcesStream, unused));
-    }
+    ASSIGN_OR_RETURN(result_.is_foreign, IsOfAnotherStore());
+    RETURN_IF_ERROR(
+        LastProvenRow(schemas::kAuditStream, TailOf(schemas::kAuditStream).position).status());
     for (auto& [stream, differences] : result_.streams) {
       if (!differences.keys.empty()) {
         ASSIGN_OR_RETURN(const engine::StreamCursor common, FindCommonRow(stream, differences));
@@ -245,16 +197,13 @@ class HistoryComparer {
     return *std::ranges::find(tails_, stream, &engine::StreamTail::stream);
   }
 
-  // A row that was written after the loss proves nothing, even if it equals a lost one.
   void NoteCommon(const HistoryPoint& point) {
-    if (result_.MayShare(point) && point.tx > result_.common.tx) {
+    if (point.tx <= fork_.latest && point.tx > result_.common.tx) {
       result_.common = point;
     }
   }
 
-  // Returns the cursors whose rows the store has.
-  absl::StatusOr<std::vector<HistoryPoint>> CompareCursors() {
-    std::vector<HistoryPoint> agreeing;
+  absl::Status CompareCursors() {
     for (const engine::StreamView& stream : input_.kept->streams) {
       if (stream.position == Position::kBeforeFirst) {
         continue;
@@ -267,109 +216,43 @@ class HistoryComparer {
         ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream.stream, Raw(stream.position)));
         stored = row && row->position == stream.position ? std::optional(row->digest) : stored;
       }
-      if (stored == stream.digest) {
-        agreeing.push_back({stream.tx, stream.at});
+      // No writer removes a row but compaction, which may have gone on since the tails were read.
+      const bool is_compacted = !stored && stream.position < tail.position;
+      if (stored == stream.digest || (is_compacted && stream.tx <= fork_.proven)) {
+        NoteCommon({stream.tx, stream.at});
         continue;
       }
       differing_.push_back(stream.stream);
-      // No writer removes a row but compaction, which may have gone on since the tails were read.
-      if (stored || stream.position > tail.position) {
+      if (!is_compacted || stream.tx > fork_.latest) {
         result_.lost_streams.push_back(stream.stream);
         result_.head = {std::max(result_.head.tx, stream.tx), std::max(result_.head.at, stream.at)};
+      }
+      // If rows vanish within one incarnation, a replica that had not read them begins no branch.
+      if (GUARD_AGAINST("recovery.unmarked-fork", stream.tx <= fork_.proven)) {
+        fork_.proven = projections::LineageIn(*input_.kept).BranchAt(fork_.proven).tx;
       }
     }
     if (!result_.is_lost()) {
       result_.head = {input_.kept->tx, input_.kept->at};
     }
-    return agreeing;
-  }
-
-  // Writes that a recovery has repeated in either history equal their originals, and follow its
-  // record of the loss.
-  void BoundByLosses() {
-    if (input_.kept->Find(projections::Recovery::kStream) == nullptr) {
-      return;
-    }
-    engine::Tx restored_to = input_.now->tx;
-    for (const projections::Loss& loss : LossesOnlyIn(*input_.now, *input_.kept)) {
-      restored_to = loss.recorded_after;
-      result_.parted_by = std::min(result_.parted_by, loss.recorded_after);
-    }
-    for (const projections::Loss& loss : LossesOnlyIn(*input_.kept, *input_.now)) {
-      result_.parted_by = std::min(result_.parted_by, loss.recorded_after);
-      kept_loss_ = loss.id;
-      if (GUARD_AGAINST("recovery.earlier-head",
-                        loss.common.tx < restored_to && restored_to < loss.head.tx)) {
-        result_.earlier_head = loss.head;
-      }
-    }
-  }
-
-  // A trail that the store has lost may also be left from a history before the kept one.
-  bool IsOfKeptHistory(const projections::AuditTrail& trail) const {
-    if (kept_loss_.empty()) {
-      return input_.is_only_state;
-    }
-    const projections::AuditIndex& index = trail.index();
-    return std::ranges::any_of(index.BlockStarts(), [&](std::uint64_t first) {
-      const auto last = std::min(first + projections::AuditIndex::kBlockEntries - 1, trail.total());
-      return first <= last && index.Has(last) &&
-             !index.Candidates({.action = "history.lost", .target = kept_loss_}, first, last)
-                  .empty();
-    });
-  }
-
-  absl::StatusOr<std::optional<Record>> LastSharedEntry(const projections::AuditTrail& trail,
-                                                        bool before_clock_fell) {
-    const Position last = std::min(Position{trail.total()}, TailOf(schemas::kAuditStream).position);
-    return LastRowWith(journal_, schemas::kAuditStream, last, [&](const Record& row) {
-      return result_.MayShare({row.tx, row.at}) && TrailHas(trail, row) &&
-             !(before_clock_fell && WasWrittenAfterClockFell(row));
-    });
-  }
-
-  // Adds the last entry that each trail shares with the store to `shared`. Where the clock fell,
-  // the first entry that differs is an upper bound. A trail without one may have followed both
-  // histories, so it proves nothing, and only its entries from before the fall count.
-  absl::Status SearchAudits(std::vector<HistoryPoint>& shared) {
-    std::optional<engine::Tx> first_other;
-    std::vector<engine::Tx> proven;
-    for (const engine::ViewPtr& view : input_.audits) {
-      const auto& trail = KeptImage<projections::AuditTrail>(*view);
-      ASSIGN_OR_RETURN(std::optional<Record> same, LastSharedEntry(trail, false));
-      std::optional<Record> next;
-      const bool goes_on = same && Raw(same->position) < trail.total();
-      if (goes_on) {
-        ASSIGN_OR_RETURN(next, RowFrom(journal_, schemas::kAuditStream, Raw(same->position) + 1));
-      }
-      const bool differs = goes_on && !(next && TrailHas(trail, *next));
-      if (same && GUARD("recovery.own-audit", differs && IsOfKeptHistory(trail))) {
-        proven.push_back(same->tx);
-      }
-      if (differs && next && WasWrittenAfterClockFell(*next)) {
-        // A trail may be that of an earlier loss.
-        first_other = std::max(first_other, std::optional(next->tx));
-      }
-      if (GUARD_AGAINST("recovery.fallen-clock",
-                        same && !differs && WasWrittenAfterClockFell(*same))) {
-        ASSIGN_OR_RETURN(same, LastSharedEntry(trail, true));
-      }
-      if (same) {
-        shared.push_back({same->tx, same->at});
-      }
-    }
-    if (!proven.empty()) {
-      proven_.through = std::ranges::min(proven);
-    }
-    if (GUARD_AGAINST("recovery.parted-by-audit", first_other.has_value())) {
-      result_.parted_by = std::min(result_.parted_by, engine::Tx{Raw(first_other.value()) - 1});
-    }
+    newest_equal_end_ = result_.common.at;
     return absl::OkStatus();
   }
 
-  absl::Status CollectKeys(StreamId stream, std::map<StreamId, StreamDifferences>& streams) {
+  void FindEarlierHistory() {
+    const auto since = LossesOnlyIn(*input_.now, *input_.kept);
+    const engine::Tx restored_to = since.empty() ? input_.now->tx : since.back().recorded_after;
+    for (const projections::Loss& loss : LossesOnlyIn(*input_.kept, *input_.now)) {
+      if (GUARD_AGAINST("recovery.earlier-head",
+                        loss.common.tx < restored_to && restored_to < loss.head.tx)) {
+        result_.earlier_history = restored_to;
+      }
+    }
+  }
+
+  absl::Status CollectKeys(StreamId stream) {
     if (std::ranges::count(differing_, stream) == 0 &&
-        !(result_.earlier_head && HasRemovals(stream))) {
+        (result_.earlier_history == engine::Tx::kBeforeFirst || !HasRemovals(stream))) {
       return absl::OkStatus();
     }
     if (!input_.now->Find(stream)->health.ok()) {
@@ -378,22 +261,47 @@ class HistoryComparer {
     }
     KeyCollector collector{*input_.kept, *input_.now, stream};
     collector.Collect();
-    streams[stream] = {.floor = TailOf(stream).floor.position, .keys = std::move(collector.keys)};
-    ASSIGN_OR_RETURN(const HistoryPoint agreed, PointOf(stream, collector.agreed));
-    ASSIGN_OR_RETURN(const HistoryPoint unique, PointOf(stream, collector.unique));
-    NoteCommon(agreed);
-    NoteCommon(unique);
-    proven_.through = std::max(proven_.through, unique.tx);
+    result_.streams[stream] = {.floor = TailOf(stream).floor.position,
+                               .keys = std::move(collector.keys)};
+    has_equal_record_ = has_equal_record_ || collector.has_equal_record;
+    if (!fork_.is_certain() && collector.unique != Position::kBeforeFirst) {
+      ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream, Raw(collector.unique)));
+      if (row && row->position == collector.unique) {
+        fork_.proven = std::clamp(row->tx, fork_.proven, fork_.latest);
+      }
+    }
     return absl::OkStatus();
   }
 
-  // Returns the start of the history if the store has no such row.
-  absl::StatusOr<HistoryPoint> PointOf(StreamId stream, Position position) {
-    if (position == Position::kBeforeFirst) {
-      return HistoryPoint();
+  // Two histories without the same id are of one store if they share a record from before the ids.
+  absl::StatusOr<bool> IsOfAnotherStore() {
+    const engine::Branch& ours = projections::LineageIn(*input_.kept).newest();
+    const engine::Branch& theirs = projections::LineageIn(*input_.now).newest();
+    if (ours.store_id == theirs.store_id && (!ours.store_id.empty() || !result_.is_lost())) {
+      return false;
     }
-    ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream, Raw(position)));
-    return row && row->position == position ? HistoryPoint{row->tx, row->at} : HistoryPoint();
+    if (ours.is_detached || theirs.is_detached || fork_.latest == engine::Tx::kBeforeFirst) {
+      return input_.kept->tx != engine::Tx::kBeforeFirst;
+    }
+    KeyCollector resources{*input_.kept, *input_.now, schemas::kResourcesStream};
+    resources.Collect();
+    ASSIGN_OR_RETURN(const auto entry, RowFrom(journal_, schemas::kAuditStream, 1));
+    const auto has_entry = [&entry](const engine::ViewPtr& audit) {
+      const auto& index = KeptImage<projections::AuditTrail>(*audit).index();
+      return entry && index.HasHash(Raw(entry->position), engine::AuditHash(entry->payload.view()));
+    };
+    return !GUARD("recovery.shared-record", result_.common.tx != engine::Tx::kBeforeFirst ||
+                                                has_equal_record_ || resources.has_equal_record ||
+                                                std::ranges::any_of(input_.audits, has_entry));
+  }
+
+  // Older releases can write an equal row in both histories, but not after the clock has moved on.
+  absl::StatusOr<std::optional<Record>> LastProvenRow(StreamId stream, Position end) {
+    ASSIGN_OR_RETURN(const auto last, LastRowWith(journal_, stream, end, [this](const Record& row) {
+                       return row.tx <= fork_.proven || row.at < newest_equal_end_;
+                     }));
+    NoteCommon(last ? HistoryPoint{last->tx, last->at} : HistoryPoint());
+    return last;
   }
 
   // Returns the store's last row that a kept row continues. It finds none if the histories part
@@ -408,7 +316,8 @@ class HistoryComparer {
     const auto is_earlier = [first](const Record& row) { return Next(row.position) < first; };
     const auto is_continued = [&](const Record& row) {
       const Record& next = kept.at(Raw(row.position) + 1 - Raw(first))->record;
-      return next.digest == engine::ChainDigest(row.digest, next.checksum);
+      return row.tx <= fork_.latest &&
+             next.digest == engine::ChainDigest(row.digest, next.checksum);
     };
     end = std::min(end, Position{Raw(kept.back()->record.position) - 1});
     ASSIGN_OR_RETURN(const auto last, LastRowWith(journal_, stream, end, [&](const Record& row) {
@@ -422,21 +331,15 @@ class HistoryComparer {
                                                      StreamDifferences& differences) {
     const Position end = input_.now->Find(stream)->position;
     ASSIGN_OR_RETURN(std::optional<Record> common, LastContinuedRow(stream, end));
-    differences.is_exact = common.has_value();
+    differences.is_exact = common || fork_.is_certain();
     if (!common) {
-      const engine::Tx known = std::min(result_.common.tx, input_.kept->Find(stream)->tx);
-      ASSIGN_OR_RETURN(common, LastRowWith(journal_, stream, end,
-                                           [known](const Record& row) { return row.tx <= known; }));
+      ASSIGN_OR_RETURN(common, LastProvenRow(stream, end));
     }
     if (!common) {
       return engine::StreamCursor{stream, Position::kBeforeFirst, engine::Digest::kEmpty};
     }
-    differences.proven = differences.common = common->position;
-    if (!differences.is_exact && !proven_.Has(*common)) {
-      ASSIGN_OR_RETURN(const auto proven, LastRowWith(journal_, stream, common->position,
-                                                      std::bind_front(&ProvenRows::Has, proven_)));
-      differences.proven = proven ? proven->position : Position::kBeforeFirst;
-    }
+    NoteCommon({common->tx, common->at});
+    differences.common = common->position;
     return engine::StreamCursor{stream, common->position, common->digest};
   }
 
@@ -487,13 +390,23 @@ class HistoryComparer {
   engine::Journal& journal_;
   const ComparisonInput& input_;
   Comparison result_;
-  ProvenRows proven_;
-  std::string kept_loss_;  // The id of the newest loss that only the kept state has recorded.
+  engine::Fork& fork_ = result_.fork;
+  engine::Timestamp newest_equal_end_;  // Of the kept streams whose last row the store has.
+  bool has_equal_record_ = false;
   std::vector<engine::StreamTail> tails_;
   std::vector<StreamId> differing_;  // Lost, or compacted past the kept state.
 };
 
 }  // namespace
+
+std::vector<projections::Loss> LossesOnlyIn(const engine::View& view, const engine::View& other) {
+  using projections::LossTable;
+  std::vector<projections::Loss> losses = KeptImage<projections::Recovery>(view).Losses();
+  std::erase_if(losses, [&known = KeptImage<projections::Recovery>(other)](const auto& loss) {
+    return known.Lookup<LossTable>(LossTable::KeyFor(loss.id)) != nullptr;
+  });
+  return losses;
+}
 
 std::string KeyOfRow(const Record& row) {
   const auto kill = schemas::DecodeAs<schemas::Kill>(row.payload);

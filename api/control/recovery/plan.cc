@@ -51,7 +51,7 @@ Timestamp TimeOfUser(const schemas::DirectoryUser& user) {
   return {deactivated.value_or(user.modified_at())};
 }
 
-// Returns the time of the denial if the record is one of those that can be lifted.
+// A denial that can be lifted is known by the time of its decision, which a repetition keeps.
 std::optional<Timestamp> DeniedSince(const engine::Payload& payload, Timestamp row_time) {
   if (const auto* kill = TableIn<schemas::Kill>(payload);
       kill != nullptr && kill->state() == schemas::KillState::kKilled) {
@@ -218,7 +218,7 @@ class WriteFinder {
     const std::string noun(target.noun);
     const std::string name = key.substr(target.prefix.size());
     if (!d.now) {
-      AddUnlessLifted(key, d,
+      AddUnlessLifted(key, d, noun + ".unkill",
                       {noun + ".kill",
                        name,
                        d.kept.value().payload,
@@ -237,7 +237,7 @@ class WriteFinder {
     const std::string name = TextOf(document.name());
     if (kind == governance::kFreezeKind && !d.now) {
       const JsonValue body = JsonOfDocument(document);
-      AddUnlessLifted(key, d,
+      AddUnlessLifted(key, d, "freeze.off",
                       {"freeze.on", name, d.kept.value().payload, TextAt(body, "by"),
                        TimeOfFreeze(document), TextAt(body, "reason"), "", true});
     } else if (kind == governance::kFreezeKind && !d.kept) {
@@ -308,8 +308,22 @@ class WriteFinder {
       write.action = d.kept ? "scim.user.deactivate" : "scim.user.delete";
       write.payload = (d.kept ? d.kept : d.now).value().payload;
       write.is_denial = true;
-      d.kept ? AddUnlessLifted(key, d, std::move(write))
-             : AddRemoval(key, EvidenceOf(d), std::move(write));
+      d.kept ? AddUnlessLifted(key, d, "scim.user.update", std::move(write))
+             : AddDeletedUser(key, EvidenceOf(d), std::move(write));
+    }
+  }
+
+  // Her deprovisioning has a record even if her deletion has no proof, so she is locked out.
+  void AddDeletedUser(const std::string& key, Evidence evidence, LostWrite write) {
+    AddRemoval(key, evidence, write);
+    const auto left_at = FindLostDeparture(comparison_, write.user);
+    const auto* successor = KeptImage<projections::Directory>(*comparison_.kept)
+                                .FindUser(write.user, projections::DirectoryField::kCanonicalName);
+    if (GUARD_AGAINST("recovery.uncertain-leaver", left_at && evidence != Evidence::kRemoved) &&
+        (successor == nullptr || !successor->active())) {
+      write.action = "scim.user.deactivate";
+      write.at = left_at.value();
+      Add(key + "/left", std::move(write));
     }
   }
 
@@ -353,7 +367,11 @@ class WriteFinder {
     for (const std::string& user : projections::TextsOf(*stored->users())) {
       if (kept.FindUser(user) != nullptr && !kept.IsMember(id, user)) {
         const auto has_user = [&user](const auto& payload) { return ShardHas(payload, user); };
-        absent[EvidenceOf(d, has_user)].push_back(user);
+        // If the store has added her again, that may be earlier than the lost removal.
+        const bool was_member =
+            GUARD_AGAINST("recovery.added-again", d.common && has_user(d.common->payload));
+        const Evidence least = was_member ? Evidence::kUncertain : Evidence::kNeverHad;
+        absent[std::max(least, EvidenceOf(d, has_user))].push_back(user);
       }
     }
     for (const auto& [evidence, removed] : absent) {
@@ -407,15 +425,14 @@ class WriteFinder {
     });
     if (gap == d.rows.rend() && d.common &&
         GUARD("recovery.present-at-fork", has(d.common->payload))) {
-      return d.common->position <= differences_.proven ? Evidence::kRemoved : Evidence::kUncertain;
+      return Evidence::kRemoved;
     }
     const auto first = gap.base();
     if (first == d.rows.end()) {
       return Evidence::kNeverHad;
     }
-    const bool may_have_had = !differences_.is_exact &&
-                              first->position < comparison_.kept->Find(stream_)->position &&
-                              comparison_.MayShare({first->tx, first->at});
+    const bool may_have_had =
+        !IsAfterFork(*first) && first->position < comparison_.kept->Find(stream_)->position;
     return may_have_had || MayBeRemovedEarlier(*first) ? Evidence::kUncertain : Evidence::kNeverHad;
   }
 
@@ -427,14 +444,12 @@ class WriteFinder {
         shard == nullptr ? KeyOfRow(row)
                          : projections::DirectoryGroupTable::KeyFor(schemas::Text(shard->group()));
     const auto& list = KeptImage<projections::Recovery>(*comparison_.kept);
-    return comparison_.earlier_head && row.at <= comparison_.earlier_head->at &&
+    return row.tx <= comparison_.earlier_history &&
            list.FindWrite(LostWrite::IdOf(stream_, key)) == nullptr;
   }
 
-  // Whether both histories may have the row, before the kept record. It then says nothing about it.
-  bool MayPrecede(const engine::Record& row, const KeyDifference& d) const {
-    return GUARD_AGAINST("recovery.earlier-decision", row.position < d.kept.value().position &&
-                                                          comparison_.MayShare({row.tx, row.at}));
+  bool IsAfterFork(const engine::Record& row) const {
+    return differences_.is_exact || row.tx > comparison_.fork.latest;
   }
 
   // Whether the store's history has had the kept record and gone on, or has removed its key.
@@ -443,60 +458,47 @@ class WriteFinder {
     const auto is_kept_row = [&kept](const engine::Record& row) {
       return row.position == kept.position && row.payload == kept.payload;
     };
-    // The common point may be too late, so a denial also needs a later row that removed its key.
-    const bool has_gone_on =
-        GUARD("recovery.gone-on", !write.is_denial || (!d.now && !d.rows.empty()));
-    if ((kept.position <= differences_.common && has_gone_on) ||
-        std::ranges::any_of(d.rows, is_kept_row)) {
+    if (kept.position <= differences_.common || std::ranges::any_of(d.rows, is_kept_row)) {
       return true;
     }
-    // Nothing lifts such a denial, so a key that is there without it has never had it.
-    if (GUARD_AGAINST("recovery.compacted-denial",
-                      d.now && write.is_denial && write.action != "scim.user.deactivate")) {
-      return false;
-    }
+    // Compaction may have removed the kept record, and the removal of its key too.
     const bool is_compacted = kept.position <= differences_.floor;
-    if (!d.now && stream_ != schemas::kKillSwitchStream) {
-      return d.rows.empty() ? is_compacted
-                            : d.rows.back().at >= write.at && !MayPrecede(d.rows.back(), d);
+    if (d.now) {
+      // Nothing lifts such a denial, so a key that is there without it has never had it.
+      const bool is_final = write.is_denial && write.action != "scim.user.deactivate";
+      return is_compacted &&
+             GUARD("recovery.compacted-denial", !is_final && !comparison_.is_lost());
     }
-    // The store may have had the record. It had, if the record is older than the common point.
-    const bool is_old = write.at.micros != 0 && write.at <= comparison_.common.at;
-    return is_compacted && (is_old || !comparison_.is_lost());
+    const bool denies_by_presence = stream_ == schemas::kKillSwitchStream ||
+                                    stream_ == schemas::kCredentialsStream ||
+                                    write.action == "freeze.on";
+    // Only a resource comes back after its removal, so its tombstone may precede the kept record.
+    return d.rows.empty() ? is_compacted
+                          : !denies_by_presence && (stream_ != schemas::kResourcesStream ||
+                                                    IsAfterFork(d.rows.back()));
   }
 
-  // Whether the store's history has lifted this denial, or a later one. A denial that was committed
-  // again keeps its time, so the clocks of two database servers need not agree on that.
-  bool WasLiftedSince(const KeyDifference& d, Timestamp since) const {
-    bool was_denied = false;
-    bool is_this_or_later = false;
-    const auto note = [&](const std::optional<Timestamp>& denied) {
-      was_denied = denied.has_value();
-      is_this_or_later = denied >= since;
-    };
-    if (d.common) {
-      note(DeniedSince(d.common->payload, {}));
-    }
+  // Only a history that has had this very denial is proven to have lifted it later.
+  void AddUnlessLifted(const std::string& key, const KeyDifference& d, const std::string& lifting,
+                       LostWrite write) {
+    std::optional<Timestamp> denied = d.common ? DeniedSince(d.common->payload, {}) : std::nullopt;
+    bool has_had = denied == write.at;
+    // Compaction may have removed the denial that the store's record has lifted.
+    write.overrides = d.now && d.kept.value().position <= differences_.floor ? lifting : "";
     for (const engine::Record& row : d.rows) {
-      const std::optional<Timestamp> denies = DeniedSince(row.payload, row.at);
-      const bool is_user = TableIn<schemas::DirectoryUser>(row.payload) != nullptr;
-      // An active user's record decides nothing unless the user was inactive before.
-      if (!denies && (was_denied || !is_user) && (row.at >= since || is_this_or_later) &&
-          !MayPrecede(row, d)) {
-        return true;
-      }
-      note(denies);
+      // An active user's record lifts nothing unless the user was inactive before.
+      const bool was_denied = denied || stream_ != schemas::kDirectoryStream;
+      denied = DeniedSince(row.payload, row.at);
+      has_had = has_had || denied == write.at;
+      write.overrides = was_denied && !denied && IsAfterFork(row) ? lifting : write.overrides;
     }
-    return false;
-  }
-
-  void AddUnlessLifted(const std::string& key, const KeyDifference& d, LostWrite write) {
-    if (GUARD("recovery.later-decision", !WasLiftedSince(d, write.at))) {
+    if (GUARD("recovery.later-decision", !has_had)) {
       AddUnlessObsolete(key, d, std::move(write));
     }
   }
 
   void AddUnlessObsolete(const std::string& key, const KeyDifference& d, LostWrite write) {
+    write.row = {stream_, d.kept.value().position};
     if (!IsObsolete(d, write)) {
       Add(key, std::move(write));
     }
@@ -526,13 +528,15 @@ class WriteFinder {
 
 // A later erasure has ended all that such a write could bring back. A revoked credential is the
 // exception, because gateways look it up by its subject.
-bool IsAboutErasedUser(const LostWrite& write, const engine::View& view) {
-  const auto revocations = engine::ImageIn<projections::SessionRevocations>(view);
-  if (!revocations.ok() || write.user.empty() || write.action == "credential.revoke") {
-    return false;
-  }
-  const schemas::SessionRevocation* erasure = (*revocations)->ErasureOf(write.user);
-  return erasure != nullptr && erasure->at() >= write.Latest().micros;
+bool IsAboutErasedUser(const LostWrite& write, const Comparison& comparison) {
+  const auto erased_at = [&write](const engine::View& view) {
+    const auto* erasure = KeptImage<projections::SessionRevocations>(view).ErasureOf(write.user);
+    return erasure == nullptr ? std::nullopt : std::optional(erasure->at());
+  };
+  const auto stored = erased_at(*comparison.now);
+  return !write.user.empty() && write.action != "credential.revoke" && stored &&
+         stored != erased_at(*comparison.kept) &&
+         (!write.is_denial || stored >= write.Latest().micros);
 }
 
 }  // namespace
@@ -545,7 +549,7 @@ std::vector<LostWrite> FindLostWrites(const Comparison& comparison) {
   std::vector<LostWrite> writes;
   writes.reserve(found.size());
   for (auto& [id, write] : found) {
-    if (!GUARD_AGAINST("recovery.erased", IsAboutErasedUser(write, *comparison.now))) {
+    if (!GUARD_AGAINST("recovery.erased", IsAboutErasedUser(write, comparison))) {
       writes.push_back(std::move(write));
     }
   }

@@ -15,36 +15,66 @@ namespace {
 using projections::Loss;
 using projections::Recovery;
 
-constexpr std::string_view kForeignDenials = "foreign";
-
 absl::StatusOr<const Recovery*> ReadRecovery(const engine::DecideContext& context) {
   context.footprint.ReadPrefix(projections::FactOf(Recovery::kStream, ""));
   return engine::ImageIn<Recovery>(context.view);
 }
 
-// Returns null for a state of the audit lane.
-const Recovery* KeptRecovery(const Comparison& comparison) {
-  return comparison.kept->Find(Recovery::kStream) == nullptr
-             ? nullptr
-             : &KeptImage<Recovery>(*comparison.kept);
+// Returns the last transaction of each lost branch: of the first one, and of the newest 100.
+std::map<std::string, engine::Tx> LostBranches(const Comparison& comparison) {
+  constexpr std::size_t kMostBranches = 100;
+  std::map<std::string, engine::Tx> ends;
+  engine::Tx end = comparison.kept->tx;
+  do {
+    const engine::Branch& branch = projections::LineageIn(*comparison.kept).BranchAt(end);
+    if (ends.size() < kMostBranches || branch.tx <= Next(comparison.fork.latest)) {
+      ends[branch.id] = end;
+    }
+    end = engine::Tx{std::max<std::uint64_t>(Raw(branch.tx), 1) - 1};
+  } while (end > comparison.fork.latest);
+  return ends;
 }
 
-void WidenLoss(const Comparison& comparison, Loss& loss, engine::AuditDraft& entry) {
-  if (loss.head.tx == engine::Tx::kBeforeFirst || comparison.common.tx > loss.common.tx) {
-    loss.common = comparison.common;
+// Replicas have seen different parts of a lost history, but all of them have seen its first branch.
+std::optional<Loss> RecordedLoss(const Comparison& comparison, const engine::View& view) {
+  const auto lost = LostBranches(comparison);
+  for (const Loss& loss : LossesOnlyIn(view, *comparison.kept)) {
+    const auto is_named = [&loss](const auto& end) { return loss.branches.contains(end.first); };
+    if (loss.branches.empty() || std::ranges::any_of(lost, is_named)) {
+      return loss;
+    }
   }
-  if (comparison.head.at >= loss.head.at) {
-    loss.head = comparison.head;
+  return std::nullopt;
+}
+
+bool HasEntryOf(const Loss& loss, const engine::View& audit) {
+  const auto& trail = KeptImage<projections::AuditTrail>(audit);
+  return std::ranges::any_of(trail.index().BlockStarts(), [&](std::uint64_t first) {
+    const auto last = std::min(first + projections::AuditIndex::kBlockEntries - 1, trail.total());
+    return first <= last && trail.index().Has(last) &&
+           !trail.index().Candidates({.target = loss.id}, first, last).empty();
+  });
+}
+
+// A state of the audit has no lineage. Any loss that was recorded after it counts as its own.
+bool IsRecorded(const LossReport& report, const Loss& newest, const engine::View& view) {
+  if (report.comparison != nullptr) {
+    return RecordedLoss(*report.comparison, view).has_value();
+  }
+  return report.audit && !HasEntryOf(newest, *report.audit) &&
+         (newest.recorded_after >= report.audit_now->tx || HasEntryOf(newest, *report.audit_now));
+}
+
+void WidenLoss(const Comparison& comparison, Loss& loss) {
+  loss.common = std::ranges::max(loss.common, comparison.common, {}, &HistoryPoint::tx);
+  loss.head = std::ranges::max(loss.head, comparison.head, {}, &HistoryPoint::tx);
+  for (const auto& [id, end] : LostBranches(comparison)) {
+    loss.branches.try_emplace(id);
   }
   for (const engine::StreamId stream : comparison.lost_streams) {
     std::string name = engine::NameInCatalogue(schemas::Streams(), stream);
     if (std::ranges::count(loss.streams, name) == 0) {
       loss.streams.push_back(std::move(name));
-    }
-    if (stream == schemas::kAuditStream) {
-      const auto& trail = KeptImage<projections::AuditTrail>(*comparison.kept);
-      entry.details["lostAuditSeq"] = std::to_string(trail.total());
-      entry.details["lostAuditHead"] = trail.head();
     }
   }
 }
@@ -65,61 +95,62 @@ void DescribeLoss(const Loss& loss, engine::AuditDraft& entry) {
 }  // namespace
 
 std::string_view FateOfDenials(const Comparison& comparison, const engine::View& view) {
-  if (GUARD_AGAINST("recovery.foreign", comparison.is_foreign())) {
-    return kForeignDenials;
+  if (GUARD_AGAINST("recovery.foreign", comparison.is_foreign)) {
+    return "foreign";
   }
-  const auto recovery = engine::ImageIn<Recovery>(view);
-  const engine::Timestamp waived =
-      recovery.ok() ? (*recovery)->WaivedThrough() : engine::Timestamp();
-  // A waiver that the kept state has is for an earlier loss, whatever the clocks say.
-  const Recovery* kept = KeptRecovery(comparison);
-  const bool is_waived =
-      waived >= comparison.head.at && (kept == nullptr || kept->WaivedThrough() != waived);
-  return GUARD_AGAINST("recovery.waiver", is_waived) ? "waived" : kReapplied;
+  const engine::View& kept = *comparison.kept;
+  const auto* waiver = KeptImage<Recovery>(view).FindWaiver();
+  const auto* known = KeptImage<Recovery>(kept).FindWaiver();
+  // A waiver that the kept state has is for an earlier loss.
+  if (waiver == nullptr || (known != nullptr && known->through() == waiver->through())) {
+    return kReapplied;
+  }
+  const std::string& branch = projections::LineageIn(kept).newest().id;
+  const bool is_named = !branch.empty() && waiver->branches() != nullptr &&
+                        std::ranges::count(projections::TextsOf(*waiver->branches()), branch) > 0;
+  // A history that began with a loss of its own may be younger than the waiver.
+  const bool is_older =
+      comparison.head.at.micros <= waiver->through() && LossesOnlyIn(kept, view).empty();
+  return GUARD_AGAINST("recovery.waiver", is_named || is_older) ? "waived" : kReapplied;
 }
 
-// Replicas have seen different parts of a lost history. They agree on the first loss that was
-// recorded after the histories parted.
-std::optional<Loss> RecordedLoss(const Comparison& comparison, const Recovery& recovery) {
-  const Recovery* kept = KeptRecovery(comparison);
-  for (const Loss& loss : recovery.Losses()) {
-    // If rows vanish within one incarnation, a state can have the record of its own loss.
-    const bool was_known =
-        kept != nullptr && loss.recorded_at <= comparison.head.at &&
-        kept->Lookup<projections::LossTable>(projections::LossTable::KeyFor(loss.id)) != nullptr;
-    if (!was_known && (loss.denials == kForeignDenials) == comparison.is_foreign() &&
-        comparison.common.tx <= loss.recorded_after) {
-      return loss;
+projections::LostBranch FindRecoveredPart(const Comparison& comparison, const engine::View& view) {
+  const Loss loss = RecordedLoss(comparison, view).value_or(Loss());
+  projections::LostBranch done;
+  for (const auto& [id, branch] : loss.branches) {
+    if (branch.listed_tx > done.listed_tx &&
+        projections::LineageIn(*comparison.kept).BranchAt(branch.listed_tx).id == id) {
+      done = branch;
     }
   }
-  return std::nullopt;
+  return done;
 }
 
 absl::StatusOr<engine::Proposal> ProposeLoss(const LossReport& report,
                                              const engine::DecideContext& context) {
   constexpr std::size_t kMostLosses = 100;
   ASSIGN_OR_RETURN(const Recovery* recovery, ReadRecovery(context));
-  Loss loss{.id = report.id,
-            .denials = report.comparisons.empty() ? "unknown" : "",
-            .recorded_at = context.clock,
-            .recorded_after = std::max(context.view.tx, report.audit_tx)};
-  engine::AuditDraft entry{kRecoveryActor, "history.lost", loss.id};
-  for (const Comparison& comparison : report.comparisons) {
-    if (GUARD_AGAINST("recovery.one-entry", RecordedLoss(comparison, *recovery).has_value())) {
-      continue;
-    }
-    if (loss.denials.empty()) {
-      loss.denials =
-          comparison.is_foreign() ? kForeignDenials : FateOfDenials(comparison, context.view);
-    }
-    if (comparison.is_foreign() == (loss.denials == kForeignDenials)) {
-      WidenLoss(comparison, loss, entry);
-    }
-  }
   engine::Proposal proposal{.records = {}, .audit = {}, .outlives_audit = true};
   const std::vector<Loss> earlier = recovery->Losses();
-  if (loss.denials.empty() || std::ranges::count(earlier, loss.id, &Loss::id) > 0) {
+  if (GUARD_AGAINST("recovery.one-entry",
+                    !earlier.empty() && IsRecorded(report, earlier.back(), context.view))) {
     return proposal;
+  }
+  Loss loss{.id = report.id,
+            .denials = std::string(report.audit ? kReapplied : "unknown"),
+            .recorded_at = context.clock,
+            .recorded_after = std::max(context.view.tx, report.audit_now->tx)};
+  engine::AuditDraft entry{kRecoveryActor, "history.lost", loss.id};
+  if (report.audit) {
+    const auto& trail = KeptImage<projections::AuditTrail>(*report.audit);
+    entry.details = {{"lostAuditSeq", std::to_string(trail.total())},
+                     {"lostAuditHead", trail.head()}};
+    loss.head = {report.audit->tx, report.audit->at};
+    loss.streams = {"audit"};
+  }
+  if (report.comparison != nullptr) {
+    loss.denials = FateOfDenials(*report.comparison, context.view);
+    WidenLoss(*report.comparison, loss);
   }
   DescribeLoss(loss, entry);
   proposal.audit = std::move(entry);
@@ -130,12 +161,19 @@ absl::StatusOr<engine::Proposal> ProposeLoss(const LossReport& report,
   return proposal;
 }
 
-absl::StatusOr<engine::Proposal> ProposeWaiver(engine::Timestamp through,
+absl::StatusOr<engine::Proposal> ProposeWaiver(std::span<const Comparison> comparisons,
                                                const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const Recovery* recovery, ReadRecovery(context));
-  through = std::max({through, context.now, {recovery->WaivedThrough().micros + 1}});
+  const auto* last = recovery->FindWaiver();
+  engine::Timestamp through = std::max(context.now, {last == nullptr ? 0 : last->through() + 1});
+  std::vector<std::string> branches;
+  for (const Comparison& comparison : comparisons) {
+    through = std::max(through, comparison.kept->at);
+    std::ranges::transform(LostBranches(comparison), std::back_inserter(branches),
+                           [](const auto& end) { return end.first; });
+  }
   return engine::Proposal{
-      .records = {recovery->DraftWaiver(through, context.footprint)},
+      .records = {recovery->DraftWaiver(through, branches, context.footprint)},
       .audit = engine::AuditDraft{.actor = kRecoveryActor,
                                   .action = "recovery.waive",
                                   .details = {{"through", engine::FormatTimestamp(through)}}},
@@ -179,22 +217,31 @@ absl::StatusOr<engine::Proposal> ProposeListing(const Comparison& comparison,
                                                 std::span<const LostWrite> writes,
                                                 const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const Recovery* recovery, ReadRecovery(context));
-  std::optional<Loss> loss = RecordedLoss(comparison, *recovery);
-  engine::Proposal proposal;
-  if (!loss || loss->listed_through >= comparison.head.at) {
+  std::optional<Loss> loss = RecordedLoss(comparison, context.view);
+  engine::Proposal proposal{.records = {}, .audit = {}, .outlives_audit = true};
+  const projections::LostBranch done = FindRecoveredPart(comparison, context.view);
+  if (!loss || done.listed_tx >= comparison.kept->tx) {
     return proposal;
   }
   for (const LostWrite& write : writes) {
     const schemas::LostWrite* listed = recovery->FindWrite(write.id);
     // A person may have decided already on what a replica that saw less has listed.
-    const bool is_new = write.at.micros == 0 || write.at > loss->listed_through;
-    if (is_new && (listed == nullptr || listed->lost_at() < write.lost_at.micros)) {
+    const bool is_new = GUARD("recovery.listed-once", !done.Has(write.row));
+    if (is_new && (listed == nullptr || listed->lost_at() <= write.lost_at.micros)) {
       proposal.records.push_back(recovery->Draft(write, context.footprint));
     }
   }
-  if (writes.empty()) {
-    engine::AuditDraft unused;
-    WidenLoss(comparison, *loss, unused);
+  if (writes.empty() && !comparison.is_partial) {
+    WidenLoss(comparison, *loss);
+    for (const auto& [id, end] : LostBranches(comparison)) {
+      loss->branches[id].listed_tx = std::max(loss->branches[id].listed_tx, end);
+    }
+    auto& positions =
+        loss->branches[projections::LineageIn(*comparison.kept).newest().id].listed_positions;
+    for (const engine::StreamView& stream : comparison.kept->streams) {
+      positions.resize(Raw(stream.stream));
+      positions.push_back(Raw(stream.position));
+    }
     loss->listed_through = comparison.head.at;
     proposal.records.push_back(recovery->Draft(*loss, context.footprint));
   }

@@ -13,22 +13,22 @@ namespace api::recovery {
 std::string_view FateOfDenials(const Comparison& comparison, const engine::View& view);
 inline constexpr std::string_view kReapplied = "reapplied";
 
-// Returns the loss that the comparison has found, if the store has a record of it.
-std::optional<projections::Loss> RecordedLoss(const Comparison& comparison,
-                                              const projections::Recovery& recovery);
+// Returns how far an earlier recovery has dealt with the kept history.
+projections::LostBranch FindRecoveredPart(const Comparison& comparison, const engine::View& view);
 
+// Without `comparison` and `audit`, the store itself has reported a loss of which no state is left.
 struct LossReport {
-  // Without any, the store itself has reported a loss of which no state is left.
-  std::span<const Comparison> comparisons;
-  engine::Tx audit_tx = engine::Tx::kBeforeFirst;  // Of the audit's newest entry in the store.
+  const Comparison* comparison = nullptr;
+  engine::ViewPtr audit;  // A state of the audit lane that the store has lost, or null.
+  engine::ViewPtr audit_now;
   std::string id;
 };
-// Records one loss for the comparisons that have none, with the entry `history.lost`.
+// Records the loss with the entry `history.lost`, unless another replica has done so.
 absl::StatusOr<engine::Proposal> ProposeLoss(const LossReport& report,
                                              const engine::DecideContext& context);
 
-// Waives the denials that were lost up to now, or up to `through` if that is later.
-absl::StatusOr<engine::Proposal> ProposeWaiver(engine::Timestamp through,
+// Waives the denials of these states, and all others that were lost up to now.
+absl::StatusOr<engine::Proposal> ProposeWaiver(std::span<const Comparison> comparisons,
                                                const engine::DecideContext& context);
 
 // Raises the version of the kill list to that of the kept one, or above it if they differ. Call it

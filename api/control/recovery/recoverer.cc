@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/control/recovery/revoked_devices.h"
+#include "api/dispatch/store_identity.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/random.h"
@@ -33,15 +34,6 @@ absl::Status CatchUpFollower(engine::Journal& journal, engine::Follower& followe
       return absl::OkStatus();
     }
   }
-}
-
-absl::Status CheckRebuilt(const engine::View& view) {
-  for (const engine::StreamView& stream : view.streams) {
-    if (stream.rebuilding != engine::Rebuilding::kNo) {
-      return stream.health;
-    }
-  }
-  return absl::OkStatus();
 }
 
 // The denials that are submitted together, each as a command with an audit entry of its own.
@@ -109,6 +101,16 @@ class DenialCommand final : public engine::Command {
     if (!round_.IsAsCompared(write_, context.view)) {
       proposal = {};
     }
+    const auto list = engine::ImageIn<Recovery>(context.view);
+    if (GUARD_AGAINST("recovery.overridden", !write_.overrides.empty()) && list.ok() &&
+        !proposal.records.empty()) {
+      const LostWrite lifting{.action = write_.overrides,
+                              .target = write_.target,
+                              .user = write_.user,
+                              .id = write_.id,
+                              .lost_at = context.now};
+      proposal.records.push_back((*list)->Draft(lifting, context.footprint));
+    }
     proposal.outlives_audit = true;
     return proposal;
   }
@@ -128,11 +130,11 @@ class DenialCommand final : public engine::Command {
 
 }  // namespace
 
-Recoverer::Recoverer(Store& store, RedoRules rules, RecovererOptions options)
+Recoverer::Recoverer(Store& store, RedoRules rules, bool reapplies_denials)
     : store_(store),
       rules_(rules),
-      reapplies_denials_(options.reapplies_denials),
-      owes_waiver_(!options.reapplies_denials),
+      reapplies_denials_(reapplies_denials),
+      owes_waiver_(!reapplies_denials),
       owes_loss_(store.engine().history_changes_at_open() > 0),
       thread_("recovery", [this] { RecoverUntilStopped(); }) {
   store.kept().SetRecent(store.recent());
@@ -160,7 +162,9 @@ void Recoverer::RecoverUntilStopped() {
     if (has_work) {
       const absl::Status status = Recover();
       has_work = !status.ok();
-      if (has_work && engine::ReasonOf(status) != engine::Reason::kRebuilding &&
+      const engine::Reason reason = engine::ReasonOf(status);
+      if (has_work && reason != engine::Reason::kRebuilding &&
+          reason != engine::Reason::kOtherStore &&
           std::exchange(last_failure, status.ToString()) != status.ToString()) {
         engine::Log(engine::Severity::kWarning, "the recovery failed, trying again",
                     {{"error", last_failure}});
@@ -183,10 +187,11 @@ bool Recoverer::TakeKept() {
     if (store_.snapshots() != nullptr && !GUARD("recovery.on-disk", state.is_on_disk)) {
       store_.snapshots()->SaveDropped(state.lane(), *state.view);
     }
-    pending_.push_back({state, state.is_main});
+    state.is_main ? pending_.push_back(state) : audits_.push_back(state.view);
+    holds_ += state.is_main ? 1 : 0;
     owes_waiver_ = !reapplies_denials_;
   }
-  std::ranges::stable_sort(pending_, {}, [](const Pending& one) { return one.state.view->at; });
+  std::ranges::stable_sort(pending_, {}, [](const KeptState& state) { return state.view->at; });
   return !taken.empty();
 }
 
@@ -195,53 +200,65 @@ absl::Status Recoverer::AwaitRebuild() {
   RETURN_IF_ERROR(CatchUpFollower(store_.journal(), store_.main().follower()));
   RETURN_IF_ERROR(CatchUpFollower(store_.journal(), store_.audit().follower()));
   TakeKept();
-  RETURN_IF_ERROR(CheckRebuilt(*store_.main().follower().ViewForWriters()));
-  return CheckRebuilt(*store_.audit().Last());
+  RETURN_IF_ERROR(store_.main().follower().ViewForWriters()->Whole());
+  return store_.audit().follower().ViewForWriters()->Whole();
 }
 
 absl::Status Recoverer::Recover() {
+  compared_drops_ = store_.identity().drops();
   RETURN_IF_ERROR(AwaitRebuild());
-  RETURN_IF_ERROR(ReadStoreClock());
   met_damage_ = false;
-  if (owes_waiver_) {
-    const auto through = pending_.empty() ? engine::Timestamp() : pending_.back().state.view->at;
-    RETURN_IF_ERROR(Write(std::bind_front(ProposeWaiver, through)));
-    owes_waiver_ = false;
+  std::vector<Comparison> comparisons(pending_.size());
+  for (std::size_t i = 0; i < pending_.size(); ++i) {
+    ASSIGN_OR_RETURN(comparisons[i], Compare(pending_[i], DenialStreams()));
   }
-  std::vector<Comparison> comparisons;
-  comparisons.reserve(pending_.size());
-  for (const Pending& pending : pending_) {
-    ASSIGN_OR_RETURN(comparisons.emplace_back(), Compare(pending.state, DenialStreams()));
+  if (!comparisons.empty()) {
+    const Comparison& newest = comparisons.back();
+    store_.identity().Decide(compared_drops_, *newest.now, projections::StoreIdIn(*newest.kept),
+                             std::ranges::none_of(comparisons, &Comparison::is_foreign));
+  }
+  RETURN_IF_ERROR(store_.main().Last()->refusal);
+  RETURN_IF_ERROR(ReadStoreClock());
+  if (owes_waiver_) {
+    RETURN_IF_ERROR(Write(std::bind_front(ProposeWaiver, std::span(comparisons))));
+    owes_waiver_ = false;
   }
   RETURN_IF_ERROR(RecordLosses(comparisons));
   for (std::size_t i = 0; i < pending_.size(); ++i) {
-    if (pending_[i].state.is_main) {
-      RETURN_IF_ERROR(Reapply(pending_[i].state, std::move(comparisons[i])));
-    }
+    RETURN_IF_ERROR(Reapply(pending_[i], std::move(comparisons[i])));
+  }
+  // A patch reads the lost generation from the list, so writes wait for that too.
+  for (const KeptState& state : pending_) {
+    RETURN_IF_ERROR(List(state));
   }
   // If the history is lost again, the state that the follower then keeps has all these denials.
-  for (Pending& pending : pending_) {
-    if (std::exchange(pending.holds, false)) {
-      store_.main().follower().Release();
-      engine::Log(engine::Severity::kInfo, "recovered from lost history",
-                  {{"lost_tx", Raw(pending.state.view->tx)}});
-    }
-  }
-  for (const Pending& pending : pending_) {
-    RETURN_IF_ERROR(pending.state.is_main ? List(pending.state) : absl::OkStatus());
+  RETURN_IF_ERROR(CheckSameHistory());
+  for (; holds_ > 0; --holds_) {
+    store_.main().follower().Release();
+    engine::Log(engine::Severity::kInfo, "recovered from lost history",
+                {{"lost_tx", Raw(pending_.back().view->tx)}});
   }
   if (met_damage_) {
     engine::Log(engine::Severity::kError,
                 "a stream is damaged, so the states of the lost history are kept for a later try");
-  } else if (!std::exchange(pending_, {}).empty() && store_.snapshots() != nullptr) {
+  } else if (std::exchange(pending_, {}).size() + std::exchange(audits_, {}).size() > 0 &&
+             store_.snapshots() != nullptr) {
     store_.snapshots()->ReplaceLost();
   }
   return absl::OkStatus();
 }
 
+absl::Status Recoverer::CheckSameHistory() const {
+  return store_.identity().drops() == compared_drops_
+             ? absl::OkStatus()
+             : WithReason(engine::Reason::kRebuilding,
+                          absl::AbortedError("the history has changed again"));
+}
+
 // A damaged stream fails its own routes, and must not keep the others withheld.
 absl::Status Recoverer::Write(const Proposer& propose) {
-  const auto unless_damaged = [&](const engine::DecideContext& context) {
+  const auto unless_damaged = [&](const auto& context) -> absl::StatusOr<engine::Proposal> {
+    RETURN_IF_ERROR(CheckSameHistory());
     absl::StatusOr<engine::Proposal> proposal = propose(context);
     if (absl::IsDataLoss(proposal.status())) {
       met_damage_ = true;
@@ -253,26 +270,13 @@ absl::Status Recoverer::Write(const Proposer& propose) {
                       : Commit(store_.committer(), unless_damaged, StepDeadline());
 }
 
-std::vector<engine::ViewPtr> Recoverer::AuditViews() const {
-  std::vector<engine::ViewPtr> views;
-  for (const Pending& pending : pending_) {
-    if (!pending.state.is_main) {
-      views.push_back(pending.state.view);
-    }
-  }
-  // An audit lane that dropped nothing has followed both histories.
-  return views.empty() ? std::vector{store_.audit().Last()} : views;
-}
-
 absl::StatusOr<Comparison> Recoverer::Compare(const KeptState& state,
                                               std::vector<engine::StreamId> streams) {
   const engine::ViewPtr now = store_.main().follower().ViewForWriters();
-  RETURN_IF_ERROR(CheckRebuilt(*now));
-  const auto audits = state.is_main ? AuditViews() : std::vector{state.view};
-  const auto states = std::ranges::count_if(pending_, &KeptState::is_main, &Pending::state);
+  RETURN_IF_ERROR(now->Whole());
   ASSIGN_OR_RETURN(Comparison comparison,
-                   CompareHistories(store_.journal(), {state.view, now, audits, std::move(streams),
-                                                       state.rows, states == 1}));
+                   CompareHistories(store_.journal(),
+                                    {state.view, now, audits_, std::move(streams), state.rows}));
   met_damage_ = met_damage_ || comparison.is_partial;
   return comparison;
 }
@@ -280,8 +284,11 @@ absl::StatusOr<Comparison> Recoverer::Compare(const KeptState& state,
 std::vector<LostWrite> Recoverer::MissingWrites(const Comparison& comparison,
                                                 bool or_conflict) const {
   std::vector<LostWrite> writes = FindLostWrites(comparison);
+  const projections::LostBranch done = FindRecoveredPart(comparison, *comparison.now);
   std::erase_if(writes, [&](const LostWrite& write) {
-    if (!or_conflict && (!write.is_denial || write.is_uncertain)) {
+    // The earlier recovery would have overridden a lifting before it, so this one is later.
+    if (GUARD_AGAINST("recovery.once", !write.overrides.empty() && done.Has(write.row)) ||
+        (!or_conflict && (!write.is_denial || write.is_uncertain))) {
       return true;
     }
     engine::Footprint unused;
@@ -289,24 +296,34 @@ std::vector<LostWrite> Recoverer::MissingWrites(const Comparison& comparison,
         ProposeAgain(write, rules_, kRecoveryActor, {*comparison.now, clock_, unused});
     return proposal.ok() ? proposal->records.empty() : !or_conflict;
   });
-  AddFactsFromAudit(AuditViews(), writes);
+  AddFactsFromAudit(audits_, writes);
   return writes;
 }
 
 absl::Status Recoverer::RecordLosses(const std::vector<Comparison>& comparisons) {
-  std::vector<Comparison> losses;
+  engine::ViewPtr lost_audit;
+  for (const engine::ViewPtr& audit : audits_) {
+    const engine::StreamView& end = *audit->Find(schemas::kAuditStream);
+    const absl::Status known =
+        CheckHistory(store_.journal(), {{end.stream, end.position, end.digest}}, StepDeadline());
+    if (absl::IsFailedPrecondition(known)) {
+      lost_audit = lost_audit && lost_audit->at > audit->at ? lost_audit : audit;
+    } else if (!absl::IsOutOfRange(known) && !absl::IsDataLoss(known)) {
+      RETURN_IF_ERROR(known);
+    }
+  }
+  std::deque<const Comparison*> losses;
   for (const Comparison& comparison : comparisons) {
     // Compaction can hide a loss from everything but a missing denial.
     if (comparison.is_lost() || !MissingWrites(comparison, false).empty()) {
-      losses.push_back(comparison);
+      losses.push_front(&comparison);
     }
   }
-  // A stranger's store and a loss are two records.
-  const bool has_both = std::ranges::any_of(losses, &Comparison::is_foreign) &&
-                        !std::ranges::all_of(losses, &Comparison::is_foreign);
-  for (int left = has_both ? 2 : static_cast<int>(!losses.empty() || owes_loss_); left > 0;
-       --left) {
-    const LossReport report{losses, store_.audit().Last()->tx,
+  if (losses.empty() && (lost_audit || owes_loss_)) {
+    losses.push_back(nullptr);
+  }
+  for (const Comparison* comparison : losses) {
+    const LossReport report{comparison, std::exchange(lost_audit, nullptr), store_.audit().Last(),
                             engine::NewUuidV7(engine::SystemClock().Now(), engine::SystemRandom())};
     RETURN_IF_ERROR(Write(std::bind_front(ProposeLoss, std::cref(report))));
   }
@@ -332,9 +349,9 @@ absl::Status Recoverer::Reapply(const KeptState& state, Comparison comparison) {
   }
   const auto raise = std::bind_front(ProposeKillVersion, std::cref(*state.view));
   engine::Footprint unused;
-  while (!comparison.is_foreign()) {
+  while (!comparison.is_foreign) {
     const engine::ViewPtr view = follower.ViewForWriters();
-    RETURN_IF_ERROR(CheckRebuilt(*view));
+    RETURN_IF_ERROR(view->Whole());
     if (raise(engine::DecideContext{*view, clock_, unused})->records.empty()) {
       break;
     }

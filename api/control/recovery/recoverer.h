@@ -1,5 +1,5 @@
-// Recoverer: takes the states that the store has kept, commits their denials again, releases the
-// withheld streams, and lists the other lost writes (docs/lost-writes.md).
+// Recoverer: takes the states that the store has kept, commits their denials again, lists the other
+// lost writes, and releases the withheld streams (docs/lost-writes.md).
 //
 // Every step looks at the store first and may be repeated, so any number of replicas can recover at
 // once, and a replica can stop or lose history again at any point.
@@ -15,14 +15,10 @@
 
 namespace api::recovery {
 
-struct RecovererOptions {
-  bool reapplies_denials = true;
-};
-
 // It has a thread of its own. Thread-safe.
 class Recoverer {
  public:
-  Recoverer(Store& store, RedoRules rules, RecovererOptions options);
+  Recoverer(Store& store, RedoRules rules, bool reapplies_denials);
   ~Recoverer();
   Recoverer(const Recoverer&) = delete;
   Recoverer& operator=(const Recoverer&) = delete;
@@ -32,17 +28,12 @@ class Recoverer {
   std::uint64_t reapplied() const { return reapplied_.load(); }
 
  private:
-  struct Pending {
-    KeptState state;
-    bool holds = false;  // The main lane waits for its release.
-  };
-
   void RecoverUntilStopped();
   bool TakeKept();
   absl::Status Recover();
   absl::Status AwaitRebuild();
+  absl::Status CheckSameHistory() const;
   absl::Status Write(const Proposer& propose);
-  std::vector<engine::ViewPtr> AuditViews() const;
   absl::StatusOr<Comparison> Compare(const KeptState& state, std::vector<engine::StreamId> streams);
   // Returns the certain denials that would change the state. With `or_conflict` it returns all
   // writes that would change it or conflict with it.
@@ -60,7 +51,10 @@ class Recoverer {
   std::atomic<bool> is_stopping_ = false;
 
   // The thread owns these.
-  std::vector<Pending> pending_;  // The oldest comes first.
+  std::vector<KeptState> pending_;  // Of the main lane. The oldest comes first.
+  std::vector<engine::ViewPtr> audits_;
+  int holds_ = 0;  // The main lane waits for this many releases.
+  std::uint64_t compared_drops_ = 0;
   bool owes_waiver_;
   bool owes_loss_;
   bool met_damage_ = false;

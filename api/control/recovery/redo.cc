@@ -131,15 +131,18 @@ struct Redoer {
     ASSIGN_OR_RETURN(const auto* entry,
                      (Find<SessionRevocations, projections::SessionRevocationTable>(user)));
     ASSIGN_OR_RETURN(const auto* revocations, engine::ImageIn<SessionRevocations>(context.view));
-    if (revocations->Of(user).nanos >= lost.epoch()) {
+    const auto left = revocations->DeprovisionedEpochOf(user);
+    const std::int64_t epoch = revocations->Of(user).nanos;
+    if (epoch >= lost.epoch() &&
+        GUARD("recovery.left-before-logout", left >= lost.deprovisioned_epoch())) {
       return absl::OkStatus();
     }
     flatbuffers::FlatBufferBuilder body;
     const auto id = body.CreateString(user);
     const auto record = schemas::CreateSessionRevocation(
-        body, id, kLeastGeneration + engine::SystemRandom().Below(kLeastGeneration), lost.epoch(),
-        lost.at(), body.CreateString(write.by),
-        std::max(lost.deprovisioned_epoch(), revocations->DeprovisionedEpochOf(user)));
+        body, id, kLeastGeneration + engine::SystemRandom().Below(kLeastGeneration),
+        std::max(epoch, lost.epoch()), lost.at(), body.CreateString(write.by),
+        std::max(lost.deprovisioned_epoch(), left));
     records.push_back(projections::DraftPut(SessionRevocations::kStream, user, PositionOf(entry),
                                             schemas::Encode(body, record), context.footprint));
     return absl::OkStatus();
@@ -248,7 +251,7 @@ struct Redoer {
         user.canonical_name = lost.canonical_name;
       }
       user.active = false;
-      user.deactivated_at = lost.deactivated_at;
+      user.deactivated_at = write.at;
       user.Touch(std::max(context.clock, lost.modified_at));
       drafts.PutUser(user);
     }

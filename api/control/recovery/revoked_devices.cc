@@ -10,28 +10,32 @@
 
 namespace api::recovery {
 
-std::vector<LostWrite> FindDevicesOfLeaver(const Comparison& comparison, const std::string& user) {
-  using projections::Devices;
+std::optional<engine::Timestamp> FindLostDeparture(const Comparison& comparison,
+                                                   const std::string& user) {
   using projections::SessionRevocations;
   const auto epoch = KeptImage<SessionRevocations>(*comparison.kept).DeprovisionedEpochOf(user);
   const auto stored = KeptImage<SessionRevocations>(*comparison.now).DeprovisionedEpochOf(user);
-  std::vector<LostWrite> writes;
   if (!epoch || GUARD("recovery.leavers-devices", epoch <= stored)) {
-    return writes;
+    return std::nullopt;
   }
-  // An epoch is a minute ahead. These writes must sort before the revocation that stores it.
-  const engine::Timestamp left_at{*epoch / 1000 - 60'000'001};
+  // An epoch is a minute ahead. Writes with this time sort before the revocation that stores it.
+  return engine::Timestamp{*epoch / 1000 - 60'000'001};
+}
+
+std::vector<LostWrite> FindDevicesOfLeaver(const Comparison& comparison, const std::string& user) {
+  using projections::Devices;
+  const std::optional<engine::Timestamp> left_at = FindLostDeparture(comparison, user);
+  std::vector<LostWrite> writes;
   const auto& devices = KeptImage<Devices>(*comparison.now);
   for (const schemas::Device* device : devices.OfUser(user)) {
     const std::string id = device->id()->str();
-    if (KeptImage<Devices>(*comparison.kept).Find(id) == nullptr &&
-        device->created_at() <= left_at.micros) {
+    if (left_at && KeptImage<Devices>(*comparison.kept).Find(id) == nullptr) {
       writes.push_back(
           {.action = "device.revoke",
            .target = id,
            .payload = devices.Find(id)->payload(),
            .by = projections::kScimActor,
-           .at = left_at,
+           .at = *left_at,
            .user = user,
            .is_denial = true,
            .id = LostWrite::IdOf(Devices::kStream, projections::DeviceRevocationTable::KeyFor(id)),

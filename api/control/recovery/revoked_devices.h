@@ -6,8 +6,12 @@
 
 namespace api::recovery {
 
+// Returns the time of the user's last deprovisioning if the store has lost it.
+std::optional<engine::Timestamp> FindLostDeparture(const Comparison& comparison,
+                                                   const std::string& user);
+
 // A deprovisioning ends all devices of its user. If the store has lost one, this returns a
-// revocation for each older device that only the store has.
+// revocation for each device that only the store has.
 std::vector<LostWrite> FindDevicesOfLeaver(const Comparison& comparison, const std::string& user);
 
 // A device's revocation has neither time nor reason, so this takes them from its audit entry, if

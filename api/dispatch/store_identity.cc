@@ -1,0 +1,174 @@
+#include "api/dispatch/store_identity.h"
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/reason.h"
+#include "engine/base/status_message.h"
+#include "engine/base/text.h"
+#include "projections/lineage.h"
+
+namespace api {
+namespace {
+
+std::string IdOrNone(const std::string& id) {
+  return id.empty() ? kNoStoreId : id;
+}
+
+Flag::Setter StoreIdTo(std::string& out, bool takes_none) {
+  return [&out, takes_none](const std::string& text) {
+    constexpr std::size_t kUuidLength = 36;
+    out = engine::LowerCase(engine::Trim(text, " \t\r\n"));
+    const bool is_id = out.size() == kUuidLength &&
+                       out.find_first_not_of("0123456789abcdef-") == std::string::npos;
+    return is_id || out.empty() || (takes_none && out == kNoStoreId)
+               ? absl::OkStatus()
+               : absl::InvalidArgumentError(
+                     std::string("must be an id that `halo store id` printed") +
+                     (takes_none ? ", or none" : ""));
+  };
+}
+
+}  // namespace
+
+std::vector<Flag> StoreIdentityFlags(KeepingOptions& options) {
+  return {
+      {{"expect-store", "", "", "ID", "serve only the store with this id, and no empty one"},
+       StoreIdTo(options.expected_store, false)},
+      {{"accept-store", "", "", "ID", "leave the known store for this one; none: it has no id yet"},
+       StoreIdTo(options.accepted_store, true)}};
+}
+
+void StoreIdentity::Begin(const engine::View& loaded, bool has_lost_states) {
+  const engine::MutexLock lock(mutex_);
+  awaits_comparison_ = has_lost_states;
+  if (has_lost_states) {
+    return;
+  }
+  known_ = expected_;
+  const bool is_empty = loaded.tx == engine::Tx::kBeforeFirst;
+  if (is_empty ? GUARD("identity.expected", expected_.empty())
+               : MeetsExpectation(projections::StoreIdIn(loaded))) {
+    Admit(loaded);
+  }
+}
+
+void StoreIdentity::Attach(engine::Follower& main, engine::Follower& audit) {
+  main_ = &main;
+  audit_ = &audit;
+  main.SetStoreCheck(std::bind_front(&StoreIdentity::CheckMain, this));
+  audit.SetStoreCheck(std::bind_front(&StoreIdentity::CheckAudit, this));
+}
+
+bool StoreIdentity::NoteDrop(bool is_main, const engine::View& view) {
+  const engine::MutexLock lock(mutex_);
+  if (!is_main) {
+    // The main lane may have noticed first, so the view's refusal does not tell.
+    return std::exchange(is_audit_own_, false);
+  }
+  ++drops_;
+  admitted_.reset();
+  awaits_comparison_ = awaits_comparison_ || view.refusal.ok();
+  return view.refusal.ok();
+}
+
+std::uint64_t StoreIdentity::drops() const {
+  const engine::MutexLock lock(mutex_);
+  return drops_;
+}
+
+std::string StoreIdentity::known_id() const {
+  const engine::MutexLock lock(mutex_);
+  return known_;
+}
+
+void StoreIdentity::Decide(std::uint64_t drops, const engine::View& now, const std::string& kept_id,
+                           bool is_same_store) {
+  {
+    const engine::MutexLock lock(mutex_);
+    if (drops != drops_ || refusal_.ok()) {
+      return;
+    }
+    awaits_comparison_ = false;
+    const std::string& id = projections::StoreIdIn(now);
+    if (!kept_id.empty() && MeetsExpectation(kept_id)) {
+      known_ = kept_id;
+    }
+    if (is_same_store && (MeetsExpectation(kept_id.empty() ? id : kept_id) || id == expected_)) {
+      known_ = known_.empty() ? expected_ : known_;
+      Admit(now);
+    }
+  }
+  main_->CheckStoreAgain();
+}
+
+// A history of this replica from before the first lineage record may have any id by now.
+bool StoreIdentity::MeetsExpectation(const std::string& id) const {
+  return has_served_ || expected_.empty() || id.empty() || id == expected_;
+}
+
+void StoreIdentity::Admit(const engine::View& view) {
+  const std::string& id = projections::StoreIdIn(view);
+  admitted_ = id;
+  known_ = id.empty() ? known_ : id;
+  has_records_ = view.tx != engine::Tx::kBeforeFirst;
+}
+
+absl::Status StoreIdentity::Judge(const engine::View& view) {
+  const engine::Branch& newest = projections::LineageIn(view).newest();
+  const std::string& id = newest.store_id;
+  const bool is_known = !id.empty() && id == known_;
+  const bool has_got_id = admitted_ == "" && MeetsExpectation(id) &&
+                          GUARD("identity.detached", !(newest.is_detached && has_records_));
+  const engine::StreamView& lineage = *view.Find(schemas::kLineageStream);
+  if (lineage.rebuilding != engine::Rebuilding::kNo) {
+    return lineage.health;
+  }
+  if (!GUARD("identity.other-store", is_known || admitted_ == id || has_got_id)) {
+    if (awaits_comparison_) {
+      return view.Whole().ok() ? engine::RecoveringError() : view.Whole();
+    }
+    if (accepted_ != IdOrNone(id)) {
+      const std::string& own = known_.empty() && id != expected_ ? expected_ : known_;
+      return WithReason(
+          engine::Reason::kOtherStore,
+          absl::UnavailableError(absl::StrFormat(
+              "the store has %s, but this server belongs to %s; bring that store back, or start "
+              "the server with --accept-store %s",
+              id.empty() ? "no id" : "the id " + id, own.empty() ? "another store" : "store " + own,
+              IdOrNone(id))));
+    }
+    // With the former id, other replicas would take this store for their own.
+    known_ = GUARD("identity.accepted-id", false) ? known_ : "";
+  }
+  Admit(view);
+  has_served_ = true;
+  awaits_comparison_ = false;
+  return absl::OkStatus();
+}
+
+absl::Status StoreIdentity::CheckMain(const engine::View& view) {
+  absl::Status refusal;
+  {
+    const engine::MutexLock lock(mutex_);
+    refusal = Judge(view);
+    if (std::exchange(refusal_, refusal) == refusal) {
+      return refusal;
+    }
+  }
+  if (engine::ReasonOf(refusal) == engine::Reason::kOtherStore) {
+    engine::Log(engine::Severity::kError, "refused the store",
+                {{"why", engine::MessageOf(refusal)}});
+  }
+  audit_->CheckStoreAgain();
+  return refusal;
+}
+
+absl::Status StoreIdentity::CheckAudit(const engine::View& view) {
+  const engine::MutexLock lock(mutex_);
+  is_audit_own_ = is_audit_own_ || (refusal_.ok() && view.Whole().ok());
+  return refusal_;
+}
+
+}  // namespace api
