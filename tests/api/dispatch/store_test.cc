@@ -212,6 +212,25 @@ TEST(StoreSnapshotTest, AHistoryThatIsLostWhileServingKeepsItsSnapshot) {
   EXPECT_THAT(*files.List("main"), testing::ElementsAre(engine::Tx{2}));
 }
 
+TEST(StoreSnapshotTest, KeepsTheStateIfTheVerifierMeetsARestoreFirst) {
+  support::ExpectErrorLogs();
+  HookedEngine lost;
+  const auto restored = engine::memory::Open(schemas::Streams());
+  ASSERT_OK_AND_ASSIGN(const auto directory, support::PrivateDirectory::Make());
+  AppendKills(lost.journal(), 5);
+  ASSERT_OK(OpenAt(lost, WithSnapshots(directory->path())));
+  support::HookedJournal journal(lost.journal());
+  engine::Follower follower(projections::MainProjections());
+  std::atomic<engine::Tx> kept = engine::Tx::kBeforeFirst;
+  follower.KeepLostHistory([&kept](const engine::ViewPtr& view) { kept = view->tx; }, {});
+  const auto snapshots = engine::Snapshots::Open({.dir = directory->path()});
+  ASSERT_OK(snapshots->Restore("main", follower, journal));
+  journal.SwitchTo(restored->journal(), "restored");
+  snapshots->Start(journal);
+  ASSERT_TRUE(support::WaitFor([&] { return !follower.view()->Whole().ok(); }, support::Soon()));
+  EXPECT_EQ(kept.load(), engine::Tx{5});
+}
+
 TEST(StoreSnapshotTest, DamageBehindASnapshotIsFoundAfterTheStart) {
   HookedEngine engine;
   auto& journal = static_cast<support::HookedJournal&>(engine.journal());

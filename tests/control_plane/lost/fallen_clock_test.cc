@@ -39,16 +39,6 @@ class LostAfterClockFellTest : public LostPlane {
     flags["cache-dir"] = PathOf(cache);
     Start();
   }
-  // The late replica's audit lane has lagged at the loss, and has followed the new history since.
-  void ShareAudit() {
-    EXPECT_EQ(a().Get("/api/v1/audit").status, 200);
-    Must(a().server->Stop());
-    std::ranges::for_each(AuditSnapshotsIn(PathOf("late")),
-                          [](const auto& file) { std::filesystem::remove(file); });
-    for (const std::filesystem::path& file : AuditSnapshotsIn(flags["cache-dir"])) {
-      std::filesystem::copy(file, PathOf("late"));
-    }
-  }
   void ComeLate() {
     flags["cache-dir"] = PathOf("late");
     Start();
@@ -66,10 +56,10 @@ TEST_P(LostAfterClockFellTest, ADenialThatWasCommittedAgainIsNoCommonRecord) {
   Fill();
   ASSERT_EQ(a().Post("/api/v1/toggles/github-mcp/unkill").status, 200);
   GoBackWith("early");
-  ShareAudit();
   ComeLate();
   EXPECT_TRUE(IsKilled(a()));
   EXPECT_EQ(std::ranges::count(Recovered(a()), "history.lost"), 1);
+  EXPECT_EQ(a().Get("/api/v1/recovery").At("/total"), "9");
 }
 
 TEST_P(LostAfterClockFellTest, ARevocationThatAPersonRepeatedHidesNoLostKill) {
@@ -81,7 +71,6 @@ TEST_P(LostAfterClockFellTest, ARevocationThatAPersonRepeatedHidesNoLostKill) {
   GoBackWith("empty");
   ASSERT_EQ(a().Post("/api/v1/toggles/github-mcp/unkill").status, 200);
   Revoke(device);
-  ShareAudit();
   ComeLate();
   EXPECT_TRUE(IsKilled(a()));
 }
@@ -106,7 +95,6 @@ TEST_P(LostAfterClockFellTest, ANewDeviceIsNotTakenForOneThatWasRemoved) {
   const Device lost = Enroll();
   GoBackWith("empty");
   const Device young = Enroll();
-  ShareAudit();
   ComeLate();
   EXPECT_THAT(a().Get("/api/v1/recovery").body, HasSubstr(lost.id));
   EXPECT_EQ(StatusFor(young), 200);
@@ -121,9 +109,8 @@ TEST_P(LostAfterClockFellTest, AnEqualRowInBothHistoriesDeletesNoCluster) {
   GoBackWith("empty");
   const std::string young = Cluster("young");
   Revoke(device);
-  ShareAudit();
   ComeLate();
-  EXPECT_THAT(Recover({"apply", "--all", "--yes"}).out, HasSubstr("left out as uncertain: 1"));
+  EXPECT_EQ(a().Post("/api/v1/recovery/apply", R"({"all":true})").At("/remaining"), "0");
   EXPECT_EQ(a().Get(young).At("/generation"), "1");
 }
 
@@ -133,20 +120,32 @@ TEST_P(LostAfterClockFellTest, AnEarlierUnkillDoesNotLiftALostKill) {
   BackUp();
   ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
   GoBackWith("empty");
-  ShareAudit();
   ComeLate();
   EXPECT_TRUE(IsKilled(a()));
 }
 
-TEST_P(LostAfterClockFellTest, AnUnkillOfTheNewHistoryStands) {
-  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+TEST_P(LostAfterClockFellTest, AnUnkillOfAnotherKillDoesNotLiftALostKill) {
   BackUp();
-  ASSERT_EQ(a().Post(kUnkill).status, 200);
-  ASSERT_EQ(a().Post(kKill, R"({"reason":"again"})").status, 200);
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
   GoBackWith("empty");
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
   ASSERT_EQ(a().Post(kUnkill).status, 200);
   ComeLate();
-  EXPECT_FALSE(IsKilled(a()));
+  EXPECT_TRUE(IsKilled(a()));
+}
+
+TEST_P(LostAfterClockFellTest, ALateReplicaListsOnlyWhatTheFirstHadNotSeen) {
+  BackUp();
+  Cluster("dismissed");
+  Must(a().server->Stop());
+  std::filesystem::copy(PathOf("late"), PathOf("early"));
+  Start();
+  Cluster("later");
+  GoBackWith("early");
+  ASSERT_EQ(Recover({"dismiss", "--all", "--reason", "seen", "--yes"}).exit.code, 0);
+  ComeLate();
+  const Answer list = a().Get("/api/v1/recovery");
+  EXPECT_EQ(list.At("/total") + list.At("/writes/0/target"), "1Cluster/later");
 }
 
 }  // namespace

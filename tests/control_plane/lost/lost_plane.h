@@ -120,15 +120,6 @@ class LostPlane : public Plane {
     }
     return count;
   }
-  static std::vector<std::filesystem::path> AuditSnapshotsIn(const std::string& folder) {
-    std::vector<std::filesystem::path> files;
-    for (const auto& file : std::filesystem::directory_iterator(folder)) {
-      if (file.path().filename().string().starts_with("snapshot-audit-")) {
-        files.push_back(file);
-      }
-    }
-    return files;
-  }
   int StatusFor(const Device& device) {
     return a().Get("/api/v1/fleet/killswitch", Bearer(device.token)).status;
   }

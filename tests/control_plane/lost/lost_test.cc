@@ -140,19 +140,33 @@ TEST_P(LostOnFilesTest, OtherWritesWaitForAPerson) {
   EXPECT_THAT(a().Get("/metrics").body, HasSubstr("\nhalo_recovery_open_losses 0\n"));
 }
 
-TEST_P(LostOnFilesTest, AStoreWithoutACommonRecordIsOnlyListed) {
+TEST_P(LostOnFilesTest, OnlyListsDenialsInAnAcceptedStore) {
   Begin();
   ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
   Must(a().server->Stop());
   std::filesystem::rename(store->data_dir() + "/snapshots", PathOf("snapshots"));
   std::filesystem::remove_all(store->data_dir());
   flags["cache-dir"] = PathOf("snapshots");
+  flags["accept-store"] = "none";
   Start();
   EXPECT_FALSE(IsKilled(a()));
   EXPECT_THAT(Listed(2), UnorderedElementsAre("experiment.kill", "toggle.kill"));
   EXPECT_EQ(a().Get("/api/v1/recovery").At("/losses/0/denials"), "foreign");
   EXPECT_EQ(Recover({"apply", "--all", "--yes"}).exit.code, 0);
   EXPECT_TRUE(IsKilled(a()));
+}
+
+TEST_P(LostOnFilesTest, GivesNoLostGenerationToAnotherChange) {
+  Begin();
+  const std::string patched = Cluster("patched");
+  const std::string deleted = Cluster("deleted");
+  BackUp();
+  for (const std::string& href : {patched, deleted}) {
+    ASSERT_EQ(Send("PATCH", href, R"({"spec":{"n":1}})").At("/generation"), "2");
+  }
+  ASSERT_NO_FATAL_FAILURE(Lose());
+  EXPECT_EQ(Send("PATCH", patched, R"({"spec":{"n":2}})").At("/generation"), "3");
+  EXPECT_EQ(Send("DELETE", deleted).At("/generation"), "3");
 }
 
 TEST_P(LostOnFilesTest, ARecoveryIsSavedBeforeItsFilesGo) {
@@ -231,12 +245,40 @@ TEST_P(LostOnPostgresTest, ALateReplicaLeavesALaterDecisionAndAddsNoEntry) {
   EXPECT_THAT(Recovered(late), ElementsAre("history.lost", "experiment.kill"));
 }
 
-TEST_P(LostOnPostgresTest, AKillThatTheNewHistoryMadeAndLiftedStaysLifted) {
+TEST_P(LostOnPostgresTest, OverridesAndListsAnUnkillThatIsNotProvenLater) {
   ASSERT_NO_FATAL_FAILURE(LoseWhileStopped());
   Start();
   ASSERT_EQ(a().Post(kKill, R"({"reason":"again"})").status, 200);
   ASSERT_EQ(a().Post(kUnkill).status, 200);
+  EXPECT_TRUE(IsKilled(StartLate()));
+  EXPECT_THAT(Listed(1), ElementsAre("experiment.unkill"));
+}
+
+TEST_P(LostOnPostgresTest, KeepsAnUnkillThatFollowsTheRecovery) {
+  ASSERT_NO_FATAL_FAILURE(LoseWhileStopped());
+  std::filesystem::copy(PathOf("cache"), PathOf("copy"));
+  Start();
+  ASSERT_EQ(a().Post(kKill, R"({"reason":"again"})").status, 200);
+  ASSERT_EQ(StartLate("copy").Post(kUnkill).status, 200);
   EXPECT_FALSE(IsKilled(StartLate()));
+}
+
+TEST_P(LostOnPostgresTest, RemovesNothingIfRowsVanishBeforeTheWriterReadsThem) {
+  flags["cache-dir"] = PathOf("cache");
+  Start();
+  Cluster("shared");
+  BackUp();
+  Cluster("lost");
+  Must(a().server->Stop());
+  PutBack();
+  flags.erase("cache-dir");
+  Start();
+  Cluster("young");
+  Must(a().server->Stop());
+  // A writer that had not noticed the loss would have begun no branch.
+  Must(
+      support::Sql(store->owner_url(), "delete from halo_journal where stream_id = 18 and tx > 1"));
+  EXPECT_THAT(Rows(StartLate().Get("/api/v1/recovery"), "writes"), ElementsAre("resource.create"));
 }
 
 TEST_P(LostOnPostgresTest, AKillComesBackWhileOtherKillsKeepChanging) {

@@ -149,14 +149,11 @@ TEST_P(RandomRestoresTest, RemovesOnlyWhatSomebodyRemoved) {
     const Things ended = Serve();
     const std::size_t backup = random.Below(saved.size());
     const bool keeps_cache = !is_on_files || random.Below(3) > 0;
-    Restore(backup, [&] {
-      if (!keeps_cache && random.Below(2) == 0) {
-        RemoveAuditSnapshots();
-      } else if (!keeps_cache) {
-        // Another replica starts, with the state of any earlier history or with none.
-        flags["cache-dir"] = PathOf("cache-" + std::to_string(random.Below(2)));
-      }
-    });
+    if (!keeps_cache) {
+      // Another replica starts, with the state of any earlier history or with none.
+      flags["cache-dir"] = PathOf("cache-" + std::to_string(random.Below(2)));
+    }
+    Restore(backup);
     if (random.Below(3) > 0) {
       ApplyAll();
     }

@@ -21,9 +21,11 @@ class RestorePlane : public LostPlane {
     }
     flags["scim-token-sha256-file"] = Write("scim", engine::ToHex(engine::Sha256Of("the-idp")));
     flags["cache-dir"] = PathOf("cache");
+    BeforeFirstStart();
     Start();
     ASSERT_EQ(a().Post("/api/v1/toggles/github-mcp/kill", kWhy).status, 200);
   }
+  virtual void BeforeFirstStart() {}
   void TearDown() override { a() = {}; }
 
   // Returns the number of the new backup.
@@ -35,15 +37,14 @@ class RestorePlane : public LostPlane {
     return backups_.size() - 1;
   }
 
-  // Returns when the recovery is over. On files, `while_stopped` may change the cache.
-  void Restore(std::size_t backup, const std::function<void()>& while_stopped = [] {}) {
+  // Returns when the recovery is over.
+  void Restore(std::size_t backup) {
     EXPECT_EQ(a().Get("/api/v1/audit").status, 200);
     if (cluster_ == nullptr) {
       Must(a().server->Stop());
       PutBack(std::to_string(backup));
       // Without this file the data directory does not notice the loss, like Postgres.
       std::filesystem::remove(store->data_dir() + "/streams");
-      while_stopped();
       Start();
     } else {
       Must(cluster_->Stop(support::StopMode::kImmediate));
@@ -54,13 +55,6 @@ class RestorePlane : public LostPlane {
       return a().Get("/api/v1/killswitch").status == 200 && a().Get("/readyz").status == 200 &&
              CountLostFiles(flags["cache-dir"]) == 0;
     })) << a().server->process().Stderr();
-  }
-
-  // A replica that is killed may leave no snapshot of the audit.
-  void RemoveAuditSnapshots() {
-    for (const auto& file : AuditSnapshotsIn(flags["cache-dir"])) {
-      std::filesystem::remove(file);
-    }
   }
 
   Answer Scim(const char* method, const std::string& path, const std::string& body = "") {

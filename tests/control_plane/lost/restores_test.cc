@@ -1,9 +1,12 @@
 // A recovery repeats only what somebody did, and today's rules judge it.
 
 #include "engine/base/thread.h"
+#include "engine/file/file.h"
+#include "projections/kill_list.h"
 #include "tests/control_plane/clocks.h"
 #include "tests/control_plane/lost/restore_plane.h"
 #include "tests/support/fault_proxy.h"
+#include "tests/support/row_builder.h"
 
 namespace plane {
 namespace {
@@ -38,16 +41,52 @@ TEST_P(SecondRestoreTest, RemovesNothingThatTheFirstBackupLacked) {
 class LostRemovalTest : public RestorePlane {};
 ON_STORES(LostRemovalTest, "Files");
 
-TEST_P(LostRemovalTest, IsOnlyAppliedByItsIdWhenItIsUncertain) {
+// The first row has no lineage record, so an older release may write to this store.
+class RemovalBeforeFinishTest : public RestorePlane {
+ protected:
+  void BeforeFirstStart() override {
+    const auto files = Must(engine::file::Open(schemas::Streams(), {.dir = store->data_dir()}));
+    engine::Footprint unused;
+    const auto kill =
+        projections::ProposeKill({"old", true, "ops", ""}, projections::ProvenKillList(), unused);
+    support::AppendOne(files->journal(), schemas::kKillSwitchStream, "", kill.records[0].payload);
+  }
+};
+ON_STORES(RemovalBeforeFinishTest, "Files");
+
+TEST_P(LostRemovalTest, IsProvenByTheLineage) {
   const std::string user = AddUser(kAlice);
   const std::size_t backup = Save();
   ASSERT_EQ(Scim("DELETE", user).status, 204);
-  Restore(backup, [this] { RemoveAuditSnapshots(); });
+  Restore(backup);
+  EXPECT_EQ(Scim("GET", user).status, 404);
+}
+
+TEST_P(LostRemovalTest, IsListedIfAnotherBranchHasAddedTheMemberAgain) {
+  const std::string members = R"("members":[{"value":")" + AddUser(kAlice).substr(6) + "\"}]";
+  const std::string full = R"({"displayName":"g",)" + members + "}";
+  const std::string group = "Groups/" + Scim("POST", "Groups", full).At("/id");
+  const std::size_t first = Save();
+  ASSERT_EQ(Scim("PUT", group, R"({"displayName":"g"})").status, 200);
+  ASSERT_EQ(Scim("PUT", group, full).status, 200);
+  const std::size_t second = Save();
+  Restore(first);
+  ASSERT_EQ(Scim("PUT", group, R"({"displayName":"g"})").status, 200);
+  Restore(second);
+  EXPECT_THAT(Rows(a().Get("/api/v1/recovery"), "writes"),
+              testing::Contains("scim.group.remove-members"));
+}
+
+TEST_P(RemovalBeforeFinishTest, IsOnlyAppliedByItsIdWhenItIsUncertain) {
+  const std::string user = AddUser(kAlice);
+  const std::size_t backup = Save();
+  ASSERT_EQ(Scim("DELETE", user).status, 204);
+  Restore(backup);
   const Answer list = a().Get("/api/v1/recovery");
   ASSERT_EQ(list.At("/writes/0/action") + list.At("/writes/0/uncertain"), "scim.user.deletetrue");
   EXPECT_THAT(Recover({}).out, HasSubstr("only by its id (uncertain"));
   EXPECT_THAT(Recover({"apply", "--all", "--yes"}).out, HasSubstr("left out as uncertain: 1"));
-  EXPECT_EQ(Scim("GET", user).status, 200);
+  EXPECT_EQ(Scim("GET", user).At("/active"), "false");
 
   Restore(backup);
   EXPECT_EQ(ApplyAll().At("/uncertain"), "1");
@@ -70,30 +109,13 @@ TEST_P(LostRemovalTest, IsListedAfterADetourThroughAnOlderBackup) {
   EXPECT_EQ(list.At("/writes/0/uncertain"), "true");
 }
 
-TEST_P(LostRemovalTest, IsProvenByALaterUserOfBothHistories) {
+TEST_P(RemovalBeforeFinishTest, IsProvenByALaterUserOfBothHistories) {
   const std::string user = AddUser(kAlice);
   AddUser(kCarol);
   const std::size_t backup = Save();
   ASSERT_EQ(Scim("DELETE", user).status, 204);
-  Restore(backup, [this] { RemoveAuditSnapshots(); });
+  Restore(backup);
   EXPECT_EQ(Scim("GET", user).status, 404);
-}
-
-TEST_P(LostRemovalTest, IsNotProvenByTheAuditOfAnotherHistory) {
-  const std::size_t first = Save();
-  const std::string user = AddUser(kAlice);
-  const std::size_t second = Save();
-  Restore(first, [this] { flags["cache-dir"] = PathOf("other"); });
-  AddUser("ann");
-  AddUser("ben");
-  Restore(second, [this] {
-    RemoveAuditSnapshots();
-    for (const auto& file : AuditSnapshotsIn(PathOf("cache"))) {
-      std::filesystem::copy(file, PathOf("other"));
-    }
-  });
-  ApplyAll();
-  EXPECT_EQ(Scim("GET", user).status, 200);
 }
 
 TEST_P(LostRemovalTest, DeletesNoChildThatOnlyTheStoreHas) {
@@ -193,6 +215,22 @@ TEST_P(LostEnrollmentTest, IsRevokedIfABackupBringsItBackAfterItsUserLeft) {
   EXPECT_EQ(StatusFor(other), 200);
 }
 
+TEST_P(LostEnrollmentTest, ConflictsIfHerLostDepartureIsOlderThanALogout) {
+  const std::string leaver = AddUser(kAlice);
+  const std::size_t first = Save();
+  const Device device = Enroll();
+  Restore(first);
+  const std::size_t second = Save();
+  ASSERT_EQ(Scim("DELETE", leaver).status, 204);
+  flags["cache-dir"] = PathOf("other");
+  Restore(second);
+  ASSERT_EQ(a().Post("/api/v1/users/alice@example.com/revoke-sessions").status, 204);
+  flags["cache-dir"] = PathOf("cache");
+  Restore(Save());
+  ApplyAll();
+  EXPECT_EQ(StatusFor(device), 401);
+}
+
 TEST_P(LostEnrollmentTest, ConflictsWithALaterDeprovisioning) {
   std::map<std::string, std::string> paths;
   std::map<std::string, Device> devices;
@@ -229,11 +267,16 @@ TEST_P(LostEnrollmentTest, ConflictsWithALaterDeprovisioning) {
 class RunningRecoveryTest : public LostPlane {};
 ON_STORES(RunningRecoveryTest, "Postgres");
 
-TEST_P(RunningRecoveryTest, ProvesARemovalWithoutTheAudit) {
+TEST_P(RunningRecoveryTest, ProvesARemovalByItsOwnRows) {
   flags["scim-token-sha256-file"] = Write("scim", engine::ToHex(engine::Sha256Of("the-idp")));
   const HttpHeaders scim = Bearer("the-idp");
   Start();
   ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  // Without its first lineage record, the store counts as one that older releases may write to.
+  Must(a().server->Stop());
+  Must(support::Sql(store->owner_url(), "delete from halo_journal where stream_id = 18"));
+  Start();
+  ASSERT_EQ(a().Post(kUnkill).status, 200);
   const std::string user =
       "/scim/v2/Users/" + a().Post("/scim/v2/Users", R"({"userName":"ann"})", scim).At("/id");
   ASSERT_EQ(a().Call({"DELETE", user, "", scim}).status, 204);
@@ -256,6 +299,7 @@ TEST_P(RunningRecoveryTest, LeavesAKillThatWasLiftedAfterTheComparison) {
   ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
   Must(a().server->Stop());
   PutBack();
+  std::filesystem::copy(PathOf("cache"), PathOf("copy"));
   flags.erase("cache-dir");
   Start();
   // The record of the loss lies between the comparison and the kill, and its commit waits here.
@@ -277,9 +321,12 @@ TEST_P(RunningRecoveryTest, LeavesAKillThatWasLiftedAfterTheComparison) {
                                "'PgSleep' and datname = current_database()")
                  .value_or("") == "1";
     }));
+    Write("url", store->url());
     proxy->Hold(support::FaultProxy::Direction::kToClient);
     EXPECT_TRUE(support::Sql(owner, "insert into gate default values").ok());
-    EXPECT_EQ(a().Post(kKill, kWhy).status, 200);
+    // Another replica that has the same state commits the kill first.
+    const auto other = Must(support::HaloServer::Start(*store, {"--cache-dir", PathOf("copy")}));
+    EXPECT_TRUE(Eventually([&] { return IsKilled(a()); }));
     EXPECT_EQ(a().Post(kUnkill).status, 200);
     proxy->Release();
   });

@@ -1,0 +1,148 @@
+// A replica serves only its own store.
+
+#include "tests/control_plane/lost/lost_plane.h"
+
+namespace plane {
+namespace {
+
+class StoreIdentityTest : public LostPlane {
+ protected:
+  void SetUp() override {
+    LostPlane::SetUp();
+    flags["cache-dir"] = PathOf("cache");
+    Start();
+    device = Enroll();
+    id = StoreId();
+    ASSERT_EQ(id.size(), 36U);
+    Sql("create table backup as table halo_journal");
+  }
+
+  void Sql(const std::string& statements) { Must(support::Sql(store->owner_url(), statements)); }
+  void Fill(const std::string& rows) {
+    Sql("delete from halo_journal; insert into halo_journal select * from backup where " + rows);
+  }
+  std::string StoreId() {
+    const auto printed = support::RunHalo({"store", "id", store->flags()[0], store->flags()[1]});
+    return Must(printed).out.substr(0, 36);
+  }
+  void Revoke() { ASSERT_EQ(a().Post("/api/v1/devices/" + device.id + "/revoke").status, 204); }
+  bool BecomesReady() {
+    return Eventually([&] { return a().Get("/readyz").status == 200; });
+  }
+  void ExpectRefusal(const std::string& found) {
+    ASSERT_TRUE(Eventually([&] {
+      return a().Get("/readyz").body.find("--accept-store " + found) != std::string::npos;
+    })) << a().Get("/readyz").body;
+    EXPECT_EQ(a().Get("/api/v1/gateway/killswitch", Bearer(kGatewayToken)).status, 503);
+    EXPECT_EQ(a().Get(std::string(kClusters) + "?freshness=cached").status, 503);
+    EXPECT_NE(a().Get("/api/v1/audit").status, 200);
+    EXPECT_EQ(a().Post(kKill, kWhy).status, 503);
+    EXPECT_EQ(a().Post("/api/v1/login-links").status, 503);
+  }
+  // Another server without a cache makes the first write.
+  void WriteWithoutCache() {
+    flags.erase("cache-dir");
+    ASSERT_EQ(StartAnother().Post(kKill, kWhy).status, 200);
+    flags["cache-dir"] = PathOf("cache");
+  }
+
+  Device device;
+  std::string id;
+};
+ON_STORES(StoreIdentityTest, "Postgres");
+
+TEST_P(StoreIdentityTest, RefusesAnEmptyDatabaseUntilItsBackupIsRestored) {
+  Revoke();
+  Must(a().server->Stop());
+  Fill("false");
+  for (int start = 0; start < 2; ++start) {
+    Start();
+    ASSERT_NO_FATAL_FAILURE(ExpectRefusal("none"));
+  }
+  EXPECT_THAT(a().Get("/readyz").body, HasSubstr(id));
+  Fill("true");
+  ASSERT_TRUE(BecomesReady());
+  EXPECT_EQ(StatusFor(device), 401);
+}
+
+TEST_P(StoreIdentityTest, TakesNothingFromAnotherStoreWhileItRuns) {
+  Revoke();
+  Fill("false");
+  WriteWithoutCache();
+  ASSERT_NO_FATAL_FAILURE(ExpectRefusal(StoreId()));
+  Fill("true");
+  ASSERT_TRUE(BecomesReady());
+  EXPECT_EQ(StatusFor(device), 401);
+  EXPECT_FALSE(IsKilled(a()));
+}
+
+TEST_P(StoreIdentityTest, ServesOnlyTheExpectedOrAcceptedStoreWithoutACache) {
+  flags.erase("cache-dir");
+  flags["expect-store"] = id;
+  Start();
+  EXPECT_EQ(StatusFor(device), 200);
+  Must(a().server->Stop());
+  Fill("false");
+  Start();
+  ASSERT_NO_FATAL_FAILURE(ExpectRefusal("none"));
+  flags["accept-store"] = "none";
+  Start();
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  EXPECT_NE(StoreId(), id);
+}
+
+// The stream 18 is the lineage, which older releases do not write.
+class StoreWithoutIdTest : public StoreIdentityTest {
+ protected:
+  void SetUp() override {
+    StoreIdentityTest::SetUp();
+    Must(a().server->Stop());
+    std::filesystem::remove_all(PathOf("cache"));
+    Sql("delete from backup where stream_id = 18");
+    Fill("true");
+    Start();
+  }
+};
+ON_STORES(StoreWithoutIdTest, "Postgres");
+
+TEST_P(StoreWithoutIdTest, GetsItsIdAndItsDenialsBack) {
+  Revoke();
+  flags["expect-store"] = StoreId();
+  Must(a().server->Stop());
+  Fill("true");
+  Start();
+  ASSERT_TRUE(BecomesReady());
+  EXPECT_EQ(StatusFor(device), 401);
+  EXPECT_EQ(StoreId(), flags["expect-store"]);
+}
+
+TEST_P(StoreWithoutIdTest, StaysTheSameStoreUnderASecondId) {
+  Revoke();
+  Must(a().server->Stop());
+  Fill("true");
+  WriteWithoutCache();
+  Start();
+  ASSERT_TRUE(BecomesReady());
+  EXPECT_EQ(StatusFor(device), 401);
+}
+
+TEST_P(StoreWithoutIdTest, IsRefusedIfItSharesNoRecord) {
+  Must(a().server->Stop());
+  Fill("false");
+  WriteWithoutCache();
+  Sql("delete from halo_journal where stream_id = 18");
+  Start();
+  ExpectRefusal("none");
+}
+
+TEST_P(StoreWithoutIdTest, IsRefusedOnceItIsDetached) {
+  Must(a().server->Stop());
+  const auto detached =
+      support::RunHalo({"store", "detach", store->flags()[0], store->flags()[1], "--yes"});
+  ASSERT_EQ(Must(detached).exit.code, 0);
+  Start();
+  ExpectRefusal(StoreId());
+}
+
+}  // namespace
+}  // namespace plane
