@@ -217,7 +217,7 @@ class WriteFinder {
     const KillTarget target = key.starts_with(kToggle.prefix) ? kToggle : kExperiment;
     const std::string noun(target.noun);
     const std::string name = key.substr(target.prefix.size());
-    if (!d.now) {
+    if (d.kept) {
       AddUnlessLifted(key, d, noun + ".unkill",
                       {noun + ".kill",
                        name,
@@ -227,7 +227,7 @@ class WriteFinder {
                        TextOf(kill.reason()),
                        "",
                        true});
-    } else if (!d.kept) {
+    } else {
       AddRemoval(key, EvidenceOf(d), {noun + ".unkill", name});
     }
   }
@@ -235,12 +235,12 @@ class WriteFinder {
   void Examine(const schemas::Document& document, const std::string& key, const KeyDifference& d) {
     const std::string_view kind = schemas::Text(document.kind());
     const std::string name = TextOf(document.name());
-    if (kind == governance::kFreezeKind && !d.now) {
+    if (kind == governance::kFreezeKind && d.kept) {
       const JsonValue body = JsonOfDocument(document);
       AddUnlessLifted(key, d, "freeze.off",
                       {"freeze.on", name, d.kept.value().payload, TextAt(body, "by"),
                        TimeOfFreeze(document), TextAt(body, "reason"), "", true});
-    } else if (kind == governance::kFreezeKind && !d.kept) {
+    } else if (kind == governance::kFreezeKind) {
       AddRemoval(key, EvidenceOf(d), {"freeze.off", name});
     } else if (kind == governance::kRolloutApprovalsKind && d.kept) {
       AddUnlessObsolete(key, d, {"rollout.approve", name});
@@ -492,7 +492,10 @@ class WriteFinder {
       has_had = has_had || denied == write.at;
       write.overrides = was_denied && !denied && IsAfterFork(row) ? lifting : write.overrides;
     }
-    if (GUARD("recovery.later-decision", !has_had)) {
+    // An older denial that is in force gives way, because a later backup may have lifted it.
+    const bool is_covered = denied && GUARD("recovery.newer-denial", denied > write.at);
+    write.overrides = denied ? "" : write.overrides;
+    if (GUARD("recovery.later-decision", !has_had) && !is_covered) {
       AddUnlessObsolete(key, d, std::move(write));
     }
   }

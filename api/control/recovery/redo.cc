@@ -81,10 +81,13 @@ struct Redoer {
 
   absl::Status Kill(const schemas::Kill& kill) {
     ASSIGN_OR_RETURN(const auto* list, engine::ImageIn<projections::KillList>(context.view));
-    records =
-        ProposeKill({kill.name()->str(), true, write.by, ""}, *list, context.footprint).records;
-    for (engine::RecordDraft& record : records) {
-      record.payload = write.payload.view();
+    const std::string name = kill.name()->str();
+    context.footprint.Read("kill/" + name);
+    if (const auto* stored = list->Find(name); stored == nullptr || stored->at < write.at) {
+      context.footprint.Write("kill/" + name);
+      records.push_back({.stream = schemas::kKillSwitchStream,
+                         .key = {},
+                         .payload = std::string(write.payload.view())});
     }
     return absl::OkStatus();
   }
@@ -97,8 +100,10 @@ struct Redoer {
     const std::string fact = absl::StrFormat("document/%d/%s", Raw(schemas::kDocumentsStream), key);
     context.footprint.Read(fact);
     const projections::Document* stored = documents->Find(id);
-    if (stored == nullptr || (id.kind == schemas::kServiceTokenKind && write.is_denial &&
-                              !ServiceToken::Decode(id.name, stored->body).is_revoked)) {
+    if (stored == nullptr ||
+        (id.kind == schemas::kServiceTokenKind
+             ? write.is_denial && !ServiceToken::Decode(id.name, stored->body).is_revoked
+             : stored->body != BodyOfDocument(document))) {
       context.footprint.Write(fact);
       Put(schemas::kDocumentsStream, key, stored == nullptr ? engine::kNoVersion : stored->version);
     }
@@ -244,7 +249,8 @@ struct Redoer {
     if (stored == nullptr && holder != nullptr) {
       return absl::FailedPreconditionError("another user has the name now");
     }
-    if (stored == nullptr || stored->active()) {
+    if (stored == nullptr || user.active ||
+        user.deactivated_at.value_or(user.modified_at) < write.at) {
       // A leaver who was also renamed stays locked out under both names.
       if (holder == nullptr) {
         user.name = lost.name;

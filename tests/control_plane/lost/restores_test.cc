@@ -54,6 +54,26 @@ class RemovalBeforeFinishTest : public RestorePlane {
 };
 ON_STORES(RemovalBeforeFinishTest, "Files");
 
+TEST_P(LostRemovalTest, KeepsASecondDenialWhenALaterBackupHasLiftedTheFirst) {
+  const std::string user = AddUser(kAlice);
+  const auto deny = [&](bool is_on) {
+    EXPECT_EQ(a().Post(is_on ? kKill : kUnkill, kWhy).status, 200);
+    a().Post("/api/v1/freeze",
+             std::string(R"({"reason":"r","frozen":)") + (is_on ? "true}" : "false}"));
+    SetActive(user, !is_on);
+  };
+  deny(true);
+  const std::size_t first = Save();
+  deny(false);
+  const std::size_t second = Save();
+  deny(true);
+  Restore(first);
+  Restore(second);
+  EXPECT_TRUE(IsKilled(a()));
+  EXPECT_EQ(a().Get("/api/v1/freeze").At("/incident/reason"), "r");
+  EXPECT_EQ(Scim("GET", user).At("/active"), "false");
+}
+
 TEST_P(LostRemovalTest, IsProvenByTheLineage) {
   const std::string user = AddUser(kAlice);
   const std::size_t backup = Save();
