@@ -16,6 +16,7 @@
 #include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 #include "engine/history.h"
+#include "engine/snapshot_writer.h"
 #include "engine/stream_name.h"
 
 namespace engine {
@@ -49,35 +50,17 @@ std::optional<Tx> TxOf(const std::string& lane, const std::string& name) {
   return is_hex ? std::optional(Tx{tx}) : std::nullopt;
 }
 
-absl::StatusOr<SnapshotHeader> HeaderOf(const View& view) {
-  SnapshotHeader header{.tx = view.tx, .streams = {}};
+absl::Status WriteView(const View& view, Disk& disk, int fd) {
   for (const StreamView& stream : view.streams) {
     if (!GUARD("snapshot.healthy", stream.health.ok())) {
       return absl::FailedPreconditionError(
           absl::StrFormat("stream %d is stopped", Raw(stream.stream)));
     }
-    header.streams.push_back({.cursor = {stream.stream, stream.position, stream.digest},
-                              .tx = stream.tx,
-                              .at = stream.at,
-                              .fold_version = stream.fold_version,
-                              .state_digest = stream.image->StateDigest()});
   }
-  return header;
-}
-
-absl::Status WriteView(const View& view, Disk& disk, int fd) {
-  ASSIGN_OR_RETURN(const SnapshotHeader header, HeaderOf(view));
   std::uint64_t offset = 0;
-  const auto append = [&](std::string_view bytes) {
+  RETURN_IF_ERROR(WriteSnapshot(view, [&](std::string_view bytes) {
     return WriteAll(disk, fd, bytes, std::exchange(offset, offset + bytes.size()));
-  };
-  SnapshotEncoder encoder;
-  RETURN_IF_ERROR(append(encoder.Header(header)));
-  for (const StreamView& stream : view.streams) {
-    RETURN_IF_ERROR(stream.image->Save(
-        [&](std::string_view part) { return append(encoder.Add(stream.stream, part)); }));
-  }
-  RETURN_IF_ERROR(append(encoder.Finish()));
+  }));
   if (disk.Sync(fd) != 0) {
     return SyncError("syncing a snapshot");
   }

@@ -192,6 +192,21 @@ absl::StatusOr<JsonValue> CallPolicyWriter(const ServerFlags& server, const std:
                   kPolicyWriterTime);
 }
 
+absl::StatusOr<std::string> Download(const ServerFlags& server, const std::string& path) {
+  ASSIGN_OR_RETURN(TransferRequest request, AuthorizedRequest(server, "/api/v1/" + path));
+  const std::optional<std::string> body = "{}";
+  AddJsonBody(body, request);
+  request.header_timeout = kCallTime;
+  request.timeout = std::chrono::minutes(10);
+  request.max_answer_bytes = std::string().max_size();
+  ASSIGN_OR_RETURN(TransferAnswer answer, Transfer(request, std::atomic<bool>(false)));
+  if (answer.status != 200) {
+    return RefusalOf(answer.status, ParseJson(answer.body).value.value_or(nullptr),
+                     AdviceForRefusal(server, answer));
+  }
+  return std::move(answer.body);
+}
+
 absl::StatusOr<JsonValue> CallWithSession(const ServerFlags& server, const std::string& path,
                                           const std::optional<std::string>& body) {
   ASSIGN_OR_RETURN(const std::string session, SessionOf(server));

@@ -38,6 +38,9 @@ absl::StatusOr<JsonValue> CallServer(const ServerFlags& server, const std::strin
 absl::StatusOr<JsonValue> CallPolicyWriter(const ServerFlags& server, const std::string& path,
                                            const JsonObject& body);
 
+// Posts like CallServer, but returns the answer's bytes, however many, and waits 10 minutes.
+absl::StatusOr<std::string> Download(const ServerFlags& server, const std::string& path);
+
 // Works like CallServer, but only with a session, and `path` starts at the root.
 absl::StatusOr<JsonValue> CallWithSession(const ServerFlags& server, const std::string& path,
                                           const std::optional<std::string>& body = {});

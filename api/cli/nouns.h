@@ -27,12 +27,14 @@ void AddRolloutCommands(Command& halo);
 void AddScimCommands(Command& halo);
 void AddSelfServiceCommands(Command& halo);
 void AddServiceTokenCommands(Command& halo);
+void AddStoreCommands(Command& halo);
 void AddToggleCommands(Command& halo);
 void AddUserCommands(Command& halo);
 
 // One file lends these to another.
 void AddAuditProofs(Command& audit);
 void AddPolicyReference(Command& policy);
+void AddRecoverSave(Command& recover, ServerFlags& server);
 void AddToggleKill(Command& toggle);
 void PrintRequests(const JsonValue& requests, std::ostream& out);
 void PrintRevocations(const JsonValue& result, std::ostream& out);

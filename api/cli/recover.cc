@@ -193,6 +193,7 @@ void AddRecoverCommands(Command& halo) {
     command->Add("-y,--yes", &flags.is_confirmed, "do not ask");
     AddServerFlags(*command, flags.server);
   }
+  AddRecoverSave(recover, flags.server);
 }
 
 }  // namespace api::cli

@@ -6,14 +6,19 @@
 #include "api/cli/nouns.h"
 #include "api/cli/progress.h"
 #include "api/cli/report.h"
+#include "api/cli/store.h"
+#include "api/common/json_path.h"
+#include "api/dispatch/store_identity.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/base/text.h"
 #include "engine/file/restore.h"
 #include "engine/follower.h"
 #include "engine/snapshot.h"
 #include "engine/stream_name.h"
 #include "projections/all.h"
+#include "projections/lineage.h"
 
 namespace api::cli {
 namespace {
@@ -21,6 +26,7 @@ namespace {
 struct RestoreBackupFlags : BackupFlags {
   std::string keep;
   std::string cache_dir;
+  std::string accepted_store;
   bool creates = false;
 };
 
@@ -35,6 +41,77 @@ std::string PlaceForReplacedStore(const std::string& backup) {
     place = first + "-" + std::to_string(number);
   }
   return place;
+}
+
+absl::StatusOr<engine::Branch> NewestBranchOf(const engine::file::BackupRows& backup) {
+  const auto tail =
+      std::ranges::find(backup.tails, schemas::kLineageStream, &engine::StreamTail::stream);
+  if (tail == backup.tails.end() || tail->position == engine::Position::kBeforeFirst) {
+    return engine::Branch();
+  }
+  ASSIGN_OR_RETURN(const auto rows, backup.read(*tail, tail->position));
+  return projections::LineageFormat().decode(rows.at(0).payload);
+}
+
+// Compares the oldest row of each stream that compaction has left in both.
+absl::StatusOr<bool> SharesRecord(const engine::file::BackupRows& backup, engine::Journal& journal,
+                                  const std::vector<engine::StreamTail>& tails) {
+  for (const engine::StreamTail& tail : backup.tails) {
+    if (std::ranges::count(tails, tail.stream, &engine::StreamTail::stream) == 0) {
+      continue;
+    }
+    ASSIGN_OR_RETURN(auto theirs, backup.read(tail, engine::Position{1}));
+    while (!theirs.empty()) {
+      ASSIGN_OR_RETURN(const auto ours, journal.ReadStream(tail.stream, theirs[0].position, 1,
+                                                           engine::Deadline::Infinite()));
+      if (!ours.empty() && ours[0].digest == theirs[0].digest && ours[0].at == theirs[0].at) {
+        return true;
+      }
+      if (ours.empty() || ours[0].position == theirs[0].position) {
+        break;
+      }
+      ASSIGN_OR_RETURN(theirs, backup.read(tail, ours[0].position));
+    }
+  }
+  return false;
+}
+
+// Any backup may replace an empty store.
+absl::StatusOr<bool> IsBackupOfStore(const engine::file::BackupRows& backup,
+                                     const engine::Branch& theirs, const StorageFlags& flags) {
+  ASSIGN_OR_RETURN(const auto store, OpenStore(flags));
+  ASSIGN_OR_RETURN(const engine::Branch ours, ReadNewestBranch(store->journal()));
+  ASSIGN_OR_RETURN(const auto tails, store->journal().Tails(engine::Deadline::Infinite()));
+  const auto is_empty = [](const auto& tail) { return tail.tx == engine::Tx::kBeforeFirst; };
+  if (std::ranges::all_of(tails, is_empty) ||
+      (!ours.store_id.empty() && ours.store_id == theirs.store_id)) {
+    return true;
+  }
+  if (GUARD_AGAINST("restore-backup.detached", ours.is_detached || theirs.is_detached)) {
+    return false;
+  }
+  return SharesRecord(backup, store->journal(), tails);
+}
+
+// Sets `is_other` for an accepted backup of another store.
+absl::Status CheckBackupsStore(const RestoreBackupFlags& flags, bool& is_other,
+                               const engine::file::BackupRows& backup) {
+  ASSIGN_OR_RETURN(const engine::Branch branch, NewestBranchOf(backup));
+  const absl::StatusOr<bool> is_own = IsBackupOfStore(backup, branch, flags.store);
+  // If damage hides the store's id, the next start compares the backup with its snapshots.
+  if (absl::IsDataLoss(is_own.status()) || absl::IsFailedPrecondition(is_own.status())) {
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(is_own.status());
+  is_other = !*is_own;
+  const std::string id = branch.store_id.empty() ? kNoStoreId : branch.store_id;
+  const std::string accepted = engine::LowerCase(engine::Trim(flags.accepted_store, " \t\r\n"));
+  if (GUARD_AGAINST("restore-backup.other-store", is_other && accepted != id)) {
+    return absl::FailedPreconditionError(
+        flags.file + " is a backup of another store than the one in " + flags.store.data_dir +
+        "; check both names, or give --accept-store " + id);
+  }
+  return absl::OkStatus();
 }
 
 // A snapshot cannot hold a damaged stream, so this gives each as empty and says so in `unread`.
@@ -54,7 +131,8 @@ absl::StatusOr<engine::View> ReadableState(engine::Journal& journal, engine::Fol
 
 // Saves the snapshots that a server saves when it stops. The next start finds them ahead of the
 // store, and commits their denials again. Damage must not stop a restore, so it goes to `unread`.
-absl::Status SaveReplacedState(const RestoreBackupFlags& flags, std::vector<std::string>& unread) {
+absl::Status SaveReplacedState(const RestoreBackupFlags& flags, bool is_other,
+                               std::vector<std::string>& unread) {
   const auto store = OpenStore(flags.store);
   if (absl::IsDataLoss(store.status()) || absl::IsFailedPrecondition(store.status())) {
     unread.push_back(engine::MessageOf(store.status()));
@@ -79,7 +157,10 @@ absl::Status SaveReplacedState(const RestoreBackupFlags& flags, std::vector<std:
     if (!GUARD("restore-backup.twice", false)) {
       RETURN_IF_ERROR(snapshots.KeepLost(lane, journal, engine::Deadline::Infinite()));
     }
-    if (!GUARD("restore-backup.denials", false)) {
+    // With a snapshot of the replaced store, the next start would refuse the accepted one.
+    if (GUARD_AGAINST("restore-backup.accepted", is_other)) {
+      RETURN_IF_ERROR(snapshots.RemoveBefore(lane, engine::Tx{UINT64_MAX}));
+    } else if (!GUARD("restore-backup.denials", false)) {
       RETURN_IF_ERROR(snapshots.Save(lane, *view));
     }
   }
@@ -94,6 +175,10 @@ void PrintRestoredBackup(const JsonValue& result, std::ostream& out) {
     return;
   }
   out << "kept the replaced store in " << Cell(result, "kept") << "\n";
+  if (FlagAt(result, "otherStore")) {
+    out << "that was another store, so none of its denials and writes are taken over\n";
+    return;
+  }
   if (!Cell(result, "unread").empty()) {
     out << "it is damaged, and denials in this part may stay lost: " << Cell(result, "unread")
         << "\n";
@@ -115,11 +200,13 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
         flags.store.data_dir + " has no store; check --data-dir, or give --create for a new one");
   }
   std::vector<std::string> unread;
+  bool is_other = false;
   const engine::file::RestoreOptions options{
       .backup = flags.file,
       .dir = flags.store.data_dir,
       .keep = flags.keep.empty() ? PlaceForReplacedStore(flags.file) : flags.keep,
-      .before_replacing = [&] { return SaveReplacedState(flags, unread); }};
+      .check_backup = std::bind_front(CheckBackupsStore, std::cref(flags), std::ref(is_other)),
+      .before_replacing = [&] { return SaveReplacedState(flags, is_other, unread); }};
   Progress progress("verifying and restoring the backup", 0);
   progress.ShowLabel();
   ASSIGN_OR_RETURN(const engine::file::Restored restored, engine::file::RestoreBackup(options));
@@ -132,6 +219,9 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
       {"file", flags.file}, {"tx", Raw(last)}, {"verified", true}, {"unread", JsonTexts(unread)}};
   if (restored.has_replaced) {
     result.emplace("kept", options.keep);
+  }
+  if (is_other) {
+    result.emplace("otherStore", true);
   }
   return PrintResult(JsonValue(std::move(result)), format, out, PrintRestoredBackup);
 }
@@ -146,6 +236,9 @@ void AddRestoreBackupCommand(Command& halo) {
   restore.Add("FILE", &flags.file, "the backup", {.required = true});
   restore.Add("--data-dir", &flags.store.data_dir, "the data directory", {.shows_default = true});
   restore.Add("--create", &flags.creates, "accept a data directory that has no store");
+  restore.Add("--accept-store", &flags.accepted_store,
+              "accept a backup of another store with this id; none: it has no id",
+              {.value_name = "ID"});
   restore.Add("--keep-dir", &flags.keep, "a new directory for the replaced store (beside FILE)");
   restore.Add("--cache-dir", &flags.cache_dir, "the server's --cache-dir, if it has one");
   // This option only leads to advice.

@@ -5,6 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/dispatch/cursor_key.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/random.h"
@@ -14,7 +15,6 @@ namespace api {
 namespace {
 
 constexpr std::string_view kPurpose = "halo cursor 1";
-constexpr char kKeyRow[] = "seal/cursors";
 // tx, then stream, position and digest of each.
 constexpr std::size_t kTxBytes = 8;
 constexpr std::size_t kStreamBytes = 4 + 8 + 8;
@@ -27,17 +27,17 @@ absl::StatusOr<std::string> KeyIn(const engine::Entry& entry) {
 }
 
 absl::StatusOr<std::string> GetOrMakeKey(engine::KeyValue& store, engine::Deadline deadline) {
-  ASSIGN_OR_RETURN(const auto known, store.Get(kKeyRow, deadline));
+  ASSIGN_OR_RETURN(const auto known, store.Get(kCursorKeyRow, deadline));
   if (known) {
     return KeyIn(*known);
   }
   std::string fresh(Seal::kKeyBytes, '\0');
   engine::SystemRandom().Fill(fresh.data(), fresh.size());
-  ASSIGN_OR_RETURN(const bool added, store.Add(kKeyRow, fresh, std::nullopt, deadline));
+  ASSIGN_OR_RETURN(const bool added, store.Add(kCursorKeyRow, fresh, std::nullopt, deadline));
   if (added) {
     return fresh;
   }
-  ASSIGN_OR_RETURN(const auto others, store.Get(kKeyRow, deadline));
+  ASSIGN_OR_RETURN(const auto others, store.Get(kCursorKeyRow, deadline));
   return others ? KeyIn(*others) : absl::UnavailableError("the cursor key is missing");
 }
 

@@ -90,7 +90,11 @@ void Store::StartKeeping(const KeepingOptions& options, const engine::Catalogue&
   const auto keeper = [this](bool is_main) {
     return [this, is_main](const engine::ViewPtr& view) {
       if (identity_->NoteDrop(is_main, *view)) {
-        kept_.Add({is_main, WithoutRebuiltStreams(*view)});
+        const engine::ViewPtr state = WithoutRebuiltStreams(*view);
+        if (is_main) {
+          identity_->NoteKept(state);
+        }
+        kept_.Add({is_main, state});
       }
     };
   };
@@ -106,6 +110,7 @@ void Store::StartKeeping(const KeepingOptions& options, const engine::Catalogue&
   lost.insert(lost.end(), options.saved.begin(), options.saved.end());
   for (const engine::ViewPtr& view : lost) {
     main.Withhold();
+    identity_->NoteKept(view);
     kept_.Add({true, view, true});
   }
   identity_->Begin(*main.view(), !lost.empty());

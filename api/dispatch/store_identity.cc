@@ -83,6 +83,20 @@ std::string StoreIdentity::known_id() const {
   return known_;
 }
 
+// A state that was dropped during a recovery may lack the denials of the one before it.
+void StoreIdentity::NoteKept(const engine::ViewPtr& view) {
+  const engine::MutexLock lock(mutex_);
+  const engine::ViewPtr earlier = kept_.lock();
+  if (earlier == nullptr || (!view->is_recovering && view->at >= earlier->at)) {
+    kept_ = view;
+  }
+}
+
+engine::ViewPtr StoreIdentity::kept_state() const {
+  const engine::MutexLock lock(mutex_);
+  return kept_.lock();
+}
+
 void StoreIdentity::Decide(std::uint64_t drops, const engine::View& now, const std::string& kept_id,
                            bool is_same_store) {
   {

@@ -42,6 +42,10 @@ class StoreIdentity {
   // A backup from before the first lineage record gets this id back.
   std::string known_id() const;
 
+  // `kept_state` is the main lane's newest kept state, or null once the recovery has dropped it.
+  void NoteKept(const engine::ViewPtr& view);
+  engine::ViewPtr kept_state() const;
+
  private:
   absl::Status CheckMain(const engine::View& view);
   absl::Status CheckAudit(const engine::View& view);
@@ -63,6 +67,7 @@ class StoreIdentity {
   bool awaits_comparison_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_audit_own_ ABSL_GUARDED_BY(mutex_) = false;
   std::uint64_t drops_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::weak_ptr<const engine::View> kept_ ABSL_GUARDED_BY(mutex_);
   absl::Status refusal_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -135,9 +135,9 @@ cli::Command Headings() {
                  cli::AddServiceTokenCommands});
   add("Governance", {cli::AddFreezeCommands, cli::AddBudgetCommands, cli::AddScimCommands,
                      cli::AddAgentCommands});
-  add("Store",
-      {cli::AddAuditCommands, cli::AddBackupCommand, cli::AddDoctorCommand, cli::AddJournalCommands,
-       cli::AddRecoverCommands, cli::AddReplayCommand, cli::AddRestoreBackupCommand});
+  add("Store", {cli::AddAuditCommands, cli::AddBackupCommand, cli::AddDoctorCommand,
+                cli::AddJournalCommands, cli::AddRecoverCommands, cli::AddReplayCommand,
+                cli::AddRestoreBackupCommand, cli::AddStoreCommands});
   return all;
 }
 

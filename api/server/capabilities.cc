@@ -37,6 +37,7 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   const SharedParts& shared = InstallSharedParts(settings, host);
   get<RecoveryCapability>(settings).Install(host, shared,
                                             get<ResourcesCapability>(settings).spec_schemas);
+  InstallStoreRoutes(host);
   InstallKillsAndAudit(host, shared);
   policy::Watcher* policy = get<PolicyCapability>(settings).Install(host, shared);
   ReleaseCache* releases = get<ReleasesCapability>(settings).Install(host, shared.portal);

@@ -15,6 +15,7 @@
 #include "api/control/scim/capability.h"
 #include "api/control/service_tokens/capability.h"
 #include "api/control/shared/flags.h"
+#include "api/control/store/capability.h"
 #include "api/control/tokens/capability.h"
 #include "api/feed/capability.h"
 #include "api/resources/capability.h"
@@ -30,7 +31,7 @@ using Capabilities =
                PolicyCapability, PortalCapability, ReleasesCapability, ScimCapability,
                FleetCapability, PeopleCapability, TokensCapability, ServiceTokensCapability,
                ExportCapability, ResourcesCapability, FeedCapability, MaintenanceCapability,
-               RetentionCapability, RecoveryCapability, ControllerCapability>;
+               RetentionCapability, RecoveryCapability, SavedStateCapability, ControllerCapability>;
 
 void ForEachCapability(Capabilities& capabilities, auto visit) {
   std::apply([&visit](auto&... capability) { (visit(capability), ...); }, capabilities);

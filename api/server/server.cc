@@ -94,6 +94,7 @@ absl::Status Server::Serve(engine::Engine& engine) {
   store.snapshots.dir = options_.snapshot_dir;
   store.past = projections::ResourceProjections;
   store.keeping = options_.of<RecoveryCapability>().Keeping();
+  store.keeping.saved = options_.of<SavedStateCapability>().TakeStates();
   // A reader may have to wait for the flight under way and then for its own, all in its time.
   store.flight_timeout = std::min(store.flight_timeout, options_.transport.request_timeout / 2);
   store.loop = {.run = [this](std::function<void()> task) { transport_.Post(std::move(task)); },

@@ -13,6 +13,7 @@
 #include "engine/file/copy.h"
 #include "engine/sqlite/open.h"
 #include "engine/sqlite/schema.h"
+#include "engine/sqlite/stream_reader.h"
 
 namespace engine::file {
 namespace {
@@ -112,6 +113,14 @@ absl::Status KeepStore(const sqlite::Directory& directory, const std::string& ke
   return kept;
 }
 
+absl::StatusOr<std::vector<Record>> ReadBackupRow(sqlite::Connection& backup,
+                                                  const StreamTail& tail, Position position) {
+  std::vector<Record> rows;
+  sqlite::StreamReader reader{backup, tail, Position{Raw(position) - 1}};
+  RETURN_IF_ERROR(reader.IsDone() ? absl::OkStatus() : reader.Read(rows, 1));
+  return rows;
+}
+
 // Does all that comes before the rename.
 absl::StatusOr<Restored> PrepareRestore(const RestoreOptions& options, sqlite::Connection& backup,
                                         const sqlite::Directory& directory,
@@ -124,6 +133,8 @@ absl::StatusOr<Restored> PrepareRestore(const RestoreOptions& options, sqlite::C
   RETURN_IF_ERROR(tails.status());
   const bool has_store = directory.Has(sqlite::kDatabaseName) || directory.Has(sqlite::kLogName);
   if (has_store) {
+    const BackupRows rows{*tails, std::bind_front(ReadBackupRow, std::ref(backup))};
+    RETURN_IF_ERROR(options.check_backup ? options.check_backup(rows) : absl::OkStatus());
     RETURN_IF_ERROR(EmptyLog(directory));
     RETURN_IF_ERROR(options.before_replacing ? options.before_replacing() : absl::OkStatus());
     RETURN_IF_ERROR(GUARD("restore-backup.keep", false) ? absl::OkStatus()

@@ -13,13 +13,20 @@
 
 namespace engine::file {
 
+struct BackupRows {
+  std::vector<StreamTail> tails;
+  // Returns the stream's row at the position, or else its next one, or none.
+  std::function<absl::StatusOr<std::vector<Record>>(const StreamTail&, Position)> read;
+};
+
 struct RestoreOptions {
   std::string backup;  // It is only read.
   std::string dir;     // It is made if it is missing.
   // This new directory gets the store that is replaced, also a damaged one.
   std::string keep;
-  // Runs if there is a store to replace, under the directory's lock and once the backup is
-  // verified. Its failure ends the restore.
+  // These two run if there is a store to replace, under the directory's lock and once the backup is
+  // verified. A failure ends the restore. The first runs before any file of the store changes.
+  std::function<absl::Status(const BackupRows&)> check_backup = {};
   std::function<absl::Status()> before_replacing = {};
   Disk* disk = &SystemDisk();
 };

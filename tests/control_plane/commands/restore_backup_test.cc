@@ -58,6 +58,25 @@ TEST_P(RestoreBackupCommandTest, ADirectoryWithoutAStoreNeedsAFlag) {
   EXPECT_THAT(Halo(command + " --create"), Prints({"0 verified", "there was no store to replace"}));
 }
 
+TEST_P(RestoreBackupCommandTest, RefusesAnotherStoresBackupUntilItIsAccepted) {
+  Start();
+  Must(a().server->Stop());
+  ASSERT_THAT(Halo("restore-backup ../monday.db --create --data-dir ../copy"), StartsWith("0 "));
+  const std::string id = Json("store detach --yes --data-dir ../copy").At("/id");
+  ASSERT_THAT(Halo("backup ../copy.db --data-dir ../copy"), StartsWith("0 "));
+  const std::string files = "cksum ../data/halo.db ../data/streams ../data/snapshots/*; ls ..";
+  const std::string before = Shell(files);
+  const std::string restore = "restore-backup ../copy.db" + data_;
+  for (const char* more : {"", " --accept-store none"}) {
+    ASSERT_THAT(Halo(restore + more), Prints({"1 error: ", "give --accept-store " + id}));
+  }
+  EXPECT_EQ(Shell(files), before);
+  EXPECT_THAT(Halo(restore + " --accept-store " + id), Prints({"0 verified", "another store"}));
+  Start();
+  EXPECT_EQ(Halo("store id"), "0 " + id + "\n");
+  EXPECT_THAT(Halo("kills"), Not(HasSubstr("opus-canary")));
+}
+
 TEST_P(RestoreBackupCommandTest, ASecondRestoreBeforeTheStartLosesNoDenial) {
   flags["cache-dir"] = PathOf("cache");
   EXPECT_THAT(Restore(" --cache-dir ../cache"), StartsWith("0 "));

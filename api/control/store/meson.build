@@ -1,0 +1,2 @@
+# The store's id, and states that are saved for a restore.
+store_routes_sources = files('capability.cc', 'state_body.cc')
