@@ -9,6 +9,7 @@
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "projections/lineage.h"
 
 namespace api::mirror {
 namespace {
@@ -21,6 +22,24 @@ constexpr engine::Duration kMirrorPauseAfterDamage = std::chrono::minutes(1);
 constexpr engine::Duration kMirrorCheckInterval = std::chrono::seconds(1);
 // A writer that has missed this many checks counts as gone.
 constexpr int kMirrorMissedChecks = 3;
+
+absl::Status MirrorOfOtherStore(const MirrorClaim& claim) {
+  return absl::FailedPreconditionError(
+      "the mirror belongs to another store" +
+      (claim.store_id.empty() ? "" : " (" + claim.store_id + ")") +
+      "; give this one another database, or stop the other and run `delete from "
+      "halo_mirror.position`");
+}
+
+// Returns the id that the mirror has after the cut. A backup from before the store's first id
+// passes by the key of its cursors alone, and leaves the id as it is.
+absl::StatusOr<std::string> MirrorOwnerAfter(const MirrorClaim& claim, const MirrorCut& cut) {
+  const std::string& id = projections::StoreIdIn(*cut.main);
+  if (!GUARD("mirror.store-id", id.empty() || claim.store_id.empty() || id == claim.store_id)) {
+    return MirrorOfOtherStore(claim);
+  }
+  return id.empty() ? claim.store_id : id;
+}
 
 }  // namespace
 
@@ -84,10 +103,11 @@ class Mirror::Leadership {
     // The cut is taken under the mirror's lock, so it is never older than the position there.
     const engine::Duration began = engine::SystemClock().SinceBoot();
     ASSIGN_OR_RETURN(const MirrorCut cut, MirrorCut::Take(store_, term_));
+    ASSIGN_OR_RETURN(const std::string owner, MirrorOwnerAfter(claim, cut));
     ASSIGN_OR_RETURN(const MirrorChanges changes,
                      WriteMirrorChanges(store_, from, cut, transaction));
     RETURN_IF_ERROR(transaction.Commit(
-        {cut.tx, cut.at, token_, store_.cursors().Show({cut.tx, changes.cursors})}));
+        {cut.tx, cut.at, token_, store_.cursors().Show({cut.tx, changes.cursors}), owner}));
     tx_ = cut.tx;
     next_check_ = engine::Deadline::After(check_interval_);
     mirror_.current_at_ = began;
@@ -106,9 +126,7 @@ class Mirror::Leadership {
   absl::StatusOr<engine::Cursors> Admit(const MirrorClaim& claim) {
     const std::optional<HistoryCursor> cursor = store_.cursors().Read(claim.cursor);
     if (GUARD_AGAINST("mirror.same-store", !cursor && !claim.cursor.empty())) {
-      return absl::FailedPreconditionError(
-          "the mirror belongs to another store; give this one another database, or stop the "
-          "other and run `delete from halo_mirror.position`");
+      return MirrorOfOtherStore(claim);
     }
     if (claim.lease_token != token_) {
       if (!GUARD("mirror.token", claim.is_silent)) {

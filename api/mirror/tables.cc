@@ -182,8 +182,13 @@ absl::StatusOr<MirrorClaim> ParseMirrorClaim(const engine::SqlRow& row, bool lac
     return absl::FailedPreconditionError("the mirror has format " + row[0] +
                                          ", which only a newer release can write");
   }
-  return MirrorClaim{row[1], row[2], row[3] == "true", lacked_tables,
-                     std::chrono::milliseconds(std::strtoll(row[4].c_str(), nullptr, 10))};
+  const std::size_t blank = row[1].find(' ');
+  return MirrorClaim{row[1].substr(0, blank),
+                     row[2],
+                     row[3] == "true",
+                     lacked_tables,
+                     std::chrono::milliseconds(std::strtoll(row[4].c_str(), nullptr, 10)),
+                     blank == std::string::npos ? "" : row[1].substr(blank + 1)};
 }
 
 }  // namespace
@@ -284,10 +289,12 @@ absl::Status MirrorTransaction::SendIfDue() {
 absl::Status MirrorTransaction::Commit(const MirrorPosition& position) {
   QueueSteps();
   const bool has_time = position.tx != engine::Tx::kBeforeFirst;
+  // The id shares the token's column, because the role may lack the right to add a column.
+  const std::string writer = position.lease_token + " " + position.store_id;
   steps_.push_back({kMirrorPositionSql,
                     {std::to_string(Raw(position.tx)),
-                     has_time ? engine::FormatTimestamp(position.committed_at) : "",
-                     position.lease_token, position.cursor, kMirrorFormat}});
+                     has_time ? engine::FormatTimestamp(position.committed_at) : "", writer,
+                     position.cursor, kMirrorFormat}});
   steps_.push_back({"commit"});
   return Send(kMirrorBatchTime).status();
 }

@@ -33,6 +33,7 @@ struct MirrorPosition {
   engine::Timestamp committed_at = {};
   std::string lease_token = {};
   std::string cursor = {};  // It is sealed, so only the store that wrote it can read it.
+  std::string store_id = {};
 };
 
 // A transaction finds this in the mirror. The texts are empty if `position` has no row.
@@ -42,6 +43,7 @@ struct MirrorClaim {
   bool is_silent = true;       // Nobody has written for the time that Begin was given.
   bool lacked_tables = false;  // The cursor then says nothing about the rows.
   engine::Duration age = {};   // The time since the last write.
+  std::string store_id = {};   // Older releases leave it empty.
 };
 
 struct MirrorInspection {

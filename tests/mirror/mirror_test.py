@@ -15,8 +15,8 @@ import threading
 import unittest
 import uuid
 
-from mirrored import (PRIMARY, ROOT, SERVER, STANDBY, TOKENS, Database, Folder, Postgres, Server,
-                      add_portal, reserve_port, run, scratch, session, until, url_file)
+from mirrored import (HALO, PRIMARY, ROOT, SERVER, STANDBY, TOKENS, Database, Folder, Postgres,
+                      Server, add_portal, reserve_port, run, scratch, session, until, url_file)
 
 API = "/api/hyperfleet/v1"
 TABLES = ("resources", "resource_labels", "resource_conditions", "resource_references",
@@ -364,6 +364,39 @@ class MirrorTest(MirrorCase):
         self.assertFalse(self.mirror.has_kill("stranger"))
         self.mirror.sql("delete from halo_mirror.position")
         self.check(other)
+
+    def check_refused_until_handed_over(self, store):
+        copy = self.serve(store)
+        copy.kill("of-the-copy")
+        until(lambda: copy.has_logged("run `delete from halo_mirror.position`")
+              or self.mirror.has_kill("of-the-copy"), "the copy has tried")
+        self.assertFalse(self.mirror.has_kill("of-the-copy"))
+        self.mirror.sql("delete from halo_mirror.position")
+        self.settle(copy)
+
+    def test_a_detached_copy_is_refused_by_a_mirror_of_an_older_release(self):
+        as_before = AS_HALO % ("update halo_mirror.position "
+                               "set lease_token = '7-0', checked_time = now() - interval '1h'")
+        server = self.serve()
+        self.settle(server)
+        self.mirror.sql(as_before)
+        self.settle(server)
+        self.assertIn(run(HALO, "store", "id", server.store).strip(),
+                      self.mirror.column("lease_token", "position")[0])
+        server.stop()
+        self.mirror.sql(as_before)
+        copy = server.copy(self.cleanup)
+        run(HALO, "store", "detach", copy, "--yes")
+        self.check_refused_until_handed_over(copy)
+
+    def test_a_copy_that_got_another_id_is_refused(self):
+        server = self.serve()
+        copy = server.copy(self.cleanup)
+        until(lambda: server.metric("halo_mirror_refills_total") > 0, "it mirrors without an id")
+        self.settle(server)
+        server.stop()
+        self.mirror.sql(AS_HALO % "update halo_mirror.position set checked_time = '2000-01-01'")
+        self.check_refused_until_handed_over(copy)
 
     def test_a_copy_of_the_store_cannot_displace_a_live_writer(self):
         server = self.serve(ttl="15s")
