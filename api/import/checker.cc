@@ -99,7 +99,9 @@ absl::Status Checker::Check(const engine::Record& record) {
 std::vector<std::pair<std::string, std::uint64_t>> Checker::StateDigests() {
   std::vector<std::pair<std::string, std::uint64_t>> digests;
   for (const engine::StreamSpec& spec : schemas::Streams()) {
-    if (const Stream& stream = streams_[spec.id]; stream.projection != nullptr && stream.rows > 0) {
+    const Stream& stream = streams_[spec.id];
+    // The lineage is random, so two imports of the same data would differ in it.
+    if (stream.projection != nullptr && stream.rows > 0 && spec.id != schemas::kLineageStream) {
       std::uint64_t digest =
           HoldsDocuments(spec.id) ? 0 : stream.projection->Publish()->StateDigest();
       for (const auto& [key, checksum] : stream.documents) {

@@ -48,6 +48,9 @@ class Checker final : public engine::LoadSink {
   std::vector<std::pair<std::string, std::uint64_t>> StateDigests();
   const Stream& stream(engine::StreamId id) const { return streams_.at(id); }
   const auto& tables() const { return tables_; }
+  engine::Tx last_tx() const {
+    return engine::Tx{transactions_.empty() ? 0 : transactions_.size() - 1};
+  }
   const AuditChain& audit() const { return audit_; }
 
  private:

@@ -120,6 +120,7 @@ absl::Status ReadHalosDirectory(const std::string& dir, const SourceListing& lis
       report.ignored.push_back(name);
     }
   }
+  report.is_new_store = true;
   JournalBuilder journal(sink, now);
   RETURN_IF_ERROR(ReadHalosAudit(audit, journal, report).status());
   for (const HalosPart& part : kHalosParts) {

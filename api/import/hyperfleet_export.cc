@@ -195,7 +195,8 @@ absl::StatusOr<Report> ExportToHyperFleet(const Source& store, engine::SqlTransa
   RETURN_IF_ERROR(At("verify", writer.Verify(registry)));
   report.shows_digests = true;
   for (const engine::StreamSpec& spec : schemas::Streams()) {
-    if (spec.id != schemas::kResourcesStream && spec.id != schemas::kStatusesStream) {
+    if (spec.id != schemas::kResourcesStream && spec.id != schemas::kStatusesStream &&
+        spec.id != schemas::kLineageStream) {
       report.LeaveOut(unkeyed[spec.id] + state.newest[spec.id].size(), "records of " + spec.name);
       std::erase_if(report.digests,
                     [&spec](const auto& digest) { return digest.first == spec.name; });

@@ -321,6 +321,7 @@ void SortConditions(const projections::EntityDescriptor* kind,
 Source HyperFleetSource(engine::SqlTransaction& database, const projections::Registry& registry,
                         Orphans orphans) {
   return [&, orphans](engine::LoadSink& sink, engine::Timestamp now, Report& report) {
+    report.is_new_store = true;
     return HyperFleetReader(registry, orphans, sink, now).Read(database, report);
   };
 }

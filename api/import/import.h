@@ -27,13 +27,15 @@ struct Report {
   Counts digests;
   bool shows_digests = false;
   std::string audit_head;
+  bool is_new_store = false;  // The source is another program's, and has no journal to copy.
 };
 
 // A source gives its content to `sink`, and stamps new records with `now`. If it reports no counts
 // of its own, the report lists the rows of each stream and table.
 using Source = std::function<absl::Status(engine::LoadSink& sink, engine::Timestamp now, Report&)>;
 
-// Without a target it only reads and checks the source.
+// Without a target it only reads and checks the source. A copy of a journal refuses older releases
+// exactly if its lineage has a finished upgrade.
 absl::StatusOr<Report> Import(const Source& source, engine::Loader* target);
 
 // Names from a source must not control the terminal.

@@ -15,7 +15,8 @@ inline constexpr char kImportActor[] = "import";
 
 class JournalBuilder {
  public:
-  JournalBuilder(engine::LoadSink& sink, engine::Timestamp now) : sink_(sink), now_(now) {}
+  JournalBuilder(engine::LoadSink& sink, engine::Timestamp now, engine::Tx first = engine::Tx{1})
+      : sink_(sink), now_(now), tx_(first) {}
 
   // Each key may come only once. Fails with kInvalidArgument for a record over the limits.
   absl::Status Add(engine::RecordDraft draft);
@@ -32,7 +33,7 @@ class JournalBuilder {
   engine::LoadSink& sink_;
   const engine::Timestamp now_;
   std::map<engine::StreamId, engine::StreamCursor> ends_;
-  engine::Tx tx_{1};
+  engine::Tx tx_;
   std::vector<engine::Record> records_;
   std::size_t bytes_ = 0;
 };

@@ -1,6 +1,7 @@
 #include "engine/sqlite/open.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cstdlib>
 
 #include <sys/statvfs.h>
@@ -8,6 +9,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
+#include "engine/file/catalogue.h"
 #include "engine/file/file.h"
 #include "engine/memory/key_value.h"
 #include "engine/sqlite/budgets.h"
@@ -17,6 +19,7 @@
 #include "engine/sqlite/journal.h"
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/presence.h"
+#include "engine/sqlite/schema.h"
 #include "engine/sqlite/state_rows.h"
 #include "engine/sqlite/wal_reset.h"
 
@@ -29,6 +32,7 @@ struct OpenFiles {
   std::unique_ptr<sqlite::DiskVfs> vfs = {};
   Fd mark = {};
   std::uint64_t lost_streams = 0;
+  std::uint32_t required_level = 0;
 };
 
 class FileEngine final : public Engine {
@@ -50,6 +54,17 @@ class FileEngine final : public Engine {
   Budgets* budgets() override { return budgets_.get(); }
   std::uint64_t history_changes_at_open() const override { return files_.lost_streams; }
   std::string backend() const override { return "file"; }
+  std::uint32_t required_level() const override { return required_level_; }
+
+  // This process has the directory's lock, so no older release is running on it.
+  absl::Status RequireLevel(std::uint32_t level, Deadline deadline) override {
+    if (level <= required_level_) {
+      return absl::OkStatus();
+    }
+    return database_.Write(
+        [level](sqlite::Connection& writer) { return sqlite::WriteRequiredLevel(writer, level); },
+        deadline, [this, level] { required_level_ = level; });
+  }
 
   absl::StatusOr<std::uint64_t> ClearFreeSpace(std::uint64_t done, Deadline deadline) override {
     return database_.ClearFreeSpace(done, deadline);
@@ -82,6 +97,7 @@ class FileEngine final : public Engine {
   }
 
   const OpenFiles files_;
+  std::atomic<std::uint32_t> required_level_ = files_.required_level;
   sqlite::Database database_;
   sqlite::StateRows rows_;
   memory::RowKeyValue key_value_{rows_};
@@ -128,6 +144,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options
   }
   RETURN_IF_ERROR(writer->Run("begin immediate"));
   ASSIGN_OR_RETURN(Catalogue merged, sqlite::MergeCatalogue(*writer, catalogue));
+  ASSIGN_OR_RETURN(files.required_level, sqlite::ReadRequiredLevel(*writer));
   RETURN_IF_ERROR(writer->Run("commit"));
   ASSIGN_OR_RETURN(files.mark, sqlite::OpenMark(files.directory, merged.size()));
   auto engine =
@@ -151,10 +168,18 @@ absl::StatusOr<std::unique_ptr<Engine>> OpenReadOnlyWith(const Catalogue& stream
       catalogue.insert(place, spec);
     }
   }
-  auto engine = std::make_unique<FileEngine>(OpenFiles{std::move(directory)}, std::move(snapshot),
+  OpenFiles files{std::move(directory)};
+  ASSIGN_OR_RETURN(files.required_level, sqlite::ReadRequiredLevel(*snapshot));
+  auto engine = std::make_unique<FileEngine>(std::move(files), std::move(snapshot),
                                              std::move(catalogue), Options());
   RETURN_IF_ERROR(engine->journal().Refresh(Deadline::Infinite()));
   return engine;
+}
+
+absl::StatusOr<Catalogue> ReadCatalogue(const std::string& dir) {
+  ASSIGN_OR_RETURN(const auto directory, sqlite::Directory::OpenForReading(dir));
+  ASSIGN_OR_RETURN(const auto snapshot, sqlite::OpenSnapshot(directory, /*mark=*/{}));
+  return sqlite::ReadCatalogue(*snapshot);
 }
 
 }  // namespace engine::file

@@ -64,12 +64,12 @@ absl::Status CheckLastRows(Connection& connection, const Catalogue& catalogue) {
   return absl::OkStatus();
 }
 
-// Returns a connection with an open read transaction.
+// Returns a connection with an open read transaction. The caller reads `mark` first, because a
+// running server moves both forward.
 absl::StatusOr<std::unique_ptr<Connection>> OpenChecked(const Directory& directory,
+                                                        const Cursors& mark,
                                                         const std::string& parameters,
                                                         std::uint64_t* lost_streams = nullptr) {
-  // The mark is read first, because a running server moves both forward.
-  const Cursors mark = ReadMark(directory);
   RETURN_IF_ERROR(directory.CheckRegular(kDatabaseName));
   ASSIGN_OR_RETURN(auto connection, Connection::Open(directory.PathOf(kDatabaseName), parameters));
   // A refused store keeps its log.
@@ -92,7 +92,8 @@ absl::StatusOr<std::unique_ptr<Connection>> OpenChecked(const Directory& directo
 absl::StatusOr<std::unique_ptr<Connection>> OpenWriter(const Directory& directory,
                                                        const std::string& parameters,
                                                        std::uint64_t* lost_streams) {
-  ASSIGN_OR_RETURN(auto writer, OpenChecked(directory, parameters, lost_streams));
+  ASSIGN_OR_RETURN(auto writer,
+                   OpenChecked(directory, ReadMark(directory), parameters, lost_streams));
   sqlite3_db_config(writer->handle(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, nullptr);
   RETURN_IF_ERROR(writer->RunScript(
       absl::StrFormat("rollback; pragma journal_mode = wal; pragma synchronous = %s; pragma "
@@ -110,25 +111,31 @@ absl::StatusOr<std::unique_ptr<Connection>> OpenWriter(const Directory& director
 }
 
 absl::StatusOr<std::unique_ptr<Connection>> OpenSnapshot(const Directory& directory) {
+  return OpenSnapshot(directory, ReadMark(directory));
+}
+
+absl::StatusOr<std::unique_ptr<Connection>> OpenSnapshot(const Directory& directory,
+                                                         const Cursors& mark) {
   if (!directory.Has(kDatabaseName)) {
     return CreateTemporaryCopy(directory);
   }
   if (directory.Has(kLogName)) {
-    return OpenChecked(directory, "mode=ro");
+    return OpenChecked(directory, mark, "mode=ro");
   }
   // A reader needs a log and its index. Only a writable connection removes them again.
   const bool is_writable = eaccess(directory.path().c_str(), W_OK) == 0 &&
                            eaccess(directory.PathOf(kDatabaseName).c_str(), W_OK) == 0;
-  return OpenChecked(directory, is_writable ? "mode=rw" : "mode=ro&immutable=1");
+  return OpenChecked(directory, mark, is_writable ? "mode=rw" : "mode=ro&immutable=1");
 }
 
 absl::StatusOr<std::unique_ptr<Connection>> OpenStopped(const Directory& directory) {
   if (!directory.Has(kDatabaseName)) {
     return CreateTemporaryCopy(directory);
   }
-  return OpenChecked(directory, !directory.Has(kLogName)       ? "mode=ro&immutable=1"
-                                : directory.Has("halo.db-shm") ? "mode=ro&readonly_shm=1"
-                                                               : "mode=ro");
+  return OpenChecked(directory, ReadMark(directory),
+                     !directory.Has(kLogName)       ? "mode=ro&immutable=1"
+                     : directory.Has("halo.db-shm") ? "mode=ro&readonly_shm=1"
+                                                    : "mode=ro");
 }
 
 }  // namespace engine::sqlite

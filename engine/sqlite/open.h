@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "engine/journal.h"
 #include "engine/sqlite/connection.h"
 #include "engine/sqlite/directory.h"
 
@@ -15,6 +16,9 @@ absl::StatusOr<std::unique_ptr<Connection>> OpenWriter(const Directory& director
 
 // Returns a connection that sees the store as it is now for as long as it stays open.
 absl::StatusOr<std::unique_ptr<Connection>> OpenSnapshot(const Directory& directory);
+// Does the same, and compares the store with `mark` in the place of its head mark.
+absl::StatusOr<std::unique_ptr<Connection>> OpenSnapshot(const Directory& directory,
+                                                         const Cursors& mark);
 
 // As OpenSnapshot, but writes no file at all. REQUIRES: no process writes to the directory.
 absl::StatusOr<std::unique_ptr<Connection>> OpenStopped(const Directory& directory);

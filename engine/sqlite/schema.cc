@@ -4,12 +4,15 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/lineage.h"
 
 namespace engine::sqlite {
 namespace {
 
 constexpr int kApplicationId = 0x48414c4f;  // "HALO"
-constexpr int kFormat = 2;
+// Both formats have the same tables, but releases below kLineageLevel refuse the second.
+constexpr int kFirstFormat = 2;
+constexpr int kLineageFormat = 3;
 
 constexpr char kTables[] = R"sql(
 create table halo_streams (
@@ -56,27 +59,42 @@ create view halo_audit as
 
 }  // namespace
 
-absl::Status BeginNewStore(Connection& connection) {
+absl::Status BeginNewStore(Connection& connection, std::uint32_t required_level) {
   // A commit logs whole pages, so small ones make a lone writer faster.
   RETURN_IF_ERROR(connection.RunScript(
       "pragma page_size = 2048; pragma journal_mode = off; pragma synchronous = off; begin"));
-  return connection.RunScript(
-      absl::StrFormat("pragma application_id = %d; pragma user_version = %d; %s", kApplicationId,
-                      kFormat, kTables));
+  RETURN_IF_ERROR(connection.RunScript(
+      absl::StrFormat("pragma application_id = %d; %s", kApplicationId, kTables)));
+  return WriteRequiredLevel(connection, required_level);
+}
+
+absl::StatusOr<std::uint32_t> ReadRequiredLevel(Connection& connection) {
+  ASSIGN_OR_RETURN(const std::int64_t format, connection.Number("pragma user_version"));
+  return format == kLineageFormat ? kLineageLevel : 0;
+}
+
+absl::Status WriteRequiredLevel(Connection& connection, std::uint32_t level) {
+  if (level != 0 && level != kLineageLevel) {
+    return absl::InvalidArgumentError(
+        absl::StrFormat("this release has no format that requires feature level %d", level));
+  }
+  const int format = GUARD("sqlite.required-level", level == 0) ? kFirstFormat : kLineageFormat;
+  return connection.RunScript(absl::StrFormat("pragma user_version = %d", format));
 }
 
 absl::Status CheckFormat(Connection& connection) {
   ASSIGN_OR_RETURN(const std::int64_t application, connection.Number("pragma application_id"));
   ASSIGN_OR_RETURN(const std::int64_t format, connection.Number("pragma user_version"));
-  if (GUARD("sqlite.format", application == kApplicationId && format == kFormat)) {
+  const bool is_known = format == kFirstFormat || format == kLineageFormat;
+  if (GUARD("sqlite.format", application == kApplicationId && is_known)) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
       application != kApplicationId
           ? absl::StrFormat("%s is not a Halo store: its application id is %d, not %d",
                             connection.path(), application, kApplicationId)
-          : absl::StrFormat("%s is of format %d; this program reads format %d", connection.path(),
-                            format, kFormat));
+          : absl::StrFormat("%s is of format %d; this program reads formats %d and %d",
+                            connection.path(), format, kFirstFormat, kLineageFormat));
 }
 
 absl::Status CheckPages(Connection& connection) {

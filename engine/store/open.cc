@@ -7,6 +7,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
+#include "engine/file/catalogue.h"
 #include "engine/file/file.h"
 #include "engine/memory/memory.h"
 #include "engine/postgres/inspect.h"
@@ -112,8 +113,8 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenPostgres(const std::string& url,
 absl::StatusOr<std::shared_ptr<Engine>> OpenDirectory(const std::string& directory,
                                                       const Catalogue& catalogue) {
   // If this fails, the store is new, or Open reports the cause.
-  if (const auto stored = file::OpenReadOnly(directory); stored.ok()) {
-    RETURN_IF_ERROR(CheckSameProgram((*stored)->journal().catalogue(), catalogue));
+  if (const auto stored = file::ReadCatalogue(directory); stored.ok()) {
+    RETURN_IF_ERROR(CheckSameProgram(*stored, catalogue));
   }
   return file::Open(catalogue, {.dir = directory});
 }

@@ -1,6 +1,8 @@
 #include <filesystem>
 
 #include "engine/file/file.h"
+#include "engine/file/restore.h"
+#include "engine/history.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
@@ -68,6 +70,19 @@ TEST_F(LibraryOpenTest, CompactsStatesAndKeepsEvents) {
               HasSubstr("never compacted"));
   store.reset();
   EXPECT_EQ(Store::Open(data, {kAccounts}).value()->Read(kAccounts, "a").value(), 70);
+}
+
+TEST_F(LibraryOpenTest, ReportsARestoreOnce) {
+  support::ExpectErrorLogs();
+  auto store = Store::Open(data, {kNotes}).value();
+  ASSERT_OK(Commit(*store, {kNotes.Append("kept")}));
+  ASSERT_OK(file::Backup(data, data + ".db"));
+  ASSERT_OK(Commit(*store, {kNotes.Append("lost")}));
+  store.reset();
+  ASSERT_OK(file::RestoreBackup({.backup = data + ".db", .dir = data, .keep = data + ".old"}));
+  const std::uint64_t before = HistoryChanges();
+  ASSERT_OK(Store::Open(data, {kNotes}));
+  EXPECT_EQ(HistoryChanges(), before + 1);
 }
 
 TEST_F(LibraryOpenTest, RefusesAStreamOfAnotherKind) {
