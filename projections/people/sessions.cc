@@ -61,10 +61,10 @@ SessionEpoch SessionRevocations::Of(std::string_view user) const {
 
 std::optional<std::int64_t> SessionRevocations::DeprovisionedEpochOf(std::string_view user) const {
   const auto* entry = Lookup<SessionRevocationTable>(user);
-  if (entry == nullptr) {
-    return std::nullopt;
-  }
-  const schemas::SessionRevocation& last = entry->table();
+  return entry == nullptr ? std::nullopt : DeprovisionedEpochIn(entry->table());
+}
+
+std::optional<std::int64_t> DeprovisionedEpochIn(const schemas::SessionRevocation& last) {
   return schemas::Text(last.by()) == kScimActor ? last.epoch() : last.deprovisioned_epoch();
 }
 

@@ -61,4 +61,7 @@ engine::RecordDraft DraftErasedSessionsEnd(const SessionRevocations& revocations
                                            std::string_view user, std::string_view by,
                                            const engine::DecideContext& context);
 
+// Returns the epoch of the last deprovisioning up to this record.
+std::optional<std::int64_t> DeprovisionedEpochIn(const schemas::SessionRevocation& last);
+
 }  // namespace projections

@@ -50,17 +50,6 @@ absl::StatusOr<std::optional<Record>> LastRowWith(engine::Journal& journal, Stre
   return found;
 }
 
-// Whether the record has a random part that no recovery copies, so only one history has written it.
-bool IsUniqueRecord(const engine::Payload& payload) {
-  const auto record = schemas::Decode(payload);
-  const auto is_new = [](const auto* entry) {
-    return entry != nullptr && entry->created_at() == entry->modified_at();
-  };
-  return record.ok() && (record->As<schemas::SessionRevocation>() != nullptr ||
-                         is_new(record->As<schemas::DirectoryUser>()) ||
-                         is_new(record->As<schemas::DirectoryGroup>()));
-}
-
 // Collects the keys of one stream that differ between two views.
 struct KeyCollector {
   void Add(std::string key, std::optional<KeyState> ours, std::optional<KeyState> theirs) {
@@ -68,11 +57,6 @@ struct KeyCollector {
       keys[std::move(key)] = {std::move(ours), std::move(theirs)};
     } else if (ours->position == theirs->position) {
       has_equal_record = true;
-      const bool may_be_unique =
-          stream == schemas::kDirectoryStream || stream == schemas::kSessionRevocationsStream;
-      if (may_be_unique && ours->position > unique && IsUniqueRecord(ours->payload)) {
-        unique = ours->position;
-      }
     }
   }
 
@@ -155,7 +139,6 @@ struct KeyCollector {
   StreamId stream;
   std::map<std::string, KeyDifference, std::less<>> keys = {};
   bool has_equal_record = false;
-  Position unique = Position::kBeforeFirst;  // Of the newest of those that is unique.
 };
 
 bool HasRemovals(StreamId stream) {
@@ -177,11 +160,11 @@ class HistoryComparer {
     }
     FindEarlierHistory();
     for (const StreamId stream : input_.streams) {
-      RETURN_IF_ERROR(CollectKeys(stream));
+      CollectKeys(stream);
     }
     ASSIGN_OR_RETURN(result_.is_foreign, IsOfAnotherStore());
-    RETURN_IF_ERROR(
-        LastProvenRow(schemas::kAuditStream, TailOf(schemas::kAuditStream).position).status());
+    // This only gives people the time of the fork.
+    LastProvenRow(schemas::kAuditStream, TailOf(schemas::kAuditStream).position).IgnoreError();
     for (auto& [stream, differences] : result_.streams) {
       if (!differences.keys.empty()) {
         ASSIGN_OR_RETURN(const engine::StreamCursor common, FindCommonRow(stream, differences));
@@ -250,27 +233,20 @@ class HistoryComparer {
     }
   }
 
-  absl::Status CollectKeys(StreamId stream) {
+  void CollectKeys(StreamId stream) {
     if (std::ranges::count(differing_, stream) == 0 &&
         (result_.earlier_history == engine::Tx::kBeforeFirst || !HasRemovals(stream))) {
-      return absl::OkStatus();
+      return;
     }
     if (!input_.now->Find(stream)->health.ok()) {
       result_.is_partial = true;
-      return absl::OkStatus();
+      return;
     }
     KeyCollector collector{*input_.kept, *input_.now, stream};
     collector.Collect();
     result_.streams[stream] = {.floor = TailOf(stream).floor.position,
                                .keys = std::move(collector.keys)};
     has_equal_record_ = has_equal_record_ || collector.has_equal_record;
-    if (!fork_.is_certain() && collector.unique != Position::kBeforeFirst) {
-      ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream, Raw(collector.unique)));
-      if (row && row->position == collector.unique) {
-        fork_.proven = std::clamp(row->tx, fork_.proven, fork_.latest);
-      }
-    }
-    return absl::OkStatus();
   }
 
   // Two histories without the same id are of one store if they share a record from before the ids.
@@ -329,7 +305,8 @@ class HistoryComparer {
   // Sets the positions of `differences`, and returns the cursor of the common one.
   absl::StatusOr<engine::StreamCursor> FindCommonRow(StreamId stream,
                                                      StreamDifferences& differences) {
-    const Position end = input_.now->Find(stream)->position;
+    const Position end =
+        std::min(input_.now->Find(stream)->position, input_.kept->Find(stream)->position);
     ASSIGN_OR_RETURN(std::optional<Record> common, LastContinuedRow(stream, end));
     differences.is_exact = common || fork_.is_certain();
     if (!common) {

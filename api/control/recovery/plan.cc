@@ -73,6 +73,12 @@ bool IsPresent(const engine::Payload& payload) {
          (resource == nullptr || resource->deletion() == nullptr);
 }
 
+LostWrite UndatedDenial(const char* action, const std::string& target,
+                        const engine::Payload& payload, const std::string& by = "",
+                        const std::string& user = "") {
+  return {action, target, payload, by, {}, "", user, true};
+}
+
 // Says whether the kept history has removed something that it lacks, or has never had it.
 enum class Evidence : std::uint8_t { kNeverHad, kUncertain, kRemoved };
 
@@ -151,14 +157,8 @@ class WriteFinder {
         evidence = std::min(evidence, Evidence::kUncertain);
       }
       AddRemoval(projections::DeviceRevocationTable::KeyFor(key), evidence,
-                 {"device.revoke",
-                  key,
-                  d.now.value().payload,
-                  projections::kRetentionActor,
-                  {},
-                  "",
-                  user,
-                  true});
+                 UndatedDenial("device.revoke", key, d.now.value().payload,
+                               projections::kRetentionActor, user));
     }
   }
 
@@ -186,8 +186,8 @@ class WriteFinder {
                    const KeyDifference& d) {
     if (token.used()) {
       AddUnlessObsolete(key, d,
-                        {"enrollment.use", key, d.kept.value().payload, "", Timestamp(), "",
-                         CanonicalUser(schemas::Text(token.user())), true});
+                        UndatedDenial("enrollment.use", key, d.kept.value().payload, "",
+                                      CanonicalUser(schemas::Text(token.user()))));
     }
   }
 
@@ -202,7 +202,7 @@ class WriteFinder {
   }
 
   void ExamineKept(const schemas::UsedToken&, const std::string& key, const KeyDifference& d) {
-    AddUnlessObsolete(key, d, {"token.use", key, d.kept.value().payload, "", {}, "", "", true});
+    AddUnlessObsolete(key, d, UndatedDenial("token.use", key, d.kept.value().payload));
   }
 
   // The list of an earlier loss was lost too.
@@ -219,14 +219,8 @@ class WriteFinder {
     const std::string name = key.substr(target.prefix.size());
     if (d.kept) {
       AddUnlessLifted(key, d, noun + ".unkill",
-                      {noun + ".kill",
-                       name,
-                       d.kept.value().payload,
-                       TextOf(kill.by()),
-                       {kill.at().value_or(0)},
-                       TextOf(kill.reason()),
-                       "",
-                       true});
+                      {noun + ".kill", name, d.kept.value().payload, TextOf(kill.by()),
+                       Timestamp{kill.at().value_or(0)}, TextOf(kill.reason()), "", true});
     } else {
       AddRemoval(key, EvidenceOf(d), {noun + ".unkill", name});
     }
@@ -264,14 +258,8 @@ class WriteFinder {
     if (device == nullptr || d.now) {
       return;
     }
-    LostWrite write{"device.revoke",
-                    id,
-                    device->payload(),
-                    TextOf(revocation.by()),
-                    {},
-                    "",
-                    TextOf(device->table().canonical_user()),
-                    true};
+    LostWrite write = UndatedDenial("device.revoke", id, device->payload(), TextOf(revocation.by()),
+                                    TextOf(device->table().canonical_user()));
     const auto of_device = differences_.keys.find(id);
     if (of_device == differences_.keys.end() || !IsObsolete(of_device->second, write)) {
       Add(key, std::move(write));
@@ -333,7 +321,7 @@ class WriteFinder {
     const auto* now = TableIn<schemas::DirectoryGroup>(d.now);
     if (!d.kept) {
       AddRemoval(key, EvidenceOf(d),
-                 {"scim.group.delete", name, d.now.value().payload, "", {}, "", "", true});
+                 UndatedDenial("scim.group.delete", name, d.now.value().payload));
     } else if (now == nullptr || schemas::Text(now->name()) != name) {
       AddUnlessObsolete(key, d,
                         {.action = now == nullptr ? "scim.group.create" : "scim.group.update",
@@ -380,14 +368,8 @@ class WriteFinder {
       const auto record =
           schemas::CreateGroupMembers(body, body.CreateString(id), body.CreateString(""), users);
       AddRemoval(evidence == Evidence::kRemoved ? key : key + "/uncertain", evidence,
-                 {"scim.group.remove-members",
-                  update.target,
-                  engine::Payload(schemas::Encode(body, record)),
-                  "",
-                  {},
-                  "",
-                  "",
-                  true});
+                 UndatedDenial("scim.group.remove-members", update.target,
+                               engine::Payload(schemas::Encode(body, record))));
     }
   }
 

@@ -130,7 +130,7 @@ absl::StatusOr<engine::Proposal> ProposeLoss(const LossReport& report,
                                              const engine::DecideContext& context) {
   constexpr std::size_t kMostLosses = 100;
   ASSIGN_OR_RETURN(const Recovery* recovery, ReadRecovery(context));
-  engine::Proposal proposal{.records = {}, .audit = {}, .outlives_audit = true};
+  engine::Proposal proposal;
   const std::vector<Loss> earlier = recovery->Losses();
   if (GUARD_AGAINST("recovery.one-entry",
                     !earlier.empty() && IsRecorded(report, earlier.back(), context.view))) {
@@ -176,8 +176,7 @@ absl::StatusOr<engine::Proposal> ProposeWaiver(std::span<const Comparison> compa
       .records = {recovery->DraftWaiver(through, branches, context.footprint)},
       .audit = engine::AuditDraft{.actor = kRecoveryActor,
                                   .action = "recovery.waive",
-                                  .details = {{"through", engine::FormatTimestamp(through)}}},
-      .outlives_audit = true};
+                                  .details = {{"through", engine::FormatTimestamp(through)}}}};
 }
 
 // The version counts the stream's records, so it takes records that every release skips.
@@ -185,7 +184,7 @@ absl::StatusOr<engine::Proposal> ProposeKillVersion(const engine::View& kept,
                                                     const engine::DecideContext& context) {
   using projections::KillList;
   constexpr std::uint64_t kMostRecords = 10'000;
-  engine::Proposal proposal{.records = {}, .audit = {}, .outlives_audit = true};
+  engine::Proposal proposal;
   const auto now = engine::ImageIn<KillList>(context.view);
   if (!now.ok()) {
     return proposal;  // A damaged list is shown to nobody.
@@ -218,7 +217,7 @@ absl::StatusOr<engine::Proposal> ProposeListing(const Comparison& comparison,
                                                 const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const Recovery* recovery, ReadRecovery(context));
   std::optional<Loss> loss = RecordedLoss(comparison, context.view);
-  engine::Proposal proposal{.records = {}, .audit = {}, .outlives_audit = true};
+  engine::Proposal proposal;
   const projections::LostBranch done = FindRecoveredPart(comparison, context.view);
   if (!loss || done.listed_tx >= comparison.kept->tx) {
     return proposal;

@@ -146,12 +146,6 @@ Recoverer::~Recoverer() {
   thread_.Join();
 }
 
-void Recoverer::WaitForFirstAttempt(engine::Deadline deadline) {
-  engine::MutexLock lock(mutex_);
-  while (!has_tried_ && tried_.WaitUntil(mutex_, deadline)) {
-  }
-}
-
 void Recoverer::RecoverUntilStopped() {
   // Events start each attempt. The timer is for a store that has failed one.
   constexpr std::chrono::milliseconds kRetryInterval(200);
@@ -170,11 +164,7 @@ void Recoverer::RecoverUntilStopped() {
                     {{"error", last_failure}});
       }
     }
-    {
-      engine::MutexLock lock(mutex_);
-      has_tried_ = true;
-    }
-    tried_.SignalAll();
+    tried_.Set(true);
     store_.kept().WaitUntil(has_work ? engine::Deadline::After(kRetryInterval)
                                      : engine::Deadline::Infinite());
   }
@@ -262,8 +252,10 @@ absl::Status Recoverer::Write(const Proposer& propose) {
     absl::StatusOr<engine::Proposal> proposal = propose(context);
     if (absl::IsDataLoss(proposal.status())) {
       met_damage_ = true;
-      proposal = engine::Proposal{.records = {}, .audit = {}, .outlives_audit = true};
+      proposal = engine::Proposal();
     }
+    RETURN_IF_ERROR(proposal.status());
+    proposal->outlives_audit = true;
     return proposal;
   };
   return is_stopping_ ? absl::CancelledError("the server is stopping")
@@ -406,7 +398,7 @@ absl::Status Recoverer::List(const KeptState& state) {
 absl::Status Recoverer::ReadStoreClock() {
   return Write([this](const engine::DecideContext& context) {
     clock_ = context.clock;
-    return engine::Proposal{.records = {}, .audit = {}, .outlives_audit = true};
+    return engine::Proposal();
   });
 }
 

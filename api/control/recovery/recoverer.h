@@ -12,6 +12,7 @@
 #include "api/control/recovery/redo.h"
 #include "api/dispatch/commit.h"
 #include "api/dispatch/store.h"
+#include "engine/runtime/await.h"
 
 namespace api::recovery {
 
@@ -24,7 +25,7 @@ class Recoverer {
   Recoverer& operator=(const Recoverer&) = delete;
 
   // Returns once what the start has found was tried, or at `deadline`.
-  void WaitForFirstAttempt(engine::Deadline deadline);
+  void WaitForFirstAttempt(engine::Deadline deadline) { tried_.Wait(deadline).IgnoreError(); }
   std::uint64_t reapplied() const { return reapplied_.load(); }
 
  private:
@@ -60,9 +61,7 @@ class Recoverer {
   bool met_damage_ = false;
   engine::Timestamp clock_;
 
-  engine::Mutex mutex_;
-  engine::CondVar tried_;
-  bool has_tried_ ABSL_GUARDED_BY(mutex_) = false;
+  engine::Awaited<bool> tried_;
   engine::Thread thread_;
 };
 

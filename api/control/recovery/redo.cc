@@ -137,17 +137,20 @@ struct Redoer {
                      (Find<SessionRevocations, projections::SessionRevocationTable>(user)));
     ASSIGN_OR_RETURN(const auto* revocations, engine::ImageIn<SessionRevocations>(context.view));
     const auto left = revocations->DeprovisionedEpochOf(user);
+    const auto lost_left = projections::DeprovisionedEpochIn(lost);
     const std::int64_t epoch = revocations->Of(user).nanos;
-    if (epoch >= lost.epoch() &&
-        GUARD("recovery.left-before-logout", left >= lost.deprovisioned_epoch())) {
+    const bool has_left =
+        GUARD("recovery.left-before-logout", entry == nullptr || left >= lost_left);
+    if (epoch >= lost.epoch() && has_left) {
       return absl::OkStatus();
     }
     flatbuffers::FlatBufferBuilder body;
     const auto id = body.CreateString(user);
     const auto record = schemas::CreateSessionRevocation(
         body, id, kLeastGeneration + engine::SystemRandom().Below(kLeastGeneration),
-        std::max(epoch, lost.epoch()), lost.at(), body.CreateString(write.by),
-        std::max(lost.deprovisioned_epoch(), left));
+        std::max(epoch, lost.epoch()), lost.at(),
+        body.CreateString(epoch > lost.epoch() ? kRecoveryActor : write.by),
+        std::max(lost_left, left));
     records.push_back(projections::DraftPut(SessionRevocations::kStream, user, PositionOf(entry),
                                             schemas::Encode(body, record), context.footprint));
     return absl::OkStatus();

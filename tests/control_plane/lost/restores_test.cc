@@ -129,9 +129,9 @@ TEST_P(LostRemovalTest, IsListedAfterADetourThroughAnOlderBackup) {
   EXPECT_EQ(list.At("/writes/0/uncertain"), "true");
 }
 
-TEST_P(RemovalBeforeFinishTest, IsProvenByALaterUserOfBothHistories) {
+TEST_P(RemovalBeforeFinishTest, IsProvenByALaterEndOfAnotherStream) {
   const std::string user = AddUser(kAlice);
-  AddUser(kCarol);
+  Cluster("later");
   const std::size_t backup = Save();
   ASSERT_EQ(Scim("DELETE", user).status, 204);
   Restore(backup);
