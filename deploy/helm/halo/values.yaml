@@ -50,6 +50,14 @@ halo:
   # With a database, snapshots let a restarted container skip most of the replay.
   cache: {enabled: false, sizeLimit: ""}
 
+  # Ids as `halo store id` prints them. With the first, a new pod refuses every other store, an empty
+  # one too. The second lets pods leave the store that they knew; none means a store without an id.
+  expectStore: ""
+  acceptStore: ""
+  # A file of `halo recover save`, whose lost denials each start commits again. It is a key of a
+  # Secret, which holds up to 1 MiB, or a file of that name on a claim.
+  recoverFrom: {existingSecret: "", existingClaim: "", key: state}
+
   # Imports the files that Halos' own server left on the volume. `helm upgrade` sees the need by
   # itself; tools that render without a cluster cannot.
   importHalosData: false

@@ -22,6 +22,9 @@ halo:
       limits: {memory: 128Mi}
   grantTo: ""
   cache: {enabled: false, sizeLimit: ""}
+  expectStore: ""
+  acceptStore: ""
+  recoverFrom: {existingSecret: "", existingClaim: "", key: state}
   importHalosData: false
   importHyperFleetData: false
   platform: ""

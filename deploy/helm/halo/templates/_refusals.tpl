@@ -43,6 +43,13 @@ server.audit.rotation is for a volume; remove it when server.database.existingSe
 {{ $key }} needs a database: set server.database.existingSecret or database.external
     {{- end }}
   {{- end }}
+  {{- $saved := .halo.recoverFrom }}
+  {{- if and $saved.existingSecret $saved.existingClaim }}
+halo.recoverFrom.existingSecret and existingClaim both name a file; set only one of them
+  {{- end }}
+  {{- if and (eq .store "memory") (or .halo.expectStore $saved.existingSecret $saved.existingClaim) }}
+halo.expectStore and halo.recoverFrom need a store that outlives a pod: set server.persistence.enabled or server.database.existingSecret
+  {{- end }}
   {{- if and .halo.importHalosData (ne .store "volume") }}
 halo.importHalosData needs server.persistence.enabled; run halo-server import yourself to fill a database
   {{- end }}

@@ -18,6 +18,7 @@
         (list "audit-signing-key" $own.auditSigningKey "key" "audit-signing-key-file")
         (list "workload-key" $own.workloadKey "key" "workload-key-file")
         (list "forge-token" $own.forge "key" "")
+        (list "saved-state" $own.recoverFrom "key" "recover-from")
         (list "mirror-url" $own.mirror "key" "mirror-url-file")
         (list "direct-database-url" $own.directDatabase "key" "direct-database-url-file") -}}
   {{- range list "killswitch" "posture" "budget" "directory" "dlp" "check" -}}
@@ -73,6 +74,11 @@ metrics-on-main-listener: "false"
 audit-config: /etc/halos/audit.json
 {{- end }}
 {{ include "halo.server.storeFlags" . }}
+expect-store: {{ toJson .halo.expectStore }}
+accept-store: {{ toJson .halo.acceptStore }}
+{{- if .halo.recoverFrom.existingClaim }}
+recover-from: {{ print "/recovery/" .halo.recoverFrom.key | quote }}
+{{- end }}
 {{- if $s.controller.enabled }}
 {{ include "halo.server.controllerFlags" . }}
 {{- end }}
@@ -218,6 +224,9 @@ forge-token-file: /secrets/forge-token
 {{- if .halo.cache.enabled }}
 - {name: halo-cache, mountPath: /cache}
 {{- end }}
+{{- if .halo.recoverFrom.existingClaim }}
+- {name: halo-recovery, mountPath: /recovery, readOnly: true}
+{{- end }}
 {{- with .server.extraVolumeMounts }}
 {{ toYaml . }}
 {{- end }}
@@ -263,6 +272,10 @@ forge-token-file: /secrets/forge-token
 {{- end }}
 {{- if .halo.pooler.enabled }}
 - {name: halo-pooler, emptyDir: {medium: Memory}}
+{{- end }}
+{{- with .halo.recoverFrom.existingClaim }}
+- name: halo-recovery
+  persistentVolumeClaim: {claimName: {{ quote . }}}
 {{- end }}
 {{- with .server.extraVolumes }}
 {{ toYaml . }}
