@@ -20,8 +20,8 @@ def anchor(heading: str) -> str:
     return re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
 
 
-def blocks(heading: str) -> list[str]:
+def blocks(heading: str, page: str = "") -> list[str]:
     """The section's commands. Tests unpack the list, so a further block fails them."""
-    section = (sections(TEXT) | sections(RECOVERY))[heading]
+    section = (sections(page) if page else sections(TEXT) | sections(RECOVERY))[heading]
     return [textwrap.dedent(block)
             for block in re.findall(r"^ *```sh\n(.*?)^ *```", section, re.MULTILINE | re.DOTALL)]

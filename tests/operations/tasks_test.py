@@ -158,7 +158,7 @@ class PageTest(unittest.TestCase):
     def test_each_section_with_commands_has_a_test(self):
         sources = "".join(file.read_text() for file in [
             *ROOT.glob("tests/operations/*.py"), ROOT / "tests/deploy/runbook_test.py",
-            ROOT / "tests/deploy/database_test.py"])
+            ROOT / "tests/deploy/database_test.py", ROOT / "tests/deploy/chart_restore_test.py"])
         self.assertEqual({heading for text in runbook.PAGES.values()
                           for heading in runbook.sections(text) if blocks(heading)},
                          set(re.findall(r'blocks\("(.+?)"\)', sources)))
