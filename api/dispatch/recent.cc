@@ -76,7 +76,9 @@ void Recent::Publish(const engine::View& view) {
       const bool is_rebuilding = stream.rebuilding != engine::Rebuilding::kNo;
       const bool is_here = known.end == end && is_rebuilding == known.is_rebuilding;
       if (!GUARD("recent.rebuilt", is_here)) {
-        Clear(known);  // It came to where it is by another way than record by record.
+        if (known.end != end) {
+          Clear(known);  // It came to where it is by another way than record by record.
+        }
         known.end = end;
         known.is_rebuilding = is_rebuilding;
         ++generation_;

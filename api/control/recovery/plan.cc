@@ -475,7 +475,8 @@ class WriteFinder {
       write.overrides = was_denied && !denied && IsAfterFork(row) ? lifting : write.overrides;
     }
     // An older denial that is in force gives way, because a later backup may have lifted it.
-    const bool is_covered = denied && GUARD("recovery.newer-denial", denied > write.at);
+    const bool is_covered =
+        denied && GUARD("recovery.newer-denial", !d.rows.empty() && denied > write.at);
     write.overrides = denied ? "" : write.overrides;
     if (GUARD("recovery.later-decision", !has_had) && !is_covered) {
       AddUnlessObsolete(key, d, std::move(write));

@@ -83,7 +83,7 @@ struct Redoer {
     ASSIGN_OR_RETURN(const auto* list, engine::ImageIn<projections::KillList>(context.view));
     const std::string name = kill.name()->str();
     context.footprint.Read("kill/" + name);
-    if (const auto* stored = list->Find(name); stored == nullptr || stored->at < write.at) {
+    if (const auto* stored = list->Find(name); stored == nullptr || stored->at != write.at) {
       context.footprint.Write("kill/" + name);
       records.push_back({.stream = schemas::kKillSwitchStream,
                          .key = {},
@@ -253,7 +253,7 @@ struct Redoer {
       return absl::FailedPreconditionError("another user has the name now");
     }
     if (stored == nullptr || user.active ||
-        user.deactivated_at.value_or(user.modified_at) < write.at) {
+        user.deactivated_at.value_or(user.modified_at) != write.at) {
       // A leaver who was also renamed stays locked out under both names.
       if (holder == nullptr) {
         user.name = lost.name;
