@@ -99,6 +99,11 @@ struct Dispatcher::Job {
     const auto format = route->format_error;
     responder.Answer(format != nullptr ? format(std::move(response)) : std::move(response));
   }
+  void FailRead(const absl::Status& why) {
+    const auto* proven = std::get_if<ProvenRead>(&route->action);
+    Refuse(proven != nullptr && proven->without_store ? proven->without_store()
+                                                      : StoreFailure(request(), why));
+  }
 
   void JoinProven(Store& store, engine::Coalescer::Reader reader) const {
     const auto* proven = std::get_if<ProvenRead>(&route->action);
@@ -333,15 +338,16 @@ void Dispatcher::OnCaughtUp(const JobPtr& job, const absl::StatusOr<engine::View
                             engine::ReasonOf(view.status()) == engine::Reason::kNone;
     if (is_proven || overloaded || job->route->access == Access::kResources) {
       unproven_.fetch_add(is_proven ? 1 : 0, std::memory_order_relaxed);
-      const auto* proven = std::get_if<ProvenRead>(&job->route->action);
-      return job->Refuse(is_proven && proven->without_store
-                             ? proven->without_store()
-                             : StoreFailure(job->request(), view.status()));
+      return job->FailRead(view.status());
     }
     stale_.fetch_add(1, std::memory_order_relaxed);
     job->stale_for = std::chrono::duration_cast<std::chrono::seconds>(job->lane->coalescer().Age());
   }
   job->view = view.ok() ? *view : job->lane->Last();
+  // Some routes read the journal, or show a stream whatever its health.
+  if (!GUARD("identity.reads", job->view->refusal.ok())) {
+    return job->FailRead(job->view->refusal);
+  }
   Contain(job->request(), [&] { job->at_least ? CheckCursor(job) : Answer(job); });
 }
 
@@ -448,6 +454,9 @@ void Dispatcher::RunBlocking(const JobPtr& job, const Blocking& action) {
 
 void Dispatcher::ReadAsOf(const JobPtr& job) {
   const engine::ViewPtr audit = store_.audit().Last();
+  if (!audit->refusal.ok()) {
+    return job->FailRead(audit->refusal);
+  }
   const auto trail = engine::ImageIn<projections::AuditTrail>(*audit);
   const auto view =
       store_.past()->ViewAt(*job->as_of, job->request().deadline(),

@@ -35,7 +35,7 @@ class StoreIdentityTest : public LostPlane {
     })) << a().Get("/readyz").body;
     EXPECT_EQ(a().Get("/api/v1/gateway/killswitch", Bearer(kGatewayToken)).status, 503);
     EXPECT_EQ(a().Get(std::string(kClusters) + "?freshness=cached").status, 503);
-    EXPECT_NE(a().Get("/api/v1/audit").status, 200);
+    EXPECT_EQ(a().Get("/api/v1/audit").status, 503);
     EXPECT_EQ(a().Post(kKill, kWhy).status, 503);
     EXPECT_EQ(a().Post("/api/v1/login-links").status, 503);
   }
