@@ -99,12 +99,16 @@ Checker::Backup Checker::Save() const {
   return backup;
 }
 
-void Checker::Restore(const Backup& backup, LossRule rule) {
+std::set<State> Checker::StatesIn(const Backup& backup, const std::string& object) {
+  return backup.contains(object) ? backup.at(object) : std::set<State>{State()};
+}
+
+void Checker::Restore(const Backup& backup, const LossRule& rule) {
   ENGINE_CHECK(!HasOpenOperations());
   const engine::MutexLock lock(mutex_);
   for (auto& [name, object] : objects_) {
     const std::set<World> lost = std::exchange(object.worlds, {});
-    for (const State& saved : backup.contains(name) ? backup.at(name) : std::set<State>{State()}) {
+    for (const State& saved : StatesIn(backup, name)) {
       for (const World& world : lost) {
         for (const State& state : rule(name, saved, world.state)) {
           object.worlds.insert({state, {}});

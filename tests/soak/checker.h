@@ -72,9 +72,10 @@ class Checker {
   Backup Save() const;
   // The store goes back to the backup. `rule` gives the states that may follow for an object, from
   // its state in the backup and the one that is lost.
-  using LossRule = std::set<State> (*)(const std::string& object, const State& saved,
-                                       const State& lost);
-  void Restore(const Backup& backup, LossRule rule);
+  using LossRule = std::function<std::set<State>(const std::string& object, const State& saved,
+                                                 const State& lost)>;
+  void Restore(const Backup& backup, const LossRule& rule);
+  static std::set<State> StatesIn(const Backup& backup, const std::string& object);
   // REQUIRES: every operation on the object has ended.
   void Forget(const std::string& object);
 

@@ -32,6 +32,21 @@ class SoakCheckerTest : public testing::Test {
     Does(operations);
     checker.Restore(backup, model::AfterLoss);
   }
+  // Does `first`, goes back before that, does `second`, and returns to the end of `first`.
+  void Returns(const std::vector<Operation>& first, const std::vector<Operation>& second) {
+    const Checker::Backup fork = checker.Save();
+    Does(first);
+    const Checker::Backup end = checker.Save();
+    checker.Restore(fork, model::AfterLoss);
+    Does(second);
+    checker.Restore(end, model::AfterReturn(fork, end));
+  }
+  bool Creates(const std::string& name) {
+    return Accepts(model::Create(name, 1), model::ResourceText(1, 1, 1));
+  }
+  bool PatchesTo(const std::string& name, std::int64_t generation) {
+    return Accepts(model::Patch(name, 1, {}, 9), model::ResourceText(1, generation, 9));
+  }
 
   Checker checker;
 };
@@ -172,6 +187,45 @@ TEST_F(SoakCheckerTest, OpenWritesAreBounded) {
   }
   EXPECT_FALSE(checker.Begin(model::Spend("a", 100)).has_value());
   EXPECT_TRUE(Accepts(model::ReadSpent("a"), "10"));
+}
+
+TEST_F(SoakCheckerTest, APatchGoesAboveTheLostGeneration) {
+  ASSERT_TRUE(Creates("channel-0") && Creates("channel-1") && Creates("channel-2"));
+  const Checker::Backup backup = checker.Save();
+  ASSERT_TRUE(PatchesTo("channel-0", 2) && PatchesTo("channel-0", 3) && PatchesTo("channel-1", 2));
+  checker.Restore(backup, model::AfterLoss);
+  EXPECT_TRUE(Accepts(model::ReadResource("channel-0"), model::ResourceText(1, 1, 1)));
+  EXPECT_TRUE(PatchesTo("channel-0", 4) && PatchesTo("channel-0", 5));
+  EXPECT_FALSE(PatchesTo("channel-1", 2));
+  EXPECT_FALSE(PatchesTo("channel-2", 3));
+}
+
+TEST_F(SoakCheckerTest, APatchMaySkipOnlyTheGenerationsOfUnknownWrites) {
+  ASSERT_TRUE(Creates("channel-0"));
+  checker.Restore({}, model::BeforeUnknownLoss);
+  EXPECT_TRUE(PatchesTo("channel-0", 2) && PatchesTo("channel-0", 6));
+  EXPECT_FALSE(PatchesTo("channel-0", 8));
+}
+
+TEST_F(SoakCheckerTest, AnUnkillBeatsOnlyTheKillThatItsHistoryHad) {
+  Does({model::Kill("toggle-0", 7)});
+  Returns({model::Unkill("toggle-0"), model::Kill("toggle-1", 8), model::Unkill("toggle-1")},
+          {model::Kill("toggle-1", 9)});
+  EXPECT_FALSE(Accepts(model::ReadKill("toggle-0"), "7"));
+  EXPECT_FALSE(Accepts(model::ReadKill("toggle-1"), model::kAbsent));
+  EXPECT_TRUE(Accepts(model::ReadKill("toggle-1"), "9"));
+}
+
+TEST_F(SoakCheckerTest, AReturnKeepsTheDenialsOfBothHistoriesAndAddsNone) {
+  Does({model::Launch("device-0"), model::Enroll("device-0"), model::Launch("device-1"),
+        model::Enroll("device-1"), model::LogIn("user-0", 1), model::LogIn("user-1", 2)});
+  Returns({model::RevokeDevice("device-0"), model::Launch("device-2"), model::Enroll("device-2")},
+          {model::RevokeDevice("device-1"), model::RevokeSessions("user-0")});
+  EXPECT_FALSE(Accepts(model::UseDevice("device-0")));
+  EXPECT_FALSE(Accepts(model::UseDevice("device-1")));
+  EXPECT_FALSE(Accepts(model::UseSession("user-0", 1)));
+  EXPECT_FALSE(Accepts(model::UseDevice("device-2"), model::kRefused));
+  EXPECT_FALSE(Accepts(model::UseSession("user-1", 2), model::kRefused));
 }
 
 }  // namespace

@@ -47,6 +47,14 @@ std::string ResourceAt(const plane::Answer& answer, const std::string& pointer) 
                              NumberAt(answer, pointer + "/spec/value"));
 }
 
+std::string ShownResource(const plane::Answer& answer) {
+  return ResourceAt(answer, "");
+}
+
+std::string SpecMember(model::Mark born, model::Mark value) {
+  return absl::StrFormat(R"("spec":{"born":%d,"value":%d})", born, value);
+}
+
 std::string KillIn(const plane::Answer& list, const std::string& toggle) {
   for (int i = 0; i < list.Count("/killed"); ++i) {
     if (list.At(absl::StrFormat("/killed/%d/experiment", i)) == "toggle:" + toggle) {
@@ -134,6 +142,25 @@ void Client::ReadEverything() {
   }
 }
 
+bool Client::PatchEverything() {
+  bool has_all = true;
+  for (int i = 0; i < kResources; ++i) {
+    const std::string name = Numbered("channel", i);
+    const Shared::Resource known = Known(name);
+    has_all &= known.id.empty() || Patch(name, known, false, Kind::kKeyedWrite);
+  }
+  return has_all;
+}
+
+void Client::ChangeSomeOfEach() {
+  for (int round = 0; round < 3; ++round) {
+    ChangeResource(Numbered("channel", Below(kResources)), Kind::kWrite);
+    FlipKill();
+    ChangeDevice();
+    ChangeSessions();
+  }
+}
+
 Client::Exchange Client::Send(int replica, support::HttpRequest request, Kind kind,
                               const Reader& reader) {
   // Refused credentials count against an address, so each request names another.
@@ -214,21 +241,22 @@ Client::Exchange Client::Run(Operation operation, int replica, const support::Ht
   return exchange;
 }
 
+Shared::Resource Client::Known(const std::string& name) {
+  const engine::MutexLock lock(shared_.mutex);
+  return shared_.resources[name];
+}
+
 void Client::ChangeResource(const std::string& name, Kind kind) {
-  shared_.mutex.Lock();
-  const Shared::Resource known = shared_.resources[name];
-  shared_.mutex.Unlock();
-  const model::Mark mark = ++shared_.last_mark;
-  const auto spec = [mark](model::Mark born) {
-    return absl::StrFormat(R"("spec":{"born":%d,"value":%d})", born, mark);
-  };
-  const Reader shown = [](const Answer& answer) { return ResourceAt(answer, ""); };
+  const Shared::Resource known = Known(name);
   const std::string path = kChannels + ("/" + known.id);
   const int choice = Below(10);
   if (known.id.empty() || choice == 0) {
-    const std::string body = R"({"kind":"Channel","name":")" + name + "\"," + spec(mark) + "}";
+    const model::Mark mark = ++shared_.last_mark;
+    const std::string body =
+        R"({"kind":"Channel","name":")" + name + "\"," + SpecMember(mark, mark) + "}";
     Learn(name,
-          Run(model::Create(name, mark), home_, {"POST", kChannels, body, kOperator}, kind, shown),
+          Run(model::Create(name, mark), home_, {"POST", kChannels, body, kOperator}, kind,
+              ShownResource),
           "");
   } else if (choice == 1) {
     if (Run(model::Delete(name, known.born), home_, {"DELETE", path, "", kOperator}, kind)
@@ -237,15 +265,24 @@ void Client::ChangeResource(const std::string& name, Kind kind) {
       shared_.resources.erase(name);
     }
   } else {
-    support::HttpRequest request{"PATCH", path, "{" + spec(known.born) + "}", kOperator};
-    std::optional<model::Mark> if_value;
-    if (choice % 2 == 0 && !known.etag.empty()) {
-      if_value = known.value;
-      request.headers.emplace_back("If-Match", known.etag);
-    }
-    Learn(name, Run(model::Patch(name, known.born, if_value, mark), home_, request, kind, shown),
-          "");
+    Patch(name, known, choice % 2 == 0 && !known.etag.empty(), kind);
   }
+}
+
+bool Client::Patch(const std::string& name, const Shared::Resource& known, bool is_conditional,
+                   Kind kind) {
+  const model::Mark mark = ++shared_.last_mark;
+  support::HttpRequest request{"PATCH", kChannels + ("/" + known.id),
+                               "{" + SpecMember(known.born, mark) + "}", kOperator};
+  std::optional<model::Mark> if_value;
+  if (is_conditional) {
+    if_value = known.value;
+    request.headers.emplace_back("If-Match", known.etag);
+  }
+  const Exchange exchange =
+      Run(model::Patch(name, known.born, if_value, mark), home_, request, kind, ShownResource);
+  Learn(name, exchange, "");
+  return exchange.succeeded();
 }
 
 bool Client::ReadResource(const std::string& name, int replica) {
@@ -278,14 +315,24 @@ void Client::Learn(const std::string& name, const Exchange& exchange, const std:
 
 void Client::ChangeKill() {
   const std::string toggle = Numbered("toggle", Below(kToggles));
+  SetKill(toggle, Below(2) == 0);
+}
+
+void Client::FlipKill() {
+  const std::string toggle = Numbered("toggle", Below(kToggles));
+  if (SetKill(toggle, true).result.answer == model::kUnchanged) {
+    SetKill(toggle, false);
+  }
+}
+
+Client::Exchange Client::SetKill(const std::string& toggle, bool kills) {
   const model::Mark mark = ++shared_.last_mark;
-  const bool kills = Below(2) == 0;
-  Run(kills ? model::Kill(toggle, mark) : model::Unkill(toggle), home_,
-      {"POST", "/api/v1/toggles/" + toggle + (kills ? "/kill" : "/unkill"),
-       absl::StrFormat(R"({"reason":"%d"})", mark), kOperator},
-      Kind::kWrite, [](const Answer& answer) -> std::string {
-        return answer.At("/changed") == "true" ? model::kDone : model::kUnchanged;
-      });
+  return Run(kills ? model::Kill(toggle, mark) : model::Unkill(toggle), home_,
+             {"POST", "/api/v1/toggles/" + toggle + (kills ? "/kill" : "/unkill"),
+              absl::StrFormat(R"({"reason":"%d"})", mark), kOperator},
+             Kind::kWrite, [](const Answer& answer) -> std::string {
+               return answer.At("/changed") == "true" ? model::kDone : model::kUnchanged;
+             });
 }
 
 bool Client::ReadKills(int replica) {

@@ -57,6 +57,14 @@ class Client {
   bool Finish();
   // Reads every object at home, each until it gets an answer.
   void ReadEverything();
+  // Patches every resource that was last seen to exist. Returns whether all patches succeeded.
+  bool PatchEverything();
+  // Makes a few writes of each kind, so that a loss takes some even at a low rate.
+  void ChangeSomeOfEach();
+  // Tries to change the kill list, whatever it has now.
+  void FlipKill();
+  // Returns whether the replica answered.
+  bool ReadKills(int replica);
 
  private:
   using Answer = plane::Answer;
@@ -88,10 +96,13 @@ class Client {
                const Reader& reader = {});
 
   void ChangeResource(const std::string& name, Kind kind);
+  Shared::Resource Known(const std::string& name);
+  bool Patch(const std::string& name, const Shared::Resource& known, bool is_conditional,
+             Kind kind);
   bool ReadResource(const std::string& name, int replica);
   void Learn(const std::string& name, const Exchange& exchange, const std::string& pointer);
   void ChangeKill();
-  bool ReadKills(int replica);
+  Exchange SetKill(const std::string& toggle, bool kills);
   void ChangeDevice();
   void Enroll(const Shared::Device& device);
   bool UseDevice(const Shared::Device& device, int replica);

@@ -6,6 +6,8 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/check.h"
+#include "tests/control_plane/plane.h"
+#include "tests/soak/violation.h"
 
 namespace soak {
 
@@ -28,6 +30,10 @@ void SignalServer(pid_t postmaster, int signal) {
   for (const pid_t process : processes) {
     kill(process, signal);
   }
+}
+
+void RunTool(std::vector<std::string> argv) {
+  plane::Must(support::RunToSuccess({.argv = std::move(argv)}, engine::Deadline::After(kPatience)));
 }
 
 }  // namespace soak

@@ -35,4 +35,7 @@ inline constexpr char kServingRole[] = "halo_app";
 // cut does; otherwise some would serve on while the others are gone.
 void SignalServer(pid_t postmaster, int signal);
 
+// Runs a program, which must succeed.
+void RunTool(std::vector<std::string> argv);
+
 }  // namespace soak

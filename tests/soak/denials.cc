@@ -11,12 +11,6 @@
 namespace soak {
 namespace {
 
-constexpr std::chrono::milliseconds kWatcherRest(10);
-
-support::HttpRequest OperatorsPost(const std::string& path) {
-  return {"POST", path, R"({"reason":"soak"})", plane::As("operator")};
-}
-
 // Refused credentials count against an address, so each request names another.
 support::HttpRequest QuestionAbout(const Denial& denial, const support::HttpHeaders& credential) {
   static std::atomic<unsigned> questions = 0;
@@ -51,8 +45,12 @@ Verdict VerdictOf(const Denial& denial, const absl::StatusOr<plane::Answer>& ans
 
 }  // namespace
 
-Denials::Denials(const Site& site, int each)
-    : site_(site), subjects_(Make(each)), ledger_(NamesOf(subjects_)) {
+support::HttpRequest OperatorsPost(const std::string& path) {
+  return {"POST", path, R"({"reason":"soak"})", plane::As("operator")};
+}
+
+Denials::Denials(const Site& site, int first, int each)
+    : site_(site), subjects_(Make(first, each)), ledger_(NamesOf(subjects_)) {
   AwaitAnswers(0);
   for (std::size_t index = 0; index < subjects_.size(); ++index) {
     if (ledger_.Ask(0, index).replica_had_seen) {
@@ -62,9 +60,9 @@ Denials::Denials(const Site& site, int each)
   }
 }
 
-std::vector<Denials::Subject> Denials::Make(int each) const {
+std::vector<Denials::Subject> Denials::Make(int first, int each) const {
   std::vector<Subject> subjects;
-  for (int i = 0; i < each; ++i) {
+  for (int i = first; i < first + each; ++i) {
     const std::string name = Numbered("spare", i);
     const plane::Device device = Enroll();
     const plane::Answer login =
@@ -137,11 +135,13 @@ Verdict Denials::Ask(int replica, std::size_t index) {
   return verdict;
 }
 
-void Denials::Watch() {
+void Denials::Watch(double rate) {
+  const std::chrono::milliseconds rest(std::max(10, static_cast<int>(250 / rate)));
+  stopping_ = false;
   for (int replica = 0; replica < kReplicas; ++replica) {
-    watchers_.emplace_back("watcher", [this, replica] {
+    watchers_.emplace_back("watcher", [this, replica, rest] {
       try {
-        KeepAsking(replica);
+        KeepAsking(replica, rest);
       } catch (const std::exception&) {
         const engine::MutexLock lock(mutex_);
         failure_ = failure_ ? failure_ : std::current_exception();
@@ -151,7 +151,7 @@ void Denials::Watch() {
 }
 
 // When the denials come back, the questions follow without a rest, which would count as time.
-void Denials::KeepAsking(int replica) {
+void Denials::KeepAsking(int replica, engine::Duration rest) {
   std::size_t next = 0;
   const auto ask = [&] {
     bool goes_on = true;
@@ -162,7 +162,7 @@ void Denials::KeepAsking(int replica) {
     }
     return stopping_.load();
   };
-  support::WaitFor(ask, engine::Deadline::Infinite(), kWatcherRest);
+  support::WaitFor(ask, engine::Deadline::Infinite(), rest);
 }
 
 void Denials::AwaitEverywhere() {

@@ -14,16 +14,19 @@
 
 namespace soak {
 
+support::HttpRequest OperatorsPost(const std::string& path);
+
 class Denials {
  public:
-  // Makes `each` of every kind, and checks that nothing denies them yet.
-  Denials(const Site& site, int each);
+  // Makes `each` of every kind, and checks that nothing denies them yet. The toggles and users are
+  // the spare ones from number `first` on.
+  Denials(const Site& site, int first, int each);
   ~Denials() { stopping_ = true; }
 
   // Denies all through the first of these replicas, and waits until each answers with every denial.
   void Deny(const std::vector<int>& witnesses);
-  // Asks all replicas in the background, until AwaitEverywhere.
-  void Watch();
+  // Asks all replicas in the background, until AwaitEverywhere. `rate` is that of the load.
+  void Watch(double rate);
   // Waits until the replica has answered about every denial in any way.
   void AwaitAnswers(int replica);
   void AwaitEverywhere();
@@ -39,11 +42,11 @@ class Denials {
     support::HttpHeaders credential;
   };
 
-  std::vector<Subject> Make(int each) const;
+  std::vector<Subject> Make(int first, int each) const;
   static std::vector<Denial> NamesOf(const std::vector<Subject>& subjects);
   plane::Device Enroll() const;
   Verdict Ask(int replica, std::size_t index);
-  void KeepAsking(int replica);
+  void KeepAsking(int replica, engine::Duration rest);
   void ThrowIfViolated();
 
   const Site& site_;

@@ -1,6 +1,7 @@
 #include "tests/soak/faults.h"
 
 #include "tests/control_plane/fleet/calls.h"
+#include "tests/soak/administrator.h"
 #include "tests/soak/violation.h"
 
 namespace soak {
@@ -17,10 +18,6 @@ void OnEveryReplica(const std::function<void(int)>& action) {
   for (int replica = 0; replica < kReplicas; ++replica) {
     action(replica);
   }
-}
-
-void AwaitAll(const Scene& scene) {
-  OnEveryReplica([&](int replica) { scene.site.AwaitService(replica); });
 }
 
 // One replica's trouble must not keep the journal's lock from the others.
@@ -155,6 +152,8 @@ void FailOver(const Scene& scene, Pair& pair) {
 
 // A commit shows once its wait for the standby is cut, and the failover then loses it.
 void FailOverAfterCutWaits(const Scene& scene, Pair& pair) {
+  scene.checks.SettleFully();
+  scene.load.shared().checker.Restore({}, model::BeforeUnknownLoss);
   scene.load.shared().unreplicated = true;
   scene.checks.AllowChangedHistory();
   Pair::Crash(pair.standby());
@@ -188,25 +187,14 @@ void ReviveOldPrimary(const Scene& scene, Pair& pair) {
   pair.RebuildStandby();
 }
 
-// The replicas demand a synchronous standby, so a receiver of the log stands in for the one that
-// lags. It is lost with the primary.
 void FailOverToLaggingStandby(const Scene& scene, Pair& pair) {
-  std::optional<Pair::LogReceiver> receiver;
-  LoseWrites(scene, {.fork = [&] { receiver = pair.LetStandbyLag(); },
-                     .lose =
-                         [&] {
-                           pair.FailOver();
-                           receiver.reset();
-                           receiver = pair.StartLogReceiver();
-                         }});
-  receiver.reset();
-  pair.RebuildStandby();
+  FailOverWithLoss(pair, [&](const Loss& loss) { LoseWrites(scene, loss); });
 }
 
 // With `stops_replicas` it follows the runbook.
 void BackUpAndRestore(const Scene& scene, bool stops_replicas) {
-  LoseWrites(scene, {.fork = [&] { scene.site.BackUp(); },
-                     .lose = [&] { scene.site.Restore(); },
+  LoseWrites(scene, {.fork = [&] { scene.site.BackUp("backup"); },
+                     .lose = [&] { scene.site.Restore("backup"); },
                      .stops_replicas = stops_replicas});
 }
 
@@ -240,8 +228,27 @@ void FreezeLeader(const Scene& scene, Patroni& patroni) {
 
 }  // namespace
 
-const Faults<Pair>& PairFaults() {
-  static const Faults<Pair> faults = {
+void AwaitAll(const Scene& scene) {
+  OnEveryReplica([&](int replica) { scene.site.AwaitService(replica); });
+}
+
+// The replicas demand a synchronous standby, so a receiver of the log stands in for the one that
+// lags. It is lost with the primary.
+void FailOverWithLoss(Pair& pair, const std::function<void(const Loss&)>& course) {
+  std::optional<Pair::LogReceiver> receiver;
+  course({.fork = [&] { receiver = pair.LetStandbyLag(); },
+          .lose =
+              [&] {
+                pair.FailOver();
+                receiver.reset();
+                receiver = Pair::StartLogReceiver(pair.primary());
+              }});
+  receiver.reset();
+  pair.RebuildStandby();
+}
+
+Faults<Pair> PairFaults() {
+  Faults<Pair> faults = {
       {"kill-replica", KillReplica},
       {"restart-replica", RestartReplica},
       {"pause-replica", PauseReplica},
@@ -260,6 +267,7 @@ const Faults<Pair>& PairFaults() {
       {"restore", [](const Scene& scene, Pair&) { BackUpAndRestore(scene, true); }},
       {"restore-while-serving", [](const Scene& scene, Pair&) { BackUpAndRestore(scene, false); }},
   };
+  faults.merge(AdministratorsOperations());
   return faults;
 }
 

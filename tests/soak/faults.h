@@ -13,8 +13,14 @@ namespace soak {
 template <class Servers>
 using Faults = std::map<std::string, std::function<void(const Scene&, Servers&)>>;
 
-const Faults<Pair>& PairFaults();
+// They include the administrator's operations.
+Faults<Pair> PairFaults();
 const Faults<Patroni>& PatroniFaults();
+
+// Waits until every replica serves.
+void AwaitAll(const Scene& scene);
+// Runs `course` with a loss that swaps the two servers, and rebuilds the standby afterwards.
+void FailOverWithLoss(Pair& pair, const std::function<void(const Loss&)>& course);
 
 // Delays messages or cuts commits between all replicas and the database, while the object lives.
 class BadNetwork {

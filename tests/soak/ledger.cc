@@ -7,6 +7,24 @@
 
 namespace soak {
 
+absl::Status CheckAuthors(const std::vector<AuditLine>& lost,
+                          const std::vector<AuditLine>& entries) {
+  for (const AuditLine& entry : entries) {
+    const Denial& what = entry.what;
+    // An enrollment's entry does not name its token.
+    const auto is_original = [&what](const AuditLine& line) {
+      return line.what == what ||
+             (line.what.action == "logout" && what == Denial{kSessionAction, line.actor}) ||
+             (line.what.action == "device.enroll" && what.action == "enrollment.use");
+    };
+    if (entry.actor == kRecoveryActor && what.action != "history.lost" &&
+        what.action != "killswitch.version" && std::ranges::none_of(lost, is_original)) {
+      return absl::DataLossError("the recovery has `" + what.Text() + "`, which nobody asked for");
+    }
+  }
+  return absl::OkStatus();
+}
+
 Ledger::Ledger(const std::vector<Denial>& denials) {
   accounts_.reserve(denials.size());
   for (const Denial& denial : denials) {

@@ -38,6 +38,10 @@ struct AuditLine {
   Denial what;
 };
 
+// Fails if the recovery has an entry that repeats none of `lost` and is not its own bookkeeping.
+absl::Status CheckAuthors(const std::vector<AuditLine>& lost,
+                          const std::vector<AuditLine>& entries);
+
 enum class Verdict { kAccepts, kDenies, kUnavailable };
 
 class Ledger {

@@ -109,7 +109,7 @@ void Load::ThrowIfViolated() {
 
 void Load::ReadEverything() {
   for (int replica = 0; replica < kReplicas; ++replica) {
-    Client(site_, shared_, random_.NextU64(), replica, false).ReadEverything();
+    ClientOf(replica).ReadEverything();
   }
 }
 
@@ -138,8 +138,8 @@ Checker::Backup Load::BackUp() {
   return shared_.checker.Save();
 }
 
-void Load::Restore(const Checker::Backup& backup) {
-  shared_.checker.Restore(backup, model::AfterLoss);
+void Load::Restore(const Checker::Backup& backup, const Checker::LossRule& rule) {
+  shared_.checker.Restore(backup, rule);
   const engine::MutexLock lock(shared_.mutex);
   // A tag names a position, and the restored history uses positions again.
   shared_.resources.clear();

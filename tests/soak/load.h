@@ -23,6 +23,9 @@ class Load {
   // Returns when no request runs. REQUIRES: all replicas serve.
   void Pause();
   void ThrowIfViolated();
+  // A further client for the caller's own thread, which talks only to this replica.
+  Client ClientOf(int replica) { return {site_, shared_, random_.NextU64(), replica, false}; }
+  double rate() const { return rate_; }
 
   // All below require a pause.
   // Reads every object on every replica.
@@ -31,7 +34,7 @@ class Load {
   void ForgetDevices();
   Checker::Backup BackUp();
   // Takes the model back to the backup, but for the denials.
-  void Restore(const Checker::Backup& backup);
+  void Restore(const Checker::Backup& backup, const Checker::LossRule& rule);
 
   Shared& shared() { return shared_; }
 

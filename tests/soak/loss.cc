@@ -5,6 +5,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/status_message.h"
+#include "tests/soak/authors.h"
 #include "tests/soak/denials.h"
 #include "tests/soak/violation.h"
 
@@ -42,28 +43,18 @@ void AwaitServiceOf(Site& site, const std::vector<int>& replicas) {
   }
 }
 
-std::vector<AuditLine> AuditAfter(const Site& site, std::string seq) {
-  constexpr int kPage = 500;
-  std::vector<AuditLine> lines;
-  for (int count = kPage; count == kPage;) {
-    const plane::Answer page =
-        site.Get(0, absl::StrFormat("/api/v1/audit?since=%s&limit=%d", seq, kPage));
-    count = page.Count("/entries");
-    for (int i = 0; i < count; ++i) {
-      const std::string entry = absl::StrFormat("/entries/%d/", i);
-      lines.push_back(
-          {page.At(entry + "actor"), {page.At(entry + "action"), page.At(entry + "target")}});
-    }
-    seq = page.At("/next");
-  }
-  return lines;
-}
+// A place in the log of one process.
+struct LogMark {
+  pid_t pid = 0;
+  std::size_t bytes = 0;
+};
 
-// Each witness must have reported the loss after byte `logged` of its log.
-engine::Duration FirstRebuild(const Site& site, const std::map<int, std::size_t>& logged) {
+// Each witness must have reported the loss since its mark.
+engine::Duration FirstRebuild(Site& site, const std::map<int, LogMark>& marks) {
   engine::Duration first = engine::Duration::max();
-  for (const auto& [replica, bytes] : logged) {
-    const auto when = site.WhenLogged(replica, kHistoryChanged, bytes);
+  for (const auto& [replica, mark] : marks) {
+    const bool is_same = site.process(replica).pid() == mark.pid;
+    const auto when = site.WhenLogged(replica, kHistoryChanged, is_same ? mark.bytes : 0);
     if (!when) {
       throw Violation(Numbered("replica", replica) + " did not report the lost history");
     }
@@ -72,37 +63,113 @@ engine::Duration FirstRebuild(const Site& site, const std::map<int, std::size_t>
   return first;
 }
 
-// Returns the boot time from which the time of the recovery counts.
-engine::Duration LoseAndRecover(const Scene& scene, const Loss& loss, const LossPlan& plan,
-                                const Checker::Backup& backup, Denials& denials) {
-  Site& site = scene.site;
-  if (loss.stops_replicas || plan.witnesses_come_late) {
-    TakeAway(site, plan.witnesses, loss.stops_replicas);
+// The model and the audit at a point to which the database will go back.
+struct RestorePoint {
+  Checker::Backup backup;
+  std::int64_t audit_head = 0;
+  Checker::LossRule rule = model::AfterLoss;
+};
+
+// The parts of a step that loses writes.
+class Course {
+ public:
+  // REQUIRES: SettleFully.
+  Course(const Scene& scene, LossPlan plan)
+      : scene_(scene), site_(scene.site), plan_(std::move(plan)), authors_(scene.site) {
+    std::cout << "           " << plan_.Text() << std::endl;
   }
-  std::map<int, std::size_t> logged;
-  for (const int replica : plan.witnesses) {
-    logged[replica] = loss.stops_replicas ? 0 : site.Log(replica).size();
+
+  std::int64_t AuditHead() const { return scene_.checks.StreamFigure("audit", "head"); }
+
+  RestorePoint Fork(const Loss& loss) {
+    shared_entries_ = AuditHead();
+    loss.fork();
+    return {scene_.load.BackUp(), shared_entries_};
   }
-  denials.Watch();
-  loss.lose();
-  const engine::Duration commits_since = engine::SystemClock().SinceBoot();
-  denials.ledger().Lose();
-  scene.checks.AllowChangedHistory();
-  scene.load.Restore(backup);
-  scene.load.Resume();
-  BringBack(site, plan.others);
-  if (!plan.witnesses_come_late) {
-    BringBack(site, plan.witnesses);
+
+  void Work(engine::Duration duration) {
+    if (plan_.loses_load) {
+      scene_.load.RunFor(duration);
+      scene_.load.ClientOf(scene_.step.replica).ChangeSomeOfEach();
+      scene_.checks.SettleFully();
+    }
   }
-  if (plan.witnesses_come_late) {
-    AwaitServiceOf(site, plan.others);
-    denials.AwaitAnswers(plan.others.front());
-    BringBack(site, plan.witnesses);
+
+  // Adds one to the scene's recoveries. REQUIRES: SettleFully.
+  void DenyAndLose(const Loss& loss, const RestorePoint& point, Denials& denials) {
+    TakeAway(site_, plan_.others, loss.stops_replicas || plan_.stops_others);
+    denials.Deny(plan_.witnesses);
+    authors_.Add(AuditAfter(site_, plan_.witnesses.front(), shared_entries_));
+    const engine::Duration start = LoseAndRecover(loss, point, denials);
+    // The patches show that no lost generation is used again, before anybody dismisses the list.
+    Await<Violation>("every resource is patched", [this] {
+      scene_.checks.Settle();
+      return scene_.load.ClientOf(scene_.step.replica).PatchEverything();
+    });
+    Record(AuditAfter(site_, 0, point.audit_head), denials.ledger(), start);
   }
-  AwaitServiceOf(site, plan.witnesses);
-  AwaitServiceOf(site, plan.others);
-  denials.AwaitEverywhere();
-  return std::max(FirstRebuild(site, logged), commits_since);
+
+ private:
+  // Returns the boot time from which the time of the recovery counts.
+  engine::Duration LoseAndRecover(const Loss& loss, const RestorePoint& point, Denials& denials) {
+    std::map<int, LogMark> marks;
+    for (const int replica : plan_.witnesses) {
+      marks[replica] = {site_.process(replica).pid(), site_.Log(replica).size()};
+    }
+    if (loss.stops_replicas || plan_.witnesses_come_late) {
+      TakeAway(site_, plan_.witnesses, loss.stops_replicas);
+    }
+    denials.Watch(scene_.load.rate());
+    loss.lose();
+    engine::Duration commits_since = engine::SystemClock().SinceBoot();
+    denials.ledger().Lose();
+    scene_.checks.AllowChangedHistory();
+    scene_.load.Restore(point.backup, point.rule);
+    if (!loss.repair) {
+      scene_.load.Resume();
+    }
+    BringBack(site_, plan_.others);
+    if (plan_.witnesses_come_late) {
+      AwaitServiceOf(site_, plan_.others);
+      denials.AwaitAnswers(plan_.others.front());
+    }
+    BringBack(site_, plan_.witnesses);
+    if (loss.repair) {
+      loss.repair();
+      commits_since = engine::SystemClock().SinceBoot();
+    }
+    AwaitServiceOf(site_, plan_.witnesses);
+    AwaitServiceOf(site_, plan_.others);
+    denials.AwaitEverywhere();
+    return loss.repair ? commits_since : std::max(FirstRebuild(site_, marks), commits_since);
+  }
+
+  void Record(std::vector<AuditLine> entries, const Ledger& ledger, engine::Duration start) {
+    if (const absl::Status audited = ledger.CheckAudit(entries); !audited.ok()) {
+      throw Violation(engine::MessageOf(audited));
+    }
+    authors_.Check(entries);
+    std::erase_if(entries, [](const AuditLine& entry) { return entry.actor != kRecoveryActor; });
+    Recovery recovery{scene_.step, std::move(entries), ledger.counts()};
+    for (int replica = 0; replica < kReplicas; ++replica) {
+      recovery.time = std::max(recovery.time, ledger.HoldsSince(replica).value_or(start) - start);
+    }
+    std::cout << absl::StrFormat("           they hold everywhere after %.2f s",
+                                 Seconds(recovery.time))
+              << std::endl;
+    scene_.recoveries.push_back(std::move(recovery));
+  }
+
+  const Scene& scene_;
+  Site& site_;
+  const LossPlan plan_;
+  Authors authors_;
+  std::int64_t shared_entries_ = 0;
+};
+
+void DismissList(const Scene& scene) {
+  scene.site.Insist(scene.step.replica, {"POST", "/api/v1/recovery/dismiss",
+                                         R"({"all":true,"reason":"soak"})", plane::As("operator")});
 }
 
 std::string RowOf(const std::string& name, std::vector<Recovery> recoveries) {
@@ -128,43 +195,58 @@ std::string RowOf(const std::string& name, std::vector<Recovery> recoveries) {
 }  // namespace
 
 void LoseWrites(const Scene& scene, const Loss& loss) {
-  const LossPlan plan(scene.step);
-  std::cout << "           " << plan.Text() << std::endl;
+  LossPlan plan(scene.step);
+  plan.witnesses_come_late &= !loss.repair;
   scene.checks.SettleFully();
-  Denials denials(scene.site, plan.denials_of_each_kind);
-  const std::string shared_entries = std::to_string(scene.checks.StreamFigure("audit", "head"));
-  loss.fork();
-  const Checker::Backup backup = scene.load.BackUp();
-  if (plan.loses_load) {
-    scene.load.RunFor(scene.step.duration);
-    scene.checks.SettleFully();
-  }
-  TakeAway(scene.site, plan.others, loss.stops_replicas || plan.stops_others);
-  denials.Deny(plan.witnesses);
-  const engine::Duration start = LoseAndRecover(scene, loss, plan, backup, denials);
-  scene.checks.Settle();
-
-  Recovery recovery{scene.step, AuditAfter(scene.site, shared_entries), denials.ledger().counts()};
-  if (const absl::Status audited = denials.ledger().CheckAudit(recovery.committed_again);
-      !audited.ok()) {
-    throw Violation(engine::MessageOf(audited));
-  }
-  std::erase_if(recovery.committed_again,
-                [](const AuditLine& entry) { return entry.actor != kRecoveryActor; });
-  for (int replica = 0; replica < kReplicas; ++replica) {
-    const engine::Duration since = denials.ledger().HoldsSince(replica).value_or(start);
-    recovery.time = std::max(recovery.time, since - start);
-  }
-  std::cout << absl::StrFormat("           they hold everywhere after %.2f s",
-                               Seconds(recovery.time))
-            << std::endl;
-  scene.recoveries.push_back(std::move(recovery));
+  Course course(scene, plan);
+  Denials denials(scene.site, 0, plan.denials_of_each_kind);
+  const RestorePoint fork = course.Fork(loss);
+  course.Work(scene.step.duration);
+  course.DenyAndLose(loss, fork, denials);
   denials.Lift();
   if (plan.dismisses) {
-    scene.site.Insist(scene.step.replica,
-                      {"POST", "/api/v1/recovery/dismiss", R"({"all":true,"reason":"soak"})",
-                       plane::As("operator")});
+    DismissList(scene);
   }
+}
+
+void LoseWritesTwice(const Scene& scene, const Loss& first, const Loss& second) {
+  LossPlan plan(scene.step);
+  plan.denials_of_each_kind = 1;
+  plan.loses_load = true;
+  const engine::Duration part = scene.step.duration / 3;
+  const Checker& checker = scene.load.shared().checker;
+  scene.checks.SettleFully();
+  DismissList(scene);
+  Course course(scene, plan);
+  Denials earlier(scene.site, 0, 1);
+  Denials later(scene.site, 1, 1);
+  const RestorePoint fork = course.Fork(first);
+
+  // This unkill must not beat the kill of `later`, which its history never has.
+  const Denial unkill{"toggle.unkill", Numbered("spare", 1)};
+  scene.site.Insist(0, OperatorsPost("/api/v1/toggles/" + unkill.target + "/kill"));
+  later.Lift();
+  course.Work(part);
+  RestorePoint target{checker.Save(), course.AuditHead()};
+  if (second.fork) {
+    second.fork();
+    course.Work(part);
+  }
+  target.rule = model::AfterReturn(fork.backup, checker.Save());
+  course.DenyAndLose(first, fork, earlier);
+
+  course.Work(part);
+  earlier.Watch(scene.load.rate());
+  course.DenyAndLose(second, target, later);
+  for (int replica = 0; replica < kReplicas; ++replica) {
+    earlier.AwaitAnswers(replica);
+  }
+  earlier.AwaitEverywhere();
+  if (std::ranges::count(ListedWrites(scene.site), unkill, &ListedWrite::what) != 1) {
+    throw Violation("the recovery overrode `" + unkill.Text() + "` and did not list it");
+  }
+  earlier.Lift();
+  later.Lift();
 }
 
 std::string TableOf(const std::vector<Recovery>& recoveries) {

@@ -1,6 +1,6 @@
 // The faults that lose acknowledged writes share one course, and one table (docs/fault-testing.md).
 //
-// One thread. LoseWrites blocks, and throws a Violation if a denial does not outlive the loss.
+// One thread. Calls block, and throw a Violation if a denial does not outlive the loss.
 
 #pragma once
 
@@ -32,10 +32,17 @@ struct Loss {
   // When it returns, no server has what was written since. Only its last act allows commits.
   std::function<void()> lose;
   bool stops_replicas = false;
+  // If it is set, `lose` leaves a store that nobody may serve, and this brings the fork back. It
+  // begins with every replica connected and the load paused.
+  std::function<void()> repair = {};
 };
 
 // Adds one to the scene's recoveries.
 void LoseWrites(const Scene& scene, const Loss& loss);
+
+// After `first`, the database returns to the history that it lost, and so loses the new one. It
+// returns to `second.fork`, or to that history's end if there is none. Adds two recoveries.
+void LoseWritesTwice(const Scene& scene, const Loss& first, const Loss& second);
 
 // In Markdown, with a row for each fault, and one for the steps on a sound network.
 std::string TableOf(const std::vector<Recovery>& recoveries);

@@ -8,7 +8,8 @@ soak_site_lib = static_library('soak_site',
   cpp_args: [plane_args, '-DSOAK_STEPPED_CLOCK="' + stepped_clock.full_path() + '"'],
   link_with: plane_lib, override_options: unoptimised, dependencies: plane_needs)
 soak_lib = static_library('soak',
-  files('checks.cc', 'client.cc', 'denials.cc', 'faults.cc', 'load.cc', 'loss.cc', 'soak.cc'),
+  files('administrator.cc', 'authors.cc', 'checks.cc', 'client.cc', 'denials.cc', 'faults.cc',
+    'load.cc', 'loss.cc', 'soak.cc'),
   link_with: [soak_model_lib, soak_site_lib], override_options: unoptimised,
   dependencies: plane_needs)
 soak = executable('soak', files('main.cc'), link_with: soak_lib,
@@ -25,3 +26,9 @@ soak_smoke_test = executable('soak_smoke_test', files('smoke_test.cc'),
   override_options: unoptimised, dependencies: [support_dep])
 test('soak_smoke', soak_smoke_test, protocol: 'gtest', suite: ['nemesis', 'servers'],
   is_parallel: false, timeout: 360, depends: [soak, stepped_clock, halo_server, halo])
+
+soak_administrator_test = executable('soak_administrator_test', files('administrator_test.cc'),
+  cpp_args: '-DSOAK_PROGRAM="' + soak.full_path() + '"', build_by_default: false,
+  override_options: unoptimised, dependencies: [support_dep])
+test('soak_administrator', soak_administrator_test, protocol: 'gtest', suite: 'deploy',
+  is_parallel: false, timeout: 960, depends: [soak, stepped_clock, halo_server, halo])

@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t kBorn = 0;
 constexpr std::size_t kGeneration = 1;
 constexpr std::size_t kValue = 2;
+constexpr std::size_t kSkipped = 3;  // The generations that were lost follow in order.
 
 const State kLaunched = {1};
 const State kEnrolled = {2};
@@ -31,6 +32,52 @@ Operation Assign(const std::string& object, const std::string& text, const State
             state = next;
             return kDone;
           }};
+}
+
+State Skipping(State resource, std::int64_t generation) {
+  const auto place = std::lower_bound(resource.begin() + kSkipped, resource.end(), generation);
+  if (place == resource.end() || *place != generation) {
+    resource.insert(place, generation);
+  }
+  return resource;
+}
+
+bool AreOneResource(const State& one, const State& other) {
+  return !one.empty() && !other.empty() && one[kBorn] == other[kBorn];
+}
+
+// One object's states in two histories. The first has `fork`, `saved` and `first_end`. The second
+// goes from `fork` to `lost`.
+struct Histories {
+  State fork;
+  State saved;
+  State first_end;
+  State lost;
+};
+
+std::set<State> StatesAfterReturn(const std::string& object, const Histories& h) {
+  if (object.starts_with("toggle-") && h.lost == h.fork) {
+    return {h.saved};
+  }
+  std::set<State> after_first = AfterLoss(object, h.saved, h.first_end);
+  // The second history has not removed a device that it never had.
+  if (object.starts_with("device-")) {
+    return h.lost.empty() ? after_first : AfterLoss(object, *after_first.begin(), h.lost);
+  }
+  // The list of the first loss comes along, unless a deletion has replaced the entry.
+  if (object.starts_with("channel-") && !AreOneResource(h.saved, h.lost)) {
+    after_first.insert(h.saved);
+    return after_first;
+  }
+  if (object.starts_with("user-")) {
+    std::set<State> states = AfterLoss(object, h.fork, h.lost);
+    // If the backup has the last revocation, the sessions that began after it are valid again.
+    if (h.fork.empty() || !std::ranges::includes(h.saved, h.fork)) {
+      states.merge(after_first);
+    }
+    return states;
+  }
+  return AfterLoss(object, h.saved, h.lost);
 }
 
 }  // namespace
@@ -59,7 +106,12 @@ Operation Patch(const std::string& name, Mark born, std::optional<Mark> if_value
             if (if_value && state[kValue] != *if_value) {
               return kOtherVersion;
             }
-            state = {born, state[kGeneration] + 1, mark};
+            state[kValue] = mark;
+            ++state[kGeneration];
+            while (state.size() > kSkipped && state[kSkipped] == state[kGeneration]) {
+              state.erase(state.begin() + kSkipped);
+              ++state[kGeneration];
+            }
             return Shown(state);
           }};
 }
@@ -174,8 +226,15 @@ Operation ReadSpent(const std::string& subject) {
 }
 
 std::set<State> AfterLoss(const std::string& object, const State& saved, const State& lost) {
-  if (object.starts_with("toggle-") && saved.empty() && !lost.empty()) {
-    return {lost, kOwed};
+  if (object.starts_with("channel-") && AreOneResource(saved, lost)) {
+    State resource = saved;
+    for (std::int64_t used = saved[kGeneration] + 1; used <= lost[kGeneration]; ++used) {
+      resource = Skipping(std::move(resource), used);
+    }
+    return {resource};
+  }
+  if (object.starts_with("toggle-") && !lost.empty()) {
+    return {lost, saved.empty() ? kOwed : saved};
   }
   if (object.starts_with("device-") && saved == kEnrolled) {
     return {lost};
@@ -191,6 +250,32 @@ std::set<State> AfterLoss(const std::string& object, const State& saved, const S
                          : std::set{std::ranges::includes(lost, saved) ? lost : State()};
   }
   return {saved};
+}
+
+Checker::LossRule AfterReturn(Checker::Backup fork, Checker::Backup first_end) {
+  return [forks = std::move(fork), ends = std::move(first_end)](
+             const std::string& object, const State& saved, const State& lost) {
+    std::set<State> states;
+    for (const State& at_fork : Checker::StatesIn(forks, object)) {
+      for (const State& at_end : Checker::StatesIn(ends, object)) {
+        states.merge(StatesAfterReturn(object, {at_fork, saved, at_end, lost}));
+      }
+    }
+    return states;
+  };
+}
+
+std::set<State> BeforeUnknownLoss(const std::string& object, const State& /*saved*/,
+                                  const State& now) {
+  std::set<State> states = {now};
+  if (object.starts_with("channel-") && !now.empty()) {
+    for (int ahead = 1; ahead <= Checker::kMaxOpenWrites; ++ahead) {
+      for (const State& state : std::set(states)) {
+        states.insert(Skipping(state, now[kGeneration] + ahead));
+      }
+    }
+  }
+  return states;
 }
 
 }  // namespace soak::model

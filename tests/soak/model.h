@@ -53,7 +53,16 @@ Operation Spend(const std::string& subject, std::int64_t tokens);
 Operation ReadSpent(const std::string& subject);
 
 // The states that an object may have after the store went back from `lost` to `saved`: those of
-// the backup, with the denials that were lost. The name's first word gives the object's kind.
+// the backup, with the denials that were lost. A resource will skip its lost generations. The
+// name's first word gives the object's kind.
 std::set<State> AfterLoss(const std::string& object, const State& saved, const State& lost);
+
+// The rule for a store that went back from `first_end` to `fork`, and now returns to a backup
+// between the two. Of the lost kills, only one that the backup's history had stays lifted.
+Checker::LossRule AfterReturn(Checker::Backup fork, Checker::Backup first_end);
+
+// The rule for a store that is about to lose writes which nobody acknowledges. A replica may see
+// and list them, so a resource may skip their generations. It ignores `saved`.
+std::set<State> BeforeUnknownLoss(const std::string& object, const State& saved, const State& now);
 
 }  // namespace soak::model

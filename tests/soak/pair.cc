@@ -14,6 +14,16 @@ namespace {
 constexpr char kStandbyName[] = "follower";
 constexpr int kPoolerPort = 6432;
 
+// Debian's /usr/bin has only slow wrappers.
+std::string ProgramBeside(const support::PostgresCluster& server, const std::string& name) {
+  return std::filesystem::read_symlink(absl::StrFormat("/proc/%d/exe", server.postmaster_pid()))
+      .replace_filename(name);
+}
+
+void AwaitTrue(const std::string& what, const std::string& url, const std::string& query) {
+  Await(what, [&] { return support::SqlValue(url, query).value_or("") == "t"; });
+}
+
 }  // namespace
 
 using plane::Must;
@@ -28,6 +38,7 @@ Pair::Pair() : clock_directory_(Must(support::PrivateDirectory::Make(support::Se
   const support::ClusterOptions options{
       .settings = {{"shared_buffers", "16MB"},
                    {"dynamic_shared_memory_type", "mmap"},
+                   {"wal_level", "logical"},
                    {"wal_keep_size", "64MB"},
                    {"wal_retrieve_retry_interval", "200ms"},
                    {"synchronous_standby_names", kStandbyName}},
@@ -89,21 +100,18 @@ std::unique_ptr<support::PostgresCluster> Pair::StartSpareStandby() {
   return Must(support::PostgresCluster::StartStandby(primary(), kStandbyName));
 }
 
-Pair::LogReceiver Pair::StartLogReceiver() {
+Pair::LogReceiver Pair::StartLogReceiver(const support::PostgresCluster& server) {
   LogReceiver receiver{Must(support::PrivateDirectory::Make()), nullptr};
-  // Debian's /usr/bin has only a slow wrapper.
-  const std::filesystem::path postgres =
-      std::filesystem::read_symlink(absl::StrFormat("/proc/%d/exe", primary().postmaster_pid()));
   receiver.process = Must(support::Process::Start(
-      {.argv = {postgres.parent_path() / "pg_receivewal", "--synchronous", "--no-loop",
-                "--directory", receiver.directory->path(), "--dbname",
-                Url("postgres") + "&application_name=" + kStandbyName}}));
+      {.argv = {ProgramBeside(server, "pg_receivewal"), "--synchronous", "--no-loop", "--directory",
+                receiver.directory->path(), "--dbname",
+                server.Url("postgres") + "&application_name=" + kStandbyName}}));
   return receiver;
 }
 
 Pair::LogReceiver Pair::LetStandbyLag() {
   AwaitStandby();
-  LogReceiver receiver = StartLogReceiver();
+  LogReceiver receiver = StartLogReceiver(primary());
   Must(standby().Set("primary_conninfo", ""));
   standby().Reload();
   Await("the standby has stopped receiving", [this] {
@@ -123,6 +131,62 @@ void Pair::AwaitStandby() {
                                  end + "'")
         .ok();
   });
+}
+
+std::array<Pair::LogReceiver, 2> Pair::StartSubscriber() {
+  std::array<LogReceiver, 2> receivers = {StartLogReceiver(primary())};
+  support::PostgresCluster& target = standby();
+  Crash(target);
+  // A copy of the tests' template would have the system identifier of an earlier primary.
+  std::filesystem::remove_all(target.data_directory());
+  Must(support::RunToSuccess(
+      {.argv = {ProgramBeside(primary(), "initdb"), "--username=postgres", "--auth=trust",
+                "--encoding=UTF8", "--locale=C", "--no-sync", target.data_directory()},
+       .working_directory = target.socket_directory(),
+       .user = support::ServerUser()},
+      engine::Deadline::After(kPatience)));
+  Must(target.StartAgain());
+  receivers[1] = StartLogReceiver(target);
+
+  // Until the subscription exists, nothing tells the target from a primary.
+  Must(support::Sql(target.Url("postgres"), absl::StrFormat("create role %s", kServingRole)));
+  const std::string schema = target.socket_directory() + "/schema";
+  RunTool({ProgramBeside(target, "pg_dump"), "--format=custom", "--schema-only", "--file", schema,
+           Url("halo")});
+  RunTool({ProgramBeside(target, "pg_restore"), "--create", "--dbname", target.Url("postgres"),
+           schema});
+  Must(support::Sql(Url("halo"), "create publication halo_move for all tables"));
+  Must(support::Sql(target.Url("halo"), "create subscription halo_move connection '" + Url("halo") +
+                                            "' publication halo_move"));
+  Must(support::Sql(target.Url("postgres"), absl::StrFormat("alter role %s login", kServingRole)));
+  AwaitTrue("the subscriber has copied the tables", target.Url("halo"),
+            "select bool_and(srsubstate = 'r') from pg_subscription_rel");
+  return receivers;
+}
+
+void Pair::MoveToSubscriber() {
+  const std::string old = Url("postgres");
+  Must(support::Sql(old, absl::StrFormat("alter role %s nologin", kServingRole)));
+  AwaitTrue("the replicas have left the old server", old,
+            absl::StrFormat("select count(pg_terminate_backend(pid)) = 0 from pg_stat_activity "
+                            "where usename = '%s'",
+                            kServingRole));
+  AwaitTrue("the subscriber has everything", old,
+            absl::StrFormat("select confirmed_flush_lsn >= '%s' from pg_replication_slots "
+                            "where slot_name = 'halo_move'",
+                            Must(support::SqlValue(old, "select pg_current_wal_lsn()"))));
+  Must(support::Sql(standby().Url("halo"), "drop subscription halo_move"));
+  primary_ = 1 - primary_;
+}
+
+void Pair::LeaveSnapshotOpen() {
+  if (snapshot_ == nullptr || !snapshot_->Run("select").ok) {
+    snapshot_ = std::make_unique<support::Session>(Url("halo"));
+    if (const auto begun = snapshot_->Run("begin isolation level repeatable read; select");
+        !begun.ok) {
+      throw std::runtime_error("cannot take a snapshot: " + begun.message);
+    }
+  }
 }
 
 void Pair::SetClock(std::chrono::seconds offset) {

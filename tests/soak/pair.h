@@ -7,6 +7,7 @@
 
 #include "tests/soak/database.h"
 #include "tests/support/pgbouncer.h"
+#include "tests/support/session.h"
 
 namespace soak {
 
@@ -30,16 +31,24 @@ class Pair final : public Database {
   void RebuildStandby();
   // A further server that can be the synchronous standby.
   std::unique_ptr<support::PostgresCluster> StartSpareStandby();
-  // Streams the primary's log into a folder, and is its synchronous standby until it is destroyed.
+  // Streams a server's log into a folder, and is its synchronous standby until it is destroyed.
   // Nobody can promote it.
   struct LogReceiver {
     std::unique_ptr<support::PrivateDirectory> directory;
     std::unique_ptr<support::Process> process;
   };
-  LogReceiver StartLogReceiver();
+  static LogReceiver StartLogReceiver(const support::PostgresCluster& server);
   // Makes standby() an asynchronous one that gets nothing more. The receiver acknowledges commits.
   LogReceiver LetStandbyLag();
   void AwaitStandby();
+  // Replaces standby() with a new system that subscribes to Halo's tables, and waits for the rows.
+  // The receivers acknowledge the commits of both servers.
+  std::array<LogReceiver, 2> StartSubscriber();
+  // Locks the replicas out of the primary, and ends the subscription once it has everything. The
+  // subscriber is then primary().
+  void MoveToSubscriber();
+  // Takes a snapshot on the primary, which stays until a fault ends its session.
+  void LeaveSnapshotOpen();
   // Sets the wall clock of both servers, relative to the machine's.
   void SetClock(std::chrono::seconds offset);
 
@@ -48,6 +57,7 @@ class Pair final : public Database {
   std::string clock_file_;
   std::array<std::unique_ptr<support::PostgresCluster>, 2> servers_;
   std::array<std::unique_ptr<support::PgBouncer>, 2> poolers_;
+  std::unique_ptr<support::Session> snapshot_;
   int primary_ = 0;
 };
 

@@ -27,10 +27,6 @@ rules: [{name: half, percent: 50}]
 client: {harnesses: {claude-code: {env: {TOGGLE_%d: "1"}}}}
 )";
 
-void RunTool(std::vector<std::string> argv) {
-  plane::Must(support::RunToSuccess({.argv = std::move(argv)}, engine::Deadline::After(kPatience)));
-}
-
 // libfaketime leaves these behind when its process is killed.
 void RemoveFakeTimeFiles(pid_t pid) {
   for (const char* name : {"faketime_shm_", "sem.faketime_sem_"}) {
@@ -151,16 +147,17 @@ bool Site::Proves(int replica, engine::Duration patience) const {
 
 void Site::AwaitService(int replica) {
   Await<Violation>(Numbered("replica", replica) + " serves writes and proven reads", [&] {
-    if (!process(replica).Running()) {
-      RepeatStart(replica);
-    }
+    KeepRunning(replica);
     return Writes(replica, kPatience) && Proves(replica, kPatience);
   });
 }
 
 // A start that fails with exit code 1 has served nothing, and systemd would repeat it.
-void Site::RepeatStart(int replica) {
+void Site::KeepRunning(int replica) {
   support::Process& server = process(replica);
+  if (server.Running()) {
+    return;
+  }
   const int code = Must(server.Wait(engine::Deadline::Infinite())).code;
   const std::string log = server.Stderr();
   const std::size_t error = log.rfind("error: ");
@@ -264,16 +261,25 @@ std::string Site::Logs() const {
   return logs;
 }
 
-void Site::BackUp() {
-  RunTool({"pg_dump", "--format=custom", "--compress=0", "--file", directory_->path() + "/backup",
+void Site::BackUp(const std::string& name) {
+  RunTool({"pg_dump", "--format=custom", "--compress=0", "--file", directory_->path() + "/" + name,
            database_.Url("halo")});
 }
 
-void Site::Restore() {
-  const std::string postgres = database_.Url("postgres");
-  Must(support::Sql(postgres, "create database restored"));
+void Site::Restore(const std::string& name) {
+  Must(support::Sql(database_.Url("postgres"), "create database restored"));
   RunTool({"pg_restore", "--single-transaction", "--dbname", database_.Url("restored"),
-           directory_->path() + "/backup"});
+           directory_->path() + "/" + name});
+  SwitchToRestored();
+}
+
+void Site::Empty() {
+  Must(support::Sql(database_.Url("postgres"), "create database restored"));
+  SwitchToRestored();
+}
+
+void Site::SwitchToRestored() {
+  const std::string postgres = database_.Url("postgres");
   Migrate("restored");
   // Both fail if a session takes more than five seconds to end.
   for (const std::string statement :

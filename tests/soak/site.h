@@ -51,6 +51,8 @@ class Site {
 
   // Does nothing while the replica runs.
   void Start(int replica, std::chrono::seconds clock_offset = {});
+  // Starts it again if its start has failed. Any other end is a Violation.
+  void KeepRunning(int replica);
   // Ends it with SIGTERM or SIGKILL.
   void Stop(int replica, int signal);
   void KillAll();
@@ -69,9 +71,10 @@ class Site {
   }
   std::chrono::seconds request_timeout() const { return request_timeout_; }
 
-  void BackUp();
-  // Puts the backup in the place of the database.
-  void Restore();
+  void BackUp(const std::string& name);
+  // These put a backup, or a newly migrated database, in the place of the database.
+  void Restore(const std::string& name);
+  void Empty();
   // Runs `halo COMMAND...` on the primary and returns its output; a failure is a Violation.
   std::string Inspect(std::vector<std::string> command) const;
 
@@ -88,7 +91,7 @@ class Site {
   std::string Write(const std::string& name, const std::string& text) const;
   void WriteSettings();
   void Connect(int replica);
-  void RepeatStart(int replica);
+  void SwitchToRestored();
   void Migrate(const std::string& database) const;
 
   const Database& database_;

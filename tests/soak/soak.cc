@@ -5,7 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "tests/soak/faults.h"
+#include "tests/soak/administrator.h"
 #include "tests/soak/probes.h"
 #include "tests/soak/violation.h"
 
@@ -61,6 +61,7 @@ class Runner {
       step_ = schedule.Next();
       Say(absl::StrFormat("%7.1f s  %s", Elapsed(), step_.Text()));
       RunStep();
+      ++runs_[step_.fault];
       checks_.Settle();
       load_.ForgetDevices();
       if (step_.number % kStepsBetweenVerifications == 0) {
@@ -130,6 +131,13 @@ class Runner {
     Say(absl::StrFormat("\nOperations: %d answered, %d without effect, %d unknown.",
                         count(Outcome::kAnswered) + count(Outcome::kTentative),
                         count(Outcome::kNone), count(Outcome::kUnknown)));
+    if constexpr (!kIsPatroni) {
+      std::string counts;
+      for (const auto& [name, operation] : AdministratorsOperations()) {
+        counts += absl::StrFormat(", %d %s", runs_[name], name);
+      }
+      Say("Administrator:" + counts.substr(1) + ".");
+    }
     Say(absl::StrFormat("Compaction passed %d of %d records of resources.",
                         checks_.StreamFigure("resources", "floor"),
                         checks_.StreamFigure("resources", "head")));
@@ -147,6 +155,7 @@ class Runner {
   Checks checks_;
   const engine::Duration start_ = engine::SystemClock().SinceBoot();
   Step step_;
+  std::map<std::string, int> runs_;
   std::map<std::string, std::vector<Outage>> outages_;
   std::vector<Recovery> recoveries_;
 };

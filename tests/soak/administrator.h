@@ -1,0 +1,11 @@
+// The faults that an administrator of Postgres causes, by name (docs/fault-testing.md).
+
+#pragma once
+
+#include "tests/soak/faults.h"
+
+namespace soak {
+
+Faults<Pair> AdministratorsOperations();
+
+}  // namespace soak
