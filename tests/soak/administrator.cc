@@ -23,37 +23,48 @@ void RestoreTwice(const Scene& scene, Pair& /*pair*/) {
   LoseWritesTwice(scene, restore("backup", way % 2 == 0), restore("later-backup", way < 2));
 }
 
-// Waits until the replica says that the store is not its own. It must serve nothing meanwhile.
-void AwaitRefusal(Site& site, int replica) {
-  const std::string name = Numbered("replica", replica);
+void CheckNothingIsServed(const Site& site, int replica) {
   const std::vector<support::HttpRequest> requests = {
       {"GET", "/api/v1/gateway/killswitch", "", plane::Bearer(plane::kGatewayToken)},
       {"GET", "/api/hyperfleet/v1/channels", "", plane::As("operator")},
       OperatorsPost("/api/v1/users/probe/revoke-sessions")};
-  Await<Violation>(name + " refuses the empty database", [&] {
+  for (const support::HttpRequest& request : requests) {
+    const auto answer = site.Call(replica, request, kPatience);
+    if (answer.ok() && answer->status != 503) {
+      throw Violation(Numbered("replica", replica) + " answered " + request.path +
+                      " on an empty database with " + answer->Said());
+    }
+  }
+}
+
+void AwaitRefusal(Site& site, int replica) {
+  Await<Violation>(Numbered("replica", replica) + " says that the store is not its own", [&] {
     site.KeepRunning(replica);
     const auto ready = site.Call(replica, {"GET", "/readyz"}, kPatience);
-    for (const support::HttpRequest& request : requests) {
-      const auto answer = site.Call(replica, request, kPatience);
-      if (answer.ok() && answer->status != 503) {
-        throw Violation(name + " answered " + request.path + " on an empty database with " +
-                        answer->Said());
-      }
-    }
+    CheckNothingIsServed(site, replica);
     return ready.ok() && ready->status == 503 && Occurrences(ready->body, "--accept-store") > 0;
   });
 }
 
-void EndureEmptyDatabase(const Scene& scene, const Pair& pair) {
+// The victim is a witness, and may be the only one.
+void EndureEmptyDatabase(const Scene& scene, const Pair& pair, bool has_restarted) {
   Site& site = scene.site;
+  const int victim = scene.step.replica;
   for (int replica = 0; replica < kReplicas; ++replica) {
-    AwaitRefusal(site, replica);
+    CheckNothingIsServed(site, replica);
+  }
+  // The running replicas can read the database only once a start has listed its streams.
+  if (!has_restarted) {
+    site.Stop(victim, SIGTERM);
+    site.Start(victim);
+  }
+  for (int i = 0; i < kReplicas; ++i) {
+    AwaitRefusal(site, (victim + i) % kReplicas);
   }
   scene.load.RunFor(scene.step.duration / 2);
-  // The victim is a witness, and may be the only one.
-  site.Stop(scene.step.replica, scene.step.variant / 250 % 2 == 0 ? SIGKILL : SIGTERM);
-  site.Start(scene.step.replica);
-  AwaitRefusal(site, scene.step.replica);
+  site.Stop(victim, scene.step.variant / 250 % 2 == 0 ? SIGKILL : SIGTERM);
+  site.Start(victim);
+  AwaitRefusal(site, victim);
   scene.load.RunFor(scene.step.duration / 2);
   for (const std::string table : {"halo_journal", "halo_budget_buckets"}) {
     if (!plane::Must(support::Sql(pair.Url("halo"), "select from " + table)).empty()) {
@@ -63,12 +74,13 @@ void EndureEmptyDatabase(const Scene& scene, const Pair& pair) {
 }
 
 void EmptyDatabase(const Scene& scene, Pair& pair) {
+  const bool stops_replicas = scene.step.variant < 500;
   LoseWrites(scene, {.fork = [&] { scene.site.BackUp("backup"); },
                      .lose = [&] { scene.site.Empty(); },
-                     .stops_replicas = scene.step.variant < 500,
+                     .stops_replicas = stops_replicas,
                      .repair =
                          [&] {
-                           EndureEmptyDatabase(scene, pair);
+                           EndureEmptyDatabase(scene, pair, stops_replicas);
                            scene.site.Restore("backup");
                          }});
 }

@@ -12,6 +12,7 @@ namespace soak {
 namespace {
 
 constexpr char kStandbyName[] = "follower";
+constexpr char kNoNotices[] = "&options=-cclient_min_messages%3Dwarning";
 constexpr int kPoolerPort = 6432;
 
 // Debian's /usr/bin has only slow wrappers.
@@ -156,8 +157,8 @@ std::array<Pair::LogReceiver, 2> Pair::StartSubscriber() {
   RunTool({ProgramBeside(target, "pg_restore"), "--create", "--dbname", target.Url("postgres"),
            schema});
   Must(support::Sql(Url("halo"), "create publication halo_move for all tables"));
-  Must(support::Sql(target.Url("halo"), "create subscription halo_move connection '" + Url("halo") +
-                                            "' publication halo_move"));
+  Must(support::Sql(target.Url("halo") + kNoNotices, "create subscription halo_move connection '" +
+                                                         Url("halo") + "' publication halo_move"));
   Must(support::Sql(target.Url("postgres"), absl::StrFormat("alter role %s login", kServingRole)));
   AwaitTrue("the subscriber has copied the tables", target.Url("halo"),
             "select bool_and(srsubstate = 'r') from pg_subscription_rel");
@@ -175,7 +176,7 @@ void Pair::MoveToSubscriber() {
             absl::StrFormat("select confirmed_flush_lsn >= '%s' from pg_replication_slots "
                             "where slot_name = 'halo_move'",
                             Must(support::SqlValue(old, "select pg_current_wal_lsn()"))));
-  Must(support::Sql(standby().Url("halo"), "drop subscription halo_move"));
+  Must(support::Sql(standby().Url("halo") + kNoNotices, "drop subscription halo_move"));
   primary_ = 1 - primary_;
 }
 

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 #include <iostream>
+#include <sstream>
 
 #include <absl/strings/str_format.h>
 
@@ -254,7 +255,12 @@ std::string Site::Logs() const {
   constexpr std::size_t kShownBytes = 3000;
   std::string logs;
   for (int replica = 0; replica < kReplicas; ++replica) {
-    const std::string log = Log(replica);
+    // The lines of the answers would push their causes out.
+    std::istringstream lines(Log(replica));
+    std::string log;
+    for (std::string line; std::getline(lines, line);) {
+      log += line.find(R"("message":"answered")") == std::string::npos ? line + "\n" : "";
+    }
     logs += "The log of " + Numbered("replica", replica) + " ends with:\n" +
             log.substr(log.size() < kShownBytes ? 0 : log.find('\n', log.size() - kShownBytes) + 1);
   }
