@@ -68,6 +68,7 @@ TEST_P(StoreIdentityTest, RefusesAnEmptyDatabaseUntilItsBackupIsRestored) {
 TEST_P(StoreIdentityTest, TakesNothingFromAnotherStoreWhileItRuns) {
   Revoke();
   Fill("false");
+  ASSERT_NO_FATAL_FAILURE(ExpectRefusal("none"));
   WriteWithoutCache();
   ASSERT_NO_FATAL_FAILURE(ExpectRefusal(StoreId()));
   Fill("true");
