@@ -8,6 +8,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
+#include "engine/replica_note.h"
 #include "engine/roster.h"
 
 namespace engine {
@@ -91,14 +92,14 @@ void Heartbeat::BeatUntilStopped() {
 
 void Heartbeat::BeatOnce() {
   const std::vector<FoldedStream> folded = Folded();
-  Replica self{options_.replica, {}, options_.feature_level, folded};
+  Replica self{options_.replica, {}, options_.feature_level, folded, options_.version};
   if (options_.roster != nullptr) {
     options_.roster->AppendNote(self.streams);
+    TakeNote(self);
   }
   const Duration sent = SystemClock().SinceBoot();
   const absl::StatusOr<Pulse> pulse = presence_.Beat(self, Deadline::After(options_.timeout));
   if (pulse.ok()) {
-    // The notes of two replicas differ, so they must never be compared as states.
     Remember(folded, pulse->life);
     Compare(*pulse);
     const Duration patience = kSilentIntervals * options_.interval;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/common/version.h"
+#include "engine/postgres/vacuum_watch.h"
 
 namespace api {
 namespace {
@@ -70,6 +71,15 @@ void AddWakeUps(const Stats& stats, Samples& samples) {
   add("polled", stats.wake_ups_polled);
 }
 
+void AddVacuum(const engine::postgres::VacuumStats& stats, Samples& samples) {
+  samples.Gauge("halo_db_vacuum_blocked_seconds",
+                "How long this replica has seen a snapshot, transaction or slot block vacuum.",
+                std::chrono::duration<double>(stats.blocked_for.load()).count());
+  samples.Counter("halo_db_row_work_seconds_total",
+                  "The database's time for leases, key-value rows and budgets, without commits.",
+                  static_cast<double>(stats.row_work_micros) / 1e6);
+}
+
 }  // namespace
 
 void AddDatabase(const Stats& stats, Samples& samples) {
@@ -92,6 +102,7 @@ void AddDatabase(const Stats& stats, Samples& samples) {
                 WithApiLabels({}));
   AddQueries(stats.queries, samples);
   AddWakeUps(stats, samples);
+  AddVacuum(engine::postgres::VacuumStatsOfProcess(), samples);
   samples.Counter("halo_db_connects_total", "Connections made.", stats.connects.load());
   double synchronous = 0;
   for (const auto& [name, value] : stats.facts()) {

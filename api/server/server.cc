@@ -89,6 +89,7 @@ absl::Status Server::Serve(engine::Engine& engine) {
   has_engine_ = true;
   StoreOptions store;
   store.heartbeat.replica = NewReplicaName();
+  store.heartbeat.version = OwnVersion();
   store.heartbeat.feature_level = schemas::OwnFeatureLevel();
   store.max_queue = options_.transport.max_queue;
   store.snapshots.dir = options_.snapshot_dir;

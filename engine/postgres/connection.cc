@@ -63,6 +63,19 @@ DbError KindOf(std::string_view sqlstate) {
   }
 }
 
+// The text may be translated, and the code is that of most warnings, but the source file tells. A
+// proxy may leave that out, and a fork of Postgres may wait elsewhere.
+bool MayMeanCutWait(const char* source_file, std::string_view message) {
+  return source_file == nullptr || std::string_view(source_file).ends_with("syncrep.c") ||
+         message.find("synchronous") != std::string_view::npos;
+}
+
+// We also roll back after a failed COMMIT, which has ended the transaction.
+bool IsNeedlessRollback(const PGresult* notice) {
+  const char* sqlstate = PQresultErrorField(notice, PG_DIAG_SQLSTATE);
+  return sqlstate != nullptr && std::string_view(sqlstate) == "25P01";
+}
+
 // How long a statement may take before the log tells of it.
 constexpr Duration kSlowStatement = std::chrono::milliseconds(200);
 
@@ -147,12 +160,20 @@ absl::Status Connection::CloseOnError(absl::Status status) {
 void Connection::OnNotice(void* self, const PGresult* notice) {
   const char* severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
   const std::string_view level = severity == nullptr ? "WARNING" : severity;
+  Connection& connection = *static_cast<Connection*>(self);
   if (level == "FATAL" || level == "PANIC") {
-    static_cast<Connection*>(self)->ended_ = true;
+    connection.ended_ = true;
   }
-  if (level == "WARNING") {
-    const char* message = PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY);
-    static_cast<Connection*>(self)->warnings_.emplace_back(message == nullptr ? "" : message);
+  if (level != "WARNING") {
+    return;
+  }
+  const char* primary = PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY);
+  const std::string message = primary == nullptr ? "" : primary;
+  const char* source_file = PQresultErrorField(notice, PG_DIAG_SOURCE_FILE);
+  if (GUARD("postgres.other-warnings", MayMeanCutWait(source_file, message))) {
+    connection.warnings_.push_back(message);
+  } else if (!IsNeedlessRollback(notice) && !std::exchange(connection.has_logged_warning_, true)) {
+    Log(Severity::kWarning, "the database sent a warning", {{"warning", message}});
   }
 }
 

@@ -50,6 +50,13 @@ struct Step {
 // watchdog finds it on the server. The high half of a mark is this number, "halo" in ASCII.
 inline constexpr std::int64_t kMarkClass = 1751215215;
 
+// What the applied migrations say about heartbeats and older releases.
+struct SchemaState {
+  bool has_beats = false;            // The table halo_beats exists.
+  std::uint32_t required_level = 0;  // See Engine::required_level.
+  friend bool operator==(const SchemaState&, const SchemaState&) = default;
+};
+
 // How a pipeline went.
 struct RunOutcome {
   absl::Status status;          // Of the first step that failed.
@@ -104,7 +111,7 @@ class Connection {
   // Runs `body` with libpqxx, without a deadline, and turns what it throws into a status.
   absl::Status WithPqxx(const std::function<absl::Status(pqxx::nontransaction&)>& body);
 
-  // Returns the server's warnings since the last call. For use inside WithPqxx.
+  // Returns the warnings (see Result) since the last call. For use inside WithPqxx.
   std::vector<std::string> TakeWarnings() { return std::exchange(warnings_, {}); }
 
   // A lock that is not granted in time is no error in itself: a campaign for a lease that somebody
@@ -142,6 +149,9 @@ class Connection {
   // Whether it may call the routines (routines.h).
   bool has_routines() const { return has_routines_; }
   void set_has_routines(bool has) { has_routines_ = has; }
+  // As of the connect, or of the last heartbeat on this connection.
+  SchemaState schema() const { return schema_; }
+  void set_schema(SchemaState schema) { schema_ = schema; }
 
  private:
   Connection(PGconn* raw, std::shared_ptr<Stats> stats);
@@ -179,6 +189,8 @@ class Connection {
   bool must_be_synchronous_ = false;
   std::optional<bool> has_timeline_;
   bool has_routines_ = false;
+  SchemaState schema_;
+  bool has_logged_warning_ = false;
   std::map<std::string, SqlKind, std::less<>> prepared_;  // By name.
   bool ended_ = false;  // The server said goodbye while nobody asked.
   char* copy_row_ = nullptr;

@@ -6,6 +6,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/postgres/beat_rows.h"
 #include "engine/postgres/long_transaction.h"
 #include "engine/postgres/schema.h"
 
@@ -17,9 +18,10 @@ where exists (select 1 from halo_journal where stream_id = s.stream_id))sql"};
 
 absl::StatusOr<std::string> SchemaToDump(Connection& connection) {
   std::optional<std::string> schema;
-  RETURN_IF_ERROR(connection.WithPqxx([&schema](pqxx::nontransaction& work) -> absl::Status {
+  RETURN_IF_ERROR(connection.WithPqxx([&](pqxx::nontransaction& work) -> absl::Status {
     ASSIGN_OR_RETURN(schema, FindSchema(work));
     const auto applied = schema ? ReadApplied(work, *schema) : std::vector<AppliedMigration>();
+    connection.set_schema(SchemaStateOf(applied));
     return applied.size() <= EmbeddedMigrations().size()
                ? CheckApplied(EmbeddedMigrations(), applied)
                : absl::FailedPreconditionError(
@@ -84,11 +86,13 @@ absl::Status DumpSideTable(LongTransaction& transaction, const SideTable& table,
   }
 }
 
-absl::StatusOr<DumpRemarks> ReadRemarks(LongTransaction& transaction, const char* skipped_table) {
+absl::StatusOr<DumpRemarks> ReadRemarks(LongTransaction& transaction, const Statements& statements,
+                                        const char* skipped_table) {
   ASSIGN_OR_RETURN(const bool exists, TableExists(transaction, skipped_table));
   const std::string sql = absl::StrFormat(
-      "select count(*), %s from halo_heartbeat where at > now() - interval '3 seconds'",
-      exists ? absl::StrFormat("(select count(*) from %s)", skipped_table) : "0::int8");
+      "select count(*), %s from (%s) r",
+      exists ? absl::StrFormat("(select count(*) from %s)", skipped_table) : "0::int8",
+      RecentReplicasSql(statements.quoted_schema, transaction.connection().schema(), 3));
   ASSIGN_OR_RETURN(const Result counts, transaction.Run({"", sql}));
   return DumpRemarks{counts.Int64(0, 0), counts.Int64(0, 1)};
 }
@@ -101,7 +105,15 @@ absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& 
   ASSIGN_OR_RETURN(const std::string schema, SchemaToDump(*connection));
   const Statements statements(schema);
   LongTransaction transaction(std::move(connection));
-  RETURN_IF_ERROR(transaction.Begin(statements.scan_begin));
+  std::vector<Statement> locks = {statements.scan_lock};
+  for (const SideTable& table : SideTables()) {
+    const std::string name = statements.quoted_schema + "." + table.name;
+    ASSIGN_OR_RETURN(const bool exists, TableExists(transaction, name));
+    if (exists) {
+      locks.push_back({"", "lock table " + name + " in access share mode"});
+    }
+  }
+  RETURN_IF_ERROR(transaction.Begin(statements.scan_begin, locks));
   RETURN_IF_ERROR(transaction
                       .Run({"", "select pg_catalog.set_config('search_path', $1::text, true)"},
                            Params().Text(statements.schema_path))
@@ -112,7 +124,7 @@ absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& 
     ASSIGN_OR_RETURN(const bool exists, TableExists(transaction, table.name));
     RETURN_IF_ERROR(exists ? DumpSideTable(transaction, table, sink) : absl::OkStatus());
   }
-  return ReadRemarks(transaction, skipped_table);
+  return ReadRemarks(transaction, statements, skipped_table);
 }
 
 }  // namespace engine::postgres

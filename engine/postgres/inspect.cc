@@ -3,6 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/status_macros.h"
+#include "engine/postgres/beat_rows.h"
 #include "engine/postgres/rights.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/server_facts.h"
@@ -40,7 +41,8 @@ absl::Status InspectServer(Connection& connection, Inspection& found) {
   found.version = absl::StrFormat("%d.%d", facts.version / 10000, facts.version % 10000);
   found.certificate = connection.ServerCertificate();
   found.server_fit = CheckFacts(facts, /*require_synchronous=*/false);
-  found.takes_writes = !facts.in_recovery && facts.default_transaction_read_only != "on";
+  found.takes_writes =
+      !facts.in_recovery && !facts.is_subscriber && facts.default_transaction_read_only != "on";
   found.is_durable = facts.fsync == "on" && facts.full_page_writes == "on";
   found.is_synchronous = facts.has_synchronous_standby();
   const Timestamp sent = SystemClock().Now();
@@ -83,12 +85,11 @@ absl::Status InspectSchema(pqxx::nontransaction& work, Inspection& found) {
   found.can_edit_journal = Exec(work, "select pg_catalog.has_table_privilege($1::text, 'update')",
                                 in + ".halo_journal")[0][0]
                                .as<bool>();
-  const std::string since =
-      "select replica from " + in + ".halo_heartbeat where at > now() - interval ";
-  if (found.missing_rights.empty() && !work.exec(since + "'10 seconds'").empty()) {
-    // A stopped replica's row stays for a while. A live one renews its row twice a second.
+  const SchemaState state = SchemaStateOf(applied);
+  if (found.missing_rights.empty() && !work.exec(RecentReplicasSql(in, state, 10)).empty()) {
+    // A stopped replica's row stays for a while. A live one writes one twice a second.
     work.exec("select pg_catalog.pg_sleep(2)");
-    for (const auto& row : work.exec(since + "'2 seconds'")) {
+    for (const auto& row : work.exec(RecentReplicasSql(in, state, 2))) {
       found.replicas.push_back(row[0].as<std::string>());
     }
   }

@@ -4,6 +4,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/postgres/barrier.h"
 #include "engine/postgres/long_transaction.h"
 #include "engine/postgres/nested_limits.h"
 #include "engine/postgres/schema.h"
@@ -60,6 +61,7 @@ class PostgresLoader final : public Loader {
       RETURN_IF_ERROR(table.is_transient ? absl::OkStatus() : CheckEmpty(table.name));
     }
     RETURN_IF_ERROR(transaction_.connection().WithPqxx([this](pqxx::nontransaction& work) {
+      required_level_ = SchemaStateOf(ReadApplied(work, statements_.schema)).required_level;
       return InsertCatalogue(work, statements_.schema, catalogue_);
     }));
     ASSIGN_OR_RETURN(const AllTails ends, transaction_.ReadTails(statements_, catalogue_));
@@ -68,6 +70,14 @@ class PostgresLoader final : public Loader {
   }
 
   Timestamp started_at() const override { return started_at_; }
+
+  std::uint32_t required_level() const override { return required_level_; }
+
+  absl::Status SetRequiredLevel(std::uint32_t level) override {
+    ASSIGN_OR_RETURN(const Result found, Run(CanSetBarrierSql()));
+    RETURN_IF_ERROR(CheckCanSetBarrier(found, level));
+    return Run(SetBarrierSql(level)).status();
+  }
 
   absl::Status SetFloor(StreamId stream, const Floor& floor) override {
     Params params;
@@ -124,6 +134,7 @@ class PostgresLoader final : public Loader {
   const Statements statements_;
   const Catalogue catalogue_;
   Timestamp started_at_;
+  std::uint32_t required_level_ = 0;
 };
 
 }  // namespace

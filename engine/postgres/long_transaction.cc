@@ -30,8 +30,11 @@ absl::StatusOr<std::unique_ptr<Connection>> ConnectToFirst(const Options& option
   return first_failure;
 }
 
-absl::Status LongTransaction::Begin(const Statement& begin) {
+absl::Status LongTransaction::Begin(const Statement& begin, const std::vector<Statement>& locks) {
   RETURN_IF_ERROR(Run(begin).status());
+  for (const Statement& lock : locks) {
+    RETURN_IF_ERROR(Run(lock).status());
+  }
   return Run(kLiftTimeoutsSql).status();
 }
 

@@ -19,8 +19,8 @@ class LongTransaction {
 
   Connection& connection() { return *connection_; }
 
-  // Runs `begin`, and lifts the role's timeouts.
-  absl::Status Begin(const Statement& begin);
+  // Runs `begin`, takes `locks` before the snapshot, and lifts the role's timeouts.
+  absl::Status Begin(const Statement& begin, const std::vector<Statement>& locks = {});
   absl::StatusOr<Result> Run(const Statement& statement, Params params = {});
   absl::StatusOr<AllTails> ReadTails(const Statements& statements, const Catalogue& catalogue);
   absl::Status ReadJournal(const Statements& statements, const Catalogue& catalogue,

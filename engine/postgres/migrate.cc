@@ -17,7 +17,9 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/lineage.h"
 #include "engine/postgres/address.h"
+#include "engine/postgres/barrier.h"
 #include "engine/postgres/rights.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
@@ -101,6 +103,10 @@ absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schem
                         migration.min_binary_schema));
     names.push_back(migration.name);
   }
+  // No older release has served a new database, so nobody needs a way back.
+  if (GUARD("postgres.only-new-is-finished", applied.empty())) {
+    work.exec(SetBarrierSql(kLineageLevel).sql);
+  }
   return CheckApplied(migrations, ReadApplied(work, schema));
 }
 
@@ -116,6 +122,9 @@ absl::Status Grant(pqxx::transaction_base& work, const std::string& schema,
     if (HasTable(work, schema, table)) {
       work.exec(absl::StrFormat("grant %s on %s.%s%s", rights, in, table, to));
     }
+  }
+  if (HasTable(work, schema, "halo_beats")) {
+    work.exec("grant update (min_binary_schema) on " + in + ".halo_schema_migrations" + to);
   }
   for (const char* routine : kRoutines) {
     const std::string name = in + "." + routine;

@@ -141,7 +141,8 @@ Pool::Lease Pool::Ready(Lease lease) {
 bool Pool::IsStale(const Idle& idle, Duration now) const {
   const Duration made = idle.connection->connected_at();
   const Duration spread = max_lifetime_ / 10 / 1009 * (made.count() % 1009);
-  return now - idle.since > max_idle_time_ || now - made > max_lifetime_ - spread;
+  return made < retired_before_.load() || now - idle.since > max_idle_time_ ||
+         now - made > max_lifetime_ - spread;
 }
 
 // The one used last is the likeliest to be good. Looking at it costs a system call; what is found

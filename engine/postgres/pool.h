@@ -13,6 +13,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -76,7 +77,7 @@ class Pool {
   // The same without waiting: nothing when there is no place, or no connection at hand.
   std::optional<Lease> TryAcquire(Lane lane);
 
-  // Makes the watchdog look soon. Never blocks, like the next three, which the watchdog calls.
+  // Makes the watchdog look soon. Never blocks, like the next four, which the watchdog calls.
   void WakeWatchdog();
   // Returns the marks of the abandoned commits.
   std::vector<std::int64_t> AbandonedCommits();
@@ -85,6 +86,8 @@ class Pool {
   // `look` is how the watchdog's query went. `is_standby_away` says that a commit has waited for
   // long.
   void NoteLook(absl::Status look, bool is_standby_away);
+  // Hands out none of the present connections again.
+  void RetireConnections() { retired_before_ = SystemClock().SinceBoot(); }
 
  private:
   static constexpr std::size_t kLanes = 6;
@@ -114,6 +117,7 @@ class Pool {
   const std::size_t max_idle_;
   const Duration max_lifetime_;
   const Duration max_idle_time_;
+  std::atomic<Duration> retired_before_{};
   ReconnectGate gate_;
   Mutex mutex_;
   CondVar freed_;

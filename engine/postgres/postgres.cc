@@ -9,7 +9,9 @@
 #include "engine/base/status_message.h"
 #include "engine/postgres/address.h"
 #include "engine/postgres/append_probe.h"
+#include "engine/postgres/barrier.h"
 #include "engine/postgres/budgets.h"
+#include "engine/postgres/catalogue.h"
 #include "engine/postgres/incarnation.h"
 #include "engine/postgres/journal.h"
 #include "engine/postgres/key_value.h"
@@ -44,9 +46,12 @@ class PostgresEngine final : public Engine {
  public:
   // Leases go by `direct`, and so does the listener if there is one.
   PostgresEngine(Catalogue catalogue, const Options& options, Connector connector, Connector direct,
-                 const std::string& schema, bool listens)
-      : stats_(options.stats),
+                 const std::string& schema, std::uint32_t required_level, bool listens)
+      : catalogue_(catalogue),
+        stats_(options.stats),
         listens_(listens),
+        request_timeout_(options.request_timeout),
+        required_level_(required_level),
         connector_(std::move(connector)),
         direct_(std::move(direct)),
         statements_(schema),
@@ -60,7 +65,7 @@ class PostgresEngine final : public Engine {
                  options.request_timeout, kLifetimeInPauses * options.streak_pause),
         key_value_(statements_, pool_, lives_, options.request_timeout),
         leases_(statements_, pool_, lives_),
-        presence_(statements_, pool_, lives_, journal_.guesser()),
+        presence_(statements_, pool_, lives_, journal_.guesser(), required_level_),
         budgets_(MakeBudgets(statements_, pool_, lives_, options.request_timeout)) {}
 
   Journal& journal() override { return journal_; }
@@ -93,13 +98,28 @@ class PostgresEngine final : public Engine {
     return std::make_unique<Listener>(std::move(backend), target, stats_);
   }
 
+  std::uint32_t required_level() const override { return required_level_; }
+
+  absl::Status RequireLevel(std::uint32_t level, Deadline deadline) override {
+    deadline = deadline.EarlierOf(Deadline::After(request_timeout_));
+    ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, deadline));
+    RETURN_IF_ERROR(RequireLevelOn({*lease, statements_, lives_, deadline}, level));
+    if (level != 0) {
+      required_level_ = level;
+    }
+    return absl::OkStatus();
+  }
+
   std::string backend() const override { return "postgres"; }
 
  private:
   absl::StatusOr<std::unique_ptr<Connection>> Connect(const Connector& way, Deadline deadline) {
-    return way.Connect(statements_, deadline, [this](Connection& connection, Deadline share) {
+    const auto admit = [this](Connection& connection, Deadline share) {
       return AdmitServer({connection, statements_, lives_, share});
-    });
+    };
+    ASSIGN_OR_RETURN(auto connection, way.Connect(statements_, deadline, admit));
+    RETURN_IF_ERROR(RegisterMissingStreams(*connection, statements_, catalogue_, deadline));
+    return connection;
   }
 
   absl::Status Ping(Deadline deadline) {
@@ -129,8 +149,11 @@ class PostgresEngine final : public Engine {
     return absl::OkStatus();
   }
 
+  const Catalogue catalogue_;  // The watchdog may still connect when the journal is gone.
   const std::shared_ptr<Stats> stats_;
   const bool listens_;
+  const Duration request_timeout_;
+  std::atomic<std::uint32_t> required_level_;
   const Connector connector_;
   const Connector direct_;
   const Statements statements_;
@@ -169,7 +192,9 @@ absl::StatusOr<std::string> PrepareSchema(Connection& connection, const Catalogu
           "the database has none of our tables; run `halo-server migrate`");
     }
     schema = *found;
-    RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), ReadApplied(work, schema)));
+    const std::vector<AppliedMigration> applied = ReadApplied(work, schema);
+    RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), applied));
+    connection.set_schema(SchemaStateOf(applied));
     RETURN_IF_ERROR(InsertCatalogue(work, schema, catalogue));
     work.exec("commit");
     return absl::OkStatus();
@@ -267,7 +292,8 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options&
   const bool listens = options.wake_ups && options.max_conns > kLeastConnections &&
                        (has_direct || !connection->pooled());
   return std::make_unique<PostgresEngine>(std::move(catalogue), options, std::move(connector),
-                                          std::move(direct), schema, listens);
+                                          std::move(direct), schema,
+                                          connection->schema().required_level, listens);
 }
 
 }  // namespace engine::postgres

@@ -1,10 +1,11 @@
 // PostgresPresence: the seam of engine/presence.h in SQL.
 //
-// A beat is one transaction in one round trip: the life is noted, our row is put in its place, old
-// rows are removed, the others' are read, COMMIT. It touches no row that another replica writes.
+// A beat is one transaction in one round trip. It notes the life, removes old rows, writes ours and
+// reads the others'. It also reads the migrations, which say what tables the next beat writes to.
 
 #pragma once
 
+#include <atomic>
 #include <optional>
 #include <string>
 
@@ -19,9 +20,14 @@ namespace engine::postgres {
 // Thread-safe; its calls block.
 class PostgresPresence final : public Presence {
  public:
-  // All must outlive it.
-  PostgresPresence(const Statements& statements, Pool& pool, Lives& lives, Guesser& guesser)
-      : statements_(statements), pool_(pool), lives_(lives), guesser_(guesser) {}
+  // All must outlive it. Each beat updates `required_level`.
+  PostgresPresence(const Statements& statements, Pool& pool, Lives& lives, Guesser& guesser,
+                   std::atomic<std::uint32_t>& required_level)
+      : statements_(statements),
+        pool_(pool),
+        lives_(lives),
+        guesser_(guesser),
+        required_level_(required_level) {}
 
   absl::StatusOr<Life> NoteLife(Deadline deadline) override;
   absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) override;
@@ -33,6 +39,7 @@ class PostgresPresence final : public Presence {
     Timestamp at;
     std::int32_t journal_oid = 0;
     std::uint64_t epoch = 0;
+    bool is_in_beats = false;
   };
   struct Written {
     Life life;
@@ -41,13 +48,16 @@ class PostgresPresence final : public Presence {
   };
 
   // Runs `steps` in a transaction of its own, after the life was noted.
-  absl::StatusOr<Written> Write(std::vector<Step> steps, Deadline deadline);
-  void AddRestoreCheck(const EpochStatements& epochs, std::vector<Step>& steps);
+  absl::StatusOr<Written> Write(const Pool::Lease& lease, std::vector<Step> steps,
+                                Deadline deadline);
+  void AddRestoreCheck(const EpochStatements& epochs, SchemaState schema, std::vector<Step>& steps);
+  absl::StatusOr<Pulse> BeatOn(const Pool::Lease& lease, const Replica& self, Deadline deadline);
 
   const Statements& statements_;
   Pool& pool_;
   Lives& lives_;
   Guesser& guesser_;
+  std::atomic<std::uint32_t>& required_level_;
   Mutex mutex_;
   std::optional<LastBeat> last_beat_ ABSL_GUARDED_BY(mutex_);
 };

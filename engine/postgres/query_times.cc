@@ -17,7 +17,9 @@ std::size_t TableOf(std::string_view sql) {
   const std::string_view rest = sql.substr(begin);
   const std::string_view name =
       rest.substr(0, rest.find_first_not_of("abcdefghijklmnopqrstuvwxyz_"));
-  const auto* const found = std::ranges::find(kSqlTableNames, name);
+  // Both tables of heartbeats share a label.
+  const auto* const found =
+      std::ranges::find(kSqlTableNames, name == "halo_beats" ? "halo_heartbeat" : name);
   return found == std::end(kSqlTableNames)
              ? 0
              : static_cast<std::size_t>(found - std::begin(kSqlTableNames));

@@ -65,6 +65,22 @@ absl::StatusOr<Result> Result::OfRecords(std::string_view bytes) {
   return result;
 }
 
+// An array has 12 bytes that begin with its number of dimensions, 8 bytes for each of those, and
+// then each element's length or -1, and its bytes.
+std::vector<std::string_view> Result::Elements(int row, int column) const {
+  const std::string_view bytes = Bytes(row, column);
+  std::vector<std::string_view> elements;
+  std::size_t at = 12 + 8 * static_cast<std::size_t>(WireInt32(bytes.data()));
+  while (at + 4 <= bytes.size()) {
+    const std::int32_t size = WireInt32(&bytes[at]);
+    at += 4;
+    if (size >= 0) {
+      at += elements.emplace_back(bytes.substr(at, size)).size();
+    }
+  }
+  return elements;
+}
+
 std::string_view Result::message() const {
   const std::string_view primary = Field(PG_DIAG_MESSAGE_PRIMARY);
   return primary.empty() ? std::string_view(PQresultErrorMessage(result_.get())) : primary;

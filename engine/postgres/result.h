@@ -53,8 +53,10 @@ class Result {
   std::int64_t Int64(int row, int column) const { return WireInt64(Value(row, column)); }
   bool Bool(int row, int column) const { return *Value(row, column) != 0; }
   Timestamp Time(int row, int column) const { return WireTimestamp(Value(row, column)); }
+  // Returns the bytes of an array's elements, without the nulls.
+  std::vector<std::string_view> Elements(int row, int column) const;
 
-  // Warnings that the server sent before this answer and after the one before it.
+  // The warnings since the previous answer that can mean a cut wait for a synchronous standby.
   const std::vector<std::string>& warnings() const { return warnings_; }
   void set_warnings(std::vector<std::string> warnings) { warnings_ = std::move(warnings); }
 

@@ -7,7 +7,7 @@
 namespace engine::postgres {
 
 // What a serving process does to each table. Only compaction removes rows of the journal and
-// raises floors.
+// raises floors. It may also update the one column that holds the version barrier.
 inline constexpr std::pair<const char*, const char*> kRights[] = {
     {"select", "halo_schema_migrations"},
     {"select, insert, update", "halo_streams"},
@@ -17,6 +17,7 @@ inline constexpr std::pair<const char*, const char*> kRights[] = {
     {"select, insert, delete", "halo_idempotency"},
     {"select, insert", "halo_epoch"},
     {"select, insert, update, delete", "halo_heartbeat"},
+    {"select, insert, update, delete", "halo_beats"},  // Locking a row needs `update`.
     {"select, insert, update, delete", "halo_budget_buckets"},
     {"select, insert, update, delete", "halo_budget_batches"},
     {"select, insert, update, delete", "halo_budget_reservations"},

@@ -203,6 +203,9 @@ Params TailsParams(const Catalogue& catalogue) {
 }
 
 absl::StatusOr<AllTails> TailsOf(const Catalogue& catalogue, const Result& result) {
+  if (result.rows() == 0) {
+    return absl::UnavailableError("the database has no streams: it is empty, or being restored");
+  }
   AllTails all;
   ASSIGN_OR_RETURN(all.origin, OriginOf(result, kTailServerStart));
   all.clock = result.Time(0, kTailNow);

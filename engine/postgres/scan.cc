@@ -107,13 +107,17 @@ absl::StatusOr<AllTails> BeginScan(Connection& connection, const Statements& sta
       "",
       "select pg_catalog.set_config('idle_in_transaction_session_timeout', '0', true),"
       " pg_catalog.set_config('tcp_user_timeout', '0', true)"};
+  // Unlike a query, this takes no snapshot.
+  const Statement lock_limit{"", "set local lock_timeout = " + LimitsFor(deadline).LockText()};
   const RunOutcome begun = connection.Run({{statements.scan_begin, {}},
+                                           {lock_limit, {}},
+                                           {statements.scan_lock, {}},
                                            statements.Pins(deadline),
                                            {no_idle_limit, {}},
                                            {statements.tails, TailsParams(catalogue)}},
                                           deadline);
   RETURN_IF_ERROR(begun.status);
-  return TailsOf(catalogue, begun.results[3]);
+  return TailsOf(catalogue, begun.results.back());
 }
 
 absl::Status CopyRows(Connection& connection, const Statements& statements, const CopyRange& range,

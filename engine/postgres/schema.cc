@@ -4,6 +4,9 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/status_macros.h"
+#include "engine/lineage.h"
+
 namespace engine::postgres {
 namespace {
 
@@ -71,6 +74,24 @@ absl::Status CheckApplied(const std::vector<Migration>& known,
     }
   }
   return absl::OkStatus();
+}
+
+SchemaState SchemaStateOf(const std::vector<AppliedMigration>& applied) {
+  const auto row = std::ranges::find(applied, kBarrierSchema, &AppliedMigration::version);
+  if (row == applied.end()) {
+    return {};
+  }
+  return {true, row->min_binary_schema >= kBarrierSchema ? kLineageLevel : 0};
+}
+
+absl::StatusOr<SchemaState> CheckSchemaRows(const Result& rows) {
+  std::vector<AppliedMigration> applied;
+  applied.reserve(static_cast<std::size_t>(rows.rows()));
+  for (int row = 0; row < rows.rows(); ++row) {
+    applied.push_back({rows.Int32(row, 0), std::string(rows.Bytes(row, 1)), rows.Int32(row, 2)});
+  }
+  RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), applied));
+  return SchemaStateOf(applied);
 }
 
 // Sends simple queries only, for the reason that migrate.cc gives.

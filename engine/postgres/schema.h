@@ -12,6 +12,7 @@
 #include <absl/status/statusor.h>
 
 #include "engine/journal.h"
+#include "engine/postgres/connection.h"
 #include "engine/postgres/migration_file.h"
 #include "engine/postgres/pqxx_shim.h"
 
@@ -35,6 +36,13 @@ std::vector<AppliedMigration> ReadApplied(pqxx::transaction_base& work, const st
 // not optional, and whatever is newer accepts it. Fails with kFailedPrecondition.
 absl::Status CheckApplied(const std::vector<Migration>& known,
                           const std::vector<AppliedMigration>& applied);
+
+// This migration adds halo_beats, and its row holds the version barrier.
+inline constexpr int kBarrierSchema = 6;
+SchemaState SchemaStateOf(const std::vector<AppliedMigration>& applied);
+
+// Takes the result of Statements::applied. Fails as CheckApplied does for this binary.
+absl::StatusOr<SchemaState> CheckSchemaRows(const Result& rows);
 
 // Inserts the streams that the store lacks. Fails with kFailedPrecondition when a stream has
 // another name or number there.

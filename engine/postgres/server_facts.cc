@@ -29,6 +29,17 @@ const Statement& kFactsSql = *new Statement{
     " (extract(epoch from pg_catalog.current_setting('statement_timeout')::pg_catalog.interval)"
     " * 1000)::int4, pg_catalog.pg_is_in_recovery()"};
 
+// If the search path has no journal, any one counts, as in FindSchema.
+const Statement& kSubscriberSql =
+    *new Statement{.name = "",
+                   .sql =
+                       "select exists (select from pg_catalog.pg_subscription_rel r"
+                       " join pg_catalog.pg_subscription s on s.oid = r.srsubid"
+                       " join pg_catalog.pg_class c on c.oid = r.srrelid"
+                       " where s.subenabled and c.relname = 'halo_journal'"
+                       " and c.oid = coalesce(pg_catalog.to_regclass('halo_journal'), c.oid))",
+                   .is_optional = true};
+
 // Ours are never weaker than `on`; see Statements.
 std::string OurCommit(const ServerFacts& facts) {
   return facts.synchronous_commit == "remote_apply" ? "remote_apply" : "on";
@@ -45,8 +56,8 @@ bool ServerFacts::has_synchronous_standby() const {
 }
 
 absl::StatusOr<ServerFacts> ReadFacts(Connection& connection, Deadline deadline) {
-  const RunOutcome outcome = connection.Run({{kFactsSql, {}}}, deadline);
-  RETURN_IF_ERROR(outcome.status);
+  const RunOutcome outcome = connection.Run({{kFactsSql, {}}, {kSubscriberSql, {}}}, deadline);
+  RETURN_IF_ERROR(absl::IsUnimplemented(outcome.status) ? absl::OkStatus() : outcome.status);
   const Result& row = outcome.results[0];
   const auto text = [&row](int column) { return std::string(row.Bytes(0, column)); };
   ServerFacts facts;
@@ -62,7 +73,14 @@ absl::StatusOr<ServerFacts> ReadFacts(Connection& connection, Deadline deadline)
   facts.session_replication_role = text(9);
   facts.statement_timeout_ms = row.Int32(0, 10);
   facts.in_recovery = row.Bool(0, 11);
+  facts.is_subscriber = outcome.status.ok() && outcome.results[1].Bool(0, 0);
   return facts;
+}
+
+absl::StatusOr<bool> IsSubscriber(Connection& connection, Deadline deadline) {
+  const RunOutcome outcome = connection.Run({{kSubscriberSql, {}}}, deadline);
+  RETURN_IF_ERROR(outcome.status);
+  return outcome.results[0].Bool(0, 0);
 }
 
 absl::Status CheckFacts(const ServerFacts& facts, bool require_synchronous) {

@@ -32,6 +32,7 @@ struct ServerFacts {
   std::string session_replication_role;
   int statement_timeout_ms = 0;
   bool in_recovery = false;
+  bool is_subscriber = false;  // See IsSubscriber; false if the server does not tell.
 
   bool has_synchronous_standby() const;
 };
@@ -39,6 +40,12 @@ struct ServerFacts {
 bool NamesAStandby(std::string_view synchronous_standby_names);
 
 absl::StatusOr<ServerFacts> ReadFacts(Connection& connection, Deadline deadline);
+
+// Returns whether an enabled logical subscription fills the journal. Such a database takes writes,
+// but is a standby to us. Fails with kUnimplemented if the role may not see subscriptions.
+absl::StatusOr<bool> IsSubscriber(Connection& connection, Deadline deadline);
+inline constexpr char kSubscriberMessage[] =
+    "a subscription fills the journal, so the database is a standby";
 
 // Whether we can keep what we promise there. Fails with kFailedPrecondition for
 //   - a server older than Postgres 14,

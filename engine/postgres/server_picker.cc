@@ -141,6 +141,8 @@ std::optional<PickedServer> ServerPicker::TryHost(const ServerParams& host, Dead
       search.Note(server, asked.status());
     } else if (GUARD_AGAINST("postgres.skip-standby", asked->facts.in_recovery)) {
       search.NoteReadOnly(server, "the database is a standby");
+    } else if (GUARD_AGAINST("postgres.skip-subscriber", asked->facts.is_subscriber)) {
+      search.NoteReadOnly(server, kSubscriberMessage);
     } else if (asked->facts.default_transaction_read_only == "on") {
       search.NoteReadOnly(server, "default_transaction_read_only is on");
       // Any other frozen server may be the outdated copy that a move left behind.

@@ -10,7 +10,6 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/postgres/migration_file.h"
 #include "engine/postgres/routines.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/server_facts.h"
@@ -46,13 +45,9 @@ absl::Status EnableKeepalives(Connection& connection, Deadline deadline) {
 absl::Status CheckSchema(Connection& connection, const Statements& statements, Deadline deadline) {
   const RunOutcome outcome = connection.Run({{statements.applied, {}}}, deadline);
   RETURN_IF_ERROR(outcome.status);
-  const Result& rows = outcome.results[0];
-  std::vector<AppliedMigration> applied;
-  applied.reserve(static_cast<std::size_t>(rows.rows()));
-  for (int row = 0; row < rows.rows(); ++row) {
-    applied.push_back({rows.Int32(row, 0), std::string(rows.Bytes(row, 1)), rows.Int32(row, 2)});
-  }
-  return CheckApplied(EmbeddedMigrations(), applied);
+  ASSIGN_OR_RETURN(const SchemaState schema, CheckSchemaRows(outcome.results[0]));
+  connection.set_schema(schema);
+  return absl::OkStatus();
 }
 
 // A pooler invents the process id that it tells at connect; the server behind it says another.

@@ -14,7 +14,10 @@ constexpr std::string_view kSessionSql =
     "select pg_catalog.set_config('search_path', $1, false),"
     "pg_catalog.set_config('lock_timeout', $2, false),"
     "pg_catalog.set_config('statement_timeout', $3, false),"
-    "pg_catalog.set_config('idle_session_timeout', '0', false), @PINS@";
+    "@ISOLATION@, pg_catalog.set_config('idle_session_timeout', '0', false), @PINS@";
+// At a stricter level, a read outside a transaction has its snapshot from before its tables' locks.
+constexpr std::string_view kSessionIsolationSql =
+    "pg_catalog.set_config('default_transaction_isolation', 'read committed', false)";
 
 // The isolation is stated, because a database can have another default and a snapshot taken
 // before the lock would make us number our rows from old ones. The access mode is not stated:
@@ -22,6 +25,8 @@ constexpr std::string_view kSessionSql =
 constexpr std::string_view kBeginSql = "begin isolation level read committed";
 constexpr std::string_view kBeginReadSql = "begin isolation level read committed read only";
 constexpr std::string_view kScanBeginSql = "begin isolation level repeatable read read only";
+constexpr std::string_view kScanLockSql =
+    "lock table @SCHEMA@.halo_streams, @JOURNAL@ in access share mode";
 
 constexpr std::string_view kTransactionPinsSql =
     "select pg_catalog.set_config('search_path', $1, true),"
@@ -212,7 +217,7 @@ constexpr std::string_view kEpochSql =
 
 // The database was restored if the journal is another table, or if an acknowledged heartbeat is
 // gone that is too recent to have been swept. Only the first replica that notices adds a row: the
-// others find an epoch above the one they knew.
+// others find an epoch above the one they knew. The range of time spares it the swept heartbeats.
 constexpr std::string_view kNoteRestoreSql =
     "insert into @SCHEMA@.halo_epoch (epoch, system_identifier, timeline, server_start)"
     " select greatest((select max(h.epoch) from @SCHEMA@.halo_epoch h) + 1, $4::int8 + 1,"
@@ -221,8 +226,10 @@ constexpr std::string_view kNoteRestoreSql =
     "  (select $2::timestamptz as at) beat"
     " where e.epoch <= $4::int8"
     " and (pg_catalog.to_regclass('@JOURNAL@')::pg_catalog.oid::int4 <> $3::int4"
-    "  or coalesce((select b.at < beat.at from @SCHEMA@.halo_heartbeat b"
-    "   where b.replica = $1::text), beat.at > @NOW@ - interval '1 minute'))"
+    "  or coalesce((select b.at < beat.at from @SCHEMA@.halo_beats b"
+    "   where b.replica = $1::text and b.at >= (select n.at - interval '2 minutes'"
+    "    from @SCHEMA@.halo_beats n order by n.at desc limit 1) order by b.at desc limit 1),"
+    "   beat.at > @NOW@ - interval '1 minute'))"
     " on conflict do nothing";
 
 // Both as NextToken (engine/lease.h) says. Whoever has the row locked is waited for before the
@@ -390,7 +397,10 @@ EpochStatements EpochsWith(std::string_view timeline, const std::string& quoted_
   const auto make = [&](std::string_view sql) {
     return Statement{"", Replace(ForSchema(Lease(sql), quoted_schema), "@TIMELINE@", timeline)};
   };
-  return {make(kNoteEpochSql), make(kNoteRestoreSql), make(kEpochSql),
+  return {make(kNoteEpochSql),
+          make(kNoteRestoreSql),
+          make(Replace(kNoteRestoreSql, "halo_beats", "halo_heartbeat")),
+          make(kEpochSql),
           make(std::string(kPingSql) + ", l.system_identifier, l.timeline from @LIFE@ l"),
           make(kLeaseAcquireSql)};
 }
@@ -410,14 +420,19 @@ std::string StallLimitSql() {
 
 Statements::Statements(const std::string& schema_name)
     : schema(schema_name),
+      quoted_schema(Quote(schema_name)),
       schema_path(Quote(schema_name) + ", pg_temp"),
       journal(Quote(schema_name) + ".halo_journal") {
-  const std::string quoted = Quote(schema_name);
-  session = {"", WithPins(kSessionSql, "false")};
+  const std::string& quoted = quoted_schema;
+  const std::string_view isolation =
+      GUARD("postgres.session-isolation", false) ? "0" : kSessionIsolationSql;
+  session = {"", WithPins(Replace(kSessionSql, "@ISOLATION@", isolation), "false")};
   begin = {"halo_begin",
            std::string(GUARD("postgres.isolation", false) ? std::string_view("begin") : kBeginSql)};
   begin_read = {"", std::string(kBeginReadSql)};
   scan_begin = {"", std::string(kScanBeginSql)};
+  scan_lock = {"",
+               GUARD("postgres.scan-lock", false) ? "select 1" : ForSchema(kScanLockSql, quoted)};
   pins = {"", WithPins(kTransactionPinsSql, "true")};
   settings = {"halo_settings", WithPins(Replace(kSettingsSql, "@WRITER@", kWriterSql), "true")};
   lock = {"halo_lock", ForSchema(Replace(kLockSql, "@LOCKED@", kLockedSql), quoted)};
@@ -441,6 +456,7 @@ Statements::Statements(const std::string& schema_name)
   commit = {"", "commit"};
   rollback = {"", "rollback"};
   ping = {"halo_ping", ForSchema(kPingSql, quoted)};
+  timed_ping = {"", ping.sql + ForSchema(", pg_catalog.transaction_timestamp(), @NOW@", quoted)};
   last_tx = {"", ForSchema(kLastTxSql, quoted)};
   SetRoutines(quoted);
   SetLeases(quoted);

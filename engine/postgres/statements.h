@@ -71,7 +71,8 @@ struct Setting {
 // freshly analysed table a sequential scan would look cheaper, and a moment later the table is
 // large. Plans with parameters are made once: planning would cost more than running.
 //
-// A policy that hides rows from us is an error, not an empty journal.
+// A policy that hides rows from us is an error, not an empty journal. The feature level lets us
+// pass the version barrier.
 inline constexpr Setting kPins[] = {{"enable_indexscan", "on"},
                                     {"enable_nestloop", "on"},
                                     {"enable_seqscan", "off"},
@@ -80,6 +81,7 @@ inline constexpr Setting kPins[] = {{"enable_indexscan", "on"},
                                     {"plan_cache_mode", "force_generic_plan"},
                                     {"jit", "off"},
                                     {"row_security", "off"},
+                                    {"halo.feature_level", "3"},
                                     {"client_min_messages", "warning"}};
 
 // Returns an expression that switches transaction_timeout off on servers that have it (from 17 on).
@@ -99,6 +101,7 @@ struct EpochStatements {
   // Adds a further row if the database was restored since a heartbeat. That heartbeat's $1 replica,
   // $2 time, $3 journal oid, $4 epoch. Runs after `note`.
   Statement note_restore;
+  Statement note_restore_by_old_row;  // It looks for the heartbeat in halo_heartbeat.
   // Returns the epoch. It is a separate statement, because another replica may just have noted it.
   Statement read;
   Statement identify;       // As `ping`, then the system identifier and the timeline.
@@ -117,7 +120,8 @@ struct Statements {
   // Returns `settings` for a transaction on `connection` that writes.
   Step Settings(const Connection& connection, const Limits& limits) const;
 
-  std::string schema;       // As given.
+  std::string schema;  // As given.
+  std::string quoted_schema;
   std::string schema_path;  // For search_path: the quoted schema, temporary tables last.
   std::string journal;      // The quoted, qualified name of halo_journal.
 
@@ -126,6 +130,8 @@ struct Statements {
   Statement begin;
   Statement begin_read;  // For a flight behind a pooler.
   Statement scan_begin;
+  // Comes before a scan's first query: a table that is rewritten after the snapshot looks empty.
+  Statement scan_lock;
   Statement pins;  // Parameters as `session`: for one transaction.
   // $1 lock_timeout, $2 statement_timeout, $3 search_path, $4 mark: for a transaction that writes.
   Statement settings;
@@ -158,7 +164,8 @@ struct Statements {
   Statement applied;      // Which migrations were.
   Statement commit;
   Statement rollback;
-  Statement ping;  // Server start, journal's oid, in recovery.
+  Statement ping;        // Server start, journal's oid, in recovery.
+  Statement timed_ping;  // As `ping`, then when the transaction began, and the time.
   Statement last_tx;
 
   EpochStatements epochs;

@@ -60,8 +60,7 @@ CommitOutcome JudgeCommit(Connection& connection, const RunOutcome& outcome,
     return Failed(
         absl::AbortedError(absl::StrFormat("the database answered COMMIT with %s", commit.tag())));
   }
-  // Waiting for a synchronous standby was cut short: committed here, perhaps nowhere else. Any
-  // other warning would be as strange.
+  // Waiting for a synchronous standby was cut short: committed here, perhaps nowhere else.
   if (!GUARD("postgres.sync-warning", commit.warnings().empty())) {
     connection.Close();
     return UnknownOutcome(commit.warnings().front());

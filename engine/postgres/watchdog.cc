@@ -17,6 +17,9 @@ namespace {
 
 constexpr Duration kLookInterval = std::chrono::milliseconds(200);
 constexpr Duration kLookTimeout = std::chrono::seconds(2);
+constexpr Duration kSurveyInterval = std::chrono::seconds(2);
+// Each refusal is a line in the server's log.
+constexpr Duration kRefusedSurveyInterval = std::chrono::minutes(1);
 
 // The wait of another role's session is null. The append procedure cannot limit its own time, so
 // one that a trigger keeps busy counts as stalled too.
@@ -117,7 +120,25 @@ absl::Status Watchdog::Look() {
   for (const std::int64_t mark : ended) {
     pool_.ForgetCommit(mark);
   }
+  if (next_survey_.HasPassed()) {
+    Survey(*lease, deadline);
+  }
   return absl::OkStatus();
+}
+
+void Watchdog::Survey(Connection& connection, Deadline deadline) {
+  const absl::StatusOr<bool> is_subscriber = IsSubscriber(connection, deadline);
+  if (GUARD_AGAINST("postgres.leave-subscriber", is_subscriber.value_or(false))) {
+    pool_.RetireConnections();
+  }
+  const absl::StatusOr<Duration> blocked =
+      vacuum_.Look(connection, SystemClock().SinceBoot(), deadline);
+  if (blocked.ok()) {
+    VacuumStatsOfProcess().blocked_for = *blocked;
+  }
+  const bool is_refused =
+      absl::IsUnimplemented(is_subscriber.status()) || absl::IsUnimplemented(blocked.status());
+  next_survey_ = Deadline::After(is_refused ? kRefusedSurveyInterval : kSurveyInterval);
 }
 
 absl::Status Watchdog::EndSession(Connection& connection, const std::string& transaction,

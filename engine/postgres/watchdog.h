@@ -6,7 +6,8 @@
 // transaction has waited for its client for kStallLimit, or whose append procedure has worked for
 // nearly twice that. It may do so for sessions of its own role.
 //
-// It also tells the pool when an abandoned commit has ended, and while the standby is away.
+// It also tells the pool when an abandoned commit has ended, and while the standby is away. Every
+// two seconds it asks whether vacuum is blocked, and whether the database has become a subscriber.
 //
 // It sleeps until it is woken, and then looks again and again until nothing is left to watch.
 
@@ -22,6 +23,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
 #include "engine/postgres/pool.h"
+#include "engine/postgres/vacuum_watch.h"
 
 namespace engine::postgres {
 
@@ -41,14 +43,18 @@ class Watchdog {
  private:
   void WatchUntilStopped();
   absl::Status Look();
+  void Survey(Connection& connection, Deadline deadline);
   absl::Status EndSession(Connection& connection, const std::string& transaction,
                           Deadline deadline);
 
   Pool& pool_;
-  // Since when each transaction has been seen stalled. Of the thread, like the next two.
+  // Since when each transaction has been seen stalled. Only the thread uses the members from here
+  // to the mutex.
   std::map<std::string, Duration> stalled_;
   bool is_standby_away_ = false;
   bool has_warned_ = false;
+  Deadline next_survey_ = Deadline::After(Duration::zero());
+  VacuumWatch vacuum_;
   Mutex mutex_;
   CondVar changed_;
   bool is_woken_ ABSL_GUARDED_BY(mutex_) = false;

@@ -50,6 +50,18 @@ TEST_P(JournalConformance, ABeatTellsWhoIsAliveAndWhatTheyFolded) {
   EXPECT_EQ(pulse.life, first.life);
 }
 
+TEST_P(JournalConformance, ABeatTellsTheVersionHostLeasesAndHistories) {
+  Replica told = Named("a");
+  told.streams[0].history = engine::Digest{0xFFFFFFFFFFFFFFFE};
+  told.version = "1.2.3";
+  told.host = "host-1";
+  told.leases = {"compaction", "sink/siem"};
+  ASSERT_OK_AND_ASSIGN(const engine::Pulse pulse, store().engine().presence().Beat(told, Soon()));
+  const Replica& heard = pulse.replicas.at(0);
+  EXPECT_EQ(std::tie(heard.streams, heard.version, heard.host, heard.leases),
+            std::tie(told.streams, told.version, told.host, told.leases));
+}
+
 TEST_P(JournalConformance, ABeatPastItsDeadlineProvesNothing) {
   EXPECT_FALSE(store()
                    .engine()

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "engine/elector.h"
+#include "engine/replica_note.h"
 
 namespace engine {
 namespace {
@@ -23,6 +24,7 @@ TEST(RosterTest, ALiveReplicaTellsTheLeasesOfItsValidTerms) {
   }
   roster.SetHost("höst-1");
   roster.AppendNote(told.streams);
+  TakeNote(told);
 
   Roster::Heard heard{.pulse = {{}, {13'000'000}, {told, {"old", {13'000'000}, 1, streams}}},
                       .self = "old",

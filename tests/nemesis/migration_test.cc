@@ -88,8 +88,8 @@ TEST_F(MigratorsTest, OneThatIsKilledMidwayLeavesNothingAndTheNextOneDoesAll) {
   const std::unique_ptr<Process> last = Migrate(kNext);
   ASSERT_OK_AND_ASSIGN(const auto exit, last->Wait(Soon()));
   EXPECT_EQ(exit.code, 0) << last->Stderr();
-  EXPECT_EQ(last->Stdout(), "applied 0006_next.sql\ndatabase schema at v6\n");
-  EXPECT_EQ(Value("select count(*) from halo_schema_migrations"), "6");
+  EXPECT_EQ(last->Stdout(), "applied 0007_next.sql\ndatabase schema at v7\n");
+  EXPECT_EQ(Value("select count(*) from halo_schema_migrations"), "7");
 }
 
 TEST_F(MigratorsTest, OfManyAtOnceOneDoesTheWorkThoughOthersAreKilled) {
@@ -103,12 +103,12 @@ TEST_F(MigratorsTest, OfManyAtOnceOneDoesTheWorkThoughOthersAreKilled) {
   for (std::size_t i = 0; i < runners.size(); ++i) {
     ASSERT_OK_AND_ASSIGN(const auto exit, runners[i]->Wait(Soon()));
     EXPECT_TRUE(exit.code == 0 || exit.signal == SIGKILL) << runners[i]->Stderr();
-    applied += runners[i]->Stdout().find("0006_next.sql") != std::string::npos ? 1 : 0;
+    applied += runners[i]->Stdout().find("0007_next.sql") != std::string::npos ? 1 : 0;
   }
   EXPECT_LE(applied, 1);
   EXPECT_EQ(Value("select string_agg(version::text, ',' order by version)"
                   " from halo_schema_migrations"),
-            "1,2,3,4,5,6");
+            "1,2,3,4,5,6,7");
   ASSERT_OK_AND_ASSIGN(const auto exit, Migrate(kNext)->Wait(Soon()));
   EXPECT_EQ(exit.code, 0);
 }
@@ -285,7 +285,7 @@ TEST_F(RollingTest, TheFeatureLevelIsThatOfTheOldestBuildThatServes) {
   EXPECT_TRUE(BecomesLevel(*old_one, schemas::kFeatureLevel));
   ASSERT_OK(old_one->Stop());
   // As if the minute had passed for which a replica counts that is not heard of.
-  ASSERT_OK(support::Sql(store_->owner_url(), "delete from halo_heartbeat where feature_level = " +
+  ASSERT_OK(support::Sql(store_->owner_url(), "delete from halo_beats where feature_level = " +
                                                   std::to_string(schemas::kFeatureLevel)));
   EXPECT_TRUE(BecomesLevel(*new_one, schemas::kFeatureLevel + 1));
   EXPECT_TRUE(BecomesLevel(*new_two, schemas::kFeatureLevel + 1));

@@ -110,13 +110,13 @@ TEST_F(StuckStoreTest, AFullDiskIsTold) {
   ASSERT_NO_FATAL_FAILURE(Serve({}));
   Run("create function full_disk() returns trigger language plpgsql as $$ begin"
       " raise exception 'could not extend file' using errcode = '53100'; end $$;"
-      "create trigger full_disk before insert or update on halo_heartbeat for each row"
+      "create trigger full_disk before insert or update on halo_beats for each row"
       " execute function full_disk();"
       "create trigger full_disk before insert on halo_journal for each row"
       " execute function full_disk()");
   ExpectReadySays("acknowledges no writes: the store's disk is full");
   ExpectSays(Write(), "the store's disk is full");
-  Run("drop trigger full_disk on halo_heartbeat; drop trigger full_disk on halo_journal");
+  Run("drop trigger full_disk on halo_beats; drop trigger full_disk on halo_journal");
   ExpectHeals();
 }
 

@@ -33,6 +33,7 @@ POLICY = 'halo_server_policy_info{digest="%s",instance="%s"}'
 LAG = 'halo_server_audit_forward_lag_entries{sink="%s"}'
 SENT = 'halo_server_audit_forward_sent_total{sink="%s"}'
 MIRROR_LAG, MIRROR_LEADER = "halo_mirror_lag_seconds", 'halo_leader{lease="mirror"}'
+BLOCKED, ROW_WORK = "halo_db_vacuum_blocked_seconds", "halo_db_row_work_seconds_total"
 TICKS, STUCK = "halo_controller_ticks_total", "hyperfleet_api_resource_pending_reconciliation_stuck"
 
 
@@ -50,6 +51,9 @@ CASES = {
     "HaloLostWritesOpen": one("halo_recovery_open_losses", [once(1)], [ZERO, BLIP]),
     "HaloReplicaDigestMismatch": one("halo_replica_digest_mismatch", [once(1)], [ZERO, BLIP]),
     "HaloHeartbeatsFailing": one("halo_heartbeats_failed_total", [RISING], [ONE, once(1)]),
+    "HaloVacuumBlocked": (
+        [{BLOCKED: "3700x90", ROW_WORK: ZERO}, {BLOCKED: "0x89 40", ROW_WORK: "0+16x90"}],
+        [{BLOCKED: "3000x90", ROW_WORK: RISING}, {BLOCKED: "20x90", ROW_WORK: "0+50x90"}]),
     "HaloAuditEntriesOwed": one("halo_audit_entries_owed", [once(5)], [ZERO, once(4)]),
     "HaloAuditAppendFailing": one("halo_server_audit_append_errors_total", [BLIP], [once(20)]),
     "HaloAuditSigningFailing": one("halo_audit_signing_errors_total", ["0+0.2x90"], [once(8)]),

@@ -252,8 +252,8 @@ TEST_P(DoctorOnPostgresTest, ClocksAndVersionsOfAllReplicasAreCompared) {
   const Replica late = StartAnother(ClockOffBy("-45"));
   EXPECT_TRUE(Eventually(
       [&] { return Check({"--server", late.server->url()}).starts_with("0 warn clocks"); }));
-  Run("insert into halo_heartbeat select (jsonb_populate_record(r, jsonb_build_object("
-      "'replica', 'old-1', 'at', now() + '50 s'))).* from halo_heartbeat r limit 1");
+  Run("insert into halo_beats select (jsonb_populate_record(r, jsonb_build_object("
+      "'replica', 'old-1', 'at', now() + '50 s'))).* from halo_beats r limit 1");
   EXPECT_TRUE(Eventually([&] {
     return CheckStore().find("warn versions the replicas differ: 2 of version") !=
            std::string::npos;

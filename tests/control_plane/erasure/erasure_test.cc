@@ -246,8 +246,8 @@ TEST_P(ErasureOnPostgresTest, ItIsRefusedWhileAnOlderReleaseIsAlive) {
     });
   };
   Must(support::Sql(store->owner_url(),
-                    "insert into halo_heartbeat select 'old', now(), server_start, 1, "
-                    "'{}', '{}', '{}', '{}' from halo_heartbeat limit 1"));
+                    "insert into halo_heartbeat select 'old', now(), now(), 1, "
+                    "'{}', '{}', '{}', '{}'"));
   ASSERT_TRUE(becomes_level("1"));
   EXPECT_THAT(a().Post(kEraseRoute, kAliceOrder).Said(), HasSubstr("409 a replica of an older"));
   EXPECT_THAT(a().Post(confirm, kAliceOrder, As(kCarol)).Said(), HasSubstr("409 a replica of"));

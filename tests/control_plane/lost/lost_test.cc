@@ -395,11 +395,8 @@ TEST_P(LostOnPostgresTest, OnlyReplicasWithOneHistoryCompareDigests) {
     Must(support::Sql(
         store->owner_url(),
         absl::StrFormat(
-            "insert into halo_heartbeat select (jsonb_populate_record(r, jsonb_build_object("
-            "'replica', 'other', 'at', now(), 'streams', '{2,-2}', 'positions', '{1,1}', "
-            "'fold_versions', '{1,1}', 'state_digests', array[7, (select digest # %d from "
-            "halo_journal where stream_id = 2)]))).* from halo_heartbeat r limit 1 on conflict "
-            "(replica) do update set at = excluded.at, state_digests = excluded.state_digests",
+            "insert into halo_beats select now(), 'other', 0, 3, '', '', '{}', '{2}', '{1}', "
+            "'{1}', '{7}', array[digest # %d] from halo_journal where stream_id = 2",
             history_offset)));
   };
   const int beats = metric("halo_heartbeats_total");

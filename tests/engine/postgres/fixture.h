@@ -30,14 +30,19 @@ inline Deadline Soon() {
   return Deadline::After(std::chrono::seconds(20));
 }
 
+inline std::vector<Migration> MigrationsUpTo(std::ptrdiff_t schema) {
+  return {EmbeddedMigrations().begin(), EmbeddedMigrations().begin() + schema};
+}
+
 // A migrated database on `cluster`.
 class PostgresTest : public testing::Test {
  protected:
   void SetUp() override { UseCluster(support::SharedCluster()); }
 
-  void UseCluster(const support::PostgresCluster& cluster) {
+  void UseCluster(const support::PostgresCluster& cluster,
+                  std::ptrdiff_t schema = std::ssize(EmbeddedMigrations())) {
     ASSERT_OK_AND_ASSIGN(url_, cluster.CreateDatabase("halo"));
-    ASSERT_OK(Migrate(OptionsFor(url_)));
+    ASSERT_OK(MigrateTo(MigrationsUpTo(schema), OptionsFor(url_), ""));
     engine_.reset();
   }
 
@@ -61,6 +66,12 @@ class PostgresTest : public testing::Test {
     return value.ok() ? *value : "";
   }
   void Run(const std::string& sql) { EXPECT_OK(support::Sql(url_, sql)) << sql; }
+
+  bool HasLockWaiter() {
+    return Value(
+               "select count(*) from pg_stat_activity"
+               " where datname = current_database() and wait_event_type = 'Lock'") != "0";
+  }
 
   // Opens a transaction and hands it one row of the events stream.
   std::unique_ptr<Transaction> Prepared(const std::string& payload) {

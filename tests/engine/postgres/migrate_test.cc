@@ -32,7 +32,7 @@ class MigrateTest : public testing::Test {
 TEST_F(MigrateTest, AppliesWhatIsPendingAndThenNothing) {
   ASSERT_OK_AND_ASSIGN(const auto first, Migrate(OptionsFor(url_)));
   EXPECT_THAT(first, ElementsAre("0001_init.sql", "0002_coordination.sql", "0003_budgets.sql",
-                                 "0004_shadow.sql", "0005_routines.sql"));
+                                 "0004_shadow.sql", "0005_routines.sql", "0006_upgrades.sql"));
   ASSERT_OK_AND_ASSIGN(const auto again, Migrate(OptionsFor(url_)));
   EXPECT_THAT(again, IsEmpty());
   EXPECT_OK(TryOpen());
@@ -150,8 +150,9 @@ TEST_F(MigrateTest, ASchemaAheadIsRefusedUnlessItAcceptsUs) {
   const int next = static_cast<int>(migrations.size()) + 1;
   migrations.push_back({next, "more.sql", 1, "create table halo_more (a int);"});
   ASSERT_OK_AND_ASSIGN(const auto names, MigrateTo(migrations, OptionsFor(url_), ""));
-  EXPECT_THAT(names, ElementsAre("0001_init.sql", "0002_coordination.sql", "0003_budgets.sql",
-                                 "0004_shadow.sql", "0005_routines.sql", "more.sql"));
+  EXPECT_THAT(names,
+              ElementsAre("0001_init.sql", "0002_coordination.sql", "0003_budgets.sql",
+                          "0004_shadow.sql", "0005_routines.sql", "0006_upgrades.sql", "more.sql"));
   EXPECT_OK(TryOpen());
   ASSERT_OK(Sql(url_, "update halo_schema_migrations set min_binary_schema = " +
                           std::to_string(next) + " where version = " + std::to_string(next)));
@@ -202,6 +203,39 @@ TEST_F(MigrateTest, EveryTableAndColumnIsExplained) {
           " (col_description(c.oid, a.attnum) is null or obj_description(c.oid, 'pg_class') is"
           " null)"));
   EXPECT_THAT(bare, IsEmpty());
+}
+
+TEST_F(MigrateTest, AnOwnerRemovesUsersDataFromTheStatisticsWithoutReadingATable) {
+  ASSERT_OK(SharedCluster().CreateRole("halo_owner"));
+  ASSERT_OK(Sql(url_, "grant create on schema public to halo_owner"));
+  const Options as_owner = OptionsFor(support::WithRole(url_, "halo_owner"));
+  ASSERT_OK(MigrateTo(MigrationsUpTo(5), as_owner, ""));
+  ASSERT_OK(Sql(url_, R"sql(
+    insert into halo_journal select 1, n, n, 'ann', null, 0, now(), 0, 0, 'ann'
+      from generate_series(1, 9) n;
+    insert into halo_idempotency select sha256(int8send(tx)), sha256(key), key, tx, at
+      from halo_journal;
+    insert into halo_kv select key || int8send(tx), key from halo_journal;
+    insert into halo_budget_buckets select int8send(tx), key, at, at, 0, 0 from halo_journal;
+    create view report as select key from halo_kv)sql"));
+  const std::string columns_with_her =
+      "analyze halo_journal, halo_idempotency, halo_kv, halo_budget_buckets;"
+      "select count(*) from pg_stats where schemaname = 'public'"
+      " and concat(most_common_vals, histogram_bounds) ~ ('x' || encode('ann', 'hex'))";
+  ASSERT_EQ(SqlValue(url_, columns_with_her).value(), "6");
+  EXPECT_THAT(Migrate(as_owner).status().ToString(), HasSubstr("statistics of halo_kv.key"));
+  ASSERT_OK(Sql(url_, "drop view report"));
+
+  std::vector<Migration> migrations = EmbeddedMigrations();
+  migrations.back().sql +=
+      "create table seen as select sum(seq_tup_read) from pg_stat_xact_user_tables"
+      " where relname <> 'halo_schema_migrations'";
+  ASSERT_OK(MigrateTo(migrations, as_owner, ""));
+  EXPECT_EQ(SqlValue(url_, columns_with_her).value(), "0");
+  EXPECT_EQ(SqlValue(url_, "table seen").value(), "0");
+  EXPECT_EQ(SqlValue(url_, "select attstorage from pg_attribute where attname = 'record'").value(),
+            "e");
+  EXPECT_FALSE(Sql(url_, "update halo_journal set key = ''").ok()) << "the checks still hold";
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "engine/postgres/session.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/fault_proxy.h"
+#include "tests/support/logs.h"
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
 
@@ -26,6 +27,7 @@ class OptimisticTest : public PostgresTest {
     options.streak_pause = pause;
     options.require_synchronous = requires_standby;
     options.wake_ups = false;
+    options.pooler = pooler_;
     ours_ = Open(support::Streams(), options).value();
     if (!requires_standby) {
       support::AppendOne(ours(), support::kAudit, "", "entry");
@@ -87,6 +89,8 @@ class OptimisticTest : public PostgresTest {
   }
 
   support::FaultProxy& proxy() { return *proxy_; }
+
+  Pooler pooler_ = Pooler::kAuto;
 
  private:
   std::unique_ptr<support::PostgresCluster> cluster_;
@@ -158,6 +162,7 @@ TEST_F(OptimisticTest, ItMissesAfterTheTableWasReplacedByACopy) {
 TEST_F(OptimisticTest, ItSeesACommitThatItWaitedForUnderAStricterDefaultIsolation) {
   Run("alter database " + Value("select current_database()") +
       " set default_transaction_isolation = 'repeatable read'");
+  pooler_ = Pooler::kTransaction;  // A direct session has a default of its own.
   OpenOurs(url());
   ASSERT_EQ(Commit(Guess()), CommitOutcome::Kind::kCommitted);
   support::Session holder(url());
@@ -166,6 +171,7 @@ TEST_F(OptimisticTest, ItSeesACommitThatItWaitedForUnderAStricterDefaultIsolatio
     EXPECT_TRUE(
         support::WaitFor([this] { return Sessions("wait_event = 'advisory'") == "1"; }, Soon()));
     holder.Run(
+        "set halo.feature_level = 3;"
         "insert into halo_journal values (2, 1, 3, null, null, 0, now(), 7, 7, 'x'); commit");
   };
   EXPECT_EQ(Commit(Guess(), 1, Soon(), write_once_it_waits), CommitOutcome::Kind::kFailed);
@@ -299,6 +305,20 @@ TEST_F(OptimisticTest, TheCallerWorksBeforeItWaitsForTheLock) {
   EXPECT_EQ(Commit(transaction, 100'000, Deadline::After(std::chrono::seconds(5)),
                    [&holder] { holder.Run("rollback"); }),
             CommitOutcome::Kind::kCommitted);
+}
+
+TEST_F(OptimisticTest, AnUnrelatedWarningCostsNeitherTheOutcomeNorTheSession) {
+  OpenOurs(url());
+  Run("create table writers (pid int);"
+      "create function warn() returns trigger language plpgsql as $$ begin"
+      " insert into writers values (pg_backend_pid());"
+      " raise warning 'must be vacuumed soon'; return null; end $$;"
+      "create constraint trigger warn after insert on halo_journal initially deferred"
+      " for each row execute function warn()");
+  ASSERT_EQ(Commit(Guess()), CommitOutcome::Kind::kCommitted);
+  support::AppendOne(ours(), support::kEvents, "", "under the lock");
+  EXPECT_EQ(Value("select count(distinct pid) from writers"), "1");
+  EXPECT_THAT(support::LogLines(), testing::Contains(testing::HasSubstr("vacuumed soon")).Times(1));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <libpq-fe.h>
 
+#include "engine/lineage.h"
 #include "tests/engine/postgres/fixture.h"
 
 namespace engine::postgres {
@@ -22,26 +23,81 @@ class PresenceTest : public PostgresTest {
 
 TEST_F(PresenceTest, TheSilentAreForgottenAndTheirRowsRemoved) {
   ASSERT_OK(Beat("old"));
-  ASSERT_OK(Beat("ahead"));
-  Run("update halo_heartbeat set at = clock_timestamp() - interval '61 seconds'"
+  Run("update halo_beats set at = clock_timestamp() - interval '61 seconds'"
       " where replica = 'old'");
-  Run("update halo_heartbeat set at = clock_timestamp() + interval '61 seconds'"
-      " where replica = 'ahead'");
   ASSERT_OK_AND_ASSIGN(const Pulse pulse, Beat("new"));
   ASSERT_EQ(pulse.replicas.size(), 1U);
   EXPECT_EQ(pulse.replicas[0].name, "new");
-  EXPECT_EQ(Value("select count(*) from halo_heartbeat"), "1");
+  EXPECT_EQ(Value("select count(*) from halo_beats"), "1");
+}
+
+TEST_F(PresenceTest, TheLastBeatCountsAfterTheClockJumped) {
+  std::uint32_t level = 1;
+  ASSERT_OK_AND_ASSIGN(const Pulse first, Beat("a"));
+  // Rows that move ahead look like a clock that was set back.
+  for (const auto& [shift, rows] : {std::pair{"30 s", "2"}, {"1 day", "1"}, {"-1 day", "1"}}) {
+    Run(std::string("update halo_beats set at = at + '") + shift + "'");
+    const Pulse pulse = engine().presence().Beat({"a", {}, ++level, {}}, Soon()).value();
+    ASSERT_EQ(pulse.replicas.size(), first.replicas.size());
+    EXPECT_EQ(pulse.replicas[0].feature_level, level) << shift;
+    EXPECT_EQ(Value("select count(*) from halo_beats"), rows) << shift;
+  }
+}
+
+TEST_F(PresenceTest, AHostNameOfAnyBytesFailsNoBeat) {
+  const auto pulse = engine().presence().Beat({"a", {}, 1, {}, "", "h\xff'"}, Soon());
+  ASSERT_OK(pulse);
+  EXPECT_EQ(pulse->replicas[0].host, "h?'");
+}
+
+TEST_F(PresenceTest, BeatsFollowAMigrationTheBarrierAndARestore) {
+  UseCluster(support::SharedCluster(), 2);
+  const Replica told{"old", {},     2,    {{StreamId{3}, Position{7}, 1, 9, Digest{5}}},
+                     "",    "höst", {"l"}};
+  ASSERT_OK(engine().presence().Beat(told, Soon()));
+  const auto rows_of = [this](const std::string& name) {
+    EXPECT_OK(Beat(name));
+    const std::string where = " where replica = '" + name + "')";
+    return Value("select concat((select 'old' from halo_heartbeat" + where +
+                 ", (select distinct 'new' from halo_beats" + where + ")");
+  };
+  ASSERT_OK(Migrate(OptionsFor(url())));
+  EXPECT_EQ(rows_of("migrated"), "oldnew");
+  ASSERT_OK_AND_ASSIGN(const Pulse pulse, Beat("migrated"));
+  ASSERT_EQ(pulse.replicas.size(), 2U);
+  const Replica& heard = pulse.replicas[1];
+  EXPECT_EQ(std::tie(heard.streams, heard.host, heard.leases),
+            std::tie(told.streams, told.host, told.leases));
+
+  ASSERT_OK(
+      Open(support::Streams(), OptionsFor(url())).value()->RequireLevel(kLineageLevel, Soon()));
+  ASSERT_OK(Beat("migrated"));
+  EXPECT_EQ(engine().required_level(), kLineageLevel);
+  EXPECT_EQ(rows_of("finished"), "new");
+  EXPECT_EQ(Value("select count(*) from halo_epoch"), "1");
+
+  // `pg_restore --clean` leaves the newer objects behind.
+  Run("delete from halo_schema_migrations where version = 6");
+  ASSERT_OK(Beat("finished"));
+  EXPECT_EQ(engine().required_level(), 0U);
+  EXPECT_EQ(rows_of("restored"), "old");
+  ASSERT_OK(Migrate(OptionsFor(url())));
+  EXPECT_EQ(rows_of("again"), "oldnew");
+
+  Run("delete from halo_schema_migrations where version = 6; drop table halo_beats");
+  EXPECT_FALSE(Beat("again").ok());
+  EXPECT_OK(Beat("again"));
 }
 
 TEST_F(PresenceTest, ARowThatIsLockedIsLeftAndHoldsNobodyUp) {
   ASSERT_OK(Beat("old"));
-  Run("update halo_heartbeat set at = clock_timestamp() - interval '61 seconds'");
+  Run("update halo_beats set at = clock_timestamp() - interval '61 seconds'");
   const std::unique_ptr<PGconn, decltype(&PQfinish)> stranger(PQconnectdb(url().c_str()), PQfinish);
   const std::unique_ptr<PGresult, decltype(&PQclear)> locked(
-      PQexec(stranger.get(), "begin; select 1 from halo_heartbeat for update"), PQclear);
+      PQexec(stranger.get(), "begin; select 1 from halo_beats for update"), PQclear);
   ASSERT_EQ(PQresultStatus(locked.get()), PGRES_TUPLES_OK);
   EXPECT_OK(Beat("new"));
-  EXPECT_EQ(Value("select count(*) from halo_heartbeat"), "2");
+  EXPECT_EQ(Value("select count(*) from halo_beats"), "2");
 }
 
 TEST_F(PresenceTest, ALifeIsNotedOnce) {
@@ -55,12 +111,12 @@ TEST_F(PresenceTest, ALifeIsNotedOnce) {
 TEST_F(PresenceTest, RestoredRowsRaiseTheEpochOnceForAllReplicas) {
   ASSERT_OK_AND_ASSIGN(const auto other, Open(conformance::Streams(), OptionsFor(url())));
   ASSERT_OK(Beat("a"));
-  Run("create table epochs as table halo_epoch; create table beats as table halo_heartbeat");
+  Run("create table epochs as table halo_epoch; create table beats as table halo_beats");
   for (int restore = 0; restore < 2; ++restore) {
     ASSERT_OK_AND_ASSIGN(const Pulse before, Beat("a"));
     ASSERT_OK(other->presence().Beat({"b", {}, 1, {}}, Soon()));
-    Run("truncate halo_epoch, halo_heartbeat; insert into halo_epoch table epochs;"
-        "insert into halo_heartbeat table beats");
+    Run("truncate halo_epoch, halo_beats; insert into halo_epoch table epochs;"
+        "insert into halo_beats table beats");
     ASSERT_OK_AND_ASSIGN(const Pulse after, Beat("a"));
     EXPECT_GT(after.life.epoch, before.life.epoch);
     ASSERT_OK_AND_ASSIGN(const Life seen, other->presence().NoteLife(Soon()));
@@ -78,7 +134,7 @@ TEST_F(PresenceTest, ABeatIsAsDurableAsAnAppendWhateverTheRoleSays) {
   Run("create function note() returns trigger language plpgsql as $$ begin"
       " if current_setting('synchronous_commit') <> 'on' then raise exception 'weak'; end if;"
       " return new; end $$;"
-      "create trigger note before insert or update on halo_heartbeat for each row"
+      "create trigger note before insert or update on halo_beats for each row"
       " execute function note()");
   EXPECT_OK(Beat("a"));
 }

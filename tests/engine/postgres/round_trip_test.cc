@@ -207,7 +207,7 @@ TEST_P(RoundTripTest, ACatchUpOfUpToAHundredRecordsTakesOne) {
 
 TEST_P(RoundTripTest, OnTheOlderSchemaAWriteTakesTwoAndACatchUpOne) {
   Run("drop routine halo_append, halo_catch_up, halo_insert, halo_tails;"
-      " delete from halo_schema_migrations where version = 5");
+      " delete from halo_schema_migrations where version >= 5");
   Start(std::chrono::seconds(20), GetParam());
   EXPECT_EQ(TripsOf(OutcomeKind::kCommitted, Increment), 2);
   EXPECT_EQ(TripsOf(OutcomeKind::kCommitted, Increment,

@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 
 #include "engine/base/status_macros.h"
+#include "engine/postgres/beat_rows.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/session.h"
 #include "engine/postgres/statements.h"
@@ -144,6 +145,33 @@ TEST_F(StrangerTest, WhatIsTouchedDoesNotGrowWithWhatWasAppendedUnderHisSnapshot
                   " from pg_stat_user_tables where relname = 'halo_journal'"),
             "t")
       << "appends leave nothing behind";
+}
+
+TEST_F(StrangerTest, AHeartbeatReadsNoneOfTheDeadOnes) {
+  const Replica self{"a", {}, 1, {}};
+  ASSERT_OK(engine().presence().Beat(self, Soon()));
+  const auto blocks = [&] {
+    const Step restore{statements_.epochs.note_restore,
+                       Params()
+                           .Text("silent")
+                           .Time({})
+                           .Int32(std::stoi(Value("select 'halo_journal'::regclass::oid")))
+                           .Int64(INT32_MAX)};
+    std::int64_t sum = 0;
+    for (const Step& step : {SweepBeats(BeatTable::kNew), WriteBeat(BeatTable::kNew, self),
+                             ReadBeats(BeatTable::kNew), restore}) {
+      sum += Buffers(PlanOf(step.statement, step.params).value());
+    }
+    return sum;
+  };
+  blocks();  // Catalogues are read once.
+  const std::int64_t before = blocks();
+  support::Session stranger(url());
+  HoldSnapshot(stranger);
+  Run("insert into halo_beats select now() - n * interval '1 s', 'a', 0, 1, '', '',"
+      " '{}', '{}', '{}', '{}', '{}', '{}' from generate_series(180, 15000) n");
+  Run("delete from halo_beats where ordinal = 0");
+  EXPECT_LE(blocks(), before + 20) << "the index has a level more";
 }
 
 }  // namespace

@@ -94,8 +94,11 @@ TEST_F(TransactionTest, TheIsolationIsOursWhateverTheDatabaseSays) {
   Run("alter database " + Value("select current_database()") +
       " set default_transaction_isolation = 'repeatable read'");
   auto first = Prepared("first");
-  auto second = std::async(std::launch::async, [this]() -> absl::StatusOr<std::size_t> {
-    auto transaction = journal().Begin(Soon());
+  Options options = OptionsFor(url());
+  options.pooler = Pooler::kTransaction;  // A direct session has a default of its own.
+  const auto pooled = Open(conformance::Streams(), options).value();
+  auto second = std::async(std::launch::async, [&pooled]() -> absl::StatusOr<std::size_t> {
+    auto transaction = pooled->journal().Begin(Soon());
     if (!transaction.ok()) {
       return transaction.status();
     }

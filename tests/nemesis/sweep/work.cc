@@ -8,6 +8,8 @@
 #include "engine/base/status_macros.h"
 #include "engine/budgets.h"
 #include "engine/compactor.h"
+#include "engine/lineage.h"
+#include "engine/postgres/barrier.h"
 #include "engine/postgres/migrate.h"
 #include "tests/nemesis/sweep/site.h"
 
@@ -69,6 +71,10 @@ absl::Status TakeLease(Site& site, Task& task) {
 absl::Status BeCurrent(Site& site, Task& /*task*/) {
   RETURN_IF_ERROR(Append(site.victim(), "filler").status());
   return Append(site.victim(), "filler").status();
+}
+
+absl::Status LiftBarrier(Site& site, Task& /*task*/) {
+  return site.Run(engine::postgres::SetBarrierSql(0).sql);
 }
 
 absl::Status PutKey(Site& site, Task& task) {
@@ -199,9 +205,11 @@ std::vector<Work> LeaseWork() {
   const auto beat = [](Replica& replica, const Task& task, Deadline deadline) {
     return AnswerOf(replica.store().presence().Beat({task.id, {}, 1, {}}, deadline).status());
   };
-  // A reply has a row for each replica, so only the task's own may be left.
-  const auto forget_replicas = [](Site& site, Task&) {
-    return site.Run("delete from halo_heartbeat");
+  // A reply has a row for each replica, so only the task's own may be left. Without the barrier a
+  // heartbeat writes to both tables.
+  const auto forget_replicas = [](Site& site, Task& task) {
+    RETURN_IF_ERROR(LiftBarrier(site, task));
+    return site.Run("delete from halo_heartbeat; delete from halo_beats");
   };
   const std::string lease = "select count(*) from halo_leases where name = '@'";
   return {{.name = "lease", .run = acquire, .stored = lease},
@@ -216,7 +224,7 @@ std::vector<Work> LeaseWork() {
           {.name = "heartbeat",
            .prepare = forget_replicas,
            .run = beat,
-           .stored = "select count(*) from halo_heartbeat where replica = '@'",
+           .stored = "select count(distinct replica) from halo_beats where replica = '@'",
            .is_lasting = false}};
 }
 
@@ -297,7 +305,15 @@ std::vector<Work> MaintenanceWork() {
     const auto applied = engine::postgres::Migrate(replica.empty_database(), "postgres");
     return applied.ok() && applied->empty() ? Answer::kNoClaim : AnswerOf(applied.status());
   };
-  return {{.name = "compaction",
+  const auto require_level = [](Replica& replica, const Task&, Deadline deadline) {
+    return AnswerOf(replica.store().RequireLevel(engine::kLineageLevel, deadline));
+  };
+  return {{.name = "version barrier",
+           .prepare = LiftBarrier,
+           .run = require_level,
+           .stored = "select count(*) from halo_schema_migrations where min_binary_schema = 6",
+           .is_lasting = false},
+          {.name = "compaction",
            .prepare = replace_a_row,
            .run = compact,
            .stored = "select 2 - count(*) from halo_journal where key = '@'"},

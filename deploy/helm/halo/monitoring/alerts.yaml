@@ -46,6 +46,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot write to the store.'
           runbook_url: docs/operations.md#haloheartbeatsfailing
+      - alert: HaloVacuumBlocked
+        expr: '(max by (job) (halo_db_vacuum_blocked_seconds{job=~".+"}) > 30) / 14400 + sum by (job) (rate(halo_db_row_work_seconds_total{job=~".+"}[2m])) > 0.25'
+        for: 0m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Postgres cannot remove dead rows, and writes outside the journal slow down.'
+          runbook_url: docs/operations.md#halovacuumblocked
       - alert: HaloAuditEntriesOwed
         expr: 'halo_audit_entries_owed{job=~".+"} > 0'
         for: 5m
