@@ -22,11 +22,15 @@ inline std::string NewReplicaName() {
 }
 
 // Releases that put no version into their names count as `unknown`.
+inline std::string VersionInReplicaName(const std::string& name) {
+  const std::size_t end = name.find('_');
+  return end == std::string::npos ? "unknown" : name.substr(0, end);
+}
+
 inline std::map<std::string, int> CountByVersion(const std::vector<std::string>& replicas) {
   std::map<std::string, int> counts;
   for (const std::string& name : replicas) {
-    const std::size_t end = name.find('_');
-    ++counts[end == std::string::npos ? "unknown" : name.substr(0, end)];
+    ++counts[VersionInReplicaName(name)];
   }
   return counts;
 }

@@ -3,7 +3,7 @@ released_program = executable('program_53b8433', files('53b8433/program.cc'),
 
 released_test = executable('released_test',
   files('../control_plane/controller/clickhouse.cc', '../control_plane/export/receiver.cc',
-        'headers_test.cc', 'recording.cc', 'stores_test.cc'),
+        'headers_test.cc', 'recording.cc', 'stores_test.cc', 'upgrade_test.cc'),
   override_options: unoptimised,
   cpp_args: ['-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
              '-DHALO_RELEASED_PROGRAM="' + released_program.full_path() + '"'],

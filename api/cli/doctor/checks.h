@@ -41,6 +41,11 @@ StoreAccess CheckDatabase(const StorageFlags& store, Findings& findings);
 StoreAccess CheckDataDirectory(const std::string& dir, Findings& findings);
 void CheckJournal(const DoctorFlags& flags, bool is_served, Findings& findings);
 
+// lineage.cc. `expected_id` may be empty.
+absl::Status CheckLineage(engine::Engine& store, bool is_empty, const std::string& expected_id,
+                          Findings& findings);
+Finding UnfinishedUpgrade();
+
 // server.cc
 void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& findings);
 

@@ -14,6 +14,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/base/text.h"
 
 namespace api::cli {
 namespace doctor {
@@ -24,12 +25,14 @@ constexpr std::pair<const char*, const char*> kAreas[] = {
     {"config", ""},
     {"database", ""},
     {"rights", ""},
+    {"store", ""},
     {"journal", "a readable store in --data-dir or --database-url-file"},
     {"disk", "--data-dir or --database-url-file"},
     {"server", "--server"},
     {"access", ""},
     {"clocks", "a readable store, or a --server with /metrics"},
     {"versions", "a migrated database, or a --server with /metrics"},
+    {"upgrade", ""},
     {"certificates", "--cert-file, or --server with an https URL"},
     {"policy", "--policy-dir, or a --server that has a policy"},
     {"portal", ""},
@@ -131,6 +134,7 @@ void Findings::Ok(const char* area, std::string what) {
 
 absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) {
   DoctorFlags flags = given;
+  flags.expected_store = engine::LowerCase(engine::Trim(given.expected_store, " \t\r\n"));
   StorageFlags& store = flags.store;
   const bool has_database = !store.database_url_file.empty() || !store.database_url.empty();
   if (!store.data_dir.empty() && has_database) {
@@ -161,6 +165,9 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
   }
   if (access.is_readable) {
     doctor::CheckJournal(flags, access.is_served, findings);
+  } else if (!flags.expected_store.empty()) {
+    findings.all.push_back(
+        {doctor::Grade::kSkip, "store", "not checked; --expect-store needs a readable store"});
   }
   for (const std::string& url : flags.servers) {
     doctor::CheckServer(url, flags, findings);
@@ -189,6 +196,8 @@ void AddDoctorFlags(Command& doctor, DoctorFlags& flags) {
   doctor.Find("--data-dir").rules.variable = "HALO_DATA_DIR";
   doctor.Find("--database-url-file").rules.variable = "HALO_DATABASE_URL_FILE";
   doctor.Find("--database-insecure-tls").rules.variable = "HALO_DATABASE_INSECURE_TLS";
+  doctor.Add("--expect-store", &flags.expected_store, "the id that the store must have",
+             {.variable = "HALO_EXPECT_STORE"});
   doctor.Add("--policy-dir", &flags.policy_dir, "the policy directory",
              {.variable = "HALO_POLICY_DIR"});
   doctor.Add("--portal-config", &flags.portal_config,

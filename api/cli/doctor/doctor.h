@@ -18,6 +18,7 @@ struct DoctorFlags {
   std::vector<std::string> servers;
   std::string ca_file;
   StorageFlags store;
+  std::string expected_store;
   std::string policy_dir;
   std::string portal_config;
   std::string repo_directory;

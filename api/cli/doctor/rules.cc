@@ -75,7 +75,7 @@ void JudgeVersions(const std::map<std::string, int>& replicas, Findings& finding
   }
   if (replicas.size() > 1) {
     findings.Warn("versions", "the replicas differ: " + list,
-                  "Finish the upgrade or go back. A stopped replica counts for up to a minute.");
+                  "Upgrade the others or go back. A stopped replica counts for up to a minute.");
   } else {
     findings.Ok("versions", replicas.empty() ? "no replica is running" : "replicas: " + list);
   }

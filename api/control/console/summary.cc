@@ -4,6 +4,7 @@
 #include "api/control/console/replicas.h"
 #include "api/control/fleet/report_error.h"
 #include "api/control/governance/freeze.h"
+#include "api/control/upgrade/status.h"
 #include "projections/kill_list.h"
 #include "projections/people/requests.h"
 #include "projections/recovery.h"
@@ -110,6 +111,9 @@ absl::Status WriteConsoleSummary(const ConsoleCall& call, JsonWriter& json) {
   }
   WriteFreezesOfSummary(call, json);
   WriteLossesOfSummary(call, json);
+  if (IsUpgradeUnfinished(call.host.store)) {
+    json.Key("upgradeUnfinished").Bool(true);
+  }
   json.Key("replicas").Uint(call.host.store.heartbeat().counters().speaking);
   WriteLatency(call.host.store.runtime().commit_times(), json.Key("commits"));
   return absl::OkStatus();

@@ -152,6 +152,7 @@ components:
         postureMaxAgeSeconds: {type: integer, description: A device with an older report is not compliant.}
         requests: {$ref: '#/components/schemas/RequestSummary'}
         freezes: {type: array, items: {$ref: '#/components/schemas/FreezeSummary'}}
+        upgradeUnfinished: {type: boolean, description: It is there until `halo upgrade finish`.}
         lostHistory:
           description: It is there once the store has lost history. `denials` and `at` are of the last loss.
           type: object

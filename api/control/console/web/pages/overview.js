@@ -144,8 +144,20 @@ const deviceTask = (tone, total, what, filter) =>
   total > 0 &&
   task(tone, `${count(total, 'device')} ${what}.`, link(`#/fleet?${filter}=true`, 'Show devices'));
 
+const upgradeTask = () =>
+  task(
+    'busy',
+    [
+      'The upgrade is not finished. Run ',
+      h('code', 'halo upgrade finish'),
+      ' once you will not go back.',
+    ],
+    link('#/replicas', 'Open replicas'),
+  );
+
 /** @param {Data} data */
-function tasks({ summary: { hosts, requests }, failed, releases, rollouts, audit, sinks }) {
+function tasks({ summary, failed, releases, rollouts, audit, sinks }) {
+  const { hosts, requests } = summary;
   const failing = sinks?.sinks.filter((sink) => sink.lastError).length ?? 0;
   const all = [
     audit?.verified === false &&
@@ -171,6 +183,7 @@ function tasks({ summary: { hosts, requests }, failed, releases, rollouts, audit
         link('#/approvals', 'Review'),
         requests.oldestAt,
       ),
+    summary.upgradeUnfinished && may('admin') && upgradeTask(),
   ];
   return rows('12px 1fr auto 112px', all.flat(2), empty(status('ok', 'Nothing needs attention.')));
 }

@@ -1,0 +1,11 @@
+// The routes that show an upgrade and finish it (docs/upgrading.md).
+
+#pragma once
+
+#include "api/dispatch/host.h"
+
+namespace api {
+
+void InstallUpgrade(Host& host);
+
+}  // namespace api

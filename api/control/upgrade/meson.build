@@ -1,0 +1,2 @@
+# The status and the end of an upgrade.
+upgrade_sources = files('capability.cc', 'status.cc')

@@ -1,0 +1,249 @@
+// The fixture unpacks a store of a release, and runs today's programs on it.
+
+#pragma once
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include <absl/strings/str_format.h>
+#include <gtest/gtest.h>
+
+#include "api/common/json.h"
+#include "tests/control_plane/controller/clickhouse.h"
+#include "tests/control_plane/export/receiver.h"
+#include "tests/control_plane/plane.h"
+#include "tests/released/recording.h"
+#include "tests/support/exposition.h"
+#include "tests/support/halo_server.h"
+#include "tests/support/paths.h"
+#include "tests/support/status_matchers.h"
+
+namespace released {
+
+using api::JsonValue;
+using support::HaloServer;
+using support::TestStore;
+
+inline void ReplaceAll(std::string& text, std::string_view from, const std::string& to) {
+  for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size())) {
+    text.replace(at, from.size(), to);
+  }
+}
+
+// Later releases have more streams, so projections are matched by name.
+inline api::JsonObject ByName(const JsonValue& replay) {
+  api::JsonObject projections;
+  for (const JsonValue& projection : replay.at("projections").as_array()) {
+    projections[projection.at("name").as_string()] = projection;
+  }
+  return projections;
+}
+
+// The parameters are the release and the store: "files" or "postgres", or out of the kept files
+// "backup", "export", "large_group", "restored", which is the backup after `halo restore-backup`,
+// or "imported", which is the export imported into Postgres.
+class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, std::string>> {
+ protected:
+  void SetUp() override {
+    const auto& [release, source] = GetParam();
+    expected_ = ExpectedOf(release);
+    if (const JsonValue* time = expected_.as_object().if_contains("time")) {
+      const std::int64_t now = engine::SystemClock().Now().micros / 1'000'000;
+      clock_ = plane::ClockOffBy(absl::StrFormat("%+d", time->as_int64() - now));
+    }
+    const std::map<std::string, std::string> originals = {{"backup", "files"},
+                                                          {"restored", "files"},
+                                                          {"export", "postgres"},
+                                                          {"imported", "postgres"}};
+    original_ = originals.contains(source) ? originals.at(source) : source;
+    answers_ = source == "large_group" ? api::JsonObject() : expected_.at(original_);
+    if (source == "postgres" || source == "imported") {
+      ASSERT_OK_AND_ASSIGN(cluster_, support::PostgresCluster::Start(
+                                         {.settings = {{"fsync", "off"}}, .env = clock_}));
+      ASSERT_OK_AND_ASSIGN(const std::string empty, cluster_->CreateDatabase("released"));
+      ASSERT_OK_AND_ASSIGN(
+          store_, TestStore::OnCluster(*cluster_, [&](const std::string&) { return empty; }));
+      serve_flags_ = {"--auto-migrate"};
+    } else {
+      ASSERT_OK_AND_ASSIGN(store_, TestStore::OnFiles());
+    }
+    ASSERT_NO_FATAL_FAILURE(Unpack(release, source));
+    if (expected_.as_object().contains("config")) {
+      Configure();
+    }
+  }
+
+  void Unpack(const std::string& release, const std::string& source) {
+    const std::map<std::string, std::string> scripts = {
+        {"files", R"(tar --no-same-owner -xzf "$0/files.tar.gz")"},
+        // A psql from before August 2025 does not know \restrict.
+        {"postgres", R"(zgrep -vE '^\\(un)?restrict ' "$0/postgres.sql.gz" |
+                        psql -Xq -v ON_ERROR_STOP=1 "$1")"},
+        {"backup", "mkdir -m 700 data; cp kept/backup.db data/halo.db"},
+        {"export", "mv kept/export data"},
+        {"large_group", "mv kept/large-group data"},
+        {"restored", ""},
+        {"imported", ""}};
+    const std::string kept =
+        R"([ ! -e "$0/kept.tar.gz" ] || tar --no-same-owner -xzf "$0/kept.tar.gz"; )";
+    ASSERT_OK(
+        support::RunToSuccess({.argv = {"bash", "-eo", "pipefail", "-c", kept + scripts.at(source),
+                                        kFolder + release, store_->url()},
+                               .working_directory = PathOf("")},
+                              engine::Deadline::After(std::chrono::minutes(1))));
+    if (source == "imported") {
+      Execute("halo-server",
+              OnStore({"import", "--auto-migrate", "--from-data-dir", "kept/export"}));
+    } else if (source == "restored") {
+      Halo({"restore-backup", "--create", "kept/backup.db"});
+    }
+  }
+
+  std::string PathOf(const std::string& name) const {
+    return store_->directory().path() + "/" + name;
+  }
+
+  // Puts this test's folder and servers in the place of the recorded ones. The receiver answers
+  // 404 to other paths, as a registry without releases does.
+  std::string Expand(const JsonValue& value) const {
+    std::string text(value.as_string());
+    const std::string url = receiver_.url();
+    const std::size_t host = url.find("//") + 2;
+    ReplaceAll(text, "$DIR", store_->directory().path());
+    ReplaceAll(text, "http://127.0.0.1:1/audit", url);
+    ReplaceAll(text, "http://127.0.0.1:1/events", url);
+    ReplaceAll(text, "http://127.0.0.1:1/clickhouse", clickhouse_.url());
+    ReplaceAll(text, "127.0.0.1:1/", url.substr(host, url.rfind('/') + 1 - host));
+    return text;
+  }
+
+  void AddFlags(const std::string& member) {
+    for (const JsonValue& flag : expected_.at(member).as_array()) {
+      serve_flags_.push_back(Expand(flag));
+    }
+  }
+
+  // Gives the server the files and flags that the release had.
+  void Configure() {
+    const support::PrivateDirectory& directory = store_->directory();
+    std::filesystem::create_directory(PathOf("policy"));
+    for (const auto& file : expected_.at("config").as_object()) {
+      ASSERT_OK(directory.Write(std::string(file.key()), Expand(file.value())));
+    }
+    for (const std::string key : {"kill", "workload", "audit"}) {
+      ASSERT_OK(directory.Write(key + ".pem", plane::PrivateKeyPem(key)));
+    }
+    AddFlags("flags");
+  }
+
+  void Start() {
+    ASSERT_OK_AND_ASSIGN(server_, HaloServer::Start(*store_, serve_flags_, "ops",
+                                                    support::Program("halo-server"), clock_));
+    unproven_ = 0;
+    // A starved server listens before its policy has loaded and its store has answered.
+    ASSERT_TRUE(plane::Eventually([this] { return Get("/readyz").status == 200; }))
+        << Get("/readyz").body << server_->process().Stderr();
+  }
+
+  support::HttpResponse Get(const std::string& path) const {
+    return support::HttpClient(server_->url()).Get(path).value_or(support::HttpResponse());
+  }
+
+  std::optional<double> Metric(const std::string& name) const {
+    return plane::Must(support::Exposition::Parse(Get("/metrics").body)).Value(name);
+  }
+
+  // A heartbeat that takes over a second proves nothing, so the server refuses the request before
+  // it changes anything (docs/guarantees.md, P5). This repeats such a request, but no other 503.
+  absl::StatusOr<support::HttpResponse> Send(const support::HttpRequest& request) {
+    absl::StatusOr<support::HttpResponse> response;
+    plane::Eventually([&] {
+      response = support::HttpClient(server_->url()).Call(request);
+      return !response.ok() || response->status != 503 ||
+             Metric("halo_unproven_reads_total") != ++unproven_;
+    });
+    return response;
+  }
+
+  // Returns `[status, body]`.
+  JsonValue Call(const std::string& method, const std::string& path, const std::string& body = "") {
+    const auto response = Send({method, path, body, HaloServer::Admin()});
+    EXPECT_OK(response);
+    return response.ok() ? api::JsonArray{response->status, Parse(response->body)} : JsonValue();
+  }
+
+  JsonValue ReadRecordedPaths() {
+    api::JsonObject answers;
+    for (const auto& recorded : answers_.as_object()) {
+      answers[recorded.key()] = Call("GET", recorded.key());
+    }
+    // This member is the present time.
+    if (JsonValue* budgets = answers.if_contains("/api/v1/budgets")) {
+      budgets->at(1).as_object().erase("at");
+    }
+    return answers;
+  }
+
+  // Runs a program in the test's folder, expects success and returns the output.
+  std::string Execute(const std::string& program, std::vector<std::string> args) {
+    args.insert(args.begin(), support::Program(program));
+    const support::Finished done =
+        support::RunProcess({.argv = args, .env = clock_, .working_directory = PathOf("")},
+                            engine::Deadline::After(std::chrono::minutes(1)))
+            .value();
+    EXPECT_EQ(done.exit.code, 0) << testing::PrintToString(args) << done.out << done.err;
+    return done.out;
+  }
+
+  std::vector<std::string> OnStore(std::vector<std::string> args) const {
+    args.insert(args.end(), store_->flags().begin(), store_->flags().end());
+    return args;
+  }
+
+  std::string Halo(std::vector<std::string> args) {
+    return Execute("halo", OnStore(std::move(args)));
+  }
+
+  // Expects the recorded positions and digests. Returns whether all fold versions are the recorded
+  // ones, because a state digest holds only within its fold version.
+  bool ExpectRecordedReplay() {
+    api::JsonObject recorded = ByName(expected_.at(original_ + "_digests"));
+    const api::JsonObject now = ByName(Parse(Halo({"replay", "--output", "json"})));
+    bool is_same_fold = true;
+    for (auto& projection : recorded) {
+      api::JsonObject& members = projection.value().as_object();
+      if (members.at("fold_version") != now.at(projection.key()).at("fold_version")) {
+        members.erase("fold_version");
+        members.erase("state_digest");
+        is_same_fold = false;
+      }
+    }
+    ExpectKept(recorded, now, "replay");
+    return is_same_fold;
+  }
+
+  JsonValue expected_;
+  std::string original_;  // Whose recorded answers the store has to give.
+  JsonValue answers_;
+  plane::Receiver receiver_;
+  plane::FakeClickHouse clickhouse_;
+  std::vector<std::string> clock_;
+  std::unique_ptr<support::PostgresCluster> cluster_;
+  std::unique_ptr<TestStore> store_;
+  std::vector<std::string> serve_flags_;
+  std::unique_ptr<HaloServer> server_;
+  int unproven_ = 0;  // The running server has refused so many requests for lack of a proof.
+};
+
+inline std::string NameOf(const testing::TestParamInfo<ReleasedStoreTest::ParamType>& store) {
+  std::string name = std::get<0>(store.param) + "_" + std::get<1>(store.param);
+  std::ranges::replace_if(name, [](char c) { return c == '.' || c == '-'; }, '_');
+  return name;
+}
+
+}  // namespace released
