@@ -157,24 +157,40 @@ VARYING = {
 
 # These differ from one release only, and take the place of an entry above.
 LINE_SEPARATOR = ("JSON now escapes a line separator, which keeps its value", r"\u2028|\\u2028")
-NEW_STREAM = ("the stream `recovery` is new",
-              r'recovery  .*\n|,\{"name":"recovery"[^{}]*(\{\})?\}|\{\}\n\Z')
+NEW_CHECKS = ("it checks the store's id and the upgrade; free space changes by itself",
+              r'\w+ +(store|upgrade)  .*\n( {20}.*\n)?'
+              r'|\{"advice":"[^"]*","area":"(store|upgrade)"[^}]*\},|\d+ of \d+')
+
+
+def new_streams(names: str) -> tuple[str, ...]:
+    return ("the release lacks these streams",
+            rf'({names})  .*\n|,\{{"name":"({names})"[^{{}}]*(\{{\}})?\}}|(\{{\}}\n)+\Z')
+
+
+def both(one: tuple[str, ...], other: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(map("|".join, zip(one, other)))
+
+
+LISTS_STREAMS = (f"journal streams {STORE}", f"journal diff {STORE} --compare ../data",
+                 f"journal verify {STORE}", f"replay {STORE} --print")
 CORRECTED: dict[str, dict[str, tuple[str, ...]]] = {}
+CORRECTED["0.4.0"] = {
+    f"doctor --policy-dir . {STORE}": NEW_CHECKS,
+    **dict.fromkeys(LISTS_STREAMS, new_streams("lineage")),
+}
 CORRECTED["0.3.0"] = {
     "toggle eval --user alice@example.com": (
         "a toggle that the server has killed was shown as on",
         r'(on |off)(?=  github-mcp)| +(the toggle is killed|killed by .*)\n'
         r'|\{"kill(ed)?":[^\]]*"name":"github-mcp".*?"why":"[^"]*"\}'),
-    f"doctor --policy-dir . {STORE}": (
-        "it has more checks to skip, and `1 issues` lost its s; free space changes by itself",
-        r'skip .*\n|\{"advice":"","area":"\w+","grade":"skip"[^}]*\},|(?<=1 issue)s|\d+ of \d+'),
+    f"doctor --policy-dir . {STORE}": both(NEW_CHECKS, (
+        "it has more checks to skip, and `1 issues` lost its s",
+        r'skip .*\n|\{"advice":"","area":"\w+","grade":"skip"[^}]*\},|(?<=1 issue)s')),
     "whoami --user alice@example.com --groups Platform": (
         "JSON has a new member for names in another case", r',"warnings":\[.*?matters"\]'),
     f"journal cat {STORE}": LINE_SEPARATOR,
-    f"journal streams {STORE}": NEW_STREAM,
-    f"journal diff {STORE} --compare ../data": NEW_STREAM,
-    f"journal verify {STORE}": NEW_STREAM,
-    f"replay {STORE} --print": tuple(map("|".join, zip(LINE_SEPARATOR, NEW_STREAM))),
+    **dict.fromkeys(LISTS_STREAMS, new_streams("recovery|lineage")),
+    f"replay {STORE} --print": both(LINE_SEPARATOR, new_streams("recovery|lineage")),
 }
 
 WRITES_FILES = ("exp (start|pause|conclude)|backup|controller|journal (export|trim)"

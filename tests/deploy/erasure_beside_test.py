@@ -62,7 +62,7 @@ class ErasureBesideTest(unittest.TestCase):
         self.old.run("systemctl stop halo")
         # A stopped replica would count for another minute.
         self.old.run('psql -d halo -c "delete from halo_heartbeat where feature_level = 1"')
-        self.await_level(2)
+        self.await_level(3)
 
     def start_old_and_verify(self):
         self.old.run(f"halo journal verify {STORE}; halo audit verify {STORE}")

@@ -233,6 +233,7 @@ class SideBySideTest(ReleaseCase):
                 server.run(f'halo replay {STORE} --compare "$file"', file=newest)
             replay = json.loads(server.run(f"halo replay {STORE} --output json"))
             replays.append({item["name"]: item for item in replay["projections"]})
+        self.assertGreater(replays[1]["lineage"]["position"], 0)
         for name, old in replays[0].items():
             new = replays[1][name]
             self.assertEqual(new["digest"], old["digest"], name)
