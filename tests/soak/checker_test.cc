@@ -228,5 +228,12 @@ TEST_F(SoakCheckerTest, AReturnKeepsTheDenialsOfBothHistoriesAndAddsNone) {
   EXPECT_FALSE(Accepts(model::UseSession("user-1", 2), model::kRefused));
 }
 
+TEST_F(SoakCheckerTest, ALostKillReplacesAnOlderOne) {
+  Does({model::Kill("toggle-0", 7)});
+  Loses({model::Unkill("toggle-0"), model::Kill("toggle-0", 8)});
+  EXPECT_FALSE(Accepts(model::ReadKill("toggle-0"), "7"));
+  EXPECT_TRUE(Accepts(model::ReadKill("toggle-0"), "8"));
+}
+
 }  // namespace
 }  // namespace soak

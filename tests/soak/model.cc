@@ -234,7 +234,7 @@ std::set<State> AfterLoss(const std::string& object, const State& saved, const S
     return {resource};
   }
   if (object.starts_with("toggle-") && !lost.empty()) {
-    return {lost, saved.empty() ? kOwed : saved};
+    return {lost, saved.empty() ? kOwed : lost};
   }
   if (object.starts_with("device-") && saved == kEnrolled) {
     return {lost};

@@ -87,6 +87,8 @@ void Pair::FailOver() {
 
 void Pair::RebuildStandby() {
   Crash(standby());
+  // On a busy disk this can take longer than TakeDataOf allows.
+  std::filesystem::remove_all(standby().data_directory());
   Must(standby().TakeDataOf(primary()));
   std::ofstream(standby().data_directory() + "/standby.signal").close();
   Must(
