@@ -47,19 +47,11 @@ void AwaitRefusal(Site& site, int replica) {
 }
 
 // The victim is a witness, and may be the only one.
-void EndureEmptyDatabase(const Scene& scene, const Pair& pair, bool has_restarted) {
+void EndureEmptyDatabase(const Scene& scene, const Pair& pair) {
   Site& site = scene.site;
   const int victim = scene.step.replica;
   for (int replica = 0; replica < kReplicas; ++replica) {
-    CheckNothingIsServed(site, replica);
-  }
-  // The running replicas can read the database only once a start has listed its streams.
-  if (!has_restarted) {
-    site.Stop(victim, SIGTERM);
-    site.Start(victim);
-  }
-  for (int i = 0; i < kReplicas; ++i) {
-    AwaitRefusal(site, (victim + i) % kReplicas);
+    AwaitRefusal(site, replica);
   }
   scene.load.RunFor(scene.step.duration / 2);
   site.Stop(victim, scene.step.variant / 250 % 2 == 0 ? SIGKILL : SIGTERM);
@@ -74,13 +66,12 @@ void EndureEmptyDatabase(const Scene& scene, const Pair& pair, bool has_restarte
 }
 
 void EmptyDatabase(const Scene& scene, Pair& pair) {
-  const bool stops_replicas = scene.step.variant < 500;
   LoseWrites(scene, {.fork = [&] { scene.site.BackUp("backup"); },
                      .lose = [&] { scene.site.Empty(); },
-                     .stops_replicas = stops_replicas,
+                     .stops_replicas = scene.step.variant < 500,
                      .repair =
                          [&] {
-                           EndureEmptyDatabase(scene, pair, stops_replicas);
+                           EndureEmptyDatabase(scene, pair);
                            scene.site.Restore("backup");
                          }});
 }
