@@ -128,6 +128,7 @@ TEST_F(MaintenanceTest, ARestoredDumpNamesRightsAndStreamAndRaisesTheEpoch) {
   ASSERT_OK_AND_ASSIGN(store, support::TestStore::OnPostgres());
   ASSERT_NO_FATAL_FAILURE(Serve(2));
   ASSERT_OK_AND_ASSIGN(const std::string epoch, replicas.Epoch(0));
+  ASSERT_TRUE(replicas.Kill(0, "kept"));  // The first write gives the store its id.
   const std::string dump = store->directory().path() + "/dump.sql";
   ASSERT_OK(support::RunToSuccess(
       {.argv = {"pg_dump", "--clean", "--no-acl", "-d", store->owner_url(), "-f", dump}},
