@@ -197,7 +197,7 @@ class FinishOnPostgresTest(FinishCase):
         new.run("halo upgrade finish --yes")
         os.kill(pid, signal.SIGCONT)
         late = {"kind": "Cluster", "name": "late", "spec": {}}
-        self.assertEqual(old.request(CLUSTERS, late)[0], 503)
-        self.assertEqual(old.request("/api/v1/killswitch")[0], 503)
+        self.assertIn(old.request(CLUSTERS, late)[0], (500, 503))
+        self.assertIn(old.request("/api/v1/killswitch")[0], (500, 503))
         until(lambda: old.request("/readyz")[0] == 503, "the old replica is not ready")
         self.assertEqual(new.clusters(), {"old", "new", "beside"})

@@ -82,7 +82,7 @@ TEST_P(ImportToFilesTest, AKillInTheMiddleLeavesNoDirectory) {
   EXPECT_THAT(Outcome(limited), StartsWith(std::to_string(128 + SIGXFSZ)));
   EXPECT_TRUE(IsTargetEmpty());
   EXPECT_THAT(Import(), StartsWith("0 "));
-  EXPECT_THAT(Halo({"journal", "verify"}), HasSubstr("3 transactions"));
+  EXPECT_THAT(Halo({"journal", "verify"}), HasSubstr("4 transactions"));
 }
 
 TEST_P(ImportToPostgresTest, AKillOrAChangedSourceLeavesNoRows) {
@@ -99,7 +99,7 @@ TEST_P(ImportToPostgresTest, AKillOrAChangedSourceLeavesNoRows) {
     EXPECT_TRUE(IsTargetEmpty());
   }
   EXPECT_THAT(Import(), StartsWith("0 "));
-  EXPECT_THAT(Halo({"journal", "verify"}), HasSubstr("3 transactions"));
+  EXPECT_THAT(Halo({"journal", "verify"}), HasSubstr("4 transactions"));
 }
 
 TEST_P(ImportToPostgresTest, TheSecondOfTwoImportsIsRefused) {
