@@ -162,6 +162,7 @@ class HistoryComparer {
     for (const StreamId stream : input_.streams) {
       CollectKeys(stream);
     }
+    AddListedDevices();
     ASSIGN_OR_RETURN(result_.is_foreign, IsOfAnotherStore());
     // This only gives people the time of the fork.
     LastProvenRow(schemas::kAuditStream, TailOf(schemas::kAuditStream).position).IgnoreError();
@@ -247,6 +248,18 @@ class HistoryComparer {
     result_.streams[stream] = {.floor = TailOf(stream).floor.position,
                                .keys = std::move(collector.keys)};
     has_equal_record_ = has_equal_record_ || collector.has_equal_record;
+  }
+
+  // Neither state may have such a device, but the plan needs its rows.
+  void AddListedDevices() {
+    for (const auto& row : KeptImage<projections::Recovery>(*input_.kept).writes()) {
+      if (result_.streams.contains(schemas::kRecoveryStream) &&
+          schemas::Text(row.entry->table().action()) == "device.enroll") {
+        StreamDifferences& devices = result_.streams[schemas::kDevicesStream];
+        devices.floor = TailOf(schemas::kDevicesStream).floor.position;
+        devices.keys.try_emplace(row.entry->table().target()->str());
+      }
+    }
   }
 
   // Two histories without the same id are of one store if they share a record from before the ids.

@@ -115,7 +115,7 @@ class WriteFinder {
   void Run() {
     for (const auto& [key, difference] : differences_.keys) {
       const auto record =
-          schemas::Decode((difference.kept ? difference.kept : difference.now).value().payload);
+          schemas::Decode(difference.kept.value_or(difference.now.value_or(KeyState())).payload);
       if (record.ok()) {
         ExamineRecord(*record, key, difference);
       }
@@ -207,10 +207,19 @@ class WriteFinder {
 
   // The list of an earlier loss was lost too.
   void ExamineKept(const schemas::LostWrite& listed, const std::string&, const KeyDifference& d) {
-    if (LostWrite write = LostWrite::From(listed);
-        !d.now && !IsObsolete(d, write) && !IsInDirectory(write, *comparison_.now)) {
-      found_.try_emplace(write.id, write);
+    LostWrite write = LostWrite::From(listed);
+    if (d.now || IsObsolete(d, write) || IsInDirectory(write, *comparison_.now)) {
+      return;
     }
+    // The store may have had the device, revoked it and removed it.
+    if (GUARD_AGAINST("recovery.listed-device", write.action == "device.enroll")) {
+      const StreamDifferences& devices = comparison_.streams.at(schemas::kDevicesStream);
+      write.is_uncertain |= devices.floor > devices.common;
+      if (!devices.keys.at(write.target).rows.empty()) {
+        return;
+      }
+    }
+    found_.try_emplace(write.id, write);
   }
 
   void Examine(const schemas::Kill& kill, const std::string& key, const KeyDifference& d) {
@@ -454,6 +463,11 @@ class WriteFinder {
     const bool denies_by_presence = stream_ == schemas::kKillSwitchStream ||
                                     stream_ == schemas::kCredentialsStream ||
                                     write.action == "freeze.on";
+    // A revocation that the store has had and removed does no harm if it comes again.
+    if (d.rows.empty() && write.action.ends_with(".revoke") &&
+        GUARD_AGAINST("recovery.revoked-below-floor", comparison_.is_lost())) {
+      return false;
+    }
     // Only a resource comes back after its removal, so its tombstone may precede the kept record.
     return d.rows.empty() ? is_compacted
                           : !denies_by_presence && (stream_ != schemas::kResourcesStream ||

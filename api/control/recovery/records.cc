@@ -79,6 +79,18 @@ void WidenLoss(const Comparison& comparison, Loss& loss) {
   }
 }
 
+// The list has one write for each key. A removal has neither a time nor a generation of its own.
+bool Supersedes(const LostWrite& write, const LostWrite& listed) {
+  const auto ours = schemas::DecodeAs<schemas::Resource>(write.payload);
+  const auto theirs = schemas::DecodeAs<schemas::Resource>(listed.payload);
+  const bool by_generation = ours.ok() && theirs.ok() && write.at.micros != 0 &&
+                             listed.at.micros != 0 &&
+                             (*ours)->generation() != (*theirs)->generation();
+  return GUARD_AGAINST("recovery.higher-generation", by_generation)
+             ? (*ours)->generation() > (*theirs)->generation()
+             : listed.lost_at <= write.lost_at;
+}
+
 void DescribeLoss(const Loss& loss, engine::AuditDraft& entry) {
   entry.details["denials"] = loss.denials;
   if (loss.common.tx != engine::Tx::kBeforeFirst) {
@@ -226,7 +238,7 @@ absl::StatusOr<engine::Proposal> ProposeListing(const Comparison& comparison,
     const schemas::LostWrite* listed = recovery->FindWrite(write.id);
     // A person may have decided already on what a replica that saw less has listed.
     const bool is_new = GUARD("recovery.listed-once", !done.Has(write.row));
-    if (is_new && (listed == nullptr || listed->lost_at() <= write.lost_at.micros)) {
+    if (is_new && (listed == nullptr || Supersedes(write, LostWrite::From(*listed)))) {
       proposal.records.push_back(recovery->Draft(write, context.footprint));
     }
   }

@@ -10,13 +10,14 @@
 #include "projections/fleet/devices.h"
 #include "projections/fleet/reports.h"
 #include "projections/people/requests.h"
+#include "projections/recovery.h"
 #include "projections/removals.h"
 
 namespace api {
 namespace {
 
-// A device has its reports, its own record, a revocation and a sighting.
-constexpr std::size_t kMostRecordsOfOneRemoval = projections::kReportsKept + 3;
+// A device has its reports, its own record, a revocation, a sighting and a lost write.
+constexpr std::size_t kMostRecordsOfOneRemoval = projections::kReportsKept + 4;
 
 engine::Deadline SweepDeadline() {
   return engine::Deadline::After(std::chrono::seconds(5));
@@ -24,6 +25,19 @@ engine::Deadline SweepDeadline() {
 
 const auto& RevocationsIn(const projections::Devices& devices) {
   return devices.tree<projections::ByRecordKey<projections::DeviceRevocationTable::Entry>>();
+}
+
+// Once the revocation is gone, a listed enrollment could bring the device back.
+absl::Status DraftEndOfDevice(const engine::DecideContext& context, const std::string& id,
+                              std::vector<engine::RecordDraft>& records) {
+  using projections::Recovery;
+  ASSIGN_OR_RETURN(const auto* list, engine::ImageIn<Recovery>(context.view));
+  context.footprint.ReadPrefix(projections::FactOf(Recovery::kStream, ""));
+  const std::string write = projections::LostWrite::IdOf(schemas::kDevicesStream, id);
+  if (GUARD_AGAINST("retention.listed-enrollment", list->FindWrite(write) != nullptr)) {
+    records.push_back(list->DraftWriteRemoval(write, context.footprint));
+  }
+  return projections::DraftDeviceRemoval(context, id, records);
 }
 
 // Returns the position of the last revocation that is not later than `cutoff`. Only its row has the
@@ -167,9 +181,8 @@ struct RetentionSweep::Plan {
                      std::vector<engine::RecordDraft>& records) const {
     if (candidate.kind == kDevices) {
       ASSIGN_OR_RETURN(const auto* devices, engine::ImageIn<projections::Devices>(context.view));
-      return IsDue(*devices, candidate.id)
-                 ? projections::DraftDeviceRemoval(context, candidate.id, records)
-                 : absl::OkStatus();
+      return IsDue(*devices, candidate.id) ? DraftEndOfDevice(context, candidate.id, records)
+                                           : absl::OkStatus();
     }
     if (candidate.kind == kFleetReports) {
       ASSIGN_OR_RETURN(const auto* reports, engine::ImageIn<projections::Reports>(context.view));
