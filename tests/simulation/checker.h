@@ -1,0 +1,53 @@
+// The model. It checks each commit and each state that a replica serves (docs/simulation.md).
+
+#pragma once
+
+#include <set>
+
+#include "engine/view.h"
+#include "tests/simulation/database.h"
+#include "tests/simulation/facts.h"
+#include "tests/simulation/story.h"
+
+namespace simulation {
+
+inline constexpr std::chrono::days kDeviceRetention(7);
+inline constexpr std::chrono::days kAuditRetention(30);
+
+// A violation ends the process. No call gives another thread a turn.
+class Checker {
+ public:
+  Checker(Database& database, Story*& story);
+
+  const Facts& FactsAt(const Node& node) const { return facts_.at(node.number); }
+  // Returns the first node with the state of a main lane's view.
+  const Node& NodeOf(const engine::View& view, const std::string& replica) const;
+  // A replica that had served `seen` serves `now`.
+  void CheckStep(const std::string& replica, const Node& seen, const Node& now) const;
+
+  bool has_clock_jumped = false;
+
+ private:
+  struct Loss;
+
+  void AddNode(const Node& node);
+  std::string FaultOfChange(const Node& node, const Fact& before, const Fact& fact,
+                            Author author) const;
+  bool HasAuthor(const Node& node, const Fact& fact) const;
+  bool IsLeaversDevice(const Fact& device, const Facts& facts) const;
+  void CheckCompaction(const Node& node) const;
+  void NoteDecision(const Node& node, Author author, Fact& fact);
+  // Returns the facts that requests have made about a subject, in any history, the oldest first.
+  std::vector<const Fact*> Decisions(const Subject& subject) const;
+  bool Holds(const Fact& denial, const Loss& loss) const;
+  bool IsStatedLimit(const Fact& denial, const Loss& loss) const;
+
+  const Database& database_;
+  Story*& story_;
+  std::deque<Fact> versions_;
+  std::deque<Facts> facts_;  // By the node's number.
+  std::map<std::uint64_t, const Node*> by_digest_;
+  std::map<Subject, std::vector<const Fact*>> decisions_;
+};
+
+}  // namespace simulation

@@ -1,0 +1,45 @@
+# `./dev simulate` and its tests (docs/simulation.md).
+forking_store_lib = static_library('forking_store', files('connection.cc', 'database.cc'),
+  override_options: unoptimised, dependencies: [pch_dep, memory_dep])
+
+forking_store_test = executable('forking_store_test',
+  files('database_test.cc', 'history_tree_test.cc'), link_with: forking_store_lib,
+  override_options: unoptimised, dependencies: [conformance_dep, control_dep, memory_dep])
+test('forking_store', forking_store_test, protocol: 'gtest', suite: 'unit', timeout: 120)
+
+# Sanitizers cannot follow the scheduler's fibers.
+if get_option('b_sanitize') != 'none'
+  subdir_done()
+endif
+
+# wrappers.cc defines what takes the place of each.
+replaced_symbols = []
+foreach symbol : [
+  '_ZN6engine6ThreadC1ENSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEESt8functionIFvvEE',
+  '_ZN6engine6Thread4JoinEv', '_ZN6engine7GiveWayEv',
+  'pthread_mutex_lock', 'pthread_mutex_trylock', 'pthread_mutex_unlock',
+  '_ZN6engine7CondVar4WaitERNS_5MutexE', '_ZN6engine7CondVar9WaitUntilERNS_5MutexENS_8DeadlineE',
+  '_ZNSt18condition_variable10notify_oneEv', '_ZNSt18condition_variable10notify_allEv',
+  '_ZN6engine11SystemClockEv', 'RAND_bytes', 'fsync',
+  '_ZN3api14InstallOpenApiERNS_4HostERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE',
+  '_ZN3api14InstallConsoleERNS_4HostERKNS_5FleetEPNS_6policy6SourceE']
+  replaced_symbols += '-Wl,--wrap=' + symbol
+endforeach
+
+# The scheduler runs at every lock, so it is optimized in every build.
+scheduler_lib = static_library('scheduler', files('scheduler.cc', 'wrappers.cc'),
+  override_options: ['optimization=2'], dependencies: [base_dep])
+simulate = executable('simulate',
+  files('checker.cc', 'client.cc', 'facts.cc', 'main.cc', 'replica.cc', 'script.cc', 'server.cc',
+        'story.cc', 'world.cc'),
+  cpp_args: ['-DSIMULATION_POLICY="' + meson.current_source_dir() / 'policy"',
+             '-DSIMULATION_GUARDS="' + meson.project_source_root() / 'tests/mutation/guards.tsv"'],
+  link_args: replaced_symbols, link_whole: scheduler_lib,
+  link_with: [forking_store_lib, support_lib], override_options: unoptimised,
+  dependencies: [pch_dep, allocator_dep, memory_dep, server_dep])
+
+simulation_test = executable('simulation_test', files('simulate_test.cc'),
+  cpp_args: '-DSIMULATE_PROGRAM="' + simulate.full_path() + '"',
+  override_options: unoptimised, dependencies: [support_dep])
+test('simulation', simulation_test, protocol: 'gtest', suite: 'nemesis', timeout: 900,
+  depends: simulate)

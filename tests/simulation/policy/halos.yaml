@@ -1,0 +1,3 @@
+kind: Halos
+org: acme
+selfService: {enabled: true, launchers: [laptop], enrollmentTTLSeconds: 900}

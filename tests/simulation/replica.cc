@@ -1,0 +1,134 @@
+#include "tests/simulation/replica.h"
+
+#include <filesystem>
+
+#include "api/common/json_path.h"
+
+namespace simulation {
+
+Replica::Replica(std::string label, const std::string& folder, Database& database,
+                 const Checker& checker, Story& story)
+    : name(std::move(label)),
+      settings{folder + "/" + name, ""},
+      database_(database),
+      checker_(checker),
+      story_(story) {}
+
+bool Replica::CarryMessage() {
+  const std::uint64_t most_micros = is_flaky && OneIn(16) ? 300'000 : 1000;
+  Sleep(std::chrono::microseconds(1 + Below(most_micros)));
+  Observe();
+  return !is_cut_off && !(is_flaky && OneIn(60));
+}
+
+void Replica::Start() {
+  const auto send = [this, takes_any_store = settings.expected_store.empty()] {
+    const bool arrives = CarryMessage();
+    if (arrives) {
+      EnterDatabase();
+      if (takes_any_store && (seen_ == nullptr || seen_->parent == nullptr)) {
+        first_met_.insert(database_.head().root);
+      }
+    }
+    return arrives;
+  };
+  const auto receive = [this] {
+    LeaveDatabase();
+    return CarryMessage();
+  };
+  run_ = new Run;
+  run_->process.log = std::bind_front(&Replica::ReadLog, this);
+  run_->connection = Connect(database_, {send, receive});
+  Spawn(run_->process, [this, &run = *run_] {
+    while (!StartServer(*run.connection, settings, run.server).ok()) {
+      run.server.reset();
+      Sleep(std::chrono::milliseconds(500));
+    }
+    run.has_started = true;
+  });
+}
+
+void Replica::Stop() {
+  if (std::exchange(run_->has_started, false)) {
+    Observe();
+    Join(Spawn(run_->process, [this] { run_->server.reset(); }));
+    saved_ = seen_;
+  }
+  Kill();
+}
+
+void Replica::Kill() {
+  Run* const run = std::exchange(run_, nullptr);
+  run->process.is_killed = true;
+  run->connection->Close();
+  seen_ = saved_;
+  WakeAll(this);
+}
+
+void Replica::RemoveCache() {
+  std::filesystem::remove_all(settings.cache_dir);
+  seen_ = saved_ = nullptr;
+  first_met_.clear();
+}
+
+bool Replica::MayBelongToAnotherStore(const Node& own) const {
+  return first_met_.size() > first_met_.count(own.root);
+}
+
+// The log tells which state survives a kill. The files cannot, because a bug may remove them.
+void Replica::ReadLog(std::string_view line) {
+  if (story_.is_verbose) {
+    story_.Tell(name + " logs {" + std::string(line.substr(line.find(',') + 1)));
+  }
+  if (line.find(R"("saved a snapshot","lane":"main")") != std::string_view::npos) {
+    Observe();
+    const double tx = api::NumberAt(api::ParseJson(line).value.value(), "tx");
+    for (saved_ = seen_;
+         saved_ != nullptr && saved_->tx > engine::Tx{static_cast<std::uint64_t>(tx)};) {
+      saved_ = saved_->parent;
+    }
+  }
+}
+
+const Node* Replica::Observe() {
+  if (run_ == nullptr || run_->server == nullptr) {
+    return nullptr;
+  }
+  int turn = 0;  // A thread that has a lock keeps its turn.
+  TryLock(turn);
+  const engine::ViewPtr view = run_->server->view();
+  Unlock(turn);
+  if (view != run_->observed) {
+    run_->observed = view;
+    run_->served = nullptr;
+    if (std::ranges::all_of(view->streams, &absl::Status::ok, &engine::StreamView::health)) {
+      run_->served = &checker_.NodeOf(*view, name);
+      if (seen_ != nullptr) {
+        checker_.CheckStep(name, *seen_, *run_->served);
+      }
+      seen_ = run_->served;
+    }
+  }
+  return run_->has_started ? run_->served : nullptr;
+}
+
+api::Response Replica::Call(api::RequestParts request) {
+  constexpr std::chrono::seconds kTimeout(2);
+  const auto answer = std::make_shared<api::Response>();
+  answer->status = 0;
+  const Run* const run = run_;
+  if (run != nullptr && run->has_started) {
+    request.deadline = engine::Deadline::After(kTimeout);
+    run->server->Dispatch(std::move(request), [this, answer](api::Response response) {
+      *answer = std::move(response);
+      WakeAll(this);
+    });
+    const Duration until = Elapsed() + 2 * kTimeout;
+    while (answer->status == 0 && run == run_ && Park(this, until)) {
+    }
+    Observe();
+  }
+  return *answer;
+}
+
+}  // namespace simulation

@@ -1,0 +1,105 @@
+#include <gmock/gmock.h>
+
+#include "tests/support/process.h"
+
+namespace simulation {
+namespace {
+
+using testing::HasSubstr;
+
+support::Finished Simulate(std::vector<std::string> flags) {
+  flags.insert(flags.begin(), {SIMULATE_PROGRAM, "--jobs", "1", "--seed", "1"});
+  return support::RunProcess({.argv = flags}, engine::Deadline::After(std::chrono::minutes(10)))
+      .value();
+}
+
+// Returns the output up to the CPU time.
+std::string ExpectClean(const std::vector<std::string>& flags) {
+  const support::Finished run = Simulate(flags);
+  EXPECT_EQ(run.exit.code, 0) << run.out << run.err;
+  return run.out.substr(0, run.out.find("CPU time"));
+}
+
+// The search stops at the first seed with this violation. Its range has many such seeds.
+void ExpectFound(const std::string& guard, const std::string& violation) {
+  support::Finished search;
+  int found = 0;
+  while (search.out.find("VIOLATION: " + violation) == std::string::npos) {
+    search = Simulate({"--seed", std::to_string(found + 1), "--seeds", std::to_string(1000 - found),
+                       "--without", guard});
+    ASSERT_EQ(search.exit.code, 1) << search.out << search.err;
+    found = std::stoi(search.out.substr(search.out.find(' ')));
+  }
+  const std::string seed = std::to_string(found);
+  EXPECT_THAT(Simulate({"--seed", seed, "--without", guard}).out,
+              testing::StartsWith(search.out.substr(0, search.out.find("seeds from"))));
+  ExpectClean({"--seed", seed});
+}
+
+TEST(SimulationTest, PassesTheFixedSeeds) {
+  EXPECT_THAT(ExpectClean({"--seeds", "150"}), HasSubstr("150 clean"));
+}
+
+TEST(SimulationTest, RepeatsASeedExactly) {
+  const std::string steps = ExpectClean({"--seeds", "2", "--verbose"});
+  EXPECT_EQ(ExpectClean({"--seeds", "2", "--verbose"}), steps);
+  EXPECT_THAT(steps, testing::EndsWith(ExpectClean({"--seeds", "2", "--jobs", "2"})));
+}
+
+TEST(SimulationTest, RefusesWrongFlags) {
+  for (const std::string flag : {"--seed", "--seeds", "--jobs", "--without", "--other"}) {
+    const support::Finished run = Simulate({flag, "nothing"});
+    EXPECT_EQ(run.exit.code, 2);
+    EXPECT_THAT(run.err, HasSubstr(flag));
+  }
+  EXPECT_THAT(Simulate({"--script", "restore-1"}).out, HasSubstr("word is unknown"));
+}
+
+TEST(SimulationTest, FindsARemovalThatNobodyAskedFor) {
+  ExpectFound("recovery.fork", "nobody asked for this");
+}
+
+TEST(SimulationTest, FindsALeaversDeviceThatWorksAgain) {
+  ExpectFound("recovery.deprovisioned", "a leaver's device works again");
+}
+
+TEST(SimulationTest, FindsARemovalByAWrongClock) {
+  ExpectFound("clock.jump", "removed before its age");
+}
+
+TEST(SimulationTest, FindsAReplicaThatServesAnotherStore) {
+  ExpectFound("identity.other-store", "another store is served");
+}
+
+TEST(SimulationTest, FindsAGenerationThatIsUsedTwice) {
+  ExpectFound("recovery.lost-generation", "a lost generation is used again");
+}
+
+TEST(ScriptedDisasterTest, RepeatsAFreezeWhileTheRowsTimeStandsStill) {
+  ExpectClean(
+      {"--script", "ahead user month backup freeze freeze backup restore-1 freeze restore-2"});
+}
+
+TEST(ScriptedDisasterTest, RepeatsARevocationBelowTheFloor) {
+  ExpectClean({"--script",
+               "user backup enroll enroll enroll month backup restore-1 enroll revoke restore-2"});
+}
+
+TEST(ScriptedDisasterTest, ListsTheHigherGenerationWhateverTheClocksSay) {
+  ExpectClean(
+      {"--script", "cluster backup ahead cluster month restore-1 backup cluster restore-2"});
+}
+
+TEST(ScriptedDisasterTest, RetentionRemovesTheListedEnrollmentOfItsDevice) {
+  ExpectClean({"--script", "user backup enroll only-a revoke only-b restore-1 all month apply"});
+}
+
+TEST(ScriptedDisasterTest, ALostListRevivesNoRemovedDevice) {
+  const std::string removal = "user backup enroll only-a revoke month ";
+  const std::string detour = "backup only-b restore-1 restore-2 apply";
+  ExpectClean({"--script", removal + detour});
+  ExpectClean({"--script", removal + "enroll enroll month " + detour});
+}
+
+}  // namespace
+}  // namespace simulation
