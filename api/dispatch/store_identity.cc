@@ -144,12 +144,15 @@ absl::Status StoreIdentity::Judge(const engine::View& view) {
       return view.Whole().ok() ? engine::RecoveringError() : view.Whole();
     }
     if (accepted_ != IdOrNone(id)) {
-      const std::string& own = known_.empty() && id != expected_ ? expected_ : known_;
+      std::string own = known_.empty() ? expected_ : known_;
+      if (const engine::ViewPtr kept = kept_.lock(); own == id) {
+        own = kept == nullptr ? "" : projections::StoreIdIn(*kept);
+      }
       return WithReason(
           engine::Reason::kOtherStore,
           absl::UnavailableError(absl::StrFormat(
               "the store has %s, but this server belongs to %s; bring that store back, or start "
-              "the server with --accept-store %s",
+              "the server with --accept-store %s, which takes none of its denials over",
               id.empty() ? "no id" : "the id " + id, own.empty() ? "another store" : "store " + own,
               IdOrNone(id))));
     }
