@@ -70,7 +70,7 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(engine::Engine& engine, Proje
   }
   setup.after_replay = [&](engine::Follower& follower, engine::Follower& of_audit) -> absl::Status {
     if (keeps) {
-      store->identity_->Attach(follower, of_audit);
+      store->identity_->Attach(follower, of_audit, store->kept_);
     }
     Feed(follower, store->recent_);
     ASSIGN_OR_RETURN(store->cursors_,

@@ -47,14 +47,14 @@ void StoreIdentity::Begin(const engine::View& loaded, bool has_lost_states) {
     return;
   }
   known_ = expected_;
-  const bool is_empty = loaded.tx == engine::Tx::kBeforeFirst;
-  if (is_empty ? GUARD("identity.expected", expected_.empty())
-               : MeetsExpectation(projections::StoreIdIn(loaded))) {
+  if (GUARD("identity.expected", MeetsExpectation(projections::StoreIdIn(loaded)))) {
+    loaded_ = std::make_shared<engine::View>(loaded);
     Admit(loaded);
   }
 }
 
-void StoreIdentity::Attach(engine::Follower& main, engine::Follower& audit) {
+void StoreIdentity::Attach(engine::Follower& main, engine::Follower& audit, KeptStates& kept) {
+  states_ = &kept;
   main_ = &main;
   audit_ = &audit;
   main.SetStoreCheck(std::bind_front(&StoreIdentity::CheckMain, this));
@@ -71,6 +71,22 @@ bool StoreIdentity::NoteDrop(bool is_main, const engine::View& view) {
   admitted_.reset();
   awaits_comparison_ = awaits_comparison_ || view.refusal.ok();
   return view.refusal.ok();
+}
+
+void StoreIdentity::KeepLastOwnState() {
+  engine::ViewPtr state;
+  {
+    const engine::MutexLock lock(mutex_);
+    state = last_own_;
+  }
+  if (state == nullptr) {
+    return;
+  }
+  NoteKept(state);
+  main_->Withhold();
+  states_->Add({true, state});
+  const engine::MutexLock lock(mutex_);
+  last_own_ = nullptr;
 }
 
 std::uint64_t StoreIdentity::drops() const {
@@ -109,32 +125,33 @@ void StoreIdentity::Decide(std::uint64_t drops, const engine::View& now, const s
     if (!kept_id.empty() && MeetsExpectation(kept_id)) {
       known_ = kept_id;
     }
-    if (is_same_store && (MeetsExpectation(kept_id.empty() ? id : kept_id) || id == expected_)) {
-      known_ = known_.empty() ? expected_ : known_;
+    if (is_same_store && (MeetsExpectation(kept_id) || id == expected_)) {
       Admit(now);
     }
   }
   main_->CheckStoreAgain();
 }
 
-// A history of this replica from before the first lineage record may have any id by now.
 bool StoreIdentity::MeetsExpectation(const std::string& id) const {
-  return has_served_ || expected_.empty() || id.empty() || id == expected_;
+  return has_served_ || expected_.empty() || id == expected_;
 }
 
 void StoreIdentity::Admit(const engine::View& view) {
   const std::string& id = projections::StoreIdIn(view);
   admitted_ = id;
   known_ = id.empty() ? known_ : id;
-  has_records_ = view.tx != engine::Tx::kBeforeFirst;
+  admitted_tx_ = view.tx;
 }
 
 absl::Status StoreIdentity::Judge(const engine::View& view) {
   const engine::Branch& newest = projections::LineageIn(view).newest();
   const std::string& id = newest.store_id;
   const bool is_known = !id.empty() && id == known_;
-  const bool has_got_id = admitted_ == "" && MeetsExpectation(id) &&
-                          GUARD("identity.detached", !(newest.is_detached && has_records_));
+  // An older release's snapshot has no lineage, even if the store had an id by then.
+  const bool is_detached_since = newest.is_detached && admitted_tx_ != engine::Tx::kBeforeFirst &&
+                                 projections::LineageIn(view).BranchAt(admitted_tx_).store_id != id;
+  const bool has_got_id =
+      admitted_ == "" && MeetsExpectation(id) && GUARD("identity.detached", !is_detached_since);
   const engine::StreamView& lineage = *view.Find(schemas::kLineageStream);
   if (lineage.rebuilding != engine::Rebuilding::kNo) {
     return lineage.health;
@@ -169,7 +186,14 @@ absl::Status StoreIdentity::CheckMain(const engine::View& view) {
   absl::Status refusal;
   {
     const engine::MutexLock lock(mutex_);
-    refusal = Judge(view);
+    refusal = last_own_ == nullptr ? Judge(view) : refusal_;
+    const engine::ViewPtr loaded = std::exchange(loaded_, nullptr);
+    if (GUARD_AGAINST("identity.last-own", admitted_ && !refusal.ok()) &&
+        engine::ReasonOf(refusal) == engine::Reason::kOtherStore) {
+      admitted_.reset();
+      last_own_ = loaded != nullptr ? loaded : main_->ViewForWriters();
+      states_->Wake();
+    }
     if (std::exchange(refusal_, refusal) == refusal) {
       return refusal;
     }

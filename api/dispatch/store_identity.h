@@ -28,11 +28,14 @@ class StoreIdentity {
   // `loaded` is the main lane before its replay.
   void Begin(const engine::View& loaded, bool has_lost_states);
   // From now on the views of both lanes are checked.
-  void Attach(engine::Follower& main, engine::Follower& audit);
+  void Attach(engine::Follower& main, engine::Follower& audit, KeptStates& kept);
 
   // A lane calls this when it drops `view`. Returns whether that was a state of the own store.
   bool NoteDrop(bool is_main, const engine::View& view);
   std::uint64_t drops() const;
+  // A detached copy continues the replica's history, so no lane drops a state. The taker of kept
+  // states calls this first, and so gets the last own state too.
+  void KeepLastOwnState();
 
   // Takes the result of comparing `now` with the kept states, the newest of which has `kept_id`. It
   // does nothing if the main lane has dropped a state since `drops` was read.
@@ -57,12 +60,15 @@ class StoreIdentity {
   const std::string accepted_;
   engine::Follower* main_ = nullptr;
   engine::Follower* audit_ = nullptr;
+  KeptStates* states_ = nullptr;
 
   mutable engine::Mutex mutex_;
   std::string known_ ABSL_GUARDED_BY(mutex_);
-  // The id with which the current history has passed, and whether that had any record.
+  // The id with which the current history has passed, and up to which transaction.
   std::optional<std::string> admitted_ ABSL_GUARDED_BY(mutex_);
-  bool has_records_ ABSL_GUARDED_BY(mutex_) = false;
+  engine::Tx admitted_tx_ ABSL_GUARDED_BY(mutex_) = engine::Tx::kBeforeFirst;
+  engine::ViewPtr loaded_ ABSL_GUARDED_BY(mutex_);    // Until the first check.
+  engine::ViewPtr last_own_ ABSL_GUARDED_BY(mutex_);  // Until KeepLastOwnState.
   bool has_served_ ABSL_GUARDED_BY(mutex_) = false;
   bool awaits_comparison_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_audit_own_ ABSL_GUARDED_BY(mutex_) = false;

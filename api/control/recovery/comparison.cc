@@ -50,9 +50,16 @@ absl::StatusOr<std::optional<Record>> LastRowWith(engine::Journal& journal, Stre
   return found;
 }
 
+bool HasRemovals(StreamId stream) {
+  return stream == schemas::kDevicesStream || stream == schemas::kDirectoryStream ||
+         stream == schemas::kResourcesStream;
+}
+
 // Collects the keys of one stream that differ between two views.
 struct KeyCollector {
   void Add(std::string key, std::optional<KeyState> ours, std::optional<KeyState> theirs) {
+    // The keys of the streams with removals are random ids.
+    has_equal_record = has_equal_record || (ours && theirs && HasRemovals(stream));
     if (!ours || !theirs || !(ours->payload == theirs->payload)) {
       keys[std::move(key)] = {std::move(ours), std::move(theirs)};
     } else if (ours->position == theirs->position) {
@@ -141,11 +148,6 @@ struct KeyCollector {
   bool has_equal_record = false;
 };
 
-bool HasRemovals(StreamId stream) {
-  return stream == schemas::kDevicesStream || stream == schemas::kDirectoryStream ||
-         stream == schemas::kResourcesStream;
-}
-
 class HistoryComparer {
  public:
   HistoryComparer(engine::Journal& journal, const ComparisonInput& input)
@@ -154,6 +156,10 @@ class HistoryComparer {
   absl::StatusOr<Comparison> Run() && {
     ASSIGN_OR_RETURN(tails_, journal_.Tails(QueryDeadline()));
     fork_ = engine::FindFork(*input_.kept, *input_.now, schemas::kLineageStream);
+    // An older release's snapshot lacks the lineage of its history.
+    if (projections::StoreIdIn(*input_.kept).empty()) {
+      fork_.latest = std::min(input_.kept->tx, input_.now->tx);
+    }
     RETURN_IF_ERROR(CompareCursors());
     if (GUARD("recovery.fork", false)) {
       fork_.proven = fork_.latest = input_.now->tx;
@@ -270,7 +276,9 @@ class HistoryComparer {
       return false;
     }
     if (ours.is_detached || theirs.is_detached || fork_.latest == engine::Tx::kBeforeFirst) {
-      return input_.kept->tx != engine::Tx::kBeforeFirst;
+      return !ours.store_id.empty() || theirs.store_id.empty() ||
+             projections::LineageIn(*input_.now).BranchAt(result_.common.tx).store_id !=
+                 theirs.store_id;
     }
     KeyCollector resources{*input_.kept, *input_.now, schemas::kResourcesStream};
     resources.Collect();

@@ -172,6 +172,7 @@ void Recoverer::RecoverUntilStopped() {
 }
 
 bool Recoverer::TakeKept() {
+  store_.identity().KeepLastOwnState();
   const std::vector<KeptState> taken = store_.kept().Take();
   for (const KeptState& state : taken) {
     if (store_.snapshots() != nullptr && !GUARD("recovery.on-disk", state.is_on_disk)) {

@@ -39,6 +39,13 @@ class StoreIdentityTest : public LostPlane {
     EXPECT_EQ(a().Post(kKill, kWhy).status, 503);
     EXPECT_EQ(a().Post("/api/v1/login-links").status, 503);
   }
+  void Detach() {
+    Must(a().server->Stop());
+    Sql("delete from halo_beats");  // The command would watch them for five seconds.
+    const auto done =
+        support::RunHalo({"store", "detach", store->flags()[0], store->flags()[1], "--yes"});
+    ASSERT_EQ(Must(done).exit.code, 0);
+  }
   // Another server without a cache makes the first write.
   void WriteWithoutCache() {
     flags.erase("cache-dir");
@@ -92,6 +99,16 @@ TEST_P(StoreIdentityTest, ServesOnlyTheExpectedOrAcceptedStoreWithoutACache) {
   EXPECT_NE(StoreId(), id);
 }
 
+TEST_P(StoreIdentityTest, KeepsItsDenialsWhileItRefusesADetachedCopy) {
+  Revoke();
+  Detach();
+  Start();
+  ASSERT_NO_FATAL_FAILURE(ExpectRefusal(StoreId()));
+  Fill("true");
+  ASSERT_TRUE(BecomesReady());
+  EXPECT_EQ(StatusFor(device), 401);
+}
+
 // The stream 18 is the lineage, which older releases do not write.
 class StoreWithoutIdTest : public StoreIdentityTest {
  protected:
@@ -127,6 +144,13 @@ TEST_P(StoreWithoutIdTest, StaysTheSameStoreUnderASecondId) {
   EXPECT_EQ(StatusFor(device), 401);
 }
 
+TEST_P(StoreWithoutIdTest, IsNotTheExpectedStoreEvenWithItsOwnCache) {
+  Must(a().server->Stop());
+  flags["expect-store"] = id;
+  Start();
+  ExpectRefusal("none");
+}
+
 TEST_P(StoreWithoutIdTest, IsRefusedIfItSharesNoRecord) {
   Must(a().server->Stop());
   Fill("false");
@@ -137,10 +161,7 @@ TEST_P(StoreWithoutIdTest, IsRefusedIfItSharesNoRecord) {
 }
 
 TEST_P(StoreWithoutIdTest, IsRefusedOnceItIsDetached) {
-  Must(a().server->Stop());
-  const auto detached =
-      support::RunHalo({"store", "detach", store->flags()[0], store->flags()[1], "--yes"});
-  ASSERT_EQ(Must(detached).exit.code, 0);
+  Detach();
   Start();
   ExpectRefusal(StoreId());
 }
