@@ -75,6 +75,27 @@ absl::Status ReadRowsAfter(engine::Journal& journal, engine::StreamId stream,
   return absl::OkStatus();
 }
 
+// The search goes back in growing steps, because the row is mostly a recent one.
+absl::StatusOr<std::optional<engine::Record>> FindLastRow(
+    engine::Journal& journal, engine::StreamId stream, engine::Position last,
+    const std::function<engine::Deadline()>& deadline,
+    const std::function<bool(const engine::Record&)>& holds) {
+  std::optional<engine::Record> found;
+  std::uint64_t low = 0;
+  std::uint64_t high = Raw(last) + 1;
+  for (std::uint64_t step = 1; low + 1 < high; step = 2 * std::min(step, high)) {
+    const std::uint64_t probe = high - std::min(step, (high - low) / 2);
+    ASSIGN_OR_RETURN(auto rows, journal.ReadStream(stream, engine::Position{probe}, 1, deadline()));
+    if (!rows.empty() && Raw(rows[0].position) < high && holds(rows[0])) {
+      low = Raw(rows[0].position);
+      found = std::move(rows[0]);
+    } else {
+      high = probe;
+    }
+  }
+  return found;
+}
+
 absl::Status ReadRowsAt(engine::Journal& journal, engine::StreamId stream,
                         std::vector<engine::Position> positions, engine::Deadline deadline,
                         const RowTaker& take) {

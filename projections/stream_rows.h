@@ -25,6 +25,13 @@ absl::Status ReadRowsAfter(engine::Journal& journal, engine::StreamId stream,
                            engine::Position after, engine::Position last, engine::Deadline deadline,
                            const RowTaker& take);
 
+// Returns the last row up to `last` that `holds` accepts, which must accept all rows before one
+// that it accepts. Each query gets a `deadline`. It checks no checksum.
+absl::StatusOr<std::optional<engine::Record>> FindLastRow(
+    engine::Journal& journal, engine::StreamId stream, engine::Position last,
+    const std::function<engine::Deadline()>& deadline,
+    const std::function<bool(const engine::Record&)>& holds);
+
 // Leaves out the rows that compaction has removed. Neighbours share a call of the store.
 absl::Status ReadRowsAt(engine::Journal& journal, engine::StreamId stream,
                         std::vector<engine::Position> positions, engine::Deadline deadline,

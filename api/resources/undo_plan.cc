@@ -40,18 +40,11 @@ absl::StatusOr<engine::Position> PositionBefore(engine::Journal& journal, engine
     return absl::OutOfRangeError(absl::StrFormat("compaction has removed the changes up to %s",
                                                  engine::FormatTimestamp(floor->at)));
   }
-  std::uint64_t low = floor ? engine::Raw(floor->position) : 0;
-  for (std::uint64_t high = engine::Raw(head); low < high;) {
-    const std::uint64_t middle = high - (high - low) / 2;
-    ASSIGN_OR_RETURN(const auto rows, journal.ReadStream(schemas::kResourcesStream,
-                                                         engine::Position{middle}, 1, deadline));
-    if (!rows.empty() && rows.front().tx < first) {
-      low = middle;
-    } else {
-      high = middle - 1;
-    }
-  }
-  return engine::Position{low};
+  const auto is_earlier = [first](const engine::Record& row) { return row.tx < first; };
+  const auto same_deadline = [deadline] { return deadline; };
+  ASSIGN_OR_RETURN(const auto last, projections::FindLastRow(journal, schemas::kResourcesStream,
+                                                             head, same_deadline, is_earlier));
+  return last ? last->position : engine::Position::kBeforeFirst;
 }
 
 absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,

@@ -6,6 +6,7 @@
 #include "engine/base/guard.h"
 #include "projections/audit.h"
 #include "projections/kill_list.h"
+#include "projections/stream_rows.h"
 #include "schemas/killswitch_generated.h"
 
 namespace api::recovery {
@@ -14,40 +15,14 @@ namespace {
 using engine::Position;
 using engine::Record;
 using engine::StreamId;
-
-// The limit of one query.
-engine::Deadline QueryDeadline() {
-  return engine::Deadline::After(std::chrono::seconds(5));
-}
+using projections::FindLastRow;
 
 // Returns the row at `position`, or else the next one.
 absl::StatusOr<std::optional<Record>> RowFrom(engine::Journal& journal, StreamId stream,
                                               std::uint64_t position) {
   ASSIGN_OR_RETURN(std::vector<Record> rows,
-                   journal.ReadStream(stream, Position{position}, 1, QueryDeadline()));
+                   journal.ReadStream(stream, Position{position}, 1, StepDeadline()));
   return rows.empty() ? std::nullopt : std::optional(std::move(rows.front()));
-}
-
-// Returns the last row up to `last` that `holds` accepts, which must accept all rows before one
-// that it accepts. The search goes back in growing steps, because a loss is mostly short.
-absl::StatusOr<std::optional<Record>> LastRowWith(engine::Journal& journal, StreamId stream,
-                                                  Position last,
-                                                  const std::function<bool(const Record&)>& holds) {
-  std::optional<Record> found;
-  std::uint64_t low = 0;
-  std::uint64_t high = Raw(last) + 1;
-  for (std::uint64_t step = 1; low + 1 < high; step *= 2) {
-    const std::uint64_t probe = high - std::min(step, (high - low) / 2);
-    ASSIGN_OR_RETURN(std::optional<Record> row, RowFrom(journal, stream, probe));
-    if (row && Raw(row->position) < high && holds(*row)) {
-      low = Raw(row->position);
-      found = std::move(row);
-    } else {
-      high = probe;
-    }
-    step = std::min(step, high);
-  }
-  return found;
 }
 
 bool HasRemovals(StreamId stream) {
@@ -154,7 +129,7 @@ class HistoryComparer {
       : journal_(journal), input_(input), result_{input.kept, input.now} {}
 
   absl::StatusOr<Comparison> Run() && {
-    ASSIGN_OR_RETURN(tails_, journal_.Tails(QueryDeadline()));
+    ASSIGN_OR_RETURN(tails_, journal_.Tails(StepDeadline()));
     fork_ = engine::FindFork(*input_.kept, *input_.now, schemas::kLineageStream);
     // An older release's snapshot lacks the lineage of its history.
     if (projections::StoreIdIn(*input_.kept).empty()) {
@@ -294,7 +269,8 @@ class HistoryComparer {
 
   // Older releases can write an equal row in both histories, but not after the clock has moved on.
   absl::StatusOr<std::optional<Record>> LastProvenRow(StreamId stream, Position end) {
-    ASSIGN_OR_RETURN(const auto last, LastRowWith(journal_, stream, end, [this](const Record& row) {
+    ASSIGN_OR_RETURN(const auto last,
+                     FindLastRow(journal_, stream, end, StepDeadline, [this](const Record& row) {
                        return row.tx <= fork_.proven || row.at < newest_equal_end_;
                      }));
     NoteCommon(last ? HistoryPoint{last->tx, last->at} : HistoryPoint());
@@ -317,7 +293,8 @@ class HistoryComparer {
              next.digest == engine::ChainDigest(row.digest, next.checksum);
     };
     end = std::min(end, Position{Raw(kept.back()->record.position) - 1});
-    ASSIGN_OR_RETURN(const auto last, LastRowWith(journal_, stream, end, [&](const Record& row) {
+    ASSIGN_OR_RETURN(const auto last,
+                     FindLastRow(journal_, stream, end, StepDeadline, [&](const Record& row) {
                        return is_earlier(row) || is_continued(row);
                      }));
     return last && is_earlier(*last) ? std::nullopt : last;
@@ -347,8 +324,8 @@ class HistoryComparer {
     const StreamId stream = last.stream;
     const engine::StreamView& end = *input_.now->Find(stream);
     while (last.position < end.position) {
-      ASSIGN_OR_RETURN(std::vector<Record> rows, journal_.ReadStream(stream, Next(last.position),
-                                                                     kPageRows, QueryDeadline()));
+      ASSIGN_OR_RETURN(std::vector<Record> rows,
+                       journal_.ReadStream(stream, Next(last.position), kPageRows, StepDeadline()));
       std::erase_if(rows, [&end](const Record& row) { return row.position > end.position; });
       if (rows.empty()) {
         break;

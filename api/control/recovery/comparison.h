@@ -17,6 +17,11 @@ namespace api::recovery {
 
 using projections::HistoryPoint;
 
+// The limit of one query or commit.
+inline engine::Deadline StepDeadline() {
+  return engine::Deadline::After(std::chrono::seconds(5));
+}
+
 // The newest record of a key. A kill's key is its name.
 struct KeyState {
   engine::Position position = engine::Position::kBeforeFirst;

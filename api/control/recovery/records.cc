@@ -5,6 +5,7 @@
 #include "api/common/quoting.h"
 #include "api/control/recovery/redo.h"
 #include "engine/base/guard.h"
+#include "engine/base/random.h"
 #include "engine/stream_name.h"
 #include "projections/audit.h"
 #include "projections/kill_list.h"
@@ -148,7 +149,7 @@ absl::StatusOr<engine::Proposal> ProposeLoss(const LossReport& report,
                     !earlier.empty() && IsRecorded(report, earlier.back(), context.view))) {
     return proposal;
   }
-  Loss loss{.id = report.id,
+  Loss loss{.id = engine::NewUuidV7(context.clock, engine::SystemRandom()),
             .denials = std::string(report.audit ? kReapplied : "unknown"),
             .recorded_at = context.clock,
             .recorded_after = std::max(context.view.tx, report.audit_now->tx)};

@@ -21,7 +21,6 @@ struct LossReport {
   const Comparison* comparison = nullptr;
   engine::ViewPtr audit;  // A state of the audit lane that the store has lost, or null.
   engine::ViewPtr audit_now;
-  std::string id;
 };
 // Records the loss with the entry `history.lost`, unless another replica has done so.
 absl::StatusOr<engine::Proposal> ProposeLoss(const LossReport& report,

@@ -8,20 +8,13 @@
 #include "api/dispatch/store_identity.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
-#include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/history.h"
-#include "projections/scim/directory.h"
 
 namespace api::recovery {
 namespace {
 
 using projections::Recovery;
-
-// The limit of one catch-up or commit.
-engine::Deadline StepDeadline() {
-  return engine::Deadline::After(std::chrono::seconds(5));
-}
 
 // This does not use the lane's coalescer, whose event loop ends before the recovery does.
 absl::Status CatchUpFollower(engine::Journal& journal, engine::Follower& follower) {
@@ -40,27 +33,11 @@ absl::Status CatchUpFollower(engine::Journal& journal, engine::Follower& followe
 struct DenialRound {
   // A denial that can be lifted must not be committed if another replica has done that since the
   // comparison, and somebody has lifted it. It then waits for the next comparison.
-  bool IsAsCompared(const LostWrite& write, const engine::View& view) {
-    const engine::View& compared = *comparison.now;
-    if (write.action == "scim.user.deactivate") {
-      const auto user = schemas::DecodeAs<schemas::DirectoryUser>(write.payload);
-      const auto position = [key = projections::DirectoryUserTable::KeyOf(**user)](const auto& in) {
-        const auto& directory = KeptImage<projections::Directory>(in);
-        return PositionOf(directory.template Lookup<projections::DirectoryUserTable>(key));
-      };
-      return position(view) == position(compared);
-    }
-    const bool is_kill = write.action.ends_with(".kill");
-    if (!is_kill && write.action != "freeze.on") {
+  bool IsUntouched(const LostWrite& write, const engine::View& view) {
+    if (write.row.stream == engine::StreamId::kInvalid) {
       return true;
     }
-    const engine::StreamId stream =
-        is_kill ? schemas::kKillSwitchStream : schemas::kDocumentsStream;
-    return GUARD("recovery.untouched", IsUntouched(write, *view.Find(stream)));
-  }
-
-  // The state does not show a lifted kill or freeze, so this reads the rows since the comparison.
-  bool IsUntouched(const LostWrite& write, const engine::StreamView& now) {
+    const engine::StreamView& now = *view.Find(write.row.stream);
     engine::MutexLock lock(mutex);
     const engine::Position compared = comparison.now->Find(now.stream)->position;
     engine::Position& read = read_through.try_emplace(now.stream, compared).first->second;
@@ -98,7 +75,7 @@ class DenialCommand final : public engine::Command {
   engine::Proposal Decide(const engine::DecideContext& context) override {
     engine::Proposal proposal =
         ProposeAgain(write_, round_.rules, kRecoveryActor, context).value_or(engine::Proposal());
-    if (!round_.IsAsCompared(write_, context.view)) {
+    if (!GUARD("recovery.untouched", round_.IsUntouched(write_, context.view))) {
       proposal = {};
     }
     const auto list = engine::ImageIn<Recovery>(context.view);
@@ -316,8 +293,7 @@ absl::Status Recoverer::RecordLosses(const std::vector<Comparison>& comparisons)
     losses.push_back(nullptr);
   }
   for (const Comparison* comparison : losses) {
-    const LossReport report{comparison, std::exchange(lost_audit, nullptr), store_.audit().Last(),
-                            engine::NewUuidV7(engine::SystemClock().Now(), engine::SystemRandom())};
+    const LossReport report{comparison, std::exchange(lost_audit, nullptr), store_.audit().Last()};
     RETURN_IF_ERROR(Write(std::bind_front(ProposeLoss, std::cref(report))));
   }
   owes_loss_ = false;
@@ -327,8 +303,7 @@ absl::Status Recoverer::RecordLosses(const std::vector<Comparison>& comparisons)
 // It ends only when a view of the follower's own has every denial.
 absl::Status Recoverer::Reapply(const KeptState& state, Comparison comparison) {
   constexpr std::size_t kDenialsAtOnce = 512;
-  engine::Follower& follower = store_.main().follower();
-  while (FateOfDenials(comparison, *follower.ViewForWriters()) == kReapplied) {
+  while (FateOfDenials(comparison, *store_.main().follower().ViewForWriters()) == kReapplied) {
     const std::vector<LostWrite> denials = MissingWrites(comparison, false);
     if (GUARD("recovery.reapplies", denials.empty())) {
       break;
@@ -340,15 +315,12 @@ absl::Status Recoverer::Reapply(const KeptState& state, Comparison comparison) {
     RETURN_IF_ERROR(ReadStoreClock());
     ASSIGN_OR_RETURN(comparison, Compare(state, DenialStreams()));
   }
-  const auto raise = std::bind_front(ProposeKillVersion, std::cref(*state.view));
-  engine::Footprint unused;
-  while (!comparison.is_foreign) {
-    const engine::ViewPtr view = follower.ViewForWriters();
-    RETURN_IF_ERROR(view->Whole());
-    if (raise(engine::DecideContext{*view, clock_, unused})->records.empty()) {
-      break;
-    }
-    RETURN_IF_ERROR(Write(raise));
+  for (bool raises = !comparison.is_foreign; raises;) {
+    RETURN_IF_ERROR(Write([&](const engine::DecideContext& context) {
+      auto proposal = ProposeKillVersion(*state.view, context);
+      raises = !proposal->records.empty();
+      return proposal;
+    }));
   }
   return absl::OkStatus();
 }
