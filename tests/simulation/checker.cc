@@ -65,6 +65,7 @@ void Checker::AddNode(const Node& node) {
   std::optional<Author> told;
   for (std::span rows = node.appended; !rows.empty(); rows = rows.subspan(1)) {
     story_->digest = Raw(ChainDigest(engine::Digest{story_->digest}, rows.front().checksum));
+    written_at_[&rows.front()] = std::min(rows.front().at, WallTime());
     for (Fact& found : FactsOfRow(rows.front(), facts)) {
       const Fact& before = facts.Of(found.subject);
       Fact& fact = versions_.emplace_back(std::move(found));
@@ -187,7 +188,7 @@ void Checker::CheckCompaction(const Node& node) const {
     if (row == node.compacted.front()) {
       story_->Tell(absl::StrFormat("#%d compacts %s", node.number, spec.name));
     }
-    if (!IsOlderThan(spec.chained ? kAuditRetention : spec.retention, row->at.micros)) {
+    if (!IsOlderThan(spec.chained ? kAuditRetention : spec.retention, written_at_.at(row).micros)) {
       story_->Fail("removed before its age: a row of " + spec.name);
     }
   }

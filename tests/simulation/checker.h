@@ -47,6 +47,8 @@ class Checker {
   std::deque<Fact> versions_;
   std::deque<Facts> facts_;  // By the node's number.
   std::map<std::uint64_t, const Node*> by_digest_;
+  // After a jump of the clock, rows have a time in the future.
+  std::map<const engine::Record*, engine::Timestamp> written_at_;
   std::map<Subject, std::vector<const Fact*>> decisions_;
 };
 

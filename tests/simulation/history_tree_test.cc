@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "api/control/recovery/plan.h"
+#include "api/control/recovery/records.h"
 #include "engine/follower.h"
 #include "projections/all.h"
 #include "projections/kill_list.h"
@@ -157,6 +157,26 @@ TEST_F(HistoryTreeTest, NeitherInventsNorMissesADenialBesideAnOlderRelease) {
     EXPECT_THAT(found.certain, testing::IsSubsetOf(TrueDenials(kept, now)));
     EXPECT_THAT(found.all, testing::IsSupersetOf(TrueDenials(kept, now)));
   }
+}
+
+TEST_F(HistoryTreeTest, OnlyAWholeStateCompletesTheList) {
+  Grow(/*has_older_release=*/false);
+  database.StartFrom(database.nodes()[1]);
+  engine::Footprint footprint;
+  const engine::RecordDraft loss =
+      projections::Recovery().Draft(projections::Loss{"loss", "reapplied"}, footprint);
+  support::AppendOne(journal, loss.stream, loss.key, loss.payload);
+  engine::Follower now(projections::MainProjections());
+  ASSERT_OK(now.Replay(journal, std::nullopt, support::Soon()));
+  const auto kept = std::make_shared<engine::View>(*states.back().view);
+  const auto completes = [&] {
+    return !api::recovery::ProposeListing({kept, now.view()}, {}, {*now.view(), {}, footprint})
+                ->records.empty();
+  };
+  EXPECT_TRUE(completes());
+  kept->streams.front().rebuilding = engine::Rebuilding::kForgotten;
+  kept->streams.front().health = absl::UnavailableError("it is being rebuilt");
+  EXPECT_FALSE(completes());
 }
 
 }  // namespace

@@ -243,7 +243,9 @@ absl::StatusOr<engine::Proposal> ProposeListing(const Comparison& comparison,
       proposal.records.push_back(recovery->Draft(write, context.footprint));
     }
   }
-  if (writes.empty() && !comparison.is_partial) {
+  // Another replica may have the streams that this state lacks.
+  const bool is_whole = GUARD("recovery.whole-state", comparison.kept->Whole().ok());
+  if (writes.empty() && !comparison.is_partial && is_whole) {
     WidenLoss(comparison, *loss);
     for (const auto& [id, end] : LostBranches(comparison)) {
       loss->branches[id].listed_tx = std::max(loss->branches[id].listed_tx, end);
