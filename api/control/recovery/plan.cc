@@ -177,8 +177,17 @@ class WriteFinder {
                    const KeyDifference& d) {
     Add(key, {"session.revoke", key, d.kept.value().payload, TextOf(ended.by()),
               Timestamp{ended.at()}, "", key, true});
-    for (LostWrite& write : FindDevicesOfLeaver(comparison_, key)) {
-      found_[write.id] = write;
+    // A lost deprovisioning also ends the devices that only the store has.
+    using projections::Devices;
+    const auto left_at = FindLostDeparture(comparison_, key);
+    const auto& devices = KeptImage<Devices>(*comparison_.now);
+    for (const schemas::Device* device : devices.OfUser(key)) {
+      const std::string id = device->id()->str();
+      if (left_at && KeptImage<Devices>(*comparison_.kept).Find(id) == nullptr) {
+        Add(projections::DeviceRevocationTable::KeyFor(id),
+            {"device.revoke", id, devices.Find(id)->payload(), projections::kScimActor, *left_at,
+             "", key, true});
+      }
     }
   }
 
@@ -512,7 +521,8 @@ class WriteFinder {
   }
 
   void Add(const std::string& key, LostWrite write) {
-    write.id = LostWrite::IdOf(stream_, key);
+    write.id =
+        LostWrite::IdOf(write.action == "device.revoke" ? schemas::kDevicesStream : stream_, key);
     write.lost_at = comparison_.head.at;
     write.deprovisioned_epoch = KeptImage<projections::SessionRevocations>(*comparison_.kept)
                                     .DeprovisionedEpochOf(write.user);

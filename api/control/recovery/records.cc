@@ -45,7 +45,10 @@ std::optional<Loss> RecordedLoss(const Comparison& comparison, const engine::Vie
       return loss;
     }
   }
-  return std::nullopt;
+  // If rows vanish within one incarnation, a state can have the record of its own loss.
+  const std::vector<Loss> known = KeptImage<Recovery>(*comparison.kept).Losses();
+  const bool is_own = !known.empty() && known.back().recorded_at > comparison.head.at;
+  return is_own ? std::optional(known.back()) : std::nullopt;
 }
 
 bool HasEntryOf(const Loss& loss, const engine::View& audit) {

@@ -227,6 +227,7 @@ absl::Status Recoverer::CheckSameHistory() const {
 absl::Status Recoverer::Write(const Proposer& propose) {
   const auto unless_damaged = [&](const auto& context) -> absl::StatusOr<engine::Proposal> {
     RETURN_IF_ERROR(CheckSameHistory());
+    clock_ = context.clock;
     absl::StatusOr<engine::Proposal> proposal = propose(context);
     if (absl::IsDataLoss(proposal.status())) {
       met_damage_ = true;
@@ -365,14 +366,6 @@ absl::Status Recoverer::List(const KeptState& state) {
     rest = rest.subspan(count);
   }
   return absl::OkStatus();
-}
-
-// Denials lapse by that clock.
-absl::Status Recoverer::ReadStoreClock() {
-  return Write([this](const engine::DecideContext& context) {
-    clock_ = context.clock;
-    return engine::Proposal();
-  });
 }
 
 }  // namespace api::recovery

@@ -39,7 +39,9 @@ class Recoverer {
   // Returns the certain denials that would change the state. With `or_conflict` it returns all
   // writes that would change it or conflict with it.
   std::vector<LostWrite> MissingWrites(const Comparison& comparison, bool or_conflict) const;
-  absl::Status ReadStoreClock();
+  absl::Status ReadStoreClock() {
+    return Write([](const auto& /*context*/) { return engine::Proposal(); });
+  }
   absl::Status RecordLosses(const std::vector<Comparison>& comparisons);
   absl::Status Reapply(const KeptState& state, Comparison comparison);
   absl::Status CommitDenials(const Comparison& comparison, std::span<const LostWrite> denials);
@@ -59,7 +61,7 @@ class Recoverer {
   bool owes_waiver_;
   bool owes_loss_;
   bool met_damage_ = false;
-  engine::Timestamp clock_;
+  engine::Timestamp clock_;  // The store's, at the last write. Denials lapse by it.
 
   engine::Awaited<bool> tried_;
   engine::Thread thread_;

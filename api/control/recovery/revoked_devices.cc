@@ -5,7 +5,6 @@
 #include "api/control/recovery/redo.h"
 #include "engine/base/guard.h"
 #include "projections/audit.h"
-#include "projections/fleet/devices.h"
 #include "projections/people/sessions.h"
 
 namespace api::recovery {
@@ -20,29 +19,6 @@ std::optional<engine::Timestamp> FindLostDeparture(const Comparison& comparison,
   }
   // An epoch is a minute ahead. Writes with this time sort before the revocation that stores it.
   return engine::Timestamp{*epoch / 1000 - 60'000'001};
-}
-
-std::vector<LostWrite> FindDevicesOfLeaver(const Comparison& comparison, const std::string& user) {
-  using projections::Devices;
-  const std::optional<engine::Timestamp> left_at = FindLostDeparture(comparison, user);
-  std::vector<LostWrite> writes;
-  const auto& devices = KeptImage<Devices>(*comparison.now);
-  for (const schemas::Device* device : devices.OfUser(user)) {
-    const std::string id = device->id()->str();
-    if (left_at && KeptImage<Devices>(*comparison.kept).Find(id) == nullptr) {
-      writes.push_back(
-          {.action = "device.revoke",
-           .target = id,
-           .payload = devices.Find(id)->payload(),
-           .by = projections::kScimActor,
-           .at = *left_at,
-           .user = user,
-           .is_denial = true,
-           .id = LostWrite::IdOf(Devices::kStream, projections::DeviceRevocationTable::KeyFor(id)),
-           .lost_at = comparison.head.at});
-    }
-  }
-  return writes;
 }
 
 void AddFactsFromAudit(std::span<const engine::ViewPtr> audits, std::vector<LostWrite>& writes) {

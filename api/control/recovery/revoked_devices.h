@@ -10,10 +10,6 @@ namespace api::recovery {
 std::optional<engine::Timestamp> FindLostDeparture(const Comparison& comparison,
                                                    const std::string& user);
 
-// A deprovisioning ends all devices of its user. If the store has lost one, this returns a
-// revocation for each device that only the store has.
-std::vector<LostWrite> FindDevicesOfLeaver(const Comparison& comparison, const std::string& user);
-
 // A device's revocation has neither time nor reason, so this takes them from its audit entry, if
 // one of `audits` still has that.
 void AddFactsFromAudit(std::span<const engine::ViewPtr> audits, std::vector<LostWrite>& writes);
