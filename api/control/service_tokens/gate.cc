@@ -32,6 +32,7 @@ bool NeedsAPerson(Access access, const Request& request) {
          (access == Access::kSession || access == Access::kApprove ||
           request.route() == kServiceTokensPath || request.route() == "/api/v1/login-links" ||
           request.route() == "/api/v1/recovery/apply" ||
+          request.route() == "/api/v1/recovery/save" ||
           request.route() == "/api/v1/upgrade/finish");
 }
 
