@@ -37,6 +37,14 @@ TEST_F(CommitterTest, ACommandAndItsAuditEntryCommitAsOne) {
   EXPECT_EQ(audit_->view()->Find(kAudit)->position, Position{1});
 }
 
+TEST_F(CommitterTest, AppendsNothingToARefusedStore) {
+  Open();
+  follower_->SetStoreCheck([](const View&) { return absl::UnavailableError("another store"); });
+  Submit(PutAlways("a", "1"));
+  EXPECT_EQ(WaitForAll().front().kind, Kind::kFailed);
+  EXPECT_TRUE(AllRows().empty());
+}
+
 TEST_F(CommitterTest, WhatQueuedMeanwhileIsOneTransaction) {
   Open();
   Hold();

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <iostream>
 
+#include <absl/strings/str_format.h>
 #include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/resource.h>

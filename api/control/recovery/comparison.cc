@@ -269,7 +269,7 @@ class HistoryComparer {
 
   // Older releases can write an equal row in both histories, but not after the clock has moved on.
   absl::StatusOr<std::optional<Record>> LastProvenRow(StreamId stream, Position end) {
-    ASSIGN_OR_RETURN(const auto last,
+    ASSIGN_OR_RETURN(auto last,
                      FindLastRow(journal_, stream, end, StepDeadline, [this](const Record& row) {
                        return row.tx <= fork_.proven || row.at < newest_equal_end_;
                      }));

@@ -4,6 +4,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/file/file.h"
+#include "schemas/feature_level.h"
 #include "tests/control_plane/clocks.h"
 #include "tests/control_plane/erasure/fixture.h"
 #include "tests/control_plane/scim/calls.h"
@@ -253,7 +254,7 @@ TEST_P(ErasureOnPostgresTest, ItIsRefusedWhileAnOlderReleaseIsAlive) {
   EXPECT_THAT(a().Post(confirm, kAliceOrder, As(kCarol)).Said(), HasSubstr("409 a replica of"));
   EXPECT_EQ(a().Get("/api/v1/me", Session(kAlice)).status, 200);
   Must(support::Sql(store->owner_url(), "delete from halo_heartbeat where replica = 'old'"));
-  ASSERT_TRUE(becomes_level("2"));
+  ASSERT_TRUE(becomes_level(std::to_string(schemas::kFeatureLevel)));
   EXPECT_EQ(a().Post(confirm, kAliceOrder, As(kCarol)).Said(), "200");
 }
 

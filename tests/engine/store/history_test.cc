@@ -57,7 +57,7 @@ TEST_F(LibraryTest, HistoryRefusesARowOfAnotherHistory) {
   Book("a", {1});
   Book("b", {1});
   const auto peer = OpenPeer(std::chrono::milliseconds(300));
-  Sql("update halo_journal set digest = 1 where position = 1");
+  Sql("update halo_journal set digest = 1 where stream_id = 1 and position = 1");
   EXPECT_FALSE(peer->History(kAccounts, "a").ok());
 }
 
