@@ -2,8 +2,10 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/history.h"
 #include "engine/stream_name.h"
 
@@ -13,7 +15,26 @@ namespace {
 // Between two lines about a replay under way.
 constexpr Duration kProgressInterval = std::chrono::seconds(2);
 
+// If the store was replaced after a snapshot was loaded, the replay has mixed two histories.
+absl::Status CheckLoadedHistory(Journal& journal, const Cursors& loaded) {
+  SnapshotHeader header;
+  for (const StreamCursor& cursor : loaded) {
+    if (cursor.position != Position::kBeforeFirst) {
+      header.streams.push_back({.cursor = cursor, .at = {}});
+    }
+  }
+  if (GUARD("runtime.loaded-history", header.streams.empty())) {
+    return absl::OkStatus();
+  }
+  const absl::Status agrees = CheckAgrees(journal, header, Deadline::Infinite());
+  return absl::IsFailedPrecondition(agrees)
+             ? absl::UnavailableError("the store's history changed during the start (" +
+                                      MessageOf(agrees) + "); start again")
+             : agrees;
+}
+
 absl::Status Replay(Follower& follower, Journal& journal, std::string_view what) {
+  const Cursors loaded = follower.ViewForWriters()->cursors();
   const Duration start = SystemClock().SinceBoot();
   Duration told = start;
   RETURN_IF_ERROR(follower.Replay(
@@ -25,6 +46,7 @@ absl::Status Replay(Follower& follower, Journal& journal, std::string_view what)
         told = now;
         Log(Severity::kInfo, "replaying", {{"lane", what}, {"rows", rows}});
       }));
+  RETURN_IF_ERROR(CheckLoadedHistory(journal, loaded));
   const Duration took = SystemClock().SinceBoot() - start;
   Log(Severity::kInfo, "replayed",
       {{"lane", what},

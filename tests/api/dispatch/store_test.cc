@@ -231,6 +231,25 @@ TEST(StoreSnapshotTest, KeepsTheStateIfTheVerifierMeetsARestoreFirst) {
   EXPECT_EQ(kept.load(), engine::Tx{5});
 }
 
+TEST(StoreSnapshotTest, FailsWhenTheStoreIsReplacedBeforeTheReplay) {
+  support::ExpectErrorLogs();
+  const auto restored = engine::memory::Open(schemas::Streams());
+  HookedEngine engine;
+  auto& journal = static_cast<support::HookedJournal&>(engine.journal());
+  ASSERT_OK_AND_ASSIGN(const auto directory, support::PrivateDirectory::Make());
+  AppendKills(journal, 5);
+  ASSERT_OK(OpenAt(engine, WithSnapshots(directory->path())));
+  journal.hooks.before_scan = [&] {
+    journal.SwitchTo(restored->journal(), "restored");
+    return absl::OkStatus();
+  };
+  ASSERT_THAT(OpenAt(engine, WithSnapshots(directory->path())).status(),
+              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("changed during the start")));
+  journal.hooks.before_scan = {};
+  ASSERT_OK_AND_ASSIGN(const auto store, OpenAt(engine, WithSnapshots(directory->path())));
+  EXPECT_GT(store->runtime().history_changes(), 0U);
+}
+
 TEST(StoreSnapshotTest, DamageBehindASnapshotIsFoundAfterTheStart) {
   HookedEngine engine;
   auto& journal = static_cast<support::HookedJournal&>(engine.journal());
