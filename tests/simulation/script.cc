@@ -17,6 +17,14 @@ void World::RunScript(const std::string& script) {
       backups.push_back(before);
     } else if (word == "restore-" + std::to_string(backup + 1) && backup < backups.size()) {
       Switch("a restore", *backups[backup]);
+    } else if (word == "interrupt-" + std::to_string(backup + 1) && backup < backups.size()) {
+      Switch("a restore", *backups[backup]);
+      const Duration until = Elapsed() + std::chrono::seconds(10);
+      while (&database_.head() == backups[backup] && Elapsed() < until) {
+        Sleep(std::chrono::milliseconds(1));
+      }
+      Sleep(std::chrono::milliseconds(Below(20)));
+      continue;
     } else if (word == "all" || word == "only-a" || word == "only-b") {
       for (Replica& each : replicas_) {
         each.is_cut_off = word != "all" && !word.ends_with(each.name);

@@ -90,6 +90,16 @@ TEST(ScriptedDisasterTest, ListsTheHigherGenerationWhateverTheClocksSay) {
       {"--script", "cluster backup ahead cluster month restore-1 backup cluster restore-2"});
 }
 
+TEST(ScriptedDisasterTest, WaitsForTheOldPrimaryThatReturnsDuringARecovery) {
+  ExpectClean(
+      {"--seeds", "100", "--script", "cluster backup cluster backup interrupt-1 restore-2"});
+}
+
+TEST(ScriptedDisasterTest, KeepsAListedChangeBesideAnUncertainDeletion) {
+  ExpectClean({"--seeds", "20", "--script",
+               "user backup cluster backup cluster cluster cluster user interrupt-1 restore-2"});
+}
+
 TEST(ScriptedDisasterTest, RetentionRemovesTheListedEnrollmentOfItsDevice) {
   ExpectClean({"--script", "user backup enroll only-a revoke only-b restore-1 all month apply"});
 }

@@ -385,7 +385,7 @@ class WriteFinder {
       const auto users = body.CreateVectorOfStrings(removed);
       const auto record =
           schemas::CreateGroupMembers(body, body.CreateString(id), body.CreateString(""), users);
-      AddRemoval(evidence == Evidence::kRemoved ? key : key + "/uncertain", evidence,
+      AddRemoval(key, evidence,
                  UndatedDenial("scim.group.remove-members", update.target,
                                engine::Payload(schemas::Encode(body, record))));
     }
@@ -513,10 +513,12 @@ class WriteFinder {
     }
   }
 
+  // An uncertain removal has an id of its own, so that it replaces no write in the list.
   void AddRemoval(const std::string& key, Evidence evidence, LostWrite write) {
     write.is_uncertain = GUARD_AGAINST("recovery.uncertain", evidence == Evidence::kUncertain);
     if (evidence != Evidence::kNeverHad) {
-      Add(key, std::move(write));
+      const bool is_proven = GUARD("recovery.keeps-change", evidence == Evidence::kRemoved);
+      Add(is_proven ? key : key + "/uncertain", std::move(write));
     }
   }
 
@@ -526,8 +528,7 @@ class WriteFinder {
     write.lost_at = comparison_.head.at;
     write.deprovisioned_epoch = KeptImage<projections::SessionRevocations>(*comparison_.kept)
                                     .DeprovisionedEpochOf(write.user);
-    LostWrite& place = found_[write.id];
-    place = std::move(write);
+    found_[write.id] = write;
   }
 
   const Comparison& comparison_;

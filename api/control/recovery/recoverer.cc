@@ -199,6 +199,10 @@ absl::Status Recoverer::Recover() {
   for (const KeptState& state : pending_) {
     RETURN_IF_ERROR(List(state));
   }
+  // The comparisons may have read a history that the follower has not met yet.
+  if (GUARD_AGAINST("recovery.last-catch-up", holds_ > 0)) {
+    RETURN_IF_ERROR(CatchUpFollower(store_.journal(), store_.main().follower()));
+  }
   // If the history is lost again, the state that the follower then keeps has all these denials.
   RETURN_IF_ERROR(CheckSameHistory());
   for (; holds_ > 0; --holds_) {

@@ -252,8 +252,10 @@ struct Redoer {
     if (stored == nullptr && holder != nullptr) {
       return absl::FailedPreconditionError("another user has the name now");
     }
-    if (stored == nullptr || user.active ||
-        user.deactivated_at.value_or(user.modified_at) != write.at) {
+    // A write for a leaver carries the store's own record, and must not undo her deletion.
+    const bool has_denial =
+        !user.active && user.deactivated_at.value_or(user.modified_at) == write.at;
+    if (stored == nullptr ? GUARD("recovery.deleted-leaver", has_denial) : !has_denial) {
       // A leaver who was also renamed stays locked out under both names.
       if (holder == nullptr) {
         user.name = lost.name;

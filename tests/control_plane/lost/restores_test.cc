@@ -114,6 +114,19 @@ TEST_P(RemovalBeforeFinishTest, IsOnlyAppliedByItsIdWhenItIsUncertain) {
   EXPECT_EQ(Scim("GET", user).status, 404);
 }
 
+TEST_P(RemovalBeforeFinishTest, DoesNotRecreateALeaverWhoWasDeletedAgain) {
+  const std::string user = AddUser(kAlice);
+  const std::size_t backup = Save();
+  ASSERT_EQ(Scim("DELETE", user).status, 204);
+  flags["reapply-denials"] = "false";
+  Restore(backup);
+  ASSERT_THAT(Rows(a().Get("/api/v1/recovery"), "writes"),
+              testing::Contains("scim.user.deactivate"));
+  ASSERT_EQ(Scim("DELETE", user).status, 204);
+  ApplyAll();
+  EXPECT_EQ(Scim("GET", user).status, 404);
+}
+
 TEST_P(LostRemovalTest, IsListedAfterADetourThroughAnOlderBackup) {
   const std::size_t wrong = Save();
   const std::string leaver = AddUser(kAlice);
