@@ -67,7 +67,12 @@ struct InterceptedEngine final : Engine {
       support::WaitFor([this] { return !holds_writes; }, support::Soon());
       return failures-- > 0 ? absl::UnavailableError("away") : absl::OkStatus();
     };
-    hooked.hooks.on_rows = [this](std::vector<Record>&) { after_rows.Pass(); };
+    // The compactor reads the empty tables at the start, and must not take the interception.
+    hooked.hooks.on_rows = [this](std::vector<Record>& rows) {
+      if (!rows.empty()) {
+        after_rows.Pass();
+      }
+    };
   }
 
   Journal& journal() override { return hooked; }
