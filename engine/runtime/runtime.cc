@@ -59,6 +59,16 @@ std::optional<Timestamp> LastWriteIn(const View& view) {
   return view.tx == Tx::kBeforeFirst ? std::nullopt : std::optional(view.at);
 }
 
+// Another store has not seen this one's clock jump, so its time must not become the trusted one.
+ClockStore ClockOfOwnStore(Engine& engine, const Follower& main) {
+  ClockStore store = ClockStore::Of(engine);
+  store.now = [now = store.now, &main](Deadline deadline) -> absl::StatusOr<Timestamp> {
+    const absl::Status refusal = main.view()->refusal;
+    return GUARD("clock.own-store", refusal.ok()) ? now(deadline) : refusal;
+  };
+  return store;
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Runtime>> Runtime::Start(Engine& engine, RuntimeSetup setup) {
@@ -80,7 +90,7 @@ absl::StatusOr<std::unique_ptr<Runtime>> Runtime::Start(Engine& engine, RuntimeS
 
 Runtime::Runtime(Engine& engine, Parts parts, const RuntimeSetup& setup)
     : engine_(engine),
-      clock_(ClockStore::Of(engine),
+      clock_(ClockOfOwnStore(engine, *parts.main),
              std::max(LastWriteIn(*parts.main->view()), LastWriteIn(*parts.audit->view())),
              *setup.options.local_clock),
       look_interval_(setup.options.look_interval),

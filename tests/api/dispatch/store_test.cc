@@ -97,6 +97,16 @@ bool BecomesStatus(const Readiness& readiness, const std::string& status) {
   return support::WaitFor([&] { return readiness.Get().status == status; }, support::Soon());
 }
 
+TEST(StoreTest, TrustsNoTimeOfARefusedStore) {
+  HookedEngine engine;
+  ASSERT_OK_AND_ASSIGN(const auto store, OpenStore(engine));
+  engine::Follower& follower = store->main().follower();
+  follower.SetStoreCheck([](const engine::View&) { return absl::UnavailableError("not ours"); });
+  EXPECT_THAT(store->clock().Now().status(), StatusIs(absl::StatusCode::kUnavailable));
+  follower.SetStoreCheck({});
+  EXPECT_OK(store->clock().Now());
+}
+
 TEST(StoreTest, KeptAnswersAreForgottenAfterTheirTime) {
   support::HandClock clock;
   const auto engine = engine::memory::Open(schemas::Streams(), clock);
