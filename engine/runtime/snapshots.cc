@@ -40,17 +40,22 @@ Timestamp NewestTimeIn(const SnapshotHeader& header) {
 }
 
 // A restore looks like damage to the verifier, but the follower must keep the state that it drops.
-// Returns whether the follower has dropped the snapshot's history since it had counted `changes`.
+// Returns false if the history is the one at which the follower had counted `changes`.
 bool WasRestored(Journal& journal, Follower& follower, const StreamCursor& saved,
                  std::uint64_t changes) {
   const auto deadline = Deadline::After(kPageTimeout);
-  if (!ConfirmHistory(journal, follower, deadline).ok()) {
-    follower.RebuildDiverged({&saved.stream, 1});
-    return true;
+  if (ConfirmHistory(journal, follower, deadline).ok()) {
+    if (follower.history_changes() == changes) {
+      return false;
+    }
+    const SnapshotHeader header{.streams = {{.cursor = saved, .at = {}}}};
+    if (absl::IsFailedPrecondition(CheckAgrees(journal, header, deadline))) {
+      return true;
+    }
   }
-  const SnapshotHeader header{.streams = {{.cursor = saved, .at = {}}}};
-  return follower.history_changes() != changes &&
-         absl::IsFailedPrecondition(CheckAgrees(journal, header, deadline));
+  // It is damage, or the snapshot's history has just come back.
+  follower.RebuildDiverged({&saved.stream, 1});
+  return true;
 }
 
 }  // namespace

@@ -241,6 +241,28 @@ TEST(StoreSnapshotTest, KeepsTheStateIfTheVerifierMeetsARestoreFirst) {
   EXPECT_EQ(kept.load(), engine::Tx{5});
 }
 
+TEST(StoreSnapshotTest, KeepsTheStateIfTheVerifierReadBetweenTwoRestores) {
+  HookedEngine store;
+  ASSERT_OK_AND_ASSIGN(const auto directory, support::PrivateDirectory::Make());
+  AppendKills(store.journal(), 5);
+  ASSERT_OK(OpenAt(store, WithSnapshots(directory->path())));
+  support::HookedJournal journal(store.journal());
+  engine::Follower follower(projections::MainProjections());
+  std::atomic<engine::Tx> kept = engine::Tx::kBeforeFirst;
+  follower.KeepLostHistory([&kept](const engine::ViewPtr& view) { kept = view->tx; }, {});
+  const auto snapshots = engine::Snapshots::Open({.dir = directory->path()});
+  ASSERT_OK(snapshots->Restore("main", follower, journal));
+  follower.CountHistoryChange();
+  journal.hooks.on_rows = [](std::vector<engine::Record>& rows) {
+    if (rows.size() > 1) {
+      rows.clear();
+    }
+  };
+  snapshots->Start(journal);
+  ASSERT_TRUE(support::WaitFor([&] { return !follower.view()->Whole().ok(); }, support::Soon()));
+  EXPECT_EQ(kept.load(), engine::Tx{5});
+}
+
 TEST(StoreSnapshotTest, FailsWhenTheStoreIsReplacedBeforeTheReplay) {
   support::ExpectErrorLogs();
   const auto restored = engine::memory::Open(schemas::Streams());
