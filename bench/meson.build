@@ -101,8 +101,12 @@ executable('growth_bench',
   cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [replicas_dep, kill_client_dep], override_options: quick_to_compile)
 
-executable('retention_bench', files('retention/main.cc', 'retention/year.cc'),
+executable('retention_bench', files('retention/main.cc', 'retention/year.cc', 'support/plot.cc'),
   dependencies: [file_dep, server_dep, server_support_dep], override_options: quick_to_compile)
+
+fleet_bench = executable('fleet_bench',
+  files('fleet/main.cc', 'fleet/workload.cc', 'support/plot.cc'),
+  dependencies: [replicas_dep, json_dep, token_support_dep], override_options: quick_to_compile)
 
 executable('budgets_bench', files('budgets.cc', '../tests/nemesis/budget_site.cc'),
   dependencies: [bench_dep, server_support_dep, json_dep],

@@ -1,24 +1,15 @@
 #include "bench/devices/site.h"
 
-#include <atomic>
-#include <deque>
+#include <algorithm>
 
 #include <absl/strings/str_format.h>
 
 #include "bench/support/loop.h"
 #include "bench/support/or_die.h"
 #include "engine/base/check.h"
-#include "engine/base/thread.h"
 #include "tests/support/reserved_address.h"
 
 namespace bench {
-
-std::string CallOrDie(support::HttpClient& client, const support::HttpRequest& request) {
-  support::HttpResponse response = OrDie(client.Call(request));
-  OrDie(response.status < 300 ? absl::OkStatus()
-                              : absl::InternalError(request.path + ": " + response.body));
-  return std::move(response.body);
-}
 
 std::string SitePolicy() {
   return HALO_SOURCE_ROOT "/tools/demo/policy";
@@ -82,16 +73,9 @@ Site::Site(std::size_t device_count, const std::string& session_key, std::vector
 
 void Site::InParallel(std::size_t count,
                       const std::function<void(support::HttpClient&, std::size_t)>& step) const {
-  std::atomic<std::size_t> next = 0;
-  std::deque<engine::Thread> threads;
-  for (std::size_t thread = 0; thread < 64; ++thread) {
-    threads.emplace_back("device", [&, thread] {
-      support::HttpClient client(replicas[thread % replicas.size()]->url());
-      for (std::size_t i = next++; i < count; i = next++) {
-        step(client, i);
-      }
-    });
-  }
+  std::vector<std::string> urls(replicas.size());
+  std::ranges::transform(replicas, urls.begin(), &support::HaloServer::url);
+  CallInParallel(urls, count, step);
 }
 
 }  // namespace bench

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "bench/support/clients.h"
 #include "tests/support/halo_server.h"
 
 namespace bench {
@@ -16,9 +17,6 @@ struct EnrolledDevice {
   std::string id;
   std::string token;
 };
-
-// Returns the body of the response.
-std::string CallOrDie(support::HttpClient& client, const support::HttpRequest& request);
 
 EnrolledDevice EnrollDevice(support::HttpClient& client);
 void RevokeDevice(support::HttpClient& client, const EnrolledDevice& device);

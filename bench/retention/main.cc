@@ -11,7 +11,6 @@
 //   HALO_BENCH_DEVICES=N  the number of machines (10,000)
 
 #include <algorithm>
-#include <cmath>
 #include <iostream>
 #include <span>
 
@@ -40,50 +39,22 @@ double GrowthOf(const Year& year, Figure figure) {
   return highest(year.size()) / highest(kSteadyDay) - 1;
 }
 
-std::string YearPanel(double left, const char* title, Figure figure, const Year& kept,
-                      const Year& control) {
-  constexpr double kWidth = 330;
-  constexpr double kBottom = 290;
-  constexpr double kHeight = 220;
-  const double most = std::max(std::ranges::max(control, {}, figure).*figure, 1.0);
-  const double unit = std::pow(10, std::floor(std::log10(most / 2)));
-  const double step = unit * (most / unit > 10 ? 5 : most / unit > 5 ? 2 : 1);
-  const int lines = static_cast<int>(std::ceil(most / step));
-  const auto x = [&](std::size_t day) { return left + kWidth * static_cast<double>(day) / 365; };
-  const auto y = [&](double value) { return kBottom - kHeight * value / (step * lines); };
-  std::string svg =
-      absl::StrFormat("<text x='%.0f' y='54' font-weight='bold'>%s</text>\n", left, title);
-  for (int line = 0; line <= lines; ++line) {
-    svg += absl::StrFormat(
-        "<path d='M%.0f %.1fh%.0f' stroke='#ddd'/>"
-        "<text x='%.0f' y='%.1f' text-anchor='end'>%g</text>\n",
-        left, y(line * step), kWidth, left - 6, y(line * step) + 4, line * step);
-  }
-  for (std::size_t day = 0; day <= 360; day += 90) {
-    svg += absl::StrFormat("<text x='%.0f' y='%.0f' text-anchor='middle'>%s%d</text>\n", x(day),
-                           kBottom + 18, day == 0 ? "day " : "", day);
-  }
-  for (const Year* year : {&control, &kept}) {
-    const char* const colour = year == &kept ? "#1f6fb2" : "#b5541c";
-    svg += absl::StrFormat("<polyline fill='none' stroke='%s' stroke-width='2' points='", colour);
-    for (std::size_t day = 0; day < year->size(); ++day) {
-      svg += absl::StrFormat("%.1f,%.1f ", x(day + 1), y((*year)[day].*figure));
-    }
-    svg += absl::StrFormat("'/>\n<text x='%.0f' y='%.0f' fill='%s'>%s: %.0f</text>\n", x(365) + 6,
-                           y(year->back().*figure) + 4, colour, year == &kept ? "with" : "without",
-                           year->back().*figure);
-  }
-  return svg;
-}
-
 std::string YearPlot(int devices, const Year& kept, const Year& control) {
-  return absl::StrFormat(
-      "<svg xmlns='http://www.w3.org/2000/svg' width='960' height='325' font-family='sans-serif' "
-      "font-size='13'>\n<rect width='960' height='325' fill='white'/>\n<text x='50' y='24' "
-      "font-size='15'>%d devices that enroll again every 90 days, with and without a retention of "
-      "30 days</text>\n%s%s</svg>\n",
-      devices, YearPanel(50, "Heap in use, MiB", &DayOfFleet::heap_mib, kept, control),
-      YearPanel(525, "Data directory, MiB", &DayOfFleet::disk_mib, kept, control));
+  const auto panel = [&](const char* title, Figure figure) {
+    PlotPanel result{title, {{"without: "}, {"with: "}}};
+    for (std::size_t day = 0; day < kept.size(); ++day) {
+      result.lines[0].points.emplace_back(day + 1, control[day].*figure);
+      result.lines[1].points.emplace_back(day + 1, kept[day].*figure);
+    }
+    return result;
+  };
+  return PlotOverDays(
+      absl::StrFormat(
+          "%d devices that enroll again every 90 days, with and without a retention of 30 days",
+          devices),
+      90,
+      {panel("Heap in use, MiB", &DayOfFleet::heap_mib),
+       panel("Data directory, MiB", &DayOfFleet::disk_mib)});
 }
 
 void PrintYear(const char* name, const Year& year) {

@@ -1,4 +1,4 @@
-// Saves a benchmark's plot.
+// Draws and saves a benchmark's plot.
 
 #pragma once
 
@@ -6,8 +6,23 @@
 #include <fstream>
 #include <iostream>
 #include <string>
+#include <vector>
 
 namespace bench {
+
+struct PlotLine {
+  std::string label = {};                              // It stands before the last value.
+  std::vector<std::pair<double, double>> points = {};  // Days and values; at least two.
+};
+
+struct PlotPanel {
+  std::string title;
+  std::vector<PlotLine> lines;  // One or two, over the same days.
+};
+
+// Returns an SVG with the panels side by side.
+std::string PlotOverDays(const std::string& title, int days_per_tick,
+                         const std::vector<PlotPanel>& panels);
 
 // Writes it to the file that BENCH_PLOT names, or beside the program, and says where.
 inline bool SavePlot(const std::string& svg, const std::string& program) {

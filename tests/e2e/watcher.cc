@@ -131,6 +131,8 @@ void Watcher::EndBlock() {
   engine::MutexLock lock(mutex_);
   if (!ended.name.empty()) {
     notices_.push_back(std::move(ended.name));
+  } else if (!ended.data.empty() && options_.on_record) {
+    options_.on_record();
   } else if (!ended.data.empty()) {
     records_.push_back(std::move(ended));
   }

@@ -31,6 +31,8 @@ struct WatcherOptions {
   std::function<std::string()> url;
   std::string query;
   support::HttpHeaders headers = {};
+  // If it is set, the watcher calls it for each record, and keeps none.
+  std::function<void()> on_record = {};
 };
 
 // Thread-safe; watches from construction to destruction, on a thread of its own.
