@@ -46,6 +46,9 @@ absl::Status CheckLineage(engine::Engine& store, bool is_empty, const std::strin
                           Findings& findings);
 Finding UnfinishedUpgrade();
 
+// streams.cc
+absl::Status ReportStreamSizes(engine::Journal& journal, engine::Timestamp now, Findings& findings);
+
 // server.cc
 void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& findings);
 

@@ -41,7 +41,8 @@ constexpr std::pair<const char*, const char*> kAreas[] = {
     {"workloads", "--policy-dir with workloads.issuers"},
     {"releases", "--policy-dir with rings, and --portal-config with a registry"},
     {"mirror", ""},
-    {"sinks", "--audit-config and the store, or the API's --server and HALO_TOKEN"}};
+    {"sinks", "--audit-config and the store, or the API's --server and HALO_TOKEN"},
+    {"streams", ""}};
 
 void JudgeConfig(const DoctorConfig& config, Findings& findings) {
   if (!config.refusal.ok()) {

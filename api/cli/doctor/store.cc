@@ -130,6 +130,12 @@ absl::Status ReadJournal(const DoctorFlags& flags, bool is_served, Findings& fin
   findings.Ok("journal", absl::StrFormat("the audit has %d entries; %s", audit_total,
                                          is_served ? "the running server verifies what it reads"
                                                    : "all records and the chain verify"));
+  const absl::Status sized =
+      ReportStreamSizes(store->journal(), engine::SystemClock().Now(), findings);
+  if (!sized.ok()) {
+    findings.Warn("streams", "their sizes are unknown: " + engine::MessageOf(sized),
+                  "Try again. If it still fails, run `halo journal verify`.");
+  }
   return absl::OkStatus();
 }
 

@@ -2,6 +2,7 @@
 
 #include "api/dispatch/commit.h"
 #include "api/dispatch/leader_job.h"
+#include "api/server/maintenance/compaction_lag.h"
 #include "api/server/maintenance/order_time.h"
 #include "projections/expiry.h"
 
@@ -65,7 +66,9 @@ void MaintenanceCapability::Install(Host& host) const {
                                     std::cref(compactor.elector()), engine::Deadline::After({})));
   const auto& order_time =
       host.Keep<OrderTimeMonitor>(host.store.main().follower(), compactor.clock_skew());
-  host.metrics.emplace_back([&compactor, &order_time, &clock](Samples& samples) {
+  const auto& lag = host.Keep<CompactionLagMonitor>(host.store.journal(), compaction.retentions);
+  host.metrics.emplace_back([&compactor, &order_time, &clock, &lag](Samples& samples) {
+    lag.AddSamples(samples);
     samples.Gauge("halo_removal_paused", "1 while a doubtful clock stops all removal by age.",
                   clock.is_paused());
     samples.Counter("halo_compacted_rows_total", "Replaced records that this process removed.",

@@ -69,6 +69,13 @@ TEST(DoctorFlagsTest, TwoStoresAreRefusedBeforeAnyCheck) {
   EXPECT_EQ(out.str(), "");
 }
 
+TEST_P(DoctorTest, ShowsTheSizesOfStreams) {
+  Start();
+  Kill();
+  EXPECT_THAT(CheckStore(), ContainsRegex("ok streams killswitch has about [1-9][0-9]+ bytes in 1 "
+                                          "record, and gets [1-9][0-9]+ bytes a day"));
+}
+
 TEST_P(DoctorTest, AHealthyInstallationPassesRunningAndStopped) {
   Start();
   Kill();

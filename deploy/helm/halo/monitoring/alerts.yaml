@@ -110,6 +110,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} doubts the clock and removes nothing by age.'
           runbook_url: docs/operations.md#haloremovalpaused
+      - alert: HaloCompactionBehind
+        expr: 'max by (job, stream) (halo_compaction_lag_seconds{job=~".+"}) > 3600'
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Compaction of the stream {{ $labels.stream }} is behind, so the store grows.'
+          runbook_url: docs/operations.md#halocompactionbehind
       - alert: HaloOverloaded
         expr: 'rate(halo_http_refused_total{job=~".+"}[5m]) > 0'
         for: 10m

@@ -1,0 +1,100 @@
+// Estimates the size and the daily growth of each stream from a sample of its records.
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/doctor/checks.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/stream_name.h"
+#include "projections/stream_rows.h"
+
+namespace api::cli::doctor {
+namespace {
+
+engine::Deadline SampleDeadline() {
+  return engine::Deadline::After(std::chrono::seconds(30));
+}
+
+// Returns the mean size of the records after `after` up to `last`. It reads at most 128 of them.
+absl::StatusOr<double> MeanRecordBytes(engine::Journal& journal, engine::StreamId stream,
+                                       engine::Position after, engine::Position last) {
+  constexpr int kPages = 16;
+  constexpr int kPageRows = 8;
+  const std::uint64_t step = (Raw(last) - Raw(after)) / kPages + 1;
+  double bytes = 0;
+  int count = 0;
+  for (std::uint64_t from = Raw(after) + 1; from <= Raw(last);) {
+    ASSIGN_OR_RETURN(const auto rows, journal.ReadStream(stream, engine::Position{from}, kPageRows,
+                                                         SampleDeadline()));
+    from += step;
+    for (const engine::Record& row : rows) {
+      from = std::max(from, Raw(row.position) + 1);
+      if (row.position <= last) {
+        bytes += static_cast<double>(row.key.size() + row.payload.size());
+        ++count;
+      }
+    }
+  }
+  return bytes / std::max(count, 1);
+}
+
+absl::StatusOr<double> StreamBytes(engine::Journal& journal, const engine::StreamTail& tail) {
+  const engine::Position floor = tail.floor.position;
+  ASSIGN_OR_RETURN(const double below, MeanRecordBytes(journal, tail.stream, {}, floor));
+  ASSIGN_OR_RETURN(const double above, MeanRecordBytes(journal, tail.stream, floor, tail.position));
+  return below * static_cast<double>(tail.floor.rows) +
+         above * static_cast<double>(Raw(tail.position) - Raw(floor));
+}
+
+// If compaction has removed a part of the last day, the rest stands for all of it.
+absl::StatusOr<double> BytesOfLastDay(engine::Journal& journal, const engine::StreamTail& tail,
+                                      engine::Timestamp now) {
+  constexpr std::int64_t kHour = 3'600'000'000;
+  const auto is_left_out = [&](const engine::Record& row) {
+    return row.position <= tail.floor.position || row.at.micros <= now.micros - 24 * kHour;
+  };
+  ASSIGN_OR_RETURN(const auto before, projections::FindLastRow(journal, tail.stream, tail.position,
+                                                               SampleDeadline, is_left_out));
+  const engine::Position after = before ? before->position : engine::Position::kBeforeFirst;
+  ASSIGN_OR_RETURN(const double mean, MeanRecordBytes(journal, tail.stream, after, tail.position));
+  const double hours = before ? static_cast<double>(now.micros - before->at.micros) / kHour : 24;
+  const double scale =
+      GUARD("doctor.part-of-day", hours >= 24) ? 1 : 24 / std::max(hours, 1.0 / 60);
+  return scale * mean * static_cast<double>(Raw(tail.position) - Raw(after));
+}
+
+std::string FormatByteCount(double bytes) {
+  for (const char* unit : {"bytes", "kB", "MB", "GB"}) {
+    if (bytes < 999.5) {
+      return absl::StrFormat("%.3g %s", bytes, unit);
+    }
+    bytes /= 1000;
+  }
+  return absl::StrFormat("%.1f TB", bytes);
+}
+
+}  // namespace
+
+absl::Status ReportStreamSizes(engine::Journal& journal, engine::Timestamp now,
+                               Findings& findings) {
+  ASSIGN_OR_RETURN(const auto tails, journal.Tails(SampleDeadline()));
+  std::multimap<double, std::string, std::greater<>> lines;
+  for (const engine::StreamTail& tail : tails) {
+    const std::uint64_t rows = tail.floor.rows + Raw(tail.position) - Raw(tail.floor.position);
+    if (rows == 0) {
+      continue;
+    }
+    ASSIGN_OR_RETURN(const double bytes, StreamBytes(journal, tail));
+    ASSIGN_OR_RETURN(const double daily, BytesOfLastDay(journal, tail, now));
+    lines.emplace(bytes, absl::StrFormat("%s has about %s in %d record%s, and gets %s a day",
+                                         engine::NameInCatalogue(journal.catalogue(), tail.stream),
+                                         FormatByteCount(bytes), rows, rows == 1 ? "" : "s",
+                                         FormatByteCount(daily)));
+  }
+  for (const auto& [bytes, line] : lines) {
+    findings.Ok("streams", line);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace api::cli::doctor

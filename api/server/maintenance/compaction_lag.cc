@@ -1,0 +1,67 @@
+#include "api/server/maintenance/compaction_lag.h"
+
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/stream_name.h"
+
+namespace api {
+namespace {
+
+constexpr std::chrono::seconds kLagQueryTimeout(2);
+
+}  // namespace
+
+absl::StatusOr<double> MeasureCompactionLag(engine::Journal& journal,
+                                            const engine::StreamTail& tail,
+                                            engine::Duration retention, engine::Timestamp now) {
+  const engine::Position oldest = Next(tail.floor.position);
+  if (oldest >= tail.position) {
+    return 0;
+  }
+  ASSIGN_OR_RETURN(const auto rows, journal.ReadStream(tail.stream, oldest, 2,
+                                                       engine::Deadline::After(kLagQueryTimeout)));
+  if (rows.empty()) {
+    return absl::AbortedError("the stream has changed");
+  }
+  std::int64_t due = rows.front().at.micros + retention / std::chrono::microseconds(1);
+  // A stream's last record stays above the floor, so a record is not due before the next one.
+  if (GUARD_AGAINST("compaction-lag.last-record", rows.back().at.micros > due)) {
+    due = rows.back().at.micros;
+  }
+  return std::max(0.0, static_cast<double>(now.micros - due) / 1e6);
+}
+
+CompactionLagMonitor::CompactionLagMonitor(engine::Journal& journal, engine::Retentions retentions)
+    : journal_(journal),
+      retentions_(std::move(retentions)),
+      ticker_("compaction-lag", std::chrono::minutes(1), [this] { Measure().IgnoreError(); }) {}
+
+absl::Status CompactionLagMonitor::Measure() {
+  ASSIGN_OR_RETURN(const auto tails, journal_.Tails(engine::Deadline::After(kLagQueryTimeout)));
+  for (const engine::StreamTail& tail : tails) {
+    const auto retention = retentions_.find(tail.stream);
+    if (retention == retentions_.end()) {
+      continue;
+    }
+    const absl::StatusOr<double> lag =
+        MeasureCompactionLag(journal_, tail, retention->second, engine::SystemClock().Now());
+    if (lag.ok()) {
+      const engine::MutexLock lock(mutex_);
+      seconds_[tail.stream] = *lag;
+    } else if (!absl::IsDataLoss(lag.status())) {
+      return lag.status();
+    }
+  }
+  return absl::OkStatus();
+}
+
+void CompactionLagMonitor::AddSamples(Samples& samples) const {
+  const engine::MutexLock lock(mutex_);
+  for (const auto& [stream, retention] : retentions_) {
+    samples.Gauge("halo_compaction_lag_seconds", "How long a record has been due for compaction.",
+                  seconds_.contains(stream) ? seconds_.at(stream) : 0,
+                  {{"stream", engine::NameInCatalogue(journal_.catalogue(), stream)}});
+  }
+}
+
+}  // namespace api

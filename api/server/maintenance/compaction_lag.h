@@ -1,0 +1,34 @@
+// CompactionLagMonitor measures how far compaction is behind. It asks the store and not the
+// compactor, so it also notices one that is stuck, paused or running nowhere.
+
+#pragma once
+
+#include "api/dispatch/samples.h"
+#include "engine/compactor.h"
+#include "engine/runtime/ticker.h"
+
+namespace api {
+
+// Returns for how many seconds the oldest record above the floor has been due, or 0. Blocks.
+absl::StatusOr<double> MeasureCompactionLag(engine::Journal& journal,
+                                            const engine::StreamTail& tail,
+                                            engine::Duration retention, engine::Timestamp now);
+
+// It measures once a minute, and keeps its last values while the store is away. Thread-safe.
+class CompactionLagMonitor {
+ public:
+  CompactionLagMonitor(engine::Journal& journal, engine::Retentions retentions);
+
+  void AddSamples(Samples& samples) const;
+
+ private:
+  absl::Status Measure();
+
+  engine::Journal& journal_;
+  const engine::Retentions retentions_;
+  mutable engine::Mutex mutex_;
+  std::map<engine::StreamId, double> seconds_ ABSL_GUARDED_BY(mutex_);
+  engine::Ticker ticker_;
+};
+
+}  // namespace api
