@@ -136,7 +136,9 @@ bool TrustedClock::HasWaitedEnough(const Reading& reading) {
     waited_until_.reset();
     return false;
   }
-  waited_ += reading.boot - waited_until_.value_or(reading.boot);
+  // During a long gap between two readings, one jump may have ended and another begun.
+  const Duration gap = reading.boot - waited_until_.value_or(reading.boot);
+  waited_ += GUARD("clock.observed-pause", gap <= kClockTolerance) ? gap : Duration();
   waited_until_ = reading.boot;
   return std::chrono::floor<std::chrono::microseconds>(waited_) >=
          TimeBetween(reading.store, Expected(reading)) / kJumpToPauseRatio;

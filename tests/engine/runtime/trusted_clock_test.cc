@@ -32,6 +32,12 @@ class TrustedClockTest : public testing::Test, public Clock {
     boot_time.Advance(time);
   }
   bool IsPaused() { return absl::IsOutOfRange(clock->Now().status()); }
+  void RunFor(std::chrono::minutes time) {
+    for (; time.count() > 0; --time) {
+      Pass(std::chrono::minutes(1));
+      clock->Now().IgnoreError();
+    }
+  }
 
   support::HandClock boot_time;
   support::WallClock store_time{SystemClock().Now()};
@@ -73,13 +79,22 @@ TEST_F(TrustedClockTest, PausesAnHourForEachDayOfDowntime) {
   Pass(kMonth);
   Restart();
   EXPECT_TRUE(IsPaused());
-  Pass(std::chrono::hours(29));
+  RunFor(std::chrono::hours(29));
   EXPECT_TRUE(IsPaused());
   Restart();
   EXPECT_TRUE(IsPaused());
-  Pass(std::chrono::hours(1));
+  RunFor(std::chrono::hours(1));
   EXPECT_FALSE(IsPaused());
   Jump(std::chrono::hours(1));
+  EXPECT_TRUE(IsPaused());
+}
+
+TEST_F(TrustedClockTest, DoesNotCountSleepTowardsALaterPause) {
+  Jump(std::chrono::hours(-1));
+  EXPECT_TRUE(IsPaused());
+  Jump(std::chrono::hours(1));
+  Pass(kMonth);
+  Jump(kMonth);
   EXPECT_TRUE(IsPaused());
 }
 
