@@ -28,7 +28,7 @@ class TargetsTest(unittest.TestCase):
 
     def test_shared_suite_builds_every_program_that_links_it(self):
         self.assertEqual(built_for("LeaseConformance"),
-                         {"engine_test", "postgres_test", "sqlite_test"})
+                         {"engine_test", "forking_store_test", "postgres_test", "sqlite_test"})
 
 
 class GuardSampleTest(RepositoryTestCase):
