@@ -391,7 +391,8 @@ absl::StatusOr<MirrorCut> MirrorCut::Take(Store& store, engine::Term& term) {
     RETURN_IF_ERROR(cut.main->Find(stream)->health);
   }
   ASSIGN_OR_RETURN(const auto* trail, engine::ImageIn<projections::AuditTrail>(*cut.audit));
-  if (store.runtime().history_changes() != history_changes) {
+  if (store.runtime().history_changes() != history_changes ||
+      cut.audit->Find(schemas::kAuditStream)->is_partial) {
     return absl::UnavailableError("the store's history has changed");
   }
   const auto earlier = engine::ImageIn<projections::AuditTrail>(*before);

@@ -93,6 +93,7 @@ absl::Status Server::Serve(engine::Engine& engine) {
   store.heartbeat.feature_level = schemas::OwnFeatureLevel();
   store.max_queue = options_.transport.max_queue;
   store.snapshots.dir = options_.snapshot_dir;
+  store.checkpoints = options_.of<MaintenanceCapability>().checkpoints;
   store.past = projections::ResourceProjections;
   store.keeping = options_.of<RecoveryCapability>().Keeping();
   store.keeping.saved = options_.of<SavedStateCapability>().TakeStates();

@@ -331,7 +331,7 @@ const std::vector<Work>& AllWork() {
   static const std::vector<Work> all = [] {
     std::vector<Work> joined;
     for (const auto& part : {JournalWork(), ReadingWork(), LeaseWork(), KeyValueWork(),
-                             BudgetWork(), MaintenanceWork()}) {
+                             BudgetWork(), MaintenanceWork(), CheckpointWork()}) {
       joined.insert(joined.end(), part.begin(), part.end());
     }
     return joined;
