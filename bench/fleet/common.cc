@@ -22,7 +22,11 @@ std::string LoadPayload(const char* kind, int default_fields) {
     if (body.find("NAME") == std::string::npos) {
       OrDie(absl::InvalidArgumentError(path + " is unreadable, or has no NAME to replace"));
     }
-    return body.starts_with("\xEF\xBB\xBF") ? body.substr(3) : body;
+    body.erase(0, body.starts_with("\xEF\xBB\xBF") ? 3 : 0);
+    if (!api::ParseJson(WithName(body, 1)).value) {
+      OrDie(absl::InvalidArgumentError(path + " is not valid JSON"));
+    }
+    return body;
   }
   std::string spec = R"("version":"1.30")";
   for (int i = 0; i < default_fields; ++i) {
