@@ -4,6 +4,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/all.h"
+#include "projections/fleet/reports.h"
 #include "projections/statuses/image.h"
 
 namespace api::importing {
@@ -21,6 +22,14 @@ void TakeRenewedStatuses(engine::Projection& fold, std::map<std::string, engine:
   }
 }
 
+void TakeRenewedReports(engine::Projection& fold, std::map<std::string, engine::Payload>& newest) {
+  const auto image = std::static_pointer_cast<const projections::Reports>(fold.Publish());
+  for (const schemas::HostReport* report : image->Newest()) {
+    const std::string_view host = schemas::Text(report->host());
+    newest[projections::ReportKey(host, report->number())] = image->Find(host)->payload();
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<Report> LiveState::Read(const Source& store) {
@@ -31,6 +40,10 @@ absl::StatusOr<Report> LiveState::Read(const Source& store) {
   if (GUARD_AGAINST("export.renewals", newest.contains(schemas::kStatusesStream))) {
     TakeRenewedStatuses(*checker.stream(schemas::kStatusesStream).projection,
                         newest[schemas::kStatusesStream]);
+  }
+  if (GUARD_AGAINST("export.host-renewals", newest.contains(schemas::kReportsStream))) {
+    TakeRenewedReports(*checker.stream(schemas::kReportsStream).projection,
+                       newest[schemas::kReportsStream]);
   }
   report.audit_head = checker.audit().head;
   report.digests = checker.StateDigests();

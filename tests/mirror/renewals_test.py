@@ -50,3 +50,16 @@ class MirroredRenewalsTest(mirror_test.MirrorCase):
         copy = Server(self.cleanup, f"--data-dir={folder}/copy")
         for path in href, href + "/statuses":
             self.assertEqual(copy.call("GET", path), server.call("GET", path))
+
+    def test_history_and_export_have_the_repeats_of_a_device(self):
+        server = self.serve(env=self.portal)
+        device, _ = self.enroll(server, "alice@example.com")
+        times = [f"2026-11-30T15:0{minute}:00Z" for minute in range(10)]
+        for time in times:
+            server.call("POST", "/api/v1/fleet/report", {"hostname": "laptop", "time": time},
+                        {"Authorization": f"Bearer {device['token']}"})
+        history = server.call("GET", f"/api/v1/devices/{device['id']}")["history"]
+        self.assertEqual([report["time"] for report in history], times[::-1])
+        folder = scratch(self.cleanup) / "halos"
+        run(SERVER, "export", server.copy(self.cleanup), f"--to-halos-dir={folder}")
+        self.assertEqual(json.loads((folder / "reports.jsonl").read_text())["time"], times[-1])

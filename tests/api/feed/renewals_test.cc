@@ -7,6 +7,7 @@
 
 #include "api/common/json.h"
 #include "api/server/server.h"
+#include "engine/base/sha256.h"
 #include "engine/compactor.h"
 #include "engine/memory/memory.h"
 #include "projections/statuses/renewal.h"
@@ -51,6 +52,7 @@ struct Twin {
     options.drain_grace = {};
     options.of<api::CredentialsCapability>().tokens = *api::AdminTokens::Parse("ops:token");
     options.of<api::MaintenanceCapability>().compaction.retentions = {};
+    options.of<api::FleetCapability>().fleet_token_hash = engine::ToHex(engine::Sha256Of("token"));
     server = api::Server::Start(*store, std::move(options)).value();
   }
 
@@ -330,6 +332,17 @@ TEST_F(RenewalTwinsTest, OnlyAFinishedStoreGetsRenewals) {
   ReportAll(first_);
   EXPECT_EQ(whole_.CountRenewals(), 0);
   EXPECT_EQ(renewing_.CountRenewals(), 4);
+}
+
+TEST_F(RenewalTwinsTest, OnlyAFinishedStoreGetsRenewalsOfHosts) {
+  for (int i = 0; i < 3; ++i) {
+    Write("POST", "/api/v1/fleet/report", R"({"hostname":"h","time":")" + TimeIn(-5) + "\"}");
+    Compare("GET", "/api/v1/fleet");
+  }
+  const std::string records = "/api/v1/streams/reports/records";
+  const auto has_renewal = testing::HasSubstr(R"("repeats":[{"report":0,)");
+  EXPECT_THAT(renewing_.Send("GET", records).body, has_renewal);
+  EXPECT_THAT(whole_.Send("GET", records).body, testing::Not(has_renewal));
 }
 
 TEST_F(RenewalTwinsTest, ARenewalChangesTheTag) {
