@@ -4,13 +4,14 @@ import datetime
 import json
 import os
 import random
+import time
 
 import mirror_test
 from mirrored import HALO, SERVER, Database, Server, run, scratch
 
 
-def times_of(items, name, time):
-    return {item[name]: datetime.datetime.fromisoformat(item[time]) for item in items}
+def times_of(items, name, field):
+    return {item[name]: datetime.datetime.fromisoformat(item[field]) for item in items}
 
 
 class MirroredRenewalsTest(mirror_test.MirrorCase):
@@ -41,8 +42,9 @@ class MirroredRenewalsTest(mirror_test.MirrorCase):
         for _ in range(30):
             server.report(href, [dice.choice(adapters)],
                           status=dice.choice(["False", *["True"] * 7]))
+        time.sleep(1.1)
         folder = scratch(self.cleanup)
-        run(HALO, "journal", "trim", server.store, "--stream=statuses", "--older-than=1ms",
+        run(HALO, "journal", "trim", server.store, "--stream=statuses", "--older-than=1s",
             f"--file={folder}/trimmed")
         self.assertLess(int(store.sql("select count(*) from halo_journal where stream_id = 6")), 30)
         self.compare(server, href)
@@ -55,11 +57,12 @@ class MirroredRenewalsTest(mirror_test.MirrorCase):
         server = self.serve(env=self.portal)
         device, _ = self.enroll(server, "alice@example.com")
         times = [f"2026-11-30T15:0{minute}:00Z" for minute in range(10)]
-        for time in times:
-            server.call("POST", "/api/v1/fleet/report", {"hostname": "laptop", "time": time},
+        for sent in times:
+            server.call("POST", "/api/v1/fleet/report", {"hostname": "laptop", "time": sent},
                         {"Authorization": f"Bearer {device['token']}"})
         history = server.call("GET", f"/api/v1/devices/{device['id']}")["history"]
         self.assertEqual([report["time"] for report in history], times[::-1])
         folder = scratch(self.cleanup) / "halos"
-        run(SERVER, "export", server.copy(self.cleanup), f"--to-halos-dir={folder}")
+        run(SERVER, "export", server.copy(self.cleanup), f"--to-data-dir={folder}",
+            "--format=jsonl")
         self.assertEqual(json.loads((folder / "reports.jsonl").read_text())["time"], times[-1])

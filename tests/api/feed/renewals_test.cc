@@ -41,8 +41,11 @@ struct Twin {
     engine::Position statuses;
   };
 
-  explicit Twin(support::WallClock& clock)
+  Twin(support::WallClock& clock, bool is_finished)
       : store(engine::memory::Open(schemas::Streams(), clock)) {
+    if (!is_finished) {
+      feed_test::Writer(store->journal()).Write(1, 0);  // Only an empty store begins finished.
+    }
     Restart();
   }
 
@@ -154,11 +157,7 @@ struct TwinWatch {
 
 class RenewalTwinsTest : public testing::Test {
  protected:
-  void SetUp() override {
-    const api::Response finished = renewing_.Send("POST", "/api/v1/upgrade/finish", "{}");
-    ASSERT_EQ(finished.status, 200) << finished.body;
-    Create("first");
-  }
+  void SetUp() override { Create("first"); }
 
   std::string TimeIn(std::int64_t seconds) {
     return engine::FormatTimestamp({clock_.Now().micros + (seconds * 1'000'000)});
@@ -278,8 +277,8 @@ class RenewalTwinsTest : public testing::Test {
 
   const std::string first_ = kClusters + "/<first>";
   support::WallClock clock_{{engine::SystemClock().Now().micros - 3'600'000'000}};
-  Twin whole_{clock_};
-  Twin renewing_{clock_};
+  Twin whole_{clock_, /*is_finished=*/false};
+  Twin renewing_{clock_, /*is_finished=*/true};
 };
 
 TEST_F(RenewalTwinsTest, RandomRequestsGetTheSameAnswersEventsAndEarlierStates) {
