@@ -95,9 +95,10 @@ struct RetentionSweep::Plan {
              GUARD("retention.since-expiry",
                    projections::HasExpired(device->table(), CutoffOf(now, options.devices)))));
   }
-  bool IsDue(const schemas::HostReport& newest) const {
+  bool IsDue(const schemas::HostReport& newest) const { return IsReportDue(newest.received_at()); }
+  bool IsReportDue(std::int64_t received_at) const {
     return GUARD("retention.silent-hosts",
-                 newest.received_at() <= CutoffOf(now, options.fleet_reports).micros);
+                 received_at <= CutoffOf(now, options.fleet_reports).micros);
   }
   // An imported request may lack the time of its decision.
   bool IsDue(const schemas::AccessRequest& request) const {
@@ -139,7 +140,7 @@ struct RetentionSweep::Plan {
         break;
       }
       ASSIGN_OR_RETURN(const std::int64_t received_at, LatestArrivalIn(rows.front().payload));
-      if (received_at > CutoffOf(now, options.fleet_reports).micros) {
+      if (!IsReportDue(received_at)) {
         return false;
       }
     }
