@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/command.h"
 #include "engine/journal.h"
 #include "projections/statuses/image.h"
 

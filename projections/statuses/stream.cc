@@ -1,5 +1,6 @@
 #include "projections/statuses/stream.h"
 
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -44,16 +45,10 @@ struct OutdatedEntries {
 };
 
 // The snapshots end here, so that each entry is freed as soon as it is replaced.
-OutdatedEntries FindOutdated(const absl::flat_hash_set<std::string>& changed,
-                             RenewalJoin::Tables& tables) {
+OutdatedEntries FindOutdated(std::span<const std::string_view> ids, RenewalJoin::Tables& tables) {
   const auto renewals = std::get<KeyedTable<RenewalTable>>(tables).Rows();
-  if (renewals.size() == 0) {
-    return {};
-  }
   const auto statuses = std::get<KeyedTable<StatusTable>>(tables).Rows();
   const auto reports = std::get<KeyedTable<ReportTable>>(tables).Rows();
-  std::vector<std::string_view> ids(changed.begin(), changed.end());
-  std::ranges::sort(ids);  // Neighbours share the nodes of the trees.
   OutdatedEntries outdated;
   for (const std::string_view id : ids) {
     std::vector<schemas::Renewal> unpacked;
@@ -137,12 +132,23 @@ void RenewalJoin::Note(const engine::Record& record) {
 }
 
 void RenewalJoin::Run(Tables& tables, SharedNames& types) {
-  const OutdatedEntries outdated = FindOutdated(std::exchange(changed_, {}), tables);
-  for (const auto& [entry, time] : outdated.reports) {
-    PutRenewed<ReportTable>(*entry, WithReportTime(entry->payload(), time), tables, types);
+  const auto changed = std::exchange(changed_, {});
+  if (std::get<KeyedTable<RenewalTable>>(tables).Rows().empty()) {
+    return;
   }
-  for (const auto& [entry, times] : outdated.conditions) {
-    PutRenewed<StatusTable>(*entry, WithUpdatedTimes(entry->payload(), times), tables, types);
+  // Neighbours share the nodes of the trees, and a small group stays in the processor's cache.
+  constexpr std::size_t kGroup = 128;
+  std::vector<std::string_view> ids(changed.begin(), changed.end());
+  std::ranges::sort(ids);
+  for (std::size_t first = 0; first < ids.size(); first += kGroup) {
+    const OutdatedEntries outdated =
+        FindOutdated(std::span(ids).subspan(first, std::min(kGroup, ids.size() - first)), tables);
+    for (const auto& [entry, time] : outdated.reports) {
+      PutRenewed<ReportTable>(*entry, WithReportTime(entry->payload(), time), tables, types);
+    }
+    for (const auto& [entry, times] : outdated.conditions) {
+      PutRenewed<StatusTable>(*entry, WithUpdatedTimes(entry->payload(), times), tables, types);
+    }
   }
 }
 

@@ -115,7 +115,8 @@ struct TwinWatch {
     const api::Response response =
         twin->Send("GET", "/api/v1/watch?" + query + "&cursor=" + cursor);
     EXPECT_EQ(response.status, 200) << response.body;
-    if ((source = response.source)) {
+    source = response.source;
+    if (source != nullptr) {
       source->Start([] {});
     }
   }

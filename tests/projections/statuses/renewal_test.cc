@@ -94,6 +94,15 @@ TEST_F(RenewalTest, GivesTheStateOfWholeRecordsFromTheLiveRowsAlone) {
   }
 }
 
+TEST_F(RenewalTest, RenewsEachOfManyResourcesInAReplay) {
+  for (int i = 0; i < 300; ++i) {
+    const std::string id = renewing_.Add("Cluster", "cluster-" + std::to_string(i));
+    renewing_.Do(Report(renewing_, id, "dns", 1));
+    renewing_.Do(Report(renewing_, id, "dns", 1));
+  }
+  ExpectSameStateFromLiveRowsAndSnapshot();
+}
+
 TEST_F(RenewalTest, MovesAReportIntoTheSharedRenewalOnceThatHasRoom) {
   for (int i = 0; i < 18; ++i) {
     Send("other-" + std::to_string(i % 9));
