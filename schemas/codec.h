@@ -50,7 +50,6 @@ struct ResourceStatus;
 struct ResourceTombstone;
 struct SessionRevocation;
 struct Sighting;
-struct StatusRenewal;
 struct StatusTombstone;
 struct UsedToken;
 
@@ -110,8 +109,6 @@ template <>
 inline constexpr Tag kTagOf<DenialWaiver> = Tag::kDenialWaiver;
 template <>
 inline constexpr Tag kTagOf<Branch> = Tag::kBranch;
-template <>
-inline constexpr Tag kTagOf<StatusRenewal> = Tag::kStatusRenewal;
 
 // Whether readers that do not know the record's type may leave it out of their state.
 enum class Skippable : bool { kNo = false, kYes = true };

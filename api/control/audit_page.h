@@ -48,8 +48,7 @@ struct AuditPage {
 };
 
 // `audit` is the stream's part of a view. Blocks while it reads from the journal. Fails as
-// Journal::ReadStream does, but for damage: that is `verify_error`. A partial view fails with
-// BackfillError().
+// Journal::ReadStream does, but for damage: that is `verify_error`.
 absl::StatusOr<AuditPage> ReadAuditPage(const AuditQuery& query, const engine::StreamView& audit,
                                         engine::Journal& journal, engine::Deadline deadline);
 

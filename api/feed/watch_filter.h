@@ -72,8 +72,7 @@ class WatchFilter {
   KeyHistory* HistoryOf(engine::StreamId stream) const;
   absl::StatusOr<bool> Cover(const engine::View& view, const engine::Cursors& from, engine::Tx tx,
                              engine::Deadline turn);
-  absl::Status JudgeRow(BacklogRow& row);
-  absl::StatusOr<FilterVerdict> Judge(const engine::Record& record, bool is_conditions);
+  absl::StatusOr<FilterVerdict> Judge(const engine::Record& record);
   bool IsInScope(const projections::ResourceEntry& resource) const;
   absl::StatusOr<bool> Matches(const KeyState& state, const std::string& id, engine::Tx tx);
   std::string ResourceMembers(const projections::ResourceEntry& resource) const;

@@ -42,7 +42,9 @@ ReadAnswer ShowOne(const ResourceApi& api, RouteScope scope, const Call& call,
   } else {
     selection.Append(document, response.body);
   }
-  response.With("ETag", EntityTag(found.entry->position(), (*statuses)->VersionOf(status)));
+  response.With("ETag",
+                EntityTag(found.entry->position(),
+                          status == nullptr ? engine::Position::kBeforeFirst : status->position()));
   return response;
 }
 

@@ -78,16 +78,11 @@ void AddHealthRoutes(Router& router, ReadinessCheck readiness, ReadinessCheck re
   AddReadinessRoute(router, "/readyz/reads", std::move(reads), {}, source);
 }
 
-EarlyHandler StartupHandler(const std::function<bool()>& is_away,
-                            const std::function<std::string()>& progress) {
+EarlyHandler StartupHandler(const std::function<bool()>& is_away) {
   static constexpr char kAway[] = "the server is starting: the store cannot be reached";
-  const auto starting = [is_away, progress](const Readiness::Callback& done) {
+  const auto starting = [is_away](const Readiness::Callback& done) {
     const bool away = is_away();
-    std::string reason = away ? kAway : "the server is starting";
-    if (const std::string text = progress(); GUARD_AGAINST("server.progress", !text.empty())) {
-      reason += ": " + text;
-    }
-    done({"not_ready", reason, away});
+    done({"not_ready", away ? kAway : "the server is starting", away});
   };
   const auto probes = std::make_shared<Router>();
   AddHealthRoutes(*probes, starting, starting, {});

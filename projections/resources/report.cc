@@ -13,7 +13,6 @@
 #include "projections/resources/finalize.h"
 #include "projections/statuses/document.h"
 #include "projections/statuses/keys.h"
-#include "projections/statuses/renewal.h"
 
 namespace projections {
 namespace {
@@ -206,9 +205,6 @@ Judgement Take(const ReportRequest& request, const ReportState& state, const Sto
     if (counts) {
       AddConditions({.resource = entry.table(), .has_children = has_children, .reports = tables},
                     context, judgement);
-    }
-    if (context.may_renew) {
-      RenewRepeated(context.statuses, judgement.proposal.records);
     }
   }
   if (!judgement.refusal.has_value()) {

@@ -1,5 +1,4 @@
-// Background work on the store: compaction, checkpoints, removal of expired rows, and a check of
-// its clock.
+// Background work on the store: compaction, removal of expired rows, and a check of its clock.
 
 #pragma once
 
@@ -13,7 +12,6 @@ struct MaintenanceCapability {
   engine::CompactionOptions compaction = {.retentions =
                                               *engine::ParseRetentions(schemas::Streams(), "")};
   std::optional<engine::Timestamp> confirmed_time = {};
-  engine::CheckpointOptions checkpoints = {};
 
   std::vector<Flag> Flags();
   void Install(Host& host) const;

@@ -17,17 +17,7 @@ namespace api {
 namespace {
 
 // A device has its reports, its own record, a revocation, a sighting and a lost write.
-constexpr std::size_t kMostRecordsOfOneRemoval =
-    projections::kReportsKept + projections::kHostRenewalsKept + 4;
-
-// `payload` is a host's report or renewal.
-absl::StatusOr<std::int64_t> LatestArrivalIn(const engine::Payload& payload) {
-  if (const auto report = schemas::DecodeAs<schemas::HostReport>(payload); report.ok()) {
-    return (*report)->received_at();
-  }
-  ASSIGN_OR_RETURN(const auto renewal, schemas::DecodeHostRenewal(payload));
-  return std::ranges::max(renewal.repeats, {}, &schemas::HostRepeat::received_at).received_at;
-}
+constexpr std::size_t kMostRecordsOfOneRemoval = projections::kReportsKept + 4;
 
 engine::Deadline SweepDeadline() {
   return engine::Deadline::After(std::chrono::seconds(5));
@@ -95,10 +85,9 @@ struct RetentionSweep::Plan {
              GUARD("retention.since-expiry",
                    projections::HasExpired(device->table(), CutoffOf(now, options.devices)))));
   }
-  bool IsDue(const schemas::HostReport& newest) const { return IsReportDue(newest.received_at()); }
-  bool IsReportDue(std::int64_t received_at) const {
+  bool IsDue(const schemas::HostReport& newest) const {
     return GUARD("retention.silent-hosts",
-                 received_at <= CutoffOf(now, options.fleet_reports).micros);
+                 newest.received_at() <= CutoffOf(now, options.fleet_reports).micros);
   }
   // An imported request may lack the time of its decision.
   bool IsDue(const schemas::AccessRequest& request) const {
@@ -123,8 +112,7 @@ struct RetentionSweep::Plan {
   // of rows never fall. An imported row is young too, so the host's other reports decide then.
   absl::StatusOr<bool> AreAllReportsDue(const projections::HostEntry& host,
                                         engine::Journal& journal) const {
-    std::vector<engine::Position> positions(host.slots.begin(), host.slots.end());
-    positions.insert(positions.end(), host.renewals.slots.begin(), host.renewals.slots.end());
+    auto positions = host.slots;
     std::ranges::sort(positions, std::greater<>());
     for (const engine::Position position : positions) {
       if (position == engine::Position::kBeforeFirst) {
@@ -139,8 +127,9 @@ struct RetentionSweep::Plan {
                 rows.front().at <= CutoffOf(now, options.fleet_reports))) {
         break;
       }
-      ASSIGN_OR_RETURN(const std::int64_t received_at, LatestArrivalIn(rows.front().payload));
-      if (!IsReportDue(received_at)) {
+      ASSIGN_OR_RETURN(const auto report,
+                       schemas::DecodeAs<schemas::HostReport>(rows.front().payload));
+      if (!IsDue(*report)) {
         return false;
       }
     }

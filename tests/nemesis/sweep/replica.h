@@ -45,10 +45,7 @@ class Replica {
   engine::Committer committer_;
 };
 
-// Returns the toy streams and `statuses`.
-engine::Catalogue SweptStreams();
-
-// Returns a toy projection for each stream, and the real one of `statuses`.
+// Returns a toy projection for each stream.
 std::vector<std::unique_ptr<engine::Projection>> Projections(
     const std::vector<engine::StreamId>& streams);
 
