@@ -105,8 +105,11 @@ executable('retention_bench', files('retention/main.cc', 'retention/year.cc', 's
   dependencies: [file_dep, server_dep, server_support_dep], override_options: quick_to_compile)
 
 fleet_bench = executable('fleet_bench',
-  files('fleet/main.cc', 'fleet/workload.cc', 'support/plot.cc'),
-  dependencies: [replicas_dep, json_dep, token_support_dep], override_options: quick_to_compile)
+  files('devices/site.cc', 'fleet/common.cc', 'fleet/days.cc', 'fleet/main.cc', 'fleet/parts.cc',
+        'fleet/store.cc', 'fleet/workload.cc', 'support/plot.cc'),
+  cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
+  dependencies: [allocator_dep, replicas_dep, server_dep, token_support_dep],
+  override_options: quick_to_compile)
 
 executable('budgets_bench', files('budgets.cc', '../tests/nemesis/budget_site.cc'),
   dependencies: [bench_dep, server_support_dep, json_dep],

@@ -20,22 +20,6 @@ bool IsTombstone(const Record& row) {
   return (row.flags & kTombstone) != 0;
 }
 
-absl::Status CheckFollows(const Record& row, Position before, Digest digest) {
-  if (row.position != Next(before)) {
-    return Damage(row, absl::StrFormat("position %d was expected", Raw(Next(before))));
-  }
-  if (!GUARD("compactor.checksum", row.checksum == RowChecksum(row))) {
-    return Damage(row, "the checksum does not match the row");
-  }
-  if (!GUARD("compactor.digest", row.digest == ChainDigest(digest, row.checksum))) {
-    return Damage(row, "the digest does not continue the rows before");
-  }
-  if (row.previous >= row.position) {
-    return Damage(row, "previous is not before it");
-  }
-  return absl::OkStatus();
-}
-
 // `12h`, `30d`. Empty when it is no positive number of those.
 std::optional<Duration> ParseAge(std::string_view text) {
   std::int64_t number = 0;

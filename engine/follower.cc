@@ -239,6 +239,9 @@ void Follower::Rebuild(std::span<const StreamId> streams, const absl::Status& wh
   {
     MutexLock lock(door_);
     Forget(streams, why);
+    for (Followed& followed : streams_) {
+      followed.needs_all_rows |= std::ranges::count(streams, followed.cursor.stream) > 0;
+    }
     on_rebuild = on_rebuild_;
   }
   if (on_rebuild) {
@@ -281,9 +284,12 @@ absl::Status Follower::Refold(Journal& journal, Deadline deadline,
                               const std::atomic<bool>* cancelled) {
   std::vector<std::unique_ptr<Projection>> forgotten;
   std::uint64_t rebuilds = 0;
+  bool may_skip = false;
   {
     MutexLock lock(door_);
     forgotten = TakeForgotten();
+    may_skip = GUARD("checkpoint.not-after-damage",
+                     std::ranges::none_of(streams_, &Followed::needs_all_rows));
     rebuilds = rebuilds_;
   }
   if (forgotten.empty()) {
@@ -291,6 +297,7 @@ absl::Status Follower::Refold(Journal& journal, Deadline deadline,
   }
   Follower aside(std::move(forgotten));
   aside.cancelled_ = cancelled;
+  aside.UseCheckpoints(may_skip ? checkpoint_source_ : nullptr);
   absl::Status status = aside.Replay(journal, std::nullopt, deadline);
   MutexLock lock(door_);
   MutexLock aside_lock(aside.door_);
@@ -363,6 +370,9 @@ void Follower::Fold(const Record& record, Followed& followed) {
   followed.cursor.digest = record.digest;
   followed.tx = record.tx;
   followed.at = record.at;
+  if (followed.during_backfill) {
+    followed.during_backfill->push_back(record);
+  }
   if (observer_) {
     observer_(record);
   }
@@ -375,6 +385,9 @@ void Follower::StopFollowed(Followed& followed, const absl::Status& why) {
   followed.health = absl::DataLossError(
       absl::StrFormat("stream %d is stopped after position %d: %s", Raw(cursor.stream),
                       Raw(cursor.position), MessageOf(why)));
+  if (!logs_stops_ || followed.checkpoint) {
+    return;  // A whole replay follows, and reports any damage.
+  }
   Log(Severity::kError, "stream stopped",
       {{"stream", StreamName(cursor.stream)},
        {"position", Raw(cursor.position)},
@@ -416,9 +429,10 @@ void Follower::Publish() {
       followed.image = followed.projection->Publish();
       followed.changed = false;
     }
-    view->streams.push_back(
-        {followed.cursor.stream, followed.cursor.position, followed.cursor.digest, followed.tx,
-         followed.at, followed.fold_version, followed.health, followed.rebuilding, followed.image});
+    view->streams.push_back({followed.cursor.stream, followed.cursor.position,
+                             followed.cursor.digest, followed.tx, followed.at,
+                             followed.fold_version, followed.health, followed.rebuilding,
+                             followed.image, followed.has_skipped_rows, followed.is_partial});
     if (followed.tx >= view->tx) {
       view->tx = followed.tx;
       view->at = followed.at;
@@ -433,6 +447,7 @@ void Follower::Publish() {
     MutexLock lock(published_mutex_);
     published_ = shown;
     for_writers_ = view;
+    backfill_ended_.SignalAll();
   }
   if (view_observer_) {
     view_observer_(shown);

@@ -38,7 +38,8 @@
 namespace engine {
 
 // Thread-safe. Deliver holds a lock while records are folded, never across a call of the store;
-// view() and cursors() wait for no one. Replay, Refold and FoldBacklog block on the store.
+// view() and cursors() wait for no one. Replay, Refold, Backfill and FoldBacklog block on the
+// store.
 class Follower {
  public:
   // Called with every row as it is folded, in the order of its stream, under the door's lock.
@@ -62,6 +63,23 @@ class Follower {
   // it is stopped (see Deliver) and the others go on.
   absl::Status Replay(Journal& journal, std::optional<Tx> through, Deadline deadline,
                       const std::function<void(std::uint64_t rows)>& progress = {});
+
+  // About how many rows the Replay that is under way reads in all. Never blocks.
+  std::uint64_t rows_to_replay() const { return rows_to_replay_; }
+
+  // From now on a whole Replay of an empty follower reads only the rows that checkpoints name, and
+  // those after them. So does Refold, except after Rebuild. A checkpoint that the rows do not prove
+  // is logged and ignored. `source` may block. Call this before any other thread uses the object.
+  using CheckpointSource = std::function<std::vector<StreamCheckpoint>(std::span<const StreamId>)>;
+  void UseCheckpoints(CheckpointSource source) { checkpoint_source_ = std::move(source); }
+
+  // Folds a partial stream from its start, beside the door, and then replaces its image. If the old
+  // rows do not lead to the known ones, the stream is rebuilt. Blocks, and fails as Refold does.
+  // Call both from one thread.
+  absl::Status Backfill(Journal& journal, Deadline deadline,
+                        const std::atomic<bool>* cancelled = nullptr);
+  // Returns the first view without a partial stream. Blocks; fails with BackfillError().
+  absl::StatusOr<ViewPtr> AwaitBackfill(Deadline deadline) const;
 
   // Takes over what a snapshot says instead of folding the rows up to it, and publishes that.
   // `read` hands over the saved parts of one stream; `finish` says, after the last one, whether
@@ -164,13 +182,27 @@ class Follower {
     Rebuilding rebuilding = Rebuilding::kNo;
     std::shared_ptr<const ProjectionImage> image;
     bool changed = true;
-    std::optional<FloorProof> floor = {};  // While rows at or below it are folded.
+    std::optional<FloorProof> floor = {};             // While rows at or below it are folded.
+    std::optional<StreamCheckpoint> checkpoint = {};  // Only during a replay.
+    bool needs_all_rows = false;                      // The next replay takes no checkpoint.
+    bool has_skipped_rows = false;
+    bool is_partial = false;
+    std::unique_ptr<Projection> backfill = {};  // It will replace a partial projection.
+    std::optional<std::vector<Record>> during_backfill = {};  // The rows folded meanwhile.
     // Whether its rows are folded.
     bool IsRead() const { return health.ok() || rebuilding == Rebuilding::kRefolded; }
   };
 
   absl::Status ScanInto(Journal& journal, std::optional<Tx> through, Deadline deadline,
                         const std::function<void(std::uint64_t rows)>& progress);
+  void FetchCheckpoints();
+  void BeginCheckpoint(Followed& followed, const StreamTail& tail) const;
+  static bool IsSkipped(const Record& record, const Followed& followed);
+  // Fails with kAborted after it has cleared all streams, if the rows have disproved a checkpoint.
+  absl::Status EndCheckpoints() ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
+  // Fails with kDataLoss if `aside` does not reach the cursor of `followed`.
+  absl::Status EndBackfill(Followed& followed, Follower& aside)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_, aside.door_);
   absl::Status MeetFloors(std::span<const StreamTail> tails) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   absl::Status LeaveFloors(bool to_the_end) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   absl::Status Load(const SnapshotHeader& header, const ReadState& read)
@@ -197,6 +229,9 @@ class Follower {
   void Publish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
 
   std::atomic<std::uint64_t> history_changes_ = 0;
+  std::atomic<std::uint64_t> rows_to_replay_ = 0;
+  CheckpointSource checkpoint_source_;
+  bool logs_stops_ = true;  // A backfill's follower leaves that to the rebuild that follows.
   mutable Mutex door_;
   const std::atomic<bool>* cancelled_ = nullptr;  // Ends a replay; set before it.
   std::vector<Followed> streams_ ABSL_GUARDED_BY(door_);
@@ -211,6 +246,7 @@ class Follower {
   std::vector<StreamId> withheld_ ABSL_GUARDED_BY(door_);
   std::uint64_t holds_ ABSL_GUARDED_BY(door_) = 0;
   mutable Mutex published_mutex_;
+  mutable CondVar backfill_ended_;
   ViewPtr published_ ABSL_GUARDED_BY(published_mutex_);
   ViewPtr for_writers_ ABSL_GUARDED_BY(published_mutex_);
   Catalogue catalogue_ ABSL_GUARDED_BY(published_mutex_);

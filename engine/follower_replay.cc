@@ -12,9 +12,20 @@
 #include "engine/follower.h"
 
 namespace engine {
+namespace {
+
+std::uint64_t CountRows(Position after, Position end, const Floor& floor) {
+  return Raw(end) - Raw(std::min(end, std::max(after, floor.position))) +
+         (after < floor.position ? floor.rows : 0);
+}
+
+}  // namespace
 
 absl::Status Follower::Replay(Journal& journal, std::optional<Tx> through, Deadline deadline,
                               const std::function<void(std::uint64_t rows)>& progress) {
+  if (checkpoint_source_ && !through) {
+    FetchCheckpoints();
+  }
   absl::Status scanned = ScanInto(journal, through, deadline, progress);
   while (absl::IsAborted(scanned)) {
     scanned = ScanInto(journal, through, deadline, progress);
@@ -27,7 +38,7 @@ absl::Status Follower::Replay(Journal& journal, std::optional<Tx> through, Deadl
   return absl::OkStatus();
 }
 
-// Fails with kAborted if a stream was below its floor. That stream was cleared, so scan again.
+// Fails with kAborted if a stream was below its floor, or a checkpoint was wrong. Scan again then.
 absl::Status Follower::ScanInto(Journal& journal, std::optional<Tx> through, Deadline deadline,
                                 const std::function<void(std::uint64_t rows)>& progress) {
   {
@@ -41,7 +52,8 @@ absl::Status Follower::ScanInto(Journal& journal, std::optional<Tx> through, Dea
     }
     MutexLock lock(door_);
     for (const Record& record : batch) {
-      if (Followed* followed = Find(record.stream); followed != nullptr) {
+      if (Followed* followed = Find(record.stream);
+          followed != nullptr && !IsSkipped(record, *followed)) {
         Fold(record, *followed);
       }
     }
@@ -71,15 +83,29 @@ absl::Status Follower::ScanInto(Journal& journal, std::optional<Tx> through, Dea
       StopFollowed(followed, why);
     }
   };
-  return journal.Scan(options, take, deadline);
+  options.needed = [this](StreamId stream) {
+    const MutexLock lock(door_);
+    const std::optional<StreamCheckpoint>& checkpoint = Find(stream)->checkpoint;
+    return checkpoint ? checkpoint->rows : std::span<const PositionRange>();
+  };
+  RETURN_IF_ERROR(journal.Scan(options, take, deadline));
+  const MutexLock lock(door_);
+  return EndCheckpoints();
 }
 
 absl::Status Follower::MeetFloors(std::span<const StreamTail> tails) {
   bool forgotten = false;
+  rows_to_replay_ = 0;
   for (Followed& followed : streams_) {
     const auto tail = std::ranges::find(tails, followed.cursor.stream, &StreamTail::stream);
     followed.floor.reset();
-    if (tail == tails.end() || Next(followed.cursor.position) >= tail->floor.position) {
+    if (tail == tails.end()) {
+      continue;
+    }
+    BeginCheckpoint(followed, *tail);
+    rows_to_replay_ += CountRows(followed.cursor.position, tail->position,
+                                 followed.checkpoint ? followed.checkpoint->floor : tail->floor);
+    if (followed.checkpoint || Next(followed.cursor.position) >= tail->floor.position) {
       continue;
     }
     if (followed.cursor.position == Position::kBeforeFirst) {
@@ -100,7 +126,7 @@ absl::Status Follower::LeaveFloors(bool to_the_end) {
   for (Followed& followed : streams_) {
     const bool proved = !followed.floor.has_value() || followed.floor->complete();
     followed.floor.reset();
-    if (proved && to_the_end && followed.health.ok()) {
+    if (proved && to_the_end && followed.health.ok() && !followed.is_partial) {
       if (const absl::Status whole = followed.projection->CheckReplayed(); !whole.ok()) {
         StopFollowed(followed, whole);
       }
@@ -127,6 +153,9 @@ void Follower::Clear(Followed& followed) {
   followed.at = {};
   followed.changed = true;
   followed.floor.reset();
+  followed.has_skipped_rows = false;
+  followed.is_partial = false;
+  followed.backfill.reset();
 }
 
 absl::Status Follower::Restore(const SnapshotHeader& header, const ReadState& read,
@@ -175,6 +204,7 @@ absl::Status Follower::Load(const SnapshotHeader& header, const ReadState& read)
     followed.cursor = saved.cursor;
     followed.tx = saved.tx;
     followed.at = saved.at;
+    followed.has_skipped_rows = saved.cursor.position != Position::kBeforeFirst;
     followed.changed = true;
   }
   return absl::OkStatus();

@@ -161,6 +161,23 @@ struct Floor {
   friend bool operator==(const Floor&, const Floor&) = default;
 };
 
+// Both ends are included.
+struct PositionRange {
+  Position first = Position::kBeforeFirst;
+  Position last = Position::kBeforeFirst;
+  friend bool operator==(const PositionRange&, const PositionRange&) = default;
+};
+
+// A floor that deletes nothing: it names the rows that a replay needs (docs/checkpoints.md).
+struct StreamCheckpoint {
+  StreamId stream = StreamId::kInvalid;
+  Floor floor = {};
+  std::vector<PositionRange> rows = {};  // Ascending; the last one ends at the floor.
+  // The other rows are not replaced ones, so they have to be folded later (Follower::Backfill).
+  bool is_partial = false;
+  friend bool operator==(const StreamCheckpoint&, const StreamCheckpoint&) = default;
+};
+
 // Where a stream ends.
 struct StreamTail {
   StreamId stream = StreamId::kInvalid;
@@ -321,6 +338,14 @@ struct ScanOptions {
   // If it is set, a backend may report here that it cannot read the rest of a stream, and go on
   // with the others. The caller then checks the rows' checksums itself.
   std::function<void(StreamId stream, const absl::Status& why)> on_damage = {};
+  // If it is set, a backend may call it after `on_tails` and leave out the rows before and between
+  // these ranges. They ascend, and lie between the stream's cursor and its tail.
+  std::function<std::span<const PositionRange>(StreamId stream)> needed = {};
+
+  // A scan that stops at a transaction leaves nothing out.
+  std::span<const PositionRange> NeededOf(StreamId stream) const {
+    return needed && !through ? needed(stream) : std::span<const PositionRange>();
+  }
 };
 // Takes the next rows of a scan; an error ends the scan with it.
 using RowSink = std::function<absl::Status(std::span<const Record> rows)>;

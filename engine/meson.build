@@ -21,7 +21,8 @@ engine_lib = static_library('engine',
         'lease.cc', 'local_presence.cc', 'news_page.cc', 'proof.cc', 'rebuilder.cc',
         'snapshot_writer.cc',
         'snapshot.cc', 'snapshot_format.cc', 'view.cc', 'load.cc', 'commit_resolution.cc',
-        'follower_lost.cc', 'roster.cc', 'replica_note.cc', 'lineage.cc', 'lineage_writer.cc'),
+        'follower_lost.cc', 'roster.cc', 'replica_note.cc', 'lineage.cc', 'lineage_writer.cc',
+        'follower_checkpoints.cc', 'row_damage.cc'),
   kwargs: engine_part,
   dependencies: [pch_dep, base_dep])
 engine_dep = declare_dependency(link_with: engine_lib, dependencies: [base_dep])

@@ -71,6 +71,11 @@ class Projection {
 
   // Back to the state before the first record. Images that were published stay as they are.
   virtual void Reset() = 0;
+
+  // Prepares to fold only the newest records, until Reset. Returns an empty projection that will
+  // fold all records and then replace this one, or null if the state is useless without them.
+  // Both must have the same state digest. REQUIRES: nothing was applied.
+  virtual std::unique_ptr<Projection> BeginPartial() { return nullptr; }
 };
 
 }  // namespace engine

@@ -1,5 +1,6 @@
 #include "engine/rebuilder.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "engine/base/logging.h"
@@ -7,11 +8,7 @@
 namespace engine {
 
 Rebuilder::Rebuilder(Journal& journal, Follower& follower, RebuilderOptions options, Random& random)
-    : journal_(journal),
-      follower_(follower),
-      options_(std::move(options)),
-      random_(random),
-      thread_("rebuild", [this] { RebuildUntilStopped(); }) {
+    : journal_(journal), follower_(follower), options_(std::move(options)), random_(random) {
   follower_.SetOnRebuild([state = state_] {
     {
       MutexLock lock(state->mutex);
@@ -19,6 +16,7 @@ Rebuilder::Rebuilder(Journal& journal, Follower& follower, RebuilderOptions opti
     }
     state->changed.SignalAll();
   });
+  thread_ = Thread("rebuild", [this] { RebuildUntilStopped(); });
 }
 
 Rebuilder::~Rebuilder() {
@@ -48,7 +46,21 @@ bool Rebuilder::Pause(Duration time) {
   return !state_->stopping;
 }
 
+// A stream that is forgotten meanwhile is no longer partial, which ends this.
+void Rebuilder::Backfill() {
+  while (!state_->cancelled &&
+         std::ranges::any_of(follower_.view()->streams, &StreamView::is_partial)) {
+    const absl::Status status =
+        follower_.Backfill(journal_, Deadline::After(options_.timeout), &state_->cancelled);
+    if (!status.ok() && Pause(options_.retry_interval)) {
+      Log(Severity::kWarning, "reading the older rows failed, trying again",
+          {{"error", status.ToString()}});
+    }
+  }
+}
+
 void Rebuilder::RebuildUntilStopped() {
+  Backfill();
   while (WaitForWanted()) {
     const auto jitter = static_cast<std::uint64_t>(options_.max_jitter.count());
     bool go_on = Pause(Duration(jitter == 0 ? 0 : random_.Below(jitter)));
@@ -64,6 +76,7 @@ void Rebuilder::RebuildUntilStopped() {
     if (go_on && options_.refolded) {
       options_.refolded();
     }
+    Backfill();
   }
 }
 

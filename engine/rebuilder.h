@@ -3,7 +3,7 @@
 // After Follower::Rebuild it waits a moment (all replicas see a changed history at once, and need
 // not read it at once), refolds what was forgotten, and calls `refolded`, which should see to it
 // that news is asked for: the streams are shown again with the next whole cut. A store that cannot
-// be read is asked again, for as long as it takes.
+// be read is asked again, for as long as it takes. It also runs Follower::Backfill.
 
 #pragma once
 
@@ -52,6 +52,7 @@ class Rebuilder {
 
   void RebuildUntilStopped();
   bool WaitForWanted();
+  void Backfill();
   // False: it is time to end.
   bool Pause(Duration time);
 

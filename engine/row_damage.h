@@ -1,4 +1,4 @@
-// The error for a corrupt row of the journal.
+// Finds and reports a corrupt row of the journal.
 
 #pragma once
 
@@ -16,5 +16,8 @@ inline absl::Status Damage(const Record& row, std::string_view what) {
   return absl::DataLossError(
       absl::StrFormat("stream %d position %d: %s", Raw(row.stream), Raw(row.position), what));
 }
+
+// Fails with Damage unless `row` is sound and is the next one after the row at `before`.
+absl::Status CheckFollows(const Record& row, Position before, Digest digest);
 
 }  // namespace engine

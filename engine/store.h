@@ -53,6 +53,9 @@ struct StoreOptions {
   // If it is set and the store has another Store::Id, or none, Open fails with kFailedPrecondition.
   // Later, reads and writes of tables fail with kUnavailable until that store is back.
   std::string expect_store = {};
+  // Whether Open skips the replaced records of StateTables, and verifies a long audit log in the
+  // background (docs/checkpoints.md).
+  bool use_checkpoints = true;
 };
 
 // A place in one stream's history. The default one lies before the first record.

@@ -41,4 +41,9 @@ absl::Status RecoveringError() {
                     absl::UnavailableError(std::string(Sentence(Reason::kRecovering))));
 }
 
+absl::Status BackfillError() {
+  return WithReason(Reason::kBackfill,
+                    absl::UnavailableError(std::string(Sentence(Reason::kBackfill))));
+}
+
 }  // namespace engine

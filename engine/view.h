@@ -47,6 +47,10 @@ struct StreamView {
   absl::Status health;
   Rebuilding rebuilding = Rebuilding::kNo;
   std::shared_ptr<const ProjectionImage> image;
+  // The state began with a snapshot or a checkpoint, so this process has not checked every row.
+  bool has_skipped_rows = false;
+  // The image has only the newest rows so far (Follower::Backfill).
+  bool is_partial = false;
 };
 
 // A moment on the store's clock at which one stream ended exactly where a view has it.
@@ -77,6 +81,8 @@ using ViewPtr = std::shared_ptr<const View>;
 
 // The health of a stream that is withheld, and the error of a write meanwhile: kUnavailable.
 absl::Status RecoveringError();
+// The error of a read that needs more than a partial image has: kUnavailable.
+absl::Status BackfillError();
 
 // The image of a projection in `view`. Image is a ProjectionImage with a constant `kStream`.
 // Fails as the stream's health does. REQUIRES: the view follows Image::kStream.

@@ -115,7 +115,7 @@ absl::Status AuditProjection::Apply(const engine::Record& record) {
   std::optional<AuditCut> cut = AuditCut::In(seq, entry.time, entry.what);
   const bool cuts = cut && cut->is_own && cut->through > cut_.through;
   RETURN_IF_ERROR(cuts ? CheckCut(record, *cut) : absl::OkStatus());
-  if (total_ == 0 && seq > 1) {
+  if (total_ == 0 && seq > 1 && !GUARD_AGAINST("audit.partial-is-no-cut", is_partial_)) {
     Cut({.through = seq - 1, .through_hash = entry.prev});
   }
   if (total_ == 0 || start_.first() > 0) {
@@ -203,7 +203,13 @@ void AuditProjection::Reset() {
   index_ = std::make_shared<AuditIndex>();
   oldest_ = engine::Position::kBeforeFirst;
   recent_bytes_ = 0;
+  is_partial_ = false;
   loading_ = false;
+}
+
+std::unique_ptr<engine::Projection> AuditProjection::BeginPartial() {
+  is_partial_ = true;
+  return std::make_unique<AuditProjection>(limits_);
 }
 
 std::shared_ptr<const engine::ProjectionImage> AuditProjection::Publish() {

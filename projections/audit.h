@@ -36,6 +36,8 @@ struct RecentLess {
 };
 
 // The chain at one position, verified from its start. Immutable; thread-safe.
+//
+// In a partial view (engine/view.h) it lacks the older entries and any cut among them.
 class AuditTrail final : public engine::ProjectionImage {
  public:
   static constexpr engine::StreamId kStream = schemas::kAuditStream;
@@ -90,6 +92,7 @@ class AuditProjection final : public engine::Projection {
   std::shared_ptr<const engine::ProjectionImage> Publish() override;
   absl::Status Load(std::string_view part) override;
   void Reset() override;
+  std::unique_ptr<engine::Projection> BeginPartial() override;
 
  private:
   absl::StatusOr<engine::AuditEntry> Verify(const engine::Record& record) const;
@@ -109,6 +112,7 @@ class AuditProjection final : public engine::Projection {
   engine::Position oldest_ = engine::Position::kBeforeFirst;  // Of `recent_`.
   std::size_t recent_bytes_ = 0;
   std::shared_ptr<AuditIndex> index_ = std::make_shared<AuditIndex>();
+  bool is_partial_ = false;
   bool loading_ = false;  // The first part of a saved state was taken.
 };
 

@@ -3,10 +3,11 @@ statuses_sources = files(
   'resources/conditions.cc', 'resources/finalize.cc', 'resources/report.cc',
   'resources/settle.cc', 'statuses/aggregate.cc',
   'statuses/document.cc', 'statuses/image.cc', 'statuses/indexes.cc', 'statuses/last_known.cc',
-  'statuses/pending.cc', 'statuses/reconciled.cc', 'statuses/state.cc')
+  'statuses/pending.cc', 'statuses/reconciled.cc', 'statuses/renewal.cc', 'statuses/state.cc',
+  'statuses/stream.cc')
 list_sources = files('resources/candidates.cc', 'resources/lists.cc', 'resources/marks.cc')
 control_plane_sources = files('all.cc', 'audit_debts.cc', 'expiry.cc', 'lineage.cc',
-  'fleet/devices.cc', 'fleet/enrollments.cc',
+  'fleet/devices.cc', 'fleet/enrollments.cc', 'fleet/host_renewals.cc',
   'fleet/reports.cc', 'fleet/sightings.cc', 'people/credentials.cc', 'people/effects.cc',
   'people/requests.cc', 'people/sessions.cc', 'recovery.cc', 'removals.cc', 'scim/directory.cc',
   'resources/generations.cc', 'scim/drafts.cc')

@@ -4,9 +4,11 @@
 #include <optional>
 #include <vector>
 
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/stream_rows.h"
 #include "schemas/codec.h"
+#include "schemas/renewal.h"
 #include "schemas/status_generated.h"
 #include "schemas/streams.h"
 
@@ -17,6 +19,10 @@ std::optional<engine::Timestamp> ClockTimeOf(const engine::Record& row) {
   if (row.stream == schemas::kAuditStream) {
     const auto entry = engine::DecodeAuditEntry(row.payload.view());
     return entry.ok() ? std::optional(entry->time) : std::nullopt;
+  }
+  if (const auto renewal = schemas::DecodeRenewal(row.payload);
+      GUARD_AGAINST("renewal.clock-time", renewal.ok() && renewal->renews_report)) {
+    return engine::Timestamp{renewal->reports.front().last_report_time};
   }
   const auto report = schemas::DecodeAs<schemas::AdapterReport>(row.payload);
   return report.ok() ? std::optional(engine::Timestamp{(*report)->last_report_time()})

@@ -49,6 +49,14 @@ absl::Status DraftHostRemoval(const engine::DecideContext& context, std::string_
   const HostEntry* entry = reports->Find(host);
   const std::uint64_t next = entry == nullptr ? 0 : entry->table().number() + 1;
   ClaimKey(Reports::kStream, ReportKey(host, next), context.footprint);
+  // The renewals go first, so no floor leaves one behind an older report than its own.
+  for (std::size_t slot = 0; entry != nullptr && slot < kHostRenewalsKept; ++slot) {
+    const engine::Position position = entry->renewals.slots[slot];
+    if (GUARD_AGAINST("removal.host-renewals", position != engine::Position::kBeforeFirst)) {
+      records.push_back(
+          DraftRemoval(Reports::kStream, HostRenewalKey(host, slot), position, context.footprint));
+    }
+  }
   for (std::size_t slot = 0; entry != nullptr && slot < kReportsKept; ++slot) {
     if (entry->slots[slot] != engine::Position::kBeforeFirst) {
       records.push_back(DraftRemoval(Reports::kStream, ReportKey(host, slot), entry->slots[slot],

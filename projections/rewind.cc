@@ -12,6 +12,7 @@
 #include "engine/base/status_macros.h"
 #include "projections/resources/projection.h"
 #include "projections/statuses/projection.h"
+#include "projections/statuses/renewal.h"
 #include "projections/stream_rows.h"
 
 namespace projections {
@@ -20,6 +21,15 @@ namespace {
 absl::Status OtherHistory() {
   return absl::FailedPreconditionError("the journal does not lead to the later state");
 }
+
+struct ExpectedKey {
+  bool Fits(std::string_view found) const {
+    return is_prefix ? found.starts_with(key) : found == key;
+  }
+
+  std::string key;
+  bool is_prefix = false;
+};
 
 // Takes one stream back. Call Locate, then Run.
 template <class Image>
@@ -77,13 +87,16 @@ class StreamRewind {
   // which the later state was folded from.
   absl::Status RemoveNewKeys(KeyedProjection<Image>& projection) {
     engine::Digest digest = last_kept_.digest;
-    const auto take = [&](std::span<const engine::Record> rows) {
+    const auto take = [&](std::span<const engine::Record> rows) -> absl::Status {
       for (const engine::Record& row : rows) {
         digest = engine::ChainDigest(digest, engine::RowChecksum(row));
         if (row.previous == engine::Position::kBeforeFirst) {
           projection.Remove(row.key);
         } else if (row.previous <= last_kept_.position) {
-          replaced_.emplace(row.previous, row.key);
+          replaced_[row.previous] = {.key = row.key};
+        }
+        if (GUARD_AGAINST("rewind.renewed", IsRenewal(row))) {
+          RETURN_IF_ERROR(NoteRenewed(row));
         }
       }
       return absl::OkStatus();
@@ -95,6 +108,22 @@ class StreamRewind {
     return GUARD("rewind.history", digest == later_.digest) ? absl::OkStatus() : OtherHistory();
   }
 
+  // The later state has lost the stored times of the records that a renewal has changed.
+  absl::Status NoteRenewed(const engine::Record& row) {
+    const absl::StatusOr<schemas::Renewal> renewal = schemas::DecodeRenewal(row.payload);
+    if (!renewal.ok()) {
+      return OtherHistory();
+    }
+    const std::string id(StatusKey(row.key).resource_id);
+    if (renewal->renews_report && renewal->reports.front().position <= last_kept_.position) {
+      replaced_[renewal->reports.front().position] = {.key = ReportKey(id, ""), .is_prefix = true};
+    }
+    if (renewal->renews_conditions && renewal->conditions <= last_kept_.position) {
+      replaced_[renewal->conditions] = {.key = id};
+    }
+    return absl::OkStatus();
+  }
+
   // This comes second, because a key that was removed and made again is new and replaced at once.
   absl::Status PutReplacedBack(KeyedProjection<Image>& projection) {
     std::vector<engine::Position> positions;
@@ -104,7 +133,7 @@ class StreamRewind {
     }
     std::size_t put_back = 0;
     const auto take = [&](const engine::Record& row) -> absl::StatusOr<bool> {
-      put_back += row.key == replaced_.at(row.position) ? 1 : 0;
+      put_back += replaced_.at(row.position).Fits(row.key) ? 1 : 0;
       RETURN_IF_ERROR(projection.Apply(row));
       return true;
     };
@@ -117,7 +146,7 @@ class StreamRewind {
   const engine::Deadline deadline_;
   engine::StreamView later_;
   engine::Record last_kept_;  // Empty if the stream had no row then.
-  absl::flat_hash_map<engine::Position, std::string> replaced_;
+  absl::flat_hash_map<engine::Position, ExpectedKey> replaced_;
 };
 
 }  // namespace

@@ -81,6 +81,7 @@ constexpr std::array kRecordTypes = {
     RecordType{Tag::kLostWrite, "lost write", VerifyBody<LostWrite>},
     RecordType{Tag::kDenialWaiver, "denial waiver", VerifyBody<DenialWaiver>},
     RecordType{Tag::kBranch, "branch", VerifyBody<Branch>},
+    RecordType{Tag::kStatusRenewal, "status renewal", VerifyBody<StatusRenewal>},
 };
 
 const RecordType* FindType(Tag tag) {

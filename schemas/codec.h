@@ -50,6 +50,7 @@ struct ResourceStatus;
 struct ResourceTombstone;
 struct SessionRevocation;
 struct Sighting;
+struct StatusRenewal;
 struct StatusTombstone;
 struct UsedToken;
 
@@ -109,6 +110,8 @@ template <>
 inline constexpr Tag kTagOf<DenialWaiver> = Tag::kDenialWaiver;
 template <>
 inline constexpr Tag kTagOf<Branch> = Tag::kBranch;
+template <>
+inline constexpr Tag kTagOf<StatusRenewal> = Tag::kStatusRenewal;
 
 // Whether readers that do not know the record's type may leave it out of their state.
 enum class Skippable : bool { kNo = false, kYes = true };

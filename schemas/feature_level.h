@@ -20,6 +20,8 @@ namespace schemas {
 
 // Removals by retention, a cut audit and erasure.
 inline constexpr std::uint32_t kRecoveryLevel = 2;
+// Renewals of reports. They need a finished upgrade.
+inline constexpr std::uint32_t kRenewalLevel = 3;
 
 inline constexpr std::uint32_t kFeatureLevel = engine::kLineageLevel;
 

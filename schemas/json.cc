@@ -16,6 +16,8 @@
 #include "engine/base/status_macros.h"
 #include "schemas/codec.h"
 #include "schemas/embedded_schemas.h"
+#include "schemas/host_renewal.h"
+#include "schemas/renewal.h"
 #include "schemas/service_token.h"
 #include "schemas/streams.h"
 
@@ -242,6 +244,14 @@ absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Pa
   std::string out = "{\"type\":";
   engine::AppendJsonString(TypeName(record.tag()), out);
   out += ",\"record\":";
+  if (record.tag() == Tag::kStatusRenewal && stream == kReportsStream) {
+    ASSIGN_OR_RETURN(const HostRenewal renewal, DecodeHostRenewal(payload));
+    return out + RenewalJson(renewal) + "}";
+  }
+  if (record.tag() == Tag::kStatusRenewal) {
+    ASSIGN_OR_RETURN(const Renewal renewal, DecodeRenewal(payload));
+    return out + RenewalJson(renewal) + "}";
+  }
   out += TableJson(*schema, table,
                    *flatbuffers::GetRoot<flatbuffers::Table>(
                        reinterpret_cast<const std::uint8_t*>(record.body().data())),

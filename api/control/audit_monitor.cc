@@ -93,6 +93,9 @@ bool AuditMonitor::Step() {
     return false;
   }
   const engine::StreamView audit = *store_.audit().Last()->Find(schemas::kAuditStream);
+  if (audit.is_partial) {
+    return false;
+  }
   // A stream that is being rebuilt does not know where it ends.
   const std::uint64_t last =
       audit.rebuilding == engine::Rebuilding::kNo ? engine::Raw(audit.position) : UINT64_MAX;
@@ -135,6 +138,9 @@ absl::Status AuditMonitor::ReplayIfCutFurther() {
   ASSIGN_OR_RETURN(const engine::Floor floor,
                    ReadAuditFloor(store_.journal(), engine::Deadline::After(kRecheckTimeout)));
   const engine::ViewPtr view = store_.audit().Last();
+  if (view->Find(schemas::kAuditStream)->is_partial) {
+    return engine::BackfillError();
+  }
   const auto trail = engine::ImageIn<projections::AuditTrail>(*view);
   if (trail.ok() && !GUARD("audit.known-floor", engine::Raw(floor.position) <= (*trail)->first())) {
     store_.audit().follower().Rebuild(
@@ -185,6 +191,7 @@ void AuditMonitor::Tick() {
 
 absl::Status AuditMonitor::SealDebts() {
   const auto deadline = engine::Deadline::After(kSealTimeout);
+  RETURN_IF_ERROR(store_.audit().AwaitBackfill(engine::Deadline::After({})).status());
   // The damage that caused the debt may be in an entry that this replica has not verified yet.
   ASSIGN_OR_RETURN(const engine::News unread,
                    store_.journal().ReadAfter(store_.audit().Last()->cursors(), deadline));

@@ -326,6 +326,9 @@ absl::StatusOr<AuditQuery> ParseAuditQuery(const Request& request) {
 
 absl::StatusOr<AuditPage> ReadAuditPage(const AuditQuery& query, const engine::StreamView& audit,
                                         engine::Journal& journal, engine::Deadline deadline) {
+  if (GUARD_AGAINST("audit.partial-page", audit.is_partial)) {
+    return engine::BackfillError();
+  }
   const auto& trail = static_cast<const projections::AuditTrail&>(*audit.image);
   AuditPage page;
   page.total = trail.total();

@@ -15,7 +15,8 @@ namespace api {
 namespace {
 
 constexpr std::string_view kPurpose = "halo cursor 1";
-// tx, then stream, position and digest of each.
+// tx, then stream, position and digest of each, then perhaps the digest before a renewal.
+constexpr std::size_t kRenewalBytes = 8;
 constexpr std::size_t kTxBytes = 8;
 constexpr std::size_t kStreamBytes = 4 + 8 + 8;
 
@@ -108,6 +109,9 @@ std::string CursorSeal::Show(const HistoryCursor& cursor) const {
     engine::AppendU64(engine::Raw(stream.position), text);
     engine::AppendU64(engine::Raw(stream.digest), text);
   }
+  if (cursor.before_renewal) {
+    engine::AppendU64(engine::Raw(*cursor.before_renewal), text);
+  }
   return seal_.Close(kPurpose, text);
 }
 
@@ -123,16 +127,22 @@ std::string CursorSeal::ShowView(const engine::View& view) {
 
 std::optional<HistoryCursor> CursorSeal::Read(std::string_view token) const {
   const std::optional<std::string> text = seal_.Open(kPurpose, token);
-  if (!text || text->size() < kTxBytes || (text->size() - kTxBytes) % kStreamBytes != 0) {
+  if (!text || text->size() < kTxBytes) {
     return std::nullopt;
   }
   HistoryCursor cursor;
   std::string_view rest(*text);
   cursor.tx = engine::Tx{engine::ReadU64(rest)};
-  for (rest.remove_prefix(kTxBytes); !rest.empty(); rest.remove_prefix(kStreamBytes)) {
+  for (rest.remove_prefix(kTxBytes); rest.size() >= kStreamBytes;
+       rest.remove_prefix(kStreamBytes)) {
     cursor.streams.push_back({engine::StreamId{engine::ReadU32(rest)},
                               engine::Position{engine::ReadU64(rest.substr(4))},
                               engine::Digest{engine::ReadU64(rest.substr(12))}});
+  }
+  if (rest.size() == kRenewalBytes) {
+    cursor.before_renewal = engine::Digest{engine::ReadU64(rest)};
+  } else if (!rest.empty()) {
+    return std::nullopt;
   }
   return cursor;
 }

@@ -26,6 +26,8 @@ namespace api {
 struct HistoryCursor {
   engine::Tx tx = engine::Tx::kBeforeFirst;  // The newest transaction that it knows of.
   engine::Cursors streams;                   // Ascending.
+  // Set in the id between the two events of a renewal: the digest of `statuses` before that row.
+  std::optional<engine::Digest> before_renewal = {};
   friend bool operator==(const HistoryCursor&, const HistoryCursor&) = default;
 };
 

@@ -453,11 +453,14 @@ void Dispatcher::RunBlocking(const JobPtr& job, const Blocking& action) {
 }
 
 void Dispatcher::ReadAsOf(const JobPtr& job) {
-  const engine::ViewPtr audit = store_.audit().Last();
-  if (!audit->refusal.ok()) {
-    return job->FailRead(audit->refusal);
+  // Only the audit's index can place a time at which the store's clock had been set back.
+  const auto audit = std::holds_alternative<engine::Timestamp>(*job->as_of)
+                         ? store_.audit().AwaitBackfill(job->request().deadline())
+                         : store_.audit().Last();
+  if (const absl::Status status = audit.ok() ? (*audit)->refusal : audit.status(); !status.ok()) {
+    return job->FailRead(status);
   }
-  const auto trail = engine::ImageIn<projections::AuditTrail>(*audit);
+  const auto trail = engine::ImageIn<projections::AuditTrail>(**audit);
   const auto view =
       store_.past()->ViewAt(*job->as_of, job->request().deadline(),
                             trail.ok() ? &(*trail)->index() : nullptr, store_.main().Last());

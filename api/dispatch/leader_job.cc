@@ -1,5 +1,6 @@
 #include "api/dispatch/leader_job.h"
 
+#include "engine/base/status_macros.h"
 #include "engine/runtime/await.h"
 
 namespace api {
@@ -28,7 +29,17 @@ bool StillLeadsAfter(engine::Duration pause, engine::Term& term,
   return !writer.ended() && !term.WaitUntilEnded(engine::Deadline::After(pause));
 }
 
+absl::Status AwaitBackfillInTerm(const Lane& lane, const engine::Term& term) {
+  while (!lane.AwaitBackfill(engine::Deadline::After(std::chrono::milliseconds(100))).ok()) {
+    if (!term.valid()) {
+      return absl::CancelledError("the term has ended");
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<engine::ViewPtr> CatchUpInTerm(Lane& lane, engine::Term& term) {
+  RETURN_IF_ERROR(AwaitBackfillInTerm(lane, term));
   const auto awaited = std::make_shared<engine::Awaited<engine::ViewPtr>>();
   const engine::Term::Signal signal =
       term.OnEnd([awaited] { awaited->Set(absl::CancelledError("the term has ended")); });

@@ -37,6 +37,8 @@ bool StillLeadsAfter(engine::Duration pause, engine::Term& term,
 // Returns a view with all that was committed before the call. Fails with kCancelled when the term
 // ends: catch-ups need the I/O thread, which stops before background work does.
 absl::StatusOr<engine::ViewPtr> CatchUpInTerm(Lane& lane, engine::Term& term);
+// Blocks while the lane is partial, as CatchUpInTerm does. Fails with kCancelled if the term ends.
+absl::Status AwaitBackfillInTerm(const Lane& lane, const engine::Term& term);
 
 void AddLeader(const engine::Elector& elector, Samples& samples);
 

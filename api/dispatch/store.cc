@@ -61,6 +61,10 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(engine::Engine& engine, Proje
                      .debts = &projections::StoredAuditDebts(),
                      .check_audit_tail = projections::CheckAuditTail};
   setup.stamped_stream = schemas::kKillSwitchStream;
+  setup.checkpointed = schemas::StreamsWhere([](engine::StreamId stream) {
+    const auto row = schemas::FindStream(stream);
+    return row && row->keyed;
+  });
   setup.lineage = {projections::LineageFormat(),
                    std::bind_front(&StoreIdentity::known_id, store->identity_)};
   const bool keeps = options.keeping.main && options.keeping.audit;

@@ -20,12 +20,21 @@ struct FilterVerdict {
   std::string members = {};  // The event gets these too. Each begins with its comma.
 };
 
+// The records to which a renewal gives new times. Each is empty if the renewal leaves it as it is.
+struct RenewedRecords {
+  engine::Payload report = {};
+  engine::Payload conditions = {};
+};
+
 struct BacklogRow {
   engine::Record record;
   engine::Payload before;  // As RecentRecord::before, where it was asked for.
   // Only filtered watches set these two. They also queue the records that are in memory.
   RecentPtr recent = {};
   std::optional<FilterVerdict> verdict = {};
+  RenewedRecords renewed = {};
+  // Of a renewal, `verdict` is about the report and this about the conditions.
+  FilterVerdict conditions_verdict = {};
 };
 
 // The records that follow after these cursors in their streams, oldest first: by transaction, in it

@@ -11,6 +11,7 @@
 
 #include "api/dispatch/store.h"
 #include "api/dispatch/workers.h"
+#include "api/feed/renewal_events.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "projections/registry.h"
@@ -64,6 +65,7 @@ class Feed {
   Counters& counters() { return counters_; }
   std::uint64_t watches() const { return watches_.load(); }
 
+  RenewalEvents& renewal_events() { return renewal_events_; }
   Store& store() { return store_; }
   Workers& workers() { return workers_; }
   const projections::Registry& registry() const { return registry_; }
@@ -78,6 +80,7 @@ class Feed {
   const FeedOptions options_;
   std::atomic<std::uint64_t> watches_ = 0;
   Counters counters_;
+  RenewalEvents renewal_events_;
   engine::Mutex mutex_;
   std::uint64_t reads_ ABSL_GUARDED_BY(mutex_) = 0;
   std::deque<std::weak_ptr<const std::function<void()>>> waiting_

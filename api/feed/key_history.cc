@@ -12,6 +12,7 @@
 #include "engine/base/status_macros.h"
 #include "projections/resources/image.h"
 #include "projections/statuses/image.h"
+#include "projections/statuses/renewal.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -27,7 +28,7 @@ engine::Deadline HistoryReadDeadline() {
 }
 
 bool IsAdapterReport(const engine::Record& row) {
-  return row.stream == schemas::kStatusesStream && row.key.find('/') != std::string::npos;
+  return row.stream == schemas::kStatusesStream && !projections::StatusKey(row.key).adapter.empty();
 }
 
 engine::Position PositionLeftBy(const engine::Record& row) {
@@ -128,17 +129,28 @@ absl::Status KeyHistory::Append(const engine::Record& row) {
   auto& positions = positions_[row.key];
   positions.emplace(engine::Tx::kBeforeFirst, row.previous);
   positions[row.tx] = PositionLeftBy(row);
-  // The next image lacks the replaced state. Keeping it saves live watches a query.
-  const KeyState replaced = InImage(row.key);
-  if (replaced.position == engine::Position::kBeforeFirst || replaced.position != row.previous) {
+  if (projections::IsRenewal(row)) {
+    RETURN_IF_ERROR(RememberFromImage(std::string(projections::StatusKey(row.key).resource_id)));
+  }
+  return RememberFromImage(row.key);
+}
+
+// The next image lacks the replaced state. Keeping it saves live watches a query.
+absl::Status KeyHistory::RememberFromImage(const std::string& key) {
+  const KeyState replaced = InImage(key);
+  if (replaced.position == engine::Position::kBeforeFirst || cache_.contains(replaced.position)) {
     return absl::OkStatus();
   }
   engine::Record before;
-  before.key = row.key;
+  before.key = key;
   before.position = replaced.position;
-  before.payload =
-      replaced.resource != nullptr ? replaced.resource->payload() : replaced.conditions->payload();
-  return Remember(before).status();
+  if (replaced.renewal != nullptr) {
+    before.payload = engine::Payload(schemas::EncodeRenewal(replaced.renewal->packed()));
+  } else {
+    before.payload = replaced.resource != nullptr ? replaced.resource->payload()
+                                                  : replaced.conditions->payload();
+  }
+  return Remember(before, replaced.is_renewed).status();
 }
 
 // Returns false if compaction has removed the next older record.
@@ -202,10 +214,18 @@ KeyState KeyHistory::InImage(const std::string& key) const {
       state.position = entry->position();
       state.resource = {image_, entry};
     }
-  } else if (const auto* entry =
-                 static_cast<const projections::StatusesImage&>(*image_).Find(key)) {
+    return state;
+  }
+  const auto& statuses = static_cast<const projections::StatusesImage&>(*image_);
+  const projections::StatusKey parts(key);
+  const projections::RenewalEntry* renewal = statuses.FindRenewal(parts.resource_id);
+  if (parts.is_renewal && renewal != nullptr) {
+    state.position = renewal->position();
+    state.renewal = {image_, renewal};
+  } else if (const auto* entry = statuses.Find(key)) {
     state.position = entry->position();
     state.conditions = {image_, entry};
+    state.is_renewed = renewal != nullptr && renewal->Unpack().conditions == entry->position();
   }
   return state;
 }
@@ -224,18 +244,22 @@ absl::Status KeyHistory::Offer(const engine::Record& row) {
   return cache_.contains(row.position) ? absl::OkStatus() : Remember(row).status();
 }
 
-absl::StatusOr<KeyState> KeyHistory::Remember(const engine::Record& row) {
-  KeyState state{.position = row.position};
+absl::StatusOr<KeyState> KeyHistory::Remember(const engine::Record& row, bool is_renewed) {
+  KeyState state{.position = row.position, .is_renewed = is_renewed};
   if (stream_ == schemas::kResourcesStream) {
     ASSIGN_OR_RETURN(const auto* table, schemas::DecodeAs<schemas::Resource>(row.payload));
     const std::string& kind = *kinds_.emplace(schemas::Text(table->kind())).first;
     state.resource = projections::ResourceEntry::Make(row, *table, kind, paths_);
+  } else if (projections::StatusKey(row.key).is_renewal) {
+    ASSIGN_OR_RETURN(const auto* table, schemas::DecodeAs<schemas::StatusRenewal>(row.payload));
+    RETURN_IF_ERROR(schemas::UnpackRenewal(schemas::PackedIn(*table)).status());
+    state.renewal = std::make_shared<const projections::RenewalEntry>(row, *table);
   } else {
     ASSIGN_OR_RETURN(const auto* table, schemas::DecodeAs<schemas::ResourceStatus>(row.payload));
     state.conditions = std::make_shared<const projections::StatusEntry>(row, *table);
   }
   const std::size_t bytes = row.payload.size() + kCachedStateOverhead;
-  if (cache_.emplace(row.position, Cached{state, bytes}).second) {
+  if (cache_.insert_or_assign(row.position, Cached{state, bytes}).second) {
     cache_order_.push_back(row.position);
     cache_bytes_ += bytes;
   }
@@ -257,6 +281,24 @@ absl::StatusOr<KeyState> KeyHistory::StateAt(const std::string& key, engine::Tx 
   return InImage(key);
 }
 
+absl::StatusOr<KeyState> KeyHistory::ConditionsAt(const std::string& id, engine::Tx tx) {
+  ASSIGN_OR_RETURN(KeyState state, StateAt(id, tx));
+  if (state.conditions == nullptr) {
+    return state;
+  }
+  ASSIGN_OR_RETURN(const KeyState shared, StateAt(projections::RenewalKey(id), tx));
+  const auto renewal = shared.renewal == nullptr ? schemas::Renewal() : shared.renewal->Unpack();
+  if (GUARD("watch.times-then", renewal.conditions != state.position)) {
+    return GUARD("watch.stored-times", !state.is_renewed) ? state : LoadStored(id, state.position);
+  }
+  engine::Record renewed;
+  renewed.payload =
+      projections::WithUpdatedTimes(state.conditions->payload(), renewal.last_updated_times);
+  ASSIGN_OR_RETURN(const auto* table, schemas::DecodeAs<schemas::ResourceStatus>(renewed.payload));
+  state.conditions = std::make_shared<const projections::StatusEntry>(renewed, *table);
+  return state;
+}
+
 absl::StatusOr<KeyState> KeyHistory::LoadState(const std::string& key, engine::Position position) {
   if (position == engine::Position::kBeforeFirst) {
     return KeyState();
@@ -267,6 +309,10 @@ absl::StatusOr<KeyState> KeyHistory::LoadState(const std::string& key, engine::P
   if (KeyState newest = InImage(key); newest.position == position) {
     return newest;
   }
+  return LoadStored(key, position);
+}
+
+absl::StatusOr<KeyState> KeyHistory::LoadStored(const std::string& key, engine::Position position) {
   if (const RecentPtr recent = InMemory(engine::Raw(position))) {
     return Remember(recent->record);
   }

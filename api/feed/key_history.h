@@ -24,16 +24,19 @@
 
 namespace api {
 
-// Both entries are null if the key had no state. Otherwise the stream decides which one is set.
+// All entries are null if the key had no state. Otherwise the key decides which one is set.
 struct KeyState {
   engine::Position position = engine::Position::kBeforeFirst;
   std::shared_ptr<const projections::ResourceEntry> resource = {};
   std::shared_ptr<const projections::StatusEntry> conditions = {};
+  std::shared_ptr<const projections::RenewalEntry> renewal = {};
+  // The conditions come from an image, in which a renewal has replaced their stored times.
+  bool is_renewed = false;
 };
 
 class KeyHistory {
  public:
-  // `stream` is `resources` or `statuses`. Adapters' reports are not indexed.
+  // `stream` is `resources` or `statuses`. The keys of single adapters are not indexed.
   KeyHistory(Store& store, engine::StreamId stream) : store_(store), stream_(stream) {}
 
   // Forgets everything, so that the next Cover starts from its view.
@@ -52,6 +55,8 @@ class KeyHistory {
 
   // Fails with kOutOfRange if compaction has removed that state. REQUIRES: Cover returned true.
   absl::StatusOr<KeyState> StateAt(const std::string& key, engine::Tx tx);
+  // The same for the conditions of a resource, with the times that they had then.
+  absl::StatusOr<KeyState> ConditionsAt(const std::string& id, engine::Tx tx);
 
  private:
   struct Cached {
@@ -68,7 +73,9 @@ class KeyHistory {
   RecentPtr InMemory(std::uint64_t position) const;
   KeyState InImage(const std::string& key) const;
   absl::StatusOr<KeyState> LoadState(const std::string& key, engine::Position position);
-  absl::StatusOr<KeyState> Remember(const engine::Record& row);
+  absl::StatusOr<KeyState> LoadStored(const std::string& key, engine::Position position);
+  absl::Status RememberFromImage(const std::string& key);
+  absl::StatusOr<KeyState> Remember(const engine::Record& row, bool is_renewed = false);
 
   Store& store_;
   const engine::StreamId stream_;

@@ -13,6 +13,7 @@
 #include "api/dispatch/cursor.h"
 #include "api/dispatch/parameters.h"
 #include "api/feed/handlers.h"
+#include "api/feed/renewal_events.h"
 #include "api/feed/watch_event.h"
 #include "api/feed/watch_stream.h"
 #include "api/http/problem.h"
@@ -83,6 +84,9 @@ std::optional<HistoryCursor> PartOf(const HistoryCursor& cursor,
       return std::nullopt;
     }
     part.streams.push_back(*found);
+    if (GUARD_AGAINST("watch.within-renewal", stream == schemas::kStatusesStream)) {
+      part.before_renewal = cursor.before_renewal;
+    }
   }
   return part;
 }
@@ -205,6 +209,9 @@ absl::Status CompleteCursor(engine::Journal& journal, Wanted& wanted, engine::De
     ASSIGN_OR_RETURN(const engine::StreamCursor statuses,
                      CursorBefore(journal, schemas::kStatusesStream, from.tx, deadline));
     from.streams.push_back(statuses);
+  }
+  if (from.before_renewal) {
+    RETURN_IF_ERROR(CheckHistory(journal, BeforeOpenRenewal(from).streams, deadline));
   }
   return CheckHistory(journal, from.streams, deadline);
 }

@@ -12,6 +12,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "projections/resources/image.h"
+#include "projections/statuses/keys.h"
 #include "schemas/json.h"
 #include "schemas/streams.h"
 
@@ -45,10 +46,10 @@ absl::StatusOr<std::string> MembersOf(const engine::Record& record,
 bool IsSeenBy(const projections::TenantScope& tenant, const engine::Record& record,
               const engine::Payload& before, const engine::View& view) {
   if (record.stream == schemas::kStatusesStream) {
-    const std::string_view key(record.key);
+    const projections::StatusKey key(record.key);
     const auto image = engine::ImageIn<projections::ResourcesImage>(view);
     const projections::ResourceEntry* entry =
-        image.ok() ? (*image)->Find(key.substr(0, key.find('/'))) : nullptr;
+        image.ok() ? (*image)->Find(key.resource_id) : nullptr;
     return GUARD("watch.tenant-status", entry != nullptr && tenant.Sees(*entry));
   }
   if (record.stream != schemas::kResourcesStream) {

@@ -96,8 +96,8 @@ absl::Status WatchFilter::Sift(const engine::Cursors& from, std::vector<BacklogR
   }
   std::size_t bytes = 0;
   for (auto row = rows.begin(); row != end; ++row) {
-    ASSIGN_OR_RETURN(row->verdict, Judge(row->record));
-    bytes += row->verdict->members.size();
+    RETURN_IF_ERROR(JudgeRow(*row));
+    bytes += row->verdict->members.size() + row->conditions_verdict.members.size();
     if (bytes > kFilterTurnBytes || turn.HasPassed()) {
       break;
     }
@@ -143,18 +143,28 @@ absl::StatusOr<bool> WatchFilter::Matches(const KeyState& state, const std::stri
   }
   KeyState status;
   if (reads_conditions_) {
-    ASSIGN_OR_RETURN(status, histories_->conditions.StateAt(id, tx));
+    ASSIGN_OR_RETURN(status, histories_->conditions.ConditionsAt(id, tx));
   }
   return selection_.search == nullptr ||
          projections::search::MatchesWith(*selection_.search, *state.resource,
                                           status.conditions.get());
 }
 
-absl::StatusOr<FilterVerdict> WatchFilter::Judge(const engine::Record& record) {
+absl::Status WatchFilter::JudgeRow(BacklogRow& row) {
+  const bool is_conditions = row.record.stream == schemas::kStatusesStream &&
+                             row.record.key.find('/') == std::string::npos;
+  ASSIGN_OR_RETURN(row.verdict, Judge(row.record, is_conditions));
+  if (row.renewed.conditions.size() > 0) {
+    ASSIGN_OR_RETURN(row.conditions_verdict, Judge(row.record, /*is_conditions=*/true));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<FilterVerdict> WatchFilter::Judge(const engine::Record& record, bool is_conditions) {
   const bool is_status = record.stream == schemas::kStatusesStream;
-  const std::string id = is_status ? record.key.substr(0, record.key.find('/')) : record.key;
+  const std::string id(is_status ? projections::StatusKey(record.key).resource_id : record.key);
   const bool is_watched = !is_status || selection_.shows_statuses;
-  const bool may_move = is_status && reads_conditions_ && id == record.key;
+  const bool may_move = is_conditions && reads_conditions_;
   if (!is_watched && !may_move) {
     return FilterVerdict();
   }

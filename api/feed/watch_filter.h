@@ -72,7 +72,8 @@ class WatchFilter {
   KeyHistory* HistoryOf(engine::StreamId stream) const;
   absl::StatusOr<bool> Cover(const engine::View& view, const engine::Cursors& from, engine::Tx tx,
                              engine::Deadline turn);
-  absl::StatusOr<FilterVerdict> Judge(const engine::Record& record);
+  absl::Status JudgeRow(BacklogRow& row);
+  absl::StatusOr<FilterVerdict> Judge(const engine::Record& record, bool is_conditions);
   bool IsInScope(const projections::ResourceEntry& resource) const;
   absl::StatusOr<bool> Matches(const KeyState& state, const std::string& id, engine::Tx tx);
   std::string ResourceMembers(const projections::ResourceEntry& resource) const;

@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 #include <utility>
 
+#include "api/feed/renewal_events.h"
 #include "api/feed/watch_event.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "projections/statuses/renewal.h"
 
 namespace api {
 namespace {
@@ -22,18 +25,20 @@ constexpr engine::Duration kReadTimeout = std::chrono::seconds(10);
 // After a read that brought nothing, or failed.
 constexpr engine::Duration kReadPause = std::chrono::seconds(1);
 
-absl::StatusOr<std::vector<BacklogRow>> ReadRows(engine::Journal& journal,
-                                                 const engine::Cursors& after, bool with_states) {
+absl::StatusOr<std::vector<BacklogRow>> ReadRows(Store& store, const engine::Cursors& after,
+                                                 bool with_states) {
   const engine::Deadline deadline = engine::Deadline::After(kReadTimeout);
-  if (with_states) {
-    return ReadBacklogWithStates(journal, after, deadline);
-  }
-  ASSIGN_OR_RETURN(std::vector<engine::Record> records, ReadBacklog(journal, after, deadline));
   std::vector<BacklogRow> rows;
-  rows.reserve(records.size());
-  for (engine::Record& record : records) {
-    rows.push_back({std::move(record), {}});
+  if (with_states) {
+    ASSIGN_OR_RETURN(rows, ReadBacklogWithStates(store.journal(), after, deadline));
+  } else {
+    ASSIGN_OR_RETURN(auto records, ReadBacklog(store.journal(), after, deadline));
+    rows.reserve(records.size());
+    for (engine::Record& record : records) {
+      rows.push_back({std::move(record), {}});
+    }
   }
+  RETURN_IF_ERROR(ReadRenewed(store, rows, deadline));
   return rows;
 }
 
@@ -43,7 +48,8 @@ WatchStream::WatchStream(Feed& feed, Feed::PlacePtr place, HistoryCursor from, A
     : feed_(feed),
       place_(std::move(place)),
       audience_(std::move(audience)),
-      cursor_(std::move(from)),
+      within_(from.before_renewal ? std::optional(from) : std::nullopt),
+      cursor_(BeforeOpenRenewal(std::move(from))),
       generation_(feed.store().recent().generation()) {}
 
 WatchStream::~WatchStream() {
@@ -95,11 +101,11 @@ void WatchStream::FillIfAdmitted(engine::Duration now, std::string& out) {
     return Fill(now, out);
   }
   const std::size_t size = out.size();
-  const HistoryCursor sent = cursor_;
+  const std::pair sent(cursor_, within_);
   Fill(now, out);
   if (!GUARD("watch.revoked", audience_.is_admitted(feed_.store().main().Last()))) {
     out.resize(size);
-    cursor_ = sent;
+    std::tie(cursor_, within_) = sent;
     Finish("expired", "the session or token has ended; resume from the last id with a new one",
            out);
   }
@@ -150,13 +156,11 @@ bool WatchStream::Follow(engine::Duration now, std::string& out) {
   switch (step.reach) {
     case Recent::Reach::kRecord:
       is_live_ = true;
-      if (audience_.filter != nullptr) {
-        Gather(step.record);
-      } else if (Advance(step.record->record, out) &&
-                 Sees(step.record->record, step.record->before)) {
-        Show(step.record->record, step.record.get(), out);
+      if (TakeRecent(step.record, out)) {
+        return true;
       }
-      return true;
+      ReadBacklogLater(now);
+      return false;
     case Recent::Reach::kUpToDate:
       is_live_ = true;
       return false;
@@ -196,7 +200,7 @@ void WatchStream::ReadBacklogLater(engine::Duration now) {
   const Work sort = GUARD("watch.apart", false) ? Work::kShort : Work::kLong;
   auto read = [self = shared_from_this(), place = std::move(place), is_scoped,
                after = cursor_.streams, wake = wake_]() mutable {
-    self->HandBack(ReadRows(self->feed_.store().journal(), after, is_scoped));
+    self->HandBack(ReadRows(self->feed_.store(), after, is_scoped));
     place.reset();
     wake();
   };
@@ -206,15 +210,32 @@ void WatchStream::ReadBacklogLater(engine::Duration now) {
   }
 }
 
+// Returns false if `next` renews a record that only the journal has.
+bool WatchStream::TakeRecent(const RecentPtr& next, std::string& out) {
+  if (audience_.filter != nullptr) {
+    Gather(next);
+    return !backlog_.empty();
+  }
+  const std::optional<BacklogRow> row = RowFromMemory(feed_.store(), next);
+  if (row) {
+    Pass(*row, out);
+  }
+  return row.has_value();
+}
+
 // Queues `next` and the records in memory that follow it.
 void WatchStream::Gather(RecentPtr next) {
   engine::Cursors at = cursor_.streams;
   for (std::size_t bytes = 0; next != nullptr && bytes < kGatherBytes &&
                               backlog_.size() < static_cast<std::size_t>(kPieceRows);) {
     const engine::Record& record = next->record;
-    bytes += record.payload.size();
+    std::optional<BacklogRow> row = RowFromMemory(feed_.store(), next);
+    if (!row) {
+      return;
+    }
+    bytes += record.payload.size() + row->renewed.report.size() + row->renewed.conditions.size();
     std::ranges::find(at, record.stream, &engine::StreamCursor::stream)->position = record.position;
-    backlog_.push_back({record, {}, next});
+    backlog_.push_back(*std::move(row));
     next = feed_.store().recent().Next(at).record;
   }
 }
@@ -239,10 +260,41 @@ void WatchStream::HandBack(absl::StatusOr<Rows> rows) {
 }
 
 void WatchStream::Pass(const BacklogRow& row, std::string& out) {
-  if (Advance(row.record, out) &&
-      (row.verdict ? row.verdict->is_sent : Sees(row.record, row.before))) {
-    Show(row.record, row.recent.get(), out,
-         row.verdict ? row.verdict->members : std::string_view());
+  const engine::Record& record = row.record;
+  if (record.stream == schemas::kStatusesStream && projections::StatusKey(record.key).is_renewal) {
+    return PassRenewal(row, out);
+  }
+  if (Advance(record, out) && (row.verdict ? row.verdict->is_sent : Sees(record, row.before))) {
+    const auto make = [this](const engine::Record& one) { return TextOf(one); };
+    Show(record, row.recent != nullptr ? std::string_view(row.recent->Text(make)) : TextOf(record),
+         row.verdict ? row.verdict->members : std::string_view(), out);
+  }
+}
+
+// The tombstone of a renewal renews nothing, so it has no event.
+void WatchStream::PassRenewal(const BacklogRow& row, std::string& out) {
+  const engine::Digest before =
+      std::ranges::find(cursor_.streams, row.record.stream, &engine::StreamCursor::stream)->digest;
+  if (!Advance(row.record, out)) {
+    return;
+  }
+  const bool was_report_sent = std::exchange(within_, std::nullopt).has_value();
+  const FilterVerdict unfiltered{.is_sent = Sees(row.record, row.before)};
+  const FilterVerdict& report = row.verdict ? *row.verdict : unfiltered;
+  const FilterVerdict& conditions = row.verdict ? row.conditions_verdict : unfiltered;
+  if (!projections::IsRenewal(row.record) || (!report.is_sent && !conditions.is_sent)) {
+    return;
+  }
+  const auto texts =
+      feed_.renewal_events().Of(row, feed_.store().journal().catalogue(), feed_.registry());
+  const bool sends_conditions = conditions.is_sent && !texts->conditions.empty();
+  if (report.is_sent && !texts->report.empty() && GUARD("watch.report-once", !was_report_sent)) {
+    cursor_.before_renewal = sends_conditions ? std::optional(before) : std::nullopt;
+    Show(row.record, texts->report, report.members, out);
+    cursor_.before_renewal.reset();
+  }
+  if (sends_conditions) {
+    Show(row.record, texts->conditions, conditions.members, out);
   }
 }
 
@@ -282,7 +334,11 @@ bool WatchStream::Advance(const engine::Record& record, std::string& out) {
   const auto at = std::ranges::find(cursor_.streams, record.stream, &engine::StreamCursor::stream);
   const bool follows = record.position == engine::Next(at->position) &&
                        record.digest == engine::ChainDigest(at->digest, record.checksum);
-  if (!GUARD("watch.chain", follows)) {
+  // A client that has had the first event of a renewal must get the second one of the same row.
+  const bool is_other_row =
+      within_ && record.stream == schemas::kStatusesStream &&
+      std::ranges::count(within_->streams, record.digest, &engine::StreamCursor::digest) == 0;
+  if (!GUARD("watch.chain", follows && !is_other_row)) {
     feed_.counters().gone.fetch_add(1);
     Finish("gone", "the history after the last id is gone: read the state again", out);
     return false;
@@ -298,15 +354,14 @@ bool WatchStream::Sees(const engine::Record& record, const engine::Payload& befo
   return !audience_.sees || audience_.sees(record, before);
 }
 
-void WatchStream::Show(const engine::Record& record, const RecentRecord* shared, std::string& out,
-                       std::string_view more_members) {
+void WatchStream::Show(const engine::Record& record, std::string_view text,
+                       std::string_view more_members, std::string& out) {
   AppendId(out);
   out += "data: {";
   if (audience_.is_admin) {
     AppendPlace(record, out);
   }
-  const auto make = [this](const engine::Record& row) { return TextOf(row); };
-  out += shared != nullptr ? shared->Text(make) : TextOf(record);
+  out += text;
   out += more_members;
   out += "}\n\n";
   feed_.counters().events.fetch_add(1, std::memory_order_relaxed);
@@ -318,7 +373,7 @@ std::string WatchStream::TextOf(const engine::Record& record) const {
 
 void WatchStream::AppendId(std::string& out) {
   out += "id: ";
-  out += feed_.store().cursors().Show(cursor_);
+  out += feed_.store().cursors().Show(within_ ? *within_ : cursor_);
   out += '\n';
   is_id_sent_ = true;
 }

@@ -64,14 +64,16 @@ class WatchStream final : public BodySource, public std::enable_shared_from_this
   bool Follow(engine::Duration now, std::string& out);
   void TakeBacklog(engine::Duration now, std::string& out);
   void ReadBacklogLater(engine::Duration now);
+  bool TakeRecent(const RecentPtr& next, std::string& out);
   void Gather(RecentPtr next);
   void SiftLater();
   void HandBack(absl::StatusOr<Rows> rows);
   void Pass(const BacklogRow& row, std::string& out);
+  void PassRenewal(const BacklogRow& row, std::string& out);
   bool Advance(const engine::Record& record, std::string& out);
   bool Sees(const engine::Record& record, const engine::Payload& before) const;
-  void Show(const engine::Record& record, const RecentRecord* shared, std::string& out,
-            std::string_view more_members = {});
+  void Show(const engine::Record& record, std::string_view text, std::string_view more_members,
+            std::string& out);
   std::string TextOf(const engine::Record& record) const;
   void AppendId(std::string& out);
   void Finish(std::string_view event, std::string_view reason, std::string& out);
@@ -79,6 +81,8 @@ class WatchStream final : public BodySource, public std::enable_shared_from_this
   Feed& feed_;
   const Feed::PlacePtr place_;
   const Audience audience_;
+  // The client's id while it stands between the events of the renewal that follows `cursor_`.
+  std::optional<HistoryCursor> within_;
   HistoryCursor cursor_;
   std::uint64_t generation_;  // Of the recent records, when the history was last compared.
   std::deque<BacklogRow> backlog_;

@@ -14,6 +14,7 @@
 #include "projections/people/requests.h"
 #include "projections/resources/image.h"
 #include "projections/statuses/image.h"
+#include "projections/statuses/renewal.h"
 #include "schemas/killswitch_generated.h"
 
 namespace api::mirror {
@@ -187,6 +188,9 @@ class ChangeWriter {
     if (record.stream == schemas::kAuditStream) {
       return AddAuditEntry(record);
     }
+    if (GUARD_AGAINST("mirror.renewal", projections::IsRenewal(record))) {
+      return ChangeRenewed(record);
+    }
     const auto change = CaseOf(record.stream).change;
     if (record.stream != schemas::kKillSwitchStream) {
       (this->*change)(record.key);
@@ -222,7 +226,26 @@ class ChangeWriter {
     }
   }
 
+  // A report that the view no longer has at its position is changed by a later record.
+  absl::Status ChangeRenewed(const engine::Record& record) {
+    ASSIGN_OR_RETURN(const schemas::Renewal renewal, schemas::DecodeRenewal(record.payload));
+    const std::string_view id = projections::StatusKey(record.key).resource_id;
+    const auto& statuses = image<projections::StatusesImage>();
+    if (const auto* report = renewal.renews_report
+                                 ? statuses.FindReportAt(id, renewal.reports.front().position)
+                                 : nullptr) {
+      ChangeStatus(projections::ReportKey(id, report->adapter()));
+    }
+    if (renewal.renews_conditions) {
+      ChangeStatus(id);
+    }
+    return absl::OkStatus();
+  }
+
   void ChangeStatus(std::string_view key) {
+    if (projections::StatusKey(key).is_renewal) {
+      return;  // Its tombstone removes no row.
+    }
     const auto& statuses = image<projections::StatusesImage>();
     if (key.find('/') == std::string_view::npos) {
       const projections::StatusEntry* status = statuses.Find(key);
@@ -391,7 +414,8 @@ absl::StatusOr<MirrorCut> MirrorCut::Take(Store& store, engine::Term& term) {
     RETURN_IF_ERROR(cut.main->Find(stream)->health);
   }
   ASSIGN_OR_RETURN(const auto* trail, engine::ImageIn<projections::AuditTrail>(*cut.audit));
-  if (store.runtime().history_changes() != history_changes) {
+  if (store.runtime().history_changes() != history_changes ||
+      cut.audit->Find(schemas::kAuditStream)->is_partial) {
     return absl::UnavailableError("the store's history has changed");
   }
   const auto earlier = engine::ImageIn<projections::AuditTrail>(*before);

@@ -89,6 +89,7 @@ class Mirror::Leadership {
   }
 
   absl::Status Step() {
+    RETURN_IF_ERROR(AwaitBackfillInTerm(store_.audit(), term_));
     if (session_ == nullptr) {
       ASSIGN_OR_RETURN(session_, mirror_.connect_([this] { return term_.valid(); }));
     }

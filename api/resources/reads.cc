@@ -42,9 +42,7 @@ ReadAnswer ShowOne(const ResourceApi& api, RouteScope scope, const Call& call,
   } else {
     selection.Append(document, response.body);
   }
-  response.With("ETag",
-                EntityTag(found.entry->position(),
-                          status == nullptr ? engine::Position::kBeforeFirst : status->position()));
+  response.With("ETag", EntityTag(found.entry->position(), (*statuses)->VersionOf(status)));
   return response;
 }
 

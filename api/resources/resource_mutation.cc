@@ -4,9 +4,12 @@
 
 #include "api/http/trace.h"
 #include "api/resources/problems.h"
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "projections/lineage.h"
 #include "projections/recovery.h"
+#include "schemas/feature_level.h"
 
 namespace api {
 namespace {
@@ -65,8 +68,11 @@ absl::StatusOr<RuleContext> RulesOf(const ResourceApi& api, std::string_view rea
   ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<ResourcesImage>(context.view));
   ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<StatusesImage>(context.view));
   const auto* recovery = engine::ImageIn<projections::Recovery>(context.view).value_or(nullptr);
+  // The view of the commit decides, because a restore can make the upgrade unfinished again.
+  const std::uint32_t level = projections::LineageIn(context.view).newest().finished_level;
+  const bool may_renew = GUARD("renewal.finished", level >= schemas::kRenewalLevel);
   return RuleContext{api.registry,      *resources, *statuses, context.clock,
-                     context.footprint, reason,     recovery};
+                     context.footprint, reason,     recovery,  may_renew};
 }
 
 Decision DecisionOf(const ResourceApi& api, const Call& call, projections::Judgement judgement,

@@ -79,7 +79,11 @@ absl::Status Server::OpenListeners() {
   ASSIGN_OR_RETURN(health_address_, ListenOn(side_transport_, options_.health_listen,
                                              health_router_, options_.health_tls));
   const EarlyHandler startup = StartupHandler(
-      [this] { return !has_engine_ && options_.store_is_away && options_.store_is_away(); });
+      [this] { return !has_engine_ && options_.store_is_away && options_.store_is_away(); },
+      [this] {
+        engine::MutexLock lock(progress_mutex_);
+        return start_progress_;
+      });
   side_transport_.StartEarly(startup);
   transport_.StartEarly(startup);
   return absl::OkStatus();
@@ -93,6 +97,11 @@ absl::Status Server::Serve(engine::Engine& engine) {
   store.heartbeat.feature_level = schemas::OwnFeatureLevel();
   store.max_queue = options_.transport.max_queue;
   store.snapshots.dir = options_.snapshot_dir;
+  store.checkpoints = options_.of<MaintenanceCapability>().checkpoints;
+  store.on_start_progress = [this](const std::string& progress) {
+    engine::MutexLock lock(progress_mutex_);
+    start_progress_ = progress;
+  };
   store.past = projections::ResourceProjections;
   store.keeping = options_.of<RecoveryCapability>().Keeping();
   store.keeping.saved = options_.of<SavedStateCapability>().TakeStates();

@@ -27,6 +27,7 @@
 #include "api/server/metrics.h"
 #include "api/server/service_routes.h"
 #include "api/tracing/tracer.h"
+#include "engine/base/mutex.h"
 #include "engine/engine.h"
 #include "projections/registry.h"
 
@@ -130,6 +131,8 @@ class Server {
 
   ServerOptions options_;
   std::atomic<bool> has_engine_{false};
+  engine::Mutex progress_mutex_;
+  std::string start_progress_ ABSL_GUARDED_BY(progress_mutex_);
   const AccessLog access_log_;
   Metrics metrics_;
   Router router_;

@@ -78,11 +78,16 @@ void AddHealthRoutes(Router& router, ReadinessCheck readiness, ReadinessCheck re
   AddReadinessRoute(router, "/readyz/reads", std::move(reads), {}, source);
 }
 
-EarlyHandler StartupHandler(const std::function<bool()>& is_away) {
+EarlyHandler StartupHandler(const std::function<bool()>& is_away,
+                            const std::function<std::string()>& progress) {
   static constexpr char kAway[] = "the server is starting: the store cannot be reached";
-  const auto starting = [is_away](const Readiness::Callback& done) {
+  const auto starting = [is_away, progress](const Readiness::Callback& done) {
     const bool away = is_away();
-    done({"not_ready", away ? kAway : "the server is starting", away});
+    std::string reason = away ? kAway : "the server is starting";
+    if (const std::string text = progress(); GUARD_AGAINST("server.progress", !text.empty())) {
+      reason += ": " + text;
+    }
+    done({"not_ready", reason, away});
   };
   const auto probes = std::make_shared<Router>();
   AddHealthRoutes(*probes, starting, starting, {});

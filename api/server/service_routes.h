@@ -33,7 +33,9 @@ void AddHealthRoutes(Router& router, ReadinessCheck readiness, ReadinessCheck re
 
 // Answers requests while the server starts: /healthz with 200, /readyz with 503 and the reason.
 // Other requests wait for the start, or get 503 while `is_away` says that the store is.
-EarlyHandler StartupHandler(const std::function<bool()>& is_away);
+// The reason ends with the text of `progress`, which may be empty. Neither function may block.
+EarlyHandler StartupHandler(const std::function<bool()>& is_away,
+                            const std::function<std::string()>& progress);
 
 // GET /metrics.
 void AddMetricsRoute(Router& router, const Metrics& metrics);

@@ -5,7 +5,6 @@
 #include <absl/strings/str_format.h>
 #include <absl/strings/str_replace.h>
 
-#include "api/common/json_path.h"
 #include "bench/support/clients.h"
 #include "bench/support/loop.h"
 #include "bench/support/or_die.h"
@@ -19,22 +18,7 @@ namespace {
 constexpr std::chrono::seconds kRetryPeriod(10);  // For a resource that is not reconciled.
 constexpr std::chrono::seconds kSearchPeriod(5);
 constexpr int kClustersPerFailure = 50;
-constexpr char kResourceApi[] = "/api/hyperfleet/v1/";
 constexpr char kFleetIssuer[] = "https://issuer.example";
-
-std::string ReportBody(const char* adapter, const std::string& id, bool is_available) {
-  return absl::StrFormat(
-      R"({"adapter":"%1$s","observed_generation":1,"conditions":[
-          {"type":"Applied","status":"True","reason":"JobCreated",
-           "message":"The namespace has the job and the settings that it needs"},
-          {"type":"Available","status":"%3$s","reason":"JobFinished",
-           "message":"The job has finished, and this is its result"},
-          {"type":"Health","status":"True","reason":"NoErrors",
-           "message":"No step of the adapter has reported an error"}],
-          "data":{"namespace":{"name":"%2$s","phase":"Active"},
-                  "job":{"name":"%1$s-%2$s","attempts":1}}})",
-      adapter, id, is_available ? "True" : "False");
-}
 
 }  // namespace
 
@@ -78,15 +62,13 @@ void FleetWorkload::CreateResources() {
   std::vector<std::pair<std::string, std::string>> paths(options_.clusters);
   CallInParallel({server_->url()}, paths.size(), [&](auto& client, std::size_t i) {
     const auto create = [&](const std::string& list, const std::string& body) {
-      const std::string created =
-          Send(client, {"POST", list, absl::StrReplaceAll(body, {{"NAME", std::to_string(i)}})});
-      return list + "/" + api::TextAt(api::ParseJson(created).value.value(), "id");
+      return list + "/" + IdOfResource(Send(client, {"POST", list, WithName(body, i)}));
     };
     paths[i].first = create("clusters", options_.cluster_body);
     paths[i].second = create(paths[i].first + "/nodepools", options_.node_pool_body);
   });
   for (int i = 0; i < options_.clusters; ++i) {
-    ScheduleAdapters(i, paths[i].first, {"validation", "dns", "pullsecret", "hypershift"});
+    ScheduleAdapters(i, paths[i].first, kClusterAdapters);
     ScheduleAdapters(i, paths[i].second, {"validation", "hypershift"});
   }
   CallInParallel({server_->url()}, requests_.size(),
@@ -152,11 +134,6 @@ std::unique_ptr<support::HaloServer> FleetWorkload::StartServer() const {
   support::HttpClient client(server->url());
   Send(client, {"GET", "clusters?size=1"});
   return server;
-}
-
-double FleetWorkload::DatabaseBytes() const {
-  return std::stod(
-      OrDie(support::SqlValue(store_->owner_url(), "select pg_database_size(current_database())")));
 }
 
 }  // namespace bench

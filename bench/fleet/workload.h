@@ -6,13 +6,11 @@
 #include <atomic>
 #include <deque>
 
+#include "bench/fleet/common.h"
 #include "tests/e2e/watcher.h"
 #include "tests/support/halo_server.h"
 
 namespace bench {
-
-// The sentinel wakes the adapters of every resource once in such a period.
-inline constexpr std::chrono::minutes kResyncPeriod(30);
 
 struct FleetOptions {
   int clusters = 0;
@@ -33,7 +31,7 @@ class FleetWorkload {
   // These may be called during Run.
   engine::Duration RealTimeOf(engine::Duration simulated) const;
   std::unique_ptr<support::HaloServer> StartServer() const;  // It has no cache.
-  double DatabaseBytes() const;
+  double DatabaseBytes() const { return StoredBytes(store_->owner_url()); }
   support::HaloServer& server() const { return *server_; }
   std::uint64_t reports() const { return reports_; }
   std::uint64_t searches() const { return searches_; }

@@ -31,6 +31,7 @@ constexpr Entry kEntries[] = {
     {Reason::kRecovering, "recovering",
      "the store's history has changed, and the server is committing the lost denials again"},
     {Reason::kOtherStore, "other-store", "the store is not the one that this server knows"},
+    {Reason::kBackfill, "backfill", "the older audit entries are still being verified"},
 };
 
 }  // namespace

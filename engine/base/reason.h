@@ -25,6 +25,7 @@ enum class Reason {
   kAuditUnavailable,  // The audit log takes no entries, but the other streams work.
   kRecovering,        // The store has lost writes, and some of them have to be committed again.
   kOtherStore,        // The store is not the one that this process knows or expects.
+  kBackfill,          // The older entries of the audit log have not been verified yet.
 };
 
 // `status` with the reason on it. REQUIRES: it is not ok.

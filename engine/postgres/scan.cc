@@ -1,5 +1,6 @@
 #include "engine/postgres/scan.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,7 @@ namespace {
 // What is handed over at once: enough to make the call cheap, little enough to stay in cache.
 constexpr std::size_t kSliceRows = 512;
 constexpr std::size_t kSliceBytes = std::size_t{1} << 20;
+constexpr std::size_t kRangesPerCopy = 10'000;
 
 // Of a binary copy: signature (11 bytes), flags, length of the header's extension.
 constexpr std::string_view kSignature("PGCOPY\n\377\r\n\0", 11);
@@ -30,6 +32,24 @@ std::string CopySql(const Statements& statements, const CopyRange& range) {
       "copy (select position, tx, key, previous, flags, at, checksum, digest, record from %s"
       " where stream_id = %d and position > %d%s order by position) to stdout (format binary)",
       statements.journal, Raw(range.after.stream), Raw(range.after.position), until);
+}
+
+// The nested loop keeps the order of the ranges, and the reader checks that.
+std::string CopyRangesSql(const Statements& statements, StreamId stream,
+                          std::span<const PositionRange> ranges) {
+  std::string firsts;
+  std::string lasts;
+  for (const PositionRange& range : ranges) {
+    absl::StrAppendFormat(&firsts, ",%d", Raw(range.first));
+    absl::StrAppendFormat(&lasts, ",%d", Raw(range.last));
+  }
+  return absl::StrFormat(
+      "copy (select j.* from rows from (pg_catalog.unnest('{%s}'::int8[]),"
+      " pg_catalog.unnest('{%s}'::int8[])) r(low, high),"
+      " lateral (select position, tx, key, previous, flags, at, checksum, digest, record from %s"
+      "  where stream_id = %d and position between r.low and r.high order by position offset 0) j)"
+      " to stdout (format binary)",
+      firsts.substr(1), lasts.substr(1), statements.journal, Raw(stream));
 }
 
 // Gathers rows into slices.
@@ -134,7 +154,16 @@ absl::Status ScanOn(Connection& connection, const Statements& statements,
   if (options.on_tails) {
     RETURN_IF_ERROR(options.on_tails(ends.tails));
   }
-  for (const StreamCursor& cursor : options.after) {
+  for (StreamCursor cursor : options.after) {
+    for (auto rest = options.NeededOf(cursor.stream); !rest.empty();) {
+      const auto ranges = rest.first(std::min(rest.size(), kRangesPerCopy));
+      rest = rest.subspan(ranges.size());
+      RETURN_IF_ERROR(
+          connection.StartCopy(CopyRangesSql(statements, cursor.stream, ranges), deadline));
+      Slicer slicer(sink);
+      RETURN_IF_ERROR(CopyStream(connection, cursor.stream, slicer, deadline));
+      cursor.position = ranges.back().last;
+    }
     RETURN_IF_ERROR(CopyRows(connection, statements, {cursor, options.through}, sink, deadline));
   }
   return connection.Run({{statements.commit, {}}}, deadline).status;

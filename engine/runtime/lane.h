@@ -21,6 +21,11 @@ class Lane {
   // The last view; nobody is asked.
   ViewPtr Last() const { return follower_->view(); }
 
+  // The same once no stream is partial. It alone blocks, and fails with BackfillError().
+  absl::StatusOr<ViewPtr> AwaitBackfill(Deadline deadline) const {
+    return follower_->AwaitBackfill(deadline);
+  }
+
   Follower& follower() { return *follower_; }
   Coalescer& coalescer() { return coalescer_; }
 

@@ -7,6 +7,8 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/history.h"
+#include "engine/runtime/checkpoint_monitor.h"
+#include "engine/runtime/checkpoint_store.h"
 #include "engine/stream_name.h"
 
 namespace engine {
@@ -33,19 +35,23 @@ absl::Status CheckLoadedHistory(Journal& journal, const Cursors& loaded) {
              : agrees;
 }
 
-absl::Status Replay(Follower& follower, Journal& journal, std::string_view what) {
+absl::Status Replay(Follower& follower, Journal& journal, std::string_view what,
+                    const RuntimeOptions& options) {
   const Cursors loaded = follower.ViewForWriters()->cursors();
   const Duration start = SystemClock().SinceBoot();
   Duration told = start;
-  RETURN_IF_ERROR(follower.Replay(
-      journal, std::nullopt, Deadline::Infinite(), [&told, what](std::uint64_t rows) {
-        const Duration now = SystemClock().SinceBoot();
-        if (now - told < kProgressInterval) {
-          return;
-        }
-        told = now;
-        Log(Severity::kInfo, "replaying", {{"lane", what}, {"rows", rows}});
-      }));
+  const auto tell = [&](std::uint64_t rows) {
+    const std::uint64_t total = std::max(rows, follower.rows_to_replay());
+    if (options.on_start_progress) {
+      options.on_start_progress(absl::StrFormat("replayed %d of about %d %s", rows, total,
+                                                what == "audit" ? "audit entries" : "records"));
+    }
+    if (const Duration now = SystemClock().SinceBoot(); now - told >= kProgressInterval) {
+      told = now;
+      Log(Severity::kInfo, "replaying", {{"lane", what}, {"rows", rows}, {"total", total}});
+    }
+  };
+  RETURN_IF_ERROR(follower.Replay(journal, std::nullopt, Deadline::Infinite(), tell));
   RETURN_IF_ERROR(CheckLoadedHistory(journal, loaded));
   const Duration took = SystemClock().SinceBoot() - start;
   Log(Severity::kInfo, "replayed",
@@ -82,8 +88,14 @@ absl::StatusOr<std::unique_ptr<Runtime>> Runtime::Start(Engine& engine, RuntimeS
   if (setup.before_replay) {
     setup.before_replay(*parts.main, *parts.audit, parts.snapshots.get());
   }
-  RETURN_IF_ERROR(Replay(*parts.main, engine.journal(), "main"));
-  RETURN_IF_ERROR(Replay(*parts.audit, engine.journal(), "audit"));
+  if (const CheckpointOptions& options = setup.options.checkpoints; options.enabled) {
+    parts.main->UseCheckpoints(std::bind_front(LoadCheckpoints, CheckpointStore(engine.key_value()),
+                                               setup.checkpointed, options.rows));
+    parts.audit->UseCheckpoints(
+        std::bind_front(SkipToNewestRows, std::ref(engine.journal()), options.audit_rows));
+  }
+  RETURN_IF_ERROR(Replay(*parts.main, engine.journal(), "main", setup.options));
+  RETURN_IF_ERROR(Replay(*parts.audit, engine.journal(), "audit", setup.options));
   RETURN_IF_ERROR(setup.after_replay(*parts.main, *parts.audit));
   return std::unique_ptr<Runtime>(new Runtime(engine, std::move(parts), setup));
 }
@@ -94,6 +106,8 @@ Runtime::Runtime(Engine& engine, Parts parts, const RuntimeSetup& setup)
              std::max(LastWriteIn(*parts.main->view()), LastWriteIn(*parts.audit->view())),
              *setup.options.local_clock),
       look_interval_(setup.options.look_interval),
+      checkpoint_options_(setup.options.checkpoints),
+      checkpointed_(setup.checkpointed),
       audit_(engine.journal(), std::move(parts.audit), CoalescerOptionsOf(setup), setup.on_rebuilt),
       main_(engine.journal(), std::move(parts.main), CoalescerOptionsOf(setup), setup.on_rebuilt),
       lineage_(setup.lineage, engine.required_level(), [this] { return history_changes(); }),
@@ -108,6 +122,8 @@ Runtime::Runtime(Engine& engine, Parts parts, const RuntimeSetup& setup)
     snapshots_->Start(engine.journal());
   }
 }
+
+Runtime::~Runtime() = default;
 
 CoalescerOptions Runtime::CoalescerOptionsOf(const RuntimeSetup& setup) {
   return {.flight_timeout = setup.options.flight_timeout,
@@ -141,6 +157,10 @@ const Compaction& Runtime::StartMaintenance(const CompactionOptions& options) {
   compaction_ = std::make_unique<Compaction>(engine_, clock_, options,
                                              std::bind_front(&Roster::AddTerm, &roster_),
                                              [this] { return IsOwnStore(); });
+  if (checkpoint_options_.enabled) {
+    checkpoint_monitor_ = std::make_unique<CheckpointMonitor>(
+        *this, checkpointed_, checkpoint_options_, options.lease_ttl);
+  }
   return *compaction_;
 }
 

@@ -20,6 +20,19 @@
 
 namespace engine {
 
+class CheckpointMonitor;  // engine/runtime/checkpoint_monitor.h
+
+// docs/checkpoints.md explains these.
+struct CheckpointOptions {
+  bool enabled = true;
+  // A stream gets a checkpoint after this many new rows, or a tenth of its live ones if more.
+  std::uint64_t rows = 1000;
+  // An audit with over five times this many entries is ready after this many of the newest.
+  std::uint64_t audit_rows = 2048;
+  Duration interval = std::chrono::seconds(5);
+  std::string lease = "checkpoint";
+};
+
 struct RuntimeOptions {
   FlightLoop loop = {};
   Duration flight_timeout = std::chrono::seconds(5);
@@ -31,6 +44,9 @@ struct RuntimeOptions {
   SnapshotOptions snapshots = {};
   // TrustedClock compares the store's clock with this one.
   const Clock* local_clock = &SystemClock();
+  CheckpointOptions checkpoints = {};
+  // Optional. Start calls it during the replay; it must not block.
+  std::function<void(const std::string& progress)> on_start_progress = {};
 };
 
 struct RuntimeSetup {
@@ -40,6 +56,8 @@ struct RuntimeSetup {
   CommitterOptions committer;  // Only its fields about the audit count.
   LineageOptions lineage;      // Its stream is one of `main`.
   StreamId stamped_stream = StreamId::kInvalid;
+  // The streams of `main` whose state follows from the newest row of each key.
+  std::vector<StreamId> checkpointed;
   // Optional. The snapshots, if there are any, have been loaded.
   std::function<void(Follower& main, Follower& audit, Snapshots* snapshots)> before_replay;
   // No thread runs yet. An error fails the start.
@@ -51,14 +69,16 @@ struct RuntimeSetup {
 // Thread-safe.
 class Runtime {
  public:
-  // Brings both lanes up to date, from their snapshots if they have some, else from the first row
+  // Brings both lanes up to date, from their snapshots if they have some, else from checkpoints
   // (progress goes to the log), and starts the threads. Blocks until then. A damaged stream is no
   // failure: it is stopped, see engine/follower.h.
   //
   // Fails as Journal::Scan does. `engine` must outlive the result.
   static absl::StatusOr<std::unique_ptr<Runtime>> Start(Engine& engine, RuntimeSetup setup);
+  ~Runtime();
 
-  // Starts to compact and to remove expired rows. Call it once, when the store has been accepted.
+  // Starts to compact, to write checkpoints and to remove expired rows. Call it once, when the
+  // store has been accepted.
   const Compaction& StartMaintenance(const CompactionOptions& options);
 
   // Returns an elector whose terms the heartbeats name. It must not outlive the runtime.
@@ -72,6 +92,8 @@ class Runtime {
   Heartbeat& heartbeat() { return heartbeat_; }
   TrustedClock& clock() { return clock_; }
   Snapshots* snapshots() { return snapshots_.get(); }  // Null if there are none.
+  // Null before StartMaintenance, and if checkpoints are off.
+  const CheckpointMonitor* checkpoints() const { return checkpoint_monitor_.get(); }
   Roster& roster() { return roster_; }
   const CommitTimes& commit_times() const { return commit_times_; }
   const CommitTimes& catch_up_times() const { return catch_up_times_; }
@@ -109,6 +131,8 @@ class Runtime {
   CommitTimes commit_times_;
   CommitTimes catch_up_times_;
   const Duration look_interval_;
+  const CheckpointOptions checkpoint_options_;
+  const std::vector<StreamId> checkpointed_;
   Mutex later_mutex_;
   std::vector<std::function<void()>> later_ ABSL_GUARDED_BY(later_mutex_);
   Proof proof_;
@@ -122,6 +146,7 @@ class Runtime {
   std::unique_ptr<Snapshots> snapshots_;  // It reads from the lanes at its end.
   std::unique_ptr<Sweeper> sweeper_;
   std::unique_ptr<Compaction> compaction_;
+  std::unique_ptr<CheckpointMonitor> checkpoint_monitor_;
 };
 
 }  // namespace engine

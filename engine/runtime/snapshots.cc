@@ -27,8 +27,9 @@ std::uint64_t RowsOf(const View& view) {
 }
 
 bool IsHealthy(const View& view) {
-  return std::ranges::all_of(view.streams,
-                             [](const StreamView& stream) { return stream.health.ok(); });
+  return std::ranges::all_of(view.streams, [](const StreamView& stream) {
+    return stream.health.ok() && !GUARD_AGAINST("snapshots.not-partial", stream.is_partial);
+  });
 }
 
 Timestamp NewestTimeIn(const SnapshotHeader& header) {

@@ -41,14 +41,29 @@ absl::Status AddNews(StreamReader reader, NewsPage& page) {
   return absl::OkStatus();
 }
 
+// Drops the ranges that the reader has passed, and reads on in the next one.
+absl::Status ReadNeeded(StreamReader& reader, std::span<const PositionRange>& needed,
+                        std::vector<Record>& rows) {
+  constexpr std::uint64_t kBatchRows = 1024;
+  while (!needed.empty() && needed.front().last <= reader.after) {
+    needed = needed.subspan(1);
+  }
+  if (needed.empty()) {
+    return reader.Read(rows);
+  }
+  reader.after = std::max(reader.after, Position{Raw(needed.front().first) - 1});
+  return reader.Read(rows, std::min(Raw(needed.front().last) - Raw(reader.after), kBatchRows));
+}
+
 absl::Status ScanStream(StreamReader reader, const ScanOptions& options, const RowSink& sink,
                         Deadline deadline) {
   const auto is_later = [&](const Record& row) {
     return options.through && row.tx > *options.through;
   };
+  std::span<const PositionRange> needed = options.NeededOf(reader.tail.stream);
   for (std::vector<Record> rows; !reader.IsDone(); rows.clear()) {
     RETURN_IF_ERROR(CheckDeadline(deadline));
-    const absl::Status status = reader.Read(rows);
+    const absl::Status status = ReadNeeded(reader, needed, rows);
     const auto end = std::ranges::find_if(rows, is_later);
     if (end != rows.begin()) {
       RETURN_IF_ERROR(sink({rows.begin(), end}));

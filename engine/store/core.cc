@@ -38,8 +38,12 @@ absl::Status CheckStoreId(const std::string& expected, const View& view) {
 RuntimeSetup StoreCore::MakeSetup() {
   RuntimeSetup setup;
   setup.options.snapshots.dir = options_.snapshot_dir;
+  setup.options.checkpoints = {.enabled = options_.use_checkpoints, .lease = "halo/checkpoint"};
   for (const Stream& stream : streams_) {
     setup.main.push_back(MakeTableProjection(stream));
+    if (stream.definition().spec.keyed && !stream.definition().holds_events) {
+      setup.checkpointed.push_back(stream.id());
+    }
   }
   setup.lineage.format.stream = kOwnLineageStream;
   setup.main.push_back(MakeLineageProjection(setup.lineage.format));
@@ -108,6 +112,9 @@ absl::Status CheckHealthy(const View& view) {
   for (const StreamView& stream : view.streams) {
     if (!GUARD("library.healthy", stream.health.ok())) {
       return stream.health;
+    }
+    if (GUARD_AGAINST("library.backfill", stream.is_partial)) {
+      return BackfillError();
     }
   }
   return absl::OkStatus();

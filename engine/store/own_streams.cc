@@ -29,7 +29,8 @@ class AuditVerifier final : public Projection {
 
   absl::Status Apply(const Record& record) override {
     ASSIGN_OR_RETURN(const AuditEntry entry, DecodeAuditEntry(record.payload.view()));
-    if (!GUARD("library.audit-chain", entry.seq == record.position && entry.prev == head_.hash)) {
+    const bool is_linked = entry.prev == head_.hash || (is_partial_ && head_.hash.empty());
+    if (!GUARD("library.audit-chain", entry.seq == record.position && is_linked)) {
       return Damage(record, "the audit entry does not continue the hash chain");
     }
     return Load(AuditHash(record.payload.view()));
@@ -42,10 +43,18 @@ class AuditVerifier final : public Projection {
     head_.hash = part;
     return absl::OkStatus();
   }
-  void Reset() override { head_.hash.clear(); }
+  void Reset() override {
+    head_.hash.clear();
+    is_partial_ = false;
+  }
+  std::unique_ptr<Projection> BeginPartial() override {
+    is_partial_ = true;
+    return std::make_unique<AuditVerifier>();
+  }
 
  private:
   AuditHead head_;
+  bool is_partial_ = false;
 };
 
 // An entry that was chained to edited bytes would break the chain for good.

@@ -12,6 +12,23 @@
 
 namespace projections {
 
+// A stream whose entries depend on each other declares a type `Join` with these two functions.
+struct NoJoin {
+  // Gets each state that was put into a table.
+  void Note(const engine::Record& /*record*/) {}
+  // May replace entries before they are published.
+  void Run(auto& /*tables*/, auto& /*shared*/) {}
+};
+template <class Spec>
+struct JoinOf : NoJoin {};
+template <class Spec>
+  requires requires { typename Spec::Join; }
+struct JoinOf<Spec> : Spec::Join {};
+
+// A table whose records do not repeat their key has `IsKey` in the place of `KeyOf`.
+template <class Rules>
+concept OmitsKey = requires(std::string_view key) { Rules::IsKey(key); };
+
 template <class Image, class Tables = typename Image::Spec::Tables>
 class KeyedProjection;
 
@@ -64,6 +81,7 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
   }
 
   std::shared_ptr<const engine::ProjectionImage> Publish() override {
+    join_.Run(*tables_, *shared_);
     auto image = std::make_shared<Image>();
     image->trees_ = std::tuple_cat(table<Tables>().Publish(*shared_)...);
     image->shared_ = shared_;
@@ -74,6 +92,7 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
 
   void Reset() override {
     tables_.emplace();
+    join_ = {};
     start_digest_ = 0;
     start_counted_ = 0;
   }
@@ -88,10 +107,19 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
     return absl::DataLossError(absl::StrFormat("%s \"%s\": %s", Spec::kNoun, record.key, what));
   }
 
+  template <class Rules>
+  static bool FitsKey(const auto& body, std::string_view key) {
+    if constexpr (OmitsKey<Rules>) {
+      return Rules::IsKey(key);
+    } else {
+      return Rules::KeyOf(body) == key;
+    }
+  }
+
   // `Rules` is the stream for a tombstone, and the table for a state.
   template <class Rules>
   static absl::Status Check(const engine::Record& record, const auto& body) {
-    if (!GUARD("keyed.key", Rules::KeyOf(body) == record.key)) {
+    if (!GUARD("keyed.key", FitsKey<Rules>(body, record.key))) {
       return Corrupt(record, absl::StrFormat("the record's key names another %s", Spec::kNoun));
     }
     const bool is_marked = (record.flags & engine::kTombstone) != 0;
@@ -118,19 +146,23 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
     if (const auto* state = view.As<typename Table::State>()) {
       RETURN_IF_ERROR(Check<Table>(record, *state));
       table<Table>().Set(record.key, Table::Make(record, *state, *shared_), *shared_);
+      join_.Note(record);
     }
     return absl::OkStatus();
   }
 
   template <class Table>
   static void RestoreKey(const schemas::RecordView& view, engine::Record& record) {
-    if (const auto* state = view.As<typename Table::State>()) {
-      record.key = Table::KeyOf(*state);
+    if constexpr (!OmitsKey<Table>) {
+      if (const auto* state = view.As<typename Table::State>()) {
+        record.key = Table::KeyOf(*state);
+      }
     }
   }
 
   std::optional<std::tuple<KeyedTable<Tables>...>> tables_{std::in_place};
   std::shared_ptr<typename Spec::Shared> shared_ = std::make_shared<typename Spec::Shared>();
+  JoinOf<Spec> join_;
   std::uint64_t start_digest_ = 0;
   std::size_t start_counted_ = 0;
 };

@@ -28,6 +28,8 @@ class KeyedTable<Spec, std::tuple<Primary, Indexes...>> {
   std::uint64_t digest() const { return digest_; }
   std::size_t counted() const { return counted_; }
   bool Has(std::string_view key) const { return rows_.Find(Primary::ProbeOf(key)) != nullptr; }
+  // The entries as they are now, without their indexes.
+  typename OrderedTree<Primary>::Snapshots Rows() { return rows_.Snapshot(); }
 
   // Takes over the entries of `image`, of which about `changes` will change. digest() and counted()
   // then tell the difference from the image, modulo 2^64.

@@ -7,6 +7,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/guard.h"
 #include "projections/conditions/rules.h"
 #include "projections/resources/document.h"
 #include "projections/resources/drafts.h"
@@ -31,6 +32,16 @@ engine::RecordDraft TombstoneOf(std::string_view id, std::string_view adapter,
 void AddTombstones(std::string_view id, const RuleContext& context, engine::Proposal& proposal) {
   TrackedStatuses statuses(context.statuses, context.footprint);
   statuses.NoteChanged(id);
+  for (const RenewalEntry* renewal : context.statuses.Renewals(id)) {
+    if (GUARD_AGAINST("renewal.tombstone", true)) {
+      proposal.records.push_back(
+          {.stream = StatusesImage::kStream,
+           .key = std::string(renewal->key()),
+           .previous = renewal->position(),
+           .flags = engine::RecordFlag::kTombstone,
+           .payload = EncodeStatusTombstone(id, renewal->adapter(), /*is_renewal=*/true)});
+    }
+  }
   if (const StatusEntry* status = statuses.Find(id)) {
     proposal.records.push_back(TombstoneOf(id, {}, status->position()));
   }

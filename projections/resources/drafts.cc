@@ -118,8 +118,7 @@ Judgement Unchanged(const ResourceEntry& entry, const RuleContext& context) {
   judgement.document =
       DocumentOf(entry.table(), status == nullptr ? nullptr : &status->table(), context.registry);
   judgement.unchanged_position = entry.position();
-  judgement.unchanged_status =
-      status == nullptr ? engine::Position::kBeforeFirst : status->position();
+  judgement.unchanged_status = context.statuses.VersionOf(status);
   return judgement;
 }
 

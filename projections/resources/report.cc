@@ -13,6 +13,7 @@
 #include "projections/resources/finalize.h"
 #include "projections/statuses/document.h"
 #include "projections/statuses/keys.h"
+#include "projections/statuses/renewal.h"
 
 namespace projections {
 namespace {
@@ -205,6 +206,9 @@ Judgement Take(const ReportRequest& request, const ReportState& state, const Sto
     if (counts) {
       AddConditions({.resource = entry.table(), .has_children = has_children, .reports = tables},
                     context, judgement);
+    }
+    if (context.may_renew) {
+      RenewRepeated(context.statuses, judgement.proposal.records);
     }
   }
   if (!judgement.refusal.has_value()) {

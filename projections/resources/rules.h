@@ -120,6 +120,7 @@ struct RuleContext {
   engine::Footprint& footprint;
   std::string_view reason = {};        // Why the caller asks; the records of resources keep it.
   const Recovery* recovery = nullptr;  // Optional.
+  bool may_renew = false;              // Every release that can use the store reads renewals.
 };
 
 // Gives the state its next generation, which is above the one in the list of lost writes.

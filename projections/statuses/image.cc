@@ -4,18 +4,39 @@ namespace projections {
 
 const ReportEntry* StatusesImage::FindReport(std::string_view resource_id,
                                              std::string_view adapter) const {
-  const OwnedReport* found = tree<ByReport>().Find(ReportProbe(resource_id, adapter));
+  const auto* found = tree<ByReport>().Find(ReportProbe(resource_id, adapter));
   return found == nullptr ? nullptr : found->entry.get();
 }
 
 std::vector<const ReportEntry*> StatusesImage::Reports(std::string_view resource_id) const {
-  const IdProbe probe(resource_id);
-  std::vector<const ReportEntry*> reports;
-  const auto behind = tree<ByReport>().UpperBound(probe);
-  for (auto at = tree<ByReport>().LowerBound(probe); at != behind; ++at) {
-    reports.push_back(at->entry.get());
+  return ByReport::EntriesIn(tree<ByReport>(), resource_id);
+}
+
+const ReportEntry* StatusesImage::FindReportAt(std::string_view resource_id,
+                                               engine::Position position) const {
+  const std::vector<const ReportEntry*> reports = Reports(resource_id);
+  const auto found = std::ranges::find(reports, position, &ReportEntry::position);
+  return found == reports.end() ? nullptr : *found;
+}
+
+const RenewalEntry* StatusesImage::FindRenewal(std::string_view resource_id,
+                                               std::string_view adapter) const {
+  const auto* found = tree<ByRenewal>().Find(ReportProbe(resource_id, adapter));
+  return found == nullptr ? nullptr : found->entry.get();
+}
+
+std::vector<const RenewalEntry*> StatusesImage::Renewals(std::string_view resource_id) const {
+  return ByRenewal::EntriesIn(tree<ByRenewal>(), resource_id);
+}
+
+engine::Position StatusesImage::VersionOf(const StatusEntry* status) const {
+  if (status == nullptr) {
+    return engine::Position::kBeforeFirst;
   }
-  return reports;
+  const RenewalEntry* renewal = FindRenewal(status->resource_id());
+  return GUARD("renewal.tag", renewal == nullptr)
+             ? status->position()
+             : std::max(status->position(), renewal->position());
 }
 
 std::vector<const StatusEntry*> StatusesImage::AllConditions() const {
@@ -30,7 +51,7 @@ std::vector<const StatusEntry*> StatusesImage::AllConditions() const {
 std::vector<const ReportEntry*> StatusesImage::AllReports() const {
   std::vector<const ReportEntry*> all;
   all.reserve(reports());
-  for (const OwnedReport& owned : tree<ByReport>()) {
+  for (const auto& owned : tree<ByReport>()) {
     all.push_back(owned.entry.get());
   }
   return all;

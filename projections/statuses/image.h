@@ -78,6 +78,18 @@ class StatusesImage final : public KeyedImage<StatusStream> {
   // All reports about a resource, by adapter.
   std::vector<const ReportEntry*> Reports(std::string_view resource_id) const;
 
+  // Null when no report about the resource has that position any more.
+  const ReportEntry* FindReportAt(std::string_view resource_id, engine::Position position) const;
+
+  // The entries above already have the times of these renewals. `adapter` is as in RenewalKey.
+  const RenewalEntry* FindRenewal(std::string_view resource_id,
+                                  std::string_view adapter = {}) const;
+  std::vector<const RenewalEntry*> Renewals(std::string_view resource_id) const;
+
+  // Returns a position that rises whenever the conditions or their times change; kBeforeFirst for
+  // null.
+  engine::Position VersionOf(const StatusEntry* status) const;
+
   // The resources whose condition `type` has that status; with `before`, only those where it was
   // last updated before that time.
   ConditionRange WithCondition(std::string_view type, schemas::ConditionStatus status) const;

@@ -8,6 +8,8 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <type_traits>
+#include <vector>
 
 #include "projections/resources/indexes.h"
 #include "projections/shared_names.h"
@@ -18,12 +20,13 @@ namespace projections {
 using ByStatusId = IdOrder<StatusEntry>;
 
 // Owns the entry. By resource, then adapter. An IdProbe stands for all reports about a resource.
-struct OwnedReport {
+template <class Entry>
+struct OwnedByAdapter {
   std::string_view id() const { return entry->resource_id(); }
   std::string_view adapter() const { return entry->adapter(); }
 
   std::uint64_t hint = 0;
-  std::shared_ptr<const ReportEntry> entry;
+  std::shared_ptr<const Entry> entry;
 };
 class ReportProbe {
  public:
@@ -43,23 +46,37 @@ bool ReportBefore(const A& a, const B& b) {
   const std::strong_ordering ids = CompareIds(a, b);
   return ids != 0 ? ids < 0 : a.adapter() < b.adapter();
 }
-struct ByReport {
-  using Key = OwnedReport;
+template <class Entry>
+struct AdapterOrder {
+  using Key = OwnedByAdapter<Entry>;
+  // The key of another table finds nothing.
   static ReportProbe ProbeOf(std::string_view key) {
-    const std::size_t slash = key.find('/');
-    return slash == std::string_view::npos
-               ? ReportProbe("", "")
-               : ReportProbe(key.substr(0, slash), key.substr(slash + 1));
+    const StatusKey parts(key);
+    return parts.is_renewal == std::is_same_v<Entry, RenewalEntry> && parts.resource_id != key
+               ? ReportProbe(parts.resource_id, parts.adapter)
+               : ReportProbe("", "");
   }
-  static Key RowOf(std::string_view key, std::shared_ptr<const ReportEntry> entry) {
+  static Key RowOf(std::string_view key, std::shared_ptr<const Entry> entry) {
     return {ProbeOf(key).hint, std::move(entry)};
   }
-  bool operator()(const OwnedReport& a, const OwnedReport& b) const { return ReportBefore(a, b); }
-  bool operator()(const OwnedReport& a, const ReportProbe& b) const { return ReportBefore(a, b); }
-  bool operator()(const ReportProbe& a, const OwnedReport& b) const { return ReportBefore(a, b); }
-  bool operator()(const OwnedReport& a, const IdProbe& b) const { return CompareIds(a, b) < 0; }
-  bool operator()(const IdProbe& a, const OwnedReport& b) const { return CompareIds(a, b) < 0; }
+  // Returns the entries of one resource.
+  static std::vector<const Entry*> EntriesIn(const auto& tree, std::string_view resource_id) {
+    const IdProbe probe(resource_id);
+    std::vector<const Entry*> entries;
+    const auto behind = tree.UpperBound(probe);
+    for (auto at = tree.LowerBound(probe); at != behind; ++at) {
+      entries.push_back(at->entry.get());
+    }
+    return entries;
+  }
+  bool operator()(const Key& a, const Key& b) const { return ReportBefore(a, b); }
+  bool operator()(const Key& a, const ReportProbe& b) const { return ReportBefore(a, b); }
+  bool operator()(const ReportProbe& a, const Key& b) const { return ReportBefore(a, b); }
+  bool operator()(const Key& a, const IdProbe& b) const { return CompareIds(a, b) < 0; }
+  bool operator()(const IdProbe& a, const Key& b) const { return CompareIds(a, b) < 0; }
 };
+using ByReport = AdapterOrder<ReportEntry>;
+using ByRenewal = AdapterOrder<RenewalEntry>;
 
 // One condition of a resource: by type, status, when it was last updated, then resource.
 struct ConditionKey {

@@ -123,11 +123,13 @@ std::string EncodeReport(const ReportState& state) {
                                             state.last_report_time.micros));
 }
 
-std::string EncodeStatusTombstone(std::string_view resource_id, std::string_view adapter) {
+std::string EncodeStatusTombstone(std::string_view resource_id, std::string_view adapter,
+                                  bool is_renewal) {
   Builder builder;
   const auto adapter_at = CreateText(builder, adapter);
   const auto id = builder.CreateString(resource_id.data(), resource_id.size());
-  return schemas::Encode(builder, schemas::CreateStatusTombstone(builder, id, adapter_at));
+  const auto renewal = is_renewal ? flatbuffers::Optional<bool>(true) : flatbuffers::nullopt;
+  return schemas::Encode(builder, schemas::CreateStatusTombstone(builder, id, adapter_at, renewal));
 }
 
 const schemas::ResourceStatus& StatusIn(std::string_view payload) {

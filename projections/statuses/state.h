@@ -66,7 +66,8 @@ ReportState StateOf(const schemas::AdapterReport& report);
 std::string EncodeStatus(std::string_view resource_id, const ConditionStates& conditions);
 std::string EncodeReport(const ReportState& state);
 // `adapter` empty: of the aggregated conditions.
-std::string EncodeStatusTombstone(std::string_view resource_id, std::string_view adapter);
+std::string EncodeStatusTombstone(std::string_view resource_id, std::string_view adapter,
+                                  bool is_renewal = false);
 
 // The table in a payload that was made in this process: it is not verified again. Points into it.
 const schemas::ResourceStatus& StatusIn(std::string_view payload);

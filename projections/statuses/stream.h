@@ -1,11 +1,15 @@
-// The stream `statuses`: the conditions of each resource, and each adapter's report about it.
+// The stream `statuses`: the conditions of each resource, each adapter's report about it, and the
+// renewals of both.
 
 #pragma once
 
 #include <algorithm>
 #include <string>
 
+#include <absl/container/flat_hash_set.h>
+
 #include "engine/base/guard.h"
+#include "projections/keyed/table.h"
 #include "projections/statuses/indexes.h"
 #include "projections/statuses/keys.h"
 
@@ -36,14 +40,35 @@ struct ReportTable : TableSpec<schemas::AdapterReport, ReportEntry> {
   }
 };
 
-struct StatusStream : KeyedStreamSpec<schemas::StatusTombstone, StatusTable, ReportTable> {
+// A renewal does not repeat its key.
+struct RenewalTable : TableSpec<schemas::StatusRenewal, RenewalEntry> {
+  using Orders = std::tuple<ByRenewal>;
+  static bool IsKey(std::string_view key);
+  static const char* FaultOf(const State& renewal);
+  static void Save(const Entry& entry, std::string& part);
+};
+
+// Gives reports and conditions the times of the renewals that name their positions. It runs once
+// for each image, so a replay pays for the last renewal of a resource and not for all.
+class RenewalJoin {
+ public:
+  using Tables =
+      std::tuple<KeyedTable<StatusTable>, KeyedTable<ReportTable>, KeyedTable<RenewalTable>>;
+
+  void Note(const engine::Record& record);
+  void Run(Tables& tables, SharedNames& types);
+
+ private:
+  absl::flat_hash_set<std::string> changed_;  // Ids of resources.
+};
+
+struct StatusStream
+    : KeyedStreamSpec<schemas::StatusTombstone, StatusTable, ReportTable, RenewalTable> {
   static constexpr std::string_view kNoun = "status";
   using Shared = SharedNames;  // The types of conditions.
-  static std::string KeyOf(const Tombstone& tombstone) {
-    const std::string_view id = schemas::Text(tombstone.resource_id());
-    return tombstone.adapter() == nullptr ? std::string(id)
-                                          : ReportKey(id, schemas::Text(tombstone.adapter()));
-  }
+  using Join = RenewalJoin;
+  static std::string KeyOf(const Tombstone& tombstone);
+  static absl::StatusOr<engine::Record> Restore(std::string_view part);
 };
 
 }  // namespace projections

@@ -65,10 +65,21 @@ class FinishCase(unittest.TestCase):
         report = self.machine.run(f"halo doctor {self.store} || true")
         return re.findall(r"has the id (\S+)", report)[0]
 
+    def repeat_report(self):
+        """Returns the path of the reports, and whether the store has renewals."""
+        path = self.machine.call(CLUSTERS)["items"][0]["href"] + "/statuses"
+        for _ in range(2):
+            self.machine.call(path, {"adapter": "dns", "observed_generation": 1, "conditions": [
+                {"type": name, "status": "True"} for name in ("Available", "Applied", "Health")]})
+        return path, "status renewal" in str(self.machine.call("/api/v1/streams/statuses/records"))
+
     def go_back_until_finished(self):
         machine = self.machine
         self.upgrade()
         machine.add_cluster("new")
+        reports, has_renewals = self.repeat_report()
+        self.assertFalse(has_renewals)
+        reported = machine.call(reports)
         store_id = self.store_id()
         export = f'halo-server export {self.store} --to-data-dir "$data.copy"'
         machine.run(f"systemctl stop halo; {export}")
@@ -77,6 +88,7 @@ class FinishCase(unittest.TestCase):
         self.assertRegex(self.error_of(export + "2"), "lineage|the schema is newer")
         machine.run('halo journal verify --data-dir "$data.copy"')
         machine.configure()
+        self.assertEqual(machine.call(reports), reported)
         machine.add_cluster("back")
         self.assertEqual(machine.clusters(), {"old", "new", "back"})
         self.verify()
@@ -88,6 +100,7 @@ class FinishCase(unittest.TestCase):
             self.assertIn(self.refusal, self.error_of(f"{command} {self.store}"))
         self.serve(self.new)
         self.assertEqual((machine.clusters(), self.store_id()), ({"old", "new", "back"}, store_id))
+        self.assertTrue(self.repeat_report()[1])
 
     def enroll(self, user):
         """Returns the headers of the user's session and of her device."""

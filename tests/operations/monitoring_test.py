@@ -64,6 +64,7 @@ CASES = {
     "HaloRemovalPaused": one("halo_removal_paused", [once(10)], [ZERO, once(9)]),
     "HaloCompactionBehind": one("halo_compaction_lag_seconds", ["0x59 3601x30"],
                                 ["3600x90", "0x60 9999x29"]),
+    "HaloCheckpointFault": one("halo_checkpoint_faults", [once(1)], [ZERO]),
     "HaloShadowRemovalPaused": one("halo_shadow_removal_paused", [once(10)], [ZERO, once(9)]),
     "HaloOverloaded": one("halo_http_refused_total", [RISING], [ONE, once(3)]),
     "HaloIssuerKeysUnavailable": one("halo_jwks_fetch_failures_total", [RISING], [once(10)]),

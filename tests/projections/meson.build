@@ -26,8 +26,9 @@ lists_and_statuses_test = executable('lists_and_statuses_test',
   files('resources/lists_test.cc', 'resources/marks_test.cc', 'search/evaluate_test.cc',
         'search/matcher_test.cc'),
   files('statuses/aggregate_test.cc', 'statuses/finalize_test.cc', 'statuses/pending_test.cc',
-        'statuses/projection_test.cc', 'statuses/report_test.cc',
-        'statuses/settle_test.cc', 'statuses/storm_test.cc', 'rewind_test.cc'),
+        'statuses/projection_test.cc', 'statuses/renewal_test.cc', 'statuses/report_test.cc',
+        'statuses/settle_test.cc', 'statuses/storm_test.cc', 'rewind_test.cc',
+        'host_renewals_test.cc'),
   override_options: unoptimised,
   dependencies: [engine_support_dep, projections_dep, memory_dep])
 test('lists_and_statuses', lists_and_statuses_test, protocol: 'gtest', suite: 'unit')

@@ -90,7 +90,18 @@ void Checker::AddNode(const Node& node) {
   if (!fault.empty()) {
     story_->Fail(fault);
   }
+  AddReportTimes(node);
   CheckCompaction(node);
+}
+
+void Checker::AddReportTimes(const Node& node) {
+  ReportTimes& times = report_times_.emplace_back(
+      node.parent == nullptr ? ReportTimes() : report_times_.at(node.parent->number));
+  for (const engine::Record& row : node.appended) {
+    if (!times.Take(row)) {
+      story_->Fail("a renewal names no live record");
+    }
+  }
 }
 
 std::vector<const Fact*> Checker::Decisions(const Subject& subject) const {
@@ -198,6 +209,9 @@ const Node& Checker::NodeOf(const engine::View& view, const std::string& replica
   const auto found = by_digest_.find(MainLaneDigest(view.streams));
   if (found == by_digest_.end()) {
     story_->Fail(replica + " serves a state that no history had");
+  }
+  if (!report_times_.at(found->second->number).AreShownBy(view)) {
+    story_->Fail("a report or a condition has a wrong time on " + replica);
   }
   return *found->second;
 }

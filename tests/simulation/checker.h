@@ -7,6 +7,7 @@
 #include "engine/view.h"
 #include "tests/simulation/database.h"
 #include "tests/simulation/facts.h"
+#include "tests/simulation/report_times.h"
 #include "tests/simulation/story.h"
 
 namespace simulation {
@@ -35,6 +36,7 @@ class Checker {
                             Author author) const;
   bool HasAuthor(const Node& node, const Fact& fact) const;
   bool IsLeaversDevice(const Fact& device, const Facts& facts) const;
+  void AddReportTimes(const Node& node);
   void CheckCompaction(const Node& node) const;
   void NoteDecision(const Node& node, Author author, Fact& fact);
   // Returns the facts that requests have made about a subject, in any history, the oldest first.
@@ -45,7 +47,8 @@ class Checker {
   const Database& database_;
   Story*& story_;
   std::deque<Fact> versions_;
-  std::deque<Facts> facts_;  // By the node's number.
+  std::deque<Facts> facts_;               // By the node's number.
+  std::deque<ReportTimes> report_times_;  // Likewise.
   std::map<std::uint64_t, const Node*> by_digest_;
   // After a jump of the clock, rows have a time in the future.
   std::map<const engine::Record*, engine::Timestamp> written_at_;

@@ -218,6 +218,17 @@ void Client::WriteCluster(const Fact* cluster, Replica& replica) {
   }
 }
 
+// Most of these reports repeat the last one of their adapter.
+void Client::Report(const Fact& cluster, Replica& replica) {
+  for (const char* adapter : {"dns", "other", "dns", "other"}) {
+    Send(replica, "PUT", kClusters + cluster.subject.second + "/statuses",
+         absl::StrFormat(R"({"adapter":"%s","observed_generation":%d,"conditions":[)"
+                         R"({"type":"Available","status":"%s"},{"type":"Applied","status":"True"},)"
+                         R"({"type":"Health","status":"True"}]})",
+                         adapter, cluster.number, OneIn(8) ? "False" : "True"));
+  }
+}
+
 void Client::ChangeCluster(Replica& replica) {
   const Fact* cluster = Pick(Kind::kCluster);
   if (cluster == nullptr || OneIn(6)) {
@@ -227,6 +238,8 @@ void Client::ChangeCluster(Replica& replica) {
          R"({"reason":"stuck"})");
   } else if (OneIn(5)) {
     Send(replica, "DELETE", kClusters + cluster->subject.second);
+  } else if (OneIn(4)) {
+    Report(*cluster, replica);
   } else {
     WriteCluster(cluster, replica);
   }

@@ -28,6 +28,7 @@ class Client {
 
   // Creates a cluster if `cluster` is null.
   void WriteCluster(const Fact* cluster, Replica& replica);
+  void Report(const Fact& cluster, Replica& replica);
   void AddUser(Replica& replica);
   void Enroll(const Fact& user, Replica& replica);
   void Revoke(const Fact& device, Replica& replica);

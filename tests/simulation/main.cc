@@ -155,8 +155,9 @@ class Runner {
     digest_ += story->digest;
     totals_.suspended_days += story->totals.suspended_days;
     totals_.running_seconds += story->totals.running_seconds;
-    for (const auto count : {&Totals::disasters, &Totals::commits, &Totals::checked_losses,
-                             &Totals::checked_denials, &Totals::excused_denials}) {
+    for (const auto count :
+         {&Totals::disasters, &Totals::commits, &Totals::checked_losses, &Totals::checked_denials,
+          &Totals::excused_denials, &Totals::checkpoints}) {
       totals_.*count += story->totals.*count;
     }
     munmap(story, sizeof(Story));
@@ -170,11 +171,13 @@ class Runner {
                        static_cast<double>(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
     std::cout << absl::StrFormat(
         "seeds from %d: %d clean, %d failed; digest %016x\n"
-        "%d disasters, %d commits, %d recoveries, %d lost denials (%d under a stated limit)\n"
+        "%d disasters, %d commits, %d loaded checkpoints, %d recoveries, %d lost denials (%d under "
+        "a stated limit)\n"
         "CPU time: %.1f s; a minute of it simulates %.0f days suspended and %.0f minutes running\n",
         options_.seed, clean_, failed_, digest_, totals_.disasters, totals_.commits,
-        totals_.checked_losses, totals_.checked_denials, totals_.excused_denials, cpu,
-        totals_.suspended_days * 60 / cpu, totals_.running_seconds / cpu);
+        totals_.checkpoints, totals_.checked_losses, totals_.checked_denials,
+        totals_.excused_denials, cpu, totals_.suspended_days * 60 / cpu,
+        totals_.running_seconds / cpu);
   }
 
   const Options& options_;

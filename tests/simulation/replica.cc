@@ -80,6 +80,10 @@ void Replica::ReadLog(std::string_view line) {
   if (story_.is_verbose) {
     story_.Tell(name + " logs {" + std::string(line.substr(line.find(',') + 1)));
   }
+  if (line.find("the verification of a stream failed") != std::string_view::npos) {
+    story_.Fail("a sound stream is reported as damaged: " + std::string(line));
+  }
+  story_.totals.checkpoints += line.find("loaded a checkpoint") != std::string_view::npos ? 1 : 0;
   if (line.find(R"("saved a snapshot","lane":"main")") != std::string_view::npos) {
     Observe();
     const double tx = api::NumberAt(api::ParseJson(line).value.value(), "tx");
@@ -88,6 +92,26 @@ void Replica::ReadLog(std::string_view line) {
       saved_ = saved_->parent;
     }
   }
+}
+
+void Replica::CheckSkippedStreams(const engine::View& view, const Node& node) {
+  int turn = 0;
+  TryLock(turn);
+  for (const auto& projection : whole_) {
+    const engine::StreamView& stream = *view.Find(projection->stream());
+    const std::uint64_t state = stream.image->StateDigest();
+    if (!stream.has_skipped_rows || !checked_states_.emplace(stream.digest, state).second) {
+      continue;
+    }
+    projection->Reset();
+    for (const engine::Record* row : node.RowsAfter(stream.stream, {})) {
+      projection->Apply(*row).IgnoreError();
+    }
+    if (projection->Publish()->StateDigest() != state) {
+      story_.Fail("a state differs from that of a whole replay on " + name);
+    }
+  }
+  Unlock(turn);
 }
 
 const Node* Replica::Observe() {
@@ -103,6 +127,7 @@ const Node* Replica::Observe() {
     run_->served = nullptr;
     if (std::ranges::all_of(view->streams, &absl::Status::ok, &engine::StreamView::health)) {
       run_->served = &checker_.NodeOf(*view, name);
+      CheckSkippedStreams(*view, *run_->served);
       if (seen_ != nullptr) {
         checker_.CheckStep(name, *seen_, *run_->served);
       }

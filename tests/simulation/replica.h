@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "projections/all.h"
 #include "tests/simulation/checker.h"
 #include "tests/simulation/connection.h"
 #include "tests/simulation/scheduler.h"
@@ -47,11 +48,14 @@ class Replica {
   };
 
   bool CarryMessage();
+  void CheckSkippedStreams(const engine::View& view, const Node& node);
   void ReadLog(std::string_view line);
 
   Database& database_;
   const Checker& checker_;
   Story& story_;
+  const engine::Projections whole_ = projections::MainProjections();
+  std::set<std::pair<engine::Digest, std::uint64_t>> checked_states_;
   Run* run_ = nullptr;  // It is never freed, because a killed process runs no destructor.
   const Node* seen_ = nullptr;
   const Node* saved_ = nullptr;

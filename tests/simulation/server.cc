@@ -55,6 +55,7 @@ class QueueServer final : public Server {
     capabilities_ = &shared;
     api::StoreOptions options;
     options.snapshots.dir = settings.cache_dir;
+    options.checkpoints = settings.checkpoints;
     options.keeping = std::get<api::RecoveryCapability>(shared).Keeping();
     options.keeping.expected_store = settings.expected_store;
     options.loop.run = std::bind_front(&QueueServer::Post, this);

@@ -5,7 +5,7 @@
 #include "api/http/request.h"
 #include "api/http/response.h"
 #include "engine/engine.h"
-#include "engine/view.h"
+#include "engine/runtime/runtime.h"
 
 namespace simulation {
 
@@ -16,6 +16,7 @@ inline constexpr char kSessionKey[] = "the-key-of-the-simulated-sessions";
 struct ServerSettings {
   std::string cache_dir;
   std::string expected_store;
+  engine::CheckpointOptions checkpoints = {};
 };
 
 // The destructor drains the server, and then stops it.

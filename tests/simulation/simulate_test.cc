@@ -75,6 +75,10 @@ TEST(SimulationTest, FindsAGenerationThatIsUsedTwice) {
   ExpectFound("recovery.lost-generation", "a lost generation is used again");
 }
 
+TEST(SimulationTest, FindsARenewalThatLacksEarlierTimes) {
+  ExpectFound("renewal.whole-times", "a report or a condition has a wrong time");
+}
+
 TEST(ScriptedDisasterTest, RepeatsAFreezeWhileTheRowsTimeStandsStill) {
   ExpectClean(
       {"--script", "ahead user month backup freeze freeze backup restore-1 freeze restore-2"});

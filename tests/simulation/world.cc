@@ -3,6 +3,7 @@
 #include "engine/base/check.h"
 #include "engine/base/log_sink.h"
 #include "engine/base/thread.h"
+#include "engine/memory/key_value.h"
 #include "projections/lineage.h"
 #include "schemas/streams.h"
 
@@ -39,8 +40,11 @@ void World::Run(std::uint64_t seed, const std::string& script, Story& story) {
     database_.required_level = 0;
   }
   database_.StartFrom(database_.AddEmpty());
+  const engine::CheckpointOptions checkpoints = ChooseCheckpoints();
   for (const char* name : {"a", "b", "c"}) {
-    replicas_.emplace_back(name, ".", database_, checker_, story).Start();
+    Replica& replica = replicas_.emplace_back(name, ".", database_, checker_, story);
+    replica.settings.checkpoints = checkpoints;
+    replica.Start();
   }
   Settle(seconds(10));
   first_ = &database_.head();
@@ -146,6 +150,28 @@ void World::ChooseDisasters() {
   disasters_ = {&World::Restore};
   for (std::uint64_t more = 2 + Below(8); more > 0; --more) {
     disasters_.push_back(kDisasters.at(Below(kDisasters.size())));
+  }
+}
+
+// The streams of a run are far too short for the defaults.
+engine::CheckpointOptions World::ChooseCheckpoints() {
+  if (OneIn(2)) {
+    return {};
+  }
+  story_->Tell("a few rows are enough for a checkpoint");
+  disasters_.push_back(&World::SpoilCheckpoints);
+  return {.rows = 1 + Below(3), .audit_rows = 1 + Below(4), .interval = milliseconds(200)};
+}
+
+void World::SpoilCheckpoints() {
+  const Node& other = database_.nodes()[Below(database_.nodes().size())];
+  story_->Tell(absl::StrFormat("checkpoints come from #%d, some of them damaged", other.number));
+  engine::memory::RowKeyValue rows(database_.current());
+  for (auto [key, row] : RowTable(*other.table)) {
+    if (key.key.starts_with("halo/checkpoint/")) {
+      row.value[Below(row.value.size())] ^= OneIn(8) ? 1 : 0;
+      rows.Put(key.key, row.value, std::nullopt, engine::Deadline::Infinite()).IgnoreError();
+    }
   }
 }
 

@@ -29,6 +29,7 @@ class World {
   bool IsOnOwnStore() const { return database_.head().root == first_->root; }
   void Work(std::uint64_t requests);
   void ChooseDisasters();
+  engine::CheckpointOptions ChooseCheckpoints();
   void Strike();
   void Repair(bool repairs_all);
   // Returns whether all replicas that can reach the store have come to serve it.
@@ -42,6 +43,7 @@ class World {
   void Restore();
   void GoBack();
   void SwapStore();
+  void SpoilCheckpoints();
   void EndProcess();
   void DisturbNetwork();
   void JumpClock();

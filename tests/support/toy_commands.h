@@ -48,6 +48,9 @@ class ToyWork {
   // The number of keys that start with `prefix`.
   std::size_t Count(const std::string& prefix);
   void Put(const std::string& key, const std::string& value);
+  // These two are for other streams. The caller keeps the footprint.
+  const engine::DecideContext& context() const { return context_; }
+  std::vector<engine::RecordDraft>& records() { return proposal_.records; }
   engine::Proposal proposal() && { return std::move(proposal_); }
 
  private:

@@ -27,7 +27,8 @@ absl::Status WriteLoginsAfter(const ConsoleCall& call, const std::string& user,
     spellings.insert(device->user()->str());
   }
   Store& store = call.host.store;
-  const engine::ViewPtr audit = store.audit().Last();
+  ASSIGN_OR_RETURN(const engine::ViewPtr audit,
+                   store.audit().AwaitBackfill(call.request.deadline()));
   std::map<engine::Position, engine::AuditEntry, std::greater<>> logins;
   std::string damage;
   for (const std::string& spelling : spellings) {

@@ -64,6 +64,9 @@ absl::StatusOr<std::vector<ExportedEntry>> ReadChainAfter(AuditCursor cursor, in
                                                           engine::Journal& journal) {
   RETURN_IF_ERROR(audit.Whole());
   const engine::StreamView& stream = *audit.Find(schemas::kAuditStream);
+  if (GUARD_AGAINST("export.partial", stream.is_partial)) {
+    return engine::BackfillError();
+  }
   const auto& trail = static_cast<const projections::AuditTrail&>(*stream.image);
   if (cursor.seq == 0) {
     cursor = {trail.cut().through, trail.cut().through_hash};

@@ -9,6 +9,8 @@
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 #include "engine/base/utf8.h"
+#include "projections/fleet/host_renewals.h"
+#include "projections/stream_rows.h"
 
 namespace api {
 namespace {
@@ -25,19 +27,11 @@ std::vector<const schemas::Device*> OldestFirst(std::vector<const schemas::Devic
 // Reads the earlier reports from the journal. Blocks.
 absl::Status WriteReportHistory(engine::Journal& journal, const projections::HostEntry& host,
                                 engine::Deadline deadline, JsonWriter& json) {
-  WriteHostReport(host.table(), json);
-  const std::uint64_t newest = host.table().number();
-  for (std::uint64_t back = 1; back <= newest && back < projections::kReportsKept; ++back) {
-    const engine::Position position = host.slots.at((newest - back) % projections::kReportsKept);
-    ASSIGN_OR_RETURN(const auto rows,
-                     journal.ReadStream(projections::Reports::kStream, position, 1, deadline));
-    // The report may have been replaced and compacted since the view was taken.
-    if (!rows.empty() && rows[0].position == position) {
-      ASSIGN_OR_RETURN(const auto* report, schemas::DecodeAs<schemas::HostReport>(rows[0].payload));
-      WriteHostReport(*report, json);
-    }
-  }
-  return absl::OkStatus();
+  const auto read = [&](engine::Position position) {
+    return projections::ReadRowAt(journal, projections::Reports::kStream, position, deadline);
+  };
+  return ReadHostHistory(host, read,
+                         [&json](const auto& report) { WriteHostReport(report, json); });
 }
 
 void WritePostureIfAsked(const Fleet& fleet, const Call& call, const FleetView& state,

@@ -4,6 +4,7 @@
 #include "api/dispatch/leader_job.h"
 #include "api/server/maintenance/compaction_lag.h"
 #include "api/server/maintenance/order_time.h"
+#include "engine/runtime/checkpoint_monitor.h"
 #include "projections/expiry.h"
 
 namespace api {
@@ -55,6 +56,9 @@ std::vector<Flag> MaintenanceCapability::Flags() {
         "how long replicas wait before replacing a lost leader; the same on all replicas (15s)"},
        DurationIn(compaction.lease_ttl, "1s", "1h")},
       {{"confirm-time", "", "", "TIME", kConfirmTimeHelp}, ConfirmedTimeTo(confirmed_time)},
+      {{"checkpoints", "", "", "BOOL",
+        "false: write no checkpoints, and read every record before serving (true)"},
+       SwitchTo(checkpoints.enabled)},
   };
 }
 
@@ -79,6 +83,13 @@ void MaintenanceCapability::Install(Host& host) const {
     AddLeader(compactor.elector(), samples);
     AddClockSkew(compactor.clock_skew(), samples);
   });
+  if (const engine::CheckpointMonitor* monitor = host.store.runtime().checkpoints()) {
+    host.metrics.emplace_back([monitor](Samples& samples) {
+      samples.Gauge("halo_checkpoint_faults",
+                    "Streams in which a damaged old row or a wrong checkpoint was found.",
+                    static_cast<double>(monitor->faults()));
+    });
+  }
 }
 
 }  // namespace api

@@ -1,4 +1,5 @@
-// Background work on the store: compaction, removal of expired rows, and a check of its clock.
+// Background work on the store: compaction, checkpoints, removal of expired rows, and a check of
+// its clock.
 
 #pragma once
 
@@ -12,6 +13,7 @@ struct MaintenanceCapability {
   engine::CompactionOptions compaction = {.retentions =
                                               *engine::ParseRetentions(schemas::Streams(), "")};
   std::optional<engine::Timestamp> confirmed_time = {};
+  engine::CheckpointOptions checkpoints = {};
 
   std::vector<Flag> Flags();
   void Install(Host& host) const;

@@ -17,7 +17,17 @@ namespace api {
 namespace {
 
 // A device has its reports, its own record, a revocation, a sighting and a lost write.
-constexpr std::size_t kMostRecordsOfOneRemoval = projections::kReportsKept + 4;
+constexpr std::size_t kMostRecordsOfOneRemoval =
+    projections::kReportsKept + projections::kHostRenewalsKept + 4;
+
+// `payload` is a host's report or renewal.
+absl::StatusOr<std::int64_t> LatestArrivalIn(const engine::Payload& payload) {
+  if (const auto report = schemas::DecodeAs<schemas::HostReport>(payload); report.ok()) {
+    return (*report)->received_at();
+  }
+  ASSIGN_OR_RETURN(const auto renewal, schemas::DecodeHostRenewal(payload));
+  return std::ranges::max(renewal.repeats, {}, &schemas::HostRepeat::received_at).received_at;
+}
 
 engine::Deadline SweepDeadline() {
   return engine::Deadline::After(std::chrono::seconds(5));
@@ -85,9 +95,10 @@ struct RetentionSweep::Plan {
              GUARD("retention.since-expiry",
                    projections::HasExpired(device->table(), CutoffOf(now, options.devices)))));
   }
-  bool IsDue(const schemas::HostReport& newest) const {
+  bool IsDue(const schemas::HostReport& newest) const { return IsReportDue(newest.received_at()); }
+  bool IsReportDue(std::int64_t received_at) const {
     return GUARD("retention.silent-hosts",
-                 newest.received_at() <= CutoffOf(now, options.fleet_reports).micros);
+                 received_at <= CutoffOf(now, options.fleet_reports).micros);
   }
   // An imported request may lack the time of its decision.
   bool IsDue(const schemas::AccessRequest& request) const {
@@ -112,7 +123,8 @@ struct RetentionSweep::Plan {
   // of rows never fall. An imported row is young too, so the host's other reports decide then.
   absl::StatusOr<bool> AreAllReportsDue(const projections::HostEntry& host,
                                         engine::Journal& journal) const {
-    auto positions = host.slots;
+    std::vector<engine::Position> positions(host.slots.begin(), host.slots.end());
+    positions.insert(positions.end(), host.renewals.slots.begin(), host.renewals.slots.end());
     std::ranges::sort(positions, std::greater<>());
     for (const engine::Position position : positions) {
       if (position == engine::Position::kBeforeFirst) {
@@ -127,9 +139,8 @@ struct RetentionSweep::Plan {
                 rows.front().at <= CutoffOf(now, options.fleet_reports))) {
         break;
       }
-      ASSIGN_OR_RETURN(const auto report,
-                       schemas::DecodeAs<schemas::HostReport>(rows.front().payload));
-      if (!IsDue(*report)) {
+      ASSIGN_OR_RETURN(const std::int64_t received_at, LatestArrivalIn(rows.front().payload));
+      if (!IsReportDue(received_at)) {
         return false;
       }
     }

@@ -87,6 +87,36 @@ TEST_F(ServerTest, IsHealthyAndReady) {
   EXPECT_EQ(Get("/readyz").body, R"({"status":"ok"})");
 }
 
+TEST_F(ServerTest, ReadinessShowsTheProgressOfAStart) {
+  Start();
+  ASSERT_OK(HttpClient("http://" + server_->address())
+                .Post(kClusters, R"({"kind":"Cluster","name":"first","spec":{}})"));
+  ASSERT_OK_AND_ASSIGN(server_,
+                       Server::Listen({.listen = "127.0.0.1:0", .health_listen = "127.0.0.1:0"}));
+  EXPECT_THAT(Get("/readyz").body, HasSubstr(R"("reason":"the server is starting",)"));
+
+  // The audit is replayed after the other streams.
+  const Gate gate;
+  engine_.SetOnRows([wait = gate.Hook()](const std::vector<engine::Record>& rows) {
+    if (!rows.empty() && rows[0].stream == schemas::kAuditStream) {
+      wait().IgnoreError();
+    }
+  });
+  engine::Thread start("start", [this] { EXPECT_OK(server_->Serve(engine_)); });
+  gate.WaitForCaller();
+  for (const std::string& address : {server_->address(), server_->health_address()}) {
+    EXPECT_EQ(Get("/healthz", address).status, 200);
+    const HttpResponse readiness = Get("/readyz", address);
+    EXPECT_EQ(readiness.status, 503);
+    EXPECT_THAT(readiness.body,
+                testing::ContainsRegex(
+                    R"("reason":"the server is starting: replayed [1-9] of about [1-9] records")"));
+  }
+  gate.Open();
+  start.Join();
+  EXPECT_TRUE(Becomes(200));
+}
+
 TEST_F(ServerTest, IsHealthyButNotReadyWithoutItsStore) {
   Start();
   ASSERT_TRUE(Becomes(200));

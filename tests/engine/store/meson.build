@@ -1,7 +1,7 @@
 late_exit = executable('late_exit', files('late_exit.cc'),
   override_options: unoptimised, dependencies: store_dep)
 store_test = executable('store_test',
-  files('history_test.cc', 'job_test.cc',
+  files('history_test.cc', 'job_test.cc', 'quick_open_test.cc',
   'lineage_test.cc', 'open_test.cc', 'subscription_test.cc', 'write_test.cc'),
   runtime_cases,
   override_options: unoptimised,

@@ -108,7 +108,7 @@ void Checker::CheckAfterFailOver(const support::PostgresCluster& promoted) {
   SetCut("on the promoted standby");
   engine::postgres::Options options;
   options.url = site_.url();
-  const auto store = engine::postgres::Open(support::Streams(), options);
+  const auto store = engine::postgres::Open(SweptStreams(), options);
   if (!store.ok()) {
     return Fail("the store does not open, " + store.status().ToString());
   }

@@ -1,7 +1,8 @@
 sweep_test = executable('sweep_test',
   files('checker.cc', 'cutter.cc', 'network_cuts.cc', 'replica.cc', 'site.cc', 'standby_cuts.cc',
-        'sweep_test.cc', 'work.cc'),
+        'sweep_test.cc', 'work.cc', 'checkpoint_work.cc'),
   override_options: unoptimised,
-  dependencies: [engine_support_dep, postgres_support_dep, engine_postgres_dep])
+  dependencies: [engine_support_dep, postgres_support_dep, engine_postgres_dep,
+                 projections_dep, runtime_dep])
 test('sweep', sweep_test, protocol: 'gtest', suite: 'nemesis', is_parallel: false, timeout: 900,
   priority: 2)

@@ -1,16 +1,24 @@
 #include "tests/nemesis/sweep/replica.h"
 
 #include "engine/base/status_macros.h"
+#include "projections/statuses/projection.h"
 
 namespace sweep {
+
+engine::Catalogue SweptStreams() {
+  engine::Catalogue streams = support::Streams();
+  streams.push_back({.id = schemas::kStatusesStream, .name = "statuses", .keyed = true});
+  return streams;
+}
 
 std::vector<std::unique_ptr<engine::Projection>> Projections(
     const std::vector<engine::StreamId>& streams) {
   std::vector<std::unique_ptr<engine::Projection>> projections;
-  projections.reserve(streams.size());
+  projections.reserve(streams.size() + 1);
   for (const engine::StreamId stream : streams) {
     projections.push_back(std::make_unique<support::ToyProjection>(stream));
   }
+  projections.push_back(std::make_unique<::projections::StatusesProjection>());
   return projections;
 }
 
@@ -26,7 +34,7 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Open(const std::string& name,
   options.streak_pause =
       std::chrono::milliseconds(50);  // A slow machine then lets few guesses expire.
   options.migration_patience = std::chrono::seconds(10);
-  ASSIGN_OR_RETURN(auto store, engine::postgres::Open(support::Streams(), options));
+  ASSIGN_OR_RETURN(auto store, engine::postgres::Open(SweptStreams(), options));
   options.url = empty_url;
   return std::unique_ptr<Replica>(new Replica(std::move(store), std::move(options)));
 }

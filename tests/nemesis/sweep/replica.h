@@ -45,7 +45,10 @@ class Replica {
   engine::Committer committer_;
 };
 
-// Returns a toy projection for each stream.
+// Returns the toy streams and `statuses`.
+engine::Catalogue SweptStreams();
+
+// Returns a toy projection for each stream, and the real one of `statuses`.
 std::vector<std::unique_ptr<engine::Projection>> Projections(
     const std::vector<engine::StreamId>& streams);
 

@@ -11,6 +11,9 @@
 #include "engine/lineage.h"
 #include "engine/postgres/barrier.h"
 #include "engine/postgres/migrate.h"
+#include "projections/statuses/facts.h"
+#include "projections/statuses/renewal.h"
+#include "projections/statuses/state.h"
 #include "tests/nemesis/sweep/site.h"
 
 namespace sweep {
@@ -71,6 +74,36 @@ absl::Status TakeLease(Site& site, Task& task) {
 absl::Status BeCurrent(Site& site, Task& /*task*/) {
   RETURN_IF_ERROR(Append(site.victim(), "filler").status());
   return Append(site.victim(), "filler").status();
+}
+
+// As in the server, a report with the stored one's time changes nothing. A replica that had missed
+// the renewal's time would store it twice.
+support::ToyBody ReportAt(const std::string& id, engine::Timestamp time) {
+  return [id, time](support::ToyWork& work) {
+    const auto& image = *engine::ImageIn<projections::StatusesImage>(work.context().view).value();
+    projections::TrackedStatuses statuses(image, work.context().footprint);
+    const auto stored = statuses.Reports(id);
+    if (stored.empty() || stored[0]->table().last_report_time() != time.micros) {
+      statuses.NoteChanged(id);
+      work.records().push_back(
+          {.stream = schemas::kStatusesStream,
+           .key = projections::ReportKey(id, "dns"),
+           .previous = stored.empty() ? engine::Position::kBeforeFirst : stored[0]->position(),
+           .flags = 0,
+           .payload = projections::EncodeReport({id, "dns", 1, {}, "{}", "", {1}, time})});
+      projections::RenewRepeated(image, work.records());
+    }
+    return "reported";
+  };
+}
+
+absl::Status ReportFirst(Site& site, Task& task) {
+  RETURN_IF_ERROR(site.victim().Commit(ReportAt(task.id, {1})).why);
+  return BeCurrent(site, task);
+}
+
+Answer RepeatReport(Replica& replica, const Task& task, Deadline deadline) {
+  return AnswerOf(replica.Commit(ReportAt(task.id, {2}), {.deadline = deadline}));
 }
 
 absl::Status LiftBarrier(Site& site, Task& /*task*/) {
@@ -168,6 +201,10 @@ std::vector<Work> JournalWork() {
        .run = Write,
        .stored = kRowsOfKey},
       {.name = "write with a key", .prepare = BeCurrent, .run = with_key, .stored = kRowsOfKey},
+      {.name = "repeated report",
+       .prepare = ReportFirst,
+       .run = RepeatReport,
+       .stored = "select count(*) from halo_journal where key = '/@'"},
       {.name = "fenced write",
        .prepare = lease_and_be_current,
        .run = fenced,
@@ -331,7 +368,7 @@ const std::vector<Work>& AllWork() {
   static const std::vector<Work> all = [] {
     std::vector<Work> joined;
     for (const auto& part : {JournalWork(), ReadingWork(), LeaseWork(), KeyValueWork(),
-                             BudgetWork(), MaintenanceWork()}) {
+                             BudgetWork(), MaintenanceWork(), CheckpointWork()}) {
       joined.insert(joined.end(), part.begin(), part.end());
     }
     return joined;

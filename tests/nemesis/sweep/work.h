@@ -43,6 +43,7 @@ struct Work {
   bool is_migration = false;   // It has no deadline, and goes to the second database.
 };
 
+std::vector<Work> CheckpointWork();
 const std::vector<Work>& AllWork();
 const Work& WorkNamed(const std::string& name);
 

@@ -45,6 +45,7 @@ class TestStore {
   const std::vector<engine::Record>& status_log() const { return status_log_; }
   const engine::Footprint& footprint() const { return footprint_; }  // Of the last judgement.
   engine::Timestamp now() const { return now_; }
+  void AllowRenewals() { may_renew_ = true; }
   void Pass(std::int64_t micros) { now_.micros += micros; }
 
   Judgement Judge(const CreateRequest& request) { return JudgeCreate(request, Context()); }
@@ -137,13 +138,16 @@ class TestStore {
  private:
   RuleContext Context() {
     footprint_ = {};
-    return {registry_, *image_, *statuses_, now_, footprint_};
+    return {registry_, *image_, *statuses_, now_, footprint_, {}, nullptr, may_renew_};
   }
   engine::Position ResourcePosition(std::string_view key) const {
     const ResourceEntry* entry = image_->Find(key);
     return entry == nullptr ? engine::Position::kBeforeFirst : entry->position();
   }
   engine::Position StatusPosition(std::string_view key) const {
+    if (const RenewalEntry* renewal = statuses_->Lookup<RenewalTable>(key)) {
+      return renewal->position();
+    }
     const std::size_t slash = key.find('/');
     if (slash == std::string_view::npos) {
       const StatusEntry* entry = statuses_->Find(key);
@@ -162,6 +166,7 @@ class TestStore {
   std::vector<engine::Record> status_log_;
   engine::Footprint footprint_;
   engine::Timestamp now_{1'780'000'000'000'000};
+  bool may_renew_ = false;
   int ids_ = 0;
 };
 

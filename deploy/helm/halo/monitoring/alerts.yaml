@@ -118,6 +118,13 @@ groups:
         annotations:
           summary: 'Compaction of the stream {{ $labels.stream }} is behind, so the store grows.'
           runbook_url: docs/operations.md#halocompactionbehind
+      - alert: HaloCheckpointFault
+        expr: 'max by (job) (halo_checkpoint_faults{job=~".+"}) > 0'
+        labels:
+          severity: critical
+        annotations:
+          summary: 'An old row of the journal is damaged, or a checkpoint was wrong.'
+          runbook_url: docs/operations.md#halocheckpointfault
       - alert: HaloOverloaded
         expr: 'rate(halo_http_refused_total{job=~".+"}[5m]) > 0'
         for: 10m

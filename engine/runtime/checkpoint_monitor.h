@@ -1,0 +1,33 @@
+// CheckpointMonitor runs the CheckpointWriter while this replica holds its lease. On every replica
+// it looks for the faults that a writer has reported, and replays the streams that they concern.
+
+#pragma once
+
+#include "engine/runtime/runtime.h"
+
+namespace engine {
+
+// Thread-safe. It works on its own threads, and asks the store nothing while all streams are short.
+class CheckpointMonitor {
+ public:
+  // `runtime` must outlive the object.
+  CheckpointMonitor(Runtime& runtime, std::vector<StreamId> streams, CheckpointOptions options,
+                    Duration lease_ttl);
+
+  // Returns how many streams have a reported fault.
+  std::size_t faults() const { return faults_; }
+
+ private:
+  bool HasWork() const;
+  void Lead(Term& term);
+  absl::Status ReplayFaultyStreams();
+
+  Runtime& runtime_;
+  const std::vector<StreamId> streams_;
+  const CheckpointOptions options_;
+  std::atomic<std::size_t> faults_ = 0;
+  Ticker ticker_;
+  Elector elector_;
+};
+
+}  // namespace engine

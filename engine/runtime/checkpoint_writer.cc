@@ -1,0 +1,148 @@
+#include "engine/runtime/checkpoint_writer.h"
+
+#include <algorithm>
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "engine/stream_name.h"
+
+namespace engine {
+namespace {
+
+constexpr Duration kVerifyInterval = std::chrono::hours(24);
+constexpr Duration kRetryAfterFault = std::chrono::minutes(10);
+constexpr std::uint64_t kLiveRowsPerNewRow = 10;
+
+}  // namespace
+
+CheckpointWriter::CheckpointWriter(Journal& journal, KeyValue& rows, std::vector<StreamId> streams,
+                                   std::uint64_t least_rows, Pause pause)
+    : journal_(journal),
+      store_(rows),
+      streams_(std::move(streams)),
+      least_rows_(std::max<std::uint64_t>(least_rows, 1)),
+      pause_(std::move(pause)) {}
+
+absl::StatusOr<CheckpointIndex> CheckpointWriter::ReadIndexOrNone() const {
+  absl::StatusOr<CheckpointIndex> index = store_.ReadIndex();
+  if (absl::IsDataLoss(index.status())) {
+    index = CheckpointIndex();
+  }
+  return index;
+}
+
+absl::Status CheckpointWriter::Run() {
+  std::erase_if(passes_, [](const auto& pass) { return pass.second.expiry.HasPassed(); });
+  ASSIGN_OR_RETURN(index_, ReadIndexOrNone());
+  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails,
+                   journal_.Tails(Deadline::After(std::chrono::seconds(5))));
+  for (const StreamTail& tail : tails) {
+    if (std::ranges::count(streams_, tail.stream) == 0) {
+      continue;
+    }
+    Pass& pass =
+        passes_
+            .try_emplace(tail.stream, Pass{LiveRows(tail.stream), Deadline::After(kVerifyInterval)})
+            .first->second;
+    absl::Status status = pass.has_fault ? absl::OkStatus() : RunStream(tail, pass);
+    if (absl::IsDataLoss(status)) {
+      status = Report(tail.stream, status, pass);
+    }
+    if (absl::IsAborted(status)) {
+      passes_.erase(tail.stream);
+    } else if (!status.ok()) {
+      return status;
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckpointWriter::RunStream(const StreamTail& tail, Pass& pass) {
+  if (pass.rows.cursor().position > tail.position) {
+    return absl::AbortedError("the stream has become shorter");
+  }
+  if (const auto stored = index_.find(tail.stream); stored == index_.end()) {
+    pass.checked.reset();
+    pass.usable = {};
+  } else if (stored->second != pass.checked) {
+    RETURN_IF_ERROR(Verify(tail, stored->second, pass));
+    pass.checked = stored->second;
+  }
+  const Floor base = std::ranges::max(pass.usable, tail.floor, {}, &Floor::position);
+  const std::uint64_t due = std::max(least_rows_, base.rows / kLiveRowsPerNewRow);
+  return Raw(tail.position) >= Raw(base.position) + due ? Write(tail, pass) : absl::OkStatus();
+}
+
+// A checkpoint that starts refuse by themselves is no fault. It is only replaced.
+absl::Status CheckpointWriter::Verify(const StreamTail& tail, const CheckpointHead& head,
+                                      Pass& pass) {
+  pass.usable = head == pass.written ? head.floor : Floor();
+  const Position end = head.floor.position;
+  if (head == pass.written || end < tail.floor.position || end > tail.position) {
+    return absl::OkStatus();
+  }
+  const absl::StatusOr<StreamCheckpoint> stored = store_.Read(tail.stream, head);
+  if (!stored.ok()) {
+    return absl::IsDataLoss(stored.status()) ? absl::OkStatus() : stored.status();
+  }
+  if (GUARD_AGAINST("checkpoint.replaced", pass.rows.cursor().position > end)) {
+    pass.rows = LiveRows(tail.stream);
+  }
+  RETURN_IF_ERROR(ReadTo(end, pass.rows));
+  if (!GUARD("checkpoint.other-branch", pass.rows.cursor().digest == head.floor.digest)) {
+    return absl::OkStatus();
+  }
+  if (!GUARD("checkpoint.recomputed", *stored == pass.rows.MakeCheckpoint())) {
+    return absl::DataLossError(
+        absl::StrFormat("the checkpoint at position %d does not name the live rows", Raw(end)));
+  }
+  pass.usable = head.floor;
+  Log(Severity::kInfo, "verified a checkpoint",
+      {{"stream", NameInCatalogue(journal_.catalogue(), tail.stream)}, {"position", Raw(end)}});
+  return absl::OkStatus();
+}
+
+absl::Status CheckpointWriter::Write(const StreamTail& tail, Pass& pass) {
+  RETURN_IF_ERROR(ReadTo(tail.position, pass.rows));
+  const StreamCheckpoint checkpoint = pass.rows.MakeCheckpoint();
+  ASSIGN_OR_RETURN(const CheckpointHead head, store_.WritePositions(checkpoint, index_));
+  pass.written = index_[tail.stream] = head;
+  RETURN_IF_ERROR(store_.WriteIndex(index_));
+  Log(Severity::kInfo, "wrote a checkpoint",
+      {{"stream", NameInCatalogue(journal_.catalogue(), tail.stream)},
+       {"position", Raw(checkpoint.floor.position)},
+       {"tx", Raw(pass.rows.tx())},
+       {"rows", checkpoint.floor.rows}});
+  return absl::OkStatus();
+}
+
+absl::Status CheckpointWriter::ReadTo(Position end, LiveRows& rows) {
+  while (rows.cursor().position < end) {
+    const Duration start = SystemClock().SinceBoot();
+    RETURN_IF_ERROR(rows.Read(journal_, end, [this] { return pause_({}); }));
+    // A longer pause would let compaction pass the cursor.
+    const Duration took = SystemClock().SinceBoot() - start;
+    if (!pause_(std::min<Duration>(took, std::chrono::seconds(1)))) {
+      return absl::CancelledError("the term has ended");
+    }
+  }
+  return absl::OkStatus();
+}
+
+// The checkpoint goes only after the report, so that another writer finds the fault again.
+absl::Status CheckpointWriter::Report(StreamId stream, const absl::Status& fault, Pass& pass) {
+  Log(Severity::kError, "the verification of a stream failed",
+      {{"stream", NameInCatalogue(journal_.catalogue(), stream)}, {"why", MessageOf(fault)}});
+  pass = {LiveRows(stream), Deadline::After(kRetryAfterFault)};
+  RETURN_IF_ERROR(store_.ReportFault(stream));
+  index_.erase(stream);
+  RETURN_IF_ERROR(store_.WriteIndex(index_));
+  pass.has_fault = true;
+  return absl::OkStatus();
+}
+
+}  // namespace engine
