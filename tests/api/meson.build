@@ -18,3 +18,4 @@ foreach name, folders : {
 endforeach
 
 subdir('cases')
+subdir('renewals')

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <map>
+#include <set>
 
 #include <absl/strings/str_format.h>
 
@@ -12,6 +13,7 @@
 #include "engine/memory/memory.h"
 #include "projections/statuses/renewal.h"
 #include "tests/api/feed/feed_fixture.h"
+#include "tests/api/renewals/sql_copies.h"
 #include "tests/support/clocks.h"
 #include "tests/support/seeded_random.h"
 
@@ -102,6 +104,18 @@ struct Twin {
         projections::IsRenewal);
   }
 
+  std::set<std::string> MirrorAndExport() {
+    SqlCopies& tables = copies ? *copies : copies.emplace();
+    EXPECT_OK(tables.Update(server->store()));
+    std::set<std::string> rows;
+    for (const std::string& row : tables.Rows()) {
+      rows.insert(Named(row));
+    }
+    EXPECT_FALSE(rows.empty());
+    return rows;
+  }
+
+  std::optional<SqlCopies> copies;
   std::unique_ptr<engine::Engine> store;
   std::unique_ptr<api::Server> server;
   std::map<std::string, std::string> ids;
@@ -306,6 +320,9 @@ TEST_F(RenewalTwinsTest, RandomRequestsGetTheSameAnswersEventsAndEarlierStates) 
     for (auto& watches : live) {
       watches[1].Poll();
     }
+    if (random.Below(10) == 0) {
+      EXPECT_EQ(renewing_.MirrorAndExport(), whole_.MirrorAndExport());
+    }
   }
   Create("end");
   for (auto& [expected, watch] : live) {
@@ -315,7 +332,9 @@ TEST_F(RenewalTwinsTest, RandomRequestsGetTheSameAnswersEventsAndEarlierStates) 
   for (const std::size_t floor : {std::size_t{0}, 40 + random.Below(60)}) {
     if (floor > 0) {
       CompactAndRestart(floor);
+      renewing_.copies.reset();
     }
+    EXPECT_EQ(renewing_.MirrorAndExport(), whole_.MirrorAndExport());
     for (std::size_t at = floor; at < whole_.points.size(); at += 1 + random.Below(12)) {
       CompareEarlierState(at);
     }
