@@ -28,18 +28,17 @@ Answer StartFromCheckpoint(Replica& replica, const Task& task, engine::Deadline 
   return stream.health.ok() && stream.position >= task.position ? Answer::kSuccess : Answer::kStale;
 }
 
-// The sum names the task. Whatever an earlier attempt has left must be readable.
+// Tasks overwrite each other's index, so each one saves the positions of a stream of its own.
+// Whatever an earlier attempt has left must be readable.
 Answer SaveCheckpoint(Replica& replica, const Task& task, engine::Deadline deadline) {
   const engine::CheckpointStore store(replica.store().key_value(), deadline);
   const engine::Position first{1};
-  const engine::StreamCheckpoint checkpoint{
-      support::kThings,
-      {first, {}, 1, engine::ReadU64(engine::Sha256Of(task.id))},
-      {{first, first}}};
+  const engine::StreamId stream{engine::ReadU32(engine::Sha256Of(task.id)) & 0xffffff};
+  const engine::StreamCheckpoint checkpoint{stream, {first, {}, 1}, {{first, first}}};
   const auto save = [&]() -> absl::Status {
-    ASSIGN_OR_RETURN(engine::CheckpointIndex index, store.ReadIndex());
-    ASSIGN_OR_RETURN(index[support::kThings], store.WritePositions(checkpoint, index));
-    return store.WriteIndex(index);
+    RETURN_IF_ERROR(store.ReadIndex().status());
+    ASSIGN_OR_RETURN(const engine::CheckpointHead head, store.WritePositions(checkpoint, {}));
+    return store.WriteIndex({{stream, head}});
   };
   const absl::Status saved = save();
   if (absl::IsDataLoss(saved)) {
@@ -51,18 +50,17 @@ Answer SaveCheckpoint(Replica& replica, const Task& task, engine::Deadline deadl
 }  // namespace
 
 std::vector<Work> CheckpointWork() {
-  return {
-      {.name = "start from a checkpoint",
-       .prepare = PrepareCheckpoint,
-       .run = StartFromCheckpoint,
-       .stored = "select count(*) from halo_journal where record = '@'",
-       .is_read = true},
-      {.name = "checkpoint",
-       .prepare = PrepareCheckpoint,
-       .run = SaveCheckpoint,
-       .stored =
-           "select count(*) from halo_kv where position(substr(sha256('@'), 1, 8) in value) > 0",
-       .is_lasting = false}};
+  return {{.name = "start from a checkpoint",
+           .prepare = PrepareCheckpoint,
+           .run = StartFromCheckpoint,
+           .stored = "select count(*) from halo_journal where record = '@'",
+           .is_read = true},
+          {.name = "checkpoint",
+           .prepare = PrepareCheckpoint,
+           .run = SaveCheckpoint,
+           .stored = "select count(*) from halo_kv, sha256('@') h where key = "
+                     "format('halo/checkpoint/1/%s/0/0',"
+                     " get_byte(h, 0) + 256 * get_byte(h, 1) + 65536 * get_byte(h, 2))::bytea"}};
 }
 
 }  // namespace sweep
