@@ -75,7 +75,7 @@ class Follower {
 
   // Folds a partial stream from its start, beside the door, and then replaces its image. If the old
   // rows do not lead to the known ones, the stream is rebuilt. Blocks, and fails as Refold does.
-  // Call both from one thread.
+  // One call at a time; Refold may run beside it.
   absl::Status Backfill(Journal& journal, Deadline deadline,
                         const std::atomic<bool>* cancelled = nullptr);
   // Returns the first view without a partial stream. Blocks; fails with BackfillError().

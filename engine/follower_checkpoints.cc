@@ -102,6 +102,7 @@ absl::Status Follower::Backfill(Journal& journal, Deadline deadline,
   const Duration start = SystemClock().SinceBoot();
   std::vector<std::unique_ptr<Projection>> whole;
   Tx through = Tx::kBeforeFirst;
+  const std::uint64_t changes = history_changes();
   {
     const MutexLock lock(door_);
     const auto partial = std::ranges::find(streams_, true, &Followed::is_partial);
@@ -113,19 +114,21 @@ absl::Status Follower::Backfill(Journal& journal, Deadline deadline,
     partial->during_backfill.emplace();
   }
   const StreamId stream = whole.front()->stream();
-  const auto is_partial = [&] { return view()->Find(stream)->is_partial; };
+  const auto is_wanted = [&] {
+    return view()->Find(stream)->is_partial && history_changes() == changes;
+  };
   Follower aside(std::move(whole));
   std::atomic<bool> is_needless = false;
   aside.cancelled_ = &is_needless;
   aside.logs_stops_ = false;
   absl::Status status = aside.Replay(journal, through, deadline, [&](std::uint64_t /*rows*/) {
-    is_needless = (cancelled != nullptr && *cancelled) || !is_partial();
+    is_needless = (cancelled != nullptr && *cancelled) || !is_wanted();
   });
   {
     const MutexLock lock(door_);
     const MutexLock aside_lock(aside.door_);
     Followed& ours = *Find(stream);
-    if (!ours.is_partial) {
+    if (!GUARD("backfill.same-state", ours.during_backfill.has_value())) {
       return absl::OkStatus();  // It was forgotten meanwhile.
     }
     status = status.ok() ? EndBackfill(ours, aside) : status;
@@ -147,7 +150,7 @@ absl::Status Follower::Backfill(Journal& journal, Deadline deadline,
   if (!GUARD("backfill.restore-is-no-damage", false)) {
     RETURN_IF_ERROR(ConfirmHistory(journal, *this, deadline));
   }
-  if (is_partial()) {
+  if (is_wanted()) {
     Rebuild({&stream, 1}, WithReason(Reason::kAuditUnavailable, status));
   }
   return absl::OkStatus();

@@ -17,6 +17,7 @@ Rebuilder::Rebuilder(Journal& journal, Follower& follower, RebuilderOptions opti
     state->changed.SignalAll();
   });
   thread_ = Thread("rebuild", [this] { RebuildUntilStopped(); });
+  backfill_thread_ = Thread("backfill", [this] { BackfillUntilStopped(); });
 }
 
 Rebuilder::~Rebuilder() {
@@ -27,14 +28,15 @@ Rebuilder::~Rebuilder() {
   }
   state_->changed.SignalAll();
   thread_.Join();
+  backfill_thread_.Join();
 }
 
-bool Rebuilder::WaitForWanted() {
+bool Rebuilder::WaitFor(bool State::* wanted) {
   MutexLock lock(state_->mutex);
-  while (!state_->wanted && !state_->stopping) {
+  while (!(*state_.*wanted) && !state_->stopping) {
     state_->changed.Wait(state_->mutex);
   }
-  state_->wanted = false;
+  *state_.*wanted = false;
   return !state_->stopping;
 }
 
@@ -46,22 +48,22 @@ bool Rebuilder::Pause(Duration time) {
   return !state_->stopping;
 }
 
-// A stream that is forgotten meanwhile is no longer partial, which ends this.
-void Rebuilder::Backfill() {
-  while (!state_->cancelled &&
-         std::ranges::any_of(follower_.view()->streams, &StreamView::is_partial)) {
-    const absl::Status status =
-        follower_.Backfill(journal_, Deadline::After(options_.timeout), &state_->cancelled);
-    if (!status.ok() && Pause(options_.retry_interval)) {
-      Log(Severity::kWarning, "reading the older rows failed, trying again",
-          {{"error", status.ToString()}});
+void Rebuilder::BackfillUntilStopped() {
+  while (WaitFor(&State::backfill_wanted)) {
+    while (!state_->cancelled &&
+           std::ranges::any_of(follower_.view()->streams, &StreamView::is_partial)) {
+      const absl::Status status =
+          follower_.Backfill(journal_, Deadline::After(options_.timeout), &state_->cancelled);
+      if (!status.ok() && Pause(options_.retry_interval)) {
+        Log(Severity::kWarning, "reading the older rows failed, trying again",
+            {{"error", status.ToString()}});
+      }
     }
   }
 }
 
 void Rebuilder::RebuildUntilStopped() {
-  Backfill();
-  while (WaitForWanted()) {
+  while (WaitFor(&State::wanted)) {
     const auto jitter = static_cast<std::uint64_t>(options_.max_jitter.count());
     bool go_on = Pause(Duration(jitter == 0 ? 0 : random_.Below(jitter)));
     while (go_on) {
@@ -76,7 +78,9 @@ void Rebuilder::RebuildUntilStopped() {
     if (go_on && options_.refolded) {
       options_.refolded();
     }
-    Backfill();
+    const MutexLock lock(state_->mutex);
+    state_->backfill_wanted = true;
+    state_->changed.SignalAll();
   }
 }
 

@@ -3,7 +3,8 @@
 // After Follower::Rebuild it waits a moment (all replicas see a changed history at once, and need
 // not read it at once), refolds what was forgotten, and calls `refolded`, which should see to it
 // that news is asked for: the streams are shown again with the next whole cut. A store that cannot
-// be read is asked again, for as long as it takes. It also runs Follower::Backfill.
+// be read is asked again, for as long as it takes. A second thread runs Follower::Backfill, so
+// that one which hangs on a lost server delays no rebuild.
 
 #pragma once
 
@@ -30,7 +31,7 @@ struct RebuilderOptions {
   std::function<void()> refolded = {};
 };
 
-// Has a thread of its own. The follower must outlive it, and whatever `refolded` uses.
+// Has threads of its own. The follower must outlive it, and whatever `refolded` uses.
 class Rebuilder {
  public:
   Rebuilder(Journal& journal, Follower& follower, RebuilderOptions options,
@@ -46,13 +47,14 @@ class Rebuilder {
     Mutex mutex;
     CondVar changed;
     bool wanted ABSL_GUARDED_BY(mutex) = false;
+    bool backfill_wanted ABSL_GUARDED_BY(mutex) = true;
     bool stopping ABSL_GUARDED_BY(mutex) = false;
     std::atomic<bool> cancelled = false;
   };
 
   void RebuildUntilStopped();
-  bool WaitForWanted();
-  void Backfill();
+  void BackfillUntilStopped();
+  bool WaitFor(bool State::* wanted);
   // False: it is time to end.
   bool Pause(Duration time);
 
@@ -62,6 +64,7 @@ class Rebuilder {
   Random& random_;
   const std::shared_ptr<State> state_ = std::make_shared<State>();
   Thread thread_;
+  Thread backfill_thread_;
 };
 
 }  // namespace engine

@@ -151,6 +151,7 @@ absl::Status CommitDetach(engine::Engine& engine, const engine::Proposal& propos
   RETURN_IF_ERROR(is_locked ? replicas.Check() : replicas.Watch());
   StoreOptions options;
   options.heartbeat.replica = replicas.own_name();
+  options.checkpoints.enabled = false;  // A damaged store must not be detached.
   ASSIGN_OR_RETURN(const auto store, Store::Open(engine, projections::MainProjections(),
                                                  projections::AuditProjections(), options));
   RETURN_IF_ERROR(store->runtime().StreamHealth());

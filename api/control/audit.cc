@@ -4,7 +4,6 @@
 #include "api/common/json.h"
 #include "api/control/audit_page.h"
 #include "api/control/handlers.h"
-#include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "schemas/streams.h"
 
@@ -32,12 +31,6 @@ Response ShowPage(const AuditPage& page) {
   return response;
 }
 
-absl::StatusOr<engine::ViewPtr> AwaitWholeAudit(Store& store, engine::Deadline deadline) {
-  ASSIGN_OR_RETURN(engine::ViewPtr audit, store.audit().AwaitBackfill(deadline));
-  RETURN_IF_ERROR(audit->Whole());
-  return audit;
-}
-
 }  // namespace
 
 std::optional<Response> CheckAuditQuery(const Call& call) {
@@ -50,17 +43,13 @@ ReadAnswer ListAudit(ControlSetup setup, Store& store, AuditMonitor& monitor, co
   return [&store, &monitor, view, request = call.request,
           serves_fleet = setup.ServesFleet(call)](const auto& /*gone*/) {
     const AuditQuery query = *ParseAuditQuery(*request);
-    const auto audit = view.ptr()->Find(schemas::kAuditStream)->is_partial
-                           ? AwaitWholeAudit(store, request->deadline())
-                           : view.ptr();
-    if (!audit.ok()) {
-      return StoreFailure(*request, audit.status());
-    }
-    auto page = ReadAuditPage(query, *(*audit)->Find(schemas::kAuditStream), store.journal(),
+    auto page = ReadAuditPage(query, *view.ptr()->Find(schemas::kAuditStream), store.journal(),
                               request->deadline());
     if (!page.ok()) {
       Response logged = StoreFailure(*request, page.status());
-      return serves_fleet ? ControlError(500, "audit log unreadable") : logged;
+      return serves_fleet && page.status() != engine::BackfillError()
+                 ? ControlError(500, "audit log unreadable")
+                 : logged;
     }
     if (QueryValue(*request, "freshness") != "cached") {
       monitor.Recheck();

@@ -191,7 +191,7 @@ void AuditMonitor::Tick() {
 
 absl::Status AuditMonitor::SealDebts() {
   const auto deadline = engine::Deadline::After(kSealTimeout);
-  RETURN_IF_ERROR(store_.audit().AwaitBackfill(engine::Deadline::After({})).status());
+  RETURN_IF_ERROR(store_.audit().LastComplete().status());
   // The damage that caused the debt may be in an entry that this replica has not verified yet.
   ASSIGN_OR_RETURN(const engine::News unread,
                    store_.journal().ReadAfter(store_.audit().Last()->cursors(), deadline));

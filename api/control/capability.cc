@@ -53,7 +53,9 @@ void InstallKillsAndAudit(Host& host, const SharedParts& shared) {
        KnownParameters{
            .single = {"limit", "since", "until", "actor", "action", "target", "verb", "about"}}},
       {Method::kGet, "/api/v1/streams", Access::kAdmin,
-       Read{bind_front(ListStreams, store), Read::Lanes::kAuditThenMain}},
+       Read{.show = bind_front(ListStreams, store),
+            .lanes = Read::Lanes::kAuditThenMain,
+            .accepts_partial_audit = true}},
   });
   host.metrics.emplace_back([&store = host.store](Samples& samples) {
     samples.Counter("halo_server_audit_append_errors_total",

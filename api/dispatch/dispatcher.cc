@@ -21,6 +21,8 @@ constexpr std::string_view kAsOf = "as_of";
 // Larger bodies are read by a worker: megabytes of JSON take the better part of a second, and for
 // that long the I/O thread would answer nobody, probes included.
 constexpr std::size_t kPreparedInPlace = std::size_t{128} << 10;
+// A request waits this long for the audit's older entries. A shutdown waits for the request.
+constexpr engine::Duration kBackfillTimeout = std::chrono::seconds(10);
 
 Response RefuseHistory(const Request& request) {
   return RefuseRequest(request, ProblemCode::kGone,
@@ -74,6 +76,7 @@ struct Dispatcher::Job {
   Responder responder;
   bool has_fetched_keys = false;
   bool has_waited_for_policy = false;
+  std::optional<engine::Deadline> backfill_deadline = {};
   // The proven view on which a gate confirmed the caller. A read needs no second catch-up.
   engine::ViewPtr confirmed = {};
 
@@ -94,6 +97,12 @@ struct Dispatcher::Job {
   bool reads_history() const {
     const auto* mutate = std::get_if<Mutate>(&route->action);
     return mutate != nullptr && mutate->reads_history;
+  }
+  // Only the audit's index can place a time at which the store's clock had been set back.
+  bool needs_audit() const {
+    return as_of ? std::holds_alternative<engine::Timestamp>(*as_of)
+                 : read() != nullptr && read()->lanes != Read::Lanes::kMain &&
+                       !read()->accepts_partial_audit;
   }
   void Refuse(Response response) {
     const auto format = route->format_error;
@@ -281,14 +290,33 @@ void Dispatcher::Start(const JobPtr& job) {
   if (const auto* blocking = std::get_if<Blocking>(&route.action)) {
     return RunBlocking(job, *blocking);
   }
+  if (job->reads_history()) {
+    return AfterBackfill(job, [this, job] { OnWorker(job, &Dispatcher::Submit); });
+  }
   if (std::holds_alternative<Mutate>(route.action)) {
-    const bool is_quick = request.body().size() <= kPreparedInPlace && !job->reads_history();
+    const bool is_quick = request.body().size() <= kPreparedInPlace;
     return is_quick ? Submit(job) : OnWorker(job, &Dispatcher::Submit);
   }
   if (auto refusal = job->ParseRead(store_)) {
     return job->Refuse(*std::move(refusal));
   }
-  return job->as_of ? OnWorker(job, &Dispatcher::ReadAsOf) : Park(job);
+  const auto read = [this, job] { job->as_of ? OnWorker(job, &Dispatcher::ReadAsOf) : Park(job); };
+  return job->needs_audit() ? AfterBackfill(job, read) : read();
+}
+
+// No thread waits. After the timeout the request goes on, and fails if it needs an older entry.
+void Dispatcher::AfterBackfill(const JobPtr& job, std::function<void()> resume) {
+  if (!job->backfill_deadline) {
+    job->backfill_deadline =
+        engine::Deadline::After(kBackfillTimeout).EarlierOf(job->request().deadline());
+  }
+  if (job->backfill_deadline->HasPassed() || job->responder.Gone() ||
+      GUARD("backfill.requests-wait", store_.audit().LastComplete().ok())) {
+    return resume();
+  }
+  store_.runtime().AfterNextLook([this, job, post = post_, resume = std::move(resume)] {
+    post([this, job, resume] { AfterBackfill(job, resume); });
+  });
 }
 
 void Dispatcher::Submit(const JobPtr& job) {
@@ -453,10 +481,7 @@ void Dispatcher::RunBlocking(const JobPtr& job, const Blocking& action) {
 }
 
 void Dispatcher::ReadAsOf(const JobPtr& job) {
-  // Only the audit's index can place a time at which the store's clock had been set back.
-  const auto audit = std::holds_alternative<engine::Timestamp>(*job->as_of)
-                         ? store_.audit().AwaitBackfill(job->request().deadline())
-                         : store_.audit().Last();
+  const auto audit = job->needs_audit() ? store_.audit().LastComplete() : store_.audit().Last();
   if (const absl::Status status = audit.ok() ? (*audit)->refusal : audit.status(); !status.ok()) {
     return job->FailRead(status);
   }

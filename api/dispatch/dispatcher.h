@@ -58,6 +58,7 @@ class Dispatcher {
   void Deny(const JobPtr& job, Denial denial);
 
   // `X-Halo-At-Least`, `as_of`, and steps that block.
+  void AfterBackfill(const JobPtr& job, std::function<void()> resume);
   void CheckCursor(const JobPtr& job);
   void CheckCursorInStore(const JobPtr& job);
   void RunBlocking(const JobPtr& job, const Blocking& action);

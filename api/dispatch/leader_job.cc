@@ -29,8 +29,10 @@ bool StillLeadsAfter(engine::Duration pause, engine::Term& term,
   return !writer.ended() && !term.WaitUntilEnded(engine::Deadline::After(pause));
 }
 
-absl::Status AwaitBackfillInTerm(const Lane& lane, const engine::Term& term) {
-  while (!lane.AwaitBackfill(engine::Deadline::After(std::chrono::milliseconds(100))).ok()) {
+absl::Status AwaitBackfillInTerm(Lane& lane, const engine::Term& term) {
+  while (!lane.follower()
+              .AwaitBackfill(engine::Deadline::After(std::chrono::milliseconds(100)))
+              .ok()) {
     if (!term.valid()) {
       return absl::CancelledError("the term has ended");
     }

@@ -38,7 +38,7 @@ bool StillLeadsAfter(engine::Duration pause, engine::Term& term,
 // ends: catch-ups need the I/O thread, which stops before background work does.
 absl::StatusOr<engine::ViewPtr> CatchUpInTerm(Lane& lane, engine::Term& term);
 // Blocks while the lane is partial, as CatchUpInTerm does. Fails with kCancelled if the term ends.
-absl::Status AwaitBackfillInTerm(const Lane& lane, const engine::Term& term);
+absl::Status AwaitBackfillInTerm(Lane& lane, const engine::Term& term);
 
 void AddLeader(const engine::Elector& elector, Samples& samples);
 

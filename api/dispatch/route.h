@@ -43,6 +43,8 @@ struct Read {
   bool is_stream = false;
   // If set, the LongRead runs here, so that it holds up no read of another route.
   Workers* pool = nullptr;
+  // Otherwise a read of the audit's lane waits until the older entries have been read.
+  bool accepts_partial_audit = false;
 };
 
 // A read that clients act on. Its catch-up must be proven (engine/proof.h); otherwise it gets 503.

@@ -90,6 +90,7 @@ absl::Status ControllerRun(const ControllerFlags& flags, Format format, std::ost
                    engine::file::Open(schemas::Streams(), {.dir = flags.data_dir}));
   StoreOptions store_options;
   store_options.snapshots.dir = flags.data_dir + "/snapshots";
+  store_options.checkpoints.enabled = false;  // This command would not verify them.
   ASSIGN_OR_RETURN(const auto store, Store::Open(*files, projections::MainProjections(),
                                                  projections::AuditProjections(), store_options));
   if (!setup.forge && !flags.no_pr) {

@@ -131,7 +131,7 @@ absl::StatusOr<std::optional<engine::Tx>> TransactionAt(Store& store, const Past
   if (time > std::max(newest, engine::SystemClock().Now())) {
     return std::nullopt;
   }
-  ASSIGN_OR_RETURN(const engine::ViewPtr audit, store.audit().AwaitBackfill(deadline));
+  ASSIGN_OR_RETURN(const engine::ViewPtr audit, store.audit().LastComplete());
   const auto trail = engine::ImageIn<projections::AuditTrail>(*audit);
   return projections::LastTxAt(store.journal(), trail.ok() ? &(*trail)->index() : nullptr, time,
                                deadline);

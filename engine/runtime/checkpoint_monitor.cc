@@ -16,14 +16,17 @@ CheckpointMonitor::CheckpointMonitor(Runtime& runtime, std::vector<StreamId> str
     : runtime_(runtime),
       streams_(std::move(streams)),
       options_(std::move(options)),
-      // Catch-ups report a store that cannot be asked.
-      ticker_("checkpoints", options_.interval, [this] { ReplayFaultyStreams().IgnoreError(); }),
       elector_(runtime.engine().leases(),
                {.lease = options_.lease,
                 .ttl = lease_ttl,
                 .on_term = std::bind_front(&Roster::AddTerm, &runtime.roster()),
                 .may_lead = [this] { return HasWork(); }},
-               [this](Term& term) { Lead(term); }) {}
+               [this](Term& term) { Lead(term); }) {
+  // Catch-ups report a store that cannot be asked.
+  const auto check = [this] { CheckFaults().IgnoreError(); };
+  check();
+  ticker_.emplace("checkpoints", options_.interval, check);
+}
 
 bool CheckpointMonitor::HasWork() const {
   const ViewPtr view = runtime_.main().follower().ViewForWriters();
@@ -48,28 +51,32 @@ void CheckpointMonitor::Lead(Term& term) {
   } while (pause(options_.interval));
 }
 
-absl::Status CheckpointMonitor::ReplayFaultyStreams() {
+// A replay would stop at a damaged row, and the denials after it would be lost with the state.
+absl::Status CheckpointMonitor::CheckFaults() {
   if (!HasWork()) {
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(const std::set<StreamId> faults,
-                   CheckpointStore(runtime_.engine().key_value()).ReadFaults());
+  const CheckpointStore store(runtime_.engine().key_value());
+  ASSIGN_OR_RETURN(auto faults, store.ReadFaults(CheckpointFault::kDamagedRow));
+  ASSIGN_OR_RETURN(const auto wrong, store.ReadFaults(CheckpointFault::kWrongCheckpoint));
+  faults.insert(wrong.begin(), wrong.end());
   faults_ = faults.size();
   Follower& follower = runtime_.main().follower();
-  for (const StreamId stream : faults) {
+  for (const StreamId stream : GUARD("checkpoint.damage-keeps-state", false) ? faults : wrong) {
     const auto is_affected = [&] {
       const ViewPtr view = follower.view();
       return view->Find(stream) != nullptr && view->Find(stream)->has_skipped_rows;
     };
-    // The report may be in a restored backup, and then the recovery needs the present state.
+    // The report may be in a restored backup, and that loss must be reported as one.
     if (is_affected()) {
       RETURN_IF_ERROR(
           ConfirmHistory(runtime_.journal(), follower, Deadline::After(std::chrono::seconds(5))));
     }
     if (GUARD_AGAINST("checkpoint.fault-reaches-all", is_affected())) {
-      Log(Severity::kError, "replaying a stream whose verification has failed",
+      Log(Severity::kError, "replaying a stream whose checkpoint was wrong",
           {{"stream", follower.StreamName(stream)}});
-      follower.Rebuild({&stream, 1}, absl::DataLossError("its verification has failed"));
+      // This hands the state to the recovery, in case the store is restored meanwhile.
+      follower.RebuildDiverged({&stream, 1});
     }
   }
   return absl::OkStatus();

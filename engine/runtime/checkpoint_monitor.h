@@ -1,5 +1,5 @@
 // CheckpointMonitor runs the CheckpointWriter while this replica holds its lease. On every replica
-// it looks for the faults that a writer has reported, and replays the streams that they concern.
+// it looks for the faults that a writer has reported, and replays what a wrong checkpoint touched.
 
 #pragma once
 
@@ -10,7 +10,7 @@ namespace engine {
 // Thread-safe. It works on its own threads, and asks the store nothing while all streams are short.
 class CheckpointMonitor {
  public:
-  // `runtime` must outlive the object.
+  // Blocks for the first look, so that no wrong state is served. `runtime` must outlive the object.
   CheckpointMonitor(Runtime& runtime, std::vector<StreamId> streams, CheckpointOptions options,
                     Duration lease_ttl);
 
@@ -20,14 +20,14 @@ class CheckpointMonitor {
  private:
   bool HasWork() const;
   void Lead(Term& term);
-  absl::Status ReplayFaultyStreams();
+  absl::Status CheckFaults();
 
   Runtime& runtime_;
   const std::vector<StreamId> streams_;
   const CheckpointOptions options_;
   std::atomic<std::size_t> faults_ = 0;
-  Ticker ticker_;
   Elector elector_;
+  std::optional<Ticker> ticker_;
 };
 
 }  // namespace engine

@@ -15,10 +15,9 @@ namespace engine {
 namespace {
 
 constexpr char kIndexKey[] = "halo/checkpoint/1/index";
-constexpr char kFaultsKey[] = "halo/checkpoint/1/faults";
 constexpr std::size_t kHeadNumbers = 8;
 constexpr std::size_t kNumberBytes = sizeof(std::uint64_t);
-constexpr Duration kFaultLifetime = std::chrono::hours(1);
+constexpr Duration kFaultLifetime = std::chrono::hours(24);
 
 Deadline RowDeadline(Deadline latest = Deadline::Infinite()) {
   return latest.EarlierOf(Deadline::After(std::chrono::seconds(5)));
@@ -27,6 +26,11 @@ Deadline RowDeadline(Deadline latest = Deadline::Infinite()) {
 std::string PartKey(StreamId stream, const CheckpointHead& head, std::size_t offset) {
   return absl::StrFormat("halo/checkpoint/1/%d/%d/%d", Raw(stream), head.slot,
                          offset / kMaxKeyValueValueBytes);
+}
+
+std::string FaultsKey(CheckpointFault kind) {
+  return kind == CheckpointFault::kDamagedRow ? "halo/checkpoint/1/damaged"
+                                              : "halo/checkpoint/1/wrong";
 }
 
 absl::Status DamagedRowError(const std::string& key) {
@@ -195,8 +199,8 @@ absl::StatusOr<CheckpointHead> CheckpointStore::WritePositions(const StreamCheck
   return head;
 }
 
-absl::StatusOr<std::set<StreamId>> CheckpointStore::ReadFaults() const {
-  ASSIGN_OR_RETURN(const std::vector<std::uint64_t> numbers, ReadNumbers(kFaultsKey));
+absl::StatusOr<std::set<StreamId>> CheckpointStore::ReadFaults(CheckpointFault kind) const {
+  ASSIGN_OR_RETURN(const std::vector<std::uint64_t> numbers, ReadNumbers(FaultsKey(kind)));
   std::set<StreamId> streams;
   for (const std::uint64_t number : numbers) {
     streams.insert(static_cast<StreamId>(number));
@@ -204,15 +208,11 @@ absl::StatusOr<std::set<StreamId>> CheckpointStore::ReadFaults() const {
   return streams;
 }
 
-absl::Status CheckpointStore::ReportFault(StreamId stream) const {
-  const auto stored = ReadNumbers(kFaultsKey);
-  if (!absl::IsDataLoss(stored.status())) {
-    RETURN_IF_ERROR(stored.status());
-  }
-  std::vector<std::uint64_t> streams = stored.value_or(std::vector<std::uint64_t>());
-  std::erase(streams, Raw(stream));
-  streams.push_back(Raw(stream));
-  return WriteNumbers(kFaultsKey, streams, kFaultLifetime);
+absl::Status CheckpointStore::WriteFaults(CheckpointFault kind,
+                                          const std::set<StreamId>& streams) const {
+  std::vector<std::uint64_t> numbers(streams.size());
+  std::ranges::transform(streams, numbers.begin(), [](StreamId stream) { return Raw(stream); });
+  return WriteNumbers(FaultsKey(kind), numbers, kFaultLifetime);
 }
 
 std::vector<StreamCheckpoint> LoadCheckpoints(const CheckpointStore& store,
@@ -224,7 +224,9 @@ std::vector<StreamCheckpoint> LoadCheckpoints(const CheckpointStore& store,
     if (index.empty()) {
       return absl::OkStatus();
     }
-    ASSIGN_OR_RETURN(const std::set<StreamId> faults, store.ReadFaults());
+    ASSIGN_OR_RETURN(auto faults, store.ReadFaults(CheckpointFault::kDamagedRow));
+    ASSIGN_OR_RETURN(auto wrong, store.ReadFaults(CheckpointFault::kWrongCheckpoint));
+    faults.merge(wrong);
     absl::Status status;
     for (const auto& [stream, head] : index) {
       if (std::ranges::count(streams, stream) == 0 ||

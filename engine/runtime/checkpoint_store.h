@@ -19,6 +19,9 @@ struct CheckpointHead {
 };
 using CheckpointIndex = std::map<StreamId, CheckpointHead>;
 
+// A state from a checkpoint is right in spite of a damaged row that it has skipped.
+enum class CheckpointFault { kDamagedRow, kWrongCheckpoint };
+
 std::string EncodePositions(std::span<const PositionRange> ranges);
 // Fails with kDataLoss unless these are `floor.rows` positions that end at the floor.
 absl::StatusOr<std::vector<PositionRange>> DecodePositions(std::string_view bytes,
@@ -39,10 +42,9 @@ class CheckpointStore {
                                                 const CheckpointIndex& index) const;
   absl::Status WriteIndex(const CheckpointIndex& index) const;
 
-  // Returns the streams in which a damaged row or a wrong checkpoint was found. The list expires an
-  // hour after the last report.
-  absl::StatusOr<std::set<StreamId>> ReadFaults() const;
-  absl::Status ReportFault(StreamId stream) const;
+  // Each kind of fault has a list of streams, which expires a day after it was written.
+  absl::StatusOr<std::set<StreamId>> ReadFaults(CheckpointFault kind) const;
+  absl::Status WriteFaults(CheckpointFault kind, const std::set<StreamId>& streams) const;
 
  private:
   absl::StatusOr<std::vector<std::uint64_t>> ReadNumbers(const std::string& key) const;

@@ -14,8 +14,9 @@ namespace engine {
 namespace {
 
 constexpr Duration kVerifyInterval = std::chrono::hours(24);
-constexpr Duration kRetryAfterFault = std::chrono::minutes(10);
+constexpr Duration kRetryAfterDamage = std::chrono::minutes(10);
 constexpr std::uint64_t kLiveRowsPerNewRow = 10;
+constexpr std::uint64_t kRunsPerReadBack = 12;
 
 }  // namespace
 
@@ -27,17 +28,24 @@ CheckpointWriter::CheckpointWriter(Journal& journal, KeyValue& rows, std::vector
       least_rows_(std::max<std::uint64_t>(least_rows, 1)),
       pause_(std::move(pause)) {}
 
-absl::StatusOr<CheckpointIndex> CheckpointWriter::ReadIndexOrNone() const {
-  absl::StatusOr<CheckpointIndex> index = store_.ReadIndex();
-  if (absl::IsDataLoss(index.status())) {
-    index = CheckpointIndex();
+// Starts use no checkpoint while a list of faults is damaged, so such a list is emptied.
+absl::Status CheckpointWriter::ReadIndexAndFaults() {
+  const absl::StatusOr<CheckpointIndex> index = store_.ReadIndex();
+  RETURN_IF_ERROR(absl::IsDataLoss(index.status()) ? absl::OkStatus() : index.status());
+  index_ = index.value_or(CheckpointIndex());
+  for (const auto kind : {CheckpointFault::kDamagedRow, CheckpointFault::kWrongCheckpoint}) {
+    const auto streams = store_.ReadFaults(kind);
+    RETURN_IF_ERROR(absl::IsDataLoss(streams.status()) ? store_.WriteFaults(kind, {})
+                                                       : streams.status());
+    faults_[kind] = streams.value_or(std::set<StreamId>());
   }
-  return index;
+  return absl::OkStatus();
 }
 
 absl::Status CheckpointWriter::Run() {
   std::erase_if(passes_, [](const auto& pass) { return pass.second.expiry.HasPassed(); });
-  ASSIGN_OR_RETURN(index_, ReadIndexOrNone());
+  ++runs_;
+  RETURN_IF_ERROR(ReadIndexAndFaults());
   ASSIGN_OR_RETURN(const std::vector<StreamTail> tails,
                    journal_.Tails(Deadline::After(std::chrono::seconds(5))));
   for (const StreamTail& tail : tails) {
@@ -48,9 +56,12 @@ absl::Status CheckpointWriter::Run() {
         passes_
             .try_emplace(tail.stream, Pass{LiveRows(tail.stream), Deadline::After(kVerifyInterval)})
             .first->second;
-    absl::Status status = pass.has_fault ? absl::OkStatus() : RunStream(tail, pass);
+    absl::Status status = pass.has_damage ? absl::OkStatus() : RunStream(tail, pass);
     if (absl::IsDataLoss(status)) {
-      status = Report(tail.stream, status, pass);
+      status = Report(tail.stream, CheckpointFault::kDamagedRow, MessageOf(status));
+      pass = {.rows = LiveRows(tail.stream),
+              .expiry = Deadline::After(kRetryAfterDamage),
+              .has_damage = status.ok()};
     }
     if (absl::IsAborted(status)) {
       passes_.erase(tail.stream);
@@ -69,8 +80,19 @@ absl::Status CheckpointWriter::RunStream(const StreamTail& tail, Pass& pass) {
     pass.checked.reset();
     pass.usable = {};
   } else if (stored->second != pass.checked) {
-    RETURN_IF_ERROR(Verify(tail, stored->second, pass));
-    pass.checked = stored->second;
+    const CheckpointHead head = stored->second;
+    RETURN_IF_ERROR(Verify(tail, head, pass));
+    pass.checked = head;
+  } else if (runs_ % kRunsPerReadBack == 0 &&
+             absl::IsDataLoss(store_.Read(tail.stream, stored->second).status())) {
+    pass.usable = {};
+  }
+  if (auto& damaged = faults_[CheckpointFault::kDamagedRow]; damaged.contains(tail.stream)) {
+    if (!GUARD("checkpoint.repaired", false)) {
+      RETURN_IF_ERROR(ReadTo(tail.position, pass.rows));
+    }
+    damaged.erase(tail.stream);
+    RETURN_IF_ERROR(store_.WriteFaults(CheckpointFault::kDamagedRow, damaged));
   }
   const Floor base = std::ranges::max(pass.usable, tail.floor, {}, &Floor::position);
   const std::uint64_t due = std::max(least_rows_, base.rows / kLiveRowsPerNewRow);
@@ -97,7 +119,8 @@ absl::Status CheckpointWriter::Verify(const StreamTail& tail, const CheckpointHe
     return absl::OkStatus();
   }
   if (!GUARD("checkpoint.recomputed", *stored == pass.rows.MakeCheckpoint())) {
-    return absl::DataLossError(
+    return Report(
+        tail.stream, CheckpointFault::kWrongCheckpoint,
         absl::StrFormat("the checkpoint at position %d does not name the live rows", Raw(end)));
   }
   pass.usable = head.floor;
@@ -134,15 +157,14 @@ absl::Status CheckpointWriter::ReadTo(Position end, LiveRows& rows) {
 }
 
 // The checkpoint goes only after the report, so that another writer finds the fault again.
-absl::Status CheckpointWriter::Report(StreamId stream, const absl::Status& fault, Pass& pass) {
+absl::Status CheckpointWriter::Report(StreamId stream, CheckpointFault kind,
+                                      const std::string& why) {
   Log(Severity::kError, "the verification of a stream failed",
-      {{"stream", NameInCatalogue(journal_.catalogue(), stream)}, {"why", MessageOf(fault)}});
-  pass = {LiveRows(stream), Deadline::After(kRetryAfterFault)};
-  RETURN_IF_ERROR(store_.ReportFault(stream));
+      {{"stream", NameInCatalogue(journal_.catalogue(), stream)}, {"why", why}});
+  faults_[kind].insert(stream);
+  RETURN_IF_ERROR(store_.WriteFaults(kind, faults_[kind]));
   index_.erase(stream);
-  RETURN_IF_ERROR(store_.WriteIndex(index_));
-  pass.has_fault = true;
-  return absl::OkStatus();
+  return store_.WriteIndex(index_);
 }
 
 }  // namespace engine

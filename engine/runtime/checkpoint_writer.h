@@ -33,22 +33,24 @@ class CheckpointWriter {
     std::optional<CheckpointHead> checked = {};  // The last stored one that needs no more checks.
     std::optional<CheckpointHead> written = {};  // It may not have reached the index.
     Floor usable = {};                           // The floor of `checked`, if starts can use it.
-    bool has_fault = false;
+    bool has_damage = false;
   };
 
   absl::Status RunStream(const StreamTail& tail, Pass& pass);
   absl::Status Verify(const StreamTail& tail, const CheckpointHead& head, Pass& pass);
   absl::Status Write(const StreamTail& tail, Pass& pass);
   absl::Status ReadTo(Position end, LiveRows& rows);
-  absl::Status Report(StreamId stream, const absl::Status& fault, Pass& pass);
-  absl::StatusOr<CheckpointIndex> ReadIndexOrNone() const;
+  absl::Status Report(StreamId stream, CheckpointFault kind, const std::string& why);
+  absl::Status ReadIndexAndFaults();
 
   Journal& journal_;
   const CheckpointStore store_;
   const std::vector<StreamId> streams_;
   const std::uint64_t least_rows_;
   const Pause pause_;
+  std::uint64_t runs_ = 0;
   CheckpointIndex index_;
+  std::map<CheckpointFault, std::set<StreamId>> faults_;
   std::map<StreamId, Pass> passes_;
 };
 

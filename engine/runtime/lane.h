@@ -21,9 +21,9 @@ class Lane {
   // The last view; nobody is asked.
   ViewPtr Last() const { return follower_->view(); }
 
-  // The same once no stream is partial. It alone blocks, and fails with BackfillError().
-  absl::StatusOr<ViewPtr> AwaitBackfill(Deadline deadline) const {
-    return follower_->AwaitBackfill(deadline);
+  // The same, but it fails with BackfillError() while a stream is partial.
+  absl::StatusOr<ViewPtr> LastComplete() const {
+    return follower_->AwaitBackfill(Deadline::After({}));
   }
 
   Follower& follower() { return *follower_; }

@@ -46,6 +46,9 @@ absl::Status LiveRows::ReadToFloor(Journal& journal, const std::function<bool()>
       if (is_done()) {
         break;
       }
+      if (floor.position == Position::kBeforeFirst && row.position != Position{1}) {
+        return absl::DataLossError("the row at position 1 is missing");
+      }
       if (floor.position == Position::kBeforeFirst) {
         RETURN_IF_ERROR(CheckFollows(row, cursor_.position, cursor_.digest));
       } else if (row.checksum != RowChecksum(row)) {

@@ -28,14 +28,6 @@ class KeyedEntry {
   // The entry's share of the state digest.
   std::uint64_t digest() const { return digest_; }
 
- protected:
-  // Makes the entry show other bytes. Its position and digest stay those of the stored record.
-  // REQUIRES: the entry is not shared yet, and `table` points into `payload`.
-  void Show(const engine::Payload& payload, const State& table) {
-    payload_ = payload;
-    table_ = &table;
-  }
-
  private:
   engine::Payload payload_;
   const State* table_;

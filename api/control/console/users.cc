@@ -27,8 +27,7 @@ absl::Status WriteLoginsAfter(const ConsoleCall& call, const std::string& user,
     spellings.insert(device->user()->str());
   }
   Store& store = call.host.store;
-  ASSIGN_OR_RETURN(const engine::ViewPtr audit,
-                   store.audit().AwaitBackfill(call.request.deadline()));
+  ASSIGN_OR_RETURN(const engine::ViewPtr audit, store.audit().LastComplete());
   std::map<engine::Position, engine::AuditEntry, std::greater<>> logins;
   std::string damage;
   for (const std::string& spelling : spellings) {

@@ -35,7 +35,7 @@ void WriteSignedHead(const SignedHead& head, JsonWriter& json) {
 
 absl::StatusOr<Response> ShowSinks(const ExportCapability& settings, Store& store,
                                    const engine::View& main) {
-  ASSIGN_OR_RETURN(const engine::ViewPtr audit, store.audit().AwaitBackfill(ExportDeadline()));
+  ASSIGN_OR_RETURN(const engine::ViewPtr audit, store.audit().LastComplete());
   Response response;
   JsonWriter json(response.body);
   json.BeginObject().Key("sinks").BeginArray();

@@ -96,7 +96,7 @@ void WriteToggle(const policy::Toggle& toggle, const projections::Killed* kill, 
 absl::Status WriteHistory(Store& store, const std::string& name,
                           std::initializer_list<const char*> actions, engine::Deadline deadline,
                           JsonWriter& json) {
-  ASSIGN_OR_RETURN(const engine::ViewPtr audit, store.audit().AwaitBackfill(deadline));
+  ASSIGN_OR_RETURN(const engine::ViewPtr audit, store.audit().LastComplete());
   std::map<engine::Position, engine::Payload> entries;
   for (const char* action : actions) {
     AuditQuery query;

@@ -52,6 +52,10 @@ std::optional<Loss> RecordedLoss(const Comparison& comparison, const engine::Vie
 }
 
 bool HasEntryOf(const Loss& loss, const engine::View& audit) {
+  // A partial state has no index of its older entries.
+  if (audit.Find(schemas::kAuditStream)->is_partial && loss.recorded_at < audit.at) {
+    return true;
+  }
   const auto& trail = KeptImage<projections::AuditTrail>(audit);
   return std::ranges::any_of(trail.index().BlockStarts(), [&](std::uint64_t first) {
     const auto last = std::min(first + projections::AuditIndex::kBlockEntries - 1, trail.total());

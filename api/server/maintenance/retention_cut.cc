@@ -92,7 +92,8 @@ absl::StatusOr<engine::CompactionStep> PlanCutStep(const engine::Floor& floor,
 }  // namespace
 
 absl::Status RetentionSweep::CutAudit(engine::Timestamp now, const GoOn& go_on) {
-  ASSIGN_OR_RETURN(const engine::ViewPtr audit, store_.audit().AwaitBackfill(ExportDeadline()));
+  ASSIGN_OR_RETURN(const engine::ViewPtr audit,
+                   store_.audit().follower().AwaitBackfill(ExportDeadline()));
   ASSIGN_OR_RETURN(const auto* trail, engine::ImageIn<projections::AuditTrail>(*audit));
   // The row at the floor must not be the last one.
   std::uint64_t most = std::max<std::uint64_t>(trail->total(), 1) - 1;

@@ -60,18 +60,40 @@ class AuditBackfillTest : public testing::Test {
   std::unique_ptr<Server> server;
 };
 
-TEST_F(AuditBackfillTest, WritesGoOnWhileASearchWaits) {
+TEST_F(AuditBackfillTest, OtherRequestsGoOnWhileSearchesWait) {
   Start();
   std::atomic<bool> is_released = false;
-  const engine::Thread search("search", [&] {
-    const std::string body = Call("GET", "/api/v1/audit?target=t0").body;
-    EXPECT_TRUE(is_released);
-    EXPECT_THAT(body, HasSubstr(R"("target":"t0")"));
-    EXPECT_THAT(body, HasSubstr(R"("verified":true)"));
-  });
+  std::vector<engine::Thread> searches;
+  while (searches.size() < 16) {
+    searches.emplace_back("search", [&] {
+      const std::string body = Call("GET", "/api/v1/audit?target=t0").body;
+      EXPECT_TRUE(is_released);
+      EXPECT_THAT(body, HasSubstr(R"("target":"t0")"));
+      EXPECT_THAT(body, HasSubstr(R"("verified":true)"));
+    });
+  }
   EXPECT_EQ(Call("POST", "/api/v1/toggles/t0/unkill").status, 200);
+  EXPECT_EQ(Call("GET", "/api/v1/streams").status, 200);
+  EXPECT_EQ(Call("GET", "/api/hyperfleet/v1/clusters?as_of=1").status, 200);
   is_released = true;
   scans_left = 1;
+}
+
+TEST_F(AuditBackfillTest, ARebuildOvertakesABackfillThatHangs) {
+  std::atomic<int> scans = 0;
+  std::atomic<bool> is_refolded = false;
+  journal.hooks.before_scan = [&] {
+    if (++scans == 1) {
+      follower.RebuildDiverged({&schemas::kAuditStream, 1});
+      EXPECT_TRUE(support::WaitFor([&] { return is_refolded.load(); }, support::Soon()));
+    }
+    return absl::OkStatus();
+  };
+  const engine::Rebuilder rebuilder(journal, follower,
+                                    {.max_jitter = {}, .refolded = [&] { is_refolded = true; }});
+  ASSERT_TRUE(support::WaitFor([&] { return is_refolded.load(); }, support::Soon()));
+  ASSERT_OK(follower.AwaitBackfill(support::Soon()));
+  EXPECT_EQ(scans, 3) << "the first backfill belongs to the dropped state";
 }
 
 TEST_F(AuditBackfillTest, NeverCallsADamagedAuditVerified) {

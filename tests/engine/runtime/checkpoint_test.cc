@@ -82,7 +82,17 @@ class StreamCheckpointTest : public testing::Test, public LetterStore {
     };
   }
   absl::Status RunNewWriter() { return support::ToyCheckpointWriter(journal, kv).Run(); }
-  bool HasFault() const { return store.ReadFaults().value().contains(kThings); }
+  bool HasFault(CheckpointFault kind = CheckpointFault::kDamagedRow) const {
+    return store.ReadFaults(kind).value().contains(kThings);
+  }
+  std::unique_ptr<Runtime> StartReplica() {
+    RuntimeSetup setup;
+    setup.options.checkpoints = {.rows = 1, .interval = std::chrono::milliseconds(5)};
+    setup.main.push_back(std::make_unique<support::ToyProjection>());
+    setup.checkpointed = {kThings};
+    setup.after_replay = [](Follower& /*main*/, Follower& /*audit*/) { return absl::OkStatus(); };
+    return Runtime::Start(*engine, std::move(setup)).value();
+  }
 
   KeyValue& kv = engine->key_value();
   support::HookedJournal journal{engine->journal()};
@@ -159,7 +169,7 @@ TEST_F(StreamCheckpointTest, WriterReportsOneThatLacksALiveRow) {
   ASSERT_OK(store.WriteIndex(older));
   PublishWithoutALiveRow();
   ASSERT_OK(writer.Run());
-  EXPECT_TRUE(HasFault());
+  EXPECT_TRUE(HasFault(CheckpointFault::kWrongCheckpoint));
   EXPECT_FALSE(StartSkipsRows());
 }
 
@@ -192,7 +202,7 @@ TEST_F(StreamCheckpointTest, LoadsNoneThatNobodyVerifies) {
   EXPECT_EQ(LoadCheckpoints(store, {kThings}, 6, {&kThings, 1}).size(), 1U);
   EXPECT_TRUE(LoadCheckpoints(store, {kThings}, 7, {&kThings, 1}).empty());
   EXPECT_TRUE(LoadCheckpoints(store, {}, 6, {&kThings, 1}).empty());
-  ASSERT_OK(store.ReportFault(kThings));
+  ASSERT_OK(store.WriteFaults(CheckpointFault::kDamagedRow, {kThings}));
   EXPECT_FALSE(StartSkipsRows());
 }
 
@@ -215,12 +225,7 @@ TEST_F(StreamCheckpointTest, AFaultReachesEveryReplica) {
     return image.ok() && (*image)->entries().contains("c");
   };
   while (replicas.size() < 2) {
-    RuntimeSetup setup;
-    setup.options.checkpoints = {.rows = 1, .interval = std::chrono::milliseconds(5)};
-    setup.main.push_back(std::make_unique<support::ToyProjection>());
-    setup.checkpointed = {kThings};
-    setup.after_replay = [](Follower& /*main*/, Follower& /*audit*/) { return absl::OkStatus(); };
-    replicas.push_back(Runtime::Start(*engine, std::move(setup)).value());
+    replicas.push_back(StartReplica());
     ASSERT_FALSE(has_key(replicas.back()));
   }
   for (const auto& replica : replicas) {
@@ -228,6 +233,49 @@ TEST_F(StreamCheckpointTest, AFaultReachesEveryReplica) {
   }
   EXPECT_TRUE(support::WaitFor([&] { return std::ranges::all_of(replicas, has_key); }, Soon()));
   EXPECT_EQ(replicas.back()->checkpoints()->faults(), 1U);
+}
+
+TEST_F(StreamCheckpointTest, AReplicaKeepsItsStateWhenASkippedRowIsDamaged) {
+  const auto replica = StartReplica();
+  const auto image = replica->main().Last()->Find(kThings)->image;
+  ASSERT_OK(engine->leases().Acquire("checkpoint", "other", std::chrono::hours(1), Soon()));
+  ASSERT_OK(store.WriteFaults(CheckpointFault::kDamagedRow, {kThings}));
+  replica->StartMaintenance({});
+  EXPECT_EQ(replica->checkpoints()->faults(), 1U);
+  EXPECT_EQ(replica->main().Last()->Find(kThings)->image, image);
+}
+
+TEST_F(StreamCheckpointTest, AWrongStateGoesToTheRecoveryBeforeTheReplicaServes) {
+  PublishWithoutALiveRow();
+  ViewPtr kept;
+  const auto replica = StartReplica();
+  replica->main().follower().KeepLostHistory([&kept](ViewPtr view) { kept = std::move(view); }, {});
+  ASSERT_OK(writer.Run());
+  replica->StartMaintenance({});
+  ASSERT_NE(kept, nullptr);
+  EXPECT_EQ(kept->tx, rows.back().tx);
+}
+
+TEST_F(StreamCheckpointTest, WriterWithdrawsItsReportOnlyAfterARepair) {
+  HideRow(1);
+  ASSERT_OK(RunNewWriter());
+  EXPECT_THAT(support::LogLines(), testing::Contains(testing::HasSubstr("position 1 is missing")));
+  ASSERT_OK(CheckpointWriter(journal, kv, {kThings}, 1000, [](Duration) { return true; }).Run());
+  EXPECT_TRUE(HasFault());
+  journal.hooks.on_rows = {};
+  ASSERT_OK(RunNewWriter());
+  EXPECT_TRUE(StartSkipsRows());
+}
+
+TEST_F(StreamCheckpointTest, ARunningWriterReplacesItsDamagedRows) {
+  for (const std::string key : {"3/0/0", "index", "damaged", "wrong"}) {
+    ASSERT_OK(kv.Put("halo/checkpoint/1/" + key, "x", std::nullopt, Soon()));
+    ASSERT_FALSE(StartSkipsRows()) << key;
+    for (int run = 0; run < 12; ++run) {
+      ASSERT_OK(writer.Run());
+    }
+    ASSERT_TRUE(StartSkipsRows()) << key;
+  }
 }
 
 TEST_F(StreamCheckpointTest, SplitsManyPositionsOverSeveralRows) {

@@ -51,7 +51,7 @@ TEST_F(LibraryTest, SubscriberWaitsUntilTheOlderAuditIsVerified) {
   Subscription entries = peer->Subscribe(Store::AuditLog());
   EXPECT_THAT(entries.Next().status(), StatusIs(StatusCode::kUnavailable));
   scans_left = 1;
-  ASSERT_OK(lane.AwaitBackfill(support::Soon()));
+  ASSERT_OK(lane.follower().AwaitBackfill(support::Soon()));
   EXPECT_FALSE(lane.Last()->streams.front().has_skipped_rows);
   EXPECT_EQ(entries.Next().value().size(), 6U);
 }
