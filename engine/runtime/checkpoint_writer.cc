@@ -93,6 +93,8 @@ absl::Status CheckpointWriter::RunStream(const StreamTail& tail, Pass& pass) {
     }
     damaged.erase(tail.stream);
     RETURN_IF_ERROR(store_.WriteFaults(CheckpointFault::kDamagedRow, damaged));
+    Log(Severity::kInfo, "the stream verifies again",
+        {{"stream", NameInCatalogue(journal_.catalogue(), tail.stream)}});
   }
   const Floor base = std::ranges::max(pass.usable, tail.floor, {}, &Floor::position);
   const std::uint64_t due = std::max(least_rows_, base.rows / kLiveRowsPerNewRow);

@@ -47,6 +47,8 @@ absl::Status CheckLineage(engine::Engine& store, bool is_empty, const std::strin
 Finding UnfinishedUpgrade();
 
 // streams.cc
+Finding FailedVerification();
+void CheckReportedFaults(engine::KeyValue& rows, Findings& findings);
 absl::Status ReportStreamSizes(engine::Journal& journal, engine::Timestamp now, Findings& findings);
 
 // server.cc

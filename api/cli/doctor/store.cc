@@ -120,7 +120,9 @@ absl::Status ReadJournal(const DoctorFlags& flags, bool is_served, Findings& fin
   if (!flags.audit_config.empty()) {
     RETURN_IF_ERROR(CheckSinks(flags.audit_config, store->journal(), audit_total, findings));
   }
-  if (!is_served) {
+  if (is_served) {
+    CheckReportedFaults(store->key_value(), findings);
+  } else {
     std::ostringstream unused;
     AuditVerifyFlags audit;
     audit.store = flags.store;

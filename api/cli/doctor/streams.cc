@@ -5,6 +5,7 @@
 #include "api/cli/doctor/checks.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/runtime/checkpoint_store.h"
 #include "engine/stream_name.h"
 #include "projections/stream_rows.h"
 
@@ -74,6 +75,22 @@ std::string FormatByteCount(double bytes) {
 }
 
 }  // namespace
+
+Finding FailedVerification() {
+  return {Grade::kFail, "journal", "a replica has found a damaged row or a wrong checkpoint",
+          "Keep the running replicas, and follow HaloCheckpointFault in docs/operations.md."};
+}
+
+// A store of an older release may have no such rows to ask.
+void CheckReportedFaults(engine::KeyValue& rows, Findings& findings) {
+  using enum engine::CheckpointFault;
+  for (const auto kind : {kDamagedRow, kWrongCheckpoint}) {
+    if (const auto streams = engine::CheckpointStore(rows).ReadFaults(kind);
+        streams.ok() && !streams->empty()) {
+      findings.all.push_back(FailedVerification());
+    }
+  }
+}
 
 absl::Status ReportStreamSizes(engine::Journal& journal, engine::Timestamp now,
                                Findings& findings) {

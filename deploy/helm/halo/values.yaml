@@ -47,7 +47,7 @@ halo:
   # The role that migrations grant a server's rights to.
   grantTo: ""
 
-  # With a database, snapshots let a restarted container skip most of the replay.
+  # With a database, snapshots let a restarted container notice lost writes, and start sooner.
   cache: {enabled: false, sizeLimit: ""}
 
   # Ids as `halo store id` prints them. With the first, a new pod refuses every other store, an empty

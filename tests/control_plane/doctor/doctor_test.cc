@@ -7,6 +7,9 @@
 
 #include <sqlite3.h>
 
+#include "engine/base/bytes.h"
+#include "engine/base/checksum.h"
+#include "engine/base/sha256.h"
 #include "engine/sqlite/wal_reset.h"
 #include "tests/control_plane/plane.h"
 #include "tests/support/certificate.h"
@@ -74,6 +77,23 @@ TEST_P(DoctorTest, ShowsTheSizesOfStreams) {
   Kill();
   EXPECT_THAT(CheckStore(), ContainsRegex("ok streams killswitch has about [1-9][0-9]+ bytes in 1 "
                                           "record, and gets [1-9][0-9]+ bytes a day"));
+}
+
+TEST_P(DoctorTest, FailsWhenAReplicaHasReportedADamagedRow) {
+  Start();
+  Must(a().server->Stop());
+  std::string streams;
+  std::string checksum;
+  engine::AppendU64(6, streams);
+  engine::AppendU64(engine::Checksum64(streams), checksum);
+  const auto bytes = [](const std::string& text) {
+    return (GetParam() == "Files" ? "x'" : "'\\x") + engine::ToHex(text) + "'";
+  };
+  Run("insert into halo_kv (key, value, number) values (" + bytes("halo/checkpoint/1/damaged") +
+      ", " + bytes(checksum + streams) + ", 0)");
+  const auto server = Must(support::HaloServer::Start(*store));
+  EXPECT_THAT(CheckStore({"--server", server->url()}),
+              StartsWith("1 fail journal a replica has found a damaged row"));
 }
 
 TEST_P(DoctorTest, AHealthyInstallationPassesRunningAndStopped) {
