@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include <absl/strings/str_format.h>
+
 #include "api/control/recovery/revoked_devices.h"
 #include "api/dispatch/store_identity.h"
 #include "engine/base/guard.h"
@@ -124,7 +126,7 @@ Recoverer::~Recoverer() {
 }
 
 void Recoverer::RecoverUntilStopped() {
-  // Events start each attempt. The timer is for a store that has failed one.
+  // Events start each attempt. The timer is for a store that has failed one, or is damaged.
   constexpr std::chrono::milliseconds kRetryInterval(200);
   bool has_work = owes_waiver_ || owes_loss_;
   std::string last_failure;
@@ -142,8 +144,9 @@ void Recoverer::RecoverUntilStopped() {
       }
     }
     tried_.Set(true);
-    store_.kept().WaitUntil(has_work ? engine::Deadline::After(kRetryInterval)
-                                     : engine::Deadline::Infinite());
+    has_work = has_work || (met_damage_ && ReplayRepairedStreams());
+    store_.kept().WaitUntil(has_work || met_damage_ ? engine::Deadline::After(kRetryInterval)
+                                                    : engine::Deadline::Infinite());
   }
   TakeKept();
 }
@@ -161,6 +164,38 @@ bool Recoverer::TakeKept() {
   }
   std::ranges::stable_sort(pending_, {}, [](const KeptState& state) { return state.view->at; });
   return !taken.empty();
+}
+
+// Otherwise only a restart would read a stopped stream again, and that can drop the kept states.
+bool Recoverer::ReplayRepairedStreams() {
+  engine::Follower& follower = store_.main().follower();
+  const engine::ViewPtr view = follower.ViewForWriters();
+  std::vector<engine::StreamId> repaired;
+  for (const engine::StreamView& stream : view->streams) {
+    if (!absl::IsDataLoss(stream.health) || pending_.empty()) {
+      continue;
+    }
+    const auto rows =
+        store_.journal().ReadStream(stream.stream, Next(stream.position), 1, StepDeadline());
+    if (!rows.ok()) {
+      continue;
+    }
+    std::string now;
+    for (const engine::Record& row : *rows) {
+      now = absl::StrFormat("%d %d %d", engine::RowChecksum(row), row.checksum, Raw(row.digest));
+    }
+    if (damaged_rows_.try_emplace(stream.stream, now).first->second != now) {
+      damaged_rows_.erase(stream.stream);
+      repaired.push_back(stream.stream);
+    }
+  }
+  if (GUARD("recovery.after-repair", repaired.empty())) {
+    return false;
+  }
+  follower.Withhold();
+  ++holds_;
+  follower.Rebuild(repaired, absl::UnavailableError("its damaged row has changed"));
+  return true;
 }
 
 // The catch-ups also tell a lane that has not yet noticed the loss.

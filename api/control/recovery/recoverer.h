@@ -31,6 +31,7 @@ class Recoverer {
  private:
   void RecoverUntilStopped();
   bool TakeKept();
+  bool ReplayRepairedStreams();
   absl::Status Recover();
   absl::Status AwaitRebuild();
   absl::Status CheckSameHistory() const;
@@ -61,6 +62,7 @@ class Recoverer {
   bool owes_waiver_;
   bool owes_loss_;
   bool met_damage_ = false;
+  std::map<engine::StreamId, std::string> damaged_rows_;  // At which streams have stopped.
   engine::Timestamp clock_;  // The store's, at the last write. Denials lapse by it.
 
   engine::Awaited<bool> tried_;

@@ -234,6 +234,30 @@ class LostOnPostgresTest : public LostPlane {
 };
 ON_STORES(LostOnPostgresTest, "Postgres");
 
+TEST_P(LostOnPostgresTest, AKillReturnsOnceTheBackupsDamagedRowIsRepaired) {
+  Begin();
+  BackUp();
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  ASSERT_TRUE(IsKilled(b()));
+  const auto flip_bit = [this] {
+    Must(
+        support::Sql(store->owner_url(),
+                     "update halo_journal set checksum = checksum # 1 where position = 1 and "
+                     "stream_id = (select stream_id from halo_streams where name = 'killswitch')"));
+  };
+  flip_bit();
+  PutBack();
+  for (const Replica* replica : {&a(), &b()}) {
+    ASSERT_TRUE(Eventually([&] {
+      return replica->server->process().Stderr().find("for a later try") != std::string::npos;
+    }));
+  }
+  flip_bit();
+  Answer list;
+  Eventually([&] { return (list = a().Get("/api/v1/killswitch")).status == 200; });
+  EXPECT_THAT(list.body, testing::HasSubstr("opus-canary"));
+}
+
 TEST_P(LostOnPostgresTest, ALateReplicaLeavesALaterDecisionAndAddsNoEntry) {
   ASSERT_NO_FATAL_FAILURE(LoseWhileStopped());
   std::filesystem::copy(PathOf("cache"), PathOf("copy"));
