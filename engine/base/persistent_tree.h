@@ -31,7 +31,7 @@ namespace engine {
 // The state that is being built. One thread; never blocks.
 //
 // kCapacity is the number of entries a node holds at most; tests use a small one.
-template <typename Entry, typename Less, std::size_t kCapacity = 32>
+template <typename Entry, typename Less, std::size_t kCapacity = kTreeNodeCapacity>
 class PersistentTree {
   static_assert(kCapacity >= 4 && kCapacity % 2 == 0);
   using Ref = persistent_tree_internal::NodeRef<Entry, kCapacity>;
@@ -157,6 +157,9 @@ class PersistentTree {
     slot.first = Search::FirstOf(slot.child);
     if (!child_split) {
       slot.count += grew ? 1 : 0;
+      if (grew && slot.child.is_leaf() && slot.child.leaf().items.full()) {
+        ShareWithNeighbour(inner, at);
+      }
       return grew;
     }
     slot.count = Search::CountOf(slot.child);
@@ -167,6 +170,18 @@ class PersistentTree {
       inner.items.InsertAt(at + 1, std::move(added));
     }
     return grew;
+  }
+
+  // Keys that rise or fall within the tree would otherwise leave every leaf half empty.
+  void ShareWithNeighbour(InnerNode& inner, std::size_t at) {
+    const auto has_room = [&inner](std::size_t index) {
+      return Search::SizeOf(inner.items[index].child) + 1 + (kCapacity / 12) < kCapacity;
+    };
+    if (at > 0 && has_room(at - 1)) {
+      FillUp(inner, at - 1);
+    } else if (at + 1 < inner.items.size() && has_room(at + 1)) {
+      FillUp(inner, at);
+    }
   }
 
   bool InsertIntoLeaf(LeafNode& leaf, Entry entry, Ref& split) {

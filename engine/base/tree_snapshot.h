@@ -9,11 +9,14 @@
 
 namespace engine {
 
+// With its header, a node then just fits a size class of the allocator. With 32 it just misses one.
+inline constexpr std::size_t kTreeNodeCapacity = 30;
+
 template <typename Entry, typename Less, std::size_t kCapacity>
 class PersistentTree;
 
 // One state of a tree. Immutable; a copy costs a counter. Thread-safe to read and to drop.
-template <typename Entry, typename Less, std::size_t kCapacity = 32>
+template <typename Entry, typename Less, std::size_t kCapacity = kTreeNodeCapacity>
 class TreeSnapshot {
   using Ref = persistent_tree_internal::NodeRef<Entry, kCapacity>;
   using Search = persistent_tree_internal::Search<Entry, Less, kCapacity>;

@@ -68,7 +68,7 @@ absl::Status LiveRows::ReadToFloor(Journal& journal, const std::function<bool()>
 
 // The page begins with the row at the cursor, which tells damage from another history.
 absl::Status LiveRows::ReadNextPage(Journal& journal, Position until) {
-  constexpr std::uint64_t kPageRows = 2000;
+  constexpr std::uint64_t kPageRows = 250;  // The allocator keeps the memory of a page.
   const Deadline deadline = Deadline::After(std::chrono::seconds(30));
   const auto limit = static_cast<int>(std::min(Raw(until) - Raw(cursor_.position), kPageRows));
   ASSIGN_OR_RETURN(const std::vector<Record> rows,

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include <absl/container/flat_hash_map.h>
+#include <absl/container/btree_map.h>
 
 #include "engine/journal.h"
 
@@ -40,7 +40,7 @@ class LiveRows {
   Tx tx_ = Tx::kBeforeFirst;
   std::uint64_t last_checksum_ = 0;
   // The keys are halves of SHA-256 hashes, so that nobody can choose a key that hides another.
-  absl::flat_hash_map<std::pair<std::uint64_t, std::uint64_t>, Row> newest_;
+  absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, Row> newest_;
 };
 
 }  // namespace engine

@@ -169,6 +169,19 @@ TEST(PersistentTreeTest, EveryRankAndEveryProbeIsFound) {
   EXPECT_TRUE(state.Select(model.size()) == state.end());
 }
 
+TEST(PersistentTreeTest, FallingKeysFillMostOfEachLeaf) {
+  PersistentTree<int, std::less<>> tree;
+  for (int key = 3000; key > 0; --key) {
+    tree.Insert(key);
+  }
+  std::size_t leaves = 0;
+  const int* next_in_leaf = nullptr;
+  for (const int& key : tree.Snapshot()) {
+    leaves += std::exchange(next_in_leaf, &key + 1) == &key ? 0 : 1;
+  }
+  EXPECT_GT(tree.size() * 100 / (leaves * kTreeNodeCapacity), 80U);
+}
+
 TEST(PersistentTreeTest, AnEmptyOneHasNothing) {
   Tree tree;
   const State state = tree.Snapshot();
