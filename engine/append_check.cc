@@ -61,7 +61,8 @@ absl::Status CheckAnswers(const Appending& appending, std::size_t& bytes) {
     if (!keys.insert(answer.key).second) {
       return absl::InvalidArgumentError("two answers have one key");
     }
-    if (answer.tx != appending.rows.back().tx || answer.at != appending.rows.back().at) {
+    const auto rows = std::ranges::equal_range(appending.rows, answer.tx, {}, &Record::tx);
+    if (rows.empty() || answer.at != rows.back().at) {
       return absl::InvalidArgumentError("an answer is of another transaction than its rows");
     }
     bytes += AnswerCost(answer.answer.size());
@@ -92,10 +93,11 @@ absl::Status CheckAppend(const Catalogue& catalogue, std::span<const StreamTail>
   for (const Record& row : rows) {
     RETURN_IF_ERROR(CheckLimits(catalogue, row));
     bytes += RowCost(row.key.size(), row.payload.size());
-    if (row.tx != Next(last_tx)) {
+    if (row.tx != Next(last_tx) && (row.tx != last_tx || &row == rows.data())) {
       return absl::AbortedError(
           absl::StrFormat("tx %d does not follow %d", Raw(row.tx), Raw(last_tx)));
     }
+    last_tx = row.tx;
     StreamTail& tail = *std::ranges::find(ends, row.stream, &StreamTail::stream);
     RETURN_IF_ERROR(CheckFollows(row, tail));
     Advance(catalogue, row, tail);

@@ -17,14 +17,14 @@ struct Appending {
   std::span<const KeptAnswer> answers;
 };
 
-// Judges it against where the streams end.
+// Judges it against where the streams end. The rows may be of several transactions in a row, which
+// share the limit of one.
 //
 // Fails with
 //   kInvalidArgument  no rows, a stream that is not in the catalogue, a key where none may be or
-//                     none where one must be, a record, key or transaction over its limit, rows
-//                     of more than one tx, a checksum or digest that does not fit; an answer whose
-//                     hashes are none, whose key is there twice, or of another tx or time than
-//                     the last row
+//                     none where one must be, a record, key or transaction over its limit, a
+//                     checksum or digest that does not fit; an answer whose hashes are none, whose
+//                     key is there twice, or that lacks the tx and time of a transaction's last row
 //   kAborted          a position or tx that does not follow the tails: another writer was there
 absl::Status CheckAppend(const Catalogue& catalogue, std::span<const StreamTail> tails, Tx last_tx,
                          const Appending& appending);

@@ -42,16 +42,38 @@ void Batch::MakeOptimistic(const Batch* earlier) {
 }
 
 bool Batch::Conflicts(const Footprint& footprint) const {
-  return changed_.Touch(footprint) ||
-         !GUARD("committer.earlier-batch",
-                earlier_ == nullptr || !earlier_->changed_.Touch(footprint));
+  return changed_.Touch(footprint) || ConflictsWithEarlierBatch(footprint);
+}
+
+bool Batch::ConflictsWithEarlierBatch(const Footprint& footprint) const {
+  return !GUARD("committer.earlier-batch", earlier_ == nullptr) &&
+         (earlier_->changed_.Touch(footprint) ||
+          GUARD_AGAINST("rounds.earlier-batch", earlier_->changed_before_.Touch(footprint)));
+}
+
+bool Batch::WaitsForRound(const PendingCommand& pending) const {
+  return GUARD("rounds.opt-in", pending.shares_commit) && !pending.alone && !IsFull() &&
+         changed_.Touch(pending.last) && !kept_.front().pending.alone &&
+         !ConflictsWithEarlierBatch(pending.last);
+}
+
+void Batch::BeginRound() {
+  changed_before_.Merge(std::exchange(changed_, {}));
+  tx_ = Next(tx_);
+  ++round_;
+}
+
+// A report with the time of the stored one would be dropped.
+Timestamp Batch::InRound(Timestamp time) const {
+  return {time.micros + (GUARD("rounds.later-time", false) ? 0 : round_)};
 }
 
 Batch::Verdict Batch::Refuse(PendingCommand& pending, const CommandOutcome& outcome) {
   if (GUARD_AGAINST("committer.unchecked-key", pending.is_key_unchecked)) {
     return Verdict::kDeferred;
   }
-  if (GUARD_AGAINST("committer.refusal-under-lock", is_optimistic_)) {
+  if (GUARD_AGAINST("committer.refusal-under-lock", is_optimistic_) ||
+      GUARD_AGAINST("rounds.held", has_later_rounds())) {
     return Hold(pending, outcome);
   }
   pending.command->Finish(outcome);
@@ -84,21 +106,22 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
   if (const std::optional<Verdict> plain = JudgeTerms(pending, state)) {
     return *plain;
   }
-  if (kept_.size() >= limits_.commands || bytes_ >= limits_.bytes) {
-    return Verdict::kDeferred;
-  }
-  if (Conflicts(pending.last)) {
+  if (IsFull() || Conflicts(pending.last)) {
     return Verdict::kDeferred;
   }
   Footprint footprint;
+  footprint.CompareWith(&changed_);
   const auto& tails = kept_.empty() ? state.tails : tails_;
   const auto audit = std::ranges::find(tails, audit_stream_, &StreamTail::stream);
-  Proposal proposal = pending.command->Decide({view, state.now, footprint, StoreClockOf(state),
-                                               audit == tails.end() ? nullptr : &*audit, tails});
+  Proposal proposal =
+      pending.command->Decide({view, InRound(state.now), footprint, InRound(StoreClockOf(state)),
+                               audit == tails.end() ? nullptr : &*audit, tails});
+  footprint.CompareWith(nullptr);
   // A refusal rests on the view, which is committed state, only while nothing it read was changed
   // by an earlier command of this batch.
   if (!GUARD("committer.conflict", !Conflicts(footprint))) {
     pending.last = std::move(footprint);
+    pending.shares_commit = proposal.shares_commit;
     return Verdict::kDeferred;
   }
   if (GUARD_AGAINST("committer.recovering", view.is_recovering && !proposal.outlives_audit)) {
@@ -323,7 +346,7 @@ absl::Status Batch::AppendEntry(const AuditDraft& draft, std::span<const Record>
   const StreamTail& tail = TailOf(audit_stream_);
   RecordDraft entry;
   entry.stream = audit_stream_;
-  entry.payload = SealAuditEntry(draft, Next(tail.position), StoreClockOf(state),
+  entry.payload = SealAuditEntry(draft, Next(tail.position), InRound(StoreClockOf(state)),
                                  tail.last_payload.view(), covers, catalogue_);
   return AppendRow(std::move(entry), state);
 }
@@ -345,7 +368,7 @@ absl::Status Batch::AppendRow(RecordDraft draft, const LockedState& state) {
   row.key = std::move(draft.key);
   row.previous = draft.previous;
   row.flags = draft.flags;
-  row.at = state.now;
+  row.at = InRound(state.now);
   row.payload = Payload(draft.payload);
   row.checksum = RowChecksum(row);
   row.digest = ChainDigest(tail.digest, row.checksum);
@@ -371,8 +394,10 @@ void Batch::Finish(CommandOutcome::Kind kind, const absl::Status& why) {
     const bool written = kind == CommandOutcome::Kind::kCommitted;
     const auto records = written ? std::span<const Record>(rows_).subspan(kept.first_row, kept.rows)
                                  : std::span<const Record>();
-    kept.pending.command->Finish(
-        {.kind = kind, .why = why, .tx = written ? tx_ : Tx::kBeforeFirst, .records = records});
+    kept.pending.command->Finish({.kind = kind,
+                                  .why = why,
+                                  .tx = written ? records.front().tx : Tx::kBeforeFirst,
+                                  .records = records});
   }
   kept_.clear();
 }

@@ -45,6 +45,7 @@ struct PendingCommand {
   bool is_key_unchecked = false;
   bool has_met_kept_key = false;  // Such a command has failed its transaction.
   int deferrals = 0;              // How often it was moved to a later batch.
+  bool shares_commit = false;     // The void judgement said so.
 };
 
 // Adds the command's key, and its fence unless that is there.
@@ -81,6 +82,13 @@ class Batch {
   //             `pending` belongs to the next batch
   enum class Verdict { kKept, kFinished, kDeferred };
   Verdict Judge(PendingCommand& pending, const View& view, const LockedState& state);
+
+  // Whether a deferred command may be judged in the next round, and waits only for this one.
+  bool WaitsForRound(const PendingCommand& pending) const;
+  // The commands that follow get the next transaction and a time that is one microsecond later.
+  // Their view must have all rows so far. REQUIRES: this round has kept a command.
+  void BeginRound();
+  bool has_later_rounds() const { return round_ > 0; }
 
   const std::vector<Record>& rows() const { return rows_; }
   const std::vector<KeptAnswer>& answers() const { return answers_; }
@@ -133,6 +141,9 @@ class Batch {
   Verdict Refuse(PendingCommand& pending, const CommandOutcome& outcome);
   Verdict Hold(PendingCommand& pending, const CommandOutcome& outcome);
   bool Conflicts(const Footprint& footprint) const;
+  bool ConflictsWithEarlierBatch(const Footprint& footprint) const;
+  bool IsFull() const { return kept_.size() >= limits_.commands || bytes_ >= limits_.bytes; }
+  Timestamp InRound(Timestamp time) const;
   absl::Status CheckMayWrite(const Command& command, const Proposal& proposal) const;
   Verdict Keep(PendingCommand& pending, Proposal proposal, const View& view,
                const LockedState& state);
@@ -157,7 +168,9 @@ class Batch {
   LineageWriter* lineage_ = nullptr;
   bool is_optimistic_ = false;
   const Batch* earlier_ = nullptr;  // Only Judge looks at it.
-  ChangedFacts changed_;
+  int round_ = 0;
+  ChangedFacts changed_;  // By this round.
+  ChangedFacts changed_before_;
   std::vector<StreamTail> tails_;  // As the rows so far leave them.
   std::vector<Record> rows_;
   std::vector<KeptAnswer> answers_;

@@ -49,12 +49,15 @@ struct Proposal {
   // audit entry. The first gives the store a new id, and the second records a finished upgrade.
   bool detaches = false;
   std::uint32_t finishes_level = 0;
+  // After a conflict, Decide may be called again with a view that has the batch's uncommitted rows.
+  // Finish then waits for their commit. Set it only if Decide has no effect outside the command.
+  bool shares_commit = false;
 
   bool changes_lineage() const { return detaches || finishes_level != 0; }
 };
 
 struct DecideContext {
-  const View& view;      // Committed state, under the lock.
+  const View& view;      // Committed state, under the lock; but see `shares_commit`.
   Timestamp now;         // Order time, which never falls. Will be `at` of the records.
   Footprint& footprint;  // Tell it what is read and what will be changed.
   // The store's clock. Use it for every time that is compared with a caller's: after the clock was

@@ -14,6 +14,7 @@
 #include "engine/commit_times.h"
 #include "engine/history.h"
 #include "engine/lineage_writer.h"
+#include "engine/uncommitted_view.h"
 
 namespace engine {
 namespace {
@@ -22,6 +23,8 @@ namespace {
 constexpr Duration kSettleInterval = std::chrono::milliseconds(50);
 
 constexpr int kMaxDeferrals = 2;
+// Each round looks at every command that waits for one, so this bounds the time under the lock.
+constexpr std::size_t kMaxCommandsInLaterRounds = 128;
 
 // The batch's own rows, as news after the tails that were read under the lock.
 News OwnNews(const std::vector<Record>& rows, const LockedState& state) {
@@ -69,6 +72,32 @@ void ConfirmAnew(Journal& journal, Follower& follower, Deadline patience) {
 // Whether another try of the same commands may well succeed.
 bool IsTheStoresFault(const absl::Status& why) {
   return absl::IsUnavailable(why) || absl::IsDeadlineExceeded(why) || absl::IsAborted(why);
+}
+
+// Removes the commands that later rounds have judged, and returns their number.
+std::size_t JudgeLaterRounds(std::deque<PendingCommand>& deferred, const View& view,
+                             const LockedState& state, Batch& batch) {
+  std::vector<PendingCommand*> waiting;
+  for (PendingCommand& pending : deferred) {
+    if (waiting.size() < kMaxCommandsInLaterRounds && batch.WaitsForRound(pending)) {
+      waiting.push_back(&pending);
+    }
+  }
+  if (waiting.empty()) {
+    return 0;
+  }
+  UncommittedView uncommitted(view);
+  while (!waiting.empty() && GUARD("rounds.folded", uncommitted.Advance(batch.rows()))) {
+    batch.BeginRound();
+    for (PendingCommand* pending : std::exchange(waiting, {})) {
+      if (batch.Judge(*pending, uncommitted.view(), state) != Batch::Verdict::kDeferred) {
+        pending->command.reset();
+      } else if (batch.WaitsForRound(*pending)) {
+        waiting.push_back(pending);
+      }
+    }
+  }
+  return std::erase_if(deferred, [](const auto& pending) { return pending.command == nullptr; });
 }
 
 }  // namespace
@@ -143,7 +172,7 @@ bool Committer::RunOptimistic(Leftovers& left) {
 // The view must be the expected state, or lack exactly the rows of the last batch.
 bool Committer::MayGuess(const LockedState& expected, const View& view, const Unanswered* last) {
   const bool lacks_last = last != nullptr && last->state.news.origin == expected.news.origin &&
-                          last->batch.rows().front().tx == expected.last_tx &&
+                          last->batch.rows().back().tx == expected.last_tx &&
                           CheckTails(view, last->state).ok();
   const bool owes = options_.debts != nullptr && !options_.debts->Oldest(view, 1).empty();
   return !owes && AuditHealth(expected).ok() && follower_.Deliver(expected.news) &&
@@ -292,7 +321,9 @@ void Committer::RunTransaction(Deadline patience) {
 // After a commit that was not acknowledged, each command is judged again, at most twice.
 void Committer::EndHeldAnswers(Batch& batch, const CommitOutcome& outcome) {
   if (outcome.kind == CommitOutcome::Kind::kCommitted) {
-    return batch.ReleaseAnswers();
+    // A later round's answer may show the batch's rows, so Answer gives it once they are folded.
+    return GUARD("rounds.answer-after-fold", !batch.has_later_rounds()) ? batch.ReleaseAnswers()
+                                                                        : void();
   }
   Commands again;
   Commands failed;
@@ -426,11 +457,12 @@ void Committer::JudgeAll(Commands& commands, const View& view, const LockedState
       break;
     }
   }
+  const std::size_t shared = JudgeLaterRounds(later, view, state, batch);
   std::ranges::move(commands, std::back_inserter(later));
   commands.swap(later);
   MutexLock lock(mutex_);
-  counters_.commands += judged;
-  counters_.deferred += deferred;
+  counters_.commands += judged + shared;
+  counters_.deferred += deferred - shared;
   counters_.repeated += batch.repeated();
   counters_.key_reused += batch.key_reused();
   counters_.audit_errors += batch.audit_errors();
@@ -453,6 +485,7 @@ void Committer::Answer(Batch& batch) {
     counters_.records += batch.rows().size();
   }
   batch.Finish(CommandOutcome::Kind::kCommitted, absl::OkStatus());
+  batch.ReleaseAnswers();
 }
 
 void Committer::Failed(Batch& batch, const absl::Status& why) {

@@ -9,6 +9,10 @@
 // the transaction's commit if a synchronous standby may lack that state. What was
 // proposed is numbered, sealed (one audit entry a command) and committed together.
 //
+// If such a command allows it (Proposal::shares_commit), it is instead judged in a later round of
+// the same batch, on a private view with the rows so far. Each round has its own `tx`; all commit
+// together, and every answer of a later round waits for that.
+//
 // The batch closes when the lock is granted, and the store is asked about its fences and retry
 // keys. A command whose fence does not hold is refused, one whose answer is kept gets that; the
 // others are none the worse.

@@ -4,6 +4,10 @@
 
 namespace engine {
 
+bool Footprint::HasConflict() const {
+  return changed_ != nullptr && changed_->Touch(*this);
+}
+
 bool ChangedFacts::Touch(const Footprint& footprint) const {
   const auto changed = [this](const std::string& fact) { return facts_.contains(fact); };
   const auto changed_under = [this](const std::string& prefix) {

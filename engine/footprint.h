@@ -14,12 +14,19 @@
 
 namespace engine {
 
+class ChangedFacts;
+
 // Thread-compatible; never blocks.
 class Footprint {
  public:
   void Read(std::string fact) { reads_.push_back(std::move(fact)); }
   void ReadPrefix(std::string prefix) { prefixes_.push_back(std::move(prefix)); }
   void Write(std::string fact) { writes_.push_back(std::move(fact)); }
+
+  // If this is true, the decision will be discarded, so Decide may return at once.
+  bool HasConflict() const;
+  // HasConflict compares with `changed` until this is called with null.
+  void CompareWith(const ChangedFacts* changed) { changed_ = changed; }
 
   const std::vector<std::string>& reads() const { return reads_; }
   const std::vector<std::string>& prefixes() const { return prefixes_; }
@@ -29,6 +36,7 @@ class Footprint {
   std::vector<std::string> reads_;
   std::vector<std::string> prefixes_;
   std::vector<std::string> writes_;
+  const ChangedFacts* changed_ = nullptr;
 };
 
 // The facts that earlier commands of a batch changed.
@@ -37,6 +45,7 @@ class ChangedFacts {
   // Whether a command with this footprint would have seen another world after them.
   bool Touch(const Footprint& footprint) const;
   void Add(const Footprint& footprint);
+  void Merge(ChangedFacts other) { facts_.merge(other.facts_); }
 
  private:
   std::set<std::string, std::less<>> facts_;

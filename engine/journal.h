@@ -276,10 +276,11 @@ class Transaction {
   // it is then.
   virtual absl::StatusOr<LockedState> Read(const Question& question) = 0;
 
-  // Hands over the rows of the transaction, finished: positions follow the tails, one new `tx`,
-  // checksums and digests set; and the answers to keep with them, under keys that Read was asked
-  // about and did not find. Called at most once. A backend may send them only with `Commit`, so
-  // errors of the store can come from there. REQUIRES: Read was called.
+  // Hands over the rows of the transaction, finished: positions follow the tails, one new `tx`
+  // (or several in a row, for Proposal::shares_commit), checksums and digests set; and the answers
+  // to keep with them, under keys that Read was asked about and did not find. Called at most once.
+  // A backend may send them only with `Commit`, so errors of the store can come from there.
+  // REQUIRES: Read was called.
   //
   // Fails as CheckAppend (engine/append_check.h) does: kInvalidArgument over a limit, kAborted for
   // rows that do not follow the tails that Read showed. Nothing was written then.

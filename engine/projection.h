@@ -22,6 +22,8 @@ inline constexpr std::size_t kMaxStatePartBytes = kMaxRecordBytes + 4096;
 // Takes the parts of a state, in order; an error ends the saving with it.
 using StatePartSink = std::function<absl::Status(std::string_view part)>;
 
+class Projection;
+
 // The state of one projection at one position. Immutable: held by any number of readers for as
 // long as they like, read without locks.
 class ProjectionImage {
@@ -36,6 +38,10 @@ class ProjectionImage {
   // in the same order. Reads the image alone, so the projection goes on meanwhile. Fails as the
   // sink does. Bytes of each projection: docs/formats/snapshot.md.
   virtual absl::Status Save(const StatePartSink& sink) const = 0;
+
+  // Returns a projection that goes on from this state and leaves the original alone, or null if
+  // that is not cheap. It gets records that may never commit (Proposal::shares_commit).
+  virtual std::unique_ptr<Projection> Fork() const;
 };
 
 // One thread (the follower serialises).
@@ -77,5 +83,9 @@ class Projection {
   // Both must have the same state digest. REQUIRES: nothing was applied.
   virtual std::unique_ptr<Projection> BeginPartial() { return nullptr; }
 };
+
+inline std::unique_ptr<Projection> ProjectionImage::Fork() const {
+  return nullptr;
+}
 
 }  // namespace engine

@@ -50,6 +50,7 @@ absl::StatusOr<Decision> ResourceMutation::operator()(const Call& call,
   ASSIGN_OR_RETURN(const RuleContext rules, RulesOf(api, call.reason, context));
   Judged judged = std::visit([&](const auto& one) { return JudgeRequest(one, rules); }, request);
   Decision decision = DecisionOf(api, call, std::move(judged.judgement), judged.id, judged.status);
+  decision.proposal.shares_commit = true;
   if (std::holds_alternative<projections::ForceDeleteRequest>(request)) {
     decision.committed = [&call, id = judged.id, count = decision.committed](engine::Tx tx) {
       count(tx);

@@ -1,6 +1,7 @@
 #include "projections/resources/image.h"
 
 #include "projections/resources/candidate_ranges.h"
+#include "projections/resources/projection.h"
 
 namespace projections {
 namespace {
@@ -35,6 +36,10 @@ std::vector<const ResourceEntry*> ResourcesImage::Children(std::string_view owne
 
 std::vector<const ResourceEntry*> ResourcesImage::Sources(std::string_view target_id) const {
   return Gather(tree<ByTarget>(), IdProbe(target_id));
+}
+
+std::unique_ptr<engine::Projection> ResourcesImage::Fork() const {
+  return std::make_unique<ResourcesProjection>(*this, 0);
 }
 
 }  // namespace projections

@@ -64,6 +64,8 @@ class ResourcesImage final : public KeyedImage<ResourceStream> {
   static constexpr engine::StreamId kStream = schemas::kResourcesStream;
   static constexpr engine::Freshness kNeeds = engine::Freshness::kLatest;
 
+  std::unique_ptr<engine::Projection> Fork() const override;
+
   // Active and finalizing ones together.
   std::size_t size() const { return tree<ById>().size(); }
 

@@ -234,6 +234,9 @@ Judgement JudgeReport(const ReportRequest& request, const RuleContext& context) 
   }
   TrackedStatuses statuses(context.statuses, context.footprint);
   const std::vector<const ReportEntry*> reports = statuses.Reports(found.entry->id());
+  if (context.footprint.HasConflict()) {
+    return {};
+  }
   const auto same = std::ranges::find(reports, request.adapter, &ReportEntry::adapter);
   const Stored stored{*found.entry, same == reports.end() ? nullptr : *same};
   if (IsStale(request, observed, context.now, stored)) {

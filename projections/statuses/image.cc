@@ -1,5 +1,7 @@
 #include "projections/statuses/image.h"
 
+#include "projections/statuses/projection.h"
+
 namespace projections {
 
 const ReportEntry* StatusesImage::FindReport(std::string_view resource_id,
@@ -68,6 +70,10 @@ ConditionRange StatusesImage::WithCondition(std::string_view type, schemas::Cond
   const ConditionProbe probe{type, status};
   return {tree<ByCondition>().LowerBound(probe),
           tree<ByCondition>().LowerBound(ConditionTimeProbe{probe, before.micros})};
+}
+
+std::unique_ptr<engine::Projection> StatusesImage::Fork() const {
+  return std::make_unique<StatusesProjection>(*this, 0);
 }
 
 }  // namespace projections

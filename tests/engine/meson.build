@@ -10,7 +10,7 @@ engine_test = executable('engine_test', files(
     'file_head_test.cc', 'follower_test.cc', 'footprint_test.cc', 'heartbeat_test.cc',
     'lease_test.cc', 'news_page_test.cc', 'proof_test.cc', 'proven_test.cc', 'rebuild_test.cc',
     'retry_test.cc', 'serialisable_test.cc', 'snapshot_format_test.cc', 'snapshot_test.cc',
-    'roster_test.cc', 'unknown_outcome_test.cc'),
+    'roster_test.cc', 'rounds_test.cc', 'unknown_outcome_test.cc'),
   memory_cases, postgres_unit_cases,
   override_options: unoptimised,
   dependencies: [conformance_dep, engine_postgres_dep, memory_dep])

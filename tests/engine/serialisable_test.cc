@@ -112,7 +112,7 @@ void RunRound(Random& random) {
   std::vector<Operation> operations;
   for (int i = 0; i < 6; ++i) {
     operations.push_back(RandomOperation(random, i));
-    fixture.Submit(operations.back().body);
+    fixture.Submit(operations.back().body, {.shares_commit = random.Below(3) > 0});
   }
   fixture.WaitForBegins(1);
   const std::string foreign = Key(random);

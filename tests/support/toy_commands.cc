@@ -24,6 +24,7 @@ class ToyCommand final : public engine::Command {
     ToyWork work(context);
     answer_ = body_(work);
     engine::Proposal proposal = std::move(work).proposal();
+    proposal.shares_commit = terms_.shares_commit;
     if (!proposal.records.empty()) {
       proposal.audit = engine::AuditDraft{.actor = "toy", .action = "toy.put"};
     }

@@ -67,6 +67,7 @@ struct ToyTerms {
   engine::Deadline deadline = Soon();
   std::optional<engine::RetryKey> key = {};  // Its answer is what Decide said.
   std::optional<engine::Fence> fence = {};
+  bool shares_commit = false;
 };
 
 // The key of that name, for a request that asks for `request`.

@@ -44,6 +44,7 @@ class ToyImage final : public engine::ProjectionImage {
     }
     return absl::OkStatus();
   }
+  std::unique_ptr<engine::Projection> Fork() const override;
 
  private:
   std::map<std::string, ToyEntry> entries_;
@@ -52,6 +53,8 @@ class ToyImage final : public engine::ProjectionImage {
 class ToyProjection final : public engine::Projection {
  public:
   explicit ToyProjection(engine::StreamId stream = ToyImage::kStream) : stream_(stream) {}
+  explicit ToyProjection(const ToyImage& image)
+      : stream_(ToyImage::kStream), entries_(image.entries()) {}
 
   engine::StreamId stream() const override { return stream_; }
   std::uint32_t fold_version() const override { return 1; }
@@ -84,5 +87,9 @@ class ToyProjection final : public engine::Projection {
   const engine::StreamId stream_;
   std::map<std::string, ToyEntry> entries_;
 };
+
+inline std::unique_ptr<engine::Projection> ToyImage::Fork() const {
+  return std::make_unique<ToyProjection>(*this);
+}
 
 }  // namespace support

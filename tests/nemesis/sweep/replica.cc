@@ -46,27 +46,43 @@ Replica::Replica(std::unique_ptr<engine::Engine> store, engine::postgres::Option
       rebuilder_(store_->journal(), follower_, {}),
       hooked_(store_->journal()),
       committer_(hooked_, follower_, nullptr, {.audit_stream = support::kAudit}) {
-  hooked_.hooks.begin_asking = std::bind_front(&engine::Journal::BeginAsking, &store_->journal());
+  hooked_.hooks.begin_asking = [this](const engine::Question& question, engine::Deadline deadline) {
+    {
+      const engine::MutexLock has_whole_batch(submitting_);
+    }
+    return store_->journal().BeginAsking(question, deadline);
+  };
   hooked_.hooks.begin_optimistic = [this] {
     return locked_commits_ > 0 ? nullptr : store_->journal().BeginOptimistic();
   };
 }
 
-support::Ended Replica::CommitLocked(support::ToyBody body, support::ToyTerms terms) {
+support::Ended Replica::CommitLocked(const std::vector<support::ToyBody>& bodies,
+                                     const support::ToyTerms& terms) {
   ++locked_commits_;
-  support::Ended ended = Commit(std::move(body), std::move(terms));
+  support::Ended ended = SubmitAndWait(bodies, terms);
   --locked_commits_;
   return ended;
 }
 
-support::Ended Replica::Commit(support::ToyBody body, support::ToyTerms terms) {
-  // The command may outlive a wait that gave up on it.
+support::Ended Replica::Commit(support::ToyBody body, const support::ToyTerms& terms) {
+  return SubmitAndWait({std::move(body)}, terms);
+}
+
+support::Ended Replica::SubmitAndWait(const std::vector<support::ToyBody>& bodies,
+                                      const support::ToyTerms& terms) {
+  // A command may outlive a wait that gave up on it.
   const auto outcomes = std::make_shared<support::Outcomes>();
-  const auto owning = [outcomes, body = std::move(body)](support::ToyWork& work) {
-    return body(work);
-  };
-  committer_.Submit(support::MakeToyCommand(owning, 0, *outcomes, std::move(terms)));
-  return outcomes->WaitFor(1).front();
+  {
+    const engine::MutexLock lock(submitting_);
+    for (std::size_t i = 0; i < bodies.size(); ++i) {
+      const auto owning = [outcomes, body = bodies[i]](support::ToyWork& work) {
+        return body(work);
+      };
+      committer_.Submit(support::MakeToyCommand(owning, i, *outcomes, terms));
+    }
+  }
+  return outcomes->WaitFor(bodies.size()).back();
 }
 
 }  // namespace sweep

@@ -29,17 +29,22 @@ class Replica {
   engine::Follower& follower() { return follower_; }
   const engine::postgres::Options& empty_database() const { return empty_database_; }
 
-  support::Ended Commit(support::ToyBody body, support::ToyTerms terms = {});
-  // The same without an optimistic transaction, as under contention.
-  support::Ended CommitLocked(support::ToyBody body, support::ToyTerms terms);
+  support::Ended Commit(support::ToyBody body, const support::ToyTerms& terms = {});
+  // Commits one batch without an optimistic transaction, as under contention. Returns how the last
+  // command has ended.
+  support::Ended CommitLocked(const std::vector<support::ToyBody>& bodies,
+                              const support::ToyTerms& terms);
 
  private:
+  support::Ended SubmitAndWait(const std::vector<support::ToyBody>& bodies,
+                               const support::ToyTerms& terms);
   Replica(std::unique_ptr<engine::Engine> store, engine::postgres::Options empty_database);
 
   const engine::postgres::Options empty_database_;
   const std::unique_ptr<engine::Engine> store_;
   engine::Follower follower_;
   engine::Rebuilder rebuilder_;
+  engine::Mutex submitting_;
   std::atomic<int> locked_commits_ = 0;
   support::HookedJournal hooked_;
   engine::Committer committer_;

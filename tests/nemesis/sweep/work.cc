@@ -63,6 +63,17 @@ Answer Write(Replica& replica, const Task& task, Deadline deadline) {
   return AnswerOf(replica.Commit(PutOnce(task.id), {.deadline = deadline}));
 }
 
+// The second round writes the task's row, and the third finds it there.
+Answer WriteInRounds(Replica& replica, const Task& task, Deadline deadline) {
+  const auto once = [id = task.id](support::ToyWork& work) {
+    work.Get("filler");
+    return PutOnce(id)(work);
+  };
+  const Answer answer = AnswerOf(replica.CommitLocked(
+      {Put("filler"), once, once}, {.deadline = deadline, .shares_commit = true}));
+  return answer == Answer::kNone ? Answer::kUnknown : answer;
+}
+
 absl::Status TakeLease(Site& site, Task& task) {
   ASSIGN_OR_RETURN(const engine::LeaseAnswer lease,
                    site.other().store().leases().Acquire(task.id, "holder", kHour, Soon()));
@@ -180,7 +191,7 @@ std::vector<Work> JournalWork() {
   };
   const auto locked = [](Replica& replica, const Task& task, Deadline deadline) {
     return AnswerOf(replica.CommitLocked(
-        Put(task.id),
+        {Put(task.id)},
         {.deadline = deadline, .key = support::ToyKey(task.id), .fence = task.fence}));
   };
   const auto disconnect = [](Site& site, Task&) {
@@ -200,6 +211,7 @@ std::vector<Work> JournalWork() {
        .prepare = disconnect,
        .run = Write,
        .stored = kRowsOfKey},
+      {.name = "write in rounds", .prepare = BeCurrent, .run = WriteInRounds, .stored = kRowsOfKey},
       {.name = "write with a key", .prepare = BeCurrent, .run = with_key, .stored = kRowsOfKey},
       {.name = "repeated report",
        .prepare = ReportFirst,

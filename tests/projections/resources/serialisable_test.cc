@@ -74,8 +74,9 @@ class ResourceCommand final : public engine::Command {
     const ResourcesImage* image = *engine::ImageIn<ResourcesImage>(context.view);
     const StatusesImage* statuses = *engine::ImageIn<StatusesImage>(context.view);
     Judgement judgement =
-        operation_.judge({registry_, *image, *statuses, context.now, context.footprint});
+        operation_.judge({registry_, *image, *statuses, kFrozen.Now(), context.footprint});
     answer_ = AnswerOf(judgement);
+    judgement.proposal.shares_commit = index_ != 2;
     return std::move(judgement.proposal);
   }
   void Finish(const engine::CommandOutcome& outcome) override {

@@ -1,0 +1,109 @@
+// Commands that conflict share a commit, in rounds.
+
+#include "tests/engine/committer_fixture.h"
+#include "tests/support/logs.h"
+
+namespace engine {
+namespace {
+
+class RoundsTest : public testing::Test, public CommitterFixture {
+ protected:
+  void SetUp() override {
+    Open();
+    Hold();
+  }
+  void Share(support::ToyBody body, std::optional<RetryKey> key = {}) {
+    Submit(std::move(body), {.key = std::move(key), .shares_commit = true});
+  }
+  std::vector<support::Ended> RunAll() {
+    Release();
+    return WaitForAll();
+  }
+};
+
+TEST_F(RoundsTest, ConflictsShareOneCommitWithRisingTimes) {
+  for (int i = 0; i < 5; ++i) {
+    Share(Increment("counter"), support::ToyKey(std::to_string(i)));
+  }
+  const std::vector<support::Ended> ended = RunAll();
+  EXPECT_EQ(committer_->counters().batches, 1U);
+  for (std::size_t i = 1; i < ended.size(); ++i) {
+    ASSERT_EQ(ended[i].tx, Tx{i + 1});
+    EXPECT_EQ(ended[i].answer, std::to_string(i + 1));
+    EXPECT_EQ(ended[i].records[0].previous, ended[i - 1].records[0].position);
+    EXPECT_GT(ended[i].records[0].at, ended[i - 1].records[0].at);
+  }
+  Share(Increment("counter"), support::ToyKey("2"));
+  EXPECT_EQ(WaitForAll().back().tx, Tx{3});
+  EXPECT_EQ(Values().at("counter"), "5");
+}
+
+TEST_F(RoundsTest, OtherCommandsSeeOnlyCommittedRows) {
+  Share(Increment("counter"));
+  Submit(Increment("counter"));
+  RunAll();
+  EXPECT_EQ(committer_->counters().batches, 2U);
+}
+
+TEST_F(RoundsTest, ALongQueueTakesSeveralCommits) {
+  for (int i = 0; i < 200; ++i) {
+    Share(Increment("counter"));
+  }
+  EXPECT_EQ(RunAll().back().answer, "200");
+  EXPECT_EQ(committer_->counters().batches, 2U);
+}
+
+TEST_F(RoundsTest, ARefusalIsJudgedAgainWhenTheCommitFails) {
+  journal_.hooks.on_commit = [](const std::vector<Record>& rows, const auto& commit) {
+    return rows[0].payload.view() == "refused" ? CommitOutcome{.why = absl::InternalError("no")}
+                                               : commit();
+  };
+  Share(PutIfAbsent("name", "refused"));
+  Share(PutIfAbsent("name", "second"));
+  EXPECT_EQ(RunAll().back().answer, "created");
+}
+
+TEST_F(RoundsTest, ALostReplyCountsEveryRoundOnce) {
+  journal_.hooks.on_commit = [](const auto& /*rows*/, const auto& commit) {
+    EXPECT_OK(commit().why);
+    return CommitOutcome{CommitOutcome::Kind::kUnknown, absl::UnknownError("lost")};
+  };
+  Share(Increment("counter"));
+  Share(Increment("counter"));
+  Share(PutIfAbsent("counter", "first"));
+  EXPECT_EQ(RunAll().back().answer, "there: 2");
+}
+
+TEST_F(RoundsTest, ARefusalFollowsTheViewThatShowsItsCause) {
+  std::shared_ptr<void> on_end(
+      nullptr, [this](void* /*nothing*/) { EXPECT_TRUE(Values().contains("name")); });
+  Share(PutIfAbsent("name", "first"));
+  Share([on_end = std::move(on_end)](support::ToyWork& work) { return work.Get("name"); });
+  EXPECT_EQ(RunAll().back().answer, "first");
+  committer_.reset();
+}
+
+TEST_F(RoundsTest, NoRoundFollowsARowThatCannotBeFolded) {
+  support::ExpectErrorLogs();
+  Share(PutIfAbsent("name", "undecodable"));
+  Share(PutIfAbsent("name", "second"));
+  EXPECT_EQ(RunAll().back().kind, CommandOutcome::Kind::kNothing);
+}
+
+TEST_F(RoundsTest, TheNextOptimisticBatchConflictsWithEveryRound) {
+  const LockedState state = store_->journal().Begin(support::Soon()).value()->Read({}).value();
+  const Question question;
+  Batch first(journal_.catalogue(), question, support::kAudit, absl::OkStatus(), {});
+  Batch next(journal_.catalogue(), question, support::kAudit, absl::OkStatus(), {});
+  const auto judge = [&](Batch& batch) {
+    PendingCommand pending{support::MakeToyCommand(Increment("counter"), 0, outcomes_)};
+    return batch.Judge(pending, *follower_->view(), state);
+  };
+  ASSERT_EQ(judge(first), Batch::Verdict::kKept);
+  first.BeginRound();
+  next.MakeOptimistic(&first);
+  EXPECT_EQ(judge(next), Batch::Verdict::kDeferred);
+}
+
+}  // namespace
+}  // namespace engine
