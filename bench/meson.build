@@ -73,12 +73,18 @@ foreach name, main : {'peers_http': 'peers/over_http.cc', 'peers_writes': 'peers
     override_options: quick_to_compile)
 endforeach
 
+load_deps = [replicas_dep, json_dep, dispatch_dep, ssl_dep, token_support_dep]
+load_lib = static_library('bench_load',
+  files('fleet/common.cc', 'load/bodies.cc', 'load/halo_fleet.cc', 'load/halo_site.cc',
+        'load/http_load.cc'),
+  dependencies: load_deps, override_options: quick_to_compile)
+load_dep = declare_dependency(link_with: load_lib, dependencies: load_deps)
+
 targets_bench = executable('targets_bench',
-  files('floors/etcd.cc', 'floors/nginx.cc', 'targets/catch_up.cc', 'targets/http.cc',
-        'targets/main.cc', 'targets/table.cc', 'targets/writers.cc', 'targets/zones.cc',
-        '../tests/e2e/fleet.cc'),
-  link_with: peers_http_lib,
-  dependencies: [allocator_dep, replicas_dep, json_dep, peers_dep, dispatch_dep],
+  files('floors/etcd.cc', 'floors/kubernetes.cc', 'floors/nginx.cc', 'targets/catch_up.cc',
+        'targets/fleet.cc', 'targets/http.cc', 'targets/main.cc', 'targets/table.cc',
+        'targets/writers.cc', 'targets/zones.cc', '../tests/e2e/fleet.cc'),
+  link_with: peers_http_lib, dependencies: [allocator_dep, load_dep, peers_dep],
   override_options: quick_to_compile)
 
 executable('directory_bench', files('directory.cc'),

@@ -148,3 +148,11 @@ conda_bin() {
   fi
   echo "$tools/$1/bin"
 }
+
+# Installs Kubernetes' API server for the benchmark, unless the caller has set its path.
+setup_kube_apiserver() {
+  if [[ ! -v BENCH_KUBE_APISERVER ]] && command -v micromamba >/dev/null; then
+    BENCH_KUBE_APISERVER=$(conda_bin kubernetes kubernetes-server kube-apiserver)/kube-apiserver
+    export BENCH_KUBE_APISERVER
+  fi
+}

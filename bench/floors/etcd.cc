@@ -40,13 +40,24 @@ std::string Etcd::PutRequest(const std::string& value) {
       absl::Base64Escape(value));
 }
 
-std::size_t Etcd::CountKeys() const {
-  const support::HttpResponse all = OrDie(support::HttpClient(url()).Post(
-      "/v3/kv/range", R"({"key":"AA==","range_end":"AA==","count_only":true})"));
-  ENGINE_CHECK(all.status == 200);
-  constexpr std::string_view kCount = R"("count":")";
-  const std::size_t at = all.body.find(kCount);  // It is left out when it is zero.
-  return at == std::string::npos ? 0 : std::stoul(all.body.substr(at + kCount.size()));
+std::size_t Etcd::CountKeys(const std::string& prefix) const {
+  return NumberInRange(prefix, "count");
+}
+
+// An empty store has the revision 1.
+std::size_t Etcd::CountWrites() const {
+  return NumberInRange("", "revision") - 1;
+}
+
+std::size_t Etcd::NumberInRange(const std::string& prefix, const std::string& field) const {
+  const support::HttpResponse range = OrDie(support::HttpClient(url()).Post(
+      "/v3/kv/range",
+      absl::StrFormat(R"({"key":"%s","range_end":"%s","count_only":true})",
+                      absl::Base64Escape(prefix + '\0'), absl::Base64Escape(prefix + '\xff'))));
+  ENGINE_CHECK(range.status == 200);
+  const std::string name = absl::StrFormat(R"("%s":")", field);
+  const std::size_t at = range.body.find(name);  // It is left out when it is zero.
+  return at == std::string::npos ? 0 : std::stoul(range.body.substr(at + name.size()));
 }
 
 }  // namespace bench

@@ -22,9 +22,11 @@ class Etcd {
   explicit Etcd(std::size_t members = 1);
 
   std::string url(std::size_t member = 0) const { return members_[member].clients.url(); }
+  int port(std::size_t member) const { return members_[member].clients.port(); }
   // Returns Lua for WrkOptions::request that puts `value` under a new key each time.
   static std::string PutRequest(const std::string& value);
-  std::size_t CountKeys() const;
+  std::size_t CountKeys(const std::string& prefix = "") const;
+  std::size_t CountWrites() const;
 
  private:
   struct Member {
@@ -34,6 +36,8 @@ class Etcd {
     std::optional<DelayProxy> proxy;
     std::unique_ptr<support::Process> process;
   };
+
+  std::size_t NumberInRange(const std::string& prefix, const std::string& field) const;
 
   std::unique_ptr<support::PrivateDirectory> directory_;
   std::deque<Member> members_;

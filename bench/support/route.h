@@ -11,6 +11,8 @@
 
 namespace bench {
 
+inline constexpr int kDefaultPoolSize = 20;  // PgBouncer ships with it.
+
 struct Route {
   bool is_pooled = false;   // It leads through PgBouncer in transaction mode.
   bool is_delayed = false;  // A round trip to the pooler, or else to Postgres, takes 1 ms more.

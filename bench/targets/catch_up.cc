@@ -45,24 +45,6 @@ class Replica {
   engine::Coalescer coalescer_;
 };
 
-struct Database {
-  explicit Database(const Effort& effort) {
-    history.GrowTo(effort.is_smoke ? 12'000 : 100'000);
-    head = history.Head();
-    engine::postgres::Options options;
-    options.url = url;
-    store = OrDie(engine::postgres::Open(schemas::Streams(), options));
-  }
-  ~Database() { VerifyJournal(url, 0); }
-
-  std::uint64_t end() const { return engine::Raw(head->Find(schemas::kResourcesStream)->position); }
-
-  History history;
-  const std::string url = history.Url();
-  engine::ViewPtr head;
-  std::unique_ptr<engine::Engine> store;
-};
-
 Side MedianOf(int samples, const Side& sample) {
   return [samples, sample] {
     std::vector<double> micros(static_cast<std::size_t>(samples));
@@ -73,8 +55,41 @@ Side MedianOf(int samples, const Side& sample) {
 
 }  // namespace
 
-std::vector<Round> CompareEmptyCatchUps(const Effort& effort, Server server) {
-  Database database(effort);
+class LazyHistory {
+ public:
+  struct Database {
+    explicit Database(const Effort& effort) {
+      history.GrowTo(effort.is_smoke ? 12'000 : 100'000);
+      head = history.Head();
+      engine::postgres::Options options;
+      options.url = url;
+      store = OrDie(engine::postgres::Open(schemas::Streams(), options));
+    }
+    ~Database() { VerifyJournal(url, 0); }
+
+    std::uint64_t end() const {
+      return engine::Raw(head->Find(schemas::kResourcesStream)->position);
+    }
+
+    History history;
+    const std::string url = history.Url();
+    engine::ViewPtr head;
+    std::unique_ptr<engine::Engine> store;
+  };
+
+  Database& Get(const Effort& effort) { return database_ ? *database_ : database_.emplace(effort); }
+
+ private:
+  std::optional<Database> database_;
+};
+
+SharedHistory NewSharedHistory() {
+  return std::make_shared<LazyHistory>();
+}
+
+std::vector<Round> CompareEmptyCatchUps(const Effort& effort, const SharedHistory& shared,
+                                        Server server) {
+  auto& database = shared->Get(effort);
   Replica replica(database.store->journal(), database.history.FollowerBehind(0));
   const TimedTail tail = ConnectTail(database.url, /*pooled=*/false);
   support::Session stranger(database.url);
@@ -96,8 +111,8 @@ std::vector<Round> CompareEmptyCatchUps(const Effort& effort, Server server) {
                     }));
 }
 
-std::vector<Round> CompareLongCatchUps(const Effort& effort) {
-  Database database(effort);
+std::vector<Round> CompareLongCatchUps(const Effort& effort, const SharedHistory& shared) {
+  auto& database = shared->Get(effort);
   const TimedTail copy = ConnectCopy(database.url);
   const auto catch_up = [&] {
     return Replica(database.store->journal(), database.history.FollowerBehind(kLongBacklog))
@@ -110,17 +125,15 @@ std::vector<Round> CompareLongCatchUps(const Effort& effort) {
 }
 
 // MeasureReads alternates the two sides itself, read by read.
-ShortCatchUps CompareShortCatchUps() {
-  const auto shared = std::make_shared<std::optional<Database>>();
-  return [shared](const Effort& effort, Route route, std::size_t backlog) {
-    History& history = (shared->has_value() ? **shared : shared->emplace(effort)).history;
-    std::vector<Round> rounds;
-    for (int i = 0; i < effort.rounds; ++i) {
-      const Timings timings = MeasureReads(history, route, backlog, 1, effort.length());
-      rounds.push_back({Median(timings.halo_us), Median(timings.floor_us)});
-    }
-    return rounds;
-  };
+std::vector<Round> CompareShortCatchUps(const Effort& effort, const SharedHistory& shared,
+                                        Route route, std::size_t backlog) {
+  History& history = shared->Get(effort).history;
+  std::vector<Round> rounds;
+  for (int i = 0; i < effort.rounds; ++i) {
+    const Timings timings = MeasureReads(history, route, backlog, 1, effort.length());
+    rounds.push_back({Median(timings.halo_us), Median(timings.floor_us)});
+  }
+  return rounds;
 }
 
 }  // namespace bench

@@ -4,9 +4,11 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "bench/load/bodies.h"
 #include "bench/support/route.h"
 #include "bench/targets/table.h"
 #include "engine/base/clock.h"
@@ -16,6 +18,9 @@ namespace bench {
 struct Effort {
   int rounds = 7;
   bool is_smoke = false;  // Small and short: it shows that everything runs, and measures nothing.
+  // These are paths of programs, or empty.
+  std::string other_build;
+  std::string kube_apiserver;
 
   // How long one side runs in one round.
   int seconds() const { return is_smoke ? 1 : 2; }
@@ -23,8 +28,15 @@ struct Effort {
 };
 
 using Side = std::function<double()>;
-// The sides take turns at going first.
-std::vector<Round> Interleave(const Effort& effort, const Side& halo, const Side& baseline);
+// The order of the sides is reversed after each round. An empty side is left out.
+std::vector<Round> Interleave(const Effort& effort, const Side& halo, const Side& baseline,
+                              const Side& other_build = {});
+
+// fleet.cc. Each also measures the other build, if there is one. The last has no baseline.
+enum class Crowd { kAll, kOneClient };
+std::vector<Round> CompareFleetWithEtcd(const Effort& effort, FleetWork work);
+std::vector<Round> CompareFleetWithKubernetes(const Effort& effort, FleetWork work);
+std::vector<Round> CompareFleetWithOtherBuild(const Effort& effort, FleetWork work, Crowd crowd);
 
 // http.cc
 inline constexpr char kNewCluster[] =
@@ -42,14 +54,17 @@ std::vector<Round> CompareWriters(const Effort& effort, int writers, int process
 inline constexpr char kWriterFlag[] = "--writer";
 int WriterMain(const std::vector<std::string>& arguments);
 
-// catch_up.cc. On a busy server another transaction commits before every query.
+// catch_up.cc. The first comparison fills the history, and its destruction verifies it.
+class LazyHistory;
+using SharedHistory = std::shared_ptr<LazyHistory>;
+SharedHistory NewSharedHistory();
+// On a busy server another transaction commits before every query.
 enum class Server { kQuiet, kBusy };
-std::vector<Round> CompareEmptyCatchUps(const Effort& effort, Server server);
-std::vector<Round> CompareLongCatchUps(const Effort& effort);
-// The copies of this comparison share one history. The first call fills it, and the last copy
-// verifies it on destruction.
-using ShortCatchUps = std::function<std::vector<Round>(const Effort&, Route, std::size_t backlog)>;
-ShortCatchUps CompareShortCatchUps();
+std::vector<Round> CompareEmptyCatchUps(const Effort& effort, const SharedHistory& shared,
+                                        Server server);
+std::vector<Round> CompareLongCatchUps(const Effort& effort, const SharedHistory& shared);
+std::vector<Round> CompareShortCatchUps(const Effort& effort, const SharedHistory& shared,
+                                        Route route, std::size_t backlog);
 
 // zones.cc. Halo's side is three replicas, 1 ms from PgBouncer, and its writers send keys.
 std::vector<Round> CompareLoneGets(const Effort& effort);

@@ -52,6 +52,19 @@ bool MissesMust(const Row& row) {
   return row.target.must && !Reaches(row, *row.target.must);
 }
 
+std::vector<Row> AgainstOtherBuild(const std::vector<Row>& rows) {
+  std::vector<Row> result;
+  for (const Row& row : rows) {
+    if (row.rounds.front().other_build) {
+      result.push_back({{row.target.work, "the other build", Measure::kRate, 0.9}, {}});
+      for (const Round& round : row.rounds) {
+        result.back().rounds.push_back({round.halo, *round.other_build});
+      }
+    }
+  }
+  return result;
+}
+
 std::string TableOf(const std::vector<Row>& rows) {
   std::string text =
       "| work | against | Halo | baseline | ratio | spread | must | aim | result |\n"

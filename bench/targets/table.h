@@ -15,6 +15,7 @@ enum class Measure { kRate, kTime };
 struct Round {
   double halo = 0;
   double baseline = 0;
+  std::optional<double> other_build = {};
 };
 
 struct Target {
@@ -26,7 +27,7 @@ struct Target {
   std::optional<double> aim = {};
 };
 
-// REQUIRES for both functions: every row has a round.
+// REQUIRES for all functions: every row has a round.
 struct Row {
   Target target;
   std::vector<Round> rounds;
@@ -34,6 +35,9 @@ struct Row {
 
 // Judges the median of the rounds' ratios.
 bool MissesMust(const Row& row);
+// Returns the rows that measured another build, with that build as their baseline. They miss their
+// must if Halo's rate is more than a tenth lower.
+std::vector<Row> AgainstOtherBuild(const std::vector<Row>& rows);
 std::string TableOf(const std::vector<Row>& rows);
 
 }  // namespace bench

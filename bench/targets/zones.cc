@@ -20,7 +20,6 @@ namespace {
 constexpr int kServers = 3;
 constexpr int kClientsEach = 21;
 constexpr int kDirect = 0;
-constexpr int kDefaultPoolSize = 20;  // PgBouncer ships with it.
 
 // A FarDatabase lies behind the delay and, unless `pool_size` is kDirect, a pooler of its own.
 class FarDatabase {

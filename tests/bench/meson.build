@@ -1,9 +1,8 @@
 bench_test = executable('bench_test',
-  files('delay_proxy_test.cc', 'fleet_test.cc', 'series_test.cc', 'table_test.cc',
-        'targets_test.cc', '../../bench/growth/series.cc', '../../bench/support/delay_proxy.cc',
-        '../../bench/targets/table.cc'),
+  files('delay_proxy_test.cc', 'fleet_test.cc', 'load_test.cc', 'series_test.cc', 'table_test.cc',
+        'targets_test.cc', '../../bench/growth/series.cc', '../../bench/targets/table.cc'),
   cpp_args: ['-DHALO_TARGETS_BENCH="' + targets_bench.full_path() + '"',
              '-DHALO_FLEET_BENCH="' + fleet_bench.full_path() + '"'],
-  override_options: unoptimised, dependencies: support_dep)
+  override_options: unoptimised, dependencies: [support_dep, load_dep])
 test('bench', bench_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 300,
   depends: [fleet_bench, targets_bench, halo_server, halo])

@@ -27,5 +27,14 @@ TEST(BenchTableTest, ARowShowsMediansSpreadAndVerdict) {
           "| read | copy | 12.3 ms | 5 ms | 2.47 | 1.50 to 3.00 | ≤ 2 | ≤ 1.2 | MISSED |\n"));
 }
 
+TEST(BenchTableTest, MissesWhenOverATenthSlowerThanTheOtherBuild) {
+  const std::vector<Row> rows = AgainstOtherBuild({{{"near", "etcd"}, {{91, 1000, 100}}},
+                                                   {{"alone", "etcd"}, {{1, 1}}},
+                                                   {{"slow", "etcd"}, {{89, 1, 100}}}});
+  ASSERT_EQ(rows.size(), 2U);
+  EXPECT_FALSE(MissesMust(rows[0]));
+  EXPECT_TRUE(MissesMust(rows[1]));
+}
+
 }  // namespace
 }  // namespace bench

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/support/halo_server.h"
 #include "tests/support/process.h"
 
 namespace bench {
@@ -12,19 +13,34 @@ namespace {
 
 support::Finished RunBench(std::vector<std::string> flags) {
   flags.insert(flags.begin(), HALO_TARGETS_BENCH);
-  return support::RunProcess({flags}, engine::Deadline::After(std::chrono::minutes(10))).value();
+  return support::RunProcess({flags, {"BENCH_KUBE_APISERVER="}},
+                             engine::Deadline::After(std::chrono::minutes(10)))
+      .value();
 }
 
 TEST(BenchSmokeTest, EveryComparisonRunsAndVerifiesItsJournal) {
   const support::Finished smoke = RunBench({"--smoke"});
   ASSERT_EQ(smoke.exit.code, 0) << smoke.err;
   // Each table has two lines above its rows, and each line has ten bars.
-  EXPECT_EQ(std::ranges::count(smoke.out, '|'), (2 + 10 + 2 + 13) * 10) << smoke.out;
-  for (const char* text : {"| three etcd members |", "| HyperFleet's own tables |",
+  EXPECT_EQ(std::ranges::count(smoke.out, '|'), (2 + 4 + 2 + 3 + 2 + 9 + 2 + 11) * 10) << smoke.out;
+  for (const char* text : {"| three etcd members, one key |", "| HyperFleet's own tables |",
                            "catch-up of 100 records behind the pooler |"}) {
     EXPECT_THAT(smoke.out, testing::HasSubstr(text));
   }
-  EXPECT_THAT(smoke.out, testing::HasSubstr("Every journal was verified"));
+  EXPECT_THAT(smoke.out, testing::HasSubstr("Every journal of this build was verified"));
+}
+
+TEST(BenchSmokeTest, ComparesWithAnotherBuild) {
+  const support::Finished smoke =
+      RunBench({"--smoke", "--only", "every spec", "--against", support::Program("halo-server")});
+  ASSERT_EQ(smoke.exit.code, 0) << smoke.err;
+  EXPECT_THAT(smoke.out, testing::HasSubstr("| searches in every spec | the other build |"));
+}
+
+TEST(BenchSmokeTest, CheckFailsWhenKubernetesIsMissing) {
+  const support::Finished check = RunBench({"--check", "--only", "a token"});
+  EXPECT_EQ(check.exit.code, 1);
+  EXPECT_THAT(check.out, testing::HasSubstr("Not measured without BENCH_KUBE_APISERVER: reads"));
 }
 
 TEST(BenchSmokeTest, FlagsThatWouldMisleadAreRefused) {
@@ -32,6 +48,7 @@ TEST(BenchSmokeTest, FlagsThatWouldMisleadAreRefused) {
       {{"--rounds", "4"}, "at least 5"},
       {{"--smoke", "--check"}, "measures nothing that"},
       {{"--only", "nonsense"}, "no row's work contains"},
+      {{"--against", "/"}, "/ is not a program"},
       {{"--only"}, "a flag without its value: --only"}};
   for (const auto& [flags, cause] : cases) {
     const support::Finished refused = RunBench(flags);
