@@ -87,6 +87,9 @@ targets_bench = executable('targets_bench',
   link_with: peers_http_lib, dependencies: [allocator_dep, load_dep, peers_dep],
   override_options: quick_to_compile)
 
+executable('counters_bench', files('counters/callgrind.cc', 'counters/main.cc'),
+  dependencies: [load_dep], override_options: quick_to_compile)
+
 executable('directory_bench', files('directory.cc'),
   dependencies: [bench_dep, identity_dep, server_support_dep],
   override_options: quick_to_compile)

@@ -11,6 +11,11 @@
 #include "tests/support/token_key.h"
 
 namespace bench {
+namespace {
+
+constexpr char kOperatorToken[] = "0123456789abcdef0123456789abcdef";
+
+}  // namespace
 
 HaloSite::HaloSite(HaloSiteOptions options, const support::PostgresCluster& postgres)
     : options_(std::move(options)),
@@ -27,6 +32,7 @@ HaloSite::HaloSite(HaloSiteOptions options, const support::PostgresCluster& post
     url = delayed_.emplace(pooler_->Through(url)).url();
   }
   AddFileFlag("database-url-file", url);
+  AddFileFlag("admin-token-file", absl::StrFormat("ops:%s\n", kOperatorToken));
   if (options_.is_secure) {
     Secure();
   }
@@ -80,6 +86,15 @@ void HaloSite::AddReplicas(std::size_t count, const std::vector<std::string>& wr
   if (options_.is_secure) {
     ExpectStatus(CallOnce({target_.ports, true}, 0, {"GET", support::kClusters}), 401);
   }
+}
+
+void HaloSite::RemoveLastReplica() {
+  replicas_.pop_back();
+  target_.ports.pop_back();
+}
+
+LoadReply HaloSite::CallAsOperator(std::size_t index, const support::HttpRequest& request) const {
+  return CallOnce({target_.ports, target_.has_tls, kOperatorToken}, index, request);
 }
 
 void HaloSite::Settle() const {

@@ -27,10 +27,14 @@ class HaloSite {
 
   // Returns once they have answered. `wrapper` is a command that runs the server.
   void AddReplicas(std::size_t count, const std::vector<std::string>& wrapper = {});
+  void RemoveLastReplica();
   // Lets the replicas and Postgres do now what they would otherwise do during the next measurement.
   void Settle() const;
+  // Other threads may call this while no replica comes or goes.
+  LoadReply CallAsOperator(std::size_t index, const support::HttpRequest& request) const;
 
   const std::string& database_url() const { return url_; }
+  support::Process& replica(std::size_t index) { return *replicas_[index].process; }
   HaloFleet& fleet() { return fleet_; }
   const LoadTarget& target() const { return target_; }
 

@@ -1,6 +1,7 @@
 bench_test = executable('bench_test',
-  files('delay_proxy_test.cc', 'fleet_test.cc', 'load_test.cc', 'series_test.cc', 'table_test.cc',
-        'targets_test.cc', '../../bench/growth/series.cc', '../../bench/targets/table.cc'),
+  files('callgrind_test.cc', 'delay_proxy_test.cc', 'fleet_test.cc', 'load_test.cc',
+        'series_test.cc', 'table_test.cc', 'targets_test.cc', '../../bench/counters/callgrind.cc',
+        '../../bench/growth/series.cc', '../../bench/targets/table.cc'),
   cpp_args: ['-DHALO_TARGETS_BENCH="' + targets_bench.full_path() + '"',
              '-DHALO_FLEET_BENCH="' + fleet_bench.full_path() + '"'],
   override_options: unoptimised, dependencies: [support_dep, load_dep])
