@@ -90,6 +90,9 @@ targets_bench = executable('targets_bench',
 executable('counters_bench', files('counters/callgrind.cc', 'counters/main.cc'),
   dependencies: [load_dep], override_options: quick_to_compile)
 
+executable('overload_bench', files('overload.cc'), dependencies: [load_dep],
+  override_options: quick_to_compile)
+
 executable('directory_bench', files('directory.cc'),
   dependencies: [bench_dep, identity_dep, server_support_dep],
   override_options: quick_to_compile)

@@ -78,6 +78,7 @@ void HaloSite::AddReplicas(std::size_t count, const std::vector<std::string>& wr
     std::vector<std::string> argv = wrapper;
     argv.insert(argv.end(), {options_.program, "serve", "--listen", replica.address.text()});
     argv.insert(argv.end(), flags_.begin(), flags_.end());
+    argv.insert(argv.end(), options_.flags.begin(), options_.flags.end());
     replica.process = OrDie(support::Process::Start({argv}));
     OrDie(replica.process->WaitForLine("listening on ", StepDeadline()));
     target_.ports.push_back(replica.address.port());

@@ -15,6 +15,7 @@ struct HaloSiteOptions {
   std::string program = support::Program("halo-server");  // It migrates the database too.
   bool is_far = true;      // The replicas stand 1 ms from PgBouncer, or else beside Postgres.
   bool is_secure = false;  // The replicas serve TLS, and demand a token that is signed with RS256.
+  std::vector<std::string> flags = {};
 };
 
 class HaloSite {

@@ -162,6 +162,27 @@ void HttpLoad::RunCount(std::size_t count, const CallSource& source) {
   RunWhile([&count] { return count-- > 0; }, source);
 }
 
+std::size_t HttpLoad::RunAtRate(double rate, engine::Duration length, const CallSource& source) {
+  std::size_t due = 0;
+  std::size_t unsent = 0;
+  for (const engine::Duration began = Now(); Now() < began + length;) {
+    for (const auto by_now = static_cast<std::size_t>(rate * MicrosSince(began) / 1e6);
+         due < by_now; ++due) {
+      if (idle_.empty()) {
+        Receive({});
+      }
+      if (idle_.empty()) {
+        ++unsent;
+      } else {
+        SendNext(source);
+      }
+    }
+    Receive(std::chrono::milliseconds(1));
+  }
+  Drain();
+  return unsent;
+}
+
 void HttpLoad::RunWhile(const std::function<bool()>& has_more, const CallSource& source) {
   while (has_more()) {
     while (idle_.empty()) {

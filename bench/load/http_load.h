@@ -59,6 +59,9 @@ class HttpLoad {
   double RunFor(engine::Duration length, const CallSource& source);
   // Makes exactly `count` calls in the same way.
   void RunCount(std::size_t count, const CallSource& source);
+  // Starts `rate` calls a second, however slowly they are answered. Returns how many of them it
+  // left out, because every connection was busy.
+  std::size_t RunAtRate(double rate, engine::Duration length, const CallSource& source);
 
  private:
   class Connection;
