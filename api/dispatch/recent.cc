@@ -3,14 +3,18 @@
 #include <algorithm>
 
 #include "engine/base/guard.h"
+#include "projections/statuses/renewal.h"
 
 namespace api {
 namespace {
 
 std::size_t CostOf(const RecentRecord& row) {
+  // A renewal counts like the records that it stands for, or ten times as many would be held.
+  constexpr std::size_t kRenewedBytes = 4096;
   // The text that is made of it is about as long again. What a tombstone held before may be held
   // by nobody else any more.
-  return 2 * engine::RowCost(row.record.key.size(), row.record.payload.size()) + row.before.size();
+  return 2 * engine::RowCost(row.record.key.size(), row.record.payload.size()) + row.before.size() +
+         (projections::IsRenewal(row.record) ? kRenewedBytes : 0);
 }
 
 bool ComesBefore(const engine::Record& a, const engine::Record& b) {

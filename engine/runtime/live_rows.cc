@@ -109,6 +109,7 @@ StreamCheckpoint LiveRows::MakeCheckpoint() const {
   StreamCheckpoint checkpoint{cursor_.stream,
                               {cursor_.position, cursor_.digest, 0, last_checksum_}};
   std::vector<Position> positions = {cursor_.position};
+  positions.reserve(newest_.size() + 1);
   for (const auto& [key, row] : newest_) {
     if (row.position != cursor_.position) {
       positions.push_back(row.position);
@@ -117,6 +118,7 @@ StreamCheckpoint LiveRows::MakeCheckpoint() const {
   }
   checkpoint.floor.rows = positions.size();
   std::ranges::sort(positions);
+  checkpoint.rows.reserve(positions.size());
   for (const Position position : positions) {
     if (!checkpoint.rows.empty() && Next(checkpoint.rows.back().last) == position) {
       checkpoint.rows.back().last = position;
