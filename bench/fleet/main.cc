@@ -4,6 +4,8 @@
 #include <set>
 #include <sstream>
 
+#include <absl/strings/str_format.h>
+
 #include "bench/fleet/days.h"
 #include "bench/fleet/parts.h"
 #include "bench/support/loop.h"

@@ -120,6 +120,7 @@ groups:
           runbook_url: docs/operations.md#halocompactionbehind
       - alert: HaloCheckpointFault
         expr: 'max by (job) (halo_checkpoint_faults{job=~".+"}) > 0'
+        for: 0m
         labels:
           severity: critical
         annotations:
