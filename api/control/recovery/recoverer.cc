@@ -144,7 +144,10 @@ void Recoverer::RecoverUntilStopped() {
       }
     }
     tried_.Set(true);
-    has_work = has_work || (met_damage_ && ReplayRepairedStreams());
+    // Damage that hides the store's id looks like another store.
+    if (met_damage_ || !store_.main().Last()->refusal.ok()) {
+      has_work = ReplayRepairedStreams() || has_work;
+    }
     store_.kept().WaitUntil(has_work || met_damage_ ? engine::Deadline::After(kRetryInterval)
                                                     : engine::Deadline::Infinite());
   }
