@@ -52,7 +52,8 @@ bool Batch::ConflictsWithEarlierBatch(const Footprint& footprint) const {
 }
 
 bool Batch::WaitsForRound(const PendingCommand& pending) const {
-  return GUARD("rounds.opt-in", pending.shares_commit) && !pending.alone && !IsFull() &&
+  return GUARD("rounds.opt-in", pending.shares_commit) &&
+         GUARD("rounds.not-after-failure", pending.failures == 0) && !IsFull() &&
          changed_.Touch(pending.last) && !kept_.front().pending.alone &&
          !ConflictsWithEarlierBatch(pending.last);
 }
@@ -63,7 +64,8 @@ void Batch::BeginRound() {
   ++round_;
 }
 
-// A report with the time of the stored one would be dropped.
+// A report with the time of the stored one would be dropped. Order time still stands while the
+// clock is behind, because `as_of` tells such rows by that.
 Timestamp Batch::InRound(Timestamp time) const {
   return {time.micros + (GUARD("rounds.later-time", false) ? 0 : round_)};
 }
@@ -113,9 +115,9 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
   footprint.CompareWith(&changed_);
   const auto& tails = kept_.empty() ? state.tails : tails_;
   const auto audit = std::ranges::find(tails, audit_stream_, &StreamTail::stream);
-  Proposal proposal =
-      pending.command->Decide({view, InRound(state.now), footprint, InRound(StoreClockOf(state)),
-                               audit == tails.end() ? nullptr : &*audit, tails});
+  Proposal proposal = pending.command->Decide(
+      {view, std::max(state.now, InRound(StoreClockOf(state))), footprint,
+       InRound(StoreClockOf(state)), audit == tails.end() ? nullptr : &*audit, tails});
   footprint.CompareWith(nullptr);
   // A refusal rests on the view, which is committed state, only while nothing it read was changed
   // by an earlier command of this batch.
@@ -368,7 +370,7 @@ absl::Status Batch::AppendRow(RecordDraft draft, const LockedState& state) {
   row.key = std::move(draft.key);
   row.previous = draft.previous;
   row.flags = draft.flags;
-  row.at = InRound(state.now);
+  row.at = std::max(state.now, InRound(StoreClockOf(state)));
   row.payload = Payload(draft.payload);
   row.checksum = RowChecksum(row);
   row.digest = ChainDigest(tail.digest, row.checksum);

@@ -38,6 +38,19 @@ TEST_F(RoundsTest, ConflictsShareOneCommitWithRisingTimes) {
   EXPECT_EQ(Values().at("counter"), "5");
 }
 
+TEST_F(RoundsTest, OrderTimeStandsWhileTheClockIsBehind) {
+  LockedState state = store_->journal().Begin(support::Soon()).value()->Read({}).value();
+  state.now.micros += 60'000'000;
+  const Question question;
+  Batch batch(journal_.catalogue(), question, support::kAudit, absl::OkStatus(), {});
+  for (const char* key : {"a", "b"}) {
+    PendingCommand pending{support::MakeToyCommand(Increment(key), 0, outcomes_)};
+    ASSERT_EQ(batch.Judge(pending, *follower_->view(), state), Batch::Verdict::kKept);
+    batch.BeginRound();
+  }
+  EXPECT_EQ(batch.rows().back().at, state.now);
+}
+
 TEST_F(RoundsTest, OtherCommandsSeeOnlyCommittedRows) {
   Share(Increment("counter"));
   Submit(Increment("counter"));
@@ -58,7 +71,9 @@ TEST_F(RoundsTest, ARefusalIsJudgedAgainWhenTheCommitFails) {
     return rows[0].payload.view() == "refused" ? CommitOutcome{.why = absl::InternalError("no")}
                                                : commit();
   };
-  Share(PutIfAbsent("name", "refused"));
+  for (int i = 0; i < 5; ++i) {
+    Share(PutIfAbsent("name", "refused"));
+  }
   Share(PutIfAbsent("name", "second"));
   EXPECT_EQ(RunAll().back().answer, "created");
 }
