@@ -1,4 +1,5 @@
 // The sweep of cuts (docs/testing.md). Plain runs take a sample; HALO_SWEEP=whole takes all.
+// HALO_SWEEP_WORK=NAME cuts the connections of that work alone, at every message.
 
 #include <algorithm>
 #include <cstdlib>
@@ -45,7 +46,9 @@ TEST(SweepTest, EveryAnswerIsTrueAndEveryLockComesFreeAfterACutConnection) {
   SweepNetwork([&random](std::vector<PlannedCut> cuts) {
     std::ranges::shuffle(cuts, std::mt19937_64(random.seed()));
     const auto others = std::ranges::stable_partition(cuts, IsAlwaysMade);
-    if (!IsWhole()) {
+    if (const char* name = std::getenv("HALO_SWEEP_WORK")) {
+      std::erase_if(cuts, [name](const PlannedCut& cut) { return cut.work != &WorkNamed(name); });
+    } else if (!IsWhole()) {
       cuts.erase(others.begin() + kSampleSize, cuts.end());
     }
     return cuts;

@@ -24,6 +24,10 @@ using support::Soon;
 using Kind = engine::CommandOutcome::Kind;
 
 constexpr char kRowsOfKey[] = "select count(*) from halo_journal where key = '@'";
+// The task that follows the outcome `none` is not prepared, so its report is a first one.
+constexpr char kRowsOfReport[] =
+    "select count(*) from halo_journal, concat('@') id where key ="
+    " (case when id like '%-again' then id || '/dns' else '/' || id end)::bytea";
 constexpr char kKeyIsGone[] = "select 1 - count(*) from halo_kv where key = '@'";
 constexpr char kKeyIsThere[] = "select count(*) from halo_kv where key = '@'";
 constexpr engine::Duration kHour = std::chrono::hours(1);
@@ -216,7 +220,7 @@ std::vector<Work> JournalWork() {
       {.name = "repeated report",
        .prepare = ReportFirst,
        .run = RepeatReport,
-       .stored = "select count(*) from halo_journal where key = '/@'"},
+       .stored = kRowsOfReport},
       {.name = "fenced write",
        .prepare = lease_and_be_current,
        .run = fenced,
