@@ -24,7 +24,7 @@ struct Renewal {
     friend bool operator==(const Report&, const Report&) = default;
   };
 
-  // What is new in this record: the time of the first report, the conditions' times, or both.
+  // The record changes the first report's time, the conditions' times, or both.
   bool renews_report = false;
   bool renews_conditions = false;
   std::vector<Report> reports = {};

@@ -33,7 +33,7 @@ struct BacklogRow {
   RecentPtr recent = {};
   std::optional<FilterVerdict> verdict = {};
   RenewedRecords renewed = {};
-  // Of a renewal, `verdict` is about the report and this about the conditions.
+  // A renewal has two events. `verdict` decides on the report, and this on the conditions.
   FilterVerdict conditions_verdict = {};
 };
 

@@ -1,4 +1,4 @@
-// What the parts of the fleet benchmark share. Every function ends the program on an error.
+// The benchmarks of a fleet share these functions. Each one ends the program on an error.
 
 #pragma once
 

@@ -9,7 +9,7 @@
 
 namespace engine {
 
-// What the index says about one stream's checkpoint.
+// The index has one of these for each stream with a checkpoint.
 struct CheckpointHead {
   Floor floor;
   std::uint64_t bytes = 0;     // The size of the encoded positions.

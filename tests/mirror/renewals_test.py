@@ -42,7 +42,7 @@ class MirroredRenewalsTest(mirror_test.MirrorCase):
         for _ in range(30):
             server.report(href, [dice.choice(adapters)],
                           status=dice.choice(["False", *["True"] * 7]))
-        time.sleep(1.1)
+        time.sleep(1.1)  # The trim takes only records that are a second old.
         folder = scratch(self.cleanup)
         run(HALO, "journal", "trim", server.store, "--stream=statuses", "--older-than=1s",
             f"--file={folder}/trimmed")
