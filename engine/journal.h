@@ -290,6 +290,10 @@ class Transaction {
   // to write by `deadline` is not written, also when the request for it is still on its way then:
   // kFailed with kDeadlineExceeded, or kUnknown when the answer was waited for until then.
   virtual CommitOutcome Commit(Deadline deadline) = 0;
+  // The same, but it may call `meanwhile` once before it waits for the store.
+  virtual CommitOutcome CommitWhile(Deadline deadline, const std::function<void()>& /*meanwhile*/) {
+    return Commit(deadline);
+  }
 };
 
 struct OptimisticOutcome {

@@ -82,8 +82,8 @@ absl::Status AppendProbe::Check(Connection& connection, const Statements& statem
   if (absl::Status stuck = watch_.Saw(holder); !stuck.ok()) {
     return results->at(1).Bool(0, 1) ? WithReason(Reason::kStandbyAway, std::move(stuck)) : stuck;
   }
-  if (holder.empty()) {
-    MutexLock lock(mutex_);
+  MutexLock lock(mutex_);
+  if (std::exchange(last_holder_, holder) != holder || holder.empty()) {
     well_at_ = now;
   }
   return absl::OkStatus();

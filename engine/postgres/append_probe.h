@@ -50,7 +50,9 @@ class AppendProbe {
  private:
   LockWatch watch_;
   Mutex mutex_;
-  std::optional<Duration> well_at_ ABSL_GUARDED_BY(mutex_);  // When it last was, with a free lock.
+  // At that time the lock was free, or had a new holder.
+  std::optional<Duration> well_at_ ABSL_GUARDED_BY(mutex_);
+  std::string last_holder_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace engine::postgres

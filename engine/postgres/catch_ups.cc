@@ -22,6 +22,32 @@ StreamId FirstStreamOf(const Cursors& after) {
   return after.empty() ? StreamId::kInvalid : after.front().stream;
 }
 
+bool UsesFunction(const Connection& connection) {
+  return connection.pooled() || !connection.has_newer_routines();
+}
+
+const Statement& CatchUpFor(const Connection& connection, const Statements& statements) {
+  return UsesFunction(connection) ? statements.catch_up_by_routine : statements.catch_up;
+}
+
+std::int64_t SessionOf(const Connection& connection) {
+  return GUARD("postgres.quiet-connection", UsesFunction(connection)) ? 0 : connection.mark();
+}
+
+// The function's snapshot is "PID SNAPSHOT", and a list has a semicolon between two of them.
+std::string WithSnapshot(const std::string& list, const std::string& added) {
+  constexpr std::size_t kMaxListBytes = 1024;
+  if (!list.ends_with(added.substr(added.find(' ') + 1)) || list.size() > kMaxListBytes) {
+    return added;
+  }
+  return list.find(added) == std::string::npos ? list + ";" + added : list;
+}
+
+void AddQuiet(const Connection& connection, Timestamp server_start, std::string snapshots,
+              Params& params) {
+  (UsesFunction(connection) ? params.Time(server_start) : params).Text(std::move(snapshots));
+}
+
 News Declined(News news) {
   news.rows.clear();
   news.compacted.clear();
@@ -83,8 +109,8 @@ class CatchUps::Pending final : public PendingNews {
   bool IsCall() const { return may_decline_ && lease_->has_routines(); }
 
   absl::StatusOr<News> Take(const Result& result) {
-    absl::StatusOr<News> news =
-        IsCall() ? owner_.TakeCall(after_, result, sent_) : owner_.TakePage(after_, result, sent_);
+    absl::StatusOr<News> news = IsCall() ? owner_.TakeCall(*lease_, after_, result, sent_)
+                                         : owner_.TakePage(after_, result, sent_);
     // Admitting another server behind the pooler would block. The caller's next read does that.
     if (news.ok() && lease_->pooled() && !owner_.lives_.Judge(news->origin).ok()) {
       return Declined(*std::move(news));
@@ -112,7 +138,7 @@ absl::StatusOr<News> CatchUps::Read(const Cursors& after, Deadline deadline) {
   if (lease->has_routines()) {
     const RunOutcome outcome = lease->Run({CallOn(*lease, after, deadline)}, deadline);
     RETURN_IF_ERROR(outcome.status);
-    ASSIGN_OR_RETURN(News news, Judged(TakeCall(after, outcome.results[0], sent), source));
+    ASSIGN_OR_RETURN(News news, Judged(TakeCall(*lease, after, outcome.results[0], sent), source));
     if (news.complete) {
       return news;
     }
@@ -145,20 +171,22 @@ Step CatchUps::CallOn(const Connection& connection, const Cursors& after, Deadli
   {
     MutexLock lock(mutex_);
     const auto quiet = quiet_.find(FirstStreamOf(after));
-    if (quiet != quiet_.end() && GUARD("postgres.quiet-cursors", quiet->second.after == after)) {
-      params.Time(quiet->second.server_start).Text(quiet->second.snapshot);
+    if (quiet != quiet_.end() && quiet->second.session == SessionOf(connection) &&
+        GUARD("postgres.quiet-cursors", quiet->second.after == after)) {
+      AddQuiet(connection, quiet->second.server_start, quiet->second.snapshots, params);
     } else {
-      params.Time({}).Text("");
+      AddQuiet(connection, {}, "", params);
     }
   }
   if (!connection.pooled()) {
-    return {statements_.catch_up, std::move(params)};
+    return {CatchUpFor(connection, statements_), std::move(params)};
   }
   AddRoutineSettings(connection, statements_, LimitsFor(deadline).lock_ms, params);
   return {statements_.catch_up_with_settings, std::move(params)};
 }
 
-absl::StatusOr<News> CatchUps::TakeCall(const Cursors& after, const Result& result, Duration sent) {
+absl::StatusOr<News> CatchUps::TakeCall(const Connection& connection, const Cursors& after,
+                                        const Result& result, Duration sent) {
   const Duration replied = SystemClock().SinceBoot();
   std::vector<Record> chain_ends;
   ASSIGN_OR_RETURN(News news, CaughtUpOf(after, result, &chain_ends));
@@ -168,15 +196,20 @@ absl::StatusOr<News> CatchUps::TakeCall(const Cursors& after, const Result& resu
   }
   guesser_.SawRows(news.origin, news.rows);
   guesser_.SawRows(news.origin, chain_ends);
-  MutexLock lock(mutex_);
-  Quiet& quiet = quiet_[FirstStreamOf(after)];
-  quiet.after = after;
+  Quiet quiet{after, result.Time(0, kServerStart), SessionOf(connection),
+              std::string(result.Bytes(0, kCatchUpSnapshot))};
   for (const Record& row : news.rows) {
     *std::ranges::find(quiet.after, row.stream, &StreamCursor::stream) = {row.stream, row.position,
                                                                           row.digest};
   }
-  quiet.server_start = result.Time(0, kServerStart);
-  quiet.snapshot = result.Bytes(0, kCatchUpSnapshot);
+  MutexLock lock(mutex_);
+  Quiet& known = quiet_[FirstStreamOf(after)];
+  // The function of an older schema takes no list.
+  if (connection.pooled() && connection.has_newer_routines() && known.session == quiet.session &&
+      known.server_start == quiet.server_start && known.after == quiet.after) {
+    quiet.snapshots = WithSnapshot(known.snapshots, quiet.snapshots);
+  }
+  known = std::move(quiet);
   return news;
 }
 
@@ -188,10 +221,12 @@ absl::StatusOr<News> CatchUps::TakePage(const Cursors& after, const Result& resu
   return news;
 }
 
-Step CatchUpInTransaction(const Statements& statements, const Cursors& after) {
+Step CatchUpInTransaction(const Connection& connection, const Statements& statements,
+                          const Cursors& after) {
   Params params = CursorParams(after);
-  params.Int32(Signed(StreamId::kInvalid)).Time({}).Text("");
-  return {statements.catch_up, std::move(params)};
+  params.Int32(Signed(StreamId::kInvalid));
+  AddQuiet(connection, {}, "", params);
+  return {CatchUpFor(connection, statements), std::move(params)};
 }
 
 absl::StatusOr<News> CaughtUpOf(const Cursors& after, const Result& result,
@@ -212,8 +247,9 @@ absl::StatusOr<News> CaughtUpOf(const Cursors& after, const Result& result,
     others->assign(unasked.begin(), unasked.end());
   }
   news.rows.erase(unasked.begin(), unasked.end());
-  return GUARD_AGAINST("postgres.gap-declined", HasGap(news)) ? Declined(std::move(news))
-                                                              : std::move(news);
+  const bool is_page = GUARD("postgres.page-declined", CostOf(news.rows) <= kNewsPageBytes);
+  return is_page && GUARD("postgres.gap-declined", !HasGap(news)) ? std::move(news)
+                                                                  : Declined(std::move(news));
 }
 
 }  // namespace engine::postgres

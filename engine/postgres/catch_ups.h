@@ -1,7 +1,8 @@
 // CatchUps reads the news of the Postgres journal in one round trip.
 //
-// It calls halo_catch_up where it can. The statement `news` does the same on an older schema, and
-// reads in pages what the function declines: a long backlog, and a stream that was compacted.
+// It runs the statement `catch_up`, or calls halo_catch_up behind a pooler and before schema 7.
+// Both decline a long backlog and a stream that was compacted. The statement `news` reads those in
+// pages, and does all the work where there are no routines.
 
 #pragma once
 
@@ -32,16 +33,19 @@ class CatchUps {
 
  private:
   class Pending;
-  // In this snapshot of one session of this server there was nothing after these cursors.
+  // In these snapshots, each of one session of this server, there was nothing after these cursors.
   struct Quiet {
     Cursors after;
     Timestamp server_start;
-    std::string snapshot;
+    // This is the connection's mark, or 0 for the function, whose snapshots name their session.
+    std::int64_t session = 0;
+    std::string snapshots = {};
   };
 
   Step CallOn(const Connection& connection, const Cursors& after, Deadline deadline) const;
   // Both take an answer to a request that was sent at `sent`, and note what it shows.
-  absl::StatusOr<News> TakeCall(const Cursors& after, const Result& result, Duration sent);
+  absl::StatusOr<News> TakeCall(const Connection& connection, const Cursors& after,
+                                const Result& result, Duration sent);
   absl::StatusOr<News> TakePage(const Cursors& after, const Result& result, Duration sent);
 
   const Statements& statements_;
@@ -53,8 +57,9 @@ class CatchUps {
   std::map<StreamId, Quiet> quiet_ ABSL_GUARDED_BY(mutex_);
 };
 
-// Returns a call of halo_catch_up for a transaction that has our settings.
-Step CatchUpInTransaction(const Statements& statements, const Cursors& after);
+// Returns a catch-up for a transaction that has our settings.
+Step CatchUpInTransaction(const Connection& connection, const Statements& statements,
+                          const Cursors& after);
 // Parses the function's answer. If it has declined, the news is incomplete and has no rows. Rows of
 // streams that `after` leaves out go to `others`.
 absl::StatusOr<News> CaughtUpOf(const Cursors& after, const Result& result,

@@ -149,6 +149,9 @@ class Connection {
   // Whether it may call the routines (routines.h).
   bool has_routines() const { return has_routines_; }
   void set_has_routines(bool has) { has_routines_ = has; }
+  // Schemas 5 and 6 have the routines, but not halo_lock and halo_is_page.
+  bool has_newer_routines() const { return has_newer_routines_; }
+  void set_has_newer_routines(bool has) { has_newer_routines_ = has; }
   // As of the connect, or of the last heartbeat on this connection.
   SchemaState schema() const { return schema_; }
   void set_schema(SchemaState schema) { schema_ = schema; }
@@ -189,6 +192,7 @@ class Connection {
   bool must_be_synchronous_ = false;
   std::optional<bool> has_timeline_;
   bool has_routines_ = false;
+  bool has_newer_routines_ = false;
   SchemaState schema_;
   bool has_logged_warning_ = false;
   std::map<std::string, SqlKind, std::less<>> prepared_;  // By name.

@@ -11,6 +11,8 @@ namespace {
 
 // One miss only shows that the view was stale. Two in a row show a race.
 constexpr int kMissesOfARace = 2;
+// So does one miss of a batch this large, which is also expensive to judge and send again.
+constexpr std::size_t kRowsOfABusyWriter = 12;
 // Busy writers come back within the time of their last transaction and this.
 constexpr Duration kContentionPause = std::chrono::milliseconds(10);
 // The estimate drifts by a thousandth of its age, and the procedure has to wait that out.
@@ -63,11 +65,12 @@ void Guesser::SawClock(const Origin& origin, const ClockSample& sample) {
   sampled_at_ = sample.replied;
 }
 
-void Guesser::NoteAttempt(bool was_overtaken, Duration took) {
+void Guesser::NoteAttempt(bool was_overtaken, Duration took, std::size_t rows) {
+  const Duration now = SystemClock().SinceBoot();
   MutexLock lock(mutex_);
   overtaken_ = was_overtaken ? std::min(overtaken_ + 1, kMissesOfARace) : 0;
-  if (overtaken_ == kMissesOfARace) {
-    contended_until_ = SystemClock().SinceBoot() + took + kContentionPause;
+  if (overtaken_ == kMissesOfARace || (was_overtaken && rows >= kRowsOfABusyWriter)) {
+    contended_until_ = now + took + kContentionPause;
   }
 }
 

@@ -35,7 +35,7 @@ class Guesser {
   void SawRows(const Origin& origin, std::span<const Record> rows);
   void SawClock(const Origin& origin, const ClockSample& sample);
   // Notes whether another writer came first, in a transaction that took this long.
-  void NoteAttempt(bool was_overtaken, Duration took);
+  void NoteAttempt(bool was_overtaken, Duration took, std::size_t rows = 0);
   // The same for a transaction that read under the lock. It can only prolong or end a contention.
   void NoteLockedAttempt(bool was_overtaken, Duration took);
 

@@ -150,13 +150,16 @@ std::string WithGuards(std::string sql) {
   take_out(GUARD("postgres.guess-not-early", false), "between not_before and expires;",
            "<= expires;");
   take_out(GUARD("postgres.guess-inserted", false), "inserted_rows >= new_rows", "true");
-  take_out(GUARD("postgres.quiet-snapshot", false), "snapshot = quiet_snapshot and", "");
+  take_out(GUARD("postgres.quiet-snapshot", false),
+           "is_quiet := ", "is_quiet := quiet_snapshot <> '' or ");
   take_out(GUARD("postgres.quiet-session", false), "pg_backend_pid(), ' ', ", "");
   take_out(GUARD("postgres.barrier", false), "if is_finished then", "if false then");
   take_out(GUARD("postgres.rights-passed-on", false), "= 'INSERT'", "is null");
   take_out(GUARD("postgres.catch-up-locks", false), "replace function halo_catch_up(",
            "replace function halo_unused(");
   take_out(GUARD("postgres.catch-up-files", false), "if 2 > (", "if 0 > (");
+  take_out(GUARD("postgres.lock-routine", false),
+           "pg_advisory_xact_lock(locked_journal::integer, 0)", "0");
   take_out(GUARD("postgres.tails-lock", false), "halo_tails volatile", "halo_tails stable");
   take_out(GUARD("postgres.no-statistics", false), "set statistics 0", "set statistics -1");
   take_out(GUARD("postgres.statistics-removed", false), "continue when", "continue when true or");

@@ -107,7 +107,8 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
       if (!found.ok()) {
         return Missed();
       }
-      context_.guesser.NoteAttempt(found->last_tx != expected_.last_tx, replied - sent);
+      context_.guesser.NoteAttempt(found->last_tx != expected_.last_tx, replied - sent,
+                                   rows.size());
       return Missed(*std::move(found));
     }
     context_.guesser.NoteAttempt(false, replied - sent);

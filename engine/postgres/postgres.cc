@@ -282,7 +282,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options&
     RETURN_IF_ERROR(CheckDirect(direct, options, *connection, schema));
   }
   const absl::Status routines =
-      CheckRoutines(*connection, Statements(schema), Deadline::After(options.request_timeout));
+      DetectRoutines(*connection, Statements(schema), Deadline::After(options.request_timeout));
   if (absl::IsFailedPrecondition(routines)) {
     Log(Severity::kWarning, "reads and writes are slower without the database's routines",
         {{"cause", MessageOf(routines)}});

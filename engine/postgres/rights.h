@@ -27,7 +27,7 @@ inline constexpr std::pair<const char*, const char*> kRights[] = {
 };
 
 // It executes these.
-inline constexpr const char* kRoutines[] = {"halo_append", "halo_catch_up", "halo_insert",
-                                            "halo_tails"};
+inline constexpr const char* kRoutines[] = {"halo_append",  "halo_catch_up", "halo_insert",
+                                            "halo_is_page", "halo_lock",     "halo_tails"};
 
 }  // namespace engine::postgres

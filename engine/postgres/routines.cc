@@ -13,16 +13,22 @@ namespace {
 // $1 schema, $2 the routines' names.
 const Statement& kRoutinesSql = *new Statement{
     "",
-    "select pg_catalog.count(*), pg_catalog.count(*) filter"
-    "  (where pg_catalog.has_function_privilege(p.oid, 'execute'))"
-    " from pg_catalog.pg_proc p join pg_catalog.pg_namespace n on n.oid = p.pronamespace"
+    "select pg_catalog.count(*) filter (where not r.is_newer),"
+    " pg_catalog.count(*) filter (where r.is_allowed and not r.is_newer),"
+    " pg_catalog.count(*) filter (where r.is_allowed and r.is_newer)"
+    " from pg_catalog.pg_proc p join pg_catalog.pg_namespace n on n.oid = p.pronamespace,"
+    " lateral (select p.proname in ('halo_is_page', 'halo_lock') as is_newer,"
+    "  pg_catalog.has_function_privilege(p.oid, 'execute') as is_allowed) r"
     " where n.nspname = $1::text and p.proname = any($2::text[])"};
-enum RoutinesColumn { kExisting, kExecutable };
+enum RoutinesColumn { kExisting, kExecutable, kExecutableNewer };
+// The others work without the newer ones.
+constexpr std::int64_t kNewerRoutines = 2;
+constexpr std::int64_t kNeededRoutines = std::ssize(kRoutines) - kNewerRoutines;
 
 }  // namespace
 
-absl::Status CheckRoutines(Connection& connection, const Statements& statements,
-                           Deadline deadline) {
+absl::Status DetectRoutines(Connection& connection, const Statements& statements,
+                            Deadline deadline) {
   ArrayParam names(kTextOid, std::size(kRoutines));
   for (const char* name : kRoutines) {
     names.AddBytes(name);
@@ -31,16 +37,18 @@ absl::Status CheckRoutines(Connection& connection, const Statements& statements,
   const RunOutcome outcome = connection.Run({{kRoutinesSql, params}}, deadline);
   RETURN_IF_ERROR(outcome.status);
   const Result& row = outcome.results[0];
-  if (row.Int64(0, kExisting) < std::ssize(kRoutines)) {
+  if (row.Int64(0, kExisting) < kNeededRoutines) {
     return absl::FailedPreconditionError(
         "the database lacks the routines of 0005_routines.sql; run `halo-server migrate "
         "--grant-to ROLE` as the owner of the tables");
   }
-  if (GUARD_AGAINST("postgres.routines-right", row.Int64(0, kExecutable) < std::ssize(kRoutines))) {
+  if (GUARD_AGAINST("postgres.routines-right", row.Int64(0, kExecutable) < kNeededRoutines)) {
     return absl::FailedPreconditionError(
         "the role lacks execute on Halo's routines; run `halo-server migrate "
         "--grant-to ROLE` as the owner of the tables");
   }
+  connection.set_has_routines(true);
+  connection.set_has_newer_routines(row.Int64(0, kExecutableNewer) == kNewerRoutines);
   return absl::OkStatus();
 }
 

@@ -1,5 +1,4 @@
-// The routines of migrations/0005_routines.sql: whether a connection can use them, and the
-// settings that they take.
+// The database's routines: whether a connection can use them, and the settings that they take.
 
 #pragma once
 
@@ -10,9 +9,10 @@
 
 namespace engine::postgres {
 
-// Returns Ok if the connection can use the routines, and otherwise kFailedPrecondition with the
-// cause and its remedy. Blocks, and fails as the connection does.
-absl::Status CheckRoutines(Connection& connection, const Statements& statements, Deadline deadline);
+// Tells the connection which routines it can use. If there are none, it returns kFailedPrecondition
+// with the cause and its remedy. Blocks, and fails as the connection does.
+absl::Status DetectRoutines(Connection& connection, const Statements& statements,
+                            Deadline deadline);
 
 // Adds the names and values of the settings. A direct session has all but `lock_ms` already.
 void AddRoutineSettings(const Connection& connection, const Statements& statements,

@@ -203,7 +203,7 @@ Params TailsParams(const Catalogue& catalogue) {
 }
 
 absl::StatusOr<AllTails> TailsOf(const Catalogue& catalogue, const Result& result) {
-  if (result.rows() == 0) {
+  if (result.rows() == 0 || result.IsNull(0, kTailStream)) {
     return absl::UnavailableError("the database has no streams: it is empty, or being restored");
   }
   AllTails all;
@@ -211,7 +211,7 @@ absl::StatusOr<AllTails> TailsOf(const Catalogue& catalogue, const Result& resul
   all.clock = result.Time(0, kTailNow);
   all.server_start = result.Time(0, kTailServerStart);
   all.journal_oid = result.Int32(0, kTailJournalOid);
-  for (int row = 0; row < result.rows(); ++row) {
+  for (int row = 0; row < result.rows() && !result.IsNull(row, kTailStream); ++row) {
     StreamTail tail = TailAt(result, row);
     all.last_tx = std::max(all.last_tx, tail.tx);
     all.last_at = std::max(all.last_at, tail.at);
@@ -288,6 +288,11 @@ Params KeepParams(std::span<const KeptAnswer> answers) {
   const std::size_t size = answers.size();
   ArrayParam keys(kByteaOid, size), requests(kByteaOid, size), bytes(kByteaOid, size),
       txs(kInt8Oid, size), ats(kTimestamptzOid, size);
+  std::size_t answer_bytes = 0;
+  for (const KeptAnswer& answer : answers) {
+    answer_bytes += answer.answer.size();
+  }
+  bytes.Reserve(answer_bytes);
   for (const KeptAnswer& answer : answers) {
     keys.AddBytes(answer.key);
     requests.AddBytes(answer.request);

@@ -13,9 +13,9 @@
 namespace engine::postgres {
 namespace {
 
-// What is handed over at once: enough to make the call cheap, little enough to stay in cache.
+// A slice is smaller than a socket's buffer, so Postgres goes on sending while the sink works.
 constexpr std::size_t kSliceRows = 512;
-constexpr std::size_t kSliceBytes = std::size_t{1} << 20;
+constexpr std::size_t kSliceBytes = std::size_t{64} << 10;
 constexpr std::size_t kRangesPerCopy = 10'000;
 
 // Of a binary copy: signature (11 bytes), flags, length of the header's extension.

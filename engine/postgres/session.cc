@@ -103,9 +103,8 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::Connect(
     const Statements& statements, Deadline deadline, const ServerPicker::Admit& admit) const {
   ASSIGN_OR_RETURN(std::unique_ptr<Connection> connection, ConnectBare(deadline, admit));
   RETURN_IF_ERROR(CheckSchema(*connection, statements, deadline));
-  const absl::Status routines = CheckRoutines(*connection, statements, deadline);
+  const absl::Status routines = DetectRoutines(*connection, statements, deadline);
   RETURN_IF_ERROR(absl::IsFailedPrecondition(routines) ? absl::OkStatus() : routines);
-  connection->set_has_routines(routines.ok());
   if (connection->pooled()) {
     return connection;
   }
@@ -121,8 +120,11 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::Connect(
   std::vector<const Statement*> prepared = {
       &statements.begin, &statements.settings, &statements.lock,    &statements.news,
       &statements.rows,  &statements.tails,    &statements.answers, &statements.ping};
-  if (connection->has_routines()) {
-    prepared.insert(prepared.end(), {&statements.catch_up, &statements.append});
+  if (connection->has_newer_routines()) {
+    prepared.insert(prepared.end(),
+                    {&statements.catch_up, &statements.append, &statements.lock_and_read});
+  } else if (connection->has_routines()) {
+    prepared.insert(prepared.end(), {&statements.catch_up_by_routine, &statements.append});
   }
   if (GUARD("postgres.insert-at-first-use", false)) {
     prepared.push_back(&statements.insert);

@@ -89,6 +89,27 @@ constexpr std::string_view kNewsSql =
     "   union all select null, null, null, null, null, null, null, null, null where f.gone"
     "  ) r) n on true";
 
+// This has the columns of halo_catch_up, whose comments explain it. Prepared, it is
+// faster than that function, because Postgres sends each row as it finds it. A stream that was
+// compacted past the cursor has a gap, or else a second row, which checks the floor.
+constexpr std::string_view kCatchUpSql =
+    "select pg_catalog.pg_postmaster_start_time(), '@JOURNAL@'::pg_catalog.regclass::oid,"
+    " pg_catalog.pg_is_in_recovery(), null::int4, null::int8, null::int8, null::bytea, null::int8,"
+    " null::int2, null::timestamptz, null::int8, null::int8, null::bytea,"
+    " pg_catalog.transaction_timestamp(), @SNAPSHOT@"
+    " union all select null, null, null, j.stream_id, j.position, j.tx, j.key, j.previous, j.flags,"
+    " j.at, j.checksum, j.digest, case when c.id = $3::int4"
+    "  or (j.position - c.after) * greatest(pg_catalog.octet_length(j.record), 8389) <= 8388608"
+    "   and j.position <> c.after + 2"
+    "  or j.position <= c.after + 100 and @SCHEMA@.halo_is_page(c.id, c.after, j.position)"
+    "  then j.record end, null, null"
+    " from (select unnest($1::int4[]), unnest($2::int8[]) where @SNAPSHOT@ <> $4::bytea)"
+    "  c(id, after),"
+    " lateral (select * from @JOURNAL@ j where j.stream_id = c.id and j.position > c.after"
+    "  order by j.position desc limit case when c.id = $3::int4 then 1 else 1000 end) j";
+constexpr std::string_view kSnapshotSql =
+    "pg_catalog.pg_snapshot_send(pg_catalog.pg_current_snapshot())";
+
 // The inner limit keeps each step a look-up in the primary key.
 constexpr std::string_view kKeyHistorySql =
     "with recursive chain as ("
@@ -440,6 +461,9 @@ Statements::Statements(const std::string& schema_name)
   const std::string news_sql = ForSchema(kNewsSql, quoted);
   news = {"halo_news", Replace(news_sql, "@GONE@", "s.floor > c.position + 1")};
   rows = {"halo_rows", Replace(news_sql, "@GONE@", "false")};
+  const std::string_view snapshot =
+      GUARD("postgres.quiet-direct", false) ? "'x'::bytea" : kSnapshotSql;
+  catch_up = {"halo_catch_up", ForSchema(Replace(kCatchUpSql, "@SNAPSHOT@", snapshot), quoted)};
   key_history = {"", ForSchema(kKeyHistorySql, quoted)};
   lock_floor = {"", ForSchema(kLockFloorSql, quoted)};
   remove = {"", ForSchema(kRemoveSql, quoted)};
@@ -482,14 +506,15 @@ void Statements::SetRoutines(const std::string& quoted) {
                               std::string_view more = "") {
     return absl::StrFormat("%s.%s(%s%s)", quoted, routine, Placeholders(parameters), more);
   };
-  catch_up = {"halo_catch_up", "select * from " + call("halo_catch_up", 5)};
+  catch_up_by_routine = {"halo_call_catch_up", "select * from " + call("halo_catch_up", 5)};
   catch_up_with_settings = {"", "select * from " + call("halo_catch_up", 7)};
   // A call has a null for each output.
   append = {"halo_append", "call " + call("halo_append", 36, ",null,null,null,null,null,null")};
   tails_by_routine = {"", "select * from " + call("halo_tails", 1)};
+  lock_and_read = {"halo_lock_and_read", "select * from " + call("halo_lock", 3)};
   insert_by_routine = {"", "select 1 / " + call("halo_insert", 17) + "::int4"};
-  for (Statement* statement :
-       {&catch_up, &catch_up_with_settings, &append, &tails_by_routine, &insert_by_routine}) {
+  for (Statement* statement : {&catch_up, &catch_up_by_routine, &catch_up_with_settings, &append,
+                               &tails_by_routine, &lock_and_read, &insert_by_routine}) {
     statement->calls_routine = true;
   }
 }

@@ -55,6 +55,10 @@ enum TailColumn {
   kTailServerStart,
   kTailJournalOid,
   kTailInRecovery,
+  // `lock_and_read` sets these in one more row, which has no stream.
+  kLockedJournalOid,
+  kLockBegan,
+  kLockAnswers,
 };
 
 inline constexpr int kSettingsStandbyNames = 0;
@@ -141,12 +145,14 @@ struct Statements {
   Statement news;  // A stream whose floor lies above its position: one row without a position.
   Statement rows;  // With the gaps that compaction left.
   Statement key_history;  // As `rows`, but of one stream, and back along `previous`.
-  // These call the routines, whose parameters migrations/0005_routines.sql lists. The last two do
-  // what `tails`, `insert` and `keep` do, and need no planning behind a pooler.
-  Statement catch_up;
+  Statement catch_up;     // As halo_catch_up on a direct connection; $4 is the quiet snapshot.
+  // These call the routines, whose parameters the migrations list. The last three do what `lock`,
+  // `tails`, `answers`, `insert` and `keep` do, and need no planning behind a pooler.
+  Statement catch_up_by_routine;
   Statement catch_up_with_settings;
   Statement append;
   Statement tails_by_routine;
+  Statement lock_and_read;
   Statement insert_by_routine;
   Statement tails;  // $1 streams whose last record is wanted.
   // $1..$10 columns as arrays, $11 how many rows at least.

@@ -101,13 +101,16 @@ absl::Status PostgresTransaction::TakeLock(const Question* question) {
                                   deadline_));
   const Limits limits = LimitsFor(deadline_);
   open_ = true;
-  std::vector<Step> steps = {{statements_.begin, {}},
-                             statements_.Settings(*lease_, limits),
-                             {statements_.lock, Params().Int64(limits.statement_ms)}};
-  const std::size_t lock_steps = steps.size();
-  const bool by_function = lease_->has_routines();
+  std::vector<Step> steps = {{statements_.begin, {}}, statements_.Settings(*lease_, limits)};
+  const bool by_routine = question != nullptr && lease_->has_newer_routines();
+  Params lock;
+  lock.Int64(limits.statement_ms);
+  if (by_routine) {
+    lock.Append(TailsParams(catalogue_)).Append(AnswersParams(question->answers));
+  }
+  steps.push_back({by_routine ? statements_.lock_and_read : statements_.lock, std::move(lock)});
   if (question != nullptr) {
-    AddSteps(*question, by_function, steps);
+    AddSteps(*question, /*with_lock=*/true, steps);
   }
   const Duration sent = SystemClock().SinceBoot();
   const RunOutcome outcome = lease_->Run(steps, deadline_);
@@ -124,16 +127,20 @@ absl::Status PostgresTransaction::TakeLock(const Question* question) {
   }
   RETURN_IF_ERROR(CheckStillSynchronous(*lease_, outcome.results[1]));
   standby_names_ = outcome.results[1].Bytes(0, kSettingsStandbyNames);
-  locked_oid_ = static_cast<std::uint32_t>(outcome.results[2].Int64(0, 0));
+  const Result& locked = outcome.results[2];
+  const int last = locked.rows() - 1;
+  locked_oid_ = static_cast<std::uint32_t>(by_routine ? locked.Int32(last, kLockedJournalOid)
+                                                      : locked.Int64(last, 0));
   if (question == nullptr) {
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(early_state_,
-                   TakeAnswer(*question, by_function, outcome.results, lock_steps, sent));
+  ASSIGN_OR_RETURN(early_state_, TakeAnswer(*question, /*with_lock=*/true, outcome.results,
+                                            by_routine ? 2 : 3, sent));
   early_question_ = *question;
   std::ranges::sort(early_question_.answers);
   // The server read the clock this long after it had received the request.
-  const std::chrono::microseconds waited(ends_.clock.micros - outcome.results[2].Time(0, 1).micros);
+  const std::chrono::microseconds waited(ends_.clock.micros -
+                                         locked.Time(last, by_routine ? kLockBegan : 1).micros);
   clock_.sent = std::clamp<Duration>(sent + waited - waited / 1000, sent, clock_.replied);
   return absl::OkStatus();
 }
@@ -191,13 +198,17 @@ void PostgresTransaction::RollBack() {
 
 // The leases are locked in one statement and judged in the next. In one statement, a fence would be
 // judged as of before the wait for its lease.
-void PostgresTransaction::AddSteps(const Question& question, bool by_function,
+void PostgresTransaction::AddSteps(const Question& question, bool with_lock,
                                    std::vector<Step>& steps) const {
-  steps.push_back({HasOnlyRoutinesPlanned() ? statements_.tails_by_routine : statements_.tails,
-                   TailsParams(catalogue_)});
-  steps.push_back(by_function ? CatchUpInTransaction(statements_, question.after)
-                              : Step{statements_.news, AllNewsParams(question.after)});
-  if (!question.answers.empty()) {
+  const bool has_lock_read = with_lock && lease_->has_newer_routines();
+  if (!has_lock_read) {
+    steps.push_back({HasOnlyRoutinesPlanned() ? statements_.tails_by_routine : statements_.tails,
+                     TailsParams(catalogue_)});
+  }
+  steps.push_back(with_lock && lease_->has_routines()
+                      ? CatchUpInTransaction(*lease_, statements_, question.after)
+                      : Step{statements_.news, AllNewsParams(question.after)});
+  if (!has_lock_read && !question.answers.empty()) {
     steps.push_back({statements_.answers, AnswersParams(question.answers)});
   }
   if (!question.fences.empty()) {
@@ -209,15 +220,20 @@ void PostgresTransaction::AddSteps(const Question& question, bool by_function,
 }
 
 absl::StatusOr<LockedState> PostgresTransaction::TakeAnswer(const Question& question,
-                                                            bool by_function,
+                                                            bool with_lock,
                                                             const std::vector<Result>& results,
                                                             std::size_t first, Duration sent) {
   RETURN_IF_ERROR(TakeEnds(results[first], sent));
   LockedState state = StateOf(ends_);
   state.may_lack_standby = MayLackStandby();
-  ASSIGN_OR_RETURN(state.news, by_function ? CaughtUpOf(question.after, results[first + 1])
-                                           : NewsOf(question.after, results[first + 1]));
-  if (!question.answers.empty()) {
+  ASSIGN_OR_RETURN(state.news, with_lock && lease_->has_routines()
+                                   ? CaughtUpOf(question.after, results[first + 1])
+                                   : NewsOf(question.after, results[first + 1]));
+  if (const Result& locked = results[first]; with_lock && lease_->has_newer_routines()) {
+    ASSIGN_OR_RETURN(const Result answers,
+                     Result::OfRecords(locked.Bytes(locked.rows() - 1, kLockAnswers)));
+    state.answers = AnswersOf(answers);
+  } else if (!question.answers.empty()) {
     state.answers = AnswersOf(results[first + 2]);
   }
   if (!question.fences.empty()) {
@@ -290,7 +306,8 @@ void PostgresTransaction::AddInserts(std::vector<Step>& steps) const {
   }
 }
 
-CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
+CommitOutcome PostgresTransaction::CommitWhile(Deadline deadline,
+                                               const std::function<void()>& meanwhile) {
   deadline = deadline.EarlierOf(deadline_);
   // A session that has ended already, idle for too long perhaps, rolled back.
   if (!lease_->CheckOpen()) {
@@ -313,7 +330,9 @@ CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
     steps.push_back({close_cursors, {}});
   }
   const std::size_t commit_step = AddCommit(statements_, latest, steps);
-  CommitOutcome outcome = JudgeCommit(*lease_, lease_->Run(steps, deadline), commit_step);
+  lease_->Submit(steps);
+  meanwhile();
+  CommitOutcome outcome = JudgeCommit(*lease_, lease_->Collect(deadline), commit_step);
   if (outcome.kind == CommitOutcome::Kind::kFailed) {
     if (deadline.HasPassed()) {
       outcome.why = absl::DeadlineExceededError("the deadline passed before the commit");

@@ -54,7 +54,10 @@ class PostgresTransaction final : public Transaction {
 
   absl::StatusOr<LockedState> Read(const Question& question) override;
   absl::Status Append(std::vector<Record> rows, std::vector<KeptAnswer> answers) override;
-  CommitOutcome Commit(Deadline deadline) override;
+  CommitOutcome Commit(Deadline deadline) override {
+    return CommitWhile(deadline, [] {});
+  }
+  CommitOutcome CommitWhile(Deadline deadline, const std::function<void()>& meanwhile) override;
 
  private:
   PostgresTransaction(const WriteContext& context, Pool::Lease lease, Deadline deadline)
@@ -64,10 +67,10 @@ class PostgresTransaction final : public Transaction {
   absl::Status TakeEnds(const Result& tails, Duration sent);
   bool HasEarlyStateFor(const Question& question) const;
   absl::StatusOr<LockedState> Ask(const Question& question);
-  // `by_function` takes the news from halo_catch_up, which may decline.
-  void AddSteps(const Question& question, bool by_function, std::vector<Step>& steps) const;
+  // `with_lock`: the steps travel with the request for the lock, and their catch-up may decline.
+  void AddSteps(const Question& question, bool with_lock, std::vector<Step>& steps) const;
   // Takes the results of those steps, which begin at `first`.
-  absl::StatusOr<LockedState> TakeAnswer(const Question& question, bool by_function,
+  absl::StatusOr<LockedState> TakeAnswer(const Question& question, bool with_lock,
                                          const std::vector<Result>& results, std::size_t first,
                                          Duration sent);
   void AddInserts(std::vector<Step>& steps) const;

@@ -88,8 +88,8 @@ TEST_F(MigratorsTest, OneThatIsKilledMidwayLeavesNothingAndTheNextOneDoesAll) {
   const std::unique_ptr<Process> last = Migrate(kNext);
   ASSERT_OK_AND_ASSIGN(const auto exit, last->Wait(Soon()));
   EXPECT_EQ(exit.code, 0) << last->Stderr();
-  EXPECT_EQ(last->Stdout(), "applied 0007_next.sql\ndatabase schema at v7\n");
-  EXPECT_EQ(Value("select count(*) from halo_schema_migrations"), "7");
+  EXPECT_EQ(last->Stdout(), "applied 0008_next.sql\ndatabase schema at v8\n");
+  EXPECT_EQ(Value("select count(*) from halo_schema_migrations"), "8");
 }
 
 TEST_F(MigratorsTest, OfManyAtOnceOneDoesTheWorkThoughOthersAreKilled) {
@@ -103,7 +103,7 @@ TEST_F(MigratorsTest, OfManyAtOnceOneDoesTheWorkThoughOthersAreKilled) {
   for (std::size_t i = 0; i < runners.size(); ++i) {
     ASSERT_OK_AND_ASSIGN(const auto exit, runners[i]->Wait(Soon()));
     EXPECT_TRUE(exit.code == 0 || exit.signal == SIGKILL) << runners[i]->Stderr();
-    applied += runners[i]->Stdout().find("0007_next.sql") != std::string::npos ? 1 : 0;
+    applied += runners[i]->Stdout().find("0008_next.sql") != std::string::npos ? 1 : 0;
   }
   EXPECT_LE(applied, 1);
   EXPECT_EQ(Value("select string_agg(version::text, ',' order by version)"

@@ -6,6 +6,7 @@
 #include "engine/postgres/session.h"
 #include "tests/conformance/conformance.h"
 #include "tests/engine/postgres/fixture.h"
+#include "tests/support/poll.h"
 #include "tests/support/row_builder.h"
 
 namespace engine::postgres {
@@ -48,6 +49,15 @@ class AskTest : public PostgresTest {
   }
 };
 
+// A direct connection runs a statement, and a pooled one calls a function.
+class AskEitherWayTest : public AskTest, public testing::WithParamInterface<Pooler> {
+ protected:
+  AskEitherWayTest() { OpenAgain(GetParam()); }
+};
+INSTANTIATE_TEST_SUITE_P(Routes, AskEitherWayTest,
+                         testing::Values(Pooler::kNone, Pooler::kTransaction),
+                         [](const auto& info) { return info.index == 0 ? "Direct" : "Pooled"; });
+
 TEST_F(AskTest, AnswersAsReadAfterDoes) {
   for (int row = 0; row < 3; ++row) {
     ASSERT_OK_AND_ASSIGN(const News news, AskAndWait(FromTheStart()));
@@ -62,7 +72,7 @@ TEST_F(AskTest, AnswersAsReadAfterDoes) {
   EXPECT_EQ(all.rows.size(), 3U);
 }
 
-TEST_F(AskTest, AQuietServersFirstCommitIsSeen) {
+TEST_P(AskEitherWayTest, AQuietServersFirstCommitIsSeen) {
   // Other databases of a shared cluster would disturb the snapshot.
   ASSERT_OK_AND_ASSIGN(const auto cluster, support::PostgresCluster::Start());
   UseCluster(*cluster);
@@ -97,6 +107,25 @@ TEST_F(AskTest, AQuietSnapshotCountsOnlyInItsOwnSession) {
   };
   EXPECT_EQ(rows_since(snapshot), "0");
   EXPECT_EQ(rows_since("'" + Value(snapshot) + "'"), "1");
+  EXPECT_EQ(rows_since("'" + Value(snapshot) + ";' || " + snapshot), "0");
+}
+
+TEST_F(AskTest, ADirectConnectionDoesNotTrustTheSnapshotOfAnother) {
+  ASSERT_OK_AND_ASSIGN(const auto cluster,
+                       support::PostgresCluster::Start({.settings = {{"autovacuum", "off"}}}));
+  UseCluster(*cluster);
+  const auto count_probes = [this] {
+    EXPECT_OK(journal().ReadAfter(FromTheStart(), Soon()));
+    // A session reports its statistics when it ends.
+    Run("select pg_terminate_backend(pid, 10000) from pg_stat_activity"
+        " where datname = current_database() and pid <> pg_backend_pid()");
+    return std::stoi(Value("select pg_stat_get_numscans('halo_journal_pkey'::regclass)"));
+  };
+  count_probes();
+  const int before = count_probes();
+  EXPECT_TRUE(support::WaitFor([&] { return count_probes() > before; },
+                               Deadline::After(std::chrono::seconds(3))));
+  OpenAgain();
 }
 
 TEST_F(AskTest, AReaderThatIsFarBehindGetsRowsUnlessItDeclinesThem) {
@@ -114,7 +143,7 @@ TEST_F(AskTest, AReaderThatIsFarBehindGetsRowsUnlessItDeclinesThem) {
   }
 }
 
-TEST_F(AskTest, AStreamThatWasCompactedPastTheCursorIsDeclinedWithOrWithoutAGap) {
+TEST_P(AskEitherWayTest, AStreamThatWasCompactedPastTheCursorIsDeclinedWithOrWithoutAGap) {
   ASSERT_OK(journal().Tails(Soon()));  // Opening it fills halo_streams.
   Run("insert into halo_journal select 2, n, n, null, null, 0, now(), 0, 0, 'x'"
       " from generate_series(1, 3) n; update halo_streams"
@@ -125,11 +154,20 @@ TEST_F(AskTest, AStreamThatWasCompactedPastTheCursorIsDeclinedWithOrWithoutAGap)
   EXPECT_EQ(AskAndWait({{support::kEvents, Position{1}}}).value().rows.size(), 2U);
 }
 
-TEST_F(AskTest, MoreThanAPageOfBytesIsDeclined) {
+TEST_P(AskEitherWayTest, MoreThanAPageOfBytesIsDeclined) {
   Run("insert into halo_journal select 2, n, n, null, null, 0, now(), 0, 0,"
       " repeat('x', 1000000)::bytea from generate_series(1, 9) n");
   EXPECT_FALSE(AskAndWait(FromTheStart()).value().complete);
   EXPECT_EQ(AskAndWait({{support::kEvents, Position{1}}}).value().rows.size(), 8U);
+  Run("update halo_journal set stream_id = 1 where position = 9");
+  EXPECT_FALSE(AskAndWait({{support::kAudit, Position{8}}, {support::kEvents}}).value().complete);
+}
+
+TEST_P(AskEitherWayTest, AHundredRowsThatFitAPageAreNotDeclined) {
+  Run("insert into halo_journal select 2, n, n, null, null, 0, now(), 0, 0,"
+      " repeat('x', case when n > 95 then 1000000 else 1 end)::bytea from generate_series(1, 100) "
+      "n");
+  EXPECT_EQ(AskAndWait(FromTheStart()).value().rows.size(), 100U);
 }
 
 TEST_F(AskTest, SeesWhatWasAcknowledgedBeforeItWasAsked) {

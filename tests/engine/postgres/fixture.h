@@ -47,12 +47,17 @@ class PostgresTest : public testing::Test {
   }
 
   // The next use opens a new engine on the same database.
-  void OpenAgain() { engine_.reset(); }
+  void OpenAgain(Pooler pooler = Pooler::kAuto) {
+    engine_.reset();
+    pooler_ = pooler;
+  }
 
   const std::string& url() const { return url_; }
   Engine& engine() {
     if (engine_ == nullptr) {
-      auto opened = Open(conformance::Streams(), OptionsFor(url_));
+      Options options = OptionsFor(url_);
+      options.pooler = pooler_;
+      auto opened = Open(conformance::Streams(), options);
       EXPECT_OK(opened);
       engine_ = *std::move(opened);
     }
@@ -88,6 +93,7 @@ class PostgresTest : public testing::Test {
 
  private:
   std::string url_;
+  Pooler pooler_ = Pooler::kAuto;
   std::unique_ptr<Engine> engine_;
 };
 

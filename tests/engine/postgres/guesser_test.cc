@@ -64,6 +64,13 @@ TEST_F(GuesserTest, AGuessNeedsARecentClockOfTheSameServer) {
   EXPECT_FALSE(guesser().Current());
 }
 
+TEST_F(GuesserTest, OneMissOfALargeBatchEndsTheGuessing) {
+  guesser().NoteAttempt(false, kLong, 100);
+  EXPECT_TRUE(guesser().Current());
+  guesser().NoteAttempt(true, kLong, 100);
+  EXPECT_FALSE(guesser().Current());
+}
+
 TEST_F(GuesserTest, ThereIsNoGuessWhileOtherWritersKeepComingFirst) {
   // No attempt can have begun before the machine started.
   guesser().NoteLockedAttempt(true, SystemClock().SinceBoot());

@@ -32,7 +32,8 @@ class MigrateTest : public testing::Test {
 TEST_F(MigrateTest, AppliesWhatIsPendingAndThenNothing) {
   ASSERT_OK_AND_ASSIGN(const auto first, Migrate(OptionsFor(url_)));
   EXPECT_THAT(first, ElementsAre("0001_init.sql", "0002_coordination.sql", "0003_budgets.sql",
-                                 "0004_shadow.sql", "0005_routines.sql", "0006_upgrades.sql"));
+                                 "0004_shadow.sql", "0005_routines.sql", "0006_upgrades.sql",
+                                 "0007_short_turns.sql"));
   ASSERT_OK_AND_ASSIGN(const auto again, Migrate(OptionsFor(url_)));
   EXPECT_THAT(again, IsEmpty());
   EXPECT_OK(TryOpen());
@@ -150,9 +151,9 @@ TEST_F(MigrateTest, ASchemaAheadIsRefusedUnlessItAcceptsUs) {
   const int next = static_cast<int>(migrations.size()) + 1;
   migrations.push_back({next, "more.sql", 1, "create table halo_more (a int);"});
   ASSERT_OK_AND_ASSIGN(const auto names, MigrateTo(migrations, OptionsFor(url_), ""));
-  EXPECT_THAT(names,
-              ElementsAre("0001_init.sql", "0002_coordination.sql", "0003_budgets.sql",
-                          "0004_shadow.sql", "0005_routines.sql", "0006_upgrades.sql", "more.sql"));
+  EXPECT_THAT(names, ElementsAre("0001_init.sql", "0002_coordination.sql", "0003_budgets.sql",
+                                 "0004_shadow.sql", "0005_routines.sql", "0006_upgrades.sql",
+                                 "0007_short_turns.sql", "more.sql"));
   EXPECT_OK(TryOpen());
   ASSERT_OK(Sql(url_, "update halo_schema_migrations set min_binary_schema = " +
                           std::to_string(next) + " where version = " + std::to_string(next)));

@@ -2,6 +2,10 @@
 
 #include "engine/postgres/routines.h"
 
+#include <future>
+
+#include <absl/strings/str_format.h>
+
 #include "engine/postgres/inspect.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/logs.h"
@@ -42,10 +46,50 @@ TEST_F(RoutinesTest, ARoleWithoutExecuteServesAndIsToldWhatItLacks) {
   EXPECT_THAT(support::LogLines(),
               testing::Contains(testing::HasSubstr("the role lacks execute on Halo's")));
   EXPECT_THAT(Inspect(OptionsFor(as_role)).value().forbidden_routines,
-              testing::ElementsAre("halo_append", "halo_catch_up", "halo_insert", "halo_tails"));
+              testing::ElementsAre("halo_append", "halo_catch_up", "halo_insert", "halo_is_page",
+                                   "halo_lock", "halo_tails"));
   ASSERT_OK(Migrate(OptionsFor(url()), role));
   EXPECT_TRUE(UsesRoutines(as_role));
   EXPECT_THAT(Inspect(OptionsFor(as_role)).value().forbidden_routines, testing::IsEmpty());
+}
+
+TEST_F(RoutinesTest, TheLockRoutineReadsWhatTheLastHolderCommitted) {
+  auto holder = Prepared("first");
+  const auto other = Open(support::Streams(), OptionsFor(url())).value();
+  auto state = std::async(std::launch::async, [&] {
+    const Question question{.after = support::FromTheStart()};
+    return other->journal().BeginAsking(question, Soon()).value()->Read(question).value();
+  });
+  EXPECT_TRUE(support::WaitFor(
+      [&] {
+        return HasLockWaiter() || state.wait_for(Duration::zero()) == std::future_status::ready;
+      },
+      Soon()));
+  EXPECT_OK(holder->Commit(Soon()).why);
+  EXPECT_EQ(state.get().last_tx, Tx{1});
+}
+
+TEST_F(RoutinesTest, ResponsesOfSchema6StayAndNewOnesAreCompressedInTheirRow) {
+  UseCluster(support::SharedCluster(), 6);
+  const auto store = [this](int tx) {
+    Run(
+        absl::StrFormat("insert into halo_idempotency values (sha256('%d'), sha256(''),"
+                        " repeat('response', 400)::bytea, %d, now())",
+                        tx, tx));
+  };
+  store(1);
+  EXPECT_TRUE(UsesRoutines(url()));
+  ASSERT_OK(Migrate(OptionsFor(url())));
+  store(2);
+  EXPECT_EQ(Value("select count(*) from halo_idempotency"
+                  " where answer = repeat('response', 400)::bytea"),
+            "2");
+  EXPECT_EQ(Value("select pg_column_compression(answer) from halo_idempotency where tx = 2"),
+            Value("select min(method) from pg_settings, unnest(enumvals) method"
+                  " where name = 'default_toast_compression'"));
+  EXPECT_EQ(Value("select pg_relation_size(reltoastrelid) from pg_class"
+                  " where relname = 'halo_idempotency'"),
+            "0");
 }
 
 TEST_F(RoutinesTest, AnEngineThatLosesExecuteGoesOnWithoutThem) {
