@@ -40,7 +40,7 @@ absl::StatusOr<std::unique_ptr<Authenticator>> Authenticator::Make(IdentityOptio
 }
 
 Authenticator::Opinion Authenticator::Judge(const Issuer& issuer, const Request& request,
-                                            std::optional<Token>& token) const {
+                                            std::shared_ptr<const Token>& token) const {
   const auto value = SingleHeader(request, issuer.header);
   if (!value) {
     return Opinion::kBad;
@@ -52,25 +52,32 @@ Authenticator::Opinion Authenticator::Judge(const Issuer& issuer, const Request&
   if (text.empty()) {
     return Opinion::kNotBearer;
   }
-  absl::StatusOr<Token> parsed = Token::Parse(text);
-  if (!parsed.ok() || !parsed->Claims()) {
-    return Opinion::kBad;
+  const std::shared_ptr<const KeySet> keys = issuer.keys->Keys();
+  token = issuer.verified->Find(text, keys.get());
+  const bool is_verified = token != nullptr;
+  if (!is_verified) {
+    absl::StatusOr<Token> parsed = Token::Parse(text);
+    if (!parsed.ok() || !parsed->Claims()) {
+      return Opinion::kBad;
+    }
+    token = std::make_shared<const Token>(*std::move(parsed));
   }
   // Judged before the signature, which costs more, and so that a token of another issuer does not
   // make this one fetch keys. What it says is believed only once the signature is good.
-  const ClaimVerdict claims = CheckClaims(*parsed->Claims(), issuer.claims, clock_.Now());
+  const ClaimVerdict claims = CheckClaims(*token->Claims(), issuer.claims, clock_.Now());
   if (claims == ClaimVerdict::kBad) {
     return Opinion::kBad;
   }
-  const std::shared_ptr<const KeySet> keys = issuer.keys->Keys();
-  const SignatureVerdict signature =
-      keys == nullptr ? SignatureVerdict::kUnknownKey : parsed->CheckSignature(*keys);
-  if (signature != SignatureVerdict::kGood) {
-    return signature == SignatureVerdict::kBad ? Opinion::kBadSignature
-           : keys == nullptr                   ? Opinion::kNoKeys
-                                               : Opinion::kUnknownKey;
+  if (!is_verified) {
+    const SignatureVerdict signature =
+        keys == nullptr ? SignatureVerdict::kUnknownKey : token->CheckSignature(*keys);
+    if (signature != SignatureVerdict::kGood) {
+      return signature == SignatureVerdict::kBad ? Opinion::kBadSignature
+             : keys == nullptr                   ? Opinion::kNoKeys
+                                                 : Opinion::kUnknownKey;
+    }
+    issuer.verified->Add(text, keys, token);
   }
-  token = *std::move(parsed);
   return claims == ClaimVerdict::kExpired ? Opinion::kExpired : Opinion::kAccepted;
 }
 
@@ -78,7 +85,7 @@ AuthVerdict Authenticator::Check(const Request& request, bool may_need_keys) con
   Opinion last = Opinion::kAbsent;
   KeySource* unsure = nullptr;
   for (const Issuer& issuer : issuers_) {
-    std::optional<Token> token;
+    std::shared_ptr<const Token> token;
     const Opinion opinion = Judge(issuer, request, token);
     if (opinion == Opinion::kAccepted) {
       return Authenticated{

@@ -20,7 +20,7 @@
 #include "api/identity/identity_claim.h"
 #include "api/identity/key_source.h"
 #include "api/identity/options.h"
-#include "api/identity/token.h"
+#include "api/identity/token_cache.h"
 #include "engine/base/clock.h"
 #include "engine/base/deadline.h"
 
@@ -73,6 +73,7 @@ class Authenticator {
     std::string header;
     IdentityRules identity;
     std::unique_ptr<KeySource> keys;
+    std::unique_ptr<TokenCache> verified = std::make_unique<TokenCache>();
   };
   // What one issuer says of what is in its header. Of several, the last in this order counts.
   enum class Opinion {
@@ -89,7 +90,8 @@ class Authenticator {
   Authenticator(IdentityOptions options, const engine::Clock& clock)
       : options_(std::move(options)), clock_(clock) {}
 
-  Opinion Judge(const Issuer& issuer, const Request& request, std::optional<Token>& token) const;
+  Opinion Judge(const Issuer& issuer, const Request& request,
+                std::shared_ptr<const Token>& token) const;
 
   const IdentityOptions options_;
   const engine::Clock& clock_;

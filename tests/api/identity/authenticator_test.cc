@@ -26,8 +26,10 @@ constexpr char kSecond[] = "https://second.example";
 
 class FixedClock final : public engine::Clock {
  public:
-  engine::Timestamp Now() const override { return {2'000'000'000'000'000}; }
+  engine::Timestamp Now() const override { return now; }
   engine::Duration SinceBoot() const override { return engine::SystemClock().SinceBoot(); }
+
+  engine::Timestamp now{2'000'000'000'000'000};
 };
 
 // Good for a minute from the fixed clock on.
@@ -74,7 +76,7 @@ class AuthenticatorTest : public testing::Test {
   const TokenKey first_ = TokenKey::Make("ES256", "1");
   const TokenKey second_ = TokenKey::Make("ES256", "2");
   const TokenKey forger_ = TokenKey::Make("ES256", "1");
-  const FixedClock clock_;
+  FixedClock clock_;
   std::unique_ptr<support::PrivateDirectory> directory_;
   IdentityOptions options_;
   std::unique_ptr<Authenticator> authenticator_;
@@ -87,6 +89,14 @@ TEST_F(AuthenticatorTest, ATokenOfAKnownIssuerIsAccepted) {
   }
   EXPECT_EQ(Outcome({{"authorization", " Bearer " + token + " "}}), "ann@x.example");
   EXPECT_EQ(Outcome({{"X-Second", "Bearer " + second_.Token(Claims(kSecond))}}), "ann@x.example");
+}
+
+TEST_F(AuthenticatorTest, ACachedTokenExpiresAndCountsOnlyForItsIssuer) {
+  const std::string token = "Bearer " + first_.Token(Claims(kFirst));
+  EXPECT_EQ(Outcome({{"Authorization", token}}), "ann@x.example");
+  EXPECT_EQ(Outcome({{"X-Second", token}}), "HYPERFLEET-AUT-002");
+  clock_.now.micros += 100'000'000;
+  EXPECT_EQ(Outcome({{"Authorization", token}}), ProblemCodeName(ProblemCode::kInvalidToken));
 }
 
 TEST_F(AuthenticatorTest, WithoutATokenNobodyIs) {
