@@ -16,6 +16,8 @@
 namespace engine {
 namespace {
 
+constexpr std::size_t kDebtsAtOnce = 1024;
+
 void Fail(Command& command, absl::Status why) {
   command.Finish({.kind = CommandOutcome::Kind::kFailed, .why = std::move(why)});
 }
@@ -333,7 +335,7 @@ std::vector<AuditDebts::Debt> Batch::OpenDebts(const View& view, std::size_t lim
 }
 
 absl::Status Batch::SealDebts(const View& view, const LockedState& state) {
-  for (AuditDebts::Debt& debt : OpenDebts(view, limits_.commands)) {
+  for (AuditDebts::Debt& debt : OpenDebts(view, kDebtsAtOnce)) {
     if (bytes_ >= limits_.bytes) {
       break;
     }

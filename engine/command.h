@@ -104,6 +104,9 @@ class Command {
   // does a commit of it begin later.
   virtual Deadline deadline() const = 0;
 
+  // An urgent command goes ahead of the others that wait, and has places of its own in the queue.
+  virtual bool is_urgent() const { return false; }
+
   // Null: it has no key. The same at every call.
   virtual const RetryKey* retry_key() const { return nullptr; }
 

@@ -58,7 +58,7 @@ class CommitTimes;
 
 struct CommitterOptions {
   // Commands that wait at once, in the queue or because a conflict moved them to a later batch;
-  // one more is refused with kResourceExhausted.
+  // one more is refused with kResourceExhausted. Urgent ones are taken up to twice this number.
   std::size_t max_queue = 4096;
   BatchLimits limits = {};
   // The audit stream; every proposal with an audit draft gets one entry there.
@@ -132,7 +132,7 @@ class Committer {
   std::optional<Deadline> WaitForCommands();
   // Returns what the store must be asked to judge the commands that wait.
   Question QuestionOfWaiting();
-  // The commands that wait, in their order; they wait no longer.
+  // The commands that wait, the urgent ones first; they wait no longer.
   Commands TakeWaiting();
   // The same, but none if one of them needs the lock or the committer stops.
   Commands TakeWaitingForGuess();

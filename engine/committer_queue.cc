@@ -22,16 +22,28 @@ bool NeedsLock(const PendingCommand& pending) {
          GUARD_AGAINST("committer.misses", pending.misses >= kMostMisses);
 }
 
+std::deque<PendingCommand> TakeUrgentFirst(std::deque<PendingCommand>& waiting) {
+  const auto is_urgent = [](const PendingCommand& pending) {
+    return GUARD("committer.urgent-first", pending.command->is_urgent());
+  };
+  if (!std::ranges::is_partitioned(waiting, is_urgent)) {
+    std::ranges::stable_partition(waiting, is_urgent);
+  }
+  return std::exchange(waiting, {});
+}
+
 }  // namespace
 
 void Committer::Submit(std::unique_ptr<Command> command) {
+  const std::size_t extra_places =
+      GUARD_AGAINST("committer.urgent-room", command->is_urgent()) ? options_.max_queue : 0;
   absl::Status refusal;
   bool sooner = false;
   {
     MutexLock lock(mutex_);
     if (stopping_) {
       refusal = absl::UnavailableError("shutting down");
-    } else if (!GUARD("committer.queue", waiting_.size() < options_.max_queue)) {
+    } else if (!GUARD("committer.queue", waiting_.size() < options_.max_queue + extra_places)) {
       refusal = absl::ResourceExhaustedError("too many writers wait for the journal");
     } else {
       sooner = command->deadline() < watched_;
@@ -80,7 +92,7 @@ Question Committer::QuestionOfWaiting() {
 
 Committer::Commands Committer::TakeWaiting() {
   MutexLock lock(mutex_);
-  return std::exchange(waiting_, {});
+  return TakeUrgentFirst(waiting_);
 }
 
 Committer::Commands Committer::TakeWaitingForGuess() {
@@ -91,7 +103,7 @@ Committer::Commands Committer::TakeWaitingForGuess() {
   for (PendingCommand& pending : waiting_) {
     pending.is_key_unchecked = false;  // The commit looks it up.
   }
-  return std::exchange(waiting_, {});
+  return TakeUrgentFirst(waiting_);
 }
 
 void Committer::PutBack(Commands commands) {

@@ -37,6 +37,8 @@ class AwaitedCommand : public Base {
       : Base(arguments...), flight_(flight) {}
 
   engine::Deadline deadline() const override { return flight_.deadline; }
+  // Each of these holds a thread, so they are few. Freezes and automatic kills are among them.
+  bool is_urgent() const override { return true; }
   const engine::RetryKey* retry_key() const override {
     return flight_.key ? &*flight_.key : nullptr;
   }

@@ -63,6 +63,14 @@ void Contain(const Request& request, const auto& step) {
   }
 }
 
+// Kills and revocations must get through an overload. So must the writes that undo them, or a
+// later kill could overtake an unkill.
+bool IsUrgent(const Route& route) {
+  const bool is_privileged = route.access == Access::kOperate || route.access == Access::kAdmin ||
+                             route.access == Access::kScim;
+  return GUARD_AGAINST("overload.urgent", is_privileged) && route.method != Method::kGet;
+}
+
 bool TakesAsOf(const Read& read) {
   return read.lanes == Read::Lanes::kMain && !read.is_stream;
 }
@@ -176,9 +184,10 @@ void Dispatcher::Add(std::vector<Route> routes) {
       }
     }
     const auto row = std::make_shared<const Route>(std::move(route));
-    router_.Handle(row->method, row->pattern, [this, row](RequestPtr request, Responder responder) {
+    const auto handle = [this, row](RequestPtr request, Responder responder) {
       Run(std::make_shared<Job>(Job{row, {std::move(request), {}}, std::move(responder)}));
-    });
+    };
+    router_.Handle(row->method, row->pattern, handle, {.never_refused = IsUrgent(*row)});
   }
 }
 
@@ -337,9 +346,9 @@ void Dispatcher::Submit(const JobPtr& job) {
     key->reset();
     prepared = WithoutWriting(std::get<Mutation>(std::move(prepared)));
   }
-  store_.committer().Submit(MakeCommand(store_, std::move(job->call), *std::move(key),
-                                        std::get<Mutation>(std::move(prepared)),
-                                        std::move(job->responder), mutate.unavailable_text));
+  store_.committer().Submit(MakeCommand(
+      store_, std::move(job->call), *std::move(key), std::get<Mutation>(std::move(prepared)),
+      std::move(job->responder), mutate.unavailable_text, IsUrgent(*job->route)));
 }
 
 void Dispatcher::Park(const JobPtr& job) {

@@ -14,16 +14,18 @@ namespace {
 class MutationCommand final : public engine::Command {
  public:
   MutationCommand(Store& store, Call call, std::optional<engine::RetryKey> key, Mutation mutation,
-                  Responder responder, const char* unavailable_text)
+                  Responder responder, const char* unavailable_text, bool is_urgent)
       : store_(store),
         call_(std::move(call)),
         key_(std::move(key)),
         content_hash_(key_ ? ContentHashOf(*call_.request) : std::string()),
         mutation_(std::move(mutation)),
         responder_(std::move(responder)),
-        unavailable_text_(unavailable_text) {}
+        unavailable_text_(unavailable_text),
+        is_urgent_(is_urgent) {}
 
   engine::Deadline deadline() const override { return call_.request->deadline(); }
+  bool is_urgent() const override { return is_urgent_; }
   const engine::RetryKey* retry_key() const override { return key_ ? &*key_ : nullptr; }
 
   bool Repeats(const engine::KeptAnswer& kept) const override {
@@ -129,6 +131,7 @@ class MutationCommand final : public engine::Command {
   const Mutation mutation_;
   Responder responder_;
   const char* const unavailable_text_;
+  const bool is_urgent_;
   Decision decision_;
   engine::Tx decided_at_ = engine::Tx::kBeforeFirst;
 };
@@ -137,10 +140,11 @@ class MutationCommand final : public engine::Command {
 
 std::unique_ptr<engine::Command> MakeCommand(Store& store, Call call,
                                              std::optional<engine::RetryKey> key, Mutation mutation,
-                                             Responder responder, const char* unavailable_text) {
+                                             Responder responder, const char* unavailable_text,
+                                             bool is_urgent) {
   return std::make_unique<MutationCommand>(store, std::move(call), std::move(key),
                                            std::move(mutation), std::move(responder),
-                                           unavailable_text);
+                                           unavailable_text, is_urgent);
 }
 
 std::string EntityTag(engine::Position resource, engine::Position status) {

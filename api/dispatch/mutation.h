@@ -43,8 +43,8 @@ using Prepared = std::variant<Response, Mutation>;
 // The command that carries `mutation` through the committer and answers the client.
 std::unique_ptr<engine::Command> MakeCommand(Store& store, Call call,
                                              std::optional<engine::RetryKey> key, Mutation mutation,
-                                             Responder responder,
-                                             const char* unavailable_text = nullptr);
+                                             Responder responder, const char* unavailable_text,
+                                             bool is_urgent);
 
 // `"17-0"`: the position of a resource's record, and of its status (0: none).
 std::string EntityTag(engine::Position resource,

@@ -66,7 +66,7 @@ struct Family {
 };
 
 struct RouteOptions {
-  // Served even when too many requests are parked (/healthz, /readyz, /metrics).
+  // Served even when too many requests are parked (/healthz, /readyz, /metrics, kills).
   bool never_refused = false;
 };
 

@@ -95,7 +95,8 @@ absl::Status Server::Serve(engine::Engine& engine) {
   store.heartbeat.replica = NewReplicaName();
   store.heartbeat.version = OwnVersion();
   store.heartbeat.feature_level = schemas::OwnFeatureLevel();
-  store.max_queue = options_.transport.max_queue;
+  // An urgent request passes a full transport, and its login may need a catch-up.
+  store.max_queue = options_.transport.max_queue + 256;
   store.snapshots.dir = options_.snapshot_dir;
   store.checkpoints = options_.of<MaintenanceCapability>().checkpoints;
   store.on_start_progress = [this](const std::string& progress) {

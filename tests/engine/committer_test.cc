@@ -280,6 +280,21 @@ TEST_F(CommitterTest, AFullQueueRefusesAtOnce) {
   EXPECT_THAT(Values(), testing::ElementsAre(testing::Pair("a", "1"), testing::Pair("b", "2")));
 }
 
+TEST_F(CommitterTest, UrgentCommandsPassAFullQueueInTheirOrder) {
+  Open({.max_queue = 2, .limits = {.commands = 1}});
+  Hold();
+  Submit(Increment("a"));
+  WaitForBegins(1);
+  Submit(Increment("a"));
+  for (int i = 0; i < 3; ++i) {
+    Submit(Increment("a"), support::ToyTerms{.is_urgent = true});
+  }
+  Release();
+  const std::vector<Ended> ended = WaitForAll();
+  EXPECT_EQ(ended[0].answer + ended[1].answer + ended[2].answer + ended[3].answer, "3412");
+  EXPECT_THAT(ended[4].why, StatusIs(absl::StatusCode::kResourceExhausted));
+}
+
 TEST_F(CommitterTest, WhatAConflictCarriesOverCountsAsQueued) {
   // Every commit of "hot" lets one through; the others wait on outside of the queue.
   Open({.max_queue = 8});

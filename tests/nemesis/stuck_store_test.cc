@@ -1,6 +1,7 @@
 // A database that answers and lets nothing be written: locks that nobody gives up, a right that is
 // gone, a full disk. Servers say which, in answers and on /readyz, and heal by themselves.
 
+#include <atomic>
 #include <functional>
 
 #include <gmock/gmock.h>
@@ -83,6 +84,31 @@ TEST_F(StuckStoreTest, ATransactionThatKeepsTheJournalsLockIsTold) {
   ExpectSays(Write(), "another session has held a lock");
   ASSERT_TRUE(other.Run("rollback").ok);
   ExpectHeals();
+}
+
+TEST_F(StuckStoreTest, AKillPassesAFullQueue) {
+  ASSERT_NO_FATAL_FAILURE(Serve({"--max-queue", "1"}));
+  Session other(store_->owner_url());
+  ASSERT_TRUE(other.Run(std::string("begin; ") + kLock).ok);
+  const auto has_parked = [this](int count) {
+    const std::string metrics =
+        HttpClient(server_->url()).Get("/metrics", HaloServer::Admin())->body;
+    return metrics.find("halo_http_parked " + std::to_string(count)) != std::string::npos;
+  };
+  const engine::Thread writer("writer", [this] { EXPECT_EQ(Write().status, 201); });
+  EXPECT_TRUE(Becomes([&] { return has_parked(1); }));
+  EXPECT_EQ(Write().Header("retry-after"), "1");
+  std::atomic<int> status = 0;
+  engine::Thread kill("kill", [&] {
+    status =
+        HttpClient(server_->url())
+            .Post("/api/v1/experiments/trial/kill", R"({"reason":"overload"})", HaloServer::Admin())
+            ->status;
+  });
+  EXPECT_TRUE(Becomes([&] { return status != 0 || has_parked(2); }));
+  EXPECT_TRUE(other.Run("rollback").ok);
+  kill.Join();
+  EXPECT_EQ(status, 200);
 }
 
 TEST_F(StuckStoreTest, ATableThatIsLockedIsTold) {

@@ -13,6 +13,7 @@ class ToyCommand final : public engine::Command {
       : body_(std::move(body)), index_(index), outcomes_(outcomes), terms_(std::move(terms)) {}
 
   engine::Deadline deadline() const override { return terms_.deadline; }
+  bool is_urgent() const override { return terms_.is_urgent; }
   const engine::RetryKey* retry_key() const override { return terms_.key ? &*terms_.key : nullptr; }
   const engine::Fence* fence() const override { return terms_.fence ? &*terms_.fence : nullptr; }
 

@@ -68,6 +68,7 @@ struct ToyTerms {
   std::optional<engine::RetryKey> key = {};  // Its answer is what Decide said.
   std::optional<engine::Fence> fence = {};
   bool shares_commit = false;
+  bool is_urgent = false;
 };
 
 // The key of that name, for a request that asks for `request`.
