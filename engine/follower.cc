@@ -95,8 +95,9 @@ bool Follower::Confirm(const News& news) {
 }
 
 bool Follower::DeliverIfQuick(const News& news) {
-  constexpr std::size_t kQuickRows = 8;
-  constexpr std::size_t kQuickBytes = std::size_t{16} << 10;
+  // This much takes a few milliseconds at most.
+  constexpr std::size_t kQuickRows = 128;
+  constexpr std::size_t kQuickBytes = std::size_t{256} << 10;
   return GUARD("follower.only-quick",
                news.rows.size() <= kQuickRows && CostOf(news.rows) <= kQuickBytes) &&
          TakeIfFree(news);

@@ -16,7 +16,8 @@ std::size_t RowSize(const Record& record) {
 }
 
 // The build requires little-endian. REQUIRES: `out` has room for RowSize bytes.
-void WriteRow(const Record& record, char* out) {
+// Inlined, it would copy with `rep movs`, which is slower than memcpy.
+[[gnu::noinline]] void WriteRow(const Record& record, char* out) {
   const auto put = [&out](auto number) {
     std::memcpy(out, &number, sizeof(number));
     out += sizeof(number);

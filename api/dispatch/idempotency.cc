@@ -124,6 +124,7 @@ std::optional<std::string> TakeContentHash(Response& response) {
 
 std::string EncodeAnswer(const Response& response) {
   std::string bytes;
+  bytes.reserve(response.body.size() + 256);
   engine::AppendU8(kAnswerVersion, bytes);
   engine::AppendU16(static_cast<std::uint16_t>(response.status), bytes);
   projections::AppendText(response.content_type, bytes);

@@ -50,15 +50,19 @@ void Recent::Fold(const engine::Record& record) {
 
 // Of a key that came and went between two views no view tells.
 engine::Payload Recent::StateBefore(const engine::Record& record) {
-  if (record.key.empty()) {
+  if (record.key.empty() || (record.flags & engine::kTombstone) == 0) {
     return {};
   }
-  const std::string key = std::to_string(engine::Raw(record.stream)) + "/" + record.key;
-  if ((record.flags & engine::kTombstone) == 0) {
-    folded_states_[key] = record.payload;
-    return {};
+  const auto key_of = [](const engine::Record& row) {
+    return std::to_string(engine::Raw(row.stream)) + "/" + row.key;
+  };
+  for (; indexed_ < folded_.size(); ++indexed_) {
+    if (const engine::Record& row = folded_[indexed_]->record;
+        (row.flags & engine::kTombstone) == 0) {
+      folded_states_[key_of(row)] = row.payload;
+    }
   }
-  const auto folded = folded_states_.extract(key);
+  const auto folded = folded_states_.extract(key_of(record));
   if (!folded.empty()) {
     return folded.mapped();
   }
@@ -74,6 +78,7 @@ void Recent::Publish(const engine::View& view) {
     }
     folded_.clear();
     folded_states_.clear();
+    indexed_ = 0;
     for (const engine::StreamView& stream : view.streams) {
       Stream& known = streams_[stream.stream];
       const engine::StreamCursor end = {stream.stream, stream.position, stream.digest};

@@ -109,8 +109,9 @@ class Recent {
   mutable engine::Mutex mutex_;
   std::map<engine::StreamId, Stream> streams_ ABSL_GUARDED_BY(mutex_);
   std::vector<RecentPtr> folded_ ABSL_GUARDED_BY(mutex_);  // Not published yet.
-  // What these have under their keys.
+  // This has the states of the first `indexed_` of them. Only a tombstone brings it up to date.
   std::unordered_map<std::string, engine::Payload> folded_states_ ABSL_GUARDED_BY(mutex_);
+  std::size_t indexed_ ABSL_GUARDED_BY(mutex_) = 0;
   FindState find_state_ ABSL_GUARDED_BY(mutex_);
   std::size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   std::uint64_t generation_ ABSL_GUARDED_BY(mutex_) = 0;

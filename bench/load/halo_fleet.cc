@@ -8,7 +8,6 @@
 #include "bench/fleet/common.h"
 #include "bench/support/or_die.h"
 #include "engine/base/check.h"
-#include "engine/base/random.h"
 #include "projections/statuses/keys.h"
 #include "projections/statuses/state.h"
 #include "schemas/codec.h"
@@ -89,8 +88,7 @@ CallSource HaloFleet::Calls(FleetWork work) {
 }
 
 LoadCall HaloFleet::Create() {
-  const std::string key = absl::StrFormat("%08x-0000-4000-8000-%012x",
-                                          engine::SystemRandom().Below(1ULL << 32), ++creates_);
+  const std::string key = absl::StrFormat("00000000-0000-4000-8000-%012x", ++creates_);
   const auto on_reply = [this](const LoadReply& reply) {
     ExpectStatus(reply, 201);
     ids_.push_back(TextAfter(reply.body, R"("href":"/api/hyperfleet/v1/clusters/)"));

@@ -100,6 +100,7 @@ class HttpLoad::Connection {
       ENGINE_CHECK(SSL_set_fd(tls_.get(), fd_) == 1 && SSL_connect(tls_.get()) == 1);
       // A read that finds only a session ticket must not wait for more.
       SSL_clear_mode(tls_.get(), SSL_MODE_AUTO_RETRY);
+      SSL_set_read_ahead(tls_.get(), 1);  // A record then takes one system call.
     }
   }
   ~Connection() { close(fd_); }
@@ -126,6 +127,9 @@ class HttpLoad::Connection {
                                    call_.request.path));
     }
     const std::optional<LoadReply> reply = TakeReply(input_);
+    if (!reply && tls_ && SSL_has_pending(tls_.get()) == 1) {
+      return Read();
+    }
     return reply ? std::optional(call_.on_reply(*reply)) : std::nullopt;
   }
 

@@ -1,6 +1,9 @@
 #include "engine/base/checksum.h"
 
 #include <xxhash.h>
+#ifdef HALO_XXHASH_DISPATCH
+#include <xxh_x86dispatch.h>  // It picks the processor's widest vectors.
+#endif
 
 namespace engine {
 

@@ -201,7 +201,7 @@ TEST_F(CoalescerLoopTest, TheLoopFoldsAShortRowItself) {
 
 TEST_F(CoalescerLoopTest, WhatTakesLongToFoldIsLeftToTheThread) {
   Open();
-  AppendOne(store_->journal(), kThings, "a", std::string(20'000, 'x'));
+  AppendOne(store_->journal(), kThings, "a", std::string(300'000, 'x'));
   Join();
   Turn();
   Say();

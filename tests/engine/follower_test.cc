@@ -85,10 +85,10 @@ TEST_F(FollowerTest, AnEventLoopFoldsOnlyAFewShortRows) {
   AppendOne(journal(), kThings, "a", "1");
   EXPECT_TRUE(follower_.DeliverIfQuick(ReadNews()));
   EXPECT_EQ(Value("a"), "1");
-  AppendOne(journal(), kThings, "a", std::string(20'000, 'x'));
+  AppendOne(journal(), kThings, "a", std::string(300'000, 'x'));
   EXPECT_FALSE(follower_.DeliverIfQuick(ReadNews()));
   follower_.Deliver(ReadNews());
-  for (int i = 0; i < 9; ++i) {
+  for (int i = 0; i < 129; ++i) {
     AppendOne(journal(), kThings, "a", "2");
   }
   EXPECT_FALSE(follower_.DeliverIfQuick(ReadNews()));

@@ -4,7 +4,8 @@
 #include <cstdint>
 #include <string_view>
 #include <utility>
-#include <vector>
+
+#include <absl/container/inlined_vector.h>
 
 #include "engine/base/json/text.h"
 
@@ -29,7 +30,7 @@ bool Utf16Less(std::string_view a, std::string_view b) {
 }
 
 void AppendObject(const JsonObject& object, std::string& out) {
-  std::vector<const boost::json::key_value_pair*> members;
+  absl::InlinedVector<const boost::json::key_value_pair*, 16> members;
   members.reserve(object.size());
   for (const auto& member : object) {
     members.push_back(&member);

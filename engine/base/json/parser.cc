@@ -26,7 +26,9 @@ class Builder {  // NOLINTBEGIN(readability-identifier-naming): names given by B
   static constexpr std::size_t max_key_size = static_cast<std::size_t>(-1);
   static constexpr std::size_t max_string_size = static_cast<std::size_t>(-1);
 
-  Builder(JsonNumbers numbers, bool allow_nul) : numbers_(numbers), allow_nul_(allow_nul) {}
+  Builder(JsonNumbers numbers, bool allow_nul) : numbers_(numbers), allow_nul_(allow_nul) {
+    levels_.reserve(8);
+  }
 
   bool on_document_begin(json::error_code&) { return true; }
   bool on_document_end(json::error_code&) { return true; }
@@ -49,7 +51,8 @@ class Builder {  // NOLINTBEGIN(readability-identifier-naming): names given by B
     if (!AddToKey(part, size, error)) {
       return false;
     }
-    levels_.back().key = std::exchange(text_, {});
+    levels_.back().key.swap(text_);
+    text_.clear();
     return true;
   }
   bool on_string_part(json::string_view part, std::size_t, json::error_code& error) {
@@ -155,6 +158,7 @@ class Builder {  // NOLINTBEGIN(readability-identifier-naming): names given by B
       return true;
     }
     json::object& object = level.container.get_object();
+    object.reserve(4);  // Boost would grow it by one member at a time at first.
     const bool is_new = object.emplace(level.key, std::forward<Value>(value)).second;
     if (!GUARD("json.duplicate_keys", is_new)) {
       return Fail(JsonErrorKind::kSyntax, absl::StrFormat("duplicate key \"%s\"", level.key),
