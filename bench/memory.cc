@@ -50,9 +50,9 @@ void Print(const char* what, double filled, double grown = -1) {
 }
 
 template <typename Key, typename Less>
-double SizeOfTree(const std::vector<Key>& keys) {
+double SizeOfTree(const std::vector<Key>& keys, Less less) {
   const double before = Allocated();
-  engine::PersistentTree<Key, Less> tree;
+  engine::PersistentTree<Key, Less> tree(less);
   for (const Key& key : keys) {
     tree.Insert(key);
   }
@@ -61,19 +61,20 @@ double SizeOfTree(const std::vector<Key>& keys) {
 
 // `add` appends the keys of an entry.
 template <typename Key, typename Less, typename Add>
-std::pair<double, double> PrintTree(const char* name, const Entries& entries, const Add& add) {
+std::pair<double, double> PrintTree(const char* name, const Entries& entries, const Add& add,
+                                    Less less = {}) {
   std::vector<Key> keys;
   for (const EntryPtr entry : entries) {
     add(entry, keys);
   }
-  const double grown = SizeOfTree<Key, Less>(keys);
-  std::sort(keys.begin(), keys.end(), Less{});
-  const double filled = SizeOfTree<Key, Less>(keys);
+  const double grown = SizeOfTree(keys, less);
+  std::sort(keys.begin(), keys.end(), less);
+  const double filled = SizeOfTree(keys, less);
   Print(name, filled, grown);
   return {filled, grown};
 }
 
-std::pair<double, double> PrintTrees(const Entries& entries) {
+std::pair<double, double> PrintTrees(const ResourcesImage& image, const Entries& entries) {
   std::pair<double, double> all;
   const auto count = [&all](const std::pair<double, double>& sizes) {
     all.first += sizes.first;
@@ -92,11 +93,13 @@ std::pair<double, double> PrintTrees(const Entries& entries) {
   count(PrintTree<projections::NameKey, projections::ByName>(
       "  by name", entries, [](EntryPtr e, auto& keys) { keys.emplace_back(e); }));
   count(PrintTree<projections::MarkKey, projections::ByMark>(
-      "  by mark (labels, name, tenant)", entries, [](EntryPtr e, auto& keys) {
+      "  by mark (labels, name, tenant)", entries,
+      [](EntryPtr e, auto& keys) {
         for (const std::uint64_t mark : projections::MarksOf(*e)) {
           keys.emplace_back(mark, e);
         }
-      }));
+      },
+      {.slots = &image.slots<projections::ResourceEntry>()}));
   return all;
 }
 
@@ -129,7 +132,7 @@ void PrintAll() {
     entries.push_back(entry);
   }
   std::ranges::reverse(entries);
-  const auto [filled, grown] = PrintTrees(entries);
+  const auto [filled, grown] = PrintTrees(*image, entries);
   Print("resources, all", records + filled, records + grown);
 
   const double before = Allocated();

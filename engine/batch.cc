@@ -121,6 +121,11 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
       {view, std::max(state.now, InRound(StoreClockOf(state))), footprint,
        InRound(StoreClockOf(state)), audit == tails.end() ? nullptr : &*audit, tails});
   footprint.CompareWith(nullptr);
+  if (unfolded_ && (GUARD_AGAINST("news-facts.opt-in", !proposal.shares_commit) ||
+                    GUARD_AGAINST("news-facts.conflict", unfolded_->Touch(footprint)))) {
+    pending.needs_news = true;
+    return Verdict::kDeferred;
+  }
   // A refusal rests on the view, which is committed state, only while nothing it read was changed
   // by an earlier command of this batch.
   if (!GUARD("committer.conflict", !Conflicts(footprint))) {

@@ -46,6 +46,7 @@ struct PendingCommand {
   bool has_met_kept_key = false;  // Such a command has failed its transaction.
   int deferrals = 0;              // How often it was moved to a later batch.
   bool shares_commit = false;     // The void judgement said so.
+  bool needs_news = false;        // Its judgement was void because the view lacked the news.
 };
 
 // Adds the command's key, and its fence unless that is there.
@@ -70,6 +71,9 @@ class Batch {
   // answer, and assumes that fences hold. `earlier`, if not null, has committed, but the view may
   // not show its rows yet.
   void MakeOptimistic(const Batch* earlier);
+  // While this is set, the view lacks committed rows that change `facts`.
+  void SetUnfolded(std::optional<ChangedFacts> facts) { unfolded_ = std::move(facts); }
+  bool has_unfolded() const { return unfolded_.has_value(); }
   // Lets `lineage`, if not null, put its record before the first command's rows.
   void SetLineage(LineageWriter* lineage) { lineage_ = lineage; }
 
@@ -171,6 +175,7 @@ class Batch {
   int round_ = 0;
   ChangedFacts changed_;  // By this round.
   ChangedFacts changed_before_;
+  std::optional<ChangedFacts> unfolded_;
   std::vector<StreamTail> tails_;  // As the rows so far leave them.
   std::vector<Record> rows_;
   std::vector<KeptAnswer> answers_;

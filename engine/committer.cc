@@ -14,7 +14,8 @@
 #include "engine/commit_times.h"
 #include "engine/history.h"
 #include "engine/lineage_writer.h"
-#include "engine/uncommitted_view.h"
+#include "engine/news_facts.h"
+#include "engine/rounds.h"
 
 namespace engine {
 namespace {
@@ -23,8 +24,6 @@ namespace {
 constexpr Duration kSettleInterval = std::chrono::milliseconds(50);
 
 constexpr int kMaxDeferrals = 2;
-// Each round looks at every command that waits for one, so this bounds the time under the lock.
-constexpr std::size_t kMaxCommandsInLaterRounds = 128;
 
 // The batch's own rows, as news after the tails that were read under the lock.
 News OwnNews(const std::vector<Record>& rows, const LockedState& state) {
@@ -72,32 +71,6 @@ void ConfirmAnew(Journal& journal, Follower& follower, Deadline patience) {
 // Whether another try of the same commands may well succeed.
 bool IsTheStoresFault(const absl::Status& why) {
   return absl::IsUnavailable(why) || absl::IsDeadlineExceeded(why) || absl::IsAborted(why);
-}
-
-// Removes the commands that later rounds have judged, and returns their number.
-std::size_t JudgeLaterRounds(std::deque<PendingCommand>& deferred, const View& view,
-                             const LockedState& state, Batch& batch) {
-  std::vector<PendingCommand*> waiting;
-  for (PendingCommand& pending : deferred) {
-    if (waiting.size() < kMaxCommandsInLaterRounds && batch.WaitsForRound(pending)) {
-      waiting.push_back(&pending);
-    }
-  }
-  if (waiting.empty()) {
-    return 0;
-  }
-  UncommittedView uncommitted(view);
-  while (!waiting.empty() && GUARD("rounds.folded", uncommitted.Advance(batch.rows()))) {
-    batch.BeginRound();
-    for (PendingCommand* pending : std::exchange(waiting, {})) {
-      if (batch.Judge(*pending, uncommitted.view(), state) != Batch::Verdict::kDeferred) {
-        pending->command.reset();
-      } else if (batch.WaitsForRound(*pending)) {
-        waiting.push_back(pending);
-      }
-    }
-  }
-  return std::erase_if(deferred, [](const auto& pending) { return pending.command == nullptr; });
 }
 
 }  // namespace
@@ -159,7 +132,7 @@ bool Committer::RunOptimistic(Leftovers& left) {
   }
   Batch batch = NewBatch(no_question, absl::OkStatus());
   batch.MakeOptimistic(left.last ? &left.last->batch : nullptr);
-  JudgeAll(commands, *view, transaction->expected(), batch);
+  JudgeAll(commands, view, transaction->expected(), batch);
   PutBack(std::move(commands));
   if (batch.empty() && !batch.holds_answers()) {
     AnswerLast(left);
@@ -228,7 +201,7 @@ void Committer::Missed(Batch& batch, const Question& assumed,
   PutBack(std::move(again));
   if (!retries.empty()) {
     Batch answered = NewBatch(assumed, absl::OkStatus());
-    JudgeAll(retries, *follower_.ViewForWriters(), *found, answered);
+    JudgeAll(retries, follower_.ViewForWriters(), *found, answered);
   }
 }
 
@@ -281,18 +254,27 @@ void Committer::RunTransaction(Deadline patience) {
   if (session.commands.empty()) {
     return;  // All have left meanwhile.
   }
-  const ViewPtr view = follower_.ViewForWriters();
-  if (const absl::Status fits = CheckTails(*view, session.state); !fits.ok()) {
+  const absl::Status fits =
+      session.unfolded ? absl::OkStatus() : CheckTails(*session.view, session.state);
+  if (!fits.ok()) {
     transaction->reset();
     PutBack(std::move(session.commands));
     FailWaiting(fits);
     return ConfirmAnew(journal_, follower_, patience);
   }
   Batch batch = NewBatch(session.question, AuditHealth(session.state));
-  JudgeAll(session.commands, *view, session.state, batch);
+  batch.SetUnfolded(std::move(session.unfolded));
+  JudgeAll(session.commands, session.view, session.state, batch);
   PutBack(std::move(session.commands));
+  const auto fold_news = [&] {
+    if (GUARD_AGAINST("news-facts.folded", batch.has_unfolded())) {
+      follower_.Deliver(session.state.news);
+      batch.SetUnfolded({});
+    }
+  };
   if (batch.empty() && !batch.holds_answers()) {
-    return;  // Dropping the transaction rolls it back: nothing to flush.
+    transaction->reset();  // This rolls it back: nothing to flush.
+    return fold_news();
   }
   const Duration sent = SystemClock().SinceBoot();
   CommitOutcome outcome;
@@ -300,9 +282,10 @@ void Committer::RunTransaction(Deadline patience) {
     outcome.why = (*transaction)->Append(batch.rows(), batch.answers());
   }
   if (outcome.why.ok()) {
-    outcome = (*transaction)->Commit(batch.EarliestDeadline());
+    outcome = (*transaction)->CommitWhile(batch.EarliestDeadline(), fold_news);
   }
   transaction->reset();
+  fold_news();
   EndHeldAnswers(batch, outcome);
   if (batch.empty()) {
     return;
@@ -335,9 +318,9 @@ void Committer::EndHeldAnswers(Batch& batch, const CommitOutcome& outcome) {
   FailAll(failed, WithReasonOf(outcome.why, why));
 }
 
-// Opens a transaction whose news is folded, for the commands that wait when the lock is granted.
-// What does not fit a page is read without the lock, so that nobody waits for a replica that was
-// far behind.
+// Opens a transaction for the commands that wait when the lock is granted. Its news is folded,
+// unless the session has its facts. What does not fit a page is read without the lock, so that
+// nobody waits for a replica that was far behind.
 absl::StatusOr<std::unique_ptr<Transaction>> Committer::BeginCaughtUp(Deadline patience,
                                                                       Session& session) {
   while (true) {
@@ -352,7 +335,7 @@ absl::StatusOr<std::unique_ptr<Transaction>> Committer::BeginCaughtUp(Deadline p
     for (PendingCommand& pending : session.commands) {
       pending.is_key_unchecked &= session.state.lacks_optional_answers;
     }
-    const bool delivered = follower_.Deliver(session.state.news);
+    const bool delivered = TakeNews(session);
     const bool believed = GUARD("committer.origin", delivered);
     if (believed && session.state.news.complete) {
       PutBackLate(session);
@@ -373,6 +356,39 @@ absl::StatusOr<std::unique_ptr<Transaction>> Committer::BeginCaughtUp(Deadline p
       complete = !follower_.Deliver(news) || news.complete;
     }
   }
+}
+
+// Returns whether the follower believes the incarnation that has answered.
+bool Committer::TakeNews(Session& session) {
+  const News& news = session.state.news;
+  session.view = follower_.ViewForWriters();
+  session.unfolded = FactsOfNews(*session.view, session.state);
+  if (session.unfolded) {
+    return follower_.Deliver({.after = {}, .rows = {}, .complete = false, .origin = news.origin});
+  }
+  const bool is_believed = follower_.Deliver(news);
+  session.view = follower_.ViewForWriters();
+  return is_believed;
+}
+
+// Folds the news first if the command turns out to need it, so that it keeps its place.
+Batch::Verdict Committer::JudgeOne(PendingCommand& pending, ViewPtr& view, const LockedState& state,
+                                   Batch& batch) {
+  // Urgent commands are rare and seldom share a commit, so they skip the first try.
+  pending.needs_news = batch.has_unfolded() && pending.command->is_urgent();
+  const Batch::Verdict verdict =
+      pending.needs_news ? Batch::Verdict::kDeferred : batch.Judge(pending, *view, state);
+  if (verdict != Batch::Verdict::kDeferred || !pending.needs_news ||
+      !follower_.Deliver(state.news)) {
+    return verdict;
+  }
+  ViewPtr folded = follower_.ViewForWriters();
+  if (!CheckTails(*folded, state).ok()) {
+    return verdict;
+  }
+  view = std::move(folded);
+  batch.SetUnfolded({});
+  return batch.Judge(pending, *view, state);
 }
 
 // No command may be judged at a time before its arrival: a revocation would miss what was issued
@@ -433,8 +449,7 @@ Batch Committer::NewBatch(const Question& question, absl::Status audit_health) c
 }
 
 // Leaves in `commands` what belongs to a later batch.
-void Committer::JudgeAll(Commands& commands, const View& view, const LockedState& state,
-                         Batch& batch) {
+void Committer::JudgeAll(Commands& commands, ViewPtr view, const LockedState& state, Batch& batch) {
   Commands later;
   std::uint64_t judged = 0;
   std::uint64_t deferred = 0;
@@ -446,7 +461,7 @@ void Committer::JudgeAll(Commands& commands, const View& view, const LockedState
       later.push_back(std::move(pending));
       continue;
     }
-    if (batch.Judge(pending, view, state) == Batch::Verdict::kDeferred) {
+    if (JudgeOne(pending, view, state, batch) == Batch::Verdict::kDeferred) {
       ++pending.deferrals;
       later.push_back(std::move(pending));
       ++deferred;
@@ -457,7 +472,7 @@ void Committer::JudgeAll(Commands& commands, const View& view, const LockedState
       break;
     }
   }
-  const std::size_t shared = JudgeLaterRounds(later, view, state, batch);
+  const std::size_t shared = JudgeLaterRounds(later, *view, state, batch);
   std::ranges::move(commands, std::back_inserter(later));
   commands.swap(later);
   MutexLock lock(mutex_);

@@ -11,7 +11,8 @@
 //
 // If such a command allows it (Proposal::shares_commit), it is instead judged in a later round of
 // the same batch, on a private view with the rows so far. Each round has its own `tx`; all commit
-// together, and every answer of a later round waits for that.
+// together, and every answer of a later round waits for that. Such commands are also judged before
+// the news is folded, for as long as none of them reads what the news changes.
 //
 // The batch closes when the lock is granted, and the store is asked about its fences and retry
 // keys. A command whose fence does not hold is refused, one whose answer is kept gets that; the
@@ -114,6 +115,8 @@ class Committer {
     Commands commands;
     Question question;
     LockedState state;
+    ViewPtr view;
+    std::optional<ChangedFacts> unfolded;  // If set, `view` lacks news that changes these facts.
   };
 
   struct Unanswered {
@@ -161,12 +164,15 @@ class Committer {
   void NoteCommit(const Origin& origin, Duration began, Duration sent) const;
   void RunTransaction(Deadline patience);
   absl::StatusOr<std::unique_ptr<Transaction>> BeginCaughtUp(Deadline patience, Session& session);
+  bool TakeNews(Session& session);
   void PutBackLate(Session& session);
   absl::Status CheckTails(const View& view, const LockedState& state) const;
   absl::Status AuditHealth(const LockedState& state) const;
   Batch NewBatch(const Question& question, absl::Status audit_health) const;
   void EndHeldAnswers(Batch& batch, const CommitOutcome& outcome);
-  void JudgeAll(Commands& commands, const View& view, const LockedState& state, Batch& batch);
+  Batch::Verdict JudgeOne(PendingCommand& pending, ViewPtr& view, const LockedState& state,
+                          Batch& batch);
+  void JudgeAll(Commands& commands, ViewPtr view, const LockedState& state, Batch& batch);
   // `expires` is that of an optimistic transaction.
   void Settle(Batch batch, const LockedState& state, std::optional<Timestamp> expires = {});
   void Committed(Batch& batch, const LockedState& state);

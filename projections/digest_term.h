@@ -8,22 +8,19 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 #include <string_view>
 
-#include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
+#include "projections/field_hash.h"
 
 namespace projections {
 
 inline std::uint64_t DigestTerm(std::string_view key, std::string_view payload) {
-  std::string bytes;
-  bytes.reserve(key.size() + 20);
-  engine::AppendU32(static_cast<std::uint32_t>(key.size()), bytes);
-  bytes.append(key);
-  engine::AppendU64(payload.size(), bytes);
-  engine::AppendU64(engine::Checksum64(payload), bytes);
-  return engine::Checksum64(bytes);
+  return FieldHash()
+      .Text(key)
+      .Number(std::uint64_t{payload.size()})
+      .Number(engine::Checksum64(payload))
+      .Result();
 }
 
 }  // namespace projections

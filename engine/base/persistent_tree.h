@@ -44,6 +44,8 @@ class PersistentTree {
   using Snapshots = TreeSnapshot<Entry, Less, kCapacity>;
 
   PersistentTree() = default;
+  // Snapshots get a copy of `less`, so their probes must not need what it points to.
+  explicit PersistentTree(Less less) { state_.less_ = less; }
   PersistentTree(const PersistentTree&) = delete;
   PersistentTree& operator=(const PersistentTree&) = delete;
 
@@ -57,7 +59,8 @@ class PersistentTree {
   // Goes on from a snapshot of any tree, which stays as it is. No node of a snapshot has a later
   // edit than its root.
   void ContinueFrom(const Snapshots& snapshot) {
-    state_ = snapshot;
+    state_.root_ = snapshot.root_;
+    state_.size_ = snapshot.size_;
     if (state_.root_ && GUARD_AGAINST("persistent-tree.continue", true)) {
       edit_ = state_.root_.edit() + 1;
     }
@@ -71,7 +74,7 @@ class PersistentTree {
   }
 
   // Removes everything; snapshots keep what they have.
-  void Clear() { state_ = Snapshots(); }
+  void Clear() { ContinueFrom({}); }
 
   // Puts `entry` in the place of the one that is equal to it, if there is one.
   // Returns whether it is a new one.

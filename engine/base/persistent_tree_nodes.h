@@ -153,7 +153,17 @@ struct Slot {
 template <typename Entry, std::size_t kCapacity>
 struct Inner : Node {
   explicit Inner(std::uint64_t made_by) : Node(false, made_by) {}
-  Inner(const Inner& other, std::uint64_t made_by) : Node(false, made_by), items(other.items) {}
+  Inner(const Inner& other, std::uint64_t made_by)
+      : Node(false, made_by), items(other.PrefetchChildren().items) {}
+  ~Inner() { PrefetchChildren(); }
+
+  // Atomic operations on the children's counters would otherwise miss the cache one after another.
+  const Inner& PrefetchChildren() const {
+    for (const auto& slot : items) {
+      __builtin_prefetch(slot.child.get(), 1);
+    }
+    return *this;
+  }
 
   Items<Slot<Entry, kCapacity>, kCapacity> items;
 };

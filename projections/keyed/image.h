@@ -33,6 +33,11 @@ class KeyedImage<StreamSpec, std::tuple<Tables...>> : public engine::ProjectionI
     return std::get<typename OrderedTree<Order>::Snapshots>(trees_);
   }
 
+  template <class Entry>
+  const Slots<Entry>& slots() const {
+    return std::get<Slots<Entry>>(trees_);
+  }
+
   // Null when the table has no entry of that key.
   template <class Table>
   const typename Table::Entry* Lookup(std::string_view key) const {

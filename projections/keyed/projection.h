@@ -68,7 +68,13 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
     return absl::OkStatus();
   }
 
-  void Remove(std::string_view key) { (table<Tables>().Set(key, nullptr, *shared_), ...); }
+  // Whether the record is a state that Apply will take.
+  static bool IsSoundState(const engine::Record& record) {
+    const absl::StatusOr<schemas::RecordView> view = schemas::Decode(record.payload);
+    return view.ok() && (IsSoundStateOf<Tables>(record, *view) || ...);
+  }
+
+  void Remove(std::string_view key) { (table<Tables>().Remove(key, *shared_), ...); }
 
   absl::Status Load(std::string_view part) override {
     ASSIGN_OR_RETURN(engine::Record record, Spec::Restore(part));
@@ -131,6 +137,12 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
     return fault == nullptr ? absl::OkStatus() : Corrupt(record, fault);
   }
 
+  template <class Table>
+  static bool IsSoundStateOf(const engine::Record& record, const schemas::RecordView& view) {
+    const auto* state = view.As<typename Table::State>();
+    return state != nullptr && GUARD("keyed.sound-state", Check<Table>(record, *state).ok());
+  }
+
   static bool IsState(const schemas::RecordView& view) {
     return ((view.tag() == schemas::kTagOf<typename Tables::State>) || ...);
   }
@@ -145,7 +157,7 @@ class KeyedProjection<Image, std::tuple<Tables...>> final : public engine::Proje
   absl::Status PutInto(const engine::Record& record, const schemas::RecordView& view) {
     if (const auto* state = view.As<typename Table::State>()) {
       RETURN_IF_ERROR(Check<Table>(record, *state));
-      table<Table>().Set(record.key, Table::Make(record, *state, *shared_), *shared_);
+      table<Table>().Put(record, *state, *shared_);
       join_.Note(record);
     }
     return absl::OkStatus();

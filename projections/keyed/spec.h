@@ -23,7 +23,7 @@ namespace projections {
 // What an index returns from its static `KeysOf(const Entry&, Shared&)`. An index is also the
 // comparator of its type `Key`. Keys of different entries must differ; they may point to the entry.
 template <class Key>
-using IndexKeys = absl::InlinedVector<Key, 4>;
+using IndexKeys = absl::InlinedVector<Key, 8>;
 
 // The default order of a table: by the record's key.
 template <class Entry>

@@ -29,9 +29,6 @@ inline const ResourceEntry& EntryIn(const OwnerKey& key) {
 inline const ResourceEntry& EntryIn(const TargetKey& key) {
   return *key.source();
 }
-inline const ResourceEntry& EntryIn(const MarkKey& key) {
-  return *key.age.entry;
-}
 
 // The first 2 kB: of longer ones the machine fetches the rest by itself.
 inline void FetchSpec(const ResourceEntry& entry) {
@@ -56,8 +53,9 @@ inline void FetchEntry(const ResourceEntry& entry, Looks looks) {
 template <typename Tree>
 class TreeRange final : public CandidateRange {
  public:
-  TreeRange(const Tree& tree, std::size_t first, std::size_t last)
-      : tree_(tree), first_(first), last_(last) {}
+  TreeRange(const Tree& tree, std::size_t first, std::size_t last,
+            const Slots<ResourceEntry>* slots = nullptr)
+      : tree_(tree), slots_(slots), first_(first), last_(last) {}
 
   std::size_t size() const override { return last_ - first_; }
   void Walk(std::size_t first, std::size_t last, Looks looks, const Visit& visit) const override {
@@ -68,7 +66,9 @@ class TreeRange final : public CandidateRange {
     while (first < last) {
       const std::size_t count = std::min(few.size(), last - first);
       for (std::size_t i = 0; i < count; ++i, ++at) {
-        few[i] = &EntryIn(*at);
+        few[i] = EntryOf(*at);
+      }
+      for (std::size_t i = 0; i < count; ++i) {
         FetchEntry(*few[i], looks);
       }
       for (std::size_t i = 0; looks != Looks::kAtOutlines && i < count; ++i) {
@@ -87,7 +87,11 @@ class TreeRange final : public CandidateRange {
   }
 
  private:
+  const ResourceEntry* EntryOf(const MarkKey& key) const { return (*slots_)[key.slot]; }
+  const ResourceEntry* EntryOf(const auto& key) const { return &EntryIn(key); }
+
   const Tree& tree_;
+  const Slots<ResourceEntry>* const slots_;
   const std::size_t first_;
   const std::size_t last_;
 };
@@ -99,8 +103,9 @@ RangePtr All(const Tree& tree) {
   return std::make_shared<TreeRange<Tree>>(tree, 0, tree.size());
 }
 template <typename Tree, typename Probe>
-RangePtr Equal(const Tree& tree, const Probe& probe) {
-  return std::make_shared<TreeRange<Tree>>(tree, tree.CountBefore(probe), tree.CountThrough(probe));
+RangePtr Equal(const Tree& tree, const Probe& probe, const Slots<ResourceEntry>* slots = nullptr) {
+  return std::make_shared<TreeRange<Tree>>(tree, tree.CountBefore(probe), tree.CountThrough(probe),
+                                           slots);
 }
 
 // The resources that have a condition.

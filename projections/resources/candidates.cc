@@ -71,7 +71,8 @@ class Finder {
     std::vector<RangePtr> ranges;
     const auto add = [&](std::string_view kind) {
       for (const auto& text : texts) {
-        ranges.push_back(Equal(image_.tree<ByMark>(), MarkProbe{mark_of(kind, text)}));
+        ranges.push_back(Equal(image_.tree<ByMark>(), MarkProbe{mark_of(kind, text)},
+                               &image_.slots<ResourceEntry>()));
       }
     };
     if (!scope_.kind.empty()) {

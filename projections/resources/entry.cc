@@ -1,15 +1,25 @@
 #include "projections/resources/entry.h"
 
+#include "engine/base/guard.h"
+
 namespace projections {
 
 std::shared_ptr<const ResourceEntry> ResourceEntry::Make(const engine::Record& record,
                                                          const schemas::Resource& table,
                                                          const std::string& kind,
-                                                         search::SpecPaths& paths) {
-  const search::OutlinedSpec spec = search::OutlineOf(schemas::Text(table.spec()), paths);
-  const Behind behind{search::SpecOutline::SizeBehind(spec)};
-  return std::shared_ptr<const ResourceEntry>(new (behind)
-                                                  ResourceEntry(record, table, kind, spec));
+                                                         search::SpecPaths& paths,
+                                                         const ResourceEntry* old, Slot slot) {
+  const auto make = [&](std::span<const search::OutlinedMember> outline, bool is_complete) {
+    return std::shared_ptr<const ResourceEntry>(new (Behind{outline.size_bytes()}) ResourceEntry(
+        record, table, kind, slot, outline, is_complete));
+  };
+  const std::string_view spec = schemas::Text(table.spec());
+  if (old != nullptr &&
+      GUARD("resources.new-outline", spec == schemas::Text(old->table().spec()))) {
+    return make(old->spec_outline().members(), old->spec_outline().is_complete());
+  }
+  const search::OutlinedSpec outlined = search::OutlineOf(spec, paths);
+  return make(outlined.members, outlined.is_complete);
 }
 
 // There are few, so all are looked at.

@@ -52,6 +52,8 @@ class TrackedResources {
   void NoteCreated(const ResourceState& state, const NameProbe& name);
   // `state` is what `entry` becomes.
   void NotePatched(const ResourceEntry& entry, const ResourceState& state);
+  // Writes the facts that creating this state would.
+  void NoteState(const schemas::Resource& resource);
   // Marked as deleted, or removed.
   void NoteDeleted(const ResourceEntry& entry);
 

@@ -1,6 +1,7 @@
 #include "projections/resources/image.h"
 
 #include "projections/resources/candidate_ranges.h"
+#include "projections/resources/facts.h"
 #include "projections/resources/projection.h"
 
 namespace projections {
@@ -21,13 +22,16 @@ std::vector<const ResourceEntry*> Gather(const Tree& tree, const Probe& probe) {
 
 const ResourceEntry* ResourcesImage::FindNamed(const NameProbe& name) const {
   const HashedName hashed(name);
+  const ResourceEntry* found = nullptr;
   const auto behind = tree<ByName>().UpperBound(hashed);
   for (auto at = tree<ByName>().LowerBound(hashed); at != behind; ++at) {
-    if (HasName(*at->entry, name)) {
-      return at->entry;
+    // Slots differ between replicas, so the id decides if a journal has given a name twice.
+    const ResourceEntry* const entry = slots<ResourceEntry>()[at->slot];
+    if (HasName(*entry, name) && (found == nullptr || entry->id() < found->id())) {
+      found = entry;
     }
   }
-  return nullptr;
+  return found;
 }
 
 std::vector<const ResourceEntry*> ResourcesImage::Children(std::string_view owner_id) const {
@@ -36,6 +40,20 @@ std::vector<const ResourceEntry*> ResourcesImage::Children(std::string_view owne
 
 std::vector<const ResourceEntry*> ResourcesImage::Sources(std::string_view target_id) const {
   return Gather(tree<ByTarget>(), IdProbe(target_id));
+}
+
+// An update changes no more than removing the old state and creating the new one would.
+bool ResourcesImage::NoteChanges(const engine::Record& record, engine::Footprint& footprint) const {
+  if (!ResourcesProjection::IsSoundState(record)) {
+    return false;
+  }
+  TrackedResources resources(*this, footprint);
+  if (const ResourceEntry* old = Find(record.key);
+      GUARD_AGAINST("resources.facts-replaced", old != nullptr)) {
+    resources.NoteDeleted(*old);
+  }
+  resources.NoteState(ResourceIn(record.payload.view()));
+  return true;
 }
 
 std::unique_ptr<engine::Projection> ResourcesImage::Fork() const {

@@ -1,16 +1,14 @@
 #include "projections/resources/indexes.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 
-#include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
-#include "projections/saved_text.h"
+#include "projections/field_hash.h"
 
 namespace projections {
 namespace {
-
-using PairList = flatbuffers::Vector<flatbuffers::Offset<schemas::KeyValue>>;
 
 constexpr std::size_t kUuidLength = 36;
 
@@ -25,7 +23,7 @@ constexpr std::array<std::uint8_t, 256> kDigits = [] {
   return digits;
 }();
 
-bool HasTenancy(const PairList* pairs, const Tenancy& tenancy) {
+bool HasTenancy(const KeyValues* pairs, const Tenancy& tenancy) {
   const std::size_t size = pairs == nullptr ? 0 : pairs->size();
   if (size != tenancy.size()) {
     return false;
@@ -39,16 +37,6 @@ bool HasTenancy(const PairList* pairs, const Tenancy& tenancy) {
     }
   }
   return true;
-}
-
-// Everything but the tenancy of a root.
-std::string NameBytes(std::string_view kind, std::string_view owner_id, std::string_view name) {
-  std::string bytes;
-  bytes.reserve(kind.size() + owner_id.size() + name.size() + 12);
-  AppendText(kind, bytes);
-  AppendText(owner_id, bytes);
-  AppendText(name, bytes);
-  return bytes;
 }
 
 }  // namespace
@@ -79,30 +67,46 @@ bool HasName(const ResourceEntry& entry, const NameProbe& name) {
          (!entry.is_root() || HasTenancy(entry.table().tenancy(), name.tenancy));
 }
 
-NameKey::NameKey(EntryPtr e) : entry(e) {
-  std::string bytes = NameBytes(e->kind(), e->owner_id(), e->name());
-  if (const PairList* tenancy = e->table().tenancy(); tenancy != nullptr && e->is_root()) {
+bool AreSamePairs(const KeyValues* a, const KeyValues* b) {
+  if (a == nullptr || b == nullptr) {
+    return a == b;
+  }
+  return std::equal(a->begin(), a->end(), b->begin(), b->end(), [](const auto* x, const auto* y) {
+    return schemas::Text(x->key()) == schemas::Text(y->key()) &&
+           schemas::Text(x->value()) == schemas::Text(y->value());
+  });
+}
+
+NameKey::NameKey(EntryPtr e) : slot(e->slot()) {
+  FieldHash fields;
+  fields.Text(e->kind()).Text(e->owner_id()).Text(e->name());
+  if (const KeyValues* tenancy = e->table().tenancy(); tenancy != nullptr && e->is_root()) {
     for (const schemas::KeyValue* pair : *tenancy) {
-      AppendText(schemas::Text(pair->key()), bytes);
-      AppendText(schemas::Text(pair->value()), bytes);
+      fields.Text(schemas::Text(pair->key())).Text(schemas::Text(pair->value()));
     }
   }
-  hash = engine::Checksum64(bytes);
+  hash = fields.Result();
 }
 
 HashedName::HashedName(const NameProbe& n) : hash(0), name(n) {
-  std::string bytes = NameBytes(n.kind, n.owner_id, n.name);
+  FieldHash fields;
+  fields.Text(n.kind).Text(n.owner_id).Text(n.name);
   if (n.owner_id.empty()) {
     for (const auto& [key, value] : n.tenancy) {
-      AppendText(key, bytes);
-      AppendText(value, bytes);
+      fields.Text(key).Text(value);
     }
   }
-  hash = engine::Checksum64(bytes);
+  hash = fields.Result();
+}
+
+bool ByName::HaveSameKeys(const ResourceEntry& a, const ResourceEntry& b) {
+  return a.is_deleting() == b.is_deleting() && a.kind() == b.kind() &&
+         a.owner_id() == b.owner_id() && a.name() == b.name() &&
+         AreSamePairs(a.table().tenancy(), b.table().tenancy());
 }
 
 bool ByName::operator()(const NameKey& a, const NameKey& b) const {
-  return a.hash != b.hash ? a.hash < b.hash : a.entry->id() < b.entry->id();
+  return a.hash != b.hash ? a.hash < b.hash : a.slot < b.slot;
 }
 bool ByName::operator()(const NameKey& a, const HashedName& b) const {
   return a.hash < b.hash;

@@ -1,7 +1,7 @@
 // The orders in which the projection keeps its resources. Included by images only.
 //
-// Each order ends with the id, so that it is total and an entry is found by itself, whatever the
-// records say. A probe is a prefix of the key.
+// Each order ends with the id or the slot, so that it is total and an entry is found by itself,
+// whatever the records say. A probe is a prefix of the key.
 
 #pragma once
 
@@ -65,7 +65,7 @@ struct IdOrder {
 using OwnedEntry = Owned<ResourceEntry>;
 using ById = IdOrder<ResourceEntry>;
 
-// The other trees hold plain pointers to what the tree by id owns, beside the part of the key that
+// Most other trees hold plain pointers to what the tree by id owns, beside the part of the key that
 // decides most comparisons: a descent that had to look into entries would miss the cache at each.
 using EntryPtr = const ResourceEntry*;
 
@@ -163,13 +163,17 @@ struct NameProbe {
 };
 bool HasName(const ResourceEntry& entry, const NameProbe& name);
 
+using KeyValues = flatbuffers::Vector<flatbuffers::Offset<schemas::KeyValue>>;
+// Either may be null.
+bool AreSamePairs(const KeyValues* a, const KeyValues* b);
+
 // Active resources only, in an order that means nothing: by a hash of all that NameProbe has.
 struct NameKey {
   NameKey() = default;
   explicit NameKey(EntryPtr e);
 
   std::uint64_t hash = 0;
-  EntryPtr entry = nullptr;
+  Slot slot = 0;
 };
 struct HashedName {
   explicit HashedName(const NameProbe& n);
@@ -182,6 +186,7 @@ struct ByName {
   static IndexKeys<Key> KeysOf(const ResourceEntry& entry, auto& /*shared*/) {
     return entry.is_deleting() ? IndexKeys<Key>() : IndexKeys<Key>{Key(&entry)};
   }
+  static bool HaveSameKeys(const ResourceEntry& a, const ResourceEntry& b);
   bool operator()(const NameKey& a, const NameKey& b) const;
   bool operator()(const NameKey& a, const HashedName& b) const;
   bool operator()(const HashedName& a, const NameKey& b) const;

@@ -11,7 +11,6 @@
 
 #include <cstdint>
 #include <string_view>
-#include <vector>
 
 #include "projections/resources/indexes.h"
 
@@ -24,14 +23,16 @@ std::uint64_t TenancyMark(std::string_view kind, const Tenancy& dims);
 
 // All marks of a resource, sorted: of its labels, its name, and every one and every two of its
 // tenant dimensions.
-std::vector<std::uint64_t> MarksOf(const ResourceEntry& entry);
+IndexKeys<std::uint64_t> MarksOf(const ResourceEntry& entry);
 
 struct MarkKey {
   MarkKey() = default;
-  MarkKey(std::uint64_t m, EntryPtr e) : mark(m), age(e) {}
+  MarkKey(std::uint64_t m, EntryPtr e)
+      : mark(m), created_micros(e->created_micros()), slot(e->slot()) {}
 
   std::uint64_t mark = 0;
-  AgeKey age;
+  std::int64_t created_micros = 0;
+  Slot slot = 0;
 };
 struct MarkProbe {
   std::uint64_t mark;
@@ -45,11 +46,19 @@ struct ByMark {
     }
     return keys;
   }
+  static bool HaveSameKeys(const ResourceEntry& a, const ResourceEntry& b);
   bool operator()(const MarkKey& a, const MarkKey& b) const {
-    return a.mark != b.mark ? a.mark < b.mark : CompareAges(a.age, b.age) < 0;
+    if (a.mark != b.mark) {
+      return a.mark < b.mark;
+    }
+    return a.created_micros != b.created_micros ? a.created_micros > b.created_micros
+                                                : (*slots)[a.slot]->id() < (*slots)[b.slot]->id();
   }
   bool operator()(const MarkKey& a, const MarkProbe& b) const { return a.mark < b.mark; }
   bool operator()(const MarkProbe& a, const MarkKey& b) const { return a.mark < b.mark; }
+
+  // These belong to the projection, so an image must be searched only with a MarkProbe.
+  const Slots<ResourceEntry>* slots = nullptr;
 };
 
 }  // namespace projections

@@ -22,9 +22,9 @@ struct ResourceTable : TableSpec<schemas::Resource, ResourceEntry> {
                : "its generation is not positive";
   }
   static std::shared_ptr<const Entry> Make(const engine::Record& record, const State& resource,
-                                           auto& shared) {
+                                           auto& shared, const Entry* old, Slot slot) {
     const std::string& kind = shared.kinds.Add(schemas::Text(resource.kind()));
-    return Entry::Make(record, resource, kind, shared.spec_paths);
+    return Entry::Make(record, resource, kind, shared.spec_paths, old, slot);
   }
   static bool IsCounted(const Entry& entry) { return !entry.has_tenancy(); }
 };

@@ -184,6 +184,7 @@ std::uint32_t TextCodeOf(std::string_view text) {
 
 OutlinedSpec OutlineOf(std::string_view spec, SpecPaths& paths) {
   OutlinedSpec outlined;
+  outlined.members.reserve(64);
   Outliner outliner(spec, paths, outlined.members);
   if (!outliner.Run()) {
     return {};
@@ -192,18 +193,17 @@ OutlinedSpec OutlineOf(std::string_view spec, SpecPaths& paths) {
   return outlined;
 }
 
-SpecOutline::SpecOutline(const OutlinedSpec& spec)
-    : size_(static_cast<std::uint32_t>(spec.members.size())), is_complete_(spec.is_complete) {
+SpecOutline::SpecOutline(std::span<const OutlinedMember> members, bool is_complete)
+    : size_(static_cast<std::uint32_t>(members.size())), is_complete_(is_complete) {
   if (size_ > 0) {
-    std::memcpy(reinterpret_cast<char*>(this) + sizeof(SpecOutline), spec.members.data(),
-                SizeBehind(spec));
+    std::memcpy(reinterpret_cast<char*>(this + 1), members.data(), members.size_bytes());
   }
 }
 
 const OutlinedMember* SpecOutline::Find(SpecPaths::Id path) const {
-  const OutlinedMember* const end = members() + size_;
+  const OutlinedMember* const end = members().data() + size_;
   const OutlinedMember* const found = std::lower_bound(
-      members(), end, path,
+      members().data(), end, path,
       [](const OutlinedMember& member, SpecPaths::Id wanted) { return member.path < wanted; });
   return found != end && found->path == path ? found : nullptr;
 }

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -63,11 +64,8 @@ OutlinedSpec OutlineOf(std::string_view spec, SpecPaths& paths);
 // Has its members in the memory behind it, so that what holds it at its end is fetched with them.
 class SpecOutline {
  public:
-  static std::size_t SizeBehind(const OutlinedSpec& spec) {
-    return spec.members.size() * sizeof(OutlinedMember);
-  }
-  // REQUIRES: there are SizeBehind(spec) bytes behind it.
-  explicit SpecOutline(const OutlinedSpec& spec);
+  // REQUIRES: there is room for the members behind it.
+  SpecOutline(std::span<const OutlinedMember> members, bool is_complete);
   SpecOutline(const SpecOutline&) = delete;
   SpecOutline& operator=(const SpecOutline&) = delete;
 
@@ -75,13 +73,11 @@ class SpecOutline {
   const OutlinedMember* Find(SpecPaths::Id path) const;
   // What is not in the outline is not in the spec.
   bool is_complete() const { return is_complete_; }
-
- private:
-  const OutlinedMember* members() const {
-    return reinterpret_cast<const OutlinedMember*>(reinterpret_cast<const char*>(this) +
-                                                   sizeof(SpecOutline));
+  std::span<const OutlinedMember> members() const {
+    return {reinterpret_cast<const OutlinedMember*>(this + 1), size_};
   }
 
+ private:
   alignas(OutlinedMember) std::uint32_t size_;
   bool is_complete_;
 };

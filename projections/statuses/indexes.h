@@ -63,8 +63,8 @@ struct AdapterOrder {
   static std::vector<const Entry*> EntriesIn(const auto& tree, std::string_view resource_id) {
     const IdProbe probe(resource_id);
     std::vector<const Entry*> entries;
-    const auto behind = tree.UpperBound(probe);
-    for (auto at = tree.LowerBound(probe); at != behind; ++at) {
+    entries.reserve(8);
+    for (auto at = tree.LowerBound(probe); at != tree.end() && CompareIds(*at, probe) == 0; ++at) {
       entries.push_back(at->entry.get());
     }
     return entries;

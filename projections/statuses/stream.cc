@@ -76,7 +76,7 @@ void PutRenewed(const typename Table::Entry& entry, engine::Payload payload,
   record.payload = std::move(payload);
   const auto state = schemas::DecodeAs<typename Table::State>(record.payload);
   if (state.ok() && Table::KeyOf(**state) == record.key) {
-    std::get<KeyedTable<Table>>(tables).Set(record.key, Table::Make(record, **state, types), types);
+    std::get<KeyedTable<Table>>(tables).Put(record, **state, types);
   }
 }
 

@@ -121,6 +121,17 @@ Answer RepeatReport(Replica& replica, const Task& task, Deadline deadline) {
   return AnswerOf(replica.Commit(ReportAt(task.id, {2}), {.deadline = deadline}));
 }
 
+// The victim will fold the other's report while its own commit is under way.
+absl::Status ReportElsewhere(Site& site, Task& task) {
+  RETURN_IF_ERROR(BeCurrent(site, task));
+  return site.other().Commit(ReportAt(task.id, {1})).why;
+}
+
+Answer WriteBeforeFolding(Replica& replica, const Task& task, Deadline deadline) {
+  return AnswerOf(
+      replica.CommitLocked({PutOnce(task.id)}, {.deadline = deadline, .shares_commit = true}));
+}
+
 absl::Status LiftBarrier(Site& site, Task& /*task*/) {
   return site.Run(engine::postgres::SetBarrierSql(0).sql);
 }
@@ -216,6 +227,10 @@ std::vector<Work> JournalWork() {
        .run = Write,
        .stored = kRowsOfKey},
       {.name = "write in rounds", .prepare = BeCurrent, .run = WriteInRounds, .stored = kRowsOfKey},
+      {.name = "write before folding",
+       .prepare = ReportElsewhere,
+       .run = WriteBeforeFolding,
+       .stored = kRowsOfKey},
       {.name = "write with a key", .prepare = BeCurrent, .run = with_key, .stored = kRowsOfKey},
       {.name = "repeated report",
        .prepare = ReportFirst,

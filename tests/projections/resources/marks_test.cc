@@ -26,7 +26,7 @@ TEST(MarksTest, AResourceHasThoseOfItsNameItsLabelsAndItsTenancy) {
                         .tenancy = {{"org", "x"}, {"project", "y"}, {"zone", "z"}},
                         .actor = "alice"};
   ASSERT_FALSE(store.Do(request).refusal.has_value());
-  const std::vector<std::uint64_t> marks = MarksOf(*store.Find(request.id));
+  const auto marks = MarksOf(*store.Find(request.id));
   EXPECT_TRUE(std::ranges::is_sorted(marks));
   EXPECT_EQ(std::set<std::uint64_t>(marks.begin(), marks.end()).size(), 9u);
   EXPECT_THAT(marks,

@@ -112,6 +112,9 @@ class Replica {
     committer_.Submit(
         std::make_unique<ResourceCommand>(registry_, operation, submitted_++, outcomes_));
   }
+  void CatchUp(engine::Journal& journal) {
+    follower_->Deliver(journal.ReadAfter(follower_->cursors(), support::Soon()).value());
+  }
   // In the order in which they were submitted.
   std::vector<support::Ended> WaitForAll() { return outcomes_.WaitFor(submitted_); }
   engine::Committer::Counters counters() const { return committer_.counters(); }
@@ -457,6 +460,10 @@ void RunRound(engine::Random& random, Seen& seen) {
   History history;
   std::string story;
   Replica replica(gated, registry);
+  // Its news is then only the foreign write, which it may fold after its decisions.
+  if (chance.Below(2) == 0) {
+    replica.CatchUp(store->journal());
+  }
   for (int i = 0; i < 5; ++i) {
     history.operations.push_back(chance.Any());
     replica.Submit(history.operations.back());
@@ -481,6 +488,40 @@ void RunRound(engine::Random& random, Seen& seen) {
   ASSERT_EQ(history.answers.size(), history.operations.size());
   std::vector<bool> done(history.operations.size(), false);
   EXPECT_TRUE(SomeSerialOrderGives(history, start, done, done.size())) << story;
+}
+
+TEST(SerialisableResourcesTest, RecordsGiveEveryFactThatTheirCommandDeclared) {
+  support::SeededRandom random;
+  int compared = 0;
+  for (int round = 0; round < 200; ++round) {
+    TestStore store(RegistryOf(random.Below(3)));
+    Chance chance(random);
+    for (int step = 0; step < 40; ++step) {
+      const Operation operation = step < 3 ? chance.CreateRoot() : chance.Any();
+      engine::Footprint declared;
+      const Judgement judgement = operation.judge(
+          {store.registry(), *store.image(), *store.statuses(), kNow, declared, {}, nullptr, true});
+      engine::Footprint derived;
+      const auto note = [&](const engine::RecordDraft& draft) {
+        engine::Record record;
+        record.key = draft.key;
+        record.flags = draft.flags;
+        record.payload = engine::Payload(draft.payload);
+        return draft.stream == StatusesImage::kStream
+                   ? store.statuses()->NoteChanges(record, derived)
+                   : store.image()->NoteChanges(record, derived);
+      };
+      const auto& records = judgement.proposal.records;
+      if (!records.empty() && std::ranges::all_of(records, note)) {
+        ++compared;
+        for (const std::string& fact : declared.writes()) {
+          ASSERT_THAT(derived.writes(), testing::Contains(fact)) << operation.name;
+        }
+      }
+      store.Commit(judgement.proposal);
+    }
+  }
+  EXPECT_GT(compared, 500);
 }
 
 TEST(SerialisableResourcesTest, ABatchGivesOnlyWhatSomeSerialOrderGives) {

@@ -21,8 +21,8 @@ class Outlined {
  public:
   Outlined(std::string_view spec, SpecPaths& paths) {
     const OutlinedSpec outlined = OutlineOf(spec, paths);
-    memory_.resize(1 + SpecOutline::SizeBehind(outlined) / sizeof(std::uint64_t));
-    outline_ = new (memory_.data()) SpecOutline(outlined);
+    memory_.resize(1 + outlined.members.size());
+    outline_ = new (memory_.data()) SpecOutline(outlined.members, outlined.is_complete);
   }
   const SpecOutline* operator->() const { return outline_; }
   bool is_complete() const { return outline_->is_complete(); }

@@ -1,0 +1,15 @@
+// Commands that conflict can share a commit, in later rounds of a batch (docs/journal.md#rounds).
+
+#pragma once
+
+#include <deque>
+
+#include "engine/batch.h"
+
+namespace engine {
+
+// Removes the commands that later rounds have judged, and returns their number. Never blocks.
+std::size_t JudgeLaterRounds(std::deque<PendingCommand>& deferred, const View& view,
+                             const LockedState& state, Batch& batch);
+
+}  // namespace engine
