@@ -77,6 +77,15 @@ absl::Status Apply(pqxx::transaction_base& work, const Migration& migration) {
   }
 }
 
+// Migration 6 stops appends, and then it and migration 7 wait for tables that a writer has read.
+// That writer would wait for them in turn. Waiting for the journal's lock holds nobody up.
+void WaitForWriters(pqxx::transaction_base& work) {
+  const auto timeout = work.exec("show lock_timeout")[0][0].as<std::string>();
+  SetLocal(work, "lock_timeout", "2s");
+  work.exec("select pg_catalog.pg_advisory_xact_lock('halo_journal'::regclass::oid::int4, 0)");
+  SetLocal(work, "lock_timeout", timeout);
+}
+
 absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schema,
                           const std::vector<Migration>& migrations,
                           std::vector<std::string>& names) {
@@ -89,6 +98,10 @@ absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schem
   std::vector<AppliedMigration> applied;
   if (HasTable(work, schema, "halo_schema_migrations")) {
     applied = ReadApplied(work, schema);
+    if (GUARD_AGAINST("postgres.migration-takes-turn", std::ssize(applied) < kBarrierSchema) &&
+        applied.size() < migrations.size()) {
+      WaitForWriters(work);
+    }
   }
   for (const Migration& migration : migrations) {
     const auto found = std::ranges::find(applied, migration.version, &AppliedMigration::version);

@@ -11,6 +11,7 @@
 #include "tests/support/logs.h"
 #include "tests/support/pgbouncer.h"
 #include "tests/support/poll.h"
+#include "tests/support/session.h"
 
 namespace engine::postgres {
 namespace {
@@ -90,6 +91,20 @@ TEST_F(RoutinesTest, ResponsesOfSchema6StayAndNewOnesAreCompressedInTheirRow) {
   EXPECT_EQ(Value("select pg_relation_size(reltoastrelid) from pg_class"
                   " where relname = 'halo_idempotency'"),
             "0");
+}
+
+TEST_F(RoutinesTest, MigratingFromSchema5LetsTheLockHolderFinish) {
+  UseCluster(support::SharedCluster(), 5);
+  support::Session writer(url());
+  ASSERT_TRUE(writer.Run(std::string("begin; table halo_idempotency; ") + kLockTheJournal).ok);
+  auto migrated = std::async(std::launch::async, [this] {
+    return MigrateTo(EmbeddedMigrations(), OptionsFor(url()), "",
+                     {.lock = std::chrono::seconds(5)});
+  });
+  EXPECT_TRUE(support::WaitFor([this] { return HasLockWaiter(); }, Soon()));
+  EXPECT_TRUE(writer.Run("lock table halo_journal in row exclusive mode nowait").ok);
+  EXPECT_TRUE(writer.Run("rollback").ok);
+  EXPECT_OK(migrated.get());
 }
 
 TEST_F(RoutinesTest, AnEngineThatLosesExecuteGoesOnWithoutThem) {
