@@ -196,6 +196,11 @@ std::optional<Batch::Verdict> Batch::JudgeKey(PendingCommand& pending, const Loc
   if (GUARD("committer.repeated", kept == state.answers.end())) {
     return std::nullopt;
   }
+  // The response's cursor must include the write that it repeats.
+  if (GUARD_AGAINST("news-facts.retry", unfolded_.has_value())) {
+    pending.needs_news = true;
+    return Verdict::kDeferred;
+  }
   const bool same = GUARD("committer.key-reused", command.Repeats(*kept));
   ++(same ? repeated_ : key_reused_);
   return AnswerFromState(

@@ -120,7 +120,8 @@ bool Committer::RunOptimistic(Leftovers& left) {
   // The commands are taken first, so that the transaction's clock is not before their arrival.
   Commands commands = TakeWaitingForGuess();
   // A command that conflicts with every batch would wait for as long as one is not yet folded.
-  const bool is_starving = !commands.empty() && commands.front().deferrals >= kMaxDeferrals;
+  const bool is_starving = std::ranges::any_of(
+      commands, [](const auto& pending) { return pending.deferrals >= kMaxDeferrals; });
   if (GUARD_AGAINST("committer.starvation", is_starving)) {
     AnswerLast(left);
   }
@@ -462,7 +463,7 @@ void Committer::JudgeAll(Commands& commands, ViewPtr view, const LockedState& st
       continue;
     }
     if (JudgeOne(pending, view, state, batch) == Batch::Verdict::kDeferred) {
-      ++pending.deferrals;
+      pending.deferrals += batch.size() < options_.limits.commands ? 1 : 0;
       later.push_back(std::move(pending));
       ++deferred;
     } else {

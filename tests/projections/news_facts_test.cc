@@ -59,6 +59,8 @@ class NewsFactsTest : public testing::Test {
     return store_->journal().Begin(support::Soon()).value()->Read({view()->cursors()}).value();
   }
   engine::ViewPtr view() const { return follower_.view(); }
+  engine::Journal& journal() { return store_->journal(); }
+  engine::Committer& committer() { return committer_; }
 
  private:
   static std::vector<std::unique_ptr<engine::Projection>> Projections() {
@@ -79,6 +81,42 @@ TEST_F(NewsFactsTest, FoldsFirstOnlyForACommandThatNeedsIt) {
   EXPECT_EQ(PositionSeenBy("c", true), "3");
   WriteElsewhere("d", "d");
   EXPECT_EQ(PositionSeenBy("e", false), "5");
+}
+
+// Its answer is the transaction that the replica showed when it was finished.
+class RetryCommand final : public engine::Command {
+ public:
+  RetryCommand(std::function<engine::ViewPtr()> view, support::Outcomes& outcomes)
+      : view_(std::move(view)), outcomes_(outcomes) {}
+
+  engine::Deadline deadline() const override { return deadline_; }
+  const engine::RetryKey* retry_key() const override { return &key_; }
+  engine::Proposal Decide(const engine::DecideContext& /*context*/) override { return {}; }
+  void Finish(const engine::CommandOutcome& outcome) override {
+    outcomes_.Add(
+        0, {outcome.kind, outcome.why, std::to_string(engine::Raw(view_()->tx)), outcome.tx, {}});
+  }
+
+ private:
+  const std::function<engine::ViewPtr()> view_;
+  support::Outcomes& outcomes_;
+  const engine::Deadline deadline_ = support::Soon();
+  const engine::RetryKey key_ = support::ToyKey("once");
+};
+
+TEST_F(NewsFactsTest, FoldsAWriteBeforeItAnswersItsRetry) {
+  auto transaction = journal().Begin(support::Soon()).value();
+  const auto rows = support::RowBuilder(transaction->Read({}).value())
+                        .Add(StatusesImage::kStream, "a", EncodeStatus("a", {}))
+                        .rows();
+  const auto [key, request] = support::ToyKey("once");
+  ASSERT_OK(transaction->Append(rows, {{key, request, "done", rows[0].tx, rows[0].at}}));
+  ASSERT_OK(std::exchange(transaction, nullptr)->Commit(support::Soon()).why);
+  support::Outcomes outcomes;
+  committer().Submit(std::make_unique<RetryCommand>([this] { return view(); }, outcomes));
+  const support::Ended ended = outcomes.WaitFor(1).front();
+  EXPECT_EQ(ended.kind, engine::CommandOutcome::Kind::kRepeated);
+  EXPECT_EQ(ended.answer, "1");
 }
 
 TEST_F(NewsFactsTest, GivesNoFactsForDamagedOrMissingRows) {
