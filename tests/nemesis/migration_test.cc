@@ -108,7 +108,7 @@ TEST_F(MigratorsTest, OfManyAtOnceOneDoesTheWorkThoughOthersAreKilled) {
   EXPECT_LE(applied, 1);
   EXPECT_EQ(Value("select string_agg(version::text, ',' order by version)"
                   " from halo_schema_migrations"),
-            "1,2,3,4,5,6,7");
+            "1,2,3,4,5,6,7,8");
   ASSERT_OK_AND_ASSIGN(const auto exit, Migrate(kNext)->Wait(Soon()));
   EXPECT_EQ(exit.code, 0);
 }
