@@ -348,7 +348,7 @@ void Dispatcher::Submit(const JobPtr& job) {
   }
   store_.committer().Submit(MakeCommand(
       store_, std::move(job->call), *std::move(key), std::get<Mutation>(std::move(prepared)),
-      std::move(job->responder), mutate.unavailable_text, IsUrgent(*job->route)));
+      std::move(job->responder), {mutate.unavailable_text, IsUrgent(*job->route)}));
 }
 
 void Dispatcher::Park(const JobPtr& job) {

@@ -14,18 +14,17 @@ namespace {
 class MutationCommand final : public engine::Command {
  public:
   MutationCommand(Store& store, Call call, std::optional<engine::RetryKey> key, Mutation mutation,
-                  Responder responder, const char* unavailable_text, bool is_urgent)
+                  Responder responder, MutationOptions options)
       : store_(store),
         call_(std::move(call)),
         key_(std::move(key)),
         content_hash_(key_ ? ContentHashOf(*call_.request) : std::string()),
         mutation_(std::move(mutation)),
         responder_(std::move(responder)),
-        unavailable_text_(unavailable_text),
-        is_urgent_(is_urgent) {}
+        options_(options) {}
 
   engine::Deadline deadline() const override { return call_.request->deadline(); }
-  bool is_urgent() const override { return is_urgent_; }
+  bool is_urgent() const override { return options_.is_urgent; }
   const engine::RetryKey* retry_key() const override { return key_ ? &*key_ : nullptr; }
 
   bool Repeats(const engine::KeptAnswer& kept) const override {
@@ -84,8 +83,8 @@ class MutationCommand final : public engine::Command {
  private:
   Response Failure(const absl::Status& why) const {
     Response response = StoreFailure(*call_.request, why, Outcome::kNone);
-    if (response.status == 503 && unavailable_text_ != nullptr) {
-      response.body = ControlError(503, unavailable_text_, Outcome::kNone).body;
+    if (response.status == 503 && options_.unavailable_text != nullptr) {
+      response.body = ControlError(503, options_.unavailable_text, Outcome::kNone).body;
     }
     return response;
   }
@@ -130,8 +129,7 @@ class MutationCommand final : public engine::Command {
   const std::string content_hash_;
   const Mutation mutation_;
   Responder responder_;
-  const char* const unavailable_text_;
-  const bool is_urgent_;
+  const MutationOptions options_;
   Decision decision_;
   engine::Tx decided_at_ = engine::Tx::kBeforeFirst;
 };
@@ -140,11 +138,9 @@ class MutationCommand final : public engine::Command {
 
 std::unique_ptr<engine::Command> MakeCommand(Store& store, Call call,
                                              std::optional<engine::RetryKey> key, Mutation mutation,
-                                             Responder responder, const char* unavailable_text,
-                                             bool is_urgent) {
+                                             Responder responder, MutationOptions options) {
   return std::make_unique<MutationCommand>(store, std::move(call), std::move(key),
-                                           std::move(mutation), std::move(responder),
-                                           unavailable_text, is_urgent);
+                                           std::move(mutation), std::move(responder), options);
 }
 
 std::string EntityTag(engine::Position resource, engine::Position status) {

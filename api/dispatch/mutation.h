@@ -40,11 +40,15 @@ using Mutation = std::function<absl::StatusOr<Decision>(const Call&, const engin
 // A refusal, or the mutation.
 using Prepared = std::variant<Response, Mutation>;
 
+struct MutationOptions {
+  const char* unavailable_text = nullptr;  // See Mutate.
+  bool is_urgent = false;                  // See engine::Command.
+};
+
 // The command that carries `mutation` through the committer and answers the client.
 std::unique_ptr<engine::Command> MakeCommand(Store& store, Call call,
                                              std::optional<engine::RetryKey> key, Mutation mutation,
-                                             Responder responder, const char* unavailable_text,
-                                             bool is_urgent);
+                                             Responder responder, MutationOptions options);
 
 // `"17-0"`: the position of a resource's record, and of its status (0: none).
 std::string EntityTag(engine::Position resource,
