@@ -8,7 +8,7 @@
 // the readers of that flight and is not remembered.
 //
 // Where there is an event loop, the loop itself sends a flight's query and takes its answer, and
-// hands over to the flight's thread whatever may block: connecting, folding more than a few rows,
+// hands over to the flight's thread whatever may block: connecting, folding more than 128 rows,
 // comparing histories. Most flights so cost two changes of threads instead of four. A flight takes
 // off behind what the loop has at hand, so that readers whose requests came together fly together.
 //

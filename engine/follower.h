@@ -105,7 +105,7 @@ class Follower {
   // The same for an event loop: never blocks and folds nothing. True: the news had nothing that the
   // view does not show, and is believed. False, and nothing is done: call Deliver.
   bool Confirm(const News& news);
-  // As Confirm, but it also folds a few short rows, which takes less than waking a thread.
+  // As Confirm, but it also folds up to 128 short rows, which saves two changes of thread.
   bool DeliverIfQuick(const News& news);
 
   // Folds what Journal::ReadBacklog hands over while the rest arrives, and returns the number of
