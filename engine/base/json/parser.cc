@@ -158,7 +158,6 @@ class Builder {  // NOLINTBEGIN(readability-identifier-naming): names given by B
       return true;
     }
     json::object& object = level.container.get_object();
-    object.reserve(4);  // Boost would grow it by one member at a time at first.
     const bool is_new = object.emplace(level.key, std::forward<Value>(value)).second;
     if (!GUARD("json.duplicate_keys", is_new)) {
       return Fail(JsonErrorKind::kSyntax, absl::StrFormat("duplicate key \"%s\"", level.key),
