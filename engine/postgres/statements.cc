@@ -506,7 +506,8 @@ void Statements::SetRoutines(const std::string& quoted) {
                               std::string_view more = "") {
     return absl::StrFormat("%s.%s(%s%s)", quoted, routine, Placeholders(parameters), more);
   };
-  catch_up_by_routine = {"halo_call_catch_up", "select * from " + call("halo_catch_up", 5)};
+  // It can share the name of `catch_up`, because a connection uses only one of the two.
+  catch_up_by_routine = {"halo_catch_up", "select * from " + call("halo_catch_up", 5)};
   catch_up_with_settings = {"", "select * from " + call("halo_catch_up", 7)};
   // A call has a null for each output.
   append = {"halo_append", "call " + call("halo_append", 36, ",null,null,null,null,null,null")};
