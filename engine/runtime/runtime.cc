@@ -137,7 +137,7 @@ CoalescerOptions Runtime::CoalescerOptionsOf(const RuntimeSetup& setup) {
 CommitterOptions Runtime::CommitterOptionsOf(const RuntimeSetup& setup) {
   CommitterOptions options = setup.committer;
   options.max_queue = setup.options.max_queue;
-  // An urgent command waits for a batch of each replica, and larger batches are no faster.
+  // An urgent command waits for a batch of each replica, so this bounds its wait.
   options.limits.commands = std::min<std::size_t>(options.limits.commands, 256);
   options.proof = &proof_;
   options.times = &commit_times_;
