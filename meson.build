@@ -98,6 +98,7 @@ spdlog_dep = dependency('spdlog', include_type: 'system')
 prometheus_dep = dependency('prometheus-cpp-core', include_type: 'system')
 re2_dep = dependency('re2', include_type: 'system')
 icu_dep = dependency('icu-uc', include_type: 'system')
+lz4_dep = dependency('liblz4', include_type: 'system')
 zlib_dep = dependency('zlib', include_type: 'system')
 curl_dep = dependency('libcurl', include_type: 'system')
 # The server's allocator. Sanitizers bring their own.

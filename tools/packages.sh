@@ -17,7 +17,8 @@ build_packages() {
     ca-certificates libpq-dev libpqxx-dev libssl-dev libabsl-dev libxxhash-dev libflatbuffers-dev \
     flatbuffers-compiler "$(boost_package)" libyaml-cpp-dev prometheus-cpp-dev zlib1g-dev \
     libspdlog-dev libfmt-dev libcli11-dev libgtest-dev libgmock-dev librapidcheck-dev \
-    libbenchmark-dev libcurl4-openssl-dev libre2-dev libicu-dev libsqlite3-dev libmimalloc-dev
+    libbenchmark-dev libcurl4-openssl-dev libre2-dev libicu-dev libsqlite3-dev libmimalloc-dev \
+    liblz4-dev
 }
 postgres_packages() { echo postgresql postgresql-client; }
 # Debian 12 has promtool in the server's package; later releases give it one of its own.

@@ -5,6 +5,7 @@
 
 #include "api/common/byte_reader.h"
 #include "api/common/json.h"
+#include "api/dispatch/answer_compression.h"
 #include "api/dispatch/parameters.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
@@ -17,6 +18,7 @@ namespace {
 constexpr std::string_view kHeader = "Idempotency-Key";
 constexpr std::string_view kContentHashHeader = "X-Halo-Request-Hash";
 constexpr std::uint8_t kAnswerVersion = 1;
+constexpr std::uint8_t kCompressedAnswerVersion = 2;
 
 // With their lengths, so that no part can pass for the end of the one before it.
 std::string HashOf(std::initializer_list<std::string_view> parts) {
@@ -98,13 +100,16 @@ absl::StatusOr<std::optional<engine::RetryKey>> RetryKeyOf(const Request& reques
                          request.body()})});
 }
 
-std::string ContentHashOf(const Request& request) {
+std::string ContentHashOf(const Request& request, std::string* dictionary) {
   std::string tags;
   for (const std::string_view tag : HeaderItems(request, "If-Match")) {
     projections::AppendText(tag, tags);
   }
   const JsonParse json = ParseJson(request.body(), JsonNumbers::kExact);
   const std::string body = json.ok() ? CanonicalJson(*json.value) : std::string(request.body());
+  if (dictionary != nullptr) {
+    *dictionary = AnswerDictionary(body);
+  }
   return engine::ToHex(HashOf({request.query(), tags, body}));
 }
 
@@ -122,10 +127,14 @@ std::optional<std::string> TakeContentHash(Response& response) {
   return hash;
 }
 
-std::string EncodeAnswer(const Response& response) {
+std::string EncodeAnswer(const Response& response, std::string_view dictionary) {
+  const std::string compressed =
+      dictionary.empty() ? "" : CompressAnswerBody(response.body, dictionary);
+  const bool is_compressed = !compressed.empty() && compressed.size() < response.body.size();
+  const std::string& body = is_compressed ? compressed : response.body;
   std::string bytes;
-  bytes.reserve(response.body.size() + 256);
-  engine::AppendU8(kAnswerVersion, bytes);
+  bytes.reserve(body.size() + 256);
+  engine::AppendU8(is_compressed ? kCompressedAnswerVersion : kAnswerVersion, bytes);
   engine::AppendU16(static_cast<std::uint16_t>(response.status), bytes);
   projections::AppendText(response.content_type, bytes);
   engine::AppendU16(static_cast<std::uint16_t>(response.headers.size()), bytes);
@@ -133,13 +142,14 @@ std::string EncodeAnswer(const Response& response) {
     projections::AppendText(field.name, bytes);
     projections::AppendText(field.value, bytes);
   }
-  projections::AppendText(response.body, bytes);
+  projections::AppendText(body, bytes);
   return bytes;
 }
 
-absl::StatusOr<Response> DecodeAnswer(std::string_view bytes) {
+absl::StatusOr<Response> DecodeAnswer(std::string_view bytes, std::string_view dictionary) {
   ByteReader reader(bytes);
-  if (const std::uint8_t version = reader.U8(); reader.good() && version != kAnswerVersion) {
+  const std::uint8_t version = reader.U8();
+  if (reader.good() && version != kAnswerVersion && version != kCompressedAnswerVersion) {
     return absl::DataLossError("the stored idempotent response has an unsupported version");
   }
   Response response;
@@ -150,10 +160,12 @@ absl::StatusOr<Response> DecodeAnswer(std::string_view bytes) {
     std::string name = reader.Text();
     response.With(std::move(name), reader.Text());
   }
-  response.body = reader.Text();
-  if (!reader.IsAtEnd()) {
+  std::optional<std::string> body =
+      version == kAnswerVersion ? reader.Text() : ExpandAnswerBody(reader.Text(), dictionary);
+  if (!reader.IsAtEnd() || !body) {
     return absl::DataLossError("the stored idempotent response is damaged");
   }
+  response.body = *std::move(body);
   return response;
 }
 

@@ -31,8 +31,9 @@ inline constexpr std::size_t kMaxIdempotencyKeyBytes = 255;
 absl::StatusOr<std::optional<engine::RetryKey>> RetryKeyOf(const Request& request,
                                                            const Caller& caller);
 
-// Returns a hash of the request that does not depend on how its JSON body is written.
-std::string ContentHashOf(const Request& request);
+// Returns a hash of the request that does not depend on how its JSON body is written. Nor
+// does `dictionary`, which gets what its response can be compressed against.
+std::string ContentHashOf(const Request& request, std::string* dictionary = nullptr);
 
 // Keeps that hash among the headers of an answer. RetryKey::request stays a hash of the bytes, so
 // that older replicas recognise retries of our requests and we recognise retries of theirs.
@@ -40,9 +41,10 @@ Response WithContentHash(Response response, std::string hash);
 // Removes the hash from a kept answer and returns it. Older answers have none.
 std::optional<std::string> TakeContentHash(Response& response);
 
-// An answer as it is kept: status, content type, headers, body.
-std::string EncodeAnswer(const Response& response);
-// Fails with kDataLoss when the bytes are no answer.
-absl::StatusOr<Response> DecodeAnswer(std::string_view bytes);
+// An answer as it is kept: status, content type, headers, body. With a dictionary the body is
+// compressed, which release 0.4.0 cannot read.
+std::string EncodeAnswer(const Response& response, std::string_view dictionary = {});
+// Fails with kDataLoss when the bytes are no answer, or need another dictionary.
+absl::StatusOr<Response> DecodeAnswer(std::string_view bytes, std::string_view dictionary = {});
 
 }  // namespace api

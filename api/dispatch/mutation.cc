@@ -5,11 +5,18 @@
 
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
+#include "projections/lineage.h"
+#include "schemas/feature_level.h"
 
 namespace api {
 namespace {
+
+bool IsUpgradeFinishedIn(const engine::View& view) {
+  return projections::LineageIn(view).newest().finished_level >= schemas::kRenewalLevel;
+}
 
 class MutationCommand final : public engine::Command {
  public:
@@ -18,7 +25,7 @@ class MutationCommand final : public engine::Command {
       : store_(store),
         call_(std::move(call)),
         key_(std::move(key)),
-        content_hash_(key_ ? ContentHashOf(*call_.request) : std::string()),
+        content_hash_(key_ ? ContentHashOf(*call_.request, &dictionary_) : std::string()),
         mutation_(std::move(mutation)),
         responder_(std::move(responder)),
         options_(options) {}
@@ -28,13 +35,14 @@ class MutationCommand final : public engine::Command {
   const engine::RetryKey* retry_key() const override { return key_ ? &*key_ : nullptr; }
 
   bool Repeats(const engine::KeptAnswer& kept) const override {
-    absl::StatusOr<Response> answer = DecodeAnswer(kept.answer);
+    absl::StatusOr<Response> answer = DecodeAnswer(kept.answer, dictionary_);
     const auto hash = answer.ok() ? TakeContentHash(*answer) : std::nullopt;
     return hash ? *hash == content_hash_ : Command::Repeats(kept);
   }
 
   engine::Proposal Decide(const engine::DecideContext& context) override {
     decided_at_ = context.view.tx;
+    may_compress_ = key_ && GUARD("idempotency.finished", IsUpgradeFinishedIn(context.view));
     absl::StatusOr<Decision> decision = mutation_(call_, context);
     decision_ = decision.ok() ? *std::move(decision) : Decision{Failure(decision.status())};
     if (auto& audit = decision_.proposal.audit) {
@@ -47,7 +55,8 @@ class MutationCommand final : public engine::Command {
   }
 
   std::string AnswerToKeep(const engine::CommandOutcome& outcome) override {
-    return EncodeAnswer(WithContentHash(Tagged(decision_.response, outcome), content_hash_));
+    return EncodeAnswer(WithContentHash(Tagged(decision_.response, outcome), content_hash_),
+                        may_compress_ ? dictionary_ : std::string_view());
   }
 
   void Finish(const engine::CommandOutcome& outcome) override {
@@ -109,7 +118,7 @@ class MutationCommand final : public engine::Command {
   }
 
   void AnswerAgain(const engine::CommandOutcome& outcome) {
-    absl::StatusOr<Response> kept = DecodeAnswer(outcome.answer);
+    absl::StatusOr<Response> kept = DecodeAnswer(outcome.answer, dictionary_);
     if (!kept.ok()) {
       return responder_.Answer(StoreFailure(*call_.request, kept.status(), Outcome::kUnknown));
     }
@@ -126,11 +135,13 @@ class MutationCommand final : public engine::Command {
   Store& store_;
   const Call call_;
   const std::optional<engine::RetryKey> key_;
+  std::string dictionary_;
   const std::string content_hash_;
   const Mutation mutation_;
   Responder responder_;
   const MutationOptions options_;
   Decision decision_;
+  bool may_compress_ = false;
   engine::Tx decided_at_ = engine::Tx::kBeforeFirst;
 };
 

@@ -8,7 +8,9 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/dispatch/answer_compression.h"
 #include "engine/base/bytes.h"
+#include "engine/base/sha256.h"
 #include "tests/api/dispatch/hooked_engine.h"
 
 namespace api {
@@ -124,6 +126,28 @@ TEST(AnswerTest, BytesThatAreNoneAreDamage) {
   }
   EXPECT_THAT(DecodeAnswer(bytes + "x"), StatusIs(absl::StatusCode::kDataLoss));
   EXPECT_THAT(DecodeAnswer("\x02" + bytes.substr(1)), StatusIs(absl::StatusCode::kDataLoss));
+}
+
+TEST(AnswerTest, ACompressedBodyComesBackOnlyWithItsRequest) {
+  for (const std::size_t size : {100, 200'000}) {
+    std::string spec;
+    while (spec.size() < size) {
+      spec += engine::ToHex(engine::Sha256Of(std::to_string(spec.size())));
+    }
+    const Response answer = JsonResponse(201, "[" + spec + "]");
+    const std::string dictionary = AnswerDictionary(spec);
+    const std::string bytes = EncodeAnswer(answer, dictionary);
+    EXPECT_LT(bytes.size(), answer.body.size());
+    EXPECT_EQ(DecodeAnswer(bytes, dictionary).value().body, answer.body);
+    spec[50] = '!';
+    EXPECT_THAT(DecodeAnswer(bytes, AnswerDictionary(spec)), StatusIs(absl::StatusCode::kDataLoss));
+    EXPECT_THAT(DecodeAnswer(bytes), StatusIs(absl::StatusCode::kDataLoss));
+  }
+}
+
+TEST(AnswerTest, TheDictionaryNeverChanges) {
+  EXPECT_EQ(engine::ToHex(engine::Sha256Of(AnswerDictionary(std::string(40'000, 'x')))),
+            "bb9496ea6e808d1cd9925c9cec464a841489c00a4dc26304bc3aa84e801692d3");
 }
 
 TEST(AnswerTest, TheExampleOfTheDocumentIsTheBytesKept) {

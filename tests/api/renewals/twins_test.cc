@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json.h"
+#include "api/dispatch/idempotency.h"
 #include "api/server/server.h"
 #include "engine/base/sha256.h"
 #include "engine/compactor.h"
@@ -362,6 +363,28 @@ TEST_F(RenewalTwinsTest, OnlyAFinishedStoreGetsRenewalsOfHosts) {
   const auto has_renewal = testing::HasSubstr(R"("repeats":[{"report":0,)");
   EXPECT_THAT(renewing_.Send("GET", records).body, has_renewal);
   EXPECT_THAT(whole_.Send("GET", records).body, testing::Not(has_renewal));
+}
+
+TEST_F(RenewalTwinsTest, OnlyAFinishedStoreCompressesStoredResponses) {
+  for (const Twin* twin : {&whole_, &renewing_}) {
+    std::string key;
+    const auto create = [&](const std::string& body) {
+      const auto request = dispatch_test::MakeRequest(
+          "POST", kClusters, {{"Authorization", "Bearer token"}, {"Idempotency-Key", "k"}}, body);
+      key = api::RetryKeyOf(*request, {"ops", true}).value().value().key;
+      dispatch_test::Slot slot;
+      twin->server->router().Dispatch(request, slot.MakeResponder());
+      return slot.Wait();
+    };
+    const api::Response first = create(R"({"kind":"Cluster","name":"kept","spec":{"a":1,"b":2}})");
+    ASSERT_EQ(first.status, 201);
+    EXPECT_EQ(create(R"({"spec": {"b": 2, "a": 1}, "name": "kept", "kind": "Cluster"})").body,
+              first.body);
+    EXPECT_EQ(create(R"({"kind":"Cluster","name":"kept","spec":{"a":1,"b":3}})").status, 422);
+    ASSERT_OK_AND_ASSIGN(const auto transaction, twin->store->journal().Begin(support::Soon()));
+    ASSERT_OK_AND_ASSIGN(const auto state, transaction->Read({.answers = {key}}));
+    EXPECT_EQ(state.answers.at(0).answer.size() < first.body.size() / 2, twin == &renewing_);
+  }
 }
 
 TEST_F(RenewalTwinsTest, ARenewalChangesTheTag) {
