@@ -52,7 +52,20 @@ std::string_view PathToRecord(const Request& request) {
   return IsProxyCheck(request) ? kProxyCheckPath : request.path();
 }
 
-AccessLog::AccessLog(AccessLogOptions options) : options_(std::move(options)) {}
+AccessLog::AccessLog(AccessLogOptions options, const engine::Clock& clock)
+    : options_(std::move(options)), clock_(clock) {}
+
+// Under overload, a line for each refusal would take its time from the admitted requests.
+std::optional<int> AccessLog::SampleUnavailable() const {
+  constexpr int kLinesEachSecond = 100;
+  const engine::Duration now = clock_.SinceBoot();
+  const engine::MutexLock lock(mutex_);
+  if (now - second_began_ >= std::chrono::seconds(1)) {
+    second_began_ = now;
+    return std::max(0, std::exchange(unavailable_, 1) - kLinesEachSecond);
+  }
+  return ++unavailable_ <= kLinesEachSecond ? std::optional(0) : std::nullopt;
+}
 
 bool AccessLog::IsSecret(const HeaderField& field) const {
   const std::string_view value = field.value;
@@ -101,8 +114,15 @@ void AccessLog::Answered(const Request& request, int status, double seconds) con
   if (!engine::IsLogged(severity)) {
     return;
   }
+  const std::optional<int> omitted = status == 503 ? SampleUnavailable() : 0;
+  if (!omitted) {
+    return;
+  }
   std::vector<engine::LogField> fields = FieldsOf(request);
   fields.emplace_back("status_code", status);
+  if (*omitted > 0) {
+    fields.emplace_back("omitted", *omitted);
+  }
   fields.emplace_back("duration_ms", std::round(seconds * 1e6) / 1e3);
   if (const std::string_view id = request.PathParameter("id"); !id.empty()) {
     fields.emplace_back("resource_type", ResourceTypeOf(request));

@@ -5,10 +5,13 @@
 
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "api/http/request.h"
+#include "engine/base/clock.h"
+#include "engine/base/mutex.h"
 
 namespace api {
 
@@ -28,7 +31,7 @@ std::string_view PathToRecord(const Request& request);
 // at warning, everything else at info. Thread-safe; does not block when the log's sink does not.
 class AccessLog {
  public:
-  explicit AccessLog(AccessLogOptions options);
+  explicit AccessLog(AccessLogOptions options, const engine::Clock& clock = engine::SystemClock());
 
   void Arrived(const Request& request) const;
   void Answered(const Request& request, int status, double seconds) const;
@@ -36,8 +39,14 @@ class AccessLog {
  private:
   bool IsSecret(const HeaderField& field) const;
   std::string HeadersOf(const Request& request) const;
+  // Returns nothing if a 503 gets no line, and otherwise how many before it got none.
+  std::optional<int> SampleUnavailable() const;
 
   const AccessLogOptions options_;
+  const engine::Clock& clock_;
+  mutable engine::Mutex mutex_;
+  mutable engine::Duration second_began_ ABSL_GUARDED_BY(mutex_) = {};
+  mutable int unavailable_ ABSL_GUARDED_BY(mutex_) = 0;  // The 503s of that second.
 };
 
 }  // namespace api

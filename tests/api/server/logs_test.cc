@@ -11,6 +11,7 @@
 #include "engine/base/logging.h"
 #include "engine/memory/memory.h"
 #include "tests/api/dispatch/hooked_engine.h"
+#include "tests/support/clocks.h"
 #include "tests/support/poll.h"
 #include "tests/support/row_builder.h"
 
@@ -35,6 +36,21 @@ TEST(AccessLogTest, ALineHasWhatHappenedAndNoSecrets) {
   EXPECT_THAT(lines[0], HasSubstr(R"("duration_ms":12.5)"));
   EXPECT_THAT(lines[0], HasSubstr(R"("user_agent":"curl/8")"));
   EXPECT_THAT(lines[0], Not(HasSubstr("secret")));
+}
+
+TEST(AccessLogTest, LogsAHundred503sEachSecondAndCountsTheRest) {
+  support::ExpectErrorLogs();
+  support::HandClock clock;
+  const AccessLog log({}, clock);
+  const auto request = MakeRequest("GET", "/x");
+  for (int i = 0; i < 130; ++i) {
+    log.Answered(*request, 503, 0);
+  }
+  log.Answered(*request, 500, 0);
+  clock.Advance(std::chrono::seconds(1));
+  log.Answered(*request, 503, 0);
+  ASSERT_EQ(support::LogLines().size(), 102U);
+  EXPECT_THAT(support::LogLines().back(), HasSubstr(R"("omitted":30)"));
 }
 
 TEST(AccessLogTest, TheFirstLineHasTheHeadersAndMasksCredentials) {
