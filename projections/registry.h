@@ -57,6 +57,8 @@ struct EntityDescriptor {
   // Bytes; 0: no bound of its own.
   int name_min_len = 0;
   int name_max_len = 0;
+  // A report must come from its adapter's token, the system or an admin.
+  bool verified_reports = false;
 
   bool is_root() const { return parent_kind.empty(); }
 };

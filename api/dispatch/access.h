@@ -1,4 +1,5 @@
-// Access: what a route demands of its caller. Admission::Judge or a Gate has the rule for each.
+// Access: what a route demands of its caller. Admission::Judge or a Gate authenticates the caller,
+// and api/dispatch/authorization.h says which roles have each class.
 
 #pragma once
 
@@ -6,7 +7,17 @@ namespace api {
 
 enum class Access {
   kPublic = 1,  // No credential. Zero is not a value, so that `{}` opens nothing.
-  kResources,   // A caller of the resource API: a token and a tenant, where they are configured.
+
+  // A caller of the resource API: a token and a tenant, where they are configured.
+  kResources,  // It reads and watches.
+  kEdit,
+  kReport,
+  kForceDelete,
+
+  // These need a credential even where the resource API is open. An issuer's token will do.
+  kUndo,
+  kBrowse,  // It reads the console's counts and searches of resources.
+  kSelf,    // It asks who it is.
 
   // Credentials of machines. A route refuses every caller unless a Gate claims its class.
   kEnrollment,
@@ -27,8 +38,21 @@ enum class Access {
   kAdmin,
 };
 
+inline bool IsResourceApi(Access access) {
+  return access >= Access::kResources && access <= Access::kForceDelete;
+}
+
+// Whether the caller's tenants and kinds confine the request.
+inline bool IsAboutResources(Access access) {
+  return access >= Access::kResources && access <= Access::kBrowse;
+}
+
+inline bool TakesIssuerTokens(Access access) {
+  return access >= Access::kResources && access <= Access::kSelf;
+}
+
 inline bool IsForPeople(Access access) {
-  return access >= Access::kSession && access <= Access::kAdmin;
+  return access >= Access::kSession || (TakesIssuerTokens(access) && !IsResourceApi(access));
 }
 
 }  // namespace api

@@ -3,12 +3,15 @@
 #include <string_view>
 #include <utility>
 
+#include "api/dispatch/authorization.h"
 #include "api/dispatch/csrf.h"
 #include "api/dispatch/service_account.h"
 #include "api/http/problem.h"
 #include "api/identity/bearer.h"
 #include "api/identity/tenant_headers.h"
 #include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
@@ -25,75 +28,74 @@ Response RefuseCredentials(const Request& request, ProblemCode code, std::string
   return response;
 }
 
-bool IsStatusReport(const Request& request) {
-  return request.method() == Method::kPut ||
-         (request.method() == Method::kPost && request.route().ends_with("/{id}/statuses"));
+bool HasIssuerToken(const Request& request, const IdentityOptions& options) {
+  return options.jwt_enabled && std::ranges::any_of(options.issuers, [&](const auto& issuer) {
+           return std::ranges::count(BearerToken(request.Header(issuer.header).value_or("")),
+                                     '.') == 2;
+         });
 }
 
-bool CreatesResource(const Request& request) {
-  // The path of a collection names its owners by other variables.
-  return request.method() == Method::kPost && AnswersProblems(request) &&
-         request.route().find("/{id}/") == std::string_view::npos;
+absl::StatusOr<RequestTenant> TenantOrDenial(std::variant<RequestTenant, std::string> resolved) {
+  if (const auto* reason = std::get_if<std::string>(&resolved)) {
+    return absl::PermissionDeniedError(*reason);
+  }
+  return std::get<RequestTenant>(std::move(resolved));
 }
 
-// Reports of statuses are what the system is for; the rest is for tenants to change.
-bool MaySystemDo(const Request& request) {
-  return !IsMutation(request) || IsStatusReport(request);
+// A client has an issuer's token or no credential. Its claims or the gateway name its tenants.
+absl::Status GrantToClient(Access access, const Request& request, const JsonObject& claims,
+                           const IdentityOptions& options, Caller& caller) {
+  const bool has_claims = options.tenant.enabled && options.tenant.claims_enabled;
+  const auto tenant =
+      TenantOrDenial(GUARD("tenant.claims-only", !has_claims)
+                         ? ResolveTenant(request, options.tenant, options.trusted_proxies)
+                         : ResolveTenantClaims(claims, options.tenant));
+  if (!tenant.ok()) {
+    SetGrants({}, access, caller);
+    // A gateway may add the tenant only to requests for resources.
+    return access == Access::kSelf && !has_claims ? absl::OkStatus() : tenant.status();
+  }
+  std::vector<Grant> grants;
+  for (const auto& part : tenant->scope.parts()) {
+    grants.push_back({tenant->is_system ? kSystemRole : kClientRole, part.dims});
+  }
+  SetGrants(std::move(grants), access, caller);
+  caller.is_system = tenant->is_system;
+  return absl::OkStatus();
 }
 
-enum class CallerKind {
-  kClient,  // It has an issuer's token or no credential, and cannot choose its tenant.
-  kOperator,
-  kSessionOrServiceToken,
-};
-
-// Whether a caller that may choose its tenant acts on all of them. An operator's request for
-// resources that may have come through the gateway does not: a gateway that holds an operator's
-// token and omits a header must not expose every tenant. A new resource always needs a tenant.
-bool IsForAllTenants(CallerKind kind, const Request& request, const IdentityOptions& options) {
-  if (GUARD_AGAINST("tenant.named-confines", NamesTenant(request, options.tenant))) {
-    return false;
+// The configured headers of a caller with grants of its own count from every address.
+absl::Status NarrowByDimensionHeaders(const Request& request, const IdentityOptions& options,
+                                      bool is_operator, Caller& caller) {
+  // A gateway that holds an operator's token and omits a header must not expose every tenant.
+  const bool may_be_gateway = is_operator && AnswersProblems(request) &&
+                              !options.tenant.claims_enabled &&
+                              options.trusted_proxies.Trust(request.remote_address());
+  if (GUARD("tenant.named-confines", !NamesTenant(request, options.tenant)) &&
+      GUARD("tenant.operator-direct", !may_be_gateway)) {
+    return absl::OkStatus();
   }
-  const bool is_direct = kind != CallerKind::kOperator || options.tenant.claims_enabled ||
-                         !options.trusted_proxies.Trust(request.remote_address());
-  return !AnswersProblems(request) ||
-         GUARD("tenant.operator-direct", is_direct && !CreatesResource(request));
+  ASSIGN_OR_RETURN(const RequestTenant named,
+                   TenantOrDenial(ResolveTenant(request, options.tenant, TrustedProxies(),
+                                                /*may_be_partial=*/!caller.tenant.is_all())));
+  caller.is_system = named.is_system;
+  return NarrowToTenant(named.scope.parts().front().dims, options.tenant, caller);
 }
 
-std::variant<RequestTenant, std::string> TenantOfCaller(CallerKind kind, const Request& request,
-                                                        const JsonObject& claims,
-                                                        const IdentityOptions& options) {
-  if (!options.tenant.enabled) {
-    return RequestTenant{};
+// Every credential comes through here once it has its grants.
+absl::Status ApplyTenantRules(Access access, const Request& request, const TenantOptions& options,
+                              Caller& caller) {
+  if (!GUARD("tenant.system-writes", !caller.is_system || Allows({kSystemRole}, access))) {
+    return absl::PermissionDeniedError(
+        "a system caller may report statuses but may not change resources");
   }
-  if (GUARD("tenant.operator-only", kind != CallerKind::kClient)) {
-    if (IsForAllTenants(kind, request, options)) {
-      return RequestTenant{};
-    }
-    // Such a caller's headers count from every address.
-    return ResolveTenant(request, options.tenant, TrustedProxies());
+  if (!IsAboutResources(access) || !request.Header(kTenantHeader)) {
+    return absl::OkStatus();
   }
-  return GUARD("tenant.claims-only", !options.tenant.claims_enabled)
-             ? ResolveTenant(request, options.tenant, options.trusted_proxies)
-             : ResolveTenantClaims(claims, options.tenant);
-}
-
-// Gives the caller its tenant, or returns the refusal. Every credential comes through here.
-std::optional<Response> ApplyTenantRules(CallerKind kind, const Request& request,
-                                         const JsonObject& claims, const IdentityOptions& options,
-                                         Caller& caller) {
-  auto tenant = TenantOfCaller(kind, request, claims, options);
-  if (const auto* reason = std::get_if<std::string>(&tenant)) {
-    return RefuseRequest(request, ProblemCode::kPermissionDenied, *reason);
-  }
-  auto& resolved = std::get<RequestTenant>(tenant);
-  if (!GUARD("tenant.system-writes", !resolved.is_system || MaySystemDo(request))) {
-    return RefuseRequest(request, ProblemCode::kPermissionDenied,
-                         "a system caller may report statuses but may not change resources");
-  }
-  caller.tenant = std::move(resolved.scope);
-  caller.is_system = resolved.is_system;
-  return std::nullopt;
+  ASSIGN_OR_RETURN(
+      const projections::Tenancy named,
+      ParseTenancyText(SingleHeader(request, kTenantHeader).value_or(""), kTenantHeader));
+  return NarrowToTenant(named, options, caller);
 }
 
 }  // namespace
@@ -118,10 +120,25 @@ AdminTokens Admission::tokens() const {
   return tokens_;
 }
 
-std::optional<Response> Admission::NameTenant(Call& call) const {
-  const CallerKind kind =
-      OperatorOf(*call.request) ? CallerKind::kOperator : CallerKind::kSessionOrServiceToken;
-  return ApplyTenantRules(kind, *call.request, {}, authenticator_.options(), call.caller);
+Response RefuseByGrants(const Request& request, const absl::Status& why) {
+  return RefuseRequest(
+      request,
+      absl::IsInvalidArgument(why) ? ProblemCode::kValidation : ProblemCode::kPermissionDenied,
+      engine::MessageOf(why));
+}
+
+std::optional<Response> Admission::NameTenant(Access access, const Request& request,
+                                              Caller& caller) const {
+  if (!IsAboutResources(access)) {
+    return std::nullopt;
+  }
+  const IdentityOptions& options = authenticator_.options();
+  absl::Status status;
+  if (options.tenant.enabled) {
+    status = NarrowByDimensionHeaders(request, options, OperatorOf(request).has_value(), caller);
+  }
+  status.Update(ApplyTenantRules(access, request, options.tenant, caller));
+  return status.ok() ? std::nullopt : std::optional(RefuseByGrants(request, status));
 }
 
 Gate* Admission::GateFor(Access access, const Request& request) const {
@@ -142,11 +159,11 @@ bool Admission::IsOpenTo(const Request& request) const {
 Denial Admission::DenialOf(Access access, Call& call, Response refusal) const {
   const std::string_view token = BearerToken(call.request->Header("Authorization").value_or(""));
   // A client whose JWT has expired guesses nothing, and must be told to get a new one.
-  const bool is_for_issuer = authenticator_.enabled() &&
+  const bool is_for_issuer = TakesIssuerTokens(access) && authenticator_.enabled() &&
                              !authenticator_.options().issuers.empty() &&
                              std::ranges::count(token, '.') == 2;
-  const bool is_guess = refusal.status == 401 && !token.empty() &&
-                        (IsForPeople(access) || (access == Access::kResources && !is_for_issuer));
+  const bool is_guess = refusal.status == 401 && !token.empty() && !is_for_issuer &&
+                        (IsForPeople(access) || IsResourceApi(access));
   if (GUARD("admin.guesses", !is_guess) || !guess_limit_ || tokens().empty()) {
     return {std::move(refusal)};
   }
@@ -159,7 +176,7 @@ bool Admission::StillAdmits(const Call& call, const ProvenView& view) const {
                               : !call.caller.is_admin || OperatorOf(*call.request).has_value();
 }
 
-Admission::Verdict Admission::JudgeOperator(const Request& request) const {
+Admission::Verdict Admission::JudgeOperator(Access access, const Request& request) const {
   const std::optional<std::string> name = OperatorOf(request);
   if (!GUARD("admin.required", name.has_value())) {
     const bool presented = request.Header("Authorization").has_value();
@@ -172,9 +189,9 @@ Admission::Verdict Admission::JudgeOperator(const Request& request) const {
   }
   Caller caller;
   caller.actor = name.value_or("");
-  caller.roles = {"admin"};
-  caller.is_admin = true;
-  return caller;
+  SetGrants({Grant{"admin"}}, access, caller);
+  std::optional<Response> refusal = NameTenant(access, request, caller);
+  return refusal ? Verdict(*std::move(refusal)) : std::move(caller);
 }
 
 Admission::Verdict Admission::Authenticate(const Request& request, bool may_need_keys,
@@ -222,10 +239,12 @@ Admission::Verdict Admission::Authenticate(const Request& request, bool may_need
 Admission::Verdict Admission::Judge(Access access, const Request& request,
                                     bool may_need_keys) const {
   Verdict verdict = Caller();
-  if (access == Access::kResources) {
-    verdict = JudgeResources(request, may_need_keys);
+  if (IsResourceApi(access) ||
+      (TakesIssuerTokens(access) &&
+       GUARD("access.needs-credential", HasIssuerToken(request, authenticator_.options())))) {
+    verdict = JudgeResources(access, request, may_need_keys);
   } else if (IsForPeople(access)) {
-    verdict = JudgeOperator(request);
+    verdict = JudgeOperator(access, request);
   } else if (!GUARD("access.closed", access == Access::kPublic)) {
     verdict = RefuseCredentials(request, ProblemCode::kUnauthenticated,
                                 "this route needs a credential that the server does not issue");
@@ -236,7 +255,8 @@ Admission::Verdict Admission::Judge(Access access, const Request& request,
   return verdict;
 }
 
-Admission::Verdict Admission::JudgeResources(const Request& request, bool may_need_keys) const {
+Admission::Verdict Admission::JudgeResources(Access access, const Request& request,
+                                             bool may_need_keys) const {
   JsonObject claims;
   Verdict verdict = Authenticate(request, may_need_keys, claims);
   auto* caller = std::get_if<Caller>(&verdict);
@@ -247,11 +267,14 @@ Admission::Verdict Admission::JudgeResources(const Request& request, bool may_ne
   if (!GUARD("resources.same-origin", !MayBeForged(request, authenticator_.enabled()))) {
     return RefuseRequest(request, ProblemCode::kPermissionDenied, "Cross-origin request rejected");
   }
-  const CallerKind kind = caller->is_admin ? CallerKind::kOperator : CallerKind::kClient;
-  if (auto refusal = ApplyTenantRules(kind, request, claims, authenticator_.options(), *caller)) {
-    return *std::move(refusal);
+  if (GUARD("tenant.operator-only", caller->is_admin)) {
+    SetGrants({Grant{"admin"}}, access, *caller);
+    std::optional<Response> refusal = NameTenant(access, request, *caller);
+    return refusal ? Verdict(*std::move(refusal)) : std::move(verdict);
   }
-  return verdict;
+  absl::Status status = GrantToClient(access, request, claims, authenticator_.options(), *caller);
+  status.Update(ApplyTenantRules(access, request, authenticator_.options().tenant, *caller));
+  return status.ok() ? std::move(verdict) : RefuseByGrants(request, status);
 }
 
 }  // namespace api

@@ -32,8 +32,9 @@ class Admission {
   void SetTokens(AdminTokens tokens);
   AdminTokens tokens() const;
   bool IsOperatorToken(std::string_view token) const;
-  // Applies the tenant rules to an operator, a session or a service token, and returns any refusal.
-  std::optional<Response> NameTenant(Call& call) const;
+  // Narrows an operator, a session or a service token to the tenant that the headers name, and
+  // returns any refusal. The caller has its grants.
+  std::optional<Response> NameTenant(Access access, const Request& request, Caller& caller) const;
 
   // Call it before the first request. `gate` must outlive every request.
   void AddGate(Gate& gate) { gates_.push_back(&gate); }
@@ -58,8 +59,8 @@ class Admission {
 
  private:
   std::optional<std::string> OperatorOf(const Request& request) const;
-  Verdict JudgeOperator(const Request& request) const;
-  Verdict JudgeResources(const Request& request, bool may_need_keys) const;
+  Verdict JudgeOperator(Access access, const Request& request) const;
+  Verdict JudgeResources(Access access, const Request& request, bool may_need_keys) const;
   // Who it is, without the tenant. `claims` gets Authenticated::claims.
   Verdict Authenticate(const Request& request, bool may_need_keys, JsonObject& claims) const;
 
@@ -69,6 +70,9 @@ class Admission {
   std::vector<Gate*> gates_;
   GuessLimit guess_limit_;
 };
+
+// Returns the 400 or 403 for a failure of api/dispatch/authorization.h.
+Response RefuseByGrants(const Request& request, const absl::Status& why);
 
 inline bool IsMutation(const Request& request) {
   return request.method() != Method::kGet && request.method() != Method::kHead;

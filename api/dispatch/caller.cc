@@ -7,6 +7,7 @@
 
 #include "api/common/quoting.h"
 #include "api/common/typed_token.h"
+#include "api/dispatch/authorization.h"
 #include "api/identity/bearer.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -70,6 +71,11 @@ std::string_view HostOfOrigin(std::string_view origin) {
 }
 
 }  // namespace
+
+bool Caller::May(Access access) const {
+  return is_admin || access == Access::kSelf || std::ranges::count(permissions, access) > 0 ||
+         std::ranges::any_of(grants, [access](const Grant& one) { return Allows(one, access); });
+}
 
 absl::StatusOr<AdminTokens> AdminTokens::Parse(std::string_view text) {
   AdminTokens tokens;

@@ -13,6 +13,7 @@
 
 #include "api/dispatch/access.h"
 #include "api/http/request.h"
+#include "api/identity/grant.h"
 #include "api/policy/source.h"
 #include "engine/base/deadline.h"
 #include "projections/resources/tenant_scope.h"
@@ -27,7 +28,7 @@ inline constexpr std::string_view kSystemActor = "system@hyperfleet.local";
 struct Caller {
   std::string actor{kSystemActor};  // As the audit names it.
   bool is_admin = false;
-  // Whose resources the caller may know of; what the caller creates carries its dimensions.
+  // Whose resources the caller may know of, and to which of them it may do what the route does.
   projections::TenantScope tenant = projections::TenantScope::All();
   // The system itself, where tenants are told apart: it sees everything and reports statuses, and
   // changes nothing else.
@@ -40,14 +41,14 @@ struct Caller {
 
   // A person has these.
   std::vector<std::string> groups = {};
-  std::vector<std::string> roles = {};
+  // SetGrants (api/dispatch/authorization.h) sets them.
+  std::vector<Grant> grants = {};
+  // The kind of credential brings these, whatever its grants.
   std::vector<Access> permissions = {};
   // The id of the device that calls, if one does.
   std::string device = {};
 
-  bool May(Access access) const {
-    return is_admin || std::ranges::find(permissions, access) != permissions.end();
-  }
+  bool May(Access access) const;
 };
 
 // A request and who sent it.

@@ -7,6 +7,7 @@
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
 #include "api/http/trace.h"
+#include "engine/base/check.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
@@ -183,7 +184,9 @@ void Dispatcher::Add(std::vector<Route> routes) {
         route.parameters.single.push_back(kAsOf);
       }
     }
-    const auto row = std::make_shared<const Route>(std::move(route));
+    // Whoever may read resources has that class.
+    ENGINE_CHECK(route.access != Access::kResources || route.method == Method::kGet);
+    const auto row = rows_.emplace_back(std::make_shared<const Route>(std::move(route)));
     const auto handle = [this, row](RequestPtr request, Responder responder) {
       Run(std::make_shared<Job>(Job{row, {std::move(request), {}}, std::move(responder)}));
     };
@@ -195,7 +198,7 @@ void Dispatcher::Run(const JobPtr& job) {
   const Route& route = *job->route;
   const Request& request = job->request();
   job->call.gate = admission_.GateFor(route.access, request);
-  if (policy_ != nullptr && (route.access != Access::kResources || job->call.gate != nullptr)) {
+  if (policy_ != nullptr && (!IsResourceApi(route.access) || job->call.gate != nullptr)) {
     if (!std::exchange(job->has_waited_for_policy, true) &&
         policy_->AfterReload([this, job] { post_([this, job] { Run(job); }); })) {
       return;

@@ -31,6 +31,7 @@ class Dispatcher {
         post_(std::move(post)) {}
 
   void Add(std::vector<Route> routes);
+  const std::vector<std::shared_ptr<const Route>>& rows() const { return rows_; }
   // `source` must outlive every request.
   void SetPolicy(policy::Source* source) { policy_ = source; }
 
@@ -71,6 +72,7 @@ class Dispatcher {
   Workers& workers_;
   const Admission& admission_;
   const Post post_;
+  std::vector<std::shared_ptr<const Route>> rows_;
   policy::Source* policy_ = nullptr;
   std::atomic<std::uint64_t> stale_{0};
   std::atomic<std::uint64_t> unproven_{0};

@@ -56,12 +56,24 @@ std::string_view PathOf(const Request& request) {
 // One text for each tenant; empty where tenants are not told apart.
 std::string TenantOf(const Caller& caller) {
   std::string text;
+  // A scope of one tenant must keep its text, or a retry across an upgrade would run twice.
+  for (const auto& part : caller.tenant.parts()) {
+    if (!part.is_writable) {
+      continue;
+    }
+    if (!text.empty()) {
+      projections::AppendText("", text);
+    }
+    for (const auto& [key, value] : part.dims) {
+      projections::AppendText(key, text);
+      projections::AppendText(value, text);
+    }
+    for (const std::string& kind : part.kinds) {
+      projections::AppendText("/" + kind, text);
+    }
+  }
   if (caller.is_system) {
     projections::AppendText("system", text);
-  }
-  for (const auto& [key, value] : caller.tenant.dims()) {
-    projections::AppendText(key, text);
-    projections::AppendText(value, text);
   }
   return text;
 }

@@ -12,6 +12,7 @@
 
 #include "api/dispatch/cursor.h"
 #include "api/dispatch/parameters.h"
+#include "api/dispatch/visibility.h"
 #include "api/feed/handlers.h"
 #include "api/feed/renewal_events.h"
 #include "api/feed/watch_event.h"

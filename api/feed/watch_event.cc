@@ -8,11 +8,8 @@
 #include "api/common/json.h"
 #include "api/resources/change_text.h"
 #include "engine/base/clock.h"
-#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
-#include "projections/resources/image.h"
-#include "projections/statuses/keys.h"
 #include "schemas/json.h"
 #include "schemas/streams.h"
 
@@ -42,23 +39,6 @@ absl::StatusOr<std::string> MembersOf(const engine::Record& record,
 }
 
 }  // namespace
-
-bool IsSeenBy(const projections::TenantScope& tenant, const engine::Record& record,
-              const engine::Payload& before, const engine::View& view) {
-  if (record.stream == schemas::kStatusesStream) {
-    const projections::StatusKey key(record.key);
-    const auto image = engine::ImageIn<projections::ResourcesImage>(view);
-    const projections::ResourceEntry* entry =
-        image.ok() ? (*image)->Find(key.resource_id) : nullptr;
-    return GUARD("watch.tenant-status", entry != nullptr && tenant.Sees(*entry));
-  }
-  if (record.stream != schemas::kResourcesStream) {
-    return true;
-  }
-  const bool is_gone = (record.flags & engine::kTombstone) != 0;
-  const auto state = StateIn(is_gone ? before : record.payload);
-  return GUARD("watch.tenant", state.ok() && *state != nullptr && tenant.Sees(**state));
-}
 
 void AppendPlace(const engine::Record& record, std::string& out) {
   out += "\"position\":" + std::to_string(engine::Raw(record.position));

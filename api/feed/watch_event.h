@@ -9,7 +9,6 @@
 #include "engine/journal.h"
 #include "engine/view.h"
 #include "projections/registry.h"
-#include "projections/resources/tenant_scope.h"
 
 namespace api {
 
@@ -20,11 +19,5 @@ void AppendPlace(const engine::Record& record, std::string& out);
 // line. A record that cannot be decoded shows an `error`: it has been folded, so that is a bug.
 std::string EventText(const engine::Record& record, const engine::Catalogue& catalogue,
                       const projections::Registry& registry);
-
-// Whether a record is about a resource that `tenant` sees; `before` as in RecentRecord. What is
-// said of the status of a resource is seen while the resource is in `view`. Records of streams that
-// are of no tenant are seen: who may watch these is asked before.
-bool IsSeenBy(const projections::TenantScope& tenant, const engine::Record& record,
-              const engine::Payload& before, const engine::View& view);
 
 }  // namespace api

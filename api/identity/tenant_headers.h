@@ -20,14 +20,19 @@ struct RequestTenant {
 };
 
 // Or why it is nobody's: a sentence for a 403. Without enforcement everything is everybody's.
-// Headers count from `trusted` proxies only.
+// Headers count from `trusted` proxies only. With `may_be_partial` a required one may be missing.
 std::variant<RequestTenant, std::string> ResolveTenant(const Request& request,
                                                        const TenantOptions& options,
-                                                       const TrustedProxies& trusted);
+                                                       const TrustedProxies& trusted,
+                                                       bool may_be_partial = false);
 
-// The same from the claims of a validated token. REQUIRES: `options.enabled`.
+// The same from the claims of a validated token. A claim that is a list gives a part of the
+// scope for each value. REQUIRES: `options.enabled`.
 std::variant<RequestTenant, std::string> ResolveTenantClaims(const JsonObject& claims,
                                                              const TenantOptions& options);
+
+// Whether the text has at most 63 of `[A-Za-z0-9._-]`.
+bool IsTenantValue(std::string_view text);
 
 // Whether a header is there that could say it, whatever it says.
 bool NamesTenant(const Request& request, const TenantOptions& options);

@@ -264,13 +264,15 @@ JsonObject RequestedReferences(const projections::EntityDescriptor* kind) {
 }
 
 JsonObject CreateSchema(const projections::EntityDescriptor* kind, const KindSchemas& names) {
-  return ObjectOf("The resource to create. Unknown members are ignored.",
-                  {{"kind", KindSchema(kind)},
-                   {"name", NameSchema(kind)},
-                   {"spec", SpecSchema(names)},
-                   {"labels", Labels()},
-                   {"references", RequestedReferences(kind)}},
-                  {"kind", "name", "spec"});
+  return ObjectOf(
+      "The resource to create. Unknown members are ignored.",
+      {{"kind", KindSchema(kind)},
+       {"name", NameSchema(kind)},
+       {"spec", SpecSchema(names)},
+       {"labels", Labels()},
+       {"tenancy", TextMap("Its tenant; ignored if claims or a gateway name just one.")},
+       {"references", RequestedReferences(kind)}},
+      {"kind", "name", "spec"});
 }
 
 JsonObject PatchSchema(const projections::EntityDescriptor* kind, const KindSchemas& names) {

@@ -11,6 +11,7 @@
 #include "api/policy/merge.h"
 #include "api/policy/messages.h"
 #include "api/policy/snapshot.h"
+#include "api/policy/teams.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
@@ -244,6 +245,7 @@ absl::Status Assemble(Document root, std::vector<Document> documents, Policy& po
   RETURN_IF_ERROR(RefuseDuplicates(documents));
   policy.org = TextAt(root.json, "org");
   ReadIdentity(ValueAt(root.json, "identity"), policy.identity);
+  policy.identity.teams = ReadTeams(root);
   ReadSelfService(ValueAt(root.json, "selfService"), policy.self_service);
   ReadWorkloads(ValueAt(root.json, "workloads"), policy.workloads);
   ReadAgents(ValueAt(root.json, "agents"), policy.agents);

@@ -181,4 +181,17 @@ Names RolesOf(const Policy& policy, Groups groups) {
   return roles;
 }
 
+std::vector<Grant> GrantsOf(const Policy& policy, Groups groups) {
+  std::vector<Grant> grants;
+  for (std::string& role : RolesOf(policy, groups)) {
+    grants.push_back({std::move(role)});
+  }
+  for (const Team& team : policy.identity.teams) {
+    if (ListsAny(team.groups, groups) && std::ranges::count(grants, team.grant) == 0) {
+      grants.push_back(team.grant);
+    }
+  }
+  return grants;
+}
+
 }  // namespace api::policy

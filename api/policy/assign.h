@@ -48,5 +48,7 @@ const Unit* UnitOf(const Policy& policy, std::string_view user, Groups groups);
 
 // Returns the roles that `groups` hold, in the order viewer, operator, approver, auditor, admin.
 Names RolesOf(const Policy& policy, Groups groups);
+// Returns those roles as grants, and then the grants of `identity.teams`.
+std::vector<Grant> GrantsOf(const Policy& policy, Groups groups);
 
 }  // namespace api::policy

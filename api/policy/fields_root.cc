@@ -34,6 +34,16 @@ constexpr Field kRoles[] = {
     Texts("auditor", "The groups that may read the audit."),
     Texts("admin", "The groups that may do everything."),
 };
+constexpr Field kTeam[] = {
+    Texts("groups", "The groups whose members get the grant.", kRequired),
+    Text("role", "Whether they only read resources, or also change them.", kRequired)
+        .OneOf("viewer, editor"),
+    Text("tenant", "The value of each dimension; without it the grant has all tenants.", kDecides)
+        .Map(),
+    Texts("kinds", "The kinds of resources; without it the grant has all kinds.", kDecides),
+};
+constexpr Field kTeams =
+    Record("teams", kTeam, "Grants on resources; a faulty entry grants nothing.").List();
 constexpr unsigned kLimitsLogins = kRestricts | kWarnsIfEmpty | kDecides;
 constexpr Field kIdentity[] = {
     Text("issuer", "The provider's URL, exactly as its discovery document writes it."),
@@ -61,6 +71,8 @@ constexpr Field kIdentity[] = {
     Texts("adminGroups", "The groups that have the role `admin`, beside those of `roles.admin`.",
           kDecides),
     Record("roles", kRoles, "The groups that have each role."),
+    // Any value is decoded, so that a fault costs only its entry.
+    kTeams.Element().With(&Field::type, Field::Type::kAny).With(&Field::read_as, &kTeams),
     Any("groupsOverage",
         "The answer to a token with too many groups to list; Halo always acts as for `deny`."),
     TextOrList("requireAcr", "The classes of authentication, of which a login's `acr` must be one.",

@@ -6,6 +6,8 @@
 
 #include "api/policy/fields.h"
 #include "api/policy/messages.h"
+#include "api/policy/teams.h"
+#include "engine/base/guard.h"
 
 namespace api::policy {
 namespace {
@@ -20,6 +22,10 @@ const Kind* FindByName(const std::vector<Kind>& list, const NameIndex& index,
 }  // namespace
 
 bool Issue::Refuses() const {
+  // A refusal would keep the last good policy, in which the faulty entry may still grant something.
+  if (GUARD_AGAINST("teams.fault-is-served", path.starts_with(kTeamsPath))) {
+    return false;
+  }
   return is_error && IsOneOf(path.substr(0, path.find_first_of(".[")),
                              "workloads, units, delegation, agents, mcp, identity");
 }

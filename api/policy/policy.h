@@ -13,6 +13,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "api/identity/grant.h"
 #include "api/policy/document.h"
 #include "engine/base/clock.h"
 
@@ -44,6 +45,11 @@ struct RequiredClaim {
   Names values;
 };
 
+struct Team {
+  NameSet groups;
+  Grant grant;
+};
+
 // Defaults are filled in.
 struct Identity {
   std::string issuer;
@@ -53,6 +59,7 @@ struct Identity {
   std::string groups_claim;
   // The groups of each role. `admin` includes `adminGroups`.
   std::map<std::string, NameSet, std::less<>> roles;
+  std::vector<Team> teams;  // Faulty entries are left out.
   Names scopes;
   std::string ca_file;
   AllowedNames allowed_domains;

@@ -8,6 +8,7 @@
 
 #include "api/policy/bounds.h"
 #include "api/policy/messages.h"
+#include "api/policy/teams.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 
@@ -42,6 +43,7 @@ std::vector<PeopleList> PeopleListsOf(const Policy& policy) {
   for (const std::string& path : role_paths) {
     lists.push_back({&policy.root, path, false, &ListAt(policy.root.json, path)});
   }
+  add_records(policy.root, kTeamsPath);
   add_records(policy.root, "workloads.rules");
   add_records(policy.root, "agents.actors");
   for (const Ring& ring : policy.rings) {

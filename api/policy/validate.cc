@@ -7,6 +7,7 @@
 #include "api/policy/fields.h"
 #include "api/policy/governance.h"
 #include "api/policy/messages.h"
+#include "api/policy/teams.h"
 #include "api/policy/workloads.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
@@ -227,6 +228,7 @@ NameSet ShippedProfiles(const Policy& policy) {
 void Validate(const Policy& policy, const Contents& contents, Findings& findings) {
   CheckFields(policy, findings);
   CheckLoginIssuer(policy.root, policy.identity, findings);
+  CheckTeams(policy.root, findings);
   CheckWorkloads(policy, findings);
   CheckAgents(policy, findings);
   CheckDelegation(policy.root, findings);

@@ -248,6 +248,9 @@ std::variant<Problem, CreateBody> ParseCreate(std::string_view body, CreateBody 
   if (auto problem = JudgeReferences(create.references, *create.kind)) {
     return *std::move(problem);
   }
+  if (const JsonValue* tenancy = FindInAnyCase(object, "tenancy")) {
+    create.tenancy = *tenancy;
+  }
   return create;
 }
 

@@ -28,6 +28,7 @@ struct CreateBody {
   std::string spec;  // Canonical JSON.
   projections::Labels labels;
   projections::RequestedReferences references;
+  JsonValue tenancy;  // It is not checked, because that of some callers is ignored.
 };
 
 // A create request for `kind`. Checked in this order: JSON, the spec if there is one against its

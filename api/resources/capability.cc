@@ -23,12 +23,13 @@ std::vector<Flag> ResourcesCapability::Flags() {
 }
 
 void ResourcesCapability::Install(Host& host) const {
-  const ResourceApi api{host.store, host.registry, spec_schemas};
+  const ResourceApi api{host.store, host.registry, spec_schemas,
+                        host.authenticator.options().tenant};
   host.routes.Add(ResourceRoutes(api));
   InstallUndo(host, api);
   host.Keep<Settling>(host.store, host.registry, *api.reconciliations);
 
-  const bool has_tenants = host.authenticator.options().tenant.enabled;
+  const bool has_tenants = api.tenants.enabled;
   if (const std::size_t count = CountWithoutTenant(host.store); has_tenants && count > 0) {
     engine::Log(engine::Severity::kWarning,
                 "resources without tenancy: only system callers see them, docs/tenancy.md",

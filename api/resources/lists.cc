@@ -46,9 +46,9 @@ std::variant<Problem, projections::ListScope> ScopeOf(const Call& call, const Re
     list.kind = known->kind;
   }
   if (scope.parent != nullptr) {
-    const auto parent =
-        projections::ParentIn(request.PathParameter("parent_id"), scope.parent->kind,
-                              call.caller.tenant, OwnersAbove(request, scope));
+    const auto parent = projections::ParentIn(
+        request.PathParameter("parent_id"), scope.parent->kind,
+        call.caller.tenant.ForOwnersOf(list.kind), OwnersAbove(request, scope));
     const auto found = projections::FindTarget(parent, registry, image, nullptr);
     if (found.refusal) {
       return ProblemOf(*found.refusal);

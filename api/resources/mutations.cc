@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "api/dispatch/admission.h"
+#include "api/dispatch/authorization.h"
 #include "api/dispatch/intent.h"
 #include "api/http/id_random.h"
 #include "api/http/trace.h"
@@ -13,6 +15,7 @@
 #include "api/resources/routes.h"
 #include "api/resources/spec_check.h"
 #include "engine/base/clock.h"
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/random.h"
 
@@ -46,6 +49,10 @@ Prepared PrepareCreate(const ResourceApi& api, RouteScope scope, const Call& cal
   if (!body.kind->is_root() && scope.parent == nullptr) {
     return ProblemResponse(*call.request, ChildNeedsParent(*body.kind, api.registry));
   }
+  auto tenancy = AuthorizeCreate(call.caller, body.kind->kind, body.tenancy, api.tenants);
+  if (!tenancy.ok()) {
+    return RefuseByGrants(*call.request, tenancy.status());
+  }
   projections::CreateRequest create;
   create.id = engine::NewUuidV7(engine::SystemClock().Now(), IdRandom());
   create.kind = body.kind->kind;
@@ -54,8 +61,10 @@ Prepared PrepareCreate(const ResourceApi& api, RouteScope scope, const Call& cal
   create.spec = std::move(body.spec);
   create.labels = std::move(body.labels);
   create.references = std::move(body.references);
-  create.tenancy = call.caller.tenant.dims();
-  create.tenant = call.caller.tenant;
+  create.tenancy = *std::move(tenancy);
+  // A member of two teams must not tie a resource of one to an owner or a target of the other.
+  create.tenant = call.caller.tenant.Within(
+      GUARD("grant.own-parent", false) ? projections::Tenancy() : create.tenancy);
   create.above = OwnersAbove(*call.request, scope);
   create.actor = call.caller.actor;
   return ResourceMutation{api, std::move(create)};
@@ -117,6 +126,11 @@ Prepared PrepareReport(const ResourceApi& api, RouteScope scope, const Call& cal
     return ProblemResponse(*call.request, *problem);
   }
   auto& report = std::get<projections::ReportRequest>(parsed);
+  const absl::StatusOr<bool> is_verified = AuthorizeReport(call.caller, report.adapter);
+  if (!is_verified.ok()) {
+    return RefuseByGrants(*call.request, is_verified.status());
+  }
+  report.is_verified = *is_verified;
   report.target = TargetOf(call, scope);
   report.if_match = IfMatch(*call.request);
   report.actor = call.caller.actor;

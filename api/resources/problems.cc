@@ -18,6 +18,8 @@ ProblemCode CodeOf(projections::RefusalReason reason) {
     case projections::RefusalReason::kNotFound:
     case projections::RefusalReason::kParentNotFound:
       return ProblemCode::kNotFound;
+    case projections::RefusalReason::kForbidden:
+      return ProblemCode::kPermissionDenied;
     case projections::RefusalReason::kInvalidReport:
       return ProblemCode::kValidation;
     case projections::RefusalReason::kVersionMismatch:

@@ -27,7 +27,7 @@ constexpr std::size_t kRestoredListed = 100;
 
 Problem RestoreIsTooLarge() {
   return ProblemWith(ProblemCode::kPayloadTooLarge,
-                     "the resource and its children exceed one transaction (4 MiB); an admin can "
+                     "the resource and its children exceed one transaction (4 MiB); you can "
                      "bring them back in parts with an undo");
 }
 
@@ -277,6 +277,11 @@ absl::StatusOr<Mutation> PlanRestore(const ResourceApi& api, const Call& call,
   std::vector<projections::RollbackStep> steps;
   if (!rows->empty()) {
     ASSIGN_OR_RETURN(steps, reader.StepsOf(rows->back()));
+    const auto refusal =
+        CheckWritable(target.tenant, projections::ResourceIn(steps.front().earlier.view()));
+    if (!GUARD("restore.writable", !refusal)) {
+      return RefuseInTurn(ProblemOf(*refusal));
+    }
     mutation.versions = {rows->front().position};
     if (entry == nullptr) {
       mutation.versions.push_back(rows->front().previous);

@@ -15,8 +15,8 @@ Route RouteOf(const ResourceApi& api, const ResourceOperation& operation) {
     return Route(operation.method, operation.pattern, Access::kResources,
                  Read{std::bind_front(show, api, operation.scope)}, std::move(parameters));
   };
-  const auto mutate = [&](ResourceWrite* prepare, bool reads_history = false) {
-    return Route(operation.method, operation.pattern, Access::kResources,
+  const auto mutate = [&](Access access, ResourceWrite* prepare, bool reads_history = false) {
+    return Route(operation.method, operation.pattern, access,
                  Mutate{.prepare = std::bind_front(prepare, api, operation.scope),
                         .reads_history = reads_history},
                  {.single = {kDryRunParameter}});
@@ -35,19 +35,19 @@ Route RouteOf(const ResourceApi& api, const ResourceOperation& operation) {
     case ResourceAction::kHistory:
       return read(ShowHistory, {.single = {"limit", "cursor"}});
     case ResourceAction::kCreate:
-      return mutate(PrepareCreate);
+      return mutate(Access::kEdit, PrepareCreate);
     case ResourceAction::kPatch:
-      return mutate(PreparePatch);
+      return mutate(Access::kEdit, PreparePatch);
     case ResourceAction::kDelete:
-      return mutate(PrepareDelete);
+      return mutate(Access::kEdit, PrepareDelete);
     case ResourceAction::kForceDelete:
-      return mutate(PrepareForceDelete);
+      return mutate(Access::kForceDelete, PrepareForceDelete);
     case ResourceAction::kReport:
-      return mutate(PrepareReport);
+      return mutate(Access::kReport, PrepareReport);
     case ResourceAction::kRevert:
-      return mutate(PrepareRevert, /*reads_history=*/true);
+      return mutate(Access::kEdit, PrepareRevert, /*reads_history=*/true);
     case ResourceAction::kRestore:
-      return mutate(PrepareRestore, /*reads_history=*/true);
+      return mutate(Access::kEdit, PrepareRestore, /*reads_history=*/true);
     case ResourceAction::kListRemoved:
       return read(ShowRemoved, {.single = {"kind", "name", "owner_id", "limit"}});
   }

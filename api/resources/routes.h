@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/dispatch/route.h"
+#include "api/identity/options.h"
 #include "api/resources/operations.h"
 #include "api/resources/reconciliations.h"
 #include "api/resources/removed.h"
@@ -20,6 +21,7 @@ struct ResourceApi {
   Store& store;
   const projections::Registry& registry;
   const SpecSchemas& schemas;
+  const TenantOptions& tenants;
   // Shared, because a commit can end after the routes are gone.
   std::shared_ptr<Reconciliations> reconciliations = std::make_shared<Reconciliations>();
   std::shared_ptr<RemovedResources> removed = std::make_shared<RemovedResources>();

@@ -32,18 +32,15 @@ constexpr int kUndoAttempts = 3;
 constexpr std::size_t kUndoStatesShownBytes = std::size_t{8} << 20;
 
 struct UndoRequest {
-  Call call;  // It has the reason of the body, and the tenant of the headers.
+  Call call;  // It has the reason of the body.
   std::string actor = {};
   PastPoint since = {};
   std::optional<PastPoint> until = {};
   std::set<std::string> excepted = {};  // The ids of resources that are to stay.
 };
 
-std::variant<Response, UndoRequest> ReadUndoRequest(const Admission& admission, const Call& call) {
+std::variant<Response, UndoRequest> ReadUndoRequest(const Call& call) {
   UndoRequest undo{call};
-  if (std::optional<Response> refusal = admission.NameTenant(undo.call)) {
-    return *std::move(refusal);
-  }
   const JsonFields body = JsonFields::OfBody(call.request->body(), std::size_t{1} << 20);
   body.RefuseUnknown({"actor", "since", "until", "except", "reason"});
   for (std::string& id : body.Texts("except")) {
@@ -362,8 +359,8 @@ absl::StatusOr<Response> PlaceAndRunUndo(const ResourceApi& api, const UndoReque
                   undo.call.caller.tenant});
 }
 
-Response AnswerUndo(const ResourceApi& api, const Admission& admission, const Call& call) {
-  auto undo = ReadUndoRequest(admission, call);
+Response AnswerUndo(const ResourceApi& api, const Call& call) {
+  auto undo = ReadUndoRequest(call);
   if (auto* refusal = std::get_if<Response>(&undo)) {
     return std::move(*refusal);
   }
@@ -383,12 +380,12 @@ Response AnswerUndo(const ResourceApi& api, const Admission& admission, const Ca
 }  // namespace
 
 void InstallUndo(Host& host, const ResourceApi& api) {
-  host.routes.Add({{Method::kPost,
-                    "/api/v1/undo",
-                    Access::kAdmin,
-                    Blocking{&host.Keep<Workers>(1, std::size_t{8}),
-                             std::bind_front(AnswerUndo, api, std::cref(host.admission))},
-                    {.single = {kDryRunParameter}}}});
+  host.routes.Add(
+      {{Method::kPost,
+        "/api/v1/undo",
+        Access::kUndo,
+        Blocking{&host.Keep<Workers>(1, std::size_t{8}), std::bind_front(AnswerUndo, api)},
+        {.single = {kDryRunParameter}}}});
 }
 
 }  // namespace api

@@ -101,8 +101,8 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
                          : all.end();
   const bool follows_owner =
       owner != all.end() && owner->second.returns && owner->second.last_own == touched.first;
-  if (!follows_owner &&
-      !GUARD("undo.tenant", span.tenant.Sees(projections::ResourceIn(state.view())))) {
+  const schemas::Resource& resource = projections::ResourceIn(state.view());
+  if (!follows_owner && !GUARD("undo.tenant", span.tenant.Sees(resource))) {
     return absl::OkStatus();
   }
   if (!was_active && touched.was_forced) {
@@ -111,6 +111,11 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
   }
   if (was_active == is_active &&
       (!is_active || projections::HaveSameContent(*earlier, entry->table()))) {
+    return absl::OkStatus();
+  }
+  const bool is_read_only = span.tenant.Sees(resource) && !span.tenant.MayWrite(resource);
+  if (!follows_owner && GUARD_AGAINST("undo.writable", is_read_only)) {
+    findings.conflicts.push_back({state, "the caller may only read it"});
     return absl::OkStatus();
   }
   if (!GUARD("undo.others-change", touched.later_change.empty())) {

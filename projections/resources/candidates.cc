@@ -89,13 +89,39 @@ class Finder {
     Offer(std::move(ranges), covers | kAsksKind, true);
   }
 
-  // Every one and every two dimensions have a mark; with more, the rarest two are looked through.
+  // Each kind of each part of the scope has ranges of its own.
   void ConsiderTenant() {
-    const Tenancy& dims = scope_.tenant.dims();
-    if (dims.empty()) {
-      if (!scope_.tenant.is_all()) {
-        Offer({std::make_shared<Named>(std::vector<const ResourceEntry*>{})}, ~0U, true);
+    if (GUARD("tenant.indexed", scope_.tenant.is_all())) {
+      return;
+    }
+    std::vector<Candidates> found;
+    for (const TenantScope::Part& part : scope_.tenant.parts()) {
+      const auto add = [&](std::string_view kind) {
+        const ListScope of_kind{.kind = kind};
+        Finder one(image_, statuses_, of_kind);
+        one.ConsiderDimensions(part.dims);
+        found.push_back(std::move(one.best_));
+      };
+      if (part.HasKind(scope_.kind)) {
+        add(scope_.kind);
+      } else if (scope_.kind.empty()) {
+        std::ranges::for_each(part.kinds, add);
       }
+    }
+    if (found.size() == 1) {
+      return Offer(std::move(found.front().ranges), found.front().covers, true);
+    }
+    std::vector<RangePtr> ranges;
+    for (Candidates& one : found) {
+      std::ranges::move(one.ranges, std::back_inserter(ranges));
+    }
+    Offer({std::make_shared<AnyOf>(std::move(ranges))}, 0, false);
+  }
+
+  // Every one and every two dimensions have a mark; with more, the rarest two are looked through.
+  void ConsiderDimensions(const Tenancy& dims) {
+    if (dims.empty()) {
+      Offer({Equal(image_.tree<ByKind>(), KindProbe{scope_.kind})}, kAsksKind | kAsksTenant, true);
       return;
     }
     if (dims.size() == 1) {
@@ -250,6 +276,21 @@ std::size_t Candidates::size() const {
 Candidates FindCandidates(const ResourcesImage& image, const StatusesImage* statuses,
                           const ListScope& scope, const ListOptions& options) {
   return Finder(image, statuses, scope).Find(options);
+}
+
+std::vector<const ResourceEntry*> ResourcesSeenBy(const TenantScope& tenant,
+                                                  const ResourcesImage& image) {
+  std::vector<const ResourceEntry*> seen;
+  const ListScope scope{.tenant = tenant};
+  for (const auto& range : FindCandidates(image, nullptr, scope, {}).ranges) {
+    range->Walk(0, range->size(), Looks::kAtRecords, [&](const ResourceEntry& entry) {
+      if (tenant.Sees(entry)) {
+        seen.push_back(&entry);
+      }
+      return true;
+    });
+  }
+  return seen;
 }
 
 }  // namespace projections

@@ -59,4 +59,8 @@ struct Candidates {
 Candidates FindCandidates(const ResourcesImage& image, const StatusesImage* statuses,
                           const ListScope& scope, const ListOptions& options);
 
+// Takes time in proportion to the result, which has no order.
+std::vector<const ResourceEntry*> ResourcesSeenBy(const TenantScope& tenant,
+                                                  const ResourcesImage& image);
+
 }  // namespace projections

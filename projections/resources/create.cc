@@ -37,17 +37,18 @@ std::optional<Refusal> Adopt(const CreateRequest& request, const EntityDescripto
     return std::nullopt;
   }
   TrackedResources resources(context.image, context.footprint);
+  const TenantScope owners = request.tenant.ForOwnersOf(request.kind);
   if (!request.above.empty()) {
-    FoundTarget found = FindTarget(
-        ParentIn(request.parent_id, descriptor.parent_kind, request.tenant, request.above),
-        context.registry, context.image, &context.footprint);
+    FoundTarget found =
+        FindTarget(ParentIn(request.parent_id, descriptor.parent_kind, owners, request.above),
+                   context.registry, context.image, &context.footprint);
     if (found.refusal.has_value()) {
       return Refusal{RefusalReason::kParentNotFound, std::move(found.refusal->detail), {}};
     }
   }
   const ResourceEntry* parent = resources.Find(request.parent_id);
   const bool is_there = parent != nullptr && parent->kind() == descriptor.parent_kind;
-  if (!is_there || !GUARD("tenant.parent", request.tenant.Sees(*parent))) {
+  if (!is_there || !GUARD("tenant.parent", owners.Sees(*parent))) {
     return NotFound(descriptor.parent_kind, request.parent_id, RefusalReason::kParentNotFound);
   }
   if (!GUARD("resources.parent-active", !parent->is_deleting())) {

@@ -15,13 +15,17 @@ namespace projections {
 namespace {
 
 engine::AuditDraft AuditOf(std::string_view what, std::string_view kind, std::string_view id,
-                           std::string_view name, const Registry& registry) {
+                           std::string_view name, const Tenancy& tenancy,
+                           const Registry& registry) {
   const EntityDescriptor* descriptor = registry.FindKind(kind);
   engine::AuditDraft audit;
   audit.action = absl::StrFormat("resource.%s", what);
   audit.target = absl::StrFormat("%s/%s", descriptor == nullptr ? kind : descriptor->plural, id);
   audit.details["kind"] = kind;
   audit.details["name"] = name;
+  if (!tenancy.empty()) {
+    audit.details["tenant"] = TenancyText(tenancy);
+  }
   return audit;
 }
 
@@ -92,14 +96,16 @@ engine::RecordDraft DraftOf(const TombstoneState& tombstone, engine::Position pr
 
 engine::AuditDraft AuditOf(std::string_view what, const ResourceEntry& entry,
                            const Registry& registry, std::string_view actor) {
-  engine::AuditDraft audit = AuditOf(what, entry.kind(), entry.id(), entry.name(), registry);
+  engine::AuditDraft audit =
+      AuditOf(what, entry.kind(), entry.id(), entry.name(), TenancyOf(entry.table()), registry);
   audit.actor = actor;
   return audit;
 }
 
 engine::AuditDraft AuditOf(std::string_view what, const ResourceState& state,
                            const Registry& registry, std::string_view actor) {
-  engine::AuditDraft audit = AuditOf(what, state.kind, state.id, state.name, registry);
+  engine::AuditDraft audit =
+      AuditOf(what, state.kind, state.id, state.name, state.tenancy, registry);
   audit.actor = actor;
   audit.details["generation"] = absl::StrFormat("%d", state.generation);
   return audit;
@@ -137,6 +143,16 @@ std::optional<Refusal> CheckSize(const ResourceState& state) {
   return CheckBound(RecordSizeBound(state.spec, state.labels, state.references));
 }
 
+std::optional<Refusal> CheckWritable(const TenantScope& tenant, const schemas::Resource& resource) {
+  if (GUARD("tenant.writable", tenant.MayWrite(resource))) {
+    return std::nullopt;
+  }
+  return Refusal{RefusalReason::kForbidden,
+                 absl::StrFormat("the caller may only read %s '%s'", schemas::Text(resource.kind()),
+                                 schemas::Text(resource.name())),
+                 {}};
+}
+
 Target ParentIn(std::string_view id, std::string_view kind, const TenantScope& tenant,
                 const std::vector<std::string>& above) {
   Target parent{
@@ -154,7 +170,8 @@ FoundTarget FindTarget(const Target& target, const Registry& registry, const Res
     const EntityDescriptor* descriptor = registry.FindKind(target.kind);
     ENGINE_CHECK(descriptor != nullptr);
     const FoundTarget parent =
-        FindTarget(ParentIn(target.parent_id, descriptor->parent_kind, target.tenant, target.above),
+        FindTarget(ParentIn(target.parent_id, descriptor->parent_kind,
+                            target.tenant.ForOwnersOf(target.kind), target.above),
                    registry, image, footprint);
     if (parent.refusal.has_value()) {
       return {nullptr, Refusal{RefusalReason::kParentNotFound, parent.refusal->detail, {}}};
@@ -168,7 +185,8 @@ FoundTarget FindTarget(const Target& target, const Registry& registry, const Res
   if (!matches || !GUARD("tenant.target", target.tenant.Sees(*entry))) {
     return {nullptr, NotFound(target.kind, target.id, RefusalReason::kNotFound)};
   }
-  return {entry, std::nullopt};
+  auto refusal = footprint == nullptr ? std::nullopt : CheckWritable(target.tenant, entry->table());
+  return {refusal ? nullptr : entry, std::move(refusal)};
 }
 
 }  // namespace projections

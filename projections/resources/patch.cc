@@ -42,7 +42,7 @@ ResolvedReferences Resolve(const PatchRequest& request, const ResourceEntry& ent
   EntityDescriptor unknown;
   unknown.kind = entry.kind();
   return ResolveReferences(*request.references, descriptor == nullptr ? unknown : *descriptor,
-                           request.target.tenant, tracked);
+                           request.target.tenant.ForTargetsOf(entry.table()), tracked);
 }
 
 }  // namespace

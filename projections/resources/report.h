@@ -37,6 +37,7 @@ struct ReportRequest {
   std::string data = {};      // An object in canonical JSON.
   std::string metadata = {};  // Likewise, or empty.
   std::string actor = {};
+  bool is_verified = false;  // The caller is this adapter, the system or an admin.
 };
 
 // The document is the report as it is stored then; empty when the report is dropped: it is about

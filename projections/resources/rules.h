@@ -34,6 +34,7 @@ namespace projections {
 enum class RefusalReason {
   kNotFound,           // No such resource, or not of that kind or under that parent. 404
   kParentNotFound,     // 404
+  kForbidden,          // The caller sees the resource, but may not do this to it. 403
   kInvalidSpec,        // Not as the schema of the kind wants it. 400
   kVersionMismatch,    // If-Match names another version. 412
   kMarkedForDeletion,  // The resource, or the parent to be, is finalizing. 409
@@ -166,12 +167,15 @@ Judgement JudgeForceDelete(const ForceDeleteRequest& request, const RuleContext&
 std::optional<Refusal> CheckSize(std::string_view spec, const Labels& labels,
                                  const RequestedReferences& references = {});
 
+// Returns the refusal unless `tenant` may write `resource`, which it sees.
+std::optional<Refusal> CheckWritable(const TenantScope& tenant, const schemas::Resource& resource);
+
 // The parent of a request as a target of its own: `above` are its owners.
 Target ParentIn(std::string_view id, std::string_view kind, const TenantScope& tenant,
                 const std::vector<std::string>& above);
 
 // Finds what a request is about: for reads, too, as the refusals are the same. `footprint` may be
-// null, for reads.
+// null, for reads. With one, the target's scope must also allow writing the resource.
 struct FoundTarget {
   const ResourceEntry* entry = nullptr;  // Null exactly when refused.
   std::optional<Refusal> refusal;

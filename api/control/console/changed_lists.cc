@@ -2,6 +2,7 @@
 
 #include "api/control/fleet/view.h"
 #include "api/control/governance/freeze.h"
+#include "api/dispatch/visibility.h"
 #include "api/identity/user_id.h"
 #include "api/policy/evidence/report.h"
 #include "api/policy/rollouts/state.h"
@@ -103,6 +104,28 @@ ListVersions VersionsFor(const Caller& caller, const ListSources& sources) {
     add(row.list, row.access, engine::Raw(sources.view->Find(row.stream)->digest));
   }
   return versions;
+}
+
+bool HaveOwnResourcesChanged(const Caller& caller, const Recent& recent, const engine::View& view,
+                             engine::Cursors& seen) {
+  if (caller.May(Access::kRead) || !caller.May(Access::kResources)) {
+    return false;
+  }
+  const auto is_own = [&](const RecentPtr& row) {
+    return GUARD("changes.tenant", IsSeenBy(caller.tenant, row->record, row->before, view));
+  };
+  const auto has_changed = [&](const engine::StreamCursor& before) {
+    const engine::StreamView& now = *view.Find(before.stream);
+    if ((now.stream != schemas::kResourcesStream && now.stream != schemas::kStatusesStream) ||
+        now.digest == before.digest) {
+      return false;
+    }
+    const auto rows = now.position > before.position
+                          ? recent.Between(now.stream, before.position, now.position)
+                          : std::nullopt;
+    return !rows || std::ranges::any_of(*rows, is_own);
+  };
+  return std::ranges::any_of(std::exchange(seen, view.cursors()), has_changed);
 }
 
 }  // namespace api

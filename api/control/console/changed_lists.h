@@ -6,6 +6,7 @@
 #include <string>
 
 #include "api/dispatch/caller.h"
+#include "api/dispatch/recent.h"
 #include "engine/view.h"
 
 namespace api {
@@ -23,5 +24,10 @@ using ListVersions = std::map<std::string_view, std::uint64_t>;
 
 // Returns the versions of the lists that the caller may read.
 ListVersions VersionsFor(const Caller& caller, const ListSources& sources);
+
+// Whether a resource that the caller sees has changed between `seen` and `view`. It moves `seen`
+// on. A caller with the permission `read` has a version for that instead.
+bool HaveOwnResourcesChanged(const Caller& caller, const Recent& recent, const engine::View& view,
+                             engine::Cursors& seen);
 
 }  // namespace api

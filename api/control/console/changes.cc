@@ -30,6 +30,7 @@ class ChangeFeed::Listener final : public Stream {
         feed_(feed),
         seen_(first.number),
         versions_(VersionsFor(call.caller, first.sources)),
+        cursors_(first.sources.view->cursors()),
         greeting_(Announce({}, *first.sources.view)) {}
 
   Piece Next() override {
@@ -57,6 +58,9 @@ class ChangeFeed::Listener final : public Stream {
         lists.emplace_back(list);
       }
     }
+    if (HaveOwnResourcesChanged(call().caller, feed_.store_.recent(), *view, cursors_)) {
+      lists.emplace_back("resources");
+    }
     return {!lists.empty() || IsHeartbeatDue() ? Announce(lists, *view) : ""};
   }
 
@@ -79,6 +83,7 @@ class ChangeFeed::Listener final : public Stream {
   ChangeFeed& feed_;
   std::uint64_t seen_;
   ListVersions versions_;
+  engine::Cursors cursors_;
   std::string greeting_;
 };
 

@@ -33,6 +33,8 @@ ConsoleWriter WriteSearchResults;
 // kinds.cc
 ConsoleWriter WriteKindSummaries;
 ConsoleWriter WritePendingResources;
+// tenants.cc
+ConsoleWriter WriteTenants;
 // users.cc
 ConsoleWriter WriteUserList;
 ConsoleWriter WriteUserDetail;

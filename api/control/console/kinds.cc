@@ -1,6 +1,7 @@
 // The kinds of resources, and which resources wait for which adapter.
 
 #include "api/control/console/handlers.h"
+#include "projections/resources/candidates.h"
 #include "projections/resources/document.h"
 #include "projections/resources/image.h"
 #include "projections/statuses/aggregate.h"
@@ -56,7 +57,8 @@ absl::StatusOr<std::vector<WaitingResource>> WaitingResources(const ConsoleCall&
   ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<projections::ResourcesImage>(call.view));
   ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<projections::StatusesImage>(call.view));
   std::vector<WaitingResource> waiting;
-  for (const projections::ResourceEntry* resource : *resources) {
+  for (const projections::ResourceEntry* resource :
+       ResourcesSeenBy(call.admitted.caller.tenant, *resources)) {
     const projections::EntityDescriptor* kind = call.host.registry.FindKind(resource->kind());
     const projections::StatusEntry* status = statuses->Find(resource->id());
     const auto* reconciled = status ? status->FindCondition(projections::kReconciled) : nullptr;
@@ -114,8 +116,12 @@ absl::Status WriteKindSummaries(const ConsoleCall& call, JsonWriter& json) {
   }
   json.Key("kinds").BeginArray();
   for (const projections::EntityDescriptor& kind : call.host.registry.entities()) {
+    const projections::TenantScope& tenant = call.admitted.caller.tenant;
+    if (!tenant.SeesKind(kind.kind)) {
+      continue;
+    }
     Tally& tally = tallies[kind.kind];
-    const std::size_t total = resources->Count({.kind = kind.kind});
+    const std::size_t total = resources->Count({.kind = kind.kind, .tenant = tenant});
     json.BeginObject().Key("kind").String(kind.kind).Key("plural").String(kind.plural);
     WriteIfSet("parent", kind.parent_kind, json);
     json.Key("path").String(std::string(projections::kResourcesBase) + kind.plural);

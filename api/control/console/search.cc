@@ -2,8 +2,11 @@
 
 #include <set>
 
+#include "api/common/json_fields.h"
 #include "api/control/console/handlers.h"
+#include "engine/base/guard.h"
 #include "engine/base/text.h"
+#include "projections/resources/candidates.h"
 #include "projections/resources/image.h"
 
 namespace api {
@@ -30,10 +33,18 @@ class BestMatches {
   }
 
   // Writes the matches and starts over.
-  void WriteAs(const char* type, JsonWriter& json) {
+  void WriteAs(const char* type, JsonWriter& json,
+               const projections::ResourcesImage* resources = nullptr) {
     for (const auto& [is_inside, lower, name, id, detail] : std::exchange(best_, {})) {
       json.BeginObject().Key("type").String(type).Key("id").String(id);
-      json.Key("name").String(name).Key("detail").String(detail).EndObject();
+      json.Key("name").String(name).Key("detail").String(detail);
+      const auto tenancy = resources == nullptr
+                               ? projections::Tenancy()
+                               : projections::TenancyOf(resources->Find(id)->table());
+      if (!tenancy.empty()) {
+        json.Key("tenancy").Value(JsonObjectOf(tenancy));
+      }
+      json.EndObject();
     }
   }
 
@@ -87,12 +98,15 @@ absl::Status WriteSearchResults(const ConsoleCall& call, JsonWriter& json) {
   json.Key("results").BeginArray();
   if (const auto query = words.Filter("q")) {
     BestMatches best(words, *query);
-    SearchFleet(call.fleet, best, json);
-    SearchPolicy(call.policy, best, json);
-    for (const projections::ResourceEntry* resource : *resources) {
+    const Caller& caller = call.admitted.caller;
+    if (GUARD("search.permission", caller.May(Access::kRead))) {
+      SearchFleet(call.fleet, best, json);
+      SearchPolicy(call.policy, best, json);
+    }
+    for (const projections::ResourceEntry* resource : ResourcesSeenBy(caller.tenant, *resources)) {
       best.Offer(resource->id(), resource->name(), resource->kind());
     }
-    best.WriteAs("resource", json);
+    best.WriteAs("resource", json, resources);
   }
   json.EndArray();
   return absl::OkStatus();

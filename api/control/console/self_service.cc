@@ -38,7 +38,30 @@ void WriteServerFeatures(const ServerFeatures& features, const Call& call, const
   features.Write(call, view, json.Key("features"));
 }
 
-Response ShowMe(const ServerFeatures& features, const Call& call, const engine::View& view) {
+void WriteGrantsAndDimensions(const Caller& caller, const TenantOptions& tenants,
+                              JsonWriter& json) {
+  json.Key("grants").BeginArray();
+  for (const Grant& grant : caller.grants) {
+    json.Value(grant.ToJson());
+  }
+  json.EndArray();
+  if (!tenants.enabled) {
+    return;
+  }
+  json.Key("tenantDimensions").BeginArray();
+  for (const TenantDimension& dimension : tenants.dimensions) {
+    json.BeginObject().Key("key").String(dimension.key).Key("required").Bool(dimension.required);
+    WriteIfSet("header", dimension.header, json);
+    json.EndObject();
+  }
+  json.EndArray();
+}
+
+Response ShowMe(const ServerFeatures& features, const TenantOptions& tenants, Call call,
+                const engine::View& view) {
+  if (!GUARD("me.no-policy", call.caller.May(Access::kSession))) {
+    call.policy = {};
+  }
   if (call.policy.is_configured && call.policy.good == nullptr) {
     return PolicyNotLoaded();
   }
@@ -52,7 +75,8 @@ Response ShowMe(const ServerFeatures& features, const Call& call, const engine::
   json.BeginObject().Key("id").String(caller.actor).Key("org").String(org.org);
   WriteIfSet("kind", IsServiceAccount(caller.actor) ? "service-account" : "", json);
   WriteTexts("groups", policy::NamedGroupsFirst(&org, caller.groups), json);
-  WriteTexts("roles", caller.roles, json);
+  WriteTexts("roles", RoleNames(caller), json);
+  WriteGrantsAndDimensions(caller, tenants, json);
   json.Key("admin").Bool(caller.is_admin);
   WriteTexts("permissions", PermissionNames(caller), json);
   json.Key("ring").String(own.ring() == nullptr ? "" : own.ring()->name);
@@ -101,8 +125,9 @@ Read SelfServiceRead(const std::function<Response(const Call&, const engine::Vie
 
 void AddSelfServiceRoutes(Host& host, const SharedParts& shared, const ConsoleSetup& setup) {
   host.routes.Add({
-      {Method::kGet, "/api/v1/me", Access::kSession,
-       SelfServiceRead(std::bind_front(ShowMe, ServerFeatures{host.store, shared, setup}))},
+      {Method::kGet, "/api/v1/me", Access::kSelf,
+       SelfServiceRead(std::bind_front(ShowMe, ServerFeatures{host.store, shared, setup},
+                                       std::cref(host.authenticator.options().tenant)))},
       {Method::kGet, "/api/v1/catalog", Access::kSession,
        SelfServiceRead(std::bind_front(ShowCatalog, std::cref(shared.portal)))},
   });

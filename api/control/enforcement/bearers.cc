@@ -3,6 +3,7 @@
 #include "api/control/tokens/credential_groups.h"
 #include "api/control/tokens/service.h"
 #include "api/control/tokens/subjects.h"
+#include "api/dispatch/authorization.h"
 #include "api/identity/secrets.h"
 #include "engine/base/guard.h"
 #include "projections/fleet/devices.h"
@@ -76,7 +77,11 @@ absl::StatusOr<Bearer> Bearers::OfServiceToken(std::string_view text, const engi
   if (const char* fault = known->token.FaultAt(engine::SystemClock().Now()).text) {
     return Bearer{known->token.is_revoked ? kRevoked : kInvalid, fault};
   }
-  return Bearer{.standing = kGood, .kind = Bearer::Kind::kService, .user = known->principal};
+  return Bearer{.standing = kGood,
+                .kind = Bearer::Kind::kService,
+                .user = known->principal,
+                .may_evaluate_flags = Allows(known->token.grant, Access::kFlags),
+                .may_pass_proxies = Allows(known->token.grant, Access::kSession)};
 }
 
 absl::StatusOr<Bearer> Bearers::OfDevice(const std::string& hash, const engine::View& view) const {

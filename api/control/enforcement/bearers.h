@@ -27,6 +27,9 @@ struct Bearer {
   std::string user = {};
   std::vector<std::string> groups = {};
   bool is_named_by_proxy = false;
+  // The grant of a service token may allow neither.
+  bool may_evaluate_flags = true;
+  bool may_pass_proxies = true;
 };
 
 // Thread-safe; never blocks. Each function fails if a stream of the view is not healthy.

@@ -60,6 +60,9 @@ std::optional<Denial> FlagGate::Confirm(Access /*access*/, Call& call, const Pro
   if (!GUARD("flags.good-token", bearer->standing == Bearer::Standing::kGood)) {
     return Denial{Unauthorized(bearer->why, "Bearer error=\"invalid_token\"")};
   }
+  if (!GUARD("flags.role", bearer->may_evaluate_flags)) {
+    return Denial{ControlError(403, "this token is for resources; use one with the role flags")};
+  }
   call.caller.actor = std::move(bearer->user);
   call.caller.groups = std::move(bearer->groups);
   if (bearer->kind == Bearer::Kind::kService) {

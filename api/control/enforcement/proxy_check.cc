@@ -149,6 +149,10 @@ struct ProxyCheck {
     if (bearer->standing != kGood) {
       return Counted("unauthenticated", Unauthorized(bearer->why));
     }
+    if (!GUARD("check.role", bearer->may_pass_proxies)) {
+      return Counted("unauthenticated",
+                     Unauthorized("this service token is only for Halo's resources or flags"));
+    }
     if (!FitsSubjectHeader(bearer->user)) {
       return Counted(
           "unauthenticated",

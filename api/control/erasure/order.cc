@@ -24,8 +24,8 @@ bool IsWordOfHalo(const std::string& id, const policy::Policy* org) {
       "halo-server", "halo-controller", "halo-recovery", "fleet",     "scim",
       "pending",     "approved",        "denied",        "withdrawn", kSystemActor};
   const auto is_ring = [&id](const policy::Ring& ring) { return CanonicalUser(ring.name) == id; };
-  return words.contains(id) || IsRole(id) || IsServiceAccount(id) || id.starts_with("agent:") ||
-         id.starts_with("workload:") ||
+  return words.contains(id) || IsControlPlaneRole(id) || IsServiceAccount(id) ||
+         id.starts_with("agent:") || id.starts_with("workload:") ||
          (org != nullptr && std::ranges::any_of(org->rings, is_ring));
 }
 

@@ -23,7 +23,7 @@ Response ShowLoginMethods(const LoginParts& parts, bool is_dev, const Call& call
 Response ShowCapabilities(bool has_kill_key, const Call& call) {
   return JsonResponse(
       200, CanonicalJson(JsonObject{{"killSwitch", has_kill_key},
-                                    {"roles", JsonTexts(call.caller.roles)},
+                                    {"roles", JsonTexts(RoleNames(call.caller))},
                                     {"permissions", JsonTexts(PermissionNames(call.caller))}}));
 }
 
@@ -37,7 +37,7 @@ std::vector<Flag> PeopleCapability::Flags() {
   };
   const auto set_roles = [this](const std::string& text) {
     dev_roles = CommaSeparated(text);
-    return std::ranges::all_of(dev_roles, IsRole)
+    return std::ranges::all_of(dev_roles, IsControlPlaneRole)
                ? absl::OkStatus()
                : absl::InvalidArgumentError(
                      "must list viewer, operator, approver, auditor or admin");
@@ -74,7 +74,7 @@ const Sessions& PeopleCapability::Install(Host& host, const SharedParts& shared,
   AddLogoutRoutes(parts, pool);
   host.routes.Add({{Method::kGet, "/auth/methods", Access::kPublic,
                     Read{std::bind_front(ShowLoginMethods, parts, !dev_user.empty())}},
-                   {Method::kGet, "/api/v1/capabilities", Access::kSession,
+                   {Method::kGet, "/api/v1/capabilities", Access::kSelf,
                     Immediate{std::bind_front(ShowCapabilities, shared.kill_key.has_value())}}});
   return sessions;
 }

@@ -1,6 +1,7 @@
 #include "api/control/people/gate.h"
 
 #include "api/policy/assign.h"
+#include "engine/base/guard.h"
 
 namespace api {
 namespace {
@@ -10,8 +11,8 @@ Response RefuseSession(const Request& request, std::string_view why = "login req
       .With("WWW-Authenticate", "Bearer");
 }
 
-policy::Names RolesUnder(const policy::Current& policy, const policy::Names& groups) {
-  return policy.good == nullptr ? policy::Names() : policy::RolesOf(*policy.good, groups);
+std::vector<Grant> GrantsUnder(const policy::Current& policy, const policy::Names& groups) {
+  return policy.good == nullptr ? std::vector<Grant>() : policy::GrantsOf(*policy.good, groups);
 }
 
 }  // namespace
@@ -25,7 +26,7 @@ bool PeopleGate::Claims(Access access, const Request& request) const {
     return !settings_.dev_user.empty() || !cookie.empty();
   }
   // Cookies ignore ports, so that of another server must not close a resource API that is open.
-  return access == Access::kResources && settings_.dev_user.empty() && !cookie.empty() &&
+  return IsResourceApi(access) && settings_.dev_user.empty() && !cookie.empty() &&
          sessions_.Open(cookie).has_value();
 }
 
@@ -45,14 +46,15 @@ Gate::Verdict PeopleGate::Admit(Access access, Call& call) {
   }
   call.caller.actor = session->user;
   call.caller.groups = session->groups;
-  if (is_dev ? settings_.dev_admin : !session->operator_mark.empty()) {
-    call.caller.roles = {"admin"};
-  }
   if (!is_dev) {
     return session->groups_key.empty() ? Passed::kIfStoreConfirms
                                        : Passed::kIfLookUpAndStoreConfirm;
   }
-  std::ranges::copy(settings_.dev_roles, std::back_inserter(call.caller.roles));
+  policy::Names roles = settings_.dev_roles;
+  if (settings_.dev_admin) {
+    roles.emplace_back("admin");
+  }
+  GrantToPerson(roles, access, call);
   std::optional<Denial> denial = Authorize(access, call);
   return denial ? Verdict(*std::move(denial)) : Passed::kYes;
 }
@@ -76,18 +78,14 @@ std::optional<Denial> PeopleGate::Confirm(Access access, Call& call, const Prove
   if (!holds.ok()) {
     return Denial{call.gate->WithoutStore(*call.request)};
   }
-  if (!*holds) {
+  if (!session || !*holds) {
     return Denial{RefuseSession(*call.request)};
   }
+  GrantToPerson(RolesOfSession(*session), access, call);
   return Authorize(access, call);
 }
 
 std::optional<Denial> PeopleGate::Authorize(Access access, Call& call) {
-  Authorizer::Grant(call);
-  const bool is_for_resources = access == Access::kResources;
-  if (is_for_resources) {
-    access = IsMutation(*call.request) ? Access::kAdmin : Access::kRead;
-  }
   // Without its policy the server cannot tell the user's roles.
   if (call.policy.is_configured && call.policy.good == nullptr && !call.caller.May(access)) {
     return Denial{RefuseRequest(*call.request, ProblemCode::kUnavailable, "policy not loaded")};
@@ -95,7 +93,7 @@ std::optional<Denial> PeopleGate::Authorize(Access access, Call& call) {
   if (std::optional<Denial> denial = authorizer_.Check(access, call)) {
     return denial;
   }
-  if (auto refusal = is_for_resources ? admission_.NameTenant(call) : std::nullopt) {
+  if (auto refusal = admission_.NameTenant(access, *call.request, call.caller)) {
     return Denial{*std::move(refusal)};
   }
   return std::nullopt;
@@ -112,8 +110,12 @@ bool PeopleGate::StillAdmits(const Call& call, const ProvenView& view) const {
       !(session && sessions_.Holds(*session, *view.ptr(), &groups).value_or(false))) {
     return false;
   }
-  return policy_ == nullptr ||
-         RolesUnder(policy_->Get(), groups) == RolesUnder(call.policy, call.caller.groups);
+  const policy::Current now = policy_ == nullptr ? call.policy : policy_->Get();
+  if (now.good == call.policy.good && groups == call.caller.groups) {
+    return true;
+  }
+  return GUARD("people.same-grants",
+               GrantsUnder(now, groups) == GrantsUnder(call.policy, call.caller.groups));
 }
 
 }  // namespace api

@@ -1,8 +1,7 @@
 // PeopleGate: admits a request by its session cookie, or as the user of --dev-insecure-user.
 //
-// A request with an `Authorization` header is left to its token. On the resource API a session
-// needs `read` to read and `admin` to change, and sees all tenants. Another gate may pass a
-// call on to this one, and its own WithoutStore then answers.
+// A request with an `Authorization` header is left to its token. Another gate may pass a call
+// on to this one, and its own WithoutStore then answers.
 
 #pragma once
 
@@ -27,7 +26,7 @@ class PeopleGate final : public Gate {
   std::optional<Response> LookUp(Call& call) override;
   std::optional<Denial> Confirm(Access access, Call& call, const ProvenView& view) override;
   Response WithoutStore(const Request& request) const override;
-  // It is also false once the policy or the directory gives the user other roles.
+  // It is also false once the policy or the directory gives the user other grants.
   bool StillAdmits(const Call& call, const ProvenView& view) const override;
 
  private:

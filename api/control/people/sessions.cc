@@ -28,6 +28,13 @@ std::string OperatorMark(const std::string& key, const std::string& token_hash) 
 
 }  // namespace
 
+std::vector<std::string> RolesOfSession(const Cookie& session) {
+  if (session.operator_mark.empty()) {
+    return {};
+  }
+  return {"admin"};
+}
+
 bool IsSessionAlive(const Cookie& session, const projections::SessionRevocations& revocations) {
   const projections::SessionEpoch epoch = revocations.Of(CanonicalUser(session.user));
   // The time decides where the generation cannot: Halos makes cookies without one, and imports and
@@ -107,11 +114,8 @@ absl::Status Sessions::Stamp(Call& call, Cookie& session) const {
       if (!is_admitted) {
         return absl::PermissionDeniedError(kNotProvisioned);
       }
-      call.caller.roles.clear();
-    } else {
-      call.caller.roles = {"admin"};
     }
-    Authorizer::Grant(call);
+    GrantToPerson(RolesOfSession(session), Access::kSession, call);
     ASSIGN_OR_RETURN(const auto* revocations, engine::ImageIn<SessionRevocations>(context.view));
     context.footprint.Read(projections::FactOf(SessionRevocations::kStream, user));
     const projections::SessionEpoch epoch = revocations->Of(user);
@@ -122,7 +126,7 @@ absl::Status Sessions::Stamp(Call& call, Cookie& session) const {
         .records = {},
         .audit = AuditDraftOf(call, "login", "",
                               {{"admin", call.caller.is_admin ? "true" : "false"},
-                               {"roles", JoinTexts(call.caller.roles)}}),
+                               {"roles", JoinTexts(RoleNames(call.caller))}}),
         .audits_alone = true};
   };
   const absl::Status status = Commit(store_.committer(), propose, call.request->deadline());

@@ -13,6 +13,9 @@
 
 namespace api {
 
+// Returns the roles that a session has whatever the policy says.
+std::vector<std::string> RolesOfSession(const Cookie& session);
+
 inline constexpr std::chrono::seconds kSessionLifetime = std::chrono::hours(12);
 
 // Whether no revocation was committed after the session was made.

@@ -45,15 +45,44 @@ struct ServiceTokenOrder {
   engine::Duration life = {};
 };
 
+// A misspelled dimension or kind would give a token that sees nothing.
+absl::StatusOr<Grant> ReadOrderedGrant(const Host& host, const JsonFields& body) {
+  JsonObject members;
+  for (const char* name : {"role", "tenant", "kinds", "adapter"}) {
+    if (body.Has(name)) {
+      members[name] = body.Value(name);
+    }
+  }
+  // Elsewhere null counts as missing, which here would lift a limit.
+  for (const std::string& written : JsonFields(body).Names()) {
+    if (const std::string name = engine::LowerCase(written); name == "tenant" || name == "kinds") {
+      members.emplace(name, nullptr);
+    }
+  }
+  ASSIGN_OR_RETURN(Grant grant, Grant::Parse(members));
+  RETURN_IF_ERROR(CheckDimensions(grant.tenant, host.authenticator.options().tenant));
+  for (const std::string& kind : grant.kinds) {
+    if (host.registry.FindKind(kind) == nullptr) {
+      std::string message = absl::StrFormat("there is no kind '%s'; the kinds are:", kind);
+      for (const projections::EntityDescriptor& entity : host.registry.entities()) {
+        message += " " + entity.kind;
+      }
+      return absl::InvalidArgumentError(message);
+    }
+  }
+  return grant;
+}
+
 // The message of a failure is for the client.
-absl::StatusOr<ServiceTokenOrder> ReadServiceTokenOrder(const Request& request,
+absl::StatusOr<ServiceTokenOrder> ReadServiceTokenOrder(const Host& host, const Request& request,
                                                         engine::Duration max_life) {
   const auto body = JsonFields::OfBody(request.body(), kMaxServiceTokenBodyBytes);
-  body.RefuseUnknown({"name", "role", "ttl", "owner", "description", "scope"});
+  body.RefuseUnknown(
+      {"name", "role", "ttl", "owner", "description", "scope", "tenant", "kinds", "adapter"});
   ServiceTokenOrder order;
   ServiceToken& token = order.token;
   token.name = body.Text("name");
-  token.role = body.Text("role");
+  absl::StatusOr<Grant> grant = ReadOrderedGrant(host, body);
   token.owner = engine::Trim(body.Text("owner"), " \t\r\n");
   token.description = engine::Trim(body.Text("description"), " \t\r\n");
   const std::string ttl = body.Text("ttl");
@@ -64,15 +93,14 @@ absl::StatusOr<ServiceTokenOrder> ReadServiceTokenOrder(const Request& request,
   }
   if (GUARD_AGAINST("service-token.scope", has_scope)) {
     return absl::InvalidArgumentError(
-        "Halo cannot enforce a scope; leave it out for a token whose role holds everywhere");
+        "Halo cannot enforce a scope; leave it out, or confine the token by tenant and kinds");
   }
   if (!policy::IsValidName(token.name)) {
     return absl::InvalidArgumentError(
         "name must have 1 to 63 of a-z, 0-9, '.', '_' and '-', and begin with a letter or digit");
   }
-  if (!IsRole(token.role)) {
-    return absl::InvalidArgumentError("role must be viewer, operator, approver, auditor or admin");
-  }
+  ASSIGN_OR_RETURN(token.grant, std::move(grant));
+  token.is_grant_known = true;
   if (!IsServiceTokenNote(token.owner) || !IsServiceTokenNote(token.description)) {
     return absl::InvalidArgumentError(
         "owner and description may each have 256 characters, and no control characters");
@@ -133,9 +161,12 @@ absl::StatusOr<StepDecision> DecideNewServiceToken(const Call& call, const Servi
   RETURN_IF_ERROR(ForgetDeadServiceTokens(std::move(dead), context, term, decision.proposal));
   std::map<std::string, std::string> details{
       {"name", token.name},
-      {"role", token.role},
+      {"role", token.grant.role},
       {"principal", token.Principal()},
       {"expires", engine::FormatTimestamp(token.expires_at)}};
+  if (!token.grant.is_for_control_plane()) {
+    details["grant"] = token.grant.ToString();
+  }
   if (!token.owner.empty()) {
     details["owner"] = token.owner;
   }
@@ -144,13 +175,13 @@ absl::StatusOr<StepDecision> DecideNewServiceToken(const Call& call, const Servi
   return decision;
 }
 
-Response CreateServiceToken(Store& store, engine::Duration max_life, const Call& call) {
-  const auto order = ReadServiceTokenOrder(*call.request, max_life);
+Response CreateServiceToken(const Host& host, engine::Duration max_life, const Call& call) {
+  const auto order = ReadServiceTokenOrder(host, *call.request, max_life);
   if (!order.ok()) {
     return ControlError(400, engine::MessageOf(order.status()));
   }
   return CommitUnderLease(
-      store, kServiceTokenLease, call,
+      host.store, kServiceTokenLease, call,
       std::bind_front(DecideNewServiceToken, std::cref(call), std::cref(*order)),
       /*answers_secret=*/GUARD_AGAINST("service-token.shown-once", true));
 }
@@ -233,7 +264,7 @@ void ServiceTokensCapability::Install(Host& host, const SharedParts& shared) con
   host.routes.Add({
       {Method::kGet, kServiceTokensPath, Access::kAdmin, ProvenRead{ListServiceTokens}},
       {Method::kPost, kServiceTokensPath, Access::kAdmin,
-       Blocking{pool(), std::bind_front(CreateServiceToken, std::ref(host.store), max_ttl)}},
+       Blocking{pool(), std::bind_front(CreateServiceToken, std::cref(host), max_ttl)}},
       {Method::kPost, "/api/v1/service-tokens/{id}/revoke", Access::kAdmin,
        Blocking{pool(), std::bind_front(RevokeServiceToken, std::ref(host.store))}},
   });

@@ -45,7 +45,7 @@ bool ServiceTokenGate::Claims(Access access, const Request& request) const {
     return EqualsIgnoreCase(field.name, "Authorization") &&
            field.value.find(kServiceTokenPrefix) != std::string::npos;
   };
-  return (IsForPeople(access) || access == Access::kResources) &&
+  return (IsForPeople(access) || IsResourceApi(access)) &&
          GUARD_AGAINST("service-token.never-anonymous",
                        std::ranges::any_of(request.headers(), has_token)) &&
          !admission_.tokens().NameOf(request);
@@ -85,16 +85,13 @@ std::optional<Denial> ServiceTokenGate::Confirm(Access access, Call& call, const
         request, has_expired ? ProblemCode::kInvalidToken : ProblemCode::kInvalidCredentials, why)};
   }
   call.caller.actor = token->Principal();
-  call.caller.roles = {token->role};
+  SetGrants({token->grant}, access, call.caller);
   return Authorize(access, call);
 }
 
 std::optional<Denial> ServiceTokenGate::Authorize(Access access, Call& call) const {
   const Request& request = *call.request;
-  Authorizer::Grant(call);
-  const Access for_resources = IsMutation(request) ? Access::kAdmin : Access::kRead;
-  if (std::optional<Denial> denial =
-          shared_.authorizer.Check(access == Access::kResources ? for_resources : access, call)) {
+  if (std::optional<Denial> denial = shared_.authorizer.Check(access, call)) {
     return denial;
   }
   if (GUARD_AGAINST("service-token.no-person", NeedsAPerson(access, request))) {
@@ -103,11 +100,11 @@ std::optional<Denial> ServiceTokenGate::Authorize(Access access, Call& call) con
                      {{"route", RouteLabel(request)},
                       {"method", std::string(request.method_name())},
                       {"need", "person"},
-                      {"roles", JoinTexts(call.caller.roles)}});
+                      {"roles", JoinTexts(RoleNames(call.caller))}});
     return Denial{ControlError(403, "a service token cannot do this; log in as a person"),
                   std::bind_front(&RefusalAudit::Record, &shared_.refusals, entry)};
   }
-  if (auto refusal = access == Access::kResources ? admission_.NameTenant(call) : std::nullopt) {
+  if (auto refusal = admission_.NameTenant(access, request, call.caller)) {
     return Denial{*std::move(refusal)};
   }
   return std::nullopt;

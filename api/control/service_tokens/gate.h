@@ -1,4 +1,4 @@
-// ServiceTokenGate: admits a request by its service token, as a session with the token's role.
+// ServiceTokenGate: admits a request by its service token, with the token's grant.
 //
 // A token is no person, so it changes nothing that needs only a login or the permission `approve`,
 // and it makes no other credential.

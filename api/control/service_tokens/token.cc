@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "api/common/json_path.h"
-#include "api/control/shared/roles.h"
 #include "api/dispatch/service_account.h"
 #include "api/identity/secrets.h"
 #include "engine/base/bytes.h"
@@ -28,7 +27,7 @@ bool HasLowerHexDigits(std::string_view text, std::size_t count) {
 // Returns the members that a record and a row have in common.
 JsonObject ServiceTokenFacts(const ServiceToken& token) {
   JsonObject facts{{"name", token.name},
-                   {"role", token.role},
+                   {"role", token.grant.role},
                    {"createdBy", token.created_by},
                    {"createdAt", engine::FormatTimestamp(token.created_at)}};
   const auto add_if_set = [&facts](const char* member, const std::string& text) {
@@ -69,7 +68,7 @@ ServiceTokenFault ServiceToken::FaultAt(engine::Timestamp now) const {
   if (!GUARD("service-token.expired", now < expires_at)) {
     return {"expired", "the service token has expired"};
   }
-  if (!GUARD("service-token.imported-scope", scope.empty() && IsRole(role))) {
+  if (!GUARD("service-token.imported-scope", scope.empty() && is_grant_known)) {
     return {"scope", "the service token has a scope or role that Halo cannot enforce; replace it"};
   }
   return {};
@@ -92,7 +91,14 @@ ServiceToken ServiceToken::OfRecord(const JsonFields& record) {
   const std::string global_role = record.Text("role");
   const std::string scoped_role = record.Text("scopedRole");
   if (record.fault().empty() && (global_role.empty() || scoped_role.empty())) {
-    token.role = token.scope.empty() ? global_role : scoped_role;
+    token.grant.role = token.scope.empty() ? global_role : scoped_role;
+    token.is_grant_known = token.grant.is_for_control_plane();
+  }
+  if (record.Has("grant")) {
+    const auto grant = Grant::Parse(MapAt(record.Value("grant"), ""));
+    token.is_grant_known = grant.ok() && record.fault().empty();
+    // Record would otherwise write the role of a faulty token without its limits.
+    token.grant = token.is_grant_known ? *grant : Grant();
   }
   return token;
 }
@@ -101,8 +107,12 @@ JsonObject ServiceToken::Record() const {
   JsonObject record = ServiceTokenFacts(*this);
   if (!scope.empty()) {
     record["role"] = "";
-    record["scopedRole"] = role;
+    record["scopedRole"] = grant.role;
     record["scope"] = scope;
+  } else if (is_grant_known && !grant.is_for_control_plane()) {
+    // Release 0.4.0 ignores `grant`, and refuses a token without a role.
+    record["role"] = GUARD("service-token.hidden-role", false) ? grant.role : "";
+    record["grant"] = grant.ToJson();
   }
   if (!creator_scope.empty()) {
     record["creatorScope"] = creator_scope;
@@ -130,6 +140,9 @@ std::string ServiceToken::Encode() const {
 
 JsonObject ServiceToken::Row(engine::Timestamp now) const {
   JsonObject row = ServiceTokenFacts(*this);
+  for (const auto& member : grant.ToJson()) {
+    row[member.key()] = member.value();
+  }
   row["id"] = id;
   row["principal"] = Principal();
   row["scope"] = scope;

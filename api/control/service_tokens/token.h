@@ -11,6 +11,7 @@
 #include <absl/status/statusor.h>
 
 #include "api/common/json_fields.h"
+#include "api/identity/grant.h"
 #include "engine/view.h"
 
 namespace api {
@@ -52,7 +53,8 @@ struct ServiceToken {
 
   // The record has the rest.
   std::string name;
-  std::string role;
+  Grant grant;
+  bool is_grant_known = false;  // An import or a later release can store another one.
   // Only an imported token can have these. They are kept for the way back.
   JsonObject scope;
   JsonObject creator_scope;

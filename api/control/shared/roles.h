@@ -1,4 +1,4 @@
-// Roles: what people may do.
+// Authorizer refuses and audits what the grants of a session or a service token do not allow.
 
 #pragma once
 
@@ -6,21 +6,19 @@
 #include <vector>
 
 #include "api/control/shared/refusals.h"
+#include "api/dispatch/authorization.h"
 #include "api/dispatch/counter.h"
 
 namespace api {
 
-bool IsRole(std::string_view name);
-// Returns the names of the caller's permissions.
-std::vector<std::string> PermissionNames(const Caller& caller);
+// Gives a person `roles`, and the grants of her groups in the call's policy.
+void GrantToPerson(const std::vector<std::string>& roles, Access access, Call& call);
 
 // Thread-safe; never blocks.
 class Authorizer {
  public:
   Authorizer(Host& host, RefusalAudit& refusals);
 
-  // Adds the roles of the caller's groups in the call's policy, and the permissions of all roles.
-  static void Grant(Call& call);
   // Refuses a change that comes from another origin, then a missing permission, which is audited.
   std::optional<Denial> Check(Access access, const Call& call);
 

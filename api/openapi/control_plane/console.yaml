@@ -65,6 +65,18 @@ paths:
         '403': {$ref: '#/components/responses/Error'}
         '503': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/tenants:
+    get:
+      operationId: listTenants
+      summary: List the tenants of the caller's grants and of the resources that it sees
+      responses:
+        '200':
+          description: The first 1,000 tenants, in the order of their dimensions.
+          content: {application/json: {schema: {$ref: '#/components/schemas/TenantList'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/pending-resources:
     get:
       operationId: listPendingResources
@@ -227,6 +239,21 @@ components:
         id: {type: string}
         name: {type: string}
         detail: {type: string}
+        tenancy: {$ref: '#/components/schemas/Tenancy'}
+    TenantList:
+      type: object
+      additionalProperties: false
+      required: [tenants, complete]
+      properties:
+        tenants: {type: array, items: {$ref: '#/components/schemas/TenantSummary'}}
+        complete: {type: boolean}
+    TenantSummary:
+      type: object
+      additionalProperties: false
+      required: [tenancy, total]
+      properties:
+        tenancy: {$ref: '#/components/schemas/Tenancy'}
+        total: {type: integer, description: The number of resources with exactly this tenancy.}
     Reach:
       type: object
       additionalProperties: false

@@ -28,13 +28,18 @@ components:
     Me:
       type: object
       additionalProperties: false
-      required: [id, org, groups, roles, admin, permissions, ring, variants, selfService, launchers, requestable, optInRings, features]
+      required: [id, org, groups, roles, grants, admin, permissions, ring, variants, selfService, launchers, requestable, optInRings, features]
       properties:
         id: {type: string}
         org: {type: string}
         kind: {type: string, enum: [service-account], description: Only a service token has it.}
         groups: {$ref: '#/components/schemas/Texts'}
         roles: {$ref: '#/components/schemas/Texts'}
+        grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}
+        tenantDimensions:
+          description: It is there if the server has tenants.
+          type: array
+          items: {$ref: '#/components/schemas/TenantDimension'}
         admin: {type: boolean}
         permissions: {$ref: '#/components/schemas/Texts'}
         ring: {type: string}
@@ -49,6 +54,28 @@ components:
         supportURL: {type: string}
         devInsecure: {type: boolean}
         features: {$ref: '#/components/schemas/ServerFeatures'}
+    Grant:
+      description: Without `tenant` it has all tenants, and without `kinds` all kinds.
+      type: object
+      additionalProperties: false
+      required: [role]
+      properties:
+        role: {type: string, description: An issuer's token has `client` or `system`.}
+        tenant: {$ref: '#/components/schemas/Tenancy'}
+        kinds: {$ref: '#/components/schemas/Texts'}
+        adapter: {type: string}
+    Tenancy:
+      description: The value of each dimension of a tenant.
+      type: object
+      additionalProperties: {type: string}
+    TenantDimension:
+      type: object
+      additionalProperties: false
+      required: [key, required]
+      properties:
+        key: {type: string}
+        required: {type: boolean}
+        header: {type: string}
     ServerFeatures:
       description: From `resources` on, each says whether the capability is configured or has data.
       type: object

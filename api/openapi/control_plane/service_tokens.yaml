@@ -66,7 +66,14 @@ components:
       required: [name, role]
       properties:
         name: {type: string, pattern: '^[a-z0-9][a-z0-9._-]{0,62}$'}
-        role: {type: string, enum: [viewer, operator, approver, auditor, admin]}
+        role: {type: string, enum: [viewer, operator, approver, auditor, admin, editor, adapter, flags]}
+        tenant: {$ref: '#/components/schemas/Tenancy'}
+        kinds:
+          description: These and `tenant` confine a viewer, an editor or an adapter.
+          type: array
+          minItems: 1
+          items: {type: string}
+        adapter: {type: string, description: The role `adapter` needs the name under which it reports.}
         ttl:
           description: From `1h` to --service-token-max-ttl, which is the default. `30d` is 30 days.
           type: string
@@ -88,6 +95,9 @@ components:
         principal: {type: string, description: The audit names the token so.}
         name: {type: string}
         role: {type: string}
+        tenant: {$ref: '#/components/schemas/Tenancy'}
+        kinds: {$ref: '#/components/schemas/Texts'}
+        adapter: {type: string}
         scope:
           description: It is empty, except for an imported token, which Halo then refuses.
           type: object

@@ -4,8 +4,8 @@ paths:
       operationId: undo
       summary: Take back what one actor did to resources in a span of time
       description: >-
-        Needs the permission `admin`. Tenant headers confine it to that tenant. A repeat finishes an
-        interrupted undo.
+        An admin, an editor or an issuer's token undoes what it may change. Tenant headers narrow
+        that. A repeat finishes an interrupted undo.
       parameters:
         - name: dryRun
           in: query

@@ -42,14 +42,17 @@ class AdmissionTest : public testing::Test {
   }
 
   Admission::Verdict Judge(const std::string& method, const std::vector<HeaderField>& headers,
-                           Access access = Access::kResources, const std::string& path = kPath) {
+                           std::optional<Access> access = {}, const std::string& path = kPath) {
+    const Access of_method = method == "GET" || method == "HEAD" ? Access::kResources
+                             : method == "PUT"                   ? Access::kReport
+                                                                 : Access::kEdit;
     if (authenticator_ == nullptr) {
       auto made = Authenticator::Make(options_);
       EXPECT_OK(made);
       authenticator_ = *std::move(made);
     }
     return Admission(tokens_, *authenticator_)
-        .Judge(access, *MakeRequest(method, path, headers), true);
+        .Judge(access.value_or(of_method), *MakeRequest(method, path, headers), true);
   }
   // 200 where somebody is admitted.
   int Status(const std::string& method, const std::vector<HeaderField>& headers) {

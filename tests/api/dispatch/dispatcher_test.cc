@@ -62,7 +62,7 @@ class DispatcherTest : public testing::Test {
     dispatcher_->Add(
         {{Method::kGet, kProvenRoute, Access::kAdmin,
           ProvenRead{[](const Call&, const ProvenView&) { return JsonResponse(200, "proven"); }}}});
-    dispatcher_->Add({{Method::kPost, kResource, Access::kResources, Mutate{kill}}});
+    dispatcher_->Add({{Method::kPost, kResource, Access::kEdit, Mutate{kill}}});
     dispatcher_->Add({{Method::kPost, kControl, Access::kAdmin, Mutate{kill}}});
   }
 

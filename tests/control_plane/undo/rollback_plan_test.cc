@@ -62,7 +62,8 @@ class UndoRollbackPlanTest : public testing::Test {
   const std::unique_ptr<api::Store> store_ = OpenStore(*engine_);
   const projections::Registry registry_ = projections::Registry::Stock();
   const api::SpecSchemas schemas_ = {};
-  const api::ResourceApi api_{*store_, registry_, schemas_};
+  const api::TenantOptions tenants_;
+  const api::ResourceApi api_{*store_, registry_, schemas_, tenants_};
   engine::Payload earlier_;
 };
 

@@ -1,0 +1,40 @@
+// GET /api/v1/tenants: the tenants among which a caller can choose.
+
+#include "api/common/json_fields.h"
+#include "api/control/console/handlers.h"
+#include "api/dispatch/authorization.h"
+#include "projections/resources/candidates.h"
+
+namespace api {
+
+absl::Status WriteTenants(const ConsoleCall& call, JsonWriter& json) {
+  constexpr std::size_t kMaxListed = 1000;
+  ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<projections::ResourcesImage>(call.view));
+  const projections::TenantScope& scope = call.admitted.caller.tenant;
+  std::map<projections::Tenancy, std::size_t> totals;
+  for (const projections::TenantScope::Part& part : scope.parts()) {
+    totals.emplace(part.dims, 0);
+  }
+  if (scope.is_all() && call.admitted.caller.May(Access::kRead)) {
+    for (const policy::Team& team : call.policy.identity.teams) {
+      totals.emplace(team.grant.tenant, 0);
+    }
+  }
+  for (const projections::ResourceEntry* resource : ResourcesSeenBy(scope, *resources)) {
+    ++totals[projections::TenancyOf(resource->table())];
+  }
+  std::erase_if(totals, [&call](const auto& one) {
+    return one.first.empty() ||
+           !CheckDimensions(one.first, call.host.authenticator.options().tenant).ok();
+  });
+  json.Key("complete").Bool(totals.size() <= kMaxListed).Key("tenants").BeginArray();
+  std::size_t listed = 0;
+  for (auto one = totals.begin(); one != totals.end() && listed < kMaxListed; ++one, ++listed) {
+    json.BeginObject().Key("tenancy").Value(JsonObjectOf(one->first));
+    json.Key("total").Uint(one->second).EndObject();
+  }
+  json.EndArray();
+  return absl::OkStatus();
+}
+
+}  // namespace api
