@@ -68,6 +68,7 @@ absl::Status GrantToClient(Access access, const Request& request, const JsonObje
 absl::Status NarrowByDimensionHeaders(const Request& request, const IdentityOptions& options,
                                       bool is_operator, Caller& caller) {
   // A gateway that holds an operator's token and omits a header must not expose every tenant.
+  // X-Halo-Tenant is no substitute, because the gateway may pass it on from its client.
   const bool may_be_gateway = is_operator && AnswersProblems(request) &&
                               !options.tenant.claims_enabled &&
                               options.trusted_proxies.Trust(request.remote_address());

@@ -10,7 +10,8 @@ foreach name, folders : {
   'people_cases': ['people', 'tokens', 'console_api', 'scim', 'enforcement'],
   'controller_cases': ['requests', 'commands', 'controller'],
   'data_cases': ['export', 'import', 'shadow', 'doctor'],
-  'first_use_cases': ['init', 'shell', 'cli_login', 'watch', 'resources', 'service_tokens'],
+  'first_use_cases': ['init', 'shell', 'cli_login', 'watch', 'resources', 'service_tokens',
+                      'teams'],
   'recovery_cases': ['undo', 'lost', 'retention', 'erasure', 'irreversible'],
 }
   cases = []

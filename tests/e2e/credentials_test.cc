@@ -115,7 +115,7 @@ TEST_F(CredentialsTest, TenantsComeFromClaimsAndHeadersAreIgnored) {
 TEST_F(CredentialsTest, AMissingOrMalformedTenantClaimIsForbidden) {
   ASSERT_OK(StartWithClaims());
   for (const char* claims : {R"("project":"p")", R"("org":"acme")", R"("org_id":"")",
-                             R"("org_id":"a b")", R"("org_id":"acme","project":["p"])"}) {
+                             R"("org_id":"a b")", R"("org_id":"acme","project":[7])"}) {
     EXPECT_EQ(Get(kClustersPath, Plus(SignedBy(key_, claims), "X-Org", "acme")).status, 403)
         << claims;
   }

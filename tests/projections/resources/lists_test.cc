@@ -222,6 +222,13 @@ class ListPlanTest : public testing::Test {
     }
     if (random_.Below(2) == 0) {
       scope.tenant = TenantScope::Of(rows_.AnyTenancy());
+    } else if (random_.Below(2) == 0) {
+      const KindSet kinds[] = {{}, {"Cluster"}, {"Channel", "NodePool"}};
+      std::vector<TenantScope::Part> parts(random_.Below(3) + 1);
+      for (TenantScope::Part& part : parts) {
+        part = {rows_.AnyTenancy(), kinds[random_.Below(3)], random_.Below(2) == 0};
+      }
+      scope.tenant = TenantScope::UnionOf(parts);
     }
     return scope;
   }

@@ -10,6 +10,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "projections/resources/candidates.h"
 #include "tests/projections/resources/requests.h"
 #include "tests/projections/resources/store.h"
 #include "tests/support/seeded_random.h"
@@ -56,6 +57,13 @@ class TenantScopeTest : public testing::Test {
   TestStore store_;
   std::map<std::string, std::string> ids_;
 };
+
+TEST_F(TenantScopeTest, AListOfSeveralGrantsLooksOnlyAtTheirResources) {
+  const ListScope scope{
+      .tenant = TenantScope::UnionOf({{kAcmeP1}, {kOther, {"Cluster"}}, {kAcme, {"Channel"}}})};
+  EXPECT_THAT(SeenBy(scope.tenant), UnorderedElementsAre("p1", "other"));
+  EXPECT_EQ(FindCandidates(*store_.image(), nullptr, scope, {}).size(), 2U);
+}
 
 TEST_F(TenantScopeTest, SeesWhatContainsAllOfItsDimensions) {
   EXPECT_THAT(SeenBy(TenantScope::Of(kAcme)), UnorderedElementsAre("acme", "p1", "p2"));

@@ -1,0 +1,1 @@
+cases += files('grants_test.cc')
