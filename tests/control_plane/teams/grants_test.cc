@@ -1,4 +1,4 @@
-// What the grants of tokens and of teams' members allow. tests/rights has the table of all routes.
+// What the grants of tokens and of teams' members allow.
 
 #include <absl/strings/str_format.h>
 
