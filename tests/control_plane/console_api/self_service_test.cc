@@ -57,7 +57,7 @@ TEST_P(SelfServiceCasesTest, P20AnOperatorSeesOwnRolesAndNoLauncherSetup) {
   EXPECT_EQ(
       me.At(""),
       R"({"admin":false,"features":)" + me.At("/features") +
-          ","
+          R"(,"grants":[{"role":"operator"}],)"
           R"("groups":["operators"],"id":"alice@example.com","launchers":["laptop"],)"
           R"("optInRings":[],"org":"acme","permissions":["read","operate"],"profile":{)"
           R"("defaultModel":"default","harnessDefault":{"claude-code":"default"},)"
