@@ -52,7 +52,7 @@ class LongListTest : public testing::Test {
                                              projections::AuditProjections(), {}));
     dispatcher_.emplace(router_, *store_, workers_, operators_.admission(),
                         [](const std::function<void()>& task) { task(); });
-    dispatcher_->Add(ResourceRoutes({*store_, registry_, schemas_}));
+    dispatcher_->Add(ResourceRoutes({*store_, registry_, schemas_, tenants_}));
     dispatcher_->Add({{Method::kGet, "/api/v1/killswitch", Access::kRead, ProvenRead{ShowKillList}},
                       {Method::kPost, "/api/v1/experiments/{name}/kill", Access::kOperate,
                        Mutate{std::bind_front(PrepareKill, ControlSetup(), kExperiment, true)}}});
@@ -84,6 +84,7 @@ class LongListTest : public testing::Test {
   dispatch_test::Operators operators_;
   const projections::Registry registry_ = projections::Registry::Stock();
   SpecSchemas schemas_;
+  TenantOptions tenants_;
   std::unique_ptr<Store> store_;
   Workers workers_{1, 16};
   std::optional<Dispatcher> dispatcher_;

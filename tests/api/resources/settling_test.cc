@@ -47,7 +47,7 @@ class Life {
     store_ = *std::move(store);
     dispatcher_.emplace(router_, *store_, workers_, operators_.admission(),
                         [](const std::function<void()>& task) { task(); });
-    dispatcher_->Add(ResourceRoutes({*store_, registry_, schemas_}));
+    dispatcher_->Add(ResourceRoutes({*store_, registry_, schemas_, tenants_}));
   }
   // Begins to settle, and waits until it is done. How many were written.
   std::uint64_t Settle() {
@@ -69,6 +69,7 @@ class Life {
   Router router_;
   dispatch_test::Operators operators_;
   SpecSchemas schemas_;
+  TenantOptions tenants_;
   Reconciliations reconciliations_;
   std::unique_ptr<Store> store_;
   Workers workers_{1, 16};
