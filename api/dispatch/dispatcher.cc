@@ -184,7 +184,7 @@ void Dispatcher::Add(std::vector<Route> routes) {
         route.parameters.single.push_back(kAsOf);
       }
     }
-    // Whoever may read resources has that class.
+    // Every viewer passes kResources, so a route that writes must demand more.
     ENGINE_CHECK(route.access != Access::kResources || route.method == Method::kGet);
     const auto row = rows_.emplace_back(std::make_shared<const Route>(std::move(route)));
     const auto handle = [this, row](RequestPtr request, Responder responder) {

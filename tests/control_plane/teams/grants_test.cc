@@ -1,4 +1,4 @@
-// What the grants of tokens and of teams' members allow.
+// These tests check what grants allow a token or a team's member to do.
 
 #include <absl/strings/str_format.h>
 
