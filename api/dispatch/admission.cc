@@ -64,6 +64,26 @@ absl::Status GrantToClient(Access access, const Request& request, const JsonObje
   return absl::OkStatus();
 }
 
+// A configuration may give the name X-Halo-Tenant to a header of its own, whose values have no `=`.
+bool HasTenantHeader(const Request& request, const TenantOptions& options) {
+  const auto is_same = [](std::string_view name) { return EqualsIgnoreCase(name, kTenantHeader); };
+  const auto value = request.Header(kTenantHeader);
+  return value && (value->find('=') != std::string_view::npos ||
+                   !GUARD_AGAINST("tenant.configured-header",
+                                  is_same(options.system_header) ||
+                                      std::ranges::any_of(options.dimensions, is_same,
+                                                          &TenantDimension::header)));
+}
+
+TenantOptions WithoutTenantHeader(TenantOptions options) {
+  for (TenantDimension& dimension : options.dimensions) {
+    if (EqualsIgnoreCase(dimension.header, kTenantHeader)) {
+      dimension.header.clear();
+    }
+  }
+  return options;
+}
+
 // The configured headers of a caller with grants of its own count from every address.
 absl::Status NarrowByDimensionHeaders(const Request& request, const IdentityOptions& options,
                                       bool is_operator, Caller& caller) {
@@ -72,12 +92,15 @@ absl::Status NarrowByDimensionHeaders(const Request& request, const IdentityOpti
   const bool may_be_gateway = is_operator && AnswersProblems(request) &&
                               !options.tenant.claims_enabled &&
                               options.trusted_proxies.Trust(request.remote_address());
-  if (GUARD("tenant.named-confines", !NamesTenant(request, options.tenant)) &&
+  const TenantOptions headers = !may_be_gateway && HasTenantHeader(request, options.tenant)
+                                    ? WithoutTenantHeader(options.tenant)
+                                    : options.tenant;
+  if (GUARD("tenant.named-confines", !NamesTenant(request, headers)) &&
       GUARD("tenant.operator-direct", !may_be_gateway)) {
     return absl::OkStatus();
   }
   ASSIGN_OR_RETURN(const RequestTenant named,
-                   TenantOrDenial(ResolveTenant(request, options.tenant, TrustedProxies(),
+                   TenantOrDenial(ResolveTenant(request, headers, TrustedProxies(),
                                                 /*may_be_partial=*/!caller.tenant.is_all())));
   caller.is_system = named.is_system;
   return NarrowToTenant(named.scope.parts().front().dims, options.tenant, caller);
@@ -90,7 +113,7 @@ absl::Status ApplyTenantRules(Access access, const Request& request, const Tenan
     return absl::PermissionDeniedError(
         "a system caller may report statuses but may not change resources");
   }
-  if (!IsAboutResources(access) || !request.Header(kTenantHeader)) {
+  if (!IsAboutResources(access) || !HasTenantHeader(request, options)) {
     return absl::OkStatus();
   }
   ASSIGN_OR_RETURN(

@@ -16,6 +16,7 @@
 #include "api/resources/problems.h"
 #include "api/resources/resource_mutation.h"
 #include "api/resources/rollback_plan.h"
+#include "api/resources/undo_quota.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -380,12 +381,22 @@ Response AnswerUndo(const ResourceApi& api, const Call& call) {
 }  // namespace
 
 void InstallUndo(Host& host, const ResourceApi& api) {
-  host.routes.Add(
-      {{Method::kPost,
-        "/api/v1/undo",
-        Access::kUndo,
-        Blocking{&host.Keep<Workers>(1, std::size_t{8}), std::bind_front(AnswerUndo, api)},
-        {.single = {kDryRunParameter}}}});
+  auto& quota = host.Keep<UndoQuota>();
+  const auto enter = [&quota](const Call& call) -> std::optional<Response> {
+    if (quota.Enter(call)) {
+      return std::nullopt;
+    }
+    return ControlError(503, "too many such requests are waiting").With("Retry-After", "5");
+  };
+  const auto run = [&quota, api](const Call& call) {
+    quota.Leave(call);
+    return AnswerUndo(api, call);
+  };
+  host.routes.Add({{Method::kPost,
+                    "/api/v1/undo",
+                    Access::kUndo,
+                    Blocking{&host.Keep<Workers>(1, std::size_t{256}), run, enter},
+                    {.single = {kDryRunParameter}}}});
 }
 
 }  // namespace api

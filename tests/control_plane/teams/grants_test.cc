@@ -4,6 +4,7 @@
 
 #include "api/control/service_tokens/token.h"
 #include "api/dispatch/authorization.h"
+#include "api/resources/undo_quota.h"
 #include "tests/api/http/raw_client.h"
 #include "tests/control_plane/service_tokens/fixture.h"
 #include "tests/support/token_key.h"
@@ -240,6 +241,22 @@ TEST_P(GrantsTest, AnOpenResourceApiOpensNoUndo) {
   EXPECT_THAT(Order("bot", "viewer", kOfPay).Said(), HasSubstr("400 this server has no tenants"));
 }
 
+TEST_P(GrantsTest, ADimensionsHeaderMayBeCalledXHaloTenant) {
+  flags["config"] = Write("config.yaml", R"(
+server:
+  jwt: {enabled: false}
+  tenant:
+    enabled: true
+    system_header: X-System
+    dimensions: [{header: x-halo-tenant, key: team, required: true}]
+)");
+  Start();
+  EXPECT_EQ(Total({{api::kTenantHeader, "pay"}}), "1");
+  EXPECT_EQ(a().Get(kEverything, {{api::kTenantHeader, "team=pay"}}).status, 403);
+  EXPECT_EQ(Total(With(admin_, api::kTenantHeader, "pay")), "1");
+  EXPECT_EQ(Total(With(Token("admin"), api::kTenantHeader, "team=pay")), "1");
+}
+
 TEST_P(GrantsTest, AFaultyGrantMakesNoToken) {
   for (const auto& [role, more] : HttpHeaders{{"viewer", R"(,"tenant":{})"},
                                               {"viewer", R"(,"tenant":null)"},
@@ -286,6 +303,24 @@ TEST_P(GrantsTest, AMembersConsoleHearsOnlyOfHerResources) {
   ASSERT_THAT(heard + changes.ReadPast("}"), Not(HasSubstr("resources")));
   Patch(admin_, pay_);
   EXPECT_THAT(changes.ReadPast("resources"), HasSubstr("resources"));
+}
+
+TEST(UndoQuotaTest, OneTeamLeavesPlacesForAnother) {
+  const auto call_of = [](const char* team) {
+    api::Call call{std::make_shared<api::Request>(api::RequestParts()), {}};
+    call.caller.grants = {{"editor", {{"team", team}}}};
+    return call;
+  };
+  api::UndoQuota quota;
+  std::vector<api::Call> waiting;
+  for (int i = 0; i < api::UndoQuota::kMaxWaiting; ++i) {
+    ASSERT_TRUE(quota.Enter(waiting.emplace_back(call_of("pay"))));
+  }
+  EXPECT_FALSE(quota.Enter(call_of("pay")));
+  EXPECT_TRUE(quota.Enter(call_of("web")));
+  quota.Leave(waiting.front());
+  EXPECT_TRUE(quota.Enter(call_of("pay")));
+  EXPECT_TRUE(quota.Enter(call_of("pay"))) << "a request that has ended must free its place";
 }
 
 TEST(StoredGrantTest, AConfinedTokenHasNoRoleForOlderReleases) {
