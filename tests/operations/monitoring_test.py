@@ -62,6 +62,7 @@ CASES = {
                           [{POLICY % ("x", "a"): ONE, POLICY % ("x", "b"): ONE}]),
     "HaloClockSetBack": one("halo_order_time_ahead_seconds", ["61x90"], ["60x90"]),
     "HaloRemovalPaused": one("halo_removal_paused", [once(10)], [ZERO, once(9)]),
+    "HaloServiceTokenExpiring": one("halo_service_tokens_due", [once(10)], [ZERO, once(9)]),
     "HaloCompactionBehind": one("halo_compaction_lag_seconds", ["0x59 3601x30"],
                                 ["3600x90", "0x60 9999x29"]),
     "HaloCheckpointFault": one("halo_checkpoint_faults", [once(1)], [ZERO]),

@@ -30,6 +30,7 @@ constexpr std::pair<const char*, const char*> kAreas[] = {
     {"disk", "--data-dir or --database-url-file"},
     {"server", "--server"},
     {"access", ""},
+    {"tokens", ""},
     {"clocks", "a readable store, or a --server with /metrics"},
     {"versions", "a migrated database, or a --server with /metrics"},
     {"upgrade", ""},

@@ -1,10 +1,13 @@
-// Checks a running server through its probe, its metrics and, with a token, its sinks.
+// Checks a running server through its probe, its metrics and, with a credential, its API.
 
 #include <charconv>
 #include <sstream>
 
+#include <absl/strings/str_format.h>
+
 #include "api/cli/client.h"
 #include "api/cli/doctor/checks.h"
+#include "api/cli/report.h"
 #include "api/common/json_path.h"
 #include "api/http_client/transfer.h"
 #include "engine/base/status_message.h"
@@ -122,6 +125,23 @@ void CheckSinksOfServer(const ServerFlags& server, Findings& findings) {
   }
 }
 
+// Only an admin gets the names. The metrics tell everybody else how many there are.
+void CheckTokensOfServer(const ServerFlags& server, double count, Findings& findings) {
+  const std::string advice = "Hand out a new token of the same name and grant, and revoke the old.";
+  const JsonValue summary = CallServer(server, "summary").value_or(JsonValue());
+  const JsonArray& tokens = ListAt(summary, "expiringTokens");
+  for (const JsonValue& token : tokens) {
+    findings.Warn("tokens",
+                  absl::StrFormat("service token %s (%s) ends at %s", Cell(token, "name"),
+                                  Cell(token, "id"), Cell(token, "expiresAt")),
+                  advice);
+  }
+  if (tokens.empty() && count > 0) {
+    findings.Warn("tokens", absl::StrFormat("service tokens that end within two weeks: %g", count),
+                  "An admin finds them with `halo tokens list`. " + advice);
+  }
+}
+
 }  // namespace
 
 void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& findings) {
@@ -152,9 +172,12 @@ void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& fin
   if (!probe->certificate.empty()) {
     JudgeCertificates("the certificate of " + name, probe->certificate, findings);
   }
+  Series series;
   if (const auto metrics = get("/metrics"); metrics.ok() && metrics->status == 200) {
-    JudgeMetrics(name, ParseSeries(metrics->body), findings);
+    series = ParseSeries(metrics->body);
+    JudgeMetrics(name, series, findings);
   }
+  CheckTokensOfServer({url, flags.ca_file}, series["halo_service_tokens_expiring"], findings);
   if (HasCredential({url, flags.ca_file})) {
     CheckSinksOfServer({url, flags.ca_file}, findings);
   }

@@ -4,7 +4,9 @@
 #include "api/control/console/replicas.h"
 #include "api/control/fleet/report_error.h"
 #include "api/control/governance/freeze.h"
+#include "api/control/service_tokens/expiry.h"
 #include "api/control/upgrade/status.h"
+#include "engine/base/guard.h"
 #include "projections/kill_list.h"
 #include "projections/people/requests.h"
 #include "projections/recovery.h"
@@ -95,6 +97,20 @@ void WriteLossesOfSummary(const ConsoleCall& call, JsonWriter& json) {
   }
 }
 
+// The rest of the summary is still of use if the tokens cannot be read.
+void WriteExpiringTokens(const ConsoleCall& call, JsonWriter& json) {
+  auto tokens = ServiceTokensIn(call.view);
+  if (!tokens.ok()) {
+    return;
+  }
+  json.Key("expiringTokens").BeginArray();
+  for (const ServiceToken& token : ExpiringServiceTokens(*std::move(tokens), call.now)) {
+    json.BeginObject().Key("id").String(token.id).Key("name").String(token.name);
+    json.Key("expiresAt").String(engine::FormatTimestamp(token.expires_at)).EndObject();
+  }
+  json.EndArray();
+}
+
 }  // namespace
 
 absl::Status WriteConsoleSummary(const ConsoleCall& call, JsonWriter& json) {
@@ -108,6 +124,9 @@ absl::Status WriteConsoleSummary(const ConsoleCall& call, JsonWriter& json) {
   if (call.admitted.caller.May(Access::kApprove)) {
     ASSIGN_OR_RETURN(const auto* requests, engine::ImageIn<projections::Requests>(call.view));
     WriteRequestCount(*requests, json.Key("requests"));
+  }
+  if (GUARD("summary.tokens-admin", call.admitted.caller.May(Access::kAdmin))) {
+    WriteExpiringTokens(call, json);
   }
   WriteFreezesOfSummary(call, json);
   WriteLossesOfSummary(call, json);

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/control/service_tokens/expiry.h"
 #include "api/control/service_tokens/gate.h"
 #include "api/control/service_tokens/token.h"
 #include "api/control/shared/documents.h"
@@ -243,6 +244,18 @@ ReadAnswer ListServiceTokens(const Call& call, const ProvenView& view) {
   };
 }
 
+void SampleExpiringTokens(Store& store, Samples& samples) {
+  const engine::Timestamp now = engine::SystemClock().Now();
+  const std::vector<ServiceToken> expiring = ExpiringServiceTokens(
+      ServiceTokensIn(*store.main().Last()).value_or(std::vector<ServiceToken>()), now);
+  samples.Gauge("halo_service_tokens_expiring",
+                "Service tokens that end within two weeks and have no successor.", expiring.size());
+  samples.Gauge("halo_service_tokens_due", "Expiring service tokens past half of their life.",
+                std::ranges::count_if(expiring, [now](const ServiceToken& token) {
+                  return IsDueForRenewal(token, now);
+                }));
+}
+
 }  // namespace
 
 std::vector<Flag> ServiceTokensCapability::Flags() {
@@ -268,6 +281,7 @@ void ServiceTokensCapability::Install(Host& host, const SharedParts& shared) con
       {Method::kPost, "/api/v1/service-tokens/{id}/revoke", Access::kAdmin,
        Blocking{pool(), std::bind_front(RevokeServiceToken, std::ref(host.store))}},
   });
+  host.metrics.emplace_back(std::bind_front(SampleExpiringTokens, std::ref(host.store)));
 }
 
 }  // namespace api

@@ -165,6 +165,19 @@ components:
         requests: {$ref: '#/components/schemas/RequestSummary'}
         freezes: {type: array, items: {$ref: '#/components/schemas/FreezeSummary'}}
         upgradeUnfinished: {type: boolean, description: It is there until `halo upgrade finish`.}
+        expiringTokens:
+          description: >-
+            Admins get the valid service tokens that end within two weeks, the soonest first.
+            A token is left out if one of the same name and grant ends later.
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [id, name, expiresAt]
+            properties:
+              id: {type: string}
+              name: {type: string}
+              expiresAt: {type: string, format: date-time}
         lostHistory:
           description: It is there once the store has lost history. `denials` and `at` are of the last loss.
           type: object

@@ -110,6 +110,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} doubts the clock and removes nothing by age.'
           runbook_url: docs/operations.md#haloremovalpaused
+      - alert: HaloServiceTokenExpiring
+        expr: 'max by (job) (halo_service_tokens_due{job=~".+"}) > 0'
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A service token ends within two weeks and has no successor.'
+          runbook_url: docs/operations.md#haloservicetokenexpiring
       - alert: HaloCompactionBehind
         expr: 'max by (job, stream) (halo_compaction_lag_seconds{job=~".+"}) > 3600'
         for: 30m
