@@ -40,5 +40,6 @@ void AddToggleKill(Command& toggle);
 void PrintRequests(const JsonValue& requests, std::ostream& out);
 void PrintRevocations(const JsonValue& result, std::ostream& out);
 void PrintUser(const JsonValue& user, std::ostream& out);
+absl::Status ShowOwnGrants(const ServerFlags& server, Format format, std::ostream& out);
 
 }  // namespace api::cli

@@ -141,7 +141,16 @@ absl::StatusOr<JsonValue> AssignmentOfUser(const UserFlags& flags) {
   });
 }
 
-absl::Status Whoami(const UserFlags& flags, Format format, std::ostream& out) {
+struct WhoamiFlags : UserFlags {
+  bool has_user = false;
+};
+
+absl::Status Whoami(const WhoamiFlags& flags, Format format, std::ostream& out) {
+  if (!flags.has_user) {
+    return flags.has_directory || !flags.groups.empty()
+               ? absl::InvalidArgumentError("--user is required with --policy-dir or --groups")
+               : ShowOwnGrants(flags.server, format, out);
+  }
   ASSIGN_OR_RETURN(const JsonValue answer, AssignmentOfUser(flags));
   if (format == Format::kJson) {
     PrintJsonLine(answer, out);
@@ -215,9 +224,11 @@ void AddPolicyCommands(Command& halo) {
   compile.Add("DIR,--policy-dir", &compile.Bind(PolicyCompile).directory,
               "the policy directory (.)");
   AddPolicyReference(policy);
-  Command& whoami = halo.AddCommand("whoami", "show a user's ring and variants",
+  Command& whoami = halo.AddCommand("whoami", "show your grants, or a user's ring and variants",
                                     "halo whoami --policy-dir ./policy --user alice@example.com");
-  AddUserFlags(whoami, BindEither(whoami, Whoami));
+  WhoamiFlags& who = BindEither(whoami, Whoami);
+  AddUserFlags(whoami, who);
+  whoami.Find("--user").rules = {.is_given = &who.has_user};
 }
 
 }  // namespace api::cli

@@ -2,6 +2,7 @@
 
 #include <iostream>
 
+#include "api/cli/grants.h"
 #include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
@@ -36,6 +37,21 @@ void PrintMe(const JsonValue& me, std::ostream& out) {
   PrintList(ListAt(me, "variants"),
             {{"EXPERIMENT", "experiment"}, {"STATUS", "status"}, {"VARIANT", "variant"}},
             "no experiments", out << "\n");
+}
+
+void PrintOwnGrants(const JsonValue& me, std::ostream& out) {
+  TableRows rows;
+  rows.push_back({"user", Cell(me, "id")});
+  if (!ListAt(me, "groups").empty()) {
+    rows.push_back({"groups", Cell(me, "groups")});
+  }
+  for (const Grant& grant : GrantsOfCaller(me)) {
+    rows.push_back({"grant", Printable(grant.ToString())});
+  }
+  if (ListAt(me, "grants").empty()) {
+    rows.push_back({"grant", std::string("none")});
+  }
+  PrintTable(std::move(rows), out);
 }
 
 void PrintCatalog(const JsonValue& catalog, std::ostream& out) {
@@ -90,6 +106,20 @@ absl::Status ConsoleLink(const ServerFlags& flags, Format format, std::ostream& 
 }
 
 }  // namespace
+
+absl::Status ShowOwnGrants(const ServerFlags& server, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const JsonValue me, HavingMember("id", CallServer(server, "me")));
+  JsonArray grants = ListAt(me, "grants");
+  // Release 0.4.0 has only roles.
+  if (grants.empty()) {
+    for (const std::string& role : NamesAt(me, "roles")) {
+      grants.emplace_back(Grant{role}.ToJson());
+    }
+  }
+  return PrintResult(
+      JsonObject{{"id", TextAt(me, "id")}, {"groups", ListAt(me, "groups")}, {"grants", grants}},
+      format, out, PrintOwnGrants);
+}
 
 void AddSelfServiceCommands(Command& halo) {
   const auto add = [&halo](const std::string& name, const char* what,

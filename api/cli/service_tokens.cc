@@ -4,9 +4,11 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/cli/grants.h"
 #include "api/cli/nouns.h"
 #include "api/cli/report.h"
 #include "api/cli/terminal.h"
+#include "api/common/json_fields.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/control/service_tokens/token.h"
@@ -22,6 +24,11 @@ struct ServiceTokenFlags {
   ServerFlags server;
   std::string name;
   std::string role;
+  std::vector<std::string> tenant;
+  bool has_tenant = false;
+  std::vector<std::string> kinds;
+  bool has_kinds = false;
+  std::string adapter;
   std::string ttl = "max";
   std::string owner;
   std::string description;
@@ -50,8 +57,10 @@ void PrintServiceTokens(const JsonValue& result, std::ostream& out) {
   JsonArray tokens = ListAt(result, "tokens");
   for (JsonValue& token : tokens) {
     const char* state = ServiceTokenState(token);
+    const std::string grant = GrantIn(token).ToString();
     if (JsonObject* row = token.if_object()) {
       (*row)["state"] = state;
+      (*row)["role"] = grant;
     }
   }
   PrintList(tokens,
@@ -69,7 +78,8 @@ void PrintNewServiceToken(const JsonValue& result, std::ostream& out) {
   out << Printable(TextAt(result, "token")) << "\n" << std::flush;
   const JsonValue& row = ValueAt(result, "serviceToken");
   std::cerr << "service token " << Cell(row, "name") << " (" << Cell(row, "id") << ") has the role "
-            << Cell(row, "role") << " until " << Printable(TextAt(row, "expiresAt").substr(0, 19))
+            << Printable(GrantIn(row).ToString()) << " until "
+            << Printable(TextAt(row, "expiresAt").substr(0, 19))
             << "Z; store it now, because it is not shown again\n";
 }
 
@@ -134,18 +144,65 @@ absl::Status ServiceTokensList(const ServiceTokenFlags& flags, Format format, st
   return PrintResult(CallServiceTokens(flags.server, "tokens"), format, out, PrintServiceTokens);
 }
 
+// An unset variable in a script gives an empty flag, which must not lift the limit.
+absl::StatusOr<Grant> GrantOfTokenFlags(const ServiceTokenFlags& flags) {
+  JsonObject members;
+  members["role"] = flags.role;
+  if (flags.has_tenant) {
+    ASSIGN_OR_RETURN(const auto tenant, ParseTenancyText(JoinTexts(flags.tenant, ","), "--tenant"));
+    members["tenant"] = JsonObjectOf(tenant);
+  }
+  if (flags.has_kinds) {
+    members["kinds"] = JsonArray(flags.kinds.begin(), flags.kinds.end());
+  }
+  if (flags.adapter.empty() == (flags.role == "adapter")) {
+    return absl::InvalidArgumentError("--role adapter and --adapter NAME need each other");
+  }
+  if (!flags.adapter.empty()) {
+    members["adapter"] = flags.adapter;
+  }
+  return Grant::Parse(members);
+}
+
+absl::StatusOr<JsonValue> RevokeTokenById(const ServerFlags& server, const std::string& id,
+                                          const std::string& reason) {
+  return HavingMember("revoked", CallServer(server, "service-tokens/" + id + "/revoke",
+                                            CanonicalJson(JsonObject{{"reason", reason}})));
+}
+
+// The secret of a token with another grant is never shown, even if its revocation fails.
+absl::Status CheckNewTokenHas(const Grant& grant, const JsonValue& row, const ServerFlags& server) {
+  if (GUARD("cli.token-confined", grant.is_for_control_plane() || GrantIn(row) == grant)) {
+    return absl::OkStatus();
+  }
+  const bool is_revoked =
+      RevokeTokenById(server, PercentEncode(TextAt(row, "id")), "it lacks its limits").ok();
+  return absl::FailedPreconditionError(
+      absl::StrFormat("the server ignored the limits of the token %s, %s; upgrade halo-server",
+                      Cell(row, "id"), is_revoked ? "which is now revoked" : "so revoke it"));
+}
+
 absl::Status ServiceTokensCreate(const ServiceTokenFlags& flags, Format format, std::ostream& out) {
   // An unset variable in a script must not give the longest life.
   if (flags.ttl.empty()) {
     return absl::InvalidArgumentError("--ttl must be a duration such as 12h or 30d");
   }
-  const JsonObject body{{"name", flags.name},
-                        {"role", flags.role},
-                        {"ttl", flags.ttl == "max" ? std::string() : flags.ttl},
-                        {"owner", flags.owner},
-                        {"description", flags.description}};
-  return PrintResult(CallServiceTokens(flags.server, "token", CanonicalJson(body)), format, out,
-                     PrintNewServiceToken);
+  ASSIGN_OR_RETURN(const Grant grant, GrantOfTokenFlags(flags));
+  JsonObject body = grant.ToJson();
+  body["name"] = flags.name;
+  body["ttl"] = flags.ttl == "max" ? std::string() : flags.ttl;
+  body["owner"] = flags.owner;
+  body["description"] = flags.description;
+  const auto made = CallServiceTokens(flags.server, "token", CanonicalJson(body));
+  if (IsRefusalWith(made.status(), 400) && !grant.is_for_control_plane()) {
+    if (const auto me = CallServer(flags.server, "me"); me.ok() && GrantsOfCaller(*me).empty()) {
+      return absl::FailedPreconditionError("the server is too old for the grant " +
+                                           grant.ToString() + "; upgrade halo-server");
+    }
+  }
+  RETURN_IF_ERROR(made.status());
+  RETURN_IF_ERROR(CheckNewTokenHas(grant, ValueAt(*made, "serviceToken"), flags.server));
+  return PrintResult(made, format, out, PrintNewServiceToken);
 }
 
 absl::Status ServiceTokensRevoke(const ServiceTokenFlags& flags, Format format, std::ostream& out) {
@@ -153,24 +210,29 @@ absl::Status ServiceTokensRevoke(const ServiceTokenFlags& flags, Format format, 
     return absl::InvalidArgumentError("--reason must not be empty");
   }
   ASSIGN_OR_RETURN(const std::string id, ResolveServiceToken(flags));
-  const auto answer = CallServer(flags.server, "service-tokens/" + id + "/revoke",
-                                 CanonicalJson(JsonObject{{"reason", flags.reason}}));
-  return PrintResult(HavingMember("revoked", answer), format, out, PrintServiceTokenEnd);
+  return PrintResult(RevokeTokenById(flags.server, id, flags.reason), format, out,
+                     PrintServiceTokenEnd);
 }
 
 }  // namespace
 
 void AddServiceTokenCommands(Command& halo) {
   Command& tokens = halo.AddCommand("tokens", "create, list or revoke tokens for scripts",
-                                    "halo tokens create dashboard --role viewer");
+                                    "halo tokens create shop --role flags");
   auto& flags = tokens.Bind(ServiceTokensList);
   Command& create = tokens.AddCommand("create", "create a service token and print it, once",
-                                      "halo tokens create dashboard --role viewer --ttl 30d");
+                                      "halo tokens create deploy --role editor --tenant team=pay");
   create.Bind(ServiceTokensCreate, flags);
   create.Add("NAME", &flags.name, "who uses the token, in lower case", {.required = true});
-  create.Add("--role", &flags.role,
-             "what it may do; changing or reporting on resources needs admin",
-             {.required = true, .choices = {"viewer", "operator", "approver", "auditor", "admin"}});
+  create.Add("--role", &flags.role, "what it may do; choose the least role",
+             {.required = true,
+              .choices = {"flags", "adapter", "editor", "viewer", "operator", "approver", "auditor",
+                          "admin"}});
+  create.Add("--tenant", &flags.tenant, "confine it to a tenant; repeat for more dimensions",
+             {.one_at_a_time = true, .value_name = "KEY=VALUE", .is_given = &flags.has_tenant});
+  create.Add("--kind", &flags.kinds, "confine it to resources of this kind; repeat for more",
+             {.one_at_a_time = true, .is_given = &flags.has_kinds});
+  create.Add("--adapter", &flags.adapter, "the name under which the role adapter reports");
   create.Add("--ttl", &flags.ttl, "its life, such as 12h or 30d, or the longest allowed (max)");
   create.Add("--owner", &flags.owner, "the team or person to ask about it");
   create.Add("--description", &flags.description, "what it is for");

@@ -97,6 +97,12 @@ absl::Status TakeSettingsForDoctor(DoctorFlags& flags) {
     if (const auto config = ReadServeConfig(settings); !config.ok()) {
       flags.config.doubts.push_back("a server would not start: " +
                                     engine::MessageOf(config.status()));
+    } else {
+      GrantTargets targets{config->server.identity.tenant, {}};
+      for (const projections::EntityDescriptor& entity : config->server.registry.entities()) {
+        targets.kinds.insert(entity.kind);
+      }
+      flags.config.grant_targets = std::move(targets);
     }
   }
   return absl::OkStatus();

@@ -55,7 +55,7 @@ class RecoveryTest(unittest.TestCase):
     def test_a_script_is_undone_but_for_what_others_changed_since(self):
         machine = self.machine
         machine.configure()
-        token = machine.run("halo tokens create deploy --role admin --ttl 1d").strip()
+        token = machine.run("halo tokens create deploy --role editor --ttl 1d").strip()
         hrefs = {name: machine.call(CHANNELS, {"kind": "Channel", "name": name, "spec": {"n": 1}})
                  ["href"] for name in ("earlier", "changed", "deleted", "mended")}
         self.send("PATCH", hrefs["earlier"], {"spec": {"n": 2}}, token)

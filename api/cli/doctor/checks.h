@@ -28,6 +28,8 @@ struct Findings {
   std::vector<Finding> all;
   std::map<std::string, std::string> policy_digests;  // The keys are URLs and directories.
   bool has_mirror = false;                            // A server has --mirror-url-file.
+  std::map<std::string, GrantTargets> grant_targets;  // The keys are servers.
+  std::set<std::string> versions;                     // Live replicas have these.
 };
 
 // database.cc: it returns whether the journal can be read, and whether servers run on it.
@@ -60,6 +62,14 @@ void JudgeMirrorLag(const std::string& name, double seconds, Findings& findings)
 
 // files.cc
 void CheckFiles(const DoctorFlags& flags, Findings& findings);
+
+// teams.cc. Call CheckTeamsOfPolicy after the checks of the store and the servers.
+void CheckTeamsOfServer(const std::string& name, const ServerFlags& server, Findings& findings);
+void CheckTeamsOfPolicy(const policy::Policy& policy, const DoctorConfig& config,
+                        Findings& findings);
+bool RefusesTeams(const std::string& version);
+inline constexpr char kWhenToAddTeams[] =
+    "Add identity.teams only after the last replica of 0.4.0 or older has gone.";
 
 // forge.cc
 void CheckForges(const DoctorFlags& flags, Findings& findings);

@@ -36,6 +36,7 @@ constexpr std::pair<const char*, const char*> kAreas[] = {
     {"upgrade", ""},
     {"certificates", "--cert-file, or --server with an https URL"},
     {"policy", "--policy-dir, or a --server that has a policy"},
+    {"teams", ""},
     {"portal", ""},
     {"forge", ""},
     {"login", "--policy-dir with identity.issuer"},

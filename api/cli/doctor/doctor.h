@@ -3,15 +3,24 @@
 #pragma once
 
 #include "api/cli/command.h"
+#include "api/identity/options.h"
 #include "api/policy/proposals/forge_settings.h"
+#include "projections/resources/tenant_scope.h"
 
 namespace api::cli {
+
+// A grant can name these on a server.
+struct GrantTargets {
+  TenantOptions tenants;
+  projections::KindSet kinds;
+};
 
 // api/main reads the server's settings and fills this in.
 struct DoctorConfig {
   std::string path;                 // It names the configuration file, if there is one.
   absl::Status refusal;             // No server would start with that file.
   std::vector<std::string> doubts;  // They hold unless the server's flags or variables differ.
+  std::optional<GrantTargets> grant_targets;
 };
 
 struct DoctorFlags {

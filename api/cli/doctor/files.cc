@@ -33,9 +33,10 @@ std::optional<Portal> CheckPortalFile(const std::string& path, Findings& finding
   return *std::move(portal);
 }
 
-void CheckPolicyDirectory(const std::string& directory, const std::optional<Portal>& portal,
+void CheckPolicyDirectory(const DoctorFlags& flags, const std::optional<Portal>& portal,
                           Findings& findings) {
   constexpr char kAdvice[] = "Run `halo policy check` on it, and correct what that names.";
+  const std::string& directory = flags.policy_dir;
   const auto loaded = LoadAccepted(directory);
   if (!loaded.ok()) {
     findings.Fail("policy", "a server would refuse the policy in " + directory, kAdvice);
@@ -52,6 +53,7 @@ void CheckPolicyDirectory(const std::string& directory, const std::optional<Port
     JudgeUnenforced(section.path, findings);
   }
   findings.Ok("policy", "the policy in " + directory + " is valid");
+  CheckTeamsOfPolicy(**loaded, flags.config, findings);
   CheckLogin(**loaded, portal ? &*portal : nullptr, findings);
   CheckWorkloadIssuers(**loaded, portal.value_or(Portal()), findings);
   CheckReleases(**loaded, portal.value_or(Portal()), findings);
@@ -82,7 +84,7 @@ void CheckFiles(const DoctorFlags& flags, Findings& findings) {
   const std::optional<Portal> portal =
       flags.portal_config.empty() ? std::nullopt : CheckPortalFile(flags.portal_config, findings);
   if (!flags.policy_dir.empty()) {
-    CheckPolicyDirectory(flags.policy_dir, portal, findings);
+    CheckPolicyDirectory(flags, portal, findings);
   }
   if (!flags.audit_config.empty()) {
     CheckAuditConfig(flags.audit_config, findings);

@@ -180,6 +180,7 @@ void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& fin
   CheckTokensOfServer({url, flags.ca_file}, series["halo_service_tokens_expiring"], findings);
   if (HasCredential({url, flags.ca_file})) {
     CheckSinksOfServer({url, flags.ca_file}, findings);
+    CheckTeamsOfServer(name, {url, flags.ca_file}, findings);
   }
 }
 

@@ -190,7 +190,8 @@ JsonArray NextCommands(const std::string& typed, const Setup& setup) {
 void PrintInstallation(const JsonValue& result, std::ostream& out) {
   out << "Halo is set up in " << Printable(TextAt(result, "directory")) << ".\n\n"
       << "  halo.yaml     has the server's settings, and names its keys and tokens\n"
-      << "  admin-tokens  has the operator's token, which may do everything\n"
+      << "  admin-tokens  has the operator's token, which may do everything; give each\n"
+      << "                program the least role instead, with `halo tokens create`\n"
       << "  policy/       has an example policy and no secret, so it can go into git\n";
   for (const char* list : {"warnings", "notes"}) {
     for (const std::string& line : NamesAt(result, list)) {

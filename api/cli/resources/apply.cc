@@ -10,6 +10,7 @@
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/differences.h"
 #include "api/cli/resources/plan.h"
+#include "api/cli/resources/tenant_checks.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "engine/base/guard.h"
@@ -34,7 +35,8 @@ absl::StatusOr<Reply> Create(ResourceClient& client, const Node& node, JsonObjec
   body["name"] = node.name;
   const std::string above =
       node.owner == nullptr ? "" : PathOf(*node.owner->kind, node.owner->live) + "/";
-  return client.Change("POST", above + node.kind->plural, std::move(body));
+  return client.Change("POST", above + node.kind->plural, std::move(body), /*etag=*/"",
+                       node.new_tenant);
 }
 
 absl::Status CheckLinksExist(const Node& node) {
@@ -62,6 +64,11 @@ absl::StatusOr<const char*> Write(ResourceClient& client, Plan& plan, Node& node
         return absl::PermissionDeniedError(
             "the server ignored --tenant and created it in another tenant; delete it there, and "
             "check the header's name against server.tenant");
+      }
+      if (const auto own = node.tenant(); !own.empty() && !node.new_tenant.empty() &&
+                                          !GUARD("cli.created-elsewhere", own == node.new_tenant)) {
+        return absl::PermissionDeniedError("the server ignored its tenancy and created it in " +
+                                           projections::TenancyText(own) + "; delete it there");
       }
       return "created";
     }
@@ -117,7 +124,7 @@ void PrintDifferences(const Node& node, const JsonArray& differences, Format for
                   out);
     return;
   }
-  out << node.label() << " " << result << "\n";
+  out << node.label() << TenantNote(node.tenant(), out) << " " << result << "\n";
   PrintDifferenceLines(differences, out);
 }
 
@@ -128,6 +135,7 @@ absl::StatusOr<bool> PrintAllDifferences(const ApplyFlags& flags, Format format,
   RETURN_IF_ERROR(client.Open(flags));
   Plan plan(client, Plan::Purpose::kApply);
   ASSIGN_OR_RETURN(const std::vector<Node*> nodes, plan.Make(std::move(documents)));
+  RETURN_IF_ERROR(CheckTenants(client, nodes, Access::kResources));
   bool differs = false;
   for (const Node* node : nodes) {
     const JsonArray differences = DifferencesOf(WritablePart(node->live), node->Wanted());
@@ -148,6 +156,7 @@ absl::Status Apply(const ApplyFlags& flags, Format format, std::ostream& out) {
   RETURN_IF_ERROR(client.Open(flags));
   Plan plan(client, Plan::Purpose::kApply);
   ASSIGN_OR_RETURN(const std::vector<Node*> nodes, plan.Make(std::move(documents)));
+  RETURN_IF_ERROR(CheckTenants(client, nodes, Access::kEdit));
   // A shell makes its background jobs ignore the signal.
   if (std::signal(SIGINT, SayInterrupted) == SIG_IGN) {
     std::signal(SIGINT, SIG_IGN);

@@ -7,11 +7,12 @@ namespace {
 template <class Flags>
 Flags& BindToResources(Command& command, CommandFunction<Flags> function) {
   Flags& flags = BindRemote(command, function);
-  command.Add("--tenant", &flags.tenant, "a tenant's header and its value; repeat for several",
+  command.Add("--tenant", &flags.tenant,
+              "a tenant's dimension or header, as in team=pay; repeat for several",
               {.delimiter = ',',
                .one_at_a_time = true,
                .variable = "HALO_TENANT",
-               .value_name = "HEADER=VALUE"});
+               .value_name = "KEY=VALUE"});
   return flags;
 }
 

@@ -110,6 +110,11 @@ absl::Status Delete(const DeleteFlags& flags, Format format, std::ostream& out) 
   RETURN_IF_ERROR(client.Open(connection));
   ASSIGN_OR_RETURN(const std::vector<Doomed> all,
                    (flags.files.empty() ? DoomedByName : DoomedByFiles)(client, flags));
+  // The server would refuse --force only after the deletion has begun.
+  if (flags.forces && !all.empty() &&
+      GUARD_AGAINST("cli.force-granted", client.LacksRight(Access::kForceDelete, *all[0].kind))) {
+    return absl::PermissionDeniedError("your grants do not allow --force, so nothing was deleted");
+  }
   Progress progress("deleting", all.size());
   std::size_t deleted = 0;
   for (std::size_t i = 0; i < all.size(); ++i) {

@@ -123,6 +123,14 @@ std::string Node::label() const {
   return Printable(engine::LowerCase(kind->kind) + "/" + path);
 }
 
+projections::Tenancy Node::tenant() const {
+  return TenancyAt(live.is_null() && document != nullptr ? document->value : live, "tenancy");
+}
+
+bool AreCompatible(const projections::Tenancy& one, const projections::Tenancy& other) {
+  return projections::MergeTenancies(one, other).has_value();
+}
+
 projections::RequestedReferences Node::WantedReferences() const {
   projections::RequestedReferences wanted;
   for (const auto& [type, target] : references) {
@@ -216,7 +224,8 @@ absl::Status Plan::AddKind(const Kind& kind, const std::vector<const Document*>&
     nodes.push_back(&node);
     if (!IsDeleting(value)) {
       if (!kind.is_root()) {
-        const auto owner = Resolve(kind.parent_kind, ValueAt(value, "owner_references"));
+        const auto owner =
+            Resolve(kind.parent_kind, ValueAt(value, "owner_references"), node.tenant());
         RETURN_IF_ERROR(AtField(*node.document, "owner_references", owner.status()));
         node.owner = *owner;
       }
@@ -313,7 +322,7 @@ absl::StatusOr<JsonValue> Plan::Choose(const std::vector<const JsonValue*>& foun
 
 absl::Status Plan::Register(Node& node) {
   if (!IsDeleting(node.document->value)) {
-    // A new resource gets the tenant of the request, whatever its document says.
+    // An older server gives a new resource the tenant of the headers, whatever its document says.
     if (purpose_ == Purpose::kApply && node.live.is_null() && client_.named_dimensions() > 0 &&
         MapAt(node.document->value, "tenancy").size() > client_.named_dimensions()) {
       return node.document->Refuse("tenancy",
@@ -321,7 +330,10 @@ absl::Status Plan::Register(Node& node) {
     }
     std::vector<Node*>& namesakes = by_name_[{node.kind, node.owner, node.name}];
     for (const Node* other : namesakes) {
-      if (GUARD_AGAINST("cli.resource-twice", other->id() == node.id())) {
+      const bool are_apart = node.owner == nullptr && !node.tenant().empty() &&
+                             !other->tenant().empty() && node.tenant() != other->tenant() &&
+                             TenantOptionsIn(client_.Me()).enabled;
+      if (GUARD_AGAINST("cli.resource-twice", other->id() == node.id() && !are_apart)) {
         return node.document->Refuse(
             "", absl::StrFormat("%s is described twice; the first is at %s:%d", node.label(),
                                 other->document->file, other->document->line));
@@ -365,7 +377,8 @@ absl::Status Plan::AddReferences(Node& node) {
                                                            node.kind->kind, Printable(name)));
     }
     for (const JsonValue& link : type.value().get_array()) {
-      const absl::StatusOr<Node*> target = Resolve(known->target_kind, link);
+      const absl::StatusOr<Node*> target =
+          Resolve(known->target_kind, link, TenancyAt(document.value, "tenancy"));
       RETURN_IF_ERROR(AtField(document, "references", target.status()));
       node.references.emplace_back(name, *target);
     }
@@ -374,8 +387,10 @@ absl::Status Plan::AddReferences(Node& node) {
                      projections::CheckReferences(node.WantedReferences(), *node.kind));
 }
 
-// A name wins over an id, which means nothing on another server.
-absl::StatusOr<Node*> Plan::Resolve(const std::string& kind_name, const JsonValue& link) {
+// A name wins over an id, which means nothing on another server. Among namesakes, those of `tenant`
+// win.
+absl::StatusOr<Node*> Plan::Resolve(const std::string& kind_name, const JsonValue& link,
+                                    const projections::Tenancy& tenant) {
   ASSIGN_OR_RETURN(const Kind* kind, client_.FindKind(kind_name));
   const JsonValue& above = ValueAt(link, "owner_references");
   if (client_.FindKind(TextOr(link, "kind", kind_name)).value_or(nullptr) != kind ||
@@ -386,14 +401,17 @@ absl::StatusOr<Node*> Plan::Resolve(const std::string& kind_name, const JsonValu
   const std::string name = TextAt(link, "name");
   Node* owner = nullptr;
   if (!above.is_null()) {
-    ASSIGN_OR_RETURN(owner, Resolve(kind->parent_kind, above));
+    ASSIGN_OR_RETURN(owner, Resolve(kind->parent_kind, above, tenant));
   }
   if (Node* same = by_document_id_[id]; same != nullptr && same->kind == kind &&
                                         (name.empty() || name == same->name) &&
                                         (owner == nullptr || owner == same->owner)) {
     return same;
   }
-  const std::vector<Node*>& described = by_name_[{kind, owner, name}];
+  std::vector<Node*> described = by_name_[{kind, owner, name}];
+  std::erase_if(described, [&tenant](const Node* other) {
+    return !GUARD("cli.link-tenant", AreCompatible(other->tenant(), tenant));
+  });
   if (described.size() == 1) {
     return described.front();
   }
@@ -402,14 +420,15 @@ absl::StatusOr<Node*> Plan::Resolve(const std::string& kind_name, const JsonValu
         "both %s and %s have this name; add the `id` or the `owner_references` of one",
         described[0]->label(), described[1]->label()));
   }
-  Node*& known = by_link_[{kind, owner, name, id}];
+  Node*& known = by_link_[{kind, owner, name, id, tenant}];
   if (known == nullptr) {
-    ASSIGN_OR_RETURN(known, ResolveOnServer(*kind, owner, link));
+    ASSIGN_OR_RETURN(known, ResolveOnServer(*kind, owner, link, tenant));
   }
   return known;
 }
 
-absl::StatusOr<Node*> Plan::ResolveOnServer(const Kind& kind, Node* owner, const JsonValue& link) {
+absl::StatusOr<Node*> Plan::ResolveOnServer(const Kind& kind, Node* owner, const JsonValue& link,
+                                            const projections::Tenancy& tenant) {
   const std::string name = TextAt(link, "name");
   const std::string typed = TextOr(link, "name", TextAt(link, "id"));
   const std::string search =
@@ -421,7 +440,17 @@ absl::StatusOr<Node*> Plan::ResolveOnServer(const Kind& kind, Node* owner, const
   for (const JsonValue& item : found.items) {
     items.push_back(&item);
   }
+  const auto is_foreign = [&](const JsonValue* item) {
+    return !AreCompatible(TenancyAt(*item, "tenancy"), tenant) &&
+           TextAt(*item, "id") != TextAt(link, "id");
+  };
+  if (!std::ranges::all_of(items, is_foreign)) {
+    std::erase_if(items, is_foreign);
+  }
   ASSIGN_OR_RETURN(JsonValue live, Choose(items, link));
+  if (live.is_null() && client_.LacksRight(Access::kResources, kind)) {
+    ASSIGN_OR_RETURN(live, UnreadableResource(kind, TextAt(link, "id")));
+  }
   if (live.is_null() && purpose_ == Purpose::kApply) {
     return absl::NotFoundError(
         absl::StrFormat("there is no %s \"%s\" in the input or on the server%s", kind.kind,
@@ -432,7 +461,7 @@ absl::StatusOr<Node*> Plan::ResolveOnServer(const Kind& kind, Node* owner, const
   }
   Node*& node = by_live_id_[TextAt(live, "id")];
   if (node == nullptr) {
-    node = &nodes_.emplace_back(Node{&kind, TextAt(live, "name"), owner});
+    node = &nodes_.emplace_back(Node{&kind, TextOr(live, "name", typed), owner});
     node->live = std::move(live);
   }
   return node;

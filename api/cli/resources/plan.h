@@ -17,6 +17,8 @@ struct Node {
   // The id is empty while the resource does not exist.
   std::string id() const;
   std::string label() const;
+  // Returns the resource's tenancy, or its document's while it does not exist.
+  projections::Tenancy tenant() const;
   // Returns the spec, labels and references that the document asks for, as a PATCH sends them.
   JsonObject Wanted() const;
   // A target that does not exist yet has its label for an id.
@@ -28,7 +30,11 @@ struct Node {
   const Document* document = nullptr;  // It is null if the resource is only linked to.
   JsonValue live = {};                 // It is null if the resource does not exist.
   std::vector<std::pair<std::string, Node*>> references = {};
+  projections::Tenancy new_tenant = {};  // A create names it; see CheckTenants.
 };
+
+// Whether no dimension has different values in the two.
+bool AreCompatible(const projections::Tenancy& one, const projections::Tenancy& other);
 
 // Returns that part of a resource in the form of Node::Wanted.
 JsonObject WritablePart(const JsonValue& resource);
@@ -54,8 +60,10 @@ class Plan {
   absl::Status Check(const Kind& kind, const Document& document) const;
   absl::Status Register(Node& node);
   absl::Status AddReferences(Node& node);
-  absl::StatusOr<Node*> Resolve(const std::string& kind_name, const JsonValue& link);
-  absl::StatusOr<Node*> ResolveOnServer(const Kind& kind, Node* owner, const JsonValue& link);
+  absl::StatusOr<Node*> Resolve(const std::string& kind_name, const JsonValue& link,
+                                const projections::Tenancy& tenant);
+  absl::StatusOr<Node*> ResolveOnServer(const Kind& kind, Node* owner, const JsonValue& link,
+                                        const projections::Tenancy& tenant);
   absl::StatusOr<JsonValue> Choose(const std::vector<const JsonValue*>& found,
                                    const JsonValue& wanted);
 
@@ -68,7 +76,9 @@ class Plan {
   std::map<std::string, Node*> by_live_id_;
   // A child is here twice: with its owner, and with null for links that name no owner.
   std::map<std::tuple<const Kind*, const Node*, std::string>, std::vector<Node*>> by_name_;
-  std::map<std::tuple<const Kind*, const Node*, std::string, std::string>, Node*> by_link_;
+  std::map<std::tuple<const Kind*, const Node*, std::string, std::string, projections::Tenancy>,
+           Node*>
+      by_link_;
 };
 
 }  // namespace api::cli::resources

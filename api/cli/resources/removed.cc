@@ -19,7 +19,7 @@ absl::StatusOr<std::string> IdOfOwner(ResourceClient& client, const Kind& kind,
     return absl::InvalidArgumentError(absl::StrFormat("a %s has no owner", kind.kind));
   }
   ASSIGN_OR_RETURN(const Kind* above, client.FindKind(kind.parent_kind));
-  const auto found = FindTargets(client, {above, {typed}, "", ""}, {.takes_prefix = false});
+  const auto found = FindOwner(client, *above, typed, {.takes_prefix = false});
   if (absl::IsNotFound(found.status())) {
     ASSIGN_OR_RETURN(const JsonValue removed, FindDeleted(client, *above, typed));
     if (!removed.is_null()) {
@@ -27,7 +27,7 @@ absl::StatusOr<std::string> IdOfOwner(ResourceClient& client, const Kind& kind,
     }
   }
   RETURN_IF_ERROR(found.status());
-  return TextAt(found->front(), "id");
+  return TextAt(*found, "id");
 }
 
 absl::Status AddRemoved(ResourceClient& client, const std::string& query, Deleted& deleted) {

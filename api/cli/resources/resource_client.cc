@@ -10,6 +10,7 @@
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
+#include "api/dispatch/authorization.h"
 #include "api/dispatch/intent.h"
 #include "api/http_client/rate_limit.h"
 #include "engine/base/bytes.h"
@@ -58,16 +59,20 @@ std::string WordsOfRefusal(int status, const JsonValue& body) {
       4000));
 }
 
+const JsonValue& FieldsOfCreate(const JsonValue& document, const JsonValue& operations) {
+  const std::string ref =
+      TextAt(operations, "post.requestBody.content.application/json.schema.$ref");
+  const JsonValue* create =
+      MapAt(document, "components.schemas").if_contains(ref.substr(ref.rfind('/') + 1));
+  return ValueAt(create == nullptr ? operations : *create, "properties");
+}
+
 // Reads a kind from the operations of its collection in the server's OpenAPI document.
 Kind KindIn(const JsonValue& document, std::string_view plural, const JsonValue& operations) {
   Kind kind;
   kind.plural = plural;
   kind.kind = JoinTexts(NamesAt(operations, "post.tags"));
-  const std::string ref =
-      TextAt(operations, "post.requestBody.content.application/json.schema.$ref");
-  const JsonValue* create =
-      MapAt(document, "components.schemas").if_contains(ref.substr(ref.rfind('/') + 1));
-  const JsonValue& fields = ValueAt(create == nullptr ? operations : *create, "properties");
+  const JsonValue& fields = FieldsOfCreate(document, operations);
   kind.name_min_len = static_cast<int>(NumberAt(fields, "name.minLength"));
   kind.name_max_len = static_cast<int>(NumberAt(fields, "name.maxLength"));
   for (const auto& type : MapAt(fields, "references.properties")) {
@@ -99,6 +104,25 @@ std::vector<Kind> KindsIn(const JsonValue& document) {
     }
   }
   return kinds;
+}
+
+// Only a server with grants takes a `tenancy` in a create.
+bool DescribesGrants(const JsonValue& document) {
+  return std::ranges::any_of(MapAt(document, "paths"), [&document](const auto& path) {
+    return !ValueAt(FieldsOfCreate(document, path.value()), "tenancy").is_null();
+  });
+}
+
+bool HasHeader(const TransferRequest& request, std::string_view name) {
+  return std::ranges::any_of(
+      request.headers, [name](const auto& header) { return EqualsIgnoreCase(header.first, name); });
+}
+
+// A name that is both a key and a configured header means the header.
+bool IsKeyOfDimension(const std::string& name, const TenantOptions& options) {
+  const auto is_header = [&name](const auto& one) { return EqualsIgnoreCase(one.header, name); };
+  return std::ranges::count(options.dimensions, name, &TenantDimension::key) > 0 &&
+         GUARD("cli.header-first", std::ranges::none_of(options.dimensions, is_header));
 }
 
 }  // namespace
@@ -133,28 +157,90 @@ absl::Status ResourceClient::Open(const ClientFlags& flags) {
   }
   RETURN_IF_ERROR(reply.status());
   kinds_ = KindsIn(reply->body);
-  return absl::OkStatus();
+  server_has_grants_ = DescribesGrants(reply->body);
+  return FindDimensions(flags.tenant);
 }
 
+// Each pair is sent as a header even if it names a key, because a gateway may read that header.
 absl::Status ResourceClient::AddTenant(const std::vector<std::string>& headers) {
   for (const std::string& header : headers) {
     const std::size_t sign = header.find('=');
     const std::string name = header.substr(0, sign);
     const std::string value = sign == std::string::npos ? "" : header.substr(sign + 1);
-    if (!GUARD("cli.tenant-header", IsWordWith(name, "-_") && IsWordWith(value, "._-"))) {
+    if (!GUARD("cli.tenant-header", IsWordWith(name, "._-") && IsWordWith(value, "._-"))) {
       return absl::InvalidArgumentError(
-          "--tenant takes a header and its value, such as X-HyperFleet-Org=acme");
+          "--tenant takes a dimension or a header, as in team=pay or X-HyperFleet-Org=acme");
     }
     base_.headers.emplace_back(name, value);
-    // The system header has this value, and a system caller sees every tenant.
-    if (value != "true") {
-      tenant_values_.emplace_back(engine::LowerCase(name.substr(name.rfind('-') + 1)), value);
-    }
   }
   return absl::OkStatus();
 }
 
+absl::Status ResourceClient::FindDimensions(const std::vector<std::string>& pairs) {
+  for (const std::string& pair : pairs) {
+    const std::string name = pair.substr(0, pair.find('='));
+    const std::string value = pair.substr(name.size() + 1);
+    if (!name.starts_with("X-") && IsKeyOfDimension(name, TenantOptionsIn(Me()))) {
+      if (!dimensions_.emplace(name, value).second) {
+        return absl::InvalidArgumentError("--tenant names the dimension " + name + " twice");
+      }
+    } else if (value != "true") {  // The system header has this value, and names no tenant.
+      tenant_values_.emplace_back(engine::LowerCase(name.substr(name.rfind('-') + 1)), value);
+    }
+  }
+  named_dimensions_ = tenant_values_.size() + dimensions_.size();
+  if (dimensions_.empty()) {
+    return absl::OkStatus();
+  }
+  std::set<std::size_t> sizes;
+  for (const Grant& grant : GrantsOfCaller(Me())) {
+    if (const auto both = projections::MergeTenancies(grant.tenant, dimensions_)) {
+      sizes.insert(both->size());
+    }
+  }
+  named_dimensions_ = std::max(named_dimensions_, sizes.empty() ? 0 : *sizes.begin());
+  AddDimensionHeaders();
+  return absl::OkStatus();
+}
+
+// An operator's token may need the dimensions' own headers. The server refuses them if a required
+// one is missing.
+void ResourceClient::AddDimensionHeaders() {
+  auto headers = base_.headers;
+  for (const TenantDimension& dimension : TenantOptionsIn(Me()).dimensions) {
+    if (HasHeader(base_, dimension.header)) {
+      continue;
+    }
+    if (dimensions_.contains(dimension.key) && !dimension.header.empty()) {
+      headers.emplace_back(dimension.header, dimensions_.at(dimension.key));
+    } else if (dimension.required) {
+      return;
+    }
+  }
+  base_.headers = std::move(headers);
+}
+
+// An older server would count an issuer's token on this route as a failed attempt.
+const JsonValue& ResourceClient::Me() {
+  if (!me_) {
+    me_ = server_has_grants_
+              ? Attempt(calls_, "GET", RequestTo("/api/v1/me")).value_or(Reply()).body
+              : JsonValue();
+  }
+  return *me_;
+}
+
+bool ResourceClient::LacksRight(Access access, const Kind& kind) {
+  const std::vector<Grant> grants = GrantsOfCaller(Me());
+  return !grants.empty() && std::ranges::none_of(grants, [&](const Grant& grant) {
+    return Allows(grant, access) && (grant.kinds.empty() || grant.kinds.contains(kind.kind));
+  });
+}
+
 bool ResourceClient::IsOfNamedTenant(const JsonValue& resource) const {
+  if (!std::ranges::includes(TenancyAt(resource, "tenancy"), dimensions_)) {
+    return false;
+  }
   const JsonObject& tenancy = MapAt(resource, "tenancy");
   return std::ranges::all_of(tenant_values_, [&tenancy](const auto& named) {
     // Only the server knows a header's dimension. If one is named like the header, no other counts.
@@ -203,6 +289,8 @@ absl::StatusOr<Reply> ResourceClient::Attempt(KeptConnection& connection, const 
     std::string words = WordsOfRefusal(answer->status, parsed.value.value_or(nullptr));
     if (answer->status == 403 && words.find("header") != std::string::npos) {
       words += " (--tenant HEADER=VALUE names a tenant)";
+    } else if (answer->status == 403 && words.find(kTenantHeader) != std::string::npos) {
+      words += " (--tenant KEY=VALUE names a tenant)";
     }
     return absl::Status(CodeOfAnswer(answer->status), words + AdviceForRefusal(server_, *answer));
   }
@@ -213,9 +301,16 @@ absl::StatusOr<Reply> ResourceClient::Attempt(KeptConnection& connection, const 
                connection.Header("X-Halo-Cursor")};
 }
 
-TransferRequest ResourceClient::RequestTo(const std::string& path) const {
+TransferRequest ResourceClient::RequestTo(const std::string& path,
+                                          const projections::Tenancy& tenant) const {
   TransferRequest request = base_;
   request.url += path;
+  projections::Tenancy named = dimensions_;
+  named.insert(tenant.begin(), tenant.end());
+  // A configuration may have given this name to the header of a dimension.
+  if (server_has_grants_ && !named.empty() && !HasHeader(request, kTenantHeader)) {
+    request.headers.emplace_back(kTenantHeader, projections::TenancyText(named));
+  }
   return request;
 }
 
@@ -237,13 +332,15 @@ absl::StatusOr<Reply> ResourceClient::Send(const char* method, const TransferReq
   return reply;
 }
 
-absl::StatusOr<Reply> ResourceClient::Get(const std::string& path) {
-  return Send("GET", RequestTo(kRoot + path));
+absl::StatusOr<Reply> ResourceClient::Get(const std::string& path,
+                                          const projections::Tenancy& tenant) {
+  return Send("GET", RequestTo(kRoot + path, tenant));
 }
 
 absl::StatusOr<Reply> ResourceClient::Change(const char* method, const std::string& path,
-                                             const JsonValue& body, const std::string& etag) {
-  TransferRequest request = RequestTo(kRoot + path);
+                                             const JsonValue& body, const std::string& etag,
+                                             const projections::Tenancy& tenant) {
+  TransferRequest request = RequestTo(kRoot + path, tenant);
   if (!reason_.empty()) {
     request.headers.emplace_back(kReasonHeader, PercentEncode(reason_));
   }
@@ -327,8 +424,7 @@ absl::StatusOr<Found> ResourceClient::ListByIds(const std::string& plural,
 
 absl::Status ResourceClient::Watch(const std::string& parameters,
                                    const KeptConnection::Reader& reader) {
-  TransferRequest request = base_;
-  request.url += "/api/v1/watch?" + parameters;
+  TransferRequest request = RequestTo("/api/v1/watch?" + parameters);
   request.timeout = kWatchTime;
   return Attempt(watches_, "GET", std::move(request), reader).status();
 }

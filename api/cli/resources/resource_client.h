@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "api/cli/client.h"
+#include "api/cli/grants.h"
+#include "api/dispatch/access.h"
 #include "api/http_client/kept_connection.h"
 #include "engine/base/deadline.h"
 #include "projections/registry.h"
@@ -18,7 +20,7 @@ using Kind = projections::EntityDescriptor;
 
 struct ClientFlags {
   ServerFlags server;
-  std::vector<std::string> tenant;  // Each is HEADER=VALUE.
+  std::vector<std::string> tenant;  // Each is KEY=VALUE or HEADER=VALUE.
   std::string reason;               // Every change carries it.
 };
 
@@ -56,11 +58,12 @@ class ResourceClient {
   // No later call lasts beyond `deadline`.
   void set_deadline(engine::Deadline deadline) { deadline_ = deadline; }
 
-  // Paths are relative to /api/hyperfleet/v1/.
-  absl::StatusOr<Reply> Get(const std::string& path);
+  // Paths are relative to /api/hyperfleet/v1/. A `tenant` narrows this one request.
+  absl::StatusOr<Reply> Get(const std::string& path, const projections::Tenancy& tenant = {});
   // All attempts carry one new Idempotency-Key. A null `body` and an empty `etag` are not sent.
   absl::StatusOr<Reply> Change(const char* method, const std::string& path, const JsonValue& body,
-                               const std::string& etag = "");
+                               const std::string& etag = "",
+                               const projections::Tenancy& tenant = {});
   // Posts to a route below /api/v1/ that is safe to repeat.
   absl::StatusOr<Reply> PostToControlPlane(const std::string& path, const JsonValue& body);
   absl::StatusOr<Found> List(const std::string& plural, const Query& query);
@@ -71,17 +74,25 @@ class ResourceClient {
   // connection of its own, and ends after a minute at the latest.
   absl::Status Watch(const std::string& parameters, const KeptConnection::Reader& reader);
 
-  // Whether the resource has the value of each header that --tenant names.
+  // Whether the resource has each value that --tenant names.
   bool IsOfNamedTenant(const JsonValue& resource) const;
-  // Returns how many dimensions --tenant names.
-  std::size_t named_dimensions() const { return tenant_values_.size(); }
+  // Returns how many dimensions --tenant names, with those that the caller's grants add to them.
+  std::size_t named_dimensions() const { return named_dimensions_; }
+
+  // Returns the answer of /api/v1/me, which it asks for once. That is null if the server has no
+  // grants or does not tell them.
+  const JsonValue& Me();
+  // Whether the caller's grants are known, and none allows `access` to the kind in any tenant.
+  bool LacksRight(Access access, const Kind& kind);
 
  private:
   absl::Status AddTenant(const std::vector<std::string>& headers);
+  absl::Status FindDimensions(const std::vector<std::string>& pairs);
+  void AddDimensionHeaders();
   absl::StatusOr<Reply> Attempt(KeptConnection& connection, const char* method,
                                 TransferRequest request, const KeptConnection::Reader& reader = {});
   absl::StatusOr<Reply> Send(const char* method, const TransferRequest& request);
-  TransferRequest RequestTo(const std::string& path) const;
+  TransferRequest RequestTo(const std::string& path, const projections::Tenancy& tenant = {}) const;
 
   ServerFlags server_;
   TransferRequest base_;  // Its URL is the server's root.
@@ -89,6 +100,10 @@ class ResourceClient {
   absl::Status why_anonymous_;
   // Each is the last word of a header's name, in lower case, and the header's value.
   std::vector<std::pair<std::string, std::string>> tenant_values_;
+  projections::Tenancy dimensions_;  // --tenant names these by their keys.
+  std::size_t named_dimensions_ = 0;
+  bool server_has_grants_ = false;
+  std::optional<JsonValue> me_;
   std::vector<Kind> kinds_;
   engine::Deadline deadline_ = engine::Deadline::Infinite();
   KeptConnection calls_;
@@ -96,7 +111,8 @@ class ResourceClient {
 };
 
 inline constexpr char kTenantIgnored[] =
-    "the server ignored --tenant; check the header's name against server.tenant";
+    "the server ignored --tenant; check its name against server.tenant, and give a header's "
+    "name to release 0.4.0 or older";
 
 // One search has room for this many ids beside other terms.
 inline constexpr std::size_t kIdsPerSearch = 50;

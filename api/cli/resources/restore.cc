@@ -16,7 +16,7 @@ namespace {
 void PrintDeleted(const JsonValue& list, std::ostream& out) {
   JsonArray items = ListAt(list, "items");
   for (JsonValue& item : items) {
-    item.as_object()["name"] = FullName(item);
+    item.as_object()["name"] = FullName(item) + TenantNote(TenancyAt(item, "tenancy"), out);
   }
   PrintList(items,
             {{"NAME", "name"},
@@ -39,7 +39,8 @@ void PrintRestore(const JsonValue& deleted, const JsonValue& restored, const cha
                              {"restored_with", ValueAt(restored, "restored_with")}},
                   out);
   } else {
-    out << LabelOf(deleted) << " " << result << "\n";
+    out << LabelOf(deleted) << TenantNote(TenancyAt(deleted, "tenancy"), out) << " " << result
+        << "\n";
   }
 }
 

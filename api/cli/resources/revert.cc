@@ -62,7 +62,7 @@ absl::Status Revert(const RevertFlags& flags, Format format, std::ostream& out) 
                                       {"changes", differences}},
                            to);
     }
-    to << label << " would change\n";
+    to << label << TenantNote(TenancyAt(resource, "tenancy"), to) << " would change\n";
     PrintDifferenceLines(differences, to);
   };
   if (const auto goes_on = PreviewAndAsk(flags, preview, format, out); !goes_on.value_or(false)) {

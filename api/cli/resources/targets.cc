@@ -7,6 +7,7 @@
 #include <re2/re2.h>
 
 #include "api/cli/report.h"
+#include "api/cli/style.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
@@ -96,6 +97,12 @@ std::vector<std::string> SearchesForName(const std::string& name, const Lookup& 
   return searches;
 }
 
+bool AreOfSeveralTenants(const JsonArray& items) {
+  return std::ranges::any_of(items, [&items](const JsonValue& item) {
+    return MapAt(item, "tenancy") != MapAt(items.front(), "tenancy");
+  });
+}
+
 absl::StatusOr<JsonValue> FindNamed(ResourceClient& client, const Kind& kind,
                                     const std::string& typed, const Lookup& lookup) {
   const std::size_t slash = typed.rfind('/');
@@ -107,7 +114,7 @@ absl::StatusOr<JsonValue> FindNamed(ResourceClient& client, const Kind& kind,
   if (slash != std::string::npos) {
     ASSIGN_OR_RETURN(const Kind* above, OwnerKindOf(client, kind));
     ASSIGN_OR_RETURN(const JsonValue owner,
-                     FindNamed(client, *above, typed.substr(0, slash), lookup));
+                     FindOwner(client, *above, typed.substr(0, slash), lookup));
     scope = "owner_id = " + SearchText(TextAt(owner, "id"));
   }
   const auto list = [&](const std::string& search) {
@@ -123,13 +130,23 @@ absl::StatusOr<JsonValue> FindNamed(ResourceClient& client, const Kind& kind,
     if (found.items.empty()) {
       continue;
     }
+    // The preferred state must not choose between tenants.
+    if (const std::string exact = "name = " + SearchText(name);
+        search.starts_with(exact + " and ") && !MapAt(found.items.front(), "tenancy").empty()) {
+      ASSIGN_OR_RETURN(Found all, list(exact));
+      if (GUARD_AGAINST("cli.namesake-tenant", AreOfSeveralTenants(all.items))) {
+        found = std::move(all);
+      }
+    }
     if (GUARD("cli.one-resource", found.items.size() == 1)) {
       return std::move(found.items.front());
     }
     RETURN_IF_ERROR(AddNames(client, lookup.query.as_of, found.items));
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "%s is ambiguous; give the %s or the id of one of these:%s", what,
-        kind.is_root() ? "whole name" : "OWNER/NAME", CandidateLines(found.items, found.total)));
+    const char* longer_name = kind.is_root() ? "whole name" : "OWNER/NAME";
+    return absl::FailedPreconditionError(
+        absl::StrFormat("%s is ambiguous; give the %s or the id of one of these:%s", what,
+                        AreOfSeveralTenants(found.items) ? "--tenant" : longer_name,
+                        CandidateLines(found.items, found.total)));
   }
   if (!lookup.takes_prefix && !lookup.skips_missing && IsWordWith(name, "-")) {
     ASSIGN_OR_RETURN(Found longer, list("name like " + SearchText(name + "%")));
@@ -223,7 +240,7 @@ absl::StatusOr<std::string> SearchOf(ResourceClient& client, const Targets& targ
     return targets.search;
   }
   ASSIGN_OR_RETURN(const Kind* above, OwnerKindOf(client, *targets.kind));
-  ASSIGN_OR_RETURN(const JsonValue owner, FindNamed(client, *above, targets.owner, lookup));
+  ASSIGN_OR_RETURN(const JsonValue owner, FindOwner(client, *above, targets.owner, lookup));
   return SearchBoth("owner_id = " + SearchText(TextAt(owner, "id")), targets.search);
 }
 
@@ -246,6 +263,24 @@ absl::StatusOr<JsonArray> FindTargets(ResourceClient& client, const Targets& tar
   }
   RETURN_IF_ERROR(AddNames(client, lookup.query.as_of, items));
   return items;
+}
+
+absl::StatusOr<JsonValue> UnreadableResource(const Kind& kind, const std::string& id) {
+  static const RE2 uuid("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+  if (!RE2::FullMatch(id, uuid)) {
+    return absl::FailedPreconditionError(
+        absl::StrFormat("your grants cannot read a %s, so give its whole id", kind.kind));
+  }
+  return JsonValue(JsonObject{{"id", id}});
+}
+
+absl::StatusOr<JsonValue> FindOwner(ResourceClient& client, const Kind& owner_kind,
+                                    const std::string& typed, const Lookup& lookup) {
+  absl::StatusOr<JsonValue> found = FindNamed(client, owner_kind, typed, lookup);
+  if (absl::IsNotFound(found.status()) && client.LacksRight(Access::kResources, owner_kind)) {
+    return UnreadableResource(owner_kind, typed);
+  }
+  return found;
 }
 
 absl::Status AddNames(ResourceClient& client, const std::string& as_of, JsonArray& items) {
@@ -284,6 +319,12 @@ std::string LabelOf(const JsonValue& resource) {
   return Printable(engine::LowerCase(TextAt(resource, "kind")) + "/" + FullName(resource));
 }
 
+std::string TenantNote(const projections::Tenancy& tenant, const std::ostream& out) {
+  return tenant.empty() || !IsTerminalStream(out)
+             ? ""
+             : " (" + Printable(projections::TenancyText(tenant)) + ")";
+}
+
 std::string CandidateLines(const JsonArray& candidates, std::size_t total) {
   std::string lines;
   for (std::size_t i = 0; i < std::min(candidates.size(), kCandidatesShown); ++i) {
@@ -305,7 +346,7 @@ absl::Status PrintOutcome(const std::string& label, const JsonValue& resource,
     PrintJsonLine(
         JsonObject{{"resource", label}, {"id", ValueAt(resource, "id")}, {"result", result}}, out);
   } else {
-    out << label << " " << result << "\n";
+    out << label << TenantNote(TenancyAt(resource, "tenancy"), out) << " " << result << "\n";
   }
   return Flush(out);
 }

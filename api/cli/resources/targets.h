@@ -46,6 +46,12 @@ absl::StatusOr<std::string> SearchOf(ResourceClient& client, const Targets& targ
 absl::StatusOr<JsonArray> FindTargets(ResourceClient& client, const Targets& targets,
                                       const Lookup& lookup);
 
+// A grant for a child kind works below an owner that it cannot read. These two return only the
+// `id` of such an owner, and fail with kFailedPrecondition if they get a name for it.
+absl::StatusOr<JsonValue> UnreadableResource(const Kind& kind, const std::string& id);
+absl::StatusOr<JsonValue> FindOwner(ResourceClient& client, const Kind& owner_kind,
+                                    const std::string& typed, const Lookup& lookup);
+
 // Adds `name` to the owners of the items and to the targets of their references, and to those
 // their own `owner_references`. Another server, which has other ids, can then find them.
 absl::Status AddNames(ResourceClient& client, const std::string& as_of, JsonArray& items);
@@ -53,6 +59,8 @@ absl::Status AddNames(ResourceClient& client, const std::string& as_of, JsonArra
 // These return `prod/workers` and `nodepool/prod/workers` of a resource after AddNames.
 std::string FullName(const JsonValue& resource);
 std::string LabelOf(const JsonValue& resource);
+// Returns ` (team=pay)` to follow a label on a terminal. Scripts get the label alone.
+std::string TenantNote(const projections::Tenancy& tenant, const std::ostream& out);
 // Returns a line for each of the first ten, with all that tells them apart.
 std::string CandidateLines(const JsonArray& candidates, std::size_t total);
 

@@ -27,7 +27,8 @@ void PrintUndoConflicts(const JsonValue& plan, const std::set<std::string>& know
                         std::ostream& out) {
   for (const JsonValue& conflict : ListAt(plan, "conflicts")) {
     if (!known.contains(TextAt(conflict, "id"))) {
-      out << LabelInPlan(conflict) << " stays: " << Printable(TextAt(conflict, "why")) << "\n";
+      out << LabelInPlan(conflict) << TenantNote(TenancyAt(conflict, "tenancy"), out)
+          << " stays: " << Printable(TextAt(conflict, "why")) << "\n";
     }
   }
 }
@@ -40,8 +41,8 @@ void PrintUndoPlan(const JsonValue& plan, Format format, std::ostream& out) {
   for (const JsonValue& change : ListAt(plan, "changes")) {
     const std::string action = TextAt(change, "action");
     restores = restores || action == "restore";
-    out << LabelInPlan(change) << " would be " << Printable(action)
-        << (action.ends_with('e') ? "d\n" : "ed\n");
+    out << LabelInPlan(change) << TenantNote(TenancyAt(change, "tenancy"), out) << " would be "
+        << Printable(action) << (action.ends_with('e') ? "d\n" : "ed\n");
     PrintDifferenceLines(
         DifferencesOf(WritablePart(ValueAt(change, "from")), WritablePart(ValueAt(change, "to"))),
         out);

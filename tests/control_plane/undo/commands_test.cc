@@ -22,7 +22,7 @@ TEST_P(UndoTest, HaloRevertShowsTheDifferenceAndAsks) {
               AllOf(StartsWith("1 "), HasSubstr("[y/N]"), HasSubstr("nothing was changed")));
   EXPECT_EQ(Show(channel).At("/generation"), "2");
   EXPECT_THAT(Sh("echo y | script -qec 'halo revert channel stable --reason oops' /dev/null"),
-              AllOf(StartsWith("0 "), HasSubstr("channel/stable reverted")));
+              AllOf(StartsWith("0 "), HasSubstr("channel/stable (org=one) reverted")));
   EXPECT_EQ(Sh("halo revert channel stable --generation 1"), "0 channel/stable unchanged\n");
   EXPECT_THAT(
       Sh("halo history channel stable"),

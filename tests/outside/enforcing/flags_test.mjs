@@ -36,7 +36,7 @@ for (const details of [
 
 export async function aServiceObeysKillsAndKnowsAnOutage() {
   const site = await newSite();
-  const create = (name) => site.call('service-tokens', { name, role: 'viewer' });
+  const create = (name) => site.call('service-tokens', { name, role: 'flags' });
   const [{ token }, revoked] = [await create('shop'), await create('old')];
   await site.call(`service-tokens/${revoked.serviceToken.id}/revoke`, { reason: 'It leaked.' });
   const code = block('enforcing.md', "@openfeature/server-sdk';") + WITH_REASONS;

@@ -1,0 +1,96 @@
+// Checks `identity.teams` against the servers that are to enforce it.
+
+#include "api/policy/teams.h"
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/doctor/checks.h"
+#include "api/cli/grants.h"
+#include "api/common/json_path.h"
+#include "api/dispatch/authorization.h"
+#include "engine/base/status_message.h"
+
+namespace api::cli::doctor {
+namespace {
+
+void JudgeIssueOfTeams(const std::string& path, const std::string& message, Findings& findings) {
+  if (path.starts_with(policy::kTeamsPath)) {
+    findings.Warn("teams", path + ": " + message, "Correct the entry in halos.yaml.");
+  }
+}
+
+void JudgeGrantOfTeam(const Grant& grant, const std::string& place, const GrantTargets& targets,
+                      Findings& findings) {
+  const auto warn = [&](const std::string& why) {
+    findings.Warn("teams",
+                  absl::StrFormat("the grant %s does not fit %s: %s", grant.ToString(), place, why),
+                  "Correct identity.teams, or add what it names to the server.");
+  };
+  if (const absl::Status known = CheckDimensions(grant.tenant, targets.tenants); !known.ok()) {
+    warn(engine::MessageOf(known));
+  }
+  for (const std::string& kind : grant.kinds) {
+    if (!targets.kinds.contains(kind)) {
+      warn("there is no kind " + kind);
+    }
+  }
+}
+
+}  // namespace
+
+bool RefusesTeams(const std::string& version) {
+  return std::ranges::any_of(std::array{"unknown", "0.1.", "0.2.", "0.3.", "0.4."},
+                             [&version](const char* old) { return version.starts_with(old); });
+}
+
+void CheckTeamsOfServer(const std::string& name, const ServerFlags& server, Findings& findings) {
+  const JsonValue me = CallServer(server, "me").value_or(JsonValue());
+  // A confined caller sees only some of the kinds.
+  if (GrantsOfCaller(me).empty() || std::ranges::count(NamesAt(me, "permissions"), "read") == 0) {
+    return;
+  }
+  const JsonValue served = CallServer(server, "policy").value_or(JsonValue());
+  for (const JsonValue& issue : ListAt(served, "issues")) {
+    JudgeIssueOfTeams(TextAt(issue, "path"), TextAt(issue, "message"), findings);
+  }
+  if (const auto kinds = CallServer(server, "kinds"); kinds.ok()) {
+    GrantTargets& targets = findings.grant_targets[name];
+    targets.tenants = TenantOptionsIn(me);
+    for (const JsonValue& kind : ListAt(*kinds, "kinds")) {
+      targets.kinds.insert(TextAt(kind, "kind"));
+    }
+  }
+}
+
+void CheckTeamsOfPolicy(const policy::Policy& policy, const DoctorConfig& config,
+                        Findings& findings) {
+  if (!MapAt(policy.root.json, "identity").contains("teams")) {
+    return;
+  }
+  if (std::ranges::any_of(findings.versions, RefusesTeams)) {
+    findings.Fail("teams", "an older replica refuses the whole policy for its identity.teams",
+                  kWhenToAddTeams);
+  }
+  for (const policy::Issue& issue : policy.issues) {
+    JudgeIssueOfTeams(issue.path, issue.message, findings);
+  }
+  std::map<std::string, GrantTargets> places = findings.grant_targets;
+  if (places.empty() && config.grant_targets) {
+    places[config.path] = *config.grant_targets;
+  }
+  const std::string advice = findings.versions.empty() ? kWhenToAddTeams : "";
+  if (places.empty()) {
+    findings.all.push_back(
+        {Grade::kSkip, "teams",
+         "dimensions and kinds are not checked; that needs --config, or --server and a viewer",
+         advice});
+  }
+  for (const auto& [place, targets] : places) {
+    for (const policy::Team& team : policy.identity.teams) {
+      JudgeGrantOfTeam(team.grant, place, targets, findings);
+    }
+    findings.all.push_back({Grade::kOk, "teams", "identity.teams fits " + place, advice});
+  }
+}
+
+}  // namespace api::cli::doctor
