@@ -17,6 +17,9 @@ foreach name : ['append', 'codec', 'memory', 'read', 'replay', 'search', 'strang
     override_options: quick_to_compile)
 endforeach
 
+executable('teams_bench', files('support/fleet.cc', 'teams.cc'),
+  dependencies: [allocator_dep, projections_dep], override_options: quick_to_compile)
+
 executable('audit_filter_bench', files('audit_filter.cc'), dependencies: [bench_dep, control_dep],
   override_options: quick_to_compile)
 
