@@ -6,6 +6,7 @@ depends on the kinds, and is written for the stock ones.
 """
 
 import argparse
+import contextlib
 import json
 import os
 import pathlib
@@ -14,6 +15,7 @@ import subprocess
 import sys
 import tempfile
 import urllib.request
+from collections.abc import Iterator
 
 FOLDER = pathlib.Path(__file__).resolve().parents[1] / "docs/openapi"
 ROUTES = {"resources.json": "/api/hyperfleet/v1/openapi",
@@ -21,19 +23,20 @@ ROUTES = {"resources.json": "/api/hyperfleet/v1/openapi",
 TIMEOUT_SECONDS = 60
 
 
-def fetch(url: str) -> str:
+def fetch(url: str | urllib.request.Request) -> str:
     without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with without_proxy.open(url, timeout=TIMEOUT_SECONDS) as answer:
         return json.dumps(json.load(answer), indent=2, ensure_ascii=False) + "\n"
 
 
-def documents(program: pathlib.Path) -> dict[str, str]:
-    """The text of each file by its name. The caller's settings do not reach the server."""
+@contextlib.contextmanager
+def serving(program: pathlib.Path, *flags: str) -> Iterator[str]:
+    """Runs a server and yields its URL. The caller's settings do not reach it."""
     environment = {name: value for name, value in os.environ.items()
                    if name.endswith("SAN_OPTIONS")}
     with tempfile.TemporaryDirectory(prefix="halo.") as scratch, subprocess.Popen(
         [str(program.absolute()), "serve", "--listen=127.0.0.1:0", "--data-dir=data",
-         f"--config={os.devnull}", "--server-jwt-enabled=false", "--log-level=error"],
+         f"--config={os.devnull}", "--server-jwt-enabled=false", "--log-level=error", *flags],
         cwd=scratch, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True,
     ) as server:
         try:
@@ -42,9 +45,15 @@ def documents(program: pathlib.Path) -> dict[str, str]:
             line = server.stdout.readline() if ready else ""
             if not line.startswith("listening on "):
                 raise OSError(f"{program} did not start to listen")
-            return {name: fetch(line.split()[2] + route) for name, route in ROUTES.items()}
+            yield line.split()[2]
         finally:
             server.kill()
+
+
+def documents(program: pathlib.Path) -> dict[str, str]:
+    """The text of each file by its name."""
+    with serving(program) as url:
+        return {name: fetch(url + route) for name, route in ROUTES.items()}
 
 
 def main() -> None:

@@ -1,4 +1,4 @@
-"""The generated files of docs/openapi."""
+"""The generated files of docs/openapi, and docs/permissions.md."""
 
 import os
 import pathlib
@@ -9,6 +9,7 @@ from reader import ROOT
 
 sys.path.append(str(ROOT / "tools"))
 import openapi  # noqa: E402
+import permissions  # noqa: E402
 
 
 class OpenApiFilesTest(unittest.TestCase):
@@ -17,3 +18,8 @@ class OpenApiFilesTest(unittest.TestCase):
         kept = {path.name: path.read_text("utf-8") for path in openapi.FOLDER.glob("*.json")}
         stale = [name for name in served | kept if served.get(name) != kept.get(name)]
         self.assertEqual(stale, [], "docs/openapi is stale; run `./dev openapi`")
+
+    def test_the_page_of_permissions_is_what_the_routes_say(self):
+        server = pathlib.Path(os.environ["HALO_TEST_PROGRAMS"].split(":")[0])
+        self.assertEqual(permissions.PAGE.read_text("utf-8"), permissions.page(server),
+                         "docs/permissions.md is stale; run `./dev openapi`")

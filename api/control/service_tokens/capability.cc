@@ -4,6 +4,7 @@
 
 #include "api/control/service_tokens/expiry.h"
 #include "api/control/service_tokens/gate.h"
+#include "api/control/service_tokens/route_list.h"
 #include "api/control/service_tokens/token.h"
 #include "api/control/shared/documents.h"
 #include "api/identity/secrets.h"
@@ -274,6 +275,7 @@ void ServiceTokensCapability::Install(Host& host, const SharedParts& shared) con
   host.admission.AddGate(host.Keep<ServiceTokenGate>(host.admission, shared));
   // Each route has its own pool, so that a revocation never waits in a queue of creations.
   const auto pool = [&host] { return &host.Keep<Workers>(1, std::size_t{64}); };
+  AddRouteList(host);
   host.routes.Add({
       {Method::kGet, kServiceTokensPath, Access::kAdmin, ProvenRead{ListServiceTokens}},
       {Method::kPost, kServiceTokensPath, Access::kAdmin,

@@ -21,22 +21,19 @@ Response RefuseServiceToken(const Request& request, ProblemCode code, std::strin
       .With("WWW-Authenticate", "Bearer error=\"invalid_token\"");
 }
 
+}  // namespace
+
 // A new route that acts for the caller or decides something needs a person by its access alone.
-bool NeedsAPerson(Access access, const Request& request) {
+bool NeedsAPerson(Access access, std::string_view route, bool is_mutation) {
   // A waiting erasure names its subject, so reading it needs a person too.
-  if (GUARD_AGAINST("service-token.no-erasure",
-                    request.route().starts_with("/api/v1/users/erase"))) {
+  if (GUARD_AGAINST("service-token.no-erasure", route.starts_with("/api/v1/users/erase"))) {
     return true;
   }
-  return IsMutation(request) &&
-         (access == Access::kSession || access == Access::kApprove ||
-          request.route() == kServiceTokensPath || request.route() == "/api/v1/login-links" ||
-          request.route() == "/api/v1/recovery/apply" ||
-          request.route() == "/api/v1/recovery/save" ||
-          request.route() == "/api/v1/upgrade/finish");
+  return is_mutation &&
+         (access == Access::kSession || access == Access::kApprove || route == kServiceTokensPath ||
+          route == "/api/v1/login-links" || route == "/api/v1/recovery/apply" ||
+          route == "/api/v1/recovery/save" || route == "/api/v1/upgrade/finish");
 }
-
-}  // namespace
 
 // A token that is cut, quoted or sent without `Bearer` must not pass as no credential. Halos'
 // tokens may have been copied into the operators' file, and there they stay operators' tokens.
@@ -94,7 +91,8 @@ std::optional<Denial> ServiceTokenGate::Authorize(Access access, Call& call) con
   if (std::optional<Denial> denial = shared_.authorizer.Check(access, call)) {
     return denial;
   }
-  if (GUARD_AGAINST("service-token.no-person", NeedsAPerson(access, request))) {
+  if (GUARD_AGAINST("service-token.no-person",
+                    NeedsAPerson(access, request.route(), IsMutation(request)))) {
     const engine::AuditDraft entry =
         AuditDraftOf(call, "authz.deny", std::string(request.path().substr(0, 512)),
                      {{"route", RouteLabel(request)},

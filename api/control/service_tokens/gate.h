@@ -11,6 +11,9 @@ namespace api {
 
 inline constexpr char kServiceTokensPath[] = "/api/v1/service-tokens";
 
+// Whether the route refuses every service token, whatever its role.
+bool NeedsAPerson(Access access, std::string_view route, bool is_mutation);
+
 class ServiceTokenGate final : public Gate {
  public:
   ServiceTokenGate(const Admission& admission, const SharedParts& shared)

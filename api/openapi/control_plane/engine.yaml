@@ -28,8 +28,41 @@ paths:
         '404': {$ref: '#/components/responses/Error'}
         '503': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/routes:
+    get:
+      operationId: listRoutes
+      summary: List this replica's routes, and the roles that each admits
+      description: The caller is an admin. The probes and `/metrics` are not listed.
+      responses:
+        '200':
+          description: The routes, ordered by path. Those of a feature that is off are public or absent.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RouteList'}}}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
 components:
   schemas:
+    RouteList:
+      type: object
+      required: [routes]
+      properties:
+        routes:
+          type: array
+          items:
+            type: object
+            required: [method, path, access, roles, admitsConfined, needsPerson]
+            properties:
+              method: {type: string, description: A star stands for every method.}
+              path: {type: string}
+              access: {type: string, description: 'The class of access, such as `public` or `edit`.'}
+              roles:
+                type: array
+                items: {type: string}
+                description: It is empty if the route is public or takes only a machine's credential.
+              admitsConfined:
+                type: boolean
+                description: Whether a role also counts if it is confined to a tenant or to kinds.
+              needsPerson: {type: boolean, description: Whether every service token gets 403.}
     ReplicaList:
       type: object
       additionalProperties: false
