@@ -7,6 +7,7 @@ import hmac
 import http.client
 import http.server
 import json
+import os
 import pathlib
 import subprocess
 import tempfile
@@ -109,21 +110,24 @@ class Answer(NamedTuple):
 
 
 class Server:
-    """A server with an empty store."""
+    """A server with an empty store. `more` changes its flags, and None takes one out."""
 
     def __init__(self, cleanup: contextlib.ExitStack, site: Site, programs: pathlib.Path,
-                 policy: pathlib.Path) -> None:
+                 policy: pathlib.Path, more: Json | None = None) -> None:
         self.site, self.programs, self.policy = site, programs, policy
         folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(dir=site.root)))
         flags = {"config": "config.yaml", "data-dir": folder / "data", "policy-dir": policy,
                  "portal-config": "portal.json", "admin-token-file": "operator",
                  "gateway-token-file": "gateway", "scim-token-sha256-file": "scim",
                  "workload-key-file": "workload.pem", "killswitch-key-file": "kill.pem",
-                 **dict.fromkeys(["listen", "metrics-listen", "health-listen"], "127.0.0.1:0")}
+                 **dict.fromkeys(["listen", "metrics-listen", "health-listen"], "127.0.0.1:0"),
+                 **(more or {})}
+        inherited = {name: value for name, value in os.environ.items()
+                     if name == "HALO_MUTANT" or name.endswith("SAN_OPTIONS")}
         process = cleanup.enter_context(subprocess.Popen(
-            [programs / "halo-server", "serve", *(f"--{k}={v}" for k, v in flags.items())],
-            cwd=site.root, env={"HOME": str(site.root)}, stdout=subprocess.PIPE, text=True,
-            stderr=cleanup.enter_context((folder / "log").open("w"))))
+            [programs / "halo-server", "serve", *(f"--{k}={v}" for k, v in flags.items() if v)],
+            cwd=site.root, env={"HOME": str(site.root), **inherited}, stdout=subprocess.PIPE,
+            text=True, stderr=cleanup.enter_context((folder / "log").open("w"))))
         cleanup.callback(process.kill)
         line = next((line for line in process.stdout or [] if line.startswith("listening on")), "")
         assert line, (folder / "log").read_text()
