@@ -36,6 +36,10 @@ export async function ATokenIsShownOnceAndRevokedWithAReason() {
   await server.call('service-tokens', { name: 'dashboard', role: 'viewer' });
   await page.mouse.move(0, 0);
   await tab.sees('dashboard');
+  await (await tab.go('')).sees(/1 service token expires within two weeks: dns-adapter.*in 3 days/);
+  await tab.follow('Open tokens');
+  await tab.sees('dns-adapter', 'tbody tr:first-child');
+  await tab.go('tokens');
   await tab.press('Revoke…', tab.row('dns-adapter'));
   await tab.press('Revoke the token');
   await tab.sees('Say why', 'dialog');

@@ -48,7 +48,7 @@ interface Page {
   title: string;
   /** The letter after `g`. */
   key: string;
-  needs?: 'read' | 'approve' | 'audit' | 'admin';
+  needs?: 'browse' | 'read' | 'approve' | 'audit' | 'admin';
   needsPolicy?: boolean;
   /** The menu has the page only if the server uses this. Its address always works. */
   feature?: Feature;
@@ -113,6 +113,7 @@ interface Resource {
   name: string;
   href: string;
   generation: number;
+  tenancy?: Api['Tenancy'];
   spec?: object;
   labels?: Record<string, string>;
   references?: object;

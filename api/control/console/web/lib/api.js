@@ -46,11 +46,19 @@ async function refusal(response) {
  * Sends a request, and throws an ApiError unless it succeeds.
  * @param {string} method
  * @param {string} path
- * @param {Params} params They fill each `{name}` of the path. The rest make the query.
+ * @param {Params} params They fill each `{name}` of the path, and `tenant` becomes a header. The
+ *   rest make the query.
  * @param {string} [body]
  * @param {Record<string, string>} headers
  */
-export async function send(method, path, { ...params } = {}, body = undefined, headers = {}) {
+export async function send(
+  method,
+  path,
+  { tenant, ...params } = {},
+  body = undefined,
+  { ...headers } = {},
+) {
+  if (tenant) headers['X-Halo-Tenant'] = String(tenant);
   const filled = path.replace(/\{(\w+)\}/g, (_, name) => {
     const value = encodeURIComponent(String(params[name] ?? ''));
     delete params[name];

@@ -31,6 +31,21 @@ export const some = (items = [], most = 8) =>
   items.slice(0, most).join(', ') +
   (items.length > most ? ` and ${number(items.length - most)} more` : '');
 
+/** @param {Api['Tenancy']} tenancy */
+export const tenantText = (tenancy = {}) =>
+  Object.entries(tenancy)
+    .map((pair) => pair.join('='))
+    .sort()
+    .join();
+
+/** @param {Pick<Resource, 'name' | 'tenancy'>} resource */
+export const fullName = ({ name, tenancy }) =>
+  tenantText(tenancy) ? `${name} (${tenantText(tenancy)})` : name;
+
+/** @param {Api['Grant']} grant */
+export const grantText = ({ role, tenant, kinds }) =>
+  role + (kinds ? ` of ${some(kinds)}` : '') + (tenant ? ` in ${tenantText(tenant)}` : '');
+
 /** @param {number} ms */
 export function duration(ms) {
   if (ms < HOUR) return `${Math.max(1, Math.floor(ms / MINUTE))} min`;

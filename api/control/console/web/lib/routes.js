@@ -18,7 +18,7 @@ const GROUPS = [
         path: 'resources',
         title: 'Resources',
         key: 'r',
-        needs: 'read',
+        needs: 'browse',
         feature: 'resources',
         list: () => import('../pages/resources.js'),
         detail: () => import('../pages/resource.js'),
@@ -266,7 +266,8 @@ export function menu() {
 
 /** @param {Pick<Route, 'page'>} route */
 export function pageAt(route) {
-  const path = route.page || (may('read') ? '' : 'kiosk');
+  const home = may('browse') ? 'resources' : 'kiosk';
+  const path = route.page || (may('read') ? '' : home);
   return [...LISTED, ...UNLISTED].find((page) => page.path === path || page.detailPath === path);
 }
 

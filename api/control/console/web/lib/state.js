@@ -31,8 +31,11 @@ export const paint = () => signal('paint');
 /** Loads the page's data again. */
 export const refresh = () => signal('refresh');
 
-/** @param {string | undefined} permission */
-export const may = (permission) => !permission || state.me.permissions.includes(permission);
+/** Whoever reads some resources may `browse`. @param {string | undefined} permission */
+export const may = (permission) =>
+  permission === 'browse'
+    ? state.me.grants.some(({ role }) => role !== 'auditor')
+    : !permission || state.me.permissions.includes(permission);
 
 /**
  * Reads a setting, and replaces it if `value` is given. A browser may forbid storage.

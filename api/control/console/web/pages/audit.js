@@ -37,7 +37,10 @@ function deed({ action }) {
 /** @param {Api['AuditEntry']} entry */
 function target({ action, target: id = '', details }) {
   const [subject] = action.split('.');
-  if (subject === 'resource') return named('resources', id.split('/')[1], details?.name ?? id);
+  if (subject === 'resource') {
+    const { name = id, tenant } = details ?? {};
+    return [named('resources', id.split('/')[1], name), tenant && note(tenant)];
+  }
   if (subject === 'device') return named('devices', id, id.slice(0, 8));
   if (subject === 'session') return named('users', id);
   const hasPage = ['toggle', 'experiment'].includes(subject) && state.me.features.policy;

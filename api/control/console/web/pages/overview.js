@@ -3,7 +3,7 @@
 import { href } from '../lib/address.js';
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { capital, count, number, share, some, sum } from '../lib/format.js';
+import { capital, count, fullName, number, share, some, sum } from '../lib/format.js';
 import { mayOpen } from '../lib/routes.js';
 import { may, state } from '../lib/state.js';
 import { experimentTable, withRollout } from '../shared/experiments.js';
@@ -42,6 +42,7 @@ export const lists = [
   'audit/sinks',
   'experiments',
   'rollouts',
+  'service-tokens',
 ];
 
 async function read() {
@@ -85,12 +86,12 @@ const stoppedRollouts = (rollouts) =>
 /** @param {NonNullable<Data['failed']>} failed */
 const failedResources = ({ items, matched }) => [
   items.map((item) => {
-    const { id, name } = resourceOf(item);
+    const resource = resourceOf(item);
     const wait = item.waitsFor.find((one) => one.state === 'failed');
     return task(
       'bad',
-      [`${name} failed in ${wait?.adapter}. `, quote(wait?.message)],
-      named('resources', id, 'Open resource'),
+      [`${fullName(resource)} failed in ${wait?.adapter}. `, quote(wait?.message)],
+      named('resources', resource.id, 'Open resource'),
       item.since,
     );
   }),
@@ -144,6 +145,20 @@ const deviceTask = (tone, total, what, filter) =>
   total > 0 &&
   task(tone, `${count(total, 'device')} ${what}.`, link(`#/fleet?${filter}=true`, 'Show devices'));
 
+/** @param {Api['Summary']} summary */
+const expiringTokens = ({ expiringTokens: tokens = [] }) =>
+  tokens.length > 0 &&
+  task(
+    'warn',
+    `${count(tokens.length, 'service token expires', 'service tokens expire')} within two weeks: ` +
+      `${some(
+        tokens.map(({ name }) => name),
+        3,
+      )}.`,
+    link('#/tokens?state=active&sort=expiresAt', 'Open tokens'),
+    tokens[0].expiresAt,
+  );
+
 const upgradeTask = () =>
   task(
     'busy',
@@ -183,6 +198,7 @@ function tasks({ summary, failed, releases, rollouts, audit, sinks }) {
         link('#/approvals', 'Review'),
         requests.oldestAt,
       ),
+    expiringTokens(summary),
     summary.upgradeUnfinished && may('admin') && upgradeTask(),
   ];
   return rows('12px 1fr auto 112px', all.flat(2), empty(status('ok', 'Nothing needs attention.')));

@@ -5,7 +5,7 @@ import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { capital } from '../lib/format.js';
 import { may } from '../lib/state.js';
-import { createButton, deleteButton, forceDeleteButton } from '../shared/resource_actions.js';
+import { createChildButton, deleteButton, forceDeleteButton } from '../shared/resource_actions.js';
 import {
   loadResource,
   resourceFacts,
@@ -24,6 +24,7 @@ import {
 } from '../shared/resource_past.js';
 import { restoreButton, revertButton } from '../shared/resource_undo.js';
 import { PROGRESS, RESOURCE, pluralName, read } from '../shared/resources.js';
+import { mayRead } from '../shared/tenants.js';
 import { copyable } from '../ui/buttons.js';
 import { columns, empty, head, link, note, part, soft, status, time, under } from '../ui/parts.js';
 import { table } from '../ui/table.js';
@@ -125,7 +126,12 @@ function body({ resource, reports, waits }, kinds, history, { point, first } = {
       h(
         'div.stack',
         resourceFacts(resource, point),
-        kinds.map((kind) => kind.parent === resource.kind && h('div', children(kind))),
+        kinds.map(
+          (kind) =>
+            kind.parent === resource.kind &&
+            mayRead({ ...resource, kind: kind.kind }) &&
+            h('div', children(kind)),
+        ),
       ),
       history,
     ],
@@ -211,7 +217,7 @@ export async function load({ id, query }) {
         ? [restoreButton(detail), forceDeleteButton(resource, detail)]
         : [
             editButton(resource),
-            ...children.map((kind) => createButton(kind, resource)),
+            ...children.map((kind) => createChildButton(kind, resource)),
             deleteButton(resource),
           ],
     ),

@@ -3,8 +3,8 @@
 import { here, href } from '../lib/address.js';
 import { get, statusOf } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { capital, count, number, some } from '../lib/format.js';
-import { may } from '../lib/state.js';
+import { capital, count, grantText, number, some } from '../lib/format.js';
+import { may, state } from '../lib/state.js';
 import { createButton } from '../shared/resource_actions.js';
 import {
   loadResource,
@@ -30,6 +30,14 @@ import {
   resourceOf,
   resourceState,
 } from '../shared/resources.js';
+import {
+  creatableTenants,
+  loadTenants,
+  mayChoose,
+  parseTenant,
+  tenantChoice,
+  tenantNote,
+} from '../shared/tenants.js';
 import { chip, filters, noMatch, tabs, textFilter } from '../ui/filters.js';
 import { loadPaged, paged } from '../ui/paging.js';
 import {
@@ -39,7 +47,6 @@ import {
   icon,
   link,
   mistake,
-  named,
   note,
   status,
   time,
@@ -50,6 +57,17 @@ import { table } from '../ui/table.js';
 export const lists = ['resources'];
 
 /** @typedef {Resource & {waits: Api['AdapterWait'][]}} Row */
+
+/**
+ * @typedef {object} Scope The chosen kind and tenant, and the other choices.
+ * @property {Api['KindSummary']} kind
+ * @property {Api['KindSummary'][]} kinds
+ * @property {string} [tenant]
+ * @property {Api['TenantList']} known
+ */
+
+/** @param {Api['KindSummary']} kind @param {string} [tenant] */
+const mayCreate = ({ kind }, tenant) => creatableTenants(kind, parseTenant(tenant)).length > 0;
 
 /** Other text is an expression of the search language. @param {string} text */
 const isName = (text) => /^[\w-]*$/.test(text);
@@ -73,12 +91,13 @@ const waitsOf = (resource, kind) =>
   });
 
 /** @param {Api['KindSummary']} kind @param {Route['query']} query @returns {Promise<Paged<Row>>} */
-async function loadRows(kind, { q = '', wait, sort = 'name', as_of: point }) {
+async function loadRows(kind, { q = '', wait, sort = 'name', as_of: point, tenant }) {
   const text = q.trim();
   if (wait) {
     const filter = {
       kind: kind.kind,
       q,
+      tenant,
       ...(wait === ':failed' ? { failed: true } : { adapter: wait }),
     };
     return loadPaged(
@@ -90,9 +109,11 @@ async function loadRows(kind, { q = '', wait, sort = 'name', as_of: point }) {
   }
   const exact = await Promise.all([
     kind.pending && !point
-      ? readWaiting({ kind: kind.kind, q: isName(text) ? text : '' })
+      ? readWaiting({ kind: kind.kind, tenant, q: isName(text) ? text : '' })
       : undefined,
-    kind.failed && !point ? readWaiting({ kind: kind.kind, failed: true, limit: 1000 }) : undefined,
+    kind.failed && !point
+      ? readWaiting({ kind: kind.kind, tenant, failed: true, limit: 1000 })
+      : undefined,
   ]);
   const known = new Map(exact.flatMap((page) => page?.rows ?? []).map((row) => [row.id, row]));
   // A blank cursor asks for the first page and for the cursor of the next.
@@ -102,9 +123,10 @@ async function loadRows(kind, { q = '', wait, sort = 'name', as_of: point }) {
       /** @type {Items<Resource>} */
       const page = await (point ? readPast : read)(kind.path, {
         as_of: point,
+        tenant,
         search: text && isName(text) ? `name ilike '%${text}%'` : text,
         order: sort.startsWith('-') ? `${sort.slice(1)} desc` : `${sort} asc`,
-        fields: 'name,generation,updated_time,deleted_time,status.conditions',
+        fields: 'name,tenancy,generation,updated_time,deleted_time,status.conditions',
         size: Math.min(limit, 100),
         cursor,
       });
@@ -121,6 +143,9 @@ async function loadRows(kind, { q = '', wait, sort = 'name', as_of: point }) {
 function matrix(rows, kind, { show, wait, sort = 'name', as_of: point }) {
   const hasRoom = !point && matchMedia('(min-width: 1280px)').matches;
   const adapters = kind.adapters.length <= 6 ? kind.adapters : [];
+  /** @param {Row} row */
+  const address = ({ id }) =>
+    hasRoom && id !== show ? here({ show: id }) : href('resources', id, { as_of: point });
   /** @param {Row} row @param {string} name */
   const progress = (row, name) => row.waits.find((one) => one.adapter === name)?.state ?? 'done';
   return [
@@ -130,11 +155,7 @@ function matrix(rows, kind, { show, wait, sort = 'name', as_of: point }) {
         {
           title: 'Name',
           sort: 'name',
-          cell: ({ id, name }) =>
-            link(
-              hasRoom && id !== show ? here({ show: id }) : href('resources', id, { as_of: point }),
-              name,
-            ),
+          cell: (row) => [link(address(row), row.name), tenantNote(row)],
         },
         {
           title: 'Generation',
@@ -198,7 +219,7 @@ const preview = (detail) =>
       h('h2', detail.name),
       h(
         'span.num',
-        named('resources', detail.id, 'Open'),
+        link(href('resources', detail.id), 'Open'),
         '\u00a0·\u00a0',
         link(here({ show: '' }), 'Close'),
       ),
@@ -228,67 +249,78 @@ const search = (kind, { wait, as_of: point }) =>
       chip('wait', ':failed', 'Failed', kind.failed),
   );
 
-/** @param {Api['KindSummary']} kind @returns {Promise<View>} */
-async function loadRemoved(kind) {
+/** @param {Scope} scope @returns {Promise<View>} */
+async function loadRemoved({ kind, tenant, known }) {
   /** @type {Items<Revision & {resource: Resource}> & {complete: boolean}} */
   const { items, complete } = await read('/api/hyperfleet/v1/resources/removed', {
     kind: kind.kind,
+    tenant,
     limit: 100,
   });
   return () => [
     head(
       under(
-        `resources?kind=${encodeURIComponent(kind.kind)}`,
+        href('resources', '', { kind: kind.kind, tenant }).slice(2),
         'Resources',
         `Removed ${pluralName(kind)}`,
       ),
-      'Open one to see its history and to restore it.',
+      `Open one to see its history${mayCreate(kind, tenant) ? ' and to restore it' : ''}.`,
+      tenantChoice(known, tenant),
     ),
     table(
       items,
       [
-        { title: 'Name', cell: ({ resource }) => named('resources', resource.id, resource.name) },
+        {
+          title: 'Name',
+          cell: ({ resource }) => [
+            link(href('resources', resource.id), resource.name),
+            tenantNote(resource),
+          ],
+        },
         { title: 'Deleted by', cell: ({ resource, actor }) => resource.deleted_by ?? actor },
         { title: 'Removed', look: 'num', cell: (row) => time(row.time) },
       ],
       { otherwise: empty(`The journal has no removed ${pluralName(kind)}.`) },
     ),
-    !complete && h('p.more', 'Older ones are not shown. The audit links to them.'),
+    !complete &&
+      h('p.more', 'Older ones are not shown.', may('audit') && ' The audit links to them.'),
   ];
 }
 
-/** @param {Api['KindSummary'][]} kinds @param {Api['KindSummary']} kind @param {string} [point] */
-const kindTabs = (kinds, kind, point) =>
+/** @param {Scope} scope @param {string} [point] */
+const kindTabs = ({ kinds, kind, tenant }, point) =>
   tabs(
     'Kinds',
     kinds.map((one) => ({
       title: capital(pluralName(one)),
       total: point ? undefined : one.total,
-      address: href('resources', '', { kind: one.kind, as_of: point }),
+      address: href('resources', '', { kind: one.kind, tenant, as_of: point }),
       isCurrent: one === kind,
     })),
   );
 
 /**
  * The counts of `kinds` and the list of pending resources know only the present.
- * @param {Api['KindSummary'][]} kinds @param {Api['KindSummary']} kind
+ * @param {Scope} scope
  * @param {Route['query']} asked @param {string} point @returns {Promise<View>}
  */
-async function loadPast(kinds, kind, { q, sort }, point) {
-  const query = { q, sort, as_of: point };
+async function loadPast(scope, { q, sort }, point) {
+  const { kind, tenant, known } = scope;
+  const query = { q, sort, tenant, as_of: point };
   const list = await loadRows(kind, query).catch(refusedPoint);
   const nothing = q
-    ? noMatch(kindName(kind.kind), { kind: kind.kind, as_of: point })
+    ? noMatch(kindName(kind.kind), { kind: kind.kind, tenant, as_of: point })
     : empty(`There were no ${pluralName(kind)}.`);
   const total = list instanceof Error || q ? undefined : list.matched;
   return () => [
     head(
       'Resources',
       total !== undefined && `Halo held ${count(total, kindName(kind.kind), pluralName(kind))}.`,
+      tenantChoice(known, tenant),
     ),
     pastNotice(point),
     timePicker(point),
-    kindTabs(kinds, kind, point),
+    kindTabs(scope, point),
     search(kind, query),
     list instanceof Error
       ? whyRefused(list)
@@ -296,40 +328,71 @@ async function loadPast(kinds, kind, { q, sort }, point) {
   ];
 }
 
+/** @param {Scope} scope */
+function noResources({ kind, kinds, tenant }) {
+  const { parent } = kind;
+  const place = parent ? `on the page of its ${kindName(parent)}` : 'here';
+  const hasPlace = !parent || kinds.some((one) => one.kind === parent);
+  return empty(
+    `There are no ${pluralName(kind)}.`,
+    mayCreate(kind, tenant) && hasPlace && `You can create one ${place}.`,
+  );
+}
+
+/** @param {Scope} scope */
+function totals({ kind, tenant }) {
+  const { total, pending, failed } = kind;
+  return [
+    may('read') ? 'Halo holds ' : 'You see ',
+    count(total, kindName(kind.kind), pluralName(kind)),
+    tenant && ` in ${tenant}`,
+    kind.adapters.length > 0 &&
+      total > 0 &&
+      `: ${number(total - pending)} reconciled, ${number(pending - failed)} pending, ` +
+        `${number(failed)} failed`,
+    '.',
+    !may('read') && note(`Your grants: ${state.me.grants.map(grantText).join('; ')}.`),
+  ];
+}
+
+/** @param {string} [tenant] */
+const closedTenant = (tenant) => [
+  head('Resources'),
+  empty(
+    [h('bdi', tenant), ' is not one of your tenants.'],
+    link(href('resources'), 'Show all your resources'),
+  ),
+];
+
 /** @param {Route} route @returns {Promise<View>} */
 export async function load({ query }) {
-  const { kinds } = await get('kinds');
+  const { tenant } = query;
+  if (!mayChoose(tenant)) return () => closedTenant(tenant);
+  const [{ kinds }, known] = await Promise.all([get('kinds', { tenant }), loadTenants()]);
   const kind = kinds.find((one) => one.kind === query.kind) ?? kinds[0];
-  if (!kind) return () => [head('Resources'), empty('The server has no kinds of resources.')];
-  if (query.as_of) return may('admin') ? loadPast(kinds, kind, query, query.as_of) : pastNeedsAdmin;
-  if (query.removed) return loadRemoved(kind);
+  if (!kind) return () => [head('Resources'), empty('The server has no kind that you may read.')];
+  const scope = { kind, kinds, tenant, known };
+  if (query.as_of) return may('admin') ? loadPast(scope, query, query.as_of) : pastNeedsAdmin;
+  if (query.removed) return loadRemoved(scope);
   const [list, detail] = await Promise.all([
     loadRows(kind, query).catch((/** @type {Error} */ error) =>
       statusOf(error) === 400 ? error : Promise.reject(error),
     ),
     query.show && loadResource(query.show),
   ]);
-  const { total, pending, failed, parent } = kind;
-  const all = count(total, kindName(kind.kind), pluralName(kind));
+  const { total, parent } = kind;
   const nothing = total
-    ? noMatch(kindName(kind.kind), { kind: kind.kind })
-    : empty(
-        `There are no ${pluralName(kind)}.`,
-        'An administrator can create one ',
-        parent ? `on the page of its ${kindName(parent)}.` : 'here.',
-      );
+    ? noMatch(kindName(kind.kind), { kind: kind.kind, tenant })
+    : noResources(scope);
   return () => [
     head(
       'Resources',
-      `Halo holds ${all}` +
-        (kind.adapters.length && total
-          ? `: ${number(total - pending)} reconciled, ${number(pending - failed)} pending, ` +
-            `${number(failed)} failed.`
-          : '.'),
-      !parent && createButton(kind),
+      totals(scope),
+      tenantChoice(known, tenant),
+      !parent && createButton(kind, tenant),
     ),
     timePicker(undefined),
-    kindTabs(kinds, kind),
+    kindTabs(scope),
     total > 0 && search(kind, query),
     list instanceof Error
       ? mistake(list.message)
@@ -339,7 +402,7 @@ export async function load({ query }) {
         ),
     note(
       link(
-        href('resources', '', { kind: kind.kind, removed: 'true' }),
+        href('resources', '', { kind: kind.kind, tenant, removed: 'true' }),
         `Removed ${pluralName(kind)}`,
       ),
     ),

@@ -2,6 +2,8 @@
 
 import { get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
+import { some, tenantText } from '../lib/format.js';
+import { dimensionFields, loadTenants, typedTenant } from '../shared/tenants.js';
 import { action, copyable } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
 import { chip, filters, matches, noMatch, sortedBy, textFilter } from '../ui/filters.js';
@@ -15,13 +17,18 @@ import { toast } from '../ui/toast.js';
 export const lists = ['service-tokens'];
 
 const STATES = { active: 'Active', expired: 'Expired', revoked: 'Revoked' };
+/** The first role is the default, so it is the one with the fewest rights. */
 const ROLES = {
-  viewer: 'reads and watches',
-  operator: 'also kills and restores',
-  approver: 'also reads all requests',
+  flags: 'only evaluates flags',
+  adapter: 'reads resources and reports on them',
+  editor: 'reads and changes resources',
+  viewer: 'reads resources and, unless confined, the rest',
+  operator: 'a viewer that kills and restores',
+  approver: 'a viewer that reads all requests',
   auditor: 'reads only the audit',
-  admin: 'also changes and reports on resources',
+  admin: 'reads and changes everything',
 };
+const CONFINABLE = ['adapter', 'editor', 'viewer'];
 
 /** @param {Token} token */
 function stateOf({ revoked, expired }) {
@@ -41,7 +48,39 @@ const showOnce = ({ token, serviceToken }) =>
     cancel: 'Done',
   });
 
-const tokenFields = () => [
+/** @param {Api['KindSummary'][]} kinds */
+function adapterField(kinds) {
+  const names = new Set(kinds.flatMap(({ adapters }) => adapters.map(({ name }) => name)));
+  return [
+    field(
+      'Adapter',
+      h('input', { name: 'adapter', list: 'adapters', required: true, autocomplete: 'off' }),
+      'The token reports only as this one',
+    ),
+    h(
+      'datalist',
+      { id: 'adapters' },
+      [...names].map((name) => h('option', name)),
+    ),
+  ];
+}
+
+/** @param {Api['KindSummary'][]} kinds */
+const kindsField = (kinds) =>
+  h(
+    'div',
+    { role: 'group', 'aria-label': 'Kinds' },
+    h('p.ends', 'Kinds', h('small', 'Tick none for all')),
+    h(
+      'div.checkboxes',
+      kinds.map(({ kind }) =>
+        h('label.chip', h('input', { type: 'checkbox', name: `kind.${kind}` }), kind),
+      ),
+    ),
+  );
+
+/** @param {string} chosen @param {Api['KindSummary'][]} kinds @param {Api['TenantList']} known */
+const tokenFields = (chosen, kinds, known) => [
   field(
     'Name',
     h('input', { name: 'name', required: true, autofocus: true, maxlength: 63 }),
@@ -55,19 +94,43 @@ const tokenFields = () => [
       Object.entries(ROLES).map(([role, may]) => h('option', { value: role }, `${role}: ${may}`)),
     ),
   ),
+  chosen === 'adapter' && adapterField(kinds),
+  CONFINABLE.includes(chosen) && [dimensionFields(known, {}, 'Empty for all'), kindsField(kinds)],
   field('Lifetime', h('input', { name: 'ttl' }), 'Such as 12h or 30d; empty for the longest'),
   field('Owner', h('input', { name: 'owner', maxlength: 256 }), 'Optional'),
   field('Description', h('input', { name: 'description', maxlength: 256 }), 'Optional'),
 ];
 
-const askCreation = () =>
+/** @param {Record<string, string>} values @param {Api['KindSummary'][]} all */
+function orderOf({ name, role, adapter, ttl, owner, description, ...limits }, all) {
+  const tenant = typedTenant(limits);
+  const kinds = all.map(({ kind }) => kind).filter((kind) => limits[`kind.${kind}`]);
+  return {
+    name,
+    role,
+    adapter,
+    ttl,
+    owner,
+    description,
+    tenant: tenantText(tenant) ? tenant : undefined,
+    kinds: kinds.length ? kinds : undefined,
+  };
+}
+
+async function askCreation() {
+  const [{ kinds }, known] = await Promise.all([get('kinds'), loadTenants()]);
   ask({
     title: 'Create a service token',
-    fields: tokenFields,
+    fields: ({ role }) => tokenFields(role, kinds, known),
     cancel: 'Cancel',
     confirm: 'Create the token',
-    run: async (values) => showOnce(await post('service-tokens', {}, values)),
+    run: async (values) => showOnce(await post('service-tokens', {}, orderOf(values, kinds))),
   });
+}
+
+/** @param {Token} token */
+const limitsOf = ({ adapter, tenant, kinds }) =>
+  [adapter && `as ${adapter}`, tenantText(tenant), some(kinds)].filter(Boolean).join(' · ');
 
 /** @param {Token} token */
 const askRevocation = ({ id, name }) =>
@@ -108,7 +171,12 @@ const nameCell = (token) => [
 const COLUMNS = [
   { title: 'Name', sort: 'name', look: 'prose', cell: nameCell },
   { title: 'State', look: 'word', cell: stateCell },
-  { title: 'Role', sort: 'role', look: 'word', cell: (token) => token.role },
+  {
+    title: 'Role',
+    sort: 'role',
+    look: 'word',
+    cell: (token) => [token.role, note(limitsOf(token))],
+  },
   { title: 'Owner', sort: 'owner', look: 'wide', cell: (token) => h('bdi', token.owner) },
   { title: 'Created', sort: 'createdAt', look: 'num wide', cell: (token) => time(token.createdAt) },
   {
@@ -132,7 +200,10 @@ export async function load({ query: { q, state, sort = '-createdAt' } }) {
   const found = tokens.filter(
     (one) =>
       (!state || state === stateOf(one)) &&
-      matches([one.principal, one.role, one.owner, one.description, one.createdBy], q),
+      matches(
+        [one.principal, one.role, limitsOf(one), one.owner, one.description, one.createdBy],
+        q,
+      ),
   );
   const list = await pageThrough('tokens', sortedBy(found, sort), (token) => token.id);
   const otherwise = noMatch('token');
@@ -145,7 +216,7 @@ export async function load({ query: { q, state, sort = '-createdAt' } }) {
     tokens.length
       ? [
           filters(
-            textFilter('q', 'Filter by name, id, role or owner'),
+            textFilter('q', 'Name, id, role, tenant or owner'),
             Object.entries(STATES).map(([value, label]) =>
               chip('state', value, label, tokens.filter((one) => stateOf(one) === value).length),
             ),

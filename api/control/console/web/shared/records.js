@@ -2,12 +2,13 @@
 
 import { here, href } from '../lib/address.js';
 import { h } from '../lib/dom.js';
-import { clock, date, number } from '../lib/format.js';
+import { clock, date, number, tenantText } from '../lib/format.js';
 import { digest, facts, link, soft, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @typedef {Api['JournalRecord']} Row */
-/** @typedef {{type?: string | number, record?: object} & Partial<Api['AuditEntry']>} Decoded */
+/** @typedef {{tenancy?: {key: string, value: string}[]}} Fields */
+/** @typedef {{type?: string | number, record?: Fields} & Partial<Api['AuditEntry']>} Decoded */
 
 /** What each stream holds. @type {Record<string, string>} */
 export const PURPOSES = {
@@ -42,7 +43,17 @@ export const transactionLink = (tx) => link(href('transactions', String(tx)), nu
 export const decoded = (row) => /** @type {Decoded} */ (row.record);
 
 /** These say best which record it is, so they come first. */
-const NAMING = ['name', 'hostname', 'user', 'user_id', 'adapter', 'state', 'kind', 'generation'];
+const NAMING = [
+  'name',
+  'tenant',
+  'hostname',
+  'user',
+  'user_id',
+  'adapter',
+  'state',
+  'kind',
+  'generation',
+];
 
 /** @param {unknown} value */
 const isShortText = (value) => typeof value === 'string' && value !== '' && value.length <= 80;
@@ -50,7 +61,10 @@ const isShortText = (value) => typeof value === 'string' && value !== '' && valu
 /** Lists the short fields in one line. @param {Row} row */
 function gist(row) {
   const { record, actor, target, details } = decoded(row);
-  const all = record ?? { actor, name: details?.name, target };
+  const pairs = record?.tenancy?.map(({ key, value }) => [key, value]) ?? [];
+  const all = record
+    ? { tenant: tenantText(Object.fromEntries(pairs)), ...record }
+    : { actor, name: details?.name, tenant: details?.tenant, target };
   /** @param {string} name */
   const rank = (name) => (NAMING.includes(name) ? NAMING.indexOf(name) : NAMING.length);
   return Object.entries(all)

@@ -3,19 +3,49 @@
 import { href } from '../lib/address.js';
 import { send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { some } from '../lib/format.js';
+import { fullName, some, tenantText } from '../lib/format.js';
 import { may } from '../lib/state.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
 import { field, link } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
 import { WHO_SEES_IT, kindName } from './resources.js';
+import {
+  creatableTenants,
+  dimensionFields,
+  hasTenants,
+  isComplete,
+  loadTenants,
+  mayEdit,
+  parseTenant,
+  typedTenant,
+} from './tenants.js';
 
-/** @param {string} kind @param {string} path */
-const askCreate = (kind, path) =>
+/**
+ * @param {Api['Tenancy'][]} offered @param {string | undefined} picked
+ * @param {Api['TenantList']} [known] Without it, the user cannot add dimensions.
+ */
+function tenantFields(offered, picked, known) {
+  const names = offered.map((one) => tenantText(one));
+  const options = (names.length > 1 ? ['', ...names] : names).map((value) =>
+    h('option', { value }, value || 'Choose one'),
+  );
+  const fixed = names.length > 1 ? picked && parseTenant(picked) : offered[0];
+  return [
+    names[0] && field('Tenant', h('select', { name: 'tenant', required: true }, options)),
+    known && fixed && dimensionFields(known, fixed),
+  ];
+}
+
+/**
+ * @param {string} kind @param {string} path @param {Api['Tenancy'][]} offered
+ * @param {Api['TenantList']} [known]
+ */
+const askCreate = (kind, path, offered, known) =>
   ask({
     title: `Create ${kindName(kind)}`,
-    fields: () => [
+    fields: (values) => [
+      hasTenants() && tenantFields(offered, values.tenant, known),
       field(
         'Name',
         h('input', { name: 'name', required: true, autocomplete: 'off' }),
@@ -25,32 +55,39 @@ const askCreate = (kind, path) =>
     ],
     cancel: 'Cancel',
     confirm: `Create the ${kindName(kind)}`,
-    async run({ name, spec }) {
+    async run({ name, spec, ...values }) {
+      const tenancy = { ...parseTenant(values.tenant), ...typedTenant(values) };
+      if (!isComplete(tenancy)) throw new Error('Name the tenant');
+      const tenant = tenantText(tenancy);
       // The spec is checked here but sent as typed, because parsing would round its numbers.
       JSON.parse(spec);
       const body = `{"kind":${JSON.stringify(kind)},"name":${JSON.stringify(name)},"spec":${spec}}`;
-      const { id } = await (await send('POST', path, {}, body)).json();
-      toast([link(href('resources', id), name), ' is created.']);
+      const { id } = await (await send('POST', path, { tenant }, body)).json();
+      toast([link(href('resources', id), fullName({ name, tenancy })), ' is created.']);
     },
   });
 
-/** @param {Api['KindSummary']} kind @param {Resource} [owner] */
-export const createButton = ({ kind, path, plural }, owner) =>
-  may('admin') &&
-  action(
-    `Create ${kindName(kind)}…`,
-    () => askCreate(kind, owner ? `${owner.href}/${plural}` : path),
-    { look: owner ? undefined : 'go' },
-  );
+/** @param {Api['KindSummary']} kind @param {string} [tenant] The list shows only this one. */
+export function createButton({ kind, path }, tenant) {
+  const offered = creatableTenants(kind, parseTenant(tenant));
+  const open = async () => askCreate(kind, path, offered, await loadTenants());
+  return offered.length > 0 && action(`Create ${kindName(kind)}…`, open, { look: 'go' });
+}
+
+/** A child gets its owner's tenant. @param {Api['KindSummary']} kind @param {Resource} owner */
+export const createChildButton = ({ kind, plural }, { href: path, tenancy = {} }) =>
+  mayEdit({ kind, tenancy }) &&
+  isComplete(tenancy) &&
+  action(`Create ${kindName(kind)}…`, () => askCreate(kind, `${path}/${plural}`, [tenancy]));
 
 /** @param {Resource} resource */
-export const deleteButton = ({ name, kind, href: path }) =>
-  may('admin') &&
+export const deleteButton = ({ name, kind, tenancy, href: path }) =>
+  mayEdit({ kind, tenancy }) &&
   action(
     'Delete…',
     () =>
       ask({
-        title: `Delete ${name}?`,
+        title: `Delete ${fullName({ name, tenancy })}?`,
         effects: [
           ['kill', 'Its adapters tear it down, together with the resources that it owns.'],
           ['warn', 'A restore brings back the record, but not what they have torn down.'],
@@ -73,13 +110,13 @@ export const deleteButton = ({ name, kind, href: path }) =>
  * Only a resource that is being deleted can be forced.
  * @param {Resource} resource @param {import('./resource_detail.js').Detail} detail
  */
-export const forceDeleteButton = ({ name, kind, href: path }, { position, waits }) =>
+export const forceDeleteButton = ({ name, kind, tenancy, href: path }, { position, waits }) =>
   may('admin') &&
   action(
     'Force-delete…',
     () =>
       ask({
-        title: `Force-delete ${name}?`,
+        title: `Force-delete ${fullName({ name, tenancy })}?`,
         effects: [
           ['kill', 'Halo removes it at once, together with all resources that it owns.'],
           waits.length > 0 && [

@@ -3,17 +3,18 @@
 import { href } from '../lib/address.js';
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { some } from '../lib/format.js';
+import { fullName, some } from '../lib/format.js';
 import { may } from '../lib/state.js';
 import { loadPaged, paged } from '../ui/paging.js';
 import { facts, link, named, note, quote, status, time, timeline } from '../ui/parts.js';
 import { differences } from './resource_differences.js';
 import { revisionActions } from './resource_undo.js';
 import { RESOURCE, conditionOf, kindName, read, resourceState } from './resources.js';
+import { mayRead, tenantOf } from './tenants.js';
 
 const DEEDS = { create: 'Created', patch: 'Changed', delete: 'Deleted', remove: 'Removed' };
 
-/** A removed resource has only its history. @param {string} id */
+/** A removed resource has only its history and its `last` state. @param {string} id */
 export async function loadResource(id) {
   /** @type {Revision | undefined} */
   let newest;
@@ -34,9 +35,10 @@ export async function loadResource(id) {
     newest?.removal ? undefined : read(RESOURCE, { id }),
     get('pending-resources', { q: id }),
   ]);
-  const name = (resource ?? revisions.rows.find((row) => row.resource)?.resource)?.name ?? id;
+  const last = resource ?? revisions.rows.find((row) => row.resource)?.resource;
+  const name = last ? fullName(last) : id;
   const position = newest?.position ?? 0;
-  return { id, name, resource, revisions, position, waits: pending.items[0]?.waitsFor ?? [] };
+  return { id, name, resource, last, revisions, position, waits: pending.items[0]?.waitsFor ?? [] };
 }
 
 /** @typedef {Awaited<ReturnType<typeof loadResource>>} Detail */
@@ -57,10 +59,14 @@ export function resourceFacts(resource, point) {
   const last = conditionOf(resource, 'LastKnownReconciled');
   return facts({
     Kind: kind,
+    Tenant: tenantOf(resource),
     Generation: generation,
     'Last reconciled': last?.status === 'True' && `at generation ${last.observed_generation}`,
     Owner:
-      owner && link(href('resources', owner.id, { as_of: point }), `Its ${kindName(owner.kind)}`),
+      owner &&
+      (mayRead({ ...resource, kind: owner.kind })
+        ? link(href('resources', owner.id, { as_of: point }), `Its ${kindName(owner.kind)}`)
+        : [`${owner.kind} `, h('code', owner.id)]),
     Labels: Object.entries(labels)
       .map((pair) => pair.join('='))
       .join(', '),
@@ -77,13 +83,13 @@ function deed({ action, restored, removal, reverted_to: generation }) {
 }
 
 /** @param {Detail} detail @param {number} [shown] The generation that a page of the past shows. */
-export const resourceHistory = ({ revisions, resource: current, position }, shown) =>
+export const resourceHistory = (detail, shown) =>
   paged(
-    revisions,
+    detail.revisions,
     timeline(
-      revisions.rows.map((revision, i) => {
+      detail.revisions.rows.map((revision, i, all) => {
         const { action, actor, time: at, resource, reason, tx } = revision;
-        const older = revisions.rows[i + 1]?.resource;
+        const older = all[i + 1]?.resource;
         return [
           action === 'create' || action === 'patch' ? 'tick' : 'off',
           [
@@ -97,7 +103,7 @@ export const resourceHistory = ({ revisions, resource: current, position }, show
               time(at),
               may('admin') && [', ', named('transactions', String(tx), `transaction ${tx}`)],
             ),
-            revisionActions(revision, current, position),
+            revisionActions(revision, detail),
           ],
         ];
       }),

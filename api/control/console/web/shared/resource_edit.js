@@ -2,13 +2,14 @@
 
 import { send, statusOf } from '../lib/api.js';
 import { h, inputOf } from '../lib/dom.js';
-import { may } from '../lib/state.js';
+import { fullName } from '../lib/format.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
 import { field, soft, status } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
 import { changedPaths, differences } from './resource_differences.js';
 import { RESOURCE, WHO_SEES_IT, bodyOf, parseExactly } from './resources.js';
+import { mayEdit } from './tenants.js';
 
 const CHANGES_SHOWN = 200;
 
@@ -163,7 +164,7 @@ async function askEdit(id) {
     });
 
   ask({
-    title: `Edit ${base.resource.name}`,
+    title: `Edit ${fullName(base.resource)}`,
     fields: () =>
       h(
         'div.editor.stack',
@@ -188,4 +189,5 @@ async function askEdit(id) {
 }
 
 /** @param {Resource} resource */
-export const editButton = ({ id }) => may('admin') && action('Edit…', () => askEdit(id));
+export const editButton = (resource) =>
+  mayEdit(resource) && action('Edit…', () => askEdit(resource.id));

@@ -3,7 +3,7 @@
 import { currentRoute, href } from '../lib/address.js';
 import { send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { count, some } from '../lib/format.js';
+import { count, fullName, some } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
@@ -11,6 +11,7 @@ import { link, note } from '../ui/parts.js';
 import { toast, toastFailure } from '../ui/toast.js';
 import { differences } from './resource_differences.js';
 import { RESOURCE, WHO_SEES_IT, bodyOf, kindName, read } from './resources.js';
+import { mayEdit } from './tenants.js';
 
 const CHANGES_SHOWN = 20;
 /** @type {Status} */
@@ -48,7 +49,7 @@ async function askRevert(current, position, generation) {
   const planned = await bodyOf(await revert());
   const isSame = planned.generation === current.generation;
   ask({
-    title: `Revert ${current.name} to generation ${generation}?`,
+    title: `Revert ${fullName(current)} to generation ${generation}?`,
     effects: [
       isSame
         ? ['tick', 'Its spec, labels and references already are as they were then.']
@@ -69,10 +70,10 @@ async function askRevert(current, position, generation) {
 async function askRestore(id, position) {
   const restore = change('restore', id, position, {});
   /** @type {Resource & {restored_with: {items: Resource[], total: number}}} */
-  const { name, kind, generation, restored_with: below } = await bodyOf(await restore());
+  const { name, tenancy, kind, generation, restored_with: below } = await bodyOf(await restore());
   const names = below.items.slice(0, 8).map((child) => child.name);
   ask({
-    title: `Restore ${name}?`,
+    title: `Restore ${fullName({ name, tenancy })}?`,
     effects: [
       ['ok', `It is active again, with its id and generation ${generation}.`],
       below.total > 0 && [
@@ -94,18 +95,21 @@ async function askRestore(id, position) {
 }
 
 /** @param {Api['UndoChange']} step @returns {Status} */
-function plannedChange({ action: verb, kind, name, from, to }) {
+function plannedChange({ action: verb, kind, name, tenancy, from, to }) {
   const states = /** @type {Resource[]} */ (/** @type {unknown} */ ([from, to]));
   return [
     verb === 'delete' ? 'kill' : 'ok',
-    [`The ${kindName(kind)} ${name} ${VERBS[verb]}.`, from && differences(states[0], states[1])],
+    [
+      `The ${kindName(kind)} ${fullName({ name, tenancy })} ${VERBS[verb]}.`,
+      from && differences(states[0], states[1]),
+    ],
   ];
 }
 
 /** @param {Api['UndoConflict']} conflict @returns {Status} */
-const plannedConflict = ({ kind, name, why }) => [
+const plannedConflict = ({ kind, name, tenancy, why }) => [
   'warn',
-  `The ${kindName(kind)} ${name} stays: ${why}.`,
+  `The ${kindName(kind)} ${fullName({ name, tenancy })} stays: ${why}.`,
 ];
 
 /**
@@ -159,18 +163,18 @@ async function askReturn({ id, generation }) {
 
 /** @param {Resource} earlier @param {'go'} [look] */
 export const revertButton = (earlier, look) =>
-  !earlier.deleted_time && action('Revert…', () => askReturn(earlier), { look, of: earlier.name });
+  !earlier.deleted_time &&
+  action('Revert…', () => askReturn(earlier), { look, of: fullName(earlier) });
 
-/** @param {{id: string, position: number}} detail */
-export const restoreButton = ({ id, position }) =>
-  may('admin') && action('Restore…', () => askRestore(id, position), { look: 'go' });
+/** @param {import('./resource_detail.js').Detail} detail */
+export const restoreButton = ({ id, position, last }) =>
+  mayEdit(last) && action('Restore…', () => askRestore(id, position), { look: 'go' });
 
 /**
  * @param {Revision} revision
- * @param {Resource | undefined} current
- * @param {number} position It is that of the newest revision.
+ * @param {import('./resource_detail.js').Detail} detail
  */
-export function revisionActions(revision, current, position) {
+export function revisionActions(revision, { resource: current, position, last }) {
   const { resource, removal } = revision;
   /** @param {string} label @param {() => Promise<void>} open */
   const button = (label, open) =>
@@ -181,13 +185,14 @@ export function revisionActions(revision, current, position) {
     );
   const isEarlier = current && resource && resource.generation < current.generation;
   return (
-    may('admin') &&
+    mayEdit(last) &&
     removal?.cause !== 'finalized' &&
     note(
-      resource && [
-        link(href('resources', resource.id, { as_of: revision.tx }), 'View this state'),
-        ' · ',
-      ],
+      resource &&
+        may('admin') && [
+          link(href('resources', resource.id, { as_of: revision.tx }), 'View this state'),
+          ' · ',
+        ],
       isEarlier &&
         !current.deleted_time &&
         !resource.deleted_time && [

@@ -3,7 +3,7 @@
 import { currentRoute, href } from '../lib/address.js';
 import { post } from '../lib/api.js';
 import { find, h } from '../lib/dom.js';
-import { capital, clock, count, number } from '../lib/format.js';
+import { capital, clock, count, grantText, number } from '../lib/format.js';
 import { shown } from '../lib/loader.js';
 import { mayOpen, menu, pageAt } from '../lib/routes.js';
 import { may, signal, state, stored } from '../lib/state.js';
@@ -90,13 +90,17 @@ const logOut = () =>
   );
 
 function userMenu() {
-  const { id, roles, devInsecure } = state.me;
+  const { id, grants, devInsecure } = state.me;
   return [
     h('button.who', { popovertarget: 'me' }, h('bdi', id.split('@')[0]), icon('down')),
     h(
       'div.menu.float',
       { id: 'me', popover: '' },
-      h('div', h('b', id), note(capital(roles.join(', ')) || 'No role')),
+      h(
+        'div',
+        h('b', id),
+        grants.length ? grants.map((one) => note(capital(grantText(one)))) : note('No role'),
+      ),
       h('fieldset', { 'aria-label': 'Colours' }, ['system', 'light', 'dark'].map(themeChoice)),
       may('read') && h('div', link('#/features', 'Features of this server')),
       h('div.wide', h('button.link', { onclick: showKeys }, 'Show keyboard shortcuts')),
@@ -188,7 +192,7 @@ export const frame = () =>
       h(
         'header.top',
         h('button.unfold', { popovertarget: 'nav' }, 'Menu'),
-        may('read') && search(),
+        may('browse') && search(),
         h('p.live', connection()),
         userMenu(),
       ),

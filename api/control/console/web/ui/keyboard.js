@@ -10,7 +10,7 @@ let afterG = false;
 export async function showKeys() {
   const { ask } = await import('./dialog.js');
   const keys = [
-    ...(may('read') ? [['/', 'Search']] : []),
+    ...(may('browse') ? [['/', 'Search']] : []),
     ['j', 'Next row'],
     ['k', 'Previous row'],
     ['Enter', 'Open the row'],

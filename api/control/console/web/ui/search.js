@@ -3,7 +3,8 @@
 import { href } from '../lib/address.js';
 import { get } from '../lib/api.js';
 import { find, h, inputOf } from '../lib/dom.js';
-import { paint, state } from '../lib/state.js';
+import { tenantText } from '../lib/format.js';
+import { may, paint, state } from '../lib/state.js';
 import { icon } from './parts.js';
 import { explain } from './states.js';
 
@@ -59,7 +60,7 @@ async function onkeydown(event) {
 
 /** @param {Api['SearchResult']} result @param {number} i */
 function option(result, i) {
-  const { name, type, detail } = result;
+  const { name, type, detail, tenancy } = result;
   const start = name.toLowerCase().indexOf(typed.toLowerCase());
   const end = start + typed.length;
   return h(
@@ -74,11 +75,12 @@ function option(result, i) {
       'bdi',
       start < 0 ? name : [name.slice(0, start), h('mark', name.slice(start, end)), name.slice(end)],
     ),
-    h('small', type, detail && [', ', h('bdi', detail)]),
+    h('small', type, detail && [', ', h('bdi', detail)], tenancy && `, ${tenantText(tenancy)}`),
   );
 }
 
 function placeholder() {
+  if (!may('read')) return 'Search resources';
   const { resources, devices, experiments } = state.me.features;
   const nouns = [
     resources && 'resources',

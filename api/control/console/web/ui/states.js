@@ -7,7 +7,13 @@ import { pageAt } from '../lib/routes.js';
 import { may, refresh } from '../lib/state.js';
 import { empty, head, icon, link, note, say } from './parts.js';
 
-const ROLES = { read: 'viewer', approve: 'approver', audit: 'auditor', admin: 'admin' };
+const ROLES = {
+  browse: 'viewer',
+  read: 'viewer',
+  approve: 'approver',
+  audit: 'auditor',
+  admin: 'admin',
+};
 
 /** @param {unknown} error @param {Child[]} advice */
 export const explain = (error, ...advice) => [
@@ -38,6 +44,7 @@ export function closedPage(page) {
     page.needs && !may(page.needs)
       ? empty(
           `This page needs the role ${ROLES[page.needs]}.`,
+          may('browse') && !may('read') && 'A team’s grant covers only resources. ',
           'Ask an administrator for it, and then log in again.',
         )
       : empty(
