@@ -151,7 +151,8 @@ class DemoTest(unittest.TestCase):
         self.assertIsNone(self.cluster("staging"))
 
         self.call(f"{CLUSTERS}/{staging}/restore", {})
-        self.call(CLUSTERS, {"kind": "Cluster", "name": "mine", "spec": {"nodes": "many"}})
+        self.call(CLUSTERS, {"kind": "Cluster", "name": "mine", "spec": {"nodes": "many"},
+                             "tenancy": {"team": "search"}})
         self.call(self.cluster("load-test")["href"], {"spec": {"nodes": 50}}, "PATCH")
         self.call(self.cluster("europe-prod")["href"], method="DELETE")
         self.assert_converges("staging", 3)
@@ -164,6 +165,7 @@ class DemoTest(unittest.TestCase):
         self.sees("ada@example.com has used up the budget each-user")
         self.assertNotEqual(self.spend(), spend)
         self.sees("halo-controller has killed large-2")
+        self.sees("large-2 is killed, so it gets no more traffic")
         kills = self.call("/api/v1/killswitch")["killed"]
         self.assertEqual({kill["experiment"]: kill["by"] for kill in kills},
                          {"large-2": "halo-controller", "toggle:docs-search": "operator"})
@@ -185,6 +187,16 @@ class DemoTest(unittest.TestCase):
         until(lambda: self.call("/api/v1/experiments/large-2")["status"] == "paused",
               lambda: "the merged policy")
 
+    def check_member(self, link):
+        with self.assertRaises(urllib.error.HTTPError) as refusal:
+            self.open(link[:-1])
+        refusal.exception.close()
+        self.open(link)
+        self.assertIsNotNone(self.cluster("europe-prod"))
+        self.assertIsNone(self.cluster("indexer"))
+        created = self.call(CLUSTERS, {"kind": "Cluster", "name": "mine", "spec": {}})
+        self.assertEqual(created["tenancy"], {"team": "payments"})
+
     def test_the_printed_commands_work_on_files_and_a_second_start_begins_afresh(self):
         self.start()
         printed = self.shell("grep '^  ' terminal | bash -e")
@@ -192,8 +204,13 @@ class DemoTest(unittest.TestCase):
                       "event: killswitch", "The search index is down.", "too many errors",
                       "no longer killed", '"ring":"team"'):
             self.assertIn(shown, printed)
+        self.assertEqual((printed.count("europe-prod"), printed.count("indexer")), (1, 2))
+        self.check_member(self.sees(r"http\S+/member/\S+")[0])
         self.open(self.link)
-        self.call(CLUSTERS, {"kind": "Cluster", "name": "mine", "spec": {}})
+        self.assertEqual({(token["role"], "tenant" in token, "kinds" in token)
+                          for token in self.call("/api/v1/service-tokens")["tokens"]},
+                         {("editor", True, True), ("adapter", False, True),
+                          ("viewer", False, True), ("flags", False, False)})
         proposed = self.call("/api/v1/toggles/docs-search/propose",
                              {"reason": "<img src=x>", "default": True})
         self.assertIn("&lt;img src=x&gt;", self.open(proposed["prURL"]))

@@ -14,8 +14,18 @@ MAX_NODES = 100
 
 
 class Adapters:
-    def __init__(self, client: clients.Client, console: str) -> None:
-        self.client, self.console = client, console
+    def __init__(self, operator: clients.Client, console: str) -> None:
+        kinds: dict[str, list[str]] = {}
+        for kind in operator.call("/api/v1/kinds")["kinds"]:
+            for adapter in kind["adapters"]:
+                kinds.setdefault(adapter["name"], []).append(kind["kind"])
+        self.reporters = {name: operator.with_new_service_token(
+            name, "adapter", "It reports for all teams.", adapter=name, kinds=own)
+            for name, own in kinds.items()}
+        self.reader = operator.with_new_service_token(
+            "scheduler", "viewer", "It finds work for the adapters.",
+            kinds=sorted({kind for own in kinds.values() for kind in own}))
+        self.console = console
         self.is_quiet = False
 
     def settle(self) -> None:
@@ -27,7 +37,7 @@ class Adapters:
 
     def step(self) -> bool:
         """Returns whether there was any work. A failed resource waits for its next change."""
-        pending = self.client.call("/api/v1/pending-resources?failed=false&sort=since")["items"]
+        pending = self.reader.call("/api/v1/pending-resources?failed=false&sort=since")["items"]
         for item in pending:
             try:
                 self.advance(item["resource"], item["waitsFor"])
@@ -61,7 +71,7 @@ class Adapters:
                true: set[str]) -> None:
         types = ["Available", "Applied", "Health"]
         types += ["Finalized"] if resource.get("deleted_time") else []
-        self.client.call(resource["href"] + "/statuses", {
+        self.reporters[adapter].call(resource["href"] + "/statuses", {
             "adapter": adapter,
             "observed_generation": resource["generation"],
             "conditions": [{"type": name, "status": str(name in true), "reason": reason,
@@ -71,7 +81,7 @@ class Adapters:
         """Halo decides whether the reports suffice, so this asks it."""
         now = None
         with contextlib.suppress(clients.Refused):
-            now = self.client.call(resource["href"])
+            now = self.reader.call(resource["href"])
         if now is None and resource.get("deleted_time"):
             self.say(resource, "is gone, and waits to be restored: "
                      f"{self.console}/#/resources/{resource['id']}")

@@ -23,6 +23,17 @@ class Refused(OSError):
         self.status = answer.code
 
 
+def session_cookie(user: str, groups: list[str]) -> str:
+    """The demo has no identity provider, so it signs its users' sessions itself."""
+    def encode(data: bytes) -> bytes:
+        return base64.urlsafe_b64encode(data).rstrip(b"=")
+
+    claims = {"s": user, "g": groups, "t": time.time_ns(), "e": int(time.time()) + 3600}
+    body = encode(json.dumps(claims).encode())
+    mac = encode(hmac.digest(pathlib.Path("session-key").read_bytes(), body, "sha256"))
+    return f"halo_session={body.decode()}.{mac.decode()}"
+
+
 @dataclasses.dataclass
 class Client:
     replicas: list[str]  # The URL of one that is not running is empty.
@@ -65,15 +76,13 @@ class Client:
         return Client(self.replicas, {**self.headers, "X-Halo-Reason": reason})
 
     def with_session(self, user: str) -> "Client":
-        """The demo has no identity provider, so it signs its users' sessions itself."""
-        def encode(data: bytes) -> bytes:
-            return base64.urlsafe_b64encode(data).rstrip(b"=")
+        return Client(self.replicas, {"Cookie": session_cookie(user, [])})
 
-        claims = {"s": user, "t": time.time_ns(), "e": int(time.time()) + 3600}
-        body = encode(json.dumps(claims).encode())
-        mac = encode(hmac.digest(pathlib.Path("session-key").read_bytes(), body, "sha256"))
-        return Client(self.replicas, {"Cookie": f"halo_session={body.decode()}.{mac.decode()}"})
-
-    def with_new_service_token(self, name: str, role: str, description: str) -> "Client":
-        return self.with_token(self.call("/api/v1/service-tokens", {
-            "name": name, "role": role, "owner": "platform", "description": description})["token"])
+    def with_new_service_token(self, name: str, role: str, description: str,
+                               **more: object) -> "Client":
+        """It also leaves the token in NAME.token, for the visitor."""
+        order: dict[str, object] = {
+            "name": name, "role": role, "owner": "platform", "description": description}
+        token = self.call("/api/v1/service-tokens", order | more)["token"]
+        pathlib.Path(f"{name}.token").write_text(token)
+        return self.with_token(token)

@@ -17,7 +17,7 @@ CLUSTERS = clients.RESOURCES + "/clusters"
 NAMES = ("Ada Bruno Chen Dana Emre Farah Gus Hana Ivan Jonas Kofi Lena Mateo Noor Olga Priya "
          "Quinn Rosa Sven Tariq Uma Vera Wei Yara").split()
 DEVELOPERS = [f"{name.lower()}@example.com" for name in NAMES]
-TEAMS = ("payments", "search", "mobile")
+TEAMS = (*files.TENANTS, "mobile")
 REQUESTS = (
     ("model", "large", "I want to compare both models in code review."),
     ("mcp-server", "tickets", "The agent should read the ticket that it works on."),
@@ -100,16 +100,18 @@ class Company:
         add_requests(operator)
         revoke_agent(operator)
         operator.call("/api/v1/toggles/docs-search/kill", {"reason": "The search index is down."})
-        self.adapters = adapters.Adapters(operator.with_new_service_token(
-            "adapters", "admin", "They report on clusters and node pools."), console)
-        script = operator.with_new_service_token("deploy", "admin", "It manages the clusters.")
-        europe = add_cluster(script, "europe-prod", "europe", 40)
+        self.adapters = adapters.Adapters(operator, console)
+        payments, search = (operator.with_new_service_token(
+            f"{team}-deploy", "editor", "It manages the team's clusters.", owner=team,
+            tenant={"team": team}, kinds=["Cluster", "NodePool"]) for team in files.TENANTS)
+        europe = add_cluster(payments, "europe-prod", "europe", 40)
         for name in ("general", "gpu"):
-            script.call(europe["href"] + "/nodepools",
-                        {"kind": "NodePool", "name": name, "spec": {"nodes": 20}})
-        add_cluster(script, "america-prod", "america", 60)
-        add_cluster(script, "load-test", "europe", 250)
-        self.story = story(script, add_cluster(script, "staging", "europe", 3))
+            payments.call(europe["href"] + "/nodepools",
+                          {"kind": "NodePool", "name": name, "spec": {"nodes": 20}})
+        add_cluster(search, "america-prod", "america", 60)
+        add_cluster(search, "indexer", "europe", 16)
+        add_cluster(payments, "load-test", "europe", 250)
+        self.story = story(payments, add_cluster(payments, "staging", "europe", 3))
         self.adapters.settle()
         self.gateway = gateway.Gateway(operator, store, DEVELOPERS)
         self.gateway.report([{"usd": 8200}] + [

@@ -21,6 +21,7 @@ import evidence
 import files
 import forge
 import gateway
+import login
 import replicas
 import roles
 import sink
@@ -30,6 +31,10 @@ The demo serves at {url}. Halo is real; the company and the programs around it a
 Open the console as the operator. The link works once; `build/halo console` prints another.
 
 {link}
+
+In a private window, be Dana of the team payments, who sees no other team's clusters:
+
+{member}
 
 Or try these from this folder:
 
@@ -51,10 +56,13 @@ Or try these from this folder:
   # 3. Edit {state}/policy/rings.yaml. A laptop's next request shows the change.
   laptop="Authorization: Bearer $(cat {state}/laptop.token)"
   curl -sw '\\n' -H "$laptop" $HALO_SERVER/api/v1/fleet/ring
+
+  # 4. The pipeline of the team search sees only its own clusters.
+  HALO_TOKEN=$(cat {state}/search-deploy.token) build/halo get clusters
 {kill}
 Ctrl-C stops the demo, and each start begins afresh. Its events follow."""
 KILL_A_REPLICA = """
-  # 4. Three replicas serve. Kill the one that you talk to, and the others take over.
+  # 5. Three replicas serve. Kill the one that you talk to, and the others take over.
   kill -9 $(cat {state}/replica-1.pid)
 """
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
@@ -80,6 +88,7 @@ def run(cleanup: contextlib.ExitStack, state: str, arguments: list[str]) -> int:
     parser.add_argument("--listen", default=os.environ.get("HALO_LISTEN", "127.0.0.1:8080"))
     parser.add_argument("--admin-token-file", type=pathlib.Path, required=True)
     parser.add_argument("--database-url-file")
+    parser.add_argument("--config", default=files.HERE / "config.yaml")
     flags, command = parser.parse_known_args(arguments)
     token = flags.admin_token_file.read_text().split()[0].split(":")[1]
     servers = replicas.Replicas(3 if flags.database_url_file else 1, os.getcwd())
@@ -87,7 +96,7 @@ def run(cleanup: contextlib.ExitStack, state: str, arguments: list[str]) -> int:
     files.prepare()
     store, repository = evidence.Evidence(), forge.Forge()
     gateway.add_earlier_sessions(store)
-    command += [f"--admin-token-file={flags.admin_token_file}",
+    command += [f"--admin-token-file={flags.admin_token_file}", f"--config={flags.config}",
                 *files.shared_flags(store.url, sink.Sink().url)]
     if flags.database_url_file:
         url = balancer.serve(flags.listen, servers.urls)
@@ -108,6 +117,7 @@ def run(cleanup: contextlib.ExitStack, state: str, arguments: list[str]) -> int:
     state = shlex.quote(state)
     print(THINGS_TO_TRY.format(
         url=url, link=url + operator.call("/api/v1/login-links", {})["path"], state=state,
+        member=login.link(url, "dana@example.com", "payments"),
         tokens=shlex.quote(str(flags.admin_token_file)),
         kill=KILL_A_REPLICA.format(state=state) if flags.database_url_file else ""), flush=True)
     people.come_alive()

@@ -18,6 +18,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 MARK = "scim-token"  # Every demo has had this file.
 ORG = "halo-demo"  # With this name the console says that it is a demo.
 RINGS = ("team", "early", "stable")
+TENANTS = ("payments", "search")
 
 
 def enter_afresh(folder: pathlib.Path) -> None:
@@ -57,7 +58,10 @@ def prepare() -> None:
     shutil.copytree(HERE / "policy", "policy")
     shutil.copy(HERE / "canary.yaml", "policy")
     root = pathlib.Path("policy/halos.yaml")
-    root.write_text(re.sub(r"(?m)^org: .*", f"org: {ORG}", root.read_text()))
+    teams = "".join(f"    - {{groups: [{team}], role: editor, tenant: {{team: {team}}}}}\n"
+                    for team in TENANTS)
+    text = root.read_text().replace("identity:\n", f"identity:\n  teams:\n{teams}")
+    root.write_text(re.sub(r"(?m)^org: .*", f"org: {ORG}", text))
 
 
 def release_digest() -> str:
@@ -101,7 +105,7 @@ def shared_flags(clickhouse: str, sink: str) -> list[str]:
     return [*(f"--{flag}={os.path.abspath(path)}" for flag, path in paths.items()),
             "--controller", "--interval=1m", f"--clickhouse-url={clickhouse}", "--forge=gitea",
             "--notify-webhook-events=verdicts,requests,decisions,budgets",
-            "--audit-checkpoint-interval=1m", "--server-jwt-enabled"]
+            "--audit-checkpoint-interval=1m"]
 
 
 def portal_flags(clone: str, base_url: str, repository: str) -> list[str]:

@@ -9,7 +9,6 @@ import json
 import pathlib
 import random
 import subprocess
-import urllib.parse
 import uuid
 from typing import Any
 
@@ -48,7 +47,7 @@ class Gateway:
                  users: list[str]) -> None:
         """The first user has an agent that spends without end."""
         self.client = operator.with_token_of("gateway-token")
-        self.reader = operator.with_new_service_token("gateway", "viewer", "It reads the policy.")
+        self.flags = operator.with_new_service_token("gateway", "flags", "It asks for variants.")
         self.store, self.users = store, users
         self.version, self.killed = -1, set[str]()
         self.refused: set[str] = set()
@@ -58,13 +57,11 @@ class Gateway:
 
     def step(self) -> None:
         self.read_kills()
-        running = [experiment for experiment in self.reader.call("/api/v1/experiments")
-                   if experiment["status"] == "running" and experiment["name"] not in self.killed]
         records = []
         for user in (self.users[0], *random.sample(self.users[1:], 3)):
-            ring = self.reader.call("/api/v1/whoami?user=" + urllib.parse.quote(user))["ring"]
+            ring = next((flag["metadata"].get("ring", "") for flag in self.flags_of(user)), "")
             if self.is_within_budgets(user, ring):
-                usd = sum(self.play_session(ring, running) for _ in range(SESSIONS_PER_TURN))
+                usd = sum(self.play_session() for _ in range(SESSIONS_PER_TURN))
                 usd += random.uniform(0.6, 0.8) if user == self.users[0] else 0
                 records.append({"subject": user, "ring": ring, "usd": usd})
         self.report(records)
@@ -73,15 +70,18 @@ class Gateway:
         self.client.call("/api/v1/gateway/budget/usage", {"batch": uuid.uuid4().hex, "records": [
             {**record, "tokens": int(record["usd"] * TOKENS_PER_USD)} for record in records]})
 
-    def play_session(self, ring: str, running: list[dict[str, Any]]) -> float:
+    def flags_of(self, user: str) -> Any:
+        asked = {"context": {"targetingKey": user}}
+        return self.flags.call("/ofrep/v1/evaluate/flags", asked)["flags"]
+
+    def play_session(self) -> float:
         """Returns what the session has cost."""
         unit = session("")
-        for experiment in running:
-            weights = [variant.get("weight", 0) for variant in experiment["variants"]]
-            if ring in experiment["rings"] and sum(weights) > 0:
-                variant = random.choices(experiment["variants"], weights)[0]["name"]
-                unit = session(variant)
-                self.store.add(experiment["name"], unit)
+        for flag in self.flags_of(uuid.uuid4().hex):
+            is_experiment = isinstance(flag["value"], str) and flag["reason"] == "SPLIT"
+            if is_experiment and flag["key"] not in self.killed:
+                unit = session(flag["value"])
+                self.store.add(flag["key"], unit)
         return unit.usd
 
     def read_kills(self) -> None:
@@ -95,10 +95,8 @@ class Gateway:
         if subprocess.run(VERIFY.split(), capture_output=True, check=False).returncode != 0:
             raise OSError("the kill list has a wrong signature")
         killed = set(kills["experiments"])
-        for kill in self.reader.call("/api/v1/killswitch")["killed"]:
-            if kill["experiment"] in killed - self.killed:
-                roles.say("gateway", f"{kill['by']} has killed {kill['experiment']}, so it gets "
-                          f"no more traffic: {kill['reason']}")
+        for name in killed - self.killed:
+            roles.say("gateway", f"{name} is killed, so it gets no more traffic.")
         for name in self.killed - killed:
             roles.say("gateway", f"{name} is no longer killed.")
         self.version, self.killed = kills["version"], killed

@@ -31,6 +31,10 @@ class Sink:
         with open("audit.jsonl" if is_audit else "events.jsonl", "a", encoding="utf-8") as file:
             file.write("".join(json.dumps(item) + "\n" for item in items))
         request.answer(200)
+        for item in items:
+            if item.get("action") == "experiment.kill":
+                reason = item.get("details", {}).get("reason", "")
+                roles.say("sink", f"{item['actor']} has killed {item['target']}: {reason}")
         heads = [item["seq"] for item in items if item.get("action") == "audit.checkpoint"]
         if heads and not self.has_signed_head:
             self.has_signed_head = True

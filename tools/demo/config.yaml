@@ -1,0 +1,7 @@
+# The demo's server keeps its teams apart (docs/teams.md).
+server:
+  jwt: {enabled: true}
+  tenant:
+    enabled: true
+    claims_enabled: true
+    dimensions: [{key: team, required: true}]
