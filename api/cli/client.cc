@@ -73,7 +73,8 @@ absl::StatusOr<const Context*> AddCredential(const ServerFlags& server, const st
   ASSIGN_OR_RETURN(const Context* stored, ContextOf(server));
   if (stored == nullptr) {
     return absl::FailedPreconditionError(absl::StrFormat(
-        "set HALO_TOKEN to an operator's token, or HALO_SESSION to a halo_session cookie, or run "
+        "set HALO_TOKEN to a service token or an operator's, or HALO_SESSION to a halo_session "
+        "cookie, or run "
         "`halo login %s`",
         NamedServerUrl(server)));
   }

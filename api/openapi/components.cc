@@ -228,11 +228,12 @@ JsonObject ComponentResponses() {
 }
 
 JsonObject ComponentSecurity() {
-  return {{"BearerAuth", JsonObject{{"type", "http"},
-                                    {"scheme", "bearer"},
-                                    {"description",
-                                     "A token of an issuer that the server knows (RS256, RS384, "
-                                     "RS512, PS256, ES256 or ES384), or an operator's."}}}};
+  return {{"BearerAuth",
+           JsonObject{{"type", "http"},
+                      {"scheme", "bearer"},
+                      {"description",
+                       "A token of an issuer that the server knows (RS256, RS384, "
+                       "RS512, PS256, ES256 or ES384), a service token or an operator's."}}}};
 }
 
 JsonObject Success(std::string_view description, std::string_view schema, bool has_tag) {

@@ -1,4 +1,4 @@
-"""The adapter `provisioner` of the kind Database. It needs HALO_SERVER and HALO_TOKEN."""
+"""The adapter `provisioner` of the kind Database. Set HALO_SERVER and an adapter's HALO_TOKEN."""
 
 import json
 import os
@@ -20,6 +20,7 @@ for line in call(f"/api/v1/watch?kind=Database&{PENDING}"):
         for database in json.load(call(f"/api/hyperfleet/v1/databases?{PENDING}"))["items"]:
             deleted = ["Finalized"] if "deleted_time" in database else []
             # Make or remove the real thing here. It must be safe to do that twice.
+            # Name it after the id, because two teams can use one name.
             print("removing" if deleted else "making", database["name"], database["spec"])
             done = [{"type": name, "status": "True"}
                     for name in ["Available", "Applied", "Health", *deleted]]

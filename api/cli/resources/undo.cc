@@ -50,7 +50,7 @@ void PrintUndoPlan(const JsonValue& plan, Format format, std::ostream& out) {
   PrintUndoConflicts(plan, {}, out);
   out << (restores ? kRestoreWarning : "");
   if (ListAt(plan, "changes").empty() && ListAt(plan, "conflicts").empty()) {
-    out << "nothing to undo; --actor takes the whole name, as `halo audit list` shows it\n";
+    out << "nothing to undo; --actor takes the whole name, as `halo history` shows it\n";
   }
 }
 
