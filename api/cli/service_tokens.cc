@@ -12,6 +12,7 @@
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/control/service_tokens/token.h"
+#include "api/dispatch/authorization.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -75,10 +76,16 @@ void PrintServiceTokens(const JsonValue& result, std::ostream& out) {
 }
 
 void PrintNewServiceToken(const JsonValue& result, std::ostream& out) {
-  out << Printable(TextAt(result, "token")) << "\n" << std::flush;
-  const JsonValue& row = ValueAt(result, "serviceToken");
+  out << Printable(TextAt(result, "token")) << "\n";
+}
+
+void DescribeNewServiceToken(const JsonValue& row, const ServerFlags& server) {
+  const Grant grant = GrantIn(row);
+  const bool spans_tenants =
+      grant.tenant.empty() && Allows(grant, Access::kResources) &&
+      TenantOptionsIn(CallServer(server, "me").value_or(JsonValue())).enabled;
   std::cerr << "service token " << Cell(row, "name") << " (" << Cell(row, "id") << ") has the role "
-            << Printable(GrantIn(row).ToString()) << " until "
+            << Printable(grant.ToString()) << (spans_tenants ? " in all tenants" : "") << " until "
             << Printable(TextAt(row, "expiresAt").substr(0, 19))
             << "Z; store it now, because it is not shown again\n";
 }
@@ -202,7 +209,11 @@ absl::Status ServiceTokensCreate(const ServiceTokenFlags& flags, Format format, 
   }
   RETURN_IF_ERROR(made.status());
   RETURN_IF_ERROR(CheckNewTokenHas(grant, ValueAt(*made, "serviceToken"), flags.server));
-  return PrintResult(made, format, out, PrintNewServiceToken);
+  absl::Status printed = PrintResult(made, format, out, PrintNewServiceToken);
+  if (format != Format::kJson) {
+    DescribeNewServiceToken(ValueAt(*made, "serviceToken"), flags.server);
+  }
+  return printed;
 }
 
 absl::Status ServiceTokensRevoke(const ServiceTokenFlags& flags, Format format, std::ostream& out) {

@@ -30,15 +30,6 @@ void SayInterrupted(int number) {
   std::raise(number);
 }
 
-absl::StatusOr<Reply> Create(ResourceClient& client, const Node& node, JsonObject body) {
-  body["kind"] = node.kind->kind;
-  body["name"] = node.name;
-  const std::string above =
-      node.owner == nullptr ? "" : PathOf(*node.owner->kind, node.owner->live) + "/";
-  return client.Change("POST", above + node.kind->plural, std::move(body), /*etag=*/"",
-                       node.new_tenant);
-}
-
 absl::Status CheckLinksExist(const Node& node) {
   std::vector<const Node*> needed = {node.owner};
   for (const auto& reference : node.references) {

@@ -7,6 +7,7 @@
 #include "api/cli/progress.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/plan.h"
+#include "api/cli/resources/tenant_checks.h"
 #include "api/cli/terminal.h"
 #include "api/dispatch/intent.h"
 #include "engine/base/bytes.h"
@@ -114,6 +115,14 @@ absl::Status Delete(const DeleteFlags& flags, Format format, std::ostream& out) 
   if (flags.forces && !all.empty() &&
       GUARD_AGAINST("cli.force-granted", client.LacksRight(Access::kForceDelete, *all[0].kind))) {
     return absl::PermissionDeniedError("your grants do not allow --force, so nothing was deleted");
+  }
+  for (const Doomed& one : all) {
+    const absl::Status granted =
+        CheckGrants(client, Access::kEdit, *one.kind, TenancyAt(one.resource, "tenancy"));
+    if (!GUARD("cli.delete-granted", granted.ok())) {
+      return absl::PermissionDeniedError(
+          absl::StrFormat("%s: %s, so nothing was deleted", one.label, engine::MessageOf(granted)));
+    }
   }
   Progress progress("deleting", all.size());
   std::size_t deleted = 0;

@@ -79,7 +79,7 @@ absl::Status CheckFields(const Document& document) {
       return document.Refuse(
           member.key(),
           absl::StrFormat("unknown field %s; a resource has kind, name, spec, labels, "
-                          "owner_references and references",
+                          "owner_references, references and tenancy",
                           policy::Quoted(member.key())));
     }
   }

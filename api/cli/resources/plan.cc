@@ -127,6 +127,16 @@ projections::Tenancy Node::tenant() const {
   return TenancyAt(live.is_null() && document != nullptr ? document->value : live, "tenancy");
 }
 
+absl::StatusOr<Reply> Create(ResourceClient& client, const Node& node, JsonObject body,
+                             bool is_dry_run) {
+  body["kind"] = node.kind->kind;
+  body["name"] = node.name;
+  const std::string above =
+      node.owner == nullptr ? "" : PathOf(*node.owner->kind, node.owner->live) + "/";
+  return client.Change("POST", above + node.kind->plural + (is_dry_run ? "?dryRun=All" : ""),
+                       std::move(body), /*etag=*/"", node.new_tenant);
+}
+
 bool AreCompatible(const projections::Tenancy& one, const projections::Tenancy& other) {
   return projections::MergeTenancies(one, other).has_value();
 }
@@ -193,6 +203,11 @@ absl::Status Plan::Check(const Kind& kind, const Document& document) const {
         kind.is_root() ? absl::StrFormat("a %s has no owner", kind.kind)
                        : absl::StrFormat("a %s needs its %s: add `owner_references: {name: NAME}`",
                                          kind.kind, kind.parent_kind));
+  }
+  // An unset variable in a template leaves the field blank.
+  if (value.get_object().contains("tenancy") && ValueAt(value, "tenancy").is_null() &&
+      GUARD_AGAINST("cli.blank-tenancy", client_.HasTenants())) {
+    return document.Refuse("tenancy", "tenancy is blank; name the tenant, or remove the field");
   }
   if (!MapAt(value, "tenancy").empty() && !client_.IsOfNamedTenant(value)) {
     return document.Refuse("tenancy",
@@ -297,7 +312,8 @@ absl::StatusOr<JsonValue> Plan::Choose(const std::vector<const JsonValue*>& foun
   JsonArray deleting;
   for (const JsonValue* item : found) {
     const JsonObject& own = MapAt(*item, "tenancy");
-    if (GUARD("cli.document-tenant", tenancy.empty() || own.empty() || own == tenancy)) {
+    if (GUARD("cli.document-tenant", tenancy.empty() || own == tenancy) ||
+        (own.empty() && !GUARD_AGAINST("cli.tenantless-namesake", client_.HasTenants()))) {
       (IsDeleting(*item) ? deleting : active).push_back(*item);
     }
   }
@@ -315,8 +331,8 @@ absl::StatusOr<JsonValue> Plan::Choose(const std::vector<const JsonValue*>& foun
   }
   RETURN_IF_ERROR(AddNames(client_, "", candidates));
   return absl::FailedPreconditionError(absl::StrFormat(
-      "the name \"%s\" is ambiguous; add the `id` or the `owner_references` of one of these, or "
-      "use --tenant:%s",
+      "the name \"%s\" is ambiguous; add the `id`, the `tenancy` or the `owner_references` of "
+      "one of these, or use --tenant:%s",
       TextAt(wanted, "name"), CandidateLines(candidates, candidates.size())));
 }
 
@@ -332,7 +348,7 @@ absl::Status Plan::Register(Node& node) {
     for (const Node* other : namesakes) {
       const bool are_apart = node.owner == nullptr && !node.tenant().empty() &&
                              !other->tenant().empty() && node.tenant() != other->tenant() &&
-                             TenantOptionsIn(client_.Me()).enabled;
+                             client_.HasTenants();
       if (GUARD_AGAINST("cli.resource-twice", other->id() == node.id() && !are_apart)) {
         return node.document->Refuse(
             "", absl::StrFormat("%s is described twice; the first is at %s:%d", node.label(),
@@ -417,7 +433,8 @@ absl::StatusOr<Node*> Plan::Resolve(const std::string& kind_name, const JsonValu
   }
   if (described.size() > 1 && id.empty()) {
     return absl::FailedPreconditionError(absl::StrFormat(
-        "both %s and %s have this name; add the `id` or the `owner_references` of one",
+        "both %s and %s have this name; add the `id` or the `owner_references` of one, or give "
+        "this document a `tenancy`",
         described[0]->label(), described[1]->label()));
   }
   Node*& known = by_link_[{kind, owner, name, id, tenant}];

@@ -33,6 +33,10 @@ struct Node {
   projections::Tenancy new_tenant = {};  // A create names it; see CheckTenants.
 };
 
+// Creates the node's resource in its `new_tenant`. Its owner must exist.
+absl::StatusOr<Reply> Create(ResourceClient& client, const Node& node, JsonObject body,
+                             bool is_dry_run = false);
+
 // Whether no dimension has different values in the two.
 bool AreCompatible(const projections::Tenancy& one, const projections::Tenancy& other);
 

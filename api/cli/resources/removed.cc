@@ -100,8 +100,9 @@ absl::StatusOr<JsonValue> FindDeleted(ResourceClient& client, const Kind& kind,
   if (deleted.items.size() <= 1) {
     return deleted.items.empty() ? JsonValue() : std::move(deleted.items.front());
   }
-  std::string message = absl::StrFormat("%s \"%s\" is ambiguous; give the id of one of these:",
-                                        engine::LowerCase(kind.kind), Printable(typed));
+  std::string message = absl::StrFormat(
+      "%s \"%s\" is ambiguous; give %sthe id of one of these:", engine::LowerCase(kind.kind),
+      Printable(typed), AreOfSeveralTenants(deleted.items) ? "the --tenant or " : "");
   for (const JsonValue& item : deleted.items) {
     const std::string tenant = Cell(item, "tenancy");
     absl::StrAppendFormat(&message, "\n  %s  %s%s%s  deleted at %s by %s", FullName(item),

@@ -158,6 +158,7 @@ absl::Status ResourceClient::Open(const ClientFlags& flags) {
   RETURN_IF_ERROR(reply.status());
   kinds_ = KindsIn(reply->body);
   server_has_grants_ = DescribesGrants(reply->body);
+  has_dry_runs_ = MapAt(reply->body, "components.parameters").contains("DryRun");
   return FindDimensions(flags.tenant);
 }
 
@@ -287,10 +288,10 @@ absl::StatusOr<Reply> ResourceClient::Attempt(KeptConnection& connection, const 
   }
   if (answer->status / 100 != 2) {
     std::string words = WordsOfRefusal(answer->status, parsed.value.value_or(nullptr));
-    if (answer->status == 403 && words.find("header") != std::string::npos) {
-      words += " (--tenant HEADER=VALUE names a tenant)";
-    } else if (answer->status == 403 && words.find(kTenantHeader) != std::string::npos) {
-      words += " (--tenant KEY=VALUE names a tenant)";
+    if (answer->status == 403 && (words.find("header") != std::string::npos ||
+                                  words.find(kTenantHeader) != std::string::npos)) {
+      absl::StrAppendFormat(&words, " (--tenant %s=VALUE names a tenant)",
+                            server_has_grants_ && why_anonymous_.ok() ? "KEY" : "HEADER");
     }
     return absl::Status(CodeOfAnswer(answer->status), words + AdviceForRefusal(server_, *answer));
   }

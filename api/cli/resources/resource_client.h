@@ -82,6 +82,10 @@ class ResourceClient {
   // Returns the answer of /api/v1/me, which it asks for once. That is null if the server has no
   // grants or does not tell them.
   const JsonValue& Me();
+  // Whether the server says that it has tenants, which release 0.4.0 and older never do.
+  bool HasTenants() { return TenantOptionsIn(Me()).enabled; }
+  // Release 0.3.0 and older would carry a dry run out.
+  bool has_dry_runs() const { return has_dry_runs_; }
   // Whether the caller's grants are known, and none allows `access` to the kind in any tenant.
   bool LacksRight(Access access, const Kind& kind);
 
@@ -103,6 +107,7 @@ class ResourceClient {
   projections::Tenancy dimensions_;  // --tenant names these by their keys.
   std::size_t named_dimensions_ = 0;
   bool server_has_grants_ = false;
+  bool has_dry_runs_ = false;
   std::optional<JsonValue> me_;
   std::vector<Kind> kinds_;
   engine::Deadline deadline_ = engine::Deadline::Infinite();

@@ -97,12 +97,6 @@ std::vector<std::string> SearchesForName(const std::string& name, const Lookup& 
   return searches;
 }
 
-bool AreOfSeveralTenants(const JsonArray& items) {
-  return std::ranges::any_of(items, [&items](const JsonValue& item) {
-    return MapAt(item, "tenancy") != MapAt(items.front(), "tenancy");
-  });
-}
-
 absl::StatusOr<JsonValue> FindNamed(ResourceClient& client, const Kind& kind,
                                     const std::string& typed, const Lookup& lookup) {
   const std::size_t slash = typed.rfind('/');
@@ -263,6 +257,12 @@ absl::StatusOr<JsonArray> FindTargets(ResourceClient& client, const Targets& tar
   }
   RETURN_IF_ERROR(AddNames(client, lookup.query.as_of, items));
   return items;
+}
+
+bool AreOfSeveralTenants(const JsonArray& items) {
+  return std::ranges::any_of(items, [&items](const JsonValue& item) {
+    return MapAt(item, "tenancy") != MapAt(items.front(), "tenancy");
+  });
 }
 
 absl::StatusOr<JsonValue> UnreadableResource(const Kind& kind, const std::string& id) {

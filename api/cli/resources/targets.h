@@ -69,4 +69,6 @@ absl::Status PrintOutcome(const std::string& label, const JsonValue& resource,
                           std::string_view result, Format format, std::ostream& out);
 absl::Status Flush(std::ostream& out);
 
+bool AreOfSeveralTenants(const JsonArray& items);
+
 }  // namespace api::cli::resources

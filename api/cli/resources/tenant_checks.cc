@@ -27,21 +27,12 @@ absl::Status CheckSpelling(const Tenancy& tenant) {
   return absl::OkStatus();
 }
 
-absl::Status CheckGrants(const JsonValue& me, const Node& node, Access access) {
-  const Tenancy tenant = node.tenant();
-  std::vector<std::string> texts;
-  for (const Grant& grant : GrantsOfCaller(me)) {
-    if (Allows(grant, access) && std::ranges::includes(tenant, grant.tenant) &&
-        (grant.kinds.empty() || grant.kinds.contains(node.kind->kind))) {
-      return absl::OkStatus();
-    }
-    texts.push_back(grant.ToString());
+// The tenant of a new or unreadable resource may be unknown.
+std::optional<Tenancy> KnownTenant(const Node& node) {
+  if (ValueAt(node.live, "tenancy").is_object()) {
+    return node.tenant();
   }
-  return GUARD("cli.tenancy-granted", texts.empty())
-             ? absl::OkStatus()
-             : absl::PermissionDeniedError(
-                   absl::StrFormat("your grants do not allow this in the tenant %s; you have %s",
-                                   TenancyText(tenant), JoinTexts(texts, ", ")));
+  return node.new_tenant.empty() ? std::nullopt : std::optional(node.new_tenant);
 }
 
 // Reads in the tenant, because a gateway may name the caller's own only on routes of resources.
@@ -69,34 +60,135 @@ absl::StatusOr<Tenancy> ProbeTenant(ResourceClient& client, const Tenancy& tenan
   return tenant;
 }
 
+// A child takes its owner's tenant, unless claims, a gateway or --tenant name one for it.
+Tenancy TenantToName(ResourceClient& client, const Node& node) {
+  if (!node.tenant().empty() || node.owner == nullptr || !client.HasTenants()) {
+    return node.tenant();
+  }
+  const Tenancy above = KnownTenant(*node.owner).value_or(Tenancy());
+  const std::vector<Grant> grants = GrantsOfCaller(client.Me());
+  const bool is_client = grants.empty() || (grants.size() == 1 && grants[0].role == kClientRole);
+  const std::size_t named = client.named_dimensions();
+  return is_client || (named > 0 && named < above.size()) ? Tenancy() : above;
+}
+
+// The server is asked once for each tenant, and for each kind in it.
+struct TenantProbes {
+  std::map<Tenancy, Tenancy> by_read;
+  std::map<std::pair<const Kind*, Tenancy>, Tenancy> by_dry_run;
+};
+
+// Only the server knows what claims and a gateway make of the headers, so a dry run asks it.
+absl::Status RehearseCreate(ResourceClient& client, Node& node, TenantProbes& probes) {
+  const std::pair key(node.kind, node.new_tenant);
+  if (const auto known = probes.by_dry_run.find(key); known != probes.by_dry_run.end()) {
+    node.new_tenant = known->second;
+    return absl::OkStatus();
+  }
+  if (!client.has_dry_runs() || (node.owner != nullptr && node.owner->live.is_null()) ||
+      (!client.HasTenants() && client.named_dimensions() == 0 && node.new_tenant.empty())) {
+    return absl::OkStatus();
+  }
+  Node trial = node;
+  std::erase_if(trial.references, [](const auto& link) { return link.second->live.is_null(); });
+  const absl::StatusOr<Reply> reply = Create(client, trial, trial.Wanted(), /*is_dry_run=*/true);
+  if (!reply.ok()) {
+    // The write reports any other fault, such as an invalid spec, and goes on with the rest.
+    const bool stops =
+        absl::IsPermissionDenied(reply.status()) || absl::IsUnavailable(reply.status());
+    return GUARD_AGAINST("cli.dry-run-refused", stops) ? reply.status() : absl::OkStatus();
+  }
+  const Tenancy own = TenancyAt(reply->body, "tenancy");
+  const std::string outcome =
+      "it would be created in " + (own.empty() ? "no tenant" : TenancyText(own));
+  if (!GUARD("cli.dry-run-tenant", client.IsOfNamedTenant(reply->body))) {
+    return absl::PermissionDeniedError(outcome + ", because " + kTenantIgnored);
+  }
+  if (!own.empty() && !node.new_tenant.empty() && own != node.new_tenant) {
+    return absl::PermissionDeniedError(outcome + ", not in " + TenancyText(node.new_tenant));
+  }
+  node.new_tenant = probes.by_dry_run[key] = own;
+  return absl::OkStatus();
+}
+
+// The linked resource must be in a new node's tenant, and in that of a grant that covers the node.
+bool MayLink(ResourceClient& client, const Node& node, const Node& linked, Access access) {
+  const std::optional<Tenancy> theirs = KnownTenant(linked);
+  if (!theirs) {
+    return true;
+  }
+  if (!client.HasTenants()) {
+    return &linked != node.owner || AreCompatible(*theirs, node.new_tenant);
+  }
+  Tenancy shared;
+  std::ranges::set_intersection(KnownTenant(node).value_or(*theirs), *theirs,
+                                std::inserter(shared, shared.end()));
+  return std::ranges::includes(*theirs, node.new_tenant) &&
+         CheckGrants(client, access, *node.kind, shared).ok();
+}
+
+absl::Status RefuseLink(const std::string& what, const Node& linked) {
+  const std::string tenant = TenancyText(KnownTenant(linked).value_or(Tenancy()));
+  return absl::FailedPreconditionError(
+      absl::StrFormat("its %s is of %s, which is outside its own tenant", what,
+                      tenant.empty() ? "no tenant" : "the tenant " + tenant));
+}
+
 absl::Status CheckTenantOf(ResourceClient& client, Node& node, Access access,
-                           std::map<Tenancy, Tenancy>& probed) {
-  if (node.live.is_null()) {
-    const Tenancy tenant = node.tenant();
-    if (!probed.contains(tenant)) {
-      ASSIGN_OR_RETURN(probed[tenant], ProbeTenant(client, tenant));
+                           TenantProbes& probes) {
+  const bool is_new = node.live.is_null();
+  if (const Tenancy tenant = is_new ? TenantToName(client, node) : Tenancy(); !tenant.empty()) {
+    if (!probes.by_read.contains(tenant)) {
+      ASSIGN_OR_RETURN(probes.by_read[tenant], ProbeTenant(client, tenant));
     }
-    node.new_tenant = probed[tenant];
-    if (node.owner != nullptr &&
-        !GUARD("cli.owner-tenant", AreCompatible(node.owner->tenant(), node.new_tenant))) {
-      return absl::FailedPreconditionError("its owner is of the tenant " +
-                                           TenancyText(node.owner->tenant()));
+    node.new_tenant = probes.by_read[tenant];
+  }
+  RETURN_IF_ERROR(CheckGrants(client, access, *node.kind, KnownTenant(node)));
+  if (is_new && access == Access::kEdit) {
+    RETURN_IF_ERROR(RehearseCreate(client, node, probes));
+  }
+  if (is_new && node.owner != nullptr &&
+      !GUARD("cli.owner-tenant", MayLink(client, node, *node.owner, access))) {
+    return RefuseLink("owner", *node.owner);
+  }
+  for (const auto& link : node.references) {
+    if (!GUARD("cli.target-tenant", MayLink(client, node, *link.second, access))) {
+      return RefuseLink("target " + link.second->label(), *link.second);
     }
   }
-  return CheckGrants(client.Me(), node, access);
+  return absl::OkStatus();
 }
 
 }  // namespace
 
+absl::Status CheckGrants(ResourceClient& client, Access access, const Kind& kind,
+                         const std::optional<Tenancy>& tenant) {
+  std::vector<std::string> texts;
+  for (const Grant& grant : GrantsOfCaller(client.Me())) {
+    if (Allows(grant, access) && (!tenant || std::ranges::includes(*tenant, grant.tenant)) &&
+        (grant.kinds.empty() || grant.kinds.contains(kind.kind))) {
+      return absl::OkStatus();
+    }
+    texts.push_back(grant.ToString());
+  }
+  if (GUARD("cli.tenancy-granted", texts.empty())) {
+    return absl::OkStatus();
+  }
+  return absl::PermissionDeniedError(
+      absl::StrFormat("your grants do not allow this%s; you have %s",
+                      tenant && !tenant->empty() ? " in the tenant " + TenancyText(*tenant) : "",
+                      JoinTexts(texts, ", ")));
+}
+
 absl::Status CheckTenants(ResourceClient& client, const std::vector<Node*>& nodes, Access access) {
-  std::map<Tenancy, Tenancy> probed;
+  TenantProbes probes;
   for (Node* node : nodes) {
     const Document& document = *node->document;
-    if (MapAt(document.value, "tenancy").empty() || IsDeleting(document.value) ||
+    if (IsDeleting(document.value) ||
         (!node->live.is_null() && JsonEquals(WritablePart(node->live), node->Wanted()))) {
       continue;
     }
-    if (const absl::Status status = CheckTenantOf(client, *node, access, probed);
+    if (const absl::Status status = CheckTenantOf(client, *node, access, probes);
         !GUARD("cli.tenancy-first", status.ok())) {
       return document.Refuse("tenancy", node->label() + ": " + engine::MessageOf(status));
     }

@@ -1,4 +1,4 @@
-// Checks the `tenancy` of documents against the caller, before any write. One thread; blocks.
+// Checks tenants and kinds against the caller's grants, before any write. One thread; blocks.
 
 #pragma once
 
@@ -6,8 +6,13 @@
 
 namespace api::cli::resources {
 
-// Fails with the file and the line if a node would change, and the caller lacks `access` in its
-// document's tenant. It sets `new_tenant` of the nodes that are to be created there.
+// Fails if the caller's grants are known, and none allows `access` to the kind in the tenant.
+// Without a tenant, a grant for any will do.
+absl::Status CheckGrants(ResourceClient& client, Access access, const Kind& kind,
+                         const std::optional<projections::Tenancy>& tenant);
+
+// Fails with the file and the line if a node would change, and the caller lacks `access` to it or
+// it links to another tenant. It sets `new_tenant` of new nodes, and takes them in a plan's order.
 absl::Status CheckTenants(ResourceClient& client, const std::vector<Node*>& nodes, Access access);
 
 }  // namespace api::cli::resources

@@ -98,7 +98,7 @@ TEST_P(ResourceCommandTest, TenantsKeepTheirResourcesApart) {
   flags["trusted-proxy-cidrs"] = "192.0.2.1";
   Start();
   url = a().server->url();
-  EXPECT_THAT(Apply(Doc("Channel", "a")), HasSubstr("--tenant HEADER=VALUE"));
+  EXPECT_THAT(Apply(Doc("Channel", "a")), HasSubstr("--tenant KEY=VALUE"));
   EXPECT_EQ(Sh("halo apply -f in.yaml --tenant X-Org=one"), "0 channel/a created\n");
   EXPECT_THAT(Sh("halo delete channel a --tenant Org=two"), HasSubstr("ignored --tenant"));
   EXPECT_THAT(Sh("halo get channels --tenant 'X-Org=one\r\nX-System: true'"), StartsWith("2 "));
@@ -131,7 +131,7 @@ TEST_P(ResourceCommandTest, ATenantOfTwoDimensionsIsNotTakenForAnother) {
   EXPECT_EQ(Sh("halo apply -f org.yaml --tenant X-Org=one"), "0 channel/a unchanged\n");
   Write("b.yaml", Doc("Channel", "b"));
   EXPECT_THAT(Sh("halo apply -f b.yaml --tenant X-Org=one,X-Projekt=two"),
-              AllOf(StartsWith("1 error"), HasSubstr("created it in another tenant")));
+              AllOf(StartsWith("1 error"), HasSubstr("would be created in org=one")));
 }
 
 }  // namespace

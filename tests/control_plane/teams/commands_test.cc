@@ -25,6 +25,7 @@ server:
 entities:
   - {kind: Database, plural: databases, required_adapters: [dns]}
   - {kind: Backup, plural: backups, parent_kind: Database, on_parent_delete: cascade}
+  - {kind: Note, plural: notes, references: [{ref_type: source, target_kind: Note}]}
 )";
 
 constexpr char kTeams[] = R"(  teams:
@@ -42,6 +43,10 @@ std::string Backup(const std::string& owner, const char* tenancy) {
   return absl::StrFormat(
       "---\n{kind: Backup, name: b, owner_references: {%s}, tenancy: {%s}, spec: {}}\n", owner,
       tenancy);
+}
+
+std::string Note(const char* name, const std::string& fields = "") {
+  return absl::StrFormat("---\n{kind: Note, name: %s, spec: {}, %s}\n", name, fields);
 }
 
 std::string AsMember(const std::vector<std::string>& groups) {
@@ -97,6 +102,7 @@ TEST_P(TeamCommandTest, TokensAndWhoamiShowGrants) {
         "editor --tenant team=pay --tenant team=web"}) {
     EXPECT_THAT(Shell("halo tokens create x --role " + wrong), StartsWith("2 error")) << wrong;
   }
+  EXPECT_THAT(Shell("halo tokens create x --role editor"), HasSubstr("editor in all tenants"));
   const std::string dns = AsToken("--role adapter --adapter dns --tenant team=pay --kind Database");
   EXPECT_THAT(Shell("halo tokens list"), HasSubstr("adapter dns (team=pay; Database)  active"));
   EXPECT_THAT(Shell(dns + "halo whoami"), HasSubstr("adapter dns (team=pay; Database)\n"));
@@ -123,10 +129,43 @@ TEST_P(TeamCommandTest, AForeignTenancyIsRefusedBeforeAnyWrite) {
   for (const char* wrong : {"taem: pay", "stage: test", "team: 'pay,stage=test'"}) {
     EXPECT_THAT(Apply("", own + Database("new", wrong)), StartsWith("1 error: in.yaml:4")) << wrong;
   }
+  EXPECT_THAT(Shell("halo diff -f in.yaml"), HasSubstr("a text of letters"));
   EXPECT_THAT(Apply("", own + Backup("id: " + OfTeam("pay").At("/items/0/id"), "team: web")),
               HasSubstr("its owner is of the tenant team=pay"));
   EXPECT_EQ(OfTeam("pay").At("/total"), "1");
   EXPECT_EQ(OfTeam("web").At("/items/0/generation"), "1");
+}
+
+TEST_P(TeamCommandTest, ARefusedCommandWritesNothing) {
+  Start();
+  const std::string both = AsMember({"pay", "web"});
+  const std::string guest = AsMember({"pay", "guests"});
+  const std::string pay = "tenancy: {team: pay}, ";
+  const std::string link = "references: {source: [{name: webs}]}";
+  ASSERT_THAT(Apply(both, Note("mine", pay) + Note("webs", "tenancy: {team: web}")),
+              StartsWith("0 "));
+  const std::string first = Database("first", "team: pay");
+  for (const auto& [caller, second, why] : std::vector<std::array<std::string, 3>>{
+           {AsToken("--role editor --tenant team=pay --kind Database"), Note("new"), "grants"},
+           {guest, Note("webs", "labels: {a: b}"), "in the tenant team=web"},
+           {both, Note("new"), "several tenants"},
+           {"", Note("new"), "--tenant KEY=VALUE"},
+           {"", Note("new", pay + link), "its target note/webs"},
+           {both, Note("mine", link), "its target note/webs"},
+           {guest, Note("new", link), "its target note/webs"},
+           {both, Backup("name: first", "team: pay, stage: test"), "its owner"},
+           {both, Note("webs", "tenancy: "), "tenancy is blank"}}) {
+    EXPECT_THAT(Apply(caller, first + second),
+                AllOf(StartsWith("1 error: in.yaml:4"), HasSubstr(why)));
+  }
+  for (const char* flag : {"--tenant X-Team=web", "--tenant stgae=test"}) {
+    EXPECT_THAT(Apply(AsIssued(), Note("new"), flag), HasSubstr("would be created in team=pay"));
+  }
+  EXPECT_THAT(Shell(guest + "halo delete note mine webs"), HasSubstr("nothing was deleted"));
+  EXPECT_EQ(OfTeam("pay").At("/total"), "1");
+  EXPECT_EQ(Apply("", Note("mine", link)), "0 note/mine configured\n");
+  EXPECT_THAT(Apply(both, first + Backup("name: first", "")), StartsWith("0 "));
+  EXPECT_EQ(OfTeam("pay").At("/total"), "3");
 }
 
 TEST_P(TeamCommandTest, AMemberOfTwoTeamsChoosesOne) {
@@ -163,6 +202,18 @@ TEST_P(TeamCommandTest, AServerWithoutTenantsTakesAnExportWithThem) {
   Write("config.yaml", "entities: [{kind: Database, plural: databases}]");
   Start();
   EXPECT_EQ(Apply("", Database("main", "team: pay")), "0 database/main created\n");
+  EXPECT_EQ(Apply("", Database("main", "team: pay")), "0 database/main unchanged\n");
+}
+
+TEST_P(TeamCommandTest, ATenancyDoesNotMeanAResourceFromBeforeTenants) {
+  Replace("config.yaml", "enabled: true\n    claims_enabled: true", "enabled: false");
+  Start();
+  ASSERT_EQ(Apply("", Note("old", "tenancy: ")), "0 note/old created\n");
+  Replace("config.yaml", "enabled: false", "enabled: true\n    claims_enabled: true");
+  Start();
+  const std::string of_pay = Note("old", "tenancy: {team: pay}");
+  EXPECT_THAT(Shell("halo delete -f " + Write("in.yaml", of_pay)), HasSubstr("there is no note"));
+  EXPECT_EQ(Apply("", of_pay), "0 note/old created\n");
 }
 
 TEST_P(TeamCommandTest, ConfinedRolesUseTheirCommands) {
