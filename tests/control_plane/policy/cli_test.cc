@@ -88,7 +88,8 @@ TEST_P(HaloCommandTest, CompileAndWhoamiAgreeWithTheServer) {
   EXPECT_EQ(Json({"whoami", "--user", kCarol, "--groups", "a, platform"}).At(""),
             a().Get("/api/v1/whoami?user=carol@example.com&groups=a,platform").At(""));
   EXPECT_THAT(Halo({"whoami", "--user", kCarol}), HasSubstr("opus-canary  control (running)\n"));
-  EXPECT_THAT(Halo({"whoami"}), StartsWith("2 error: --user"));
+  EXPECT_THAT(Halo({"whoami"}), HasSubstr("grant  admin\n"));
+  EXPECT_THAT(Halo({"whoami", "--groups", "platform"}), StartsWith("2 error: --user"));
   EXPECT_EQ(Json({"policy", "compile", "."}).At("/digest"),
             a().Get("/readyz").At("/policy/digest"));
   Write("policy/units/pay/unit.yaml", Document("Unit", "pay"));
