@@ -4,8 +4,7 @@
 // HALO_BENCH_RESOURCES (100,000) of other tenants. Each case runs in memory on both states in turn,
 // and its ratio is the median over the rounds. The cases of the console make the lookups of its
 // routes, without the JSON. The program fails if the states give different answers, or if a ratio
-// is above 10; a scan of all resources gives about 100. Where both teams are alone, their member's
-// list needs no index of tenants, so her ratios include the cost of merging two.
+// is above 10; a scan of all resources gives about 100.
 
 #include <ctime>
 

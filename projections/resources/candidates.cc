@@ -112,8 +112,20 @@ class Finder {
       return Offer(std::move(found.front().ranges), found.front().covers, true);
     }
     std::vector<RangePtr> ranges;
+    unsigned covers = kAsksKind | kAsksTenant;
     for (Candidates& one : found) {
       std::ranges::move(one.ranges, std::back_inserter(ranges));
+      covers &= one.covers;
+    }
+    // The parts are sorted. Those with the same keys and other values share no resource.
+    const auto may_overlap = [](const TenantScope::Part& a, const TenantScope::Part& b) {
+      const auto key = &Tenancy::value_type::first;
+      return a.dims == b.dims || !std::ranges::equal(a.dims, b.dims, {}, key, key);
+    };
+    const auto parts = scope_.tenant.parts();
+    if ((covers & kAsksTenant) != 0 &&
+        std::ranges::adjacent_find(parts, may_overlap) == parts.end()) {
+      return Offer(std::move(ranges), covers, false);
     }
     Offer({std::make_shared<AnyOf>(std::move(ranges))}, 0, false);
   }
