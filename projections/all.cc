@@ -9,6 +9,7 @@
 #include "projections/fleet/sightings.h"
 #include "projections/keyed/projection.h"
 #include "projections/kill_list.h"
+#include "projections/kinds.h"
 #include "projections/lineage.h"
 #include "projections/people/credentials.h"
 #include "projections/people/effects.h"
@@ -40,6 +41,7 @@ std::vector<std::unique_ptr<engine::Projection>> MainProjections() {
   projections.push_back(std::make_unique<KeyedProjection<Directory>>());
   projections.push_back(std::make_unique<KeyedProjection<Recovery>>());
   projections.push_back(engine::MakeLineageProjection(LineageFormat()));
+  projections.push_back(std::make_unique<KeyedProjection<StoredKinds>>());
   return projections;
 }
 

@@ -340,6 +340,14 @@ Registry::Registry(std::vector<EntityDescriptor> entities) : entities_(std::move
   }
 }
 
+std::string Registry::DescribeUnknown(std::string_view kind) const {
+  std::string message = absl::StrFormat("there is no kind '%s'; the kinds are:", kind);
+  for (const EntityDescriptor& entity : entities_) {
+    message += " " + entity.kind;
+  }
+  return message;
+}
+
 // The maps are of std::string: this Abseil cannot look up by std::string_view.
 const EntityDescriptor* Registry::FindKind(std::string_view kind) const {
   const auto found = by_kind_.find(std::string(kind));

@@ -1,12 +1,13 @@
 // Registry: which kinds of resources there are, and what holds for each of them.
 //
-// Read from configuration (key `entities`) or the stock set; fixed for the life of the process.
-// Keys and their meaning: docs/resources.md.
+// Kinds come from the configuration (key `entities`), the stock set or the journal.
+// Keys and their meaning: docs/kinds.md.
 
 #pragma once
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -59,6 +60,8 @@ struct EntityDescriptor {
   int name_max_len = 0;
   // A report must come from its adapter's token, the system or an admin.
   bool verified_reports = false;
+  // Whether the schema's defaults, list types and validation rules apply. A file may leave it out.
+  std::optional<bool> schema_rules = {};
 
   bool is_root() const { return parent_kind.empty(); }
 };
@@ -88,6 +91,9 @@ class Registry {
   // Null when there is none. Lives as long as the registry.
   const EntityDescriptor* FindKind(std::string_view kind) const;
   const EntityDescriptor* FindPlural(std::string_view plural) const;
+
+  // Returns a sentence that names the kinds there are.
+  std::string DescribeUnknown(std::string_view kind) const;
 
   // Every kind, in the order of the configuration.
   const std::vector<EntityDescriptor>& entities() const { return entities_; }

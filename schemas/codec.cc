@@ -17,6 +17,7 @@
 #include "schemas/effect_generated.h"
 #include "schemas/fleet_generated.h"
 #include "schemas/killswitch_generated.h"
+#include "schemas/kind_generated.h"
 #include "schemas/lineage_generated.h"
 #include "schemas/recovery_generated.h"
 #include "schemas/removal_generated.h"
@@ -82,6 +83,7 @@ constexpr std::array kRecordTypes = {
     RecordType{Tag::kDenialWaiver, "denial waiver", VerifyBody<DenialWaiver>},
     RecordType{Tag::kBranch, "branch", VerifyBody<Branch>},
     RecordType{Tag::kStatusRenewal, "status renewal", VerifyBody<StatusRenewal>},
+    RecordType{Tag::kKind, "kind", VerifyBody<Kind>},
 };
 
 const RecordType* FindType(Tag tag) {

@@ -42,6 +42,7 @@ struct Effect;
 struct Enrollment;
 struct HostReport;
 struct Kill;
+struct Kind;
 struct Loss;
 struct LostWrite;
 struct Removal;
@@ -112,6 +113,8 @@ template <>
 inline constexpr Tag kTagOf<Branch> = Tag::kBranch;
 template <>
 inline constexpr Tag kTagOf<StatusRenewal> = Tag::kStatusRenewal;
+template <>
+inline constexpr Tag kTagOf<Kind> = Tag::kKind;
 
 // Whether readers that do not know the record's type may leave it out of their state.
 enum class Skippable : bool { kNo = false, kYes = true };

@@ -22,6 +22,8 @@ namespace schemas {
 inline constexpr std::uint32_t kRecoveryLevel = 2;
 // Renewals of reports. They need a finished upgrade.
 inline constexpr std::uint32_t kRenewalLevel = 3;
+// Kinds in the journal need a finished upgrade too, because an older replica would ignore them.
+inline constexpr std::uint32_t kKindsLevel = 3;
 
 inline constexpr std::uint32_t kFeatureLevel = engine::kLineageLevel;
 

@@ -8,6 +8,7 @@ schema_names = [
   'envelope',
   'fleet',
   'killswitch',
+  'kind',
   'lineage',
   'recovery',
   'removal',

@@ -33,6 +33,7 @@ inline constexpr engine::StreamId kEffectsStream{15};
 inline constexpr engine::StreamId kDirectoryStream{16};
 inline constexpr engine::StreamId kRecoveryStream{17};
 inline constexpr engine::StreamId kLineageStream{18};
+inline constexpr engine::StreamId kKindsStream{19};
 
 // A field without a default. An initializer that leaves it out does not compile.
 template <class T>
@@ -193,6 +194,13 @@ inline constexpr StreamRow kStreamRows[] = {
     {.id = kLineageStream,
      .name = "lineage",
      .personal_data = PersonalData::kNone,
+     .holds_denials = false,
+     .mirrored = false},
+    {.id = kKindsStream,
+     .name = "kinds",
+     .keyed = true,
+     .retention = std::chrono::hours(24) * 30,
+     .personal_data = PersonalData::kRetained,
      .holds_denials = false,
      .mirrored = false},
 };

@@ -21,6 +21,7 @@
 namespace api {
 
 class Gate;
+struct Kinds;
 
 // Who acts when nobody is known.
 inline constexpr std::string_view kSystemActor = "system@hyperfleet.local";
@@ -61,6 +62,8 @@ struct Call {
   Gate* gate = nullptr;
   // The decoded X-Halo-Reason of a writing request that was admitted.
   std::string reason = {};
+  // A Read or a Mutate about resources has the kinds by which it is answered.
+  std::shared_ptr<const Kinds> kinds = {};
 };
 
 // The bearer tokens of operators. Immutable, so thread-safe; never blocks.

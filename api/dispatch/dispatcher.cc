@@ -6,6 +6,7 @@
 
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
+#include "api/dispatch/kind_catalog.h"
 #include "api/http/trace.h"
 #include "engine/base/check.h"
 #include "engine/base/guard.h"
@@ -99,6 +100,9 @@ struct Dispatcher::Job {
   engine::ViewPtr view = {};
   std::optional<std::chrono::seconds> stale_for = {};
   ReadAnswer answer = LongRead();
+  // A write is prepared on this pool, if it has one. Its refusal waits here for a catch-up.
+  Workers* pool = nullptr;
+  std::optional<Response> unconfirmed = {};
 
   const Request& request() const { return *call.request; }
   // Null for any other action, a proven read included.
@@ -116,6 +120,10 @@ struct Dispatcher::Job {
   void Refuse(Response response) {
     const auto format = route->format_error;
     responder.Answer(format != nullptr ? format(std::move(response)) : std::move(response));
+  }
+  void Fail(const absl::Status& why) {
+    const bool writes = IsMutation(request()) && !std::holds_alternative<ProvenRead>(route->action);
+    Refuse(StoreFailure(request(), why, writes ? std::optional(Outcome::kNone) : std::nullopt));
   }
   void FailRead(const absl::Status& why) {
     const auto* proven = std::get_if<ProvenRead>(&route->action);
@@ -302,12 +310,10 @@ void Dispatcher::Start(const JobPtr& job) {
   if (const auto* blocking = std::get_if<Blocking>(&route.action)) {
     return RunBlocking(job, *blocking);
   }
-  if (job->reads_history()) {
-    return AfterBackfill(job, [this, job] { OnWorker(job, &Dispatcher::Submit); });
-  }
   if (std::holds_alternative<Mutate>(route.action)) {
-    const bool is_quick = request.body().size() <= kPreparedInPlace;
-    return is_quick ? Submit(job) : OnWorker(job, &Dispatcher::Submit);
+    job->has_asked_store = job->confirmed != nullptr;
+    job->view = job->has_asked_store ? std::move(job->confirmed) : store_.main().Last();
+    return WithKinds(job, &Dispatcher::Prepare);
   }
   if (auto refusal = job->ParseRead(store_)) {
     return job->Refuse(*std::move(refusal));
@@ -331,6 +337,52 @@ void Dispatcher::AfterBackfill(const JobPtr& job, std::function<void()> resume) 
   });
 }
 
+// No thread waits while the kinds of the job's view are compiled.
+void Dispatcher::WithKinds(const JobPtr& job, void (Dispatcher::*step)(const JobPtr&)) {
+  if (kinds_ == nullptr || !IsAboutResources(job->route->access)) {
+    return (this->*step)(job);
+  }
+  const auto resume = [this, job, step](absl::StatusOr<KindsPtr> kinds) {
+    // A write fails in the committer, where a retry can still get its stored response.
+    if (!kinds.ok() && (job->read() != nullptr || job->call.kinds != nullptr)) {
+      return job->Fail(kinds.status());
+    }
+    job->call.kinds = kinds.ok() ? *std::move(kinds) : kinds_->Newest();
+    Contain(job->request(), [&] { (this->*step)(job); });
+  };
+  if (auto known = kinds_->Find(*job->view); !known.ok() || *known != nullptr) {
+    return resume(std::move(known));
+  }
+  kinds_->LoadLater(job->view, [post = post_, resume](const absl::StatusOr<KindsPtr>& kinds) {
+    post(std::bind_front(resume, kinds));
+  });
+}
+
+void Dispatcher::CatchUpAndPrepare(const JobPtr& job) {
+  job->has_asked_store = true;
+  store_.main().coalescer().Join([this, job](const absl::StatusOr<engine::ViewPtr>& view) {
+    if (!view.ok()) {
+      const bool is_by_file = job->unconfirmed && job->call.kinds->version == 0;
+      return is_by_file ? job->Refuse(*job->unconfirmed) : job->Fail(view.status());
+    }
+    if (job->unconfirmed && (*view)->cursors() != job->view->cursors()) {
+      job->unconfirmed.reset();
+    }
+    job->view = *view;
+    WithKinds(job, &Dispatcher::Prepare);
+  });
+}
+
+void Dispatcher::Prepare(const JobPtr& job) {
+  if (job->reads_history()) {
+    return AfterBackfill(job, [this, job] { OnWorker(job, &Dispatcher::Submit); });
+  }
+  const auto& mutate = std::get<Mutate>(job->route->action);
+  job->pool = mutate.pool ? mutate.pool(job->call) : nullptr;
+  const bool is_quick = job->pool == nullptr && job->request().body().size() <= kPreparedInPlace;
+  return is_quick ? Submit(job) : OnWorker(job, &Dispatcher::Submit);
+}
+
 void Dispatcher::Submit(const JobPtr& job) {
   auto key = RetryKeyOf(job->request(), job->call.caller);
   if (!key.ok()) {
@@ -341,17 +393,32 @@ void Dispatcher::Submit(const JobPtr& job) {
   if (!GUARD("idempotency.secret", !mutate.answers_secret)) {
     key->reset();
   }
-  Prepared prepared = mutate.prepare(job->call);
+  Prepared prepared = job->unconfirmed ? *job->unconfirmed : mutate.prepare(job->call);
   if (auto* refusal = std::get_if<Response>(&prepared)) {
-    return job->Refuse(std::move(*refusal));
+    const bool is_by_kinds = job->call.kinds != nullptr && refusal->status < 500;
+    // Another replica may just have loosened the kind.
+    if (is_by_kinds && !GUARD("kinds.confirmed-refusal", job->has_asked_store)) {
+      job->unconfirmed = std::move(*refusal);
+      return CatchUpAndPrepare(job);
+    }
+    if (GUARD("kinds.retry", !is_by_kinds || !*key || job->call.kinds->version == 0)) {
+      return job->Refuse(std::move(*refusal));
+    }
+    // The first attempt may have committed before the kind was tightened.
+    prepared = [response = *refusal](const auto&...) { return Decision{response}; };
   }
   if (IsDryRun(job->request())) {
     key->reset();
     prepared = WithoutWriting(std::get<Mutation>(std::move(prepared)));
   }
-  store_.committer().Submit(MakeCommand(
-      store_, std::move(job->call), *std::move(key), std::get<Mutation>(std::move(prepared)),
-      std::move(job->responder), {mutate.unavailable_text, IsUrgent(*job->route)}));
+  auto again = [this, route = job->route, post = post_](Call call, Responder responder) {
+    const auto next = std::make_shared<Job>(Job{route, std::move(call), std::move(responder)});
+    post([this, next] { CatchUpAndPrepare(next); });
+  };
+  store_.committer().Submit(
+      MakeCommand(store_, std::move(job->call), *std::move(key),
+                  std::get<Mutation>(std::move(prepared)), std::move(job->responder),
+                  {mutate.unavailable_text, IsUrgent(*job->route), std::move(again)}));
 }
 
 void Dispatcher::Park(const JobPtr& job) {
@@ -388,7 +455,8 @@ void Dispatcher::OnCaughtUp(const JobPtr& job, const absl::StatusOr<engine::View
   if (!GUARD("identity.reads", job->view->refusal.ok())) {
     return job->FailRead(job->view->refusal);
   }
-  Contain(job->request(), [&] { job->at_least ? CheckCursor(job) : Answer(job); });
+  Contain(job->request(),
+          [&] { WithKinds(job, job->at_least ? &Dispatcher::CheckCursor : &Dispatcher::Answer); });
 }
 
 void Dispatcher::Answer(const JobPtr& job) {
@@ -505,6 +573,7 @@ void Dispatcher::ReadAsOf(const JobPtr& job) {
     return job->Refuse(RefusePast(job->request(), view.status()));
   }
   job->view = *view;
+  job->call.kinds = kinds_ == nullptr ? nullptr : kinds_->Newest();
   Answer(job);
 }
 
@@ -518,14 +587,11 @@ void Dispatcher::OnWorker(const JobPtr& job, void (Dispatcher::*step)(const JobP
   const auto* proven = std::get_if<ProvenRead>(&job->route->action);
   Workers* const own = job->read() != nullptr ? job->read()->pool
                        : proven != nullptr    ? proven->pool
-                                              : nullptr;
+                                              : job->pool;
   const bool is_long = job->read() != nullptr || (step == &Dispatcher::Respond && own == nullptr) ||
-                       (step == &Dispatcher::Submit && job->reads_history());
+                       (step == &Dispatcher::Submit && (job->reads_history() || own != nullptr));
   if (!(own == nullptr ? workers_ : *own).Run(task, is_long ? Work::kLong : Work::kShort)) {
-    job->Refuse(
-        StoreFailure(job->request(), absl::ResourceExhaustedError("the workers' queue is full"),
-                     IsMutation(job->request()) && proven == nullptr ? std::optional(Outcome::kNone)
-                                                                     : std::nullopt));
+    job->Fail(absl::ResourceExhaustedError("the workers' queue is full"));
   }
 }
 

@@ -16,7 +16,9 @@
 
 namespace api {
 
-// Add the routes before the transport starts; after that it is thread-safe. Never blocks.
+class KindCatalog;
+
+// Add routes before the transport starts, or on its thread. The rest is thread-safe. Never blocks.
 class Dispatcher {
  public:
   // Runs a task on the event loop, from any thread.
@@ -35,6 +37,13 @@ class Dispatcher {
   // `source` must outlive every request.
   void SetPolicy(policy::Source* source) { policy_ = source; }
 
+  // Gives Call::kinds to the requests about resources. `catalog` must outlive every request.
+  void SetKinds(KindCatalog* catalog) { kinds_ = catalog; }
+
+  // Whoever adds routes at run time uses these.
+  Router& router() const { return router_; }
+  const Post& post() const { return post_; }
+
   // Reads that were refused because their catch-up was not proven.
   std::uint64_t unproven() const { return unproven_.load(std::memory_order_relaxed); }
   // Reads that were answered from a stale view.
@@ -44,9 +53,10 @@ class Dispatcher {
   struct Job;
   using JobPtr = std::shared_ptr<Job>;
 
-  // The usual path: Run and Start; then Submit for a mutation, or Park, OnCaughtUp, Answer.
+  // The usual path: Run and Start; then Prepare and Submit, or Park, OnCaughtUp, Answer.
   void Run(const JobPtr& job);
   void Start(const JobPtr& job);
+  void Prepare(const JobPtr& job);
   void Submit(const JobPtr& job);
   void Park(const JobPtr& job);
   void OnCaughtUp(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view);
@@ -57,6 +67,10 @@ class Dispatcher {
   void LookUp(const JobPtr& job);
   void Confirm(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view);
   void Deny(const JobPtr& job, Denial denial);
+
+  // These keep a request about resources on the newest kinds.
+  void WithKinds(const JobPtr& job, void (Dispatcher::*step)(const JobPtr&));
+  void CatchUpAndPrepare(const JobPtr& job);
 
   // `X-Halo-At-Least`, `as_of`, and steps that block.
   void AfterBackfill(const JobPtr& job, std::function<void()> resume);
@@ -74,6 +88,7 @@ class Dispatcher {
   const Post post_;
   std::vector<std::shared_ptr<const Route>> rows_;
   policy::Source* policy_ = nullptr;
+  KindCatalog* kinds_ = nullptr;
   std::atomic<std::uint64_t> stale_{0};
   std::atomic<std::uint64_t> unproven_{0};
 };

@@ -26,7 +26,7 @@ struct Host {
   Dispatcher& routes;
   Admission& admission;
   const Authenticator& authenticator;
-  const projections::Registry& registry;
+  KindCatalog& kinds;
   // All replicas give their leases this time to live.
   engine::Duration lease_ttl;
   // These run at each scrape and must not block.

@@ -4,10 +4,10 @@ dispatch_lib = static_library('dispatch', files('answer_compression.cc'),
         'event_feed.cc', 'flag.cc', 'idempotency.cc', 'intent.cc', 'leader_job.cc', 'listing.cc',
         'mutation.cc', 'parameters.cc', 'past.cc', 'readiness.cc', 'recent.cc', 'seal.cc',
         'store.cc', 'store_identity.cc', 'store_response.cc', 'workers.cc'),
-  files('authorization.cc', 'visibility.cc'),
+  files('authorization.cc', 'kind_catalog.cc', 'visibility.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc, link_with: version_lib,
   dependencies: [pch_dep, store_dep, http_dep, identity_dep, lz4_dep, projections_dep,
-                 schemas_dep])
+                 schemas_dep, spec_schema_dep])
 dispatch_dep = declare_dependency(link_with: dispatch_lib, include_directories: root_inc,
-  dependencies: [store_dep, http_dep, identity_dep, projections_dep, schemas_dep])
+  dependencies: [store_dep, http_dep, identity_dep, projections_dep, schemas_dep, spec_schema_dep])

@@ -28,7 +28,7 @@ class MutationCommand final : public engine::Command {
         content_hash_(key_ ? ContentHashOf(*call_.request, &dictionary_) : std::string()),
         mutation_(std::move(mutation)),
         responder_(std::move(responder)),
-        options_(options) {}
+        options_(std::move(options)) {}
 
   engine::Deadline deadline() const override { return call_.request->deadline(); }
   bool is_urgent() const override { return options_.is_urgent; }
@@ -44,6 +44,11 @@ class MutationCommand final : public engine::Command {
     decided_at_ = context.view.tx;
     may_compress_ = key_ && GUARD("idempotency.finished", IsUpgradeFinishedIn(context.view));
     absl::StatusOr<Decision> decision = mutation_(call_, context);
+    is_outdated_ =
+        options_.prepare_again && !decision.ok() && decision.status() == PrepareAgainError();
+    if (is_outdated_) {
+      return {};
+    }
     decision_ = decision.ok() ? *std::move(decision) : Decision{Failure(decision.status())};
     if (auto& audit = decision_.proposal.audit) {
       audit->ip = call_.caller.address;
@@ -76,6 +81,9 @@ class MutationCommand final : public engine::Command {
         }
         return AnswerAt(outcome.tx, Tagged(std::move(decision_.response), outcome));
       case Kind::kNothing:
+        if (is_outdated_) {
+          return options_.prepare_again(call_, std::move(responder_));
+        }
         return AnswerAt(decided_at_, Tagged(std::move(decision_.response), outcome));
       case Kind::kRepeated:
         return AnswerAgain(outcome);
@@ -142,16 +150,22 @@ class MutationCommand final : public engine::Command {
   const MutationOptions options_;
   Decision decision_;
   bool may_compress_ = false;
+  bool is_outdated_ = false;
   engine::Tx decided_at_ = engine::Tx::kBeforeFirst;
 };
 
 }  // namespace
 
+absl::Status PrepareAgainError() {
+  return absl::AbortedError("the state has changed since the write was validated");
+}
+
 std::unique_ptr<engine::Command> MakeCommand(Store& store, Call call,
                                              std::optional<engine::RetryKey> key, Mutation mutation,
                                              Responder responder, MutationOptions options) {
   return std::make_unique<MutationCommand>(store, std::move(call), std::move(key),
-                                           std::move(mutation), std::move(responder), options);
+                                           std::move(mutation), std::move(responder),
+                                           std::move(options));
 }
 
 std::string EntityTag(engine::Position resource, engine::Position status) {

@@ -40,9 +40,15 @@ using Mutation = std::function<absl::StatusOr<Decision>(const Call&, const engin
 // A refusal, or the mutation.
 using Prepared = std::variant<Response, Mutation>;
 
+// A mutation fails with this, which is kAborted, if it was prepared on a state that has changed.
+// The dispatcher then prepares it again.
+absl::Status PrepareAgainError();
+
 struct MutationOptions {
   const char* unavailable_text = nullptr;  // See Mutate.
   bool is_urgent = false;                  // See engine::Command.
+  // After PrepareAgainError this gets the request back, on a thread of the committer.
+  std::function<void(Call, Responder)> prepare_again = {};
 };
 
 // The command that carries `mutation` through the committer and answers the client.

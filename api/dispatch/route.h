@@ -69,6 +69,8 @@ struct Mutate {
   const char* unavailable_text = nullptr;
   // `prepare` may block on the store, so it runs among the long reads.
   bool reads_history = false;
+  // If this returns a pool, `prepare` may be slow and runs there as Work::kLong.
+  std::function<Workers*(const Call&)> pool = {};
 };
 
 // An answer that needs no store, though its gate may. Query parameters are not checked.

@@ -7,12 +7,11 @@ namespace api {
 
 void FeedCapability::Install(Host& host) const {
   using std::bind_front, std::ref;
-  Feed& feed = host.Keep<Feed>(host.store, host.workers, host.registry, options);
+  Feed& feed = host.Keep<Feed>(host.store, host.workers, host.kinds, options);
   FilterThread& filters = host.Keep<FilterThread>(feed);
   // A server without kinds serves no resources, so all that it can show is for admins.
-  const Access watchers = GUARD("watch.no-kinds", !host.registry.entities().empty())
-                              ? Access::kResources
-                              : Access::kAdmin;
+  const Access watchers =
+      GUARD("watch.no-kinds", MayServeResources(host)) ? Access::kResources : Access::kAdmin;
   host.routes.Add({
       {Method::kGet, "/api/v1/watch", watchers,
        Read{.show = bind_front(StartWatch, ref(feed), ref(filters), std::cref(host.admission)),

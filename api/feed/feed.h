@@ -9,12 +9,12 @@
 #include <memory>
 #include <utility>
 
+#include "api/dispatch/kind_catalog.h"
 #include "api/dispatch/store.h"
 #include "api/dispatch/workers.h"
 #include "api/feed/renewal_events.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
-#include "projections/registry.h"
 
 namespace api {
 
@@ -33,9 +33,8 @@ struct FeedOptions {
 class Feed {
  public:
   // All arguments must outlive the object.
-  Feed(Store& store, Workers& workers, const projections::Registry& registry,
-       const FeedOptions& options = {})
-      : store_(store), workers_(workers), registry_(registry), options_(options) {}
+  Feed(Store& store, Workers& workers, const KindCatalog& kinds, const FeedOptions& options = {})
+      : store_(store), workers_(workers), kinds_(kinds), options_(options) {}
 
   // One of a bounded number of places, held as long as the object lives.
   class Place {
@@ -68,7 +67,7 @@ class Feed {
   RenewalEvents& renewal_events() { return renewal_events_; }
   Store& store() { return store_; }
   Workers& workers() { return workers_; }
-  const projections::Registry& registry() const { return registry_; }
+  KindsPtr kinds() const { return kinds_.NewestNames(); }
   const FeedOptions& options() const { return options_; }
 
  private:
@@ -76,7 +75,7 @@ class Feed {
 
   Store& store_;
   Workers& workers_;
-  const projections::Registry& registry_;
+  const KindCatalog& kinds_;
   const FeedOptions options_;
   std::atomic<std::uint64_t> watches_ = 0;
   Counters counters_;

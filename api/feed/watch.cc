@@ -93,8 +93,7 @@ std::optional<HistoryCursor> PartOf(const HistoryCursor& cursor,
 }
 
 absl::StatusOr<std::optional<WatchSelection>> ParseSelection(
-    const projections::Registry& registry, const Call& call,
-    const std::vector<engine::StreamId>& streams) {
+    const Call& call, const std::vector<engine::StreamId>& streams) {
   const auto kind = QueryValue(*call.request, "kind");
   const auto search = QueryValue(*call.request, "search");
   if (!kind && !search) {
@@ -106,18 +105,6 @@ absl::StatusOr<std::optional<WatchSelection>> ParseSelection(
         "kind and search need streams=resources or streams=resources,statuses");
   }
   WatchSelection selection{.tenant = call.caller.tenant, .shows_statuses = streams.size() > 1};
-  if (kind) {
-    const projections::EntityDescriptor* found = registry.FindKind(*kind);
-    found = found != nullptr ? found : registry.FindPlural(*kind);
-    if (found == nullptr) {
-      std::string message = absl::StrFormat("there is no kind '%s'; the kinds are:", *kind);
-      for (const projections::EntityDescriptor& entity : registry.entities()) {
-        message += " " + entity.kind;
-      }
-      return absl::InvalidArgumentError(message);
-    }
-    selection.kind = found->kind;
-  }
   if (search) {
     ASSIGN_OR_RETURN(projections::search::Node node, projections::search::ParseSearch(*search));
     selection.search = std::make_shared<const projections::search::Node>(std::move(node));
@@ -131,7 +118,7 @@ std::variant<Response, Wanted> ParseWatch(Feed& feed, const Call& call) {
     return std::move(*refusal);
   }
   Wanted wanted{.streams = std::get<std::vector<engine::StreamId>>(std::move(streams)), .from = {}};
-  auto selection = ParseSelection(feed.registry(), call, wanted.streams);
+  auto selection = ParseSelection(call, wanted.streams);
   if (!selection.ok()) {
     return ControlError(400, engine::MessageOf(selection.status()));
   }
@@ -240,7 +227,20 @@ std::optional<Response> CheckWatch(Feed& feed, const Call& call) {
 
 ReadAnswer StartWatch(Feed& feed, FilterThread& filters, const Admission& admission,
                       const Call& call, const LatestView& view) {
-  const auto wanted = std::get<Wanted>(ParseWatch(feed, call));
+  auto wanted = std::get<Wanted>(ParseWatch(feed, call));
+  const KindsPtr kinds = feed.kinds();
+  const projections::Registry& registry = kinds->registry;
+  if (!GUARD("watch.no-kinds-yet", call.caller.is_admin || !registry.entities().empty())) {
+    return ControlError(403, "admin permission required");
+  }
+  if (const auto kind = QueryValue(*call.request, "kind")) {
+    const projections::EntityDescriptor* found = registry.FindKind(*kind);
+    found = found != nullptr ? found : registry.FindPlural(*kind);
+    if (found == nullptr) {
+      return ControlError(400, registry.DescribeUnknown(*kind));
+    }
+    wanted.selection->kind = found->kind;
+  }
   if (const absl::Status health = HealthOf(*view.ptr(), wanted.streams); !health.ok()) {
     return StoreFailure(*call.request, health);
   }

@@ -203,7 +203,7 @@ absl::StatusOr<FilterVerdict> WatchFilter::Judge(const engine::Record& record, b
 std::string WatchFilter::ResourceMembers(const projections::ResourceEntry& resource) const {
   std::string members =
       ",\"generation\":" + std::to_string(resource.table().generation()) + ",\"resource\":";
-  projections::AppendResourceState(resource.table(), thread_.feed_.registry(), members);
+  projections::AppendResourceState(resource.table(), thread_.feed_.kinds()->registry, members);
   return members;
 }
 

@@ -286,7 +286,7 @@ void WatchStream::PassRenewal(const BacklogRow& row, std::string& out) {
     return;
   }
   const auto texts =
-      feed_.renewal_events().Of(row, feed_.store().journal().catalogue(), feed_.registry());
+      feed_.renewal_events().Of(row, feed_.store().journal().catalogue(), feed_.kinds()->registry);
   const bool sends_conditions = conditions.is_sent && !texts->conditions.empty();
   if (report.is_sent && !texts->report.empty() && GUARD("watch.report-once", !was_report_sent)) {
     cursor_.before_renewal = sends_conditions ? std::optional(before) : std::nullopt;
@@ -368,7 +368,7 @@ void WatchStream::Show(const engine::Record& record, std::string_view text,
 }
 
 std::string WatchStream::TextOf(const engine::Record& record) const {
-  return EventText(record, feed_.store().journal().catalogue(), feed_.registry());
+  return EventText(record, feed_.store().journal().catalogue(), feed_.kinds()->registry);
 }
 
 void WatchStream::AppendId(std::string& out) {

@@ -224,12 +224,23 @@ void Router::Dispatch(const std::shared_ptr<Request>& request, Responder respond
   if (arrival_observer_) {
     arrival_observer_(*request);
   }
+  Resolve(request, std::move(responder), overloaded, /*is_retry=*/false);
+}
+
+void Router::OnMissingRoute(std::string prefix, MissingRouteHandler handler) {
+  missing_prefix_ = std::move(prefix);
+  on_missing_ = std::move(handler);
+}
+
+void Router::Resolve(const std::shared_ptr<Request>& request, Responder responder, bool overloaded,
+                     bool is_retry) const {
+  constexpr char kBusy[] = "Too many requests are waiting; nothing was done";
   const auto refuse = [&](Refusal refusal, std::string detail) {
     responder.Answer(Refuse(*request, refusal, std::move(detail)));
   };
   const auto run = [&](const Route& route, std::vector<std::string> values) {
     if (overloaded && !route.options.never_refused) {
-      return refuse(Refusal::kOverloaded, "Too many requests are waiting; nothing was done");
+      return refuse(Refusal::kOverloaded, kBusy);
     }
     Run(route, request, std::move(values), std::move(responder));
   };
@@ -253,6 +264,13 @@ void Router::Dispatch(const std::shared_ptr<Request>& request, Responder respond
     return run(*route, std::move(values));
   }
   const std::string allow = is_absolute ? root_->Allow(path) : "";
+  if (allow.empty() && !is_retry && on_missing_ && path.starts_with(missing_prefix_)) {
+    const auto retry = [this, request](Responder later) {
+      Resolve(request, std::move(later), /*overloaded=*/false, /*is_retry=*/true);
+    };
+    return overloaded ? refuse(Refusal::kOverloaded, kBusy)
+                      : on_missing_(request, std::move(responder), retry);
+  }
   if (allow.empty()) {
     return refuse(Refusal::kNotFound,
                   "The requested endpoint " + std::string(request->path()) + " does not exist");

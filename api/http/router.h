@@ -5,8 +5,7 @@
 //   router.AddFamily(ControlFamily());
 //   router.Handle(Method::kGet, "/api/v1/things/{id}", handler);
 //
-// Filled in once before the transport starts, then only read: thread-safe from then on. Never
-// blocks.
+// Once the transport has started, only its thread may add routes. Never blocks.
 
 #pragma once
 
@@ -85,6 +84,10 @@ using AnswerObserver = std::function<void(const Request& request, int status, do
 // Told of every request before its handler runs; as AnswerObserver.
 using ArrivalObserver = std::function<void(const Request& request)>;
 
+// Gets a request that has no route. It answers, or adds routes and calls `retry`.
+using MissingRouteHandler = std::function<void(RequestPtr request, Responder responder,
+                                               std::function<void(Responder)> retry)>;
+
 class Router {
  public:
   Router();
@@ -98,6 +101,8 @@ class Router {
   // REQUIRES: the method and pattern are not taken; a pattern of kAnyMethod has no variable.
   void Handle(Method method, std::string_view pattern, Handler handler, RouteOptions options = {});
   void AddFamily(Family family);
+  // `handler` gets the unknown paths that start with `prefix`.
+  void OnMissingRoute(std::string prefix, MissingRouteHandler handler);
   void SetObserver(AnswerObserver observer) { observer_ = std::move(observer); }
   const AnswerObserver& observer() const { return observer_; }
   void SetArrivalObserver(ArrivalObserver observer) { arrival_observer_ = std::move(observer); }
@@ -118,12 +123,16 @@ class Router {
   struct Route;
   struct Node;
 
+  void Resolve(const std::shared_ptr<Request>& request, Responder responder, bool overloaded,
+               bool is_retry) const;
   void Run(const Route& route, const std::shared_ptr<Request>& request,
            std::vector<std::string> variables, Responder responder) const;
 
   std::unique_ptr<Node> root_;
   std::vector<std::unique_ptr<Route>> subtrees_;  // The routes of kAnyMethod.
   std::vector<Family> families_;                  // Longest prefix first; the last is the default.
+  std::string missing_prefix_;
+  MissingRouteHandler on_missing_;
   AnswerObserver observer_;
   ArrivalObserver arrival_observer_;
 };

@@ -132,6 +132,8 @@ absl::Status ReadMember(const std::string& key, const YAML::Node& node,
     RETURN_IF_ERROR(ReadList(node, key, YamlText, descriptor.required_adapters));
   } else if (key == "verified_reports") {
     ASSIGN_OR_RETURN(descriptor.verified_reports, YamlBool(node, key));
+  } else if (key == "schema_rules") {
+    ASSIGN_OR_RETURN(descriptor.schema_rules, YamlBool(node, key));
   } else if (key == "require_spec_schema") {
     ASSIGN_OR_RETURN(descriptor.require_spec_schema, YamlBool(node, key));
   } else if (key == "references") {

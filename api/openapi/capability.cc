@@ -3,6 +3,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "api/common/quoting.h"
+#include "api/dispatch/kind_catalog.h"
 #include "api/openapi/control_plane.h"
 #include "api/openapi/document.h"
 #include "api/openapi/page.h"
@@ -38,21 +39,58 @@ std::string WithServerPath(const std::string& document, const std::string& path_
                     {{R"("url":"/")", R"("url":)" + url}, {R"(url: "/")", "url: " + url}});
 }
 
+// Keeps the resource API's document and its page for the newest kinds. Thread-safe.
+class ResourceDocument {
+ public:
+  ResourceDocument(const Host& host, std::string path_prefix)
+      : catalog_(host.kinds),
+        is_served_(MayServeResources(host)),
+        path_prefix_(std::move(path_prefix)) {}
+
+  // Blocks while the document of new kinds is made.
+  Response Get(const engine::View& view, bool wants_page) {
+    const KindsPtr kinds = catalog_.Load(view).value_or(catalog_.Newest());
+    const engine::MutexLock lock(mutex_);
+    if (std::exchange(kinds_, kinds) != kinds) {
+      const Kinds& shown = is_served_ ? *kinds : catalog_.of_file();
+      const JsonObject document = OpenApiDocument(shown.registry, kVersion);
+      json_ = JsonResponse(200, WithServerPath(boost::json::serialize(document), path_prefix_));
+      page_ = TextResponse(200, OpenApiPage(document));
+      page_.content_type = "text/html; charset=utf-8";
+      page_.With("Content-Security-Policy", std::string(kPagePolicy));
+      page_.With("X-Content-Type-Options", "nosniff");
+    }
+    return wants_page ? page_ : json_;
+  }
+
+ private:
+  KindCatalog& catalog_;
+  const bool is_served_;
+  const std::string path_prefix_;
+  engine::Mutex mutex_;
+  KindsPtr kinds_ ABSL_GUARDED_BY(mutex_);
+  Response json_ ABSL_GUARDED_BY(mutex_);
+  Response page_ ABSL_GUARDED_BY(mutex_);
+};
+
 }  // namespace
 
 void InstallOpenApi(Host& host, const std::string& path_prefix) {
-  const JsonObject document = OpenApiDocument(host.registry, kVersion);
-  Response json = JsonResponse(200, WithServerPath(boost::json::serialize(document), path_prefix));
-  Response page = TextResponse(200, OpenApiPage(document));
-  page.content_type = "text/html; charset=utf-8";
-  page.With("Content-Security-Policy", std::string(kPagePolicy));
-  page.With("X-Content-Type-Options", "nosniff");
+  auto& document = host.Keep<ResourceDocument>(host, path_prefix);
+  auto& pool = host.Keep<Workers>(1, std::size_t{256});
+  const auto read = [&](bool wants_page) {
+    const auto show = [&document, wants_page](const Call&, const LatestView& view) -> ReadAnswer {
+      return [&document, wants_page, view](const auto& /*gone*/) {
+        return document.Get(*view.ptr(), wants_page);
+      };
+    };
+    // As a stream, it gives no cursor to a caller without a credential.
+    return Read{.show = show, .is_stream = true, .pool = &pool};
+  };
   host.routes.Add({
       {Method::kGet, kApiPath, Access::kPublic, Immediate{ShowApi}},
-      {Method::kGet, kOpenApiPath, Access::kPublic,
-       Immediate{[json](const Call&) { return json; }}},
-      {Method::kGet, kOpenApiPagePath, Access::kPublic,
-       Immediate{[page](const Call&) { return page; }}},
+      {Method::kGet, kOpenApiPath, Access::kPublic, read(/*wants_page=*/false)},
+      {Method::kGet, kOpenApiPagePath, Access::kPublic, read(/*wants_page=*/true)},
       {Method::kGet, "/api/v1/openapi.json", Access::kPublic, Immediate{[path_prefix](const Call&) {
          return JsonResponse(200, WithServerPath(ControlPlaneJson(), path_prefix));
        }}},

@@ -51,7 +51,7 @@ std::optional<Problem> CheckRoom(std::string_view spec, const projections::Label
 // the schema of its kind allows.
 std::optional<Problem> CheckSpec(const JsonObject& object,
                                  const projections::EntityDescriptor& kind,
-                                 const SpecSchemas& schemas) {
+                                 const SpecSchemas& schemas, std::string& text) {
   const JsonValue* spec = FindInAnyCase(object, "spec");
   if (spec == nullptr) {
     return std::nullopt;
@@ -59,14 +59,10 @@ std::optional<Problem> CheckSpec(const JsonObject& object,
   if (!spec->is_object()) {
     return NotAnObject();
   }
-  if (schemas.NameFor(kind.kind) == nullptr) {
-    return std::nullopt;
+  if (text.empty()) {
+    text = CanonicalJson(*spec);
   }
-  // First: what a schema looks at, and remembers, is many times as large as the spec.
-  if (auto problem = CheckRoom(CanonicalJson(*spec), {}, {})) {
-    return problem;
-  }
-  const auto refusal = RefuseSpec(schemas, kind.kind, *spec);
+  const auto refusal = AdmitSpec(schemas, kind.kind, *spec, "", text);
   return refusal ? std::optional(ProblemOf(*refusal)) : std::nullopt;
 }
 
@@ -178,7 +174,7 @@ std::optional<Problem> ReadName(const JsonObject& object, CreateBody& create) {
 
 std::optional<Problem> ReadTypedCreate(const JsonObject& object, const SpecSchemas& schemas,
                                        CreateBody& create) {
-  if (auto problem = CheckSpec(object, *create.kind, schemas)) {
+  if (auto problem = CheckSpec(object, *create.kind, schemas, create.spec)) {
     return problem;
   }
   std::string kind;
@@ -194,7 +190,7 @@ std::optional<Problem> ReadTypedCreate(const JsonObject& object, const SpecSchem
   if (auto problem = ReadName(object, create)) {
     return problem;
   }
-  if (auto problem = ReadSpec(object, create.spec)) {
+  if (auto problem = create.spec.empty() ? ReadSpec(object, create.spec) : std::nullopt) {
     return problem;
   }
   return ReadLabels(object, create.labels);
@@ -223,7 +219,7 @@ std::optional<Problem> ReadRootCreate(const JsonObject& object,
   if (!create.kind->is_root()) {
     return ChildNeedsParent(*create.kind, registry);
   }
-  if (auto problem = CheckSpec(object, *create.kind, schemas)) {
+  if (auto problem = CheckSpec(object, *create.kind, schemas, create.spec)) {
     return problem;
   }
   return ReadName(object, create);
@@ -277,7 +273,8 @@ std::optional<Problem> CheckPatchKeys(const JsonObject& object) {
 
 std::optional<Problem> ReadPatch(const JsonObject& object,
                                  const projections::EntityDescriptor* kind,
-                                 const SpecSchemas& schemas, PatchBody& patch) {
+                                 const SpecSchemas& schemas,
+                                 const projections::ResourceEntry* target, PatchBody& patch) {
   if (auto problem = CheckPatchKeys(object)) {
     return problem;
   }
@@ -285,10 +282,12 @@ std::optional<Problem> ReadPatch(const JsonObject& object,
     if (auto problem = ReadSpec(object, patch.spec.emplace())) {
       return problem;
     }
-    if (kind == nullptr) {
-      patch.unchecked_spec = *spec;
-    } else if (auto problem = CheckSpec(object, *kind, schemas)) {
-      return problem;
+    if (kind != nullptr || target != nullptr) {
+      patch.invalid_spec = AdmitSpec(schemas, kind != nullptr ? kind->kind : target->kind(), *spec,
+                                     SpecOf(target), *patch.spec);
+    }
+    if (kind != nullptr && patch.invalid_spec) {
+      return ProblemOf(*patch.invalid_spec);
     }
   }
   if (PresentInAnyCase(object, "labels") != nullptr) {
@@ -333,13 +332,14 @@ std::variant<Problem, CreateBody> ParseRootCreate(std::string_view body,
 
 std::variant<Problem, PatchBody> ParsePatch(std::string_view body,
                                             const projections::EntityDescriptor* kind,
-                                            const SpecSchemas& schemas) {
+                                            const SpecSchemas& schemas,
+                                            const projections::ResourceEntry* target) {
   JsonObject object;
   if (auto problem = ParseObject(body, object)) {
     return *std::move(problem);
   }
   PatchBody patch;
-  if (auto problem = ReadPatch(object, kind, schemas, patch)) {
+  if (auto problem = ReadPatch(object, kind, schemas, target, patch)) {
     return *std::move(problem);
   }
   return patch;

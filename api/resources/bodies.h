@@ -16,6 +16,7 @@
 #include "projections/registry.h"
 #include "projections/resources/names.h"
 #include "projections/resources/references.h"
+#include "projections/resources/rules.h"
 
 namespace api {
 
@@ -47,14 +48,15 @@ struct PatchBody {
   std::optional<std::string> spec;  // Canonical JSON.
   std::optional<projections::Labels> labels;
   std::optional<projections::RequestedReferences> references;
-  // The spec once more, where its kind is not known yet: it has not been checked against a schema.
-  std::optional<JsonValue> unchecked_spec;
+  // On a route without a kind this counts only once the resource is found.
+  std::optional<projections::Refusal> invalid_spec;
 };
-// `kind` is what the route is about; null: any. Whether the references and the spec suit the
-// resource's kind is then left to the rule.
+// `kind` is what the route is about; null: any. Whether the references suit the resource's kind is
+// then left to the rule. `target` is the resource, if the replica knows it.
 std::variant<Problem, PatchBody> ParsePatch(std::string_view body,
                                             const projections::EntityDescriptor* kind,
-                                            const SpecSchemas& schemas);
+                                            const SpecSchemas& schemas,
+                                            const projections::ResourceEntry* target = nullptr);
 
 // The reason of a force-delete.
 std::variant<Problem, std::string> ParseForceDelete(std::string_view body);

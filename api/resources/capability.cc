@@ -1,6 +1,6 @@
 #include "api/resources/capability.h"
 
-#include "api/resources/routes.h"
+#include "api/resources/kind_routes.h"
 #include "api/resources/settling.h"
 #include "api/resources/undo.h"
 #include "engine/base/logging.h"
@@ -23,11 +23,14 @@ std::vector<Flag> ResourcesCapability::Flags() {
 }
 
 void ResourcesCapability::Install(Host& host) const {
-  const ResourceApi api{host.store, host.registry, spec_schemas,
-                        host.authenticator.options().tenant};
-  host.routes.Add(ResourceRoutes(api));
+  // The transport bounds the requests that wait here.
+  auto& validators = host.Keep<Workers>(1, SIZE_MAX, /*long_threads=*/4);
+  const ResourceApi api{host.store, host.kinds, host.authenticator.options().tenant, validators};
+  if (MayServeResources(host)) {
+    AddKindRoutes(api, host.routes);
+  }
   InstallUndo(host, api);
-  host.Keep<Settling>(host.store, host.registry, *api.reconciliations);
+  host.Keep<Settling>(host.store, host.kinds, *api.reconciliations);
 
   const bool has_tenants = api.tenants.enabled;
   if (const std::size_t count = CountWithoutTenant(host.store); has_tenants && count > 0) {

@@ -101,10 +101,10 @@ absl::StatusOr<Response> ShowChanges(const Changes& changes, const projections::
 // Reads one history, on a worker.
 class HistoryReader {
  public:
-  explicit HistoryReader(const ResourceApi& api)
+  HistoryReader(const ResourceApi& api, const Kinds& kinds)
       : journal_(api.store.journal()),
         seal_(api.store.cursors().seal()),
-        registry_(api.registry),
+        registry_(kinds.registry),
         removed_(*api.removed) {}
 
   Response Answer(const Request& request, const Query& query, const engine::View& view) {
@@ -186,9 +186,9 @@ ReadAnswer ShowHistory(const ResourceApi& api, RouteScope scope, const Call& cal
   if (auto* problem = std::get_if<Problem>(&query)) {
     return ProblemResponse(*call.request, *problem);
   }
-  return [api, request = call.request, view = view.ptr(),
+  return [api, kinds = call.kinds, request = call.request, view = view.ptr(),
           query = std::get<Query>(std::move(query))](const auto& /*gone*/) {
-    return HistoryReader(api).Answer(*request, query, *view);
+    return HistoryReader(api, *kinds).Answer(*request, query, *view);
   };
 }
 

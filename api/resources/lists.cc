@@ -106,9 +106,9 @@ Response TooLong(const Request& request) {
 
 }  // namespace
 
-ReadAnswer ShowList(const ResourceApi& api, RouteScope scope, const Call& call,
+ReadAnswer ShowList(const ResourceApi& /*api*/, RouteScope scope, const Call& call,
                     const LatestView& view) {
-  const projections::Registry& registry = api.registry;
+  const projections::Registry& registry = call.kinds->registry;
   auto parsed = ParseListParams(*call.request, scope.kind);
   if (auto* problem = std::get_if<Problem>(&parsed)) {
     return ProblemResponse(*call.request, *problem);

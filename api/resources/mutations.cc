@@ -22,32 +22,30 @@
 namespace api {
 namespace {
 
-// The rule asks for it under the journal's lock. By then the work has been done, for the kind that
-// the resource has in the newest view: a resource keeps its kind.
-std::function<std::optional<projections::Refusal>(std::string_view)> CheckLater(
-    const ResourceApi& api, std::string_view id, JsonValue spec) {
-  const auto check = std::make_shared<LateSpecCheck>(api.schemas, std::move(spec));
-  const engine::ViewPtr view = api.store.main().Last();
-  const auto image = engine::ImageIn<projections::ResourcesImage>(*view);
-  if (const projections::ResourceEntry* entry = image.ok() ? (*image)->Find(id) : nullptr) {
-    check->For(entry->kind());
+// Whether another stored spec could change the verdict on the patch.
+bool DependsOnStoredSpec(const projections::PatchRequest& patch,
+                         const projections::ResourceEntry* target, const SpecSchemas& schemas) {
+  if (!patch.spec || target == nullptr) {
+    return patch.spec.has_value();
   }
-  return [check](std::string_view kind) { return check->For(kind); };
+  const auto schema = schemas.Find(target->kind());
+  return schema != nullptr &&
+         (schema->has_transition_rules() || patch.invalid_spec || patch.spec == SpecOf(target));
 }
 
 }  // namespace
 
 Prepared PrepareCreate(const ResourceApi& api, RouteScope scope, const Call& call) {
-  const projections::Registry& registry = api.registry;
+  const projections::Registry& registry = call.kinds->registry;
   auto parsed = scope.kind == nullptr
-                    ? ParseRootCreate(call.request->body(), registry, api.schemas)
-                    : ParseTypedCreate(call.request->body(), *scope.kind, api.schemas);
+                    ? ParseRootCreate(call.request->body(), registry, call.kinds->schemas)
+                    : ParseTypedCreate(call.request->body(), *scope.kind, call.kinds->schemas);
   if (auto* problem = std::get_if<Problem>(&parsed)) {
     return ProblemResponse(*call.request, *problem);
   }
   auto& body = std::get<CreateBody>(parsed);
   if (!body.kind->is_root() && scope.parent == nullptr) {
-    return ProblemResponse(*call.request, ChildNeedsParent(*body.kind, api.registry));
+    return ProblemResponse(*call.request, ChildNeedsParent(*body.kind, call.kinds->registry));
   }
   auto tenancy = AuthorizeCreate(call.caller, body.kind->kind, body.tenancy, api.tenants);
   if (!tenancy.ok()) {
@@ -71,22 +69,28 @@ Prepared PrepareCreate(const ResourceApi& api, RouteScope scope, const Call& cal
 }
 
 Prepared PreparePatch(const ResourceApi& api, RouteScope scope, const Call& call) {
-  auto parsed = ParsePatch(call.request->body(), scope.kind, api.schemas);
+  projections::PatchRequest patch;
+  patch.target = TargetOf(call, scope);
+  const engine::ViewPtr view = api.store.main().Last();
+  const auto image = engine::ImageIn<projections::ResourcesImage>(*view);
+  const projections::ResourceEntry* target =
+      image.ok() ? FindTarget(patch.target, call.kinds->registry, **image, nullptr).entry : nullptr;
+  auto parsed = ParsePatch(call.request->body(), scope.kind, call.kinds->schemas, target);
   if (auto* problem = std::get_if<Problem>(&parsed)) {
     return ProblemResponse(*call.request, *problem);
   }
   auto& body = std::get<PatchBody>(parsed);
-  projections::PatchRequest patch;
-  patch.target = TargetOf(call, scope);
   patch.if_match = IfMatch(*call.request);
   patch.spec = std::move(body.spec);
   patch.labels = std::move(body.labels);
   patch.references = std::move(body.references);
   patch.actor = call.caller.actor;
-  if (body.unchecked_spec) {
-    patch.check_spec = CheckLater(api, patch.target.id, *std::move(body.unchecked_spec));
+  patch.invalid_spec = std::move(body.invalid_spec);
+  std::optional<std::string> assumed_spec;
+  if (DependsOnStoredSpec(patch, target, call.kinds->schemas)) {
+    assumed_spec = SpecOf(target);
   }
-  return ResourceMutation{api, std::move(patch)};
+  return ResourceMutation{api, std::move(patch), std::move(assumed_spec)};
 }
 
 Prepared PrepareDelete(const ResourceApi& api, RouteScope scope, const Call& call) {

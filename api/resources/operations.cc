@@ -31,18 +31,6 @@ constexpr std::array<Row, 12> kRows = {{
     {ResourceAction::kRestore, Method::kPost, "/{id}/restore"},
 }};
 
-// `/api/hyperfleet/v1/clusters/{parent_id}/nodepools`, `.../resources` without a kind.
-std::string CollectionPattern(const projections::Registry& registry, RouteScope scope) {
-  std::string owners;  // Outermost first, so each goes before those that are there.
-  const projections::EntityDescriptor* owner = scope.parent;
-  for (std::size_t level = 1; owner != nullptr && level <= 1 + scope.owners_above; ++level) {
-    owners.insert(0, absl::StrFormat("%s/{%s}/", owner->plural, OwnerVariable(level)));
-    owner = registry.FindKind(owner->parent_kind);
-  }
-  const std::string pattern = "/api/hyperfleet/v1/" + owners;
-  return pattern + (scope.kind == nullptr ? std::string("resources") : scope.kind->plural);
-}
-
 std::size_t OwnersOf(const projections::Registry& registry,
                      const projections::EntityDescriptor& kind) {
   std::size_t owners = 0;
@@ -60,6 +48,17 @@ bool IsPathOfChild(const projections::Registry& registry, RouteScope scope, cons
 }
 
 }  // namespace
+
+std::string CollectionPattern(const projections::Registry& registry, RouteScope scope) {
+  std::string owners;  // Outermost first, so each goes before those that are there.
+  const projections::EntityDescriptor* owner = scope.parent;
+  for (std::size_t level = 1; owner != nullptr && level <= 1 + scope.owners_above; ++level) {
+    owners.insert(0, absl::StrFormat("%s/{%s}/", owner->plural, OwnerVariable(level)));
+    owner = registry.FindKind(owner->parent_kind);
+  }
+  const std::string pattern = "/api/hyperfleet/v1/" + owners;
+  return pattern + (scope.kind == nullptr ? std::string("resources") : scope.kind->plural);
+}
 
 std::string OwnerVariable(std::size_t level) {
   return level == 1 ? "parent_id" : "owner" + std::to_string(level) + "_id";

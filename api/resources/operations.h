@@ -22,6 +22,9 @@ struct RouteScope {
   std::size_t owners_above = 0;
 };
 
+// `/api/hyperfleet/v1/clusters/{parent_id}/nodepools`, `.../resources` without a kind.
+std::string CollectionPattern(const projections::Registry& registry, RouteScope scope);
+
 // The variable of a path that is the id of an owner: 1 is the parent, 2 its parent, ...
 std::string OwnerVariable(std::size_t level);
 

@@ -118,11 +118,4 @@ projections::ExpectedVersions IfMatch(const Request& request) {
   return versions;
 }
 
-void LogFailedRules(std::string_view id, const projections::Judgement& judgement) {
-  for (const absl::Status& failure : judgement.failed_rules) {
-    engine::Log(engine::Severity::kWarning, "a condition rule failed; its condition is left out",
-                {{"resource_id", id}, {"error", engine::MessageOf(failure)}});
-  }
-}
-
 }  // namespace api

@@ -28,7 +28,4 @@ Problem FieldProblem(const std::vector<projections::FieldError>& errors);
 // none of ours matches nothing.
 projections::ExpectedVersions IfMatch(const Request& request);
 
-// Logs a warning for each condition rule that failed in a change of the resource `id`.
-void LogFailedRules(std::string_view id, const projections::Judgement& judgement);
-
 }  // namespace api

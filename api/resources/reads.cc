@@ -15,9 +15,9 @@ namespace api {
 using projections::ResourcesImage;
 using projections::StatusesImage;
 
-ReadAnswer ShowOne(const ResourceApi& api, RouteScope scope, const Call& call,
+ReadAnswer ShowOne(const ResourceApi& /*api*/, RouteScope scope, const Call& call,
                    const LatestView& view) {
-  const projections::Registry& registry = api.registry;
+  const projections::Registry& registry = call.kinds->registry;
   const auto fields = FieldSelection::Parse(*call.request);
   if (const auto* problem = std::get_if<Problem>(&fields)) {
     return ProblemResponse(*call.request, *problem);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "engine/base/logging.h"
+#include "engine/base/status_message.h"
 #include "engine/base/text.h"
 #include "projections/statuses/pending.h"
 
@@ -43,6 +45,15 @@ void Reconciliations::CountStarts(const std::vector<projections::ReconciliationS
   }
 }
 
+void Reconciliations::NoteFailedRules(std::string_view id,
+                                      const projections::Judgement& judgement) {
+  for (const absl::Status& failure : judgement.failed_rules) {
+    ++failed_rules_;
+    engine::Log(engine::Severity::kWarning, "a condition rule failed; its condition is left out",
+                {{"resource_id", id}, {"error", engine::MessageOf(failure)}});
+  }
+}
+
 void Reconciliations::AddSamples(const engine::View& view, engine::Duration stuck_threshold,
                                  Samples& samples) const {
   {
@@ -53,6 +64,8 @@ void Reconciliations::AddSamples(const engine::View& view, engine::Duration stuc
                       LabelsOfKind(key.first, key.second));
     }
   }
+  samples.Counter("halo_condition_rule_failures_total",
+                  "Rules of custom conditions that had no result.", failed_rules_.load());
   const auto resources = engine::ImageIn<projections::ResourcesImage>(view);
   const auto statuses = engine::ImageIn<projections::StatusesImage>(view);
   if (resources.ok() && statuses.ok()) {

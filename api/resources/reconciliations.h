@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -23,6 +24,8 @@ class Reconciliations {
  public:
   // Of a mutation that this process committed.
   void CountStarts(const std::vector<projections::ReconciliationStart>& starts);
+  // Logs and counts the condition rules that had no result.
+  void NoteFailedRules(std::string_view id, const projections::Judgement& judgement);
 
   // hyperfleet_api_reconciliation_started_total, and of `view` the gauges
   // hyperfleet_api_resource_pending_reconciliation, ..._stuck and ..._stuck_duration_seconds; those
@@ -31,6 +34,7 @@ class Reconciliations {
                   Samples& samples) const;
 
  private:
+  std::atomic<std::uint64_t> failed_rules_ = 0;
   mutable engine::Mutex mutex_;
   std::map<std::pair<std::string, bool>, std::uint64_t> started_ ABSL_GUARDED_BY(mutex_);
 };

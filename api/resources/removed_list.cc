@@ -93,9 +93,9 @@ class RemovedList {
   absl::Status Add(const engine::Record& tombstone, const schemas::Resource& state) {
     JsonWriter json(found_[tombstone.position]);
     json.BeginObject();
-    RETURN_IF_ERROR(WriteHistoryItem(tombstone, api_.registry, json));
+    RETURN_IF_ERROR(WriteHistoryItem(tombstone, call_.kinds->registry, json));
     std::string document;
-    projections::AppendResourceState(state, api_.registry, document);
+    projections::AppendResourceState(state, call_.kinds->registry, document);
     json.Key("resource").Raw(document).EndObject();
     if (found_.size() > limit_ + 1) {
       found_.erase(std::prev(found_.end()));

@@ -4,6 +4,7 @@
 
 #include "api/http/trace.h"
 #include "api/resources/problems.h"
+#include "api/resources/spec_check.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
@@ -43,12 +44,51 @@ Judged JudgeRequest(const projections::RevertRequest& request, const RuleContext
   return {JudgeRevert(request, rules), request.target.id, 200};
 }
 
+bool HasAssumedSpec(const ResourceMutation& mutation, const Kinds& kinds,
+                    const RuleContext& rules) {
+  if (!mutation.assumed_spec) {
+    return true;
+  }
+  const auto* patch = std::get_if<projections::PatchRequest>(&mutation.request);
+  const projections::Target& target =
+      patch != nullptr ? patch->target
+                       : std::get<projections::RevertRequest>(mutation.request).target;
+  const auto* entry = FindTarget(target, rules.registry, rules.image, &rules.footprint).entry;
+  return entry == nullptr || kinds.schemas.Find(entry->kind()) == nullptr ||
+         SpecOf(entry) == *mutation.assumed_spec;
+}
+
 }  // namespace
+
+std::string WhyKindIsForeign(const ResourceApi& api, const RuleContext& rules,
+                             std::string_view id) {
+  const projections::ResourceEntry* entry = rules.image.Find(id);
+  if (entry == nullptr || rules.registry.FindKind(entry->kind()) != nullptr) {
+    return "";
+  }
+  const auto peers = api.catalog.peers();
+  const bool is_gone_everywhere = !peers->differing.contains(entry->kind()) &&
+                                  entry->created_micros() < peers->complete_at.micros;
+  return GUARD("kinds.foreign", is_gone_everywhere)
+             ? ""
+             : "this replica's configuration lacks the kind " + std::string(entry->kind()) +
+                   ", which another replica may have";
+}
 
 absl::StatusOr<Decision> ResourceMutation::operator()(const Call& call,
                                                       const engine::DecideContext& context) const {
-  ASSIGN_OR_RETURN(const RuleContext rules, RulesOf(api, call.reason, context));
+  ASSIGN_OR_RETURN(const RuleContext rules, RulesOf(*call.kinds, call.reason, context));
+  if (!GUARD("spec.assumed", HasAssumedSpec(*this, *call.kinds, rules))) {
+    return PrepareAgainError();
+  }
   Judged judged = std::visit([&](const auto& one) { return JudgeRequest(one, rules); }, request);
+  if (const std::string why =
+          judged.judgement.refusal ? "" : WhyKindIsForeign(api, rules, judged.id);
+      !why.empty()) {
+    Problem problem = ProblemWith(ProblemCode::kUnavailable, why);
+    problem.outcome = Outcome::kNone;
+    return Decision{ProblemResponse(*call.request, problem).With("Retry-After", "1")};
+  }
   Decision decision = DecisionOf(api, call, std::move(judged.judgement), judged.id, judged.status);
   decision.proposal.shares_commit = true;
   if (std::holds_alternative<projections::ForceDeleteRequest>(request)) {
@@ -64,15 +104,16 @@ absl::StatusOr<Decision> ResourceMutation::operator()(const Call& call,
   return decision;
 }
 
-absl::StatusOr<RuleContext> RulesOf(const ResourceApi& api, std::string_view reason,
+absl::StatusOr<RuleContext> RulesOf(const Kinds& kinds, std::string_view reason,
                                     const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<ResourcesImage>(context.view));
   ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<StatusesImage>(context.view));
+  RETURN_IF_ERROR(kinds.CheckCurrent(context));
   const auto* recovery = engine::ImageIn<projections::Recovery>(context.view).value_or(nullptr);
   // The view of the commit decides, because a restore can make the upgrade unfinished again.
   const std::uint32_t level = projections::LineageIn(context.view).newest().finished_level;
   const bool may_renew = GUARD("renewal.finished", level >= schemas::kRenewalLevel);
-  return RuleContext{api.registry,      *resources, *statuses, context.clock,
+  return RuleContext{kinds.registry,    *resources, *statuses, context.clock,
                      context.footprint, reason,     recovery,  may_renew};
 }
 
@@ -94,7 +135,7 @@ Decision DecisionOf(const ResourceApi& api, const Call& call, projections::Judge
   }
   decision.committed = [&api, id, judgement = std::move(judgement)](engine::Tx /*tx*/) {
     api.reconciliations->CountStarts(judgement.reconciliations);
-    LogFailedRules(id, judgement);
+    api.reconciliations->NoteFailedRules(id, judgement);
   };
   return decision;
 }

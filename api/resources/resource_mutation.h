@@ -16,12 +16,19 @@ struct ResourceMutation {
                projections::ForceDeleteRequest, projections::ReportRequest,
                projections::RevertRequest>
       request;
+  // The validation rests on the target having this spec. It is empty if the target was unknown.
+  std::optional<std::string> assumed_spec = {};
 
   absl::StatusOr<Decision> operator()(const Call& call, const engine::DecideContext& context) const;
 };
 
-// Fails as the health of the streams does.
-absl::StatusOr<projections::RuleContext> RulesOf(const ResourceApi& api, std::string_view reason,
+// Returns why this replica must leave a resource alone: it lacks the kind, which another replica
+// may have. The text is empty otherwise.
+std::string WhyKindIsForeign(const ResourceApi& api, const projections::RuleContext& rules,
+                             std::string_view id);
+
+// Fails as the health of the streams does, and as Kinds::CheckCurrent.
+absl::StatusOr<projections::RuleContext> RulesOf(const Kinds& kinds, std::string_view reason,
                                                  const engine::DecideContext& context);
 
 // `status` is that of a response with a document. `api` must last until the commit has ended.

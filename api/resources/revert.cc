@@ -9,7 +9,7 @@
 #include "api/resources/changes.h"
 #include "api/resources/problems.h"
 #include "api/resources/resource_mutation.h"
-#include "api/resources/rollback_plan.h"
+#include "api/resources/spec_check.h"
 #include "engine/base/status_macros.h"
 
 namespace api {
@@ -49,7 +49,7 @@ absl::StatusOr<Mutation> PlanRevert(const ResourceApi& api, const Call& call,
   const engine::Deadline deadline = call.request->deadline();
   ASSIGN_OR_RETURN(const engine::ViewPtr view, api.store.main().coalescer().JoinAndWait());
   ASSIGN_OR_RETURN(const auto* image, engine::ImageIn<projections::ResourcesImage>(*view));
-  const projections::FoundTarget found = FindTarget(target, api.registry, *image, nullptr);
+  const projections::FoundTarget found = FindTarget(target, call.kinds->registry, *image, nullptr);
   if (found.refusal) {
     return RefuseInTurn(ProblemOf(*found.refusal));
   }
@@ -71,9 +71,12 @@ absl::StatusOr<Mutation> PlanRevert(const ResourceApi& api, const Call& call,
   }
   const auto& payload = std::get<engine::Payload>(earlier);
   return ResourceMutation{
-      api, projections::RevertRequest{
-               target, IfMatch(*call.request), call.caller.actor, payload,
-               RefuseEarlierSpec(api.schemas, projections::ResourceIn(payload.view()))}};
+      api,
+      projections::RevertRequest{
+          target, IfMatch(*call.request), call.caller.actor, payload,
+          RefuseEarlierSpec(call.kinds->schemas, projections::ResourceIn(payload.view()),
+                            SpecOf(found.entry))},
+      std::string(SpecOf(found.entry))};
 }
 
 }  // namespace

@@ -24,12 +24,16 @@ RollbackPlan::RollbackPlan(const ResourceApi& api, const engine::View& view,
     : store_(api.store), steps_(std::move(steps)), reached_(ResourcesHead(view)) {
   for (projections::RollbackStep& step : steps_) {
     by_id_[step.id] = &step;
-    if (step.deletes()) {
-      continue;
-    }
-    if (auto refusal =
-            RefuseEarlierSpec(api.schemas, projections::ResourceIn(step.earlier.view()))) {
-      step.invalid_spec = std::move(refusal->detail);
+  }
+}
+
+void RollbackPlan::CheckSpecs(const SpecSchemas& schemas,
+                              const projections::ResourcesImage& image) {
+  for (projections::RollbackStep& step : steps_) {
+    if (GUARD_AGAINST("undo.changed-spec", step.changes_spec)) {
+      const auto refusal = RefuseEarlierSpec(schemas, projections::ResourceIn(step.earlier.view()),
+                                             SpecOf(image.Find(step.id)));
+      step.invalid_spec = refusal ? refusal->detail : "";
     }
   }
 }
@@ -73,16 +77,6 @@ absl::Status RollbackPlan::Take(const engine::Record& row) {
     found->second->is_outdated = !GUARD("rollback.outdated", false);
   }
   return absl::OkStatus();
-}
-
-std::optional<projections::Refusal> RefuseEarlierSpec(const SpecSchemas& schemas,
-                                                      const schemas::Resource& earlier) {
-  const std::string_view kind = schemas::Text(earlier.kind());
-  if (schemas.NameFor(kind) == nullptr) {
-    return std::nullopt;
-  }
-  const JsonParse spec = ParseJson(schemas::Text(earlier.spec()), JsonNumbers::kNearest);
-  return RefuseSpec(schemas, kind, spec.value.value_or(nullptr));
 }
 
 }  // namespace api

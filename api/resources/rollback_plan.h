@@ -19,13 +19,15 @@ namespace api {
 // One thread at a time.
 class RollbackPlan {
  public:
-  // Checks the steps' specs against today's schemas.
   RollbackPlan(const ResourceApi& api, const engine::View& view,
                std::vector<projections::RollbackStep> steps);
   RollbackPlan(const RollbackPlan&) = delete;
   RollbackPlan& operator=(const RollbackPlan&) = delete;
 
   const std::vector<projections::RollbackStep>& steps() const { return steps_; }
+
+  // Validates the specs that the steps change in `image`, on which they were planned.
+  void CheckSpecs(const SpecSchemas& schemas, const projections::ResourcesImage& image);
 
   // Brings the steps up to the replica's last view. Blocks on the store.
   absl::Status CatchUp(engine::Deadline deadline);
@@ -42,9 +44,5 @@ class RollbackPlan {
   absl::flat_hash_map<std::string_view, projections::RollbackStep*> by_id_;
   engine::StreamCursor reached_;
 };
-
-// Returns why today's schema refuses the spec of an earlier state.
-std::optional<projections::Refusal> RefuseEarlierSpec(const SpecSchemas& schemas,
-                                                      const schemas::Resource& earlier);
 
 }  // namespace api

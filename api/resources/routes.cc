@@ -10,15 +10,76 @@
 namespace api {
 namespace {
 
+// This is a RouteScope that outlives its registry.
+class NamedScope {
+ public:
+  explicit NamedScope(const ResourceOperation& operation)
+      : plural_(operation.scope.kind == nullptr ? "" : operation.scope.kind->plural),
+        is_nested_(operation.scope.parent != nullptr),
+        owners_above_(operation.scope.owners_above),
+        pattern_(operation.pattern) {}
+
+  std::optional<RouteScope> In(const projections::Registry& registry) const {
+    if (plural_.empty()) {
+      return registry.entities().empty() ? std::nullopt : std::optional(RouteScope());
+    }
+    RouteScope scope{registry.FindPlural(plural_), nullptr, owners_above_};
+    if (scope.kind == nullptr || !is_nested_) {
+      return scope.kind == nullptr ? std::nullopt : std::optional(scope);
+    }
+    // A later kind with this plural may have other owners.
+    scope.parent = registry.FindKind(scope.kind->parent_kind);
+    return scope.parent != nullptr && pattern_.starts_with(CollectionPattern(registry, scope))
+               ? std::optional(scope)
+               : std::nullopt;
+  }
+
+ private:
+  std::string plural_;
+  bool is_nested_;
+  std::size_t owners_above_;
+  std::string pattern_;
+};
+
+template <class Answer, class... More>
+auto BindToScope(Answer (*handle)(const ResourceApi&, RouteScope, const Call&, const More&...),
+                 const ResourceApi& api, const NamedScope& named) {
+  return [=](const Call& call, const More&... more) -> Answer {
+    if (const std::optional<RouteScope> scope = named.In(call.kinds->registry)) {
+      return handle(api, *scope, call, more...);
+    }
+    return HyperfleetFamily().refuse(*call.request,
+                                     {Refusal::kNotFound, "The kind has been deleted"});
+  };
+}
+
+// A schema's rules can take long, and the I/O thread also answers kills.
+Workers* PoolForRules(Workers* validators, const NamedScope& named, const Call& call) {
+  const auto has_rules = [&call](const projections::EntityDescriptor& kind) {
+    const auto schema = call.kinds->schemas.Find(kind.kind);
+    return schema != nullptr && kind.schema_rules == true;
+  };
+  const projections::Registry& registry = call.kinds->registry;
+  const auto* kind = named.In(registry).value_or(RouteScope()).kind;
+  const bool is_slow =
+      kind != nullptr ? has_rules(*kind) : std::ranges::any_of(registry.entities(), has_rules);
+  return GUARD_AGAINST("kinds.rules-on-workers", is_slow) ? validators : nullptr;
+}
+
+}  // namespace
+
 Route RouteOf(const ResourceApi& api, const ResourceOperation& operation) {
+  const NamedScope scope(operation);
   const auto read = [&](ResourceRead* show, KnownParameters parameters) {
     return Route(operation.method, operation.pattern, Access::kResources,
-                 Read{std::bind_front(show, api, operation.scope)}, std::move(parameters));
+                 Read{BindToScope(show, api, scope)}, std::move(parameters));
   };
   const auto mutate = [&](Access access, ResourceWrite* prepare, bool reads_history = false) {
-    return Route(operation.method, operation.pattern, access,
-                 Mutate{.prepare = std::bind_front(prepare, api, operation.scope),
-                        .reads_history = reads_history},
+    Mutate action{.prepare = BindToScope(prepare, api, scope), .reads_history = reads_history};
+    if (prepare == PrepareCreate || prepare == PreparePatch) {
+      action.pool = std::bind_front(PoolForRules, &api.validators, scope);
+    }
+    return Route(operation.method, operation.pattern, access, std::move(action),
                  {.single = {kDryRunParameter}});
   };
   switch (operation.action) {
@@ -52,16 +113,6 @@ Route RouteOf(const ResourceApi& api, const ResourceOperation& operation) {
       return read(ShowRemoved, {.single = {"kind", "name", "owner_id", "limit"}});
   }
   std::abort();
-}
-
-}  // namespace
-
-std::vector<Route> ResourceRoutes(const ResourceApi& api) {
-  std::vector<Route> routes;
-  for (const ResourceOperation& operation : ResourceOperations(api.registry)) {
-    routes.push_back(RouteOf(api, operation));
-  }
-  return routes;
 }
 
 projections::Target TargetOf(const Call& call, RouteScope scope) {

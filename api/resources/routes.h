@@ -6,12 +6,12 @@
 #include <memory>
 #include <vector>
 
+#include "api/dispatch/kind_catalog.h"
 #include "api/dispatch/route.h"
 #include "api/identity/options.h"
 #include "api/resources/operations.h"
 #include "api/resources/reconciliations.h"
 #include "api/resources/removed.h"
-#include "api/spec_schema/spec_schemas.h"
 #include "projections/resources/rules.h"
 
 namespace api {
@@ -19,15 +19,16 @@ namespace api {
 // What all resource routes share. The references must outlive every request.
 struct ResourceApi {
   Store& store;
-  const projections::Registry& registry;
-  const SpecSchemas& schemas;
+  KindCatalog& catalog;
   const TenantOptions& tenants;
+  Workers& validators;  // They run the rules of schemas.
   // Shared, because a commit can end after the routes are gone.
   std::shared_ptr<Reconciliations> reconciliations = std::make_shared<Reconciliations>();
   std::shared_ptr<RemovedResources> removed = std::make_shared<RemovedResources>();
 };
 
-std::vector<Route> ResourceRoutes(const ResourceApi& api);
+// Each request looks the route's kinds up again, and gets 404 if they have been deleted.
+Route RouteOf(const ResourceApi& api, const ResourceOperation& operation);
 
 // What the path of a call names.
 projections::Target TargetOf(const Call& call, RouteScope scope);

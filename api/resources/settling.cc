@@ -14,6 +14,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "projections/kinds.h"
 #include "projections/resources/settle.h"
 
 namespace api {
@@ -66,10 +67,10 @@ class Group {
 
 class SettleCommand final : public engine::Command {
  public:
-  SettleCommand(std::string id, const projections::Registry& registry,
-                Reconciliations& reconciliations, std::shared_ptr<Group> group)
+  SettleCommand(std::string id, KindsPtr kinds, Reconciliations& reconciliations,
+                std::shared_ptr<Group> group)
       : id_(std::move(id)),
-        registry_(registry),
+        kinds_(std::move(kinds)),
         reconciliations_(reconciliations),
         group_(std::move(group)) {
     group_->Add();
@@ -81,11 +82,13 @@ class SettleCommand final : public engine::Command {
     const auto image = engine::ImageIn<ResourcesImage>(context.view);
     const auto statuses = engine::ImageIn<StatusesImage>(context.view);
     judgement_ = {};
-    if (!image.ok() || !statuses.ok()) {
-      return {};  // A damaged stream: /readyz says so.
+    outdated_ = kinds_->CheckCurrent(context);
+    if (!image.ok() || !statuses.ok() || !outdated_.ok()) {
+      return {};  // /readyz names a damaged stream.
     }
     judgement_ = projections::JudgeSettle(
-        id_, kSystemActor, {registry_, **image, **statuses, context.clock, context.footprint});
+        id_, kSystemActor,
+        {kinds_->registry, **image, **statuses, context.clock, context.footprint});
     return std::move(judgement_.proposal);
   }
 
@@ -93,18 +96,19 @@ class SettleCommand final : public engine::Command {
     if (outcome.kind == engine::CommandOutcome::Kind::kCommitted) {
       reconciliations_.CountStarts(judgement_.reconciliations);
     }
-    LogFailedRules(id_, judgement_);
+    reconciliations_.NoteFailedRules(id_, judgement_);
     if (judgement_.refusal) {
       engine::Log(engine::Severity::kWarning,
                   "recomputed conditions were refused; the old ones remain",
                   {{"resource_id", id_}, {"why", judgement_.refusal->detail}});
     }
-    group_->Finish(outcome);
+    group_->Finish(outdated_.ok() ? outcome : engine::CommandOutcome{.why = outdated_});
   }
 
  private:
   const std::string id_;
-  const projections::Registry& registry_;
+  const KindsPtr kinds_;
+  absl::Status outdated_;
   Reconciliations& reconciliations_;
   const std::shared_ptr<Group> group_;
   const engine::Deadline deadline_ = engine::Deadline::After(kTimeout);
@@ -113,10 +117,10 @@ class SettleCommand final : public engine::Command {
 
 }  // namespace
 
-Settling::Settling(Store& store, const projections::Registry& registry,
-                   Reconciliations& reconciliations, engine::Duration retry_interval)
+Settling::Settling(Store& store, KindCatalog& catalog, Reconciliations& reconciliations,
+                   engine::Duration retry_interval)
     : store_(store),
-      registry_(registry),
+      catalog_(catalog),
       reconciliations_(reconciliations),
       ticker_("settling", retry_interval, [this] { Tick(); }) {}
 
@@ -125,42 +129,59 @@ Settling::~Settling() {
 }
 
 void Settling::Tick() {
-  if (done_) {
+  const engine::ViewPtr view = store_.main().Last();
+  const auto peers = catalog_.peers();
+  const KindsPtr kinds = catalog_.Load(*view).value_or(nullptr);
+  if (kinds == nullptr) {
     return;
   }
-  for (const projections::EntityDescriptor& descriptor : registry_.entities()) {
-    if (stopping_ || kinds_.contains(descriptor.kind)) {
-      continue;
+  for (const projections::EntityDescriptor& descriptor : kinds->registry.entities()) {
+    if (stopping_) {
+      return;
     }
-    if (const absl::Status settled = Settle(descriptor); !settled.ok()) {
+    const bool differs = peers->differing.contains(descriptor.kind);
+    if (const absl::Status settled = Settle(descriptor, kinds, view, differs); !settled.ok()) {
       engine::Log(engine::Severity::kWarning, "conditions could not be recomputed yet",
                   {{"kind", descriptor.kind}, {"why", engine::MessageOf(settled)}});
       return;
     }
-    kinds_.insert(descriptor.kind);
   }
-  done_ = kinds_.size() == registry_.entities().size();
+  done_ = true;
 }
 
-absl::Status Settling::Settle(const projections::EntityDescriptor& descriptor) {
+absl::Status Settling::Settle(const projections::EntityDescriptor& descriptor,
+                              const KindsPtr& kinds, const engine::ViewPtr& view, bool differs) {
+  constexpr char kDiffers[] = "differs";
+  ASSIGN_OR_RETURN(const auto* stored, engine::ImageIn<projections::StoredKinds>(*view));
+  // The record counts, because a kind may have changed and changed back since the last look.
+  const auto* record = stored->Find(descriptor.kind);
   const std::string fingerprint =
-      absl::StrFormat("%016x", projections::ConditionsFingerprint(descriptor));
-  const auto deadline = [] { return engine::Deadline::After(kTimeout); };
-  ASSIGN_OR_RETURN(const auto known,
-                   store_.engine().key_value().Get(SettledKey(descriptor.kind), deadline()));
-  if (known && known->value == fingerprint) {
+      differs ? kDiffers
+              : absl::StrFormat("%016x", projections::ConditionsFingerprint(descriptor) +
+                                             (record == nullptr ? 0 : record->digest()));
+  std::string& last = fingerprints_[descriptor.kind];
+  if (last == fingerprint) {
     return absl::OkStatus();
   }
-  if (!known || known->value != kSettledByImport) {
-    RETURN_IF_ERROR(SettleAll(descriptor, store_.main().Last()));
+  const auto deadline = [] { return engine::Deadline::After(kTimeout); };
+  engine::KeyValue& rows = store_.engine().key_value();
+  ASSIGN_OR_RETURN(const auto row, rows.Get(SettledKey(descriptor.kind), deadline()));
+  const std::string known = row ? row->value : "";
+  // This replica may have judged by another file's adapters after the others had settled.
+  if (fingerprint != kDiffers &&
+      (last == kDiffers || (known != fingerprint && known != kSettledByImport))) {
+    RETURN_IF_ERROR(SettleAll(descriptor, kinds, view));
   }
-  return store_.engine().key_value().Put(SettledKey(descriptor.kind), fingerprint, std::nullopt,
-                                         deadline());
+  if (known != fingerprint) {
+    RETURN_IF_ERROR(rows.Put(SettledKey(descriptor.kind), fingerprint, std::nullopt, deadline()));
+  }
+  last = fingerprint;
+  return absl::OkStatus();
 }
 
-// The view is of the start or later: what is created or reported from then on is right already.
+// The view has these kinds: what is created or reported from then on is right already.
 absl::Status Settling::SettleAll(const projections::EntityDescriptor& descriptor,
-                                 const engine::ViewPtr& view) {
+                                 const KindsPtr& kinds, const engine::ViewPtr& view) {
   ASSIGN_OR_RETURN(const auto image, engine::ImageIn<ResourcesImage>(*view));
   ASSIGN_OR_RETURN(const auto statuses, engine::ImageIn<StatusesImage>(*view));
   const auto group = std::make_shared<Group>(settled_);
@@ -175,13 +196,13 @@ absl::Status Settling::SettleAll(const projections::EntityDescriptor& descriptor
     }
     engine::Footprint unused;
     const projections::Judgement judged = projections::JudgeSettle(
-        entry->id(), kSystemActor, {registry_, *image, *statuses, {}, unused});
+        entry->id(), kSystemActor, {kinds->registry, *image, *statuses, {}, unused});
     if (judged.proposal.records.empty() && !judged.refusal) {
-      LogFailedRules(entry->id(), judged);
+      reconciliations_.NoteFailedRules(entry->id(), judged);
       continue;
     }
-    store_.committer().Submit(std::make_unique<SettleCommand>(std::string(entry->id()), registry_,
-                                                              reconciliations_, group));
+    store_.committer().Submit(
+        std::make_unique<SettleCommand>(std::string(entry->id()), kinds, reconciliations_, group));
     if (++sent % kAtOnce == 0) {
       RETURN_IF_ERROR(group->Wait());
     }

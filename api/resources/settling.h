@@ -2,21 +2,21 @@
 //
 // Conditions are records: they are written when a resource changes or an adapter reports. So when
 // `required_adapters` or `conditions` of a kind are others than before, its resources have
-// conditions of before. A server that starts looks at all resources of such kinds once, beside its
+// conditions of before. A server that sees the change looks at all such resources once, beside its
 // other work, and has written what differs; what is finalizing and waits for nobody any more goes.
 // A row of the store's key-value side says what a kind was settled for last, so that nothing is
-// looked at where nothing has changed.
+// looked at where nothing has changed. A kind waits while the replicas' files differ in it.
 
 #pragma once
 
 #include <atomic>
-#include <set>
+#include <map>
 #include <string>
 
+#include "api/dispatch/kind_catalog.h"
 #include "api/dispatch/store.h"
 #include "api/resources/reconciliations.h"
 #include "engine/runtime/ticker.h"
-#include "projections/registry.h"
 
 namespace api {
 
@@ -30,8 +30,8 @@ inline constexpr char kSettledByImport[] = "imported";
 class Settling {
  public:
   // All arguments must outlive the object.
-  Settling(Store& store, const projections::Registry& registry, Reconciliations& reconciliations,
-           engine::Duration retry_interval = std::chrono::seconds(5));
+  Settling(Store& store, KindCatalog& catalog, Reconciliations& reconciliations,
+           engine::Duration retry_interval = std::chrono::seconds(1));
   // Leaves off; waits for what is on its way.
   ~Settling();
 
@@ -41,14 +41,15 @@ class Settling {
 
  private:
   void Tick();
-  absl::Status Settle(const projections::EntityDescriptor& descriptor);
-  absl::Status SettleAll(const projections::EntityDescriptor& descriptor,
+  absl::Status Settle(const projections::EntityDescriptor& descriptor, const KindsPtr& kinds,
+                      const engine::ViewPtr& view, bool differs);
+  absl::Status SettleAll(const projections::EntityDescriptor& descriptor, const KindsPtr& kinds,
                          const engine::ViewPtr& view);
 
   Store& store_;
-  const projections::Registry& registry_;
+  KindCatalog& catalog_;
   Reconciliations& reconciliations_;
-  std::set<std::string> kinds_;  // That are settled. Of the thread only.
+  std::map<std::string, std::string> fingerprints_;  // That are settled. Of the thread only.
   std::atomic<bool> stopping_ = false;
   std::atomic<bool> done_ = false;
   std::atomic<std::uint64_t> settled_ = 0;

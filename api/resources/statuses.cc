@@ -47,9 +47,9 @@ Response ShowPage(const std::vector<const ReportEntry*>& reports, const PagePara
 
 }  // namespace
 
-ReadAnswer ShowStatuses(const ResourceApi& api, RouteScope scope, const Call& call,
+ReadAnswer ShowStatuses(const ResourceApi& /*api*/, RouteScope scope, const Call& call,
                         const LatestView& view) {
-  const projections::Registry& registry = api.registry;
+  const projections::Registry& registry = call.kinds->registry;
   auto params = ParsePageParams(*call.request);
   if (auto* problem = std::get_if<Problem>(&params)) {
     return ProblemResponse(*call.request, *problem);

@@ -70,8 +70,15 @@ std::variant<Response, UndoRequest> ReadUndoRequest(const Call& call) {
 // Commits the groups of a plan, many at once. One thread; blocks.
 class UndoWriter {
  public:
-  UndoWriter(const ResourceApi& api, const UndoRequest& undo, RollbackPlan& plan)
-      : api_(api), undo_(undo), plan_(plan), refusals_(plan.steps().size()) {}
+  // The plan was made on `image`, and its specs were validated by `kinds`.
+  UndoWriter(const ResourceApi& api, const UndoRequest& undo, RollbackPlan& plan,
+             const projections::ResourcesImage& image, KindsPtr kinds)
+      : api_(api),
+        undo_(undo),
+        plan_(plan),
+        image_(image),
+        kinds_(std::move(kinds)),
+        refusals_(plan.steps().size()) {}
 
   // Stops at the first failure of the store.
   absl::Status Write(const std::vector<UndoWave>& waves) {
@@ -128,7 +135,7 @@ class UndoWriter {
   absl::StatusOr<projections::Judgement> Judge(const UndoGroup& group,
                                                const engine::DecideContext& context) {
     const Call& call = undo_.call;
-    ASSIGN_OR_RETURN(const projections::RuleContext rules, RulesOf(api_, call.reason, context));
+    ASSIGN_OR_RETURN(const projections::RuleContext rules, RulesOf(*kinds_, call.reason, context));
     RETURN_IF_ERROR(plan_.Follow(context.view));
     projections::RollbackRequest request{{}, call.caller.tenant, call.caller.actor};
     request.steps.reserve(group.size());
@@ -165,7 +172,7 @@ class UndoWriter {
     }
     committed_ += judgement.refusal ? 0 : attempt.group->size();
     api_.reconciliations->CountStarts(judgement.reconciliations);
-    LogFailedRules(plan_.steps()[attempt.group->front()].id, judgement);
+    api_.reconciliations->NoteFailedRules(plan_.steps()[attempt.group->front()].id, judgement);
   }
 
   absl::Status WriteGroups(std::span<const UndoGroup> groups) {
@@ -175,13 +182,18 @@ class UndoWriter {
       attempts.push_back({&group});
     }
     for (int round = 1; !attempts.empty(); ++round) {
+      ASSIGN_OR_RETURN(const KindsPtr newest, api_.catalog.Load(*api_.store.main().Last()));
+      if (std::exchange(kinds_, newest) != newest) {
+        plan_.CheckSpecs(kinds_->schemas, image_);
+      }
       RETURN_IF_ERROR(plan_.CatchUp(deadline()));
       Submit(attempts);
       absl::Status failure;
       for (const Attempt& attempt : std::exchange(attempts, {})) {
         if (attempt.status.ok()) {
           Record(attempt);
-        } else if (absl::IsAborted(attempt.status) && round < kUndoAttempts) {
+        } else if (attempt.status == PrepareAgainError() ||
+                   (absl::IsAborted(attempt.status) && round < kUndoAttempts)) {
           attempts.push_back({attempt.group});
         } else {
           failure.Update(attempt.status);
@@ -195,6 +207,8 @@ class UndoWriter {
   const ResourceApi& api_;
   const UndoRequest& undo_;
   RollbackPlan& plan_;
+  const projections::ResourcesImage& image_;
+  KindsPtr kinds_;
   std::vector<std::string> refusals_;
   std::size_t committed_ = 0;
   engine::Mutex mutex_;
@@ -254,8 +268,8 @@ UndoOrder OrderWithinLimit(const RollbackPlan& plan, const projections::Resource
 }
 
 // Adds the steps that cannot be taken to `conflicts`, and returns the order of the others.
-std::vector<UndoWave> OrderSteps(const RollbackPlan& plan, const UndoRequest& undo,
-                                 const projections::RuleContext& rules,
+std::vector<UndoWave> OrderSteps(const ResourceApi& api, const RollbackPlan& plan,
+                                 const UndoRequest& undo, const projections::RuleContext& rules,
                                  std::vector<UndoConflict>& conflicts) {
   const projections::TenantScope& tenant = undo.call.caller.tenant;
   projections::RollbackRequest all{{}, tenant};
@@ -265,6 +279,9 @@ std::vector<UndoWave> OrderSteps(const RollbackPlan& plan, const UndoRequest& un
   }
   std::vector<projections::RollbackCheck> checks = CheckRollback(all, rules);
   for (std::size_t step = 0; step < checks.size(); ++step) {
+    if (std::string why = WhyKindIsForeign(api, rules, plan.steps()[step].id); !why.empty()) {
+      checks[step].obstacles.push_back(std::move(why));
+    }
     if (checks[step].obstacles.empty() &&
         GUARD_AGAINST("undo.except", undo.excepted.contains(plan.steps()[step].id))) {
       checks[step].obstacles.emplace_back("the request leaves it out");
@@ -293,10 +310,13 @@ absl::StatusOr<Response> RunUndo(const ResourceApi& api, const UndoRequest& undo
   ASSIGN_OR_RETURN(UndoFindings findings,
                    FindUndoSteps(api.store.journal(), view, span, request.deadline()));
   RollbackPlan plan(api, view, std::move(findings.steps));
+  ASSIGN_OR_RETURN(const KindsPtr kinds, api.catalog.Load(view));
   engine::Footprint unused;
-  ASSIGN_OR_RETURN(const projections::RuleContext rules, RulesOf(api, "", {view, view.at, unused}));
-  const std::vector<UndoWave> waves = OrderSteps(plan, undo, rules, findings.conflicts);
-  UndoWriter writer(api, undo, plan);
+  ASSIGN_OR_RETURN(const projections::RuleContext rules,
+                   RulesOf(*kinds, "", {view, view.at, unused}));
+  plan.CheckSpecs(kinds->schemas, rules.image);
+  const std::vector<UndoWave> waves = OrderSteps(api, plan, undo, rules, findings.conflicts);
+  UndoWriter writer(api, undo, plan, rules.image, kinds);
   if (const absl::Status written = IsDryRun(request) ? absl::OkStatus() : writer.Write(waves);
       !written.ok()) {
     Response response = StoreFailure(request, written, Outcome::kUnknown);

@@ -7,6 +7,7 @@
 #include "api/resources/change_text.h"
 #include "api/resources/changes.h"
 #include "api/resources/undo.h"
+#include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/stream_rows.h"
@@ -26,6 +27,7 @@ struct Touched {
   engine::Tx last_own = engine::Tx::kBeforeFirst;  // That of the actor's last change.
   engine::Position last = engine::Position::kBeforeFirst;
   std::int32_t generation = 0;  // Of the newest state after `before`, if there is one.
+  std::optional<std::uint64_t> spec_checksum = {};  // Of that state.
   bool was_removed_at_once = false;
   bool was_forced = false;
   std::string later_change = {};  // The first one that is not to be taken back.
@@ -68,7 +70,10 @@ absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
   Touched& touched = found->second;
   touched.last = row.position;
   touched.last_own = is_own ? row.tx : touched.last_own;
-  touched.generation = state == nullptr ? touched.generation : state->generation();
+  if (state != nullptr) {
+    touched.generation = state->generation();
+    touched.spec_checksum = engine::Checksum64(schemas::Text(state->spec()));
+  }
   touched.was_removed_at_once =
       cause == schemas::RemovalCause::kDeleted || cause == schemas::RemovalCause::kCascaded;
   touched.was_forced = is_own && cause == schemas::RemovalCause::kForced;
@@ -127,6 +132,9 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
       std::max(touched.generation, earlier == nullptr ? 0 : earlier->generation());
   findings.steps.push_back({id, was_active ? before : engine::Payload(), touched.last,
                             generation + (touched.was_removed_at_once ? 1 : 0)});
+  findings.steps.back().changes_spec =
+      was_active && touched.spec_checksum &&
+      *touched.spec_checksum != engine::Checksum64(schemas::Text(earlier->spec()));
   return absl::OkStatus();
 }
 

@@ -5,6 +5,7 @@
 #include "api/control/enforcement/capability.h"
 #include "api/control/erasure/capability.h"
 #include "api/control/governance/capability.h"
+#include "api/control/kinds/capability.h"
 #include "api/control/requests/capability.h"
 #include "api/control/shared/parts.h"
 #include "api/control/upgrade/capability.h"
@@ -36,8 +37,8 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
 
   host.store.clock().Confirm(get<MaintenanceCapability>(settings).confirmed_time);
   const SharedParts& shared = InstallSharedParts(settings, host);
-  get<RecoveryCapability>(settings).Install(host, shared,
-                                            get<ResourcesCapability>(settings).spec_schemas);
+  get<RecoveryCapability>(settings).Install(host, shared);
+  RETURN_IF_ERROR(InstallKinds(host));
   InstallStoreRoutes(host);
   InstallKillsAndAudit(host, shared);
   policy::Watcher* policy = get<PolicyCapability>(settings).Install(host, shared);

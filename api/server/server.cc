@@ -6,6 +6,7 @@
 #include "api/common/replica_name.h"
 #include "api/control/budgets/capability.h"
 #include "api/control/enforcement/capability.h"
+#include "api/dispatch/kind_catalog.h"
 #include "api/http/path_prefix.h"
 #include "api/http/scim_error.h"
 #include "api/policy/watcher.h"
@@ -125,8 +126,10 @@ absl::Status Server::Serve(engine::Engine& engine) {
   admission_ = std::make_unique<Admission>(AdminTokens(), *authenticator_);
   const auto post = [this](std::function<void()> task) { transport_.Post(std::move(task)); };
   dispatcher_ = std::make_unique<Dispatcher>(router_, *store_, *workers_, *admission_, post);
-  host_.emplace(Host{*store_, *workers_, *dispatcher_, *admission_, *authenticator_,
-                     options_.registry, options_.of<MaintenanceCapability>().compaction.lease_ttl});
+  kinds_ = std::make_shared<KindCatalog>(
+      *store_, Kinds{options_.registry, options_.of<ResourcesCapability>().spec_schemas});
+  host_.emplace(Host{*store_, *workers_, *dispatcher_, *admission_, *authenticator_, *kinds_,
+                     options_.of<MaintenanceCapability>().compaction.lease_ttl});
   ASSIGN_OR_RETURN(policy_, InstallCapabilities(options_.capabilities, *host_));
 
   readiness_ = std::make_unique<Readiness>(*store_, options_.readiness);

@@ -143,6 +143,7 @@ class Server {
   std::string address_;
   std::string metrics_address_;
   std::string health_address_;
+  std::shared_ptr<KindCatalog> kinds_;  // The committer uses it until the store has stopped.
   // Destroyed in the reverse order, after both transports stopped: what runs on the I/O threads
   // uses all of these. The workers end first: their tasks use the dispatcher and the store.
   std::unique_ptr<Store> store_;

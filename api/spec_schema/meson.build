@@ -3,6 +3,7 @@ spec_schema_lib = static_library('spec_schema',
   files('compiler.cc', 'formats.cc', 'keywords.cc', 'openapi_document.cc', 'pattern.cc',
         'read_only.cc', 'scalar_check.cc', 'schema_index.cc', 'spec_schemas.cc', 'uri.cc',
         'validator.cc', 'values.cc', 'yaml.cc'),
+  files('kind_definition.cc', 'spec_schema.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
   dependencies: [pch_dep, common_dep, projections_dep, re2_dep, yaml_dep])

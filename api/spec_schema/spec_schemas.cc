@@ -28,8 +28,9 @@ absl::StatusOr<SpecSchemas> SpecSchemas::Create(const std::string& document,
       ASSIGN_OR_RETURN(program, parsed.Compile(entity.spec_schema_name));
     }
     if (program) {
-      schemas.by_kind_[entity.kind] = {entity.spec_schema_name,
-                                       std::make_shared<const SchemaProgram>(*std::move(program))};
+      schemas.by_kind_[entity.kind] = {
+          entity.spec_schema_name,
+          std::make_shared<const SpecSchema>(JsonObject(), *std::move(program))};
     } else if (!GUARD("schema.required", !entity.require_spec_schema)) {
       return IsMissing(entity);
     } else if (!entity.spec_schema_name.empty()) {
@@ -52,20 +53,23 @@ absl::StatusOr<SpecSchemas> SpecSchemas::WithoutDocument(const projections::Regi
   return schemas;
 }
 
-const SpecSchemas::Schema* SpecSchemas::Find(std::string_view kind) const {
+std::shared_ptr<const SpecSchema> SpecSchemas::Find(std::string_view kind) const {
   const auto found = by_kind_.find(std::string(kind));
-  return found == by_kind_.end() ? nullptr : &found->second;
+  return found == by_kind_.end() ? nullptr : found->second.schema;
 }
 
 const std::string* SpecSchemas::NameFor(std::string_view kind) const {
-  const Schema* schema = Find(kind);
-  return schema == nullptr ? nullptr : &schema->name;
+  return Find(kind) == nullptr ? nullptr : &by_kind_.at(std::string(kind)).name;
+}
+
+void SpecSchemas::Set(const std::string& kind, std::string name,
+                      std::shared_ptr<const SpecSchema> schema) {
+  by_kind_[kind] = {std::move(name), std::move(schema)};
 }
 
 std::vector<SchemaError> SpecSchemas::Check(std::string_view kind, const JsonValue& spec) const {
-  const Schema* schema = Find(kind);
-  return schema == nullptr ? std::vector<SchemaError>()
-                           : CheckAgainst(*schema->program, spec, "spec");
+  const auto schema = Find(kind);
+  return schema == nullptr ? std::vector<SchemaError>() : schema->Check(spec, "");
 }
 
 }  // namespace api

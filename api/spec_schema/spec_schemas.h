@@ -3,7 +3,7 @@
 // From the deployer's OpenAPI document: a kind's `spec_schema_name` is the name of a schema in its
 // components. Kinds without one accept any object. docs/resources.md.
 //
-// Immutable, so thread-safe; never blocks. Copies share what was compiled.
+// Thread-compatible; never blocks. Copies share what was compiled.
 
 #pragma once
 
@@ -15,7 +15,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/status/statusor.h>
 
-#include "api/spec_schema/validator.h"
+#include "api/spec_schema/spec_schema.h"
 #include "projections/registry.h"
 
 namespace api {
@@ -37,6 +37,8 @@ class SpecSchemas {
 
   // Null: any object.
   const std::string* NameFor(std::string_view kind) const;
+  std::shared_ptr<const SpecSchema> Find(std::string_view kind) const;
+  void Set(const std::string& kind, std::string name, std::shared_ptr<const SpecSchema> schema);
 
   // What is wrong with the spec of a resource of this kind; empty: nothing. Paths start with
   // `spec`.
@@ -48,9 +50,8 @@ class SpecSchemas {
  private:
   struct Schema {
     std::string name;
-    std::shared_ptr<const SchemaProgram> program;
+    std::shared_ptr<const SpecSchema> schema;
   };
-  const Schema* Find(std::string_view kind) const;
 
   absl::flat_hash_map<std::string, Schema> by_kind_;
   std::vector<std::string> missing_;

@@ -54,10 +54,8 @@ Judgement JudgePatch(const PatchRequest& request, const RuleContext& context) {
     return Refuse(*std::move(found.refusal));
   }
   const ResourceEntry& entry = *found.entry;
-  if (request.spec.has_value() && request.check_spec != nullptr) {
-    if (std::optional<Refusal> refusal = request.check_spec(entry.kind())) {
-      return Refuse(*std::move(refusal));
-    }
+  if (request.invalid_spec) {
+    return Refuse(*request.invalid_spec);
   }
   if (std::optional<Refusal> refusal = CheckVersion(entry, request.if_match)) {
     return Refuse(*std::move(refusal));

@@ -279,7 +279,7 @@ Judgement JudgeRevert(const RevertRequest& request, const RuleContext& context) 
                      .spec = std::move(earlier.spec),
                      .labels = std::move(earlier.labels),
                      .actor = request.actor,
-                     .check_spec = [&request](std::string_view) { return request.invalid_spec; },
+                     .invalid_spec = request.invalid_spec,
                      .reverts_to = earlier.generation};
   // References that stay may have targets that the caller cannot see, as with any patch.
   const ResourceEntry* entry = context.image.Find(request.target.id);

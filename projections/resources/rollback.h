@@ -40,6 +40,7 @@ struct RollbackStep {
   // The image cannot tell this of a removed resource: it has a record after `last`.
   bool is_outdated = false;
   std::string invalid_spec = {};  // Why today's schema refuses the spec of `earlier`.
+  bool changes_spec = false;      // The newest state has another spec than `earlier`.
 };
 
 // Steps that are taken together. Each resource has at most one.

@@ -91,9 +91,8 @@ struct PatchRequest {
   std::optional<Labels> labels;     // Replaces all of them.
   std::string actor;
   std::optional<RequestedReferences> references = {};  // Replaces all of them.
-  // Whether the spec will do for a resource of this kind; for requests that do not say the kind.
-  // Asked once the resource is found. Empty: it has been judged before.
-  std::function<std::optional<Refusal>(std::string_view kind)> check_spec = {};
+  // Why the kind's schema refuses the spec. It counts once the resource is found.
+  std::optional<Refusal> invalid_spec = {};
   std::optional<std::int32_t> reverts_to = {};  // The generation that the values are taken from.
 };
 

@@ -176,7 +176,7 @@ LISTS_STREAMS = (f"journal streams {STORE}", f"journal diff {STORE} --compare ..
 CORRECTED: dict[str, dict[str, tuple[str, ...]]] = {}
 CORRECTED["0.4.0"] = {
     f"doctor --policy-dir . {STORE}": NEW_CHECKS,
-    **dict.fromkeys(LISTS_STREAMS, new_streams("lineage")),
+    **dict.fromkeys(LISTS_STREAMS, new_streams("lineage|kinds")),
 }
 CORRECTED["0.3.0"] = {
     "toggle eval --user alice@example.com": (
@@ -189,8 +189,8 @@ CORRECTED["0.3.0"] = {
     "whoami --user alice@example.com --groups Platform": (
         "JSON has a new member for names in another case", r',"warnings":\[.*?matters"\]'),
     f"journal cat {STORE}": LINE_SEPARATOR,
-    **dict.fromkeys(LISTS_STREAMS, new_streams("recovery|lineage")),
-    f"replay {STORE} --print": both(LINE_SEPARATOR, new_streams("recovery|lineage")),
+    **dict.fromkeys(LISTS_STREAMS, new_streams("recovery|lineage|kinds")),
+    f"replay {STORE} --print": both(LINE_SEPARATOR, new_streams("recovery|lineage|kinds")),
 }
 
 WRITES_FILES = ("exp (start|pause|conclude)|backup|controller|journal (export|trim)"

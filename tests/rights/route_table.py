@@ -31,7 +31,8 @@ COLLECTIONS = ["resources", "databases", "backups", "databases/{parent_id}/backu
 TABLE: list[tuple[set[str], str]] = [
     (RESOURCE_READERS, """
         GET KIND KIND/{id} KIND/{id}/history KIND/{id}/statuses
-        GET /api/hyperfleet/v1/resources/removed watch search kinds tenants pending-resources"""),
+        GET /api/hyperfleet/v1/resources/removed watch search kinds tenants pending-resources
+        GET kinds/{kind}"""),
     (EDITORS, """
         POST KIND KIND/{id}/revert KIND/{id}/restore undo
         PATCH,DELETE KIND/{id}"""),
@@ -57,6 +58,7 @@ TABLE: list[tuple[set[str], str]] = [
      "POST requests/{id}/approve requests/{id}/deny rollouts/{name}/approve"),
     (AUDITORS, "GET audit audit/sinks"),
     (ADMINS, """
+        PUT,DELETE kinds/{kind}
         GET streams streams/{name}/records transactions/{tx} replicas routes upgrade
         GET revocations service-tokens
         POST revocations service-tokens/{id}/revoke devices/{id}/revoke users/{id}/revoke-sessions

@@ -47,7 +47,7 @@ TEST(StreamsTest, ListsKeepTheirMembersInAscendingOrder) {
                   kEffectsStream, kDirectoryStream, kRecoveryStream));
   EXPECT_THAT(StreamsWhere(RetainsPersonalData),
               ElementsAre(kAuditStream, kKillSwitchStream, kResourcesStream, kDocumentsStream,
-                          kStatusesStream, kAuditDebtsStream));
+                          kStatusesStream, kAuditDebtsStream, kKindsStream));
   EXPECT_THAT(StreamsWhere(HoldsDenials),
               ElementsAre(kKillSwitchStream, kDocumentsStream, kEnrollmentsStream, kDevicesStream,
                           kSessionRevocationsStream, kCredentialsStream, kRequestsStream,

@@ -1,5 +1,6 @@
 #include "tests/simulation/server.h"
 
+#include "api/dispatch/kind_catalog.h"
 #include "api/http/problem.h"
 #include "api/identity/base64.h"
 #include "api/server/capabilities.h"
@@ -73,8 +74,9 @@ class QueueServer final : public Server {
     admission_.emplace(api::AdminTokens(), *authenticator_);
     dispatcher_.emplace(router_, *store_, *workers_, *admission_,
                         std::bind_front(&QueueServer::Post, this));
+    kinds_.emplace(*store_, api::Kinds{registry});
     host_.emplace(
-        api::Host{*store_, *workers_, *dispatcher_, *admission_, *authenticator_, registry,
+        api::Host{*store_, *workers_, *dispatcher_, *admission_, *authenticator_, *kinds_,
                   std::get<api::MaintenanceCapability>(*capabilities_).compaction.lease_ttl});
     return InstallCapabilities(*capabilities_, *host_).status();
   }
@@ -115,6 +117,7 @@ class QueueServer final : public Server {
   int unanswered_ = 0;
   bool is_stopping_ = false;
   engine::Thread loop_{"io", [this] { RunTasks(); }};
+  std::optional<api::KindCatalog> kinds_;
   std::unique_ptr<api::Store> store_;
   std::unique_ptr<api::Authenticator> authenticator_;
   std::optional<api::Admission> admission_;

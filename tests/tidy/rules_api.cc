@@ -31,7 +31,8 @@ bool MayIncludeInControl(const std::string& from, const std::string& to) {
   static const std::set<std::pair<std::string, std::string>> kArrows = {
       {"fleet", "releases"},      {"tokens", "people"},           {"requests", "controller"},
       {"requests", "governance"}, {"controller", "budgets"},      {"controller", "governance"},
-      {"recovery", "governance"}, {"recovery", "service_tokens"}, {"erasure", "export"}};
+      {"recovery", "governance"}, {"recovery", "service_tokens"}, {"erasure", "export"},
+      {"recovery", "kinds"}};
   return from == to || to == "shared" || (to.empty() && from != "shared") || from == "console" ||
          from == "enforcement" || (from == "erasure" && (to == "people" || to == "controller")) ||
          kArrows.contains({from, to});

@@ -29,6 +29,7 @@ constexpr ListStream kListStreams[] = {
     {"effects", Access::kRead, schemas::kControllerStateStream},
     {"fleet", Access::kRead, schemas::kReportsStream},
     {"killswitch", Access::kRead, schemas::kKillSwitchStream},
+    {"kinds", Access::kResources, schemas::kKindsStream},
     {"recovery", Access::kRead, schemas::kRecoveryStream},
     {"requests", Access::kApprove, schemas::kRequestsStream},
     {"resources", Access::kRead, schemas::kResourcesStream},

@@ -1,6 +1,9 @@
 // The kinds of resources, and which resources wait for which adapter.
 
+#include "projections/kinds.h"
+
 #include "api/control/console/handlers.h"
+#include "api/dispatch/kind_catalog.h"
 #include "projections/resources/candidates.h"
 #include "projections/resources/document.h"
 #include "projections/resources/image.h"
@@ -53,13 +56,14 @@ std::optional<AdapterWait> WaitForAdapter(const projections::ResourceEntry& reso
 }
 
 // A kind without required adapters never waits.
-absl::StatusOr<std::vector<WaitingResource>> WaitingResources(const ConsoleCall& call) {
+absl::StatusOr<std::vector<WaitingResource>> WaitingResources(const ConsoleCall& call,
+                                                              const KindsPtr& kinds) {
   ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<projections::ResourcesImage>(call.view));
   ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<projections::StatusesImage>(call.view));
   std::vector<WaitingResource> waiting;
   for (const projections::ResourceEntry* resource :
        ResourcesSeenBy(call.admitted.caller.tenant, *resources)) {
-    const projections::EntityDescriptor* kind = call.host.registry.FindKind(resource->kind());
+    const projections::EntityDescriptor* kind = kinds->registry.FindKind(resource->kind());
     const projections::StatusEntry* status = statuses->Find(resource->id());
     const auto* reconciled = status ? status->FindCondition(projections::kReconciled) : nullptr;
     if (kind == nullptr || kind->required_adapters.empty() ||
@@ -97,8 +101,10 @@ void WriteWaitingResource(const WaitingResource& item, const projections::Regist
 }  // namespace
 
 absl::Status WriteKindSummaries(const ConsoleCall& call, JsonWriter& json) {
+  const KindsPtr kinds = call.admitted.kinds ? call.admitted.kinds : call.host.kinds.Newest();
+  const auto* stored = engine::ImageIn<projections::StoredKinds>(call.view).value_or(nullptr);
   ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<projections::ResourcesImage>(call.view));
-  ASSIGN_OR_RETURN(const auto waiting, WaitingResources(call));
+  ASSIGN_OR_RETURN(const auto waiting, WaitingResources(call, kinds));
   struct Tally {
     int pending = 0;
     int failed = 0;
@@ -115,7 +121,7 @@ absl::Status WriteKindSummaries(const ConsoleCall& call, JsonWriter& json) {
     }
   }
   json.Key("kinds").BeginArray();
-  for (const projections::EntityDescriptor& kind : call.host.registry.entities()) {
+  for (const projections::EntityDescriptor& kind : kinds->registry.entities()) {
     const projections::TenantScope& tenant = call.admitted.caller.tenant;
     if (!tenant.SeesKind(kind.kind)) {
       continue;
@@ -124,6 +130,8 @@ absl::Status WriteKindSummaries(const ConsoleCall& call, JsonWriter& json) {
     const std::size_t total = resources->Count({.kind = kind.kind, .tenant = tenant});
     json.BeginObject().Key("kind").String(kind.kind).Key("plural").String(kind.plural);
     WriteIfSet("parent", kind.parent_kind, json);
+    json.Key("source").String(stored != nullptr && stored->Find(kind.kind) != nullptr ? "journal"
+                                                                                      : "file");
     json.Key("path").String(std::string(projections::kResourcesBase) + kind.plural);
     json.Key("total").Uint(total).Key("reconciled").Uint(total - tally.pending);
     json.Key("pending").Int(tally.pending).Key("failed").Int(tally.failed);
@@ -137,19 +145,24 @@ absl::Status WriteKindSummaries(const ConsoleCall& call, JsonWriter& json) {
     json.EndArray().EndObject();
   }
   json.EndArray();
+  const auto peers = call.host.kinds.peers();
+  if (!peers->differing.empty() && call.admitted.caller.May(Access::kRead)) {
+    json.Key("differingKinds").Value(JsonArray(peers->differing.begin(), peers->differing.end()));
+  }
   return absl::OkStatus();
 }
 
 absl::Status WritePendingResources(const ConsoleCall& call, JsonWriter& json) {
+  const KindsPtr& kinds = call.admitted.kinds;
   Listing listing(call.request, {"name", "since"});
   const auto kind = listing.Filter("kind");
   const auto adapter = listing.Filter("adapter");
   const auto failed = listing.Flag("failed");
   RETURN_IF_ERROR(listing.status());
-  if (kind && call.host.registry.FindKind(*kind) == nullptr) {
+  if (kind && kinds->registry.FindKind(*kind) == nullptr) {
     return absl::InvalidArgumentError("kind must be one that /api/v1/kinds lists");
   }
-  ASSIGN_OR_RETURN(const auto waiting, WaitingResources(call));
+  ASSIGN_OR_RETURN(const auto waiting, WaitingResources(call, kinds));
   for (std::size_t i = 0; i < waiting.size(); ++i) {
     const WaitingResource& item = waiting[i];
     const projections::ResourceEntry& resource = *item.resource;
@@ -162,7 +175,7 @@ absl::Status WritePendingResources(const ConsoleCall& call, JsonWriter& json) {
   }
   json.Key("items").BeginArray();
   for (const Listing::Row& row : listing.TakePage()) {
-    WriteWaitingResource(waiting[row.index], call.host.registry, json);
+    WriteWaitingResource(waiting[row.index], kinds->registry, json);
   }
   listing.WritePlace(json.EndArray());
   return absl::OkStatus();

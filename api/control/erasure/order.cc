@@ -79,6 +79,7 @@ constexpr RetainedPlace kRetainedPlaces[] = {
     {schemas::kResourcesStream, "resources",
      "a resource and its history keep their authors, specs and reasons"},
     {schemas::kStatusesStream, "statuses", "an adapter's report is kept as it was sent"},
+    {schemas::kKindsStream, "kinds", "a kind keeps the author of its last change"},
     {schemas::kDocumentsStream, "documents",
      "service tokens, freezes and approvals keep their owners and authors"},
     {schemas::kControllerStateStream, "notifications",

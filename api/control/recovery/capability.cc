@@ -24,9 +24,8 @@ std::vector<Flag> RecoveryCapability::Flags() {
   return flags;
 }
 
-void RecoveryCapability::Install(Host& host, const SharedParts& shared,
-                                 const SpecSchemas& schemas) const {
-  const recovery::RedoRules rules{host.registry, schemas, shared.provisioning};
+void RecoveryCapability::Install(Host& host, const SharedParts& shared) const {
+  const recovery::RedoRules rules{host.kinds, shared.provisioning};
   auto& recoverer = host.Keep<recovery::Recoverer>(host.store, rules, reapplies_denials);
   recovery::AddRecoveryRoutes(host, rules);
   host.metrics.emplace_back([&store = host.store, &recoverer](Samples& samples) {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "api/dispatch/host.h"
-#include "api/spec_schema/spec_schemas.h"
 
 namespace api {
 
@@ -18,7 +17,7 @@ struct RecoveryCapability {
 
   std::vector<Flag> Flags();
   // Waits a few seconds for a recovery that the start has found necessary.
-  void Install(Host& host, const SharedParts& shared, const SpecSchemas& schemas) const;
+  void Install(Host& host, const SharedParts& shared) const;
 };
 
 }  // namespace api

@@ -416,6 +416,16 @@ class WriteFinder {
     }
   }
 
+  void Examine(const schemas::Kind& kind, const std::string& key, const KeyDifference& d) {
+    if (d.kept) {
+      AddUnlessObsolete(key, d,
+                        {d.now ? "kind.update" : "kind.create", key, d.kept->payload,
+                         TextOf(kind.by()), Timestamp{kind.at()}});
+    } else {
+      AddRemoval(key, EvidenceOf(d), {"kind.delete", key, d.now.value().payload});
+    }
+  }
+
   // The kept state lacks something that the store has, and `has` finds it in a record. Somebody has
   // removed it only if the store has had it without a break since a row that both histories have.
   Evidence EvidenceOf(const KeyDifference& d,
@@ -477,10 +487,11 @@ class WriteFinder {
         GUARD_AGAINST("recovery.revoked-below-floor", comparison_.is_lost())) {
       return false;
     }
-    // Only a resource comes back after its removal, so its tombstone may precede the kept record.
+    // These come back after their removal, so a tombstone may precede the kept record.
+    const bool may_return =
+        stream_ == schemas::kResourcesStream || stream_ == schemas::kKindsStream;
     return d.rows.empty() ? is_compacted
-                          : !denies_by_presence && (stream_ != schemas::kResourcesStream ||
-                                                    IsAfterFork(d.rows.back()));
+                          : !denies_by_presence && (!may_return || IsAfterFork(d.rows.back()));
   }
 
   // Only a history that has had this very denial is proven to have lifted it later.

@@ -111,7 +111,7 @@ class DenialCommand final : public engine::Command {
 
 Recoverer::Recoverer(Store& store, RedoRules rules, bool reapplies_denials)
     : store_(store),
-      rules_(rules),
+      rules_(std::move(rules)),
       reapplies_denials_(reapplies_denials),
       owes_waiver_(!reapplies_denials),
       owes_loss_(store.engine().history_changes_at_open() > 0),
@@ -305,8 +305,8 @@ std::vector<LostWrite> Recoverer::MissingWrites(const Comparison& comparison,
       return true;
     }
     engine::Footprint unused;
-    const auto proposal =
-        ProposeAgain(write, rules_, kRecoveryActor, {*comparison.now, clock_, unused});
+    const auto proposal = ProposeAgain(write, PrepareRedo(rules_, write, *comparison.now),
+                                       kRecoveryActor, {*comparison.now, clock_, unused});
     return proposal.ok() ? proposal->records.empty() : !or_conflict;
   });
   AddFactsFromAudit(audits_, writes);
@@ -388,7 +388,8 @@ absl::Status Recoverer::CommitDenials(const Comparison& comparison,
 absl::Status Recoverer::List(const KeptState& state) {
   constexpr std::size_t kMostWrites = 500;
   std::vector<engine::StreamId> streams = DenialStreams();
-  streams.insert(streams.end(), {schemas::kResourcesStream, Recovery::kStream});
+  streams.insert(streams.end(),
+                 {schemas::kResourcesStream, Recovery::kStream, schemas::kKindsStream});
   ASSIGN_OR_RETURN(const Comparison comparison, Compare(state, streams));
   if (!comparison.is_lost() && MissingWrites(comparison, false).empty()) {
     return absl::OkStatus();

@@ -288,6 +288,8 @@ absl::StatusOr<engine::Proposal> ProposeAgain(const projections::LostWrite& writ
   engine::Proposal proposal;
   if (record->As<schemas::Resource>() != nullptr) {
     ASSIGN_OR_RETURN(proposal, ProposeResourceAgain(write, rules, actor, context));
+  } else if (record->tag() == schemas::Tag::kKind) {
+    ASSIGN_OR_RETURN(proposal, ProposeKindAgain(write, rules, actor, context));
   } else {
     Redoer redoer{write, rules, context};
     RETURN_IF_ERROR(redoer.Run(*record));

@@ -1,11 +1,11 @@
-// Makes a lost write again, as a new change that today's rules judge. Never blocks.
+// Makes a lost write again, as a new change that today's rules judge.
 
 #pragma once
 
 #include <string>
 
+#include "api/control/kinds/change.h"
 #include "api/control/shared/provisioning.h"
-#include "api/spec_schema/spec_schemas.h"
 #include "projections/recovery.h"
 #include "projections/resources/state.h"
 #include "schemas/document_generated.h"
@@ -18,10 +18,20 @@ inline constexpr char kOriginalTime[] = "originalTime";  // A detail of the audi
 
 // The references must outlive it.
 struct RedoRules {
-  const projections::Registry& registry;
-  const SpecSchemas& schemas;
+  KindCatalog& catalog;
   Provisioning provisioning;
+
+  // PrepareRedo sets these for the write of a resource or a kind.
+  KindsPtr kinds = {};
+  absl::Status spec_verdict = PrepareAgainError();
+  std::string assumed_spec = {};
+  absl::StatusOr<KindChange> kind_change = PrepareAgainError();
 };
+
+// Does the slow part of ProposeAgain, which then fails with PrepareAgainError if the state has
+// changed since `view`. A denial does not need it. Blocks while schemas are compiled.
+RedoRules PrepareRedo(RedoRules rules, const projections::LostWrite& write,
+                      const engine::View& view);
 
 // Returns the records, and an audit entry by `actor` that names the original. The proposal is empty
 // if the store has the write's effect already, or if that has lapsed. Fails with
@@ -38,6 +48,9 @@ absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWri
                                                       const RedoRules& rules,
                                                       const std::string& actor,
                                                       const engine::DecideContext& context);
+absl::StatusOr<engine::Proposal> ProposeKindAgain(const projections::LostWrite& write,
+                                                  const RedoRules& rules, const std::string& actor,
+                                                  const engine::DecideContext& context);
 using projections::HaveSameContent;
 inline std::string_view BodyOfDocument(const schemas::Document& document) {
   return {reinterpret_cast<const char*>(document.body()->data()), document.body()->size()};

@@ -61,13 +61,14 @@ absl::Status CheckLostDeletion(const projections::LostWrite& write, const Resour
   return absl::OkStatus();
 }
 
-absl::Status CheckLostSpec(const ResourceState& lost, const RedoRules& rules) {
-  const projections::EntityDescriptor* kind = rules.registry.FindKind(lost.kind);
+absl::Status CheckLostSpec(const ResourceState& lost, const ResourceEntry* entry,
+                           const RedoRules& rules) {
+  const projections::EntityDescriptor* kind = rules.kinds->registry.FindKind(lost.kind);
   if (kind == nullptr || kind->is_root() == lost.owner.has_value()) {
     return absl::FailedPreconditionError("the server no longer has the kind " + lost.kind);
   }
-  const auto errors = rules.schemas.Check(lost.kind, ParseJson(lost.spec).value.value_or(nullptr));
-  return errors.empty() ? absl::OkStatus() : absl::FailedPreconditionError(errors.front().message);
+  const std::string_view stored = entry == nullptr ? "" : schemas::Text(entry->table().spec());
+  return stored == rules.assumed_spec ? rules.spec_verdict : PrepareAgainError();
 }
 
 // Adapters have seen the lost generation, so a lower one would look old to them.
@@ -114,7 +115,9 @@ absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWri
   ASSIGN_OR_RETURN(const auto* record, schemas::DecodeAs<schemas::Resource>(write.payload));
   ASSIGN_OR_RETURN(const auto* image, engine::ImageIn<projections::ResourcesImage>(context.view));
   ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<projections::StatusesImage>(context.view));
-  const RuleContext judge{rules.registry, *image, *statuses, context.clock, context.footprint};
+  RETURN_IF_ERROR(rules.kinds == nullptr ? rules.spec_verdict : rules.kinds->CheckCurrent(context));
+  const RuleContext judge{rules.kinds->registry, *image, *statuses, context.clock,
+                          context.footprint};
   const ResourceState lost = projections::StateOf(*record);
   projections::TrackedResources resources(*image, context.footprint);
   const ResourceEntry* entry = resources.Find(lost.id);
@@ -138,7 +141,7 @@ absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWri
                            entry != nullptr && entry->table().updated_time() > write.at.micros)) {
     return ChangedSince(*entry);
   } else {
-    RETURN_IF_ERROR(CheckLostSpec(lost, rules));
+    RETURN_IF_ERROR(CheckLostSpec(lost, entry, rules));
     judgement =
         WithLostGeneration(JudgeLostState(lost, entry != nullptr, actor, judge), lost, judge);
   }

@@ -229,8 +229,21 @@ class Settlement {
     return std::nullopt;
   }
 
-  // The write leaves the list in the transaction that applies it.
   absl::Status ApplyOne(const RedoRules& rules, const std::string& id) const {
+    absl::Status status = PrepareAgainError();
+    while (status == PrepareAgainError()) {
+      const engine::ViewPtr view = store_.main().Last();
+      ASSIGN_OR_RETURN(const auto* recovery, engine::ImageIn<Recovery>(*view));
+      const schemas::LostWrite* listed = recovery->FindWrite(id);
+      const LostWrite write = listed == nullptr ? LostWrite() : LostWrite::From(*listed);
+      status = ApplyPrepared(PrepareRedo(rules, write, *view), id, write.payload);
+    }
+    return status;
+  }
+
+  // The write leaves the list in the transaction that applies it.
+  absl::Status ApplyPrepared(const RedoRules& rules, const std::string& id,
+                             const engine::Payload& prepared) const {
     bool continues = true;
     const auto step = [&](const Recovery& recovery,
                           const auto& context) -> absl::StatusOr<engine::Proposal> {
@@ -241,6 +254,9 @@ class Settlement {
         return engine::Proposal();
       }
       const LostWrite lost = LostWrite::From(*write);
+      if (lost.payload != prepared) {
+        return PrepareAgainError();
+      }
       if (LeavesOut(lost)) {
         return absl::FailedPreconditionError("another replica has listed the write as uncertain");
       }

@@ -9,6 +9,7 @@
 #include "projections/documents.h"
 #include "projections/fleet/devices.h"
 #include "projections/fleet/enrollments.h"
+#include "projections/kinds.h"
 #include "projections/people/credentials.h"
 #include "projections/people/requests.h"
 #include "projections/people/sessions.h"
@@ -40,6 +41,7 @@ inline constexpr std::tuple kComparedTables = {
     ComparedTable<projections::Directory, projections::DirectoryGroupTable>(),
     ComparedTable<projections::Directory, projections::GroupMembersTable>(),
     ComparedTable<projections::ResourcesImage, projections::ResourceTable>(),
+    ComparedTable<projections::StoredKinds, projections::KindTable>(),
     ComparedTable<projections::Recovery, projections::LostWriteTable>()};
 
 inline constexpr auto kComparedStreams = std::apply(

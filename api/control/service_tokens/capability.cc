@@ -7,6 +7,7 @@
 #include "api/control/service_tokens/route_list.h"
 #include "api/control/service_tokens/token.h"
 #include "api/control/shared/documents.h"
+#include "api/dispatch/kind_catalog.h"
 #include "api/identity/secrets.h"
 #include "api/identity/user_id.h"
 #include "api/policy/policy.h"
@@ -63,13 +64,13 @@ absl::StatusOr<Grant> ReadOrderedGrant(const Host& host, const JsonFields& body)
   }
   ASSIGN_OR_RETURN(Grant grant, Grant::Parse(members));
   RETURN_IF_ERROR(CheckDimensions(grant.tenant, host.authenticator.options().tenant));
+  if (!grant.kinds.empty()) {
+    host.store.main().coalescer().JoinAndWait().IgnoreError();  // The kind may be new.
+  }
+  const KindsPtr kinds = host.kinds.NewestNames();
   for (const std::string& kind : grant.kinds) {
-    if (host.registry.FindKind(kind) == nullptr) {
-      std::string message = absl::StrFormat("there is no kind '%s'; the kinds are:", kind);
-      for (const projections::EntityDescriptor& entity : host.registry.entities()) {
-        message += " " + entity.kind;
-      }
-      return absl::InvalidArgumentError(message);
+    if (kinds->registry.FindKind(kind) == nullptr) {
+      return absl::InvalidArgumentError(kinds->registry.DescribeUnknown(kind));
     }
   }
   return grant;

@@ -58,7 +58,7 @@ paths:
       summary: List the kinds of resources
       responses:
         '200':
-          description: Kinds in the order of the configuration.
+          description: The configuration's kinds in its order, then the journal's by name.
           content: {application/json: {schema: {$ref: '#/components/schemas/KindList'}}}
         '400': {$ref: '#/components/responses/Error'}
         '401': {$ref: '#/components/responses/Error'}
@@ -300,6 +300,10 @@ components:
       required: [kinds]
       properties:
         kinds: {type: array, items: {$ref: '#/components/schemas/KindSummary'}}
+        differingKinds:
+          type: array
+          items: {type: string}
+          description: The live replicas' configuration files differ in these kinds.
     KindSummary:
       type: object
       additionalProperties: false
@@ -308,6 +312,7 @@ components:
         kind: {type: string}
         plural: {type: string}
         parent: {type: string}
+        source: {type: string, enum: [file, journal]}
         path: {type: string}
         total: {type: integer}
         reconciled: {type: integer}

@@ -106,7 +106,7 @@ class Half {
     store.recent_bytes = recent_bytes;
     store_ = *api::Store::Open(engine, projections::MainProjections(),
                                projections::AuditProjections(), store);
-    feed_.emplace(*store_, workers_, registry_, options);
+    feed_.emplace(*store_, workers_, catalog_.emplace(*store_, api::Kinds{registry_}), options);
   }
 
   api::Store& store() { return *store_; }
@@ -148,6 +148,7 @@ class Half {
  private:
   std::unique_ptr<api::Store> store_;
   const projections::Registry registry_ = projections::Registry::Stock();
+  std::optional<api::KindCatalog> catalog_;
   std::optional<api::Feed> feed_;
   api::Workers workers_{1, 64};  // Ends first: its tasks use the rest.
 };

@@ -261,6 +261,7 @@ TEST_F(SettingsTest, RetentionsAreTheCataloguesUnlessToldOtherwise) {
                                        {schemas::kReportsStream, std::chrono::hours(1)},
                                        {schemas::kAuditDebtsStream, month},
                                        {schemas::kSessionRevocationsStream, month},
+                                       {schemas::kKindsStream, month},
                                        {schemas::kCredentialsStream, month},
                                        {schemas::kRequestsStream, month},
                                        {schemas::kEffectsStream, month},

@@ -192,13 +192,7 @@ TEST(SpecCheckTest, APatchIsCheckedWhereItsKindIsKnown) {
   const auto* const cluster = Stock().FindKind("Cluster");
   EXPECT_EQ(Verdict(ParsePatch(R"({"spec":{}})", cluster, Regions())), "VAL-000 spec.region");
   EXPECT_EQ(Verdict(ParsePatch(R"({"labels":{}})", cluster, Regions())), "ok");
-  auto late = ParsePatch(R"({"spec":{}})", nullptr, Regions());
-  auto& body = std::get<PatchBody>(late);
-  ASSERT_TRUE(body.unchecked_spec.has_value());
-  LateSpecCheck check(Regions(), *std::move(body.unchecked_spec));
-  EXPECT_EQ(check.For("Cluster")->errors.at(0).field, "spec.region");
-  EXPECT_EQ(check.For("Cluster")->errors.at(0).field, "spec.region");
-  EXPECT_FALSE(check.For("Channel").has_value());
+  EXPECT_EQ(Verdict(ParsePatch(R"({"spec":{}})", nullptr, Regions())), "ok");
 }
 
 TEST(ListParamsTest, AColumnCountsOnce) {

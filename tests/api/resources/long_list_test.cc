@@ -13,7 +13,7 @@
 #include <gmock/gmock.h>
 
 #include "api/control/handlers.h"
-#include "api/resources/routes.h"
+#include "api/resources/kind_routes.h"
 #include "tests/api/dispatch/hooked_engine.h"
 #include "tests/api/dispatch/operators.h"
 
@@ -52,7 +52,8 @@ class LongListTest : public testing::Test {
                                              projections::AuditProjections(), {}));
     dispatcher_.emplace(router_, *store_, workers_, operators_.admission(),
                         [](const std::function<void()>& task) { task(); });
-    dispatcher_->Add(ResourceRoutes({*store_, registry_, schemas_, tenants_}));
+    dispatcher_->SetKinds(&catalog_.emplace(*store_, Kinds{registry_}));
+    AddKindRoutes({*store_, *catalog_, tenants_, workers_}, *dispatcher_);
     dispatcher_->Add({{Method::kGet, "/api/v1/killswitch", Access::kRead, ProvenRead{ShowKillList}},
                       {Method::kPost, "/api/v1/experiments/{name}/kill", Access::kOperate,
                        Mutate{std::bind_front(PrepareKill, ControlSetup(), kExperiment, true)}}});
@@ -83,7 +84,7 @@ class LongListTest : public testing::Test {
   Router router_;
   dispatch_test::Operators operators_;
   const projections::Registry registry_ = projections::Registry::Stock();
-  SpecSchemas schemas_;
+  std::optional<KindCatalog> catalog_;
   TenantOptions tenants_;
   std::unique_ptr<Store> store_;
   Workers workers_{1, 16};

@@ -12,7 +12,7 @@
 
 #include <gmock/gmock.h>
 
-#include "api/resources/routes.h"
+#include "api/resources/kind_routes.h"
 #include "tests/api/dispatch/hooked_engine.h"
 #include "tests/api/dispatch/operators.h"
 #include "tests/support/poll.h"
@@ -47,11 +47,12 @@ class Life {
     store_ = *std::move(store);
     dispatcher_.emplace(router_, *store_, workers_, operators_.admission(),
                         [](const std::function<void()>& task) { task(); });
-    dispatcher_->Add(ResourceRoutes({*store_, registry_, schemas_, tenants_}));
+    dispatcher_->SetKinds(&catalog_.emplace(*store_, Kinds{registry_}));
+    AddKindRoutes({*store_, *catalog_, tenants_, workers_}, *dispatcher_);
   }
   // Begins to settle, and waits until it is done. How many were written.
   std::uint64_t Settle() {
-    settling_ = std::make_unique<Settling>(*store_, registry_, reconciliations_,
+    settling_ = std::make_unique<Settling>(*store_, *catalog_, reconciliations_,
                                            std::chrono::milliseconds(1));
     EXPECT_TRUE(support::WaitFor([this] { return settling_->done(); },
                                  engine::Deadline::After(std::chrono::seconds(30))));
@@ -68,7 +69,7 @@ class Life {
   const projections::Registry registry_;
   Router router_;
   dispatch_test::Operators operators_;
-  SpecSchemas schemas_;
+  std::optional<KindCatalog> catalog_;
   TenantOptions tenants_;
   Reconciliations reconciliations_;
   std::unique_ptr<Store> store_;

@@ -27,7 +27,7 @@ class UndoRollbackPlanTest : public testing::Test {
     std::string refusal;
     const auto propose = [&](const engine::DecideContext& context) {
       Must(plan == nullptr ? absl::OkStatus() : plan->Follow(context.view));
-      projections::Judgement judgement = rule(Must(api::RulesOf(api_, "", context)));
+      projections::Judgement judgement = rule(Must(api::RulesOf(catalog_.of_file(), "", context)));
       refusal = judgement.refusal ? judgement.refusal->detail : "";
       return std::move(judgement.proposal);
     };
@@ -60,10 +60,10 @@ class UndoRollbackPlanTest : public testing::Test {
 
   const std::unique_ptr<engine::Engine> engine_ = engine::memory::Open(schemas::Streams());
   const std::unique_ptr<api::Store> store_ = OpenStore(*engine_);
-  const projections::Registry registry_ = projections::Registry::Stock();
-  const api::SpecSchemas schemas_ = {};
   const api::TenantOptions tenants_;
-  const api::ResourceApi api_{*store_, registry_, schemas_, tenants_};
+  api::KindCatalog catalog_{*store_, {projections::Registry::Stock()}};
+  api::Workers workers_{1, 1};
+  const api::ResourceApi api_{*store_, catalog_, tenants_, workers_};
   engine::Payload earlier_;
 };
 

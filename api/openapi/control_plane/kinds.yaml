@@ -1,0 +1,141 @@
+paths:
+  /api/v1/kinds/{kind}:
+    get:
+      operationId: getKind
+      summary: Show a kind with its schema
+      parameters:
+        - {name: kind, in: path, required: true, schema: {type: string}}
+      responses:
+        '200':
+          description: The definition, which a PUT takes as it is.
+          content: {application/json: {schema: {$ref: '#/components/schemas/KindDefinition'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      operationId: putKind
+      summary: Add or replace a kind in the journal
+      description: It needs an admin and a finished upgrade. Every replica obeys from its next request on.
+      parameters:
+        - {name: kind, in: path, required: true, schema: {type: string}}
+        - name: dryRun
+          in: query
+          description: With `All` or `true`, nothing is written.
+          schema: {type: string, enum: [All, 'true', 'false']}
+        - name: adopt
+          in: query
+          description: Lets the definition replace a kind of the configuration file.
+          schema: {type: boolean}
+        - name: skipUnsupported
+          in: query
+          description: Leaves out the validation rules that Halo cannot run.
+          schema: {type: boolean}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/KindDefinition'}}}
+      responses:
+        '200':
+          description: The kind was there.
+          content: {application/json: {schema: {$ref: '#/components/schemas/KindResult'}}}
+        '201':
+          description: The kind is new.
+          content: {application/json: {schema: {$ref: '#/components/schemas/KindResult'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '409': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: deleteKind
+      summary: Delete a kind that has no resources
+      parameters:
+        - {name: kind, in: path, required: true, schema: {type: string}}
+        - name: dryRun
+          in: query
+          description: With `All` or `true`, nothing is written.
+          schema: {type: string, enum: [All, 'true', 'false']}
+      responses:
+        '200':
+          description: The journal no longer has the kind.
+          content: {application/json: {schema: {$ref: '#/components/schemas/KindResult'}}}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        '404': {$ref: '#/components/responses/Error'}
+        '409': {$ref: '#/components/responses/Error'}
+        '503': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
+components:
+  schemas:
+    KindDefinition:
+      type: object
+      additionalProperties: false
+      required: [kind, plural]
+      properties:
+        kind: {type: string}
+        plural: {type: string}
+        parent_kind: {type: string}
+        on_parent_delete: {type: string, enum: [restrict, cascade]}
+        required_adapters: {type: array, items: {type: string}}
+        references: {type: array, items: {$ref: '#/components/schemas/KindReference'}}
+        conditions: {type: array, items: {type: object, additionalProperties: true}}
+        name_min_len: {type: integer}
+        name_max_len: {type: integer}
+        verified_reports: {type: boolean}
+        spec_schema_name: {type: string, description: Errors call the schema by this name.}
+        require_spec_schema: {type: boolean}
+        schema_rules:
+          type: boolean
+          description: Unless it is false, defaults, list types and validation rules apply.
+        schema: {type: object, additionalProperties: true, description: The schema of `spec`.}
+        status: {$ref: '#/components/schemas/KindStatus'}
+    KindReference:
+      type: object
+      additionalProperties: false
+      required: [ref_type, target_kind]
+      properties:
+        ref_type: {type: string}
+        target_kind: {type: string}
+        min: {type: integer}
+        max: {type: integer}
+    KindStatus:
+      type: object
+      description: A PUT ignores it.
+      additionalProperties: false
+      required: [source, skippedRules]
+      properties:
+        source: {type: string, enum: [file, journal]}
+        skippedRules: {type: array, items: {type: string}}
+        updatedBy: {type: string}
+        updatedAt: {type: string, format: date-time}
+    KindResult:
+      type: object
+      additionalProperties: false
+      required: [kind, result, skippedRules]
+      properties:
+        kind: {type: string}
+        result: {type: string, enum: [created, adopted, changed, unchanged, deleted]}
+        skippedRules: {type: array, items: {type: string}}
+        refused: {$ref: '#/components/schemas/RefusedResources'}
+    RefusedResources:
+      type: object
+      description: The dry run of a PUT lists the active resources whose specs the schema would refuse.
+      additionalProperties: false
+      required: [total, unchecked, items]
+      properties:
+        total: {type: integer}
+        unchecked: {type: integer, description: The request's time ran out before these.}
+        items: {type: array, description: The first 100., items: {$ref: '#/components/schemas/RefusedResource'}}
+    RefusedResource:
+      type: object
+      additionalProperties: false
+      required: [id, name, tenancy, errors]
+      properties:
+        id: {type: string}
+        name: {type: string}
+        tenancy: {type: object, additionalProperties: {type: string}}
+        errors: {type: array, items: {type: string}}

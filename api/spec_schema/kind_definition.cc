@@ -1,0 +1,141 @@
+#include "api/spec_schema/kind_definition.h"
+
+#include "api/common/json_fields.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+
+namespace api {
+namespace {
+
+int ReadKindBound(const JsonFields& fields, const std::string& name) {
+  const std::int64_t number = fields.Integer(name);
+  if (!std::in_range<int>(number)) {
+    fields.Fail(name + " is out of range");
+  }
+  return static_cast<int>(number);
+}
+
+projections::ConditionRule ReadKindCondition(const JsonFields& fields) {
+  const auto expression = [](const JsonFields& holder) {
+    holder.RefuseUnknown({"expression"});
+    return holder.Text("expression");
+  };
+  fields.RefuseUnknown({"type", "when", "output"});
+  const JsonFields output = fields.Object("output");
+  output.RefuseUnknown({"status", "reason", "message"});
+  return {fields.Text("type"), expression(fields.Object("when")),
+          expression(output.Object("status")), expression(output.Object("reason")),
+          expression(output.Object("message"))};
+}
+
+projections::EntityDescriptor ReadKindDescriptor(const JsonFields& fields) {
+  projections::EntityDescriptor kind;
+  kind.kind = fields.RequiredText("kind");
+  kind.plural = fields.RequiredText("plural");
+  kind.parent_kind = fields.Text("parent_kind");
+  if (const std::string policy = engine::LowerCase(fields.Text("on_parent_delete"));
+      policy == "cascade" || policy == "restrict") {
+    kind.on_parent_delete = policy == "cascade" ? projections::OnParentDelete::kCascade
+                                                : projections::OnParentDelete::kRestrict;
+  } else if (!policy.empty()) {
+    fields.Fail("on_parent_delete must be restrict or cascade");
+  }
+  kind.spec_schema_name = fields.Text("spec_schema_name");
+  kind.required_adapters = fields.Texts("required_adapters");
+  for (const JsonFields& reference : fields.Objects("references")) {
+    reference.RefuseUnknown({"ref_type", "target_kind", "min", "max"});
+    kind.references.push_back({reference.Text("ref_type"), reference.Text("target_kind"),
+                               ReadKindBound(reference, "min"), ReadKindBound(reference, "max")});
+  }
+  for (const JsonFields& condition : fields.Objects("conditions")) {
+    kind.conditions.push_back(ReadKindCondition(condition));
+  }
+  kind.name_min_len = ReadKindBound(fields, "name_min_len");
+  kind.name_max_len = ReadKindBound(fields, "name_max_len");
+  kind.verified_reports = fields.Bool("verified_reports");
+  kind.schema_rules = !fields.Has("schema_rules") || fields.Bool("schema_rules");
+  return kind;
+}
+
+JsonObject WithoutZeroMembers(const JsonObject& members) {
+  JsonObject kept;
+  for (const auto& [name, value] : members) {
+    if (value != "" && value != 0 && value != false && value != JsonArray() &&
+        value != JsonObject()) {
+      kept[name] = value;
+    }
+  }
+  return kept;
+}
+
+JsonObject KindConditionJson(const projections::ConditionRule& rule) {
+  const auto expression = [](const std::string& text) {
+    return WithoutZeroMembers({{"expression", text}});
+  };
+  return {{"type", rule.type},
+          {"when", expression(rule.when_expression)},
+          {"output", WithoutZeroMembers({{"status", expression(rule.status_expression)},
+                                         {"reason", expression(rule.reason_expression)},
+                                         {"message", expression(rule.message_expression)}})}};
+}
+
+}  // namespace
+
+absl::StatusOr<KindDefinition> KindDefinition::Parse(std::string_view text) {
+  const JsonFields fields(text);
+  // A response has `status`, and a client may send it back.
+  fields.RefuseUnknown({"kind", "plural", "parent_kind", "on_parent_delete", "spec_schema_name",
+                        "require_spec_schema", "required_adapters", "references", "conditions",
+                        "name_min_len", "name_max_len", "verified_reports", "schema_rules",
+                        "schema", "status"});
+  KindDefinition definition{ReadKindDescriptor(fields), nullptr};
+  const JsonValue* schema = fields.Member("schema", boost::json::kind::object);
+  const bool names_schema =
+      fields.Bool("require_spec_schema") || !definition.descriptor.spec_schema_name.empty();
+  if (GUARD_AGAINST("kinds.own-schema", names_schema && schema == nullptr)) {
+    fields.Fail("a kind in the journal cannot use the server's OpenAPI file; give it `schema`");
+  }
+  if (!fields.fault().empty()) {
+    return absl::InvalidArgumentError(fields.fault());
+  }
+  if (schema != nullptr) {
+    ASSIGN_OR_RETURN(definition.schema,
+                     SpecSchema::Compile(*schema, definition.descriptor.schema_rules == true));
+  }
+  return definition;
+}
+
+JsonObject KindDefinition::ToJson() const {
+  const projections::EntityDescriptor& kind = descriptor;
+  JsonArray references;
+  for (const projections::ReferenceDescriptor& one : kind.references) {
+    references.push_back(WithoutZeroMembers({{"ref_type", one.ref_type},
+                                             {"target_kind", one.target_kind},
+                                             {"min", one.min},
+                                             {"max", one.max}}));
+  }
+  JsonArray conditions;
+  std::ranges::transform(kind.conditions, std::back_inserter(conditions), KindConditionJson);
+  const bool cascades = kind.on_parent_delete == projections::OnParentDelete::kCascade;
+  JsonObject json =
+      WithoutZeroMembers({{"kind", kind.kind},
+                          {"plural", kind.plural},
+                          {"parent_kind", kind.parent_kind},
+                          {"on_parent_delete", cascades ? "cascade" : ""},
+                          {"spec_schema_name", schema == nullptr ? "" : kind.spec_schema_name},
+                          {"required_adapters",
+                           JsonArray(kind.required_adapters.begin(), kind.required_adapters.end())},
+                          {"references", references},
+                          {"conditions", conditions},
+                          {"name_min_len", kind.name_min_len},
+                          {"name_max_len", kind.name_max_len},
+                          {"verified_reports", kind.verified_reports}});
+  if (schema != nullptr) {
+    json["schema_rules"] = kind.schema_rules == true;
+    json["schema"] = schema->source();
+  }
+  return json;
+}
+
+}  // namespace api

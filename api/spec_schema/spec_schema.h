@@ -1,0 +1,45 @@
+// SpecSchema is the compiled schema of one kind's specs (docs/schemas.md).
+// Immutable, so thread-safe; never blocks.
+
+#pragma once
+
+#include <memory>
+
+#include <absl/status/statusor.h>
+
+#include "api/spec_schema/validator.h"
+
+namespace api {
+
+class SpecSchema {
+ public:
+  // `schema` has all that it refers to. With `with_rules`, its defaults, list types and validation
+  // rules apply. Fails with kInvalidArgument.
+  static absl::StatusOr<std::shared_ptr<const SpecSchema>> Compile(const JsonValue& schema,
+                                                                   bool with_rules);
+
+  // Compile makes the same schema of this.
+  const JsonValue& source() const;
+  // Whether it applies any default, list type or validation rule.
+  bool has_rules() const;
+  // Whether the result of Check can depend on `stored`.
+  bool has_transition_rules() const;
+  // Each text names a rule that should apply and that Halo cannot run, with its place and the
+  // cause.
+  const std::vector<std::string>& unsupported() const;
+
+  // Fails if the spec would outgrow a record.
+  absl::Status ApplyDefaults(JsonValue& spec) const;
+  // `stored` is the JSON of the spec that this one replaces, or empty. Paths start with `spec`.
+  std::vector<SchemaError> Check(const JsonValue& spec, std::string_view stored) const;
+
+  SpecSchema(JsonValue source, SchemaProgram program)
+      : source_(std::move(source)), program_(std::move(program)) {}
+
+ private:
+  JsonValue source_;
+  SchemaProgram program_;
+  std::vector<std::string> unsupported_;
+};
+
+}  // namespace api
