@@ -126,6 +126,7 @@ struct SchemaNode {
 struct SchemaProgram {
   std::vector<SchemaNode> nodes;
   NodeId root = 0;
+  std::vector<std::string> unsupported;
 };
 
 }  // namespace api

@@ -15,6 +15,10 @@ absl::StatusOr<std::shared_ptr<const SpecSchema>> SpecSchema::Compile(const Json
   return std::make_shared<const SpecSchema>(schema, std::move(program));
 }
 
+SpecSchema::SpecSchema(JsonValue source, SchemaProgram program)
+    : source_(std::move(source)),
+      program_(std::make_shared<const SchemaProgram>(std::move(program))) {}
+
 const JsonValue& SpecSchema::source() const {
   return source_;
 }
@@ -25,14 +29,14 @@ bool SpecSchema::has_transition_rules() const {
   return false;
 }
 const std::vector<std::string>& SpecSchema::unsupported() const {
-  return unsupported_;
+  return program_->unsupported;
 }
 absl::Status SpecSchema::ApplyDefaults(JsonValue& /*spec*/) const {
   return absl::OkStatus();
 }
 std::vector<SchemaError> SpecSchema::Check(const JsonValue& spec,
                                            std::string_view /*stored*/) const {
-  return CheckAgainst(program_, spec, "spec");
+  return CheckAgainst(*program_, spec, "spec");
 }
 
 }  // namespace api

@@ -17,6 +17,7 @@ class SpecSchema {
   // rules apply. Fails with kInvalidArgument.
   static absl::StatusOr<std::shared_ptr<const SpecSchema>> Compile(const JsonValue& schema,
                                                                    bool with_rules);
+  SpecSchema(JsonValue source, SchemaProgram program);
 
   // Compile makes the same schema of this.
   const JsonValue& source() const;
@@ -33,13 +34,11 @@ class SpecSchema {
   // `stored` is the JSON of the spec that this one replaces, or empty. Paths start with `spec`.
   std::vector<SchemaError> Check(const JsonValue& spec, std::string_view stored) const;
 
-  SpecSchema(JsonValue source, SchemaProgram program)
-      : source_(std::move(source)), program_(std::move(program)) {}
+  const SchemaProgram& program() const { return *program_; }
 
  private:
   JsonValue source_;
-  SchemaProgram program_;
-  std::vector<std::string> unsupported_;
+  std::shared_ptr<const SchemaProgram> program_;
 };
 
 }  // namespace api

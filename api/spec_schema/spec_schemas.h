@@ -1,7 +1,7 @@
 // SpecSchemas: what each kind of resource demands of its spec.
 //
 // From the deployer's OpenAPI document: a kind's `spec_schema_name` is the name of a schema in its
-// components. Kinds without one accept any object. docs/resources.md.
+// components. Kinds without one accept any object. docs/schemas.md.
 //
 // Thread-compatible; never blocks. Copies share what was compiled.
 
@@ -46,6 +46,8 @@ class SpecSchemas {
 
   // Schemas that kinds name and no document has, where they are not required.
   const std::vector<std::string>& missing() const { return missing_; }
+  // Each text names a kind without `schema_rules`, and the keywords that are therefore ignored.
+  const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
   struct Schema {
@@ -55,6 +57,7 @@ class SpecSchemas {
 
   absl::flat_hash_map<std::string, Schema> by_kind_;
   std::vector<std::string> missing_;
+  std::vector<std::string> warnings_;
 };
 
 }  // namespace api

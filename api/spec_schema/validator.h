@@ -14,9 +14,11 @@
 #include <string_view>
 #include <vector>
 
-#include "api/spec_schema/program.h"
+#include "api/common/json.h"
 
 namespace api {
+
+struct SchemaProgram;
 
 // More is not told.
 inline constexpr std::size_t kMaxSchemaErrors = 20;

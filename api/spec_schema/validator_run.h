@@ -11,6 +11,7 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include "api/spec_schema/program.h"
 #include "api/spec_schema/validator.h"
 
 namespace api {
