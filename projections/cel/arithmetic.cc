@@ -62,9 +62,28 @@ absl::StatusOr<Value> OfReals(Function function, double a, double b) {
   }
 }
 
+absl::StatusOr<Value> OfTimes(Function function, const Value& a, const Value& b) {
+  const bool adds = function == Function::kAdd;
+  const bool from_timestamp = a.kind() == Value::Kind::kTimestamp;
+  if (b.kind() == Value::Kind::kDuration) {
+    const absl::Duration change = adds ? b.duration() : -b.duration();
+    return from_timestamp ? Value::Timestamp(a.timestamp() + change)
+                          : Value::Duration(a.duration() + change);
+  }
+  if (b.kind() != Value::Kind::kTimestamp || adds == from_timestamp) {
+    return WrongKinds("the operator", a, b);
+  }
+  return adds ? Value::Timestamp(b.timestamp() + a.duration())
+              : Value::Duration(a.timestamp() - b.timestamp());
+}
+
 }  // namespace
 
 absl::StatusOr<Value> Arithmetic(Function function, const Value& a, const Value& b) {
+  const bool is_time = a.kind() == Value::Kind::kTimestamp || a.kind() == Value::Kind::kDuration;
+  if (is_time && (function == Function::kAdd || function == Function::kSubtract)) {
+    return OfTimes(function, a, b);
+  }
   if (a.kind() != b.kind()) {
     return WrongKinds("the operator", a, b);
   }
@@ -78,6 +97,11 @@ absl::StatusOr<Value> Arithmetic(Function function, const Value& a, const Value&
     case Value::Kind::kText:
       if (function == Function::kAdd) {
         return Value(a.text() + b.text());
+      }
+      break;
+    case Value::Kind::kBytes:
+      if (function == Function::kAdd) {
+        return Value::Bytes(a.bytes() + b.bytes());
       }
       break;
     case Value::Kind::kList:

@@ -2,94 +2,54 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
-#include <string>
+#include <cmath>
 #include <utility>
 
+#include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
 #include "projections/cel/functions.h"
 #include "projections/cel/json.h"
+#include "projections/cel/library.h"
 #include "projections/cel/wrong_kind.h"
 
 namespace projections::cel {
 namespace {
 
 template <class Number>
-absl::StatusOr<Value> NumberOf(const std::string& text) {
-  Number number{};
-  const char* const end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, number);
-  if (text.empty() || read.ec != std::errc() || read.ptr != end) {
-    return absl::InvalidArgumentError("the string is not a number, or is out of range");
-  }
-  return Value(number);
+Outcome FromText(const Args& args) {
+  RETURN_IF_ERROR(args.budget.SpendOverhead(ByteLength(args[0]) / kBytesPerStep));
+  return ParseNumber<Number>(args[0].text());
 }
 
-// `least` and `beyond` are doubles that bound the kind exactly.
 template <class Whole>
-absl::StatusOr<Value> ToWhole(const Value& value, double least, double beyond) {
-  switch (value.kind()) {
-    case Value::Kind::kInt:
-      if (std::in_range<Whole>(value.integer())) {
-        return Value(static_cast<Whole>(value.integer()));
-      }
-      break;
-    case Value::Kind::kUint:
-      if (std::in_range<Whole>(value.natural())) {
-        return Value(static_cast<Whole>(value.natural()));
-      }
-      break;
-    case Value::Kind::kDouble:
-      if (value.real() >= least && value.real() < beyond) {
-        return Value(static_cast<Whole>(value.real()));
-      }
-      break;
-    case Value::Kind::kText:
-      return NumberOf<Whole>(value.text());
-    default:
-      return WrongKind("the conversion", value);
+Outcome ToWhole(const Args& args) {
+  const Value& value = args[0];
+  if (value.kind() == Value::Kind::kInt && std::in_range<Whole>(value.integer())) {
+    return Value(static_cast<Whole>(value.integer()));
+  }
+  if (value.kind() == Value::Kind::kUint && std::in_range<Whole>(value.natural())) {
+    return Value(static_cast<Whole>(value.natural()));
+  }
+  if (value.kind() == Value::Kind::kDouble) {
+    const double real = value.real();
+    if (std::is_signed_v<Whole> ? std::abs(real) < 0x1p63 : real >= 0 && real < 0x1p64) {
+      return Value(static_cast<Whole>(real));
+    }
   }
   return absl::InvalidArgumentError("the number is out of range");
 }
 
-absl::StatusOr<Value> ToDouble(const Value& value) {
-  switch (value.kind()) {
-    case Value::Kind::kInt:
-      return Value(static_cast<double>(value.integer()));
-    case Value::Kind::kUint:
-      return Value(static_cast<double>(value.natural()));
-    case Value::Kind::kDouble:
-      return value;
-    case Value::Kind::kText:
-      return NumberOf<double>(value.text());
-    default:
-      return WrongKind("double()", value);
-  }
+Outcome Unchanged(const Args& args) {
+  return args[0];
 }
 
-absl::StatusOr<Value> ToText(const Value& value) {
-  switch (value.kind()) {
-    case Value::Kind::kText:
-      return value;
-    case Value::Kind::kBool:
-    case Value::Kind::kInt:
-    case Value::Kind::kUint:
-    case Value::Kind::kDouble: {
-      ASSIGN_OR_RETURN(std::string text, JsonOfValue(value, kMaxJsonBytes));
-      return Value(std::move(text));
-    }
-    default:
-      return WrongKind("string()", value);
-  }
+Outcome ToText(const Args& args) {
+  ASSIGN_OR_RETURN(std::string text, ScalarText(args[0]));
+  return Value(std::move(text));
 }
 
-absl::StatusOr<Value> ToBool(const Value& value) {
-  if (value.kind() == Value::Kind::kBool) {
-    return value;
-  }
-  if (value.kind() != Value::Kind::kText) {
-    return WrongKind("bool()", value);
-  }
+Outcome ToBool(const Args& args) {
+  const Value& value = args[0];
   const auto is_text = [&value](const char* word) { return value.text() == word; };
   if (std::ranges::any_of(std::array{"1", "t", "T", "true", "TRUE", "True"}, is_text)) {
     return Value(true);
@@ -102,21 +62,84 @@ absl::StatusOr<Value> ToBool(const Value& value) {
 
 }  // namespace
 
-absl::StatusOr<Value> Convert(Function function, const Value& value) {
-  switch (function) {
-    case Function::kToInt:
-      return ToWhole<std::int64_t>(value, -9223372036854775808.0, 9223372036854775808.0);
-    case Function::kToUint:
-      return ToWhole<std::uint64_t>(value, 0, 18446744073709551616.0);
-    case Function::kToDouble:
-      return ToDouble(value);
-    case Function::kToText:
-      return ToText(value);
-    case Function::kToBool:
-      return ToBool(value);
+absl::StatusOr<std::string> ScalarText(const Value& value) {
+  switch (value.kind()) {
+    case Value::Kind::kText:
+      return value.text();
+    case Value::Kind::kBytes:
+      if (!engine::IsUtf8(value.bytes())) {
+        return absl::InvalidArgumentError("the bytes are not UTF-8");
+      }
+      return value.bytes();
+    case Value::Kind::kTimestamp:
+      return absl::FormatTime("%E4Y-%m-%dT%H:%M:%E*SZ", value.timestamp(), absl::UTCTimeZone());
+    case Value::Kind::kDuration: {
+      std::array<char, 64> digits{};
+      char* const end =
+          std::to_chars(digits.data(), &digits.back(), absl::ToDoubleSeconds(value.duration()),
+                        std::chars_format::fixed)
+              .ptr;
+      return std::string(digits.data(), end) + "s";
+    }
+    case Value::Kind::kDouble:
+      if (std::isnan(value.real())) {
+        return std::string("NaN");
+      }
+      if (std::isinf(value.real())) {
+        return std::string(value.real() < 0 ? "-Inf" : "+Inf");
+      }
+      [[fallthrough]];
+    case Value::Kind::kBool:
+    case Value::Kind::kInt:
+    case Value::Kind::kUint:
+      return JsonOfValue(value, kMaxJsonBytes);
     default:
-      return value;  // dyn()
+      return WrongKind("string()", value);
   }
+}
+
+absl::StatusOr<Value> ParseBase64(std::string_view text) {
+  constexpr std::string_view kAlphabet =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  const std::string_view digits = text.substr(0, text.find_last_not_of('=') + 1);
+  if (text.size() % 4 != 0 || text.size() - digits.size() > 2 ||
+      digits.find_first_not_of(kAlphabet) != std::string_view::npos) {
+    return absl::InvalidArgumentError("the string is not base64");
+  }
+  std::string bytes;
+  std::size_t bits = 0;
+  for (std::size_t i = 0; i < digits.size(); ++i) {
+    bits = (bits << 6) | kAlphabet.find(digits[i]);
+    if (i % 4 != 0) {
+      bytes += static_cast<char>(bits >> (6 - i % 4 * 2));
+    }
+  }
+  return Value::Bytes(std::move(bytes));
+}
+
+Library ConversionLibrary() {
+  return {
+      {"int", "n", ToWhole<std::int64_t>},
+      {"int", "S", FromText<std::int64_t>},
+      {"uint", "n", ToWhole<std::uint64_t>},
+      {"uint", "S", FromText<std::uint64_t>},
+      {"double", "n", [](const Args& args) -> Outcome { return Value(NearestDouble(args[0])); }},
+      {"double", "S", FromText<double>},
+      {"string", "S", Unchanged},
+      {"string", "n", ToText},
+      {"string", "b", ToText},
+      {"string", "y", ToText},
+      {"string", "t", ToText},
+      {"string", "d", ToText},
+      {"bool", "b", Unchanged},
+      {"bool", "S", ToBool},
+      {"bytes", "y", Unchanged},
+      {"bytes", "s", [](const Args& args) -> Outcome { return Value::Bytes(args[0].text()); }},
+      {"timestamp", "t", Unchanged},
+      {"duration", "d", Unchanged},
+      {"dyn", "*", Unchanged},
+      {"type", "*", [](const Args& args) -> Outcome { return Value::Type(args[0].kind_name()); }},
+  };
 }
 
 }  // namespace projections::cel

@@ -17,8 +17,8 @@ namespace projections::cel {
 
 class Evaluation {
  public:
-  // The expression must outlive the object.
-  Evaluation(const Expression& expression, const std::vector<Value>& variables);
+  // The expression and the budget must outlive the object.
+  Evaluation(const Expression& expression, const std::vector<Value>& variables, Budget& budget);
 
   absl::StatusOr<Value> Of(NodeId id);
 
@@ -29,6 +29,7 @@ class Evaluation {
     bool decided = false;
     std::size_t count = 0;
     Value::List list;
+    Value::Map map;
   };
 
   absl::StatusOr<Value> Select(const Node& node);
@@ -36,24 +37,27 @@ class Evaluation {
   // The part of a value, or of what an optional holds; from then on all is optional.
   absl::StatusOr<Value> PartOf(const Node& node, const Value& of, const Value& key);
   absl::StatusOr<Value> Call(const Node& node);
-  absl::StatusOr<Value> Apply(const Node& node, const std::vector<Value>& arguments);
+  absl::StatusOr<Value> Fallback(const Node& node);
+  absl::Status Insert(const Node& node, const Value& key, const Value& value, Value::Map& map);
   absl::StatusOr<Value> List(const Node& node);
   absl::StatusOr<Value> Map(const Node& node);
   absl::StatusOr<Value> Logic(const Node& node);
   absl::StatusOr<Value> Condition(const Node& node);
 
   absl::StatusOr<Value> Walk(const Node& node);
-  absl::StatusOr<Value::List> Elements(const Node& node);
-  absl::Status Step(const Node& node, const Value& element, Folded& folded);
-  absl::Status Count(const Node& node, const Value& element, bool holds, Folded& folded);
+  absl::StatusOr<Value> MapOptional(const Node& node, const Value& optional);
+  absl::Status Iterate(const Node& node, const Value& range, Folded& folded);
+  absl::Status Step(const Node& node, Folded& folded);
+  absl::Status Transform(const Node& node, Folded& folded);
 
-  absl::Status Spend(std::size_t cost);
+  // Evaluates a node whose error may be ignored, and charges for making that error.
+  absl::StatusOr<Value> Try(NodeId id);
   // Whether the value is a bool, and this one.
   static bool Is(const absl::StatusOr<Value>& value, bool wanted);
 
   const Expression& expression_;
   std::vector<Value> slots_;
-  std::size_t spent_ = 0;
+  Budget& budget_;
 };
 
 }  // namespace projections::cel

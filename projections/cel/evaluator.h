@@ -1,11 +1,8 @@
 // Evaluate: the value of an expression.
 //
-// Whatever the expression and the values: it ends, because what it does is counted (a step for each
-// operation, more for long texts and large values) and stopped at a limit, and its recursion is as
-// deep as the expression at most. `&&`, `||`, all() and exists() do not mind an error on one side
-// when the other side decides.
+// Every evaluation ends, because each operation takes steps from a budget (docs/cel.md, Limits).
 //
-// Thread-safe; never blocks.
+// Thread-safe. Only a named time zone reads from the disk.
 
 #pragma once
 
@@ -19,10 +16,16 @@
 namespace projections::cel {
 
 inline constexpr std::size_t kCostLimit = 10'000;
+// The limit above leaves out overhead (budget.h), up to this many steps.
+inline constexpr std::size_t kOverheadAllowance = 1'000'000;
 
 // `variables` are the values of the names given to Parse, in their order. Fails with
 // kInvalidArgument, naming the byte of the expression, when there is no value, and with
 // kResourceExhausted at the limit.
 absl::StatusOr<Value> Evaluate(const Expression& expression, const std::vector<Value>& variables);
+
+// Subtracts all steps, overhead included, from `budget`, which is 0 after kResourceExhausted.
+absl::StatusOr<Value> Evaluate(const Expression& expression, const std::vector<Value>& variables,
+                               std::size_t& budget);
 
 }  // namespace projections::cel

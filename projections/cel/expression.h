@@ -19,15 +19,19 @@ class RE2;
 
 namespace projections::cel {
 
+struct Overload;
+
 using NodeId = std::uint32_t;
 
 enum class NodeKind {
   kLiteral,
   kVariable,   // `slot`
-  kSelect,     // parts[0].text
-  kHas,        // has(parts[0].text)
+  kSelect,     // parts[0].literal
+  kHas,        // has(parts[0].literal)
   kIndex,      // parts[0][parts[1]]
-  kCall,       // function(parts...); a receiver is the first of them
+  kOperator,   // `function` of parts
+  kFallback,   // parts[0].orValue(parts[1]), or .or() if `optional`
+  kCall,       // overloads(parts...); a receiver is the first of them
   kList,       // parts; those in `marked` are optionals
   kMap,        // parts: key, value, key, value, ...
   kAnd,        // parts[0] && parts[1]
@@ -52,41 +56,30 @@ enum class Function {
   kGreater,
   kGreaterOrEqual,
   kIn,
-  kSize,
-  kStartsWith,
-  kEndsWith,
-  kContains,
-  kMatches,
-  kToInt,
-  kToUint,
-  kToDouble,
-  kToText,
-  kToBool,
-  kDynamic,
-  kToJson,
-  kDig,
-  kOptionalNone,
-  kOptionalOf,
-  kOptionalOfNonZero,
-  kHasValue,
-  kValue,
-  kOr,
-  kOrValue,
-  kFirst,
-  kLast,
 };
 
-enum class Fold { kAll, kExists, kExistsOne, kFilter, kMap };
+enum class Fold {
+  kAll,
+  kExists,
+  kExistsOne,
+  kFilter,
+  kMap,
+  kMapValues,
+  kMapEntries,
+  kOptMap,
+  kOptFlatMap
+};
 
 struct Node {
   NodeKind kind = NodeKind::kLiteral;
   Value literal = {};
-  std::string text = {};  // The member of a selection.
+  const std::vector<Overload>* overloads = nullptr;
   Function function = Function::kNone;
-  std::shared_ptr<const re2::RE2> pattern = nullptr;  // Of kMatches with a literal.
+  std::shared_ptr<const re2::RE2> pattern = nullptr;  // A constant pattern is compiled once.
   Fold fold = Fold::kAll;
-  bool optional = false;   // `.?` and `[?`
-  std::uint32_t slot = 0;  // Of variables.
+  bool optional = false;           // `.?` and `[?`
+  std::uint32_t slot = 0;          // Of variables.
+  bool has_two_variables = false;  // The index or key is in `slot`, the value in the next.
   std::vector<NodeId> parts = {};
   std::vector<bool> marked = {};  // Elements and entries with `?`.
   std::size_t offset = 0;         // In the source, for messages.
@@ -97,6 +90,7 @@ struct Expression {
   std::vector<Node> nodes;
   NodeId root = 0;
   std::uint32_t slots = 0;  // Of the variables given and those of macros.
+  std::size_t pattern_bytes = 0;
 };
 
 }  // namespace projections::cel

@@ -1,101 +1,41 @@
 #include "projections/cel/functions.h"
 
 #include <algorithm>
-#include <string>
-
-#include <absl/strings/str_format.h>
-#include <re2/re2.h>
 
 #include "engine/base/status_macros.h"
 #include "engine/base/utf8.h"
 #include "projections/cel/conversions.h"
 #include "projections/cel/json.h"
+#include "projections/cel/library.h"
 #include "projections/cel/wrong_kind.h"
 
 namespace projections::cel {
 namespace {
 
-using Arguments = std::vector<Value>;
-
-// ---- Texts --------------------------------------------------------------------------------------
-
-absl::StatusOr<Value> Size(const Value& value) {
+Outcome Size(const Args& args) {
+  const Value& value = args[0];
   switch (value.kind()) {
     case Value::Kind::kText:
-      return Value(static_cast<std::int64_t>(engine::CountCharacters(value.text())));
+      RETURN_IF_ERROR(args.budget.SpendOverhead(value.text().size() / kScannedBytesPerStep));
+      return IntValue(engine::CountCharacters(value.text()));
+    case Value::Kind::kBytes:
+      return IntValue(value.bytes().size());
     case Value::Kind::kList:
-      return Value(static_cast<std::int64_t>(value.list().size()));
+      return IntValue(value.list().size());
     case Value::Kind::kMap:
-      return Value(static_cast<std::int64_t>(value.map().size()));
+      return IntValue(value.map().size());
     default:
       return WrongKind("size()", value);
   }
 }
 
-absl::StatusOr<Value> CompareTexts(Function function, const Value& a, const Value& b,
-                                   const re2::RE2* pattern, std::size_t& cost) {
-  if (a.kind() != Value::Kind::kText || b.kind() != Value::Kind::kText) {
-    return WrongKinds("the function", a, b);
-  }
-  cost += (a.text().size() + b.text().size()) / 10;
-  switch (function) {
-    case Function::kStartsWith:
-      return Value(a.text().starts_with(b.text()));
-    case Function::kEndsWith:
-      return Value(a.text().ends_with(b.text()));
-    case Function::kContains:
-      return Value(a.text().find(b.text()) != std::string::npos);
-    default:
-      break;
-  }
-  if (pattern != nullptr) {
-    return Value(re2::RE2::PartialMatch(a.text(), *pattern));
-  }
-  cost += 100;  // Of a pattern that is made on the way.
-  ASSIGN_OR_RETURN(const auto compiled, CompilePattern(b.text()));
-  return Value(re2::RE2::PartialMatch(a.text(), *compiled));
-}
-
-// ---- Values -------------------------------------------------------------------------------------
-
-absl::StatusOr<Value> Relate(Function function, const Value& a, const Value& b) {
-  const auto order = Compare(a, b);
-  if (!order) {
-    const bool is_nan = a.is_number() && b.is_number();
-    return is_nan ? absl::StatusOr<Value>(Value(false)) : WrongKinds("the comparison", a, b);
-  }
-  switch (function) {
-    case Function::kLess:
-      return Value(*order < 0);
-    case Function::kLessOrEqual:
-      return Value(*order <= 0);
-    case Function::kGreater:
-      return Value(*order > 0);
-    default:
-      return Value(*order >= 0);
-  }
-}
-
-absl::StatusOr<Value> IsIn(const Value& value, const Value& in, std::size_t& cost) {
-  if (in.kind() == Value::Kind::kMap && value.kind() == Value::Kind::kText) {
-    return Value(in.map().contains(value.text()));
-  }
-  if (in.kind() != Value::Kind::kList) {
-    return WrongKinds("in", value, in);
-  }
-  return Value(std::ranges::any_of(
-      in.list(), [&](const Value& element) { return Equal(element, value, cost); }));
-}
-
-// dig(value, "a.b.0.c"): null where the way ends.
-absl::StatusOr<Value> Dig(const Value& value, const Value& path, std::size_t& cost) {
-  if (path.kind() != Value::Kind::kText) {
-    return WrongKind("dig()", path);
-  }
-  const Value* at = &value;
-  std::string_view rest = path.text();
+// dig(value, "a.b.0.c") returns null if the path does not exist.
+Outcome Dig(const Args& args) {
+  RETURN_IF_ERROR(args.budget.SpendOverhead(ByteLength(args[1]) / kScannedBytesPerStep));
+  const Value* at = &args[0];
+  std::string_view rest = args[1].text();
   while (true) {
-    ++cost;
+    RETURN_IF_ERROR(args.budget.Spend(1));
     const std::size_t dot = std::min(rest.find('.'), rest.size());
     const std::string_view step = rest.substr(0, dot);
     const Value* next = nullptr;
@@ -103,7 +43,7 @@ absl::StatusOr<Value> Dig(const Value& value, const Value& path, std::size_t& co
       const auto found = at->map().find(step);
       next = found == at->map().end() ? nullptr : &found->second;
     } else if (at->kind() == Value::Kind::kList) {
-      const auto index = Convert(Function::kToUint, Value(std::string(step)));
+      const auto index = ParseNumber<std::uint64_t>(step);
       next = index.ok() && index->natural() < at->list().size() ? &at->list()[index->natural()]
                                                                 : nullptr;
     }
@@ -118,9 +58,12 @@ absl::StatusOr<Value> Dig(const Value& value, const Value& path, std::size_t& co
   }
 }
 
-absl::StatusOr<Value> ToJson(const Value& value, std::size_t& cost) {
-  ASSIGN_OR_RETURN(std::string json, JsonOfValue(value, kMaxJsonBytes));
-  cost += json.size() / 1000;
+// The length is not known in advance but has a limit, so this pays afterwards, also for a failure.
+Outcome ToJson(const Args& args) {
+  std::string json;
+  const absl::Status written = AppendJson(args[0], kMaxJsonBytes, json);
+  RETURN_IF_ERROR(args.budget.SpendOverhead(json.size() / kBytesPerStep));
+  RETURN_IF_ERROR(written);
   return Value(std::move(json));
 }
 
@@ -131,7 +74,12 @@ bool IsZero(const Value& value) {
     case Value::Kind::kBool:
       return !value.boolean();
     case Value::Kind::kText:
-      return value.text().empty();
+    case Value::Kind::kBytes:
+      return ByteLength(value) == 0;
+    case Value::Kind::kDuration:
+      return value.duration() == absl::ZeroDuration();
+    case Value::Kind::kTimestamp:
+      return value.timestamp() == absl::UniversalEpoch();
     case Value::Kind::kList:
       return value.list().empty();
     case Value::Kind::kMap:
@@ -143,110 +91,46 @@ bool IsZero(const Value& value) {
   }
 }
 
-absl::StatusOr<Value> OfOptional(Function function, const Arguments& arguments) {
-  if (arguments.front().kind() != Value::Kind::kOptional) {
-    return WrongKind("the function of optionals", arguments.front());
+Outcome HeldValue(const Args& args) {
+  if (args[0].optional() == nullptr) {
+    return absl::InvalidArgumentError("the optional holds nothing");
   }
-  const Value* const held = arguments.front().optional();
-  switch (function) {
-    case Function::kHasValue:
-      return Value(held != nullptr);
-    case Function::kOr:
-      return held != nullptr ? arguments[0] : arguments[1];
-    case Function::kOrValue:
-      return held != nullptr ? *held : arguments[1];
-    default:
-      break;
-  }
-  return held != nullptr ? absl::StatusOr<Value>(*held)
-                         : absl::InvalidArgumentError("the optional holds nothing");
+  return *args[0].optional();
 }
 
-// first() and last() return an optional, which is empty for an empty list.
-absl::StatusOr<Value> EndOfList(Function function, const Value& value) {
-  const bool is_first = function == Function::kFirst;
-  if (value.kind() != Value::Kind::kList) {
-    return WrongKind(is_first ? "first()" : "last()", value);
+Outcome Unwrap(const Args& args) {
+  Value::List held;
+  for (const Value& element : args[0].list()) {
+    if (element.kind() != Value::Kind::kOptional) {
+      return WrongKind(args.function, element);
+    }
+    if (element.optional() != nullptr) {
+      held.push_back(*element.optional());
+    }
   }
-  if (value.list().empty()) {
-    return Value::Nothing();
-  }
-  return Value::Something(is_first ? value.list().front() : value.list().back());
+  return Value(std::move(held));
 }
 
 }  // namespace
 
-absl::StatusOr<std::shared_ptr<const re2::RE2>> CompilePattern(std::string_view pattern) {
-  re2::RE2::Options options;
-  options.set_log_errors(false);
-  options.set_max_mem(std::int64_t{1} << 20);
-  options.set_never_capture(true);
-  auto compiled = std::make_shared<const re2::RE2>(std::string(pattern), options);
-  if (!compiled->ok()) {
-    return absl::InvalidArgumentError(
-        absl::StrFormat("the pattern \"%s\": %s", pattern, compiled->error()));
-  }
-  return compiled;
-}
-
-absl::StatusOr<const Value*> Part(const Value& of, const Value& key) {
-  if (of.kind() == Value::Kind::kMap && key.kind() == Value::Kind::kText) {
-    const auto found = of.map().find(key.text());
-    return found == of.map().end() ? nullptr : &found->second;
-  }
-  if (of.kind() != Value::Kind::kList || !key.is_number()) {
-    return WrongKinds("the index", of, key);
-  }
-  const auto whole = Convert(Function::kToUint, key);
-  if (!whole.ok() || Compare(*whole, key) != std::weak_ordering::equivalent ||
-      whole->natural() >= of.list().size()) {
-    return nullptr;
-  }
-  return &of.list()[whole->natural()];
-}
-
-absl::StatusOr<Value> CallFunction(Function function, const Arguments& arguments,
-                                   const re2::RE2* pattern, std::size_t& cost) {
-  switch (function) {
-    case Function::kEqual:
-      return Value(Equal(arguments[0], arguments[1], cost));
-    case Function::kDiffer:
-      return Value(!Equal(arguments[0], arguments[1], cost));
-    case Function::kLess:
-    case Function::kLessOrEqual:
-    case Function::kGreater:
-    case Function::kGreaterOrEqual:
-      return Relate(function, arguments[0], arguments[1]);
-    case Function::kIn:
-      return IsIn(arguments[0], arguments[1], cost);
-    case Function::kSize:
-      return Size(arguments[0]);
-    case Function::kStartsWith:
-    case Function::kEndsWith:
-    case Function::kContains:
-    case Function::kMatches:
-      return CompareTexts(function, arguments[0], arguments[1], pattern, cost);
-    case Function::kToJson:
-      return ToJson(arguments[0], cost);
-    case Function::kDig:
-      return Dig(arguments[0], arguments[1], cost);
-    case Function::kFirst:
-    case Function::kLast:
-      return EndOfList(function, arguments[0]);
-    case Function::kOptionalNone:
-      return Value::Nothing();
-    case Function::kOptionalOf:
-      return Value::Something(arguments[0]);
-    case Function::kOptionalOfNonZero:
-      return IsZero(arguments[0]) ? Value::Nothing() : Value::Something(arguments[0]);
-    case Function::kHasValue:
-    case Function::kValue:
-    case Function::kOr:
-    case Function::kOrValue:
-      return OfOptional(function, arguments);
-    default:
-      return Convert(function, arguments[0]);
-  }
+Library CoreLibrary() {
+  return {
+      {"size", "*", Size},
+      {".size", "*", Size},
+      {"dig", "*S", Dig},
+      {"toJson", "*", ToJson},
+      {"optional.none", "", [](const Args&) -> Outcome { return Value::Nothing(); }},
+      {"optional.of", "*", [](const Args& args) -> Outcome { return Value::Something(args[0]); }},
+      {"optional.ofNonZeroValue", "*",
+       [](const Args& args) -> Outcome {
+         return IsZero(args[0]) ? Value::Nothing() : Value::Something(args[0]);
+       }},
+      {"optional.unwrap", "l", Unwrap},
+      {".unwrapOpt", "l", Unwrap},
+      {".hasValue", "o",
+       [](const Args& args) -> Outcome { return Value(args[0].optional() != nullptr); }},
+      {".value", "o", HeldValue},
+  };
 }
 
 }  // namespace projections::cel

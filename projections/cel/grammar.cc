@@ -10,7 +10,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "projections/cel/functions.h"
+#include "engine/base/status_message.h"
 #include "projections/cel/names.h"
 #include "projections/cel/parser.h"
 
@@ -28,6 +28,8 @@ absl::StatusOr<Expression> Grammar::Run() {
   if (Next().kind != Token::Kind::kEnd) {
     return Unexpected();
   }
+  expression_.nodes.shrink_to_fit();
+  expression_.pattern_bytes = kMaxPatternMemory - pattern_budget_.left() * kPatternBytesPerStep;
   return std::move(expression_);
 }
 
@@ -61,23 +63,25 @@ absl::StatusOr<NodeId> Grammar::Add(Node node, std::size_t offset) {
 
 absl::StatusOr<NodeId> Grammar::Call(Function function, std::vector<NodeId> parts,
                                      std::size_t offset) {
-  return Add({.kind = NodeKind::kCall, .function = function, .parts = std::move(parts)}, offset);
+  return Add({.kind = NodeKind::kOperator, .function = function, .parts = std::move(parts)},
+             offset);
 }
 
-absl::StatusOr<NodeId> Grammar::Checked(Function function, std::vector<NodeId> arguments,
-                                        std::size_t offset) {
-  Node node{.kind = NodeKind::kCall, .function = function, .parts = std::move(arguments)};
-  const Node& last = expression_.nodes[node.parts.back()];
-  if (function == Function::kMatches && last.kind == NodeKind::kLiteral &&
-      last.literal.kind() == Value::Kind::kText) {
-    auto pattern = CompilePattern(last.literal.text());
-    if (!pattern.ok()) {
-      const auto why = pattern.status().message();
-      return ErrorAt(last.offset, std::string_view(why.data(), why.size()));
-    }
-    node.pattern = *std::move(pattern);
+absl::Status Grammar::CompileConstantPattern(Node& call) {
+  const Node& source = expression_.nodes[call.parts[1]];
+  if (source.kind != NodeKind::kLiteral || source.literal.kind() != Value::Kind::kText) {
+    return absl::OkStatus();
   }
-  return Add(std::move(node), offset);
+  auto pattern = CompilePattern(source.literal.text(), pattern_budget_);
+  if (pattern_budget_.exhausted()) {
+    return ErrorAt(source.offset,
+                   absl::StrFormat("the patterns need more than %d MiB", kMaxPatternMemory >> 20));
+  }
+  if (!pattern.ok()) {
+    return ErrorAt(source.offset, engine::MessageOf(pattern.status()));
+  }
+  call.pattern = *std::move(pattern);
+  return absl::OkStatus();
 }
 
 namespace {
@@ -151,6 +155,10 @@ absl::StatusOr<NodeId> Grammar::Chain(std::size_t level) {
       return value;
     }
     ++at_;
+    // The lexer lets 2^63 pass after a minus, but this minus is not a sign.
+    if (Next().literal.kind() == Value::Kind::kInt && Next().literal.integer() < 0) {
+      return ErrorAt(Next().offset, "a number out of range");
+    }
     ASSIGN_OR_RETURN(const NodeId other, Chain(level + 1));
     ASSIGN_OR_RETURN(value, Call(found->function, {value, other}, offset));
   }
@@ -203,58 +211,50 @@ absl::StatusOr<NodeId> Grammar::Member() {
 
 // What is behind a dot.
 absl::StatusOr<NodeId> Grammar::Dotted(NodeId value, bool optional, std::size_t offset) {
-  if (Next().kind != Token::Kind::kName) {
+  const bool is_quoted = Next().kind == Token::Kind::kQuotedName;
+  if (Next().kind != Token::Kind::kName && !is_quoted) {
     return Unexpected();
   }
-  std::string name = Next().text;
+  const std::string name = Next().text;
   ++at_;
-  if (optional || !Take("(")) {
-    return Add({.kind = NodeKind::kSelect,
-                .text = std::move(name),
-                .optional = optional,
-                .parts = {value}},
+  if (optional || is_quoted || !Take("(")) {
+    return Add(
+        {.kind = NodeKind::kSelect, .literal = Value(name), .optional = optional, .parts = {value}},
+        offset);
+  }
+  if (const Macro* macro = FindMacro(name)) {
+    return Walk(*macro, value, offset);
+  }
+  if (name == "or" || name == "orValue") {
+    ASSIGN_OR_RETURN(const NodeId fallback, Whole());
+    RETURN_IF_ERROR(Expect(")"));
+    return Add({.kind = NodeKind::kFallback, .optional = name == "or", .parts = {value, fallback}},
                offset);
   }
-  if (const std::optional<Fold> fold = FindFold(name)) {
-    return Walk(*fold, value, offset);
-  }
-  std::size_t wanted = 0;
-  const std::optional<Function> function = FindMethod(name, wanted);
-  if (!function) {
-    return ErrorAt(offset, absl::StrFormat("there is no function .%s()", name));
-  }
-  std::vector<NodeId> arguments = {value};
-  RETURN_IF_ERROR(Arguments(name, wanted, arguments));
-  return Checked(*function, std::move(arguments), offset);
+  return CallOf("." + name, {value}, offset);
 }
 
-absl::Status Grammar::Arguments(std::string_view name, std::size_t wanted,
-                                std::vector<NodeId>& out) {
-  const std::size_t offset = Next().offset;
-  if (!Take(")")) {
-    do {
-      ASSIGN_OR_RETURN(out.emplace_back(), Whole());
-    } while (Take(","));
-    RETURN_IF_ERROR(Expect(")"));
+// list.all(element, body) or list.all(index, element, body)
+absl::StatusOr<NodeId> Grammar::Walk(const Macro& macro, NodeId range, std::size_t offset) {
+  Node node{
+      .kind = NodeKind::kFold, .fold = macro.fold, .slot = expression_.slots, .parts = {range}};
+  std::size_t variables = 0;
+  while (variables < macro.max_variables && Next().kind == Token::Kind::kName &&
+         tokens_[at_ + 1].Is(",")) {
+    if (variables++ > 0 && scope_.back().first == Next().text) {
+      return ErrorAt(Next().offset, "the two variables need different names");
+    }
+    scope_.emplace_back(Next().text, expression_.slots++);
+    at_ += 2;
   }
-  return out.size() == wanted
-             ? absl::OkStatus()
-             : ErrorAt(offset, absl::StrFormat("wrong number of arguments for %s()", name));
-}
-
-// list.all(element, body)
-absl::StatusOr<NodeId> Grammar::Walk(Fold fold, NodeId range, std::size_t offset) {
-  if (Next().kind != Token::Kind::kName) {
-    return ErrorAt(Next().offset, "expected the name of the element");
+  if (variables < macro.min_variables) {
+    return ErrorAt(Next().offset, "expected the name of the element and a comma");
   }
-  Node node{.kind = NodeKind::kFold, .fold = fold, .slot = expression_.slots++, .parts = {range}};
-  scope_.emplace_back(Next().text, node.slot);
-  ++at_;
+  node.has_two_variables = variables == 2;
   do {
-    RETURN_IF_ERROR(Expect(","));
     ASSIGN_OR_RETURN(node.parts.emplace_back(), Whole());
-  } while (fold == Fold::kMap && node.parts.size() < 3 && !Next().Is(")"));
-  scope_.pop_back();
+  } while (IsTransform(macro.fold) && node.parts.size() < 3 && Take(","));
+  scope_.resize(scope_.size() - variables);
   RETURN_IF_ERROR(Expect(")"));
   return Add(std::move(node), offset);
 }
@@ -267,7 +267,10 @@ absl::StatusOr<NodeId> Grammar::Primary() {
   }
   if (token.kind == Token::Kind::kName) {
     ++at_;
-    return Take("(") ? CallOf(token) : Variable(token);
+    if (!Take("(")) {
+      return Variable(token);
+    }
+    return token.text == "has" ? Has(token) : CallOf(token.text, {}, token.offset);
   }
   if (Take("(")) {
     ASSIGN_OR_RETURN(const NodeId value, Whole());
@@ -281,37 +284,55 @@ absl::StatusOr<NodeId> Grammar::Primary() {
 }
 
 absl::StatusOr<NodeId> Grammar::Variable(const Token& name) {
+  // A function such as ip.isCanonical() takes precedence over a variable named `ip`.
+  std::string qualified = name.text;
+  std::size_t end = at_;
+  for (; tokens_[end].Is(".") && tokens_[end + 1].kind == Token::Kind::kName; end += 2) {
+    qualified += "." + tokens_[end + 1].text;
+  }
+  const bool is_call = tokens_[end].Is("(");
+  if (is_call && FindFunction(qualified) != nullptr) {
+    at_ = end + 1;
+    return CallOf(qualified, {}, name.offset);
+  }
   const auto found = std::find_if(scope_.rbegin(), scope_.rend(),
                                   [&name](const auto& known) { return known.first == name.text; });
   if (found != scope_.rend()) {
     return Add({.kind = NodeKind::kVariable, .slot = found->second}, name.offset);
   }
-  if (name.text == "optional" && Take(".")) {
-    const Token function = Next();
-    at_ += function.kind == Token::Kind::kEnd ? 0 : 1;
-    std::size_t wanted = 0;
-    const auto known = FindOptionalFunction(function.text, wanted);
-    if (known && Take("(")) {
-      std::vector<NodeId> arguments;
-      RETURN_IF_ERROR(Arguments(function.text, wanted, arguments));
-      return Call(*known, std::move(arguments), name.offset);
-    }
+  if (const auto type = std::ranges::find(kTypeNames, qualified); type != kTypeNames.end()) {
+    at_ = end;
+    return Add({.literal = Value::Type(*type)}, name.offset);
   }
-  return ErrorAt(name.offset, absl::StrFormat("unknown identifier %s", name.text));
+  const std::string unknown = "unknown identifier " + name.text;
+  return ErrorAt(
+      name.offset,
+      is_call ? absl::StrFormat("%s, and there is no function %s()", unknown, qualified) : unknown);
 }
 
-absl::StatusOr<NodeId> Grammar::CallOf(const Token& name) {
-  if (name.text == "has") {
-    return Has(name);
+absl::StatusOr<NodeId> Grammar::CallOf(const std::string& name, std::vector<NodeId> parts,
+                                       std::size_t offset) {
+  Node node{.kind = NodeKind::kCall, .overloads = FindFunction(name), .parts = std::move(parts)};
+  if (node.overloads == nullptr) {
+    return ErrorAt(offset, absl::StrFormat("there is no function %s()", name));
   }
-  std::size_t wanted = 0;
-  const std::optional<Function> function = FindFunction(name.text, wanted);
-  if (!function) {
-    return ErrorAt(name.offset, absl::StrFormat("there is no function %s()", name.text));
+  const std::size_t arguments_offset = Next().offset;
+  if (!Take(")")) {
+    do {
+      ASSIGN_OR_RETURN(node.parts.emplace_back(), Whole());
+    } while (Take(","));
+    RETURN_IF_ERROR(Expect(")"));
   }
-  std::vector<NodeId> arguments;
-  RETURN_IF_ERROR(Arguments(name.text, wanted, arguments));
-  return Checked(*function, std::move(arguments), name.offset);
+  const auto overload =
+      std::ranges::find(*node.overloads, node.parts.size(),
+                        [](const Overload& one) { return one.parameters.size(); });
+  if (overload == node.overloads->end()) {
+    return ErrorAt(arguments_offset, absl::StrFormat("wrong number of arguments for %s()", name));
+  }
+  if (overload->parameters.starts_with("sp")) {
+    RETURN_IF_ERROR(CompileConstantPattern(node));
+  }
+  return Add(std::move(node), offset);
 }
 
 // Behind `has(`.
@@ -331,7 +352,7 @@ absl::StatusOr<NodeId> Grammar::List() {
   Node node{.kind = NodeKind::kList};
   bool marked = Next().Is("[?");
   ++at_;
-  while (!Take("]")) {
+  while (marked || !Take("]")) {
     marked = Take("?") || marked;
     node.marked.push_back(std::exchange(marked, false));
     ASSIGN_OR_RETURN(node.parts.emplace_back(), Whole());

@@ -20,6 +20,9 @@
 
 #include "projections/cel/expression.h"
 #include "projections/cel/lexer.h"
+#include "projections/cel/names.h"
+#include "projections/cel/parser.h"
+#include "projections/cel/patterns.h"
 
 namespace projections::cel {
 
@@ -41,15 +44,15 @@ class Grammar {
   // ---- Operands ----
   absl::StatusOr<NodeId> Member();
   absl::StatusOr<NodeId> Dotted(NodeId value, bool optional, std::size_t offset);
-  absl::StatusOr<NodeId> Walk(Fold fold, NodeId range, std::size_t offset);
+  absl::StatusOr<NodeId> Walk(const Macro& macro, NodeId range, std::size_t offset);
   absl::StatusOr<NodeId> Primary();
   absl::StatusOr<NodeId> Variable(const Token& name);
-  absl::StatusOr<NodeId> CallOf(const Token& name);
+  // Reads the arguments. `parts` holds the receiver, if there is one.
+  absl::StatusOr<NodeId> CallOf(const std::string& name, std::vector<NodeId> parts,
+                                std::size_t offset);
   absl::StatusOr<NodeId> Has(const Token& name);
   absl::StatusOr<NodeId> List();
   absl::StatusOr<NodeId> Map(std::size_t offset);
-  // Appends to `out` up to the closing parenthesis, and checks that there are `wanted` then.
-  absl::Status Arguments(std::string_view name, std::size_t wanted, std::vector<NodeId>& out);
 
   // ---- Tokens ----
   const Token& Next() const { return tokens_[at_]; }
@@ -60,13 +63,12 @@ class Grammar {
   // ---- Nodes ----
   absl::StatusOr<NodeId> Add(Node node, std::size_t offset);
   absl::StatusOr<NodeId> Call(Function function, std::vector<NodeId> parts, std::size_t offset);
-  // As Call; a pattern that is a literal is compiled now.
-  absl::StatusOr<NodeId> Checked(Function function, std::vector<NodeId> arguments,
-                                 std::size_t offset);
+  absl::Status CompileConstantPattern(Node& call);
 
   std::vector<Token> tokens_;
   std::size_t at_ = 0;
   std::size_t nesting_ = 0;
+  Budget pattern_budget_{kMaxPatternMemory / kPatternBytesPerStep};
   Expression expression_;
   std::vector<std::pair<std::string, std::uint32_t>> scope_;  // Names and their slots.
 };

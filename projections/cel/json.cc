@@ -9,6 +9,7 @@
 #include "engine/base/json/parser.h"
 #include "engine/base/json/text.h"
 #include "engine/base/status_macros.h"
+#include "projections/cel/conversions.h"
 
 namespace projections::cel {
 namespace {
@@ -40,6 +41,8 @@ Value FromJson(const engine::JsonValue& json) {
   }
   return json.is_bool() ? Value(json.get_bool()) : Value();
 }
+
+}  // namespace
 
 absl::Status AppendJson(const Value& value, std::size_t limit, std::string& out) {
   const char* comma = "";
@@ -77,6 +80,9 @@ absl::Status AppendJson(const Value& value, std::size_t limit, std::string& out)
       out += '{';
       for (const auto& [key, member] : value.map()) {
         out += std::exchange(comma, ",");
+        if (DecodeKey(key).kind() != Value::Kind::kText) {
+          return absl::InvalidArgumentError("the keys of JSON must be strings");
+        }
         engine::AppendJsonString(key, out);
         out += ':';
         RETURN_IF_ERROR(AppendJson(member, limit, out));
@@ -85,13 +91,17 @@ absl::Status AppendJson(const Value& value, std::size_t limit, std::string& out)
       break;
     case Value::Kind::kOptional:
       return absl::InvalidArgumentError("JSON cannot represent an optional");
+    case Value::Kind::kTimestamp:
+      engine::AppendJsonString(*ScalarText(value), out);
+      break;
+    default:
+      return absl::InvalidArgumentError(
+          absl::StrFormat("JSON cannot represent %s", value.kind_name()));
   }
   return out.size() <= limit
              ? absl::OkStatus()
              : absl::InvalidArgumentError(absl::StrFormat("JSON of more than %d bytes", limit));
 }
-
-}  // namespace
 
 absl::StatusOr<Value> ValueOfJson(std::string_view json) {
   const engine::JsonParse parsed =

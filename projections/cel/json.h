@@ -20,8 +20,10 @@ namespace projections::cel {
 // deeper than 64.
 absl::StatusOr<Value> ValueOfJson(std::string_view json);
 
-// Fails with kInvalidArgument: it holds an optional or a number that JSON does not have, or would
+// Fails with kInvalidArgument: it holds a type or a number that JSON does not have, or would
 // be longer than `limit` bytes.
 absl::StatusOr<std::string> JsonOfValue(const Value& value, std::size_t limit);
+// Does the same, and leaves in `out` what it wrote before a failure.
+absl::Status AppendJson(const Value& value, std::size_t limit, std::string& out);
 
 }  // namespace projections::cel

@@ -6,6 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 #include "engine/base/utf8.h"
@@ -67,16 +68,18 @@ class Lexer {
       ASSIGN_OR_RETURN(token.literal, Number());
       return token;
     }
-    const bool raw = (Peek() == 'r' || Peek() == 'R') && (Peek(1) == '"' || Peek(1) == '\'');
-    if (raw || Peek() == '"' || Peek() == '\'') {
+    const bool bytes = engine::LowerAscii(Peek()) == 'b';
+    const bool raw = engine::LowerAscii(Peek(bytes ? 1 : 0)) == 'r';
+    const std::size_t prefix = (bytes ? 1U : 0U) + (raw ? 1U : 0U);
+    if (Peek(prefix) == '"' || Peek(prefix) == '\'') {
       token.kind = Token::Kind::kLiteral;
-      at_ += raw ? 1 : 0;
-      ASSIGN_OR_RETURN(std::string text, Text(raw));
-      token.literal = Value(std::move(text));
+      at_ += prefix;
+      ASSIGN_OR_RETURN(std::string text, Text(raw, bytes));
+      token.literal = bytes ? Value::Bytes(std::move(text)) : Value(std::move(text));
       return token;
     }
-    if ((Peek() == 'b' || Peek() == 'B') && (Peek(1) == '"' || Peek(1) == '\'')) {
-      return ErrorAt(at_, "literals of bytes are not supported");
+    if (Peek() == '`') {
+      return QuotedName();
     }
     if (StartsName(Peek())) {
       return Name();
@@ -90,6 +93,21 @@ class Lexer {
       }
     }
     return ErrorAt(at_, "an unknown character");
+  }
+
+  absl::StatusOr<Token> QuotedName() {
+    Token token;
+    token.kind = Token::Kind::kQuotedName;
+    token.offset = at_++;
+    while (StartsName(Peek()) || engine::IsDigit(Peek()) ||
+           std::string_view(".-/ ").find(Peek()) != std::string_view::npos) {
+      token.text += source_[at_++];
+    }
+    if (Peek() != '`' || token.text.empty()) {
+      return ErrorAt(token.offset, "invalid quoted name");
+    }
+    ++at_;
+    return token;
   }
 
   // Names of values are literals; `in` is an operator.
@@ -170,7 +188,7 @@ class Lexer {
     return Value(static_cast<std::int64_t>(number));
   }
 
-  absl::StatusOr<std::string> Text(bool raw) {
+  absl::StatusOr<std::string> Text(bool raw, bool bytes) {
     const std::size_t start = at_;
     const std::string one(1, Peek());
     const std::string three = one + one + one;
@@ -182,7 +200,7 @@ class Lexer {
         return ErrorAt(start, "unterminated string");
       }
       if (Peek() == '\\' && !raw) {
-        RETURN_IF_ERROR(Escape(text));
+        RETURN_IF_ERROR(Escape(bytes, text));
       } else {
         text += source_[at_++];
       }
@@ -191,7 +209,7 @@ class Lexer {
     return text;
   }
 
-  absl::Status Escape(std::string& text) {
+  absl::Status Escape(bool bytes, std::string& text) {
     static constexpr std::string_view kEscapes = "abfnrtv\\?\"'`";
     static constexpr std::string_view kMeanings = "\a\b\f\n\r\t\v\\?\"'`";
     const char c = Peek(1);
@@ -210,14 +228,18 @@ class Lexer {
     }
     std::uint32_t code = 0;
     const std::string_view number = source_.substr(std::min(at_, source_.size()), digits);
-    if (digits == 0 || number.size() < digits ||
+    if (digits == 0 || (bytes && digits > 3) || number.size() < digits ||
         std::from_chars(number.data(), number.data() + digits, code, base).ptr !=
             number.data() + digits ||
         code > 0x10FFFF || (code & 0xFFFFF800) == 0xD800) {
       return ErrorAt(start, "invalid escape sequence");
     }
     at_ += digits;
-    engine::AppendUtf8(code, text);
+    if (bytes) {
+      text += static_cast<char>(code);
+    } else {
+      engine::AppendUtf8(code, text);
+    }
     return absl::OkStatus();
   }
 
@@ -233,6 +255,9 @@ absl::Status ErrorAt(std::size_t offset, std::string_view what) {
 }
 
 absl::StatusOr<std::vector<Token>> Tokens(std::string_view source) {
+  if (!engine::IsUtf8(source)) {
+    return ErrorAt(0, "the expression is not UTF-8");
+  }
   return Lexer(source).Run();
 }
 

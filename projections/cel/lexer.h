@@ -16,7 +16,7 @@
 namespace projections::cel {
 
 struct Token {
-  enum class Kind { kEnd, kName, kLiteral, kSymbol };
+  enum class Kind { kEnd, kName, kQuotedName, kLiteral, kSymbol };
 
   Kind kind = Kind::kEnd;
   std::string text;  // Of names and symbols.
@@ -27,7 +27,7 @@ struct Token {
 };
 
 // The last token is kEnd. Fails with kInvalidArgument, naming the offset: a text that does not end,
-// an unknown character or escape, a number out of range, a literal of bytes.
+// an unknown character or escape, a number out of range.
 absl::StatusOr<std::vector<Token>> Tokens(std::string_view source);
 
 absl::Status ErrorAt(std::size_t offset, std::string_view what);

@@ -1,25 +1,29 @@
-// The functions that expressions can call, by name. Used by the parser only.
-//
-// Pure functions; thread-safe, never block.
+// Finds functions and macros by name, for the parser. Thread-safe; never blocks.
 
 #pragma once
 
-#include <cstddef>
-#include <optional>
 #include <string_view>
+#include <vector>
 
 #include "projections/cel/expression.h"
+#include "projections/cel/library.h"
 
 namespace projections::cel {
 
-// `size(x)`: without a receiver. Empty: there is no such function. `arguments` gets how many it
-// takes.
-std::optional<Function> FindFunction(std::string_view name, std::size_t& arguments);
-// `x.size()`: `arguments` counts the receiver.
-std::optional<Function> FindMethod(std::string_view name, std::size_t& arguments);
-// `optional.of(x)`
-std::optional<Function> FindOptionalFunction(std::string_view name, std::size_t& arguments);
-// The macros that walk: `x.all(e, ...)`.
-std::optional<Fold> FindFold(std::string_view name);
+struct Macro {
+  std::string_view name;
+  Fold fold;
+  std::size_t min_variables;
+  std::size_t max_variables;
+};
+
+// These return null for an unknown name. The name of a method starts with a dot.
+const std::vector<Overload>* FindFunction(std::string_view name);
+const Macro* FindMacro(std::string_view name);
+
+// A transform has a body that makes values, and may have a filter before it.
+inline bool IsTransform(Fold fold) {
+  return fold == Fold::kMap || fold == Fold::kMapValues || fold == Fold::kMapEntries;
+}
 
 }  // namespace projections::cel

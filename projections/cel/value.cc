@@ -1,7 +1,11 @@
 #include "projections/cel/value.h"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
+#include <limits>
+
+#include "projections/cel/value_set.h"
 
 namespace projections::cel {
 namespace {
@@ -67,28 +71,37 @@ std::optional<std::weak_ordering> CompareNumbers(const Value& a, const Value& b)
                          : Order(static_cast<std::uint64_t>(a.integer()), b.natural());
 }
 
-bool EqualLists(const Value::List& a, const Value::List& b, std::size_t& looked_at) {
-  if (a.size() != b.size()) {
-    return false;
-  }
-  for (std::size_t i = 0; i < a.size(); ++i) {
-    if (!Equal(a[i], b[i], looked_at)) {
-      return false;
-    }
-  }
-  return true;
+// No UTF-8 starts with this byte. The next byte of such a key is its type.
+constexpr char kTypedKey = '\xFF';
+
+bool EqualLists(const Value::List& a, const Value::List& b, Budget& budget) {
+  return std::ranges::equal(a, b,
+                            [&](const Value& x, const Value& y) { return Equal(x, y, budget); });
 }
 
-bool EqualMaps(const Value::Map& a, const Value::Map& b, std::size_t& looked_at) {
+bool EqualInAnyOrder(const Value::List& a, const Value::List& b, Budget& budget) {
   if (a.size() != b.size()) {
     return false;
   }
-  for (auto one = a.begin(), other = b.begin(); one != a.end(); ++one, ++other) {
-    if (one->first != other->first || !Equal(one->second, other->second, looked_at)) {
-      return false;
-    }
-  }
-  return true;
+  return EqualLists(a, b, budget) ||
+         (ValueSet(a, budget).ContainsAll(b) && ValueSet(b, budget).ContainsAll(a));
+}
+
+const Value* FindEncoded(const Value::Map& map, const std::string& key) {
+  const auto found = map.find(key);
+  return found == map.end() ? nullptr : &found->second;
+}
+
+bool EqualMaps(const Value::Map& a, const Value::Map& b, Budget& budget) {
+  return a.size() == b.size() && std::ranges::all_of(a, [&](const auto& entry) {
+           const std::string& key = entry.first;
+           if (!budget.SpendOverhead(key.size() / kScannedBytesPerStep).ok()) {
+             return false;
+           }
+           const Value* other =
+               key.starts_with(kTypedKey) ? FindKey(b, DecodeKey(key)) : FindEncoded(b, key);
+           return other != nullptr && Equal(entry.second, *other, budget);
+         });
 }
 
 }  // namespace
@@ -113,10 +126,42 @@ const Value* Value::optional() const {
   return held.empty() ? nullptr : &held.front();
 }
 
+Value Value::UnorderedList(List list) {
+  return Holding(std::make_shared<const Items>(Items{std::move(list), true}));
+}
+
+Value Value::Bytes(std::string bytes) {
+  return Holding(Octets{std::make_shared<const std::string>(std::move(bytes))});
+}
+
+absl::StatusOr<Value> Value::Timestamp(absl::Time time) {
+  constexpr absl::Time kYear1 = absl::FromUnixSeconds(-62'135'596'800);
+  constexpr absl::Time kYear10000 = absl::FromUnixSeconds(253'402'300'800);
+  if (time < kYear1 || time >= kYear10000) {
+    return absl::InvalidArgumentError("the timestamp is out of range");
+  }
+  return Holding(time);
+}
+
+absl::StatusOr<Value> Value::Duration(absl::Duration duration) {
+  using Limits = std::numeric_limits<std::int64_t>;
+  if (duration < absl::Nanoseconds(Limits::min()) || duration > absl::Nanoseconds(Limits::max())) {
+    return absl::InvalidArgumentError("the duration is out of range");
+  }
+  return Holding(absl::Trunc(duration, absl::Nanoseconds(1)));
+}
+
+Value Value::Type(std::string_view name) {
+  return Holding(name);
+}
+
+Value Value::Opaque(std::string_view type, List fields) {
+  return Holding(std::make_shared<const Object>(Object{type, std::move(fields)}));
+}
+
 std::string_view Value::kind_name() const {
-  static constexpr std::array<std::string_view, 9> kNames = {
-      "null", "bool", "int", "uint", "double", "string", "list", "map", "optional"};
-  return kNames[held_.index()];
+  return kind() == Kind::kOpaque ? std::get<std::shared_ptr<const Object>>(held_)->type
+                                 : kTypeNames[held_.index()];
 }
 
 bool Value::is_number() const {
@@ -135,13 +180,21 @@ std::optional<std::weak_ordering> Compare(const Value& a, const Value& b) {
       return Order(a.boolean(), b.boolean());
     case Value::Kind::kText:
       return a.text() <=> b.text();
+    case Value::Kind::kBytes:
+      return a.bytes() <=> b.bytes();
+    case Value::Kind::kTimestamp:
+      return Order(a.timestamp(), b.timestamp());
+    case Value::Kind::kDuration:
+      return Order(a.duration(), b.duration());
     default:
       return std::nullopt;
   }
 }
 
-bool Equal(const Value& a, const Value& b, std::size_t& looked_at) {
-  ++looked_at;
+bool Equal(const Value& a, const Value& b, Budget& budget) {
+  if (!budget.Spend(1).ok()) {
+    return false;
+  }
   if (a.is_number() && b.is_number()) {
     return Compare(a, b) == std::weak_ordering::equivalent;
   }
@@ -151,23 +204,92 @@ bool Equal(const Value& a, const Value& b, std::size_t& looked_at) {
   switch (a.kind()) {
     case Value::Kind::kNull:
       return true;
-    case Value::Kind::kBool:
-      return a.boolean() == b.boolean();
     case Value::Kind::kText:
-      looked_at += a.text().size() / 10;
-      return a.text() == b.text();
+    case Value::Kind::kBytes:
+      return budget.Spend(std::min(ByteLength(a), ByteLength(b)) / kBytesPerStep).ok() &&
+             std::is_eq(*Compare(a, b));
     case Value::Kind::kList:
-      return EqualLists(a.list(), b.list(), looked_at);
+      return a.is_unordered() || b.is_unordered() ? EqualInAnyOrder(a.list(), b.list(), budget)
+                                                  : EqualLists(a.list(), b.list(), budget);
     case Value::Kind::kMap:
-      return EqualMaps(a.map(), b.map(), looked_at);
+      return EqualMaps(a.map(), b.map(), budget);
+    case Value::Kind::kType:
+      return a.type() == b.type();
+    case Value::Kind::kOpaque:
+      return a.kind_name() == b.kind_name() && EqualLists(a.fields(), b.fields(), budget);
     case Value::Kind::kOptional: {
       const Value* const one = a.optional();
       const Value* const other = b.optional();
-      return (one == nullptr || other == nullptr) ? one == other : Equal(*one, *other, looked_at);
+      return (one == nullptr || other == nullptr) ? one == other : Equal(*one, *other, budget);
     }
     default:
-      return false;
+      return Compare(a, b) == std::weak_ordering::equivalent;
   }
+}
+
+std::size_t ByteLength(const Value& value) {
+  if (value.kind() == Value::Kind::kText) {
+    return value.text().size();
+  }
+  return value.kind() == Value::Kind::kBytes ? value.bytes().size() : 0;
+}
+
+double NearestDouble(const Value& number) {
+  if (number.kind() == Value::Kind::kDouble) {
+    return number.real();
+  }
+  return number.kind() == Value::Kind::kInt ? static_cast<double>(number.integer())
+                                            : static_cast<double>(number.natural());
+}
+
+std::optional<std::string> EncodeKey(const Value& key) {
+  switch (key.kind()) {
+    case Value::Kind::kText:
+      return key.text().starts_with(kTypedKey) ? std::string{kTypedKey, 's'} + key.text()
+                                               : key.text();
+    case Value::Kind::kBool:
+      return std::string{kTypedKey, key.boolean() ? 't' : 'f'};
+    case Value::Kind::kInt:
+      return std::string{kTypedKey, 'i'} + std::to_string(key.integer());
+    case Value::Kind::kUint:
+      return std::string{kTypedKey, 'u'} + std::to_string(key.natural());
+    default:
+      return std::nullopt;
+  }
+}
+
+Value DecodeKey(const std::string& key) {
+  if (!key.starts_with(kTypedKey)) {
+    return Value(key);
+  }
+  switch (key[1]) {
+    case 's':
+      return Value(key.substr(2));
+    case 'i':
+      return Value(std::int64_t{std::strtoll(&key[2], nullptr, 10)});
+    case 'u':
+      return Value(std::uint64_t{std::strtoull(&key[2], nullptr, 10)});
+    default:
+      return Value(key[1] == 't');
+  }
+}
+
+const Value* FindKey(const Value::Map& map, const Value& key) {
+  if (key.kind() == Value::Kind::kDouble) {
+    const double real = key.real();
+    if (std::trunc(real) != real || real < -kTwoTo63 || real >= kTwoTo64) {
+      return nullptr;
+    }
+    return FindKey(map, real < 0 ? Value(static_cast<std::int64_t>(real))
+                                 : Value(static_cast<std::uint64_t>(real)));
+  }
+  std::optional<std::string> encoded = EncodeKey(key);
+  const Value* const found = encoded ? FindEncoded(map, *encoded) : nullptr;
+  if (found != nullptr || !key.is_number()) {
+    return found;
+  }
+  (*encoded)[1] = key.kind() == Value::Kind::kInt ? 'u' : 'i';
+  return FindEncoded(map, *encoded);
 }
 
 }  // namespace projections::cel

@@ -1,10 +1,10 @@
-// Value: what an expression of CEL deals with: null, booleans, integers with and without a sign,
-// doubles, texts, lists, maps with texts as keys, and optionals (something or nothing).
+// Value holds any value of CEL.
 //
 // Immutable and cheap to copy: what is large is shared. Thread-safe; never blocks.
 
 #pragma once
 
+#include <array>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -18,15 +18,41 @@
 #include <variant>
 #include <vector>
 
+#include <absl/status/statusor.h>
+#include <absl/time/time.h>
+
+#include "projections/cel/budget.h"
+
 namespace projections::cel {
+
+// The names have the order of Value::Kind.
+inline constexpr auto kTypeNames = std::to_array<std::string_view>(
+    {"null_type", "bool", "int", "uint", "double", "string", "list", "map", "optional_type",
+     "bytes", "google.protobuf.Timestamp", "google.protobuf.Duration", "type"});
 
 class Value {
  public:
   using List = std::vector<Value>;
+  // A key in UTF-8 is a string. EncodeKey makes the keys of other types.
   using Map = std::map<std::string, Value, std::less<>>;
 
   // In the order of the variant below.
-  enum class Kind { kNull, kBool, kInt, kUint, kDouble, kText, kList, kMap, kOptional };
+  enum class Kind {
+    kNull,
+    kBool,
+    kInt,
+    kUint,
+    kDouble,
+    kText,
+    kList,
+    kMap,
+    kOptional,
+    kBytes,
+    kTimestamp,
+    kDuration,
+    kType,
+    kOpaque
+  };
 
   Value() = default;  // Null.
   explicit Value(bool value) : held_(value) {}
@@ -34,10 +60,20 @@ class Value {
   explicit Value(std::uint64_t value) : held_(value) {}
   explicit Value(double value) : held_(value) {}
   explicit Value(std::string text) : held_(std::make_shared<const std::string>(std::move(text))) {}
-  explicit Value(List list) : held_(std::make_shared<const List>(std::move(list))) {}
+  explicit Value(List list) : held_(std::make_shared<const Items>(Items{std::move(list), false})) {}
   explicit Value(Map map) : held_(std::make_shared<const Map>(std::move(map))) {}
   static Value Nothing();
   static Value Something(Value value);
+  // Makes a set list or map list of Kubernetes. Equality ignores its order.
+  static Value UnorderedList(List list);
+  static Value Bytes(std::string bytes);
+  // These fail outside the years 1 to 9999, and beyond 64 bits of nanoseconds.
+  static absl::StatusOr<Value> Timestamp(absl::Time time);
+  static absl::StatusOr<Value> Duration(absl::Duration duration);
+  // The name of a type must be a constant.
+  static Value Type(std::string_view name);
+  // Makes a value of a library's type, such as a URL. Equal fields make equal values.
+  static Value Opaque(std::string_view type, List fields);
 
   Kind kind() const { return static_cast<Kind>(held_.index()); }
   // `int`, `string`, ... as CEL calls it.
@@ -50,7 +86,13 @@ class Value {
   std::uint64_t natural() const { return std::get<std::uint64_t>(held_); }
   double real() const { return std::get<double>(held_); }
   const std::string& text() const { return *std::get<std::shared_ptr<const std::string>>(held_); }
-  const List& list() const { return *std::get<std::shared_ptr<const List>>(held_); }
+  const List& list() const { return std::get<std::shared_ptr<const Items>>(held_)->list; }
+  bool is_unordered() const { return std::get<std::shared_ptr<const Items>>(held_)->is_unordered; }
+  const std::string& bytes() const { return *std::get<Octets>(held_).bytes; }
+  absl::Time timestamp() const { return std::get<absl::Time>(held_); }
+  absl::Duration duration() const { return std::get<absl::Duration>(held_); }
+  std::string_view type() const { return std::get<std::string_view>(held_); }
+  const List& fields() const { return std::get<std::shared_ptr<const Object>>(held_)->fields; }
   const Map& map() const { return *std::get<std::shared_ptr<const Map>>(held_); }
   // Null: nothing.
   const Value* optional() const;
@@ -60,10 +102,29 @@ class Value {
   struct Optional {
     List held;
   };
+  struct Items {
+    List list;
+    bool is_unordered;
+  };
+  struct Octets {
+    std::shared_ptr<const std::string> bytes;
+  };
+  struct Object {
+    std::string_view type;
+    List fields;
+  };
+
+  template <class Held>
+  static Value Holding(Held held) {
+    Value value;
+    value.held_ = std::move(held);
+    return value;
+  }
 
   std::variant<std::monostate, bool, std::int64_t, std::uint64_t, double,
-               std::shared_ptr<const std::string>, std::shared_ptr<const List>,
-               std::shared_ptr<const Map>, std::shared_ptr<const Optional>>
+               std::shared_ptr<const std::string>, std::shared_ptr<const Items>,
+               std::shared_ptr<const Map>, std::shared_ptr<const Optional>, Octets, absl::Time,
+               absl::Duration, std::string_view, std::shared_ptr<const Object>>
       held_;
 };
 
@@ -71,8 +132,25 @@ class Value {
 // kinds that have no common order).
 std::optional<std::weak_ordering> Compare(const Value& a, const Value& b);
 
-// Values of different kinds are different, but for numbers. Adds to `looked_at` how many values
-// were.
-bool Equal(const Value& a, const Value& b, std::size_t& looked_at);
+// Values of different kinds differ, except for numbers. The result means nothing if the budget
+// has run out.
+bool Equal(const Value& a, const Value& b, Budget& budget);
+
+// Returns 0 unless the value is a string or bytes.
+std::size_t ByteLength(const Value& value);
+double NearestDouble(const Value& number);
+
+// Returns nothing unless the key is a string, an int, a uint or a bool.
+std::optional<std::string> EncodeKey(const Value& key);
+Value DecodeKey(const std::string& key);
+// Returns null if the map lacks the key. A number finds an equal number of any type.
+const Value* FindKey(const Value::Map& map, const Value& key);
+
+// These parse `2024-01-31T12:00:00Z`, `2024-01-31` (a timestamp), Go's `1h30m`, and base64.
+// They fail with kInvalidArgument.
+absl::StatusOr<Value> ParseTimestamp(std::string_view text);
+absl::StatusOr<Value> ParseDate(std::string_view text);
+absl::StatusOr<Value> ParseDuration(std::string_view text);
+absl::StatusOr<Value> ParseBase64(std::string_view text);
 
 }  // namespace projections::cel

@@ -1,6 +1,9 @@
 #include "projections/conditions/rules.h"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
 #include <optional>
 #include <string>
 #include <utility>
@@ -10,6 +13,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "projections/cel/conversions.h"
 #include "projections/cel/evaluator.h"
 #include "projections/cel/json.h"
 #include "projections/cel/parser.h"
@@ -22,6 +26,8 @@ namespace projections {
 namespace {
 
 using cel::Value;
+
+constexpr std::size_t kMaxConditionsMemory = std::size_t{32} << 20;
 
 Value Text(std::string_view text) {
   return Value(std::string(text));
@@ -82,6 +88,53 @@ std::optional<bool> TruthOf(const Value& value) {
                             : std::nullopt;
 }
 
+// Writes a value as Go's `%v` does, and stops once the text is longer than any message.
+absl::Status AppendAsInGo(const Value& value, std::string& out) {
+  const char* space = "";
+  if (value.kind() == Value::Kind::kList) {
+    out += '[';
+    for (auto at = value.list().begin();
+         at != value.list().end() && out.size() <= kMaxConditionMessage; ++at) {
+      out += std::exchange(space, " ");
+      RETURN_IF_ERROR(AppendAsInGo(*at, out));
+    }
+    out += ']';
+  } else if (value.kind() == Value::Kind::kMap) {
+    out += "map[";
+    for (auto at = value.map().begin();
+         at != value.map().end() && out.size() <= kMaxConditionMessage; ++at) {
+      out += std::exchange(space, " ") + *cel::ScalarText(cel::DecodeKey(at->first)) + ":";
+      RETURN_IF_ERROR(AppendAsInGo(at->second, out));
+    }
+    out += ']';
+  } else if (value.kind() == Value::Kind::kDouble && std::isfinite(value.real())) {
+    std::array<char, 32> digits{};
+    out.append(
+        digits.data(),
+        std::to_chars(digits.data(), &digits.back(), value.real(), std::chars_format::general).ptr);
+  } else if (value.kind() == Value::Kind::kNull) {
+    out += "<nil>";
+  } else if (value.kind() == Value::Kind::kType) {
+    out += value.type();
+  } else {
+    ASSIGN_OR_RETURN(const std::string text, cel::ScalarText(value));
+    out += text;
+  }
+  return absl::OkStatus();
+}
+
+// HyperFleet's rules see the owner as `owner_id`, `owner_kind` and `owner_href`.
+Value WithOwnerFields(const Value& document) {
+  if (document.kind() != Value::Kind::kMap || !document.map().contains("owner_references")) {
+    return document;
+  }
+  Value::Map fields = document.map();
+  for (const auto& [name, value] : document.map().at("owner_references").map()) {
+    fields.emplace("owner_" + name, value);
+  }
+  return Value(std::move(fields));
+}
+
 // Returns the values of `statuses` and `resource`.
 absl::StatusOr<std::vector<Value>> RuleVariables(
     std::string_view resource, std::span<const schemas::AdapterReport* const> reports) {
@@ -96,7 +149,7 @@ absl::StatusOr<std::vector<Value>> RuleVariables(
     }
   }
   ASSIGN_OR_RETURN(const Value document, cel::ValueOfJson(resource));
-  return std::vector<Value>{Value(std::move(statuses)), Redacted(document)};
+  return std::vector<Value>{Value(std::move(statuses)), Redacted(WithOwnerFields(document))};
 }
 
 }  // namespace
@@ -128,9 +181,17 @@ struct ConditionRules::Rule {
     return rule;
   }
 
+  std::size_t Memory() const {
+    return cel::MemoryOf(when) + cel::MemoryOf(status) + (reason ? cel::MemoryOf(*reason) : 0) +
+           (message ? cel::MemoryOf(*message) : 0);
+  }
+
   absl::StatusOr<Value> Run(const cel::Expression& expression, std::string_view part,
                             const std::vector<Value>& variables) const {
     auto value = cel::Evaluate(expression, variables);
+    while (value.ok() && value->kind() == Value::Kind::kOptional) {
+      value = value->optional() == nullptr ? Value() : Value(*value->optional());
+    }
     return value.ok() ? value : About(type, part, value.status());
   }
 
@@ -142,10 +203,14 @@ struct ConditionRules::Rule {
       return std::string();
     }
     ASSIGN_OR_RETURN(const Value value, Run(*expression, part, variables));
-    if (value.kind() != Value::Kind::kText) {
+    if (value.kind() == Value::Kind::kBool) {
+      return std::string(value.boolean() ? "True" : "False");
+    }
+    std::string text;
+    if (value.kind() != Value::Kind::kNull && !AppendAsInGo(value, text).ok()) {
       return WrongResult(type, part, "a string");
     }
-    return std::string(GivenText(value.text()));
+    return std::string(GivenText(text));
   }
 
   // Empty: the rule does not apply, or its reason is too long to be one.
@@ -179,8 +244,15 @@ absl::StatusOr<ConditionRules> ConditionRules::Compile(std::span<const Condition
     return made;
   }
   std::vector<Rule> compiled;
+  std::size_t memory = 0;
   for (const ConditionRule& source : rules) {
     ASSIGN_OR_RETURN(compiled.emplace_back(), Rule::Of(source));
+    memory += compiled.back().Memory();
+    if (!GUARD("conditions.memory", memory <= kMaxConditionsMemory)) {
+      return absl::InvalidArgumentError(
+          absl::StrFormat("condition %s: the conditions need more than %d MiB", source.type,
+                          kMaxConditionsMemory >> 20));
+    }
   }
   std::ranges::sort(compiled, {}, &Rule::type);
   made.rules_ = std::make_shared<const std::vector<Rule>>(std::move(compiled));

@@ -121,7 +121,7 @@ bool Search(std::string_view input) {
   return true;
 }
 
-// The parts are an expression and the JSON of its variable `v`.
+// The parts are an expression and the JSON of its variable `v`. A list after a blank is unordered.
 bool Cel(std::string_view input) {
   const auto [source, json] = Parts<2>(input);
   const auto variable = cel::ValueOfJson(json);
@@ -129,11 +129,21 @@ bool Cel(std::string_view input) {
   if (!Accepted(expression.status())) {
     return false;
   }
-  const auto result =
-      cel::Evaluate(*expression, {Accepted(variable.status()) ? *variable : cel::Value()});
+  cel::Value v = Accepted(variable.status()) ? *variable : cel::Value();
+  if (v.kind() == cel::Value::Kind::kList && json.starts_with(' ')) {
+    v = cel::Value::UnorderedList(v.list());
+  }
+  constexpr std::size_t kSteps = 100'000;
+  std::size_t left = kSteps;
+  const auto result = cel::Evaluate(*expression, {v}, left);
   if (!Accepted(result.status())) {
     return false;
   }
+  std::size_t too_few = kSteps - left - 1;
+  Require(absl::IsResourceExhausted(cel::Evaluate(*expression, {v}, too_few).status()),
+          "no function hides that the budget ran out");
+  Require(result->kind() != cel::Value::Kind::kText || engine::IsUtf8(result->text()),
+          "a string is UTF-8");
   constexpr std::size_t kLimit = 4096;
   if (const auto text = cel::JsonOfValue(*result, kLimit); Accepted(text.status())) {
     Require(text->size() <= kLimit, "a result keeps to its limit");

@@ -33,7 +33,7 @@ TEST(CelEvaluatorTest, Members) {
   EXPECT_EQ(Result("v[-1]", "[1,2]"), "error at byte 1: no such element");
   EXPECT_EQ(Result("v[0.5]", "[1,2]"), "error at byte 1: no such element");
   EXPECT_EQ(Result("v.a", "1"), "error at byte 1: the index does not take double and string");
-  EXPECT_EQ(Result("has(v.a)", "1"), "error at byte 5: double has no members");
+  EXPECT_EQ(Result("has(v.a)", "1"), "false");
 }
 
 TEST(CelEvaluatorTest, Optionals) {

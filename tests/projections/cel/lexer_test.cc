@@ -39,7 +39,7 @@ TEST(CelLexerTest, WhatIsNoTokenIsRefused) {
   EXPECT_THAT(Result("1 @ 2"), HasSubstr("at byte 2: an unknown character"));
   EXPECT_THAT(Result("9223372036854775808"), HasSubstr("out of range"));
   EXPECT_THAT(Result("0x"), HasSubstr("out of range"));
-  EXPECT_THAT(Result("b'abc'"), HasSubstr("bytes are not supported"));
+  EXPECT_THAT(Result("b'\\u00e9'"), HasSubstr("invalid escape"));
 }
 
 }  // namespace

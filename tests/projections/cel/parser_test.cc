@@ -19,16 +19,17 @@ TEST(CelParserTest, SaysWhereItStopped) {
   EXPECT_EQ(Result("w"), "refused at byte 0: unknown identifier w");
   EXPECT_EQ(Result("v.nothing()"), "refused at byte 1: there is no function .nothing()");
   EXPECT_EQ(Result("nothing(v)"), "refused at byte 0: there is no function nothing()");
+  EXPECT_THAT(Result("math.sqrt(v)"), HasSubstr("there is no function math.sqrt()"));
   EXPECT_EQ(Result("size(v, v)"), "refused at byte 5: wrong number of arguments for size()");
   EXPECT_THAT(Result("''.matches('(')"), HasSubstr("refused at byte 11: the pattern"));
 }
 
 TEST(CelParserTest, WhatIsLeftOutIsRefused) {
   for (const char* const source :
-       {"Type{a: 1}", "timestamp('2024-01-01T00:00:00Z')", "duration('1h')", "type(1)", "b''",
-        "v.lowerAscii()", "cel.bind(x, 1, x)", "v.optMap(x, x)", "optional.some(1)", "has(v)",
-        "has(v.?a)", "[1].all(1, true)", "[1].all(x)", "[1].map(x, true, x, x)", "{1: 2", "[1",
-        ".v", "v..a", "v.?a()"}) {
+       {"Type{a: 1}", "cel.bind(x, 1, x)", "[?]", "1 - 9223372036854775808", "v.all(a, a, true)",
+        "v.transformList(a, a)", "v.`a`()", "optional.some(1)", "has(v)", "has(v.?a)",
+        "[1].all(1, true)", "[1].all(x)", "[1].map(x, true, x, x)", "{1: 2", "[1", ".v", "v..a",
+        "v.?a()"}) {
     EXPECT_THAT(Result(source), StartsWith("refused")) << source;
   }
 }

@@ -31,15 +31,14 @@ TEST(CelValueTest, NumbersAreComparedExactly) {
 TEST(CelValueTest, EqualityCountsWhatItLooksAt) {
   const Value list(Value::List{Value(true), Value(Value::Map{{"a", Value(1.0)}})});
   const Value same(Value::List{Value(true), Value(Value::Map{{"a", Value(std::int64_t{1})}})});
-  std::size_t looked_at = 0;
-  EXPECT_TRUE(Equal(list, same, looked_at));
-  EXPECT_EQ(looked_at, 4u);
-  EXPECT_FALSE(Equal(list, Value(Value::List{Value(true)}), looked_at));
-  EXPECT_FALSE(
-      Equal(Value(Value::Map{{"a", Value()}}), Value(Value::Map{{"b", Value()}}), looked_at));
-  EXPECT_TRUE(Equal(Value::Something(Value(1.0)), Value::Something(Value(1.0)), looked_at));
-  EXPECT_FALSE(Equal(Value::Something(Value(1.0)), Value::Nothing(), looked_at));
-  EXPECT_TRUE(Equal(Value::Nothing(), Value::Nothing(), looked_at));
+  Budget budget(100);
+  EXPECT_TRUE(Equal(list, same, budget));
+  EXPECT_EQ(budget.left(), 96u);
+  EXPECT_FALSE(Equal(list, Value(Value::List{Value(true)}), budget));
+  EXPECT_FALSE(Equal(Value(Value::Map{{"a", Value()}}), Value(Value::Map{{"b", Value()}}), budget));
+  EXPECT_TRUE(Equal(Value::Something(Value(1.0)), Value::Something(Value(1.0)), budget));
+  EXPECT_FALSE(Equal(Value::Something(Value(1.0)), Value::Nothing(), budget));
+  EXPECT_TRUE(Equal(Value::Nothing(), Value::Nothing(), budget));
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include "projections/statuses/empty_text.h"
 #include "projections/statuses/state.h"
 #include "tests/support/status_matchers.h"
 
@@ -120,11 +121,34 @@ TEST(ConditionRulesTest, ResultsHaveTheirForm) {
   EXPECT_EQ(one(Always("false"))->at(0).status, ConditionStatus::kFalse);
   EXPECT_THAT(one(Always("'Unknown'")).status().message(), HasSubstr("must be True or False"));
   EXPECT_THAT(one(Always("1")).status().message(), HasSubstr("condition Always: status"));
-  EXPECT_THAT(one(Always("true", "1")).status().message(), HasSubstr("must be a string"));
+  EXPECT_THAT(one(Always("true", "ip('::1')")).status().message(), HasSubstr("must be a string"));
   ConditionRule when = Always("true");
   when.when_expression = "'yes'";
   EXPECT_THAT(one(when).status().message(), HasSubstr("must be a bool"));
   EXPECT_THAT(one(Always("resource.x")).status().message(), HasSubstr("no member x"));
+}
+
+TEST(ConditionRulesTest, MessagesAndOwnersAreThoseOfHyperFleet) {
+  for (const auto& [source, text] : std::vector<std::pair<std::string, std::string>>{
+           {"null", ""},
+           {"true", "True"},
+           {"3", "3"},
+           {"100000.0", "100000"},
+           {"1234567.0", "1.234567e+06"},
+           {"resource.spec", "map[a:[1.5 x <nil>]]"},
+           {"resource.?owner_id", "7"},
+           {"resource.owner_kind + resource.owner_href", "K/k"}}) {
+    ASSERT_OK_AND_ASSIGN(const auto mapped,
+                         RunRules(Compiled({Always("true", "", source)}), {},
+                                  R"({"spec":{"a":[1.5,"x",null]},)"
+                                  R"("owner_references":{"id":"7","kind":"K","href":"/k"}})"));
+    EXPECT_EQ(mapped.at(0).message, GivenText(text));
+  }
+}
+
+TEST(ConditionRulesTest, TheRulesOfAKindShareALimitOfMemory) {
+  const std::vector<ConditionRule> rules(1100, Always("''.matches('a')"));
+  EXPECT_THAT(ConditionRules::Compile(rules).status().message(), HasSubstr("more than 32 MiB"));
 }
 
 TEST(ConditionRulesTest, LongTexts) {
@@ -143,10 +167,10 @@ TEST(ConditionRulesTest, LongTexts) {
 }
 
 TEST(ConditionRulesTest, MistakesAreFoundWhenCompiled) {
-  const std::vector<ConditionRule> rules = {Always("true", "", "timestamp('x')")};
+  const std::vector<ConditionRule> rules = {Always("true", "", "now()")};
   const absl::Status status = ConditionRules::Compile(rules).status();
   EXPECT_EQ(std::string(status.message().data(), status.message().size()),
-            "condition Always: message: at byte 0: there is no function timestamp()");
+            "condition Always: message: at byte 0: there is no function now()");
   EntityDescriptor entity;
   entity.kind = "Cluster";
   entity.plural = "clusters";

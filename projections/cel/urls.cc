@@ -1,0 +1,168 @@
+// Implements Kubernetes' URL library. A URL is absolute, or is an absolute path.
+
+#include <charconv>
+
+#include <absl/strings/str_format.h>
+#include <re2/re2.h>
+
+#include "engine/base/bytes.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+#include "projections/cel/library.h"
+
+namespace projections::cel {
+namespace {
+
+enum UrlField { kScheme, kHost, kHostname, kPort, kPath, kQuery, kWholeUrl, kUrlFields };
+
+std::optional<std::string> Unescape(std::string_view text, char plus = '+') {
+  std::string out;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (text[at] != '%') {
+      out += text[at] == '+' ? plus : text[at];
+      continue;
+    }
+    unsigned char byte = 0;
+    const char* const digits = text.data() + at + 1;
+    at += 2;
+    if (at >= text.size() || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) {
+      return std::nullopt;
+    }
+    out += static_cast<char>(byte);
+  }
+  return out;
+}
+
+bool IsUnreservedOr(char c, std::string_view others) {
+  const char lower = engine::LowerAscii(c);
+  return (lower >= 'a' && lower <= 'z') || engine::IsDigit(c) || c == '-' || c == '_' || c == '.' ||
+         c == '~' || others.find(c) != std::string_view::npos;
+}
+
+Outcome EscapedPath(const Args& args) {
+  const Value& path = args[0].fields()[kPath];
+  RETURN_IF_ERROR(args.budget.Spend(path.text().size()));
+  if (std::ranges::all_of(path.text(),
+                          [](char c) { return IsUnreservedOr(c, "$&+,/:;=@!'()*[]%"); })) {
+    return path;
+  }
+  const std::string plain = *Unescape(path.text());
+  std::string out;
+  for (const char c : plain) {
+    if (IsUnreservedOr(c, "$&+,/:;=@")) {
+      out += c;
+    } else {
+      absl::StrAppendFormat(&out, "%%%02X", static_cast<unsigned char>(c));
+    }
+  }
+  return Value(std::move(out));
+}
+
+Outcome Query(const Args& args) {
+  std::string_view rest = args[0].fields()[kQuery].text();
+  RETURN_IF_ERROR(args.budget.Spend(2 * rest.size()));
+  std::map<std::string, Value::List> lists;
+  while (!rest.empty()) {
+    std::string_view pair = TakeUntil(rest, '&');
+    // Go drops the pairs that it cannot read.
+    if (pair.empty() || pair.find(';') != std::string_view::npos || !Unescape(pair)) {
+      continue;
+    }
+    const std::string key = *Unescape(TakeUntil(pair, '='), ' ');
+    const std::string value = *Unescape(pair, ' ');
+    if (!engine::IsUtf8(key) || !engine::IsUtf8(value)) {
+      return absl::InvalidArgumentError("the query is not UTF-8");
+    }
+    lists[key].emplace_back(value);
+  }
+  Value::Map query;
+  for (auto& [key, list] : lists) {
+    query.emplace(key, Value(std::move(list)));
+  }
+  return Value(std::move(query));
+}
+
+bool ReadAuthority(std::string_view authority, Value::List& fields) {
+  static const auto* const syntax =
+      new re2::RE2(R"(([\w.:~!$&'()*+,;=%@-]*@)?)"
+                   R"(([\w.:~!$&'()*+,;=<>"\[\]-]|[^\x00-\x7F]|%25|%[89a-fA-F])*)");
+  if (!re2::RE2::FullMatch(std::string(authority), *syntax) || !Unescape(authority)) {
+    return false;
+  }
+  const std::string host = *Unescape(authority.substr(authority.rfind('@') + 1));
+  std::string_view name = host;
+  const bool has_brackets = host.starts_with('[');
+  const std::size_t colon = host.rfind(':');
+  if (colon != std::string::npos && !(has_brackets && host.ends_with(']'))) {
+    fields[kPort] = TextValue(name.substr(colon + 1));
+    name = name.substr(0, colon);
+  }
+  if (has_brackets && !name.ends_with(']')) {
+    return false;
+  }
+  fields[kHost] = Value(host);
+  fields[kHostname] = TextValue(has_brackets ? name.substr(1, name.size() - 2) : name);
+  return engine::IsUtf8(host) && std::ranges::all_of(fields[kPort].text(), engine::IsDigit);
+}
+
+// Reads as Go's url.ParseRequestURI does, for which `#` is an ordinary character.
+bool ReadRequestUri(std::string_view text, Value::List& fields) {
+  static const auto* const syntax =
+      new re2::RE2(R"(\*|(/|[a-zA-Z][a-zA-Z0-9+.-]*:)[^\x00-\x1F\x7F]*)");
+  if (!re2::RE2::FullMatch(std::string(text), *syntax)) {
+    return false;
+  }
+  fields.assign(kUrlFields, TextValue(""));
+  std::string_view rest = TakeUntil(text, '?');
+  fields[kQuery] = TextValue(text);
+  if (!rest.starts_with('/') && rest != "*") {
+    fields[kScheme] = Value(engine::LowerCase(TakeUntil(rest, ':')));
+    if (!rest.starts_with('/')) {
+      return true;
+    }
+  }
+  const bool has_scheme = !fields[kScheme].text().empty();
+  if (rest.starts_with("//") && (has_scheme || !rest.starts_with("///"))) {
+    const std::size_t end = std::min(rest.find('/', 2), rest.size());
+    if (!ReadAuthority(rest.substr(2, end - 2), fields)) {
+      return false;
+    }
+    rest.remove_prefix(end);
+  }
+  fields[kPath] = TextValue(rest);
+  return Unescape(rest).has_value();
+}
+
+Outcome ReadUrl(const Args& args) {
+  constexpr std::size_t kUrlSteps = 20;
+  RETURN_IF_ERROR(args.budget.Spend(kUrlSteps));
+  const Outcome url = ParseUrl(args[0].text());
+  return args.function == "url" ? url : Value(url.ok());
+}
+
+}  // namespace
+
+Outcome ParseUrl(std::string_view text) {
+  // Kubernetes checks the whole text, and then takes the fields from the text before the fragment.
+  Value::List fields;
+  if (!ReadRequestUri(text, fields) || !ReadRequestUri(text.substr(0, text.find('#')), fields)) {
+    return absl::InvalidArgumentError("the string is not an absolute URL or path");
+  }
+  fields[kWholeUrl] = TextValue(text);
+  return Value::Opaque(kUrlType, std::move(fields));
+}
+
+Library UrlLibrary() {
+  return {
+      {"url", "s", ReadUrl},
+      {"isURL", "s", ReadUrl},
+      {".getScheme", "U", GetField<kScheme>},
+      {".getHost", "U", GetField<kHost>},
+      {".getHostname", "U", GetField<kHostname>},
+      {".getPort", "U", GetField<kPort>},
+      {".getEscapedPath", "U", EscapedPath},
+      {".getQuery", "U", Query},
+  };
+}
+
+}  // namespace projections::cel
