@@ -92,7 +92,6 @@ endif
 
 flatbuffers_dep = dependency('flatbuffers', include_type: 'system')
 boost_dep = dependency('boost', version: '>=1.81', include_type: 'system')
-yaml_dep = dependency('yaml-cpp', include_type: 'system')
 cli11_dep = dependency('CLI11', include_type: 'system')
 spdlog_dep = dependency('spdlog', include_type: 'system')
 prometheus_dep = dependency('prometheus-cpp-core', include_type: 'system')

@@ -15,7 +15,7 @@ boost_package() {
 build_packages() {
   echo g++ "clang-$(clang_version)" meson ninja-build pkgconf python3 ccache mold curl \
     ca-certificates libpq-dev libpqxx-dev libssl-dev libabsl-dev libxxhash-dev libflatbuffers-dev \
-    flatbuffers-compiler "$(boost_package)" libyaml-cpp-dev prometheus-cpp-dev zlib1g-dev \
+    flatbuffers-compiler "$(boost_package)" prometheus-cpp-dev zlib1g-dev \
     libspdlog-dev libfmt-dev libcli11-dev libgtest-dev libgmock-dev librapidcheck-dev \
     libbenchmark-dev libcurl4-openssl-dev libre2-dev libicu-dev libsqlite3-dev libmimalloc-dev \
     liblz4-dev

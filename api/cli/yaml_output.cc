@@ -6,6 +6,7 @@
 
 #include "api/common/json.h"
 #include "api/common/terminal_text.h"
+#include "api/common/yaml.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
@@ -61,10 +62,10 @@ bool LooksTypedInYaml(std::string_view text) {
 bool MayBePlainInYaml(std::string_view text) {
   constexpr std::string_view kIndicators = "-?:,[]{}#&*!|>'\"%@` ";
   return !text.empty() && kIndicators.find(text.front()) == std::string_view::npos &&
-         !text.starts_with("...") && !text.ends_with(' ') && !text.ends_with(':') &&
-         text.find(": ") == std::string_view::npos && text.find(" #") == std::string_view::npos &&
-         text.find('\n') == std::string_view::npos && !NeedsYamlEscapes(text) &&
-         GUARD("cli.yaml-stays-text", !LooksTypedInYaml(text));
+         !StartsWithNoBreakSpace(text) && !text.starts_with("...") && !text.ends_with(' ') &&
+         !text.ends_with(':') && text.find(": ") == std::string_view::npos &&
+         text.find(" #") == std::string_view::npos && text.find('\n') == std::string_view::npos &&
+         !NeedsYamlEscapes(text) && GUARD("cli.yaml-stays-text", !LooksTypedInYaml(text));
 }
 
 // Blanks at the edges of a literal block are hard to see, and editors remove them.

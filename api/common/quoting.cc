@@ -4,8 +4,8 @@
 
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
-#include <yaml-cpp/emitter.h>
 
+#include "api/common/yaml.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 
@@ -50,16 +50,14 @@ std::string PowerShellString(std::string_view text) {
 }
 
 std::string YamlString(std::string_view text) {
-  // The emitter would leave words such as `no` and `1e3` bare, which readers do not take as text.
+  // Readers do not take bare words such as `no` and `1e3` as text.
   static const RE2 name_or_url(R"([A-Za-z][\w.-]*|\w[\w.:-]*/[\w.:/-]*\w)");
   static const RE2 keyword("(?i)y|n|yes|no|on|off|true|false|null");
   std::string value(text);
   if (RE2::FullMatch(value, name_or_url) && !RE2::FullMatch(value, keyword)) {
     return value;
   }
-  YAML::Emitter emitter;
-  emitter << YAML::EscapeNonAscii << YAML::DoubleQuoted << value;
-  return emitter.c_str();
+  return QuotedYaml(text);
 }
 
 std::string PercentEncode(std::string_view text, std::string_view plain) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdint>
 #include <cstring>
 #include <istream>
 #include <optional>
@@ -11,12 +10,12 @@
 
 #include <absl/strings/str_format.h>
 #include <fcntl.h>
-#include <iconv.h>
 #include <poll.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "api/common/encodings.h"
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -26,30 +25,9 @@
 namespace api {
 namespace {
 
-// Returns nothing if `bytes` is not valid UTF-16.
-std::optional<std::string> FromUtf16(std::string bytes) {
-  iconv_t converter = iconv_open("UTF-8", "UTF-16");
-  if (reinterpret_cast<std::intptr_t>(converter) == -1) {
-    return std::nullopt;
-  }
-  std::string text(2 * bytes.size(), '\0');
-  char* in = bytes.data();
-  char* out = text.data();
-  std::size_t in_left = bytes.size();
-  std::size_t out_left = text.size();
-  iconv(converter, &in, &in_left, &out, &out_left);
-  iconv_close(converter);
-  text.resize(text.size() - out_left);
-  // The mark of UTF-32 begins like that of UTF-16 and leaves a NUL.
-  if (in_left != 0 || text.starts_with('\0')) {
-    return std::nullopt;
-  }
-  return text;
-}
-
 std::string DecodeText(std::string bytes) {
   if (bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF")) {
-    return FromUtf16(bytes).value_or(bytes);
+    return ConvertToUtf8(bytes, "UTF-16").value_or(bytes);
   }
   bytes.erase(0, bytes.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
   return bytes;

@@ -1,16 +1,13 @@
 #include <algorithm>
-#include <exception>
 #include <utility>
 
 #include <absl/strings/str_format.h>
-#include <yaml-cpp/yaml.h>
 
-#include "api/common/text_file.h"
+#include "api/common/yaml.h"
 #include "api/main/entities.h"
 #include "api/main/identity_yaml.h"
 #include "api/main/settings.h"
 #include "api/main/yaml_reader.h"
-#include "api/spec_schema/yaml.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 
@@ -29,7 +26,7 @@ bool IsSection(std::string_view key) {
 }
 
 // A list of texts of a setting that takes several, as its flag has it: `a,b`.
-absl::StatusOr<std::string> ListOf(std::string_view key, const YAML::Node& node) {
+absl::StatusOr<std::string> ListOf(std::string_view key, const YamlValue& node) {
   const auto setting = std::ranges::find(AllSettings(), key, &Setting::key);
   if (!setting->value.ends_with(",...")) {
     return AtLine(node, "expected a single value");
@@ -43,7 +40,7 @@ absl::StatusOr<std::string> ListOf(std::string_view key, const YAML::Node& node)
 }
 
 // The deployer's document of schemas need not cover stock kinds that the deployer may never use.
-absl::Status AddExtraEntities(const YAML::Node& node, ConfigFile& file) {
+absl::Status AddExtraEntities(const YamlValue& node, ConfigFile& file) {
   ASSIGN_OR_RETURN(const auto extra, ReadEntities(node));
   if (!file.entities) {
     file.entities = projections::Registry::Stock().entities();
@@ -56,7 +53,7 @@ absl::Status AddExtraEntities(const YAML::Node& node, ConfigFile& file) {
   return absl::OkStatus();
 }
 
-absl::Status ReadSection(const std::string& prefix, const YAML::Node& section, ConfigFile& file) {
+absl::Status ReadSection(const std::string& prefix, const YamlValue& section, ConfigFile& file) {
   ASSIGN_OR_RETURN(const auto members, YamlMembers(section));
   for (const auto& [name, node] : members) {
     const std::string key = prefix.empty() ? name : absl::StrFormat("%s.%s", prefix, name);
@@ -67,9 +64,9 @@ absl::Status ReadSection(const std::string& prefix, const YAML::Node& section, C
     } else if (key == "server.tenant.dimensions") {
       ASSIGN_OR_RETURN(file.dimensions, ReadDimensions(node));
     } else if (IsKnownKey(key)) {
-      ASSIGN_OR_RETURN(file.values[key], node.IsSequence() ? ListOf(key, node) : YamlText(node));
+      ASSIGN_OR_RETURN(file.values[key], node.is_list() ? ListOf(key, node) : YamlText(node));
     } else if (IsSection(key)) {
-      if (!node.IsNull()) {
+      if (!node.is_null()) {
         RETURN_IF_ERROR(ReadSection(key, node, file));
       }
     } else if (key != "extra_entities") {
@@ -77,50 +74,29 @@ absl::Status ReadSection(const std::string& prefix, const YAML::Node& section, C
     }
   }
   // It comes last, because it adds to `entities` wherever that stands.
-  const YAML::Node extra = section["extra_entities"];
-  return prefix.empty() && extra && !extra.IsNull() ? AddExtraEntities(extra, file)
-                                                    : absl::OkStatus();
+  for (const auto& [name, node] : members) {
+    if (prefix.empty() && name == "extra_entities" && !node.is_null()) {
+      return AddExtraEntities(node, file);
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<ConfigFile> ParseConfigYaml(const std::string& text) {
-  try {
-    const YAML::Node root = LoadOneYamlDocument(text);
-    ConfigFile file;
-    if (!root.IsNull()) {
-      RETURN_IF_ERROR(ReadSection("", root, file));
-    }
-    return file;
-  } catch (const YAML::Exception& error) {
-    return absl::InvalidArgumentError(
-        absl::StrFormat("line %d: %s", error.mark.line + 1, error.msg));
+  ASSIGN_OR_RETURN(const YamlValue root, ReadYamlDocument(text));
+  ConfigFile file;
+  if (!root.is_null()) {
+    RETURN_IF_ERROR(ReadSection("", root, file));
   }
-}
-
-// Text that was copied from a web page has such spaces, and YAML reads them as letters.
-std::string NoBreakSpaceHint(std::string_view text) {
-  const std::size_t at = text.find("\xC2\xA0");
-  return at == std::string_view::npos
-             ? ""
-             : absl::StrFormat(" (line %d has a no-break space)",
-                               std::ranges::count(text.substr(0, at), '\n') + 1);
-}
-
-const char* MarkdownFenceHint(std::string_view text) {
-  return text.starts_with("```") ? " (remove the ``` lines, which belong to Markdown)" : "";
+  return file;
 }
 
 }  // namespace
 
 absl::StatusOr<ConfigFile> ParseConfigFile(const std::string& text) {
-  // YAML allows CR alone as a line end; the parser would see one long line.
-  std::string lines = text;
-  if (lines.find('\n') == std::string::npos) {
-    std::ranges::replace(lines, '\r', '\n');
-  }
-  absl::StatusOr<ConfigFile> file = ParseConfigYaml(lines);
+  absl::StatusOr<ConfigFile> file = ParseConfigYaml(text);
   if (!file.ok()) {
-    return absl::InvalidArgumentError(engine::MessageOf(file.status()) + TabHint(lines) +
-                                      MarkdownFenceHint(lines) + NoBreakSpaceHint(lines));
+    return absl::InvalidArgumentError(engine::MessageOf(file.status()) + YamlHint(text));
   }
   return file;
 }

@@ -17,11 +17,11 @@ using projections::ConditionRule;
 using projections::EntityDescriptor;
 using projections::ReferenceDescriptor;
 
-absl::Status UnknownKey(const YAML::Node& node, std::string_view where, std::string_view key) {
+absl::Status UnknownKey(const YamlValue& node, std::string_view where, std::string_view key) {
   return AtLine(node, absl::StrFormat("unknown key %s.%s", where, key));
 }
 
-absl::StatusOr<projections::OnParentDelete> PolicyOf(const YAML::Node& node) {
+absl::StatusOr<projections::OnParentDelete> PolicyOf(const YamlValue& node) {
   ASSIGN_OR_RETURN(const std::string text, YamlText(node));
   if (EqualsIgnoreCase(text, "restrict")) {
     return projections::OnParentDelete::kRestrict;
@@ -32,7 +32,7 @@ absl::StatusOr<projections::OnParentDelete> PolicyOf(const YAML::Node& node) {
   return AtLine(node, "on_parent_delete must be restrict or cascade");
 }
 
-absl::StatusOr<ReferenceDescriptor> ReferenceOf(const YAML::Node& node) {
+absl::StatusOr<ReferenceDescriptor> ReferenceOf(const YamlValue& node) {
   ReferenceDescriptor reference;
   const std::map<std::string_view, std::string*> texts = {{"ref_type", &reference.ref_type},
                                                           {"target_kind", &reference.target_kind}};
@@ -52,7 +52,7 @@ absl::StatusOr<ReferenceDescriptor> ReferenceOf(const YAML::Node& node) {
 }
 
 // `{expression: "..."}`
-absl::StatusOr<std::string> ExpressionOf(const YAML::Node& node, std::string_view where) {
+absl::StatusOr<std::string> ExpressionOf(const YamlValue& node, std::string_view where) {
   std::string expression;
   ASSIGN_OR_RETURN(const auto members, YamlMembers(node));
   for (const auto& [key, value] : members) {
@@ -64,7 +64,7 @@ absl::StatusOr<std::string> ExpressionOf(const YAML::Node& node, std::string_vie
   return expression;
 }
 
-absl::Status ReadOutput(const YAML::Node& node, ConditionRule& rule) {
+absl::Status ReadOutput(const YamlValue& node, ConditionRule& rule) {
   const std::map<std::string_view, std::string*> outputs = {{"status", &rule.status_expression},
                                                             {"reason", &rule.reason_expression},
                                                             {"message", &rule.message_expression}};
@@ -79,7 +79,7 @@ absl::Status ReadOutput(const YAML::Node& node, ConditionRule& rule) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<ConditionRule> ConditionOf(const YAML::Node& node) {
+absl::StatusOr<ConditionRule> ConditionOf(const YamlValue& node) {
   ConditionRule rule;
   ASSIGN_OR_RETURN(const auto members, YamlMembers(node));
   for (const auto& [key, value] : members) {
@@ -98,22 +98,22 @@ absl::StatusOr<ConditionRule> ConditionOf(const YAML::Node& node) {
 
 // A list of what `read` makes of its items; null is an empty one.
 template <typename Item, typename Read>
-absl::Status ReadList(const YAML::Node& node, std::string_view key, const Read& read,
+absl::Status ReadList(const YamlValue& node, std::string_view key, const Read& read,
                       std::vector<Item>& items) {
-  if (node.IsNull()) {
+  if (node.is_null()) {
     return absl::OkStatus();
   }
-  if (!node.IsSequence()) {
+  if (!node.is_list()) {
     return AtLine(node, absl::StrFormat("%s must be a list", key));
   }
-  for (const YAML::Node& item : node) {
+  for (const YamlValue& item : node.children()) {
     ASSIGN_OR_RETURN(items.emplace_back(), read(item));
   }
   return absl::OkStatus();
 }
 
 // One member of a descriptor.
-absl::Status ReadMember(const std::string& key, const YAML::Node& node,
+absl::Status ReadMember(const std::string& key, const YamlValue& node,
                         EntityDescriptor& descriptor) {
   const std::map<std::string_view, std::string*> texts = {
       {"kind", &descriptor.kind},
@@ -148,12 +148,12 @@ absl::Status ReadMember(const std::string& key, const YAML::Node& node,
 
 }  // namespace
 
-absl::StatusOr<std::vector<EntityDescriptor>> ReadEntities(const YAML::Node& node) {
-  if (!node.IsSequence()) {
+absl::StatusOr<std::vector<EntityDescriptor>> ReadEntities(const YamlValue& node) {
+  if (!node.is_list()) {
     return AtLine(node, "entities must be a list");
   }
   std::vector<EntityDescriptor> entities;
-  for (const YAML::Node& item : node) {
+  for (const YamlValue& item : node.children()) {
     ASSIGN_OR_RETURN(const auto members, YamlMembers(item));
     EntityDescriptor& descriptor = entities.emplace_back();
     for (const auto& [key, value] : members) {

@@ -8,14 +8,14 @@
 #include <vector>
 
 #include <absl/status/statusor.h>
-#include <yaml-cpp/yaml.h>
 
+#include "api/common/yaml.h"
 #include "projections/registry.h"
 
 namespace api {
 
 // Fails with kInvalidArgument, naming the line and the key. Whether the kinds make a registry is
 // left to Registry::Create.
-absl::StatusOr<std::vector<projections::EntityDescriptor>> ReadEntities(const YAML::Node& node);
+absl::StatusOr<std::vector<projections::EntityDescriptor>> ReadEntities(const YamlValue& node);
 
 }  // namespace api

@@ -12,7 +12,7 @@
 namespace api {
 namespace {
 
-absl::StatusOr<IssuerOptions> ReadIssuer(const YAML::Node& node) {
+absl::StatusOr<IssuerOptions> ReadIssuer(const YamlValue& node) {
   IssuerOptions issuer;
   const std::map<std::string_view, std::string*> texts = {
       {"issuer_url", &issuer.issuer_url},
@@ -40,7 +40,7 @@ absl::StatusOr<IssuerOptions> ReadIssuer(const YAML::Node& node) {
   return issuer;
 }
 
-absl::StatusOr<TenantDimension> ReadDimension(const YAML::Node& node) {
+absl::StatusOr<TenantDimension> ReadDimension(const YamlValue& node) {
   TenantDimension dimension;
   ASSIGN_OR_RETURN(const auto members, YamlMembers(node));
   for (const auto& [key, value] : members) {
@@ -61,16 +61,16 @@ absl::StatusOr<TenantDimension> ReadDimension(const YAML::Node& node) {
 
 // Nothing is an empty list.
 template <typename Item>
-absl::StatusOr<std::vector<Item>> ReadList(const YAML::Node& node,
-                                           absl::StatusOr<Item> (*read)(const YAML::Node&)) {
+absl::StatusOr<std::vector<Item>> ReadList(const YamlValue& node,
+                                           absl::StatusOr<Item> (*read)(const YamlValue&)) {
   std::vector<Item> items;
-  if (node.IsNull()) {
+  if (node.is_null()) {
     return items;
   }
-  if (!node.IsSequence()) {
+  if (!node.is_list()) {
     return AtLine(node, "expected a list");
   }
-  for (const YAML::Node& one : node) {
+  for (const YamlValue& one : node.children()) {
     ASSIGN_OR_RETURN(items.emplace_back(), read(one));
   }
   return items;
@@ -78,11 +78,11 @@ absl::StatusOr<std::vector<Item>> ReadList(const YAML::Node& node,
 
 }  // namespace
 
-absl::StatusOr<std::vector<IssuerOptions>> ReadIssuers(const YAML::Node& node) {
+absl::StatusOr<std::vector<IssuerOptions>> ReadIssuers(const YamlValue& node) {
   return ReadList(node, ReadIssuer);
 }
 
-absl::StatusOr<std::vector<TenantDimension>> ReadDimensions(const YAML::Node& node) {
+absl::StatusOr<std::vector<TenantDimension>> ReadDimensions(const YamlValue& node) {
   return ReadList(node, ReadDimension);
 }
 

@@ -9,15 +9,15 @@
 #include <vector>
 
 #include <absl/status/statusor.h>
-#include <yaml-cpp/yaml.h>
 
+#include "api/common/yaml.h"
 #include "api/identity/options.h"
 
 namespace api {
 
 // `server.jwt.configs`
-absl::StatusOr<std::vector<IssuerOptions>> ReadIssuers(const YAML::Node& node);
+absl::StatusOr<std::vector<IssuerOptions>> ReadIssuers(const YamlValue& node);
 // `server.tenant.dimensions`
-absl::StatusOr<std::vector<TenantDimension>> ReadDimensions(const YAML::Node& node);
+absl::StatusOr<std::vector<TenantDimension>> ReadDimensions(const YamlValue& node);
 
 }  // namespace api

@@ -10,7 +10,7 @@ main_lib = static_library('main_config',
   files('mirror_config.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
-  dependencies: [pch_dep, main_needs, yaml_dep])
+  dependencies: [pch_dep, main_needs])
 main_dep = declare_dependency(link_with: main_lib, dependencies: main_needs)
 
 halo_server = executable('halo-server', files('halo_server.cc'),

@@ -1,6 +1,7 @@
 #include "api/main/yaml_reader.h"
 
 #include <set>
+#include <sstream>
 
 #include <absl/strings/str_format.h>
 
@@ -9,60 +10,56 @@
 
 namespace api {
 
-absl::Status AtLine(const YAML::Node& node, std::string_view what) {
-  return absl::InvalidArgumentError(absl::StrFormat("line %d: %s", node.Mark().line + 1, what));
-}
-
-absl::StatusOr<std::vector<std::pair<std::string, YAML::Node>>> YamlMembers(const YAML::Node& map) {
-  if (!map.IsMap()) {
+absl::StatusOr<std::vector<std::pair<std::string, YamlValue>>> YamlMembers(const YamlValue& map) {
+  if (!map.is_map()) {
     return AtLine(map, "expected a mapping");
   }
-  std::vector<std::pair<std::string, YAML::Node>> members;
+  std::vector<std::pair<std::string, YamlValue>> members;
   std::set<std::string> seen;
-  for (const auto& member : map) {
-    if (!member.first.IsScalar()) {
-      return AtLine(member.first, "expected a key");
+  for (std::size_t i = 0; i < map.children().size(); i += 2) {
+    const YamlValue& key = map.children()[i];
+    if (!seen.insert(key.text).second) {
+      return AtLine(key, absl::StrFormat("%s appears twice", key.text));
     }
-    if (!seen.insert(member.first.Scalar()).second) {
-      return AtLine(member.first, absl::StrFormat("%s appears twice", member.first.Scalar()));
-    }
-    members.emplace_back(member.first.Scalar(), member.second);
+    members.emplace_back(key.text, map.children()[i + 1]);
   }
   return members;
 }
 
-absl::StatusOr<std::string> YamlText(const YAML::Node& node) {
-  if (node.IsNull()) {
+absl::StatusOr<std::string> YamlText(const YamlValue& node) {
+  if (node.is_null()) {
     return std::string();
   }
-  if (!node.IsScalar()) {
+  if (!node.is_scalar()) {
     return AtLine(node, "expected a single value");
   }
-  return node.Scalar();
+  return node.text;
 }
 
-absl::StatusOr<int> YamlNumber(const YAML::Node& node) {
+absl::StatusOr<int> YamlNumber(const YamlValue& node) {
   int number = 0;
-  if (!node.IsScalar() || !YAML::convert<int>::decode(node, number)) {
+  std::istringstream digits(node.text);
+  digits.unsetf(std::ios::dec);  // The prefix sets the base, as in `0x10` and `010`.
+  if (!(digits >> std::noskipws >> number) || !(digits >> std::ws).eof()) {
     return AtLine(node, "expected a number");
   }
   return number;
 }
 
-absl::StatusOr<bool> YamlBool(const YAML::Node& node, std::string_view what) {
-  const std::optional<bool> value = node.IsScalar() ? ParseBool(node.Scalar()) : std::nullopt;
+absl::StatusOr<bool> YamlBool(const YamlValue& node, std::string_view what) {
+  const std::optional<bool> value = node.is_scalar() ? ParseBool(node.text) : std::nullopt;
   if (!value) {
     return AtLine(node, absl::StrFormat("%s must be true or false", what));
   }
   return *value;
 }
 
-absl::StatusOr<std::vector<std::string>> YamlTexts(const YAML::Node& node) {
+absl::StatusOr<std::vector<std::string>> YamlTexts(const YamlValue& node) {
   std::vector<std::string> texts;
-  if (!node.IsSequence()) {
+  if (!node.is_list()) {
     return AtLine(node, "expected a list");
   }
-  for (const YAML::Node& item : node) {
+  for (const YamlValue& item : node.children()) {
     ASSIGN_OR_RETURN(texts.emplace_back(), YamlText(item));
   }
   return texts;

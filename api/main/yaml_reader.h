@@ -12,21 +12,19 @@
 
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
-#include <yaml-cpp/yaml.h>
+
+#include "api/common/yaml.h"
 
 namespace api {
 
-// `line 7: what`
-absl::Status AtLine(const YAML::Node& node, std::string_view what);
-
 // The members of a map, in order; refuses a key that is there twice, which the parser lets pass.
-absl::StatusOr<std::vector<std::pair<std::string, YAML::Node>>> YamlMembers(const YAML::Node& map);
+absl::StatusOr<std::vector<std::pair<std::string, YamlValue>>> YamlMembers(const YamlValue& map);
 
 // A single value; null is the empty text.
-absl::StatusOr<std::string> YamlText(const YAML::Node& node);
-absl::StatusOr<int> YamlNumber(const YAML::Node& node);
+absl::StatusOr<std::string> YamlText(const YamlValue& node);
+absl::StatusOr<int> YamlNumber(const YamlValue& node);
 // `what` is the key, for the message.
-absl::StatusOr<bool> YamlBool(const YAML::Node& node, std::string_view what);
-absl::StatusOr<std::vector<std::string>> YamlTexts(const YAML::Node& node);
+absl::StatusOr<bool> YamlBool(const YamlValue& node, std::string_view what);
+absl::StatusOr<std::vector<std::string>> YamlTexts(const YamlValue& node);
 
 }  // namespace api

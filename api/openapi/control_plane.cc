@@ -1,9 +1,12 @@
 #include "api/openapi/control_plane.h"
 
-#include <boost/json/serialize.hpp>
-#include <yaml-cpp/yaml.h>
+#include <utility>
 
+#include <boost/json/serialize.hpp>
+
+#include "api/common/quoting.h"
 #include "api/common/version.h"
+#include "api/common/yaml.h"
 #include "api/openapi/control_plane_generated.h"
 #include "api/spec_schema/yaml.h"
 #include "engine/base/check.h"
@@ -60,26 +63,25 @@ JsonObject ControlPlaneDocument() {
 }
 
 // Texts are quoted, so that `200` and `off` stay texts for every reader.
-void EmitYaml(const JsonValue& value, YAML::Emitter& out) {
-  if (const JsonObject* object = value.if_object()) {
-    out << YAML::BeginMap;
-    for (const auto& [key, member] : *object) {
-      const bool is_plain =
-          key.find_first_not_of("0123456789") != std::string_view::npos && key != "on";
-      out << (is_plain ? YAML::Auto : YAML::DoubleQuoted) << std::string(key);
-      EmitYaml(member, out);
+// `first` goes before the first entry of a collection, and `next` before the others.
+void EmitYaml(const JsonValue& value, const std::string& first, const std::string& next,
+              std::string& out) {
+  const std::string deeper = next + "  ";
+  const std::string* lead = &first;
+  if (value.is_object() && !value.get_object().empty()) {
+    for (const auto& [key, member] : value.get_object()) {
+      const bool is_path = key.starts_with('/') && IsWordWith(key, "/{}._-");
+      out += *std::exchange(lead, &next);
+      out.append(is_path || key == "$ref" ? std::string(key) : YamlString(key)).append(":");
+      EmitYaml(member, deeper, deeper, out);
     }
-    out << YAML::EndMap;
-  } else if (const JsonArray* array = value.if_array()) {
-    out << YAML::BeginSeq;
-    for (const JsonValue& item : *array) {
-      EmitYaml(item, out);
+  } else if (value.is_array() && !value.get_array().empty()) {
+    for (const JsonValue& item : value.get_array()) {
+      out.append(*std::exchange(lead, &next)).append("-");
+      EmitYaml(item, " ", deeper, out);
     }
-    out << YAML::EndSeq;
-  } else if (value.is_string()) {
-    out << YAML::DoubleQuoted << std::string(ViewOf(value));
   } else {
-    out << YAML::Load(CanonicalJson(value));
+    out.append(" ").append(value.is_string() ? QuotedYaml(ViewOf(value)) : CanonicalJson(value));
   }
 }
 
@@ -92,9 +94,9 @@ const std::string& ControlPlaneJson() {
 
 const std::string& ControlPlaneYaml() {
   static const std::string text = [] {
-    YAML::Emitter out;
-    EmitYaml(ControlPlaneDocument(), out);
-    return std::string(out.c_str()) + "\n";
+    std::string out;
+    EmitYaml(ControlPlaneDocument(), "", "\n", out);
+    return out + "\n";
   }();
   return text;
 }

@@ -16,6 +16,6 @@ openapi_lib = static_library('openapi',
   control_plane_header,
   include_directories: root_inc, link_with: version_lib,
   override_options: quick_to_compile,
-  dependencies: [pch_dep, resource_routes_dep, yaml_dep])
+  dependencies: [pch_dep, resource_routes_dep])
 openapi_dep = declare_dependency(link_with: openapi_lib,
   include_directories: root_inc, dependencies: [resource_routes_dep])

@@ -10,7 +10,7 @@ policy_lib = static_library('policy',
         'reference_schema.cc', 'teams.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
-  dependencies: [pch_dep, common_dep, crypto_dep, identity_dep, re2_dep, yaml_dep])
+  dependencies: [pch_dep, common_dep, crypto_dep, identity_dep, re2_dep])
 policy_dep = declare_dependency(link_with: policy_lib, include_directories: root_inc,
   dependencies: [common_dep, identity_dep])
 
@@ -20,7 +20,6 @@ subdir('rollouts')
 policy_actions_lib = static_library('policy_actions',
   evidence_sources, proposals_sources, rollouts_sources,
   override_options: quick_to_compile, include_directories: root_inc,
-  dependencies: [pch_dep, http_client_dep, identity_dep, policy_dep, projections_dep, re2_dep,
-                 yaml_dep])
+  dependencies: [pch_dep, http_client_dep, identity_dep, policy_dep, projections_dep, re2_dep])
 policy_actions_dep = declare_dependency(link_with: policy_actions_lib,
   dependencies: [policy_dep, projections_dep])

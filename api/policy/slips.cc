@@ -279,9 +279,7 @@ struct SlipFinder {
           parent.decides,
           is_list};
       if (is_list) {
-        // yaml-cpp gives a blank entry the line of whatever follows it.
         const int line_above = i > 0 ? entries[i - 1]->line : parent.line;
-        value.line = is_null ? std::min(value.line, line_above + 1) : value.line;
         value.first_line = entry.value->entries.empty() ? value.line : line_above;
         index += is_null ? 0 : 1;
         value.field.type =

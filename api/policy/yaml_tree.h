@@ -1,4 +1,4 @@
-// Parses YAML into a tree that keeps each scalar's text and line. A scalar gets its type later,
+// Turns YAML into a tree that keeps each scalar's text and line. A scalar gets its type later,
 // from the field that it fills, so `version: 2.10` stays that text. Thread-safe; never blocks.
 
 #pragma once
@@ -33,7 +33,7 @@ struct YamlEntry {
   YamlTree value;
 };
 
-// An alias shares the node of its anchor. Merge keys (`<<`) are already applied.
+// Aliases and merge keys (`<<`) are already applied.
 struct YamlNode {
   enum class Kind { kNull, kPlain, kQuoted, kList, kMap };
 
@@ -41,10 +41,8 @@ struct YamlNode {
   int line = 0;
   std::string text;
   std::vector<YamlEntry> entries;  // Those of a mapping are sorted by key.
-  YamlSize size;                   // With aliases expanded.
-  std::size_t height = 0;
-  bool has_unknown_tag = false;  // Such as `!include`, which has no effect.
-  bool is_folded = false;        // A plain scalar that goes on in the next line.
+  bool has_unknown_tag = false;    // Such as `!include`, which has no effect.
+  bool is_folded = false;          // A plain scalar that goes on in the next line.
 
   bool is_scalar() const { return kind == Kind::kPlain || kind == Kind::kQuoted; }
   const YamlEntry* Find(std::string_view key) const;
@@ -61,7 +59,7 @@ absl::StatusOr<std::vector<YamlTree>> ParseYaml(std::string_view file, std::stri
 void ForEachYamlLine(std::string_view text,
                      const std::function<void(int, std::string_view)>& visit);
 
-// Returns the tree of a value that was not read from YAML. It has no lines or sizes.
+// Returns the tree of a value that was not read from YAML. It has no lines.
 YamlTree TreeOfJson(const JsonValue& value);
 
 }  // namespace api::policy

@@ -6,6 +6,6 @@ spec_schema_lib = static_library('spec_schema',
   files('kind_definition.cc', 'spec_schema.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
-  dependencies: [pch_dep, common_dep, projections_dep, re2_dep, yaml_dep])
+  dependencies: [pch_dep, common_dep, projections_dep, re2_dep])
 spec_schema_dep = declare_dependency(link_with: spec_schema_lib,
   include_directories: root_inc, dependencies: [common_dep, projections_dep])

@@ -5,25 +5,19 @@
 #include <charconv>
 #include <cstdint>
 #include <cstdlib>
-#include <sstream>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include <absl/strings/str_format.h>
-#include <yaml-cpp/eventhandler.h>
-#include <yaml-cpp/yaml.h>
+#include <re2/re2.h>
 
-#include "api/common/text_file.h"
-#include "engine/base/guard.h"
+#include "api/common/yaml.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
-
-absl::Status At(const YAML::Node& node, std::string_view what) {
-  return absl::InvalidArgumentError(absl::StrFormat("line %d: %s", node.Mark().line + 1, what));
-}
 
 struct Word {
   std::string_view text;
@@ -70,11 +64,13 @@ constexpr auto kTypedKeywords = std::to_array<std::string_view>(
      "minProperties", "maxProperties"});
 
 // Reads a scalar that is meant as a boolean or a number, in any spelling of YAML 1.1 and 1.2.
-JsonValue TypedScalar(const YAML::Node& node) {
-  if (bool flag = false; YAML::convert<bool>::decode(node, flag)) {
-    return flag;
+JsonValue TypedScalar(const YamlValue& node) {
+  static const RE2 yes("[yY]|[yY]es|YES|[oO]n|ON");
+  static const RE2 no("[nN]|[nN]o|NO|[oO]ff|OFF");
+  if (const bool is_yes = RE2::FullMatch(node.text, yes); is_yes || RE2::FullMatch(node.text, no)) {
+    return is_yes;
   }
-  std::string text = node.Scalar();
+  std::string text = node.text;
   std::erase(text, '_');
   for (const auto& [prefix, base] : {std::pair("0x", 16), std::pair("0o", 8), std::pair("0b", 2)}) {
     if (text.starts_with(prefix)) {
@@ -87,131 +83,53 @@ JsonValue TypedScalar(const YAML::Node& node) {
     }
   }
   const JsonValue number = PlainScalar(text);
-  return number.is_number() ? number : PlainScalar(node.Scalar());
+  return number.is_number() ? number : PlainScalar(node.text);
 }
 
 // `key` is that of the mapping entry whose value `node` is, if it is one.
-JsonValue ScalarValue(const YAML::Node& node, std::string_view key) {
-  const std::string& tag = node.Tag();
-  // Quoted scalars and blocks have the tag `!`.
-  const bool is_plain = tag == "?" || tag.empty();
-  if (tag.ends_with(":bool") || tag.ends_with(":int") || tag.ends_with(":float") ||
+JsonValue ScalarValue(const YamlValue& node, std::string_view key) {
+  const bool is_plain = node.tag == YamlValue::Tag::kNone;
+  if (node.tag == YamlValue::Tag::kTyped ||
       (is_plain && std::ranges::find(kTypedKeywords, key) != kTypedKeywords.end())) {
     return TypedScalar(node);
   }
-  return is_plain ? PlainScalar(node.Scalar()) : JsonValue(boost::json::string(node.Scalar()));
+  return is_plain ? PlainScalar(node.text) : JsonValue(boost::json::string(node.text));
 }
 
-// Stops the parser at the first value of a second document.
-class OneDocumentOnly final : public YAML::EventHandler {
- public:
-  void OnDocumentStart(const YAML::Mark& /*mark*/) override { ++documents_; }
-  void OnDocumentEnd() override {}
-  void OnNull(const YAML::Mark& mark, YAML::anchor_t /*anchor*/) override { Check(mark); }
-  void OnAlias(const YAML::Mark& mark, YAML::anchor_t /*anchor*/) override { Check(mark); }
-  void OnScalar(const YAML::Mark& mark, const std::string& /*tag*/, YAML::anchor_t /*anchor*/,
-                const std::string& /*value*/) override {
-    Check(mark);
-  }
-  void OnSequenceStart(const YAML::Mark& mark, const std::string& /*tag*/,
-                       YAML::anchor_t /*anchor*/, YAML::EmitterStyle::value /*style*/) override {
-    Check(mark);
-  }
-  void OnSequenceEnd() override {}
-  void OnMapStart(const YAML::Mark& mark, const std::string& /*tag*/, YAML::anchor_t /*anchor*/,
-                  YAML::EmitterStyle::value /*style*/) override {
-    Check(mark);
-  }
-  void OnMapEnd() override {}
-
- private:
-  void Check(const YAML::Mark& mark) const {
-    if (documents_ > 1) {
-      throw YAML::ParserException(mark, "there is more than one document, or a stray comma");
-    }
-  }
-
-  int documents_ = 0;
-};
-
-class Converter {
- public:
-  absl::StatusOr<JsonValue> Convert(const YAML::Node& node, std::size_t depth,
-                                    std::string_view key = {}) {
-    if (!GUARD("yaml.values", ++values_ <= kMaxYamlValues)) {
-      return At(node, absl::StrFormat("more than %d values", kMaxYamlValues));
-    }
-    text_bytes_ += key.size() + node.Scalar().size() + node.Tag().size();
-    if (!GUARD("yaml.text-bytes", text_bytes_ <= kMaxYamlTextBytes)) {
-      return At(node, absl::StrFormat("more than %d MiB of text", kMaxYamlTextBytes >> 20));
-    }
-    if (!GUARD("yaml.depth", depth <= kMaxJsonDepth)) {
-      return At(node, absl::StrFormat("nested deeper than %d levels", kMaxJsonDepth));
-    }
-    switch (node.Type()) {
-      case YAML::NodeType::Map:
-        return Map(node, depth);
-      case YAML::NodeType::Sequence:
-        return Sequence(node, depth);
-      case YAML::NodeType::Scalar:
-        return ScalarValue(node, key);
-      case YAML::NodeType::Null:
-      case YAML::NodeType::Undefined:
-        break;
-    }
-    return JsonValue(nullptr);
-  }
-
- private:
-  absl::StatusOr<JsonValue> Map(const YAML::Node& node, std::size_t depth) {
-    JsonObject object;
-    for (const auto& member : node) {
-      if (!member.first.IsScalar()) {
-        return At(member.first, "expected a key");
-      }
-      const std::string& key = member.first.Scalar();
-      if (key == "<<") {
-        return At(member.first, "merge keys are not read: write the members out");
-      }
-      ASSIGN_OR_RETURN(JsonValue value, Convert(member.second, depth + 1, key));
-      if (!object.emplace(key, std::move(value)).second) {
-        return At(member.first, absl::StrFormat("%s appears twice", key));
-      }
-    }
-    return JsonValue(std::move(object));
-  }
-
-  absl::StatusOr<JsonValue> Sequence(const YAML::Node& node, std::size_t depth) {
+absl::StatusOr<JsonValue> ConvertYaml(const YamlValue& node, std::string_view key = {}) {
+  if (node.is_list()) {
     JsonArray array;
-    for (const YAML::Node& element : node) {
-      ASSIGN_OR_RETURN(JsonValue value, Convert(element, depth + 1));
+    for (const YamlValue& element : node.children()) {
+      ASSIGN_OR_RETURN(JsonValue value, ConvertYaml(element));
       array.push_back(std::move(value));
     }
     return JsonValue(std::move(array));
   }
-
-  std::size_t values_ = 0;
-  std::size_t text_bytes_ = 0;
-};
+  if (!node.is_map()) {
+    return node.tag == YamlValue::Tag::kNull ? JsonValue(nullptr) : ScalarValue(node, key);
+  }
+  JsonObject object;
+  for (std::size_t i = 0; i < node.children().size(); i += 2) {
+    const YamlValue& name = node.children()[i];
+    if (name.text == "<<") {
+      return AtLine(name, "merge keys are not read: write the members out");
+    }
+    ASSIGN_OR_RETURN(JsonValue value, ConvertYaml(node.children()[i + 1], name.text));
+    if (!object.emplace(name.text, std::move(value)).second) {
+      return AtLine(name, absl::StrFormat("%s appears twice", name.text));
+    }
+  }
+  return JsonValue(std::move(object));
+}
 
 }  // namespace
 
-YAML::Node LoadOneYamlDocument(const std::string& text) {
-  std::istringstream stream(text);
-  YAML::Parser parser(stream);
-  OneDocumentOnly handler;
-  while (parser.HandleNextDocument(handler)) {
-  }
-  return YAML::Load(text);
-}
-
 absl::StatusOr<JsonValue> JsonOfYaml(const std::string& text) {
-  try {
-    return Converter().Convert(LoadOneYamlDocument(text), 1);
-  } catch (const YAML::Exception& error) {
-    return absl::InvalidArgumentError(
-        absl::StrFormat("line %d: %s%s", error.mark.line + 1, error.msg, TabHint(text)));
+  const absl::StatusOr<YamlValue> document = ReadYamlDocument(text);
+  if (!document.ok()) {
+    return absl::InvalidArgumentError(engine::MessageOf(document.status()) + YamlHint(text));
   }
+  return ConvertYaml(*document);
 }
 
 }  // namespace api

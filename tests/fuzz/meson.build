@@ -48,7 +48,7 @@ fuzzed_parts = {
   },
 }
 fuzzer_needs = [curl_dep, engine_sqlite_dep, icu_dep, policy_dep, pq_dep, re2_dep, spec_schema_dep,
-                third_party_dep, yaml_dep, zlib_dep]
+                third_party_dep, zlib_dep]
 fuzzed_libs = [migrations_lib]
 foreach part, folders : fuzzed_parts
   sources = []

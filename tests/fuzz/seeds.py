@@ -158,7 +158,7 @@ def yaml_edit() -> Seeds:
 
 def openapi() -> Seeds:
     head = b"openapi: 3.0.3\ninfo: {title: T, version: '1'}\npaths: {}\n"
-    for text in literals("api/spec_schema/yaml_test.cc", "api/spec_schema/openapi*_test.cc"):
+    for text in literals("api/spec_schema/yaml*_test.cc", "api/spec_schema/openapi*_test.cc"):
         yield from (text, head + text, head + b"components:\n schemas:\n  S:\n   " + text)
 
 

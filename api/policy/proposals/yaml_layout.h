@@ -25,6 +25,6 @@ struct Span {
 };
 
 // Returns the documents that are not null. REQUIRES: policy::ParseYaml accepts `text`.
-std::vector<Span> LayoutOf(std::string text);
+std::vector<Span> LayoutOf(std::string_view text);
 
 }  // namespace api::proposals

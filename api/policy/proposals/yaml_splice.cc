@@ -1,8 +1,8 @@
 #include "api/policy/proposals/yaml_splice.h"
 
 #include <re2/re2.h>
-#include <yaml-cpp/emitter.h>
 
+#include "api/common/yaml.h"
 #include "engine/base/guard.h"
 
 namespace api::proposals {
@@ -23,9 +23,7 @@ std::string TextScalar(std::string text, const std::string& old = "") {
   if (!old.starts_with('"') && GUARD("proposals.text", is_plain)) {
     return text;
   }
-  YAML::Emitter emitter;
-  emitter << YAML::EscapeNonAscii << YAML::DoubleQuoted << text;
-  return emitter.c_str();
+  return QuotedYaml(text);
 }
 
 std::string FlowText(const JsonValue& value) {

@@ -314,7 +314,7 @@ TEST(ConfigFileTest, EveryMistakeIsFoundWithItsLine) {
       {"server: 5\n", "line 1: expected a mapping"},
       {"server:\n  port: [1]\n", "line 2: expected a single value"},
       {"server: {port: 1\n", "line"},
-      {"{server: {port: 1}},\n", "line 1: there is more than one document, or a stray comma"},
+      {"{server: {port: 1}},\n", "line 1: invalid YAML: a stray comma"},
       {"entities: {}\n", "entities must be a list"},
       {"entities:\n- knid: A\n", "line 2: unknown key entities[].knid"},
       {"entities:\n- on_parent_delete: maybe\n", "restrict or cascade"},

@@ -39,10 +39,10 @@ TEST_F(PolicyLoadTest, M01ErrorsNameTheFileAndTheLine) {
         {"labels: &a {b: *a}", "4: an alias refers to a value that contains it"},
         {"labels:\n  a: b\n  c:d", "6: invalid YAML: the key needs a colon"},
         {"%order: 1", "4: invalid YAML: unknown directive"},
-        {"order:\u00A01\nprofile: a", "5: invalid YAML: the line does not fit"},
+        {"order:\u00A01\nprofile: a", "4: invalid YAML: the key needs a colon"},
         {"<<: text", "4: `<<` needs a mapping"},
         {"[a]: b", "4: a key must be text"},
-        {"---\n, a", "5: this text is outside the document"},
+        {"---\n, a", "5: invalid YAML: remove the stray `,`"},
         {"---\n- a", "5: a document must be a mapping"},
         {"---\nkind: Budget", "5: unknown kind \"Budget\""},
         {"---\n{kind: Ring, name: a}", "5: apiVersion is required"},
@@ -155,10 +155,8 @@ TEST_F(PolicyLoadTest, AliasesCannotMakeAPolicyHuge) {
 }
 
 TEST_F(PolicyLoadTest, DeepLargeAndSpecialFilesAreRefused) {
-  Write("a.yaml", Repeated("[", 5000));
+  Write("a.yaml", Repeated("[", 500'000));
   EXPECT_THAT(LoadError(), HasSubstr("deeper than 48"));
-  Write("a.yaml", Repeated("[", 500'001));
-  EXPECT_THAT(LoadError(), HasSubstr("more than 500000 brackets"));
   std::filesystem::resize_file(Path("a.yaml"), kMaxFileBytes + 1);
   EXPECT_THAT(LoadError(), HasSubstr("a.yaml: a file may have 8 MiB"));
   Link("a.yaml", "pipe");

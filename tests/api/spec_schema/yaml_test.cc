@@ -30,7 +30,7 @@ TEST(YamlTest, WhatIsNoDocumentIsRefused) {
   EXPECT_EQ(Read("a: 1\nb: 2\na: 3\n"), "line 3: a appears twice");
   EXPECT_THAT(Read("a: [1\n"), HasSubstr("line "));
   EXPECT_THAT(Read("a: 1\n---\nb: 2\n"), HasSubstr("more than one document"));
-  EXPECT_THAT(Read("? [1]\n: 2\n"), HasSubstr("expected a key"));
+  EXPECT_THAT(Read("? [1]\n: 2\n"), HasSubstr("a key must be text"));
   EXPECT_THAT(Read("a: &x {b: 1}\nc:\n  <<: *x\n"), HasSubstr("merge keys"));
 }
 
@@ -44,7 +44,7 @@ TEST(YamlTest, AliasesCannotMakeItHuge) {
     }
     bomb += "a" + std::to_string(i) + ": &a" + std::to_string(i) + " [" + list + "]\n";
   }
-  EXPECT_THAT(Read(bomb), HasSubstr("more than 200000 values"));
+  EXPECT_THAT(Read(bomb), HasSubstr("line 6: the document exceeds 400000 values"));
 }
 
 TEST(YamlTest, AliasesOfALongTextCannotMakeItHuge) {
@@ -54,13 +54,13 @@ TEST(YamlTest, AliasesOfALongTextCannotMakeItHuge) {
     for (int i = 0; i < 600; ++i) {
       bomb += "- *a\n";
     }
-    EXPECT_THAT(Read(bomb).substr(0, 100), HasSubstr("more than 32 MiB of text"));
+    EXPECT_THAT(Read(bomb).substr(0, 100), HasSubstr("32 MiB with aliases"));
   }
 }
 
 TEST(YamlTest, AStrayCommaIsRefused) {
-  EXPECT_THAT(Read(","), HasSubstr("line 1: there is more than one document, or a stray comma"));
-  EXPECT_THAT(Read("# c\n{a: 1},\n"), HasSubstr("line 2: there is more"));
+  EXPECT_THAT(Read(","), HasSubstr("line 1: invalid YAML: remove the stray `,`"));
+  EXPECT_THAT(Read("# c\n{a: 1},\n"), HasSubstr("line 2: invalid YAML: a stray comma"));
 }
 
 TEST(YamlTest, NestingHasAnEnd) {
@@ -68,7 +68,7 @@ TEST(YamlTest, NestingHasAnEnd) {
     return std::string(levels, '[') + std::string(levels, ']');
   };
   EXPECT_EQ(Read(nested(kMaxJsonDepth)), nested(kMaxJsonDepth));
-  EXPECT_THAT(Read(nested(kMaxJsonDepth + 1)), HasSubstr("nested deeper"));
+  ASSERT_THAT(Read(nested(kMaxJsonDepth + 1)), HasSubstr("nest deeper"));
   EXPECT_THAT(Read(nested(100'000)), HasSubstr("line "));
 }
 
