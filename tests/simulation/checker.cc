@@ -91,6 +91,7 @@ void Checker::AddNode(const Node& node) {
     story_->Fail(fault);
   }
   AddReportTimes(node);
+  AddDisks(node);
   CheckCompaction(node);
 }
 
@@ -102,6 +103,29 @@ void Checker::AddReportTimes(const Node& node) {
       story_->Fail("a renewal names no live record");
     }
   }
+}
+
+void Checker::AddDisks(const Node& node) {
+  Disks& disks = disks_.emplace_back(node.parent == nullptr ? Disks() : DisksAt(*node.parent));
+  for (const engine::Record& row : node.appended) {
+    disks.Take(row, node.number, *story_);
+  }
+}
+
+Checker::Window Checker::OpenWindow() const {
+  return {&database_.head(), disks_.size(), database_.current().life.epoch};
+}
+
+bool Checker::WasAlwaysAllowed(const Window& window, const std::string& id, int size) const {
+  std::vector<const Node*> states = {window.head, &database_.head()};
+  for (std::size_t i = window.nodes; i < disks_.size(); ++i) {
+    states.insert(states.end(), {&database_.nodes()[i], database_.nodes()[i].parent});
+  }
+  // An incarnation between two others may have left no node.
+  return database_.current().life.epoch <= window.epoch + 1 &&
+         std::ranges::all_of(states, [&](const Node* node) {
+           return node != nullptr && DisksAt(*node).Allows(id, size);
+         });
 }
 
 std::vector<const Fact*> Checker::Decisions(const Subject& subject) const {

@@ -6,6 +6,7 @@
 
 #include "engine/view.h"
 #include "tests/simulation/database.h"
+#include "tests/simulation/disks.h"
 #include "tests/simulation/facts.h"
 #include "tests/simulation/report_times.h"
 #include "tests/simulation/story.h"
@@ -18,9 +19,20 @@ inline constexpr std::chrono::days kAuditRetention(30);
 // A violation ends the process. No call gives another thread a turn.
 class Checker {
  public:
+  // It marks the beginning of a request.
+  struct Window {
+    const Node* head;
+    std::size_t nodes;
+    std::uint64_t epoch;
+  };
+
   Checker(Database& database, Story*& story);
 
   const Facts& FactsAt(const Node& node) const { return facts_.at(node.number); }
+  const Disks& DisksAt(const Node& node) const { return disks_.at(node.number); }
+  Window OpenWindow() const;
+  // Returns whether each state that the database has had since then allows this write of a disk.
+  bool WasAlwaysAllowed(const Window& window, const std::string& id, int size) const;
   // Returns the first node with the state of a main lane's view.
   const Node& NodeOf(const engine::View& view, const std::string& replica) const;
   // A replica that had served `seen` serves `now`.
@@ -37,6 +49,7 @@ class Checker {
   bool HasAuthor(const Node& node, const Fact& fact) const;
   bool IsLeaversDevice(const Fact& device, const Facts& facts) const;
   void AddReportTimes(const Node& node);
+  void AddDisks(const Node& node);
   void CheckCompaction(const Node& node) const;
   void NoteDecision(const Node& node, Author author, Fact& fact);
   // Returns the facts that requests have made about a subject, in any history, the oldest first.
@@ -49,6 +62,7 @@ class Checker {
   std::deque<Fact> versions_;
   std::deque<Facts> facts_;               // By the node's number.
   std::deque<ReportTimes> report_times_;  // Likewise.
+  std::deque<Disks> disks_;               // Likewise.
   std::map<std::uint64_t, const Node*> by_digest_;
   // After a jump of the clock, rows have a time in the future.
   std::map<const engine::Record*, engine::Timestamp> written_at_;

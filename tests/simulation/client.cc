@@ -31,13 +31,14 @@ std::string CookieOf(const std::string& user, const Facts& facts) {
 
 }  // namespace
 
-Client::Client(const Database& database, const Checker& checker, Story& story)
-    : database_(database), checker_(checker), story_(story) {
-  constexpr std::array kTopics = {&Client::ChangeKill,    &Client::ChangeFreeze,
-                                  &Client::ChangeUser,    &Client::ChangeGroup,
-                                  &Client::ChangeDevice,  &Client::ChangeDevice,
-                                  &Client::ChangeDevice,  &Client::ChangeServiceToken,
-                                  &Client::ChangeCluster, &Client::ChangeCluster};
+Client::Client(const Database& database, const Checker& checker, std::deque<Replica>& replicas,
+               Story& story)
+    : database_(database), checker_(checker), replicas_(replicas), story_(story) {
+  constexpr std::array kTopics = {
+      &Client::ChangeKill,    &Client::ChangeFreeze,       &Client::ChangeUser,
+      &Client::ChangeGroup,   &Client::ChangeDevice,       &Client::ChangeDevice,
+      &Client::ChangeDevice,  &Client::ChangeServiceToken, &Client::ChangeCluster,
+      &Client::ChangeCluster, &Client::ChangeKindUnderLoad};
   topics_.resize(1 + Below(4));
   for (auto& topic : topics_) {
     topic = kTopics.at(Below(kTopics.size()));

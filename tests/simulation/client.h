@@ -9,7 +9,8 @@ namespace simulation {
 class Client {
  public:
   // It chooses a few topics, so that a run's requests meet on the same subjects.
-  Client(const Database& database, const Checker& checker, Story& story);
+  Client(const Database& database, const Checker& checker, std::deque<Replica>& replicas,
+         Story& story);
 
   void ChangeSomething(Replica& replica);
   // Makes the request that a script names. Returns false if there is none such.
@@ -39,9 +40,13 @@ class Client {
   void ChangeDevice(Replica& replica);
   void ChangeServiceToken(Replica& replica);
   void ChangeCluster(Replica& replica);
+  // Changes or deletes the kind Disk, while each replica gets a write of a disk.
+  void ChangeKindUnderLoad(Replica& replica);
+  void WriteDisk(Replica& replica);
 
   const Database& database_;
   const Checker& checker_;
+  std::deque<Replica>& replicas_;
   Story& story_;
   std::vector<void (Client::*)(Replica&)> topics_;
   int names_ = 0;

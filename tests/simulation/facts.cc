@@ -101,7 +101,8 @@ struct RowReader {
           TextOf(kill->name()), TextOf(kill->reason()));
     } else if (const auto* document = record.As<schemas::Document>()) {
       ReadDocument(*document);
-    } else if (const auto* cluster = record.As<schemas::Resource>()) {
+    } else if (const auto* cluster = record.As<schemas::Resource>();
+               cluster != nullptr && TextOf(cluster->kind()) == "Cluster") {
       Add(Kind::kCluster, row.key, DeniedIf(cluster->deletion() != nullptr),
           TextOf(cluster->name()), projections::StateOf(*cluster).spec, cluster->generation());
     } else if (const auto* listed = record.As<schemas::LostWrite>()) {

@@ -79,6 +79,14 @@ TEST(SimulationTest, FindsARenewalThatLacksEarlierTimes) {
   ExpectFound("renewal.whole-times", "a report or a condition has a wrong time");
 }
 
+TEST(SimulationTest, FindsAWriteByAnOlderVersionOfItsKind) {
+  ExpectFound("kinds.current", "a spec has committed against its schema");
+}
+
+TEST(SimulationTest, FindsARefusalByAnOlderVersionOfAKind) {
+  ExpectFound("kinds.confirmed-refusal", "an allowed spec is refused");
+}
+
 TEST(ScriptedDisasterTest, RepeatsAFreezeWhileTheRowsTimeStandsStill) {
   ExpectClean(
       {"--script", "ahead user month backup freeze freeze backup restore-1 freeze restore-2"});

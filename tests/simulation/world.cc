@@ -19,7 +19,7 @@ World::World(const std::string& folder) : database_(schemas::Streams(), clock_) 
   Replica& stranger = replicas_.emplace_back("stranger", folder, database_, checker_, prologue_);
   stranger.Start();
   for (int i = 0; i < 8; ++i) {
-    client_.emplace(database_, checker_, prologue_);
+    client_.emplace(database_, checker_, replicas_, prologue_);
     ENGINE_CHECK(Settle(seconds(10)));
     Work(2);
   }
@@ -32,7 +32,7 @@ void World::Run(std::uint64_t seed, const std::string& script, Story& story) {
   SetSeed(seed);
   story_ = &story;
   const Duration began = Elapsed();
-  client_.emplace(database_, checker_, story);
+  client_.emplace(database_, checker_, replicas_, story);
   ChooseDisasters();
   applies_early_ = OneIn(2);
   if (OneIn(5)) {
