@@ -351,7 +351,8 @@ class HistoryComparer {
         continue;
       }
       const Position previous = difference.rows.front().previous;
-      if ((stream == schemas::kDirectoryStream || stream == schemas::kResourcesStream) &&
+      if ((stream == schemas::kDirectoryStream || stream == schemas::kResourcesStream ||
+           GUARD_AGAINST("recovery.kind-at-fork", stream == schemas::kKindsStream)) &&
           previous != Position::kBeforeFirst && previous <= differences.common) {
         ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream, Raw(previous)));
         if (row && row->position == previous) {

@@ -32,7 +32,10 @@ absl::Status ValidateLostSpec(const schemas::Resource& lost, const engine::View&
     return absl::OkStatus();
   }
   const auto errors = schema->Check(ParseJson(spec).value.value_or(nullptr), rules.assumed_spec);
-  return errors.empty() ? absl::OkStatus() : absl::FailedPreconditionError(errors.front().message);
+  return errors.empty()
+             ? absl::OkStatus()
+             : absl::FailedPreconditionError("the schema of " + lost.kind()->str() +
+                                             " refuses the lost spec: " + errors.front().message);
 }
 
 }  // namespace

@@ -88,6 +88,25 @@ Response ShowRecovery(const Call& call, const LatestView& view) {
   return response;
 }
 
+// Denials come first, and then new kinds and deletions of resources, which make room for the rest.
+// No deletion overtakes a change of a kind, which may have added an adapter that must finalize it.
+void SortForApplying(const projections::Registry& of_file, std::vector<LostWrite>& writes) {
+  const auto is_new_kind = [&of_file](const LostWrite& write) {
+    return write.action == "kind.create" && of_file.FindKind(write.target) == nullptr;
+  };
+  engine::Timestamp kind_changed{INT64_MAX};
+  for (const LostWrite& write : writes) {
+    if (write.action.starts_with("kind.") && write.action != "kind.delete" && !is_new_kind(write)) {
+      kind_changed = std::min(kind_changed, write.Latest());
+    }
+  }
+  std::ranges::stable_sort(writes, {}, [&](const LostWrite& write) {
+    const bool is_early_deletion = write.action == "resource.delete" &&
+                                   GUARD("recovery.kind-order", write.Latest() < kind_changed);
+    return std::tuple(!write.is_denial, !is_new_kind(write), !is_early_deletion, write.Latest());
+  });
+}
+
 // One request to apply or to dismiss lost writes.
 class Settlement {
  public:
@@ -101,10 +120,7 @@ class Settlement {
                   [this](const LostWrite& one) { return is_all_ && one.payload.size() == 0; });
     const std::size_t uncertain =
         std::erase_if(chosen_, std::bind_front(&Settlement::LeavesOut, this));
-    // Denials come first. An owner is older than its children, so deletions go the other way.
-    std::ranges::stable_sort(chosen_, {}, [](const LostWrite& write) {
-      return std::tuple(!write.is_denial, write.action != "resource.delete", write.Latest());
-    });
+    SortForApplying(rules.catalog.of_file().registry, chosen_);
     const auto stop = engine::Deadline::After(
         std::min<engine::Duration>(std::chrono::seconds(10), deadline().Remaining() / 2));
     JsonArray applied;
