@@ -304,6 +304,7 @@ absl::StatusOr<Report> RenderHalosFiles(const Source& store, const LineSink& wri
   renderer.Budgets();
   const std::pair<engine::StreamId, const char*> homeless[] = {
       {schemas::kResourcesStream, "resources, which --to-hyperfleet-url-file exports"},
+      {schemas::kKindsStream, "kinds of resources"},
       {schemas::kEnrollmentsStream, "enrollment tokens"},
       {schemas::kEffectsStream, "records of pull requests that people asked for"},
       {schemas::kAuditDebtsStream, "owed audit entries; let a server write them first"}};

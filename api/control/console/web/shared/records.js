@@ -30,6 +30,7 @@ export const PURPOSES = {
   directory: 'Provisioned users and groups',
   recovery: 'Lost history and lost writes',
   lineage: 'The store’s id, the branches of its history and finished upgrades',
+  kinds: 'Kinds of resources and their schemas',
 };
 
 /** @param {string} at */
