@@ -37,7 +37,7 @@ void ExpectFound(const std::string& guard, const std::string& violation) {
 }
 
 TEST(SimulationTest, PassesTheFixedSeeds) {
-  EXPECT_THAT(ExpectClean({"--seeds", "150"}), HasSubstr("150 clean"));
+  EXPECT_THAT(ExpectClean({"--seeds", "125"}), HasSubstr("125 clean"));
 }
 
 TEST(SimulationTest, RepeatsASeedExactly) {

@@ -82,7 +82,8 @@ TEST_F(UndoRollbackPlanTest, AResourceThatCameAndWentAgainIsNotRestoredFromTheOl
 TEST_F(UndoRollbackPlanTest, TheEndOfTheFinalizationDoesNotDefeatARestore) {
   CreateAndDelete("Cluster");
   api::RollbackPlan plan = Plan();
-  for (const std::string& adapter : registry_.FindKind("Cluster")->required_adapters) {
+  for (const std::string& adapter :
+       catalog_.of_file().registry.FindKind("Cluster")->required_adapters) {
     projections::ReportRequest report{{"id", "", ""}, {}, adapter, 2};
     for (const char* type : {"Available", "Applied", "Health", "Finalized"}) {
       report.conditions.push_back({type, schemas::ConditionStatus::kTrue, {}, {}, {}});
