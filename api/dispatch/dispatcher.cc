@@ -362,7 +362,10 @@ void Dispatcher::CatchUpAndPrepare(const JobPtr& job) {
   job->has_asked_store = true;
   store_.main().coalescer().Join([this, job](const absl::StatusOr<engine::ViewPtr>& view) {
     if (!view.ok()) {
-      const bool is_by_file = job->unconfirmed && job->call.kinds->version == 0;
+      // Only the store can say that a kind in the path or in the body does not exist.
+      const bool is_by_file = job->unconfirmed && job->call.kinds->version == 0 &&
+                              job->unconfirmed->status != 404 &&
+                              !job->route->pattern.ends_with("/resources");
       return is_by_file ? job->Refuse(*job->unconfirmed) : job->Fail(view.status());
     }
     if (job->unconfirmed && (*view)->cursors() != job->view->cursors()) {

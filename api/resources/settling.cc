@@ -26,6 +26,8 @@ using projections::StatusesImage;
 // On their way at once: a few transactions' worth, so that others need not wait behind them.
 constexpr std::size_t kAtOnce = 64;
 constexpr engine::Duration kTimeout = std::chrono::seconds(30);
+// This is the fingerprint of a kind in which the files differ.
+constexpr char kDiffers[] = "differs";
 
 // Commands that somebody waits for.
 class Group {
@@ -129,6 +131,11 @@ Settling::~Settling() {
 }
 
 void Settling::Tick() {
+  // A failover or a restore may have lost the recomputation, and its row with it.
+  if (const auto epoch = store_.heartbeat().counters().epoch;
+      std::exchange(epoch_, epoch) != epoch) {
+    std::erase_if(fingerprints_, [](const auto& one) { return one.second != kDiffers; });
+  }
   const engine::ViewPtr view = store_.main().Last();
   const auto peers = catalog_.peers();
   const KindsPtr kinds = catalog_.Load(*view).value_or(nullptr);
@@ -151,7 +158,6 @@ void Settling::Tick() {
 
 absl::Status Settling::Settle(const projections::EntityDescriptor& descriptor,
                               const KindsPtr& kinds, const engine::ViewPtr& view, bool differs) {
-  constexpr char kDiffers[] = "differs";
   ASSIGN_OR_RETURN(const auto* stored, engine::ImageIn<projections::StoredKinds>(*view));
   // The record counts, because a kind may have changed and changed back since the last look.
   const auto* record = stored->Find(descriptor.kind);

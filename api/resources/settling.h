@@ -50,6 +50,7 @@ class Settling {
   KindCatalog& catalog_;
   Reconciliations& reconciliations_;
   std::map<std::string, std::string> fingerprints_;  // That are settled. Of the thread only.
+  std::uint64_t epoch_ = 0;
   std::atomic<bool> stopping_ = false;
   std::atomic<bool> done_ = false;
   std::atomic<std::uint64_t> settled_ = 0;

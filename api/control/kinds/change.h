@@ -6,6 +6,7 @@
 #pragma once
 
 #include "api/dispatch/kind_catalog.h"
+#include "api/spec_schema/kind_definition.h"
 
 namespace api {
 

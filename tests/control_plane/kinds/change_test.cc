@@ -4,6 +4,7 @@
 
 #include "api/dispatch/commit.h"
 #include "api/resources/resource_mutation.h"
+#include "api/spec_schema/kind_definition.h"
 #include "tests/api/dispatch/hooked_engine.h"
 #include "tests/control_plane/kinds/fixture.h"
 
