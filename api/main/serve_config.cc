@@ -198,6 +198,8 @@ absl::StatusOr<ServeConfig> ReadServeConfig(const Settings& settings) {
   RETURN_IF_ERROR(ReadIdentity(settings, config));
   RETURN_IF_ERROR(ReadRegistry(settings, config.server));
   RETURN_IF_ERROR(ReadSpecSchemas(settings, config.server));
+  std::ranges::copy(config.server.of<ResourcesCapability>().spec_schemas.warnings(),
+                    std::back_inserter(config.warnings));
   RETURN_IF_ERROR(ReadBackend(settings, config));
   RETURN_IF_ERROR(ReadTracing(settings, config.tracing, config.without_effect));
   RETURN_IF_ERROR(CheckFlagRules(settings, config));

@@ -53,7 +53,7 @@ class ResourceDocument {
     const engine::MutexLock lock(mutex_);
     if (std::exchange(kinds_, kinds) != kinds) {
       const Kinds& shown = is_served_ ? *kinds : catalog_.of_file();
-      const JsonObject document = OpenApiDocument(shown.registry, kVersion);
+      const JsonObject document = OpenApiDocument(shown.registry, kVersion, shown.schemas);
       json_ = JsonResponse(200, WithServerPath(boost::json::serialize(document), path_prefix_));
       page_ = TextResponse(200, OpenApiPage(document));
       page_.content_type = "text/html; charset=utf-8";

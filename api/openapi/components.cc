@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "api/dispatch/authorization.h"
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
 #include "api/dispatch/parameters.h"
@@ -112,6 +113,16 @@ JsonObject WithRecoveryParameters(JsonObject parameters) {
   return parameters;
 }
 
+JsonObject WithWatchParameters(JsonObject parameters) {
+  parameters["Streams"] =
+      Parameter("streams", "query", "`resources`, `statuses`, or both with a comma.", TextSchema());
+  parameters["WatchCursor"] = Parameter(
+      "cursor", "query", "Start after this `X-Halo-Cursor` or id of an event.", TextSchema());
+  parameters["LastEventId"] =
+      Parameter("Last-Event-ID", "header", "Resume after this event.", TextSchema());
+  return parameters;
+}
+
 }  // namespace
 
 JsonArray DocumentTags(const projections::Registry& registry) {
@@ -186,7 +197,10 @@ JsonObject ComponentParameters() {
                               "generates one if it is missing or invalid.",
                               std::move(id))},
   };
-  return WithRecoveryParameters(std::move(parameters));
+  parameters["Tenant"] = Parameter(
+      kTenantHeader, "header",
+      "The tenant to act for, such as `team=pay`, with commas between dimensions.", TextSchema());
+  return WithWatchParameters(WithRecoveryParameters(std::move(parameters)));
 }
 
 JsonObject ComponentHeaders() {

@@ -213,6 +213,7 @@ JsonArray Parameters(const projections::Registry& registry, const ResourceOperat
     parameters.push_back(Ref("parameters", name));
   }
   parameters.push_back(Ref("parameters", "RequestId"));
+  parameters.push_back(Ref("parameters", "Tenant"));
   return parameters;
 }
 
@@ -279,6 +280,34 @@ void AddServicePaths(UniqueNames& ids, JsonObject& paths) {
   add(kOpenApiPagePath, "getOpenApiPage", "Show this document as a page", std::move(page));
 }
 
+JsonObject WatchOperation(UniqueNames& ids) {
+  JsonArray parameters;
+  for (const char* name :
+       {"Streams", "Kind", "Search", "WatchCursor", "LastEventId", "RequestId", "Tenant"}) {
+    parameters.push_back(Ref("parameters", name));
+  }
+  const auto response = [](std::string_view description, std::string_view media,
+                           const JsonObject& schema) {
+    JsonObject made = Success(description, "", false);
+    made["content"] = JsonObject{{media, JsonObject{{"schema", schema}}}};
+    return made;
+  };
+  const JsonObject text{{"type", "string"}};
+  const JsonObject error{{"type", "object"},
+                         {"properties", JsonObject{{"error", text}}},
+                         {"additionalProperties", true}};
+  return {{"operationId", ids.Take("watchResources")},
+          {"summary", "Watch resources and their statuses"},
+          {"tags", JsonArray{"Resource"}},
+          {"parameters", std::move(parameters)},
+          {"responses",
+           JsonObject{{"200", response("An event for each record; its id is a cursor.",
+                                       "text/event-stream", text)},
+                      {"410", response("The history after the cursor is gone: list again.",
+                                       "application/json", error)},
+                      {"default", response("The watch was refused.", "application/json", error)}}}};
+}
+
 JsonObject Paths(const projections::Registry& registry, const SchemaNames& names) {
   JsonObject paths;
   UniqueNames ids;
@@ -291,13 +320,15 @@ JsonObject Paths(const projections::Registry& registry, const SchemaNames& names
     path.get_object()[LowerName(operation.method)] =
         OperationObject(registry, operation, names, ids);
   }
+  paths["/api/v1/watch"] = JsonObject{{"get", WatchOperation(ids)}};
   return paths;
 }
 
 }  // namespace
 
-JsonObject OpenApiDocument(const projections::Registry& registry, std::string_view version) {
-  const SchemaNames names(registry);
+JsonObject OpenApiDocument(const projections::Registry& registry, std::string_view version,
+                           const SpecSchemas& specs) {
+  const SchemaNames names(registry, specs);
   return {
       {"openapi", "3.0.3"},
       {"info",

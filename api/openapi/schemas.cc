@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "api/http/problem.h"
+#include "api/openapi/spec_types.h"
 #include "api/resources/bodies.h"
+#include "engine/base/guard.h"
 #include "projections/statuses/keys.h"
 
 namespace api {
@@ -21,6 +23,9 @@ constexpr std::array<std::string_view, 24> kShared = {
     "ResourceChange",      "ResourceCondition", "ResourceConditionPart", "ResourceHistory",
     "ResourcePart",        "ResourceSnapshot",  "ResourceStatus",        "ResourceStatusPart",
     "ValidationError",     "RemovedResources",  "RestoredResource",      "RevertRequest"};
+
+// `halo` downloads the document for each command.
+constexpr std::size_t kMaxSpecTypeBytes = std::size_t{1} << 20;
 
 constexpr std::string_view kNamePattern = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
 
@@ -76,9 +81,43 @@ JsonObject Labels() {
   return labels;
 }
 
-JsonObject SpecSchema(const KindSchemas& names) {
+JsonObject SpecProperty(const KindSchemas& names) {
   return names.spec.empty() ? AnyObject("The desired state. Its schema depends on the kind.")
                             : Ref("schemas", names.spec);
+}
+
+JsonObject StoredSpecProperty(const KindSchemas& names) {
+  if (names.schema == nullptr) {
+    return SpecProperty(names);
+  }
+  return {{"anyOf", JsonArray{SpecProperty(names), AnyObject("A spec that predates the schema.")}}};
+}
+
+// Gives the specs their types, while there is room for them.
+void AddSpecTypes(const projections::Registry& registry, const SchemaNames& names,
+                  JsonObject& schemas) {
+  UniqueNames taken;
+  for (const auto& schema : schemas) {
+    taken.Take(schema.key());
+  }
+  std::set<std::string> done;
+  std::size_t total = 0;
+  for (const projections::EntityDescriptor& kind : registry.entities()) {
+    const KindSchemas& of = names.Of(&kind);
+    if (of.schema == nullptr || !done.insert(of.spec).second) {
+      continue;
+    }
+    JsonValue components = SpecComponents(*of.schema, of.spec, taken);
+    const std::size_t bytes = CanonicalJson(components).size();
+    if (!GUARD("openapi.spec-bytes", total + bytes <= kMaxSpecTypeBytes)) {
+      schemas[of.spec] = AnyObject("The desired state. This document has no room for its schema.");
+      continue;
+    }
+    total += bytes;
+    for (auto& component : components.as_object()) {
+      schemas[component.key()] = std::move(component.value());
+    }
+  }
 }
 
 JsonObject KindSchema(const projections::EntityDescriptor* kind) {
@@ -111,7 +150,7 @@ JsonObject ResourceSchema(const projections::EntityDescriptor* kind, const KindS
        {"kind", KindSchema(kind)},
        {"name", Text("The name given at creation.")},
        {"href", Text("The path of this resource.")},
-       {"spec", SpecSchema(names)},
+       {"spec", StoredSpecProperty(names)},
        {"labels", Labels()},
        {"tenancy", TextMap("The tenant that owns it; empty if none does.")},
        {"generation", std::move(generation)},
@@ -268,7 +307,7 @@ JsonObject CreateSchema(const projections::EntityDescriptor* kind, const KindSch
       "The resource to create. Unknown members are ignored.",
       {{"kind", KindSchema(kind)},
        {"name", NameSchema(kind)},
-       {"spec", SpecSchema(names)},
+       {"spec", SpecProperty(names)},
        {"labels", Labels()},
        {"tenancy", TextMap("Its tenant; ignored if claims or a gateway name just one.")},
        {"references", RequestedReferences(kind)}},
@@ -278,7 +317,7 @@ JsonObject CreateSchema(const projections::EntityDescriptor* kind, const KindSch
 JsonObject PatchSchema(const projections::EntityDescriptor* kind, const KindSchemas& names) {
   JsonObject schema =
       ObjectOf("Each member replaces that part of the resource whole. Other members are refused.",
-               {{"spec", SpecSchema(names)},
+               {{"spec", SpecProperty(names)},
                 {"labels", Labels()},
                 {"references", RequestedReferences(kind)}},
                {});
@@ -460,7 +499,7 @@ std::string UniqueNames::Take(std::string_view wanted) {
   return name;
 }
 
-SchemaNames::SchemaNames(const projections::Registry& registry) {
+SchemaNames::SchemaNames(const projections::Registry& registry, const SpecSchemas& specs) {
   UniqueNames names;
   for (const std::string_view shared : kShared) {
     names.Take(shared);
@@ -478,13 +517,22 @@ SchemaNames::SchemaNames(const projections::Registry& registry) {
     add(&kind, kind.kind);
   }
   // Kinds may share the schema of their specs.
-  std::map<std::string, std::string> specs;
+  std::map<std::string, const KindSchemas*> first_user;
+  const auto same = [](const auto& a, const auto& b) {
+    return a == nullptr || b == nullptr
+               ? a == b
+               : a->has_rules() == b->has_rules() && a->source() == b->source();
+  };
   for (const projections::EntityDescriptor& kind : registry.entities()) {
-    const std::string& wanted = kind.spec_schema_name;
-    if (!wanted.empty() && !specs.contains(wanted)) {
-      specs[wanted] = names.Take(wanted);
+    KindSchemas& of = of_[&kind];
+    of.schema = specs.Find(kind.kind);
+    if (of.schema == nullptr && kind.spec_schema_name.empty()) {
+      continue;
     }
-    of_[&kind].spec = wanted.empty() ? "" : specs[wanted];
+    const std::string wanted =
+        kind.spec_schema_name.empty() ? kind.kind + "Spec" : kind.spec_schema_name.substr(0, 200);
+    const KindSchemas* first = first_user.emplace(wanted, &of).first->second;
+    of.spec = first != &of && same(first->schema, of.schema) ? first->spec : names.Take(wanted);
   }
 }
 
@@ -544,6 +592,7 @@ JsonObject ComponentSchemas(const projections::Registry& registry, const SchemaN
   for (const projections::EntityDescriptor& kind : registry.entities()) {
     add(&kind);
   }
+  AddSpecTypes(registry, names, schemas);
   return schemas;
 }
 

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "api/common/json.h"
+#include "api/spec_schema/spec_schemas.h"
 #include "projections/registry.h"
 
 namespace api {
@@ -34,11 +35,12 @@ struct KindSchemas {
   std::string create;
   std::string patch;
   std::string spec;  // Empty: any object.
+  std::shared_ptr<const SpecSchema> schema = nullptr;
 };
 
 class SchemaNames {
  public:
-  explicit SchemaNames(const projections::Registry& registry);
+  SchemaNames(const projections::Registry& registry, const SpecSchemas& specs);
 
   // Null: of resources of any kind.
   const KindSchemas& Of(const projections::EntityDescriptor* kind) const { return of_.at(kind); }

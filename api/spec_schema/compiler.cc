@@ -6,8 +6,10 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/strings/str_format.h>
 
+#include "api/spec_schema/ignored_keywords.h"
 #include "api/spec_schema/keywords.h"
 #include "api/spec_schema/read_only.h"
+#include "api/spec_schema/shape.h"
 #include "api/spec_schema/uri.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -16,10 +18,20 @@
 namespace api {
 namespace {
 
+constexpr std::size_t kMaxReadOnlySteps = 2'000'000;
+
+PatternSyntax SyntaxOf(const SchemaOptions& options) {
+  return !options.rules                              ? PatternSyntax::kEcma
+         : options.dialect == SchemaDialect::k202012 ? PatternSyntax::kEcmaWithPosix
+                                                     : PatternSyntax::kGo;
+}
+
 class Compiler {
  public:
   Compiler(const SchemaIndex& index, const SchemaOptions& options)
-      : index_(index), options_(options) {}
+      : index_(index), options_(options), patterns_(SyntaxOf(options), options.is_bounded) {}
+
+  const std::vector<SchemaPlace>& places() const { return places_; }
 
   absl::StatusOr<SchemaProgram> Run(const SchemaPlace& root) {
     SchemaProgram program;
@@ -40,7 +52,16 @@ class Compiler {
       program.nodes[id].is_shared = users_[id] > 1;
     }
     RETURN_IF_ERROR(CheckChains(program));
-    MakeReadOnlyOptional(program);
+    program.is_bounded = options_.is_bounded;
+    WorkBudget steps = options_.is_bounded ? WorkBudget(kMaxReadOnlySteps) : WorkBudget();
+    MakeReadOnlyOptional(program, steps);
+    if (steps.is_exceeded()) {
+      return Wrong(root, "the schema is too large with $ref and allOf expanded");
+    }
+    FindIgnoredKeywords(places_, options_, program);
+    if (options_.rules) {
+      RETURN_IF_ERROR(CompileShapes(places_, options_.dialect, program));
+    }
     return program;
   }
 
@@ -75,9 +96,20 @@ class Compiler {
       return ReadRef(*ref, place, node.in_place.emplace());
     }
     RETURN_IF_ERROR(ReadScalars(*schema, place, options_, node));
+    if (const JsonValue* pattern = schema->if_contains("pattern")) {
+      if (!pattern->is_string()) {
+        return Wrong(place, "pattern must be a string");
+      }
+      ASSIGN_OR_RETURN(node.scalar.pattern, ReadPattern(place, ViewOf(*pattern)));
+    }
     RETURN_IF_ERROR(ReadArray(*schema, place, node));
     RETURN_IF_ERROR(ReadObject(*schema, place, node));
     return ReadInPlace(*schema, place, node);
+  }
+
+  absl::StatusOr<Pattern> ReadPattern(const SchemaPlace& place, std::string_view text) {
+    auto pattern = patterns_.Compile(text);
+    return pattern.ok() ? pattern : Wrong(place, engine::MessageOf(pattern.status()));
   }
 
   absl::Status ReadRef(const JsonValue& ref, const SchemaPlace& place, InPlaceRules& rules) {
@@ -276,6 +308,7 @@ class Compiler {
 
   const SchemaIndex& index_;
   const SchemaOptions options_;
+  PatternCompiler patterns_;
   std::vector<SchemaPlace> places_;  // By node.
   std::vector<std::size_t> users_;   // By node.
   absl::flat_hash_map<const JsonValue*, NodeId> ids_;
@@ -284,8 +317,14 @@ class Compiler {
 }  // namespace
 
 absl::StatusOr<SchemaProgram> CompileSchema(const SchemaIndex& index, const SchemaPlace& root,
-                                            const SchemaOptions& options) {
-  return Compiler(index, options).Run(root);
+                                            const SchemaOptions& options,
+                                            std::vector<SchemaPlace>* places) {
+  Compiler compiler(index, options);
+  auto program = compiler.Run(root);
+  if (places != nullptr) {
+    *places = compiler.places();
+  }
+  return program;
 }
 
 }  // namespace api

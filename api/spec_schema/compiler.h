@@ -29,10 +29,16 @@ struct SchemaOptions {
   SchemaDialect dialect = SchemaDialect::k202012;
   // Whether `format` is demanded where it is one of formats.h.
   bool formats = false;
+  // Whether defaults and Kubernetes' extensions, formats and patterns apply.
+  bool rules = false;
+  // Whether patterns and checks have total limits. A file without rules has none.
+  bool is_bounded = false;
 };
 
 // Fails with kInvalidArgument: where in the document, and what is wrong there.
+// `places` receives the place of each node.
 absl::StatusOr<SchemaProgram> CompileSchema(const SchemaIndex& index, const SchemaPlace& root,
-                                            const SchemaOptions& options);
+                                            const SchemaOptions& options,
+                                            std::vector<SchemaPlace>* places = nullptr);
 
 }  // namespace api

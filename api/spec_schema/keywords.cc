@@ -125,35 +125,14 @@ absl::Status ReadTexts(const JsonObject& schema, const SchemaPlace& place,
                        const SchemaOptions& options, ScalarRules& rules) {
   RETURN_IF_ERROR(ReadCount(schema, place, "minLength", rules.min_length));
   RETURN_IF_ERROR(ReadCount(schema, place, "maxLength", rules.max_length));
-  if (const JsonValue* pattern = schema.if_contains("pattern")) {
-    if (!pattern->is_string()) {
-      return Wrong(place, "pattern must be a string");
-    }
-    ASSIGN_OR_RETURN(rules.pattern, ReadPattern(place, ViewOf(*pattern)));
-  }
   if (const JsonValue* format = schema.if_contains("format"); format != nullptr) {
     if (!format->is_string()) {
       return Wrong(place, "format must be a string");
     }
     rules.format = options.formats ? FormatOf(ViewOf(*format)) : Format::kAny;
+    rules.kubernetes_format = options.rules ? FindKubernetesFormat(ViewOf(*format)) : nullptr;
   }
   return absl::OkStatus();
-}
-
-// A list of different texts.
-absl::StatusOr<std::vector<std::string>> TextsOf(const JsonValue& list, const SchemaPlace& place,
-                                                 std::string_view key) {
-  std::vector<std::string> texts;
-  if (!list.is_array()) {
-    return Wrong(place, absl::StrFormat("%s must be a list of names", key));
-  }
-  for (const JsonValue& text : list.get_array()) {
-    if (!text.is_string()) {
-      return Wrong(place, absl::StrFormat("%s must be a list of names", key));
-    }
-    texts.emplace_back(ViewOf(text));
-  }
-  return texts;
 }
 
 absl::Status ReadDependentRequired(const JsonObject& schema, const SchemaPlace& place,
@@ -195,18 +174,34 @@ absl::StatusOr<const JsonObject*> ObjectMember(const JsonObject& schema, const S
   return &value->get_object();
 }
 
-absl::StatusOr<Pattern> ReadPattern(const SchemaPlace& place, std::string_view text) {
-  auto pattern = Pattern::Compile(text);
-  if (!pattern.ok()) {
-    const auto why = pattern.status().message();
-    return Wrong(place, std::string_view(why.data(), why.size()));
+absl::StatusOr<std::vector<std::string>> TextsOf(const JsonValue& list, const SchemaPlace& place,
+                                                 std::string_view key) {
+  std::vector<std::string> texts;
+  if (!list.is_array()) {
+    return Wrong(place, absl::StrFormat("%s must be a list of names", key));
   }
-  return pattern;
+  for (const JsonValue& text : list.get_array()) {
+    if (!text.is_string()) {
+      return Wrong(place, absl::StrFormat("%s must be a list of names", key));
+    }
+    texts.emplace_back(ViewOf(text));
+  }
+  return texts;
 }
 
 absl::Status ReadScalars(const JsonObject& schema, const SchemaPlace& place,
                          const SchemaOptions& options, SchemaNode& node) {
   RETURN_IF_ERROR(ReadTypes(schema, place, node));
+  if (options.rules) {
+    bool is_either = false;
+    RETURN_IF_ERROR(ReadFlag(schema, place, "x-kubernetes-int-or-string", is_either));
+    node.types = is_either ? kIntegerType | kStringType : node.types;
+  }
+  node.expects_unknown = schema.contains("x-kubernetes-preserve-unknown-fields") ||
+                         schema.contains("x-kubernetes-embedded-resource");
+  for (const char* key : {"const", "dependentRequired", "enum", "required"}) {
+    node.steps += schema.contains(key) ? WeightOf(schema.at(key)) : 0;
+  }
   if (options.dialect == SchemaDialect::kOpenApi30) {
     RETURN_IF_ERROR(ReadFlag(schema, place, "nullable", node.nullable));
     const JsonValue* read_only = schema.if_contains("readOnly");
@@ -246,6 +241,15 @@ absl::StatusOr<bool> ReadObjectCounts(const JsonObject& schema, const SchemaPlac
   RETURN_IF_ERROR(ReadCount(schema, place, "maxProperties", rules.max_properties));
   if (const JsonValue* required = schema.if_contains("required")) {
     ASSIGN_OR_RETURN(rules.required, TextsOf(*required, place, "required"));
+  }
+  if (options.rules) {
+    bool is_resource = false;
+    RETURN_IF_ERROR(ReadFlag(schema, place, "x-kubernetes-embedded-resource", is_resource));
+    for (const char* name : {"apiVersion", "kind"}) {
+      if (is_resource && std::ranges::count(rules.required, name) == 0) {
+        rules.required.emplace_back(name);
+      }
+    }
   }
   RETURN_IF_ERROR(ReadDependentRequired(schema, place, options, rules));
   return rules.min_properties || rules.max_properties || !rules.required.empty() ||

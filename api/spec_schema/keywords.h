@@ -18,9 +18,10 @@ absl::Status Wrong(const SchemaPlace& place, std::string_view what);
 // Null where there is none.
 absl::StatusOr<const JsonObject*> ObjectMember(const JsonObject& schema, const SchemaPlace& place,
                                                std::string_view key);
-absl::StatusOr<Pattern> ReadPattern(const SchemaPlace& place, std::string_view text);
+absl::StatusOr<std::vector<std::string>> TextsOf(const JsonValue& list, const SchemaPlace& place,
+                                                 std::string_view key);
 
-// `type`, `enum`, `const`, and what is said of numbers and texts.
+// `type`, `enum`, `const`, and what is said of numbers and texts, except for `pattern`.
 absl::Status ReadScalars(const JsonObject& schema, const SchemaPlace& place,
                          const SchemaOptions& options, SchemaNode& node);
 // True where anything was said.

@@ -4,6 +4,8 @@ spec_schema_lib = static_library('spec_schema',
         'read_only.cc', 'scalar_check.cc', 'schema_index.cc', 'spec_schemas.cc', 'uri.cc',
         'validator.cc', 'values.cc', 'yaml.cc'),
   files('kind_definition.cc', 'spec_schema.cc'),
+  files('bundle.cc', 'defaults.cc', 'ignored_keywords.cc', 'kubernetes_formats.cc', 'rule.cc',
+        'rule_check.cc', 'rule_values.cc', 'shape.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
   dependencies: [pch_dep, common_dep, projections_dep, re2_dep])

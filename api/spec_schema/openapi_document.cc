@@ -5,7 +5,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/text_file.h"
-#include "api/spec_schema/compiler.h"
+#include "api/spec_schema/bundle.h"
 #include "api/spec_schema/uri.h"
 #include "api/spec_schema/yaml.h"
 #include "engine/base/status_macros.h"
@@ -132,15 +132,20 @@ absl::StatusOr<OpenApiDocument> OpenApiDocument::Parse(const std::string& text) 
   return parsed;
 }
 
-absl::StatusOr<std::optional<SchemaProgram>> OpenApiDocument::Compile(std::string_view name) const {
+absl::StatusOr<std::shared_ptr<const SpecSchema>> OpenApiDocument::Compile(std::string_view name,
+                                                                           bool with_rules) const {
   const JsonObject* schemas = SchemasOf(*root_);
   const JsonValue* schema = schemas == nullptr ? nullptr : schemas->if_contains(name);
   if (schema == nullptr) {
-    return std::optional<SchemaProgram>();
+    return nullptr;
   }
+  const SchemaOptions options{
+      .dialect = dialect_, .formats = true, .rules = with_rules, .is_bounded = with_rules};
+  std::vector<SchemaPlace> places;
   ASSIGN_OR_RETURN(SchemaProgram program,
-                   CompileSchema(index_, PlaceOf(name, *schema), {dialect_, true}));
-  return std::optional(std::move(program));
+                   CompileSchema(index_, PlaceOf(name, *schema), options, &places));
+  JsonObject source = BundleSchema(program, places, dialect_);
+  return std::make_shared<const SpecSchema>(std::move(source), std::move(program));
 }
 
 }  // namespace api

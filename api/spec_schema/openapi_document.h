@@ -10,7 +10,6 @@
 
 #include <cstddef>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -19,6 +18,7 @@
 #include "api/common/json.h"
 #include "api/spec_schema/program.h"
 #include "api/spec_schema/schema_index.h"
+#include "api/spec_schema/spec_schema.h"
 
 namespace api {
 
@@ -30,8 +30,9 @@ class OpenApiDocument {
   // document of a version that is known.
   static absl::StatusOr<OpenApiDocument> Parse(const std::string& text);
 
-  // Empty when components.schemas has no such schema. Fails as CompileSchema does.
-  absl::StatusOr<std::optional<SchemaProgram>> Compile(std::string_view name) const;
+  // Null when components.schemas has no such schema. Fails as CompileSchema does.
+  absl::StatusOr<std::shared_ptr<const SpecSchema>> Compile(std::string_view name,
+                                                            bool with_rules = false) const;
 
  private:
   OpenApiDocument(std::shared_ptr<const JsonValue> root, SchemaDialect dialect)

@@ -9,13 +9,18 @@
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
+#include "api/common/shortened.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 
 namespace api {
 namespace {
 
-constexpr std::int64_t kMaxProgramBytes = std::int64_t{1} << 20;
+constexpr std::size_t kMaxPatternBytes = 8192;
+// These two limit all patterns of a schema. The memory includes the caches that matching fills.
+constexpr std::size_t kMaxPatternMemory = std::size_t{128} << 20;
+constexpr std::size_t kMaxPatternInstructions = 2'000'000;
 
 // White space and line ends of ECMAScript, as the inside of a class, and everything else.
 constexpr std::string_view kSpaces =
@@ -251,29 +256,91 @@ class Translator {
   std::string out_;
 };
 
-re2::RE2::Options Options() {
-  re2::RE2::Options options;
-  options.set_log_errors(false);
-  options.set_max_mem(kMaxProgramBytes);
-  options.set_never_capture(true);
-  return options;
+// Returns what parsing costs, in instructions. A Unicode class is costly even if it is not used.
+std::size_t ParsingCost(std::string_view text) {
+  std::size_t cost = 16 * text.size();
+  for (std::size_t i = 1; i < text.size(); ++i) {
+    cost += text[i - 1] == '\\' && (text[i] == 'p' || text[i] == 'P') ? 1000U : 0U;
+  }
+  return cost;
 }
 
 }  // namespace
 
-absl::StatusOr<Pattern> Pattern::Compile(std::string_view ecma) {
-  auto translated = Translator(ecma).Run();
-  std::string why;
-  if (translated.ok()) {
-    auto program = std::make_shared<const re2::RE2>(*translated, Options());
-    if (program->ok()) {
-      return Pattern(std::string(ecma), std::move(program));
-    }
-    why = program->error();
-  } else {
-    why = engine::MessageOf(translated.status());
+bool HasPosixClass(std::string_view pattern) {
+  static const auto* const posix = new re2::RE2(R"(\[.*\[:\^?[a-z]{4,6}:\])");
+  return re2::RE2::PartialMatch({pattern.data(), pattern.size()}, *posix);
+}
+
+PatternCompiler::PatternCompiler(PatternSyntax syntax, bool is_bounded)
+    : syntax_(syntax),
+      is_bounded_(is_bounded),
+      bytes_(kMaxPatternMemory),
+      instructions_(kMaxPatternInstructions) {}
+
+absl::StatusOr<Pattern> PatternCompiler::Compile(std::string_view text) {
+  if (const auto found = known_.find(text); found != known_.end()) {
+    return found->second;
   }
-  return absl::InvalidArgumentError(absl::StrFormat("the pattern \"%s\": %s", ecma, why));
+  const auto refuse = [text](std::string_view why) {
+    return absl::InvalidArgumentError(
+        absl::StrFormat("the pattern \"%s\": %s", ShortenedToBytes(std::string(text), 500), why));
+  };
+  if (is_bounded_ && !GUARD("schema.pattern-size", text.size() <= kMaxPatternBytes)) {
+    return refuse("it is longer than 8 KiB");
+  }
+  const bool is_go = syntax_ == PatternSyntax::kGo ||
+                     (syntax_ == PatternSyntax::kEcmaWithPosix && HasPosixClass(text));
+  auto program = CompileAs(is_go, text);
+  if (absl::IsInvalidArgument(program.status()) && !(is_go && HasPosixClass(text))) {
+    // The translator has the better messages.
+    if (auto other = CompileAs(!is_go, text); other.ok() || is_go) {
+      program = std::move(other);
+    }
+  }
+  if (!program.ok()) {
+    return refuse(engine::MessageOf(program.status()));
+  }
+  const bool fits =
+      bytes_.Spend(static_cast<std::size_t>((*program)->options().max_mem())) &&
+      instructions_.Spend(ParsingCost(text) + static_cast<std::size_t>((*program)->ProgramSize()));
+  if (is_bounded_ && !GUARD("schema.pattern-total", fits)) {
+    return refuse("the schema's patterns are too large together");
+  }
+  return known_.emplace(text, Pattern(std::string(text), *std::move(program))).first->second;
+}
+
+absl::StatusOr<std::shared_ptr<const re2::RE2>> PatternCompiler::CompileAs(bool is_go,
+                                                                           std::string_view text) {
+  std::string source(text);
+  if (!is_go) {
+    ASSIGN_OR_RETURN(source, Translator(text).Run());
+  }
+  re2::RE2::Options options;
+  options.set_log_errors(false);
+  options.set_never_capture(true);
+  // RE2 fills what the program leaves with caches, so a pattern gets no more than it needs.
+  for (const std::int64_t kibibytes : {is_bounded_ ? 256 : 1024, 2048, 16'384}) {
+    options.set_max_mem(kibibytes << 10);
+    auto program = std::make_shared<const re2::RE2>(source, options);
+    if (program->ok()) {
+      return program;
+    }
+    if (program->error_code() != re2::RE2::ErrorPatternTooLarge) {
+      return absl::InvalidArgumentError(program->error());
+    }
+  }
+  return absl::ResourceExhaustedError("it is too large; maxLength can replace a long repetition");
+}
+
+absl::StatusOr<Pattern> Pattern::Compile(std::string_view ecma) {
+  return PatternCompiler(PatternSyntax::kEcma, /*is_bounded=*/false).Compile(ecma);
+}
+
+std::size_t Pattern::StepsFor(std::string_view utf8) const {
+  // Larger programs consist of Unicode classes, of which few instructions are active at once.
+  const auto active = static_cast<std::size_t>(std::min(program_->ProgramSize(), 16'384));
+  return 1 + text_.size() / 64 + utf8.size() * active / 64;
 }
 
 bool Pattern::IsFoundIn(std::string_view utf8) const {

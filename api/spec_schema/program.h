@@ -11,12 +11,14 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "api/common/json.h"
 #include "api/spec_schema/formats.h"
+#include "api/spec_schema/kubernetes_formats.h"
 #include "api/spec_schema/pattern.h"
 
 namespace api {
@@ -50,6 +52,7 @@ struct ScalarRules {
   std::optional<std::size_t> max_length;
   std::optional<Pattern> pattern;
   Format format = Format::kAny;
+  const KubernetesFormat* kubernetes_format = nullptr;
 };
 
 struct ArrayRules {
@@ -110,8 +113,9 @@ struct InPlaceRules {
 struct SchemaNode {
   bool never = false;  // The schema `false`.
   std::uint8_t types = kAnyType;
-  bool nullable = false;   // Null passes, whatever else is demanded.
-  bool read_only = false;  // OpenAPI 3.0: requests need not have this property.
+  bool nullable = false;         // Null passes, whatever else is demanded.
+  bool read_only = false;        // OpenAPI 3.0: requests need not have this property.
+  bool expects_unknown = false;  // Generated clients should allow further members.
   std::optional<std::vector<JsonValue>> allowed;
   std::optional<JsonValue> constant;
   ScalarRules scalar;
@@ -121,12 +125,18 @@ struct SchemaNode {
   std::optional<InPlaceRules> in_place;
   // More than one schema leads here: what was found out about a value is remembered.
   bool is_shared = false;
+  std::size_t steps = 1;  // What its lists, such as `enum`, cost for each value.
 };
+
+struct SchemaShapes;
 
 struct SchemaProgram {
   std::vector<SchemaNode> nodes;
   NodeId root = 0;
-  std::vector<std::string> unsupported;
+  bool is_bounded = false;                     // A check may take kMaxKeywordSteps.
+  std::shared_ptr<const SchemaShapes> shapes;  // Null without rules.
+  std::vector<std::string> unsupported;        // With rules: what has no effect, where, and why.
+  std::set<std::string> needs_rules;           // Without rules: the keywords that they would apply.
 };
 
 }  // namespace api

@@ -10,6 +10,7 @@ namespace api {
 
 // Removes read-only properties from the `required` lists, so that the program checks requests.
 // Follows `$ref` and `allOf`, both for the object and for the property.
-void MakeReadOnlyOptional(SchemaProgram& program);
+// It stops early once `steps` is exceeded.
+void MakeReadOnlyOptional(SchemaProgram& program, WorkBudget& steps);
 
 }  // namespace api

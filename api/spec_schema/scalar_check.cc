@@ -98,6 +98,10 @@ std::optional<Broken> CheckText(const ScalarRules& rules, std::string_view text)
   if (rules.pattern && !rules.pattern->IsFoundIn(text)) {
     return Broken{absl::StrFormat("must match the pattern %s", rules.pattern->text()), "pattern"};
   }
+  if (const KubernetesFormat* format = rules.kubernetes_format;
+      format != nullptr && format->accepts != nullptr && !format->accepts(std::string(text))) {
+    return Broken{absl::StrFormat("must have the format %s", format->name), "format"};
+  }
   return std::nullopt;
 }
 

@@ -16,6 +16,15 @@ absl::Status IsMissing(const projections::EntityDescriptor& entity) {
       "kind %s requires the schema %s, which is missing", entity.kind, entity.spec_schema_name));
 }
 
+template <class Texts>
+std::string ListedWith(const char* separator, const Texts& texts) {
+  std::string list;
+  for (const std::string& text : texts) {
+    list += (list.empty() ? "" : separator) + text;
+  }
+  return list;
+}
+
 }  // namespace
 
 absl::StatusOr<SpecSchemas> SpecSchemas::Create(const std::string& document,
@@ -23,14 +32,25 @@ absl::StatusOr<SpecSchemas> SpecSchemas::Create(const std::string& document,
   ASSIGN_OR_RETURN(const OpenApiDocument parsed, OpenApiDocument::Parse(document));
   SpecSchemas schemas;
   for (const projections::EntityDescriptor& entity : registry.entities()) {
-    std::optional<SchemaProgram> program;
+    std::shared_ptr<const SpecSchema> schema;
     if (!entity.spec_schema_name.empty()) {
-      ASSIGN_OR_RETURN(program, parsed.Compile(entity.spec_schema_name));
+      ASSIGN_OR_RETURN(schema,
+                       parsed.Compile(entity.spec_schema_name, entity.schema_rules == true));
     }
-    if (program) {
-      schemas.by_kind_[entity.kind] = {
-          entity.spec_schema_name,
-          std::make_shared<const SpecSchema>(JsonObject(), *std::move(program))};
+    if (schema != nullptr) {
+      if (!GUARD("schema.file-unsupported", schema->unsupported().empty())) {
+        return absl::InvalidArgumentError(
+            absl::StrFormat("kind %s has rules that Halo cannot run: %s", entity.kind,
+                            ListedWith("; ", schema->unsupported())));
+      }
+      if (const auto& ignored = schema->program().needs_rules;
+          !entity.schema_rules.has_value() && !ignored.empty()) {
+        schemas.warnings_.push_back(
+            absl::StrFormat("kind %s ignores these parts of its schema: %s; set schema_rules to "
+                            "true to apply them, or to false",
+                            entity.kind, ListedWith(", ", ignored)));
+      }
+      schemas.Set(entity.kind, entity.spec_schema_name, std::move(schema));
     } else if (!GUARD("schema.required", !entity.require_spec_schema)) {
       return IsMissing(entity);
     } else if (!entity.spec_schema_name.empty()) {

@@ -8,6 +8,7 @@
 
 #include "api/spec_schema/scalar_check.h"
 #include "api/spec_schema/validator_run.h"
+#include "api/spec_schema/values.h"
 #include "engine/base/guard.h"
 
 namespace api {
@@ -37,13 +38,41 @@ std::size_t SizeOf(const JsonValue& value) {
                              : 0;
 }
 
+// Returns what `node` itself can cost for `value` at worst, without its subschemas.
+std::size_t StepsOf(const SchemaNode& node, const JsonValue& value) {
+  constexpr std::size_t kStepsToRemember = 16;
+  std::size_t steps = node.steps + SizeOf(value) + (node.is_shared ? kStepsToRemember : 0);
+  if (node.in_place) {
+    node.in_place->ForEach([&steps](NodeId) { ++steps; });
+  }
+  if (value.is_string()) {
+    steps += node.scalar.kubernetes_format == nullptr ? WeightOf(value) : ViewOf(value).size();
+    steps += node.scalar.pattern ? node.scalar.pattern->StepsFor(ViewOf(value)) : 0;
+  } else if (value.is_array() && node.array && node.array->unique) {
+    steps += WeightOf(value);
+  } else if (value.is_object() && node.object) {
+    const bool copies_names = node.object->names != kNoNode;
+    for (const auto& member : value.get_object()) {
+      steps += copies_names ? kStepsToRemember + member.key().size() : member.key().size() / 16;
+      for (std::size_t i = 0; i < node.object->patterns.size() && steps <= kMaxKeywordSteps; ++i) {
+        steps += node.object->patterns[i].first.StepsFor(member.key());
+      }
+    }
+  }
+  return steps;
+}
+
 }  // namespace
 
-SchemaRun::SchemaRun(const SchemaProgram& program, std::string_view name, std::size_t values)
-    : program_(program), name_(name), budget_(std::max(kLooksAtLeast, kLooksPerValue * values)) {}
+SchemaRun::SchemaRun(const SchemaProgram& program, std::string_view name, std::size_t values,
+                     WorkBudget& steps)
+    : program_(program),
+      name_(name),
+      budget_(std::max(kLooksAtLeast, kLooksPerValue * values)),
+      steps_(steps) {}
 
-std::vector<SchemaError> SchemaRun::Check(const JsonValue& value) {
-  const bool ok = LookAt(program_.root, value, nullptr, true, nullptr);
+std::vector<SchemaError> SchemaRun::Check(NodeId id, const JsonValue& value) {
+  const bool ok = LookAt(id, value, nullptr, true, nullptr);
   if (exhausted_) {
     return {{name_, absl::StrFormat("%s is too large for its schema", name_), ""}};
   }
@@ -55,6 +84,9 @@ std::vector<SchemaError> SchemaRun::Check(const JsonValue& value) {
 
 bool SchemaRun::LookAt(NodeId id, const JsonValue& value, const Trail* trail, bool report,
                        Evaluated* evaluated) {
+  if (exhausted_) {
+    return false;
+  }
   const SchemaNode& node = program_.nodes[id];
   if (!node.is_shared) {
     return LookOnce({node, value, trail, report, evaluated});
@@ -83,7 +115,9 @@ bool SchemaRun::LookAt(NodeId id, const JsonValue& value, const Trail* trail, bo
 }
 
 bool SchemaRun::LookOnce(const Look& look) {
-  if (!GUARD("schema.budget", ++looks_ <= budget_)) {
+  if (!GUARD("schema.budget", ++looks_ <= budget_) ||
+      (program_.is_bounded &&
+       !GUARD("schema.keyword-steps", steps_.Spend(StepsOf(look.node, look.value))))) {
     exhausted_ = true;
     return false;
   }
@@ -142,7 +176,15 @@ bool SchemaRun::FailPart(const Look& look, std::string_view step, std::string_vi
 
 std::vector<SchemaError> CheckAgainst(const SchemaProgram& program, const JsonValue& value,
                                       std::string_view name) {
-  return SchemaRun(program, name, CountValues(value)).Check(value);
+  WorkBudget steps(kMaxKeywordSteps);
+  return CheckNode(program, program.root, value, name, steps);
+}
+
+std::vector<SchemaError> CheckNode(const SchemaProgram& program, NodeId id, const JsonValue& value,
+                                   std::string_view name, WorkBudget& steps) {
+  const std::size_t values = CountValues(value);
+  steps.Spend(values);
+  return SchemaRun(program, name, values, steps).Check(id, value);
 }
 
 bool SchemaRun::CheckInPlace(const Look& look, const InPlaceRules& rules, Evaluated* evaluated) {

@@ -1,4 +1,4 @@
-// SchemaRun: one check of a value against a compiled schema. Included by validator.cc only.
+// SchemaRun: one check of a value against a compiled schema. Only this library includes it.
 
 #pragma once
 
@@ -16,13 +16,21 @@
 
 namespace api {
 
+// What one check against a bounded program may cost.
+inline constexpr std::size_t kMaxKeywordSteps = 10'000'000;
+
+// Like CheckAgainst, for any schema of the program.
+std::vector<SchemaError> CheckNode(const SchemaProgram& program, NodeId id, const JsonValue& value,
+                                   std::string_view name, WorkBudget& steps);
+
 // One thread; never blocks.
 class SchemaRun {
  public:
   // `values`: how many values there are in what is checked, which bounds the looks.
-  SchemaRun(const SchemaProgram& program, std::string_view name, std::size_t values);
+  SchemaRun(const SchemaProgram& program, std::string_view name, std::size_t values,
+            WorkBudget& steps);
 
-  std::vector<SchemaError> Check(const JsonValue& value);
+  std::vector<SchemaError> Check(NodeId id, const JsonValue& value);
 
  private:
   // The way to a value: a list through the stack.
@@ -89,6 +97,7 @@ class SchemaRun {
   const SchemaProgram& program_;
   const std::string name_;
   const std::size_t budget_;
+  WorkBudget& steps_;
   std::size_t looks_ = 0;
   bool exhausted_ = false;
   absl::flat_hash_map<Key, Known> known_;

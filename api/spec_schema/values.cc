@@ -160,6 +160,20 @@ std::size_t HashValue(const JsonValue& value) {
   return hash;
 }
 
+std::size_t WeightOf(const JsonValue& value) {
+  std::size_t weight = 1;
+  if (const JsonArray* array = value.if_array()) {
+    for (const JsonValue& element : *array) {
+      weight += WeightOf(element);
+    }
+  } else if (const JsonObject* object = value.if_object()) {
+    for (const auto& member : *object) {
+      weight += member.key().size() / 16 + WeightOf(member.value());
+    }
+  }
+  return weight + (value.is_string() ? value.get_string().size() / 16 : 0);
+}
+
 bool AllDiffer(const JsonArray& array) {
   std::vector<std::pair<std::size_t, const JsonValue*>> hashed;
   hashed.reserve(array.size());

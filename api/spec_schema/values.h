@@ -24,6 +24,8 @@ bool IsPositive(const JsonValue& number);
 bool EqualValues(const JsonValue& a, const JsonValue& b);
 // Equal values have equal hashes; seeded for each process, so nobody can prepare collisions.
 std::size_t HashValue(const JsonValue& value);
+// Returns the steps of reading all of `value`: one for each value and for each 16 bytes of text.
+std::size_t WeightOf(const JsonValue& value);
 // No two elements are equal.
 bool AllDiffer(const JsonArray& array);
 

@@ -100,6 +100,22 @@ void CheckVerdict(const api::SchemaProgram& program, const api::JsonValue& value
           "a spec keeps its verdict when it is stored");
 }
 
+void CheckWithRules(const api::SpecSchema& schema, api::JsonValue spec, const std::string& stored) {
+  if (!Accepted(schema.ApplyDefaults(spec))) {
+    return;
+  }
+  const std::string text = api::CanonicalJson(spec);
+  api::JsonValue again = api::ParseJson(text).value.value();
+  Require(schema.ApplyDefaults(again).ok() && api::CanonicalJson(again) == text,
+          "defaults change a spec only once");
+  for (const std::string& old : {stored, text}) {
+    const std::vector<api::SchemaError> errors = schema.Check(spec, old);
+    Require(errors.size() <= api::kMaxSchemaErrors, "the list of errors is bounded");
+    Require(schema.has_transition_rules() || schema.Check(spec, "").size() == errors.size(),
+            "only transition rules read the stored spec");
+  }
+}
+
 }  // namespace
 
 // The parts are a search and a spec.
@@ -222,9 +238,9 @@ bool Pattern(std::string_view input) {
   return true;
 }
 
-// The parts are a schema and a value.
+// The parts are a schema, a value, and the stored value that it replaces.
 bool Schema(std::string_view input) {
-  const auto [schema_text, value_text] = Parts<2>(input);
+  const auto [schema_text, value_text, stored] = Parts<3>(input);
   const api::JsonValue schema = api::ParseJson(schema_text).value.value_or(nullptr);
   const api::JsonValue value =
       api::ParseJson(value_text, api::JsonNumbers::kExact).value.value_or(nullptr);
@@ -242,6 +258,9 @@ bool Schema(std::string_view input) {
       is_accepted = true;
     }
   }
+  if (const auto ruled = api::SpecSchema::Compile(schema, true); Accepted(ruled.status())) {
+    CheckWithRules(**ruled, value, stored);
+  }
   return is_accepted;
 }
 
@@ -252,10 +271,15 @@ bool OpenApi(std::string_view input) {
     return false;
   }
   const auto program = document->Compile("S");
-  if (!Accepted(program.status()) || !program->has_value()) {
+  if (!Accepted(program.status()) || *program == nullptr) {
     return false;
   }
-  CheckVerdict(**program, api::JsonObject{{"a", 1}});
+  const api::JsonValue spec = api::JsonObject{{"a", 1}};
+  CheckVerdict((*program)->program(), spec);
+  if (const auto alone = api::SpecSchema::Compile((*program)->source(), false); alone.ok()) {
+    Require((*alone)->Check(spec, "").empty() == (*program)->Check(spec, "").empty(),
+            "a schema keeps its verdict outside its document");
+  }
   return true;
 }
 

@@ -40,6 +40,7 @@ entities:
   plural: regions
   spec_schema_name: RegionSpec
   require_spec_schema: true
+  schema_rules: true
   required_adapters: [dns]
   conditions:
   - type: QuotaValid
@@ -57,12 +58,20 @@ entities:
 )";
 
 constexpr char kSchemas[] = R"(
-openapi: 3.0.3
+openapi: 3.1.0
 info: {title: Schemas, version: '1'}
 paths: {}
 components:
   schemas:
-    RegionSpec: {type: object, properties: {replicas: {type: integer, minimum: 1}}}
+    RegionSpec:
+      type: object
+      required: [replicas, tier]
+      properties:
+        replicas: {type: integer, exclusiveMinimum: 0}
+        tier: {type: string, enum: [small, large], default: small}
+        port: {type: [integer, string, 'null']}
+        pair: {type: array, prefixItems: [{const: 1}]}
+        backup: {$ref: '#/components/schemas/RegionSpec'}
 )";
 
 JsonValue Parsed(const std::string& text) {
@@ -93,6 +102,13 @@ class OpenApiLintTest : public testing::Test {
     return answer.ok() ? answer->body : "";
   }
 
+  std::string ServedByADeployment() {
+    std::string config = kKinds;
+    config.replace(config.find("%s"), 2,
+                   store_->directory().Write("schemas.yaml", kSchemas).value());
+    return Served({"--config", store_->directory().Write("config.yaml", config).value()});
+  }
+
   // A line for each thing that the linter finds: the rule, the place, what is wrong.
   std::vector<std::string> Lint(const std::string& document,
                                 const std::string& rules = Path("redocly.yaml")) {
@@ -119,6 +135,10 @@ class OpenApiLintTest : public testing::Test {
                       (pointer == nullptr ? "" : std::string(pointer->as_string())) + ": " +
                       std::string(problem.at("message").as_string()));
     }
+    // The watch refuses in the format of the control plane.
+    std::erase_if(found, [](const std::string& line) {
+      return line.starts_with("operation-4xx-problem-details-rfc7807 #/paths/~1api~1v1~1watch/");
+    });
     return found;
   }
 
@@ -130,14 +150,34 @@ TEST_F(OpenApiLintTest, FindsNothingInTheDocumentOfTheStockKinds) {
 }
 
 TEST_F(OpenApiLintTest, FindsNothingInTheDocumentOfADeployment) {
-  ASSERT_OK_AND_ASSIGN(const std::string schemas,
-                       store_->directory().Write("schemas.yaml", kSchemas));
-  std::string config = kKinds;
-  config.replace(config.find("%s"), 2, schemas);
-  ASSERT_OK_AND_ASSIGN(const std::string file, store_->directory().Write("config.yaml", config));
-  const std::string document = Served({"--config", file});
+  const std::string document = ServedByADeployment();
   EXPECT_THAT(document, HasSubstr("/regions/{"));
   EXPECT_THAT(Lint(document), IsEmpty());
+}
+
+TEST_F(OpenApiLintTest, AGeneratedClientRejectsAMisspelledFieldOfASpec) {
+  ASSERT_OK(store_->directory().Write("api.json", ServedByADeployment()));
+  ASSERT_OK(store_->directory().Write("client.ts", R"(import type { paths } from './api';
+type Create = paths['/api/hyperfleet/v1/regions']['post'];
+type Spec = Create['requestBody']['content']['application/json']['spec'];
+const good: Spec = { replicas: 1, port: null, backup: { replicas: 1, tier: 'large' } };
+// @ts-expect-error
+const misspelled: Spec = { replicas: 1, teir: 'large' };
+// @ts-expect-error
+const nested: Spec = { replicas: 1, backup: { replicas: 1, teir: 'large' } };
+const tenant: Create['parameters']['header'] = { 'X-Halo-Tenant': 'org=a' };
+const watch: paths['/api/v1/watch']['get']['parameters']['query'] = { kind: 'Region' };
+)"));
+  for (const auto& argv : std::vector<std::vector<std::string>>{
+           {"node", Path("node_modules/openapi-typescript/bin/cli.js"), "api.json", "-o", "api.ts"},
+           {"node", Path("node_modules/typescript/bin/tsc"), "--strict", "--noEmit", "--lib", "es5",
+            "client.ts"}}) {
+    const auto ran =
+        support::RunProcess({.argv = argv, .working_directory = store_->directory().path()},
+                            engine::Deadline::After(std::chrono::minutes(5)));
+    ASSERT_OK(ran);
+    ASSERT_EQ(ran->exit.code, 0) << ran->out << ran->err;
+  }
 }
 
 TEST_F(OpenApiLintTest, FindsNothingInTheDocumentOfTheControlPlane) {

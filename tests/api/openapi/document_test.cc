@@ -115,6 +115,35 @@ TEST_F(OpenApiDocumentTest, OddKindsMakeAGoodDocumentToo) {
   EXPECT_THAT(OpenApi(OpenApiDocument(registry, "1")).CheckDocument(), IsEmpty());
 }
 
+// Returns the component schemas as a client parses them, given the schema of clusters.
+JsonValue ComponentsWith(const std::string& schema) {
+  SpecSchemas specs;
+  specs.Set("Cluster", "ClusterSpec", SpecSchema::Compile(Parsed(schema), true).value());
+  return Parsed(CanonicalJson(OpenApiDocument(Registry::Stock(), "1", specs)))
+      .at_pointer("/components/schemas");
+}
+
+TEST(SpecTypesTest, AFieldWithADefaultIsOptional) {
+  EXPECT_EQ(ComponentsWith(R"({"$schema":"https://json-schema.org/draft/2020-12/schema",
+      "type":"object","required":["a","b"],"properties":{"a":{"const":"x","default":"x"},
+      "b":{"type":["integer","null"],"exclusiveMinimum":0,"description":"long"}}})")
+                .at("ClusterSpec"),
+            Parsed(R"({"type":"object","required":["b"],"properties":{"a":{"enum":["x"]},
+      "b":{"type":"integer","nullable":true,"minimum":0,"exclusiveMinimum":true}}})"));
+}
+
+TEST(SpecTypesTest, TheDocumentStaysShallowAndSmall) {
+  std::string deep;
+  for (int i = 0; i < 62; ++i) {
+    deep += R"({"type":"array","items":)";
+  }
+  EXPECT_EQ(ComponentsWith(deep + "{}" + std::string(62, '}')).at_pointer("/ClusterSpec/type"),
+            "array");
+  EXPECT_LT(
+      CanonicalJson(ComponentsWith(R"({"enum":[")" + std::string(1 << 20, 'x') + "\"]}")).size(),
+      1U << 20);
+}
+
 TEST(UniqueNamesTest, NoTwoAreTheSame) {
   UniqueNames names;
   EXPECT_EQ(names.Take("A/B"), "A_B");

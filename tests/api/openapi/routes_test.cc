@@ -51,7 +51,7 @@ class OpenApiRoutesTest : public testing::Test {
   std::vector<std::string> RoutesOfTheFamily() {
     std::vector<std::string> routes;
     for (const RouteName& route : server_->router().Routes()) {
-      if (IsOfFamily(route.pattern, "/api/hyperfleet/")) {
+      if (IsOfFamily(route.pattern, "/api/hyperfleet/") || route.pattern == "/api/v1/watch") {
         routes.push_back(std::string(MethodName(route.method)) + " " + route.pattern);
       }
     }

@@ -62,11 +62,11 @@ components:
   ASSERT_TRUE(document.ok()) << document.status();
   const auto spec = document->Compile("Spec");
   ASSERT_TRUE(spec.ok() && *spec) << spec.status();
-  EXPECT_TRUE(CheckAgainst(**spec, Json(R"({"region": null})"), "spec").empty());
-  const auto errors = CheckAgainst(**spec, Json(R"({"region": "mars"})"), "spec");
+  EXPECT_TRUE(CheckAgainst((*spec)->program(), Json(R"({"region": null})"), "spec").empty());
+  const auto errors = CheckAgainst((*spec)->program(), Json(R"({"region": "mars"})"), "spec");
   ASSERT_EQ(errors.size(), 1u);
   EXPECT_EQ(errors[0].path, "spec.region");
-  EXPECT_FALSE((*document->Compile("Nothing")).has_value());
+  EXPECT_EQ(*document->Compile("Nothing"), nullptr);
   EXPECT_THAT(document->Compile("Odd").status().message(),
               testing::HasSubstr("#/components/schemas/Odd"));
 }
@@ -79,9 +79,29 @@ TEST(OpenApiDocumentTest, Version31IsThe2020Dialect) {
   ASSERT_TRUE(document.ok()) << document.status();
   const auto spec = document->Compile("Spec");
   ASSERT_TRUE(spec.ok() && *spec) << spec.status();
-  EXPECT_TRUE(CheckAgainst(**spec, Json(R"({"a": 1})"), "spec").empty());
-  EXPECT_EQ(CheckAgainst(**spec, Json(R"({"a": 2, "b": 1})"), "spec").size(), 1u);
-  EXPECT_EQ(CheckAgainst(**spec, Json(R"({"b": 1})"), "spec").size(), 1u);
+  EXPECT_TRUE(CheckAgainst((*spec)->program(), Json(R"({"a": 1})"), "spec").empty());
+  EXPECT_EQ(CheckAgainst((*spec)->program(), Json(R"({"a": 2, "b": 1})"), "spec").size(), 1u);
+  EXPECT_EQ(CheckAgainst((*spec)->program(), Json(R"({"b": 1})"), "spec").size(), 1u);
+}
+
+TEST(OpenApiDocumentTest, TheSourceOfASchemaGivesTheSameVerdictsAlone) {
+  for (const std::string version : {"3.0.3", "3.1.0"}) {
+    const auto document = OpenApiDocument::Parse(Document(version, R"(paths: {}
+components:
+  schemas:
+    Spec:
+      properties:
+        next: {$ref: '#/components/schemas/Spec'}
+        $id: {$ref: '#/components/schemas/A/properties/b~1%25', const: 1}
+        a: {$ref: '#/components/schemas/A'}
+    A: {$id: 'urn:a', type: object, properties: {b/%: {maximum: 2}}}
+)"));
+    const auto alone =
+        SpecSchema::Compile(document.value().Compile("Spec").value()->source(), false).value();
+    EXPECT_TRUE(alone->Check(Json(R"({"next":{"$id":1,"a":{}}})"), "").empty());
+    EXPECT_EQ(alone->Check(Json(R"({"next":{"$id":3,"a":1}})"), "").size(), 2U);
+    EXPECT_EQ(alone->Check(Json(R"({"$id":2})"), "").empty(), version == "3.0.3");
+  }
 }
 
 TEST(OpenApiDocumentTest, Version32IsReadLike31) {

@@ -42,6 +42,11 @@ TEST(PatternTest, IsOfEcmaScript) {
   EXPECT_EQ(Find("^\\p{Letter}\\p{Script=Greek}\\P{Lu}$", "\u00E9\u03B1x"), "yes");
 }
 
+TEST(PatternTest, TakesLargeUnicodeClassesAndWhatOnlyGoHas) {
+  EXPECT_EQ(Find("^[\\p{L}\\p{N}]{1,63}$", std::string(63, 'a')), "yes");
+  EXPECT_EQ(Find("^\\pL\\Q+\\E$", "a+"), "yes");
+}
+
 TEST(PatternTest, WhatIsNotLinearIsRefusedByName) {
   EXPECT_THAT(Find("a(?=b)", "ab"), HasSubstr("look-ahead"));
   EXPECT_THAT(Find("(?<!b)a", "ab"), HasSubstr("look-behind"));
@@ -51,8 +56,8 @@ TEST(PatternTest, WhatIsNotLinearIsRefusedByName) {
 
 TEST(PatternTest, NonsenseIsRefused) {
   for (const char* const pattern :
-       {"(", "[", "a\\", "\\u12", "\\uD800", "\\u{110000}", "\\c1", "\\p{Nothing}", "\\pL", "\\y",
-        "(?<>a)", "*", "((a{1000}){1000}){1000}"}) {
+       {"(", "[", "a\\", "\\u12", "\\uD800", "\\u{110000}", "\\c1", "\\p{Nothing}", "\\y", "(?<>a)",
+        "*", "((a{1000}){1000}){1000}"}) {
     EXPECT_THAT(Find(pattern, ""), HasSubstr("the pattern \"")) << pattern;
   }
 }

@@ -19,15 +19,18 @@ paths: {}
 components:
   schemas:
     AppleSpec: {type: object, required: [color]}
+    RedSpec: {properties: {color: {default: red}}}
+    OddSpec: {x-kubernetes-validations: [{rule: self.odd()}]}
     BrokenSpec: {pattern: '('}
 )";
 
-Registry Apples(const std::string& schema, bool required) {
+Registry Apples(const std::string& schema, bool required, std::optional<bool> rules = {}) {
   EntityDescriptor apple;
   apple.kind = "Apple";
   apple.plural = "apples";
   apple.spec_schema_name = schema;
   apple.require_spec_schema = required;
+  apple.schema_rules = rules;
   return *Registry::Create({apple});
 }
 
@@ -44,6 +47,18 @@ TEST(SpecSchemasTest, AKindHasTheSchemaThatItNames) {
   EXPECT_TRUE(schemas->Check("Apple", Json(R"({"color": 1})")).empty());
   EXPECT_TRUE(schemas->Check("Pear", Json("{}")).empty());
   EXPECT_TRUE(SpecSchemas().Check("Apple", Json("{}")).empty());
+}
+
+TEST(SpecSchemasTest, AFilesRulesApplyOnlyOnRequest) {
+  for (const std::optional<bool> rules : {std::optional<bool>(), {false}, {true}}) {
+    const auto schemas = SpecSchemas::Create(kDocument, Apples("RedSpec", true, rules)).value();
+    EXPECT_EQ(schemas.Find("Apple")->has_rules(), rules == true);
+    EXPECT_EQ(schemas.warnings().empty(), rules.has_value());
+  }
+  EXPECT_THAT(SpecSchemas::Create(kDocument, Apples("OddSpec", true)).value().warnings(),
+              ElementsAre(HasSubstr("x-kubernetes-validations")));
+  EXPECT_THAT(Why(SpecSchemas::Create(kDocument, Apples("OddSpec", true, true)).status()),
+              HasSubstr("OddSpec: the rule `self.odd()`"));
 }
 
 TEST(SpecSchemasTest, AMissingSchemaIsToldOrFatal) {

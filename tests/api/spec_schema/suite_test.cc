@@ -10,8 +10,10 @@
 
 #include <gtest/gtest.h>
 
-#include "api/spec_schema/compiler.h"
+#include "api/spec_schema/bundle.h"
+#include "api/spec_schema/spec_schema.h"
 #include "api/spec_schema/validator.h"
+#include "tests/api/spec_schema/testing.h"
 
 namespace api {
 namespace {
@@ -52,10 +54,7 @@ bool IsExcluded(const std::string& file, std::string_view schema) {
 }
 
 fs::path SuiteFolder() {
-  const char* const data = std::getenv("HALO_TEST_DATA");
-  const fs::path root =
-      data != nullptr ? fs::path(data) : fs::path(HALO_SOURCE_ROOT) / ".." / "shared" / "data";
-  return root / "json-schema" / "tests";
+  return schema_test::DataFolder() / "json-schema" / "tests";
 }
 
 std::string TextOf(const JsonValue& object, std::string_view key) {
@@ -80,7 +79,8 @@ void RunSchema(const std::string& file, const JsonValue& group, const SchemaOpti
   SchemaIndex index(schema);
   const SchemaPlace root{&schema, "", "#"};
   const absl::Status added = index.Add(root, options.dialect);
-  const auto program = CompileSchema(index, root, options);
+  std::vector<SchemaPlace> places;
+  const auto program = CompileSchema(index, root, options, &places);
   ASSERT_TRUE(added.ok() && program.ok())
       << file << ", " << description << ": " << added << " " << program.status();
   for (const JsonValue& test : tests) {
@@ -88,6 +88,12 @@ void RunSchema(const std::string& file, const JsonValue& group, const SchemaOpti
     EXPECT_EQ(errors.empty(), test.get_object().at("valid").get_bool())
         << file << ", " << description << ", " << TextOf(test, "description") << ": "
         << (errors.empty() ? "accepted" : errors.front().message);
+    if (options.dialect == SchemaDialect::k202012 && file.find("format") == std::string::npos) {
+      const auto alone =
+          SpecSchema::Compile(BundleSchema(*program, places, options.dialect), false);
+      ASSERT_TRUE(alone.ok()) << description << ": " << alone.status();
+      EXPECT_EQ((*alone)->Check(test.at("data"), "").empty(), errors.empty()) << description;
+    }
     ++tally.tests;
   }
 }

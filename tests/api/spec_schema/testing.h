@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include <cstdlib>
+#include <filesystem>
 #include <string>
 #include <string_view>
 
@@ -11,6 +13,11 @@
 #include "api/spec_schema/validator.h"
 
 namespace schema_test {
+
+inline std::filesystem::path DataFolder() {
+  const char* const data = std::getenv("HALO_TEST_DATA");
+  return data != nullptr ? data : HALO_SOURCE_ROOT "/../shared/data";
+}
 
 inline api::JsonValue Json(std::string_view text) {
   api::JsonParse parsed = api::ParseJson(text);
