@@ -65,28 +65,33 @@ TEST_P(KindLimitsTest, WhatIsTooCostlyIsRefusedAndDelaysNoKill) {
   ASSERT_EQ(
       PutSchema(R"({"properties":{"grows":{"items":{"properties":{"a":{"default":")" + large +
                 R"("}}}},"slow":)" + rules +
-                Numbered(1, R"({"rule":"self.all(a, self.all(b, a + b >= -)", "))\"}") + "}}}")
+                Numbered(1, R"({"rule":"self.all(a, self.all(b, self.all(c, c >= )", ")))\"}") +
+                "}}}")
           .status,
       201);
   EXPECT_EQ(Create(a(), "grows", R"({"grows":)" + Numbered(40'000, R"({"b":)", "}") + "}").status,
             413);
 
-  // If rules ran on the thread that answers kills, only a kill or two would pass a validation.
-  EXPECT_TRUE(Eventually([&] {
-    std::atomic<bool> is_pending = true;
-    auto validation = std::async(std::launch::async, [&] {
-      Answer answer = Create(a(), "slow", R"({"slow":)" + Numbered(800, "", "") + "}");
-      is_pending = false;
-      return answer;
-    });
-    for (int i = 0; i < 8; ++i) {
-      EXPECT_EQ(a().Post("/api/v1/experiments/opus-canary/kill", R"({"reason":"errors"})").status,
-                200);
+  const std::string body =
+      R"({"kind":"Database","name":"a","spec":{"slow":)" + Numbered(80, "", "") + "}}";
+  std::atomic<int> answered = 0;
+  std::atomic<bool> is_done = false;
+  auto validations = std::async(std::launch::async, [&] {
+    // Workers have a low priority, so they are slow on a busy machine.
+    support::HttpClient client(a().server->url(), std::chrono::minutes(3));
+    for (; !is_done && answered < 20; ++answered) {
+      EXPECT_THAT(Must(client.Post(kDatabases, body, support::HaloServer::Admin())).body,
+                  HasSubstr("costs more than"));
     }
-    const bool kills_came_first = is_pending;
-    EXPECT_THAT(validation.get().body, HasSubstr("costs more than"));
-    return kills_came_first;
-  }));
+  });
+  // If rules ran on the thread that answers kills, the two would take turns.
+  for (int i = 0; i < 60; ++i) {
+    EXPECT_EQ(a().Post("/api/v1/experiments/opus-canary/kill", R"({"reason":"errors"})").status,
+              200);
+  }
+  EXPECT_LT(answered, 20);
+  is_done = true;
+  validations.get();
 }
 
 }  // namespace
