@@ -255,6 +255,7 @@ export const pagesOf = (server) => [
   ['releases', 'read', '1 on 41d941'],
   [`resources?show=${server.waiting.id}`, 'read', 'spec.nodes 40 → 60'],
   [`resources/${server.waiting.id}`, 'read', 'at an older generation'],
+  ['kinds', 'read', 'Configuration'],
   ['approvals', 'approve', 'Everyone on profile base gets it'],
   ['users', 'read', MARKUP],
   ['users/alice@example.com', 'read', 'Undo the change to settings.json'],

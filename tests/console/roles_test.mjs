@@ -7,7 +7,7 @@ import { company, pagesOf } from './company.mjs';
 
 const BUTTONS = {
   session: ['Get a command', 'Ask…'],
-  read: ['Copy'],
+  read: ['Copy', 'Kinds'],
   operate: ['Kill…', 'Restore…', 'Propose pause', 'Propose end'],
   approve: ['Approve', 'Deny…'],
   audit: ['Copy head', 'Copy signed head', 'Export CSV…'],
@@ -17,6 +17,7 @@ const BUTTONS = {
     'End sessions…',
     'Revoke credentials…',
     'Create token…',
+    'Create kind…',
     'Create cluster…',
     'Create node pool…',
     'Delete…',
@@ -42,11 +43,11 @@ async function visitAll(role, ...granted) {
   const own = role === 'developer' ? ['Revoke…'] : [];
   const allowed = [...own, ...permissions.flatMap((one) => BUTTONS[one])];
   assert.deepEqual(new Set(buttons), new Set(allowed));
-  // The user menu leads to the features, and a tab of the users to the directory.
+  // The user menu leads to the features. Other pages lead to the directory and the kinds.
   const listed = pages
     .filter(([address, needs]) => permissions.includes(needs) && !address.includes('/'))
     .map(([address]) => address.split('?')[0])
-    .filter((path) => !['features', 'directory'].includes(path));
+    .filter((path) => !['features', 'directory', 'kinds'].includes(path));
   const menu = await tab.page
     .locator('#nav a')
     .evaluateAll((all) => all.map((a) => a.hash.slice(2)));

@@ -24,7 +24,7 @@ identity:
     - {groups: [mia], role: viewer, tenant: {team: web}}
     - {groups: [kim], role: viewer, tenant: {team: web}, kinds: [NodePool]}
 `;
-const ACTIONS = 'main :is(.head .btn, .tl button, .tl a, .picker)';
+const ACTIONS = 'main :is(.head button, .tl button, .tl a, .picker)';
 const TENANTS = 'tbody th small';
 
 /** Each team has the cluster `main` with the node pool `workers`, and has removed `old`. */
@@ -72,6 +72,11 @@ export async function AnEditorChangesHerResourcesAndTakesThatBack() {
   await tab.sees('Your grants: editor in team=pay.');
   assert.deepEqual(await tab.texts('#nav a'), ['Resources', 'My tools', 'My assignment']);
   assert.deepEqual(await tab.texts(TENANTS), ['team=pay']);
+  await tab.follow('Kinds');
+  await tab.follow('Cluster');
+  await tab.sees('Configuration', '.kv');
+  assert.deepEqual(await tab.texts(ACTIONS), []);
+  await tab.go('resources');
   await create('web', 'theirs');
   await create('pay', 'stray');
   await tab.sees('You see 2 clusters');

@@ -44,7 +44,9 @@ void ServerFeatures::Write(const Call& call, const engine::View& view, JsonWrite
   // Resources need no setting, so a server that is set up for nothing else is there for them.
   // A team's member must not learn here whether another team has any.
   const bool is_member = !std::ranges::all_of(call.caller.grants, &Grant::is_for_control_plane);
-  json.Key("resources").Bool(!serves_fleet || is_member || was_written(schemas::kResourcesStream));
+  json.Key("resources")
+      .Bool(!serves_fleet || is_member || was_written(schemas::kResourcesStream) ||
+            was_written(schemas::kKindsStream));
   json.Key("kills").Bool(serves_fleet || was_written(schemas::kKillSwitchStream));
   json.Key("devices").Bool(call.policy.is_configured || setup.has_fleet_token ||
                            was_written(schemas::kDevicesStream) ||

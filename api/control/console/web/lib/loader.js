@@ -38,6 +38,7 @@ let restTimer = 0;
 /** The first record in one of these lists brings its feature into the menu. */
 const FEATURE_LISTS = /** @type {const} */ ([
   ['resources', 'resources'],
+  ['kinds', 'resources'],
   ['killswitch', 'kills'],
   ['devices', 'devices'],
   ['fleet', 'devices'],

@@ -23,6 +23,16 @@ const GROUPS = [
         list: () => import('../pages/resources.js'),
         detail: () => import('../pages/resource.js'),
       },
+      {
+        path: 'kinds',
+        tabOf: 'resources',
+        title: 'Kinds',
+        key: 'w',
+        needs: 'browse',
+        feature: 'resources',
+        list: () => import('../pages/kinds.js'),
+        detail: () => import('../pages/kind.js'),
+      },
     ],
   },
   {

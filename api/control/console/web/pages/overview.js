@@ -32,6 +32,7 @@ import { table } from '../ui/table.js';
 import { fullCounters } from './overview_budgets.js';
 
 export const lists = [
+  'kinds',
   'fleet',
   'devices',
   'releases',

@@ -29,7 +29,7 @@ import { copyable } from '../ui/buttons.js';
 import { columns, empty, head, link, note, part, soft, status, time, under } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
-export const lists = ['resources'];
+export const lists = ['resources', 'kinds'];
 
 /**
  * @param {string[]} required

@@ -54,7 +54,7 @@ import {
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
-export const lists = ['resources'];
+export const lists = ['resources', 'kinds'];
 
 /** @typedef {Resource & {waits: Api['AdapterWait'][]}} Row */
 
@@ -370,7 +370,13 @@ export async function load({ query }) {
   if (!mayChoose(tenant)) return () => closedTenant(tenant);
   const [{ kinds }, known] = await Promise.all([get('kinds', { tenant }), loadTenants()]);
   const kind = kinds.find((one) => one.kind === query.kind) ?? kinds[0];
-  if (!kind) return () => [head('Resources'), empty('The server has no kind that you may read.')];
+  const toKinds = h('a.btn', { href: href('kinds') }, 'Kinds');
+  if (!kind) {
+    return () => [
+      head('Resources', null, toKinds),
+      empty('The server has no kind that you may read.'),
+    ];
+  }
   const scope = { kind, kinds, tenant, known };
   if (query.as_of) return may('admin') ? loadPast(scope, query, query.as_of) : pastNeedsAdmin;
   if (query.removed) return loadRemoved(scope);
@@ -389,6 +395,7 @@ export async function load({ query }) {
       'Resources',
       totals(scope),
       tenantChoice(known, tenant),
+      toKinds,
       !parent && createButton(kind, tenant),
     ),
     timePicker(undefined),

@@ -29,27 +29,31 @@ const hasLargeNumber = (value) => {
   return found;
 };
 
+/** @param {unknown} value @param {string} what @param {string} command */
+export function refuseRounded(value, what, command) {
+  if (!hasLargeNumber(value)) return;
+  throw new Error(`This browser would round a number of the ${what}. Update it, or use ${command}`);
+}
+
 /** @param {Resource} resource @returns {Draft} */
 function draftOf({ spec = {}, labels = {} }) {
-  if (hasLargeNumber(spec)) {
-    throw new Error('This browser would round a number of the spec. Update it, or use halo apply');
-  }
+  refuseRounded(spec, 'spec', 'halo apply');
   const lines = Object.entries(labels).map((pair) => pair.join('='));
   return { spec: JSON.stringify(spec, null, 2), labels: lines.join('\n') };
 }
 
-/** @param {string} text */
-function parseSpec(text) {
-  let spec;
+/** @param {string} text @param {string} what */
+export function parseObject(text, what) {
+  let value;
   try {
-    spec = parseExactly(text);
+    value = parseExactly(text);
   } catch (error) {
-    throw new Error(`The spec is not valid JSON: ${/** @type {Error} */ (error).message}`, {
+    throw new Error(`The ${what} is not valid JSON: ${/** @type {Error} */ (error).message}`, {
       cause: error,
     });
   }
-  if (!isObject(spec)) throw new Error('The spec must be a JSON object');
-  return spec;
+  if (!isObject(value)) throw new Error(`The ${what} must be a JSON object`);
+  return value;
 }
 
 /** @param {string} text */
@@ -69,7 +73,7 @@ function parseLabels(text) {
 /** @param {Resource} base @param {Draft} draft @returns {Resource} */
 const edited = (base, draft) => ({
   ...base,
-  spec: parseSpec(draft.spec),
+  spec: parseObject(draft.spec, 'spec'),
   labels: parseLabels(draft.labels),
 });
 

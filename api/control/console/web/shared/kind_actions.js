@@ -1,0 +1,163 @@
+// An admin creates, edits, adopts and deletes kinds. A dry run comes before each change.
+
+import { href } from '../lib/address.js';
+import { send } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { count, fullName } from '../lib/format.js';
+import { may } from '../lib/state.js';
+import { action } from '../ui/buttons.js';
+import { ask } from '../ui/dialog.js';
+import { field, note } from '../ui/parts.js';
+import { toast } from '../ui/toast.js';
+import { KIND, definitionText, readKind } from './kinds.js';
+import { parseObject, refuseRounded } from './resource_edit.js';
+
+const WHO_SEES_IT = 'The audit shows it';
+const EXAMPLE = {
+  kind: 'Database',
+  plural: 'databases',
+  required_adapters: [],
+  schema: { type: 'object', properties: { size: { type: 'integer', minimum: 1 } } },
+};
+
+/**
+ * The text is sent as typed. `base` is the version that it replaces.
+ * @typedef {{text: string, base?: Api['KindDefinition']}} Draft
+ */
+
+/** @param {string} reason */
+const reasonHeader = (reason) => ({ 'X-Halo-Reason': encodeURIComponent(reason) });
+
+/** @param {Api['KindResult']} preview @returns {Question['effects']} */
+function effectsOf({ result, skippedRules, refused }) {
+  const { total = 0, unchecked = 0 } = refused ?? {};
+  return [
+    ['ok', 'Every replica obeys from its next request on.'],
+    result === 'adopted' && ['warn', 'The journal then wins over the configuration file.'],
+    result !== 'created' && !total && !unchecked && ['ok', 'All stored resources fit.'],
+    total > 0 && [
+      'warn',
+      `The schema refuses ${count(total, 'stored resource')}. ` +
+        'A spec stays until its next change, which must fit.',
+    ],
+    unchecked > 0 && ['warn', `Halo had no time to check ${count(unchecked, 'resource')}.`],
+    ...skippedRules.map(
+      (rule) => /** @type {Status} */ (['warn', `Halo cannot run this rule: ${rule}`]),
+    ),
+  ];
+}
+
+/** @param {Draft} draft */
+async function previewOf({ text, base }) {
+  const { kind } = parseObject(text, 'definition');
+  if (typeof kind !== 'string' || /^\.*$/.test(kind))
+    throw new Error('The definition needs a kind');
+  if (base && kind !== base.kind) throw new Error('A kind cannot be renamed');
+  if (base && definitionText(await readKind(kind)) !== definitionText(base)) {
+    throw new Error(`Somebody has changed ${kind} meanwhile. Copy your edits, and start again`);
+  }
+  const params = { kind, dryRun: 'All', adopt: 'true', skipUnsupported: 'true' };
+  /** @type {Api['KindResult']} */
+  const preview = await (await send('PUT', KIND, params, text)).json();
+  if (!base && preview.result !== 'created') throw new Error(`The kind ${kind} exists already`);
+  if (preview.result === 'unchanged') throw new Error('Nothing has changed');
+  return preview;
+}
+
+/** @param {Draft} draft */
+async function askSave(draft) {
+  const preview = await previewOf(draft);
+  const { kind, result, skippedRules, refused } = preview;
+  const [adopts, skips] = [result === 'adopted', skippedRules.length > 0];
+  const verb = adopts ? 'Adopt' : 'Save';
+  const onclick = () => {
+    document.querySelector('dialog')?.close();
+    askEdit(draft);
+  };
+  document.querySelector('dialog')?.close();
+  ask({
+    title: `${verb} the kind ${kind}?`,
+    effects: effectsOf(preview),
+    fields: () => [
+      Boolean(refused?.total) &&
+        h(
+          'div.changes',
+          refused?.items.map((item) =>
+            h('div', h('bdi', fullName(item)), note(item.errors.join('; '))),
+          ),
+        ),
+      h('p', h('button.link', { type: 'button', onclick }, 'Edit the definition')),
+    ],
+    reason: WHO_SEES_IT,
+    cancel: 'Cancel',
+    confirm: skips ? `${verb} without these rules` : verb,
+    async run({ reason }) {
+      // Somebody may have changed the kind while this dialog was open.
+      await previewOf(draft);
+      const params = { kind, adopt: String(adopts), skipUnsupported: String(skips) };
+      await send('PUT', KIND, params, draft.text, reasonHeader(reason));
+      toast(`The kind ${kind} is ${result}.`);
+      location.assign(href('kinds', kind));
+    },
+  });
+}
+
+/** @param {Draft} draft */
+function askEdit({ text, base }) {
+  const editor = { name: 'text', spellcheck: 'false', autocapitalize: 'off', value: text };
+  ask({
+    title: base ? `Edit the kind ${base.kind}` : 'Create a kind',
+    fields: () =>
+      h(
+        'div.editor',
+        field(
+          'Definition',
+          h('textarea.definition', editor),
+          'JSON; halo kinds apply also takes YAML and CRDs',
+        ),
+      ),
+    cancel: 'Cancel',
+    confirm: 'Preview',
+    run: (values) => askSave({ text: values.text, base }),
+  });
+}
+
+/** @param {string} kind */
+async function askDelete(kind) {
+  await send('DELETE', KIND, { kind, dryRun: 'All' });
+  ask({
+    title: `Delete the kind ${kind}?`,
+    effects: [
+      ['ok', 'It has no resources.'],
+      ['warn', 'Its routes end at once, unless the configuration defines it too.'],
+    ],
+    reason: WHO_SEES_IT,
+    cancel: 'Keep it',
+    confirm: 'Delete the kind',
+    danger: true,
+    async run({ reason }) {
+      await send('DELETE', KIND, { kind }, undefined, reasonHeader(reason));
+      toast(`The kind ${kind} is deleted.`);
+      location.assign(href('kinds'));
+    },
+  });
+}
+
+/** @param {Api['KindDefinition']} base @returns {Draft} */
+function draftOf(base) {
+  refuseRounded(base, 'schema', 'halo kinds apply');
+  return { text: definitionText(base), base };
+}
+
+export const createButton = () =>
+  may('admin') && action('Create kind…', () => askEdit({ text: definitionText(EXAMPLE) }));
+
+/** @param {Api['KindDefinition']} definition */
+export const kindButtons = (definition) =>
+  may('admin') &&
+  (definition.status?.source === 'journal'
+    ? [
+        action('Edit…', async () => askEdit(draftOf(definition))),
+        action('Delete…', () => askDelete(definition.kind), { look: 'bad' }),
+      ]
+    : action('Adopt…', async () => askSave(draftOf(definition))));

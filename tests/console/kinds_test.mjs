@@ -1,0 +1,62 @@
+// A kind is created, tightened, adopted and deleted in the browser.
+
+import assert from 'node:assert/strict';
+
+import { open } from './browser.mjs';
+import { MARKUP } from './company.mjs';
+import { Server, TOKEN, bearer } from './server.mjs';
+
+const database = (size) =>
+  JSON.stringify({
+    kind: 'Database',
+    plural: 'databases',
+    schema: {
+      type: 'object',
+      required: ['size'],
+      properties: {
+        engine: { type: 'string', default: 'postgres', description: MARKUP },
+        size: { type: 'integer', ...size },
+      },
+    },
+  });
+
+export async function AnAdminPreviewsEachChangeOfAKind() {
+  const server = await new Server('--data-dir=data').start();
+  const tab = await open(server, undefined, 'resources');
+  tab.expected = /401|404|409/;
+  await server.call('kinds/Queue', { kind: 'Queue', plural: 'queues' }, bearer(TOKEN), 'PUT');
+  await tab.sees('Queues', '.tabs');
+  await tab.follow('Kinds');
+  await tab.press('Create kind…');
+  await tab.fill('Definition', '{"kind": "Queue", "plural": "queues", "name_min_len": 9}');
+  await tab.press('Preview');
+  await tab.sees('exists already', 'dialog');
+  await tab.fill('Definition', database());
+  await tab.press('Preview');
+  await tab.answer({ Reason: 'We offer databases.' }, 'Save');
+  await tab.sees(MARKUP);
+
+  const orders = { kind: 'Database', name: 'orders', spec: { size: 20 } };
+  await server.call('/api/hyperfleet/v1/databases', orders);
+  await tab.press('Edit…');
+  const rules = [{ rule: 'self >= oldSelf', message: 'it cannot shrink' }];
+  await tab.fill('Definition', database({ maximum: 10, 'x-kubernetes-validations': rules }));
+  await tab.press('Preview');
+  await tab.sees(/refuses 1 stored resource.*orders/, 'dialog');
+  assert.equal((await server.call('kinds/Database')).schema.properties.size.maximum, undefined);
+  await tab.assertLooksRight('kinds-preview');
+  await tab.answer({ Reason: 'Disks are dear.' }, 'Save');
+  await tab.sees(/maximum: 10.*self >= oldSelf/);
+  await tab.assertLooksRight('kinds-detail');
+  await tab.press('Delete…');
+  await tab.sees('still has resources', '.toast');
+
+  await tab.go('kinds/Channel');
+  await tab.press('Adopt…');
+  await tab.answer({ Reason: 'It changes often.' }, 'Adopt');
+  await tab.sees('Journal', '.kv');
+  await tab.go('kinds/Queue');
+  await tab.press('Delete…');
+  await tab.answer({ Reason: 'Nobody wants one.' }, 'Delete the kind');
+  await tab.sees('6 kinds');
+}
