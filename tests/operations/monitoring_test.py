@@ -60,6 +60,7 @@ CASES = {
     "HaloPolicyStale": one("halo_server_policy_stale", [once(15)], [ZERO, once(14)]),
     "HaloPolicyDiffers": ([{POLICY % ("x", "a"): ONE, POLICY % ("y", "b"): ONE}],
                           [{POLICY % ("x", "a"): ONE, POLICY % ("x", "b"): ONE}]),
+    "HaloKindsDiffer": one("halo_kinds_differing", [once(30)], [ZERO, once(29)]),
     "HaloClockSetBack": one("halo_order_time_ahead_seconds", ["61x90"], ["60x90"]),
     "HaloRemovalPaused": one("halo_removal_paused", [once(10)], [ZERO, once(9)]),
     "HaloServiceTokenExpiring": one("halo_service_tokens_due", [once(10)], [ZERO, once(9)]),

@@ -94,6 +94,14 @@ groups:
         annotations:
           summary: 'The replicas serve different policies.'
           runbook_url: docs/operations.md#halopolicydiffers
+      - alert: HaloKindsDiffer
+        expr: 'max by (job) (halo_kinds_differing{job=~".+"}) > 0'
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The configuration files of the replicas have different kinds.'
+          runbook_url: docs/operations.md#halokindsdiffer
       - alert: HaloClockSetBack
         expr: 'halo_order_time_ahead_seconds{job=~".+"} > 60'
         for: 5m
