@@ -9,16 +9,20 @@
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/typed_token.h"
+#include "api/dispatch/intent.h"
+#include "api/http_client/kept_connection.h"
 #include "api/http_client/transfer.h"
 #include "api/identity/fetch.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/base/text.h"
 
 namespace api::cli {
 namespace {
 
 constexpr std::chrono::seconds kCallTime(15);
+constexpr std::chrono::seconds kLongCallTime(35);
 constexpr std::chrono::seconds kPolicyWriterTime(150);
 
 std::string NamedServerUrl(const ServerFlags& server) {
@@ -120,9 +124,7 @@ absl::StatusOr<TransferRequest> RequestTo(const ServerFlags& server, const std::
                          .max_answer_bytes = std::size_t{256} << 20};
 }
 
-absl::StatusOr<JsonValue> TransferJson(const TransferRequest& request,
-                                       const Context* stored = nullptr) {
-  ASSIGN_OR_RETURN(const TransferAnswer answer, Transfer(request, std::atomic<bool>(false)));
+absl::StatusOr<JsonValue> JsonOfAnswer(const TransferAnswer& answer, const Context* stored) {
   JsonParse parsed = ParseJson(answer.body, JsonNumbers::kNearest, /*allow_nul=*/true);
   if (answer.status / 100 != 2) {
     return RefusalOf(answer.status, parsed.value.value_or(nullptr),
@@ -132,6 +134,12 @@ absl::StatusOr<JsonValue> TransferJson(const TransferRequest& request,
     return absl::DataLossError("the server's answer is not JSON");
   }
   return std::move(parsed.value).value_or(nullptr);
+}
+
+absl::StatusOr<JsonValue> TransferJson(const TransferRequest& request,
+                                       const Context* stored = nullptr) {
+  ASSIGN_OR_RETURN(const TransferAnswer answer, Transfer(request, std::atomic<bool>(false)));
+  return JsonOfAnswer(answer, stored);
 }
 
 void AddJsonBody(const std::optional<std::string>& body, TransferRequest& request) {
@@ -185,6 +193,21 @@ absl::StatusOr<std::string> BaseUrl(const ServerFlags& server) {
 absl::StatusOr<JsonValue> CallServer(const ServerFlags& server, const std::string& path,
                                      const std::optional<std::string>& body) {
   return SendCall(server, "/api/v1/" + path, body, TrimmedVariable("HALO_TOKEN"), kCallTime);
+}
+
+absl::StatusOr<JsonValue> CallWithMethod(const ServerFlags& server, const char* method,
+                                         const std::string& path,
+                                         const std::optional<std::string>& body,
+                                         const std::string& reason) {
+  ASSIGN_OR_RETURN(TransferRequest request, RequestTo(server, "/api/v1/" + path, kLongCallTime));
+  ASSIGN_OR_RETURN(const Context* stored,
+                   AddCredential(server, TrimmedVariable("HALO_TOKEN"), request));
+  AddJsonBody(body, request);
+  if (!reason.empty()) {
+    request.headers.emplace_back(kReasonHeader, PercentEncode(reason));
+  }
+  ASSIGN_OR_RETURN(const TransferAnswer answer, KeptConnection().Call(method, request));
+  return JsonOfAnswer(answer, stored);
 }
 
 absl::StatusOr<JsonValue> CallPolicyWriter(const ServerFlags& server, const std::string& path,

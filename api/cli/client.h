@@ -34,6 +34,12 @@ struct ServerFlags {
 absl::StatusOr<JsonValue> CallServer(const ServerFlags& server, const std::string& path,
                                      const std::optional<std::string>& body = {});
 
+// Works like CallServer, but with any method, and waits 35 s. The audit gets `reason`.
+absl::StatusOr<JsonValue> CallWithMethod(const ServerFlags& server, const char* method,
+                                         const std::string& path,
+                                         const std::optional<std::string>& body,
+                                         const std::string& reason);
+
 // Posts to a route that opens a pull request, and waits 150 s.
 absl::StatusOr<JsonValue> CallPolicyWriter(const ServerFlags& server, const std::string& path,
                                            const JsonObject& body);

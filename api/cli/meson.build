@@ -22,3 +22,4 @@ cli_lib = static_library('cli',
 cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_needs)
 
 subdir('resources')
+subdir('kinds')

@@ -8,6 +8,7 @@
 #include <CLI/CLI.hpp>
 
 #include "api/cli/completion.h"
+#include "api/cli/kinds/commands.h"
 #include "api/cli/nouns.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/style.h"
@@ -127,7 +128,7 @@ cli::Command Headings() {
     }
   };
   add("Setup", {cli::AddInitCommand, cli::AddLoginCommands});
-  add("Resources", {cli::AddResourceCommands});
+  add("Resources", {cli::AddResourceCommands, cli::kinds::AddCommands});
   add("Policy", {cli::AddPolicyCommands, cli::AddToggleCommands, cli::AddExperimentCommands,
                  cli::AddRolloutCommands, cli::AddControllerCommand});
   add("Fleet", {cli::AddKillCommands, cli::AddDeviceCommands});

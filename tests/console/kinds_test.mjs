@@ -39,13 +39,17 @@ export async function AnAdminPreviewsEachChangeOfAKind() {
   const orders = { kind: 'Database', name: 'orders', spec: { size: 20 } };
   await server.call('/api/hyperfleet/v1/databases', orders);
   await tab.press('Edit…');
-  const rules = [{ rule: 'self >= oldSelf', message: 'it cannot shrink' }];
+  const rules = [
+    { rule: 'self >= oldSelf', message: 'it cannot shrink' },
+    { rule: 'mystery(self)' },
+  ];
   await tab.fill('Definition', database({ maximum: 10, 'x-kubernetes-validations': rules }));
   await tab.press('Preview');
   await tab.sees(/refuses 1 stored resource.*orders/, 'dialog');
   assert.equal((await server.call('kinds/Database')).schema.properties.size.maximum, undefined);
   await tab.assertLooksRight('kinds-preview');
-  await tab.answer({ Reason: 'Disks are dear.' }, 'Save');
+  await tab.answer({ Reason: 'Disks are dear.' }, 'Save without these rules');
+  await tab.sees(/Skipped rules.*mystery.*Fields/);
   await tab.sees(/maximum: 10.*self >= oldSelf/);
   await tab.assertLooksRight('kinds-detail');
   await tab.press('Delete…');

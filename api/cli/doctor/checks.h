@@ -26,10 +26,11 @@ struct Findings {
   void Ok(const char* area, std::string what);
 
   std::vector<Finding> all;
-  std::map<std::string, std::string> policy_digests;  // The keys are URLs and directories.
-  bool has_mirror = false;                            // A server has --mirror-url-file.
-  std::map<std::string, GrantTargets> grant_targets;  // The keys are servers.
-  std::set<std::string> versions;                     // Live replicas have these.
+  std::map<std::string, std::string> policy_digests;   // The keys are URLs and directories.
+  bool has_mirror = false;                             // A server has --mirror-url-file.
+  std::map<std::string, GrantTargets> grant_targets;   // The keys are servers.
+  std::set<std::string> versions;                      // Live replicas have these.
+  std::optional<std::set<std::string>> journal_kinds;  // It is set if the store was read.
 };
 
 // database.cc: it returns whether the journal can be read, and whether servers run on it.
@@ -64,6 +65,7 @@ void JudgeMirrorLag(const std::string& name, double seconds, Findings& findings)
 void CheckFiles(const DoctorFlags& flags, Findings& findings);
 
 // teams.cc. Call CheckTeamsOfPolicy after the checks of the store and the servers.
+void NoteKindsOfJournal(engine::Journal& journal, Findings& findings);
 void CheckTeamsOfServer(const std::string& name, const ServerFlags& server, Findings& findings);
 void CheckTeamsOfPolicy(const policy::Policy& policy, const DoctorConfig& config,
                         Findings& findings);

@@ -34,6 +34,7 @@ constexpr std::pair<const char*, const char*> kAreas[] = {
     {"clocks", "a readable store, or a --server with /metrics"},
     {"versions", "a migrated database, or a --server with /metrics"},
     {"upgrade", ""},
+    {"kinds", ""},
     {"certificates", "--cert-file, or --server with an https URL"},
     {"policy", "--policy-dir, or a --server that has a policy"},
     {"teams", ""},

@@ -142,6 +142,18 @@ void CheckTokensOfServer(const ServerFlags& server, double count, Findings& find
   }
 }
 
+// The names need a credential, and the metrics may be on another port.
+void CheckKindsOfServer(const ServerFlags& server, double differing, Findings& findings) {
+  const std::string names =
+      Cell(CallServer(server, "kinds").value_or(JsonValue()), "differingKinds");
+  if (!names.empty() || differing > 0) {
+    findings.Warn(
+        "kinds",
+        "the replicas' configuration files differ in " + (names.empty() ? "their kinds" : names),
+        "Finish the roll, so that every replica has the same kinds and schemas.");
+  }
+}
+
 }  // namespace
 
 void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& findings) {
@@ -178,6 +190,7 @@ void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& fin
     JudgeMetrics(name, series, findings);
   }
   CheckTokensOfServer({url, flags.ca_file}, series["halo_service_tokens_expiring"], findings);
+  CheckKindsOfServer({url, flags.ca_file}, series["halo_kinds_differing"], findings);
   if (HasCredential({url, flags.ca_file})) {
     CheckSinksOfServer({url, flags.ca_file}, findings);
     CheckTeamsOfServer(name, {url, flags.ca_file}, findings);

@@ -117,6 +117,7 @@ absl::Status ReadJournal(const DoctorFlags& flags, bool is_served, Findings& fin
   const bool is_empty =
       std::ranges::all_of(tails, [](const auto& tail) { return Raw(tail.position) == 0; });
   RETURN_IF_ERROR(CheckLineage(*store, is_empty, flags.expected_store, findings));
+  NoteKindsOfJournal(store->journal(), findings);
   if (!flags.audit_config.empty()) {
     RETURN_IF_ERROR(CheckSinks(flags.audit_config, store->journal(), audit_total, findings));
   }

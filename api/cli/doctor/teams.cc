@@ -9,6 +9,9 @@
 #include "api/common/json_path.h"
 #include "api/dispatch/authorization.h"
 #include "engine/base/status_message.h"
+#include "engine/follower.h"
+#include "projections/all.h"
+#include "projections/kinds.h"
 
 namespace api::cli::doctor {
 namespace {
@@ -30,7 +33,16 @@ void JudgeGrantOfTeam(const Grant& grant, const std::string& place, const GrantT
     warn(engine::MessageOf(known));
   }
   for (const std::string& kind : grant.kinds) {
-    if (!targets.kinds.contains(kind)) {
+    if (targets.kinds.contains(kind)) {
+      continue;
+    }
+    const bool is_of_server = findings.grant_targets.contains(place);
+    if (!is_of_server && !findings.journal_kinds) {
+      findings.all.push_back(
+          {Grade::kSkip, "teams",
+           absl::StrFormat("the kind %s is not in %s, and the journal was not read", kind, place),
+           "Add --server or the store's flag to check it."});
+    } else if (is_of_server || !findings.journal_kinds->contains(kind)) {
       warn("there is no kind " + kind);
     }
   }
@@ -41,6 +53,23 @@ void JudgeGrantOfTeam(const Grant& grant, const std::string& place, const GrantT
 bool RefusesTeams(const std::string& version) {
   return std::ranges::any_of(std::array{"unknown", "0.1.", "0.2.", "0.3.", "0.4."},
                              [&version](const char* old) { return version.starts_with(old); });
+}
+
+void NoteKindsOfJournal(engine::Journal& journal, Findings& findings) {
+  auto only_kinds = projections::MainProjections();
+  std::erase_if(only_kinds, [](const auto& one) { return one->stream() != schemas::kKindsStream; });
+  engine::Follower follower(std::move(only_kinds));
+  if (!follower.Replay(journal, std::nullopt, engine::Deadline::After(std::chrono::seconds(30)))
+           .ok()) {
+    return;
+  }
+  if (const auto stored = engine::ImageIn<projections::StoredKinds>(*follower.view());
+      stored.ok()) {
+    findings.journal_kinds.emplace();
+    for (const auto& row : (*stored)->rows()) {
+      findings.journal_kinds->emplace(schemas::Text(row.entry->table().name()));
+    }
+  }
 }
 
 void CheckTeamsOfServer(const std::string& name, const ServerFlags& server, Findings& findings) {

@@ -8,6 +8,7 @@
 
 #include "api/cli/progress.h"
 #include "api/cli/resources/commands.h"
+#include "api/cli/resources/defaults.h"
 #include "api/cli/resources/differences.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/tenant_checks.h"
@@ -90,12 +91,16 @@ absl::StatusOr<const char*> Write(ResourceClient& client, Plan& plan, Node& node
   return "configured";
 }
 
-absl::StatusOr<const char*> ApplyOne(ResourceClient& client, Plan& plan, Node& node) {
+absl::StatusOr<const char*> ApplyOne(ResourceClient& client, Plan& plan, SpecDefaults& defaults,
+                                     Node& node) {
   // The output of `get` has such documents, and applying it must not bring them back.
   if (GUARD_AGAINST("cli.apply-deleting", IsDeleting(node.document->value))) {
     return "skipped, because the document has a deleted_time";
   }
   RETURN_IF_ERROR(CheckLinksExist(node));
+  if (!node.live.is_null() && JsonEquals(WritablePart(node.live), defaults.Expected(node))) {
+    return "unchanged";
+  }
   const JsonValue wanted = node.Wanted();
   absl::StatusOr<const char*> result = Write(client, plan, node, wanted);
   for (int round = 1; round < kRoundsAgainstWriters && absl::IsAborted(result.status()); ++round) {
@@ -127,9 +132,10 @@ absl::StatusOr<bool> PrintAllDifferences(const ApplyFlags& flags, Format format,
   Plan plan(client, Plan::Purpose::kApply);
   ASSIGN_OR_RETURN(const std::vector<Node*> nodes, plan.Make(std::move(documents)));
   RETURN_IF_ERROR(CheckTenants(client, nodes, Access::kResources));
+  SpecDefaults defaults(client);
   bool differs = false;
   for (const Node* node : nodes) {
-    const JsonArray differences = DifferencesOf(WritablePart(node->live), node->Wanted());
+    const JsonArray differences = DifferencesOf(WritablePart(node->live), defaults.Expected(*node));
     if (!IsDeleting(node->document->value) && (node->live.is_null() || !differences.empty())) {
       PrintDifferences(*node, differences, format, out);
       differs = true;
@@ -152,12 +158,13 @@ absl::Status Apply(const ApplyFlags& flags, Format format, std::ostream& out) {
   if (std::signal(SIGINT, SayInterrupted) == SIG_IGN) {
     std::signal(SIGINT, SIG_IGN);
   }
+  SpecDefaults defaults(client);
   Progress progress("applying", nodes.size());
   std::size_t applied = 0;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     Node& node = *nodes[i];
     progress.Show(i);
-    const absl::StatusOr<const char*> result = ApplyOne(client, plan, node);
+    const absl::StatusOr<const char*> result = ApplyOne(client, plan, defaults, node);
     progress.Clear();
     if (result.ok()) {
       ++applied;

@@ -28,13 +28,6 @@ void AddFilterOptions(Command& command, TargetFlags& flags) {
   command.Add("--search", &flags.search, "a search, such as \"spec.replicas > 3\"");
 }
 
-void AddFileOptions(Command& command, FileFlags& flags, bool is_required) {
-  command.Add("-f,--filename", &flags.files,
-              "a YAML or JSON file, a folder, or - for standard input",
-              {.required = is_required, .value_name = "FILE"});
-  command.Add("-R,--recursive", &flags.is_recursive, "read the folders within a folder too");
-}
-
 void AddReasonOption(Command& command, ClientFlags& flags) {
   command.Add("--reason", &flags.reason, "why, for the audit and the history");
 }
@@ -133,6 +126,14 @@ void AddAll(Command& halo) {
 }
 
 }  // namespace
+
+void AddFileOptions(Command& command, FileFlags& flags, bool is_required) {
+  command.Add("-f,--filename", &flags.files,
+              "a YAML or JSON file, a folder, or - for standard input",
+              {.required = is_required, .value_name = "FILE"});
+  command.Add("-R,--recursive", &flags.is_recursive, "read the folders within a folder too");
+}
+
 }  // namespace resources
 
 void AddResourceCommands(Command& halo) {

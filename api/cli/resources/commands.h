@@ -21,6 +21,7 @@ struct FileFlags {
   std::vector<std::string> files;
   bool is_recursive = false;
 };
+void AddFileOptions(Command& command, FileFlags& flags, bool is_required);
 
 struct ApplyFlags : ClientFlags, FileFlags {};
 absl::Status Apply(const ApplyFlags& flags, Format format, std::ostream& out);

@@ -102,15 +102,17 @@ absl::Status CheckFields(const Document& document) {
   return CheckLinks(document);
 }
 
-absl::Status AddYamlResource(const std::string& file, const policy::YamlNode& node,
+absl::Status AddYamlResource(const std::string& file, const policy::YamlNode& node, Content content,
                              Documents& documents) {
   Document document{file, node.line};
-  ASSIGN_OR_RETURN(document.value, ValueOfYaml(file, node, Scalars::kText));
+  ASSIGN_OR_RETURN(
+      document.value,
+      ValueOfYaml(file, node, content == Content::kKinds ? Scalars::kTyped : Scalars::kText));
   for (const policy::YamlEntry& entry : node.entries) {
     if (!entry.key.empty()) {
       document.field_lines[entry.key] = entry.line;
     }
-    if (entry.key == "spec") {
+    if (entry.key == "spec" && content == Content::kResources) {
       ASSIGN_OR_RETURN(document.value.at("spec"), ValueOfYaml(file, *entry.value, Scalars::kTyped));
     }
   }
@@ -190,6 +192,8 @@ absl::StatusOr<Documents> ParseJsonResources(const std::string& file, std::strin
 // One reader bounds all input together, so that many files cannot add up to more.
 class InputReader {
  public:
+  explicit InputReader(Content content = Content::kResources) : content_(content) {}
+
   absl::Status Parse(const std::string& file, std::string_view text) {
     bytes_ += text.size();
     if (bytes_ > kMaxTextFileBytes) {
@@ -198,7 +202,9 @@ class InputReader {
     text.remove_prefix(text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
     ASSIGN_OR_RETURN(Documents parsed, ParseEither(file, text));
     for (Document& document : parsed) {
-      RETURN_IF_ERROR(CheckFields(document));
+      if (content_ == Content::kResources) {
+        RETURN_IF_ERROR(CheckFields(document));
+      }
       documents_.push_back(std::move(document));
     }
     return absl::OkStatus();
@@ -210,7 +216,9 @@ class InputReader {
     }
     // An empty list is fine, but no text at all usually means that its producer failed.
     if (!has_content_) {
-      return absl::FailedPreconditionError(policy::Printable(sources) + ": there are no resources");
+      return absl::FailedPreconditionError(
+          policy::Printable(sources) +
+          (content_ == Content::kKinds ? ": there are no kinds" : ": there are no resources"));
     }
     return std::move(documents_);
   }
@@ -249,16 +257,17 @@ class InputReader {
           items != nullptr && items->value->kind == Shape::kList &&
           std::ranges::all_of(tree->entries, IsFieldOfList, &policy::YamlEntry::key);
       if (!has_items && tree->kind != Shape::kList) {
-        RETURN_IF_ERROR(AddYamlResource(file, *tree, documents));
+        RETURN_IF_ERROR(AddYamlResource(file, *tree, content_, documents));
         continue;
       }
       for (const policy::YamlEntry& item : (has_items ? items->value : tree)->entries) {
-        RETURN_IF_ERROR(AddYamlResource(file, *item.value, documents));
+        RETURN_IF_ERROR(AddYamlResource(file, *item.value, content_, documents));
       }
     }
     return documents;
   }
 
+  const Content content_;
   Documents documents_;
   std::size_t bytes_ = 0;
   policy::YamlSize yaml_size_;
@@ -323,8 +332,8 @@ absl::StatusOr<std::vector<Document>> ParseDocuments(const std::string& file,
 }
 
 absl::StatusOr<std::vector<Document>> ReadDocuments(const std::vector<std::string>& paths,
-                                                    bool is_recursive) {
-  InputReader reader;
+                                                    bool is_recursive, Content content) {
+  InputReader reader(content);
   absl::Status status;
   for (std::size_t i = 0; i < paths.size() && status.ok(); ++i) {
     status = ReadPath(paths[i], is_recursive, reader);

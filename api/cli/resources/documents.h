@@ -28,8 +28,12 @@ struct Document {
 absl::StatusOr<std::vector<Document>> ParseDocuments(const std::string& file,
                                                      std::string_view text);
 
+// Documents of kinds have types in all their fields, and the caller checks those.
+enum class Content { kResources, kKinds };
+
 // Does the same for files, folders, and `-` for standard input. Blocks.
 absl::StatusOr<std::vector<Document>> ReadDocuments(const std::vector<std::string>& paths,
-                                                    bool is_recursive);
+                                                    bool is_recursive,
+                                                    Content content = Content::kResources);
 
 }  // namespace api::cli::resources

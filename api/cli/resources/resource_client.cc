@@ -231,6 +231,13 @@ const JsonValue& ResourceClient::Me() {
   return *me_;
 }
 
+JsonValue ResourceClient::DefinitionOf(const Kind& kind) {
+  if (Me().is_null()) {
+    return nullptr;
+  }
+  return Send("GET", RequestTo("/api/v1/kinds/" + PercentEncode(kind.kind))).value_or(Reply()).body;
+}
+
 bool ResourceClient::LacksRight(Access access, const Kind& kind) {
   const std::vector<Grant> grants = GrantsOfCaller(Me());
   return !grants.empty() && std::ranges::none_of(grants, [&](const Grant& grant) {

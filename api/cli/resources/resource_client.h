@@ -86,6 +86,10 @@ class ResourceClient {
   bool HasTenants() { return TenantOptionsIn(Me()).enabled; }
   // Release 0.3.0 and older would carry a dry run out.
   bool has_dry_runs() const { return has_dry_runs_; }
+  // Release 0.4.0 and older apply no defaults of a schema.
+  bool may_apply_defaults() const { return server_has_grants_; }
+  // Returns the answer of /api/v1/kinds/KIND, or null if the server does not give one.
+  JsonValue DefinitionOf(const Kind& kind);
   // Whether the caller's grants are known, and none allows `access` to the kind in any tenant.
   bool LacksRight(Access access, const Kind& kind);
 

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/quoting.h"
 #include "api/http/router.h"
 #include "api/http/transport.h"
 #include "tests/control_plane/service_tokens/fixture.h"
@@ -263,6 +264,13 @@ TEST_P(TeamCommandTest, TheDoctorNamesWhatIsWrongWithTeams) {
   EXPECT_THAT(Shell("halo doctor --policy-dir policy"),
               AllOf(ContainsRegex("no dimension .?taem"), HasSubstr("no kind Databse"),
                     Not(HasSubstr("no kind Backup")), Not(HasSubstr("0.4.0"))));
+  const std::string without_server =
+      "unset HALO_SERVER; halo doctor --policy-dir policy --config config.yaml ";
+  const std::string with_store = without_server + api::JoinTexts(store->flags(), " ");
+  EXPECT_THAT(Shell(without_server), AllOf(HasSubstr("was not read"), Not(HasSubstr("no kind"))));
+  EXPECT_THAT(Shell(with_store), HasSubstr("no kind Databse"));
+  Shell("echo '{kind: Databse, plural: databses}' | halo kinds apply -f -");
+  EXPECT_THAT(Shell(with_store), Not(ContainsRegex("no kind|was not read")));
 }
 
 // The server acts for the team `pay`, and ignores every field and header that it does not know.

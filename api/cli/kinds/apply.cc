@@ -1,0 +1,270 @@
+// `halo kinds apply`.
+
+#include <iostream>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/kinds/commands.h"
+#include "api/cli/kinds/crd.h"
+#include "api/cli/resources/documents.h"
+#include "api/cli/terminal.h"
+#include "api/common/json_path.h"
+#include "api/common/quoting.h"
+#include "api/spec_schema/kind_definition.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+
+namespace api::cli::kinds {
+namespace {
+
+using resources::Document;
+
+struct WantedKind {
+  absl::Status Refuse(const std::string& why) const {
+    return document.Refuse("", Printable(name) + ": " + why);
+  }
+  std::ostream& Warn() const { return std::cerr << "warning: " << Printable(name) << ": "; }
+
+  std::string name;
+  Document document;       // Its value is the definition.
+  JsonValue preview = {};  // The dry run answered this.
+};
+
+// Reads only what relates a kind to others, because a newer server may know more keys.
+absl::StatusOr<KindDefinition> RelationsOf(const JsonValue& definition) {
+  JsonObject relations;
+  for (const char* key : {"kind", "plural", "parent_kind", "on_parent_delete", "references"}) {
+    if (const JsonValue& value = ValueAt(definition, key); !value.is_null()) {
+      relations[key] = value;
+    }
+  }
+  return KindDefinition::Parse(CanonicalJson(relations));
+}
+
+class KindApplier {
+ public:
+  KindApplier(const KindFlags& flags, Format format, std::ostream& out)
+      : flags_(flags), format_(format), out_(out) {}
+
+  absl::Status Run(std::vector<Document> documents) {
+    ASSIGN_OR_RETURN(list_, ReadKinds(flags_.server));
+    for (const JsonValue& kind : ListAt(list_, "kinds")) {
+      existing_.insert(TextAt(kind, "kind"));
+    }
+    for (const std::string& name : flags_.names) {
+      Document& document = documents.emplace_back(Document{"--adopt"});
+      ASSIGN_OR_RETURN(document.value, ReadDefinition(flags_.server, list_, name));
+    }
+    for (Document& document : documents) {
+      RETURN_IF_ERROR(Add(std::move(document)));
+    }
+    RETURN_IF_ERROR(CheckRelations());
+    for (WantedKind& kind : pending_) {
+      if (const absl::Status checked = Preview(kind);
+          !GUARD("cli.kinds-check-first", checked.ok())) {
+        return kind.Refuse(engine::MessageOf(checked));
+      }
+    }
+    while (!pending_.empty()) {
+      RETURN_IF_ERROR(ApplyNext());
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  absl::Status Add(Document document) {
+    if (!ValueAt(document.value, "apiVersion").is_null()) {
+      if (ValueAt(document.value, "items").is_array()) {
+        for (JsonValue& item : document.value.at("items").get_array()) {
+          RETURN_IF_ERROR(Add({document.file, document.line, {}, std::move(item)}));
+        }
+        return absl::OkStatus();
+      }
+      ASSIGN_OR_RETURN(document.value, DefinitionOfCrd(document));
+    }
+    const std::string name = TextAt(document.value, "kind");
+    if (name.empty() || TextAt(document.value, "plural").empty()) {
+      return document.Refuse("",
+                             "a definition needs kind and plural; `halo apply` takes resources");
+    }
+    if (const auto first = std::ranges::find(pending_, name, &WantedKind::name);
+        first != pending_.end()) {
+      return document.Refuse("", absl::StrFormat("%s is defined twice; the first is in %s",
+                                                 Printable(name), first->document.file));
+    }
+    if (!flags_.adapters.empty()) {
+      document.value.get_object()["required_adapters"] =
+          JsonArray(flags_.adapters.begin(), flags_.adapters.end());
+    }
+    pending_.push_back({name, std::move(document)});
+    return absl::OkStatus();
+  }
+
+  // The kind keeps all that a CRD cannot express.
+  absl::StatusOr<JsonValue> DefinitionOfCrd(const Document& document) const {
+    absl::StatusOr<ConvertedCrd> crd = ConvertCrd(document.value);
+    if (!crd.ok()) {
+      return document.Refuse("", engine::MessageOf(crd.status()));
+    }
+    const std::string name = TextAt(crd->definition.at("kind"), "");
+    for (const std::string& part : crd->omitted) {
+      std::cerr << "warning: " << Printable(name) << ": Halo checks only spec, and leaves out "
+                << Printable(part) << "\n";
+    }
+    if (GUARD_AGAINST("cli.crd-keeps", existing_.contains(name))) {
+      ASSIGN_OR_RETURN(const JsonValue live, ReadDefinition(flags_.server, list_, name));
+      for (const auto& [key, value] : live.get_object()) {
+        if (key != "schema_rules" && key != "spec_schema_name") {
+          crd->definition.emplace(key, value);
+        }
+      }
+    }
+    return JsonValue(std::move(crd->definition));
+  }
+
+  // The server's dry run sees only one kind at a time.
+  absl::Status CheckRelations() const {
+    std::vector<projections::EntityDescriptor> all;
+    for (const JsonValue& live : ListAt(list_, "kinds")) {
+      if (std::ranges::count(pending_, TextAt(live, "kind"), &WantedKind::name) == 0) {
+        projections::EntityDescriptor& kind = all.emplace_back();
+        kind.kind = TextAt(live, "kind");
+        kind.plural = TextAt(live, "plural");
+      }
+    }
+    for (const WantedKind& kind : pending_) {
+      const absl::StatusOr<KindDefinition> relations = RelationsOf(kind.document.value);
+      if (!relations.ok()) {
+        return kind.Refuse(engine::MessageOf(relations.status()));
+      }
+      all.push_back(relations->descriptor);
+    }
+    const absl::Status status = projections::Registry::Create(std::move(all)).status();
+    return status.ok() ? status
+                       : absl::FailedPreconditionError(
+                             Substitute(engine::MessageOf(status), {{"entities: ", ""}}));
+  }
+
+  bool LacksParent(const WantedKind& kind) const {
+    const std::string parent = TextAt(kind.document.value, "parent_kind");
+    return !parent.empty() && !existing_.contains(parent);
+  }
+
+  JsonArray PossibleReferences(const WantedKind& kind) const {
+    JsonArray references;
+    for (const JsonValue& reference : ListAt(kind.document.value, "references")) {
+      const std::string target = TextAt(reference, "target_kind");
+      if (target == kind.name || existing_.contains(target)) {
+        references.push_back(reference);
+      }
+    }
+    return references;
+  }
+
+  // Sends the definition without its links to kinds that do not exist yet.
+  absl::StatusOr<JsonValue> Put(const WantedKind& kind, bool is_dry_run) const {
+    JsonObject body = kind.document.value.get_object();
+    body["references"] = PossibleReferences(kind);
+    if (LacksParent(kind) && !existing_.contains(kind.name)) {
+      body.erase("parent_kind");
+      body.erase("on_parent_delete");
+    }
+    ASSIGN_OR_RETURN(const std::string segment, PathSegment(kind.name));
+    const bool skips = is_dry_run || MaySkipRules(kind);
+    const std::string query = EncodeForm({{"dryRun", is_dry_run ? "All" : "false"},
+                                          {"adopt", flags_.adopts ? "true" : ""},
+                                          {"skipUnsupported", skips ? "true" : ""}});
+    return HavingMember("result",
+                        CallWithMethod(flags_.server, "PUT", "kinds/" + segment + "?" + query,
+                                       CanonicalJson(body), flags_.reason));
+  }
+
+  bool MaySkipRules(const WantedKind& kind) const {
+    return flags_.skips_unsupported || TextAt(kind.preview, "result") == "unchanged";
+  }
+
+  bool IsReady(const WantedKind& kind) const {
+    return !LacksParent(kind) &&
+           PossibleReferences(kind).size() == ListAt(kind.document.value, "references").size();
+  }
+
+  absl::Status Preview(WantedKind& kind) const {
+    absl::StatusOr<JsonValue> answer = Put(kind, /*is_dry_run=*/true);
+    // Resources that outlived their kinds have the parent that this dry run had to leave out.
+    if (const std::string why = engine::MessageOf(answer.status());
+        why.find("parent_kind cannot change") != std::string::npos && LacksParent(kind) &&
+        !existing_.contains(kind.name)) {
+      return absl::FailedPreconditionError(why + "; apply its parent first");
+    }
+    ASSIGN_OR_RETURN(kind.preview, std::move(answer));
+    if (!IsReady(kind) && TextAt(kind.preview, "result") == "unchanged") {
+      kind.preview.at("result") = "changed";
+    }
+    const std::vector<std::string> skipped = NamesAt(kind.preview, "skippedRules");
+    for (const std::string& rule : skipped) {
+      kind.Warn() << "Halo cannot run a rule: " << Printable(rule) << "\n";
+    }
+    return skipped.empty() || MaySkipRules(kind)
+               ? absl::OkStatus()
+               : absl::FailedPreconditionError(
+                     "correct the rules that Halo cannot run, or give --skip-unsupported");
+  }
+
+  // If new kinds refer to each other, one of them gets those references in a second write.
+  absl::Status ApplyNext() {
+    auto kind = std::ranges::find_if(pending_, std::bind_front(&KindApplier::IsReady, this));
+    const bool is_whole = kind != pending_.end();
+    if (!is_whole) {
+      // CheckRelations has refused unknown kinds and cycles of parents, so there is one.
+      kind = std::ranges::find_if(pending_, [this](const WantedKind& one) {
+        return !existing_.contains(one.name) && !LacksParent(one);
+      });
+    }
+    JsonValue answer = kind->preview;
+    if (GUARD("cli.kinds-dry-run", !flags_.is_dry_run)) {
+      absl::StatusOr<JsonValue> written = Put(*kind, /*is_dry_run=*/false);
+      if (!written.ok()) {
+        return kind->Refuse(engine::MessageOf(written.status()));
+      }
+      answer = *std::move(written);
+      answer.get_object()["refused"] = ValueAt(kind->preview, "refused");
+    }
+    if (!existing_.insert(kind->name).second && TextAt(kind->preview, "result") == "created") {
+      answer.at("result") = "created";
+    }
+    if (!is_whole) {
+      return absl::OkStatus();
+    }
+    RETURN_IF_ERROR(PrintChange(answer, flags_.is_dry_run, format_, out_));
+    if (!flags_.is_dry_run &&
+        NumberAt(answer, "refused.total") + NumberAt(answer, "refused.unchecked") > 0) {
+      PrintRefused(answer, kind->Warn());
+    }
+    pending_.erase(kind);
+    return absl::OkStatus();
+  }
+
+  const KindFlags& flags_;
+  const Format format_;
+  std::ostream& out_;
+  JsonValue list_;
+  std::set<std::string> existing_;
+  std::vector<WantedKind> pending_;
+};
+
+}  // namespace
+
+absl::Status Apply(const KindFlags& flags, Format format, std::ostream& out) {
+  if (flags.files.empty() == flags.names.empty() || (!flags.names.empty() && !flags.adopts)) {
+    return absl::InvalidArgumentError("give either -f FILE or --adopt KIND");
+  }
+  std::vector<Document> documents;
+  if (!flags.files.empty()) {
+    ASSIGN_OR_RETURN(documents, resources::ReadDocuments(flags.files, flags.is_recursive,
+                                                         resources::Content::kKinds));
+  }
+  return KindApplier(flags, format, out).Run(std::move(documents));
+}
+
+}  // namespace api::cli::kinds

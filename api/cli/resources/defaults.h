@@ -1,0 +1,32 @@
+// SpecDefaults predicts the defaults that the server adds to a spec. One thread; blocks.
+//
+// It reads each kind's schema once. That also works for a viewer, who gets no dry run. A caller
+// without a credential cannot read it, and asks by dry runs.
+
+#pragma once
+
+#include "api/cli/resources/plan.h"
+#include "api/spec_schema/spec_schema.h"
+
+namespace api::cli::resources {
+
+class SpecDefaults {
+ public:
+  explicit SpecDefaults(ResourceClient& client) : client_(client) {}
+
+  // Returns Node::Wanted as a change of the resource would store it. It adds nothing to a new
+  // resource, or if the server does not tell.
+  JsonObject Expected(const Node& node);
+
+ private:
+  // It is empty if the schema is unknown, and null if no defaults apply.
+  using KnownSchema = std::optional<std::shared_ptr<const SpecSchema>>;
+
+  const KnownSchema& SchemaOf(const Kind& kind);
+  void FillByDryRun(const Node& node, JsonValue& spec);
+
+  ResourceClient& client_;
+  std::map<const Kind*, KnownSchema> schemas_;
+};
+
+}  // namespace api::cli::resources
