@@ -57,7 +57,7 @@ auto BindToScope(Answer (*handle)(const ResourceApi&, RouteScope, const Call&, c
 Workers* PoolForRules(Workers* validators, const NamedScope& named, const Call& call) {
   const auto has_rules = [&call](const projections::EntityDescriptor& kind) {
     const auto schema = call.kinds->schemas.Find(kind.kind);
-    return schema != nullptr && kind.schema_rules == true;
+    return schema != nullptr && kind.schema_rules.has_value();
   };
   const projections::Registry& registry = call.kinds->registry;
   const auto* kind = named.In(registry).value_or(RouteScope()).kind;
