@@ -6,6 +6,7 @@
 
 #include "api/cli/kinds/commands.h"
 #include "api/cli/kinds/crd.h"
+#include "api/cli/resources/differences.h"
 #include "api/cli/resources/documents.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
@@ -59,6 +60,9 @@ class KindApplier {
     for (Document& document : documents) {
       RETURN_IF_ERROR(Add(std::move(document)));
     }
+    if (pending_.empty()) {
+      return absl::FailedPreconditionError("the input has no kinds");
+    }
     RETURN_IF_ERROR(CheckRelations());
     for (WantedKind& kind : pending_) {
       if (const absl::Status checked = Preview(kind);
@@ -85,8 +89,11 @@ class KindApplier {
     }
     const std::string name = TextAt(document.value, "kind");
     if (name.empty() || TextAt(document.value, "plural").empty()) {
-      return document.Refuse("",
-                             "a definition needs kind and plural; `halo apply` takes resources");
+      const bool is_resource = !TextAt(document.value, "name").empty();
+      return document.Refuse(
+          "", std::string("a definition needs kind and plural") +
+                  (is_resource ? "; `halo apply` takes resources"
+                               : ", such as `kind: Database` and `plural: databases`"));
     }
     if (const auto first = std::ranges::find(pending_, name, &WantedKind::name);
         first != pending_.end()) {
@@ -189,6 +196,17 @@ class KindApplier {
            PossibleReferences(kind).size() == ListAt(kind.document.value, "references").size();
   }
 
+  // It adds none if only a newer server understands the definition.
+  absl::Status AddDifferences(WantedKind& kind) const {
+    ASSIGN_OR_RETURN(JsonValue live, ReadDefinition(flags_.server, list_, kind.name));
+    live.get_object().erase("status");
+    if (const auto wanted = KindDefinition::Parse(CanonicalJson(kind.document.value));
+        wanted.ok()) {
+      kind.preview.get_object()["changes"] = resources::DifferencesOf(live, wanted->ToJson());
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status Preview(WantedKind& kind) const {
     absl::StatusOr<JsonValue> answer = Put(kind, /*is_dry_run=*/true);
     // Resources that outlived their kinds have the parent that this dry run had to leave out.
@@ -200,6 +218,10 @@ class KindApplier {
     ASSIGN_OR_RETURN(kind.preview, std::move(answer));
     if (!IsReady(kind) && TextAt(kind.preview, "result") == "unchanged") {
       kind.preview.at("result") = "changed";
+    }
+    if (flags_.is_dry_run && existing_.contains(kind.name) &&
+        TextAt(kind.preview, "result") != "unchanged") {
+      RETURN_IF_ERROR(AddDifferences(kind));
     }
     const std::vector<std::string> skipped = NamesAt(kind.preview, "skippedRules");
     for (const std::string& rule : skipped) {

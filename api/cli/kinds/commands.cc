@@ -3,6 +3,7 @@
 #include <iostream>
 
 #include "api/cli/report.h"
+#include "api/cli/resources/differences.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
@@ -78,6 +79,7 @@ void PrintChangeText(const JsonValue& answer, std::ostream& out) {
   out << "kind/" << Cell(answer, "kind") << " " << Cell(answer, "result")
       << (is_dry_run ? " (dry run)\n" : "\n");
   if (is_dry_run) {
+    resources::PrintDifferenceLines(ListAt(answer, "changes"), out);
     PrintRefused(answer, out);
   }
 }

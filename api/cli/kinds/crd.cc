@@ -91,6 +91,9 @@ absl::StatusOr<ConvertedCrd> ConvertCrd(const JsonValue& crd) {
     return absl::InvalidArgumentError(
         "a document with apiVersion must be a CustomResourceDefinition of apiextensions.k8s.io/v1");
   }
+  if (TextAt(crd, "spec.names.kind").empty() || TextAt(crd, "spec.names.plural").empty()) {
+    return absl::InvalidArgumentError("the CRD needs spec.names.kind and spec.names.plural");
+  }
   const JsonArray& versions = ListAt(crd, "spec.versions");
   const auto is_stored = [](const JsonValue& version) { return FlagAt(version, "storage"); };
   if (std::ranges::count_if(versions, is_stored) != 1) {

@@ -74,6 +74,17 @@ absl::Status CheckFields(const Document& document) {
   if (!value.is_object()) {
     return document.Refuse("", "a resource must be a mapping with kind, name and spec");
   }
+  const bool is_manifest =
+      !TextAt(value, "apiVersion").empty() && ValueAt(value, "metadata").is_object();
+  if (value.get_object().contains("plural") ||
+      (is_manifest && TextAt(value, "kind") == "CustomResourceDefinition")) {
+    return document.Refuse("", "the document defines a kind; use `halo kinds apply`");
+  }
+  if (is_manifest) {
+    return document.Refuse("",
+                           "halo takes no Kubernetes manifest; move name and labels to the top, "
+                           "and remove apiVersion and metadata");
+  }
   for (const auto& member : value.get_object()) {
     if (!GUARD("cli.unknown-field", IsFieldOfResource(member.key()))) {
       return document.Refuse(
@@ -107,7 +118,7 @@ absl::Status AddYamlResource(const std::string& file, const policy::YamlNode& no
   Document document{file, node.line};
   ASSIGN_OR_RETURN(
       document.value,
-      ValueOfYaml(file, node, content == Content::kKinds ? Scalars::kTyped : Scalars::kText));
+      ValueOfYaml(file, node, content == Content::kKinds ? Scalars::kSchema : Scalars::kText));
   for (const policy::YamlEntry& entry : node.entries) {
     if (!entry.key.empty()) {
       document.field_lines[entry.key] = entry.line;

@@ -49,9 +49,11 @@ std::string WordsOfRefusal(int status, const JsonValue& body) {
   }
   std::string words = TextOr(body, "detail", TextAt(body, "error"));
   for (const JsonValue& error : ListAt(body, "errors")) {
+    const std::string field = TextAt(error, "field");
     if (const std::string message = TextAt(error, "message");
-        words.find(message) == std::string::npos || TextAt(error, "field").starts_with("spec.")) {
-      absl::StrAppendFormat(&words, "; %s: %s", TextAt(error, "field"), message);
+        words.find(message) == std::string::npos ||
+        (field.starts_with("spec.") && !message.starts_with(field))) {
+      absl::StrAppendFormat(&words, "; %s: %s", field, message);
     }
   }
   return Printable(ShortenedToBytes(

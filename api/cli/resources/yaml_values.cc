@@ -56,6 +56,17 @@ absl::StatusOr<JsonValue> TypedScalar(std::string_view file, const policy::YamlN
       absl::StrFormat("%s %s: %s", quoted.substr(1, quoted.size() - 2), doubt, quoted));
 }
 
+// Generators of CRDs print bounds as floats, and nobody means those as text.
+std::optional<JsonValue> BoundOfSchema(const policy::YamlEntry& entry) {
+  static const RE2 keyword("minimum|maximum|exclusiveMinimum|exclusiveMaximum|multipleOf");
+  const policy::YamlNode& node = *entry.value;
+  if (node.kind != policy::YamlNode::Kind::kPlain || node.has_unknown_tag ||
+      !RE2::FullMatch(entry.key, keyword)) {
+    return std::nullopt;
+  }
+  return ParseJson(node.text, JsonNumbers::kExact).value;
+}
+
 absl::Status RefuseNul(std::string_view file, int line, const std::string& text) {
   return text.find('\0') == std::string::npos
              ? absl::OkStatus()
@@ -73,7 +84,7 @@ absl::StatusOr<JsonValue> ValueOfYaml(std::string_view file, const policy::YamlN
   }
   if (node.is_scalar()) {
     RETURN_IF_ERROR(RefuseNul(file, node.line, node.text));
-    if (node.kind == Shape::kPlain && scalars == Scalars::kTyped) {
+    if (node.kind == Shape::kPlain && scalars != Scalars::kText) {
       return TypedScalar(file, node);
     }
     return JsonValue(node.text);
@@ -86,6 +97,10 @@ absl::StatusOr<JsonValue> ValueOfYaml(std::string_view file, const policy::YamlN
   }
   for (const policy::YamlEntry& entry : node.entries) {
     RETURN_IF_ERROR(RefuseNul(file, entry.line, entry.key));
+    if (const auto bound = scalars == Scalars::kSchema ? BoundOfSchema(entry) : std::nullopt) {
+      value.get_object()[entry.key] = *bound;
+      continue;
+    }
     ASSIGN_OR_RETURN(JsonValue inner, ValueOfYaml(file, *entry.value, scalars));
     if (value.is_array()) {
       value.get_array().push_back(std::move(inner));

@@ -12,6 +12,7 @@ enum class Scalars {
   // A bare scalar may be a number or a boolean. It is refused if YAML 1.1 reads it differently, or
   // if it would lose digits.
   kTyped,
+  kSchema,  // It is kTyped, but a bound may end in zeros, as in `minimum: 0.0`.
 };
 
 // Fails with kInvalidArgument, naming `file` and the line.

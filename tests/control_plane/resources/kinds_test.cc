@@ -31,7 +31,7 @@ items:
             spec:
               type: object
               properties:
-                size: {type: integer, maximum: 10}
+                size: {type: integer, minimum: 0.0, maximum: 10}
                 engine: {type: string, default: postgres}
 )";
 
@@ -77,16 +77,25 @@ TEST_P(KindCommandTest, AMistakeInAnyDocumentChangesNothing) {
       {"{kind: A, plural: others}", "defined twice"},
       {"{kind: Cluster, plural: clusters}", "--adopt"},
       {"{kind: Cluster, name: prod}", "needs kind and plural"},
+      {"{kind: B, plural: bs, schema: {enum: [1.10]}}", "would lose its last zero"},
+      {"{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition}", "spec.names.kind"},
       {"{apiVersion: v1, kind: Pod}", "must be a CustomResourceDefinition"}};
   for (const auto& [document, cause] : mistakes) {
     ASSERT_THAT(Define(std::string("--- {kind: A, plural: as}\n--- ") + document),
                 AllOf(StartsWith("1 error: "), HasSubstr(cause)));
   }
   EXPECT_EQ(a().Get("/api/v1/kinds/A").status, 404);
+  EXPECT_EQ(Define("{apiVersion: v1, kind: List, items: []}"), "1 error: the input has no kinds\n");
+  EXPECT_THAT(Apply("{kind: A, plural: as}"), HasSubstr("use `halo kinds apply`"));
+  EXPECT_THAT(Apply("{apiVersion: v1, kind: Cluster, metadata: {name: prod}}"),
+              HasSubstr("move name and labels"));
 }
 
 TEST_P(KindCommandTest, ACrdReplacesOnlyTheSchemaAndNamesWhatNoLongerFits) {
   Define("{kind: Database, plural: databases, name_min_len: 2}", "--adapter one,two");
+  EXPECT_EQ(
+      Define("{kind: Database, plural: databases, name_min_len: 2, references: []}", "--dry-run"),
+      "0 kind/Database changed (dry run)\n- required_adapters: [\"one\",\"two\"]\n");
   Apply(Doc("Database", "orders", "spec: {size: 20}"));
   EXPECT_THAT(Define(kDatabaseCrd, "--dry-run 2>/dev/null"), HasSubstr("refuses: 1\n  orders ("));
   EXPECT_THAT(Define(kDatabaseCrd),
@@ -122,6 +131,8 @@ TEST_P(KindCommandTest, AFileWithoutTheDefaultsIsUnchangedAlsoForAViewer) {
               StartsWith("0 service token"));
   EXPECT_EQ(Sh("HALO_TOKEN= halo diff -f in.yaml"), "0 ");
   EXPECT_THAT(Apply(Doc("Database", "orders", "spec: {size: 4}")), HasSubstr("it cannot shrink"));
+  EXPECT_THAT(Apply(Doc("Database", "orders", "spec: {size: 11}")),
+              testing::EndsWith("DatabaseSpec: spec.size must be at most 10\n"));
   EXPECT_THAT(Sh("halo diff -f in.yaml"), AllOf(HasSubstr("spec.size"), Not(HasSubstr("engine"))));
 }
 
