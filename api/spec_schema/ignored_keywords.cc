@@ -114,7 +114,8 @@ void AddWhatNeedsRules(const JsonObject& schema, std::set<std::string>& names) {
       names.insert(key);
     }
   }
-  if (FindKubernetesFormat(TextIn(schema, "format")) != nullptr) {
+  if (FindKubernetesFormat(TextIn(schema, "format")) != nullptr &&
+      FormatOf(TextIn(schema, "format")) == Format::kAny) {
     names.insert("format " + TextIn(schema, "format"));
   }
   if (HasPosixClass(TextIn(schema, "pattern"))) {

@@ -4,14 +4,15 @@
 #include <cmath>
 #include <cstdlib>
 
-#include <arpa/inet.h>
 #include <re2/re2.h>
 
-#include "api/spec_schema/formats.h"
 #include "engine/base/text.h"
+#include "projections/cel/text_formats.h"
 
 namespace api {
 namespace {
+
+namespace cel = projections::cel;
 
 template <std::size_t Size>
 struct RegexText {
@@ -36,38 +37,38 @@ bool IsIpv4Text(const std::string& text) {
   return Spells<R"((0*(1?\d?\d|2[0-4]\d|25[0-5])\.){4})">(text + ".");
 }
 
-bool IsIpv6Text(const std::string& text) {
-  in6_addr address{};
-  return text.find('\0') == std::string::npos && inet_pton(AF_INET6, text.c_str(), &address) == 1;
+// The format ipv4 also takes an IPv6 address that ends in one.
+bool IsDottedIpText(const std::string& text) {
+  const std::size_t start = text.rfind(':') + 1;
+  return IsIpv4Text(text.substr(start)) &&
+         (start == 0 || cel::IsIpv6Text(text.substr(0, start) + "0:0"));
 }
 
 bool IsCidrText(const std::string& text) {
   std::string address;
   int bits = 0;
   return re2::RE2::FullMatch(text, Regex<R"(([^/]+)/(\d+))">(), &address, &bits) &&
-         (IsIpv4Text(address) ? bits <= 32 : IsIpv6Text(address) && bits <= 128);
+         (IsIpv4Text(address) ? bits <= 32 : cel::IsIpv6Text(address) && bits <= 128);
 }
 
 bool IsHostnameText(const std::string& text) {
   return text.size() <= 255 && Spells<R"(([^.]{1,63}\.)+)">(text + ".") &&
-         Spells<R"(([\d\pL\pS]+(-+[\d\pL\pS]+)*\.)+)">(text + ".") && !Spells<R"(.*\..)">(text);
-}
-
-// Accepts an absolute URI or an absolute path.
-bool IsUriText(const std::string& text) {
-  if (!Spells<R"(\*|([[:alpha:]][[:alnum:]+.-]*:|/)[^[:cntrl:]]*)">(text)) {
-    return false;
-  }
-  const std::string head = text.substr(0, text.find('?'));
-  std::string host;
-  return Spells<"[^/:]+:[^/].*|([^%]|%[[:xdigit:]]{2})*">(head) &&
-         (!re2::RE2::PartialMatch(head, Regex<"^[^/:]+://(?:[^/ ]*@)?([^/]*)">(), &host) ||
-          Spells<R"((\[[^\] ]+\]|[^\[ :#@\\^`{|}]*)(:\d*)?)">(host));
+         Spells<R"(([\d\pL\pS]+(-+[\d\pL\pS]+)*\.)+)">(text + ".") &&
+         !Spells<R"(.*\.(.|\d+))">(text);
 }
 
 bool IsEmailText(const std::string& text) {
   std::string address = text;
-  re2::RE2::FullMatch(text, Regex<R"([^<>[:cntrl:]]*<(.*)> *)">(), &address);
+  // A comment may follow the address, and a name may precede it.
+  re2::RE2::Replace(&address, Regex<R"(\([^()[:cntrl:]]*\) *$)">(), "");
+  re2::RE2::Replace(&address,
+                    Regex<R"(^(?:"(?:[^"\\[:cntrl:]]|\\.)*"|[^<>",:;@[:cntrl:]])*<(.*)> *$)">(),
+                    R"(\1)");
+  std::string ip;
+  if (re2::RE2::PartialMatch(address, Regex<R"(@\[([^@]*)\] *$)">(), &ip) &&
+      (IsIpv4Text(ip) || cel::IsIpv6Text(ip))) {
+    address.replace(address.rfind('@'), std::string::npos, "@ip");
+  }
   return Spells<R"( *("([^"\\[:cntrl:]]|\\.)+"|(\.?[^][:cntrl:] ()<>[;@\\,.":])+)@)"
                 R"((\.?[^][:cntrl:] ()<>[;@\\,.":])+ *)">(address) &&
          !Spells<R"( *\..*|.*@\.[^@]*)">(address);
@@ -97,16 +98,16 @@ bool IsLongNameText(const std::string& text) {
 
 constexpr auto kKubernetesFormats = std::to_array<KubernetesFormat>({
     {"bsonobjectid", Spells<"[[:xdigit:]]{24}">},
+    {"byte", cel::IsBase64Text},
     {"cidr", IsCidrText},
     {"creditcard"},
-    {"datetime",
-     [](const std::string& text) { return HasFormat(JsonValue(text), Format::kDateTime); }},
+    {"date-time", cel::IsDateTimeText},
     {"duration", [](const std::string& text) { return DurationNanoseconds(text).has_value(); }},
     {"email", IsEmailText},
     {"hexcolor", Spells<"#?([[:xdigit:]]{3}){1,2}">},
     {"hostname", IsHostnameText},
-    {"ipv4", IsIpv4Text},
-    {"ipv6", IsIpv6Text},
+    {"ipv4", IsDottedIpText},
+    {"ipv6", cel::IsIpv6Text},
     {"isbn"},
     {"isbn10"},
     {"isbn13"},
@@ -115,7 +116,7 @@ constexpr auto kKubernetesFormats = std::to_array<KubernetesFormat>({
     {"mac", IsMacText},
     {"rgbcolor"},
     {"ssn"},
-    {"uri", IsUriText},
+    {"uri", cel::IsRequestUri},
     {"uuid", IsUuidText<'\0'>},
     {"uuid3", IsUuidText<'3'>},
     {"uuid4", IsUuidText<'4'>},
@@ -140,8 +141,13 @@ double NanosecondsPer(const std::string& unit) {
 }  // namespace
 
 const KubernetesFormat* FindKubernetesFormat(std::string_view name) {
-  const auto found = std::ranges::find(kKubernetesFormats, name, &KubernetesFormat::name);
-  return found == kKubernetesFormats.end() ? nullptr : &*found;
+  const auto undashed = [](const KubernetesFormat& format) {
+    std::string letters(format.name);
+    std::erase(letters, '-');
+    return letters;
+  };
+  const auto* const found = std::ranges::find(kKubernetesFormats, undashed({name}), undashed);
+  return found == kKubernetesFormats.end() ? nullptr : found;
 }
 
 std::optional<std::int64_t> DurationNanoseconds(const std::string& text) {
@@ -151,17 +157,20 @@ std::optional<std::int64_t> DurationNanoseconds(const std::string& text) {
     return 0;
   }
   long double total = 0;
-  do {
-    std::string number;
-    std::string unit;
-    re2::RE2::Consume(&rest, Regex<R"(\s*(\d+\.?\d*|\.\d+)\s*([a-zA-Z\x{B5}\x{3BC}]+)\s*)">(),
-                      &number, &unit);
-    const double length = NanosecondsPer(engine::LowerCase(unit));
-    total += std::strtold(number.c_str(), nullptr) * length;
-    if (length == 0 || total > 0x1p63L - 1) {
-      return std::nullopt;
+  bool has_unit = false;
+  std::string number;
+  std::string unit;
+  // Kubernetes skips all that is not a number with a known unit, and so reads `PT5M` and `1h, 2m`.
+  while (re2::RE2::FindAndConsume(&rest, Regex<R"((\d+\.?\d*|\.\d+)\s*([a-zA-Z\x{B5}\x{3BC}]+))">(),
+                                  &number, &unit)) {
+    if (const double length = NanosecondsPer(engine::LowerCase(unit)); length > 0) {
+      has_unit = true;
+      total += std::strtold(number.c_str(), nullptr) * length;
     }
-  } while (!rest.empty());
+  }
+  if (!has_unit || total > 0x1p63L - 1) {
+    return std::nullopt;
+  }
   return std::llround(text.starts_with('-') ? -total : total);
 }
 

@@ -15,6 +15,11 @@ bool IsReservedInCel(std::string_view name) {
   return std::ranges::binary_search(kWords, name);
 }
 
+std::string FieldOfProperty(std::string_view name) {
+  return Substitute(
+      name, {{"__", "__underscores__"}, {".", "__dot__"}, {"-", "__dash__"}, {"/", "__slash__"}});
+}
+
 cel::Value TypedNumber(const JsonValue& number, const Shape* shape) {
   const bool is_double =
       shape != nullptr && shape->types != kAnyType && (shape->types & kNumberType) != 0;
@@ -80,9 +85,21 @@ cel::Value RuleValues::OfArray(const JsonArray& array, const Shape* shape) {
   for (const JsonValue& element : array) {
     list.push_back(Of(element, shape == nullptr ? nullptr : shape->items));
   }
-  return shape == nullptr || shape->list_type == ListType::kAtomic
-             ? cel::Value(std::move(list))
-             : cel::Value::UnorderedList(std::move(list));
+  if (shape == nullptr || shape->list_type == ListType::kAtomic) {
+    return cel::Value(std::move(list));
+  }
+  const auto [keys, is_new] = list_keys_.try_emplace(shape);
+  if (is_new) {
+    const bool is_escaped = shape->items != nullptr && shape->items->has_fields();
+    cel::Value::List fields;
+    fields.reserve(shape->list_keys.size());
+    for (const std::string& name : shape->list_keys) {
+      fields.emplace_back(is_escaped ? FieldOfProperty(name) : name);
+    }
+    keys->second =
+        fields.empty() ? nullptr : std::make_shared<const cel::Value::List>(std::move(fields));
+  }
+  return cel::Value::UnorderedList(std::move(list), keys->second);
 }
 
 cel::Value RuleValues::OfObject(const JsonObject& object, const Shape* shape) {
@@ -94,10 +111,7 @@ cel::Value RuleValues::OfObject(const JsonObject& object, const Shape* shape) {
       map[name] = value;
     } else if (!member.value().is_null()) {
       // Unknown members are escaped too, so that none can pose as a property.
-      map[Substitute(
-          name,
-          {{"__", "__underscores__"}, {".", "__dot__"}, {"-", "__dash__"}, {"/", "__slash__"}})] =
-          value;
+      map[FieldOfProperty(name)] = value;
       if (IsReservedInCel(name)) {
         map["__" + name + "__"] = value;
       }

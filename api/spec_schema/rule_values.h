@@ -23,6 +23,7 @@ class RuleValues {
   projections::cel::Value OfObject(const JsonObject& object, const Shape* shape);
 
   absl::flat_hash_map<const JsonValue*, projections::cel::Value> known_;
+  absl::flat_hash_map<const Shape*, projections::cel::Value::ListKeys> list_keys_;
 };
 
 }  // namespace api

@@ -67,13 +67,13 @@ absl::StatusOr<Value> OfTimes(Function function, const Value& a, const Value& b)
   const bool from_timestamp = a.kind() == Value::Kind::kTimestamp;
   if (b.kind() == Value::Kind::kDuration) {
     const absl::Duration change = adds ? b.duration() : -b.duration();
-    return from_timestamp ? Value::Timestamp(a.timestamp() + change)
+    return from_timestamp ? Value::Timestamp(a.timestamp() + change, a.offset_minutes())
                           : Value::Duration(a.duration() + change);
   }
   if (b.kind() != Value::Kind::kTimestamp || adds == from_timestamp) {
     return WrongKinds("the operator", a, b);
   }
-  return adds ? Value::Timestamp(b.timestamp() + a.duration())
+  return adds ? Value::Timestamp(b.timestamp() + a.duration(), b.offset_minutes())
               : Value::Duration(a.timestamp() - b.timestamp());
 }
 

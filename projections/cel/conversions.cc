@@ -5,6 +5,8 @@
 #include <cmath>
 #include <utility>
 
+#include <absl/strings/str_format.h>
+
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
 #include "projections/cel/functions.h"
@@ -60,6 +62,15 @@ Outcome ToBool(const Args& args) {
   return absl::InvalidArgumentError("bool() needs a string that spells true or false");
 }
 
+std::string TimestampText(const Value& value) {
+  const int offset = value.offset_minutes();
+  const absl::Time local = value.timestamp() + absl::Minutes(offset);
+  return absl::FormatTime("%E4Y-%m-%dT%H:%M:%E*S", local, absl::UTCTimeZone()) +
+         (offset == 0 ? "Z"
+                      : absl::StrFormat("%c%02d:%02d", offset < 0 ? '-' : '+',
+                                        std::abs(offset) / 60, std::abs(offset) % 60));
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> ScalarText(const Value& value) {
@@ -72,7 +83,7 @@ absl::StatusOr<std::string> ScalarText(const Value& value) {
       }
       return value.bytes();
     case Value::Kind::kTimestamp:
-      return absl::FormatTime("%E4Y-%m-%dT%H:%M:%E*SZ", value.timestamp(), absl::UTCTimeZone());
+      return TimestampText(value);
     case Value::Kind::kDuration: {
       std::array<char, 64> digits{};
       char* const end =

@@ -16,6 +16,26 @@ namespace {
 
 constexpr int kMaxPrecision = 100;
 
+absl::Status AppendPlain(const Value& value, Budget& budget, std::string& out);
+
+// Inside a list or map, a value is written as a literal.
+absl::Status AppendNested(const Value& value, Budget& budget, std::string& out) {
+  const Value::Kind kind = value.kind();
+  const bool is_time = kind == Value::Kind::kTimestamp || kind == Value::Kind::kDuration;
+  if (!is_time && kind != Value::Kind::kText && kind != Value::Kind::kBytes) {
+    return AppendPlain(value, budget, out);
+  }
+  std::string text;
+  RETURN_IF_ERROR(AppendPlain(value, budget, text));
+  if (is_time) {
+    absl::StrAppendFormat(&out, "%s(%s)", kind == Value::Kind::kDuration ? "duration" : "timestamp",
+                          QuotedText(text));
+  } else {
+    out.append(kind == Value::Kind::kBytes ? "b" : "").append(QuotedText(text));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status AppendPlain(const Value& value, Budget& budget, std::string& out) {
   RETURN_IF_ERROR(budget.Spend(2 + ByteLength(value) / kBytesPerStep));
   const char* comma = "";
@@ -23,24 +43,22 @@ absl::Status AppendPlain(const Value& value, Budget& budget, std::string& out) {
     out += '[';
     for (const Value& element : value.list()) {
       out += std::exchange(comma, ", ");
-      RETURN_IF_ERROR(AppendPlain(element, budget, out));
+      RETURN_IF_ERROR(AppendNested(element, budget, out));
     }
     out += ']';
   } else if (value.kind() == Value::Kind::kMap) {
     out += '{';
     for (const auto& [key, member] : value.map()) {
       out += std::exchange(comma, ", ");
-      RETURN_IF_ERROR(AppendPlain(DecodeKey(key), budget, out));
-      out += ": ";
-      RETURN_IF_ERROR(AppendPlain(member, budget, out));
+      RETURN_IF_ERROR(AppendNested(DecodeKey(key), budget, out));
+      out += ':';
+      RETURN_IF_ERROR(AppendNested(member, budget, out));
     }
     out += '}';
   } else if (value.kind() == Value::Kind::kNull) {
     out += "null";
   } else if (value.kind() == Value::Kind::kType) {
     out += value.type();
-  } else if (value.kind() == Value::Kind::kDouble && std::isinf(value.real())) {
-    out += value.real() < 0 ? "-Infinity" : "Infinity";
   } else {
     ASSIGN_OR_RETURN(const std::string text, ScalarText(value));
     out += text;

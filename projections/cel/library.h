@@ -70,6 +70,9 @@ inline Value TextValue(std::string_view text) {
 // Shortens a user's text for a message.
 std::string Excerpt(std::string_view text);
 
+// Returns what strings.quote() returns.
+std::string QuotedText(std::string_view text);
+
 // Removes and returns the text before the first separator, and drops that separator.
 std::string_view TakeUntil(std::string_view& text, char separator);
 
@@ -90,7 +93,5 @@ Outcome Parses(const Args& args) {
 
 // Answers .isLessThan(), .isGreaterThan() or .compareTo(), whichever was called.
 Value OrderResult(const Args& args, std::weak_ordering order);
-
-Outcome ParseUrl(std::string_view text);
 
 }  // namespace projections::cel

@@ -6,6 +6,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 #include "projections/cel/library.h"
+#include "projections/cel/text_formats.h"
 
 namespace projections::cel {
 namespace {
@@ -24,10 +25,10 @@ bool IsDns1035Label(const std::string& text) {
   return IsDnsLabel(text) && !engine::IsDigit(text[0]);
 }
 
-// A prefix may end in a dash.
+// A prefix may end in a dash. Kubernetes then also ignores the character before it.
 template <bool (*IsValid)(const std::string&)>
 bool IsPrefixOf(const std::string& text) {
-  return IsValid(text.size() > 1 && text.ends_with('-') ? text.substr(0, text.size() - 1) + "a"
+  return IsValid(text.size() > 1 && text.ends_with('-') ? text.substr(0, text.size() - 2) + "a"
                                                         : text);
 }
 
@@ -48,9 +49,8 @@ bool IsUuid(const std::string& text) {
   return re2::RE2::FullMatch(text, *syntax);
 }
 
-template <Outcome (*Parser)(std::string_view)>
-bool IsReadBy(const std::string& text) {
-  return Parser(text).ok();
+bool IsDateText(const std::string& text) {
+  return ParseDate(text).ok();
 }
 
 struct NamedFormat {
@@ -67,10 +67,10 @@ constexpr auto kNamedFormats = std::to_array<NamedFormat>({
     {"format.qualifiedName", IsQualifiedName},
     {"format.labelValue", IsLabelValue},
     {"format.uuid", IsUuid},
-    {"format.uri", IsReadBy<ParseUrl>},
-    {"format.byte", IsReadBy<ParseBase64>},
-    {"format.date", IsReadBy<ParseDate>},
-    {"format.datetime", IsReadBy<ParseTimestamp>},
+    {"format.uri", IsRequestUri},
+    {"format.byte", IsBase64Text},
+    {"format.date", IsDateText},
+    {"format.datetime", IsDateTimeText},
 });
 
 // Returns an optional. A format holds its index in the table.
@@ -103,6 +103,17 @@ Outcome Validate(const Args& args) {
 }
 
 }  // namespace
+
+bool IsBase64Text(const std::string& text) {
+  return !text.empty() && ParseBase64(text).ok();
+}
+
+bool IsDateTimeText(const std::string& text) {
+  std::string upper = text;
+  std::ranges::replace(upper, 't', 'T');
+  std::ranges::replace(upper, 'z', 'Z');
+  return ParseTimestamp(upper).ok();
+}
 
 Library NamedFormatLibrary() {
   Library library = {{"format.named", "s", FormatByName}, {".validate", "Fs", Validate}};

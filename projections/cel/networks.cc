@@ -7,6 +7,7 @@
 #include "engine/base/status_macros.h"
 #include "projections/cel/conversions.h"
 #include "projections/cel/library.h"
+#include "projections/cel/text_formats.h"
 
 namespace projections::cel {
 namespace {
@@ -128,6 +129,11 @@ Outcome IsOfClass(const Args& args) {
 }
 
 }  // namespace
+
+bool IsIpv6Text(const std::string& text) {
+  in6_addr address{};
+  return text.find('\0') == std::string::npos && inet_pton(AF_INET6, text.c_str(), &address) == 1;
+}
 
 Library NetworkLibrary() {
   return {

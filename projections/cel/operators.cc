@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "engine/base/status_macros.h"
+#include "projections/cel/conversions.h"
 #include "projections/cel/functions.h"
 #include "projections/cel/value_set.h"
 #include "projections/cel/wrong_kind.h"
@@ -45,7 +46,7 @@ absl::StatusOr<Value> IsIn(const Value& value, const Value& in, Budget& budget) 
     return WrongKinds("in", value, in);
   }
   return Value(std::ranges::any_of(in.list(), [&](const Value& element) {
-    return Equal(element, value, budget) || budget.exhausted();
+    return Equal(value, element, budget) || budget.exhausted();
   }));
 }
 
@@ -62,6 +63,39 @@ Value UnionOf(Value::List list, const Value::List& more, Budget& budget) {
     }
   }
   return Value::UnorderedList(std::move(list));
+}
+
+absl::StatusOr<std::string> MapListKey(const Value& element, const Value::List& keys,
+                                       Budget& budget) {
+  if (element.kind() != Value::Kind::kMap) {
+    return WrongKind("a map list", element);
+  }
+  std::string identity;
+  for (const Value& key : keys) {
+    RETURN_IF_ERROR(budget.Spend(1 + ByteLength(key) / kScannedBytesPerStep));
+    if (const Value* const part = FindKey(element.map(), key); part != nullptr) {
+      RETURN_IF_ERROR(budget.Spend(1 + ByteLength(*part) / kBytesPerStep));
+      ASSIGN_OR_RETURN(const std::string text, ScalarText(*part));
+      identity.append(part->kind_name()).append(text);
+    }
+    identity += '\xFF';  // No UTF-8 has this byte.
+  }
+  return identity;
+}
+
+// An element of `b` takes the place of the element with the same keys, or else goes to the end.
+absl::StatusOr<Value> MergeByKeys(const Value& a, const Value& b, Budget& budget) {
+  std::map<std::string, std::size_t> places;
+  Value::List merged;
+  for (const Value* side : {&a, &b}) {
+    for (const Value& element : side->list()) {
+      ASSIGN_OR_RETURN(std::string key, MapListKey(element, *a.list_keys(), budget));
+      const std::size_t place = places.emplace(std::move(key), merged.size()).first->second;
+      merged.resize(places.size());
+      merged[place] = element;
+    }
+  }
+  return Value::UnorderedList(std::move(merged), a.list_keys());
 }
 
 }  // namespace
@@ -95,7 +129,8 @@ absl::StatusOr<Value> ApplyOperator(Function function, const Value& a, const Val
   RETURN_IF_ERROR(budget.Spend(CostOfCopy(a) + CostOfCopy(b)));
   const bool are_lists = a.kind() == Value::Kind::kList && b.kind() == Value::Kind::kList;
   if (function == Function::kAdd && are_lists && a.is_unordered()) {
-    return UnionOf(a.list(), b.list(), budget);
+    return a.list_keys() == nullptr ? UnionOf(a.list(), b.list(), budget)
+                                    : MergeByKeys(a, b, budget);
   }
   return Arithmetic(function, a, b);
 }

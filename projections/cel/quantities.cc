@@ -55,16 +55,17 @@ absl::StatusOr<Scale> ScaleOf(std::string_view suffix) {
   return Scale{.tens = exponent->integer()};
 }
 
+// Kubernetes reads a quantity without digits, such as `Ki`, as zero.
 Outcome ParseQuantity(std::string_view text) {
+  if (text.empty()) {
+    return BadQuantity();
+  }
   const bool is_negative = text.starts_with('-');
   text.remove_prefix(is_negative || text.starts_with('+') ? 1 : 0);
   std::string_view fraction = text.substr(0, text.find_first_not_of("0123456789."));
   ASSIGN_OR_RETURN(const Scale scale, ScaleOf(text.substr(fraction.size())));
   std::string digits(TakeUntil(fraction, '.'));
   digits += fraction;
-  if (digits.empty()) {
-    return BadQuantity();
-  }
   std::int64_t tens = scale.tens + 9 - std::ssize(fraction);
   digits.append(static_cast<std::size_t>(std::max<std::int64_t>(tens, 0)), '0');
   Nanos nanos = 0;

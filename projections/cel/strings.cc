@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
@@ -83,6 +84,16 @@ Outcome LastIndexOfText(const Args& args) {
   const std::size_t at = Search(text, part);
   return at == kNoMatch ? IntValue(-1)
                         : IntValue(engine::CountCharacters(text.substr(at + part.size())));
+}
+
+// As in cel-go, the empty string is found at any index, and nothing else from the end on.
+template <Outcome (*Find)(const Args&)>
+Outcome FromIndex(const Args& args) {
+  if (args[1].text().empty()) {
+    return args[2];
+  }
+  return std::cmp_less(args[2].integer(), engine::CountCharacters(args[0].text())) ? Find(args)
+                                                                                   : IntValue(-1);
 }
 
 Outcome UpperAscii(const Args& args) {
@@ -175,11 +186,13 @@ Outcome ReverseText(const Args& args) {
   return Value(std::move(out));
 }
 
-Outcome Quote(const Args& args) {
+}  // namespace
+
+std::string QuotedText(std::string_view text) {
   constexpr std::string_view kSpecial = "\a\b\f\n\r\t\v\\\"";
   constexpr std::string_view kLetters = "abfnrtv\\\"";
   std::string out = "\"";
-  for (const char c : args[0].text()) {
+  for (const char c : text) {
     const std::size_t index = kSpecial.find(c);
     if (index == kNoMatch) {
       out += c;
@@ -187,10 +200,8 @@ Outcome Quote(const Args& args) {
       out += {'\\', kLetters[index]};
     }
   }
-  return Value(std::move(out) + '"');
+  return std::move(out) + '"';
 }
-
-}  // namespace
 
 Library StringLibrary() {
   return {
@@ -208,9 +219,9 @@ Library StringLibrary() {
       {".substring", "si", Substring},
       {".substring", "sii", Substring},
       {".indexOf", "ss", IndexOfText},
-      {".indexOf", "ssi", IndexOfText},
+      {".indexOf", "ssi", FromIndex<IndexOfText>},
       {".lastIndexOf", "ss", LastIndexOfText},
-      {".lastIndexOf", "ssi", LastIndexOfText},
+      {".lastIndexOf", "ssi", FromIndex<LastIndexOfText>},
       {".lowerAscii", "s",
        [](const Args& args) -> Outcome { return Value(engine::LowerCase(args[0].text())); }},
       {".upperAscii", "s", UpperAscii},
@@ -222,7 +233,8 @@ Library StringLibrary() {
       {".join", "lS", Join},
       {".trim", "s", TrimSpace},
       {".reverse", "s", ReverseText},
-      {"strings.quote", "s", Quote},
+      {"strings.quote", "s",
+       [](const Args& args) -> Outcome { return Value(QuotedText(args[0].text())); }},
   };
 }
 

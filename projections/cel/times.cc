@@ -75,8 +75,11 @@ Outcome ParseTimestamp(std::string_view text) {
       !absl::ParseTime(absl::RFC3339_full, copy, &time, nullptr)) {
     return absl::InvalidArgumentError("the string is not an RFC 3339 timestamp");
   }
-  return Value::Timestamp(absl::UnixEpoch() +
-                          absl::Floor(time - absl::UnixEpoch(), absl::Nanoseconds(1)));
+  absl::CivilMinute local;
+  absl::ParseCivilTime(copy.substr(0, copy.find(':') + 3), &local);
+  const auto offset = static_cast<int>(local - absl::ToCivilMinute(time, absl::UTCTimeZone()));
+  return Value::Timestamp(
+      absl::UnixEpoch() + absl::Floor(time - absl::UnixEpoch(), absl::Nanoseconds(1)), offset);
 }
 
 Outcome ParseDate(std::string_view text) {

@@ -9,11 +9,23 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 #include "projections/cel/library.h"
+#include "projections/cel/text_formats.h"
 
 namespace projections::cel {
 namespace {
 
-enum UrlField { kScheme, kHost, kHostname, kPort, kPath, kQuery, kWholeUrl, kUrlFields };
+enum UrlField {
+  kScheme,
+  kHost,
+  kHostname,
+  kPort,
+  kPath,
+  kQuery,
+  kUser,
+  kOpaquePart,
+  kFragment,
+  kUrlFields
+};
 
 std::optional<std::string> Unescape(std::string_view text, char plus = '+') {
   std::string out;
@@ -39,14 +51,12 @@ bool IsUnreservedOr(char c, std::string_view others) {
          c == '~' || others.find(c) != std::string_view::npos;
 }
 
-Outcome EscapedPath(const Args& args) {
-  const Value& path = args[0].fields()[kPath];
-  RETURN_IF_ERROR(args.budget.Spend(path.text().size()));
-  if (std::ranges::all_of(path.text(),
-                          [](char c) { return IsUnreservedOr(c, "$&+,/:;=@!'()*[]%"); })) {
-    return path;
+// The escapes in `path` must be valid.
+Value EscapedPath(std::string_view path) {
+  if (std::ranges::all_of(path, [](char c) { return IsUnreservedOr(c, "$&+,/:;=@!'()*[]%"); })) {
+    return TextValue(path);
   }
-  const std::string plain = *Unescape(path.text());
+  const std::string plain = *Unescape(path);
   std::string out;
   for (const char c : plain) {
     if (IsUnreservedOr(c, "$&+,/:;=@")) {
@@ -97,16 +107,20 @@ bool ReadAuthority(std::string_view authority, Value::List& fields) {
     fields[kPort] = TextValue(name.substr(colon + 1));
     name = name.substr(0, colon);
   }
-  if (has_brackets && !name.ends_with(']')) {
+  if (has_brackets ? !name.ends_with(']') ||
+                         !IsIpv6Text(host.substr(1, std::min(name.find('%'), name.size() - 1) - 1))
+                   : host.find('[') != std::string::npos) {
     return false;
   }
+  fields[kUser] = TextValue(authority.substr(0, authority.rfind('@') + 1));
   fields[kHost] = Value(host);
   fields[kHostname] = TextValue(has_brackets ? name.substr(1, name.size() - 2) : name);
   return engine::IsUtf8(host) && std::ranges::all_of(fields[kPort].text(), engine::IsDigit);
 }
 
-// Reads as Go's url.ParseRequestURI does, for which `#` is an ordinary character.
-bool ReadRequestUri(std::string_view text, Value::List& fields) {
+// Reads as Go's url.ParseRequestURI does, for which `#` is an ordinary character. In a reference,
+// `//` starts a host even without a scheme.
+bool ReadUri(std::string_view text, bool is_reference, Value::List& fields) {
   static const auto* const syntax =
       new re2::RE2(R"(\*|(/|[a-zA-Z][a-zA-Z0-9+.-]*:)[^\x00-\x1F\x7F]*)");
   if (!re2::RE2::FullMatch(std::string(text), *syntax)) {
@@ -118,11 +132,12 @@ bool ReadRequestUri(std::string_view text, Value::List& fields) {
   if (!rest.starts_with('/') && rest != "*") {
     fields[kScheme] = Value(engine::LowerCase(TakeUntil(rest, ':')));
     if (!rest.starts_with('/')) {
+      fields[kOpaquePart] = TextValue(rest);
       return true;
     }
   }
   const bool has_scheme = !fields[kScheme].text().empty();
-  if (rest.starts_with("//") && (has_scheme || !rest.starts_with("///"))) {
+  if (rest.starts_with("//") && (has_scheme || (is_reference && !rest.starts_with("///")))) {
     const std::size_t end = std::min(rest.find('/', 2), rest.size());
     if (!ReadAuthority(rest.substr(2, end - 2), fields)) {
       return false;
@@ -136,20 +151,28 @@ bool ReadRequestUri(std::string_view text, Value::List& fields) {
 Outcome ReadUrl(const Args& args) {
   constexpr std::size_t kUrlSteps = 20;
   RETURN_IF_ERROR(args.budget.Spend(kUrlSteps));
-  const Outcome url = ParseUrl(args[0].text());
-  return args.function == "url" ? url : Value(url.ok());
+  const bool is_valid = IsRequestUri(args[0].text());
+  if (args.function == "isURL") {
+    return Value(is_valid);
+  }
+  // Kubernetes checks the whole text, and then takes the fields from the text before the fragment.
+  std::string_view rest = args[0].text();
+  Value::List fields;
+  if (!is_valid || !ReadUri(TakeUntil(rest, '#'), /*is_reference=*/true, fields) ||
+      !Unescape(rest)) {
+    return absl::InvalidArgumentError("the string is not an absolute URL or path");
+  }
+  RETURN_IF_ERROR(args.budget.Spend(ByteLength(fields[kPath])));
+  fields[kPath] = EscapedPath(fields[kPath].text());
+  fields[kFragment] = TextValue(rest);
+  return Value::Opaque(kUrlType, std::move(fields));
 }
 
 }  // namespace
 
-Outcome ParseUrl(std::string_view text) {
-  // Kubernetes checks the whole text, and then takes the fields from the text before the fragment.
+bool IsRequestUri(const std::string& text) {
   Value::List fields;
-  if (!ReadRequestUri(text, fields) || !ReadRequestUri(text.substr(0, text.find('#')), fields)) {
-    return absl::InvalidArgumentError("the string is not an absolute URL or path");
-  }
-  fields[kWholeUrl] = TextValue(text);
-  return Value::Opaque(kUrlType, std::move(fields));
+  return ReadUri(text, /*is_reference=*/false, fields);
 }
 
 Library UrlLibrary() {
@@ -160,7 +183,7 @@ Library UrlLibrary() {
       {".getHost", "U", GetField<kHost>},
       {".getHostname", "U", GetField<kHostname>},
       {".getPort", "U", GetField<kPort>},
-      {".getEscapedPath", "U", EscapedPath},
+      {".getEscapedPath", "U", GetField<kPath>},
       {".getQuery", "U", Query},
   };
 }

@@ -126,21 +126,21 @@ const Value* Value::optional() const {
   return held.empty() ? nullptr : &held.front();
 }
 
-Value Value::UnorderedList(List list) {
-  return Holding(std::make_shared<const Items>(Items{std::move(list), true}));
+Value Value::UnorderedList(List list, ListKeys keys) {
+  return Holding(std::make_shared<const Items>(Items{std::move(list), true, std::move(keys)}));
 }
 
 Value Value::Bytes(std::string bytes) {
   return Holding(Octets{std::make_shared<const std::string>(std::move(bytes))});
 }
 
-absl::StatusOr<Value> Value::Timestamp(absl::Time time) {
+absl::StatusOr<Value> Value::Timestamp(absl::Time time, int offset_minutes) {
   constexpr absl::Time kYear1 = absl::FromUnixSeconds(-62'135'596'800);
   constexpr absl::Time kYear10000 = absl::FromUnixSeconds(253'402'300'800);
   if (time < kYear1 || time >= kYear10000) {
     return absl::InvalidArgumentError("the timestamp is out of range");
   }
-  return Holding(time);
+  return Holding(Instant{time, offset_minutes});
 }
 
 absl::StatusOr<Value> Value::Duration(absl::Duration duration) {
@@ -209,8 +209,8 @@ bool Equal(const Value& a, const Value& b, Budget& budget) {
       return budget.Spend(std::min(ByteLength(a), ByteLength(b)) / kBytesPerStep).ok() &&
              std::is_eq(*Compare(a, b));
     case Value::Kind::kList:
-      return a.is_unordered() || b.is_unordered() ? EqualInAnyOrder(a.list(), b.list(), budget)
-                                                  : EqualLists(a.list(), b.list(), budget);
+      return a.is_unordered() ? EqualInAnyOrder(a.list(), b.list(), budget)
+                              : EqualLists(a.list(), b.list(), budget);
     case Value::Kind::kMap:
       return EqualMaps(a.map(), b.map(), budget);
     case Value::Kind::kType:

@@ -33,6 +33,7 @@ inline constexpr auto kTypeNames = std::to_array<std::string_view>(
 class Value {
  public:
   using List = std::vector<Value>;
+  using ListKeys = std::shared_ptr<const List>;
   // A key in UTF-8 is a string. EncodeKey makes the keys of other types.
   using Map = std::map<std::string, Value, std::less<>>;
 
@@ -60,15 +61,18 @@ class Value {
   explicit Value(std::uint64_t value) : held_(value) {}
   explicit Value(double value) : held_(value) {}
   explicit Value(std::string text) : held_(std::make_shared<const std::string>(std::move(text))) {}
-  explicit Value(List list) : held_(std::make_shared<const Items>(Items{std::move(list), false})) {}
+  explicit Value(List list)
+      : held_(std::make_shared<const Items>(Items{std::move(list), false, {}})) {}
   explicit Value(Map map) : held_(std::make_shared<const Map>(std::move(map))) {}
   static Value Nothing();
   static Value Something(Value value);
-  // Makes a set list or map list of Kubernetes. Equality ignores its order.
-  static Value UnorderedList(List list);
+  // Makes a set list of Kubernetes, or a map list if `keys` names the fields that identify an
+  // element. On the left of ==, it ignores order.
+  static Value UnorderedList(List list, ListKeys keys = nullptr);
   static Value Bytes(std::string bytes);
   // These fail outside the years 1 to 9999, and beyond 64 bits of nanoseconds.
-  static absl::StatusOr<Value> Timestamp(absl::Time time);
+  // Only the text of a timestamp shows its offset from UTC.
+  static absl::StatusOr<Value> Timestamp(absl::Time time, int offset_minutes = 0);
   static absl::StatusOr<Value> Duration(absl::Duration duration);
   // The name of a type must be a constant.
   static Value Type(std::string_view name);
@@ -88,8 +92,10 @@ class Value {
   const std::string& text() const { return *std::get<std::shared_ptr<const std::string>>(held_); }
   const List& list() const { return std::get<std::shared_ptr<const Items>>(held_)->list; }
   bool is_unordered() const { return std::get<std::shared_ptr<const Items>>(held_)->is_unordered; }
+  const ListKeys& list_keys() const { return std::get<std::shared_ptr<const Items>>(held_)->keys; }
   const std::string& bytes() const { return *std::get<Octets>(held_).bytes; }
-  absl::Time timestamp() const { return std::get<absl::Time>(held_); }
+  absl::Time timestamp() const { return std::get<Instant>(held_).time; }
+  int offset_minutes() const { return std::get<Instant>(held_).offset_minutes; }
   absl::Duration duration() const { return std::get<absl::Duration>(held_); }
   std::string_view type() const { return std::get<std::string_view>(held_); }
   const List& fields() const { return std::get<std::shared_ptr<const Object>>(held_)->fields; }
@@ -105,6 +111,11 @@ class Value {
   struct Items {
     List list;
     bool is_unordered;
+    ListKeys keys;
+  };
+  struct Instant {
+    absl::Time time;
+    int offset_minutes;
   };
   struct Octets {
     std::shared_ptr<const std::string> bytes;
@@ -123,7 +134,7 @@ class Value {
 
   std::variant<std::monostate, bool, std::int64_t, std::uint64_t, double,
                std::shared_ptr<const std::string>, std::shared_ptr<const Items>,
-               std::shared_ptr<const Map>, std::shared_ptr<const Optional>, Octets, absl::Time,
+               std::shared_ptr<const Map>, std::shared_ptr<const Optional>, Octets, Instant,
                absl::Duration, std::string_view, std::shared_ptr<const Object>>
       held_;
 };

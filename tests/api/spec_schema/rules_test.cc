@@ -80,6 +80,19 @@ TEST(SchemaRulesTest, SetsAndMapListsHaveNoDuplicates) {
             "[1,2]");
 }
 
+TEST(SchemaRulesTest, TheLeftListDecidesHowListsAreAddedAndCompared) {
+  EXPECT_EQ(Admit(Rule("self + [3, 1] == [3, 2, 1] && [2, 1] != self && self in [[2, 1]]",
+                       R"(,"x-kubernetes-list-type":"set")"),
+                  "[1,2]"),
+            "[1,2]");
+  const std::string map = R"(,"x-kubernetes-list-type":"map","x-kubernetes-list-map-keys":["a-b"],
+      "items":{"properties":{"a-b":{},"n":{}}})";
+  const std::string spec = R"([{"a-b":3,"n":30},{"a-b":1,"n":11}])";
+  EXPECT_EQ(Admit(Rule("(oldSelf + self + self).map(x, x.n) == [11, 20, 30]", map), spec,
+                  R"([{"a-b":1,"n":10},{"a-b":2,"n":20}])"),
+            spec);
+}
+
 TEST(SchemaRulesTest, AFailedRuleGivesItsMessageAndField) {
   const std::string schema = R"({"x-kubernetes-validations":[{"rule":"self.n < 3",
       "message":"too many","messageExpression":"'not for ' + self.who","fieldPath":".a['b.c']"}]})";
@@ -146,6 +159,15 @@ TEST(SchemaRulesTest, WhatCannotApplyIsNamed) {
 TEST(SchemaRulesTest, FormatsAndPatternsAreThoseOfKubernetes) {
   for (const auto& [key, name, good, bad] : std::vector<std::array<const char*, 4>>{
            {"format", "ipv4", "10.0.0.255", "10.0.0.256"},
+           {"format", "ipv4", "::ffff:1.2.3.4", "::1"},
+           {"format", "byte", "aGk=", "aGk"},
+           {"format", "byte", "a+/a", "a-_a"},
+           {"format", "date-time", "2016-12-31t23:59:59z", "2016-12-31T23:59:60Z"},
+           {"format", "duration", "PT5M", "1y"},
+           {"format", "email", "a@[1.2.3.4] (c)", "a,b <a@b>"},
+           {"format", "hostname", "my-host", "1.2.3.44"},
+           {"format", "uri", "http://a:1:2", "http://a%41"},
+           {"format", "hex-color", "#fff", "#ffff"},
            {"format", "ipv6", "::1", "1.2.3.4"},
            {"format", "cidr", "fd00::/64", "10.0.0.0/33"},
            {"format", "uri", "https://me@a.example:1/b%20?c", "a.example/b"},

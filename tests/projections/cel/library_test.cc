@@ -42,8 +42,10 @@ TEST(CelLibraryTest, BytesTypesAndKeys) {
 TEST(CelLibraryTest, Times) {
   ExpectTrue({
       "string(timestamp('2024-02-28T23:00:00.5-01:00') + duration('1h')) == "
-      "'2024-02-29T01:00:00.5Z'",
+      "'2024-02-29T00:00:00.5-01:00'",
       "timestamp('2024-07-01T00:00:00Z').getHours('Europe/Berlin') == 2",
+      "timestamp('1970-01-01T05:45:00+05:45') == timestamp(0)",
+      "string(timestamp(0)) == '1970-01-01T00:00:00Z'",
       "timestamp(0).getDayOfWeek('-00:30') == 3 && string(duration('1m0.5s')) == '60.5s'",
       "duration('1\\u00b5s') == duration('1000ns') && duration('1.5h').getMinutes() == 90",
   });
@@ -64,6 +66,8 @@ TEST(CelLibraryTest, Strings) {
       "'a\\u00e9b'.charAt(2) == 'b' && 'a'.charAt(1) == '' && '\\u00e9ab'.substring(1, 2) == 'a'",
       "'\\u00e9abab'.indexOf('ab', 2) == 3 && '\\u00e9abab'.lastIndexOf('ab', 2) == 1",
       "'ab'.lastIndexOf('') == 2 && 'ab'.indexOf('c') == -1",
+      "'ab'.indexOf('b', 3) == -1 && 'ab'.lastIndexOf('b', 2) == -1 && ''.indexOf('', 1) == 1",
+      "'%s'.format([{'k': [b'a', duration('1s')]}]) == '{\"k\":[b\"a\", duration(\"1s\")]}'",
       "'aaa'.replace('a', 'b', 2) == 'bba' && 'a\\u00e9'.replace('', '-') == '-a-\\u00e9-'",
       "'a,b,'.split(',') == ['a', 'b', ''] && 'a,b,c'.split(',', 2) == ['a', 'b,c']",
       "''.split(',') == [''] && 'ab'.split('') == ['a', 'b'] && 'a'.split(',', 0) == []",
@@ -97,12 +101,15 @@ TEST(CelLibraryTest, Urls) {
       "isURL('/a')",
       "!isURL('a/b') && !isURL('https://a b') && !isURL('https://a:b') && !isURL('')",
       "url('HTTPS://u:p@[::1]:80/').getHost() == '[::1]:80'",
+      "isURL('//a b') && !isURL('x://[a]') && !isURL('x://[1.2.3.4]') && isURL('x://[::1%25a]')",
+      "url('X://a/b c') == url('x://a/b%20c') && url('x://u@a') != url('x://a')",
+      "url('x:a') != url('x:b') && url('/#a') != url('/#b')",
       "url('HTTP://a').getScheme() == 'http'",
       "url('x://[::1]').getHostname() == '::1' && url('x://a:8').getPort() == '8'",
       "url('/a b?k=1&k=%32+&j#f').getQuery() == {'k': ['1', '2 '], 'j': ['']}",
       "url('/a b').getEscapedPath() == '/a%20b' && url('/a').getQuery() == {}",
   });
-  ExpectErrors({"url('/%z')"});
+  ExpectErrors({"url('/%z')", "url('/?a#%z')"});
 }
 
 TEST(CelLibraryTest, Networks) {
@@ -126,6 +133,9 @@ TEST(CelLibraryTest, QuantitiesVersionsAndFormats) {
       "semver('1.0.0-rc.2').isLessThan(semver('1.0.0-rc.10')) && !isSemver('v1.0.0')",
       "semver('1.0.0').compareTo(semver('1.0.0-a')) == 1 && semver('v1.02', true).minor() == 2",
       "semver('1.0.0-a').isGreaterThan(semver('1.0.0-9')) && semver('1.0.0+a') == semver('1.0.0')",
+      "quantity('Ki') == quantity('0') && !isQuantity('') && format.byte().validate('').hasValue()",
+      "!format.dns1123LabelPrefix().validate('a.-').hasValue()",
+      "!format.datetime().validate('2024-01-01t01:00:00z').hasValue()",
       "format.dns1123Label().validate('a.b').hasValue() && !format.named('x').hasValue()",
       "!format.named('qualifiedName').value().validate('a.io/B_c').hasValue()",
   });
