@@ -41,8 +41,8 @@ TEST(CelLibraryTest, BytesTypesAndKeys) {
 
 TEST(CelLibraryTest, Times) {
   ExpectTrue({
-      "string(timestamp('2024-02-28T23:00:00.5-01:00') + duration('1h')) == "
-      "'2024-02-29T00:00:00.5-01:00'",
+      ("string(timestamp('2024-02-28T23:00:00.5-01:00') + duration('1h')) == "
+       "'2024-02-29T00:00:00.5-01:00'"),
       "timestamp('2024-07-01T00:00:00Z').getHours('Europe/Berlin') == 2",
       "timestamp('1970-01-01T05:45:00+05:45') == timestamp(0)",
       "string(timestamp(0)) == '1970-01-01T00:00:00Z'",
