@@ -16,6 +16,10 @@ int DrawDiskSize() {
 }  // namespace
 
 void Client::ChangeKindUnderLoad(Replica& replica) {
+  // The stranger's history is made before the first seed, so it must be clean without any guard.
+  if (replicas_.size() == 1) {
+    return;
+  }
   if (database_.required_level == 0) {
     return ChangeCluster(replica);  // Kinds need a finished upgrade.
   }

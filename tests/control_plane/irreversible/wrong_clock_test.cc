@@ -63,8 +63,10 @@ class WrongClockTest : public BudgetPlane {
 
   std::map<std::string, std::string> CountRows() {
     std::map<std::string, std::string> counts;
-    for (const std::string rows : {"journal", "journal where flags & 1 = 1", "idempotency",
-                                   "budget_buckets", "kv where expires_at is not null"}) {
+    // Each start may add a row that describes its file's kinds.
+    for (const std::string rows :
+         {"journal", "journal where flags & 1 = 1", "idempotency", "budget_buckets",
+          "kv where expires_at is not null and key not like 'file-kinds/%'"}) {
       counts[rows] = Sql("select count(*) from halo_" + rows);
     }
     return counts;
@@ -110,6 +112,7 @@ TEST_P(WrongClockTest, RemovesNothingWhenTheMachinesClockJumps) {
   std::erase(env, "FAKETIME=");
   env.insert(env.end(), {"FAKETIME_TIMESTAMP_FILE=" + Write("clock", "+0"), "FAKETIME_NO_CACHE=1"});
   Start(env);
+  AwaitJobs();  // A sweep that has already checked the clock would miss the jump.
   std::filesystem::rename(Write("next", "+730d"), PathOf("clock"));
   ExpectNothingRemoved(true);
   std::filesystem::rename(Write("next", "+0"), PathOf("clock"));

@@ -16,7 +16,8 @@ constexpr char kNoPerson[] = "403 a service token cannot do this; log in as a pe
 
 // A token may make these changes if its role allows them. Every other change needs a person.
 const std::set<std::string>& ChangesOpenToTokens() {
-  static const std::set<std::string> paths = {"/api/v1/budgets/{name}/correct",
+  static const std::set<std::string> paths = {"/api/v1/kinds/{kind}",
+                                              "/api/v1/budgets/{name}/correct",
                                               "/api/v1/devices/{id}/revoke",
                                               "/api/v1/experiments/{name}/kill",
                                               "/api/v1/experiments/{name}/status",

@@ -60,8 +60,9 @@ TEST_P(UndoTest, EarlierSpecsAreJudgedByTodaysSchema) {
   Serve(/*has_schema=*/true);
   EXPECT_THAT(Send("POST", patched.At("/href") + "/revert", R"({"generation":1})").At("/detail"),
               HasSubstr("does not match the schema"));
-  EXPECT_THAT(Restore(removed).At("/detail"), HasSubstr("does not match the schema"));
-  EXPECT_EQ(Each(Undo(since), "/conflicts", "name"), "patched removed ");
+  // Taking a deletion back changes no spec.
+  EXPECT_EQ(Restore(removed).status, 200);
+  EXPECT_EQ(Each(Undo(since), "/conflicts", "name"), "patched ");
 }
 
 TEST_P(UndoStoreTest, ARestoreBringsBackWhatTheSameDeleteTook) {
