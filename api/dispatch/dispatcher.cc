@@ -6,6 +6,7 @@
 
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
+#include "api/dispatch/job.h"
 #include "api/dispatch/kind_catalog.h"
 #include "api/http/trace.h"
 #include "engine/base/check.h"
@@ -18,8 +19,6 @@
 namespace api {
 namespace {
 
-constexpr std::string_view kAtLeast = "X-Halo-At-Least";
-constexpr std::string_view kAsOf = "as_of";
 // Larger bodies are read by a worker: megabytes of JSON take the better part of a second, and for
 // that long the I/O thread would answer nobody, probes included.
 constexpr std::size_t kPreparedInPlace = std::size_t{128} << 10;
@@ -73,116 +72,7 @@ bool IsUrgent(const Route& route) {
   return GUARD_AGAINST("overload.urgent", is_privileged) && route.method != Method::kGet;
 }
 
-bool TakesAsOf(const Read& read) {
-  return read.lanes == Read::Lanes::kMain && !read.is_stream;
-}
-
 }  // namespace
-
-// One request on its way. One thread at a time has it.
-struct Dispatcher::Job {
-  std::shared_ptr<const Route> route;
-  Call call;
-  Responder responder;
-  bool has_fetched_keys = false;
-  bool has_waited_for_policy = false;
-  std::optional<engine::Deadline> backfill_deadline = {};
-  // The proven view on which a gate confirmed the caller. A read needs no second catch-up.
-  engine::ViewPtr confirmed = {};
-
-  // ParseRead sets these from the request.
-  Lane* lane = nullptr;
-  bool wants_cached = false;
-  std::optional<HistoryCursor> at_least = {};
-  std::optional<PastPoint> as_of = {};
-  // Later steps record the progress of the read here.
-  bool has_asked_store = false;
-  engine::ViewPtr view = {};
-  std::optional<std::chrono::seconds> stale_for = {};
-  ReadAnswer answer = LongRead();
-  // A write is prepared on this pool, if it has one. Its refusal waits here for a catch-up.
-  Workers* pool = nullptr;
-  std::optional<Response> unconfirmed = {};
-
-  const Request& request() const { return *call.request; }
-  // Null for any other action, a proven read included.
-  const Read* read() const { return std::get_if<Read>(&route->action); }
-  bool reads_history() const {
-    const auto* mutate = std::get_if<Mutate>(&route->action);
-    return mutate != nullptr && mutate->reads_history;
-  }
-  // Only the audit's index can place a time at which the store's clock had been set back.
-  bool needs_audit() const {
-    return as_of ? std::holds_alternative<engine::Timestamp>(*as_of)
-                 : read() != nullptr && read()->lanes != Read::Lanes::kMain &&
-                       !read()->accepts_partial_audit;
-  }
-  void Refuse(Response response) {
-    const auto format = route->format_error;
-    responder.Answer(format != nullptr ? format(std::move(response)) : std::move(response));
-  }
-  void Fail(const absl::Status& why) {
-    const bool writes = IsMutation(request()) && !std::holds_alternative<ProvenRead>(route->action);
-    Refuse(StoreFailure(request(), why, writes ? std::optional(Outcome::kNone) : std::nullopt));
-  }
-  void FailRead(const absl::Status& why) {
-    const auto* proven = std::get_if<ProvenRead>(&route->action);
-    Refuse(proven != nullptr && proven->without_store ? proven->without_store()
-                                                      : StoreFailure(request(), why));
-  }
-
-  void JoinProven(Store& store, engine::Coalescer::Reader reader) const {
-    const auto* proven = std::get_if<ProvenRead>(&route->action);
-    engine::Coalescer& coalescer = store.main().coalescer();
-    proven != nullptr && proven->is_stamped ? coalescer.JoinStamped(std::move(reader))
-                                            : coalescer.JoinProven(std::move(reader));
-  }
-
-  // Fills in what a read asks for, or returns the refusal.
-  std::optional<Response> ParseRead(Store& store) {
-    lane =
-        read() == nullptr || read()->lanes == Read::Lanes::kMain ? &store.main() : &store.audit();
-    if (read() != nullptr) {
-      if (auto refusal = read()->check ? read()->check(call) : std::nullopt) {
-        return refusal;
-      }
-      if (TakesAsOf(*read()) && QueryValue(request(), kAsOf)) {
-        return ParseAsOf(store);
-      }
-      const std::string_view freshness = QueryValue(request(), "freshness").value_or("latest");
-      wants_cached = freshness == "cached";
-      if (!wants_cached && freshness != "latest") {
-        return RefuseRequest(request(), ProblemCode::kValidation,
-                             "freshness must be latest or cached", "freshness", "enum");
-      }
-    }
-    if (const auto header = request().Header(kAtLeast)) {
-      at_least = store.cursors().Read(*header);
-      if (!at_least) {
-        return RefuseRequest(request(), ProblemCode::kValidation,
-                             "X-Halo-At-Least is not a cursor of this store", kAtLeast, "format");
-      }
-    }
-    return std::nullopt;
-  }
-
-  std::optional<Response> ParseAsOf(Store& store) {
-    if (route->access != Access::kResources || store.past() == nullptr) {
-      return RefuseRequest(request(), ProblemCode::kValidation,
-                           "only resources can be shown as of an earlier time", kAsOf);
-    }
-    if (!GUARD("past.admin", call.caller.is_admin)) {
-      return RefuseRequest(request(), ProblemCode::kPermissionDenied,
-                           "as_of requires an operator token");
-    }
-    as_of = ParsePastPoint(*QueryValue(request(), kAsOf));
-    if (!as_of) {
-      return RefuseRequest(request(), ProblemCode::kValidation,
-                           "as_of must be a transaction or a time (RFC 3339)", kAsOf, "format");
-    }
-    return std::nullopt;
-  }
-};
 
 void Dispatcher::Add(std::vector<Route> routes) {
   for (Route& route : routes) {
@@ -592,7 +482,7 @@ void Dispatcher::OnWorker(const JobPtr& job, void (Dispatcher::*step)(const JobP
                        : proven != nullptr    ? proven->pool
                                               : job->pool;
   const bool is_long = job->read() != nullptr || (step == &Dispatcher::Respond && own == nullptr) ||
-                       (step == &Dispatcher::Submit && (job->reads_history() || own != nullptr));
+                       (step == &Dispatcher::Submit && job->reads_history());
   if (!(own == nullptr ? workers_ : *own).Run(task, is_long ? Work::kLong : Work::kShort)) {
     job->Fail(absl::ResourceExhaustedError("the workers' queue is full"));
   }

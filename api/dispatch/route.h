@@ -69,7 +69,7 @@ struct Mutate {
   const char* unavailable_text = nullptr;
   // `prepare` may block on the store, so it runs among the long reads.
   bool reads_history = false;
-  // If this returns a pool, `prepare` may be slow and runs there as Work::kLong.
+  // If this returns a pool, `prepare` may be slow and runs there.
   std::function<Workers*(const Call&)> pool = {};
 };
 

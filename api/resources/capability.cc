@@ -24,7 +24,7 @@ std::vector<Flag> ResourcesCapability::Flags() {
 
 void ResourcesCapability::Install(Host& host) const {
   // The transport bounds the requests that wait here.
-  auto& validators = host.Keep<Workers>(1, SIZE_MAX, /*long_threads=*/4);
+  auto& validators = host.Keep<Workers>(/*threads=*/8, SIZE_MAX);
   const ResourceApi api{host.store, host.kinds, host.authenticator.options().tenant, validators};
   if (MayServeResources(host)) {
     AddKindRoutes(api, host.routes);

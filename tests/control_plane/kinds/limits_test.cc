@@ -77,7 +77,7 @@ TEST_P(KindLimitsTest, WhatIsTooCostlyIsRefusedAndDelaysNoKill) {
   std::atomic<int> answered = 0;
   std::atomic<bool> is_done = false;
   auto validations = std::async(std::launch::async, [&] {
-    // Workers have a low priority, so they are slow on a busy machine.
+    // A validation takes seconds in a build without optimization.
     support::HttpClient client(a().server->url(), std::chrono::minutes(3));
     for (; !is_done && answered < 20; ++answered) {
       EXPECT_THAT(Must(client.Post(kDatabases, body, support::HaloServer::Admin())).body,
