@@ -177,7 +177,8 @@ absl::Status CompileConditions(EntityDescriptor& entity) {
   if (entity.conditions.empty()) {
     return absl::OkStatus();
   }
-  auto rules = ConditionRules::Compile(entity.conditions);
+  // Files of earlier releases lack the key, and keep their larger budget.
+  auto rules = ConditionRules::Compile(entity.conditions, entity.schema_rules.has_value());
   if (!rules.ok()) {
     const auto why = rules.status().message();
     return Wrong(entity, std::string(why));

@@ -69,14 +69,12 @@ absl::StatusOr<Mutation> PlanRevert(const ResourceApi& api, const Call& call,
   if (auto* problem = std::get_if<Problem>(&earlier)) {
     return RefuseInTurn(std::move(*problem));
   }
-  const auto& payload = std::get<engine::Payload>(earlier);
-  return ResourceMutation{
-      api,
-      projections::RevertRequest{
-          target, IfMatch(*call.request), call.caller.actor, payload,
-          RefuseEarlierSpec(call.kinds->schemas, projections::ResourceIn(payload.view()),
-                            SpecOf(found.entry))},
-      std::string(SpecOf(found.entry))};
+  auto& payload = std::get<engine::Payload>(earlier);
+  const auto invalid_spec = AdmitEarlierSpec(call.kinds->schemas, payload, SpecOf(found.entry));
+  return ResourceMutation{api,
+                          projections::RevertRequest{target, IfMatch(*call.request),
+                                                     call.caller.actor, payload, invalid_spec},
+                          std::string(SpecOf(found.entry))};
 }
 
 }  // namespace

@@ -31,8 +31,7 @@ void RollbackPlan::CheckSpecs(const SpecSchemas& schemas,
                               const projections::ResourcesImage& image) {
   for (projections::RollbackStep& step : steps_) {
     if (GUARD_AGAINST("undo.changed-spec", step.changes_spec)) {
-      const auto refusal = RefuseEarlierSpec(schemas, projections::ResourceIn(step.earlier.view()),
-                                             SpecOf(image.Find(step.id)));
+      const auto refusal = AdmitEarlierSpec(schemas, step.earlier, SpecOf(image.Find(step.id)));
       step.invalid_spec = refusal ? refusal->detail : "";
     }
   }

@@ -173,9 +173,10 @@ absl::Status Settling::Settle(const projections::EntityDescriptor& descriptor,
   engine::KeyValue& rows = store_.engine().key_value();
   ASSIGN_OR_RETURN(const auto row, rows.Get(SettledKey(descriptor.kind), deadline()));
   const std::string known = row ? row->value : "";
-  // This replica may have judged by another file's adapters after the others had settled.
-  if (fingerprint != kDiffers &&
-      (last == kDiffers || (known != fingerprint && known != kSettledByImport))) {
+  // This replica judged without another file's adapters until it learned of them. Once the files
+  // agree, it may have judged with them after the others had settled.
+  if (differs ? catalog_.peers()->extra_adapters.contains(descriptor.kind)
+              : last == kDiffers || (known != fingerprint && known != kSettledByImport)) {
     RETURN_IF_ERROR(SettleAll(descriptor, kinds, view));
   }
   if (known != fingerprint) {

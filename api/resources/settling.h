@@ -5,7 +5,7 @@
 // conditions of before. A server that sees the change looks at all such resources once, beside its
 // other work, and has written what differs; what is finalizing and waits for nobody any more goes.
 // A row of the store's key-value side says what a kind was settled for last, so that nothing is
-// looked at where nothing has changed. A kind waits while the replicas' files differ in it.
+// looked at where nothing has changed.
 
 #pragma once
 

@@ -47,20 +47,35 @@ std::optional<projections::Refusal> AdmitSpec(const SpecSchemas& schemas, std::s
         projections::RefusalReason::kTooLarge, engine::MessageOf(filled), {}};
   }
   text = CanonicalJson(whole);
-  return text == stored ? std::nullopt : RefuseSpec(name, schema->Check(whole, stored));
-}
-
-std::optional<projections::Refusal> RefuseEarlierSpec(const SpecSchemas& schemas,
-                                                      const schemas::Resource& earlier,
-                                                      std::string_view stored) {
-  const std::string_view kind = schemas::Text(earlier.kind());
-  const std::string_view text = schemas::Text(earlier.spec());
-  const auto schema = schemas.Find(kind);
-  if (schema == nullptr || text == stored) {
+  auto refusal = text == stored ? std::nullopt : RefuseSpec(name, schema->Check(whole, stored));
+  // The spec stays if only the new defaults would have changed it.
+  if (JsonValue old = refusal ? ParseJson(stored).value.value_or(nullptr) : nullptr;
+      old.is_object() && schema->ApplyDefaults(old).ok() && CanonicalJson(old) == text) {
+    text = stored;
     return std::nullopt;
   }
-  return RefuseSpec(*schemas.NameFor(kind),
-                    schema->Check(ParseJson(text).value.value_or(nullptr), stored));
+  return refusal;
+}
+
+std::optional<projections::Refusal> AdmitEarlierSpec(const SpecSchemas& schemas,
+                                                     engine::Payload& earlier,
+                                                     std::string_view stored) {
+  const schemas::Resource& resource = projections::ResourceIn(earlier.view());
+  if (schemas.Find(schemas::Text(resource.kind())) == nullptr) {
+    return std::nullopt;
+  }
+  projections::ResourceState state = projections::StateOf(resource);
+  const JsonValue spec = ParseJson(state.spec).value.value_or(nullptr);
+  auto refusal = AdmitSpec(schemas, state.kind, spec, stored, state.spec);
+  if (refusal || GUARD("spec.earlier-defaults", state.spec == schemas::Text(resource.spec()))) {
+    return refusal;
+  }
+  earlier = engine::Payload(projections::EncodeResource(state));
+  projections::RequestedReferences references;
+  for (const projections::ReferenceState& reference : state.references) {
+    references[reference.ref_type].push_back({reference.target_id, reference.target_kind});
+  }
+  return projections::CheckSize(state.spec, state.labels, references);
 }
 
 }  // namespace api

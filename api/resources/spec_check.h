@@ -17,10 +17,10 @@ std::optional<projections::Refusal> AdmitSpec(const SpecSchemas& schemas, std::s
                                               const JsonValue& spec, std::string_view stored,
                                               std::string& text);
 
-// Returns why today's schema refuses the spec of an earlier state, which gets no defaults.
-std::optional<projections::Refusal> RefuseEarlierSpec(const SpecSchemas& schemas,
-                                                      const schemas::Resource& earlier,
-                                                      std::string_view stored);
+// Does the same for the record of an earlier state, which gets the defaults.
+std::optional<projections::Refusal> AdmitEarlierSpec(const SpecSchemas& schemas,
+                                                     engine::Payload& earlier,
+                                                     std::string_view stored);
 
 // Returns the entry's spec, or an empty text for null.
 inline std::string_view SpecOf(const projections::ResourceEntry* entry) {

@@ -28,6 +28,31 @@ namespace {
 using cel::Value;
 
 constexpr std::size_t kMaxConditionsMemory = std::size_t{32} << 20;
+// Conditions run in the committer, where a kill waits for them.
+constexpr std::size_t kSharedSteps = 50'000;
+constexpr std::size_t kSharedStepsPerExpression = 20'000;
+
+// This is the state of one run of all rules.
+struct RuleRun {
+  absl::StatusOr<Value> Evaluate(const cel::Expression& expression) {
+    if (!shares_budget) {
+      return cel::Evaluate(expression, variables);
+    }
+    const std::size_t granted = std::min(steps_left, kSharedStepsPerExpression);
+    std::size_t unused = granted;
+    absl::StatusOr<Value> value = cel::Evaluate(expression, variables, unused);
+    steps_left -= granted - unused;
+    if (absl::IsResourceExhausted(value.status()) && steps_left == 0) {
+      return absl::ResourceExhaustedError(
+          absl::StrFormat("the conditions together cost more than %d", kSharedSteps));
+    }
+    return value;
+  }
+
+  std::vector<Value> variables;
+  bool shares_budget = false;
+  std::size_t steps_left = kSharedSteps;
+};
 
 Value Text(std::string_view text) {
   return Value(std::string(text));
@@ -187,8 +212,8 @@ struct ConditionRules::Rule {
   }
 
   absl::StatusOr<Value> Run(const cel::Expression& expression, std::string_view part,
-                            const std::vector<Value>& variables) const {
-    auto value = cel::Evaluate(expression, variables);
+                            RuleRun& run) const {
+    auto value = run.Evaluate(expression);
     while (value.ok() && value->kind() == Value::Kind::kOptional) {
       value = value->optional() == nullptr ? Value() : Value(*value->optional());
     }
@@ -197,12 +222,11 @@ struct ConditionRules::Rule {
 
   // Empty where there is no such expression.
   absl::StatusOr<std::string> RunText(const std::optional<cel::Expression>& expression,
-                                      std::string_view part,
-                                      const std::vector<Value>& variables) const {
+                                      std::string_view part, RuleRun& run) const {
     if (!expression) {
       return std::string();
     }
-    ASSIGN_OR_RETURN(const Value value, Run(*expression, part, variables));
+    ASSIGN_OR_RETURN(const Value value, Run(*expression, part, run));
     if (value.kind() == Value::Kind::kBool) {
       return std::string(value.boolean() ? "True" : "False");
     }
@@ -214,15 +238,15 @@ struct ConditionRules::Rule {
   }
 
   // Empty: the rule does not apply, or its reason is too long to be one.
-  absl::StatusOr<std::optional<MappedCondition>> Map(const std::vector<Value>& variables) const {
-    ASSIGN_OR_RETURN(const Value applies, Run(when, "when", variables));
+  absl::StatusOr<std::optional<MappedCondition>> Map(RuleRun& run) const {
+    ASSIGN_OR_RETURN(const Value applies, Run(when, "when", run));
     if (applies.kind() != Value::Kind::kBool) {
       return WrongResult(type, "when", "a bool");
     }
     if (!applies.boolean()) {
       return std::optional<MappedCondition>();
     }
-    ASSIGN_OR_RETURN(const Value truth, Run(status, "status", variables));
+    ASSIGN_OR_RETURN(const Value truth, Run(status, "status", run));
     const std::optional<bool> is_true = TruthOf(truth);
     if (!is_true) {
       return WrongResult(type, "status", "True or False");
@@ -230,16 +254,18 @@ struct ConditionRules::Rule {
     MappedCondition mapped;
     mapped.type = type;
     mapped.status = *is_true ? schemas::ConditionStatus::kTrue : schemas::ConditionStatus::kFalse;
-    ASSIGN_OR_RETURN(mapped.reason, RunText(reason, "reason", variables));
-    ASSIGN_OR_RETURN(const std::string text, RunText(message, "message", variables));
+    ASSIGN_OR_RETURN(mapped.reason, RunText(reason, "reason", run));
+    ASSIGN_OR_RETURN(const std::string text, RunText(message, "message", run));
     mapped.message = CutText(text, kMaxConditionMessage);
     return mapped.reason.size() > kMaxConditionReason ? std::nullopt
                                                       : std::optional(std::move(mapped));
   }
 };
 
-absl::StatusOr<ConditionRules> ConditionRules::Compile(std::span<const ConditionRule> rules) {
+absl::StatusOr<ConditionRules> ConditionRules::Compile(std::span<const ConditionRule> rules,
+                                                       bool shares_budget) {
   ConditionRules made;
+  made.shares_budget_ = GUARD_AGAINST("conditions.shared-budget", shares_budget);
   if (rules.empty()) {
     return made;
   }
@@ -271,8 +297,9 @@ std::vector<MappedCondition> ConditionRules::Run(
     failures.push_back(variables.status());
     return conditions;
   }
+  RuleRun run{*variables, shares_budget_};
   for (const Rule& rule : *rules_) {
-    auto mapped = rule.Map(*variables);
+    auto mapped = rule.Map(run);
     if (!GUARD("conditions.failed", mapped.ok())) {
       failures.push_back(mapped.status());
     }

@@ -31,8 +31,9 @@ class ConditionRules {
   ConditionRules() = default;
 
   // Fails with kInvalidArgument, naming the condition and the place: an expression that cannot be
-  // read, or asks for what there is not.
-  static absl::StatusOr<ConditionRules> Compile(std::span<const ConditionRule> rules);
+  // read, or asks for what there is not. With `shares_budget`, a run has a limit as a whole too.
+  static absl::StatusOr<ConditionRules> Compile(std::span<const ConditionRule> rules,
+                                                bool shares_budget = false);
 
   bool empty() const { return rules_ == nullptr; }
 
@@ -50,6 +51,7 @@ class ConditionRules {
   struct Rule;
 
   std::shared_ptr<const std::vector<Rule>> rules_;
+  bool shares_budget_ = false;
 };
 
 }  // namespace projections

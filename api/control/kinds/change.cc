@@ -7,6 +7,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/base/text.h"
 #include "projections/kinds.h"
 #include "projections/lineage.h"
 #include "projections/resources/candidates.h"
@@ -30,6 +31,11 @@ absl::Status CheckNewKind(const projections::EntityDescriptor& kind,
   if (!kind.is_root() && (kind.plural == "revert" || kind.plural == "restore")) {
     return absl::InvalidArgumentError("the plural " + kind.plural +
                                       " is reserved below other resources");
+  }
+  for (const projections::EntityDescriptor& other : registry.entities()) {
+    if (other.kind != kind.kind && engine::LowerCase(other.kind) == engine::LowerCase(kind.kind)) {
+      return absl::InvalidArgumentError("kind differs from " + other.kind + " only in case");
+    }
   }
   int owners = 0;
   for (const auto* at = &kind; !at->is_root(); at = registry.FindKind(at->parent_kind)) {

@@ -136,6 +136,35 @@ TEST_P(KindsTest, ATighterSchemaLeavesUnchangedSpecsAlone) {
   EXPECT_THAT(undo(kCarol).At("/conflicts/0/why"), HasSubstr("spec.size"));
 }
 
+TEST_P(KindsTest, RevertAndUndoApplyTodaysDefaults) {
+  Put();
+  const std::string href = Create(a(), "main").At("/href");
+  a().Call({"PATCH", href, R"({"spec":{"size":20}})", As(kAlice)});
+  Put(R"(,"schema":{"properties":{"size":{"default":5,
+      "x-kubernetes-validations":[{"rule":"self >= oldSelf"}]}}})");
+  EXPECT_EQ(a().Post(href + "/revert", R"({"generation":1})").status, 400);
+  Put(R"(,"schema":{"required":["size"],"properties":{"size":{"default":5}}})");
+  a().Post("/api/v1/undo", absl::StrFormat(R"({"since":1,"reason":"r","actor":"%s"})", kAlice));
+  EXPECT_EQ(a().Get(href).At("/spec"), R"({"size":5})");
+
+  // New defaults alone do not make a spec a changed one.
+  Put(R"(,"schema":{"required":["zone"],"properties":{"size":{"default":5},"a":{"default":1}}})");
+  EXPECT_EQ(Send(a(), "PATCH", href, R"({"spec":{},"labels":{"a":"b"}})").At("/spec"),
+            R"({"size":5})");
+}
+
+TEST_P(KindsTest, TheConditionsOfAResourceShareOneBudget) {
+  std::string conditions;
+  for (char type = 'A'; type <= 'Z'; ++type) {
+    absl::StrAppendFormat(&conditions, R"json(%c{"type":"Rule%c","output":{"status":
+        {"expression":"true"}},"when":{"expression":"lists.range(1000).all(n, n >= 0)"}})json",
+                          type == 'A' ? '[' : ',', type);
+  }
+  ASSERT_EQ(Put(R"(,"required_adapters":["one"],"conditions":)" + conditions + "]").status, 201);
+  EXPECT_THAT(Create(a(), "main").body,
+              testing::AllOf(HasSubstr("RuleA"), testing::Not(HasSubstr("RuleZ"))));
+}
+
 TEST_P(KindsTest, ANewAdapterMakesReconciledResourcesWait) {
   Put(R"(,"required_adapters":["one"])");
   ASSERT_EQ(Report(a(), Create(a(), "main").At("/href"), "one"), 201);
@@ -149,6 +178,8 @@ TEST_P(KindsTest, ANewAdapterMakesReconciledResourcesWait) {
 }
 
 TEST_P(KindsTest, AFaultyDefinitionChangesNothing) {
+  EXPECT_THAT(Send(a(), "PUT", "/api/v1/kinds/cluster", R"({"kind":"cluster","plural":"c"})").body,
+              HasSubstr("differs from Cluster only in case"));
   constexpr char kUnknown[] = R"x(,"schema":{"x-kubernetes-validations":[{"rule":"fly(self)"}]})x";
   for (const auto& [more, cause] :
        HttpHeaders{{R"(,"required_adaptors":["a"])", "required_adaptors"},
