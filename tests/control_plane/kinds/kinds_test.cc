@@ -121,6 +121,8 @@ TEST_P(KindsTest, ATighterSchemaLeavesUnchangedSpecsAlone) {
   EXPECT_EQ(Put(MaxSize(5)).At("/result"), "changed");
   EXPECT_EQ(Create(a(), "large", R"({"size":9})", keyed).At("/href"), href);
   EXPECT_EQ(Send(a(), "PATCH", href, R"({"spec":{"size":9},"labels":{"a":"b"}})").status, 200);
+  Put(MaxSize(5) + R"(,"schema_rules":false)");
+  EXPECT_EQ(Resize(a(), href, 9).status, 200);
   EXPECT_EQ(Resize(a(), href, 8).status, 400);
   EXPECT_EQ(a().Post(href + "/revert", R"({"generation":1})").status, 200);
   Send(a(), "DELETE", href);
