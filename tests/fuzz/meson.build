@@ -16,15 +16,11 @@ endif
 # Functions that no target reaches may call what is not listed, so the linker must allow that.
 fuzzed_parts = {
   'requests': {
-    'http': ['gzip', 'id_random', 'problem', 'request', 'response', 'router', 'scim_error', 'trace',
-             'transport_parser'],
     'dispatch': ['parameters'],
     'control/scim': ['change', 'filter', 'group_change', 'group_name', 'input', 'representation',
                      'search', 'user_change'],
   },
   'credentials': {
-    'identity': ['base64', 'base64url', 'bearer', 'ed25519', 'keys', 'secrets', 'signatures',
-                 'token', 'trusted_proxies', 'user_id'],
     'dispatch': ['cursor', 'seal'],
     'control/people': ['cookie'],
     'resources': ['list_cursor'],
