@@ -5,6 +5,7 @@
 
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -62,6 +63,8 @@ struct EntityDescriptor {
   bool verified_reports = false;
   // Whether the schema's defaults, list types and validation rules apply. A file may leave it out.
   std::optional<bool> schema_rules = {};
+  // A DELETE waits this long before adapters learn of it.
+  std::chrono::seconds deletion_delay = {};
 
   bool is_root() const { return parent_kind.empty(); }
 };

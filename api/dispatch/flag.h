@@ -11,6 +11,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "api/common/amounts.h"
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
 
@@ -45,17 +46,6 @@ struct Flag {
   Setting setting;
   Setter set;
 };
-
-absl::StatusOr<std::int64_t> ParseInteger(std::string_view text, std::int64_t min,
-                                          std::int64_t max);
-// `5m`, `1h30m`, `250ms`, `1.5s`. Empty when it is not a positive duration.
-std::optional<engine::Duration> ParseDuration(std::string_view text);
-// As ParseDuration, but whole days such as `30d` are accepted too.
-std::optional<engine::Duration> ParseDaysOrDuration(std::string_view text);
-// Reads an age as ParseDaysOrDuration does, and returns the time that long ago.
-std::optional<engine::Timestamp> ParseTimeAgo(std::string_view text);
-// As ParseDuration, but `0` and `0s` are accepted.
-std::optional<engine::Duration> ParseDelay(std::string_view text);
 
 template <class Integer>
 Flag::Setter IntegerIn(Integer& out, std::int64_t min, std::int64_t max) {

@@ -8,6 +8,7 @@
 
 #include "api/http/request.h"
 #include "api/main/yaml_reader.h"
+#include "api/spec_schema/kind_definition.h"
 #include "engine/base/status_macros.h"
 
 namespace api {
@@ -132,6 +133,13 @@ absl::Status ReadMember(const std::string& key, const YamlValue& node,
     RETURN_IF_ERROR(ReadList(node, key, YamlText, descriptor.required_adapters));
   } else if (key == "verified_reports") {
     ASSIGN_OR_RETURN(descriptor.verified_reports, YamlBool(node, key));
+  } else if (key == "deletion_delay") {
+    ASSIGN_OR_RETURN(const std::string text, YamlText(node));
+    const auto delay = ParseDeletionDelay(text);
+    if (!delay.ok()) {
+      return AtLine(node, std::string(delay.status().message()));
+    }
+    descriptor.deletion_delay = *delay;
   } else if (key == "schema_rules") {
     ASSIGN_OR_RETURN(descriptor.schema_rules, YamlBool(node, key));
   } else if (key == "require_spec_schema") {

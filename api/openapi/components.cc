@@ -106,6 +106,8 @@ JsonObject WithRecoveryParameters(JsonObject parameters) {
   parameters["DryRun"] =
       Parameter(kDryRunParameter, "query", "`All` or `true`: answer as usual, but write nothing.",
                 {{"type", "string"}, {"enum", JsonArray{"All", "true", "false"}}});
+  parameters["Now"] = Parameter("now", "query", "An admin skips the `deletion_delay` with `true`.",
+                                {{"type", "boolean"}});
   parameters["RemovedName"] =
       Parameter("name", "query", "Only resources with this name or id.", TextSchema());
   parameters["RemovedOwner"] =

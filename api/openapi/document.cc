@@ -89,7 +89,7 @@ Described DescribeOne(const ResourceOperation& operation, const KindSchemas& sch
     case ResourceAction::kDelete:
       return {.verb = "delete",
               .summary = "Ask for the deletion of a " + noun,
-              .parameters = {"IfMatch", "IdempotencyKey"},
+              .parameters = {"IfMatch", "IdempotencyKey", "Now"},
               .body = {},
               .responses = {{"202", Success("The resource is marked for deletion, or was removed.",
                                             schemas.resource, true)}},

@@ -162,6 +162,9 @@ JsonObject ResourceSchema(const projections::EntityDescriptor* kind, const KindS
        {"updated_by", Text("Who last changed it.")},
        {"deleted_time", Time("When its deletion was asked for; absent while it is active.")},
        {"deleted_by", Text("Who asked for its deletion.")},
+       {"delete_after", Time("When its scheduled deletion is due. It is active until then.")},
+       {"delete_requested_by", Text("Who scheduled its deletion.")},
+       {"delete_refusal", Text("Why its scheduled deletion is not carried out.")},
        {"status", Ref("schemas", "ResourceStatus")}},
       {"id", "kind", "name", "href", "spec", "tenancy", "generation", "created_time", "created_by",
        "updated_time", "updated_by", "status"});
@@ -201,6 +204,7 @@ JsonObject ChangeSchema() {
        {"reason", Text("Why, if the request said so.")},
        {"restored", JsonObject{{"type", "boolean"},
                                {"description", "This `create` or `patch` took a deletion back."}}},
+       {"deletion", Text("This `patch` has `scheduled`, `cancelled` or `postponed` a deletion.")},
        {"reverted_to", Integer(1, "This `patch` brought back that generation.")},
        {"generation", Integer(1, "The resource's generation after the change.")},
        {"resource", Ref("schemas", "ResourceSnapshot")},

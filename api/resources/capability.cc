@@ -1,5 +1,6 @@
 #include "api/resources/capability.h"
 
+#include "api/resources/deletion_job.h"
 #include "api/resources/kind_routes.h"
 #include "api/resources/settling.h"
 #include "api/resources/undo.h"
@@ -31,6 +32,7 @@ void ResourcesCapability::Install(Host& host) const {
   }
   InstallUndo(host, api);
   host.Keep<Settling>(host.store, host.kinds, *api.reconciliations);
+  host.Keep<DeletionJob>(api);
 
   const bool has_tenants = api.tenants.enabled;
   if (const std::size_t count = CountWithoutTenant(host.store); has_tenants && count > 0) {

@@ -50,6 +50,12 @@ void WriteState(const engine::Record& record, const schemas::Resource& state,
   if (const auto generation = state.reverts_to()) {
     json.Key("reverted_to").Int(*generation);
   }
+  if (const auto change = state.schedule_change(); change != schemas::ScheduleChange::kNone) {
+    json.Key("deletion")
+        .String(change == schemas::ScheduleChange::kScheduled   ? "scheduled"
+                : change == schemas::ScheduleChange::kCancelled ? "cancelled"
+                                                                : "postponed");
+  }
   json.Key("generation").Int(state.generation());
   std::string document;
   projections::AppendResourceState(state, registry, document);

@@ -14,11 +14,25 @@ namespace {
 
 using projections::search::JsonMembers;
 
-constexpr std::array<std::string_view, 16> kMembers = {
-    "id",           "kind",       "name",         "href",       "spec",
-    "labels",       "tenancy",    "generation",   "references", "owner_references",
-    "created_time", "created_by", "updated_time", "updated_by", "deleted_time",
-    "deleted_by"};
+constexpr std::array<std::string_view, 19> kMembers = {"id",
+                                                       "kind",
+                                                       "name",
+                                                       "href",
+                                                       "spec",
+                                                       "labels",
+                                                       "tenancy",
+                                                       "generation",
+                                                       "references",
+                                                       "owner_references",
+                                                       "created_time",
+                                                       "created_by",
+                                                       "updated_time",
+                                                       "updated_by",
+                                                       "deleted_time",
+                                                       "deleted_by",
+                                                       "delete_after",
+                                                       "delete_requested_by",
+                                                       "delete_refusal"};
 constexpr std::array<std::string_view, 3> kAllConditions = {"status.conditions", "status.*",
                                                             "status.conditions.*"};
 constexpr std::string_view kCondition = "status.conditions.";

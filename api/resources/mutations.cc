@@ -98,6 +98,16 @@ Prepared PrepareDelete(const ResourceApi& api, RouteScope scope, const Call& cal
   remove.target = TargetOf(call, scope);
   remove.if_match = IfMatch(*call.request);
   remove.actor = call.caller.actor;
+  const std::string_view now = QueryValue(*call.request, "now").value_or("false");
+  if (now != "true" && now != "false") {
+    return ProblemResponse(*call.request, FieldProblem("now", "now must be true or false", "enum"));
+  }
+  remove.skips_delay = now == "true";
+  if (remove.skips_delay && !GUARD("deletion.now-admin", call.caller.is_admin)) {
+    return ProblemResponse(*call.request, ProblemWith(ProblemCode::kPermissionDenied,
+                                                      "only an admin can skip a deletion's delay"));
+  }
+  remove.start = api.delay_clock->Estimate(api.store);
   return ResourceMutation{api, std::move(remove)};
 }
 

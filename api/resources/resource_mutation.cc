@@ -113,8 +113,9 @@ absl::StatusOr<RuleContext> RulesOf(const Kinds& kinds, std::string_view reason,
   // The view of the commit decides, because a restore can make the upgrade unfinished again.
   const std::uint32_t level = projections::LineageIn(context.view).newest().finished_level;
   const bool may_renew = GUARD("renewal.finished", level >= schemas::kRenewalLevel);
-  return RuleContext{kinds.registry,    *resources, *statuses, context.clock,
-                     context.footprint, reason,     recovery,  may_renew};
+  return RuleContext{kinds.registry, *resources,        *statuses,
+                     context.clock,  context.footprint, reason,
+                     recovery,       may_renew,         level >= schemas::kKindsLevel};
 }
 
 Decision DecisionOf(const ResourceApi& api, const Call& call, projections::Judgement judgement,

@@ -15,6 +15,7 @@
 #include "api/resources/rollback_plan.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "projections/resources/delayed_deletion.h"
 #include "projections/resources/document.h"
 #include "projections/statuses/image.h"
 #include "projections/stream_rows.h"
@@ -217,7 +218,19 @@ projections::Judgement RestoreMutation::Judge(const Call& call,
   const projections::ResourceEntry* entry = rules.image.Find(target.id);
   if (plan->steps().empty() || (entry != nullptr && !entry->is_deleting())) {
     // An empty patch shows an active resource, and refuses any other.
-    return JudgePatch({target, if_match, std::nullopt, std::nullopt, call.caller.actor}, rules);
+    projections::PatchRequest patch{target, if_match, std::nullopt, std::nullopt,
+                                    call.caller.actor};
+    patch.cancels_deletion = true;
+    projections::Judgement judgement = JudgePatch(patch, rules);
+    if (const auto* owner = judgement.refusal || entry->is_scheduled()
+                                ? nullptr
+                                : FindScheduledOwner(*entry, rules)) {
+      judgement.refusal = {projections::RefusalReason::kObstacle,
+                           absl::StrFormat("it waits for the deletion of %s %s; restore that",
+                                           owner->kind(), owner->id()),
+                           {}};
+    }
+    return judgement;
   }
   if (!if_match.empty() && std::ranges::find_first_of(if_match, versions) == if_match.end()) {
     projections::Judgement refused;

@@ -79,8 +79,12 @@ Route RouteOf(const ResourceApi& api, const ResourceOperation& operation) {
     if (prepare == PrepareCreate || prepare == PreparePatch) {
       action.pool = std::bind_front(PoolForRules, &api.validators, scope);
     }
+    KnownParameters parameters{.single = {kDryRunParameter}};
+    if (prepare == PrepareDelete) {
+      parameters.single.emplace_back("now");
+    }
     return Route(operation.method, operation.pattern, access, std::move(action),
-                 {.single = {kDryRunParameter}});
+                 std::move(parameters));
   };
   switch (operation.action) {
     case ResourceAction::kList:

@@ -9,6 +9,7 @@
 #include "api/dispatch/kind_catalog.h"
 #include "api/dispatch/route.h"
 #include "api/identity/options.h"
+#include "api/resources/delay_clock.h"
 #include "api/resources/operations.h"
 #include "api/resources/reconciliations.h"
 #include "api/resources/removed.h"
@@ -25,6 +26,7 @@ struct ResourceApi {
   // Shared, because a commit can end after the routes are gone.
   std::shared_ptr<Reconciliations> reconciliations = std::make_shared<Reconciliations>();
   std::shared_ptr<RemovedResources> removed = std::make_shared<RemovedResources>();
+  std::shared_ptr<DelayClock> delay_clock = std::make_shared<DelayClock>();
 };
 
 // Each request looks the route's kinds up again, and gets 404 if they have been deleted.

@@ -233,7 +233,9 @@ void BeginUndoItem(const engine::Payload& payload, JsonWriter& json) {
 void WriteUndoChange(const projections::RollbackStep& step, const projections::RuleContext& rules,
                      bool shows_states, JsonWriter& json) {
   const projections::ResourceEntry* entry = rules.image.Find(step.id);
-  const bool reverts = !step.deletes() && entry != nullptr && !entry->is_deleting();
+  const bool reverts =
+      !step.deletes() && entry != nullptr && !entry->is_deleting() &&
+      !projections::HaveSameContent(projections::ResourceIn(step.earlier.view()), entry->table());
   BeginUndoItem(StateOfStep(step, rules.image), json);
   json.Key("action").String(step.deletes() ? "delete" : reverts ? "revert" : "restore");
   if (reverts && shows_states) {

@@ -54,7 +54,9 @@ absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
   ASSIGN_OR_RETURN(const schemas::Resource* state, StateIn(row.payload));
   const schemas::RemovalCause cause = RemovalCauseOf(row);
   // The end of a finalization only follows from the deletion, whoever reported last.
-  const bool is_change = cause != schemas::RemovalCause::kFinalized;
+  const bool is_change =
+      cause != schemas::RemovalCause::kFinalized &&
+      (state == nullptr || state->schedule_change() != schemas::ScheduleChange::kPostponed);
   const std::string_view actor = ActorOfChange(row);
   const bool is_own = is_change && actor == span.actor && row.tx <= span.last;
   auto found = all.find(row.key);
@@ -82,6 +84,18 @@ absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
         absl::StrFormat("%s changed it at %s", actor, engine::FormatTimestamp(row.at));
   }
   return absl::OkStatus();
+}
+
+bool IsMeantToStay(const schemas::Resource* state) {
+  return state != nullptr && state->deletion() == nullptr && state->scheduled_deletion() == nullptr;
+}
+
+// Either argument is null where the resource does not exist.
+bool IsAsBefore(const schemas::Resource* earlier, const projections::ResourceEntry* entry) {
+  const bool are_active = earlier != nullptr && earlier->deletion() == nullptr &&
+                          entry != nullptr && !entry->is_deleting();
+  return IsMeantToStay(earlier) == IsMeantToStay(entry == nullptr ? nullptr : &entry->table()) &&
+         (!are_active || projections::HaveSameContent(*earlier, entry->table()));
 }
 
 // `before` is empty if the resource did not exist.
@@ -114,8 +128,7 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
     findings.conflicts.push_back(
         {state, "it was being deleted before, and its force-delete cannot be taken back"});
   }
-  if (was_active == is_active &&
-      (!is_active || projections::HaveSameContent(*earlier, entry->table()))) {
+  if (IsAsBefore(earlier, entry)) {
     return absl::OkStatus();
   }
   const bool is_read_only = span.tenant.Sees(resource) && !span.tenant.MayWrite(resource);
@@ -130,10 +143,11 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
   touched.returns = was_active && !is_active;
   const std::int32_t generation =
       std::max(touched.generation, earlier == nullptr ? 0 : earlier->generation());
-  findings.steps.push_back({id, was_active ? before : engine::Payload(), touched.last,
+  const bool keeps = IsMeantToStay(earlier) || (was_active && is_active && entry->is_scheduled());
+  findings.steps.push_back({id, keeps ? before : engine::Payload(), touched.last,
                             generation + (touched.was_removed_at_once ? 1 : 0)});
   findings.steps.back().changes_spec =
-      was_active && touched.spec_checksum &&
+      keeps && touched.spec_checksum &&
       *touched.spec_checksum != engine::Checksum64(schemas::Text(earlier->spec()));
   return absl::OkStatus();
 }

@@ -1,5 +1,6 @@
 #include "api/spec_schema/kind_definition.h"
 
+#include "api/common/amounts.h"
 #include "api/common/json_fields.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -55,7 +56,21 @@ projections::EntityDescriptor ReadKindDescriptor(const JsonFields& fields) {
   kind.name_max_len = ReadKindBound(fields, "name_max_len");
   kind.verified_reports = fields.Bool("verified_reports");
   kind.schema_rules = !fields.Has("schema_rules") || fields.Bool("schema_rules");
+  const auto delay = ParseDeletionDelay(fields.Text("deletion_delay"));
+  if (!delay.ok()) {
+    fields.Fail(std::string(delay.status().message()));
+  }
+  kind.deletion_delay = delay.value_or(std::chrono::seconds());
   return kind;
+}
+
+std::string DeletionDelayText(std::chrono::seconds delay) {
+  for (const auto& [seconds, unit] : {std::pair(86'400, 'd'), {3600, 'h'}, {60, 'm'}, {1, 's'}}) {
+    if (delay.count() > 0 && delay.count() % seconds == 0) {
+      return std::to_string(delay.count() / seconds) + unit;
+    }
+  }
+  return "";
 }
 
 JsonObject WithoutZeroMembers(const JsonObject& members) {
@@ -82,13 +97,23 @@ JsonObject KindConditionJson(const projections::ConditionRule& rule) {
 
 }  // namespace
 
+absl::StatusOr<std::chrono::seconds> ParseDeletionDelay(std::string_view text) {
+  const auto delay =
+      text.ends_with('d') ? ParseDaysOrDuration(text) : ParseDelay(text.empty() ? "0" : text);
+  if (!delay || *delay > std::chrono::days(365)) {
+    return absl::InvalidArgumentError(
+        "deletion_delay must be a duration such as 1h or 7d, of at most 365d");
+  }
+  return std::chrono::ceil<std::chrono::seconds>(*delay);
+}
+
 absl::StatusOr<KindDefinition> KindDefinition::Parse(std::string_view text) {
   const JsonFields fields(text);
   // A response has `status`, and a client may send it back.
   fields.RefuseUnknown({"kind", "plural", "parent_kind", "on_parent_delete", "spec_schema_name",
                         "require_spec_schema", "required_adapters", "references", "conditions",
                         "name_min_len", "name_max_len", "verified_reports", "schema_rules",
-                        "schema", "status"});
+                        "deletion_delay", "schema", "status"});
   KindDefinition definition{ReadKindDescriptor(fields), nullptr};
   const JsonValue* schema = fields.Member("schema", boost::json::kind::object);
   const bool names_schema =
@@ -130,6 +155,7 @@ JsonObject KindDefinition::ToJson() const {
                           {"conditions", conditions},
                           {"name_min_len", kind.name_min_len},
                           {"name_max_len", kind.name_max_len},
+                          {"deletion_delay", DeletionDelayText(kind.deletion_delay)},
                           {"verified_reports", kind.verified_reports}});
   if (schema != nullptr) {
     json["schema_rules"] = kind.schema_rules == true;

@@ -18,4 +18,7 @@ struct KindDefinition {
   std::shared_ptr<const SpecSchema> schema;  // Without one, a spec may be any object.
 };
 
+// An empty text is no delay. Fails with kInvalidArgument.
+absl::StatusOr<std::chrono::seconds> ParseDeletionDelay(std::string_view text);
+
 }  // namespace api

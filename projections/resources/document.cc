@@ -111,6 +111,13 @@ void AppendMembers(const schemas::Resource& resource, const Registry& registry,
     object.Time("deleted_time", {deletion->time()});
     object.Text("deleted_by", deletion->by());
   }
+  if (const schemas::ScheduledDeletion* schedule = resource.scheduled_deletion()) {
+    object.Time("delete_after", {schedule->delete_after()});
+    object.Text("delete_requested_by", schedule->by());
+    if (schedule->refusal() != nullptr) {
+      object.Text("delete_refusal", schedule->refusal());
+    }
+  }
 }
 
 }  // namespace

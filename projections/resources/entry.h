@@ -46,6 +46,8 @@ class ResourceEntry : public KeyedEntry<schemas::Resource> {
   bool is_root() const { return owner_id_size_ == 0; }
   // DELETE was asked for; it goes when nothing is left to wait for.
   bool is_deleting() const { return table().deletion() != nullptr; }
+  // It is active, and its DELETE waits for a delay.
+  bool is_scheduled() const { return table().scheduled_deletion() != nullptr; }
 
   // Whether it is some tenant's: it was created while tenants were told apart.
   bool has_tenancy() const { return table().tenancy() != nullptr && table().tenancy()->size() > 0; }

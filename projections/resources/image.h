@@ -91,6 +91,9 @@ class ResourcesImage final : public KeyedImage<ResourceStream> {
   // each of them.
   std::vector<const ResourceEntry*> Sources(std::string_view target_id) const;
 
+  // Returns the resources whose deletion is scheduled, newest first.
+  const auto& scheduled() const { return tree<BySchedule>(); }
+
   // The paths of the members that its specs have.
   const search::SpecPaths& spec_paths() const { return shared().spec_paths; }
 

@@ -91,6 +91,13 @@ struct ByAge {
   bool operator()(const AgeKey& a, const AgeKey& b) const { return CompareAges(a, b) < 0; }
 };
 
+// This has only the resources whose deletion is scheduled.
+struct BySchedule : ByAge {
+  static IndexKeys<Key> KeysOf(const ResourceEntry& entry, auto& /*shared*/) {
+    return entry.is_scheduled() ? IndexKeys<Key>{Key(&entry)} : IndexKeys<Key>();
+  }
+};
+
 struct KindKey {
   KindKey() = default;
   explicit KindKey(EntryPtr e) : kind(&e->kind_text()), age(e) {}

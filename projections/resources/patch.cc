@@ -71,13 +71,21 @@ Judgement JudgePatch(const PatchRequest& request, const RuleContext& context) {
     return RefuseReferences(std::move(resolved.errors));
   }
   ResourceState state = StateOf(entry.table());
-  if (!Change(request, std::move(resolved.references), state)) {
+  const bool is_changed = Change(request, std::move(resolved.references), state);
+  const bool cancels = request.cancels_deletion && entry.is_scheduled();
+  if (!is_changed && !cancels) {
     return Unchanged(entry, context);
   }
   if (std::optional<Refusal> refusal = CheckSize(state)) {
     return Refuse(*std::move(refusal));
   }
-  RaiseGeneration(state, context.recovery);
+  if (is_changed) {
+    RaiseGeneration(state, context.recovery);
+  }
+  if (cancels) {
+    state.scheduled_deletion.reset();
+    state.schedule_change = schemas::ScheduleChange::kCancelled;
+  }
   state.updated_time = context.now;
   state.updated_by = request.actor;
   state.reason = context.reason;
@@ -86,8 +94,8 @@ Judgement JudgePatch(const PatchRequest& request, const RuleContext& context) {
   tracked.NotePatched(entry, state);
   Judgement judgement;
   judgement.proposal.records.push_back(DraftOf(state, entry.position()));
-  judgement.proposal.audit =
-      AuditOf(request.reverts_to ? "revert" : "patch", state, context.registry, request.actor);
+  const char* what = cancels ? "restore" : request.reverts_to ? "revert" : "patch";
+  judgement.proposal.audit = AuditOf(what, state, context.registry, request.actor);
   const std::string shown = judgement.proposal.records.back().payload;
   return Conclude(std::move(judgement), shown, context);
 }

@@ -134,7 +134,8 @@ std::optional<bool> RemovalPlan::PlanChildren(const ResourceEntry& entry) {
     const EntityDescriptor* descriptor = registry_.FindKind(child->kind());
     // A kind that is not registered any more has no policy; to keep what it has is the safe one.
     if (descriptor == nullptr || descriptor->on_parent_delete != OnParentDelete::kCascade) {
-      if (!GUARD("resources.restrict", child->is_deleting())) {
+      if (!GUARD("resources.restrict",
+                 child->is_deleting() || (assumes_scheduled_go_ && child->is_scheduled()))) {
         RefuseForChild(entry, *child);
         return std::nullopt;
       }
@@ -211,7 +212,7 @@ std::set<const ResourceEntry*, RemovalPlan::OlderFirst> RemovalPlan::SourcesOuts
   std::set<const ResourceEntry*, OlderFirst> outside;
   for (const ResourceEntry* target : planned) {
     for (const ResourceEntry* source : resources_.Sources(target->id())) {
-      if (!planned.contains(source)) {
+      if (!planned.contains(source) && !(assumes_scheduled_go_ && source->is_scheduled())) {
         outside.insert(source);
       }
     }
@@ -274,6 +275,7 @@ ResourceState MarkedState(const ResourceEntry& entry, const Removal& removal) {
     RaiseGeneration(state, removal.recovery);
     state.updated_time = removal.now;
     state.deletion = DeletionState{removal.now, removal.actor};
+    state.scheduled_deletion.reset();
     state.references.clear();
     state.reason = removal.reason;
   }

@@ -31,6 +31,10 @@ class RemovalPlan {
   RemovalPlan(const Registry& registry, TrackedResources& resources, TrackedStatuses& statuses)
       : registry_(registry), resources_(resources), statuses_(statuses) {}
 
+  // Makes Delete pass over the children and sources whose own deletion is scheduled. Such a plan
+  // only tells whether a deletion may be scheduled.
+  void AssumeScheduledGo() { assumes_scheduled_go_ = true; }
+
   // Plans what DELETE of an active resource does. Refused if a child restricts, or if anything
   // outside of the plan refers to anything in it; the plan is void then. All resources count, but
   // the refusal names only what `tenant` sees.
@@ -79,6 +83,7 @@ class RemovalPlan {
   TrackedResources& resources_;
   TrackedStatuses& statuses_;
   TenantScope tenant_ = TenantScope::All();  // Whose names a refusal may tell.
+  bool assumes_scheduled_go_ = false;
   std::optional<Refusal> refusal_;
   std::vector<Change> tree_;  // A resource after those below it.
   std::vector<Change> owners_;

@@ -5,7 +5,9 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/base/guard.h"
 #include "projections/resources/conditions.h"
+#include "projections/resources/delayed_deletion.h"
 #include "projections/resources/drafts.h"
 #include "projections/resources/facts.h"
 #include "projections/resources/removal.h"
@@ -24,6 +26,10 @@ Judgement JudgeDelete(const DeleteRequest& request, const RuleContext& context) 
   }
   if (entry.is_deleting()) {
     return Unchanged(entry, context);
+  }
+  if (const auto delay = request.skips_delay ? std::chrono::seconds() : DelayOf(entry, context);
+      GUARD_AGAINST("deletion.delay", delay.count() > 0)) {
+    return JudgeSchedule(request, entry, delay, context);
   }
   TrackedResources resources(context.image, context.footprint);
   TrackedStatuses statuses(context.statuses, context.footprint);

@@ -10,6 +10,7 @@
 
 #include "engine/base/guard.h"
 #include "projections/resources/conditions.h"
+#include "projections/resources/delayed_deletion.h"
 #include "projections/resources/drafts.h"
 #include "projections/resources/facts.h"
 #include "projections/resources/removal.h"
@@ -44,7 +45,7 @@ NameProbe NameOfState(const ResourceState& state) {
 class RollbackChecker {
  public:
   RollbackChecker(const RollbackRequest& request, const RuleContext& context)
-      : request_(request), registry_(context.registry), tracked_(context.image, context.footprint) {
+      : request_(request), context_(context), tracked_(context.image, context.footprint) {
     for (std::size_t i = 0; i < request.steps.size(); ++i) {
       const RollbackStep& step = *request.steps[i];
       places_[step.id] = i;
@@ -117,13 +118,17 @@ class RollbackChecker {
     if (const auto needed = needed_by_.find(entry.id()); needed != needed_by_.end()) {
       return Block(absl::StrFormat("%s needs it", Label(*needed->second)));
     }
+    if (!context_.may_delay && DelayOf(entry, context_).count() > 0) {
+      return Block(kDelayNeedsUpgrade);
+    }
     for (const ResourceEntry* child : tracked_.Children(entry.id())) {
-      if (!child->is_deleting() && !GUARD("rollback.others-child", Need(child->id()) != nullptr)) {
+      if (!child->is_deleting() && !child->is_scheduled() &&
+          !GUARD("rollback.others-child", Need(child->id()) != nullptr)) {
         Block(absl::StrFormat("its deletion would reach %s", Label(child->table())));
       }
     }
     for (const ResourceEntry* source : tracked_.Sources(entry.id())) {
-      if (!GUARD("rollback.referenced", Need(source->id()) != nullptr)) {
+      if (!source->is_scheduled() && !GUARD("rollback.referenced", Need(source->id()) != nullptr)) {
         Block(absl::StrFormat("%s refers to it", Label(source->table())));
       }
     }
@@ -131,7 +136,7 @@ class RollbackChecker {
 
   void CheckReturn(const RollbackStep& step, const ResourceEntry* entry) {
     const ResourceState state = StateOf(EarlierOf(step));
-    const EntityDescriptor* kind = registry_.FindKind(state.kind);
+    const EntityDescriptor* kind = context_.registry.FindKind(state.kind);
     if (kind == nullptr || kind->parent_kind != (state.owner ? state.owner->kind : "")) {
       return Block("the configuration no longer has its kind under the same owner");
     }
@@ -153,7 +158,8 @@ class RollbackChecker {
     const NameProbe name = NameOfState(state);
     if (const ResourceEntry* holder = tracked_.FindNamed(name)) {
       const RollbackStep* step = Need(holder->id());
-      if (!GUARD("rollback.name", step != nullptr && step->deletes())) {
+      if (!GUARD("rollback.name",
+                 step != nullptr && step->deletes() && DelayOf(*holder, context_).count() == 0)) {
         return Block(absl::StrFormat("its name is taken by %s", Label(holder->table())));
       }
     }
@@ -179,7 +185,7 @@ class RollbackChecker {
   }
 
   const RollbackRequest& request_;
-  const Registry& registry_;
+  const RuleContext& context_;
   TrackedResources tracked_;
   absl::flat_hash_map<std::string_view, std::size_t> places_;
   // The owners and targets of the earlier states, each with one state that needs it.
@@ -226,14 +232,24 @@ engine::RecordDraft DraftReturn(const RollbackStep& step, std::string_view actor
   const ResourceEntry* entry = context.image.Find(step.id);
   ResourceState state = StateOf(EarlierOf(step));
   state.deletion.reset();
+  const bool was_scheduled = std::exchange(state.scheduled_deletion, std::nullopt).has_value();
+  bool only_cancels = false;
   if (IsActiveEntry(entry)) {
-    state.reverts_to = state.generation;
+    if (was_scheduled) {
+      state.scheduled_deletion = StateOf(entry->table()).scheduled_deletion;
+    } else if (entry->is_scheduled()) {
+      state.schedule_change = schemas::ScheduleChange::kCancelled;
+      only_cancels = HaveSameContent(EarlierOf(step), entry->table());
+    }
+    state.reverts_to = only_cancels ? std::nullopt : std::optional(state.generation);
     resources.NotePatched(*entry, state);
   } else {
     state.restores = engine::Raw(step.last);
     resources.NoteCreated(state, NameOfState(state));
   }
-  if (!GUARD("rollback.generation", false)) {
+  if (only_cancels) {
+    state.generation = entry->table().generation();
+  } else if (!GUARD("rollback.generation", false)) {
     state.generation = step.generation;
     RaiseGeneration(state, context.recovery);
   }
@@ -246,14 +262,8 @@ engine::RecordDraft DraftReturn(const RollbackStep& step, std::string_view actor
 }
 
 // Returns owners before their children, as a DELETE does.
-std::vector<RemovalPlan::Change> PlanDeletions(const RollbackRequest& request,
+std::vector<RemovalPlan::Change> PlanDeletions(std::vector<RemovalPlan::Change> changes,
                                                const RuleContext& context) {
-  std::vector<RemovalPlan::Change> changes;
-  for (const RollbackStep* step : request.steps) {
-    if (step->deletes()) {
-      changes.push_back({context.image.Find(step->id)});
-    }
-  }
   std::ranges::stable_sort(changes, {}, [](const RemovalPlan::Change& change) {
     return change.entry->table().href()->size();
   });
@@ -306,22 +316,31 @@ Judgement JudgeRollback(const RollbackRequest& request, const RuleContext& conte
   }
   Judgement judgement;
   engine::Proposal& proposal = judgement.proposal;
+  std::vector<RemovalPlan::Change> deleted;
   for (const RollbackStep* step : request.steps) {
+    const ResourceEntry* entry = context.image.Find(step->id);
     if (!step->deletes()) {
       proposal.records.push_back(DraftReturn(*step, request.actor, context));
+    } else if (const auto delay = DelayOf(*entry, context);
+               GUARD_AGAINST("deletion.undo-waits", delay.count() > 0)) {
+      proposal.records.push_back(DraftSchedule({{}, {}, request.actor}, *entry, delay, context));
+    } else {
+      deleted.push_back({entry});
     }
   }
   TrackedResources resources(context.image, context.footprint);
   const Removal removal{request.actor, std::string(context.reason), context.now, context.recovery};
-  if (auto refusal = DraftChanges(PlanDeletions(request, context), removal, resources, proposal)) {
+  if (auto refusal = DraftChanges(PlanDeletions(deleted, context), removal, resources, proposal)) {
     return Refuse(*std::move(refusal));
   }
   const RollbackStep& first = *request.steps.front();
+  const bool is_deleted = !deleted.empty() && deleted.front().entry->id() == first.id;
   const std::string shown =
-      first.deletes() ? EncodeResource(MarkedState(*context.image.Find(first.id), removal))
-                      : proposal.records.front().payload;
+      is_deleted ? EncodeResource(MarkedState(*context.image.Find(first.id), removal))
+                 : proposal.records.front().payload;
   const schemas::Resource& after = ResourceIn(shown);
-  const char* what = first.deletes() ? "delete" : after.restores() ? "restore" : "revert";
+  const char* deletion = is_deleted ? "delete" : "schedule-delete";
+  const char* what = first.deletes() ? deletion : after.reverts_to() ? "revert" : "restore";
   proposal.audit = AuditOf(what, StateOf(after), context.registry, request.actor);
   proposal.audit->details["changed"] = absl::StrFormat("%d", request.steps.size());
   return Conclude(std::move(judgement), shown, context);

@@ -93,13 +93,22 @@ struct PatchRequest {
   std::optional<RequestedReferences> references = {};  // Replaces all of them.
   // Why the kind's schema refuses the spec. It counts once the resource is found.
   std::optional<Refusal> invalid_spec = {};
+  bool cancels_deletion = false;                // A scheduled deletion is taken back.
   std::optional<std::int32_t> reverts_to = {};  // The generation that the values are taken from.
+};
+
+// A deletion's delay can begin at a trusted time in a known incarnation of the store.
+struct DelayStart {
+  engine::Timestamp time;
+  std::uint64_t incarnation = 0;  // With 0 the delay begins later.
 };
 
 struct DeleteRequest {
   Target target;
   ExpectedVersions if_match;
   std::string actor;
+  bool skips_delay = false;
+  DelayStart start = {};
 };
 
 struct ForceDeleteRequest {
@@ -121,6 +130,7 @@ struct RuleContext {
   std::string_view reason = {};        // Why the caller asks; the records of resources keep it.
   const Recovery* recovery = nullptr;  // Optional.
   bool may_renew = false;              // Every release that can use the store reads renewals.
+  bool may_delay = false;              // They all know scheduled deletions.
 };
 
 // Gives the state its next generation, which is above the one in the list of lost writes.
@@ -156,7 +166,7 @@ Judgement JudgeCreate(const CreateRequest& request, const RuleContext& context);
 Judgement JudgePatch(const PatchRequest& request, const RuleContext& context);
 
 // Marks as deleted, or removes at once what has nothing to wait for. Of a resource that is already
-// marked nothing changes.
+// marked nothing changes. With a delay, it only schedules that (delayed_deletion.h).
 Judgement JudgeDelete(const DeleteRequest& request, const RuleContext& context);
 
 // Removes a finalizing resource and everything below it.

@@ -69,6 +69,17 @@ flatbuffers::Offset<schemas::Deletion> CreateDeletion(
   return schemas::CreateDeletion(builder, deletion->time.micros, by);
 }
 
+flatbuffers::Offset<schemas::ScheduledDeletion> CreateSchedule(
+    Builder& builder, const std::optional<ScheduledDeletion>& schedule) {
+  if (!schedule.has_value()) {
+    return 0;
+  }
+  return schemas::CreateScheduledDeletionDirect(
+      builder, schedule->requested_time.micros, schedule->by.c_str(), schedule->reason.c_str(),
+      schedule->delay.count(), schedule->delete_after.micros, schedule->incarnation,
+      schedule->refusal.empty() ? nullptr : schedule->refusal.c_str());
+}
+
 std::map<std::string, std::string> PairsOf(const PairList* pairs) {
   std::map<std::string, std::string> result;
   if (pairs != nullptr) {
@@ -114,6 +125,13 @@ ResourceState StateOf(const schemas::Resource& resource) {
   if (const schemas::Deletion* deletion = resource.deletion()) {
     state.deletion = DeletionState{{deletion->time()}, TextOf(deletion->by())};
   }
+  if (const schemas::ScheduledDeletion* schedule = resource.scheduled_deletion()) {
+    state.scheduled_deletion = ScheduledDeletion{
+        {schedule->requested_time()}, TextOf(schedule->by()),
+        TextOf(schedule->reason()),   std::chrono::seconds(schedule->delay_seconds()),
+        {schedule->delete_after()},   schedule->incarnation(),
+        TextOf(schedule->refusal())};
+  }
   return state;
 }
 
@@ -127,6 +145,7 @@ std::string EncodeResource(const ResourceState& state) {
   Builder builder(RecordSizeBound(state.spec, state.labels, state.references) - kFixedBytes / 2);
   const auto reason = state.reason.empty() ? flatbuffers::Offset<flatbuffers::String>()
                                            : builder.CreateString(state.reason);
+  const auto schedule = CreateSchedule(builder, state.scheduled_deletion);
   const auto deletion = CreateDeletion(builder, state.deletion);
   const auto updated_by = builder.CreateString(state.updated_by);
   const auto created_by = builder.CreateString(state.created_by);
@@ -162,6 +181,8 @@ std::string EncodeResource(const ResourceState& state) {
   if (state.reverts_to.has_value()) {
     resource.add_reverts_to(*state.reverts_to);
   }
+  resource.add_schedule_change(state.schedule_change);
+  resource.add_scheduled_deletion(schedule);
   return schemas::Encode(builder, resource.Finish());
 }
 

@@ -40,6 +40,17 @@ struct DeletionState {
   std::string by;
 };
 
+struct ScheduledDeletion {
+  engine::Timestamp requested_time;
+  std::string by;
+  std::string reason;
+  std::chrono::seconds delay = {};
+  engine::Timestamp delete_after = {};
+  std::uint64_t incarnation = 0;
+  std::string refusal = {};
+  friend bool operator==(const ScheduledDeletion&, const ScheduledDeletion&) = default;
+};
+
 struct ResourceState {
   std::string id;
   std::string kind;
@@ -56,10 +67,12 @@ struct ResourceState {
   engine::Timestamp updated_time;
   std::string updated_by;
   std::optional<DeletionState> deletion;
+  std::optional<ScheduledDeletion> scheduled_deletion = {};
   // These describe one record (schemas/resource.fbs), so StateOf leaves them out.
   std::string reason = {};
   std::optional<std::uint64_t> restores = {};
   std::optional<std::int32_t> reverts_to = {};
+  schemas::ScheduleChange schedule_change = schemas::ScheduleChange::kNone;
 };
 
 ResourceState StateOf(const schemas::Resource& resource);

@@ -14,7 +14,7 @@
 namespace projections {
 
 struct ResourceTable : TableSpec<schemas::Resource, ResourceEntry> {
-  using Orders = std::tuple<ById, ByAge, ByKind, ByOwner, ByName, ByTarget, ByMark>;
+  using Orders = std::tuple<ById, ByAge, ByKind, ByOwner, ByName, ByTarget, ByMark, BySchedule>;
   static std::string_view KeyOf(const State& resource) { return schemas::Text(resource.id()); }
   static const char* FaultOf(const State& resource) {
     return GUARD("resources.generation", resource.generation() > 0)

@@ -200,7 +200,8 @@ Database::Database(engine::Catalogue streams, const engine::Clock& store_clock)
 
 void Database::StartFrom(const Node& node) {
   const engine::MutexLock held(mutex_);
-  current_ = &incarnations_.emplace_back(*this, node, incarnations_.size() + 1);
+  // The epoch 1 is that of a store which only one process can open.
+  current_ = &incarnations_.emplace_back(*this, node, incarnations_.size() + 2);
 }
 
 const Node& Database::AddEmpty() {

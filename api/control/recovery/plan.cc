@@ -400,7 +400,11 @@ class WriteFinder {
       write.action = now == nullptr ? "resource.create" : "resource.patch";
       write.by = TextOf(resource.updated_by());
       write.at = {resource.updated_time()};
+      const bool is_scheduled = resource.scheduled_deletion() != nullptr;
       if (!is_active_now || !HaveSameContent(resource, *now)) {
+        AddUnlessObsolete(key, d, std::move(write));
+      } else if (is_scheduled != (now->scheduled_deletion() != nullptr)) {
+        write.action = is_scheduled ? "resource.delete" : write.action;
         AddUnlessObsolete(key, d, std::move(write));
       }
     } else if (is_active_now && d.kept) {

@@ -6,6 +6,7 @@
 
 #include "api/control/recovery/redo.h"
 #include "engine/base/guard.h"
+#include "projections/lineage.h"
 #include "projections/resources/conditions.h"
 #include "projections/resources/facts.h"
 
@@ -98,7 +99,8 @@ Judgement JudgeLostState(const ResourceState& lost, bool exists, const std::stri
                                     .spec = lost.spec,
                                     .labels = lost.labels,
                                     .actor = actor,
-                                    .references = RequestedOf(lost)},
+                                    .references = RequestedOf(lost),
+                                    .cancels_deletion = !lost.scheduled_deletion},
                                    context);
   }
   return projections::JudgeCreate({lost.id, lost.kind, lost.name, lost.owner ? lost.owner->id : "",
@@ -116,14 +118,15 @@ absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWri
   ASSIGN_OR_RETURN(const auto* image, engine::ImageIn<projections::ResourcesImage>(context.view));
   ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<projections::StatusesImage>(context.view));
   RETURN_IF_ERROR(rules.kinds == nullptr ? rules.spec_verdict : rules.kinds->CheckCurrent(context));
-  const RuleContext judge{rules.kinds->registry, *image, *statuses, context.clock,
-                          context.footprint};
+  RuleContext judge{rules.kinds->registry, *image, *statuses, context.clock, context.footprint};
+  judge.may_delay =
+      projections::LineageIn(context.view).newest().finished_level >= schemas::kKindsLevel;
   const ResourceState lost = projections::StateOf(*record);
   projections::TrackedResources resources(*image, context.footprint);
   const ResourceEntry* entry = resources.Find(lost.id);
   Judgement judgement;
   if (write.action == "resource.delete") {
-    if (entry == nullptr || entry->is_deleting()) {
+    if (entry == nullptr || entry->is_deleting() || entry->is_scheduled()) {
       return engine::Proposal();
     }
     if (GUARD_AGAINST("recovery.deleted-generation",
@@ -135,7 +138,8 @@ absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWri
   } else if (entry == nullptr && write.action != "resource.create") {
     return absl::FailedPreconditionError("the resource has been deleted since");
   } else if (entry != nullptr && !entry->is_deleting() &&
-             HaveSameContent(*record, entry->table())) {
+             HaveSameContent(*record, entry->table()) &&
+             (lost.scheduled_deletion || !entry->is_scheduled())) {
     return engine::Proposal();
   } else if (GUARD_AGAINST("recovery.changed-since",
                            entry != nullptr && entry->table().updated_time() > write.at.micros)) {

@@ -86,6 +86,7 @@ components:
         name_min_len: {type: integer}
         name_max_len: {type: integer}
         verified_reports: {type: boolean}
+        deletion_delay: {type: string, description: "A DELETE waits this long, such as `1h`."}
         spec_schema_name: {type: string, description: Errors call the schema by this name.}
         require_spec_schema: {type: boolean}
         schema_rules:

@@ -39,6 +39,24 @@ TEST_P(MissingEvidenceTest, ALostReportFinalizesNothing) {
   EXPECT_EQ(finalize("dns"), 404);
 }
 
+TEST_P(MissingEvidenceTest, ALostUndoDeletesNothing) {
+  flags["config"] = Write("config.yaml",
+                          "server: {jwt: {enabled: false}}\n"
+                          "entities: [{kind: Cluster, plural: clusters, deletion_delay: 1h}]\n");
+  Begin();
+  const std::string cluster = Cluster("one");
+  Send("DELETE", cluster);
+  BackUp();
+  a().Post(kKill, kWhy);
+  a().Post(cluster + "/restore");
+  b().Get(cluster);
+  ASSERT_NO_FATAL_FAILURE(Lose());
+  ASSERT_TRUE(Eventually([&] { return a().Get(cluster).At("/delete_refusal") != "<absent>"; }));
+  a().Post("/api/v1/recovery/apply", R"({"all":true})");
+  const Answer after = b().Get(cluster);
+  EXPECT_EQ(after.At("/name") + after.At("/delete_after"), "one<absent>");
+}
+
 TEST_P(MissingEvidenceTest, AnEmptyChangeOrALostEntryDeprovisionsNobody) {
   flags["scim-token-sha256-file"] = Write("scim", api::TokenHash(kScimToken));
   Begin();

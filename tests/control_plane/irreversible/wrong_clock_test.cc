@@ -119,6 +119,22 @@ TEST_P(WrongClockTest, RemovesNothingWhenTheMachinesClockJumps) {
   ExpectResumed();
 }
 
+TEST_P(WrongClockTest, AJumpEndsNoDelayOfADeletion) {
+  Replace("config.yaml", "required_adapters: [a]", "deletion_delay: 1h");
+  std::vector<std::string> env = ClockOffBy("");
+  std::erase(env, "FAKETIME=");
+  env.insert(env.end(), {"FAKETIME_TIMESTAMP_FILE=" + Write("clock", "+0"), "FAKETIME_NO_CACHE=1"});
+  Start(env);
+  const std::string disk =
+      a().Post("/api/hyperfleet/v1/disks", R"({"kind":"Disk","name":"one","spec":{}})").At("/href");
+  for (const char* offset : {"-2d", "+730d", "+0"}) {
+    std::filesystem::rename(Write("next", offset), PathOf("clock"));
+    EXPECT_EQ(a().Call({"DELETE", disk, "", As(kCarol)}).status, 202);
+    AwaitJobs();
+    EXPECT_EQ(a().Get(disk).status, 200);
+  }
+}
+
 TEST_P(WrongClockTest, RemovesNothingWhenTheCheckpointIsMissing) {
   Populate();
   Sql("delete from halo_kv where cast(key as text) = 'clock/server'");

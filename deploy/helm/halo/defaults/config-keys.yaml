@@ -48,5 +48,5 @@ health:
 entities:
   - {kind: 1, plural: 1, parent_kind: 1, on_parent_delete: 1, name_min_len: 1, name_max_len: 1,
      spec_schema_name: 1, require_spec_schema: 1, required_adapters: 1, conditions: 1,
-     verified_reports: 1, schema_rules: 1,
+     verified_reports: 1, schema_rules: 1, deletion_delay: 1,
      references: [{ref_type: 1, target_kind: 1, min: 1, max: 1}]}

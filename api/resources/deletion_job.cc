@@ -1,0 +1,87 @@
+#include "api/resources/deletion_job.h"
+
+#include "api/dispatch/commit.h"
+#include "api/resources/resource_mutation.h"
+#include "engine/base/logging.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "projections/resources/delayed_deletion.h"
+#include "projections/resources/facts.h"
+
+namespace api {
+namespace {
+
+constexpr engine::Duration kDeletionTimeout = std::chrono::seconds(5);
+
+}  // namespace
+
+// The logs of the store and of the clock already say why a tick fails.
+DeletionJob::DeletionJob(ResourceApi api)
+    : api_(std::move(api)),
+      ticker_("deletions", std::chrono::milliseconds(500), [this] { Tick().IgnoreError(); }) {}
+
+absl::Status DeletionJob::Tick() {
+  const engine::ViewPtr view = api_.store.main().Last();
+  ASSIGN_OR_RETURN(const KindsPtr kinds, api_.catalog.Load(*view));
+  engine::Footprint unused;
+  ASSIGN_OR_RETURN(const projections::RuleContext rules,
+                   RulesOf(*kinds, "", {*view, view->at, unused}));
+  if (!HasDelays(rules.registry, rules.image)) {
+    return absl::OkStatus();
+  }
+  if (read_clock_at_.HasPassed() || api_.delay_clock->Estimate(api_.store).incarnation == 0) {
+    RETURN_IF_ERROR(api_.delay_clock->Read(api_.store).status());
+    read_clock_at_ = engine::Deadline::After(std::chrono::minutes(1));
+  }
+  const projections::DelayStart now = api_.delay_clock->Estimate(api_.store);
+  for (const auto& key : rules.image.scheduled()) {
+    const std::string id(key.entry->id());
+    if (is_stopping_ || !WhyKindIsForeign(api_, rules, id).empty() ||
+        JudgeScheduled(*key.entry, now, rules).proposal.records.empty()) {
+      continue;
+    }
+    if (const absl::Status taken = TakeStep(id, *kinds); absl::IsInvalidArgument(taken)) {
+      engine::Log(engine::Severity::kWarning, "the store refuses a step of a scheduled deletion",
+                  {{"resource_id", id}, {"why", engine::MessageOf(taken)}});
+    } else if (!taken.ok()) {
+      return taken;
+    }
+  }
+  return absl::OkStatus();
+}
+
+// The first commit writes nothing, and finds the newest record after the time `began`. If the
+// incarnation is still the record's afterwards, no restore has hidden an undo from before then.
+absl::Status DeletionJob::TakeStep(const std::string& id, const Kinds& kinds) const {
+  const auto deadline = engine::Deadline::After(kDeletionTimeout);
+  ASSIGN_OR_RETURN(const engine::Timestamp began, api_.store.clock().Now());
+  std::optional<projections::DelayStart> now;
+  engine::Payload seen;
+  projections::Judgement judgement;
+  const auto propose = [&](const auto& context) -> absl::StatusOr<engine::Proposal> {
+    ASSIGN_OR_RETURN(const projections::RuleContext rules, RulesOf(kinds, "", context));
+    const auto* entry = projections::TrackedResources(rules.image, rules.footprint).Find(id);
+    const bool is_scheduled = entry != nullptr && entry->is_scheduled();
+    judgement = {};
+    if (!now) {
+      seen = is_scheduled ? entry->payload() : engine::Payload();
+    } else if (is_scheduled && entry->payload() == seen) {
+      judgement = JudgeScheduled(*entry, *now, rules);
+    }
+    return std::move(judgement.proposal);
+  };
+  RETURN_IF_ERROR(Commit(api_.store.committer(), propose, deadline));
+  if (seen.size() == 0) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(projections::DelayStart reading, api_.delay_clock->Read(api_.store));
+  const auto& schedule = *projections::ResourceIn(seen.view()).scheduled_deletion();
+  reading.time = schedule.incarnation() == reading.incarnation ? began : reading.time;
+  now = reading;
+  RETURN_IF_ERROR(Commit(api_.store.committer(), propose, deadline));
+  api_.reconciliations->CountStarts(judgement.reconciliations);
+  api_.reconciliations->NoteFailedRules(id, judgement);
+  return absl::OkStatus();
+}
+
+}  // namespace api

@@ -1,0 +1,36 @@
+// The rules of deletions that wait for a kind's `deletion_delay` (docs/deletion-delay.md).
+//
+// Pure functions, like those of projections/resources/rules.h.
+
+#pragma once
+
+#include "projections/resources/rules.h"
+
+namespace projections {
+
+inline constexpr char kDelayNeedsUpgrade[] =
+    "an older release would ignore deletion_delay; run `halo upgrade finish` first";
+
+// Whether a kind has a delay or a deletion is scheduled.
+bool HasDelays(const Registry& registry, const ResourcesImage& image);
+
+// Returns the longest delay of an active resource, of those below it and of those that refer to
+// any of them.
+std::chrono::seconds DelayOf(const ResourceEntry& entry, const RuleContext& context);
+
+// Returns the record that schedules the deletion, and notes it in the footprint.
+engine::RecordDraft DraftSchedule(const DeleteRequest& request, const ResourceEntry& entry,
+                                  std::chrono::seconds delay, const RuleContext& context);
+
+// Refuses what JudgeDelete would refuse once the deletions that are already scheduled are done.
+Judgement JudgeSchedule(const DeleteRequest& request, const ResourceEntry& entry,
+                        std::chrono::seconds delay, const RuleContext& context);
+
+// Takes the next step of a scheduled deletion: starts its delay again, notes a refusal, or
+// deletes. The proposal is empty if there is nothing to do yet.
+Judgement JudgeScheduled(const ResourceEntry& entry, DelayStart now, const RuleContext& context);
+
+// Returns the nearest owner whose deletion is scheduled, or null.
+const ResourceEntry* FindScheduledOwner(const ResourceEntry& entry, const RuleContext& context);
+
+}  // namespace projections

@@ -1,0 +1,85 @@
+// These tests delete resources whose kind has a `deletion_delay`.
+
+#include "api/resources/delay_clock.h"
+#include "api/resources/deletion_job.h"
+#include "tests/control_plane/kinds/fixture.h"
+
+namespace plane::kind_cases {
+namespace {
+
+class DeletionDelayTest : public Plane {
+ protected:
+  void Define(const std::string& delay) {
+    ASSERT_LT(Send(a(), "PUT", kKind,
+                   Database(R"(,"required_adapters":["one"],"deletion_delay":")" + delay + "\""))
+                  .status,
+              300);
+  }
+  Answer Undo(const std::string& actor) {
+    return a().Post("/api/v1/undo", R"({"since":1,"reason":"r","actor":")" + actor + "\"}");
+  }
+  bool Has(const std::string& href, const char* field) {
+    return a().Get(href).At(field) != "<absent>";
+  }
+};
+ON_STORES(DeletionDelayTest, "Files");
+
+class DeletionDelayOnReplicasTest : public DeletionDelayTest {};
+ON_STORES(DeletionDelayOnReplicasTest, "Files", "Postgres");
+
+TEST_P(DeletionDelayTest, ADeletionWaitsAndCanBeTakenBack) {
+  Start();
+  Define("60m");
+  EXPECT_EQ(a().Get(kKind).At("/deletion_delay"), "1h");
+  EXPECT_EQ(Send(a(), "PUT", kKind, Database(R"(,"deletion_delay":"soon")")).status, 400);
+  const std::string href = Create(a(), "main", "{}", As(kCarol)).At("/href");
+  Report(a(), href, "one");
+  const HttpHeaders editor =
+      Bearer(a().Post("/api/v1/service-tokens", R"({"name":"ci","role":"editor"})").At("/token"));
+  EXPECT_THAT(a().Call({"DELETE", href + "?now=true", "", editor}).body,
+              HasSubstr("only an admin"));
+  const Answer deleted = a().Call({"DELETE", href, "", As(kAlice)});
+  ASSERT_EQ(deleted.At("/generation") + deleted.At("/deleted_time"), "1<absent>");
+  EXPECT_EQ(Send(a(), "DELETE", href).At("/delete_requested_by"), kAlice);
+  EXPECT_EQ(Undo(kAlice).At("/changes/0/action"), "restore");
+  EXPECT_FALSE(Has(href, "/delete_after"));
+  Send(a(), "DELETE", href);
+  const Answer restored = a().Post(href + "/restore");
+  EXPECT_EQ(restored.At("/generation") + restored.At("/delete_after"), "1<absent>");
+  EXPECT_EQ(CountReconciled(a()), "1");
+  EXPECT_EQ(a().Get(href + "/history").At("/items/0/deletion"), "cancelled");
+
+  const std::string other = Create(a(), "other", "{}", As(kAlice)).At("/href");
+  EXPECT_EQ(Undo(kAlice).At("/changes/0/action"), "delete");
+  EXPECT_TRUE(Has(other, "/delete_after"));
+  const Answer at_once = Send(a(), "DELETE", other + "?now=true");
+  EXPECT_EQ(at_once.At("/generation") + at_once.At("/delete_after"), "2<absent>");
+}
+
+TEST_P(DeletionDelayOnReplicasTest, OneReplicaDeletesInTheRequestersName) {
+  StartTwo();
+  Define("1s");
+  const std::string href = Create(a(), "main").At("/href");
+  a().Call({"DELETE", href, "", As(kAlice)});
+  ASSERT_TRUE(Eventually([&] { return Has(href, "/deleted_time"); }));
+  EXPECT_EQ(a().Get(href).At("/deleted_by"), kAlice);
+  EXPECT_EQ(a().Get("/api/v1/audit?action=resource.delete").Count("/entries"), 1);
+  EXPECT_EQ(a().Post(href + "/restore").At("/delete_after"), "<absent>");
+}
+
+TEST_P(DeletionDelayTest, EachStartOfADataDirectoryStartsTheDelayAgain) {
+  Start();
+  Define("1h");
+  const std::string href = Create(a(), "main").At("/href");
+  a().Call({"DELETE", href, "", As(kAlice)});
+  for (int start = 0; start < 2; ++start) {
+    const std::string due = a().Get(href).At("/delete_after");
+    Must(a().server->Stop());
+    Start();
+    ASSERT_TRUE(Eventually([&] { return a().Get(href).At("/delete_after") > due; }));
+  }
+  EXPECT_EQ(Undo(kAlice).At("/changes/0/action"), "restore");
+}
+
+}  // namespace
+}  // namespace plane::kind_cases
