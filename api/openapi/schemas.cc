@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/http/problem.h"
+#include "api/openapi/schema_builders.h"
 #include "api/openapi/spec_types.h"
 #include "api/resources/bodies.h"
 #include "engine/base/guard.h"
@@ -14,6 +15,10 @@
 
 namespace api {
 namespace {
+
+using schema_builders::AnyObject, schema_builders::Choice, schema_builders::Integer,
+    schema_builders::ListOf, schema_builders::ObjectOf, schema_builders::Text,
+    schema_builders::TextMap, schema_builders::Time;
 
 // What every document has, whatever the registry.
 constexpr std::array<std::string_view, 24> kShared = {
@@ -28,52 +33,6 @@ constexpr std::array<std::string_view, 24> kShared = {
 constexpr std::size_t kMaxSpecTypeBytes = std::size_t{1} << 20;
 
 constexpr std::string_view kNamePattern = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
-
-JsonObject Text(std::string_view description, std::size_t max_length = 0) {
-  JsonObject text{{"type", "string"}, {"description", description}};
-  if (max_length > 0) {
-    text["maxLength"] = max_length;
-  }
-  return text;
-}
-
-JsonObject Time(std::string_view description) {
-  return {{"type", "string"}, {"format", "date-time"}, {"description", description}};
-}
-
-JsonObject Integer(std::int64_t minimum, std::string_view description) {
-  return {{"type", "integer"}, {"minimum", minimum}, {"description", description}};
-}
-
-JsonObject Choice(std::initializer_list<std::string_view> choices, std::string_view description) {
-  JsonObject schema = Text(description);
-  schema["enum"] = JsonArray(choices.begin(), choices.end());
-  return schema;
-}
-
-JsonObject ListOf(JsonObject item) {
-  return {{"type", "array"}, {"items", std::move(item)}};
-}
-
-JsonObject ObjectOf(std::string_view description, JsonObject properties,
-                    std::initializer_list<std::string_view> required) {
-  JsonObject schema{{"type", "object"}, {"description", description}};
-  if (required.size() > 0) {
-    schema["required"] = JsonArray(required.begin(), required.end());
-  }
-  schema["properties"] = std::move(properties);
-  return schema;
-}
-
-JsonObject AnyObject(std::string_view description) {
-  return {{"type", "object"}, {"description", description}, {"additionalProperties", true}};
-}
-
-JsonObject TextMap(std::string_view description) {
-  return {{"type", "object"},
-          {"description", description},
-          {"additionalProperties", JsonObject{{"type", "string"}}}};
-}
 
 JsonObject Labels() {
   JsonObject labels = TextMap("For filtering and grouping.");
