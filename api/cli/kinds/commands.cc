@@ -58,6 +58,7 @@ void PrintDefinition(const JsonValue& definition, std::ostream& out) {
                {"source", "status.source"},
                {"parent", "parent_kind"},
                {"on its deletion", "on_parent_delete"},
+               {"deletion delay", "deletion_delay"},
                {"adapters", "required_adapters"},
                {"verified reports", "verified_reports"},
                {"references", "references"},

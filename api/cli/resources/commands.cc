@@ -47,6 +47,7 @@ void AddRevert(Command& halo) {
   command.Add("--generation", &flags.generation, "the generation to go back to (the one before)");
   command.Add("--as-of", &flags.as_of, "go back to a transaction or an RFC 3339 time",
               {.excludes = {"--generation"}});
+  AddMaskFlags(command, flags.mask);
   AddConsentOptions(command, flags);
 }
 
@@ -68,6 +69,7 @@ void AddUndo(Command& halo) {
   command.Add("--since", &flags.since, "an RFC 3339 time, an age, or the first transaction",
               {.required = true});
   command.Add("--until", &flags.until, "an RFC 3339 time, an age, or the last transaction (now)");
+  AddMaskFlags(command, flags.mask);
   AddConsentOptions(command, flags);
 }
 
@@ -80,6 +82,9 @@ void AddGet(Command& halo) {
   command.Add("--as-of", &flags.as_of, "show the state at a transaction or an RFC 3339 time");
   command.Add("-w,--watch", &flags.watches, "keep printing resources as they change",
               {.excludes = {"--as-of"}});
+  command.Add("--reports", &flags.shows_reports, "show the adapters' reports with their data",
+              {.excludes = {"--as-of", "--watch"}});
+  AddMaskFlags(command, flags.mask);
 }
 
 void AddDelete(Command& halo) {
@@ -89,6 +94,7 @@ void AddDelete(Command& halo) {
   AddFilterOptions(command, flags);
   AddFileOptions(command, flags, false);
   AddReasonOption(command, flags);
+  command.Add("--now", &flags.skips_delay, "skip the kind's deletion delay; for admins");
   command.Add("--force", &flags.forces, "remove them and their children without their adapters");
   command.Add("--ignore-not-found", &flags.ignores_missing, "skip resources that do not exist");
 }
@@ -104,21 +110,34 @@ void AddWait(Command& halo) {
               {.shows_default = true});
 }
 
+ApplyFlags& BindToFiles(Command& command, CommandFunction<ApplyFlags> function) {
+  ApplyFlags& flags = BindToResources(command, function);
+  AddFileOptions(command, flags, true);
+  command.Add("--prune", &flags.prunes, "also delete what matches -l and is in no file");
+  command.Add("-l,--selector", &flags.selector, "the labels of what to prune, such as repo=fleet");
+  command.Add("--if-unchanged", &flags.needs_unchanged,
+              "refuse if a resource has changed since its document's generation");
+  AddMaskFlags(command, flags.mask);
+  return flags;
+}
+
 void AddAll(Command& halo) {
   AddGet(halo);
   Command& apply = halo.AddCommand("apply", "create or change resources to match files",
                                    "halo apply -f fleet.yaml");
-  ApplyFlags& apply_flags = BindToResources(apply, Apply);
-  AddFileOptions(apply, apply_flags, true);
+  ApplyFlags& apply_flags = BindToFiles(apply, Apply);
+  apply.Add("--dry-run", &apply_flags.is_dry_run, "only ask the server, and change nothing");
   AddReasonOption(apply, apply_flags);
   Command& diff =
       halo.AddCommand("diff", "show what apply would change", "halo diff -f fleet.yaml");
-  AddFileOptions(diff, BindToResources(diff, Diff), true);
+  BindToFiles(diff, Diff);
   AddDelete(halo);
   Command& history = halo.AddCommand("history", "show who changed a resource, and how",
                                      "halo history cluster prod");
-  AddNameOptions(history, BindToResources(history, History), true,
+  TargetFlags& history_flags = BindToResources(history, History);
+  AddNameOptions(history, history_flags, true,
                  "a name, an id or a unique prefix; the whole name or id of a removed one");
+  AddMaskFlags(history, history_flags.mask);
   AddRevert(halo);
   AddRestore(halo);
   AddUndo(halo);

@@ -14,6 +14,7 @@ namespace resources {
 struct GetFlags : TargetFlags {
   std::optional<std::string> as_of;
   bool watches = false;
+  bool shows_reports = false;
 };
 absl::Status Get(const GetFlags& flags, Format format, std::ostream& out);
 
@@ -23,7 +24,12 @@ struct FileFlags {
 };
 void AddFileOptions(Command& command, FileFlags& flags, bool is_required);
 
-struct ApplyFlags : ClientFlags, FileFlags {};
+struct ApplyFlags : ClientFlags, FileFlags {
+  bool prunes = false;
+  std::optional<std::string> selector;
+  bool is_dry_run = false;
+  bool needs_unchanged = false;
+};
 absl::Status Apply(const ApplyFlags& flags, Format format, std::ostream& out);
 // Fails with kAborted and no message if there are differences, and otherwise with
 // kInvalidArgument, so that `halo` exits as diff(1) does.
@@ -31,6 +37,7 @@ absl::Status Diff(const ApplyFlags& flags, Format format, std::ostream& out);
 
 struct DeleteFlags : TargetFlags, FileFlags {
   bool forces = false;
+  bool skips_delay = false;
   bool ignores_missing = false;
 };
 absl::Status Delete(const DeleteFlags& flags, Format format, std::ostream& out);

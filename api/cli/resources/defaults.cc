@@ -2,6 +2,9 @@
 
 #include "api/cli/resources/differences.h"
 #include "api/common/json_path.h"
+#include "api/common/quoting.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
 
 namespace api::cli::resources {
 
@@ -15,17 +18,52 @@ JsonObject SpecDefaults::Expected(const Node& node) {
   }
   if (const KnownSchema& schema = SchemaOf(*node.kind); !schema) {
     FillByDryRun(node, spec);
-  } else if (*schema != nullptr && !(*schema)->ApplyDefaults(spec).ok()) {
-    return node.Wanted();
+  } else if (*schema != nullptr && (*schema)->has_rules()) {
+    if (!(*schema)->ApplyDefaults(spec).ok()) {
+      return node.Wanted();
+    }
+    // The server keeps an invalid spec if only the new defaults would change it.
+    const JsonValue& stored = ValueAt(node.live, "spec");
+    if (JsonValue filled = stored;
+        !JsonEquals(stored, spec) && (*schema)->ApplyDefaults(filled).ok() &&
+        JsonEquals(filled, spec) &&
+        !GUARD("cli.kept-spec", (*schema)->Check(spec, CanonicalJson(stored)).empty())) {
+      spec = stored;
+    }
   }
   return wanted;
+}
+
+bool SpecDefaults::IsUnchanged(const Node& node) {
+  return !node.live.is_null() && JsonEquals(WritablePart(node.live), Expected(node));
+}
+
+absl::Status SpecDefaults::Validate(const Node& node) {
+  const auto schema = SchemaOf(*node.kind).value_or(nullptr);
+  const JsonValue& stored = ValueAt(node.live, "spec");
+  JsonValue spec = Expected(node).at("spec");
+  if (schema == nullptr || JsonEquals(spec, stored)) {
+    return absl::OkStatus();
+  }
+  if (schema->has_rules()) {
+    RETURN_IF_ERROR(schema->ApplyDefaults(spec));
+  }
+  std::vector<std::string> messages;
+  for (const SchemaError& error :
+       schema->Check(spec, stored.is_null() ? "" : CanonicalJson(stored))) {
+    messages.push_back(error.message);
+  }
+  return messages.empty() ? absl::OkStatus()
+                          : absl::FailedPreconditionError("the spec does not match the schema: " +
+                                                          JoinTexts(messages, "; "));
 }
 
 const SpecDefaults::KnownSchema& SpecDefaults::SchemaOf(const Kind& kind) {
   const auto [known, is_new] = schemas_.try_emplace(&kind);
   const JsonValue definition = is_new ? client_.DefinitionOf(kind) : JsonValue();
-  if (FlagAt(definition, "schema_rules")) {
-    if (auto schema = SpecSchema::Compile(ValueAt(definition, "schema"), /*with_rules=*/true);
+  if (ValueAt(definition, "schema").is_object()) {
+    if (auto schema =
+            SpecSchema::Compile(ValueAt(definition, "schema"), FlagAt(definition, "schema_rules"));
         schema.ok()) {
       known->second = *std::move(schema);
     }
@@ -35,9 +73,11 @@ const SpecDefaults::KnownSchema& SpecDefaults::SchemaOf(const Kind& kind) {
   return known->second;
 }
 
-// It asks only if the live spec merely has more fields.
+// It asks only if the live spec has no other value in any wanted field.
 void SpecDefaults::FillByDryRun(const Node& node, JsonValue& spec) {
-  const auto is_set = [](const JsonValue& change) { return MapAt(change, "").contains("after"); };
+  const auto is_set = [](const JsonValue& change) {
+    return MapAt(change, "").contains("before") && MapAt(change, "").contains("after");
+  };
   if (!client_.has_dry_runs() ||
       std::ranges::any_of(DifferencesOf(ValueAt(node.live, "spec"), spec), is_set)) {
     return;

@@ -17,9 +17,13 @@ class SpecDefaults {
   // Returns Node::Wanted as a change of the resource would store it. It adds nothing to a new
   // resource, or if the server does not tell.
   JsonObject Expected(const Node& node);
+  // Whether the resource exists and is as Expected says.
+  bool IsUnchanged(const Node& node);
+  // Stands in for a dry run. Fails if the schema is known and refuses the wanted spec.
+  absl::Status Validate(const Node& node);
 
  private:
-  // It is empty if the schema is unknown, and null if no defaults apply.
+  // It is empty if the schema is unknown, and null if the kind has none.
   using KnownSchema = std::optional<std::shared_ptr<const SpecSchema>>;
 
   const KnownSchema& SchemaOf(const Kind& kind);

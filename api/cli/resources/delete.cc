@@ -65,10 +65,22 @@ absl::StatusOr<std::vector<Doomed>> DoomedByName(ResourceClient& client, const D
   return doomed;
 }
 
-absl::StatusOr<const char*> DeleteOne(ResourceClient& client, const Doomed& doomed,
+absl::StatusOr<const char*> DeleteOne(ResourceClient& client, Doomed& doomed,
                                       const DeleteFlags& flags) {
   const std::string path = PathOf(*doomed.kind, doomed.resource);
-  absl::Status status = client.Change("DELETE", path, nullptr).status();
+  // Only an admin may skip a delay, so --force asks for that only where there is one.
+  const bool skips_delay =
+      flags.skips_delay ||
+      (flags.forces && client.may_delay_deletions() && client.has_dry_runs() &&
+       IsWaiting(client.Change("DELETE", path + "?dryRun=All", nullptr).value_or(Reply()).body));
+  const absl::StatusOr<Reply> reply =
+      client.Change("DELETE", path + (skips_delay ? "?now=true" : ""), nullptr);
+  if (reply.ok() && IsWaiting(reply->body)) {
+    doomed.resource = reply->body;
+    return "scheduled";
+  }
+  doomed.resource.as_object().erase("delete_after");
+  absl::Status status = reply.status();
   // The answer does not say whether the resource is still there.
   if (status.ok() && flags.forces) {
     const JsonValue body = JsonObject{{"reason", flags.reason}};
@@ -109,7 +121,7 @@ absl::Status Delete(const DeleteFlags& flags, Format format, std::ostream& out) 
   }
   ResourceClient client;
   RETURN_IF_ERROR(client.Open(connection));
-  ASSIGN_OR_RETURN(const std::vector<Doomed> all,
+  ASSIGN_OR_RETURN(std::vector<Doomed> all,
                    (flags.files.empty() ? DoomedByName : DoomedByFiles)(client, flags));
   // The server would refuse --force only after the deletion has begun.
   if (flags.forces && !all.empty() &&
@@ -133,6 +145,9 @@ absl::Status Delete(const DeleteFlags& flags, Format format, std::ostream& out) 
     if (result.ok()) {
       ++deleted;
       RETURN_IF_ERROR(PrintOutcome(all[i].label, all[i].resource, *result, format, out));
+      if (IsWaiting(all[i].resource)) {
+        std::cerr << "to take this back: " << RestoreCommand(all[i].resource, flags) << "\n";
+      }
       continue;
     }
     const std::string failure = all[i].label + ": " + engine::MessageOf(result.status());
@@ -140,7 +155,7 @@ absl::Status Delete(const DeleteFlags& flags, Format format, std::ostream& out) 
       return absl::FailedPreconditionError(failure);
     }
     std::cerr << "error: " << PrintableLines(failure) << "\n";
-    if (absl::IsUnavailable(result.status()) || absl::IsPermissionDenied(result.status())) {
+    if (AffectsAllRequests(result.status())) {
       break;
     }
   }

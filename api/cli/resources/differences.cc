@@ -7,6 +7,7 @@
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/terminal_text.h"
+#include "engine/base/guard.h"
 
 namespace api::cli::resources {
 namespace {
@@ -58,6 +59,23 @@ void AddDifferences(const std::string& path, const JsonValue* before, const Json
 JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after) {
   JsonArray differences;
   AddDifferences("", &before, &after, differences);
+  return differences;
+}
+
+JsonArray Masked(JsonArray differences, const schemas::SensitiveWords& words) {
+  if (GUARD("cli.mask-differences", words.empty())) {
+    return differences;
+  }
+  for (JsonValue& difference : differences) {
+    const bool is_secret = schemas::IsSensitive(TextAt(difference, "path"), words);
+    for (const char* side : {"before", "after"}) {
+      if (JsonValue* value = difference.as_object().if_contains(side)) {
+        const std::string text = is_secret ? std::string(schemas::kMaskedValue)
+                                           : schemas::MaskJson(CanonicalJson(*value), words);
+        *value = ParseJson(text, JsonNumbers::kNearest, /*allow_nul=*/true).value.value_or(nullptr);
+      }
+    }
+  }
   return differences;
 }
 

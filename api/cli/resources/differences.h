@@ -5,12 +5,16 @@
 #include <ostream>
 
 #include "api/common/json.h"
+#include "schemas/mask.h"
 
 namespace api::cli::resources {
 
 // Returns an object for each field that differs, sorted by `path`. It has `before` and `after`
 // unless the field is absent there. Lists of different lengths are one field.
 JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after);
+
+// Hides the values of sensitive fields, for output that people read.
+JsonArray Masked(JsonArray differences, const schemas::SensitiveWords& words);
 
 // Returns `before` or `after` of a difference as printable JSON, or nothing if it is absent.
 std::string SideOf(const JsonValue& difference, std::string_view side);

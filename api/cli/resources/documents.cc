@@ -23,14 +23,30 @@ using Documents = std::vector<Document>;
 using Shape = policy::YamlNode::Kind;
 
 constexpr char kBlanks[] = " \t\r\n";
+constexpr char kNothingToKeep[] = "there are no resources, and --prune refuses empty input";
 
 // The server sets the fields from `id` on, and `halo get` prints them.
 bool IsFieldOfResource(std::string_view field) {
-  static const std::set<std::string_view> fields = {
-      "kind",         "name",         "spec",       "labels",       "owner_references",
-      "references",   "id",           "href",       "generation",   "status",
-      "tenancy",      "created_time", "created_by", "updated_time", "updated_by",
-      "deleted_time", "deleted_by"};
+  static const std::set<std::string_view> fields = {"kind",
+                                                    "name",
+                                                    "spec",
+                                                    "labels",
+                                                    "owner_references",
+                                                    "references",
+                                                    "id",
+                                                    "href",
+                                                    "generation",
+                                                    "status",
+                                                    "tenancy",
+                                                    "created_time",
+                                                    "created_by",
+                                                    "updated_time",
+                                                    "updated_by",
+                                                    "deleted_time",
+                                                    "deleted_by",
+                                                    "delete_after",
+                                                    "delete_requested_by",
+                                                    "delete_refusal"};
   return fields.contains(field);
 }
 
@@ -123,7 +139,7 @@ absl::Status AddYamlResource(const std::string& file, const policy::YamlNode& no
     if (!entry.key.empty()) {
       document.field_lines[entry.key] = entry.line;
     }
-    if (entry.key == "spec" && content == Content::kResources) {
+    if (entry.key == "spec" && content != Content::kKinds) {
       ASSIGN_OR_RETURN(document.value.at("spec"), ValueOfYaml(file, *entry.value, Scalars::kTyped));
     }
   }
@@ -205,15 +221,22 @@ class InputReader {
  public:
   explicit InputReader(Content content = Content::kResources) : content_(content) {}
 
+  bool needs_all() const {
+    return GUARD_AGAINST("cli.prune-partial", content_ == Content::kAllResources);
+  }
+
   absl::Status Parse(const std::string& file, std::string_view text) {
     bytes_ += text.size();
     if (bytes_ > kMaxTextFileBytes) {
       return policy::ErrorAt(file, 0, "the input is larger than 64 MiB; apply it in parts");
     }
     text.remove_prefix(text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+    if (needs_all() && engine::Trim(text, kBlanks).empty()) {
+      return policy::ErrorAt(file, 0, kNothingToKeep);
+    }
     ASSIGN_OR_RETURN(Documents parsed, ParseEither(file, text));
     for (Document& document : parsed) {
-      if (content_ == Content::kResources) {
+      if (content_ != Content::kKinds) {
         RETURN_IF_ERROR(CheckFields(document));
       }
       documents_.push_back(std::move(document));
@@ -317,6 +340,15 @@ absl::Status ReadPath(const std::string& path, bool is_recursive, InputReader& r
   std::set<std::string> files;
   if (std::error_code ignored; std::filesystem::is_directory(path, ignored)) {
     RETURN_IF_ERROR(AddFilesIn(path, is_recursive, files));
+    if (std::set<std::string> all; reader.needs_all()) {
+      RETURN_IF_ERROR(AddFilesIn(path, /*is_recursive=*/true, all));
+      if (all.empty() || all != files) {
+        return policy::ErrorAt(
+            path, 0,
+            all.empty() ? kNothingToKeep
+                        : "its folders have files too; --prune needs -R, or the files' names");
+      }
+    }
   } else {
     files.insert(path);
   }

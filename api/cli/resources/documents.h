@@ -28,8 +28,9 @@ struct Document {
 absl::StatusOr<std::vector<Document>> ParseDocuments(const std::string& file,
                                                      std::string_view text);
 
-// Documents of kinds have types in all their fields, and the caller checks those.
-enum class Content { kResources, kKinds };
+// Documents of kinds have types in all their fields, and the caller checks those. kAllResources
+// refuses signs that a part is missing: a blank file, an empty folder, or one that needs -R.
+enum class Content { kResources, kAllResources, kKinds };
 
 // Does the same for files, folders, and `-` for standard input. Blocks.
 absl::StatusOr<std::vector<Document>> ReadDocuments(const std::vector<std::string>& paths,

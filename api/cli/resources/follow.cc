@@ -33,6 +33,7 @@ class Follower {
     client_.set_deadline(request_.deadline);
     engine::Duration pause = kFirstPause;
     bool has_warned = false;
+    const bool waits = !request_.deadline.HasPassed();
     while (goes_on_ && !request_.deadline.HasPassed()) {
       has_heard_ = false;
       const absl::Status status = cursor_.empty() ? ListAll() : Listen();
@@ -48,6 +49,13 @@ class Follower {
       }
       if (goes_on_) {
         BackOff(pause, request_.deadline);
+      }
+    }
+    // The last watch may have been dead.
+    if (GUARD_AGAINST("cli.wait-last-look", goes_on_ && waits && !ids_.empty())) {
+      client_.set_deadline(engine::Deadline::After(kLastLookTime));
+      if (absl::Status status = ListAll(); !status.ok() && !absl::IsUnavailable(status)) {
+        return status;
       }
     }
     return goes_on_ ? absl::DeadlineExceededError("timed out") : absl::OkStatus();
@@ -123,6 +131,10 @@ class Follower {
                       absl::IsOutOfRange(ended) || is_foreign || absl::IsOutOfRange(taken))) {
       cursor_.clear();
       return absl::OkStatus();
+    }
+    // A proxy may hold back the events of every watch.
+    if (absl::IsUnavailable(ended) && !ids_.empty()) {
+      cursor_.clear();
     }
     return taken.ok() ? ended : taken;
   }

@@ -25,6 +25,9 @@ struct FollowRequest {
   engine::Deadline deadline = engine::Deadline::Infinite();
 };
 
+// After the deadline, a last read of `only` may take this long.
+inline constexpr engine::Duration kLastLookTime = std::chrono::seconds(3);
+
 // Returns whether to go on.
 using SightingHandler = std::function<absl::StatusOr<bool>(const std::vector<Sighting>&)>;
 

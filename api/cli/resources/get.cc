@@ -9,6 +9,7 @@
 #include "api/cli/report.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/follow.h"
+#include "api/cli/resources/reports.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "engine/base/status_macros.h"
@@ -23,6 +24,9 @@ const char* StateOf(const JsonValue& resource) {
   if (IsDeleting(resource)) {
     return "deleting";
   }
+  if (IsWaiting(resource)) {
+    return "waiting";
+  }
   for (const JsonValue& condition : ListAt(resource, "status.conditions")) {
     if (TextAt(condition, "type") == "Reconciled") {
       return TextAt(condition, "status") == "True" ? "reconciled" : "pending";
@@ -33,6 +37,9 @@ const char* StateOf(const JsonValue& resource) {
 
 struct Layout {
   Row Keep(Row row) const {
+    if (!has_delay) {
+      row.pop_back();
+    }
     if (!has_tenant) {
       row.erase(row.begin() + 5);
     }
@@ -42,16 +49,18 @@ struct Layout {
     return row;
   }
   Row Titles() const {
-    return Keep({"NAME", "OWNER", "STATE", "GENERATION", "CREATED", "TENANT", "ID"});
+    return Keep({"NAME", "OWNER", "STATE", "GENERATION", "CREATED", "TENANT", "ID", "DELETION"});
   }
   Row RowOf(const JsonValue& resource, const char* state) const {
     return Keep({TextAt(resource, "name"), FullName(ValueAt(resource, "owner_references")), state,
                  Cell(resource, "generation"), Cell(resource, "created_time"),
-                 Cell(resource, "tenancy"), TextAt(resource, "id")});
+                 Cell(resource, "tenancy"), TextAt(resource, "id"),
+                 Cell(resource, "delete_after")});
   }
 
   bool has_owner = false;
   bool has_tenant = false;
+  bool has_delay = false;
 };
 
 bool HasTenant(const JsonValue& resource) {
@@ -177,8 +186,8 @@ absl::Status PrintKinds(const ResourceClient& client, Format format, std::ostrea
 
 absl::Status Get(const GetFlags& flags, Format format, std::ostream& out) {
   const bool is_about_kinds = flags.kind.empty() && flags.names.empty();
-  if (is_about_kinds &&
-      (flags.owner || flags.selector || flags.search || flags.as_of || flags.watches)) {
+  if (is_about_kinds && (flags.owner || flags.selector || flags.search || flags.as_of ||
+                         flags.watches || flags.shows_reports)) {
     return absl::InvalidArgumentError("name a kind; `halo get` lists them");
   }
   if (flags.as_of && flags.as_of->empty()) {
@@ -197,6 +206,11 @@ absl::Status Get(const GetFlags& flags, Format format, std::ostream& out) {
   }
   ASSIGN_OR_RETURN(JsonArray found, FindTargets(client, targets, lookup));
   JsonArray items = SortedByName(std::move(found));
+  if (flags.shows_reports) {
+    for (JsonValue& item : items) {
+      RETURN_IF_ERROR(AddReports(client, *targets.kind, item));
+    }
+  }
   if (format == Format::kJson && targets.names.size() == 1) {
     PrintJsonLine(items.front(), out);
   } else if (format == Format::kJson) {
@@ -205,11 +219,15 @@ absl::Status Get(const GetFlags& flags, Format format, std::ostream& out) {
     PrintJsonLine(list, out);
   } else if (items.empty()) {
     std::cerr << "no " << Printable(targets.kind->plural) << " found\n";
+  } else if (flags.shows_reports) {
+    PrintReports(items, flags.mask, out);
   } else {
-    const Layout layout{!targets.kind->is_root(), std::ranges::any_of(items, HasTenant)};
+    const Layout layout{!targets.kind->is_root(), std::ranges::any_of(items, HasTenant),
+                        std::ranges::any_of(items, IsWaiting)};
     TableRows rows = {layout.Titles()};
     for (const JsonValue& item : items) {
       rows.push_back(layout.RowOf(item, StateOf(item)));
+      WarnOfRefusedDeletion(item);
     }
     PrintTable(std::move(rows), out);
   }

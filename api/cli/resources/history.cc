@@ -1,6 +1,4 @@
-// `halo history`.
-
-#include <iostream>
+#include "api/cli/resources/history.h"
 
 #include <absl/strings/str_format.h>
 
@@ -9,6 +7,7 @@
 #include "api/cli/resources/differences.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/removed.h"
+#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
@@ -19,35 +18,10 @@ namespace {
 
 constexpr std::size_t kChangesShown = 3;
 
-std::string SummaryOf(const JsonValue& item, const JsonValue& older) {
-  if (TextAt(item, "action") == "remove") {
-    return TextAt(item, "removal.cause");
-  }
-  if (ValueAt(older, "resource").is_null()) {
-    return "";
-  }
-  const JsonArray differences = DifferencesOf(WritablePart(ValueAt(older, "resource")),
-                                              WritablePart(ValueAt(item, "resource")));
-  std::vector<std::string> parts;
-  for (std::size_t i = 0; i < std::min(differences.size(), kChangesShown); ++i) {
-    const auto side = [&](const char* name) {
-      const std::string value = SideOf(differences[i], name);
-      return value.empty() ? "none" : ShortenedToBytes(value, 40);
-    };
-    parts.push_back(absl::StrFormat("%s: %s -> %s", TextAt(differences[i], "path"), side("before"),
-                                    side("after")));
-  }
-  if (differences.size() > kChangesShown) {
-    parts.push_back(absl::StrFormat("%d more", differences.size() - kChangesShown));
-  }
-  return JoinTexts(parts, ", ");
-}
-
-void PrintHistory(const JsonValue& history, std::ostream& out) {
+void PrintHistory(const JsonValue& history, const MaskFlags& mask, std::ostream& out) {
   JsonArray items = ListAt(history, "items");
-  const JsonValue none;
   for (std::size_t i = 0; i < items.size(); ++i) {
-    const std::string summary = SummaryOf(items[i], i + 1 < items.size() ? items[i + 1] : none);
+    const std::string summary = SummaryOf(items, i, mask);
     const std::string reason = TextOr(items[i], "reason", TextAt(items[i], "removal.reason"));
     JsonObject& item = items[i].as_object();
     item["summary"] =
@@ -68,13 +42,19 @@ void PrintHistory(const JsonValue& history, std::ostream& out) {
   }
 }
 
-absl::StatusOr<JsonValue> ReadHistory(ResourceClient& client, const std::string& path) {
+}  // namespace
+
+absl::StatusOr<JsonValue> ReadHistory(ResourceClient& client, const std::string& path,
+                                      const std::function<bool(const JsonValue&)>& is_last) {
   JsonArray items;
   for (std::string next;;) {
     ASSIGN_OR_RETURN(const Reply page,
                      client.Get(absl::StrFormat("%s/history?limit=100&cursor=%s", path, next)));
     for (const JsonValue& item : ListAt(page.body, "items")) {
       items.push_back(item);
+      if (is_last && is_last(item)) {
+        return JsonValue(JsonObject{{"items", std::move(items)}, {"complete", false}});
+      }
     }
     next = PercentEncode(TextAt(page.body, "next"));
     if (next.empty()) {
@@ -84,7 +64,37 @@ absl::StatusOr<JsonValue> ReadHistory(ResourceClient& client, const std::string&
   }
 }
 
-}  // namespace
+std::string SummaryOf(const JsonArray& items, std::size_t index, const MaskFlags& mask) {
+  const JsonValue& item = items[index];
+  if (TextAt(item, "action") == "remove") {
+    return TextAt(item, "removal.cause");
+  }
+  std::vector<std::string> parts;
+  if (const std::string deletion = TextAt(item, "deletion"); !deletion.empty()) {
+    const JsonValue& resource = ValueAt(item, "resource");
+    parts.push_back(IsWaiting(resource) ? deletion + "; " + WaitingNote(resource)
+                                        : "deletion " + deletion);
+  }
+  if (index + 1 == items.size() || ValueAt(items[index + 1], "resource").is_null()) {
+    return JoinTexts(parts);
+  }
+  const JsonArray differences =
+      Masked(DifferencesOf(WritablePart(ValueAt(items[index + 1], "resource")),
+                           WritablePart(ValueAt(item, "resource"))),
+             mask.words());
+  for (std::size_t i = 0; i < std::min(differences.size(), kChangesShown); ++i) {
+    const auto side = [&](const char* name) {
+      const std::string value = SideOf(differences[i], name);
+      return value.empty() ? "none" : ShortenedToBytes(value, 40);
+    };
+    parts.push_back(absl::StrFormat("%s: %s -> %s", TextAt(differences[i], "path"), side("before"),
+                                    side("after")));
+  }
+  if (differences.size() > kChangesShown) {
+    parts.push_back(absl::StrFormat("%d more", differences.size() - kChangesShown));
+  }
+  return JoinTexts(parts, ", ");
+}
 
 absl::Status History(const TargetFlags& flags, Format format, std::ostream& out) {
   ResourceClient client;
@@ -106,12 +116,14 @@ absl::Status History(const TargetFlags& flags, Format format, std::ostream& out)
   if (!absl::IsNotFound(found.status())) {
     RETURN_IF_ERROR(found.status());
     resource = found->front();
-    if (name != TextAt(resource, "name") && name != TextAt(resource, "id")) {
-      std::cerr << "this is the history of " << LabelOf(resource) << "\n";
-    }
   }
-  return PrintResult(ReadHistory(client, PathOf(*targets.kind, resource)), format, out,
-                     PrintHistory);
+  ASSIGN_OR_RETURN(const JsonValue history, ReadHistory(client, PathOf(*targets.kind, resource)));
+  if (format == Format::kJson) {
+    PrintJsonLine(history, out);
+  } else {
+    PrintHistory(history, flags.mask, out);
+  }
+  return Flush(out);
 }
 
 }  // namespace api::cli::resources

@@ -149,6 +149,19 @@ projections::RequestedReferences Node::WantedReferences() const {
   return wanted;
 }
 
+std::vector<const Node*> Node::Links() const {
+  std::vector<const Node*> links = {owner};
+  for (const auto& reference : references) {
+    links.push_back(reference.second);
+  }
+  std::erase(links, nullptr);
+  return links;
+}
+
+absl::Status Node::Refuse(const absl::Status& why) const {
+  return document->Refuse("", label() + ": " + engine::MessageOf(why));
+}
+
 JsonObject Node::Wanted() const {
   return WritableOf(document->value, WantedReferences());
 }
@@ -301,6 +314,12 @@ absl::Status Plan::Match(std::span<Node* const> nodes) {
     absl::StatusOr<JsonValue> live = Choose(namesakes, wanted);
     RETURN_IF_ERROR(AtField(*node->document, "name", live.status()));
     node->live = *std::move(live);
+    for (const JsonValue* item : namesakes) {
+      if (node->namesake.is_null() && IsDeleting(*item) &&
+          AreCompatible(TenancyAt(*item, "tenancy"), node->tenant())) {
+        node->namesake = *item;
+      }
+    }
   }
   return absl::OkStatus();
 }

@@ -23,6 +23,10 @@ struct Node {
   JsonObject Wanted() const;
   // A target that does not exist yet has its label for an id.
   projections::RequestedReferences WantedReferences() const;
+  // Returns the owner and the targets of the references.
+  std::vector<const Node*> Links() const;
+  // Adds the file, the line and the label to a failure. The node must have a document.
+  absl::Status Refuse(const absl::Status& why) const;
 
   const Kind* kind = nullptr;
   std::string name;
@@ -31,6 +35,8 @@ struct Node {
   JsonValue live = {};                 // It is null if the resource does not exist.
   std::vector<std::pair<std::string, Node*>> references = {};
   projections::Tenancy new_tenant = {};  // A create names it; see CheckTenants.
+  std::optional<projections::Tenancy> rehearsed_tenant = {};  // A dry run created it there.
+  JsonValue namesake = {};  // This resource has the same name and is being deleted.
 };
 
 // Creates the node's resource in its `new_tenant`. Its owner must exist.

@@ -50,13 +50,37 @@ absl::Status AddRemoved(ResourceClient& client, const std::string& query, Delete
   return absl::OkStatus();
 }
 
+absl::Status AddWaiting(ResourceClient& client, const Kind& kind, const std::string& search,
+                        Deleted& deleted) {
+  if (!client.may_delay_deletions()) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(Found found, client.List(kind.plural, {.search = search, .is_brief = true}));
+  for (JsonValue& item : found.items) {
+    if (IsWaiting(item)) {
+      item.as_object()["state"] = "waiting";
+      deleted.items.insert(deleted.items.begin(), std::move(item));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// A waiting resource still holds its name, so no namesake in its place could be restored.
+bool IsHeldByFirst(const JsonArray& items) {
+  return IsWaiting(items.front()) && !AreOfSeveralTenants(items) &&
+         std::ranges::all_of(items, [&items](const JsonValue& item) {
+           return TextAt(item, "owner_references.id") ==
+                  TextAt(items.front(), "owner_references.id");
+         });
+}
+
 }  // namespace
 
 absl::StatusOr<Deleted> ListDeleted(ResourceClient& client, const Kind& kind,
                                     const std::string& typed) {
   const std::size_t slash = typed.rfind('/');
   const std::string name = typed.substr(slash + 1);
-  std::string search = "deleted_time is not null";
+  std::string search;
   std::string owner;
   if (slash != std::string::npos) {
     ASSIGN_OR_RETURN(owner, IdOfOwner(client, kind, typed.substr(0, slash)));
@@ -66,7 +90,8 @@ absl::StatusOr<Deleted> ListDeleted(ResourceClient& client, const Kind& kind,
     const std::string text = SearchText(name);
     search = SearchBoth(search, absl::StrFormat("(name = %s or id = %s)", text, text));
   }
-  ASSIGN_OR_RETURN(Found found, client.List(kind.plural, {.search = search}));
+  ASSIGN_OR_RETURN(Found found,
+                   client.List(kind.plural, {SearchBoth("deleted_time is not null", search)}));
   Deleted deleted{std::move(found.items)};
   for (JsonValue& item : deleted.items) {
     item.as_object()["state"] = "deleting";
@@ -87,8 +112,15 @@ absl::StatusOr<Deleted> ListDeleted(ResourceClient& client, const Kind& kind,
     return engine::ParseTimestamp(TextAt(item, "deleted_time"));
   });
   deleted.items = std::move(once);
+  RETURN_IF_ERROR(AddWaiting(client, kind, search, deleted));
   RETURN_IF_ERROR(AddNames(client, "", deleted.items));
   return deleted;
+}
+
+std::string DeletionNote(const JsonValue& item) {
+  return IsWaiting(item) ? WaitingNote(item)
+                         : absl::StrFormat("deleted at %s by %s", Cell(item, "deleted_time"),
+                                           Cell(item, "deleted_by"));
 }
 
 absl::StatusOr<JsonValue> FindDeleted(ResourceClient& client, const Kind& kind,
@@ -97,7 +129,7 @@ absl::StatusOr<JsonValue> FindDeleted(ResourceClient& client, const Kind& kind,
     return absl::InvalidArgumentError("a name must not be empty");
   }
   ASSIGN_OR_RETURN(Deleted deleted, ListDeleted(client, kind, typed));
-  if (deleted.items.size() <= 1) {
+  if (deleted.items.size() <= 1 || IsHeldByFirst(deleted.items)) {
     return deleted.items.empty() ? JsonValue() : std::move(deleted.items.front());
   }
   std::string message = absl::StrFormat(
@@ -105,9 +137,8 @@ absl::StatusOr<JsonValue> FindDeleted(ResourceClient& client, const Kind& kind,
       Printable(typed), AreOfSeveralTenants(deleted.items) ? "the --tenant or " : "");
   for (const JsonValue& item : deleted.items) {
     const std::string tenant = Cell(item, "tenancy");
-    absl::StrAppendFormat(&message, "\n  %s  %s%s%s  deleted at %s by %s", FullName(item),
-                          TextAt(item, "id"), tenant.empty() ? "" : "  ", tenant,
-                          Cell(item, "deleted_time"), Cell(item, "deleted_by"));
+    absl::StrAppendFormat(&message, "\n  %s  %s%s%s  %s", FullName(item), TextAt(item, "id"),
+                          tenant.empty() ? "" : "  ", tenant, DeletionNote(item));
   }
   return absl::FailedPreconditionError(message);
 }

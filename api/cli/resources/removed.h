@@ -1,4 +1,5 @@
-// Finds resources that are being deleted or were removed. One thread; blocks.
+// Finds resources that wait for their deletion, are being deleted or were removed. One thread;
+// blocks.
 
 #pragma once
 
@@ -8,7 +9,8 @@ namespace api::cli::resources {
 
 struct Deleted {
   // They have passed AddNames, and the newest deletion comes first. Each has `deleted_time`,
-  // `deleted_by` and `state`, and as `etag` the version of a removed one.
+  // `deleted_by` and `state`, and as `etag` the version of a removed one. Waiting ones come
+  // before those, and have only `state`.
   JsonArray items;
   bool is_complete = true;
 };
@@ -17,6 +19,9 @@ struct Deleted {
 // server shows only the resources that are being deleted.
 absl::StatusOr<Deleted> ListDeleted(ResourceClient& client, const Kind& kind,
                                     const std::string& typed);
+
+// Says who deleted an item, and when.
+std::string DeletionNote(const JsonValue& item);
 
 // Returns the only one with that name, or null. Fails with the candidates if there are several.
 absl::StatusOr<JsonValue> FindDeleted(ResourceClient& client, const Kind& kind,

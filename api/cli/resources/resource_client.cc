@@ -26,11 +26,13 @@ namespace {
 constexpr char kRoot[] = "/api/hyperfleet/v1/";
 constexpr char kBriefFields[] =
     "kind,name,generation,tenancy,owner_references,created_time,deleted_time,status.conditions";
+constexpr char kDelayFields[] = ",delete_after,delete_requested_by,delete_refusal";
 // The server gives up after 30 s, and its answer says more than a timeout here would.
 constexpr std::chrono::seconds kRequestTime(35);
 constexpr std::chrono::seconds kRetryTime(30);
 // A watch whose connection died silently is noticed by this.
-constexpr std::chrono::seconds kWatchTime(60);
+constexpr engine::Duration kWatchTime = std::chrono::seconds(20);
+constexpr engine::Duration kShortestWatchTime = std::chrono::seconds(1);
 
 absl::StatusCode CodeOfAnswer(int status) {
   using enum absl::StatusCode;
@@ -160,6 +162,7 @@ absl::Status ResourceClient::Open(const ClientFlags& flags) {
   RETURN_IF_ERROR(reply.status());
   kinds_ = KindsIn(reply->body);
   server_has_grants_ = DescribesGrants(reply->body);
+  may_delay_deletions_ = server_has_grants_;
   has_dry_runs_ = MapAt(reply->body, "components.parameters").contains("DryRun");
   return FindDimensions(flags.tenant);
 }
@@ -379,16 +382,33 @@ absl::StatusOr<Reply> ResourceClient::PostToControlPlane(const std::string& path
   return Send("POST", request);
 }
 
+absl::StatusOr<Reply> ResourceClient::GetPage(const std::string& plural, const Query& query,
+                                              const std::string& cursor) {
+  const std::string fields = std::string(kBriefFields) + (may_delay_deletions_ ? kDelayFields : "");
+  std::string form = EncodeForm({{"size", "100"},
+                                 {"search", query.search},
+                                 {"as_of", query.as_of},
+                                 {"fields", query.is_brief ? fields : ""}});
+  if (!query.ref_type.empty()) {
+    form +=
+        "&" + EncodeForm({{"ref_type", query.ref_type}, {"ref_target_id", query.ref_target_id}});
+  }
+  absl::StatusOr<Reply> page =
+      Get(absl::StrFormat("%s?%s&cursor=%s", plural, form, PercentEncode(cursor)));
+  // During an upgrade, an older replica may answer.
+  if (may_delay_deletions_ &&
+      engine::MessageOf(page.status()).find("no field 'delete_") != std::string::npos) {
+    may_delay_deletions_ = false;
+    return GetPage(plural, query, cursor);
+  }
+  return page;
+}
+
 absl::StatusOr<Found> ResourceClient::List(const std::string& plural, const Query& query) {
-  const std::string path = plural + "?" +
-                           EncodeForm({{"size", "100"},
-                                       {"search", query.search},
-                                       {"as_of", query.as_of},
-                                       {"fields", query.is_brief ? kBriefFields : ""}});
   Found found;
   Progress progress("listing", 0);
   for (std::string next;;) {
-    ASSIGN_OR_RETURN(Reply page, Get(absl::StrFormat("%s&cursor=%s", path, PercentEncode(next))));
+    ASSIGN_OR_RETURN(Reply page, GetPage(plural, query, next));
     if (!ValueAt(page.body, "items").is_array()) {
       return absl::DataLossError("the server's answer is not a list");
     }
@@ -435,8 +455,16 @@ absl::StatusOr<Found> ResourceClient::ListByIds(const std::string& plural,
 absl::Status ResourceClient::Watch(const std::string& parameters,
                                    const KeptConnection::Reader& reader) {
   TransferRequest request = RequestTo("/api/v1/watch?" + parameters);
-  request.timeout = kWatchTime;
-  return Attempt(watches_, "GET", std::move(request), reader).status();
+  // A silent watch must leave time for another before the deadline.
+  request.timeout = GUARD("cli.watch-silent", false)
+                        ? kWatchTime
+                        : std::clamp(deadline_.Remaining() / 3, kShortestWatchTime, kWatchTime);
+  absl::Status ended = Attempt(watches_, "GET", std::move(request), reader).status();
+  // Whatever dropped the watch may have dropped the idle connection too.
+  if (absl::IsUnavailable(ended)) {
+    calls_ = KeptConnection();
+  }
+  return ended;
 }
 
 std::string SearchText(std::string_view value) {
@@ -462,6 +490,14 @@ std::string PathOf(const Kind& kind, const JsonValue& resource) {
 
 bool IsDeleting(const JsonValue& resource) {
   return !TextAt(resource, "deleted_time").empty();
+}
+
+bool IsWaiting(const JsonValue& resource) {
+  return !TextAt(resource, "delete_after").empty() && !IsDeleting(resource);
+}
+
+bool AffectsAllRequests(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsPermissionDenied(status);
 }
 
 void BackOff(engine::Duration& pause, engine::Deadline deadline) {

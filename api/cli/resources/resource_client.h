@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/cli/client.h"
+#include "api/cli/commands.h"
 #include "api/cli/grants.h"
 #include "api/dispatch/access.h"
 #include "api/http_client/kept_connection.h"
@@ -22,6 +23,7 @@ struct ClientFlags {
   ServerFlags server;
   std::vector<std::string> tenant;  // Each is KEY=VALUE or HEADER=VALUE.
   std::string reason;               // Every change carries it.
+  MaskFlags mask = {};
 };
 
 struct Reply {
@@ -35,6 +37,9 @@ struct Query {
   std::string as_of = {};
   bool is_brief = false;  // The items then lack spec, labels and references.
   bool wants_one_page = false;
+  // With these, only the resources that have this reference are listed.
+  std::string ref_type = {};
+  std::string ref_target_id = {};
 };
 
 struct Found {
@@ -71,7 +76,7 @@ class ResourceClient {
   absl::StatusOr<Found> ListByIds(const std::string& plural, const std::set<std::string>& ids,
                                   const Query& query);
   // Passes the bytes of a watch to `reader`, which may call this client. It makes one attempt, on a
-  // connection of its own, and ends after a minute at the latest.
+  // connection of its own, and ends after 20 s at the latest.
   absl::Status Watch(const std::string& parameters, const KeptConnection::Reader& reader);
 
   // Whether the resource has each value that --tenant names.
@@ -88,6 +93,8 @@ class ResourceClient {
   bool has_dry_runs() const { return has_dry_runs_; }
   // Release 0.4.0 and older apply no defaults of a schema.
   bool may_apply_defaults() const { return server_has_grants_; }
+  // Release 0.4.0 and older delay no deletion.
+  bool may_delay_deletions() const { return may_delay_deletions_; }
   // Returns the answer of /api/v1/kinds/KIND, or null if the server does not give one.
   JsonValue DefinitionOf(const Kind& kind);
   // Whether the caller's grants are known, and none allows `access` to the kind in any tenant.
@@ -100,6 +107,8 @@ class ResourceClient {
   absl::StatusOr<Reply> Attempt(KeptConnection& connection, const char* method,
                                 TransferRequest request, const KeptConnection::Reader& reader = {});
   absl::StatusOr<Reply> Send(const char* method, const TransferRequest& request);
+  absl::StatusOr<Reply> GetPage(const std::string& plural, const Query& query,
+                                const std::string& cursor);
   TransferRequest RequestTo(const std::string& path, const projections::Tenancy& tenant = {}) const;
 
   ServerFlags server_;
@@ -112,6 +121,7 @@ class ResourceClient {
   std::size_t named_dimensions_ = 0;
   bool server_has_grants_ = false;
   bool has_dry_runs_ = false;
+  bool may_delay_deletions_ = false;
   std::optional<JsonValue> me_;
   std::vector<Kind> kinds_;
   engine::Deadline deadline_ = engine::Deadline::Infinite();
@@ -134,6 +144,11 @@ std::string SearchBoth(const std::string& left, const std::string& right);
 // Returns the path of a resource, for Get and Change.
 std::string PathOf(const Kind& kind, const JsonValue& resource);
 bool IsDeleting(const JsonValue& resource);
+// Whether the resource is still active, and its deletion waits for a delay.
+bool IsWaiting(const JsonValue& resource);
+
+// Whether the requests for other resources would fail in the same way.
+bool AffectsAllRequests(const absl::Status& status);
 
 // Sleeps, but not beyond `deadline`, and doubles `pause` up to two seconds.
 void BackOff(engine::Duration& pause, engine::Deadline deadline);

@@ -1,5 +1,7 @@
 // `halo restore`.
 
+#include <iostream>
+
 #include <absl/strings/str_format.h>
 
 #include "api/cli/report.h"
@@ -17,6 +19,8 @@ void PrintDeleted(const JsonValue& list, std::ostream& out) {
   JsonArray items = ListAt(list, "items");
   for (JsonValue& item : items) {
     item.as_object()["name"] = FullName(item) + TenantNote(TenancyAt(item, "tenancy"), out);
+    item.as_object().emplace("deleted_time", TextAt(item, "delete_after"));
+    item.as_object().emplace("deleted_by", TextAt(item, "delete_requested_by"));
   }
   PrintList(items,
             {{"NAME", "name"},
@@ -50,8 +54,7 @@ void PrintRestorePreview(const JsonValue& deleted, const JsonValue& restored, Fo
   if (format == Format::kJson) {
     return;
   }
-  out << "  deleted at " << Cell(deleted, "deleted_time") << " by " << Cell(deleted, "deleted_by")
-      << "\n";
+  out << "  " << DeletionNote(deleted) << "\n";
   const JsonArray& children = ListAt(restored, "restored_with.items");
   for (const JsonValue& child : children) {
     out << "+ " << LabelOf(child) << "\n";
@@ -60,7 +63,19 @@ void PrintRestorePreview(const JsonValue& deleted, const JsonValue& restored, Fo
   if (total > children.size()) {
     out << "+ " << total - children.size() << " more\n";
   }
-  out << kRestoreWarning;
+  out << (IsWaiting(deleted) ? "" : kRestoreWarning);
+}
+
+// Only the resource that a DELETE names is marked, but its children go with it.
+void WarnOfWaitingOwners(ResourceClient& client, JsonValue resource) {
+  while (client.may_delay_deletions() && !MapAt(resource, "owner_references").empty()) {
+    const std::string id = PercentEncode(TextAt(resource, "owner_references.id"));
+    resource = client.Get("resources/" + id).value_or(Reply()).body;
+    if (IsWaiting(resource)) {
+      std::cerr << "warning: restore the owner " << LabelOf(resource) << " too; "
+                << WaitingNote(resource) << "\n";
+    }
+  }
 }
 
 // A repeated command finds the resource active, which is no failure.
@@ -74,6 +89,7 @@ absl::Status SayNotDeleted(ResourceClient& client, const Targets& targets, Forma
         "restore %s` lists them",
         targets.kind->kind, Printable(targets.names.front()), targets.kind->plural));
   }
+  WarnOfWaitingOwners(client, active->front());
   return PrintOutcome(LabelOf(active->front()), active->front(), "is not deleted", format, out);
 }
 
@@ -111,6 +127,7 @@ absl::Status Restore(const RestoreFlags& flags, Format format, std::ostream& out
     return goes_on.status();
   }
   ASSIGN_OR_RETURN(const Reply done, client.Change("POST", path + "/restore", JsonObject(), etag));
+  WarnOfWaitingOwners(client, deleted);
   PrintRestore(deleted, done.body, "restored", format, out);
   return Flush(out);
 }

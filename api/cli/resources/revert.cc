@@ -1,17 +1,20 @@
 // `halo revert`.
 
 #include "api/cli/resources/differences.h"
+#include "api/cli/resources/history.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/preview.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli::resources {
 namespace {
 
-// Without flags, it names the newest earlier generation in which the resource was active.
+// Without flags, it names the newest generation in which the resource was active and different.
+// If all earlier ones are like the current one, any will do.
 absl::StatusOr<JsonValue> RevertBodyOf(ResourceClient& client, const RevertFlags& flags,
                                        const std::string& path, const JsonValue& current) {
   if (flags.as_of) {
@@ -20,13 +23,20 @@ absl::StatusOr<JsonValue> RevertBodyOf(ResourceClient& client, const RevertFlags
   if (flags.generation) {
     return JsonValue(JsonObject{{"generation", *flags.generation}});
   }
-  ASSIGN_OR_RETURN(const Reply history, client.Get(path + "/history"));
-  for (const JsonValue& item : ListAt(history.body, "items")) {
+  JsonValue earlier;
+  const auto differs = [&](const JsonValue& item) {
     const double generation = NumberAt(item, "generation");
-    if (generation > 0 && generation < NumberAt(current, "generation") &&
-        !IsDeleting(ValueAt(item, "resource"))) {
-      return JsonValue(JsonObject{{"generation", ValueAt(item, "generation")}});
+    const JsonValue& state = ValueAt(item, "resource");
+    if (generation <= 0 || generation >= NumberAt(current, "generation") || IsDeleting(state)) {
+      return false;
     }
+    earlier = ValueAt(item, "generation");
+    return !GUARD_AGAINST("cli.revert-same",
+                          JsonEquals(WritablePart(state), WritablePart(current)));
+  };
+  RETURN_IF_ERROR(ReadHistory(client, path, differs).status());
+  if (!earlier.is_null()) {
+    return JsonValue(JsonObject{{"generation", earlier}});
   }
   return absl::FailedPreconditionError("its history has no earlier state");
 }
@@ -63,7 +73,7 @@ absl::Status Revert(const RevertFlags& flags, Format format, std::ostream& out) 
                            to);
     }
     to << label << TenantNote(TenancyAt(resource, "tenancy"), to) << " would change\n";
-    PrintDifferenceLines(differences, to);
+    PrintDifferenceLines(Masked(differences, flags.mask.words()), to);
   };
   if (const auto goes_on = PreviewAndAsk(flags, preview, format, out); !goes_on.value_or(false)) {
     return goes_on.status();

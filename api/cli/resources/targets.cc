@@ -1,12 +1,14 @@
 #include "api/cli/resources/targets.h"
 
 #include <algorithm>
+#include <iostream>
 #include <map>
 
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
 #include "api/cli/report.h"
+#include "api/cli/resources/selector.h"
 #include "api/cli/style.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
@@ -22,51 +24,6 @@ namespace {
 
 constexpr std::size_t kShortestIdPrefix = 8;
 constexpr std::size_t kCandidatesShown = 10;
-
-// As in Kubernetes, `!=` and `notin` also match a resource without the label.
-std::string SearchOfRequirement(const std::string& key, const std::string& relation,
-                                const std::string& list) {
-  static const RE2 item(R"(\s*([^,\s]*)\s*,)");
-  const std::string field = "labels." + key;
-  const std::string closed = list + ",";
-  std::set<std::string> values;
-  std::string others;
-  re2::StringPiece rest(closed);
-  for (std::string value; RE2::Consume(&rest, item, &value);) {
-    values.insert(value);
-    others = SearchBoth(others, absl::StrFormat("%s != %s", field, SearchText(value)));
-  }
-  return relation == "!=" || relation == "notin"
-             ? absl::StrFormat("(%s is null or %s)", field, others)
-             : SearchIn(field, values);
-}
-
-absl::StatusOr<std::string> SearchOfSelector(const std::string& selector) {
-  static const RE2 presence(R"(\s*(!?)\s*([\w./-]+)\s*,)");
-  static const RE2 comparison(R"(\s*([\w./-]+)\s*(==?|!=)\s*([\w.-]*)\s*,)");
-  static const RE2 membership(
-      R"(\s*([\w./-]+)\s+(in|notin)\s*\((\s*[\w.-]*\s*(?:,\s*[\w.-]*\s*)*)\)\s*,)");
-  const std::string closed = selector + ",";
-  std::string search;
-  std::string key;
-  std::string relation;
-  std::string values;
-  for (re2::StringPiece rest(closed); !rest.empty();) {
-    if (RE2::Consume(&rest, presence, &relation, &key)) {
-      search = SearchBoth(
-          search, absl::StrFormat("labels.%s %s", key, relation.empty() ? "like '%'" : "is null"));
-    } else if (RE2::Consume(&rest, comparison, &key, &relation, &values) ||
-               RE2::Consume(&rest, membership, &key, &relation, &values)) {
-      search = SearchBoth(search, SearchOfRequirement(key, relation, values));
-    } else {
-      return absl::InvalidArgumentError(absl::StrFormat(
-          "\"%s\" is not a selector; join these with commas: KEY=VALUE, KEY!=VALUE, "
-          "KEY in (A,B), KEY notin (A,B), KEY, !KEY",
-          Printable(selector)));
-    }
-  }
-  return search;
-}
 
 absl::StatusOr<const Kind*> OwnerKindOf(const ResourceClient& client, const Kind& kind) {
   if (kind.is_root()) {
@@ -97,6 +54,21 @@ std::vector<std::string> SearchesForName(const std::string& name, const Lookup& 
   return searches;
 }
 
+// Once `prod` is gone, its name must not stand for `prod-eu`. Release 0.3.0 and older cannot tell.
+absl::Status CheckNeverRemoved(ResourceClient& client, const Kind& kind, const std::string& name,
+                               const std::string& owner_id) {
+  const absl::StatusOr<Reply> removed = client.Get(
+      "resources/removed?" +
+      EncodeForm({{"kind", kind.kind}, {"name", name}, {"owner_id", owner_id}, {"limit", "1"}}));
+  if (!removed.ok()) {
+    return absl::IsNotFound(removed.status()) ? absl::OkStatus() : removed.status();
+  }
+  return GUARD("cli.removed-prefix", ListAt(removed->body, "items").empty())
+             ? absl::OkStatus()
+             : absl::NotFoundError(absl::StrFormat("there is no %s \"%s\"; it was deleted",
+                                                   engine::LowerCase(kind.kind), name));
+}
+
 absl::StatusOr<JsonValue> FindNamed(ResourceClient& client, const Kind& kind,
                                     const std::string& typed, const Lookup& lookup) {
   const std::size_t slash = typed.rfind('/');
@@ -104,16 +76,16 @@ absl::StatusOr<JsonValue> FindNamed(ResourceClient& client, const Kind& kind,
   if (name.empty()) {
     return absl::InvalidArgumentError("a name must not be empty");
   }
-  std::string scope;
+  std::string owner_id;
   if (slash != std::string::npos) {
     ASSIGN_OR_RETURN(const Kind* above, OwnerKindOf(client, kind));
     ASSIGN_OR_RETURN(const JsonValue owner,
                      FindOwner(client, *above, typed.substr(0, slash), lookup));
-    scope = "owner_id = " + SearchText(TextAt(owner, "id"));
+    owner_id = TextAt(owner, "id");
   }
   const auto list = [&](const std::string& search) {
     Query query = lookup.query;
-    query.search = SearchBoth(scope, search);
+    query.search = SearchBoth(owner_id.empty() ? "" : "owner_id = " + SearchText(owner_id), search);
     query.wants_one_page = true;
     return client.List(kind.plural, query);
   };
@@ -132,7 +104,15 @@ absl::StatusOr<JsonValue> FindNamed(ResourceClient& client, const Kind& kind,
         found = std::move(all);
       }
     }
+    const JsonValue& first = found.items.front();
+    const bool is_prefix = name != TextAt(first, "name") && name != TextAt(first, "id");
+    if (is_prefix) {
+      RETURN_IF_ERROR(CheckNeverRemoved(client, kind, name, owner_id));
+    }
     if (GUARD("cli.one-resource", found.items.size() == 1)) {
+      if (is_prefix) {
+        std::cerr << "the prefix \"" << name << "\" means " << LabelOf(first) << "\n";
+      }
       return std::move(found.items.front());
     }
     RETURN_IF_ERROR(AddNames(client, lookup.query.as_of, found.items));
@@ -215,7 +195,8 @@ absl::StatusOr<Targets> ReadTargets(const ResourceClient& client, const TargetFl
     }
   }
   if (flags.selector) {
-    ASSIGN_OR_RETURN(targets.search, SearchOfSelector(*flags.selector));
+    ASSIGN_OR_RETURN(const Selector selector, Selector::Parse(*flags.selector));
+    targets.search = selector.Search();
   }
   if (flags.search) {
     // A search that is whole by itself cannot leave its parentheses.
@@ -340,13 +321,49 @@ std::string CandidateLines(const JsonArray& candidates, std::size_t total) {
   return lines;
 }
 
+std::string WaitingNote(const JsonValue& resource) {
+  const std::string refusal = Cell(resource, "delete_refusal");
+  return absl::StrFormat(
+      "its deletion by %s %s", Cell(resource, "delete_requested_by"),
+      refusal.empty() ? "waits until " + Cell(resource, "delete_after") : "is refused: " + refusal);
+}
+
+void WarnOfRefusedDeletion(const JsonValue& resource) {
+  if (!TextAt(resource, "delete_refusal").empty()) {
+    std::cerr << "warning: " << LabelOf(resource) << ": " << WaitingNote(resource) << "\n";
+  }
+}
+
+std::string ConnectionOptions(const ClientFlags& flags) {
+  std::string options;
+  for (const auto& [name, value] :
+       {std::pair("--server", flags.server.url), std::pair("--ca-file", flags.server.ca_file),
+        std::pair("--tenant", JoinTexts(flags.tenant))}) {
+    if (!value.empty()) {
+      absl::StrAppendFormat(&options, " %s %s", name, Printable(ShellWord(value)));
+    }
+  }
+  return options;
+}
+
+std::string RestoreCommand(const JsonValue& resource, const ClientFlags& flags) {
+  return absl::StrFormat("halo restore %s %s%s", engine::LowerCase(Cell(resource, "kind")),
+                         Cell(resource, "id"), ConnectionOptions(flags));
+}
+
 absl::Status PrintOutcome(const std::string& label, const JsonValue& resource,
                           std::string_view result, Format format, std::ostream& out) {
   if (format == Format::kJson) {
-    PrintJsonLine(
-        JsonObject{{"resource", label}, {"id", ValueAt(resource, "id")}, {"result", result}}, out);
+    JsonObject line{{"resource", label}, {"id", ValueAt(resource, "id")}, {"result", result}};
+    if (IsWaiting(resource)) {
+      line["delete_after"] = ValueAt(resource, "delete_after");
+    }
+    PrintJsonLine(line, out);
   } else {
-    out << label << TenantNote(TenancyAt(resource, "tenancy"), out) << " " << result << "\n";
+    out << label << TenantNote(TenancyAt(resource, "tenancy"), out) << " " << result
+        << (IsWaiting(resource) ? "; its deletion waits until " + Cell(resource, "delete_after")
+                                : "")
+        << "\n";
   }
   return Flush(out);
 }

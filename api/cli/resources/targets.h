@@ -64,7 +64,15 @@ std::string TenantNote(const projections::Tenancy& tenant, const std::ostream& o
 // Returns a line for each of the first ten, with all that tells them apart.
 std::string CandidateLines(const JsonArray& candidates, std::size_t total);
 
-// Prints and flushes a line about what happened to a resource.
+// Says who asked for the deletion of a waiting resource, and what it waits for.
+std::string WaitingNote(const JsonValue& resource);
+void WarnOfRefusedDeletion(const JsonValue& resource);
+// Returns the options, each after a blank, that take another command to the same server and tenant.
+std::string ConnectionOptions(const ClientFlags& flags);
+std::string RestoreCommand(const JsonValue& resource, const ClientFlags& flags);
+
+// Prints and flushes a line about what happened to a resource, with the end of its deletion's
+// delay.
 absl::Status PrintOutcome(const std::string& label, const JsonValue& resource,
                           std::string_view result, Format format, std::ostream& out);
 absl::Status Flush(std::ostream& out);

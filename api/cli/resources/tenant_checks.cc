@@ -93,10 +93,9 @@ absl::Status RehearseCreate(ResourceClient& client, Node& node, TenantProbes& pr
   std::erase_if(trial.references, [](const auto& link) { return link.second->live.is_null(); });
   const absl::StatusOr<Reply> reply = Create(client, trial, trial.Wanted(), /*is_dry_run=*/true);
   if (!reply.ok()) {
-    // The write reports any other fault, such as an invalid spec, and goes on with the rest.
-    const bool stops =
-        absl::IsPermissionDenied(reply.status()) || absl::IsUnavailable(reply.status());
-    return GUARD_AGAINST("cli.dry-run-refused", stops) ? reply.status() : absl::OkStatus();
+    // The rehearsal reports any other fault, such as an invalid spec.
+    const bool stops = AffectsAllRequests(reply.status());
+    return stops ? reply.status() : absl::OkStatus();
   }
   const Tenancy own = TenancyAt(reply->body, "tenancy");
   const std::string outcome =
@@ -184,8 +183,8 @@ absl::Status CheckTenants(ResourceClient& client, const std::vector<Node*>& node
   TenantProbes probes;
   for (Node* node : nodes) {
     const Document& document = *node->document;
-    if (IsDeleting(document.value) ||
-        (!node->live.is_null() && JsonEquals(WritablePart(node->live), node->Wanted()))) {
+    if (IsDeleting(document.value) || (!node->live.is_null() && !IsWaiting(node->live) &&
+                                       JsonEquals(WritablePart(node->live), node->Wanted()))) {
       continue;
     }
     if (const absl::Status status = CheckTenantOf(client, *node, access, probes);

@@ -33,22 +33,34 @@ void PrintUndoConflicts(const JsonValue& plan, const std::set<std::string>& know
   }
 }
 
-void PrintUndoPlan(const JsonValue& plan, Format format, std::ostream& out) {
+// Whether the plan restores a resource whose deletion has begun, and does not merely wait.
+bool Rebuilds(ResourceClient& client, const JsonValue& plan) {
+  std::set<std::string> ids;
+  for (const JsonValue& change : ListAt(plan, "changes")) {
+    if (TextAt(change, "action") == "restore") {
+      ids.insert(TextAt(change, "id"));
+    }
+  }
+  const Query active{.search = "deleted_time is null", .is_brief = true};
+  return client.ListByIds("resources", ids, active).value_or(Found()).total < ids.size();
+}
+
+void PrintUndoPlan(const JsonValue& plan, const MaskFlags& mask, bool rebuilds, Format format,
+                   std::ostream& out) {
   if (format == Format::kJson) {
     return PrintJsonLine(plan, out);
   }
-  bool restores = false;
   for (const JsonValue& change : ListAt(plan, "changes")) {
     const std::string action = TextAt(change, "action");
-    restores = restores || action == "restore";
     out << LabelInPlan(change) << TenantNote(TenancyAt(change, "tenancy"), out) << " would be "
         << Printable(action) << (action.ends_with('e') ? "d\n" : "ed\n");
-    PrintDifferenceLines(
-        DifferencesOf(WritablePart(ValueAt(change, "from")), WritablePart(ValueAt(change, "to"))),
-        out);
+    PrintDifferenceLines(Masked(DifferencesOf(WritablePart(ValueAt(change, "from")),
+                                              WritablePart(ValueAt(change, "to"))),
+                                mask.words()),
+                         out);
   }
   PrintUndoConflicts(plan, {}, out);
-  out << (restores ? kRestoreWarning : "");
+  out << (rebuilds ? kRestoreWarning : "");
   if (ListAt(plan, "changes").empty() && ListAt(plan, "conflicts").empty()) {
     out << "nothing to undo; --actor takes the whole name, as `halo history` shows it\n";
   }
@@ -97,10 +109,11 @@ absl::Status Undo(const UndoFlags& flags, Format format, std::ostream& out) {
   const JsonValue& plan = planned->body;
   RETURN_IF_ERROR(CheckPlanIsOfTenant(client, plan));
   if (ListAt(plan, "changes").empty()) {
-    PrintUndoPlan(plan, format, out);
+    PrintUndoPlan(plan, flags.mask, /*rebuilds=*/false, format, out);
     return flags.is_dry_run ? Flush(out) : FailForConflicts(plan);
   }
-  const auto preview = std::bind_front(PrintUndoPlan, std::cref(plan));
+  const auto preview =
+      std::bind_front(PrintUndoPlan, std::cref(plan), flags.mask, Rebuilds(client, plan));
   if (const auto goes_on = PreviewAndAsk(flags, preview, format, out); !goes_on.value_or(false)) {
     return goes_on.status();
   }

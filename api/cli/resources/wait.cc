@@ -9,6 +9,7 @@
 #include "api/cli/progress.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/follow.h"
+#include "api/cli/resources/reports.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
@@ -47,6 +48,9 @@ absl::StatusOr<Goal> ParseGoal(const std::string& typed) {
 
 // Returns why a resource that exists does not meet the goal, or nothing if it does.
 std::string WhyUnmet(const Goal& goal, const JsonValue& resource) {
+  if (goal.is_removal() && IsWaiting(resource)) {
+    return WaitingNote(resource);
+  }
   if (goal.is_removal()) {
     return IsDeleting(resource) ? "it is being deleted, and waits for its adapters or children"
                                 : "nobody has asked for its deletion";
@@ -73,13 +77,31 @@ std::string WhyUnmet(const Goal& goal, const JsonValue& resource) {
                          types.empty() ? "none" : JoinTexts(types, ", "));
 }
 
-absl::Status TimedOut(const WaitFlags& flags, const Goal& goal,
-                      const std::map<std::string, JsonValue>& unmet) {
+// Adds the adapters' failures that the condition does not name.
+std::string ExplainUnmet(ResourceClient& client, const Kind& kind, const Goal& goal,
+                         JsonValue resource) {
+  const std::string why = WhyUnmet(goal, resource);
+  std::string lines = Printable(why);
+  AddReports(client, kind, resource).IgnoreError();
+  for (const JsonValue& report : ListAt(resource, "status.reports")) {
+    const std::string failure = FailureIn(report, resource);
+    if (NumberAt(report, "observed_generation") >= NumberAt(resource, "generation") &&
+        GUARD_AGAINST("cli.wait-failure", why.find(failure) == std::string::npos)) {
+      absl::StrAppendFormat(&lines, "\n    %s reports: %s", Printable(TextAt(report, "adapter")),
+                            Printable(failure));
+    }
+  }
+  return lines;
+}
+
+absl::Status TimedOut(ResourceClient& client, const Kind& kind, const WaitFlags& flags,
+                      const Goal& goal, const std::map<std::string, JsonValue>& unmet) {
   std::string message = absl::StrFormat("timed out after %s", flags.timeout);
+  client.set_deadline(engine::Deadline::After(kLastLookTime));
   auto next = unmet.begin();
   for (std::size_t i = 0; i < std::min(unmet.size(), kUnmetShown); ++i, ++next) {
     absl::StrAppendFormat(&message, "\n  %s: %s", LabelOf(next->second),
-                          Printable(WhyUnmet(goal, next->second)));
+                          ExplainUnmet(client, kind, goal, next->second));
   }
   if (unmet.size() > kUnmetShown) {
     absl::StrAppendFormat(&message, "\n  and %d more", unmet.size() - kUnmetShown);
@@ -148,7 +170,8 @@ absl::Status Wait(const WaitFlags& flags, Format format, std::ostream& out) {
     return !unmet.empty();
   };
   const absl::Status status = Follow(client, request, check);
-  return absl::IsDeadlineExceeded(status) ? TimedOut(flags, goal, unmet) : status;
+  return absl::IsDeadlineExceeded(status) ? TimedOut(client, *targets.kind, flags, goal, unmet)
+                                          : status;
 }
 
 }  // namespace api::cli::resources

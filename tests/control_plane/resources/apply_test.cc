@@ -150,7 +150,7 @@ TEST_P(ResourceStoreTest, AnInterruptedApplyOfAThousandResourcesCreatesEachOnce)
   int writes = 0;
   // The signal comes while a write is on its way.
   const Relay relay(url, [&](Relay::Exchange& exchange) {
-    if (exchange.request.starts_with("POST") && ++writes == 300) {
+    if (exchange.IsWrite("POST") && ++writes == 300) {
       ASSERT_TRUE(plane::Eventually([&victim] { return victim != 0; }));
       kill(victim, SIGINT);
     }
@@ -189,7 +189,7 @@ TEST_P(ResourceStoreTest, TwoAppliesAtOnceCreateEachOnce) {
   {
     // The rival starts when the first has made its plan, and overtakes it.
     const Relay relay(url, [&](Relay::Exchange& exchange) {
-      if (exchange.request.starts_with("POST") && !std::exchange(has_begun, true)) {
+      if (exchange.IsWrite("POST") && !std::exchange(has_begun, true)) {
         Write("go", "");
         Await(*rival, "channel/c3 ");
       }
@@ -207,7 +207,7 @@ TEST_P(ResourceCommandTest, ApplyRepeatsAWriteWhoseAnswerIsLost) {
   Write("in.yaml", Channels(1));
   int writes = 0;
   const Relay relay(url, [&writes](Relay::Exchange& exchange) {
-    writes += exchange.request.starts_with("POST") ? 1 : 0;
+    writes += exchange.IsWrite("POST") ? 1 : 0;
     exchange.loses_answer = writes == 1;
     exchange.answer = writes == 2 ? "HTTP/1.1 503 Away\r\nConnection: close\r\n\r\n" : "";
   });
@@ -221,7 +221,7 @@ TEST_P(ResourceCommandTest, ApplyReadsAgainWhenAnotherWriterComesBetween) {
   Write("in.yaml", Doc("Channel", "c0", "spec: {by: me}"));
   std::atomic<int> patches = 0;
   const Relay relay(url, [&](Relay::Exchange& exchange) {
-    if (exchange.request.starts_with("PATCH") && ++patches == 1) {
+    if (exchange.IsWrite("PATCH") && ++patches == 1) {
       a().Call({"PATCH", path, R"({"spec":{"by":"another"}})"});
     }
   });
@@ -235,7 +235,8 @@ TEST_P(ResourceCommandTest, ApplyGoesOnAfterARefusalAndSkipsWhatDependsOnIt) {
   Write("in.yaml", Doc("Cluster", "prod") + Channels(1) +
                        Doc("NodePool", "workers", "spec: {}, owner_references: {name: prod}"));
   const Relay relay(url, [](Relay::Exchange& exchange) {
-    if (const std::size_t at = exchange.request.find("\"prod\""); at != std::string::npos) {
+    if (const std::size_t at = exchange.request.find("\"prod\"");
+        at != std::string::npos && exchange.IsWrite("POST")) {
       exchange.request[at + 1] = 'P';
     }
   });
@@ -269,7 +270,7 @@ TEST_P(ResourceCommandTest, DeleteHitsNothingByAccident) {
               AllOf(HasSubstr("is ambiguous"), HasSubstr(id + "  being deleted")));
   EXPECT_THAT(Sh("halo delete -f in.yaml --force --reason stuck"),
               AllOf(HasSubstr("is ambiguous"), HasSubstr(id + "  being deleted")));
-  EXPECT_EQ(Sh("halo delete cluster " + id.substr(0, 30) + " --force --reason stuck"),
+  EXPECT_EQ(Sh("halo delete cluster " + id.substr(0, 30) + " --force --reason stuck 2>note"),
             "0 cluster/prod-eu force-deleted\n");
   EXPECT_THAT(Sh("halo history cluster " + id), HasSubstr("forced: stuck"));
 }

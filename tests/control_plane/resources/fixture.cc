@@ -65,7 +65,7 @@ std::string ResourceCommandTest::Apply(const std::string& documents) {
 plane::Answer ResourceCommandTest::Json(const std::string& arguments) {
   const std::string said = Sh("halo " + arguments + " -o json");
   EXPECT_THAT(said, StartsWith("0 ")) << arguments;
-  return {{}, api::ParseJson(said.substr(2)).value.value_or(nullptr)};
+  return {{}, api::ParseJson(said.substr(2, said.find('\n') - 2)).value.value_or(nullptr)};
 }
 
 std::string ResourceCommandTest::Names(const std::string& arguments) {

@@ -69,7 +69,7 @@ TEST_P(ResourceCommandTest, HistoryAndAsOfShowEarlierStates) {
   EXPECT_THAT(Sh("halo history channel sta"),
               AllOf(ContainsRegex("patch +alice@example.com +2 +labels.env: none -> \"prod\", "
                                   "spec.size: 1 -> 2\n.* create "),
-                    HasSubstr("this is the history of channel/stable")));
+                    HasSubstr("means channel/stable")));
   const std::string first = Json("history channel stable").At("/items/1/tx");
   EXPECT_EQ(Sh("halo delete channel stable"), "0 channel/stable deleted\n");
   EXPECT_THAT(Sh("halo history channel stable"), ContainsRegex("remove +alice@example.com"));

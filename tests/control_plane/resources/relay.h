@@ -13,6 +13,10 @@ namespace resource_cli {
 class Relay {
  public:
   struct Exchange {
+    bool IsWrite(const char* method) const {
+      return request.starts_with(method) && request.find("?dryRun=") == std::string::npos;
+    }
+
     std::string request;  // The hook may change it.
     std::string server;   // The hook may name another URL for a new connection.
     std::string answer;   // If it is set, the client gets it instead, and the connection ends.

@@ -189,6 +189,21 @@ TEST_P(TeamCommandTest, AMemberOfTwoTeamsChoosesOne) {
   }
 }
 
+TEST_P(TeamCommandTest, PruneStaysInTheTenantsOfItsDocuments) {
+  Start();
+  const std::string label = "labels: {repo: a}, ";
+  const std::string pay = label + "tenancy: {team: pay}";
+  const std::string prune = "--prune -l repo=a";
+  Apply("", Note("old", pay) + Note("old", label + "tenancy: {team: web}"));
+  EXPECT_THAT(Apply("", Note("new", pay), prune),
+              ContainsRegex("^0 note/new created\nnote/old pruned\nwarning: .* names team=web"));
+  EXPECT_THAT(Apply(AsIssued(), Note("newer", label), prune),
+              ContainsRegex("note/new pruned\n.*--actor 'ci@example.com'"));
+  Apply("", Note("webs", label + "tenancy: {team: web}"));
+  EXPECT_THAT(Apply("", Note("newer", pay) + Note("webs", label), prune), HasSubstr("alone"));
+  EXPECT_EQ(OfTeam("web").At("/total"), "2");
+}
+
 TEST_P(TeamCommandTest, ANameOfAHeaderStaysAHeader) {
   Replace("config.yaml", "claims_enabled: true", "claims_enabled: false");
   Replace("config.yaml", "{header: X-Stage, key: stage}",

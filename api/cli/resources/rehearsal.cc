@@ -1,0 +1,198 @@
+#include "api/cli/resources/rehearsal.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <iostream>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/report.h"
+#include "api/cli/resources/history.h"
+#include "api/cli/terminal.h"
+#include "api/common/json_path.h"
+#include "api/common/quoting.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+
+namespace api::cli::resources {
+namespace {
+
+constexpr std::size_t kLaterChangesShown = 5;
+constexpr char kUnusedId[] = "00000000-0000-7000-8000-000000000000";
+
+// Whether the same run has yet to create or restore the resource.
+bool IsYetToCome(const Node* node) {
+  return node != nullptr && node->document != nullptr &&
+         (node->live.is_null() || IsWaiting(node->live));
+}
+
+bool IsLinkYetToCome(const std::pair<std::string, Node*>& link) {
+  return IsYetToCome(link.second);
+}
+
+}  // namespace
+
+absl::Status Rehearsal::Run(const std::vector<Node*>& nodes, Access access) {
+  std::vector<std::string> failures;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    Node& node = *nodes[i];
+    progress_.Show(i);
+    const absl::Status status = Check(node, access);
+    if (!GUARD("cli.rehearsal", status.ok())) {
+      failures.push_back(engine::MessageOf(node.Refuse(status)));
+    }
+    if (AffectsAllRequests(status)) {
+      break;
+    }
+  }
+  progress_.Clear();
+  if (failures.empty()) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(JoinTexts(failures, "\nerror: ") +
+                                       (nodes.size() > 1 ? "\nnothing was changed" : ""));
+}
+
+absl::Status Rehearsal::Check(Node& node, Access access) {
+  if (IsDeleting(node.document->value)) {
+    return absl::OkStatus();
+  }
+  WarnOfDeletions(node);
+  if (!IsWaiting(node.live) && defaults_.IsUnchanged(node)) {
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(CheckUnchanged(node));
+  if (!GUARD("cli.dry-run-known", client_.has_dry_runs())) {
+    if (flags_.is_dry_run) {
+      WarnOnce("the server is too old for dry runs, so it has checked no spec");
+    }
+    return absl::OkStatus();
+  }
+  const bool only_reads = access == Access::kResources;
+  if (!only_reads || !client_.LacksRight(Access::kEdit, *node.kind)) {
+    absl::Status status = node.live.is_null() ? AskAboutCreate(node) : AskAboutPatch(node);
+    if (!only_reads || !absl::IsPermissionDenied(status)) {
+      return status;
+    }
+  }
+  return defaults_.Validate(node);
+}
+
+// The server validates a spec before it looks for the owner and the targets. While one of those is
+// missing, only its verdict on the spec counts.
+absl::Status Rehearsal::AskAboutCreate(Node& node) {
+  Node trial = node;
+  Node owner;
+  if (node.owner != nullptr && node.owner->live.is_null()) {
+    owner.kind = node.owner->kind;
+    owner.live = JsonObject{{"id", kUnusedId}};
+    trial.owner = &owner;
+  }
+  const bool is_whole =
+      std::erase_if(trial.references, IsLinkYetToCome) == 0 && !IsYetToCome(node.owner);
+  const absl::StatusOr<Reply> reply = Create(client_, trial, trial.Wanted(), /*is_dry_run=*/true);
+  if (reply.ok()) {
+    node.rehearsed_tenant = TenancyAt(reply->body, "tenancy");
+    return absl::OkStatus();
+  }
+  if (!is_whole) {
+    const bool is_about_spec =
+        engine::MessageOf(reply.status()).find("match the schema") != std::string::npos;
+    return is_about_spec || absl::IsUnavailable(reply.status()) ? reply.status() : absl::OkStatus();
+  }
+  // Another run may have created it since the plan was made.
+  if (absl::IsAlreadyExists(reply.status())) {
+    RETURN_IF_ERROR(plan_.Match(std::array{&node}));
+  }
+  if (node.live.is_null()) {
+    return reply.status();
+  }
+  return Check(node, Access::kEdit);
+}
+
+absl::Status Rehearsal::AskAboutPatch(const Node& node) {
+  JsonObject body = node.Wanted();
+  if (std::ranges::any_of(node.references, IsLinkYetToCome)) {
+    body.erase("references");
+  }
+  const absl::Status status =
+      client_.Change("PATCH", PathOf(*node.kind, node.live) + "?dryRun=All", body).status();
+  // The write deals with a resource that was deleted meanwhile.
+  return absl::IsNotFound(status) || absl::IsAlreadyExists(status) ? absl::OkStatus() : status;
+}
+
+absl::Status Rehearsal::CheckUnchanged(const Node& node) {
+  const JsonValue& document = node.document->value;
+  // The generation is text if it comes from YAML.
+  const double generation = std::max(NumberAt(document, "generation"),
+                                     std::strtod(TextAt(document, "generation").c_str(), nullptr));
+  const bool is_same = !node.live.is_null() && TextOr(document, "id", node.id()) == node.id();
+  std::string why;
+  if (generation <= 0) {
+    why = node.live.is_null() ? "" : "the document has no generation to compare";
+  } else if (!is_same) {
+    why = "the document's resource was deleted, or is on another server";
+  } else if (!GUARD("cli.stale-document", generation == NumberAt(node.live, "generation"))) {
+    why = absl::StrFormat("it has changed since the document's generation %.0f%s", generation,
+                          ChangesSince(node, generation));
+    if (!flags_.needs_unchanged) {
+      WarnOnce(node.label() + ": " + why + "\n  apply overwrites that; --if-unchanged refuses");
+    }
+  } else if (IsWaiting(node.live) && !IsWaiting(document)) {
+    why = WaitingNote(node.live);
+  }
+  return GUARD_AGAINST("cli.if-unchanged", flags_.needs_unchanged && !why.empty())
+             ? absl::FailedPreconditionError("--if-unchanged: " + why)
+             : absl::OkStatus();
+}
+
+std::string Rehearsal::ChangesSince(const Node& node, double generation) {
+  std::size_t count = 0;
+  const auto is_last = [&](const JsonValue& item) {
+    const double own = NumberAt(item, "generation");
+    return ++count > kLaterChangesShown || (own > 0 && own <= generation);
+  };
+  const JsonValue history =
+      ReadHistory(client_, PathOf(*node.kind, node.live), is_last).value_or(nullptr);
+  const JsonArray& items = ListAt(history, "items");
+  std::string lines;
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    if (NumberAt(items[i], "generation") <= generation) {
+      continue;
+    }
+    if (i == kLaterChangesShown) {
+      return lines + "\n  `halo history` shows the earlier changes";
+    }
+    const std::string summary = Printable(SummaryOf(items, i, flags_.mask));
+    absl::StrAppendFormat(&lines, "\n  %s at %s: %s", Cell(items[i], "actor"),
+                          Cell(items[i], "time"),
+                          summary.empty() ? Cell(items[i], "action") : summary);
+  }
+  return lines;
+}
+
+void Rehearsal::WarnOfDeletions(const Node& node) {
+  if (GUARD_AGAINST("cli.deleting-namesake", node.live.is_null() && !node.namesake.is_null())) {
+    WarnOnce(absl::StrFormat(
+        "%s: a resource of this name is being deleted (by %s at %s), so apply creates a second "
+        "one\n  to get the first back, delete the second and run: %s",
+        node.label(), Cell(node.namesake, "deleted_by"), Cell(node.namesake, "deleted_time"),
+        RestoreCommand(node.namesake, flags_)));
+  }
+  for (const Node* above = node.owner; above != nullptr; above = above->owner) {
+    if (above->document == nullptr && IsWaiting(above->live)) {
+      WarnOnce(absl::StrFormat("the owner %s is in no file, and %s", above->label(),
+                               WaitingNote(above->live)));
+    }
+  }
+}
+
+void Rehearsal::WarnOnce(const std::string& warning) {
+  if (warnings_.insert(warning).second) {
+    progress_.Clear();
+    std::cerr << "warning: " << PrintableLines(warning) << "\n";
+  }
+}
+
+}  // namespace api::cli::resources

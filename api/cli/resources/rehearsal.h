@@ -1,0 +1,41 @@
+// Finds out before the first write what the server would refuse, and whose work a document would
+// overwrite. It prints warnings on standard error. One thread; blocks.
+
+#pragma once
+
+#include "api/cli/progress.h"
+#include "api/cli/resources/commands.h"
+#include "api/cli/resources/defaults.h"
+
+namespace api::cli::resources {
+
+class Rehearsal {
+ public:
+  Rehearsal(ResourceClient& client, Plan& plan, SpecDefaults& defaults, const ApplyFlags& flags)
+      : client_(client), plan_(plan), defaults_(defaults), flags_(flags) {}
+
+  // Takes nodes that have passed CheckTenants with the same `access`. With kResources, a caller who
+  // may not write is no failure. Fails with the file and the line of each refused document.
+  absl::Status Run(const std::vector<Node*>& nodes, Access access);
+
+  // Warns if the resource has changed since `halo get` printed its document, or fails with
+  // --if-unchanged.
+  absl::Status CheckUnchanged(const Node& node);
+
+ private:
+  absl::Status Check(Node& node, Access access);
+  absl::Status AskAboutCreate(Node& node);
+  absl::Status AskAboutPatch(const Node& node);
+  std::string ChangesSince(const Node& node, double generation);
+  void WarnOfDeletions(const Node& node);
+  void WarnOnce(const std::string& warning);
+
+  ResourceClient& client_;
+  Plan& plan_;
+  SpecDefaults& defaults_;
+  const ApplyFlags& flags_;
+  std::set<std::string> warnings_;
+  Progress progress_{"checking", 0};
+};
+
+}  // namespace api::cli::resources

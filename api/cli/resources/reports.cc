@@ -1,0 +1,73 @@
+#include "api/cli/resources/reports.h"
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/report.h"
+#include "api/cli/resources/targets.h"
+#include "api/common/json_path.h"
+#include "api/common/quoting.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+
+namespace api::cli::resources {
+
+absl::Status AddReports(ResourceClient& client, const Kind& kind, JsonValue& resource) {
+  constexpr std::size_t kPageSize = 100;
+  JsonArray reports;
+  for (std::size_t page = 0; reports.size() == page * kPageSize; ++page) {
+    const absl::StatusOr<Reply> reply = client.Get(absl::StrFormat(
+        "%s/statuses?size=%d&page=%d", PathOf(kind, resource), kPageSize, page + 1));
+    if (absl::IsNotFound(reply.status())) {
+      break;  // The resource was removed meanwhile.
+    }
+    RETURN_IF_ERROR(reply.status());
+    const JsonArray& items = ListAt(reply->body, "items");
+    reports.insert(reports.end(), items.begin(), items.end());
+  }
+  JsonObject status = MapAt(resource, "status");
+  status["reports"] = std::move(reports);
+  resource.as_object()["status"] = std::move(status);
+  return absl::OkStatus();
+}
+
+std::string FailureIn(const JsonValue& report, const JsonValue& resource) {
+  std::set<std::string> messages;
+  for (const JsonValue& condition : ListAt(report, "conditions")) {
+    const std::string type = TextAt(condition, "type");
+    const bool is_goal =
+        IsDeleting(resource) ? type == "Finalized" : type == "Available" || type == "Applied";
+    if ((is_goal || type == "Health") && TextAt(condition, "status") == "False") {
+      messages.insert(TextOr(condition, "message", TextAt(condition, "reason")));
+    }
+  }
+  return JoinTexts(messages, "; ");
+}
+
+void PrintReports(const JsonArray& resources, const MaskFlags& mask, std::ostream& out) {
+  const auto words = GUARD("cli.mask-reports", false) ? schemas::SensitiveWords() : mask.words();
+  JsonArray rows;
+  for (const JsonValue& resource : resources) {
+    for (const JsonValue& report : ListAt(resource, "status.reports")) {
+      JsonObject row = MapAt(report, "");
+      row["name"] = FullName(resource) + TenantNote(TenancyAt(resource, "tenancy"), out);
+      row["failure"] = FailureIn(report, resource);
+      row["data"] = schemas::MaskJson(CanonicalJson(MapAt(report, "data")), words);
+      for (const JsonValue& condition : ListAt(report, "conditions")) {
+        if (TextAt(condition, "type") == "Available") {
+          row["available"] = TextAt(condition, "status");
+        }
+      }
+      rows.emplace_back(std::move(row));
+    }
+  }
+  PrintList(rows,
+            {{"NAME", "name"},
+             {"ADAPTER", "adapter"},
+             {"GENERATION", "observed_generation"},
+             {"AVAILABLE", "available"},
+             {"FAILURE", "failure"},
+             {"DATA", "data"}},
+            "no reports", out);
+}
+
+}  // namespace api::cli::resources

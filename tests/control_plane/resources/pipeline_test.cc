@@ -1,0 +1,330 @@
+// These tests check what `halo` does in a pipeline: dry runs, pruning and delayed deletions.
+
+#include <atomic>
+#include <utility>
+
+#include "api/common/quoting.h"
+#include "tests/control_plane/resources/fixture.h"
+#include "tests/control_plane/resources/relay.h"
+
+namespace resource_cli {
+namespace {
+
+using testing::ContainsRegex;
+
+constexpr char kPrune[] = "halo apply -f in.yaml --prune -l repo=a";
+
+std::string Managed(const char* kind, const char* name, const std::string& more = "") {
+  return Doc(kind, name, "spec: {}, labels: {repo: a}, " + more);
+}
+
+std::string Under(const std::string& owner) {
+  return "owner_references: {name: " + owner + "}";
+}
+
+class PipelineCommandTest : public ResourceCommandTest {
+ protected:
+  void SetUp() override {
+    ResourceCommandTest::SetUp();
+    Serve();
+  }
+
+  void Define(const std::string& of_database, const std::string& of_login = "") {
+    Write("kinds.yaml", "- {kind: Database, plural: databases, " + of_database +
+                            "}\n- {kind: Login, plural: logins, parent_kind: Database, "
+                            "on_parent_delete: cascade, " +
+                            of_login + "}");
+    ASSERT_THAT(Sh("halo kinds apply -f kinds.yaml"), StartsWith("0 "));
+  }
+  std::string Prune(const std::string& documents, const std::string& options = "") {
+    Write("in.yaml", documents);
+    return Sh(kPrune + options);
+  }
+  // Runs the command that `said` ends with.
+  std::string TakeBack(const std::string& said) {
+    const std::size_t start = said.rfind("halo ");
+    return Sh(said.substr(start, said.find('\n', start) - start) + " --yes");
+  }
+  void Become(const std::string& role) {
+    token = Sh("halo tokens create ci --role " + role).substr(2, 89);
+  }
+  std::string Total() { return a().Get(kApi + std::string("resources")).At("/total"); }
+};
+ON_STORES(PipelineCommandTest, "Files");
+
+TEST_P(PipelineCommandTest, PruneDeletesInOrderAndPrintsItsUndo) {
+  Become("editor");
+  Apply(Managed("Cluster", "prod") + Managed("NodePool", "p", Under("prod")) +
+        Managed("Machine", "m", Under("p")) +
+        Managed("Channel", "old", "references: {pool: [{name: p}]}") +
+        Managed("Channel", "kept", "references: {next: [{name: old}]}") + Doc("Channel", "other"));
+  Sh("cp in.yaml before.yaml");
+  const std::string lines =
+      "machine/prod/p/m $\nchannel/old $\ncluster/prod $\nnodepool/prod/p $\n";
+  const auto all = [&lines](const char* result) { return api::Substitute(lines, {{"$", result}}); };
+  EXPECT_EQ(Prune(Managed("Channel", "kept"), " --dry-run"),
+            "0 channel/kept configured (dry run)\n" + all("pruned (dry run)"));
+  EXPECT_THAT(Sh("halo diff -f in.yaml --prune -l repo=a"),
+              AllOf(StartsWith("1 "), HasSubstr(all("would be pruned"))));
+  const std::string said = Sh(kPrune);
+  ASSERT_THAT(said,
+              StartsWith("0 channel/kept configured\n" + all("pruned") + "to take this back"));
+  EXPECT_EQ(Sh(kPrune), "0 channel/kept unchanged\n");
+  Apply(Managed("Channel", "later"));
+  EXPECT_THAT(TakeBack(said), StartsWith("0 "));
+  EXPECT_EQ(Sh("halo diff -f before.yaml --prune -l repo=a"), "1 channel/later would be pruned\n");
+  EXPECT_THAT(TakeBack(Sh("halo apply -f before.yaml --prune -l repo=a")),
+              HasSubstr("1 resource was taken back"));
+}
+
+TEST_P(PipelineCommandTest, PruneRefusesDoubtfulInput) {
+  Apply(Managed("Channel", "a") + Managed("Channel", "b"));
+  for (const std::string options :
+       {"--prune", "-l repo=a", "--prune -l ''", "--prune -l repo!=b"}) {
+    EXPECT_THAT(Sh("halo apply -f in.yaml " + options), StartsWith("2 error")) << options;
+  }
+  for (const std::string& input : std::vector<std::string>{"", "[]", Doc("Channel", "c")}) {
+    EXPECT_THAT(Prune(input), ContainsRegex("^1 error.* no resources")) << input;
+  }
+  Write("all/deep/b.yaml", Managed("Channel", "b"));
+  Write("none/README", "");
+  Write("blank.yaml", "\n");
+  for (const std::string path : {"all", "none", "blank.yaml"}) {
+    EXPECT_THAT(Prune(Managed("Channel", "a"), " -f " + path), StartsWith("1 error: " + path));
+  }
+  EXPECT_EQ(Total(), "2");
+}
+
+TEST_P(PipelineCommandTest, PruneReachesNothingThatStays) {
+  const std::string fresh = Managed("Channel", "new");
+  const std::string prod = Managed("Cluster", "prod");
+  Apply(prod + Doc("NodePool", "p", "spec: {}, " + Under("prod")) + Managed("Channel", "a") +
+        Doc("Channel", "b", "spec: {}, references: {next: [{name: a}]}"));
+  EXPECT_THAT(Prune(fresh + Managed("NodePool", "q", Under("prod"))),
+              HasSubstr("it needs cluster/prod, which --prune"));
+  EXPECT_THAT(Prune(fresh + prod), HasSubstr("cannot prune channel/a: channel/b refers to it"));
+  EXPECT_THAT(Prune(fresh + Managed("Channel", "a")), HasSubstr("it owns nodepool/p"));
+  Apply(Managed("Channel", "a", "references: {next: [{name: b}]}") +
+        Managed("Channel", "b", "references: {next: [{name: a}]}"));
+  EXPECT_THAT(Prune(fresh + prod), HasSubstr("a circle of references"));
+  Become("editor --kind Cluster");
+  EXPECT_THAT(Prune(Managed("Cluster", "new")), HasSubstr("it may own nodepools"));
+  EXPECT_EQ(Total(), "4");
+}
+
+TEST_P(PipelineCommandTest, PruneStopsAfterAFailureOrAnotherWriter) {
+  Apply(Managed("Channel", "old"));
+  const std::string path = kApi + ("channels/" + IdOf("channel old"));
+  int writes = 0;
+  const Relay relay(url, [&](Relay::Exchange& exchange) {
+    if (exchange.IsWrite("POST") && ++writes == 1) {
+      exchange.answer = "HTTP/1.1 400 Bad\r\nConnection: close\r\n\r\n";
+    } else if (exchange.IsWrite("POST")) {
+      a().Call({"PATCH", path, R"({"labels":{"repo":"b"}})"});
+    }
+  });
+  url = relay.url();
+  EXPECT_THAT(Prune(Managed("Channel", "new")), StartsWith("1 error"));
+  EXPECT_THAT(Sh(kPrune), ContainsRegex("^1 .*halo undo.*channel/old: it was changed meanwhile"));
+  EXPECT_EQ(Total(), "2");
+}
+
+TEST_P(PipelineCommandTest, AnInvalidSpecChangesNothing) {
+  const std::string schema = "schema: {type: object, properties: {size: {maximum: 9}}}";
+  Define(schema, schema);
+  Apply(Doc("Database", "old"));
+  const std::string big = "spec: {size: 10}, ";
+  Write("in.yaml", Doc("Database", "good") + Doc("Database", "old", big) +
+                       Doc("Database", "new", big) + Doc("Login", "app", big + Under("good")));
+  const std::string errors = "error: in.yaml:2.* most 9.*in.yaml:3.* most 9.*in.yaml:4.* most 9";
+  EXPECT_THAT(Sh("halo apply -f in.yaml --dry-run"), ContainsRegex("^1 " + errors));
+  EXPECT_THAT(Sh("halo apply -f in.yaml"), ContainsRegex("^1 " + errors));
+  EXPECT_THAT(Sh("halo diff -f in.yaml"), ContainsRegex("^2 " + errors));
+  EXPECT_EQ(Total(), "1");
+  Become("viewer");
+  EXPECT_THAT(Sh("halo diff -f in.yaml"), ContainsRegex("^2 " + errors));
+}
+
+TEST_P(PipelineCommandTest, AnInvalidSpecThatLacksOnlyNewDefaultsIsUnchanged) {
+  Define("");
+  Apply(Doc("Database", "old", "spec: {size: 10}"));
+  Define("schema: {type: object, properties: {size: {maximum: 9}, tier: {default: a}}}");
+  EXPECT_EQ(Apply(Doc("Database", "old", "spec: {size: 10, tier: a}")),
+            "0 database/old unchanged\n");
+  EXPECT_EQ(Sh("halo diff -f in.yaml; HALO_TOKEN= halo diff -f in.yaml"), "0 ");
+}
+
+TEST_P(PipelineCommandTest, AnOlderServerGetsNoDryRunAndNoNewField) {
+  const std::string document =
+      api::Substitute(a().Get(kApi + std::string("openapi")).body, {{"DryRun", "Other"}});
+  const Relay relay(url, [&](Relay::Exchange& exchange) {
+    EXPECT_THAT(exchange.request, StartsWith("GET"));
+    if (exchange.request.find("/openapi") != std::string::npos) {
+      exchange.answer = "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n" + document;
+    }
+    exchange.request = api::Substitute(exchange.request, {{"delete_after", "delete_other"}});
+  });
+  url = relay.url();
+  EXPECT_THAT(Prune(Managed("Channel", "a")), HasSubstr("--prune needs a server with undo"));
+  EXPECT_THAT(Sh("halo apply -f in.yaml --dry-run"), ContainsRegex("^0 .*too old for dry runs"));
+  EXPECT_EQ(Sh("halo get channels"), "0 no channels found\n");
+}
+
+TEST_P(PipelineCommandTest, AStaleExportNamesTheChangeThatItOverwrites) {
+  Apply(Doc("Channel", "a", "spec: {size: 3}, labels: {env: test}"));
+  const std::string edit = "halo get channel a -o yaml | sed 's/env:/stage:/' > mine.yaml";
+  Sh(edit);
+  Apply(Doc("Channel", "a", "spec: {size: 5}, labels: {env: test}"));
+  const std::string change = "generation 1\n  alice@example.com at .*: spec.size: 3 -> 5\n";
+  EXPECT_THAT(Sh("halo apply -f mine.yaml --if-unchanged"), ContainsRegex("^1 error.*" + change));
+  EXPECT_THAT(Sh("halo apply -f mine.yaml"), ContainsRegex("^0 .*configured\nwarning.*" + change));
+  EXPECT_THAT(Sh("halo apply -f in.yaml --if-unchanged"), HasSubstr("has no generation"));
+
+  Sh("halo apply -f in.yaml; " + edit);
+  const std::string path = kApi + ("channels/" + IdOf("channel a"));
+  const Relay relay(url, [&](Relay::Exchange& exchange) {
+    if (exchange.IsWrite("PATCH")) {
+      a().Call({"PATCH", path, R"({"spec":{"size":7}})"});
+    }
+  });
+  EXPECT_THAT(Sh("halo apply -f mine.yaml --if-unchanged --server " + relay.url()),
+              ContainsRegex("^1 error.*5 -> 7"));
+  EXPECT_EQ(Sh(edit + "; halo apply -f mine.yaml --if-unchanged"), "0 channel/a configured\n");
+}
+
+TEST_P(PipelineCommandTest, TextMasksSecrets) {
+  Apply(Doc("Channel", "a", "spec: {pullSecret: {x: hush1}, users: []}"));
+  Sh("cp in.yaml old.yaml");
+  Apply(Doc("Channel", "a", "spec: {pullSecret: {x: hush2}, users: [{id: bob, password: hush3}]}"));
+  const std::string tx = Json("history channel a").At("/items/0/tx");
+  for (const std::string& command : std::vector<std::string>{
+           "halo diff -f old.yaml", "halo history channel a", "halo revert channel a --dry-run",
+           "halo undo --dry-run --actor alice@example.com --since " + tx}) {
+    EXPECT_THAT(Sh(command), AllOf(HasSubstr("***"), HasSubstr("bob"), Not(HasSubstr("hush"))));
+    EXPECT_THAT(Sh(command + " --show-secrets"), HasSubstr("hush1"));
+  }
+  EXPECT_THAT(Sh("halo diff -f old.yaml -o json"), HasSubstr("hush1"));
+}
+
+TEST_P(PipelineCommandTest, AWrongChangeAndDeletionCanBeTakenBack) {
+  Apply(Doc("Cluster", "prod", "spec: {size: 1}"));
+  Apply(Doc("Cluster", "prod", "spec: {size: 2}"));
+  Sh("halo delete cluster prod");
+  const std::string said = Sh("halo apply -f in.yaml");
+  ASSERT_THAT(said, ContainsRegex("^0 cluster/prod created\nwarning.*being deleted.*halo restore"));
+  Sh("halo delete cluster prod");
+  EXPECT_THAT(TakeBack(said), HasSubstr("cluster/prod restored"));
+  EXPECT_THAT(Sh("halo revert cluster prod --yes"), HasSubstr("+ spec.size: 1\n"));
+}
+
+TEST_P(PipelineCommandTest, ANameThatExistedIsNoPrefix) {
+  Apply(Doc("Channel", "prod") + Doc("Channel", "prod-eu"));
+  Sh("halo delete channel prod");
+  EXPECT_EQ(Sh("halo wait channel prod --for Ready --timeout 0"),
+            "1 error: there is no channel \"prod\"; it was deleted\n");
+  EXPECT_THAT(Sh("halo history channel prod"), HasSubstr("remove"));
+  EXPECT_EQ(Sh("halo get channel pro >/dev/null"), "0 the prefix \"pro\" means channel/prod-eu\n");
+}
+
+TEST_P(PipelineCommandTest, WaitAndGetShowWhatAdaptersReport) {
+  Apply(Doc("Cluster", "prod"));
+  a().Post(kApi + ("clusters/" + IdOf("cluster prod")) + "/statuses", R"({
+      "adapter": "dns", "observed_generation": 1, "data": {"host": "db.example", "token": "hush"},
+      "conditions": [{"type": "Applied", "status": "True"}, {"type": "Health", "status": "True"},
+                     {"type": "Available", "status": "False", "message": "quota exceeded"}]})");
+  for (const std::string goal : {"Reconciled", "Ready"}) {
+    EXPECT_THAT(Sh("halo wait cluster prod --timeout 0 --for " + goal),
+                ContainsRegex("^1 .*dns.*quota exceeded"));
+  }
+  EXPECT_THAT(Sh("halo get clusters --reports"),
+              AllOf(ContainsRegex("prod +dns +1 +False +quota exceeded .*db.example"),
+                    Not(HasSubstr("hush"))));
+  EXPECT_EQ(Json("get cluster prod --reports").At("/status/reports/0/data/token"), "hush");
+}
+
+TEST_P(PipelineCommandTest, WaitOutlastsASilentWatch) {
+  Apply(Doc("Cluster", "prod"));
+  const std::string id = IdOf("cluster prod");
+  std::atomic<int> watches = 0;
+  const Relay relay(url, [&](Relay::Exchange& exchange) {
+    if (!exchange.request.starts_with("GET /api/v1/watch")) {
+      return;
+    }
+    if (++watches == 2) {
+      Report(id, 1);
+    } else {
+      exchange.request = "G";  // The server waits for the rest, and says nothing.
+    }
+  });
+  EXPECT_THAT(Sh("halo wait cluster prod --for Reconciled --timeout 9s --server " + relay.url()),
+              StartsWith("0 cluster/prod condition met\n"));
+}
+
+TEST_P(PipelineCommandTest, WaitLooksOnceMoreAtItsTimeout) {
+  Apply(Doc("Cluster", "prod"));
+  const std::string id = IdOf("cluster prod");
+  std::atomic<bool> has_watched = false;
+  const Relay relay(url, [&](Relay::Exchange& exchange) {
+    if (exchange.request.starts_with("GET /api/v1/watch")) {
+      has_watched = true;
+      Report(id, 1);
+      exchange.request = "G";
+    }
+  });
+  // On a busy machine the time may be over before the watch begins.
+  std::string said;
+  for (int millis = 500; !has_watched && millis < 30'000; millis *= 2) {
+    said = Sh("halo wait cluster prod --for Reconciled --server " + relay.url() + " --timeout " +
+              std::to_string(millis) + "ms");
+  }
+  EXPECT_THAT(said, StartsWith("0 cluster/prod condition met\n"));
+}
+
+TEST_P(PipelineCommandTest, ADelayedDeletionIsShownAndTakenBack) {
+  Define("deletion_delay: 1h");
+  EXPECT_THAT(Sh("halo kinds get Database"), ContainsRegex("deletion delay +1h"));
+  Apply(Doc("Database", "a"));
+  EXPECT_EQ(Sh("halo delete database a --now"), "0 database/a deleted\n");
+  Apply(Doc("Database", "a") + Doc("Login", "app", "spec: {}, " + Under("a")));
+  const std::string said = Sh("halo delete database a");
+  ASSERT_THAT(said, StartsWith("0 database/a scheduled; its deletion waits until 20"));
+  EXPECT_THAT(Sh("halo get databases"), ContainsRegex("DELETION\na +waiting +1 .*Z\n"));
+  EXPECT_THAT(Sh("halo restore databases"), ContainsRegex("a +waiting .*a +removed"));
+  EXPECT_THAT(Sh("halo restore login app -y"), HasSubstr("restore the owner database/a"));
+  EXPECT_THAT(Sh("halo wait database a --for delete --timeout 0"), HasSubstr("waits until"));
+  EXPECT_THAT(Sh("halo restore database a --dry-run"),
+              StartsWith("0 database/a would be restored"));
+  EXPECT_THAT(Sh("halo diff -f in.yaml"), StartsWith("1 database/a would be restored\n- delete_"));
+  EXPECT_THAT(TakeBack(said), AllOf(HasSubstr("database/a restored"), Not(HasSubstr("torn"))));
+  EXPECT_THAT(Sh("halo history database a"), ContainsRegex("cancelled.*scheduled"));
+
+  EXPECT_THAT(Sh("halo delete database a -o json"), HasSubstr("\"delete_after\":\"20"));
+  EXPECT_EQ(Sh("halo get database a -o yaml | halo apply -f -"), "0 database/a restored\n");
+  Sh("halo delete database a");
+  EXPECT_THAT(Apply(Doc("Login", "new", "spec: {}, " + Under("a")) +
+                    Doc("Database", "a", "spec: {size: 2}")),
+              AllOf(StartsWith("0 "), HasSubstr("database/a restored and configured\n")));
+  EXPECT_EQ(Sh("halo delete database a --force --reason r"), "0 database/a deleted\n");
+}
+
+TEST_P(PipelineCommandTest, APrunedChildSharesItsOwnersDelay) {
+  Define("deletion_delay: 1h");
+  Become("editor");
+  const std::string kept = Managed("Channel", "kept");
+  const std::string login = Managed("Login", "app", Under("a"));
+  Apply(kept + Managed("Database", "a") + login);
+  EXPECT_THAT(Sh("halo delete database a --now"), HasSubstr("403"));
+  for (const std::string& caller : {token, std::string()}) {
+    const std::string editor = std::exchange(token, caller);
+    const std::string said = Prune(kept);
+    token = editor;
+    ASSERT_THAT(said, HasSubstr("login/a/app pruned; its deletion waits until"));
+    EXPECT_EQ(Prune(kept), "0 channel/kept unchanged\n");
+    EXPECT_THAT(Prune(kept + login), ContainsRegex("^1 .*it needs database/a"));
+    EXPECT_EQ(Total(), "3");
+    EXPECT_THAT(TakeBack(said), AllOf(StartsWith("0 database/a"), Not(HasSubstr("torn"))));
+  }
+}
+
+}  // namespace
+}  // namespace resource_cli
