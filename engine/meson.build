@@ -23,7 +23,7 @@ engine_lib = static_library('engine',
         'snapshot.cc', 'snapshot_format.cc', 'view.cc', 'load.cc', 'commit_resolution.cc',
         'follower_lost.cc', 'roster.cc', 'replica_note.cc', 'lineage.cc', 'lineage_writer.cc',
         'follower_checkpoints.cc', 'row_damage.cc', 'uncommitted_view.cc', 'rounds.cc',
-        'news_facts.cc'),
+        'news_facts.cc', 'timed_holder.cc'),
   kwargs: engine_part,
   dependencies: [pch_dep, base_dep])
 engine_dep = declare_dependency(link_with: engine_lib, dependencies: [base_dep])

@@ -1,7 +1,7 @@
 # The control plane. The kill switch and the audit are at its top.
 foreach folder : ['shared', 'policy', 'releases', 'fleet', 'people', 'tokens', 'scim', 'budgets',
                   'export', 'governance', 'controller', 'requests', 'service_tokens', 'console',
-                  'erasure', 'recovery', 'enforcement', 'upgrade', 'store', 'kinds']
+                  'erasure', 'recovery', 'enforcement', 'upgrade', 'store', 'kinds', 'leases']
   subdir(folder)
 endforeach
 top_sources = files('audit.cc', 'audit_monitor.cc', 'audit_page.cc',
@@ -16,7 +16,8 @@ control_units = {
                     console_sources, upgrade_sources],
   'control_people': [people_sources, tokens_sources, scim_sources, budgets_sources,
                      service_tokens_sources, store_routes_sources],
-  'control_recovery': [erasure_sources, recovery_sources, enforcement_sources, kinds_sources],
+  'control_recovery': [erasure_sources, recovery_sources, enforcement_sources, kinds_sources,
+                       leases_sources],
 }
 control_needs = [dispatch_dep, http_client_dep, policy_actions_dep, spec_schema_dep]
 control_libs = [web_files_lib]

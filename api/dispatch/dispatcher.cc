@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "api/dispatch/client_lease.h"
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
 #include "api/dispatch/job.h"
@@ -179,6 +180,9 @@ void Dispatcher::Start(const JobPtr& job) {
   }
   if (IsMutation(request)) {
     if (auto refusal = ReadIntent(job->call, route.parameters)) {
+      return job->Refuse(*std::move(refusal));
+    }
+    if (auto refusal = RefuseUnusableFence(route, job->call)) {
       return job->Refuse(*std::move(refusal));
     }
     if (IsDryRun(request)) {

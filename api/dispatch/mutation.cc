@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "api/dispatch/client_lease.h"
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
 #include "engine/base/guard.h"
@@ -24,6 +25,7 @@ class MutationCommand final : public engine::Command {
                   Responder responder, MutationOptions options)
       : store_(store),
         call_(std::move(call)),
+        fence_(FenceOf(call_).value_or(std::nullopt)),
         key_(std::move(key)),
         content_hash_(key_ ? ContentHashOf(*call_.request, &dictionary_) : std::string()),
         mutation_(std::move(mutation)),
@@ -33,6 +35,9 @@ class MutationCommand final : public engine::Command {
   engine::Deadline deadline() const override { return call_.request->deadline(); }
   bool is_urgent() const override { return options_.is_urgent; }
   const engine::RetryKey* retry_key() const override { return key_ ? &*key_ : nullptr; }
+  const engine::Fence* fence() const override {
+    return GUARD("fence.in-commit", !fence_) ? nullptr : &*fence_;
+  }
 
   bool Repeats(const engine::KeptAnswer& kept) const override {
     absl::StatusOr<Response> answer = DecodeAnswer(kept.answer, dictionary_);
@@ -99,6 +104,9 @@ class MutationCommand final : public engine::Command {
 
  private:
   Response Failure(const absl::Status& why) const {
+    if (engine::IsFenced(why)) {
+      return FencedResponse(*call_.request);
+    }
     Response response = StoreFailure(*call_.request, why, Outcome::kNone);
     if (response.status == 503 && options_.unavailable_text != nullptr) {
       response.body = ControlError(503, options_.unavailable_text, Outcome::kNone).body;
@@ -142,6 +150,7 @@ class MutationCommand final : public engine::Command {
 
   Store& store_;
   const Call call_;
+  const std::optional<engine::Fence> fence_;  // The dispatcher has refused a malformed one.
   const std::optional<engine::RetryKey> key_;
   std::string dictionary_;
   const std::string content_hash_;

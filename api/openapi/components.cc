@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/dispatch/authorization.h"
+#include "api/dispatch/client_lease.h"
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
 #include "api/dispatch/parameters.h"
@@ -103,6 +104,9 @@ JsonObject WithRecoveryParameters(JsonObject parameters) {
                 "Why the change is made, for the audit and the history: percent-encoded UTF-8 of "
                 "at most 1,000 bytes.",
                 TextSchema());
+  parameters["Fence"] = Parameter(
+      kFenceHeader, "header",
+      "`NAME:TOKEN` of a lease. The answer is 409 once that term has ended.", TextSchema());
   parameters["DryRun"] =
       Parameter(kDryRunParameter, "query", "`All` or `true`: answer as usual, but write nothing.",
                 {{"type", "string"}, {"enum", JsonArray{"All", "true", "false"}}});
@@ -221,6 +225,7 @@ JsonObject ComponentHeaders() {
           {kIgnoredParameters,
            header("The query parameters that had no effect, separated by commas.", false)},
           {kDryRunHeader, header("`true` if the request was a dry run.", false)},
+          {kFencedHeader, header("`true` if the term in `X-Halo-Fence` has ended.", false)},
           {"X-Halo-Tx", header("For operators: the transaction that the answer shows.", false)},
           {"X-Request-ID", header("The request id.", true)}};
 }
@@ -231,6 +236,9 @@ JsonObject ComponentResponses() {
     JsonObject headers = HeadersOf({"X-Request-ID", "X-Halo-Cursor", "Vary", kIgnoredParameters});
     if (refused.status == 401) {
       headers["WWW-Authenticate"] = Ref("headers", "WWW-Authenticate");
+    }
+    if (refused.status == 409) {
+      headers[kFencedHeader] = Ref("headers", kFencedHeader);
     }
     if (refused.status == 429 || refused.status == 503) {
       headers["Retry-After"] = Ref("headers", "Retry-After");

@@ -222,7 +222,10 @@ JsonObject OperationObject(const projections::Registry& registry,
                            UniqueNames& ids) {
   Described described = Describe(operation, names.Of(operation.scope.kind));
   if (operation.method != Method::kGet) {
-    described.parameters.insert(described.parameters.end(), {"Reason", "DryRun"});
+    described.parameters.insert(described.parameters.end(), {"Reason", "DryRun", "Fence"});
+    if (std::ranges::count(described.refused, 409) == 0) {
+      described.refused.push_back(409);
+    }
     for (auto& response : described.responses) {
       response.value().at("headers").as_object()[kDryRunHeader] = Ref("headers", kDryRunHeader);
     }

@@ -6,6 +6,7 @@
 #include "api/control/erasure/capability.h"
 #include "api/control/governance/capability.h"
 #include "api/control/kinds/capability.h"
+#include "api/control/leases/capability.h"
 #include "api/control/requests/capability.h"
 #include "api/control/shared/parts.h"
 #include "api/control/upgrade/capability.h"
@@ -67,6 +68,7 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
 
   get<ResourcesCapability>(settings).Install(host);
   get<FeedCapability>(settings).Install(host);
+  InstallLeases(host);
   InstallOpenApi(host, PathPrefixOf(shared.portal.base_url));
 
   get<MaintenanceCapability>(settings).Install(host);

@@ -6,6 +6,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/timed_holder.h"
 
 namespace engine::memory {
 namespace {
@@ -24,6 +25,13 @@ RowKey LeaseKey(const std::string& name) {
 
 bool IsTermOf(const Row& row, const Fence& term) {
   return row.value == term.holder && row.number == term.token;
+}
+
+// An expiry beyond the term's time to live comes from a clock that has been set back since.
+bool ExpiresInTime(const Row& row, Timestamp now, Duration candidates_ttl) {
+  const auto own = TimeToLiveOf(row.value);
+  const Duration ttl = GUARD("lease.own-ttl", !own) ? candidates_ttl : Duration(*own);
+  return !(After(now, ttl) < row.expires_at.value_or(Timestamp{}));
 }
 
 LeaseAnswer Answer(bool held, const Row* row, Timestamp now) {
@@ -87,9 +95,8 @@ absl::StatusOr<LeaseAnswer> RowLeases::Acquire(const std::string& name, const st
   ASSIGN_OR_RETURN(const Locked locked, Lock({name}, deadline));
   LeaseAnswer answer;
   const auto decide = [&](const Row* row, Timestamp now) {
-    const bool live =
-        row != nullptr && row->IsLive(now) &&
-        GUARD("lease.clock-set-back", !(After(now, ttl) < row->expires_at.value_or(Timestamp{})));
+    const bool live = row != nullptr && row->IsLive(now) &&
+                      GUARD("lease.clock-set-back", ExpiresInTime(*row, now, ttl));
     if (live && row->value != holder) {
       answer = Answer(false, row, now);
       return Verdict::Keep();

@@ -6,6 +6,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/incarnation.h"
+#include "engine/timed_holder.h"
 
 namespace engine::postgres {
 namespace {
@@ -26,15 +27,21 @@ LeaseAnswer AnswerOf(const Result& held, const Result& row) {
   return answer;
 }
 
+// Clients must not delay the heartbeat or the renewals of Halo's own leases.
+Lane LaneOfHolder(const std::string& holder) {
+  return TimeToLiveOf(holder) ? Lane::kWrite : Lane::kLease;
+}
+
 Params TermParams(const Fence& term) {
   return Params().Text(term.lease).Text(term.holder).Int64(static_cast<std::int64_t>(term.token));
 }
 
 }  // namespace
 
-absl::StatusOr<std::vector<Result>> PostgresLeases::Write(std::vector<Step> steps, Duration ttl,
+absl::StatusOr<std::vector<Result>> PostgresLeases::Write(const Fence& term,
+                                                          std::vector<Step> steps, Duration ttl,
                                                           Deadline deadline) {
-  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kLease, deadline));
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(LaneOfHolder(term.holder), deadline));
   return WritePresent({*lease, statements_, lives_, deadline}, std::move(steps), ttl / 6);
 }
 
@@ -44,7 +51,7 @@ absl::StatusOr<LeaseAnswer> PostgresLeases::Acquire(const std::string& name,
   RETURN_IF_ERROR(CheckLease(name, holder));
   RETURN_IF_ERROR(CheckTimeToLive(ttl));
   Params acquire = Params().Text(name).Text(holder).Micros(ttl);
-  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kLease, deadline));
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(LaneOfHolder(holder), deadline));
   ASSIGN_OR_RETURN(const EpochStatements* epochs, statements_.EpochsFor(*lease, deadline));
   std::vector<Step> steps = {{epochs->note, {}},
                              {epochs->lease_acquire, std::move(acquire)},
@@ -67,7 +74,7 @@ absl::StatusOr<LeaseAnswer> PostgresLeases::Renew(const Fence& term, Duration tt
   }
   steps.push_back({statements_.lease_renew, TermParams(term).Micros(ttl)});
   steps.push_back({statements_.lease_read, Params().Text(term.lease)});
-  ASSIGN_OR_RETURN(const std::vector<Result> results, Write(std::move(steps), ttl, deadline));
+  ASSIGN_OR_RETURN(const std::vector<Result> results, Write(term, std::move(steps), ttl, deadline));
   return AnswerOf(results[1], results[2]);
 }
 
@@ -75,7 +82,7 @@ absl::Status PostgresLeases::Release(const Fence& term, Deadline deadline) {
   RETURN_IF_ERROR(CheckLease(term.lease, term.holder));
   std::vector<Step> steps = {{statements_.fence_lock, FenceLockParams({term})},
                              {statements_.lease_release, TermParams(term)}};
-  return Write(std::move(steps), kReleaseLockTimeout * 6, deadline).status();
+  return Write(term, std::move(steps), kReleaseLockTimeout * 6, deadline).status();
 }
 
 Params FenceLockParams(const std::vector<Fence>& fences) {

@@ -11,7 +11,8 @@
 
 namespace engine::postgres {
 
-// Thread-safe; its calls block. Each is one round trip on a connection that nothing else can take.
+// Thread-safe; its calls block. Each is one round trip. It has a reserved connection, unless the
+// holder is a client's (engine/timed_holder.h).
 class PostgresLeases final : public Leases {
  public:
   // `statements`, `pool` and `lives` must outlive it.
@@ -25,8 +26,8 @@ class PostgresLeases final : public Leases {
 
  private:
   // The results of `steps`; waits for row locks no longer than a sixth of `ttl`.
-  absl::StatusOr<std::vector<Result>> Write(std::vector<Step> steps, Duration ttl,
-                                            Deadline deadline);
+  absl::StatusOr<std::vector<Result>> Write(const Fence& term, std::vector<Step> steps,
+                                            Duration ttl, Deadline deadline);
 
   const Statements& statements_;
   Pool& pool_;

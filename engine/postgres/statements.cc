@@ -264,7 +264,12 @@ constexpr std::string_view kLeaseAcquireSql =
     "  else greatest(l.token + 1, excluded.token) end"
     " where l.holder = excluded.holder or not (@LIVE@)"
     " returning l.token";
-constexpr std::string_view kLeaseLiveSql = "l.expires_at > @NOW@ and l.expires_at <= @NOW@ + @TTL@";
+constexpr std::string_view kLeaseLiveSql =
+    "l.expires_at > @NOW@ and l.expires_at <= @NOW@ + coalesce(@OWN_TTL@, @TTL@)";
+// This is null unless the term has a timed holder (engine/timed_holder.h).
+constexpr std::string_view kLeaseOwnTtlSql =
+    "substring(encode(l.holder, 'escape'), '^halo-ttl-ms=([0-9]{1,9})')::int8"
+    " * '1 millisecond'::interval";
 
 constexpr std::string_view kLeaseRenewSql =
     "update @SCHEMA@.halo_leases l set expires_at = @NOW@ + $4::int8 * '1 microsecond'::interval"
@@ -386,6 +391,8 @@ std::string ForSchema(std::string_view sql, const std::string& quoted_schema) {
 std::string Lease(std::string_view sql) {
   std::string text = Replace(sql, "@EPOCH@", kEpochSql);
   text = Replace(text, "@LIVE@", kLeaseLiveSql);
+  text =
+      Replace(text, "@OWN_TTL@", GUARD("postgres.lease-own-ttl", false) ? "null" : kLeaseOwnTtlSql);
   return Replace(text, "@TTL@", "$3::int8 * '1 microsecond'::interval");
 }
 

@@ -11,7 +11,7 @@ foreach name, folders : {
   'controller_cases': ['requests', 'commands', 'controller'],
   'data_cases': ['export', 'import', 'shadow', 'doctor'],
   'first_use_cases': ['init', 'shell', 'cli_login', 'watch', 'resources', 'service_tokens',
-                      'teams', 'kinds'],
+                      'teams', 'kinds', 'leases'],
   'recovery_cases': ['undo', 'lost', 'retention', 'erasure', 'irreversible'],
 }
   cases = []

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/timed_holder.h"
 #include "tests/support/status_matchers.h"
 
 namespace engine {
@@ -10,6 +11,12 @@ namespace {
 using support::StatusIs;
 
 constexpr Timestamp kNewYear{kTokenTimeOrigin};
+
+TEST(LeaseTest, OnlyATimedHolderHasItsOwnTimeToLive) {
+  EXPECT_EQ(TimeToLiveOf(TimedHolder(std::chrono::seconds(15), "77")), std::chrono::seconds(15));
+  EXPECT_EQ(TimeToLiveOf("15000/77"), std::nullopt);
+  EXPECT_EQ(TimeToLiveOf("halo-ttl-ms="), std::nullopt);
+}
 
 TEST(LeaseTest, ATokenCarriesTheEpochAndTheTimeOfItsAcquisition) {
   const Timestamp later{kNewYear.micros + 123'900'000};

@@ -85,10 +85,13 @@ TEST_P(UpgradeOnFilesTest, FinishesOnlyWhenAskedAndOnlyOnce) {
               AllOf(HasSubstr("is not finished"), HasSubstr("run `halo upgrade finish`")));
   EXPECT_EQ(Diagnose({"--server", server_->url()}), kUnfinished);
   const std::string before = Diagnose();
+  constexpr char kLease[] = R"({"holder":"one","ttl":"15s"})";
+  EXPECT_TRUE(Call("PUT", "/api/v1/leases/job", kLease).at(0) == 412);
 
   EXPECT_THAT(Finish(), AllOf(StartsWith("0 "), HasSubstr("is now finished")));
   EXPECT_THAT(Finish(), AllOf(StartsWith("0 "), HasSubstr("was already finished")));
   EXPECT_THAT(Status(), HasSubstr("is finished"));
+  EXPECT_TRUE(Call("PUT", "/api/v1/leases/job", kLease).at(0) == 200);
   EXPECT_EQ(Metric("halo_upgrade_unfinished"), 0);
   EXPECT_EQ(kUnfinished + Diagnose(), before);
   ExpectKept(Parse(R"([{"actor":"ops","details":{"featureLevel":"3","reason":"it works"}}])"),

@@ -36,7 +36,9 @@ TABLE: list[tuple[set[str], str]] = [
     (EDITORS, """
         POST KIND KIND/{id}/revert KIND/{id}/restore undo
         PATCH,DELETE KIND/{id}"""),
-    (REPORTERS, "PUT,POST KIND/{id}/statuses"),
+    (REPORTERS, """
+        PUT,POST KIND/{id}/statuses
+        PUT,DELETE leases/{name}"""),
     (ADMINS | {"issuer"}, "POST KIND/{id}/force-delete"),
 
     (LOGGED_IN | RESOURCE_READERS | {"token:flags"}, "GET me capabilities"),

@@ -23,6 +23,7 @@ const std::set<std::string>& ChangesOpenToTokens() {
                                               "/api/v1/experiments/{name}/status",
                                               "/api/v1/experiments/{name}/unkill",
                                               "/api/v1/freeze",
+                                              "/api/v1/leases/{name}",
                                               "/api/v1/recovery/dismiss",
                                               "/api/v1/revocations",
                                               "/api/v1/service-tokens/{id}/revoke",

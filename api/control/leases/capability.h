@@ -1,0 +1,11 @@
+// PUT and DELETE of /api/v1/leases/{name} (docs/coordination.md).
+
+#pragma once
+
+#include "api/dispatch/host.h"
+
+namespace api {
+
+void InstallLeases(Host& host);
+
+}  // namespace api

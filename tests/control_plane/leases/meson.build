@@ -1,0 +1,1 @@
+cases += files('leases_test.cc')
