@@ -4,16 +4,22 @@
 #include <optional>
 #include <utility>
 
+#include "engine/base/guard.h"
 #include "projections/statuses/aggregate_parts.h"
 
 namespace projections::aggregation {
 namespace {
 
+// The message quotes only this much, because each adapter's own condition has its text too.
+constexpr std::size_t kMaxQuotedAdapters = 3;
+constexpr std::size_t kMaxQuotedBytes = 1024;
+
 // Who has said the word that is waited for, at the current generation, and who has not.
 struct Progress {
   std::vector<std::string_view> done;
   std::vector<std::string_view> waiting;
-  std::optional<Timestamp> first;  // The earliest report at the current generation.
+  std::vector<const AdapterView*> unavailable;  // These are waited for and have reported False.
+  std::optional<Timestamp> first;               // The earliest report at the current generation.
 };
 
 Progress ProgressOf(const AggregationInput& input, const Snapshots& snapshots) {
@@ -30,7 +36,12 @@ Progress ProgressOf(const AggregationInput& input, const Snapshots& snapshots) {
     const bool done =
         input.deleting ? finalized : current && report->available == ConditionStatus::kTrue;
     (done ? progress.done : progress.waiting).push_back(adapter);
+    if (!done && known && GUARD("statuses.current-failure", current) &&
+        report->available == ConditionStatus::kFalse) {
+      progress.unavailable.push_back(report);
+    }
   }
+  std::ranges::sort(progress.unavailable, {}, &AdapterView::adapter);
   return progress;
 }
 
@@ -41,6 +52,14 @@ std::string MessageOf(const Progress& progress) {
   }
   if (!progress.done.empty()) {
     message += (message.empty() ? "Reported: " : "; reported: ") + Listed(progress.done);
+  }
+  std::size_t quoted = 0;
+  for (const AdapterView* report : progress.unavailable) {
+    const std::string_view cause = report->message.empty() ? report->reason : report->message;
+    if (!cause.empty() && quoted++ < kMaxQuotedAdapters) {
+      message += "; " + std::string(report->adapter) + " is not available: ";
+      message += CutText(cause, kMaxQuotedBytes);
+    }
   }
   return message;
 }

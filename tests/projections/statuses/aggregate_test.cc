@@ -85,6 +85,21 @@ Row LastKnownOf(const AggregationInput& input) {
   return Of(input, kLastKnownReconciled);
 }
 
+TEST(ReconciledTest, TheMessageQuotesAFailureAtTheCurrentGeneration) {
+  const std::string waiting = "Waiting for adapters to report: dns; reported: my-adapter";
+  const std::string failed = waiting + "; dns is not available: ";
+  AggregationInput input = Input(
+      {Said("dns", 2, kFalse, 10), Said("my-adapter", 2, kTrue, 10), Said("other", 2, kFalse, 10)});
+  EXPECT_EQ(Aggregate(input)[0].message, failed + "because");
+  input.reports[0].message = "";
+  EXPECT_EQ(Aggregate(input)[0].message, failed + "Why");
+  const std::string flood(5000, 'x');
+  input.reports[0].message = flood;
+  EXPECT_EQ(Aggregate(input)[0].message.size(), failed.size() + 1024);
+  input.reports[0].generation = 1;
+  EXPECT_EQ(Aggregate(input)[0].message, waiting);
+}
+
 TEST(ReconciledTest, ANewResourceWaitsForItsAdaptersSinceItWasMade) {
   EXPECT_EQ(ReconciledOf(Input({}, 1)),
             (Row{kFalse, "ReconciledMissingAdapters", 1, kChanged, kChanged}));
