@@ -23,3 +23,4 @@ cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_needs)
 
 subdir('resources')
 subdir('kinds')
+subdir('adapter')

@@ -7,6 +7,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "api/cli/adapter/commands.h"
 #include "api/cli/completion.h"
 #include "api/cli/kinds/commands.h"
 #include "api/cli/nouns.h"
@@ -128,7 +129,7 @@ cli::Command Headings() {
     }
   };
   add("Setup", {cli::AddInitCommand, cli::AddLoginCommands});
-  add("Resources", {cli::AddResourceCommands, cli::kinds::AddCommands});
+  add("Resources", {cli::AddResourceCommands, cli::kinds::AddCommands, cli::adapter::AddCommands});
   add("Policy", {cli::AddPolicyCommands, cli::AddToggleCommands, cli::AddExperimentCommands,
                  cli::AddRolloutCommands, cli::AddControllerCommand});
   add("Fleet", {cli::AddKillCommands, cli::AddDeviceCommands});
@@ -257,6 +258,7 @@ int Run(int argc, char** argv) {
     // Help and version are no errors; everything else is wrong use.
     return error.get_exit_code() == 0 ? app.exit(error) : FailOfParsing(error, app, line);
   }
+  cli::adapter::RestoreCommandWords(*chosen, words);
   return RunChosen(*chosen, output, line);
 }
 

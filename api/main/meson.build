@@ -26,4 +26,4 @@ halo = executable('halo', files('controller_command.cc', 'doctor.cc', 'halo.cc')
   install: true,
   cpp_args: '-DHALO_VERSION="' + meson.project_version() + '"',
   override_options: quick_to_compile,
-  dependencies: [pch_dep, cli_dep, cli_kinds_dep, cli11_dep, control_dep, main_dep])
+  dependencies: [pch_dep, cli_adapter_dep, cli_kinds_dep, cli11_dep, control_dep, main_dep])

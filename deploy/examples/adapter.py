@@ -16,8 +16,14 @@ def call(path: str, method: str = "GET", body: object = None) -> Any:
 
 # A watch sends an id at its start, with each event, and at least every 15 seconds.
 for line in call(f"/api/v1/watch?kind=Database&{PENDING}"):
-    if line.startswith(b"id:"):
-        for database in json.load(call(f"/api/hyperfleet/v1/databases?{PENDING}"))["items"]:
+    cursor = "" if line.startswith(b"id:") else None
+    while cursor is not None:
+        page = json.load(call(f"/api/hyperfleet/v1/databases?{PENDING}&cursor={cursor}"))
+        cursor = page.get("next_cursor")
+        for database in page["items"]:
+            seen = {c["type"]: c["observed_generation"] for c in database["status"]["conditions"]}
+            if seen.get("ProvisionerSuccessful") == database["generation"]:
+                continue
             deleted = ["Finalized"] if "deleted_time" in database else []
             # Make or remove the real thing here. It must be safe to do that twice.
             # Name it after the id, because two teams can use one name.

@@ -1,0 +1,139 @@
+#include "api/cli/adapter/commands.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/adapter/runner.h"
+#include "api/cli/adapter/subprocess.h"
+#include "api/common/quoting.h"
+#include "api/dispatch/flag.h"
+#include "engine/base/bytes.h"
+#include "engine/base/guard.h"
+#include "engine/base/sha256.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+#include "projections/statuses/keys.h"
+
+namespace api::cli::adapter {
+namespace {
+
+constexpr char kCommandWords[] = "COMMAND";
+constexpr std::size_t kMaxLeaseNameBytes = 63;
+
+struct RunFlags {
+  ServerFlags server;
+  std::string name;
+  std::string kind;
+  std::vector<std::string> command;
+  std::uint64_t parallel = 8;
+  std::string timeout = "5m";
+  std::string backoff = "1s";
+  std::string resync = "10m";
+  std::string lease_ttl = "15s";
+};
+
+absl::StatusOr<Settings> SettingsOf(const RunFlags& flags) {
+  Settings settings;
+  for (const auto& [flag, text, duration] :
+       {std::tuple("--timeout", &flags.timeout, &settings.timeout),
+        std::tuple("--backoff", &flags.backoff, &settings.backoff),
+        std::tuple("--resync", &flags.resync, &settings.resync),
+        std::tuple("--lease-ttl", &flags.lease_ttl, &settings.lease_ttl)}) {
+    const std::optional<engine::Duration> parsed = ParseDaysOrDuration(*text);
+    if (!parsed || *parsed > std::chrono::days(365)) {
+      return absl::InvalidArgumentError(
+          absl::StrFormat("%s must be a positive duration of at most 365d, such as 30s", flag));
+    }
+    *duration = *parsed;
+  }
+  if (settings.lease_ttl < std::chrono::seconds(1) || settings.lease_ttl > std::chrono::hours(1)) {
+    return absl::InvalidArgumentError("--lease-ttl must be from 1s to 1h");
+  }
+  // More commands would exceed the usual limit of 1,024 open files.
+  if (flags.parallel < 1 || flags.parallel > 64) {
+    return absl::InvalidArgumentError("--parallel must be from 1 to 64");
+  }
+  if (flags.name.empty() || flags.name.size() > projections::kMaxAdapterName ||
+      !engine::IsUtf8(flags.name)) {
+    return absl::InvalidArgumentError(
+        absl::StrFormat("NAME must be UTF-8 of 1 to %d bytes", projections::kMaxAdapterName));
+  }
+  if (flags.command.empty()) {
+    return absl::InvalidArgumentError("put the whole command after `--`");
+  }
+  RETURN_IF_ERROR(CheckExecutable(flags.command[0]));
+  settings.adapter = flags.name;
+  settings.command = flags.command;
+  settings.parallel = flags.parallel;
+  ASSIGN_OR_RETURN(settings.server, AuthorizedRequest(flags.server, ""));
+  return settings;
+}
+
+// A runner that cannot report would repeat its commands for ever.
+absl::Status CheckMayReport(resources::ResourceClient& client, const Settings& settings) {
+  const std::vector<Grant> grants = GrantsOfCaller(client.Me());
+  const bool is_another = std::ranges::any_of(grants, [&settings](const Grant& grant) {
+    return !grant.adapter.empty() && grant.adapter != settings.adapter;
+  });
+  if (GUARD_AGAINST("adapter.may-report",
+                    is_another || client.LacksRight(Access::kReport, settings.kind))) {
+    return absl::PermissionDeniedError(
+        absl::StrFormat("this credential cannot report on %s as \"%s\"; see `halo whoami`",
+                        settings.kind.plural, settings.adapter));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RunAdapter(const RunFlags& flags, Format /*format*/, std::ostream& /*out*/) {
+  ASSIGN_OR_RETURN(Settings settings, SettingsOf(flags));
+  resources::ClientFlags client_flags;
+  client_flags.server = flags.server;
+  resources::ResourceClient client;
+  RETURN_IF_ERROR(client.Open(client_flags));
+  ASSIGN_OR_RETURN(const resources::Kind* kind, client.FindKind(flags.kind));
+  settings.kind = *kind;
+  settings.lease = LeaseName(settings.adapter, kind->plural);
+  RETURN_IF_ERROR(CheckMayReport(client, settings));
+  RunUntilStopped(settings, client);
+}
+
+}  // namespace
+
+void AddCommands(Command& halo) {
+  const std::string example = "halo adapter run provisioner --kind Database -- ./provision.sh";
+  Command& run =
+      halo.AddCommand("adapter", "run a script as an adapter", example)
+          .AddCommand("run", "run a command for each resource, and report the result", example);
+  RunFlags& flags = BindRemote(run, RunAdapter);
+  run.Add("NAME", &flags.name, "the adapter's name in its reports", {.required = true});
+  run.Add("--kind", &flags.kind, "the kind of the resources", {.required = true});
+  run.Add("--parallel", &flags.parallel, "how many commands run at once (8)");
+  run.Add("--timeout", &flags.timeout, "how long a command may run (5m)");
+  run.Add("--backoff", &flags.backoff, "the wait before the first retry, which then doubles (1s)");
+  run.Add("--resync", &flags.resync, "the wait before a success is applied again (10m)");
+  run.Add("--lease-ttl", &flags.lease_ttl, "how long the others wait for a dead runner (15s)");
+  run.Add(kCommandWords, &flags.command, "the program and its arguments, after --",
+          {.required = true});
+}
+
+void RestoreCommandWords(const Command& chosen, const std::vector<std::string>& words) {
+  if (chosen.name != "run" || chosen.options.empty() ||
+      chosen.options.back().names != kCommandWords) {
+    return;
+  }
+  auto& command = *std::get<std::vector<std::string>*>(chosen.options.back().target);
+  const auto mark = std::ranges::find(words, "--");
+  const bool follows_mark = words.end() - mark > 1 && !command.empty() && mark[1] == command[0];
+  command.assign(follows_mark ? mark + 1 : words.end(), words.end());
+}
+
+std::string LeaseName(const std::string& adapter, const std::string& plural) {
+  const std::string name = adapter + "." + plural;
+  const bool is_valid = name.size() <= kMaxLeaseNameBytes && IsWordWith(name, ".-") &&
+                        engine::LowerCase(name) == name;
+  return is_valid ? name : engine::ToHex(engine::Sha256Of(name)).substr(0, 32);
+}
+
+}  // namespace api::cli::adapter

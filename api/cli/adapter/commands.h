@@ -1,0 +1,18 @@
+// Declares `halo adapter run` (docs/adapters.md). One thread.
+
+#pragma once
+
+#include "api/cli/command.h"
+
+namespace api::cli::adapter {
+
+void AddCommands(Command& halo);
+
+// If `chosen` runs a user's command, gives it the words after `--` exactly as they were typed.
+// CLI11 reads a word in brackets, such as `[ -f x ]`, as a list.
+void RestoreCommandWords(const Command& chosen, const std::vector<std::string>& words);
+
+// Returns the name of the lease that the runners of one adapter and kind share.
+std::string LeaseName(const std::string& adapter, const std::string& plural);
+
+}  // namespace api::cli::adapter

@@ -1,0 +1,7 @@
+cli_adapter_lib = static_library('cli_adapter',
+  files('commands.cc', 'connection.cc', 'remote_leases.cc', 'runner.cc', 'subprocess.cc',
+        'work_queue.cc', 'worker.cc'),
+  include_directories: root_inc,
+  override_options: quick_to_compile,
+  dependencies: [pch_dep, cli_resources_dep])
+cli_adapter_dep = declare_dependency(link_with: cli_adapter_lib, dependencies: cli_resources_dep)

@@ -1,0 +1,14 @@
+// Joins the watch, the election and the workers of `halo adapter run`. A runner also watches while
+// it stands by, so a takeover needs no list.
+
+#pragma once
+
+#include "api/cli/adapter/settings.h"
+
+namespace api::cli::adapter {
+
+// Ends the process, because a watch cannot be interrupted: with 0 after SIGTERM or SIGINT, and with
+// 1 if the server refuses the lease for good. REQUIRES: the process has no other thread.
+[[noreturn]] void RunUntilStopped(const Settings& settings, resources::ResourceClient& client);
+
+}  // namespace api::cli::adapter

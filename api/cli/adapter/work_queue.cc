@@ -1,0 +1,139 @@
+#include "api/cli/adapter/work_queue.h"
+
+#include <utility>
+
+#include "engine/base/backoff.h"
+#include "engine/base/guard.h"
+
+namespace api::cli::adapter {
+namespace {
+
+constexpr engine::Duration kLongestBackoff = std::chrono::minutes(5);
+// A failover can lose a report before the watch shows it, so such a report is read again.
+constexpr engine::Duration kConfirmationTime = std::chrono::seconds(2);
+
+}  // namespace
+
+void WorkQueue::Observe(const std::string& id, std::int64_t generation, Reported reported) {
+  const engine::MutexLock lock(mutex_);
+  Entry& entry = entries_[id];
+  entry.job.id = id;
+  const bool lost_success = entry.reported == Reported::kSuccess && reported != entry.reported;
+  entry.reported = reported;
+  entry.went_back = entry.went_back || generation < entry.generation;
+  if (std::exchange(entry.generation, generation) != generation) {
+    entry.has_changed = true;
+    entry.failures = 0;
+    Schedule(entry, fresh_);
+  } else if (GUARD_AGAINST("adapter.lost-report", lost_success && entry.failures == 0)) {
+    Schedule(entry, fresh_);
+  }
+}
+
+void WorkQueue::Remove(const std::string& id) {
+  const engine::MutexLock lock(mutex_);
+  if (const auto removed = entries_.extract(id)) {
+    Unschedule(removed.mapped());
+  }
+}
+
+std::set<std::string> WorkQueue::Ids() const {
+  const engine::MutexLock lock(mutex_);
+  std::set<std::string> ids;
+  for (const auto& entry : entries_) {
+    ids.insert(entry.first);
+  }
+  return ids;
+}
+
+void WorkQueue::Open() {
+  const engine::MutexLock lock(mutex_);
+  is_open_ = true;
+  for (auto& [id, entry] : entries_) {
+    entry.job = {id, entry.went_back ? 0 : entry.generation};
+    entry.failures = 0;
+    Schedule(entry, entry.reported == Reported::kNothing ? fresh_ : background_);
+  }
+}
+
+void WorkQueue::Close() {
+  const engine::MutexLock lock(mutex_);
+  is_open_ = false;
+  changed_.SignalAll();
+}
+
+bool WorkQueue::IsOpen() const {
+  const engine::MutexLock lock(mutex_);
+  return is_open_;
+}
+
+std::optional<Job> WorkQueue::Take(engine::Deadline deadline) {
+  const engine::MutexLock lock(mutex_);
+  while (is_open_) {
+    const bool is_background =
+        fresh_.empty() && GUARD("adapter.room", running_in_background_.size() < max_background_);
+    const Lane& lane = is_background ? background_ : fresh_;
+    const auto due =
+        lane.empty()
+            ? engine::Deadline::Infinite()
+            : engine::Deadline::After(lane.begin()->first - engine::SystemClock().SinceBoot());
+    if (due.HasPassed()) {
+      Entry& entry = entries_.at(lane.begin()->second);
+      Unschedule(entry);
+      entry.has_changed = false;
+      running_.insert(entry.job.id);
+      if (is_background) {
+        running_in_background_.insert(entry.job.id);
+      }
+      return entry.job;
+    }
+    if (deadline.HasPassed()) {
+      break;
+    }
+    changed_.WaitUntil(mutex_, due.EarlierOf(deadline));
+  }
+  return std::nullopt;
+}
+
+void WorkQueue::Finish(const Job& job, JobEnd end) {
+  const engine::MutexLock lock(mutex_);
+  running_.erase(job.id);
+  running_in_background_.erase(job.id);
+  changed_.SignalAll();
+  const auto found = entries_.find(job.id);
+  if (found == entries_.end()) {
+    return;
+  }
+  Entry& entry = found->second;
+  entry.job = job;
+  if (GUARD_AGAINST("adapter.changed-meanwhile", entry.has_changed)) {
+    Schedule(entry, fresh_);
+  } else if (end == JobEnd::kFailed) {
+    Schedule(entry, background_,
+             engine::NthPause(++entry.failures, backoff_, std::max(backoff_, kLongestBackoff)));
+  } else {
+    entry.failures = 0;
+    entry.went_back = false;
+    const bool is_confirmed = end == JobEnd::kSkipped || entry.reported == Reported::kSuccess;
+    const engine::Duration wait = job.resync->Remaining();
+    Schedule(entry, background_, is_confirmed ? wait : std::min(wait, kConfirmationTime));
+  }
+}
+
+// Finish schedules a resource that is running.
+void WorkQueue::Schedule(Entry& entry, Lane& lane, engine::Duration wait) {
+  if (GUARD_AGAINST("adapter.one-at-a-time", running_.contains(entry.job.id))) {
+    return;
+  }
+  Unschedule(entry);
+  entry.due = engine::SystemClock().SinceBoot() + wait;
+  lane.emplace(entry.due, entry.job.id);
+  changed_.SignalAll();
+}
+
+void WorkQueue::Unschedule(const Entry& entry) {
+  fresh_.erase({entry.due, entry.job.id});
+  background_.erase({entry.due, entry.job.id});
+}
+
+}  // namespace api::cli::adapter

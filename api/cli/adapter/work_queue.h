@@ -1,0 +1,78 @@
+// WorkQueue knows all resources of a kind, and decides which one a worker looks at next. It hands a
+// resource to one worker at a time. Thread-safe; only Take blocks.
+//
+// A generation without a report is fresh work and goes first. Retries and resyncs are background
+// work and get half of the workers at most, so commands that hang again leave room for fresh work.
+
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "engine/base/mutex.h"
+
+namespace api::cli::adapter {
+
+// This is what a resource's conditions say about the adapter at the current generation.
+enum class Reported { kNothing, kFailure, kSuccess };
+
+struct Job {
+  std::string id;
+  // The real thing may be at this generation. A stored success counts only for that one, because a
+  // restore of the store brings back old reports.
+  std::int64_t generation = 0;
+  std::optional<engine::Deadline> resync = {};  // It is empty until a worker has found a success.
+};
+
+enum class JobEnd { kSkipped, kSucceeded, kFailed };
+
+class WorkQueue {
+ public:
+  WorkQueue(std::size_t workers, engine::Duration backoff)
+      : max_background_(std::max<std::size_t>(1, workers / 2)), backoff_(backoff) {}
+
+  void Observe(const std::string& id, std::int64_t generation, Reported reported);
+  void Remove(const std::string& id);
+  std::set<std::string> Ids() const;
+
+  // Makes every resource due, for a new term. REQUIRES: all jobs are finished.
+  void Open();
+  void Close();
+  bool IsOpen() const;
+
+  // Returns nothing once the queue is closed, or if no job is due by the deadline.
+  std::optional<Job> Take(engine::Deadline deadline = engine::Deadline::Infinite());
+  // REQUIRES: `job.resync` is set unless the job has failed.
+  void Finish(const Job& job, JobEnd end);
+
+ private:
+  struct Entry {
+    Job job;
+    std::int64_t generation = 0;
+    Reported reported = Reported::kNothing;
+    std::int64_t failures = 0;
+    engine::Duration due = {};  // It is a time of the boot clock.
+    bool has_changed = false;   // The generation changed after the last job was taken.
+    bool went_back = false;     // The generation fell, and no command has succeeded here since.
+  };
+  using Lane = std::set<std::pair<engine::Duration, std::string>>;
+
+  void Schedule(Entry& entry, Lane& lane, engine::Duration wait = {})
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Unschedule(const Entry& entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  const std::size_t max_background_;
+  const engine::Duration backoff_;
+  mutable engine::Mutex mutex_;
+  engine::CondVar changed_;
+  bool is_open_ ABSL_GUARDED_BY(mutex_) = false;
+  std::map<std::string, Entry> entries_ ABSL_GUARDED_BY(mutex_);
+  Lane fresh_ ABSL_GUARDED_BY(mutex_);
+  Lane background_ ABSL_GUARDED_BY(mutex_);
+  std::set<std::string> running_ ABSL_GUARDED_BY(mutex_);
+  std::set<std::string> running_in_background_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace api::cli::adapter

@@ -1,0 +1,18 @@
+// A worker reads a resource, runs the command if that is needed, and reports the result.
+
+#pragma once
+
+#include "api/cli/adapter/settings.h"
+#include "api/cli/adapter/work_queue.h"
+#include "engine/elector.h"
+
+namespace api::cli::adapter {
+
+// Takes jobs until the queue is closed, and closes it if the server refuses the term's fence.
+// Thread-safe; blocks.
+void Work(const Settings& settings, engine::Term& term, const std::string& token, WorkQueue& queue);
+
+// Returns the condition of that type in a report or in a resource's `status`, or null.
+JsonValue ConditionIn(const JsonValue& owner, std::string_view type);
+
+}  // namespace api::cli::adapter

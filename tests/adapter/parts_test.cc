@@ -1,0 +1,86 @@
+// Tests the parts of `halo adapter run` that need no server.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "api/cli/adapter/commands.h"
+#include "api/cli/adapter/work_queue.h"
+
+namespace api::cli::adapter {
+namespace {
+
+constexpr std::chrono::hours kNever(1);
+
+class WorkQueueTest : public testing::Test {
+ protected:
+  WorkQueueTest() { queue.Open(); }
+
+  Job Next() { return queue.Take(engine::Deadline::After({})).value_or(Job()); }
+  void Finish(const std::string& id, JobEnd end) {
+    queue.Finish({id, 1, engine::Deadline::After(kNever)}, end);
+  }
+
+  WorkQueue queue{2, kNever};
+};
+
+TEST_F(WorkQueueTest, AChangeWaitsForTheRunningJob) {
+  queue.Observe("a", 1, Reported::kNothing);
+  EXPECT_EQ(Next().id, "a");
+  queue.Observe("a", 2, Reported::kNothing);
+  EXPECT_EQ(Next().id, "");
+  queue.Remove("a");
+  queue.Observe("a", 3, Reported::kNothing);
+  EXPECT_EQ(Next().id, "");
+  Finish("a", JobEnd::kFailed);
+  EXPECT_EQ(Next().id, "a");
+}
+
+TEST_F(WorkQueueTest, FreshWorkGoesFirstAndKeepsHalfOfTheWorkers) {
+  queue.Observe("a", 1, Reported::kFailure);
+  queue.Observe("b", 1, Reported::kSuccess);
+  queue.Observe("c", 1, Reported::kNothing);
+  queue.Open();
+  EXPECT_EQ(Next().id, "c");
+  Finish("c", JobEnd::kFailed);
+  EXPECT_EQ(Next().id, "a");
+  EXPECT_EQ(Next().id, "");
+  Finish("a", JobEnd::kFailed);
+  EXPECT_EQ(Next().id, "b");
+}
+
+TEST_F(WorkQueueTest, OnlyANewGenerationEndsTheBackoff) {
+  queue.Observe("a", 1, Reported::kSuccess);
+  Finish(Next().id, JobEnd::kFailed);
+  queue.Observe("a", 1, Reported::kFailure);
+  EXPECT_EQ(Next().id, "");
+  queue.Observe("a", 2, Reported::kNothing);
+  EXPECT_EQ(Next().id, "a");
+}
+
+TEST_F(WorkQueueTest, ALostSuccessIsFreshWork) {
+  queue.Observe("a", 1, Reported::kSuccess);
+  Finish(Next().id, JobEnd::kSkipped);
+  EXPECT_EQ(Next().id, "");
+  queue.Observe("a", 1, Reported::kNothing);
+  EXPECT_EQ(Next().id, "a");
+}
+
+TEST_F(WorkQueueTest, ANewTermTrustsNoGenerationThatFell) {
+  for (const int generation : {1, 2}) {
+    queue.Observe("a", generation, Reported::kNothing);
+    queue.Observe("b", 3 - generation, Reported::kNothing);
+  }
+  queue.Open();
+  EXPECT_EQ(Next().generation, 2);
+  EXPECT_EQ(Next().generation, 0);
+}
+
+TEST(AdapterLeaseTest, EveryAdapterGetsAValidNameOfItsOwn) {
+  EXPECT_EQ(LeaseName("dns", "clusters"), "dns.clusters");
+  EXPECT_THAT(LeaseName("DNS", "clusters"), testing::MatchesRegex("[0-9a-f]{32}"));
+  EXPECT_NE(LeaseName("DNS", "clusters"), LeaseName("Dns", "clusters"));
+  EXPECT_EQ(LeaseName(std::string(60, 'a'), "clusters").size(), 32U);
+}
+
+}  // namespace
+}  // namespace api::cli::adapter

@@ -1,0 +1,206 @@
+"""Tests `halo adapter run` and the example adapter against one server."""
+
+import contextlib
+import json
+import pathlib
+import shutil
+import signal
+import sys
+import time
+import unittest
+
+from adapter_site import AdapterSite, Balancer
+from machine import until
+from runbook import ROOT
+
+RECORD = 'read -r input; printf "%s\\n" "$input" >>"$HALO_ACTION"; '
+HANG = "trap '' TERM; sleep 60 & echo $! >>children; wait"
+FAILURES = {
+    "exits": ("seq 9999 >&2; printf '\\377\\0quota exceeded' >&2; echo {}; exit 3",
+              r"(?s)exited with 3: .{1900,2000}quota exceeded$"),
+    "crashes": ("kill -9 $$", "killed by signal 9"),
+    "floods": ("yes", "over 512 KiB to standard output"),
+    "shouts": ("yes >&2", "over 16 MiB to standard error"),
+    "chats": ("echo CREATE DATABASE", "not a JSON object"),
+    "lists": ("echo []", "not a JSON object"),
+    "nests": ("echo '" + '{"a":' * 62 + "1" + "}" * 62 + "'", "nested too deeply"),
+}
+
+
+def is_alive(pid):
+    with contextlib.suppress(OSError):
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().split()[2] != "Z"
+    return False
+
+
+class RunnerTest(unittest.TestCase):
+    def setUp(self):
+        self.site = AdapterSite(self.enterContext(contextlib.ExitStack()))
+
+    def runs(self, action, at_least=0):
+        resources = [json.loads(line)["resource"] for line in self.site.lines(action, at_least)]
+        return [(resource["name"], resource["generation"]) for resource in resources]
+
+    def assert_ends(self, pid):
+        deadline = time.monotonic() + 10
+        until(lambda: not is_alive(pid) or time.monotonic() > deadline, "the command ends")
+        self.assertFalse(is_alive(pid))
+
+    def test_it_applies_and_finalizes_children_of_all_tenants(self):
+        site, text = self.site, "$(touch run); `touch run`"
+        site.token = site.new_token("dns", kinds=["Record"])["token"]
+        site.runner(f"[ a,b ]; {RECORD}" + """env >>env; echo '{"ip": 7}'; [ a ]""", kind="records")
+        for team in ("pay", "web"):
+            zone = site.create("zone", team=team)
+            record = site.create(team, "Record", zone, team, text=text)
+            self.assertEqual(site.report(record)["data"], {"ip": 7})
+            self.assertEqual(site.call(record)["status"]["conditions"][0]["status"], "True")
+        site.call(zone, "DELETE")
+        until(lambda: site.call(record) is None, "the record is removed")
+        self.assertEqual(self.runs("apply"), [("pay", 1), ("web", 1)])
+        self.assertEqual(self.runs("delete"), [("web", 2)])
+        given = json.loads(site.lines("delete")[0])
+        self.assertEqual(given["resource"]["spec"], {"text": text})
+        self.assertEqual(given["report"]["data"], {"ip": 7})
+        self.assertFalse((site.root / "run").exists())
+        self.assertNotIn(site.token, str(site.lines("env")))
+
+    def test_failures_name_their_cause_and_keep_the_data(self):
+        site = self.site
+        cases = "".join(f"*do-{name}*) {script};; " for name, (script, _) in FAILURES.items())
+        site.runner(f"""case $(cat) in {cases} *do-hang*) {HANG};; *do-nothing*) ;;
+                        *) echo '{{"ip": 7}}';; esac""", "--parallel=2", "--backoff=1h")
+        site.create("do-hang")
+        child, = site.lines("children", 1)
+        zone = site.create("zone")
+        site.report(zone)
+        for name, (_, cause) in [*FAILURES.items(), ("nothing", ("", "^$"))]:
+            site.patch(zone, step=f"do-{name}")
+            report = site.report(zone)
+            self.assertEqual({each["status"] for each in report["conditions"]},
+                             {str(name == "nothing")})
+            self.assertRegex(report["conditions"][0].get("message", ""), cause)
+            self.assertEqual(report["data"], {"ip": 7})
+        self.assertTrue(is_alive(child))
+
+    def test_a_deletion_that_times_out_finalizes_nothing(self):
+        zone = self.site.create("zone")
+        self.site.call(zone, "DELETE")
+        self.site.runner("exec sleep 60", "--timeout=50ms")
+        last = self.site.report(zone)["conditions"][-1]
+        self.assertEqual((last["type"], last["status"], last["message"]),
+                         ("Finalized", "False", "the command timed out after 0.05s"))
+
+    def test_it_retries_a_failure_and_resyncs_a_success(self):
+        self.site.create("zone")
+        self.site.runner(RECORD + "[ $(wc -l <apply) -gt 2 ]", "--backoff=10ms", "--resync=50ms")
+        reports = [json.loads(line)["report"] for line in self.site.lines("apply", 4)[:4]]
+        self.assertEqual([report and report["conditions"][0]["status"] for report in reports],
+                         [None, "False", "False", "True"])
+
+    def test_a_deletion_that_ends_while_it_is_queued_deletes_nothing(self):
+        site = self.site
+        site.runner(RECORD + "until [ -e go ]; do sleep 0.02; done", "--parallel=1")
+        site.create("first")
+        site.lines("apply", 1)
+        for name in ("force-delete", "restore"):
+            zone = site.create(name)
+            site.call(zone, "DELETE")
+            site.call(f"{zone}/{name}", "POST", {"reason": "test"} if name != "restore" else None)
+        (site.root / "go").touch()
+        site.report(zone)
+        self.assertEqual([name for name, _ in self.runs("apply")], ["first", "restore"])
+        self.assertEqual(self.runs("delete"), [])
+
+    def test_a_resource_that_waits_for_its_deletion_is_applied(self):
+        domain = self.site.create("domain", "Domain")
+        self.assertIn("delete_after", self.site.call(domain, "DELETE"))
+        self.site.runner(RECORD, kind="Domain")
+        self.site.report(domain)
+        self.assertEqual((self.runs("apply"), self.runs("delete")), ([("domain", 1)], []))
+
+    def test_a_successor_repeats_nothing(self):
+        site = self.site
+        first = site.runner(RECORD + "[ ! -e fail ]", "--lease-ttl=1h", "--backoff=1h")
+        site.report(site.create("done"))
+        site.runner(RECORD, "--parallel=1")
+        (site.root / "fail").touch()
+        site.report(site.create("failed"))
+        first.terminate()
+        self.assertEqual(first.wait(60), 0)
+        self.assertEqual(self.runs("apply", 3), [("done", 1), ("failed", 1), ("failed", 1)])
+
+    def test_commands_end_with_the_term(self):
+        self.site.create("zone")
+        self.site.runner(HANG, "--lease-ttl=1s")
+        child = self.site.lines("children", 1)[-1]
+        self.site.replicas[0].send_signal(signal.SIGSTOP)
+        self.assert_ends(child)
+
+    def test_commands_end_with_a_killed_runner(self):
+        self.site.create("zone")
+        runner = self.site.runner(HANG)
+        child, = self.site.lines("children", 1)
+        runner.kill()
+        self.assert_ends(child)
+
+    def test_a_late_report_of_an_ended_term_is_refused(self):
+        site, zone = self.site, self.site.create("zone")
+        balancer = Balancer(site.cleanup, site.ports)
+        balancer.hold_next_report()
+        site.runner("echo $HALO_FENCE >fence", port=balancer.port)
+        late = balancer.held.get(timeout=60)
+        site.deliver(f"DELETE /api/v1/leases/dns.zones?token={site.lines('fence')[0]} HTTP/1.1\r\n"
+                     f"Host: localhost\r\nAuthorization: Bearer {site.token}\r\n\r\n".encode())
+        self.assertEqual(site.deliver(late), 409)
+        self.assertEqual(site.call(f"{zone}/statuses")["items"], [])
+
+    def test_a_restored_generation_is_applied_again(self):
+        site, zone = self.site, self.site.create("zone")
+        site.runner(RECORD, "--parallel=1", "--lease-ttl=1h")
+        site.report(zone)
+        site.replicas[0].send_signal(signal.SIGSTOP)
+        shutil.copytree(site.root / "data", site.root / "backup")
+        site.replicas[0].send_signal(signal.SIGCONT)
+        site.patch(zone, size=2)
+        site.report(zone)
+        site.replicas[0].kill()
+        site.replicas[0].wait()
+        site.store = ["--data-dir=backup"]
+        site.serve(site.ports[0])
+        for name in ("later", "last"):
+            site.report(site.create(name))
+        self.assertEqual([number for name, number in self.runs("apply") if name == "zone"],
+                         [1, 2, 1])
+
+    def test_a_revoked_token_ends_the_runner(self):
+        made = self.site.new_token("dns")
+        self.site.token = made["token"]
+        runner = self.site.runner("true", "--lease-ttl=1s")
+        self.site.call(f"/api/v1/service-tokens/{made['serviceToken']['id']}/revoke", "POST",
+                       {"reason": "test"})
+        self.assertEqual(runner.wait(60), 1)
+        self.assertRegex(self.site.log(runner), "giving up.*401")
+
+    def test_wrong_use_runs_nothing(self):
+        for words, cause in {"other --kind Zone -- true": 'cannot report on zones as "other"',
+                             "dns --kind Zoo -- true": "has no kind",
+                             "dns --kind Zone -- ./operator": "not an executable file",
+                             "dns --kind Zone true": "after `--`",
+                             "dns --kind Zone --parallel 0 -- true": "from 1 to 64",
+                             "dns --kind Zone --timeout 5 -- true": "--timeout must be"}.items():
+            process = self.site.client([self.site.halo, "adapter", "run", *words.split()])
+            self.site.await_log(process, "\n")
+            self.assertIn(cause, self.site.log(process))
+            self.assertIn(process.wait(60), (1, 2))
+
+    def test_the_python_example_pages_and_skips_what_it_has_done(self):
+        site, names = self.site, [f"db-{number:02}" for number in range(25)]
+        oldest, *_ = [site.create(name, "Database") for name in names]
+        adapter = site.client([sys.executable, "-u", ROOT / "deploy/examples/adapter.py"],
+                              token=site.new_token("provisioner")["token"])
+        site.report(oldest)
+        site.patch(oldest, size=2)
+        site.report(oldest)
+        self.assertCountEqual([line.split()[1] for line in site.log(adapter).splitlines()],
+                              [*names, names[0]])
