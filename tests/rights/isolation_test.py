@@ -40,13 +40,14 @@ def events_until(stream, word):
     raise AssertionError(f"the stream ended after {events[-2:]}")
 
 
-def certain_events(stream):
+def certain_events(stream, translate):
     """Returns the events without the two effects of timing.
 
     A team's watch skips the statuses of a resource that is gone by the time it sends them. And the
-    changes of an undo may share a transaction, so only the order within a stream is certain.
+    changes of an undo commit concurrently, so only the order per stream and resource is certain.
     """
-    lines = events_until(stream, '"last"')
+    lines = sorted(map(translate, events_until(stream, '"last"')),
+                   key=lambda line: ID.findall(line)[:1])
     removed = {ID.search(line)[0] for line in lines if '"action":"remove"' in line}
     statuses = [line for line in lines if '"stream":"statuses"' in line]
     return ([line for line in statuses if ID.search(line)[0] not in removed]
@@ -154,7 +155,7 @@ class IsolationTest(unittest.TestCase):
         self.compare(creation("last", self.compare(creation("owner"))))
         beside, alone = (live + client.watch(cursor=first) for client, live, first in sides)
         for watch, *streams in zip(2 * WATCHES, beside, alone):
-            for pair in zip(*map(certain_events, streams)):
+            for pair in zip(*(certain_events(stream, self.translated) for stream in streams)):
                 self.assert_same(*pair, watch)
 
     def test_a_console_hears_nothing_of_the_other_team(self):
