@@ -5,6 +5,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "projections/recovery.h"
 #include "projections/resources/delayed_deletion.h"
 #include "projections/resources/facts.h"
 
@@ -66,7 +67,10 @@ absl::Status DeletionJob::TakeStep(const std::string& id, const Kinds& kinds) co
     if (!now) {
       seen = is_scheduled ? entry->payload() : engine::Payload();
     } else if (is_scheduled && entry->payload() == seen) {
-      judgement = JudgeScheduled(*entry, *now, rules);
+      rules.footprint.ReadPrefix(projections::FactOf(projections::Recovery::kStream, ""));
+      const bool has_begun =
+          entry->table().scheduled_deletion()->incarnation() == DelayEpoch(now->incarnation, rules);
+      judgement = JudgeScheduled(*entry, {has_begun ? began : now->time, now->incarnation}, rules);
     }
     return std::move(judgement.proposal);
   };
@@ -74,10 +78,7 @@ absl::Status DeletionJob::TakeStep(const std::string& id, const Kinds& kinds) co
   if (seen.size() == 0) {
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(projections::DelayStart reading, api_.delay_clock->Read(api_.store));
-  const auto& schedule = *projections::ResourceIn(seen.view()).scheduled_deletion();
-  reading.time = schedule.incarnation() == reading.incarnation ? began : reading.time;
-  now = reading;
+  ASSIGN_OR_RETURN(now, api_.delay_clock->Read(api_.store));
   RETURN_IF_ERROR(Commit(api_.store.committer(), propose, deadline));
   api_.reconciliations->CountStarts(judgement.reconciliations);
   api_.reconciliations->NoteFailedRules(id, judgement);

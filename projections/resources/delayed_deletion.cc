@@ -22,6 +22,12 @@ engine::Timestamp EndOfDelay(engine::Timestamp start, std::chrono::microseconds 
   return {start.micros + delay.count()};
 }
 
+// The loss may have an undo.
+bool IsHeldByLoss(const RuleContext& context) {
+  return GUARD_AGAINST("deletion.open-loss",
+                       context.recovery == nullptr || context.recovery->IsOpen());
+}
+
 // The requester has not seen such a change, and a new resource has not had its delay.
 bool HasChangeBelow(const ResourceEntry& owner, engine::Timestamp since,
                     TrackedResources& resources) {
@@ -104,6 +110,17 @@ std::chrono::seconds DelayOf(const ResourceEntry& entry, const RuleContext& cont
   return longest;
 }
 
+std::uint64_t DelayEpoch(std::uint64_t incarnation, const RuleContext& context) {
+  if (incarnation == 0 || context.recovery == nullptr || IsHeldByLoss(context)) {
+    return 0;
+  }
+  std::uint64_t newest = 0;
+  for (const auto& loss : context.recovery->tree<ByRecordKey<LossTable::Entry>>()) {
+    newest = std::max(newest, engine::Raw(loss.entry->position()));
+  }
+  return GUARD("deletion.closed-loss", newest == 0) ? incarnation : incarnation + newest;
+}
+
 engine::RecordDraft DraftSchedule(const DeleteRequest& request, const ResourceEntry& entry,
                                   std::chrono::seconds delay, const RuleContext& context) {
   ResourceState state = StateOf(entry.table());
@@ -113,7 +130,7 @@ engine::RecordDraft DraftSchedule(const DeleteRequest& request, const ResourceEn
                         std::string(context.reason),
                         delay,
                         EndOfDelay(std::max(context.now, request.start.time), delay),
-                        request.start.incarnation};
+                        DelayEpoch(request.start.incarnation, context)};
   state.schedule_change = schemas::ScheduleChange::kScheduled;
   state.updated_time = context.now;
   state.updated_by = request.actor;
@@ -147,11 +164,10 @@ Judgement JudgeSchedule(const DeleteRequest& request, const ResourceEntry& entry
 Judgement JudgeScheduled(const ResourceEntry& entry, DelayStart now, const RuleContext& context) {
   const schemas::ScheduledDeletion& stored = *entry.table().scheduled_deletion();
   const std::chrono::seconds delay(stored.delay_seconds());
-  // The loss may have an undo.
-  const bool is_held = GUARD_AGAINST("deletion.open-loss",
-                                     context.recovery == nullptr || context.recovery->IsOpen());
+  const bool is_held = IsHeldByLoss(context);
+  const std::uint64_t epoch = DelayEpoch(now.incarnation, context);
   const bool starts_again =
-      GUARD_AGAINST("deletion.incarnation", stored.incarnation() != now.incarnation) ||
+      GUARD_AGAINST("deletion.incarnation", stored.incarnation() != epoch) ||
       stored.delete_after() > EndOfDelay(now.time, delay + kLateDelayTolerance).micros;
   if (!is_held && !starts_again &&
       !GUARD("deletion.due", now.time.micros >= stored.delete_after())) {
@@ -163,8 +179,10 @@ Judgement JudgeScheduled(const ResourceEntry& entry, DelayStart now, const RuleC
     next.incarnation = 0;
     next.refusal = "the store has lost writes; the delay starts again after `halo recover`";
   } else if (starts_again) {
-    next.incarnation = now.incarnation;
-    next.delete_after = EndOfDelay(now.time, delay);
+    next.incarnation = epoch;
+    // The trusted time is that of the slower clock, and another replica's may be right.
+    const bool is_slow = GUARD_AGAINST("deletion.slow-replica", now.time < context.now);
+    next.delete_after = EndOfDelay(is_slow ? context.now : now.time, delay);
   } else if (next.delay = DelayOf(entry, context); next.delay > delay) {
     next.delete_after = EndOfDelay(next.delete_after, next.delay - delay);
   } else if (Judgement deletion = JudgeDueDeletion(entry, next, context); deletion.refusal) {

@@ -18,6 +18,10 @@ bool HasDelays(const Registry& registry, const ResourcesImage& image);
 // any of them.
 std::chrono::seconds DelayOf(const ResourceEntry& entry, const RuleContext& context);
 
+// Returns what a schedule stores as its incarnation. It changes with each loss too, because one
+// may open and close between two steps. It is 0 while no delay can run.
+std::uint64_t DelayEpoch(std::uint64_t incarnation, const RuleContext& context);
+
 // Returns the record that schedules the deletion, and notes it in the footprint.
 engine::RecordDraft DraftSchedule(const DeleteRequest& request, const ResourceEntry& entry,
                                   std::chrono::seconds delay, const RuleContext& context);

@@ -92,6 +92,8 @@ void Checker::AddNode(const Node& node) {
   }
   AddReportTimes(node);
   AddDisks(node);
+  volumes_.emplace_back(node.parent == nullptr ? Volumes() : VolumesAt(*node.parent))
+      .Take(node, incarnation_starts, *story_);
   CheckCompaction(node);
 }
 

@@ -10,6 +10,7 @@
 #include "tests/simulation/facts.h"
 #include "tests/simulation/report_times.h"
 #include "tests/simulation/story.h"
+#include "tests/simulation/volumes.h"
 
 namespace simulation {
 
@@ -30,6 +31,7 @@ class Checker {
 
   const Facts& FactsAt(const Node& node) const { return facts_.at(node.number); }
   const Disks& DisksAt(const Node& node) const { return disks_.at(node.number); }
+  const Volumes& VolumesAt(const Node& node) const { return volumes_.at(node.number); }
   Window OpenWindow() const;
   // Returns whether each state that the database has had since then allows this write of a disk.
   bool WasAlwaysAllowed(const Window& window, const std::string& id, int size) const;
@@ -39,6 +41,7 @@ class Checker {
   void CheckStep(const std::string& replica, const Node& seen, const Node& now) const;
 
   bool has_clock_jumped = false;
+  std::vector<IncarnationStart> incarnation_starts = {IncarnationStart()};
 
  private:
   struct Loss;
@@ -63,6 +66,7 @@ class Checker {
   std::deque<Facts> facts_;               // By the node's number.
   std::deque<ReportTimes> report_times_;  // Likewise.
   std::deque<Disks> disks_;               // Likewise.
+  std::deque<Volumes> volumes_;           // Likewise.
   std::map<std::uint64_t, const Node*> by_digest_;
   // After a jump of the clock, rows have a time in the future.
   std::map<const engine::Record*, engine::Timestamp> written_at_;

@@ -35,10 +35,10 @@ Client::Client(const Database& database, const Checker& checker, std::deque<Repl
                Story& story)
     : database_(database), checker_(checker), replicas_(replicas), story_(story) {
   constexpr std::array kTopics = {
-      &Client::ChangeKill,    &Client::ChangeFreeze,       &Client::ChangeUser,
-      &Client::ChangeGroup,   &Client::ChangeDevice,       &Client::ChangeDevice,
-      &Client::ChangeDevice,  &Client::ChangeServiceToken, &Client::ChangeCluster,
-      &Client::ChangeCluster, &Client::ChangeKindUnderLoad};
+      &Client::ChangeKill,    &Client::ChangeFreeze,        &Client::ChangeUser,
+      &Client::ChangeGroup,   &Client::ChangeDevice,        &Client::ChangeDevice,
+      &Client::ChangeDevice,  &Client::ChangeServiceToken,  &Client::ChangeCluster,
+      &Client::ChangeCluster, &Client::ChangeKindUnderLoad, &Client::ChangeVolume};
   topics_.resize(1 + Below(4));
   for (auto& topic : topics_) {
     topic = kTopics.at(Below(kTopics.size()));
@@ -54,6 +54,10 @@ api::Response Client::Send(Replica& replica, const char* method, const std::stri
   } else if (path != "/api/v1/enroll") {
     const std::string token = path.starts_with("/scim/") ? kScimToken : kOperatorToken;
     request.headers.push_back({"Authorization", "Bearer " + token});
+  }
+  if (std::string_view(method) == "DELETE") {
+    // Volumes counts a delay from this time.
+    request.headers.push_back({"X-Halo-Reason", std::to_string(Elapsed().count())});
   }
   api::Response response = replica.Call(std::move(request));
   if (story_.is_verbose) {
@@ -95,13 +99,17 @@ bool Client::Request(const std::string& word, Replica& replica) {
   } else if (word == "leave" && user != nullptr) {
     Send(replica, "DELETE", "/scim/v2/Users/" + user->subject.second);
   } else {
-    return false;
+    return RequestForVolume(word, replica);
   }
   return true;
 }
 
 void Client::ApplyAll(Replica& replica) {
   Send(replica, "POST", "/api/v1/recovery/apply", R"({"all":true})");
+}
+
+void Client::DismissAll(Replica& replica) {
+  Send(replica, "POST", "/api/v1/recovery/dismiss", R"({"all":true,"reason":"reviewed"})");
 }
 
 bool Client::ReadKillList(Replica& replica) {

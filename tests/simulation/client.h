@@ -16,6 +16,7 @@ class Client {
   // Makes the request that a script names. Returns false if there is none such.
   bool Request(const std::string& word, Replica& replica);
   void ApplyAll(Replica& replica);
+  void DismissAll(Replica& replica);
   // Makes the replica catch up. Returns whether it has answered with the list.
   bool ReadKillList(Replica& replica);
 
@@ -43,6 +44,8 @@ class Client {
   // Changes or deletes the kind Disk, while each replica gets a write of a disk.
   void ChangeKindUnderLoad(Replica& replica);
   void WriteDisk(Replica& replica);
+  void ChangeVolume(Replica& replica);
+  bool RequestForVolume(const std::string& word, Replica& replica);
 
   const Database& database_;
   const Checker& checker_;

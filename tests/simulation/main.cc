@@ -157,7 +157,7 @@ class Runner {
     totals_.running_seconds += story->totals.running_seconds;
     for (const auto count :
          {&Totals::disasters, &Totals::commits, &Totals::checked_losses, &Totals::checked_denials,
-          &Totals::excused_denials, &Totals::checkpoints}) {
+          &Totals::excused_denials, &Totals::delayed_deletions, &Totals::checkpoints}) {
       totals_.*count += story->totals.*count;
     }
     munmap(story, sizeof(Story));
@@ -172,11 +172,11 @@ class Runner {
     std::cout << absl::StrFormat(
         "seeds from %d: %d clean, %d failed; digest %016x\n"
         "%d disasters, %d commits, %d loaded checkpoints, %d recoveries, %d lost denials (%d under "
-        "a stated limit)\n"
+        "a stated limit), %d delayed deletions\n"
         "CPU time: %.1f s; a minute of it simulates %.0f days suspended and %.0f minutes running\n",
         options_.seed, clean_, failed_, digest_, totals_.disasters, totals_.commits,
         totals_.checkpoints, totals_.checked_losses, totals_.checked_denials,
-        totals_.excused_denials, cpu, totals_.suspended_days * 60 / cpu,
+        totals_.excused_denials, totals_.delayed_deletions, cpu, totals_.suspended_days * 60 / cpu,
         totals_.running_seconds / cpu);
   }
 

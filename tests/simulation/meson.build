@@ -31,7 +31,8 @@ scheduler_lib = static_library('scheduler', files('scheduler.cc', 'wrappers.cc')
   override_options: ['optimization=2'], dependencies: [base_dep])
 simulate = executable('simulate',
   files('checker.cc', 'client.cc', 'facts.cc', 'main.cc', 'replica.cc', 'script.cc', 'server.cc',
-        'client_disks.cc', 'disks.cc', 'report_times.cc', 'story.cc', 'world.cc'),
+        'client_disks.cc', 'disks.cc', 'report_times.cc', 'story.cc', 'world.cc',
+        'client_volumes.cc', 'volumes.cc'),
   cpp_args: ['-DSIMULATION_POLICY="' + meson.current_source_dir() / 'policy"',
              '-DSIMULATION_GUARDS="' + meson.project_source_root() / 'tests/mutation/guards.tsv"'],
   link_args: replaced_symbols, link_whole: scheduler_lib,

@@ -71,6 +71,10 @@ void Replica::RemoveCache() {
   first_met_.clear();
 }
 
+void Replica::ConfirmTime() {
+  run_->server->ConfirmTime();
+}
+
 bool Replica::MayBelongToAnotherStore(const Node& own) const {
   return first_met_.size() > first_met_.count(own.root);
 }

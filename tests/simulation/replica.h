@@ -22,6 +22,8 @@ class Replica {
   void Kill();
   // REQUIRES: no process runs.
   void RemoveCache();
+  // Does what --confirm-time does. REQUIRES: the replica serves.
+  void ConfirmTime();
 
   bool is_running() const { return run_ != nullptr; }
   // Checks what the replica serves, and returns it. Returns null if it serves nothing.

@@ -38,6 +38,14 @@ void World::RunScript(const std::string& script) {
       SetClocksRight();
       SuspendFor(std::chrono::days(31));
       Sleep(std::chrono::seconds(3));
+    } else if (word == "week") {
+      Sleep(std::chrono::seconds(2));
+      SuspendFor(std::chrono::days(7));
+      Sleep(std::chrono::seconds(2));
+    } else if (word == "kept" || word == "gone") {
+      if (checker_.VolumesAt(*before).all().empty() != (word == "gone")) {
+        story_->Fail("the volume is not " + word);
+      }
     } else if (word == "apply") {
       client_->ApplyAll(replica);
     } else if (!client_->Request(word, replica) || before == &database_.head()) {

@@ -36,6 +36,17 @@ api::Capabilities MakeCapabilities() {
   return all;
 }
 
+projections::Registry MakeRegistry() {
+  std::vector<projections::EntityDescriptor> kinds = projections::Registry::Stock().entities();
+  for (const VolumeKind& volume : kVolumeKinds) {
+    projections::EntityDescriptor& added = kinds.emplace_back();
+    added.kind = volume.kind;
+    added.plural = volume.plural;
+    added.deletion_delay = volume.delay;
+  }
+  return projections::Registry::Create(std::move(kinds)).value();
+}
+
 class QueueServer final : public Server {
  public:
   ~QueueServer() override {
@@ -66,7 +77,7 @@ class QueueServer final : public Server {
   }
 
   absl::Status Install() {
-    static const auto& registry = *new projections::Registry(projections::Registry::Stock());
+    static const auto& registry = *new projections::Registry(MakeRegistry());
     router_.AddFamily(api::HyperfleetFamily());
     router_.AddFamily(api::ControlFamily());
     workers_.emplace(2, 64, 2);
@@ -93,6 +104,7 @@ class QueueServer final : public Server {
   }
 
   engine::ViewPtr view() override { return store_->main().Last(); }
+  void ConfirmTime() override { store_->clock().Confirm(WallTime()); }
 
  private:
   void Post(std::function<void()> task) {

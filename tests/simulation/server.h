@@ -25,6 +25,7 @@ class Server {
   virtual ~Server() = default;
   virtual void Dispatch(api::RequestParts request, std::function<void(api::Response)> answer) = 0;
   virtual engine::ViewPtr view() = 0;
+  virtual void ConfirmTime() = 0;
 };
 
 // `server` is set as soon as it has a view. It takes requests once this has returned Ok.

@@ -87,6 +87,41 @@ TEST(SimulationTest, FindsARefusalByAnOlderVersionOfAKind) {
   ExpectFound("kinds.confirmed-refusal", "an allowed spec is refused");
 }
 
+TEST(SimulationTest, FindsADeletionBeforeItsDelay) {
+  EXPECT_THAT(Simulate({"--script", "volume delete week", "--without", "deletion.due"}).out,
+              HasSubstr("deleted too soon after the request"));
+}
+
+TEST(ScriptedDisasterTest, KeepsAVolumeWhoseLostUndoAReplicaSaw) {
+  ExpectClean(
+      {"--script",
+       "volume delete backup undo week week restore-1 week week kept apply week week kept"});
+}
+
+TEST(ScriptedDisasterTest, WaitsAWholeDelayAfterALostUndoThatNoReplicaSaw) {
+  const std::string loss = "volume delete backup only-a undo week week only-b restore-1 week kept ";
+  ExpectClean({"--script", loss + "all apply week week kept"});
+  ExpectClean({"--script", loss + "week gone"});
+}
+
+TEST(ScriptedDisasterTest, WaitsAWholeDelayAfterALossThatIsClosedAtOnce) {
+  ExpectClean(
+      {"--seeds", "4", "--script",
+       "volume delete backup only-a cluster only-b restore-1 week all apply week kept week gone"});
+}
+
+TEST(ScriptedDisasterTest, RepeatsNoLostDeletionThatWasUndone) {
+  const std::string undone = "volume backup delete only-a undo ";
+  ExpectClean({"--script", undone + "only-b restore-1 all apply week week kept"});
+  ExpectClean({"--script", undone + "restore-1 all apply week week kept"});
+}
+
+TEST(ScriptedDisasterTest, ListsNoPostponementAsALostDeletion) {
+  ExpectClean(
+      {"--script",
+       "volume delete backup undo backup restore-1 week restore-2 apply delete week week gone"});
+}
+
 TEST(ScriptedDisasterTest, RepeatsAFreezeWhileTheRowsTimeStandsStill) {
   ExpectClean(
       {"--script", "ahead user month backup freeze freeze backup restore-1 freeze restore-2"});

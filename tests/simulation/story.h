@@ -16,6 +16,7 @@ struct Totals {
   std::uint64_t checked_losses = 0;
   std::uint64_t checked_denials = 0;
   std::uint64_t excused_denials = 0;
+  std::uint64_t delayed_deletions = 0;
   std::uint64_t checkpoints = 0;  // Those that were loaded.
 };
 

@@ -35,7 +35,8 @@ void World::Run(std::uint64_t seed, const std::string& script, Story& story) {
   client_.emplace(database_, checker_, replicas_, story);
   ChooseDisasters();
   applies_early_ = OneIn(2);
-  if (OneIn(5)) {
+  // A delayed deletion needs a finished upgrade.
+  if (OneIn(5) && script.find("delete") == std::string::npos) {
     story.Tell("the store's upgrade is not finished");
     database_.required_level = 0;
   }
@@ -88,6 +89,25 @@ void World::RunRandomSteps() {
     }
   }
   client_->ApplyAll(AnyReplica());
+  AwaitDeletions();
+}
+
+// The operator closes the losses and confirms the time, so nothing holds a deletion any more.
+void World::AwaitDeletions() {
+  const auto has_waiting = [this] { return checker_.VolumesAt(database_.head()).HasWaiting(); };
+  for (int delays = 0; has_waiting(); ++delays) {
+    if (delays == 3) {
+      story_->Fail("a deletion still waits, although all faults have ended");
+    }
+    if (delays > 0) {
+      SuspendFor(std::chrono::ceil<std::chrono::days>(kVolumeKinds.front().delay));
+    }
+    client_->DismissAll(AnyReplica());
+    std::ranges::for_each(replicas_, &Replica::ConfirmTime);
+    for (int i = 0; i < 12 && has_waiting(); ++i) {
+      Sleep(milliseconds(100));
+    }
+  }
 }
 
 Replica& World::AnyReplica() {
@@ -212,6 +232,7 @@ void World::Switch(const char* what, const Node& node) {
     abandoned_.push_back(&database_.head());
   }
   story_->Tell(absl::StrFormat("%s: from #%d to #%d", what, database_.head().number, node.number));
+  checker_.incarnation_starts.push_back({Elapsed(), checker_.VolumesAt(database_.head()).all()});
   database_.StartFrom(node);
 }
 

@@ -23,6 +23,7 @@ class World {
   };
 
   void RunRandomSteps();
+  void AwaitDeletions();
   void RunScript(const std::string& script);
   Replica& AnyReplica();
   Replica& ServingReplica();

@@ -392,6 +392,13 @@ class WriteFinder {
   }
 
   void Examine(const schemas::Resource& resource, const std::string& key, const KeyDifference& d) {
+    // Nobody has changed a resource whose deletion Halo has only postponed since the fork.
+    const auto* common = TableIn<schemas::Resource>(d.common);
+    if (d.kept && common != nullptr && common->updated_time() == resource.updated_time() &&
+        GUARD_AGAINST("deletion.lost-postponement",
+                      resource.schedule_change() == schemas::ScheduleChange::kPostponed)) {
+      return;
+    }
     const auto* now = TableIn<schemas::Resource>(d.now);
     const bool is_active_now = now != nullptr && now->deletion() == nullptr;
     LostWrite write{"resource.delete", TextOf(resource.kind()) + "/" + TextOf(resource.name()),
@@ -405,6 +412,8 @@ class WriteFinder {
         AddUnlessObsolete(key, d, std::move(write));
       } else if (is_scheduled != (now->scheduled_deletion() != nullptr)) {
         write.action = is_scheduled ? "resource.delete" : write.action;
+        // The lost history may have gone on to an undo that this replica did not see.
+        write.is_uncertain = GUARD_AGAINST("deletion.lost-request", is_scheduled);
         AddUnlessObsolete(key, d, std::move(write));
       }
     } else if (is_active_now && d.kept) {

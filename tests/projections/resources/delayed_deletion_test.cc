@@ -72,6 +72,13 @@ TEST_F(DelayedDeletionTest, ANewIncarnationStartsTheDelayAgain) {
   EXPECT_EQ(Step(leaf_, 10, 8), "gone");
 }
 
+TEST_F(DelayedDeletionTest, ASlowReplicaDoesNotShortenTheDelay) {
+  Schedule(leaf_);
+  const engine::Timestamp slow{store_.now().micros - 60'000'000};
+  store_.Commit(JudgeScheduled(*store_.Find(leaf_), {slow, 8}, Rules()).proposal);
+  EXPECT_EQ(Step(leaf_, kDelayMicros - 10, 8), "");
+}
+
 TEST_F(DelayedDeletionTest, WaitsWhileTheLossesAreUnknown) {
   Schedule(leaf_);
   recovery_ = nullptr;
