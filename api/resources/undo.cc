@@ -21,6 +21,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
+#include "projections/resources/delayed_deletion.h"
 #include "projections/resources/document.h"
 
 namespace api {
@@ -238,6 +239,12 @@ void WriteUndoChange(const projections::RollbackStep& step, const projections::R
       !projections::HaveSameContent(projections::ResourceIn(step.earlier.view()), entry->table());
   BeginUndoItem(StateOfStep(step, rules.image), json);
   json.Key("action").String(step.deletes() ? "delete" : reverts ? "revert" : "restore");
+  if (entry != nullptr && step.deletes() && DelayOf(*entry, rules).count() > 0) {
+    json.Key("deletion").String("scheduled");
+  } else if (entry != nullptr && entry->is_scheduled() && !step.deletes() &&
+             projections::ResourceIn(step.earlier.view()).scheduled_deletion() == nullptr) {
+    json.Key("deletion").String("cancelled");
+  }
   if (reverts && shows_states) {
     for (const auto& [key, payload] :
          {std::pair("from", &entry->payload()), std::pair("to", &step.earlier)}) {

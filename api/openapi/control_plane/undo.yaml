@@ -65,6 +65,7 @@ components:
         href: {type: string}
         tenancy: {type: object, additionalProperties: {type: string}}
         action: {type: string, enum: [revert, restore, delete]}
+        deletion: {type: string, enum: [scheduled, cancelled], description: What becomes of a delayed deletion.}
         from:
           type: object
           additionalProperties: true

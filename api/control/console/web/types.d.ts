@@ -124,6 +124,9 @@ interface Resource {
   updated_by: string;
   deleted_time?: string;
   deleted_by?: string;
+  delete_after?: string;
+  delete_requested_by?: string;
+  delete_refusal?: string;
   status?: { conditions?: Condition[] };
 }
 interface AdapterReport {
@@ -131,6 +134,7 @@ interface AdapterReport {
   observed_generation: number;
   last_report_time: string;
   conditions: Condition[];
+  data?: object;
 }
 interface Revision {
   position: number;
@@ -140,6 +144,7 @@ interface Revision {
   reason?: string;
   restored?: boolean;
   reverted_to?: number;
+  deletion?: 'scheduled' | 'cancelled' | 'postponed';
   action: 'create' | 'patch' | 'delete' | 'remove';
   resource?: Resource;
   removal?: { cause: string; reason?: string };

@@ -72,6 +72,7 @@ function definitionFacts(definition, kinds) {
     ],
     Adapters: definition.required_adapters?.join(', ') ?? soft('none'),
     Reports: definition.verified_reports && 'verified',
+    'Deletion delay': definition.deletion_delay,
     References: definition.references?.map(
       ({ ref_type: type, target_kind: target, min = 0, max }) =>
         h(

@@ -5,7 +5,9 @@ import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { capital } from '../lib/format.js';
 import { may } from '../lib/state.js';
-import { createChildButton, deleteButton, forceDeleteButton } from '../shared/resource_actions.js';
+import { reportData } from '../shared/report_data.js';
+import { createChildButton } from '../shared/resource_actions.js';
+import { deleteButtons, deletionNotice, forceDeleteButton } from '../shared/resource_deletion.js';
 import {
   loadResource,
   resourceFacts,
@@ -22,7 +24,7 @@ import {
   timePicker,
   whyRefused,
 } from '../shared/resource_past.js';
-import { restoreButton, revertButton } from '../shared/resource_undo.js';
+import { cancelDeletionButton, restoreButton, revertButton } from '../shared/resource_undo.js';
 import { PROGRESS, RESOURCE, pluralName, read } from '../shared/resources.js';
 import { mayRead } from '../shared/tenants.js';
 import { copyable } from '../ui/buttons.js';
@@ -119,6 +121,7 @@ function body({ resource, reports, waits }, kinds, history, { point, first } = {
     [
       first,
       part('Adapters', null, adapters(requiredOf(kinds, resource), reports, waits)),
+      reports.map(reportData),
       part('Conditions', null, conditions(resource.status?.conditions)),
       part('Spec', null, copyable(JSON.stringify(resource.spec, null, 2))),
     ],
@@ -138,7 +141,7 @@ function body({ resource, reports, waits }, kinds, history, { point, first } = {
   );
 }
 
-/** @param {Detail} detail @param {number} [shown] */
+/** @param {Detail} detail @param {Resource} [shown] */
 const historyPart = (detail, shown) => part('History', null, resourceHistory(detail, shown));
 
 /** @param {string} name @param {string} [kind] @param {string} [point] */
@@ -151,6 +154,11 @@ function changesSince(earlier, current) {
   return h(
     'div.changes',
     current.deleted_time && !earlier.deleted_time && h('p', 'It is being deleted.'),
+    current.delete_after && !earlier.delete_after && h('p', 'Its deletion has been scheduled.'),
+    earlier.delete_after &&
+      !current.delete_after &&
+      !current.deleted_time &&
+      h('p', 'Its deletion has been cancelled.'),
     changedPaths(earlier, current).length
       ? differences(earlier, current)
       : 'Its spec, labels and references are the same now.',
@@ -187,7 +195,7 @@ async function loadPast(detail, kinds, point) {
       point,
       current && !current.deleted_time ? revertButton(resource, 'go') : restoreButton(detail),
     ),
-    body({ resource, reports, waits }, kinds, historyPart(detail, resource.generation), {
+    body({ resource, reports, waits }, kinds, historyPart(detail, resource), {
       point,
       first: part('Changes since then', null, changesSince(resource, current)),
     }),
@@ -216,11 +224,13 @@ export async function load({ id, query }) {
       resource.deleted_time
         ? [restoreButton(detail), forceDeleteButton(resource, detail)]
         : [
+            resource.delete_after && cancelDeletionButton(detail),
             editButton(resource),
             ...children.map((kind) => createChildButton(kind, resource)),
-            deleteButton(resource),
+            ...deleteButtons(resource, detail),
           ],
     ),
+    deletionNotice(resource),
     timePicker(undefined),
     body({ resource, reports, waits }, kinds, historyPart(detail)),
   ];

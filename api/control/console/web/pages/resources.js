@@ -6,6 +6,7 @@ import { h } from '../lib/dom.js';
 import { capital, count, grantText, number, some } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
 import { createButton } from '../shared/resource_actions.js';
+import { deletionNote, deletionNotice } from '../shared/resource_deletion.js';
 import {
   loadResource,
   resourceFacts,
@@ -126,7 +127,9 @@ async function loadRows(kind, { q = '', wait, sort = 'name', as_of: point, tenan
         tenant,
         search: text && isName(text) ? `name ilike '%${text}%'` : text,
         order: sort.startsWith('-') ? `${sort.slice(1)} desc` : `${sort} asc`,
-        fields: 'name,tenancy,generation,updated_time,deleted_time,status.conditions',
+        fields:
+          'name,tenancy,generation,updated_time,status.conditions,' +
+          'deleted_time,delete_after,delete_refusal',
         size: Math.min(limit, 100),
         cursor,
       });
@@ -168,6 +171,7 @@ function matrix(rows, kind, { show, wait, sort = 'name', as_of: point }) {
           look: 'state',
           cell: (row) => [
             status(...resourceState(row, row.waits, Boolean(point))),
+            deletionNote(row),
             h(
               adapters.length ? 'span.thin' : 'span',
               note(
@@ -225,7 +229,7 @@ const preview = (detail) =>
       ),
     ),
     h('p', standing(detail)),
-    detail.resource && resourceFacts(detail.resource),
+    detail.resource && [deletionNotice(detail.resource), resourceFacts(detail.resource)],
     h('h3', 'History'),
     resourceHistory(detail),
   );

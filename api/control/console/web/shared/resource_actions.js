@@ -1,15 +1,14 @@
-// Creates, deletes and force-deletes resources.
+// Creates resources.
 
 import { href } from '../lib/address.js';
 import { send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { fullName, some, tenantText } from '../lib/format.js';
-import { may } from '../lib/state.js';
+import { fullName, tenantText } from '../lib/format.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
 import { field, link } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
-import { WHO_SEES_IT, kindName } from './resources.js';
+import { kindName } from './resources.js';
 import {
   creatableTenants,
   dimensionFields,
@@ -79,62 +78,3 @@ export const createChildButton = ({ kind, plural }, { href: path, tenancy = {} }
   mayEdit({ kind, tenancy }) &&
   isComplete(tenancy) &&
   action(`Create ${kindName(kind)}…`, () => askCreate(kind, `${path}/${plural}`, [tenancy]));
-
-/** @param {Resource} resource */
-export const deleteButton = ({ name, kind, tenancy, href: path }) =>
-  mayEdit({ kind, tenancy }) &&
-  action(
-    'Delete…',
-    () =>
-      ask({
-        title: `Delete ${fullName({ name, tenancy })}?`,
-        effects: [
-          ['kill', 'Its adapters tear it down, together with the resources that it owns.'],
-          ['warn', 'A restore brings back the record, but not what they have torn down.'],
-        ],
-        reason: WHO_SEES_IT,
-        typed: name,
-        cancel: 'Keep it',
-        confirm: `Delete the ${kindName(kind)}`,
-        danger: true,
-        async run({ reason }) {
-          const headers = { 'X-Halo-Reason': encodeURIComponent(reason) };
-          await send('DELETE', path, {}, undefined, headers);
-          toast(`The deletion of ${name} has begun.`);
-        },
-      }),
-    { look: 'bad' },
-  );
-
-/**
- * Only a resource that is being deleted can be forced.
- * @param {Resource} resource @param {import('./resource_detail.js').Detail} detail
- */
-export const forceDeleteButton = ({ name, kind, tenancy, href: path }, { position, waits }) =>
-  may('admin') &&
-  action(
-    'Force-delete…',
-    () =>
-      ask({
-        title: `Force-delete ${fullName({ name, tenancy })}?`,
-        effects: [
-          ['kill', 'Halo removes it at once, together with all resources that it owns.'],
-          waits.length > 0 && [
-            'warn',
-            `Halo stops waiting for ${some(waits.map(({ adapter }) => adapter))}.`,
-          ],
-          ['warn', 'What adapters have not torn down keeps running, and you must remove it.'],
-        ],
-        reason: WHO_SEES_IT,
-        typed: name,
-        cancel: 'Keep waiting',
-        confirm: `Force-delete the ${kindName(kind)}`,
-        danger: true,
-        async run({ reason }) {
-          const headers = { 'If-Match': `"${position}-0"` };
-          await send('POST', `${path}/force-delete`, {}, JSON.stringify({ reason }), headers);
-          toast(`${name} is removed.`);
-        },
-      }),
-    { look: 'bad' },
-  );

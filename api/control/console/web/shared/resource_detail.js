@@ -9,7 +9,7 @@ import { loadPaged, paged } from '../ui/paging.js';
 import { facts, link, named, note, quote, status, time, timeline } from '../ui/parts.js';
 import { differences } from './resource_differences.js';
 import { revisionActions } from './resource_undo.js';
-import { RESOURCE, conditionOf, kindName, read, resourceState } from './resources.js';
+import { RESOURCE, conditionOf, deletionTime, kindName, read, resourceState } from './resources.js';
 import { mayRead, tenantOf } from './tenants.js';
 
 const DEEDS = { create: 'Created', patch: 'Changed', delete: 'Deleted', remove: 'Removed' };
@@ -76,13 +76,22 @@ export function resourceFacts(resource, point) {
 }
 
 /** @param {Revision} revision */
-function deed({ action, restored, removal, reverted_to: generation }) {
+function deed({ action, restored, removal, reverted_to: generation, deletion, resource }) {
+  if (deletion) return resource?.delete_refusal ? 'Deletion refused' : `Deletion ${deletion}`;
   if (generation) return `Reverted to generation ${generation}`;
   if (removal?.cause === 'forced') return 'Force-deleted';
   return restored ? 'Restored' : DEEDS[action];
 }
 
-/** @param {Detail} detail @param {number} [shown] The generation that a page of the past shows. */
+/** @param {Resource} resource */
+const deletionOutlook = (resource) =>
+  h('div', quote(resource.delete_refusal) || ['Due after ', deletionTime(resource)]);
+
+/** Scheduling or cancelling a deletion keeps the generation. @param {Resource} one */
+const versionOf = (one) =>
+  [one.generation, one.updated_time, one.delete_after, one.delete_refusal].join();
+
+/** @param {Detail} detail @param {Resource} [shown] The state that a page of the past shows. */
 export const resourceHistory = (detail, shown) =>
   paged(
     detail.revisions,
@@ -90,13 +99,16 @@ export const resourceHistory = (detail, shown) =>
       detail.revisions.rows.map((revision, i, all) => {
         const { action, actor, time: at, resource, reason, tx } = revision;
         const older = all[i + 1]?.resource;
+        const isScheduled = revision.deletion && resource?.delete_after;
+        const mark = action === 'create' || action === 'patch' ? 'tick' : 'off';
         return [
-          action === 'create' || action === 'patch' ? 'tick' : 'off',
+          isScheduled ? 'warn' : mark,
           [
-            resource && resource.generation === shown && h('b', 'Shown here: '),
+            resource && shown && versionOf(resource) === versionOf(shown) && h('b', 'Shown here: '),
             deed(revision),
-            actor && ` by ${actor} `,
+            actor && revision.deletion !== 'postponed' && ` by ${actor} `,
             quote(reason ?? revision.removal?.reason),
+            isScheduled && deletionOutlook(resource),
             older && resource && differences(older, resource),
             note(
               resource && `Generation ${resource.generation}, `,

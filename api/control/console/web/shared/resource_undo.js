@@ -94,14 +94,43 @@ async function askRestore(id, position) {
   });
 }
 
+/** @param {import('./resource_detail.js').Detail} detail */
+const askCancelDeletion = ({ id, name }) =>
+  ask({
+    title: `Cancel the deletion of ${name}?`,
+    effects: [['ok', 'It stays as it is. Its adapters have torn nothing down.']],
+    reason: WHO_SEES_IT,
+    cancel: 'Close',
+    confirm: 'Cancel the deletion',
+    async run({ reason }) {
+      // It names no version, so that another change cannot make the cancellation fail.
+      const headers = { 'X-Halo-Reason': encodeURIComponent(reason) };
+      await send('POST', `${RESOURCE}/restore`, { id }, '{}', headers);
+      /** @type {Items<Revision>} */
+      const { items } = await read(`${RESOURCE}/history`, { id, limit: 1 });
+      toast(
+        items[0].restored
+          ? `${name} is restored, but its adapters may have torn it down meanwhile.`
+          : `${name} will not be deleted.`,
+      );
+    },
+  });
+
+/** @param {Api['UndoChange']} step */
+function outcome({ action: verb, deletion }) {
+  if (!deletion) return VERBS[verb];
+  if (deletion === 'scheduled') return 'will be deleted after its delay';
+  return verb === 'revert' ? 'is reverted, and will not be deleted' : 'will not be deleted';
+}
+
 /** @param {Api['UndoChange']} step @returns {Status} */
-function plannedChange({ action: verb, kind, name, tenancy, from, to }) {
-  const states = /** @type {Resource[]} */ (/** @type {unknown} */ ([from, to]));
+function plannedChange(step) {
+  const states = /** @type {Resource[]} */ (/** @type {unknown} */ ([step.from, step.to]));
   return [
-    verb === 'delete' ? 'kill' : 'ok',
+    step.action === 'delete' ? 'kill' : 'ok',
     [
-      `The ${kindName(kind)} ${fullName({ name, tenancy })} ${VERBS[verb]}.`,
-      from && differences(states[0], states[1]),
+      `The ${kindName(step.kind)} ${fullName(step)} ${outcome(step)}.`,
+      step.from && differences(states[0], states[1]),
     ],
   ];
 }
@@ -134,7 +163,7 @@ async function askUndo({ actor, tx: since }) {
       !changes.length && ['tick', 'There is nothing to undo.'],
       ...firstOf(changes, plannedChange, 'change'),
       ...firstOf(conflicts, plannedConflict, 'conflict'),
-      changes.some((one) => one.action === 'restore') && ONLY_THE_RECORD,
+      changes.some((one) => one.action === 'restore' && !one.deletion) && ONLY_THE_RECORD,
     ],
     reason: changes.length ? WHO_SEES_IT : undefined,
     cancel: 'Cancel',
@@ -170,6 +199,11 @@ export const revertButton = (earlier, look) =>
 export const restoreButton = ({ id, position, last }) =>
   mayEdit(last) && action('Restore…', () => askRestore(id, position), { look: 'go' });
 
+/** @param {import('./resource_detail.js').Detail} detail */
+export const cancelDeletionButton = (detail) =>
+  mayEdit(detail.last) &&
+  action('Cancel deletion…', () => askCancelDeletion(detail), { look: 'go' });
+
 /**
  * @param {Revision} revision
  * @param {import('./resource_detail.js').Detail} detail
@@ -187,6 +221,7 @@ export function revisionActions(revision, { resource: current, position, last })
   return (
     mayEdit(last) &&
     removal?.cause !== 'finalized' &&
+    revision.deletion !== 'postponed' &&
     note(
       resource &&
         may('admin') && [

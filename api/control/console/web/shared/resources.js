@@ -2,6 +2,8 @@
 
 import { send } from '../lib/api.js';
 import { MINUTE, age, duration } from '../lib/format.js';
+import { time } from '../ui/parts.js';
+import { dateAndClock } from '../ui/time_input.js';
 
 export const RESOURCE = '/api/hyperfleet/v1/resources/{id}';
 export const WHO_SEES_IT = 'The history and the audit show it';
@@ -49,6 +51,9 @@ export const pluralName = ({ kind, plural }) =>
 /** @param {Resource} resource @param {string} type */
 export const conditionOf = (resource, type) =>
   resource.status?.conditions?.find((condition) => condition.type === type);
+
+/** @param {Resource} resource */
+export const deletionTime = (resource) => time(resource.delete_after, dateAndClock);
 
 /** @param {Resource} resource @param {Api['AdapterWait'][]} waits @returns {Status} */
 export function resourceState(resource, waits, isPast = false) {
