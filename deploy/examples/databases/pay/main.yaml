@@ -1,0 +1,4 @@
+kind: Database
+name: main
+labels: {source: git}
+spec: {connections: 20}

@@ -1,0 +1,4 @@
+kind: Database
+name: reports
+labels: {source: git}
+spec: {connections: 5}
