@@ -15,7 +15,9 @@ from machine import Folder, until
 from postgres import PRIMARY, STANDBY, Postgres
 
 COUNT = int(os.environ.get("HALO_TEST_RESOURCES", "20"))
-SCRIPT = """printf '{"fence": "%s", "runner": %s}' "$HALO_FENCE" $PPID"""
+# The parent of a command is its watchdog, whose parent is the runner.
+SCRIPT = """read -r _ _ _ runner _ </proc/$PPID/stat
+            printf '{"fence": "%s", "runner": %s}' "$HALO_FENCE" $runner"""
 
 
 class AdapterDisasterTest(unittest.TestCase):

@@ -9,12 +9,13 @@ import sys
 import time
 import unittest
 
-from adapter_site import AdapterSite, Balancer
+from adapter_site import OPERATOR, AdapterSite, Balancer
 from machine import until
 from runbook import ROOT
 
 RECORD = 'read -r input; printf "%s\\n" "$input" >>"$HALO_ACTION"; '
-HANG = "trap '' TERM; sleep 60 & echo $! >>children; wait"
+# `timeout` moves into a process group of its own.
+HANG = """trap : TERM; timeout 60 sh -c 'trap "" TERM; echo $$ >>children; exec sleep 60'; true"""
 FAILURES = {
     "exits": ("seq 9999 >&2; printf '\\377\\0quota exceeded' >&2; echo {}; exit 3",
               r"(?s)exited with 3: .{1900,2000}quota exceeded$"),
@@ -111,6 +112,24 @@ class RunnerTest(unittest.TestCase):
         site.report(zone)
         self.assertEqual([name for name, _ in self.runs("apply")], ["first", "restore"])
         self.assertEqual(self.runs("delete"), [])
+
+    def test_a_restore_stops_the_running_deletion_and_no_other(self):
+        site = self.site
+        zones = [site.create(name) for name in ("deleted", "restored")]
+        site.runner(f"[ $HALO_ACTION = apply ] || ({HANG}); true")
+        for count, zone in enumerate(zones, 1):
+            site.call(zone, "DELETE")
+            children = site.lines("children", count)
+        site.call(f"{zones[1]}/restore", "POST")
+        self.assert_ends(children[1])
+        self.assertEqual(site.report(zones[1])["conditions"][0]["status"], "True")
+        self.assertTrue(is_alive(children[0]))
+
+    def test_another_credential_gets_a_warning(self):
+        site, warning = self.site, "not the adapter's token"
+        self.assertNotIn(warning, site.log(site.runner("true")))
+        site.token = OPERATOR
+        self.assertIn(warning, site.log(site.runner("true")))
 
     def test_a_resource_that_waits_for_its_deletion_is_applied(self):
         domain = self.site.create("domain", "Domain")

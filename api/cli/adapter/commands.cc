@@ -11,6 +11,7 @@
 #include "api/dispatch/flag.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
+#include "engine/base/logging.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
@@ -82,6 +83,12 @@ absl::Status CheckMayReport(resources::ResourceClient& client, const Settings& s
     return absl::PermissionDeniedError(
         absl::StrFormat("this credential cannot report on %s as \"%s\"; see `halo whoami`",
                         settings.kind.plural, settings.adapter));
+  }
+  if (std::ranges::all_of(grants, [](const Grant& grant) { return grant.adapter.empty(); })) {
+    engine::Log(engine::Severity::kWarning,
+                "this credential is not the adapter's token, so runners with another credential "
+                "may work at the same time",
+                {{"adapter", settings.adapter}});
   }
   return absl::OkStatus();
 }

@@ -36,7 +36,8 @@ void Enqueue(const std::string& adapter, const std::vector<Sighting>& sightings,
     } else {
       gone.erase(id);
       queue.Observe(id, static_cast<std::int64_t>(NumberAt(sighting.resource, "generation")),
-                    ReportedBy(adapter, sighting.resource));
+                    ReportedBy(adapter, sighting.resource),
+                    !TextAt(sighting.resource, "deleted_time").empty());
     }
   }
   for (const std::string& id : gone) {

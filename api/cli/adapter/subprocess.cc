@@ -1,17 +1,21 @@
 #include "api/cli/adapter/subprocess.h"
 
 #include <array>
+#include <charconv>
 #include <csignal>
 #include <cstring>
 #include <filesystem>
+#include <optional>
 #include <sstream>
 
 #include <absl/strings/str_format.h>
+#include <dirent.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <spawn.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/signalfd.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -68,19 +72,71 @@ struct Capture {
   Pipe pipe = {};
 };
 
-// The watchdog leads the command's process group, and kills it when the runner's end of the pipe
-// closes. PR_SET_PDEATHSIG would miss the command's children. It makes system calls only.
-[[noreturn]] void BecomeWatchdog(int lifeline, bool kills) {
+// Calls `visit` with each process of the leader's session but the leader. It allocates nothing.
+// REQUIRES: `leader` is this process or its unreaped child, so no other session can have that id.
+template <typename Visitor>
+void ForEachMember(pid_t leader, const Visitor& visit) {
+  const engine::Fd folder(open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  std::array<char, 8192> entries;
+  ssize_t size = 0;
+  while ((size = getdents64(folder.get(), entries.data(), entries.size())) > 0) {
+    decltype(dirent64::d_reclen) length = 0;
+    for (const char* entry = entries.data(); entry < entries.data() + size; entry += length) {
+      std::memcpy(&length, entry + offsetof(dirent64, d_reclen), sizeof(length));
+      pid_t pid = 0;
+      std::from_chars(entry + offsetof(dirent64, d_name), entry + length, pid);
+      if (pid > 0 && pid != leader && getsid(pid) == leader) {
+        visit(pid);
+      }
+    }
+  }
+}
+
+// Returns whether a living member got the signal. The session is checked after the handle is
+// opened, so a process that reuses the id gets nothing.
+bool SignalMember(pid_t leader, pid_t pid, int number) {
+  const engine::Fd handle(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
+  pollfd ended = {handle.get(), POLLIN, 0};
+  return getsid(pid) == leader && poll(&ended, 1, 0) <= 0 &&
+         syscall(SYS_pidfd_send_signal, handle.get(), number, nullptr, 0) == 0;
+}
+
+// Repeats until all members have ended, because they may fork meanwhile. The leader dies last.
+void KillSession(pid_t leader) {
+  for (bool found = true; found; poll(nullptr, 0, found ? 5 : 0)) {
+    found = false;
+    ForEachMember(leader, [&](pid_t pid) { found = SignalMember(leader, pid, SIGKILL) || found; });
+  }
+  kill(-leader, SIGKILL);
+}
+
+// The watchdog leads a new session, starts the command in it, and kills the session when the
+// runner's end of `lifeline` closes. PR_SET_PDEATHSIG would miss the command's children. It writes
+// two ints to `results`: the errno of the start, and the wait status. It allocates nothing.
+template <typename Spawner>
+[[noreturn]] void BecomeWatchdog(int lifeline, int results, bool kills, const Spawner& spawn) {
   sigset_t all;
   sigfillset(&all);
   sigprocmask(SIG_SETMASK, &all, nullptr);
   prctl(PR_SET_NAME, "run-watchdog");
-  if (setpgid(0, 0) == 0 && dup2(lifeline, 0) == 0) {
-    closefrom(1);
-    char byte = 0;
-    if (read(0, &byte, 1) <= 0 && kills) {
-      kill(0, SIGKILL);
+  if (setsid() < 0 || dup2(lifeline, 0) < 0 || dup2(results, 1) < 0 ||
+      dup2(signalfd(-1, &all, 0), 2) < 0) {
+    _exit(1);
+  }
+  pid_t child = -1;
+  const int error = spawn(child);
+  closefrom(3);
+  std::array<pollfd, 2> events = {{{0, POLLIN, 0}, {2, POLLIN, 0}}};
+  bool is_watching = write(1, &error, sizeof(error)) > 0;
+  while (is_watching && poll(events.data(), events.size(), -1) > 0 && events[0].revents == 0) {
+    signalfd_siginfo received{};
+    int status = 0;
+    if (read(2, &received, sizeof(received)) > 0 && waitpid(child, &status, WNOHANG) > 0) {
+      is_watching = write(1, &status, sizeof(status)) > 0;
     }
+  }
+  if (kills) {
+    KillSession(getpid());
   }
   _exit(1);
 }
@@ -109,12 +165,15 @@ class Subprocess {
   explicit Subprocess(Invocation invocation) : invocation_(std::move(invocation)) {}
 
   ~Subprocess() {
-    Signal(SIGKILL);
-    if (child_ > 0) {
-      waitpid(child_, nullptr, 0);
+    if (watchdog_ <= 0) {
+      return;
     }
+    KillSession(watchdog_);
+    siginfo_t ended{};
+    waitid(P_PID, static_cast<id_t>(watchdog_), &ended, WEXITED | WNOWAIT);
     // A runner that is process 1 also inherits the children of the command.
-    while (group_ > 0 && waitpid(-group_, nullptr, 0) > 0) {
+    ForEachMember(watchdog_, [](pid_t pid) { waitpid(pid, nullptr, WNOHANG); });
+    while (waitpid(-watchdog_, nullptr, 0) > 0) {
     }
   }
 
@@ -130,7 +189,7 @@ class Subprocess {
                                                          : "wrote over 16 MiB to standard error");
       }
       if (has_ended) {
-        return ResultOfExit();
+        return ResultOfExit(*wait_status_);
       }
       if (!GUARD("adapter.ends-with-term", invocation_.may_continue())) {
         return Stop("Stopped", "was stopped");
@@ -147,25 +206,25 @@ class Subprocess {
   int Start() {
     const engine::Fd input(memfd_create("input", MFD_CLOEXEC));
     const std::string& text = invocation_.input;
-    if (input.get() < 0 || !lifeline_.Open() || !output_.Open() || !errors_.Open()) {
+    if (input.get() < 0 || !lifeline_.Open() || !results_.Open() || !output_.Open() ||
+        !errors_.Open()) {
       return errno;
     }
     if (pwrite(input.get(), text.data(), text.size(), 0) != std::ssize(text)) {
       return ENOMEM;
     }
-    const bool kills = GUARD_AGAINST("adapter.watchdog", true);
-    group_ = fork();
-    if (group_ == 0) {
-      BecomeWatchdog(lifeline_.reader.get(), kills);
-    }
-    if (group_ < 0 || setpgid(group_, group_) != 0) {
-      return errno;
-    }
     const int error = Spawn(input);
     output_.pipe.writer = engine::Fd();
     errors_.pipe.writer = engine::Fd();
-    exit_handle_ = engine::Fd(static_cast<int>(syscall(SYS_pidfd_open, child_, 0)));
-    return error;
+    results_.writer = engine::Fd();
+    return error != 0 ? error : ReadResult().value_or(ECHILD);
+  }
+
+  // Returns nothing if the watchdog has died.
+  std::optional<int> ReadResult() const {
+    int result = 0;
+    return read(results_.reader.get(), &result, sizeof(result)) > 0 ? std::optional(result)
+                                                                    : std::nullopt;
   }
 
   int Spawn(const engine::Fd& input) {
@@ -177,9 +236,7 @@ class Subprocess {
     posix_spawn_file_actions_addclosefrom_np(&files, 3);
     posix_spawnattr_t attributes;
     posix_spawnattr_init(&attributes);
-    posix_spawnattr_setflags(
-        &attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    posix_spawnattr_setpgroup(&attributes, group_);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
     sigset_t signals;
     sigemptyset(&signals);
     posix_spawnattr_setsigmask(&attributes, &signals);
@@ -187,50 +244,54 @@ class Subprocess {
     posix_spawnattr_setsigdefault(&attributes, &signals);
     std::vector<std::string> variables = EnvironmentOf(invocation_);
     const std::vector<char*> argv = NullTerminated(invocation_.argv);
-    const int error = posix_spawnp(&child_, argv[0], &files, &attributes, argv.data(),
-                                   NullTerminated(variables).data());
+    const std::vector<char*> envp = NullTerminated(variables);
+    const bool kills = GUARD_AGAINST("adapter.watchdog", true);
+    watchdog_ = fork();
+    if (watchdog_ == 0) {
+      BecomeWatchdog(lifeline_.reader.get(), results_.writer.get(), kills, [&](pid_t& child) {
+        return posix_spawnp(&child, argv[0], &files, &attributes, argv.data(), envp.data());
+      });
+    }
+    const int error = watchdog_ < 0 ? errno : 0;
     posix_spawnattr_destroy(&attributes);
     posix_spawn_file_actions_destroy(&files);
     return error;
   }
 
-  // Returns whether the command has ended. It is not reaped, so no other process gets its id.
+  // Returns whether the command has ended.
   bool Poll() {
-    std::array<pollfd, 3> events = {{{exit_handle_.get(), POLLIN, 0},
+    std::array<pollfd, 3> events = {{{results_.reader.get(), POLLIN, 0},
                                      {output_.pipe.reader.get(), POLLIN, 0},
                                      {errors_.pipe.reader.get(), POLLIN, 0}}};
     poll(events.data(), events.size(), 20);
-    waitid(P_PID, static_cast<id_t>(child_), &exit_, WEXITED | WNOHANG | WNOWAIT);
+    if (!wait_status_ && events[0].revents != 0) {
+      wait_status_ = ReadResult().value_or(SIGKILL);
+    }
     output_.Drain();
     errors_.Drain();
-    return exit_.si_pid != 0;
-  }
-
-  void Signal(int number) const {
-    if (group_ > 0) {
-      kill(-group_, number);
-    }
-    // Programs such as `timeout` move into a group of their own.
-    if (child_ > 0) {
-      kill(-child_, number);
-    }
+    return wait_status_.has_value();
   }
 
   RunResult Stop(const char* reason, const std::string& what) {
-    Signal(SIGTERM);
+    kill(-watchdog_, SIGTERM);
+    // Programs such as `timeout` move into a group of their own.
+    ForEachMember(watchdog_, [this](pid_t pid) {
+      if (getpgid(pid) != watchdog_) {
+        SignalMember(watchdog_, pid, SIGTERM);
+      }
+    });
     const auto deadline = engine::Deadline::After(invocation_.grace);
     while (!Poll() && !deadline.HasPassed()) {
     }
     return Failure(reason, what);
   }
 
-  RunResult ResultOfExit() const {
-    if (exit_.si_code != CLD_EXITED) {
-      return Failure("Failed", absl::StrFormat("was killed by signal %d", exit_.si_status));
+  RunResult ResultOfExit(int status) const {
+    if (WIFSIGNALED(status)) {
+      return Failure("Failed", absl::StrFormat("was killed by signal %d", WTERMSIG(status)));
     }
-    return exit_.si_status == 0
-               ? RunResult{.output = output_.text}
-               : Failure("Failed", absl::StrFormat("exited with %d", exit_.si_status));
+    return status == 0 ? RunResult{.output = output_.text}
+                       : Failure("Failed", absl::StrFormat("exited with %d", WEXITSTATUS(status)));
   }
 
   RunResult Failure(const char* reason, const std::string& what) const {
@@ -240,12 +301,11 @@ class Subprocess {
 
   Invocation invocation_;
   Pipe lifeline_;
+  Pipe results_;
   Capture output_{kMaxOutputBytes, kMaxOutputBytes};
   Capture errors_{kMaxErrorBytes, kKeptErrorBytes};
-  pid_t group_ = -1;
-  pid_t child_ = -1;
-  engine::Fd exit_handle_;
-  siginfo_t exit_{};
+  pid_t watchdog_ = -1;
+  std::optional<int> wait_status_;
 };
 
 }  // namespace

@@ -31,8 +31,8 @@ struct RunResult {
   std::string output = {};
 };
 
-// Runs the program without a shell and without Halo's credentials, in a new process group. The
-// whole group is killed when the call returns or this process dies.
+// Runs the program without a shell and without Halo's credentials, in a new session. The whole
+// session is killed when the call returns or this process dies.
 RunResult RunCommand(Invocation invocation);
 
 // Fails unless `program` is an executable file, either as a path or in PATH.

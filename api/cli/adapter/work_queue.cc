@@ -14,12 +14,14 @@ constexpr engine::Duration kConfirmationTime = std::chrono::seconds(2);
 
 }  // namespace
 
-void WorkQueue::Observe(const std::string& id, std::int64_t generation, Reported reported) {
+void WorkQueue::Observe(const std::string& id, std::int64_t generation, Reported reported,
+                        bool is_deleting) {
   const engine::MutexLock lock(mutex_);
   Entry& entry = entries_[id];
   entry.job.id = id;
   const bool lost_success = entry.reported == Reported::kSuccess && reported != entry.reported;
   entry.reported = reported;
+  entry.is_deleting = is_deleting;
   entry.went_back = entry.went_back || generation < entry.generation;
   if (std::exchange(entry.generation, generation) != generation) {
     entry.has_changed = true;
@@ -44,6 +46,13 @@ std::set<std::string> WorkQueue::Ids() const {
     ids.insert(entry.first);
   }
   return ids;
+}
+
+bool WorkQueue::IsActiveAfter(const std::string& id, std::int64_t generation) const {
+  const engine::MutexLock lock(mutex_);
+  const auto found = entries_.find(id);
+  return found != entries_.end() && !found->second.is_deleting &&
+         found->second.generation > generation;
 }
 
 void WorkQueue::Open() {

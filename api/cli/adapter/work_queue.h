@@ -33,9 +33,12 @@ class WorkQueue {
   WorkQueue(std::size_t workers, engine::Duration backoff)
       : max_background_(std::max<std::size_t>(1, workers / 2)), backoff_(backoff) {}
 
-  void Observe(const std::string& id, std::int64_t generation, Reported reported);
+  void Observe(const std::string& id, std::int64_t generation, Reported reported,
+               bool is_deleting = false);
   void Remove(const std::string& id);
   std::set<std::string> Ids() const;
+  // Returns whether the resource was last seen active at a newer generation.
+  bool IsActiveAfter(const std::string& id, std::int64_t generation) const;
 
   // Makes every resource due, for a new term. REQUIRES: all jobs are finished.
   void Open();
@@ -52,6 +55,7 @@ class WorkQueue {
     Job job;
     std::int64_t generation = 0;
     Reported reported = Reported::kNothing;
+    bool is_deleting = false;
     std::int64_t failures = 0;
     engine::Duration due = {};  // It is a time of the boot clock.
     bool has_changed = false;   // The generation changed after the last job was taken.

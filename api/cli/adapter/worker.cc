@@ -98,9 +98,9 @@ class Worker {
       }
     }
     job.generation = 0;
-    RETURN_IF_ERROR(CheckTerm());
+    RETURN_IF_ERROR(CheckMayRun(subject));
     RunResult result = RunCommand(InvocationFor(subject));
-    RETURN_IF_ERROR(CheckTerm());
+    RETURN_IF_ERROR(CheckMayRun(subject));
     Answer answer = Report(subject, result);
     if (result.ok() && (answer.status == 400 || answer.status == 413)) {
       result = {"InvalidOutput", "the command's output was refused: " + answer.error};
@@ -121,7 +121,11 @@ class Worker {
   }
 
  private:
-  absl::Status CheckTerm() const {
+  absl::Status CheckMayRun(const Subject& subject) const {
+    if (GUARD_AGAINST("adapter.stops-delete", subject.is_deleting()) &&
+        queue_.IsActiveAfter(TextAt(subject.resource, "id"), subject.generation())) {
+      return absl::CancelledError("the resource was restored during its deletion");
+    }
     return term_.valid() && queue_.IsOpen() ? absl::OkStatus()
                                             : absl::CancelledError("the term has ended");
   }
@@ -193,7 +197,7 @@ class Worker {
             .fence = token_,
             .timeout = settings_.timeout,
             .grace = settings_.lease_ttl / 6,
-            .may_continue = [this] { return CheckTerm().ok(); }};
+            .may_continue = [this, &subject] { return CheckMayRun(subject).ok(); }};
   }
 
   Answer Report(const Subject& subject, RunResult& result) {
