@@ -117,6 +117,7 @@ class Applier {
 
   // Returns whether there are any.
   absl::StatusOr<bool> PrintDifferences() {
+    const auto words = format_ == Format::kJson ? schemas::SensitiveWords() : flags_.mask.words();
     bool differs = false;
     for (const Node* node : nodes_) {
       JsonObject before = WritablePart(node->live);
@@ -125,7 +126,7 @@ class Applier {
         before["delete_after"] = ValueAt(node->live, "delete_after");
         result = "would be restored";
       }
-      const JsonArray differences = DifferencesOf(before, defaults_.Expected(*node));
+      const JsonArray differences = DifferencesOf(before, defaults_.Expected(*node), words);
       if (!IsDeleting(node->document->value) && (node->live.is_null() || !differences.empty())) {
         PrintPrediction(*node, result, differences);
         differs = true;
@@ -151,10 +152,14 @@ class Applier {
       return PrintJsonLine(line, out_);
     }
     out_ << node.label() << TenantNote(node.tenant(), out_) << " " << result << "\n";
-    PrintDifferenceLines(Masked(differences, flags_.mask.words()), out_);
+    PrintDifferenceLines(differences, out_);
   }
 
   void PrintPruned(const JsonValue& resource, const std::string& result) {
+    if (format_ != Format::kJson) {
+      out_ << LabelWithTenant(resource) << " " << result << "\n";
+      return;
+    }
     const Kind* kind = *client_.FindKind(TextAt(resource, "kind"));
     PrintPrediction({.kind = kind, .name = FullName(resource), .live = resource}, result);
   }

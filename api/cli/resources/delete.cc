@@ -1,5 +1,6 @@
 // `halo delete`.
 
+#include <algorithm>
 #include <iostream>
 
 #include <absl/strings/str_format.h>
@@ -9,6 +10,7 @@
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/tenant_checks.h"
 #include "api/cli/terminal.h"
+#include "api/common/json_path.h"
 #include "api/dispatch/intent.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
@@ -24,6 +26,72 @@ struct Doomed {
   std::string label;
   const Kind* kind;
   JsonValue resource;
+  std::string root_id = {};  // If it is set, the resource is left to the deletion of this owner.
+};
+
+// Cascades finds the children that must share an owner's delay, so that a restore keeps them.
+class Cascades {
+ public:
+  Cascades(ResourceClient& client, const std::vector<Node*>& nodes)
+      : client_(client), nodes_(nodes) {}
+
+  // Returns the id of the highest owner in the files whose deletion waits and takes the node along.
+  std::string RootOf(const Node& node) {
+    std::string root;
+    if (!client_.may_delay_deletions() || !client_.has_dry_runs() || IsDeleting(node.live) ||
+        IsWaiting(node.live)) {
+      return root;
+    }
+    for (const Node* at = &node; at->owner != nullptr && GoesWithOwner(*at); at = at->owner) {
+      if (at->owner->document != nullptr && WillWait(*at->owner)) {
+        root = at->owner->id();
+      }
+    }
+    return root;
+  }
+
+ private:
+  const JsonValue& DefinitionOf(const Node& node) {
+    if (!definitions_.contains(node.kind)) {
+      definitions_[node.kind] = client_.DefinitionOf(*node.kind);
+    }
+    return definitions_[node.kind];
+  }
+
+  // Returns null if the server refuses the deletion.
+  const JsonValue& DryRun(const Node& node) {
+    if (!dry_runs_.contains(&node) && !node.live.is_null()) {
+      const std::string path = PathOf(*node.kind, node.live) + "?dryRun=All";
+      dry_runs_[&node] = client_.Change("DELETE", path, nullptr).value_or(Reply()).body;
+    }
+    return dry_runs_[&node];
+  }
+
+  bool GoesWithOwner(const Node& child) {
+    const JsonValue& definition = DefinitionOf(child);
+    return definition.is_null() ? !DryRun(*child.owner).is_null()
+                                : TextAt(definition, "on_parent_delete") == "cascade";
+  }
+
+  bool WillWait(const Node& node) {
+    if (const JsonValue& after = DryRun(node); !after.is_null() || node.live.is_null()) {
+      return IsWaiting(after);
+    }
+    // A child or a referrer still holds it, and passes its own delay on. The entry ends a circle.
+    if (waits_.emplace(&node, false).second) {
+      waits_[&node] = !TextAt(DefinitionOf(node), "deletion_delay").empty() ||
+                      std::ranges::any_of(nodes_, [&](const Node* other) {
+                        return std::ranges::count(other->Links(), &node) > 0 && WillWait(*other);
+                      });
+    }
+    return waits_[&node];
+  }
+
+  ResourceClient& client_;
+  const std::vector<Node*>& nodes_;
+  std::map<const Kind*, JsonValue> definitions_;
+  std::map<const Node*, JsonValue> dry_runs_;
+  std::map<const Node*, bool> waits_;
 };
 
 absl::StatusOr<std::vector<Doomed>> DoomedByFiles(ResourceClient& client,
@@ -32,9 +100,12 @@ absl::StatusOr<std::vector<Doomed>> DoomedByFiles(ResourceClient& client,
   Plan plan(client, Plan::Purpose::kDelete, flags.forces);
   ASSIGN_OR_RETURN(const std::vector<Node*> nodes, plan.Make(std::move(documents)));
   std::vector<Doomed> doomed;
-  for (Node* node : nodes) {
+  Cascades cascades(client, nodes);
+  const bool is_at_once = GUARD("cli.delete-with-owner", flags.skips_delay || flags.forces);
+  for (const Node* node : nodes) {
     if (!node->live.is_null()) {
-      doomed.push_back({node->label(), node->kind, std::move(node->live)});
+      doomed.push_back(
+          {node->label(), node->kind, node->live, is_at_once ? "" : cascades.RootOf(*node)});
     } else if (!flags.ignores_missing) {
       return node->document->Refuse(
           "", absl::StrFormat("there is no %s, so nothing was deleted; --ignore-not-found skips it",
@@ -138,11 +209,23 @@ absl::Status Delete(const DeleteFlags& flags, Format format, std::ostream& out) 
   }
   Progress progress("deleting", all.size());
   std::size_t deleted = 0;
+  std::map<std::string, std::vector<Doomed*>> left_to;
+  for (Doomed& one : all) {
+    left_to[one.root_id].push_back(&one);
+  }
   for (std::size_t i = 0; i < all.size(); ++i) {
+    if (!all[i].root_id.empty()) {
+      continue;
+    }
     progress.Show(i);
     const absl::StatusOr<const char*> result = DeleteOne(client, all[i], flags);
     progress.Clear();
     if (result.ok()) {
+      for (Doomed* child : left_to[TextAt(all[i].resource, "id")]) {
+        ++deleted;
+        child->resource.as_object()["delete_after"] = ValueAt(all[i].resource, "delete_after");
+        RETURN_IF_ERROR(PrintOutcome(child->label, child->resource, *result, format, out));
+      }
       ++deleted;
       RETURN_IF_ERROR(PrintOutcome(all[i].label, all[i].resource, *result, format, out));
       if (IsWaiting(all[i].resource)) {

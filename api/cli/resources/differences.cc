@@ -3,6 +3,7 @@
 #include <set>
 
 #include <absl/strings/str_format.h>
+#include <re2/re2.h>
 
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
@@ -12,13 +13,23 @@
 namespace api::cli::resources {
 namespace {
 
+constexpr char kHidden[] = "***";
+
+bool IsSecretMember(const JsonValue* mapping, std::string_view key,
+                    const schemas::SensitiveWords& words) {
+  return schemas::IsSensitive(key, words) ||
+         (mapping != nullptr && key == "value" &&
+          (schemas::IsSensitive(TextAt(*mapping, "name"), words) ||
+           schemas::IsSensitive(TextAt(*mapping, "key"), words)));
+}
+
 const JsonValue* MemberOf(const JsonValue* value, const std::string& key) {
   return value == nullptr ? nullptr : MapAt(*value, "").if_contains(key);
 }
 
 // A null pointer is an absent field.
 void AddDifferences(const std::string& path, const JsonValue* before, const JsonValue* after,
-                    JsonArray& differences) {
+                    const schemas::SensitiveWords& words, bool is_secret, JsonArray& differences) {
   const bool has_both = before != nullptr && after != nullptr;
   std::set<std::string> keys;
   bool are_mappings = true;
@@ -33,22 +44,25 @@ void AddDifferences(const std::string& path, const JsonValue* before, const Json
   if (are_mappings && !keys.empty()) {
     const std::string prefix = path.empty() ? "" : path + ".";
     for (const std::string& key : keys) {
-      AddDifferences(prefix + key, MemberOf(before, key), MemberOf(after, key), differences);
+      AddDifferences(prefix + key, MemberOf(before, key), MemberOf(after, key), words,
+                     is_secret || schemas::IsSensitive(prefix + key, words) ||
+                         IsSecretMember(before, key, words) || IsSecretMember(after, key, words),
+                     differences);
     }
   } else if (has_both && before->is_array() && after->is_array() &&
              before->get_array().size() == after->get_array().size()) {
     for (std::size_t i = 0; i < before->get_array().size(); ++i) {
       AddDifferences(absl::StrFormat("%s[%d]", path, i), &before->get_array()[i],
-                     &after->get_array()[i], differences);
+                     &after->get_array()[i], words, is_secret, differences);
     }
   } else if (!has_both || !JsonEquals(*before, *after)) {
     JsonObject difference;
     difference["path"] = path;
     if (before != nullptr) {
-      difference["before"] = *before;
+      difference["before"] = is_secret ? JsonValue(kHidden) : Masked(*before, words);
     }
     if (after != nullptr) {
-      difference["after"] = *after;
+      difference["after"] = is_secret ? JsonValue(kHidden) : Masked(*after, words);
     }
     differences.emplace_back(std::move(difference));
   }
@@ -56,27 +70,36 @@ void AddDifferences(const std::string& path, const JsonValue* before, const Json
 
 }  // namespace
 
-JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after) {
+JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after,
+                        const schemas::SensitiveWords& words) {
   JsonArray differences;
-  AddDifferences("", &before, &after, differences);
+  AddDifferences("", &before, &after, words, /*is_secret=*/false, differences);
   return differences;
 }
 
-JsonArray Masked(JsonArray differences, const schemas::SensitiveWords& words) {
+JsonValue Masked(JsonValue value, const schemas::SensitiveWords& words) {
   if (GUARD("cli.mask-differences", words.empty())) {
-    return differences;
+    return value;
   }
-  for (JsonValue& difference : differences) {
-    const bool is_secret = schemas::IsSensitive(TextAt(difference, "path"), words);
-    for (const char* side : {"before", "after"}) {
-      if (JsonValue* value = difference.as_object().if_contains(side)) {
-        const std::string text = is_secret ? std::string(schemas::kMaskedValue)
-                                           : schemas::MaskJson(CanonicalJson(*value), words);
-        *value = ParseJson(text, JsonNumbers::kNearest, /*allow_nul=*/true).value.value_or(nullptr);
-      }
+  if (value.is_string()) {
+    static const RE2 password(R"((://[^\s/:]*:)[^\s/]+@)");
+    std::string text = TextAt(value, "");
+    RE2::GlobalReplace(&text, password, R"(\1***@)");
+    value = text;
+  } else if (value.is_array()) {
+    for (JsonValue& item : value.get_array()) {
+      item = Masked(std::move(item), words);
     }
+  } else if (value.is_object()) {
+    JsonObject masked;
+    for (const auto& member : value.get_object()) {
+      masked[member.key()] = IsSecretMember(&value, member.key(), words)
+                                 ? JsonValue(kHidden)
+                                 : Masked(member.value(), words);
+    }
+    value = std::move(masked);
   }
-  return differences;
+  return value;
 }
 
 std::string SideOf(const JsonValue& difference, std::string_view side) {

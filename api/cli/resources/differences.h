@@ -11,10 +11,13 @@ namespace api::cli::resources {
 
 // Returns an object for each field that differs, sorted by `path`. It has `before` and `after`
 // unless the field is absent there. Lists of different lengths are one field.
-JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after);
+// With `words`, the values are masked after they were compared.
+JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after,
+                        const schemas::SensitiveWords& words = {});
 
-// Hides the values of sensitive fields, for output that people read.
-JsonArray Masked(JsonArray differences, const schemas::SensitiveWords& words);
+// Hides sensitive fields, the `value` beside a sensitive `name` or `key`, and passwords in URLs.
+// It hides nothing if `words` is empty.
+JsonValue Masked(JsonValue value, const schemas::SensitiveWords& words);
 
 // Returns `before` or `after` of a difference as printable JSON, or nothing if it is absent.
 std::string SideOf(const JsonValue& difference, std::string_view side);

@@ -1,6 +1,7 @@
 #include "api/cli/resources/documents.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <set>
 
@@ -24,6 +25,7 @@ using Shape = policy::YamlNode::Kind;
 
 constexpr char kBlanks[] = " \t\r\n";
 constexpr char kNothingToKeep[] = "there are no resources, and --prune refuses empty input";
+constexpr char kPartialPage[] = "the list has fewer items than its total, and --prune needs all";
 
 // The server sets the fields from `id` on, and `halo get` prints them.
 bool IsFieldOfResource(std::string_view field) {
@@ -186,7 +188,8 @@ JsonPiece TakeJsonPiece(std::string_view& text, int& line) {
 }
 
 // Takes several values in a row too, as jq prints them.
-absl::StatusOr<Documents> ParseJsonResources(const std::string& file, std::string_view text) {
+absl::StatusOr<Documents> ParseJsonResources(const std::string& file, std::string_view text,
+                                             bool needs_all) {
   Documents documents;
   for (int line = 1; text.find_first_not_of(kBlanks) != std::string_view::npos;) {
     const int first_line = line;
@@ -207,6 +210,9 @@ absl::StatusOr<Documents> ParseJsonResources(const std::string& file, std::strin
       continue;
     }
     JsonArray& items = (has_items ? value.at("items") : value).get_array();
+    if (needs_all && has_items && static_cast<double>(items.size()) < NumberAt(value, "total")) {
+      return policy::ErrorAt(file, piece.line, kPartialPage);
+    }
     for (std::size_t i = 0; i < items.size(); ++i) {
       const bool has_line = i < piece.item_lines.size() && items[i].is_structured();
       documents.push_back(
@@ -231,9 +237,6 @@ class InputReader {
       return policy::ErrorAt(file, 0, "the input is larger than 64 MiB; apply it in parts");
     }
     text.remove_prefix(text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
-    if (needs_all() && engine::Trim(text, kBlanks).empty()) {
-      return policy::ErrorAt(file, 0, kNothingToKeep);
-    }
     ASSIGN_OR_RETURN(Documents parsed, ParseEither(file, text));
     for (Document& document : parsed) {
       if (content_ != Content::kKinds) {
@@ -265,7 +268,7 @@ class InputReader {
       return ParseYamlResources(file, text);
     }
     has_content_ = true;
-    absl::StatusOr<Documents> json = ParseJsonResources(file, text);
+    absl::StatusOr<Documents> json = ParseJsonResources(file, text, needs_all());
     const bool looks_like_json = engine::Trim(start, "{[ \t\r\n").starts_with('"');
     // As YAML, a mistake such as `"size": 2 // two` would become text in silence.
     const bool may_be_yaml = !looks_like_json || file.ends_with(".yaml") ||
@@ -283,6 +286,9 @@ class InputReader {
       return absl::InvalidArgumentError(Substitute(engine::MessageOf(trees.status()),
                                                    {{"the policy exceeds", "the input exceeds"}}));
     }
+    if (needs_all() && trees->empty()) {
+      return policy::ErrorAt(file, 0, kNothingToKeep);
+    }
     Documents documents;
     for (const policy::YamlTree& tree : *trees) {
       has_content_ = true;
@@ -293,6 +299,11 @@ class InputReader {
       if (!has_items && tree->kind != Shape::kList) {
         RETURN_IF_ERROR(AddYamlResource(file, *tree, content_, documents));
         continue;
+      }
+      if (const policy::YamlEntry* total = tree->Find("total");
+          needs_all() && has_items && total != nullptr &&
+          items->value->entries.size() < std::strtoull(total->value->text.c_str(), nullptr, 10)) {
+        return policy::ErrorAt(file, total->line, kPartialPage);
       }
       for (const policy::YamlEntry& item : (has_items ? items->value : tree)->entries) {
         RETURN_IF_ERROR(AddYamlResource(file, *item.value, content_, documents));
@@ -309,8 +320,9 @@ class InputReader {
 };
 
 // Leaves out hidden entries, and follows no link to a folder, which could lead in a circle.
-absl::Status AddFilesIn(const std::string& folder, bool is_recursive,
+absl::Status AddFilesIn(const std::string& folder, bool is_recursive, bool needs_all,
                         std::set<std::string>& files) {
+  const std::size_t known = files.size();
   std::error_code error;
   for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
        entry.increment(error)) {
@@ -320,13 +332,21 @@ absl::Status AddFilesIn(const std::string& folder, bool is_recursive,
     if (path.filename().string().starts_with('.')) {
       continue;
     }
+    if (needs_all && entry->is_symlink(ignored) && !entry->is_regular_file(ignored)) {
+      return policy::ErrorAt(
+          path.string(), 0,
+          "halo follows only links to files, so --prune would miss this link's resources");
+    }
     if (entry->is_directory(ignored)) {
       if (is_recursive && !entry->is_symlink(ignored)) {
-        RETURN_IF_ERROR(AddFilesIn(path.string(), is_recursive, files));
+        RETURN_IF_ERROR(AddFilesIn(path.string(), is_recursive, needs_all, files));
       }
     } else if (ending == ".yaml" || ending == ".yml" || ending == ".json") {
       files.insert(path.string());
     }
+  }
+  if (needs_all && !error && files.size() == known) {
+    return policy::ErrorAt(folder, 0, kNothingToKeep);
   }
   return error ? absl::NotFoundError(absl::StrFormat("cannot read %s: %s", folder, error.message()))
                : absl::OkStatus();
@@ -339,14 +359,12 @@ absl::Status ReadPath(const std::string& path, bool is_recursive, InputReader& r
   }
   std::set<std::string> files;
   if (std::error_code ignored; std::filesystem::is_directory(path, ignored)) {
-    RETURN_IF_ERROR(AddFilesIn(path, is_recursive, files));
+    RETURN_IF_ERROR(AddFilesIn(path, is_recursive, /*needs_all=*/false, files));
     if (std::set<std::string> all; reader.needs_all()) {
-      RETURN_IF_ERROR(AddFilesIn(path, /*is_recursive=*/true, all));
-      if (all.empty() || all != files) {
-        return policy::ErrorAt(
-            path, 0,
-            all.empty() ? kNothingToKeep
-                        : "its folders have files too; --prune needs -R, or the files' names");
+      RETURN_IF_ERROR(AddFilesIn(path, /*is_recursive=*/true, /*needs_all=*/true, all));
+      if (all != files) {
+        return policy::ErrorAt(path, 0,
+                               "its folders have files too; --prune needs -R, or the files' names");
       }
     }
   } else {

@@ -29,7 +29,8 @@ absl::StatusOr<std::vector<Document>> ParseDocuments(const std::string& file,
                                                      std::string_view text);
 
 // Documents of kinds have types in all their fields, and the caller checks those. kAllResources
-// refuses signs that a part is missing: a blank file, an empty folder, or one that needs -R.
+// refuses signs that a part is missing: an empty file, an empty or unread folder, or a partial
+// page.
 enum class Content { kResources, kAllResources, kKinds };
 
 // Does the same for files, folders, and `-` for standard input. Blocks.

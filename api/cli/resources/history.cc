@@ -79,9 +79,8 @@ std::string SummaryOf(const JsonArray& items, std::size_t index, const MaskFlags
     return JoinTexts(parts);
   }
   const JsonArray differences =
-      Masked(DifferencesOf(WritablePart(ValueAt(items[index + 1], "resource")),
-                           WritablePart(ValueAt(item, "resource"))),
-             mask.words());
+      DifferencesOf(WritablePart(ValueAt(items[index + 1], "resource")),
+                    WritablePart(ValueAt(item, "resource")), mask.words());
   for (std::size_t i = 0; i < std::min(differences.size(), kChangesShown); ++i) {
     const auto side = [&](const char* name) {
       const std::string value = SideOf(differences[i], name);

@@ -26,16 +26,24 @@ bool HaveSameGeneration(const JsonValue& one, const JsonValue& other) {
   return GUARD("cli.prune-changed", NumberAt(one, "generation") == NumberAt(other, "generation"));
 }
 
+bool IsSelected(const Node& node, const Selector& selector) {
+  const JsonValue& document = node.document->value;
+  return !IsDeleting(document) && selector.Matches(MapAt(document, "labels"));
+}
+
 }  // namespace
+
+std::string LabelWithTenant(const JsonValue& resource) {
+  const projections::Tenancy tenant = TenancyAt(resource, "tenancy");
+  return LabelOf(resource) +
+         (tenant.empty() ? "" : " (" + Printable(projections::TenancyText(tenant)) + ")");
+}
 
 absl::Status Pruner::Find(const Selector& selector, Access access) {
   if (!client_.has_dry_runs()) {
     return absl::FailedPreconditionError("--prune needs a server with undo, 0.4.0 or newer");
   }
-  const auto is_selected = [&selector](const Node* node) {
-    const JsonValue& document = node->document->value;
-    return !IsDeleting(document) && selector.Matches(MapAt(document, "labels"));
-  };
+  const auto is_selected = [&selector](const Node* node) { return IsSelected(*node, selector); };
   if (!GUARD("cli.prune-empty", std::ranges::any_of(nodes_, is_selected))) {
     return absl::FailedPreconditionError(
         "the input has no resources that match the selector, so --prune would delete all that do; "
@@ -59,18 +67,21 @@ absl::Status Pruner::Find(const Selector& selector, Access access) {
 }
 
 // Another team may use the same label, so the files speak only for their own tenants.
-std::set<projections::Tenancy> Pruner::TenantsInScope() {
+std::set<projections::Tenancy> Pruner::TenantsInScope(const Selector& selector) {
   std::set<projections::Tenancy> tenants;
   std::set<projections::Tenancy> named;
   const std::vector<Grant> grants = GrantsOfCaller(client_.Me());
   for (const Node* node : nodes_) {
+    if (!GUARD("cli.prune-selected-tenants", IsSelected(*node, selector))) {
+      continue;
+    }
     named.insert(TenancyAt(node->document->value, "tenancy"));
     if (!node->live.is_null()) {
       tenants.insert(node->tenant());
     } else if (node->rehearsed_tenant || !node->new_tenant.empty()) {
       tenants.insert(node->rehearsed_tenant.value_or(node->new_tenant));
     } else if (node->owner == nullptr && grants.size() == 1 && client_.named_dimensions() == 0 &&
-               !grants.front().tenant.empty() && !IsDeleting(node->document->value)) {
+               !grants.front().tenant.empty()) {
       tenants.insert(grants.front().tenant);
     }
   }
@@ -78,10 +89,13 @@ std::set<projections::Tenancy> Pruner::TenantsInScope() {
     tenants.emplace();
   }
   // A document without a tenancy may have matched another team's namesake.
-  if (GUARD_AGAINST("cli.prune-named-tenants", tenants.size() > 1)) {
-    std::erase_if(tenants,
-                  [&named](const auto& one) { return one.empty() || !named.contains(one); });
-  }
+  const bool has_one = tenants.size() == 1;
+  std::erase_if(tenants, [&](const projections::Tenancy& one) {
+    const bool is_own =
+        !grants.empty() && std::ranges::count(grants, one, &Grant::tenant) == std::ssize(grants);
+    const bool is_implied = has_one && (one.empty() || is_own || client_.named_dimensions() > 0);
+    return !GUARD("cli.prune-named-tenants", is_implied || (!one.empty() && named.contains(one)));
+  });
   return tenants;
 }
 
@@ -96,7 +110,7 @@ absl::Status Pruner::List(const Selector& selector) {
   RETURN_IF_ERROR(AddNames(client_, "", items));
   // An owner's full name sorts before those of its children.
   std::ranges::sort(items, {}, FullName);
-  const std::set<projections::Tenancy> tenants = TenantsInScope();
+  const std::set<projections::Tenancy> tenants = TenantsInScope(selector);
   std::map<projections::Tenancy, int> foreign;
   for (JsonValue& item : items) {
     const projections::Tenancy tenant = TenancyAt(item, "tenancy");
@@ -114,7 +128,7 @@ absl::Status Pruner::List(const Selector& selector) {
     }
   }
   for (const auto& [tenant, count] : foreign) {
-    std::cerr << "warning: no document names "
+    std::cerr << "warning: no matching document names "
               << (tenant.empty() ? "the empty tenant" : Printable(projections::TenancyText(tenant)))
               << ", so --prune leaves its resources alone; the selector matches " << count << "\n";
   }
@@ -297,7 +311,9 @@ absl::Status Pruner::Delete(UndoSpan& span, Format format, std::ostream& out) {
     for (const Surplus* member : root->members) {
       JsonValue shown = member->resource;
       shown.as_object()["delete_after"] = ValueAt(*after, "delete_after");
-      RETURN_IF_ERROR(PrintOutcome(LabelOf(shown), shown, "pruned", format, out));
+      const std::string label = format == Format::kJson ? LabelOf(shown) : LabelWithTenant(shown);
+      shown.as_object().erase("tenancy");  // A terminal would show it twice.
+      RETURN_IF_ERROR(PrintOutcome(label, shown, "pruned", format, out));
     }
   }
   return absl::OkStatus();

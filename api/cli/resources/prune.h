@@ -10,6 +10,9 @@
 
 namespace api::cli::resources {
 
+// Returns the label with the tenant, which the log of a pipeline needs as much as a terminal does.
+std::string LabelWithTenant(const JsonValue& resource);
+
 class Pruner {
  public:
   // `nodes` must have passed the rehearsal before Find.
@@ -40,7 +43,7 @@ class Pruner {
   };
 
   absl::Status List(const Selector& selector);
-  std::set<projections::Tenancy> TenantsInScope();
+  std::set<projections::Tenancy> TenantsInScope(const Selector& selector);
   absl::Status CheckDocuments() const;
   absl::Status CheckRights(const Surplus& one, Access access);
   absl::Status CheckChildren(const Surplus& one);

@@ -31,6 +31,14 @@ bool IsLinkYetToCome(const std::pair<std::string, Node*>& link) {
   return IsYetToCome(link.second);
 }
 
+// Returns the node or an owner of it that waits for its deletion and that no document restores.
+const Node* LeftWaiting(const Node* node) {
+  while (node != nullptr && (node->document != nullptr || !IsWaiting(node->live))) {
+    node = node->owner;
+  }
+  return node;
+}
+
 }  // namespace
 
 absl::Status Rehearsal::Run(const std::vector<Node*>& nodes, Access access) {
@@ -57,6 +65,11 @@ absl::Status Rehearsal::Run(const std::vector<Node*>& nodes, Access access) {
 absl::Status Rehearsal::Check(Node& node, Access access) {
   if (IsDeleting(node.document->value)) {
     return absl::OkStatus();
+  }
+  if (const Node* owner = LeftWaiting(node.owner); !GUARD("cli.waiting-owner", owner == nullptr)) {
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "it needs %s, which is in no file, and %s; to keep both, run: %s", owner->label(),
+        WaitingNote(owner->live), RestoreCommand(owner->live, flags_)));
   }
   WarnOfDeletions(node);
   if (!IsWaiting(node.live) && defaults_.IsUnchanged(node)) {
@@ -180,10 +193,11 @@ void Rehearsal::WarnOfDeletions(const Node& node) {
         node.label(), Cell(node.namesake, "deleted_by"), Cell(node.namesake, "deleted_time"),
         RestoreCommand(node.namesake, flags_)));
   }
-  for (const Node* above = node.owner; above != nullptr; above = above->owner) {
-    if (above->document == nullptr && IsWaiting(above->live)) {
-      WarnOnce(absl::StrFormat("the owner %s is in no file, and %s", above->label(),
-                               WaitingNote(above->live)));
+  for (const auto& reference : node.references) {
+    if (const Node* target = LeftWaiting(reference.second)) {
+      WarnOnce(absl::StrFormat("a reference of %s needs %s, and %s; to keep it, run: %s",
+                               node.label(), target->label(), WaitingNote(target->live),
+                               RestoreCommand(target->live, flags_)));
     }
   }
 }

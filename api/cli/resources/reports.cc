@@ -3,9 +3,11 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/report.h"
+#include "api/cli/resources/differences.h"
 #include "api/cli/resources/targets.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
+#include "api/common/shortened.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
@@ -44,14 +46,17 @@ std::string FailureIn(const JsonValue& report, const JsonValue& resource) {
 }
 
 void PrintReports(const JsonArray& resources, const MaskFlags& mask, std::ostream& out) {
+  // The longest failure sets the width of every row.
+  constexpr std::size_t kFailureBytes = 60;
   const auto words = GUARD("cli.mask-reports", false) ? schemas::SensitiveWords() : mask.words();
   JsonArray rows;
   for (const JsonValue& resource : resources) {
     for (const JsonValue& report : ListAt(resource, "status.reports")) {
       JsonObject row = MapAt(report, "");
       row["name"] = FullName(resource) + TenantNote(TenancyAt(resource, "tenancy"), out);
-      row["failure"] = FailureIn(report, resource);
-      row["data"] = schemas::MaskJson(CanonicalJson(MapAt(report, "data")), words);
+      const JsonValue failure = Masked(JsonValue(FailureIn(report, resource)), words);
+      row["failure"] = ShortenedToBytes(TextAt(failure, ""), kFailureBytes);
+      row["data"] = CanonicalJson(Masked(MapAt(report, "data"), words));
       for (const JsonValue& condition : ListAt(report, "conditions")) {
         if (TextAt(condition, "type") == "Available") {
           row["available"] = TextAt(condition, "status");

@@ -73,7 +73,9 @@ absl::Status Revert(const RevertFlags& flags, Format format, std::ostream& out) 
                            to);
     }
     to << label << TenantNote(TenancyAt(resource, "tenancy"), to) << " would change\n";
-    PrintDifferenceLines(Masked(differences, flags.mask.words()), to);
+    PrintDifferenceLines(
+        DifferencesOf(WritablePart(current.body), WritablePart(planned->body), flags.mask.words()),
+        to);
   };
   if (const auto goes_on = PreviewAndAsk(flags, preview, format, out); !goes_on.value_or(false)) {
     return goes_on.status();

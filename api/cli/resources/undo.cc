@@ -54,9 +54,8 @@ void PrintUndoPlan(const JsonValue& plan, const MaskFlags& mask, bool rebuilds, 
     const std::string action = TextAt(change, "action");
     out << LabelInPlan(change) << TenantNote(TenancyAt(change, "tenancy"), out) << " would be "
         << Printable(action) << (action.ends_with('e') ? "d\n" : "ed\n");
-    PrintDifferenceLines(Masked(DifferencesOf(WritablePart(ValueAt(change, "from")),
-                                              WritablePart(ValueAt(change, "to"))),
-                                mask.words()),
+    PrintDifferenceLines(DifferencesOf(WritablePart(ValueAt(change, "from")),
+                                       WritablePart(ValueAt(change, "to")), mask.words()),
                          out);
   }
   PrintUndoConflicts(plan, {}, out);

@@ -89,9 +89,19 @@ TEST_P(PipelineCommandTest, PruneRefusesDoubtfulInput) {
   Write("all/deep/b.yaml", Managed("Channel", "b"));
   Write("none/README", "");
   Write("blank.yaml", "\n");
-  for (const std::string path : {"all", "none", "blank.yaml"}) {
+  Write("null.yaml", "# Nothing.\n---\nnull\n");
+  Write("page.json", R"({"items": [], "total": 1})");
+  Write("page.yaml", "items: []\ntotal: 1\n");
+  Write("linked/list.yaml", "[]");
+  Sh("cp -r linked hollow; mkdir hollow/deep; ln -s ../all linked/deep");
+  for (const std::string path :
+       {"all", "none", "blank.yaml", "null.yaml", "page.json", "page.yaml"}) {
     EXPECT_THAT(Prune(Managed("Channel", "a"), " -f " + path), StartsWith("1 error: " + path));
   }
+  for (const std::string path : {"linked", "hollow"}) {
+    EXPECT_THAT(Sh(kPrune + (" -R -f " + path)), StartsWith("1 error: " + path + "/deep"));
+  }
+  EXPECT_THAT(Prune(Managed("Channel", "a"), " -R -f all -f linked/list.yaml"), StartsWith("0 "));
   EXPECT_EQ(Total(), "2");
 }
 
@@ -204,6 +214,13 @@ TEST_P(PipelineCommandTest, TextMasksSecrets) {
     EXPECT_THAT(Sh(command + " --show-secrets"), HasSubstr("hush1"));
   }
   EXPECT_THAT(Sh("halo diff -f old.yaml -o json"), HasSubstr("hush1"));
+
+  Apply(
+      Doc("Channel", "a", "spec: {env: [{name: DB_PASSWORD, value: hush}], url: 'pg://u:hush@h'}"));
+  EXPECT_THAT(Sh("halo diff -f old.yaml"), AllOf(HasSubstr("DB_PASS"), Not(HasSubstr("hush"))));
+  EXPECT_THAT(
+      Sh("sed s/hush/hush2/g in.yaml | halo diff -f -"),
+      AllOf(HasSubstr("+ spec.env[0].value"), HasSubstr("pg://u:***@h"), Not(HasSubstr("hush"))));
 }
 
 TEST_P(PipelineCommandTest, AWrongChangeAndDeletionCanBeTakenBack) {
@@ -231,14 +248,15 @@ TEST_P(PipelineCommandTest, WaitAndGetShowWhatAdaptersReport) {
   a().Post(kApi + ("clusters/" + IdOf("cluster prod")) + "/statuses", R"({
       "adapter": "dns", "observed_generation": 1, "data": {"host": "db.example", "token": "hush"},
       "conditions": [{"type": "Applied", "status": "True"}, {"type": "Health", "status": "True"},
-                     {"type": "Available", "status": "False", "message": "quota exceeded"}]})");
+                     {"type": "Available", "status": "False", "message":
+            "quota exceeded at pg://u:hush@h, which has room for no more than ten zones"}]})");
   for (const std::string goal : {"Reconciled", "Ready"}) {
     EXPECT_THAT(Sh("halo wait cluster prod --timeout 0 --for " + goal),
                 ContainsRegex("^1 .*dns.*quota exceeded"));
   }
   EXPECT_THAT(Sh("halo get clusters --reports"),
               AllOf(ContainsRegex("prod +dns +1 +False +quota exceeded .*db.example"),
-                    Not(HasSubstr("hush"))));
+                    Not(HasSubstr("zones")), Not(HasSubstr("hush"))));
   EXPECT_EQ(Json("get cluster prod --reports").At("/status/reports/0/data/token"), "hush");
 }
 
@@ -298,6 +316,12 @@ TEST_P(PipelineCommandTest, ADelayedDeletionIsShownAndTakenBack) {
   EXPECT_THAT(TakeBack(said), AllOf(HasSubstr("database/a restored"), Not(HasSubstr("torn"))));
   EXPECT_THAT(Sh("halo history database a"), ContainsRegex("cancelled.*scheduled"));
 
+  EXPECT_THAT(Sh("halo delete -f in.yaml"), ContainsRegex("^0 login/a/app scheduled.*/a sched"));
+  const std::string orphan = Apply(Doc("Login", "app", "spec: {}, " + Under("a")));
+  ASSERT_THAT(orphan, ContainsRegex("^1 error.*it needs database/a.*halo restore"));
+  TakeBack(orphan);
+  EXPECT_EQ(Sh("halo apply -f in.yaml"), "0 login/a/app unchanged\n");
+
   EXPECT_THAT(Sh("halo delete database a -o json"), HasSubstr("\"delete_after\":\"20"));
   EXPECT_EQ(Sh("halo get database a -o yaml | halo apply -f -"), "0 database/a restored\n");
   Sh("halo delete database a");
@@ -305,6 +329,16 @@ TEST_P(PipelineCommandTest, ADelayedDeletionIsShownAndTakenBack) {
                     Doc("Database", "a", "spec: {size: 2}")),
               AllOf(StartsWith("0 "), HasSubstr("database/a restored and configured\n")));
   EXPECT_EQ(Sh("halo delete database a --force --reason r"), "0 database/a deleted\n");
+}
+
+TEST_P(PipelineCommandTest, AChildWaitsWithAnOwnerThatHasAReferrer) {
+  Define("deletion_delay: 1h, references: [{ref_type: source, target_kind: Database}]");
+  Become("editor");
+  const std::string copy = Doc("Database", "b", "spec: {}, references: {source: [{name: a}]}");
+  Apply(Doc("Database", "a") + Managed("Login", "app", Under("a")) + copy);
+  EXPECT_THAT(Sh("halo delete -f in.yaml"), ContainsRegex("^0 .*login/a/app scheduled"));
+  EXPECT_EQ(Total(), "3");
+  EXPECT_THAT(Apply(copy), HasSubstr("warning: a reference of database/b needs database/a"));
 }
 
 TEST_P(PipelineCommandTest, APrunedChildSharesItsOwnersDelay) {

@@ -195,12 +195,16 @@ TEST_P(TeamCommandTest, PruneStaysInTheTenantsOfItsDocuments) {
   const std::string pay = label + "tenancy: {team: pay}";
   const std::string prune = "--prune -l repo=a";
   Apply("", Note("old", pay) + Note("old", label + "tenancy: {team: web}"));
-  EXPECT_THAT(Apply("", Note("new", pay), prune),
-              ContainsRegex("^0 note/new created\nnote/old pruned\nwarning: .* names team=web"));
+  EXPECT_THAT(
+      Apply("", Note("new", pay), prune),
+      ContainsRegex("^0 note/new created\nnote/old .team=pay. pruned\nwarning: .* names team=web"));
   EXPECT_THAT(Apply(AsIssued(), Note("newer", label), prune),
-              ContainsRegex("note/new pruned\n.*--actor 'ci@example.com'"));
+              ContainsRegex("note/new .team=pay. pruned\n.*--actor 'ci@example.com'"));
   Apply("", Note("webs", label + "tenancy: {team: web}"));
   EXPECT_THAT(Apply("", Note("newer", pay) + Note("webs", label), prune), HasSubstr("alone"));
+  EXPECT_THAT(Apply("", Note("webs", label), prune), HasSubstr("names team=web"));
+  EXPECT_THAT(Apply("", Note("newer", pay) + Note("webs", "tenancy: {team: web}"), prune),
+              HasSubstr("names team=web"));
   EXPECT_EQ(OfTeam("web").At("/total"), "2");
 }
 
