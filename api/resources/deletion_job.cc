@@ -35,10 +35,15 @@ absl::Status DeletionJob::Tick() {
     read_clock_at_ = engine::Deadline::After(std::chrono::minutes(1));
   }
   const projections::DelayStart now = api_.delay_clock->Estimate(api_.store);
+  // Children and referrers were scheduled before what they hold back, so they go first.
+  std::multimap<std::int64_t, const projections::ResourceEntry*> by_request;
   for (const auto& key : rules.image.scheduled()) {
-    const std::string id(key.entry->id());
+    by_request.emplace(key.entry->table().scheduled_deletion()->requested_time(), key.entry);
+  }
+  for (const auto& [time, entry] : by_request) {
+    const std::string id(entry->id());
     if (is_stopping_ || !WhyKindIsForeign(api_, rules, id).empty() ||
-        JudgeScheduled(*key.entry, now, rules).proposal.records.empty()) {
+        JudgeScheduled(*entry, now, rules).proposal.records.empty()) {
       continue;
     }
     if (const absl::Status taken = TakeStep(id, *kinds); absl::IsInvalidArgument(taken)) {

@@ -239,7 +239,7 @@ void WriteUndoChange(const projections::RollbackStep& step, const projections::R
       !projections::HaveSameContent(projections::ResourceIn(step.earlier.view()), entry->table());
   BeginUndoItem(StateOfStep(step, rules.image), json);
   json.Key("action").String(step.deletes() ? "delete" : reverts ? "revert" : "restore");
-  if (entry != nullptr && step.deletes() && DelayOf(*entry, rules).count() > 0) {
+  if (entry != nullptr && step.deletes() && DelayInUndo(*entry, rules).count() > 0) {
     json.Key("deletion").String("scheduled");
   } else if (entry != nullptr && entry->is_scheduled() && !step.deletes() &&
              projections::ResourceIn(step.earlier.view()).scheduled_deletion() == nullptr) {

@@ -30,6 +30,7 @@ struct Touched {
   std::optional<std::uint64_t> spec_checksum = {};  // Of that state.
   bool was_removed_at_once = false;
   bool was_forced = false;
+  bool was_scheduled = false;
   std::string later_change = {};  // The first one that is not to be taken back.
   bool returns = false;           // The undo restores it.
 };
@@ -74,6 +75,7 @@ absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
   touched.last_own = is_own ? row.tx : touched.last_own;
   if (state != nullptr) {
     touched.generation = state->generation();
+    touched.was_scheduled |= state->scheduled_deletion() != nullptr;
     touched.spec_checksum = engine::Checksum64(schemas::Text(state->spec()));
   }
   touched.was_removed_at_once =
@@ -137,7 +139,12 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
     return absl::OkStatus();
   }
   if (!GUARD("undo.others-change", touched.later_change.empty())) {
-    findings.conflicts.push_back({state, touched.later_change});
+    const char* advice = !touched.was_scheduled ? ""
+                         : !is_active ? "; it has been deleted, and a restore brings it back"
+                         : entry->is_scheduled()
+                             ? "; it will still be deleted unless you restore it"
+                             : "";
+    findings.conflicts.push_back({state, touched.later_change + advice});
     return absl::OkStatus();
   }
   touched.returns = was_active && !is_active;

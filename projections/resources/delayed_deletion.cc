@@ -121,6 +121,15 @@ std::uint64_t DelayEpoch(std::uint64_t incarnation, const RuleContext& context) 
   return GUARD("deletion.closed-loss", newest == 0) ? incarnation : incarnation + newest;
 }
 
+std::chrono::seconds DelayInUndo(const ResourceEntry& entry, const RuleContext& context) {
+  std::chrono::seconds longest = DelayOf(entry, context);
+  for (const EntityDescriptor* kind = context.registry.FindKind(entry.kind()); kind != nullptr;
+       kind = context.registry.FindKind(kind->parent_kind)) {
+    longest = std::max(longest, kind->deletion_delay);
+  }
+  return longest;
+}
+
 engine::RecordDraft DraftSchedule(const DeleteRequest& request, const ResourceEntry& entry,
                                   std::chrono::seconds delay, const RuleContext& context) {
   ResourceState state = StateOf(entry.table());
@@ -187,6 +196,9 @@ Judgement JudgeScheduled(const ResourceEntry& entry, DelayStart now, const RuleC
     next.delete_after = EndOfDelay(next.delete_after, next.delay - delay);
   } else if (Judgement deletion = JudgeDueDeletion(entry, next, context); deletion.refusal) {
     next.refusal = CutText(deletion.refusal->detail, kMaxRefusalBytes);
+  } else if (GUARD_AGAINST("deletion.after-refusal", stored.refusal() != nullptr)) {
+    // Whoever has removed the obstacle may not have meant the deletion.
+    next.delete_after = EndOfDelay(std::max(context.now, now.time), delay);
   } else {
     return deletion;
   }

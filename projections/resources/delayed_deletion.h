@@ -22,6 +22,9 @@ std::chrono::seconds DelayOf(const ResourceEntry& entry, const RuleContext& cont
 // may open and close between two steps. It is 0 while no delay can run.
 std::uint64_t DelayEpoch(std::uint64_t incarnation, const RuleContext& context);
 
+// An undo deletes children before their owners, so they also wait for the owners' kinds.
+std::chrono::seconds DelayInUndo(const ResourceEntry& entry, const RuleContext& context);
+
 // Returns the record that schedules the deletion, and notes it in the footprint.
 engine::RecordDraft DraftSchedule(const DeleteRequest& request, const ResourceEntry& entry,
                                   std::chrono::seconds delay, const RuleContext& context);

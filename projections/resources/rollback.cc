@@ -118,7 +118,7 @@ class RollbackChecker {
     if (const auto needed = needed_by_.find(entry.id()); needed != needed_by_.end()) {
       return Block(absl::StrFormat("%s needs it", Label(*needed->second)));
     }
-    if (!context_.may_delay && DelayOf(entry, context_).count() > 0) {
+    if (!context_.may_delay && DelayInUndo(entry, context_).count() > 0) {
       return Block(kDelayNeedsUpgrade);
     }
     for (const ResourceEntry* child : tracked_.Children(entry.id())) {
@@ -158,8 +158,8 @@ class RollbackChecker {
     const NameProbe name = NameOfState(state);
     if (const ResourceEntry* holder = tracked_.FindNamed(name)) {
       const RollbackStep* step = Need(holder->id());
-      if (!GUARD("rollback.name",
-                 step != nullptr && step->deletes() && DelayOf(*holder, context_).count() == 0)) {
+      if (!GUARD("rollback.name", step != nullptr && step->deletes() &&
+                                      DelayInUndo(*holder, context_).count() == 0)) {
         return Block(absl::StrFormat("its name is taken by %s", Label(holder->table())));
       }
     }
@@ -321,7 +321,7 @@ Judgement JudgeRollback(const RollbackRequest& request, const RuleContext& conte
     const ResourceEntry* entry = context.image.Find(step->id);
     if (!step->deletes()) {
       proposal.records.push_back(DraftReturn(*step, request.actor, context));
-    } else if (const auto delay = DelayOf(*entry, context);
+    } else if (const auto delay = DelayInUndo(*entry, context);
                GUARD_AGAINST("deletion.undo-waits", delay.count() > 0)) {
       proposal.records.push_back(DraftSchedule({{}, {}, request.actor}, *entry, delay, context));
     } else {

@@ -50,8 +50,17 @@ TEST_P(DeletionDelayTest, ADeletionWaitsAndCanBeTakenBack) {
   EXPECT_EQ(a().Get(href + "/history").At("/items/0/deletion"), "cancelled");
 
   const std::string other = Create(a(), "other", "{}", As(kAlice)).At("/href");
+  Send(a(), "PUT", "/api/v1/kinds/Table",
+       R"({"kind":"Table","plural":"tables",
+       "parent_kind":"Database","on_parent_delete":"cascade"})");
+  const std::string table =
+      a().Post(other + "/tables", R"({"kind":"Table","name":"t","spec":{}})", As(kAlice))
+          .At("/href");
   EXPECT_EQ(Undo(kAlice).At("/changes/0/action"), "delete");
-  EXPECT_TRUE(Has(other, "/delete_after"));
+  EXPECT_TRUE(Has(other, "/delete_after") && Has(table, "/delete_after"));
+  a().Call({"DELETE", href, "", As(kAlice)});
+  Send(a(), "PATCH", href, R"({"labels":{"a":"b"}})");
+  EXPECT_THAT(Undo(kAlice).body, HasSubstr("it will still be deleted unless you restore it"));
   const Answer at_once = Send(a(), "DELETE", other + "?now=true");
   EXPECT_EQ(at_once.At("/generation") + at_once.At("/delete_after"), "2<absent>");
 }

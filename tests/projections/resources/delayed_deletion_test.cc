@@ -105,7 +105,9 @@ TEST_F(DelayedDeletionTest, AnOwnerWaitsForARestrictingChildAndDoesNotNameIt) {
   Schedule(middle_);
   EXPECT_THAT(Step(middle_, kDelayMicros), testing::EndsWith("it has an active Lock"));
   EXPECT_EQ(Step(lock, 0), "gone");
-  EXPECT_EQ(Step(middle_, 0), "gone");
+  // The end of a refusal starts the delay again.
+  EXPECT_EQ(Step(middle_, 0), "");
+  EXPECT_EQ(Step(middle_, kDelayMicros), "gone");
 }
 
 }  // namespace
