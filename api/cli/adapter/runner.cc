@@ -141,7 +141,8 @@ void RunUntilStopped(const Settings& settings, resources::ResourceClient& client
   const engine::Thread watcher("watcher", [&] { runner.Watch(client); });
   int number = 0;
   sigwait(&stops, &number);
-  // A second signal ends the process at once.
+  // Another Ctrl-C ends the process at once. Supervisors such as `timeout` send SIGTERM twice.
+  sigdelset(&stops, SIGTERM);
   pthread_sigmask(SIG_UNBLOCK, &stops, nullptr);
   runner.Exit();
 }
