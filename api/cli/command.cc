@@ -90,7 +90,7 @@ Option& AddSourceFlags(Command& command, SourceFlags& flags) {
 
 void AddUserFlags(Command& command, UserFlags& flags) {
   command.Add("--user", &flags.user, "the user's id", {.required = true});
-  command.Add("--groups", &flags.groups, "the user's groups: a,b; a value with = is one group");
+  command.Add("--groups", &flags.groups, "the user's groups: a,b; an LDAP name is one group");
 }
 
 }  // namespace api::cli
