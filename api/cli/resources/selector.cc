@@ -56,7 +56,8 @@ std::string Selector::Search() const {
   for (const auto& [key, is_negated, values] : requirements_) {
     const std::string field = "labels." + key;
     if (values.empty()) {
-      search = SearchBoth(search, field + (is_negated ? " is null" : " like '%'"));
+      search =
+          SearchBoth(search, absl::StrFormat("%s %s", field, is_negated ? "is null" : "like '%'"));
     } else if (is_negated) {
       std::string others;
       for (const std::string& value : values) {
