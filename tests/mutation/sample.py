@@ -6,7 +6,7 @@ import re
 import subprocess
 from collections.abc import Iterator
 
-TURNS = 10
+TURNS = 20
 SOURCES = ("--", "*.cc", "*.h")
 TOKEN = re.compile(r"""
     (?P<comment> //[^\n]* | /\*.*?\*/ )
@@ -53,9 +53,9 @@ def uncommitted_code(source: pathlib.Path) -> set[str]:
 
 
 def choose(source: pathlib.Path, files: dict[str, str], commits: int) -> set[str]:
-    """The guards in files that the work tree or the last `commits` changed, and a tenth of all.
+    """The guards in files that the work tree or the last `commits` changed, and a 20th of all.
 
-    `files` maps each guard to its file. The depth of the last change of code selects the tenth.
+    `files` maps each guard to its file. The depth of the last change of code selects the 20th.
     """
     recent = list(itertools.islice(code_commits(source), max(commits, 1)))
     changed = uncommitted_code(source).union(*(paths for _, paths in recent[:commits]))

@@ -41,9 +41,9 @@ class GuardSampleTest(RepositoryTestCase):
     def choose(self, commits=1):
         return sample.choose(self.tree, self.GUARDS, commits)
 
-    def test_ten_commits_take_out_every_guard_once(self):
+    def test_twenty_commits_take_out_every_guard_once(self):
         taken = []
-        for i in range(10):
+        for i in range(20):
             self.change(f"unrelated{i}.cc")
             taken += self.choose()
         self.assertCountEqual(taken, self.GUARDS)
