@@ -40,7 +40,7 @@ class Dispatcher {
   // Gives Call::kinds to the requests about resources. `catalog` must outlive every request.
   void SetKinds(KindCatalog* catalog) { kinds_ = catalog; }
 
-  // Whoever adds routes at run time uses these.
+  // AddKindRoutes uses these to add routes at run time.
   Router& router() const { return router_; }
   const Post& post() const { return post_; }
 

@@ -25,7 +25,7 @@ struct Kinds {
 };
 using KindsPtr = std::shared_ptr<const Kinds>;
 
-// What the configuration files of the other live replicas say.
+// PeerKinds says how the other live replicas' files differ from this one's.
 struct PeerKinds {
   // These kinds are not the same in all files.
   std::set<std::string, std::less<>> differing;

@@ -197,7 +197,7 @@ Judgement JudgeScheduled(const ResourceEntry& entry, DelayStart now, const RuleC
   } else if (Judgement deletion = JudgeDueDeletion(entry, next, context); deletion.refusal) {
     next.refusal = CutText(deletion.refusal->detail, kMaxRefusalBytes);
   } else if (GUARD_AGAINST("deletion.after-refusal", stored.refusal() != nullptr)) {
-    // Whoever has removed the obstacle may not have meant the deletion.
+    // The delay starts again, because removing an obstacle is no request to delete.
     next.delete_after = EndOfDelay(std::max(context.now, now.time), delay);
   } else {
     return deletion;
