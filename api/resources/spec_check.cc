@@ -71,11 +71,7 @@ std::optional<projections::Refusal> AdmitEarlierSpec(const SpecSchemas& schemas,
     return refusal;
   }
   earlier = engine::Payload(projections::EncodeResource(state));
-  projections::RequestedReferences references;
-  for (const projections::ReferenceState& reference : state.references) {
-    references[reference.ref_type].push_back({reference.target_id, reference.target_kind});
-  }
-  return projections::CheckSize(state.spec, state.labels, references);
+  return projections::CheckSize(state.spec, state.labels, AsRequested(state.references));
 }
 
 }  // namespace api

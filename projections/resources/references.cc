@@ -91,6 +91,14 @@ std::optional<FieldError> CheckTarget(const ReferenceDescriptor& type, const std
 
 }  // namespace
 
+RequestedReferences AsRequested(const std::vector<ReferenceState>& references) {
+  RequestedReferences requested;
+  for (const ReferenceState& reference : references) {
+    requested[reference.ref_type].push_back({reference.target_id, reference.target_kind});
+  }
+  return requested;
+}
+
 std::vector<FieldError> CheckReferences(const RequestedReferences& requested,
                                         const EntityDescriptor& descriptor) {
   std::vector<FieldError> errors;

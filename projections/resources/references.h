@@ -27,6 +27,9 @@ struct RequestedTarget {
 // By type of reference.
 using RequestedReferences = std::map<std::string, std::vector<RequestedTarget>>;
 
+// Returns stored references in the form of a request.
+RequestedReferences AsRequested(const std::vector<ReferenceState>& references);
+
 // What is wrong with the references of a resource of that kind whatever other resources there are:
 // unknown types, too few or too many targets, a target without id, named twice or of another kind
 // than the type's. All of it at once, but of one type, and of unknown types, no more than some

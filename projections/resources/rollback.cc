@@ -29,14 +29,6 @@ bool IsActiveEntry(const ResourceEntry* entry) {
   return entry != nullptr && !entry->is_deleting();
 }
 
-RequestedReferences AsRequested(const std::vector<ReferenceState>& references) {
-  RequestedReferences requested;
-  for (const ReferenceState& reference : references) {
-    requested[reference.ref_type].push_back({reference.target_id, reference.target_kind});
-  }
-  return requested;
-}
-
 NameProbe NameOfState(const ResourceState& state) {
   return {state.kind, state.owner ? std::string_view(state.owner->id) : "", state.name,
           state.tenancy};

@@ -18,14 +18,6 @@ using projections::ResourceEntry;
 using projections::ResourceState;
 using projections::RuleContext;
 
-projections::RequestedReferences RequestedOf(const ResourceState& state) {
-  projections::RequestedReferences requested;
-  for (const projections::ReferenceState& reference : state.references) {
-    requested[reference.ref_type].push_back({reference.target_id, reference.target_kind});
-  }
-  return requested;
-}
-
 absl::Status ChangedSince(const ResourceEntry& entry) {
   return absl::FailedPreconditionError(absl::StrFormat("%s has changed %s '%s' since",
                                                        schemas::Text(entry.table().updated_by()),
@@ -99,13 +91,14 @@ Judgement JudgeLostState(const ResourceState& lost, bool exists, const std::stri
                                     .spec = lost.spec,
                                     .labels = lost.labels,
                                     .actor = actor,
-                                    .references = RequestedOf(lost),
+                                    .references = AsRequested(lost.references),
                                     .cancels_deletion = !lost.scheduled_deletion},
                                    context);
   }
-  return projections::JudgeCreate({lost.id, lost.kind, lost.name, lost.owner ? lost.owner->id : "",
-                                   lost.spec, lost.labels, lost.tenancy, RequestedOf(lost), actor},
-                                  context);
+  return projections::JudgeCreate(
+      {lost.id, lost.kind, lost.name, lost.owner ? lost.owner->id : "", lost.spec, lost.labels,
+       lost.tenancy, AsRequested(lost.references), actor},
+      context);
 }
 
 }  // namespace
