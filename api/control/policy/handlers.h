@@ -33,8 +33,8 @@ Response ShowToggle(Store& store, const PolicyCall& call);
 Response ShowExperimentHistory(Store& store, const PolicyCall& call);
 
 // Returns the groups of the parameter `user`: the names in the parameters `groups`, or else those
-// of an authoritative directory. Commas separate names, unless the value has a `=` or a backslash
-// comes before the comma.
+// of an authoritative directory. Commas separate names, unless the value is an LDAP name or a
+// backslash comes before the comma.
 absl::StatusOr<policy::Names> GroupsInQuery(const Request& request, Provisioning provisioning,
                                             const engine::View& view);
 

@@ -35,7 +35,7 @@ paths:
         - {name: user, in: query, required: true, schema: {type: string, maxLength: 256}}
         - name: groups
           in: query
-          description: Commas separate names, unless the value has a `=`. It may be repeated.
+          description: Commas separate names, unless the value is an LDAP name. It may be repeated.
           schema: {type: string}
       responses:
         '200':
@@ -128,7 +128,7 @@ paths:
         - {name: ring, in: query, description: Replaces the assigned ring., schema: {type: string}}
         - name: groups
           in: query
-          description: Commas separate names, unless the value has a `=`. It may be repeated.
+          description: Commas separate names, unless the value is an LDAP name. It may be repeated.
           schema: {type: string}
       responses:
         '200':
@@ -154,7 +154,7 @@ paths:
         - {name: ring, in: query, description: Replaces the assigned ring., schema: {type: string}}
         - name: groups
           in: query
-          description: Commas separate names, unless the value has a `=`. It may be repeated.
+          description: Commas separate names, unless the value is an LDAP name. It may be repeated.
           schema: {type: string}
       responses:
         '200':
