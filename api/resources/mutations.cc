@@ -18,6 +18,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/random.h"
+#include "projections/resources/delayed_deletion.h"
 
 namespace api {
 namespace {
@@ -99,13 +100,13 @@ Prepared PrepareDelete(const ResourceApi& api, RouteScope scope, const Call& cal
   remove.if_match = IfMatch(*call.request);
   remove.actor = call.caller.actor;
   const std::string_view now = QueryValue(*call.request, "now").value_or("false");
-  if (now != "true" && now != "false") {
-    return ProblemResponse(*call.request, FieldProblem("now", "now must be true or false", "enum"));
-  }
-  remove.skips_delay = now == "true";
-  if (remove.skips_delay && !GUARD("deletion.now-admin", call.caller.is_admin)) {
-    return ProblemResponse(*call.request, ProblemWith(ProblemCode::kPermissionDenied,
-                                                      "only an admin can skip a deletion's delay"));
+  remove.skips_delay = now == "true" && GUARD("deletion.now-admin", call.caller.is_admin);
+  // Without delays `now` means nothing, and release 0.4.0 ignored it.
+  if (!remove.skips_delay && now != "false" && projections::HasDelayedKind(call.kinds->registry)) {
+    return ProblemResponse(
+        *call.request, now == "true" ? ProblemWith(ProblemCode::kPermissionDenied,
+                                                   "only an admin can skip a deletion's delay")
+                                     : FieldProblem("now", "now must be true or false", "enum"));
   }
   remove.start = api.delay_clock->Estimate(api.store);
   return ResourceMutation{api, std::move(remove)};

@@ -75,11 +75,14 @@ Judgement JudgePostponement(const ResourceEntry& entry, const ScheduledDeletion&
 
 }  // namespace
 
+bool HasDelayedKind(const Registry& registry) {
+  return std::ranges::any_of(registry.entities(), [](const EntityDescriptor& kind) {
+    return kind.deletion_delay.count() > 0;
+  });
+}
+
 bool HasDelays(const Registry& registry, const ResourcesImage& image) {
-  return !image.scheduled().empty() ||
-         std::ranges::any_of(registry.entities(), [](const EntityDescriptor& kind) {
-           return kind.deletion_delay.count() > 0;
-         });
+  return !image.scheduled().empty() || HasDelayedKind(registry);
 }
 
 std::chrono::seconds DelayOf(const ResourceEntry& entry, const RuleContext& context) {

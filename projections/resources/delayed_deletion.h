@@ -11,6 +11,8 @@ namespace projections {
 inline constexpr char kDelayNeedsUpgrade[] =
     "an older release would ignore deletion_delay; run `halo upgrade finish` first";
 
+bool HasDelayedKind(const Registry& registry);
+
 // Whether a kind has a delay or a deletion is scheduled.
 bool HasDelays(const Registry& registry, const ResourcesImage& image);
 

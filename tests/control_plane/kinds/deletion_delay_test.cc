@@ -38,6 +38,7 @@ TEST_P(DeletionDelayTest, ADeletionWaitsAndCanBeTakenBack) {
       Bearer(a().Post("/api/v1/service-tokens", R"({"name":"ci","role":"editor"})").At("/token"));
   EXPECT_THAT(a().Call({"DELETE", href + "?now=true", "", editor}).body,
               HasSubstr("only an admin"));
+  EXPECT_EQ(Send(a(), "DELETE", href + "?now=1").status, 400);
   const Answer deleted = a().Call({"DELETE", href, "", As(kAlice)});
   ASSERT_EQ(deleted.At("/generation") + deleted.At("/deleted_time"), "1<absent>");
   EXPECT_EQ(Send(a(), "DELETE", href).At("/delete_requested_by"), kAlice);
@@ -63,6 +64,17 @@ TEST_P(DeletionDelayTest, ADeletionWaitsAndCanBeTakenBack) {
   EXPECT_THAT(Undo(kAlice).body, HasSubstr("it will still be deleted unless you restore it"));
   const Answer at_once = Send(a(), "DELETE", other + "?now=true");
   EXPECT_EQ(at_once.At("/generation") + at_once.At("/delete_after"), "2<absent>");
+}
+
+TEST_P(DeletionDelayTest, NowIsIgnoredIfNoKindHasADelay) {
+  Start();
+  ASSERT_LT(Send(a(), "PUT", kKind, Database("")).status, 300);
+  const HttpHeaders editor =
+      Bearer(a().Post("/api/v1/service-tokens", R"({"name":"ci","role":"editor"})").At("/token"));
+  for (const char* query : {"?now=true", "?now=1"}) {
+    const std::string href = Create(a(), "main").At("/href");
+    EXPECT_EQ(a().Call({"DELETE", href + query, "", editor}).status, 202) << query;
+  }
 }
 
 TEST_P(DeletionDelayOnReplicasTest, OneReplicaDeletesInTheRequestersName) {
