@@ -75,6 +75,21 @@ TEST_F(WorkQueueTest, ANewTermTrustsNoGenerationThatFell) {
   EXPECT_EQ(Next().generation, 0);
 }
 
+TEST(WorkQueueTimeoutTest, CommandsThatHangAgainBlockNoOtherRetry) {
+  WorkQueue queue(4, {});
+  const auto next = [&queue] { return queue.Take(engine::Deadline::After({})).value_or(Job()); };
+  queue.Open();
+  for (const char* id : {"a", "b", "c", "d"}) {
+    queue.Observe(id, 1, Reported::kNothing);
+    queue.Finish(next(), JobEnd::kTimedOut);
+  }
+  EXPECT_EQ(next().id, "a");
+  EXPECT_EQ(next().id, "");
+  queue.Observe("e", 1, Reported::kNothing);
+  queue.Finish(next(), JobEnd::kFailed);
+  EXPECT_EQ(next().id, "e");
+}
+
 TEST(AdapterLeaseTest, EveryAdapterGetsAValidNameOfItsOwn) {
   EXPECT_EQ(LeaseName("dns", "clusters"), "dns.clusters");
   EXPECT_THAT(LeaseName("DNS", "clusters"), testing::MatchesRegex("[0-9a-f]{32}"));

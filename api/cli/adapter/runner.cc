@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "api/cli/adapter/remote_leases.h"
+#include "api/cli/adapter/subprocess.h"
 #include "api/cli/adapter/worker.h"
 #include "api/cli/resources/follow.h"
 #include "api/common/json_path.h"
@@ -23,7 +24,10 @@ Reported ReportedBy(const std::string& adapter, const JsonValue& resource) {
   if (ValueAt(condition, "observed_generation") != ValueAt(resource, "generation")) {
     return Reported::kNothing;
   }
-  return TextAt(condition, "status") == "True" ? Reported::kSuccess : Reported::kFailure;
+  if (TextAt(condition, "status") == "True") {
+    return Reported::kSuccess;
+  }
+  return TextAt(condition, "reason") == kTimedOutReason ? Reported::kTimeout : Reported::kFailure;
 }
 
 void Enqueue(const std::string& adapter, const std::vector<Sighting>& sightings, bool is_whole_list,

@@ -196,7 +196,7 @@ class Subprocess {
       }
       if (deadline.HasPassed()) {
         const std::chrono::duration<double> seconds = invocation_.timeout;
-        return Stop("TimedOut", absl::StrFormat("timed out after %gs", seconds.count()));
+        return Stop(kTimedOutReason, absl::StrFormat("timed out after %gs", seconds.count()));
       }
     }
   }

@@ -12,6 +12,8 @@
 
 namespace api::cli::adapter {
 
+inline constexpr char kTimedOutReason[] = "TimedOut";
+
 struct Invocation {
   std::vector<std::string> argv;
   std::string input;

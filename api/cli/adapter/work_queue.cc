@@ -61,7 +61,9 @@ void WorkQueue::Open() {
   for (auto& [id, entry] : entries_) {
     entry.job = {id, entry.went_back ? 0 : entry.generation};
     entry.failures = 0;
-    Schedule(entry, entry.reported == Reported::kNothing ? fresh_ : background_);
+    Schedule(entry, entry.reported == Reported::kNothing
+                        ? fresh_
+                        : RetryLane(entry.reported == Reported::kTimeout));
   }
 }
 
@@ -79,35 +81,35 @@ bool WorkQueue::IsOpen() const {
 std::optional<Job> WorkQueue::Take(engine::Deadline deadline) {
   const engine::MutexLock lock(mutex_);
   while (is_open_) {
-    const bool is_background =
-        fresh_.empty() && GUARD("adapter.room", running_in_background_.size() < max_background_);
-    const Lane& lane = is_background ? background_ : fresh_;
-    const auto due =
-        lane.empty()
-            ? engine::Deadline::Infinite()
-            : engine::Deadline::After(lane.begin()->first - engine::SystemClock().SinceBoot());
-    if (due.HasPassed()) {
-      Entry& entry = entries_.at(lane.begin()->second);
-      Unschedule(entry);
-      entry.has_changed = false;
-      running_.insert(entry.job.id);
-      if (is_background) {
-        running_in_background_.insert(entry.job.id);
+    engine::Deadline wake_up = deadline;
+    for (Lane* lane : {&fresh_, &background_, &timed_out_}) {
+      if (lane->waiting.empty() || !GUARD("adapter.room", lane->free_workers > 0)) {
+        continue;
       }
-      return entry.job;
+      Entry& entry = entries_.at(lane->waiting.begin()->second);
+      const auto due = engine::Deadline::After(entry.due - engine::SystemClock().SinceBoot());
+      if (due.HasPassed()) {
+        Unschedule(entry);
+        entry.has_changed = false;
+        running_[entry.job.id] = lane;
+        --lane->free_workers;
+        return entry.job;
+      }
+      wake_up = wake_up.EarlierOf(due);
     }
     if (deadline.HasPassed()) {
       break;
     }
-    changed_.WaitUntil(mutex_, due.EarlierOf(deadline));
+    changed_.WaitUntil(mutex_, wake_up);
   }
   return std::nullopt;
 }
 
 void WorkQueue::Finish(const Job& job, JobEnd end) {
   const engine::MutexLock lock(mutex_);
-  running_.erase(job.id);
-  running_in_background_.erase(job.id);
+  if (const auto finished = running_.extract(job.id)) {
+    ++finished.mapped()->free_workers;
+  }
   changed_.SignalAll();
   const auto found = entries_.find(job.id);
   if (found == entries_.end()) {
@@ -117,8 +119,8 @@ void WorkQueue::Finish(const Job& job, JobEnd end) {
   entry.job = job;
   if (GUARD_AGAINST("adapter.changed-meanwhile", entry.has_changed)) {
     Schedule(entry, fresh_);
-  } else if (end == JobEnd::kFailed) {
-    Schedule(entry, background_,
+  } else if (end == JobEnd::kFailed || end == JobEnd::kTimedOut) {
+    Schedule(entry, RetryLane(end == JobEnd::kTimedOut),
              engine::NthPause(++entry.failures, backoff_, std::max(backoff_, kLongestBackoff)));
   } else {
     entry.failures = 0;
@@ -129,6 +131,10 @@ void WorkQueue::Finish(const Job& job, JobEnd end) {
   }
 }
 
+WorkQueue::Lane& WorkQueue::RetryLane(bool has_timed_out) {
+  return GUARD_AGAINST("adapter.timed-out-lane", has_timed_out) ? timed_out_ : background_;
+}
+
 // Finish schedules a resource that is running.
 void WorkQueue::Schedule(Entry& entry, Lane& lane, engine::Duration wait) {
   if (GUARD_AGAINST("adapter.one-at-a-time", running_.contains(entry.job.id))) {
@@ -136,13 +142,14 @@ void WorkQueue::Schedule(Entry& entry, Lane& lane, engine::Duration wait) {
   }
   Unschedule(entry);
   entry.due = engine::SystemClock().SinceBoot() + wait;
-  lane.emplace(entry.due, entry.job.id);
+  lane.waiting.emplace(entry.due, entry.job.id);
   changed_.SignalAll();
 }
 
 void WorkQueue::Unschedule(const Entry& entry) {
-  fresh_.erase({entry.due, entry.job.id});
-  background_.erase({entry.due, entry.job.id});
+  for (Lane* lane : {&fresh_, &background_, &timed_out_}) {
+    lane->waiting.erase({entry.due, entry.job.id});
+  }
 }
 
 }  // namespace api::cli::adapter

@@ -1,8 +1,9 @@
 // WorkQueue knows all resources of a kind, and decides which one a worker looks at next. It hands a
 // resource to one worker at a time. Thread-safe; only Take blocks.
 //
-// A generation without a report is fresh work and goes first. Retries and resyncs are background
-// work and get half of the workers at most, so commands that hang again leave room for fresh work.
+// A generation without a report is fresh work and goes first. Retries and resyncs get half of the
+// workers at most. Retries after a timeout get a quarter of their own, so commands that hang again
+// leave room for both.
 
 #pragma once
 
@@ -16,7 +17,7 @@
 namespace api::cli::adapter {
 
 // This is what a resource's conditions say about the adapter at the current generation.
-enum class Reported { kNothing, kFailure, kSuccess };
+enum class Reported { kNothing, kFailure, kTimeout, kSuccess };
 
 struct Job {
   std::string id;
@@ -26,12 +27,15 @@ struct Job {
   std::optional<engine::Deadline> resync = {};  // It is empty until a worker has found a success.
 };
 
-enum class JobEnd { kSkipped, kSucceeded, kFailed };
+enum class JobEnd { kSkipped, kSucceeded, kFailed, kTimedOut };
 
 class WorkQueue {
  public:
   WorkQueue(std::size_t workers, engine::Duration backoff)
-      : max_background_(std::max<std::size_t>(1, workers / 2)), backoff_(backoff) {}
+      : backoff_(backoff),
+        fresh_{workers},
+        background_{std::max<std::size_t>(1, workers / 2)},
+        timed_out_{std::max<std::size_t>(1, workers / 4)} {}
 
   void Observe(const std::string& id, std::int64_t generation, Reported reported,
                bool is_deleting = false);
@@ -47,7 +51,7 @@ class WorkQueue {
 
   // Returns nothing once the queue is closed, or if no job is due by the deadline.
   std::optional<Job> Take(engine::Deadline deadline = engine::Deadline::Infinite());
-  // REQUIRES: `job.resync` is set unless the job has failed.
+  // REQUIRES: `job.resync` is set unless the job has failed or timed out.
   void Finish(const Job& job, JobEnd end);
 
  private:
@@ -61,13 +65,16 @@ class WorkQueue {
     bool has_changed = false;   // The generation changed after the last job was taken.
     bool went_back = false;     // The generation fell, and no command has succeeded here since.
   };
-  using Lane = std::set<std::pair<engine::Duration, std::string>>;
+  struct Lane {
+    std::size_t free_workers;
+    std::set<std::pair<engine::Duration, std::string>> waiting = {};
+  };
 
+  Lane& RetryLane(bool has_timed_out) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Schedule(Entry& entry, Lane& lane, engine::Duration wait = {})
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Unschedule(const Entry& entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  const std::size_t max_background_;
   const engine::Duration backoff_;
   mutable engine::Mutex mutex_;
   engine::CondVar changed_;
@@ -75,8 +82,8 @@ class WorkQueue {
   std::map<std::string, Entry> entries_ ABSL_GUARDED_BY(mutex_);
   Lane fresh_ ABSL_GUARDED_BY(mutex_);
   Lane background_ ABSL_GUARDED_BY(mutex_);
-  std::set<std::string> running_ ABSL_GUARDED_BY(mutex_);
-  std::set<std::string> running_in_background_ ABSL_GUARDED_BY(mutex_);
+  Lane timed_out_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, Lane*> running_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace api::cli::adapter

@@ -117,6 +117,9 @@ class Worker {
                  {"generation", subject.generation()}});
     job.generation = subject.generation();
     job.resync = engine::Deadline::After(settings_.resync);
+    if (result.reason == kTimedOutReason) {
+      return JobEnd::kTimedOut;
+    }
     return result.ok() ? JobEnd::kSucceeded : JobEnd::kFailed;
   }
 
