@@ -108,6 +108,7 @@ void AddWait(Command& halo) {
   command.Add("--for", &flags.goal, "CONDITION, CONDITION=False or delete", {.required = true});
   command.Add("--timeout", &flags.timeout, "how long to wait; 0 checks once",
               {.shows_default = true});
+  AddMaskFlags(command, flags.mask);
 }
 
 ApplyFlags& BindToFiles(Command& command, CommandFunction<ApplyFlags> function) {

@@ -8,6 +8,7 @@
 
 #include "api/cli/progress.h"
 #include "api/cli/resources/commands.h"
+#include "api/cli/resources/differences.h"
 #include "api/cli/resources/follow.h"
 #include "api/cli/resources/reports.h"
 #include "api/cli/terminal.h"
@@ -79,7 +80,7 @@ std::string WhyUnmet(const Goal& goal, const JsonValue& resource) {
 
 // Adds the adapters' failures that the condition does not name.
 std::string ExplainUnmet(ResourceClient& client, const Kind& kind, const Goal& goal,
-                         JsonValue resource) {
+                         JsonValue resource, const MaskFlags& mask) {
   const std::string why = WhyUnmet(goal, resource);
   std::string lines = Printable(why);
   AddReports(client, kind, resource).IgnoreError();
@@ -91,7 +92,7 @@ std::string ExplainUnmet(ResourceClient& client, const Kind& kind, const Goal& g
                             Printable(failure));
     }
   }
-  return lines;
+  return GUARD("cli.mask-wait", false) ? lines : TextAt(Masked(JsonValue(lines), mask.words()), "");
 }
 
 absl::Status TimedOut(ResourceClient& client, const Kind& kind, const WaitFlags& flags,
@@ -101,7 +102,7 @@ absl::Status TimedOut(ResourceClient& client, const Kind& kind, const WaitFlags&
   auto next = unmet.begin();
   for (std::size_t i = 0; i < std::min(unmet.size(), kUnmetShown); ++i, ++next) {
     absl::StrAppendFormat(&message, "\n  %s: %s", LabelOf(next->second),
-                          ExplainUnmet(client, kind, goal, next->second));
+                          ExplainUnmet(client, kind, goal, next->second, flags.mask));
   }
   if (unmet.size() > kUnmetShown) {
     absl::StrAppendFormat(&message, "\n  and %d more", unmet.size() - kUnmetShown);

@@ -1,11 +1,15 @@
 #include "api/cli/resources/yaml_values.h"
 
+#include <algorithm>
+
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
 #include "api/policy/messages.h"
 #include "engine/base/guard.h"
+#include "engine/base/log_format.h"
 #include "engine/base/status_macros.h"
+#include "schemas/mask.h"
 
 namespace api::cli::resources {
 namespace {
@@ -33,7 +37,8 @@ const char* DoubtAbout(const std::string& text) {
   return nullptr;
 }
 
-absl::StatusOr<JsonValue> TypedScalar(std::string_view file, const policy::YamlNode& node) {
+absl::StatusOr<JsonValue> TypedScalar(std::string_view file, const policy::YamlNode& node,
+                                      bool is_secret) {
   static const RE2 boolean("true|True|TRUE|false|False|FALSE");
   // An exponent needs its sign, as programs print it. Without one, `12e345` may be a commit.
   static const RE2 number(R"(-?(0|[1-9]\d*)((\.\d*[1-9])?|(\.\d+)?[eE][-+]\d+))");
@@ -50,7 +55,8 @@ absl::StatusOr<JsonValue> TypedScalar(std::string_view file, const policy::YamlN
   if (GUARD("cli.yaml-doubt", doubt == nullptr)) {
     return JsonValue(text);
   }
-  const std::string quoted = policy::Quoted(text);
+  const std::string quoted =
+      policy::Quoted(GUARD_AGAINST("cli.mask-yaml", is_secret) ? "***" : text);
   return policy::ErrorAt(
       file, node.line,
       absl::StrFormat("%s %s: %s", quoted.substr(1, quoted.size() - 2), doubt, quoted));
@@ -73,10 +79,19 @@ absl::Status RefuseNul(std::string_view file, int line, const std::string& text)
              : policy::ErrorAt(file, line, "Halo cannot store the character U+0000");
 }
 
-}  // namespace
+// A `value` is a secret beside a sensitive `name` or `key`, as in a list of variables.
+bool IsSecretEntry(const policy::YamlNode& mapping, const std::string& key) {
+  static const auto words = schemas::ParseSensitiveWords(engine::kDefaultMaskedFields);
+  const auto names_secret = [](const policy::YamlEntry& entry) {
+    return (entry.key == "name" || entry.key == "key") &&
+           schemas::IsSensitive(entry.value->text, words);
+  };
+  return schemas::IsSensitive(key, words) ||
+         (key == "value" && std::ranges::any_of(mapping.entries, names_secret));
+}
 
-absl::StatusOr<JsonValue> ValueOfYaml(std::string_view file, const policy::YamlNode& node,
-                                      Scalars scalars) {
+absl::StatusOr<JsonValue> ConvertYaml(std::string_view file, const policy::YamlNode& node,
+                                      Scalars scalars, bool is_secret) {
   using Shape = policy::YamlNode::Kind;
   if (GUARD_AGAINST("cli.yaml-tag", node.has_unknown_tag)) {
     return policy::ErrorAt(file, node.line,
@@ -85,7 +100,7 @@ absl::StatusOr<JsonValue> ValueOfYaml(std::string_view file, const policy::YamlN
   if (node.is_scalar()) {
     RETURN_IF_ERROR(RefuseNul(file, node.line, node.text));
     if (node.kind == Shape::kPlain && scalars != Scalars::kText) {
-      return TypedScalar(file, node);
+      return TypedScalar(file, node, is_secret);
     }
     return JsonValue(node.text);
   }
@@ -101,7 +116,8 @@ absl::StatusOr<JsonValue> ValueOfYaml(std::string_view file, const policy::YamlN
       value.get_object()[entry.key] = *bound;
       continue;
     }
-    ASSIGN_OR_RETURN(JsonValue inner, ValueOfYaml(file, *entry.value, scalars));
+    const bool hides = is_secret || (scalars == Scalars::kTyped && IsSecretEntry(node, entry.key));
+    ASSIGN_OR_RETURN(JsonValue inner, ConvertYaml(file, *entry.value, scalars, hides));
     if (value.is_array()) {
       value.get_array().push_back(std::move(inner));
     } else {
@@ -109,6 +125,13 @@ absl::StatusOr<JsonValue> ValueOfYaml(std::string_view file, const policy::YamlN
     }
   }
   return value;
+}
+
+}  // namespace
+
+absl::StatusOr<JsonValue> ValueOfYaml(std::string_view file, const policy::YamlNode& node,
+                                      Scalars scalars) {
+  return ConvertYaml(file, node, scalars, /*is_secret=*/false);
 }
 
 }  // namespace api::cli::resources

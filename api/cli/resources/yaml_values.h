@@ -15,7 +15,7 @@ enum class Scalars {
   kSchema,  // It is kTyped, but a bound may end in zeros, as in `minimum: 0.0`.
 };
 
-// Fails with kInvalidArgument, naming `file` and the line.
+// Fails with kInvalidArgument, naming `file` and the line. It hides a refused secret.
 absl::StatusOr<JsonValue> ValueOfYaml(std::string_view file, const policy::YamlNode& node,
                                       Scalars scalars);
 

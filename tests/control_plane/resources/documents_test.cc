@@ -90,6 +90,14 @@ TEST(ResourceDocumentsTest, ADoubtfulValueIsRefusedWithItsLine) {
   }
 }
 
+TEST(ResourceDocumentsTest, ARefusedSecretIsHidden) {
+  for (const char* value :
+       {"{password: 0815}", "{pullSecret: {pins: [0815]}}", "[{value: 0815, name: DB_PASSWORD}]"}) {
+    EXPECT_THAT(WithValue(value),
+                AllOf(StartsWith("f:4: *** is not"), testing::Not(HasSubstr("0815"))));
+  }
+}
+
 TEST(ResourceDocumentsTest, NamesAndLabelsKeepTheirSpelling) {
   EXPECT_EQ(
       Parsed("{kind: K, name: 010, labels: {v: 1.10, no: no}, owner_references: {name: 1e5}}"),

@@ -252,8 +252,10 @@ TEST_P(PipelineCommandTest, WaitAndGetShowWhatAdaptersReport) {
             "quota exceeded at pg://u:hush@h, which has room for no more than ten zones"}]})");
   for (const std::string goal : {"Reconciled", "Ready"}) {
     EXPECT_THAT(Sh("halo wait cluster prod --timeout 0 --for " + goal),
-                ContainsRegex("^1 .*dns.*quota exceeded"));
+                AllOf(ContainsRegex("^1 .*dns.*quota exceeded"), Not(HasSubstr("hush"))));
   }
+  EXPECT_THAT(Sh("halo wait cluster prod --timeout 0 --for Ready --show-secrets"),
+              HasSubstr("hush"));
   EXPECT_THAT(Sh("halo get clusters --reports"),
               AllOf(ContainsRegex("prod +dns +1 +False +quota exceeded .*db.example"),
                     Not(HasSubstr("zones")), Not(HasSubstr("hush"))));
