@@ -25,9 +25,12 @@ Judgement JudgeForceDelete(const ForceDeleteRequest& request, const RuleContext&
     return Refuse(*std::move(refusal));
   }
   if (!GUARD("resources.force-needs-delete", entry.is_deleting())) {
-    return Refuse(RefusalReason::kNotDeleting,
-                  absl::StrFormat("%s '%s' is not marked for deletion: delete it first",
-                                  entry.kind(), entry.id()));
+    return Refuse(
+        RefusalReason::kNotDeleting,
+        absl::StrFormat("%s '%s' %s", entry.kind(), entry.id(),
+                        entry.is_scheduled()
+                            ? "waits for its deletion delay: delete it with now=true first"
+                            : "is not marked for deletion: delete it first"));
   }
   TrackedResources resources(context.image, context.footprint);
   TrackedStatuses statuses(context.statuses, context.footprint);

@@ -54,6 +54,9 @@ absl::Status Pruner::Find(const Selector& selector, Access access) {
     // The resource of a skipped document may have been restored since.
     if (IsDeleting(node->document->value)) {
       described_.insert(TextAt(node->document->value, "id"));
+    } else if (node->live.is_null() && !is_selected(node)) {
+      std::cerr << "warning: " << node->label()
+                << " does not match the selector, so removing its document will not delete it\n";
     }
   }
   RETURN_IF_ERROR(List(selector));

@@ -187,10 +187,13 @@ std::string Rehearsal::ChangesSince(const Node& node, double generation) {
 
 void Rehearsal::WarnOfDeletions(const Node& node) {
   if (GUARD_AGAINST("cli.deleting-namesake", node.live.is_null() && !node.namesake.is_null())) {
+    // A resource keeps its name while its deletion waits.
+    const bool has_delay = !TextAt(client_.DefinitionOf(*node.kind), "deletion_delay").empty();
     WarnOnce(absl::StrFormat(
         "%s: a resource of this name is being deleted (by %s at %s), so apply creates a second "
-        "one\n  to get the first back, delete the second and run: %s",
+        "one\n  to get the first back, %s and run: %s",
         node.label(), Cell(node.namesake, "deleted_by"), Cell(node.namesake, "deleted_time"),
+        has_delay ? "have an admin delete the second with --now" : "delete the second",
         RestoreCommand(node.namesake, flags_)));
   }
   for (const auto& reference : node.references) {

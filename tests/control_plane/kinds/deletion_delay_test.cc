@@ -62,6 +62,8 @@ TEST_P(DeletionDelayTest, ADeletionWaitsAndCanBeTakenBack) {
   a().Call({"DELETE", href, "", As(kAlice)});
   Send(a(), "PATCH", href, R"({"labels":{"a":"b"}})");
   EXPECT_THAT(Undo(kAlice).body, HasSubstr("it will still be deleted unless you restore it"));
+  EXPECT_THAT(a().Post(other + "/force-delete", R"({"reason":"r"})").body,
+              HasSubstr("delete it with now=true"));
   const Answer at_once = Send(a(), "DELETE", other + "?now=true");
   EXPECT_EQ(at_once.At("/generation") + at_once.At("/delete_after"), "2<absent>");
 }

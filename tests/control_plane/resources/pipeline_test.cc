@@ -77,6 +77,22 @@ TEST_P(PipelineCommandTest, PruneDeletesInOrderAndPrintsItsUndo) {
               HasSubstr("1 resource was taken back"));
 }
 
+TEST_P(PipelineCommandTest, TheAdviceAboutANamesakeWorksWithADelay) {
+  Define("deletion_delay: 1h, required_adapters: [dns]");
+  Apply(Doc("Database", "main"));
+  Sh("halo delete database main --now");
+  const std::string said = Sh("halo apply -f in.yaml");
+  ASSERT_THAT(said, HasSubstr("delete the second with --now"));
+  Sh("halo delete database main --now");
+  EXPECT_THAT(TakeBack(said), HasSubstr("database/main restored"));
+}
+
+TEST_P(PipelineCommandTest, PruneWarnsOfADocumentOutsideTheSelector) {
+  EXPECT_THAT(Prune(Managed("Channel", "a") + Doc("Channel", "b")),
+              AllOf(StartsWith("0 "), HasSubstr("warning: channel/b does not match"),
+                    Not(HasSubstr("warning: channel/a"))));
+}
+
 TEST_P(PipelineCommandTest, PruneRefusesDoubtfulInput) {
   Apply(Managed("Channel", "a") + Managed("Channel", "b"));
   for (const std::string options :
