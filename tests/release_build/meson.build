@@ -1,2 +1,2 @@
 test('release_build', python, args: [files('../run_unittest.py'), meson.current_source_dir()],
-  protocol: 'gtest', suite: 'e2e', timeout: 1800)
+  protocol: 'gtest', suite: 'e2e', timeout: 1800, priority: 1)
