@@ -75,6 +75,16 @@ TEST_F(WorkQueueTest, ANewTermTrustsNoGenerationThatFell) {
   EXPECT_EQ(Next().generation, 0);
 }
 
+TEST_F(WorkQueueTest, RetriesOfBothLanesTakeTurnsAndLeaveOneWorker) {
+  queue.Observe("a", 1, Reported::kTimeout);
+  queue.Observe("b", 1, Reported::kFailure);
+  queue.Open();
+  EXPECT_EQ(Next().id, "a");
+  EXPECT_EQ(Next().id, "");
+  Finish("a", JobEnd::kTimedOut);
+  EXPECT_EQ(Next().id, "b");
+}
+
 TEST(WorkQueueTimeoutTest, CommandsThatHangAgainBlockNoOtherRetry) {
   WorkQueue queue(4, {});
   const auto next = [&queue] { return queue.Take(engine::Deadline::After({})).value_or(Job()); };

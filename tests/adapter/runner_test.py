@@ -94,14 +94,16 @@ class RunnerTest(unittest.TestCase):
 
     def test_a_successor_resyncs_beside_commands_that_timed_out(self):
         site, script = self.site, RECORD + "case $input in *do-hang*) exec sleep 600;; esac"
-        first = site.runner(script, "--timeout=50ms", "--backoff=1h")
-        for number in range(4):
-            site.report(site.create(f"do-hang-{number}"))
-        first.terminate()
-        first.wait(60)
-        site.runner(script + "; echo ok >>resyncs", "--parallel=4", "--resync=10ms")
-        site.create("zone")
-        self.assertEqual(site.lines("resyncs", 3)[:3], ["ok"] * 3)
+        # A Database does not require this adapter.
+        for kind in ("Zone", "Database"):
+            first = site.runner(script, "--timeout=50ms", "--backoff=1h", kind=kind)
+            for number in range(4):
+                site.report(site.create(f"do-hang-{number}", kind))
+            first.terminate()
+            first.wait(60)
+            site.runner(f"{script}; echo ok >>{kind}", "--parallel=4", "--resync=50ms", kind=kind)
+            site.create("healthy", kind)
+            self.assertEqual(site.lines(kind, 3)[:3], ["ok"] * 3)
 
     def test_it_retries_a_failure_and_resyncs_a_success(self):
         self.site.create("zone")

@@ -81,26 +81,23 @@ bool WorkQueue::IsOpen() const {
 std::optional<Job> WorkQueue::Take(engine::Deadline deadline) {
   const engine::MutexLock lock(mutex_);
   while (is_open_) {
-    engine::Deadline wake_up = deadline;
-    for (Lane* lane : {&fresh_, &background_, &timed_out_}) {
-      if (lane->waiting.empty() || !GUARD("adapter.room", lane->free_workers > 0)) {
-        continue;
-      }
+    auto due = engine::Deadline::Infinite();
+    if (Lane* lane = NextLane()) {
       Entry& entry = entries_.at(lane->waiting.begin()->second);
-      const auto due = engine::Deadline::After(entry.due - engine::SystemClock().SinceBoot());
+      due = engine::Deadline::After(entry.due - engine::SystemClock().SinceBoot());
       if (due.HasPassed()) {
         Unschedule(entry);
         entry.has_changed = false;
+        entry.job.is_fresh = lane == &fresh_;
         running_[entry.job.id] = lane;
-        --lane->free_workers;
+        ++lane->running;
         return entry.job;
       }
-      wake_up = wake_up.EarlierOf(due);
     }
     if (deadline.HasPassed()) {
       break;
     }
-    changed_.WaitUntil(mutex_, wake_up);
+    changed_.WaitUntil(mutex_, due.EarlierOf(deadline));
   }
   return std::nullopt;
 }
@@ -108,7 +105,7 @@ std::optional<Job> WorkQueue::Take(engine::Deadline deadline) {
 void WorkQueue::Finish(const Job& job, JobEnd end) {
   const engine::MutexLock lock(mutex_);
   if (const auto finished = running_.extract(job.id)) {
-    ++finished.mapped()->free_workers;
+    --finished.mapped()->running;
   }
   changed_.SignalAll();
   const auto found = entries_.find(job.id);
@@ -129,6 +126,22 @@ void WorkQueue::Finish(const Job& job, JobEnd end) {
     const engine::Duration wait = job.resync->Remaining();
     Schedule(entry, background_, is_confirmed ? wait : std::min(wait, kConfirmationTime));
   }
+}
+
+WorkQueue::Lane* WorkQueue::NextLane() {
+  if (!fresh_.waiting.empty()) {
+    return &fresh_;
+  }
+  const bool may_repeat = background_.running + timed_out_.running < max_repeats_;
+  Lane* next = nullptr;
+  for (Lane* lane : {&background_, &timed_out_}) {
+    if (!lane->waiting.empty() &&
+        GUARD("adapter.room", may_repeat && lane->running < lane->max_running) &&
+        (next == nullptr || *lane->waiting.begin() < *next->waiting.begin())) {
+      next = lane;
+    }
+  }
+  return next;
 }
 
 WorkQueue::Lane& WorkQueue::RetryLane(bool has_timed_out) {

@@ -3,7 +3,7 @@
 //
 // A generation without a report is fresh work and goes first. Retries and resyncs get half of the
 // workers at most. Retries after a timeout get a quarter of their own, so commands that hang again
-// leave room for both.
+// leave room for both. One of several workers always stays for fresh work.
 
 #pragma once
 
@@ -25,6 +25,7 @@ struct Job {
   // restore of the store brings back old reports.
   std::int64_t generation = 0;
   std::optional<engine::Deadline> resync = {};  // It is empty until a worker has found a success.
+  bool is_fresh = false;
 };
 
 enum class JobEnd { kSkipped, kSucceeded, kFailed, kTimedOut };
@@ -32,7 +33,8 @@ enum class JobEnd { kSkipped, kSucceeded, kFailed, kTimedOut };
 class WorkQueue {
  public:
   WorkQueue(std::size_t workers, engine::Duration backoff)
-      : backoff_(backoff),
+      : max_repeats_(std::max<std::size_t>(1, workers - 1)),
+        backoff_(backoff),
         fresh_{workers},
         background_{std::max<std::size_t>(1, workers / 2)},
         timed_out_{std::max<std::size_t>(1, workers / 4)} {}
@@ -66,15 +68,19 @@ class WorkQueue {
     bool went_back = false;     // The generation fell, and no command has succeeded here since.
   };
   struct Lane {
-    std::size_t free_workers;
+    std::size_t max_running;
+    std::size_t running = 0;
     std::set<std::pair<engine::Duration, std::string>> waiting = {};
   };
 
+  // Returns the lane whose first job is next, or null if no lane has both a job and room.
+  Lane* NextLane() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Lane& RetryLane(bool has_timed_out) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Schedule(Entry& entry, Lane& lane, engine::Duration wait = {})
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Unschedule(const Entry& entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
+  const std::size_t max_repeats_;  // It bounds all work that is not fresh.
   const engine::Duration backoff_;
   mutable engine::Mutex mutex_;
   engine::CondVar changed_;

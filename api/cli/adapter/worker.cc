@@ -37,6 +37,10 @@ struct Subject {
            TextAt(ConditionIn(report, is_deleting() ? "Finalized" : "Available"), "status") ==
                "True";
   }
+  bool HasTimedOut() const {
+    return ValueAt(report, "observed_generation") == ValueAt(resource, "generation") &&
+           TextAt(ConditionIn(report, "Available"), "reason") == kTimedOutReason;
+  }
 
   std::string path;
   JsonValue resource;
@@ -98,6 +102,10 @@ class Worker {
       }
     }
     job.generation = 0;
+    // The watch shows no reports of an adapter that the kind does not require.
+    if (job.is_fresh && subject.HasTimedOut()) {
+      return JobEnd::kTimedOut;
+    }
     RETURN_IF_ERROR(CheckMayRun(subject));
     RunResult result = RunCommand(InvocationFor(subject));
     RETURN_IF_ERROR(CheckMayRun(subject));
