@@ -84,6 +84,16 @@ class RunnerTest(unittest.TestCase):
             self.assertEqual(report["data"], {"ip": 7})
         self.assertTrue(is_alive(child))
 
+    def test_the_log_has_the_fence_and_no_password(self):
+        site = self.site
+        runner = site.runner("""echo $HALO_FENCE >fence
+            echo "pg://u:hush@h PGPASSWORD=hush password='a hush' refused" >&2; false""",
+                             "--backoff=1h")
+        site.create("zone")
+        site.await_log(runner, "refused")
+        self.assertIn(site.lines("fence")[0], site.log(runner))
+        self.assertNotIn("hush", site.log(runner))
+
     def test_a_deletion_that_times_out_finalizes_nothing(self):
         zone = self.site.create("zone")
         self.site.call(zone, "DELETE")

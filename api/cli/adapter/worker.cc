@@ -6,6 +6,7 @@
 
 #include "api/cli/adapter/connection.h"
 #include "api/cli/adapter/subprocess.h"
+#include "api/cli/resources/differences.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
@@ -118,11 +119,13 @@ class Worker {
       return absl::UnavailableError("the report failed: " + answer.error);
     }
     engine::Log(result.ok() ? engine::Severity::kInfo : engine::Severity::kWarning,
-                result.ok() ? "the command succeeded" : result.message,
+                result.ok() ? "the command succeeded"
+                            : resources::MaskedText(result.message, MaskFlags().words()),
                 {{"action", subject.action()},
                  {"name", TextAt(subject.resource, "name")},
                  {"id", job.id},
-                 {"generation", subject.generation()}});
+                 {"generation", subject.generation()},
+                 {"fence", token_}});
     job.generation = subject.generation();
     job.resync = engine::Deadline::After(settings_.resync);
     if (result.reason == kTimedOutReason) {

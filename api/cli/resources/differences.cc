@@ -77,15 +77,22 @@ JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after,
   return differences;
 }
 
+std::string MaskedText(std::string text, const schemas::SensitiveWords& words) {
+  static const RE2 url_password(R"((://[^\s/:]*:)[^\s/]+@)");
+  static const RE2 password_setting(R"((?i)(password=)('[^']*'|"[^"]*"|\S+))");
+  if (!words.empty()) {
+    RE2::GlobalReplace(&text, url_password, R"(\1***@)");
+    RE2::GlobalReplace(&text, password_setting, R"(\1***)");
+  }
+  return text;
+}
+
 JsonValue Masked(JsonValue value, const schemas::SensitiveWords& words) {
   if (GUARD("cli.mask-differences", words.empty())) {
     return value;
   }
   if (value.is_string()) {
-    static const RE2 password(R"((://[^\s/:]*:)[^\s/]+@)");
-    std::string text = TextAt(value, "");
-    RE2::GlobalReplace(&text, password, R"(\1***@)");
-    value = text;
+    value = MaskedText(TextAt(value, ""), words);
   } else if (value.is_array()) {
     for (JsonValue& item : value.get_array()) {
       item = Masked(std::move(item), words);

@@ -54,8 +54,8 @@ void PrintReports(const JsonArray& resources, const MaskFlags& mask, std::ostrea
     for (const JsonValue& report : ListAt(resource, "status.reports")) {
       JsonObject row = MapAt(report, "");
       row["name"] = FullName(resource) + TenantNote(TenancyAt(resource, "tenancy"), out);
-      const JsonValue failure = Masked(JsonValue(FailureIn(report, resource)), words);
-      row["failure"] = ShortenedToBytes(TextAt(failure, ""), kFailureBytes);
+      row["failure"] =
+          ShortenedToBytes(MaskedText(FailureIn(report, resource), words), kFailureBytes);
       row["data"] = CanonicalJson(Masked(MapAt(report, "data"), words));
       for (const JsonValue& condition : ListAt(report, "conditions")) {
         if (TextAt(condition, "type") == "Available") {

@@ -92,7 +92,7 @@ std::string ExplainUnmet(ResourceClient& client, const Kind& kind, const Goal& g
                             Printable(failure));
     }
   }
-  return GUARD("cli.mask-wait", false) ? lines : TextAt(Masked(JsonValue(lines), mask.words()), "");
+  return GUARD("cli.mask-wait", false) ? lines : MaskedText(lines, mask.words());
 }
 
 absl::Status TimedOut(ResourceClient& client, const Kind& kind, const WaitFlags& flags,
