@@ -51,7 +51,7 @@ halo:
   # Set this to true only if your proxy logs people in and removes their own X-Halo-* headers.
   gateway_trust_subject: false
 @PROXY@
-# Kinds of your own are served beside the stock ones (docs/resources.md).
+# Kinds of your own are served beside the stock ones (docs/kinds.md).
 @KINDS@)";
 
 constexpr char kProxySettings[] =
