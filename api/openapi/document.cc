@@ -217,6 +217,17 @@ JsonArray Parameters(const projections::Registry& registry, const ResourceOperat
   return parameters;
 }
 
+// `halo` orders its deletions by these, also for callers who cannot read the kinds.
+void AddDeletionRules(const projections::EntityDescriptor& kind, JsonObject& create) {
+  if (!kind.is_root()) {
+    const bool cascades = kind.on_parent_delete == projections::OnParentDelete::kCascade;
+    create["x-on-parent-delete"] = cascades ? "cascade" : "restrict";
+  }
+  if (kind.deletion_delay.count() > 0) {
+    create["x-deletion-delay-seconds"] = kind.deletion_delay.count();
+  }
+}
+
 JsonObject OperationObject(const projections::Registry& registry,
                            const ResourceOperation& operation, const SchemaNames& names,
                            UniqueNames& ids) {
@@ -242,6 +253,9 @@ JsonObject OperationObject(const projections::Registry& registry,
         {"required", true},
         {"content",
          JsonObject{{"application/json", JsonObject{{"schema", Ref("schemas", described.body)}}}}}};
+  }
+  if (operation.action == ResourceAction::kCreate && operation.scope.kind != nullptr) {
+    AddDeletionRules(*operation.scope.kind, object);
   }
   AddRefusals(described.refused, described.responses);
   object["responses"] = std::move(described.responses);

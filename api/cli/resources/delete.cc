@@ -7,6 +7,7 @@
 
 #include "api/cli/progress.h"
 #include "api/cli/resources/commands.h"
+#include "api/cli/resources/deletion_forecast.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/tenant_checks.h"
 #include "api/cli/terminal.h"
@@ -29,70 +30,24 @@ struct Doomed {
   std::string root_id = {};  // If it is set, the resource is left to the deletion of this owner.
 };
 
-// Cascades finds the children that must share an owner's delay, so that a restore keeps them.
-class Cascades {
- public:
-  Cascades(ResourceClient& client, const std::vector<Node*>& nodes)
-      : client_(client), nodes_(nodes) {}
-
-  // Returns the id of the highest owner in the files whose deletion waits and takes the node along.
-  std::string RootOf(const Node& node) {
-    std::string root;
-    if (!client_.may_delay_deletions() || !client_.has_dry_runs() || IsDeleting(node.live) ||
-        IsWaiting(node.live)) {
-      return root;
-    }
-    for (const Node* at = &node; at->owner != nullptr && GoesWithOwner(*at); at = at->owner) {
-      if (at->owner->document != nullptr && WillWait(*at->owner)) {
-        root = at->owner->id();
-      }
-    }
+// Returns the id of the highest owner in the files whose deletion may wait and takes the node
+// along. The node must share that delay, so that a restore keeps it.
+std::string WaitingOwnerOf(const Node& node, DeletionForecast& forecast) {
+  std::string root;
+  if (IsDeleting(node.live) || IsWaiting(node.live)) {
     return root;
   }
-
- private:
-  const JsonValue& DefinitionOf(const Node& node) {
-    if (!definitions_.contains(node.kind)) {
-      definitions_[node.kind] = client_.DefinitionOf(*node.kind);
+  for (const Node* at = &node; at->owner != nullptr; at = at->owner) {
+    const Node& owner = *at->owner;
+    if (owner.live.is_null() || !forecast.Cascades(*at->kind, *owner.kind, owner.live)) {
+      break;
     }
-    return definitions_[node.kind];
-  }
-
-  // Returns null if the server refuses the deletion.
-  const JsonValue& DryRun(const Node& node) {
-    if (!dry_runs_.contains(&node) && !node.live.is_null()) {
-      const std::string path = PathOf(*node.kind, node.live) + "?dryRun=All";
-      dry_runs_[&node] = client_.Change("DELETE", path, nullptr).value_or(Reply()).body;
+    if (owner.document != nullptr && forecast.MayWait(*owner.kind, owner.live)) {
+      root = owner.id();
     }
-    return dry_runs_[&node];
   }
-
-  bool GoesWithOwner(const Node& child) {
-    const JsonValue& definition = DefinitionOf(child);
-    return definition.is_null() ? !DryRun(*child.owner).is_null()
-                                : TextAt(definition, "on_parent_delete") == "cascade";
-  }
-
-  bool WillWait(const Node& node) {
-    if (const JsonValue& after = DryRun(node); !after.is_null() || node.live.is_null()) {
-      return IsWaiting(after);
-    }
-    // A child or a referrer still holds it, and passes its own delay on. The entry ends a circle.
-    if (waits_.emplace(&node, false).second) {
-      waits_[&node] = !TextAt(DefinitionOf(node), "deletion_delay").empty() ||
-                      std::ranges::any_of(nodes_, [&](const Node* other) {
-                        return std::ranges::count(other->Links(), &node) > 0 && WillWait(*other);
-                      });
-    }
-    return waits_[&node];
-  }
-
-  ResourceClient& client_;
-  const std::vector<Node*>& nodes_;
-  std::map<const Kind*, JsonValue> definitions_;
-  std::map<const Node*, JsonValue> dry_runs_;
-  std::map<const Node*, bool> waits_;
-};
+  return root;
+}
 
 absl::StatusOr<std::vector<Doomed>> DoomedByFiles(ResourceClient& client,
                                                   const DeleteFlags& flags) {
@@ -100,12 +55,13 @@ absl::StatusOr<std::vector<Doomed>> DoomedByFiles(ResourceClient& client,
   Plan plan(client, Plan::Purpose::kDelete, flags.forces);
   ASSIGN_OR_RETURN(const std::vector<Node*> nodes, plan.Make(std::move(documents)));
   std::vector<Doomed> doomed;
-  Cascades cascades(client, nodes);
-  const bool is_at_once = GUARD("cli.delete-with-owner", flags.skips_delay || flags.forces);
+  DeletionForecast forecast(client);
+  const bool is_at_once = GUARD("cli.delete-with-owner",
+                                flags.skips_delay || flags.forces || !client.may_delay_deletions());
   for (const Node* node : nodes) {
     if (!node->live.is_null()) {
-      doomed.push_back(
-          {node->label(), node->kind, node->live, is_at_once ? "" : cascades.RootOf(*node)});
+      doomed.push_back({node->label(), node->kind, node->live,
+                        is_at_once ? "" : WaitingOwnerOf(*node, forecast)});
     } else if (!flags.ignores_missing) {
       return node->document->Refuse(
           "", absl::StrFormat("there is no %s, so nothing was deleted; --ignore-not-found skips it",

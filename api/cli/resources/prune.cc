@@ -220,17 +220,7 @@ Pruner::Surplus& Pruner::RootOf(Surplus& one) {
   if (GUARD("cli.prune-with-owner", owner == nullptr)) {
     return one;
   }
-  if (!definitions_.contains(one.kind)) {
-    definitions_[one.kind] = client_.DefinitionOf(*one.kind);
-  }
-  if (const JsonValue& definition = definitions_[one.kind]; !definition.is_null()) {
-    return TextAt(definition, "on_parent_delete") == "cascade" ? RootOf(*owner) : one;
-  }
-  if (!owner->is_deletable.has_value()) {
-    const std::string path = PathOf(*owner->kind, owner->resource);
-    owner->is_deletable = client_.Change("DELETE", path + "?dryRun=All", nullptr).ok();
-  }
-  return *owner->is_deletable ? RootOf(*owner) : one;
+  return forecast_.Cascades(*one.kind, *owner->kind, owner->resource) ? RootOf(*owner) : one;
 }
 
 // Children and referrers come first.

@@ -4,6 +4,7 @@
 
 #include <ostream>
 
+#include "api/cli/resources/deletion_forecast.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/selector.h"
 #include "api/cli/resources/undo_span.h"
@@ -39,7 +40,6 @@ class Pruner {
     // Only a root has these: all that its deletion removes, and the roots that must wait for it.
     std::vector<const Surplus*> members = {};
     std::set<std::string> blocked = {};
-    std::optional<bool> is_deletable = {};
   };
 
   absl::Status List(const Selector& selector);
@@ -60,7 +60,7 @@ class Pruner {
   std::set<std::string> described_;
   std::set<std::string> scheduled_;  // They wait for their own deletion or for an owner's.
   std::map<std::string, Surplus> surplus_;
-  std::map<const Kind*, JsonValue> definitions_;
+  DeletionForecast forecast_{client_};
   std::vector<const Surplus*> roots_;
 };
 

@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/report.h"
+#include "api/cli/resources/deletion_forecast.h"
 #include "api/cli/resources/history.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
@@ -188,7 +189,7 @@ std::string Rehearsal::ChangesSince(const Node& node, double generation) {
 void Rehearsal::WarnOfDeletions(const Node& node) {
   if (GUARD_AGAINST("cli.deleting-namesake", node.live.is_null() && !node.namesake.is_null())) {
     // A resource keeps its name while its deletion waits.
-    const bool has_delay = !TextAt(client_.DefinitionOf(*node.kind), "deletion_delay").empty();
+    const bool has_delay = CanBeDelayed(*node.kind, client_.kinds());
     WarnOnce(absl::StrFormat(
         "%s: a resource of this name is being deleted (by %s at %s), so apply creates a second "
         "one\n  to get the first back, %s and run: %s",

@@ -76,6 +76,12 @@ Kind KindIn(const JsonValue& document, std::string_view plural, const JsonValue&
   Kind kind;
   kind.plural = plural;
   kind.kind = JoinTexts(NamesAt(operations, "post.tags"));
+  if (const std::string rule = TextAt(operations, "post.x-on-parent-delete"); !rule.empty()) {
+    using enum projections::OnParentDelete;
+    kind.on_parent_delete = rule == "cascade" ? kCascade : kRestrict;
+  }
+  kind.deletion_delay =
+      std::chrono::seconds(static_cast<int>(NumberAt(operations, "post.x-deletion-delay-seconds")));
   const JsonValue& fields = FieldsOfCreate(document, operations);
   kind.name_min_len = static_cast<int>(NumberAt(fields, "name.minLength"));
   kind.name_max_len = static_cast<int>(NumberAt(fields, "name.maxLength"));

@@ -359,6 +359,24 @@ TEST_P(PipelineCommandTest, AChildWaitsWithAnOwnerThatHasAReferrer) {
   EXPECT_THAT(Apply(copy), HasSubstr("warning: a reference of database/b needs database/a"));
 }
 
+TEST_P(PipelineCommandTest, AChildWaitsWithAnOwnerThatAnotherChildRestricts) {
+  Define("");
+  Write("more.yaml", R"(
+- {kind: Lock, plural: locks, parent_kind: Database}
+- {kind: Disk, plural: disks, parent_kind: Database, on_parent_delete: cascade, deletion_delay: 1h}
+)");
+  ASSERT_THAT(Sh("halo kinds apply -f more.yaml"), StartsWith("0 "));
+  token.clear();  // This caller cannot read the kinds.
+  const std::string tree = Managed("Database", "a") + Managed("Login", "app", Under("a")) +
+                           Managed("Lock", "lock", Under("a"));
+  Apply(tree + Managed("Disk", "disk", Under("a")));
+  EXPECT_THAT(Prune(Managed("Channel", "kept")),
+              HasSubstr("login/a/app pruned; its deletion waits"));
+  EXPECT_THAT(Apply(tree), HasSubstr("login/a/app unchanged"));
+  EXPECT_THAT(Sh("halo delete -f in.yaml"), ContainsRegex("^0 .*login/a/app scheduled"));
+  EXPECT_THAT(Apply(tree), HasSubstr("login/a/app unchanged"));
+}
+
 TEST_P(PipelineCommandTest, APrunedChildSharesItsOwnersDelay) {
   Define("deletion_delay: 1h");
   Become("editor");
