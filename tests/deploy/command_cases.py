@@ -157,9 +157,11 @@ VARYING = {
 
 # These differ from one release only, and take the place of an entry above.
 LINE_SEPARATOR = ("JSON now escapes a line separator, which keeps its value", r"\u2028|\\u2028")
-NEW_CHECKS = ("it checks the store's id and the upgrade; free space changes by itself",
-              r'\w+ +(store|upgrade)  .*\n( {20}.*\n)?'
-              r'|\{"advice":"[^"]*","area":"(store|upgrade)"[^}]*\},|\d+ of \d+')
+NEW_CHECKS = ("it shows the store's id, the upgrade and the streams; free space changes by itself",
+              r'\w+ +(store|upgrade|streams)  .*\n( {20}.*\n)?'
+              r'|\{"advice":"[^"]*","area":"(store|upgrade)"[^}]*\},|\d+ of \d+'
+              r'|,\{"advice":"","area":"streams"[^}]*\}')
+NEW_MEMBER = ("a resource's record has a new member", ',"schedule_change":"none"')
 
 
 def new_streams(names: str) -> tuple[str, ...]:
@@ -176,6 +178,10 @@ LISTS_STREAMS = (f"journal streams {STORE}", f"journal diff {STORE} --compare ..
 CORRECTED: dict[str, dict[str, tuple[str, ...]]] = {}
 CORRECTED["0.4.0"] = {
     f"doctor --policy-dir . {STORE}": NEW_CHECKS,
+    f"journal cat {STORE}": NEW_MEMBER,
+    "init ../acme": ("it advises tokens for programs", r"; give each\n.*`halo tokens create`"),
+    "undo --actor ops --since $START --dry-run": (
+        "the hint names a command that an editor may run", "`halo (audit list|history)`"),
     **dict.fromkeys(LISTS_STREAMS, new_streams("lineage|kinds")),
 }
 CORRECTED["0.3.0"] = {
@@ -188,7 +194,7 @@ CORRECTED["0.3.0"] = {
         r'skip .*\n|\{"advice":"","area":"\w+","grade":"skip"[^}]*\},|(?<=1 issue)s')),
     "whoami --user alice@example.com --groups Platform": (
         "JSON has a new member for names in another case", r',"warnings":\[.*?matters"\]'),
-    f"journal cat {STORE}": LINE_SEPARATOR,
+    f"journal cat {STORE}": both(LINE_SEPARATOR, NEW_MEMBER),
     **dict.fromkeys(LISTS_STREAMS, new_streams("recovery|lineage|kinds")),
     f"replay {STORE} --print": both(LINE_SEPARATOR, new_streams("recovery|lineage|kinds")),
 }
