@@ -1,5 +1,7 @@
 // The help, and the commands for the toggles and experiments of a policy directory.
 
+#include <sstream>
+
 #include "tests/control_plane/commands/fixture.h"
 #include "tests/control_plane/policy/helpers.h"
 
@@ -7,15 +9,17 @@ namespace plane {
 namespace {
 
 TEST_P(CommandTest, EveryCommandHasAnExampleOfItself) {
-  const std::string said = Shell(R"sh(
-    walk() {
-      help=$(halo $1 --help)
-      case $help in *"example: halo$1"*) echo "ok$1";; *) echo "missing$1";; esac
-      for name in $(echo "$help" | sed -n 's/^  \([a-z][a-z-]*\).*/\1/p'); do walk "$1 $name"; done
+  std::vector<std::string> commands = {""};
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    std::istringstream help(Halo(commands[i] + " --help"));
+    EXPECT_THAT(help.str(), Prints({"0 ", "example: halo" + commands[i]}));
+    for (std::string line; std::getline(help, line);) {
+      if (line.starts_with("  ") && line[2] >= 'a' && line[2] <= 'z') {
+        commands.push_back(commands[i] + " " + line.substr(2, line.find_first_of(" ,", 2) - 2));
+      }
     }
-    walk "")sh");
-  EXPECT_THAT(said, Prints({"0 ok\n", "ok rollout rollback\n", "ok users revoke-sessions\n"}));
-  EXPECT_THAT(said, Not(HasSubstr("missing")));
+  }
+  EXPECT_THAT(commands, testing::IsSupersetOf({" rollout rollback", " users revoke-sessions"}));
 }
 
 TEST_P(CommandTest, WrongUsageExitsWithTwoAndNamesTheCause) {
