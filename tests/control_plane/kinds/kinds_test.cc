@@ -73,7 +73,8 @@ TEST_P(KindsOnReplicasTest, AKindIsTightenedUnderLoadOnThreeReplicas) {
   const Replica c = StartAnother();
   ASSERT_EQ(Put(MaxSize(100)).status, 201);
   std::atomic<int> limit = 100;
-  const auto write = [&limit](const Replica& replica, const std::string& name) {
+  std::atomic<int> accepted = 0;
+  const auto write = [&limit, &accepted](const Replica& replica, const std::string& name) {
     std::map<int, int> sizes;  // The keys are transactions.
     const std::string href = Create(replica, name).At("/href");
     for (int round = 0, size = limit; size > 0; ++round, size = limit) {
@@ -83,7 +84,8 @@ TEST_P(KindsOnReplicasTest, AKindIsTightenedUnderLoadOnThreeReplicas) {
       const Answer racing = Resize(replica, href, size);
       EXPECT_THAT(racing.status, testing::AnyOf(200, 400));
       if (racing.status == 200) {
-        sizes[std::stoi(racing.Header("X-Halo-Tx"))] = size;
+        sizes[std::stoi(racing.Header("x-halo-tx"))] = size;
+        ++accepted;
       }
     }
     return sizes;
@@ -95,6 +97,8 @@ TEST_P(KindsOnReplicasTest, AKindIsTightenedUnderLoadOnThreeReplicas) {
   }
   std::map<int, int> limits = {{0, 100}};
   for (int size = 95; size >= 0; size -= 5) {
+    // Changes without a pause would overtake every write of the largest size.
+    EXPECT_TRUE(Eventually([&, before = accepted.load()] { return accepted > before; }));
     const Answer changed = Put(MaxSize(size));
     EXPECT_EQ(changed.status, 200);
     limits[std::stoi(
