@@ -6,7 +6,7 @@
 
 #include "api/cli/adapter/connection.h"
 #include "api/cli/adapter/subprocess.h"
-#include "api/cli/resources/differences.h"
+#include "api/cli/resources/masking.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"

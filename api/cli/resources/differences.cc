@@ -3,25 +3,14 @@
 #include <set>
 
 #include <absl/strings/str_format.h>
-#include <re2/re2.h>
 
+#include "api/cli/resources/masking.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/terminal_text.h"
-#include "engine/base/guard.h"
 
 namespace api::cli::resources {
 namespace {
-
-constexpr char kHidden[] = "***";
-
-bool IsSecretMember(const JsonValue* mapping, std::string_view key,
-                    const schemas::SensitiveWords& words) {
-  return schemas::IsSensitive(key, words) ||
-         (mapping != nullptr && key == "value" &&
-          (schemas::IsSensitive(TextAt(*mapping, "name"), words) ||
-           schemas::IsSensitive(TextAt(*mapping, "key"), words)));
-}
 
 const JsonValue* MemberOf(const JsonValue* value, const std::string& key) {
   return value == nullptr ? nullptr : MapAt(*value, "").if_contains(key);
@@ -59,10 +48,10 @@ void AddDifferences(const std::string& path, const JsonValue* before, const Json
     JsonObject difference;
     difference["path"] = path;
     if (before != nullptr) {
-      difference["before"] = is_secret ? JsonValue(kHidden) : Masked(*before, words);
+      difference["before"] = is_secret ? JsonValue(kMaskedValue) : Masked(*before, words);
     }
     if (after != nullptr) {
-      difference["after"] = is_secret ? JsonValue(kHidden) : Masked(*after, words);
+      difference["after"] = is_secret ? JsonValue(kMaskedValue) : Masked(*after, words);
     }
     differences.emplace_back(std::move(difference));
   }
@@ -75,38 +64,6 @@ JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after,
   JsonArray differences;
   AddDifferences("", &before, &after, words, /*is_secret=*/false, differences);
   return differences;
-}
-
-std::string MaskedText(std::string text, const schemas::SensitiveWords& words) {
-  static const RE2 url_password(R"((://[^\s/:]*:)[^\s/]+@)");
-  static const RE2 password_setting(R"((?i)(password=)('[^']*'|"[^"]*"|\S+))");
-  if (!words.empty()) {
-    RE2::GlobalReplace(&text, url_password, R"(\1***@)");
-    RE2::GlobalReplace(&text, password_setting, R"(\1***)");
-  }
-  return text;
-}
-
-JsonValue Masked(JsonValue value, const schemas::SensitiveWords& words) {
-  if (GUARD("cli.mask-differences", words.empty())) {
-    return value;
-  }
-  if (value.is_string()) {
-    value = MaskedText(TextAt(value, ""), words);
-  } else if (value.is_array()) {
-    for (JsonValue& item : value.get_array()) {
-      item = Masked(std::move(item), words);
-    }
-  } else if (value.is_object()) {
-    JsonObject masked;
-    for (const auto& member : value.get_object()) {
-      masked[member.key()] = IsSecretMember(&value, member.key(), words)
-                                 ? JsonValue(kHidden)
-                                 : Masked(member.value(), words);
-    }
-    value = std::move(masked);
-  }
-  return value;
 }
 
 std::string SideOf(const JsonValue& difference, std::string_view side) {

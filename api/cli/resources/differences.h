@@ -15,13 +15,6 @@ namespace api::cli::resources {
 JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after,
                         const schemas::SensitiveWords& words = {});
 
-// Hides passwords in URLs and after `password=`, unless `words` is empty.
-std::string MaskedText(std::string text, const schemas::SensitiveWords& words);
-
-// Hides sensitive fields, the `value` beside a sensitive `name` or `key`, and passwords in texts.
-// It hides nothing if `words` is empty.
-JsonValue Masked(JsonValue value, const schemas::SensitiveWords& words);
-
 // Returns `before` or `after` of a difference as printable JSON, or nothing if it is absent.
 std::string SideOf(const JsonValue& difference, std::string_view side);
 

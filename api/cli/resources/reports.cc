@@ -3,7 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/report.h"
-#include "api/cli/resources/differences.h"
+#include "api/cli/resources/masking.h"
 #include "api/cli/resources/targets.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"

@@ -8,8 +8,8 @@
 
 #include "api/cli/progress.h"
 #include "api/cli/resources/commands.h"
-#include "api/cli/resources/differences.h"
 #include "api/cli/resources/follow.h"
+#include "api/cli/resources/masking.h"
 #include "api/cli/resources/reports.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"

@@ -1,10 +1,9 @@
 #include "api/cli/resources/yaml_values.h"
 
-#include <algorithm>
-
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
+#include "api/cli/resources/masking.h"
 #include "api/policy/messages.h"
 #include "engine/base/guard.h"
 #include "engine/base/log_format.h"
@@ -56,7 +55,7 @@ absl::StatusOr<JsonValue> TypedScalar(std::string_view file, const policy::YamlN
     return JsonValue(text);
   }
   const std::string quoted =
-      policy::Quoted(GUARD_AGAINST("cli.mask-yaml", is_secret) ? "***" : text);
+      policy::Quoted(GUARD_AGAINST("cli.mask-yaml", is_secret) ? kMaskedValue : text);
   return policy::ErrorAt(
       file, node.line,
       absl::StrFormat("%s %s: %s", quoted.substr(1, quoted.size() - 2), doubt, quoted));
@@ -79,15 +78,13 @@ absl::Status RefuseNul(std::string_view file, int line, const std::string& text)
              : policy::ErrorAt(file, line, "Halo cannot store the character U+0000");
 }
 
-// A `value` is a secret beside a sensitive `name` or `key`, as in a list of variables.
-bool IsSecretEntry(const policy::YamlNode& mapping, const std::string& key) {
-  static const auto words = schemas::ParseSensitiveWords(engine::kDefaultMaskedFields);
-  const auto names_secret = [](const policy::YamlEntry& entry) {
-    return (entry.key == "name" || entry.key == "key") &&
-           schemas::IsSensitive(entry.value->text, words);
-  };
-  return schemas::IsSensitive(key, words) ||
-         (key == "value" && std::ranges::any_of(mapping.entries, names_secret));
+// Returns the scalars of a mapping as text, which shows its secrets before any value is judged.
+JsonValue ScalarTextsOf(const policy::YamlNode& mapping) {
+  JsonObject texts;
+  for (const policy::YamlEntry& entry : mapping.entries) {
+    texts[entry.key] = entry.value->text;
+  }
+  return texts;
 }
 
 absl::StatusOr<JsonValue> ConvertYaml(std::string_view file, const policy::YamlNode& node,
@@ -110,13 +107,16 @@ absl::StatusOr<JsonValue> ConvertYaml(std::string_view file, const policy::YamlN
   } else if (node.kind == Shape::kMap) {
     value.emplace_object();
   }
+  static const auto words = schemas::ParseSensitiveWords(engine::kDefaultMaskedFields);
+  const JsonValue texts = ScalarTextsOf(node);
   for (const policy::YamlEntry& entry : node.entries) {
     RETURN_IF_ERROR(RefuseNul(file, entry.line, entry.key));
     if (const auto bound = scalars == Scalars::kSchema ? BoundOfSchema(entry) : std::nullopt) {
       value.get_object()[entry.key] = *bound;
       continue;
     }
-    const bool hides = is_secret || (scalars == Scalars::kTyped && IsSecretEntry(node, entry.key));
+    const bool hides =
+        is_secret || (scalars == Scalars::kTyped && IsSecretMember(&texts, entry.key, words));
     ASSIGN_OR_RETURN(JsonValue inner, ConvertYaml(file, *entry.value, scalars, hides));
     if (value.is_array()) {
       value.get_array().push_back(std::move(inner));
