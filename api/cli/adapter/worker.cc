@@ -104,7 +104,7 @@ class Worker {
     }
     job.generation = 0;
     // The watch shows no reports of an adapter that the kind does not require.
-    if (job.is_fresh && subject.HasTimedOut()) {
+    if (job.is_fresh && GUARD_AGAINST("adapter.stored-timeout", subject.HasTimedOut())) {
       return JobEnd::kTimedOut;
     }
     RETURN_IF_ERROR(CheckMayRun(subject));
