@@ -57,12 +57,15 @@ ON_STORES(SignedEntriesTest, "Postgres");
 TEST_P(SignedEntriesTest, ACheckpointNamesARecentEntryUnderLoad) {
   Open();
   Start();
-  ASSERT_TRUE(Eventually([&] {
-    for (int i = 0; i < 4; ++i) {
-      AppendAged(255, {});
-    }
-    return EntriesOf("audit.checkpoint").size() >= 4;
-  }));
+  // Only some checkpoints have an append between their verification and their commit.
+  for (std::size_t count = 1; count <= 10; ++count) {
+    ASSERT_TRUE(Eventually([&] {
+      for (int i = 0; i < 4; ++i) {
+        AppendAged(255, {});
+      }
+      return EntriesOf("audit.checkpoint").size() >= count;
+    }));
+  }
   const std::vector<Answer> checkpoints = EntriesOf("audit.checkpoint");
   for (const Answer& entry : checkpoints) {
     EXPECT_LT(std::stoi(entry.At("/seq")) - std::stoi(entry.At("/details/seq")), 256);
