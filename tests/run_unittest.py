@@ -34,7 +34,10 @@ def main() -> int:
     parser.add_argument("--gtest_filter", default="*")
     parser.add_argument("--gtest_output")
     parser.add_argument("--gtest_list_tests", action="store_true")
+    parser.add_argument("--gtest_fail_fast", action="store_true")
     options = parser.parse_args()
+    if options.gtest_fail_fast and options.gtest_output:
+        parser.error("a report needs all tests to run, so leave --gtest_fail_fast out")
     # No test may reach a server that the developer has logged in to.
     os.environ["XDG_CONFIG_HOME"] = os.devnull
     loader = unittest.TestLoader()
@@ -48,7 +51,8 @@ def main() -> int:
     if options.gtest_list_tests:
         print("\n".join(map(name, tests)))
         return 0
-    result = unittest.TextTestRunner(verbosity=2).run(unittest.TestSuite(tests))
+    runner = unittest.TextTestRunner(verbosity=2, failfast=options.gtest_fail_fast)
+    result = runner.run(unittest.TestSuite(tests))
     outcomes = {name(test): ("passed", "") for test in tests}
     for reported, reason in result.skipped:
         outcomes.update(dict.fromkeys(affected(reported, tests), ("skipped", reason)))

@@ -1,4 +1,4 @@
-# The SQL mirror against real servers. As a single command it can be named in guards.tsv.
-test('mirror', find_program('run_mirror_tests.py'),
+# The SQL mirror against real servers.
+test('mirror', python, args: [files('../run_unittest.py'), meson.current_source_dir()],
   env: {'HALO_TEST_PROGRAMS': ':'.join([halo_server.full_path(), halo.full_path()])},
   depends: [halo_server, halo], protocol: 'gtest', suite: 'e2e', timeout: 300)

@@ -4,8 +4,8 @@ usage: run_mutants.py BUILD_DIR SOURCE_DIR [--gtest_filter=PATTERNS] [--gtest_ou
 
 guards.tsv has the table of guards: the guard's id and the test that fails without it. For
 each row the test is run as it is (it must pass) and with HALO_MUTANT set to the id (it must fail).
-A guard in the sources without a row, and a row without a guard, fail too. Speaks GoogleTest's
-flags and report format, so that it is one test program among the others: `Mutants.<guard>`.
+A guard without a row, and a row without a guard or a test, fail in every sample. Speaks
+GoogleTest's flags and report format, so it is one test program among the others: `Mutants.<guard>`.
 
 Without a filter only a sample is taken out (sample.py); HALO_TEST_COMMITS (1) says how many
 commits count as recent. --list-killers prints the tests of the chosen guards and runs nothing.
@@ -46,11 +46,13 @@ def guards_in_table(source):
 
 
 def programs(build):
-    """Test programs that are GoogleTest's and are built, with what each needs to run."""
+    """The built GoogleTest programs and the Python ones, with what each needs to run."""
     tests = json.loads(pathlib.Path(build, "meson-info/intro-tests.json").read_text())
     # No guard has its test in the suite deploy, whose program may be being linked right now.
     tests = [t for t in tests if "halo:deploy" not in t["suite"]]
-    return [t for t in tests if len(t["cmd"]) == 1 and os.path.exists(t["cmd"][0])]
+    return [t for t in tests
+            if (len(t["cmd"]) == 1 and os.path.exists(t["cmd"][0]))
+            or any(word.endswith("/run_unittest.py") for word in t["cmd"])]
 
 
 def has_passed(program):
@@ -75,7 +77,7 @@ def run(program, test_filter, mutant=None):
         )
     except subprocess.TimeoutExpired:
         return 1, False  # It hangs: that is a failure too.
-    ran = re.search(rb"\[==========\] Running ([0-9]+) test", done.stdout)
+    ran = re.search(rb"(?:\[==========\] Running|\nRan) ([0-9]+) test", done.stdout)
     return done.returncode, bool(ran) and int(ran.group(1)) > 0
 
 
@@ -89,7 +91,9 @@ def holders(all_programs):
         suite = ""
         for line in listed.splitlines():
             name = line.split("#")[0].strip()
-            if not line.startswith(" "):
+            if len(program["cmd"]) > 1:
+                found.setdefault(name, []).append(program)  # A script prints whole names.
+            elif not line.startswith(" "):
                 suite = name.rstrip(".").split("/")[-1] if "/" in name else name.rstrip(".")
             else:
                 found.setdefault(f"{suite}.{name.split('/')[0]}", []).append(program)
@@ -135,7 +139,9 @@ def main():
     chosen = [g for g in guards if any(fnmatch.fnmatch(f"Mutants.{g}", p) for p in patterns)]
     if "--gtest_filter" not in flags:
         commits = int(os.environ.get("HALO_TEST_COMMITS", "1"))
-        chosen = sorted(sample.choose(source, known, commits) | (set(known) ^ set(rows)))
+        tests = holders(programs(build))
+        untested = {guard for guard in guards if guard not in known or rows.get(guard) not in tests}
+        chosen = sorted(sample.choose(source, known, commits) | untested)
     if "--gtest_list_tests" in sys.argv:
         print("\n".join(f"Mutants.{guard}" for guard in chosen))
         return 0

@@ -98,6 +98,23 @@ class QueueTest(unittest.TestCase):
             self.assertLess(time.monotonic(), deadline)
             time.sleep(0.05)
 
+    def test_python_test_can_kill_a_mutant(self):
+        (self.build / "guard_test.py").write_text(
+            "import os, unittest\nclass Script(unittest.TestCase):\n"
+            "    def test_guard(self): assert 'HALO_MUTANT' not in os.environ\n")
+        self.add("script", cmd=[sys.executable, str(TESTS / "run_unittest.py"), str(self.build)])
+        self.add_guard("Script.test_guard")
+        self.run_tests("mutants", last="1 passed, 0 failed")
+
+    def test_guard_with_a_missing_test_fails_outside_the_sample(self):
+        self.add("Unit")
+        self.add_guard("Unit.A")
+        (self.build / "engine/other.cc").write_text('GUARD("unsampled", true)')
+        with (self.build / "tests/mutation/guards.tsv").open("a") as table:
+            table.write("unsampled\tUnit.Missing\n")
+        self.assertIn("there is no test Unit.Missing",
+                      self.run_tests("all", code=1, last="4 passed, 1 failed"))
+
     def test_program_runs_while_its_batch_still_compiles(self):
         self.add("Slow", AFTER_A_TEST)
         self.add("Quick")
