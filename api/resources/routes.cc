@@ -21,7 +21,8 @@ class NamedScope {
 
   std::optional<RouteScope> In(const projections::Registry& registry) const {
     if (plural_.empty()) {
-      return registry.entities().empty() ? std::nullopt : std::optional(RouteScope());
+      const bool has_kinds = GUARD("resources.last-kind", !registry.entities().empty());
+      return has_kinds ? std::optional(RouteScope()) : std::nullopt;
     }
     RouteScope scope{registry.FindPlural(plural_), nullptr, owners_above_};
     if (scope.kind == nullptr || !is_nested_) {

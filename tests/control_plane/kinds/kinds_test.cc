@@ -231,6 +231,22 @@ TEST_P(KindsTest, AnAdoptedKindWinsOverTheFile) {
   EXPECT_THAT([this] { Start(); }, testing::ThrowsMessage<std::exception>(HasSubstr("contradict")));
 }
 
+TEST_P(KindsTest, RoutesForAllKindsExistOnlyWhileThereIsAKind) {
+  constexpr char kResources[] = "/api/hyperfleet/v1/resources";
+  flags["config"] = Write("config.yaml", "entities: []");
+  Start();
+  const auto is_documented = [&] {
+    return a().Get("/api/hyperfleet/v1/openapi").json.at("paths").as_object().contains(kResources);
+  };
+  EXPECT_FALSE(is_documented());
+  EXPECT_EQ(a().Get(kResources).status, 404);
+  ASSERT_EQ(Put().status, 201);
+  EXPECT_EQ(a().Get(kResources).status, 200);
+  EXPECT_TRUE(is_documented());
+  ASSERT_EQ(Send(a(), "DELETE", kKind).At("/result"), "deleted");
+  EXPECT_EQ(a().Get(kResources).status, 404);
+}
+
 TEST_P(KindsTest, AServerWithoutKindsOpensNoResourcesToStrangers) {
   flags["config"] = Write("config.yaml", "entities: []");
   Start();
