@@ -60,7 +60,7 @@ def has_passed(program):
     return bool(folder) and pathlib.Path(folder, f"{program['name']}.passed").exists()
 
 
-def run(program, test_filter, mutant=None):
+def run(program, test_filter, mutant=None, timeout=SECONDS):
     """The exit code, and whether any test ran to an end."""
     environment = {**os.environ, **program.get("env", {})}
     if mutant:
@@ -72,7 +72,7 @@ def run(program, test_filter, mutant=None):
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
-            timeout=SECONDS,
+            timeout=timeout,
             check=False,
         )
     except subprocess.TimeoutExpired:
@@ -112,7 +112,8 @@ def judge(guard, test, where):
         if code != 0:
             if ran and has_passed(program):
                 return ""
-            code, ran = run(program, test_filter)
+            # A mutant's timeout counts only if the test as it is needs less time.
+            code, ran = run(program, test_filter, timeout=5 * SECONDS if ran else SECONDS)
             return "" if code == 0 and ran else f"{test} fails with the guard in place"
     return f"{test} passes without the guard"
 
@@ -164,6 +165,10 @@ def main():
         verdict = "[  FAILED  ]" if problem else "[       OK ]"
         print(f"{verdict} Mutants.{guard} {problem}".rstrip(), flush=True)
         results.append((guard, problem))
+    # run_tests.py shows only the end of a long output.
+    for guard, problem in results:
+        if problem:
+            print(f"Mutants.{guard}: {problem}")
     output = flags.get("--gtest_output", "")
     if output.startswith("xml:"):
         report(output[4:], results)
