@@ -27,6 +27,17 @@
 namespace support {
 namespace {
 
+// A busy machine can add this warning to the output of any command that opens Postgres.
+std::string WithoutSlowStatements(std::string log) {
+  constexpr std::string_view kWarning = R"("message":"slow statement")";
+  for (std::size_t at = log.find(kWarning); at != std::string::npos; at = log.find(kWarning)) {
+    const std::size_t begin = log.rfind('{', at);
+    const std::size_t last = std::min(log.find('\n', at), log.size() - 1);
+    log.erase(begin, last + 1 - begin);
+  }
+  return log;
+}
+
 // Starts every child from one thread that never ends. The kernel sends the death signal when the
 // *thread* that forked ends, so a child of a short-lived test thread would die with it.
 class Spawner {
@@ -333,7 +344,8 @@ std::string Process::Stderr() const {
 absl::StatusOr<Finished> RunProcess(const ProcessOptions& options, engine::Deadline deadline) {
   ASSIGN_OR_RETURN(std::unique_ptr<Process> process, Process::Start(options));
   ASSIGN_OR_RETURN(const ExitStatus exit, process->Wait(deadline));
-  return Finished{.exit = exit, .out = process->Stdout(), .err = process->Stderr()};
+  return Finished{
+      .exit = exit, .out = process->Stdout(), .err = WithoutSlowStatements(process->Stderr())};
 }
 
 absl::Status RunToSuccess(const ProcessOptions& options, engine::Deadline deadline) {
