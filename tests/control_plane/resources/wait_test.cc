@@ -108,6 +108,7 @@ TEST_P(ResourceCommandTest, AWatchShowsEachChangeWithOrWithoutTheServersFilter) 
 TEST_P(ResourceStoreTest, AWatchResumesAfterItsServerStops) {
   Serve();
   Apply(Doc("Channel", "a"));
+  plane::Replica second;  // The relay reads it, so it must outlive the relay.
   std::atomic<const support::HaloServer*> next = nullptr;
   const Relay relay(url, [&next](Relay::Exchange& exchange) {
     exchange.server = next == nullptr ? exchange.server : next.load()->url();
@@ -116,7 +117,7 @@ TEST_P(ResourceStoreTest, AWatchResumesAfterItsServerStops) {
   Apply(Doc("Channel", "b"));
   Await(*watch, "b     active");
   Must(a().server->Stop());
-  const plane::Replica second = StartAnother();
+  second = StartAnother();
   url = second.server->url();
   Apply(Doc("Channel", "c"));
   next = second.server.get();
