@@ -82,15 +82,17 @@ class RestForge final : public ForgeApi {
     }
     const std::string owner = origin_.project.substr(0, origin_.project.find('/'));
     ASSIGN_OR_RETURN(
-        JsonArray listed,
+        const JsonArray listed,
         List(absl::StrFormat("&%s=%s", words_.head,
                              PercentEncode(is_github() ? owner + ":" + branch : branch))));
-    listed.erase(std::remove_if(listed.begin(), listed.end(),
-                                [&](const JsonValue& pull) {
-                                  return TextAt(pull, words_.head_name) != branch;
-                                }),
-                 listed.end());
-    return PullsIn(listed);
+    // All empty arrays of Boost.JSON share a table, which `erase` would write to without a lock.
+    JsonArray matching;
+    for (const JsonValue& pull : listed) {
+      if (TextAt(pull, words_.head_name) == branch) {
+        matching.push_back(pull);
+      }
+    }
+    return PullsIn(matching);
   }
 
   // The newest pull requests are read, because a search index lags.
