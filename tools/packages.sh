@@ -37,7 +37,8 @@ patroni_packages() { echo patroni python3-etcd; }
 demo_packages() { echo docker-registry git openssl; }
 deb_packages() { echo build-essential debhelper; }
 image_packages() { echo mmdebstrap umoci; }
-deploy_packages() { echo curl haproxy iproute2 nodejs npm python3-yaml zsh; }
+# Upgrade tests build the releases up to 0.4, which need yaml-cpp.
+deploy_packages() { echo curl haproxy iproute2 libyaml-cpp-dev nodejs npm python3-yaml zsh; }
 # clang-tidy 22 skips library headers and is several times faster. Not every release has it.
 clang_version() {
   if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
