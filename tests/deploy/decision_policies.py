@@ -11,6 +11,8 @@ Item = TypeVar("Item")
 
 GROUPS = ["eng", "contractors", "platform", "on call", "Ärzte"]
 UNNAMED_GROUPS = ["all-staff", "chess"]
+# No group has this name: the test takes a group as named if its name occurs in the policy.
+OWNER = "tools-team"
 ADDRESSES = ["al@example.com", "Bo@Example.com", "cy+ci@example.com", "zoë@example.com", "1004"]
 RINGS = ["team", "canary", "ga"]
 MODELS = ["default", "large"]
@@ -60,7 +62,7 @@ class Policy:
                 "models": {name: {"upstream": "main", "model": name} for name in MODELS}}},
             "Profile": {"base": {"harnesses": {"claude-code": {"version": "2.1.0"}},
                                  "models": {"default": "default", "allowed": MODELS}}},
-            "Unit": {"unit": {"owners": ["platform"], "members": {"groups": rng.some(GROUPS)},
+            "Unit": {"unit": {"owners": [OWNER], "members": {"groups": rng.some(GROUPS)},
                               "overlay": {"agents": {"maxDepth": 1}}}},
             "Ring": {name: self.make_ring(name) for name in RINGS},
             "Toggle": self.toggles, "Experiment": self.experiments}
@@ -100,7 +102,7 @@ class Policy:
                   **rng.optional(percent=rng.choice([0, 33.3, 80, 100])),
                   **rng.choice([{}, {"effect": "on"}, {"effect": "off"}, {"effect": "off"}])}
                  for _ in range(rng.randint(0, 3))]
-        return {"owner": "platform", "expires": "2999-01-01", "axis": "client", "rules": rules,
+        return {"owner": OWNER, "expires": "2999-01-01", "axis": "client", "rules": rules,
                 "default": rng.chance(0.5),
                 "client": {"harnesses": {"claude-code": {"env": {"FEATURE": "1"}}}}}
 
