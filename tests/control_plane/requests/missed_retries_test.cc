@@ -24,11 +24,15 @@ TEST_P(ForgesTest, ARestoreAndAJumpOfTheClockCloseNoPullRequest) {
   a() = {};
   a() = StartWriter("a");
 
-  // The second denial needs another round of upkeep, so the first has ended afterwards.
-  for (const std::string& id : {AskAs("ann"), AskAs("ben")}) {
-    forge->BeforeGh("exit 1");
+  // An approval interrupts upkeep, so both come before the denials.
+  forge->BeforeGh("case $2 in create) exit 1;; close) exit 0;; esac");
+  const std::vector<std::string> ids = {AskAs("ann"), AskAs("ben")};
+  for (const std::string& id : ids) {
     EXPECT_EQ(Decide(a(), id).status, 502);
-    forge->BeforeGh("[ $2 != close ] || exit 0");
+    ASSERT_NE(BranchOfRequest(id), "");
+  }
+  // The second denial needs another round of upkeep, so the first has ended afterwards.
+  for (const std::string& id : ids) {
     EXPECT_EQ(Decide(a(), id, "deny").status, 200);
     ASSERT_TRUE(Eventually([&] { return BranchOfRequest(id).empty(); }));
   }
