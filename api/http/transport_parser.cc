@@ -14,8 +14,6 @@ namespace {
 
 namespace http = boost::beast::http;
 
-// A chunk's header line, or the trailers, may be this long.
-constexpr std::size_t kMaxChunkHeader = 4096;
 constexpr std::size_t kMinLastChunk = 5;
 
 std::string ToString(boost::beast::string_view text) {
@@ -26,7 +24,7 @@ std::string ToString(boost::beast::string_view text) {
 
 WireParser::WireParser(const WireLimits& limits) : limits_(limits) {
   eager(true);
-  // The head was measured before it is parsed; this bounds trailers.
+  // The head was measured before it is parsed, so Beast must not refuse it.
   header_limit(static_cast<std::uint32_t>(limits.max_head + 1));
   if (!GUARD("http.max_body", false)) {
     body_limit(limits.max_body);
@@ -113,20 +111,27 @@ std::size_t WireParser::ScanHead(std::string_view bytes) {
 std::size_t WireParser::Put(std::string_view bytes) {
   std::size_t taken = 0;
   while (state_ != State::kComplete && state_ != State::kRefused) {
+    const bool in_chunks = head_is_done_ && chunked();
+    std::string_view rest = bytes.substr(taken);
+    // Beast has no limit for a chunk's header line or the trailers, so it never sees longer ones.
+    if (in_chunks && !GUARD("http.chunk-header", rest.size() <= limits_.max_head)) {
+      rest = rest.substr(0, limits_.max_head);
+    }
     // Beast aborts if it sees the last chunk a second time with fewer bytes than `0\r\n\r\n` has.
-    const std::string_view rest = bytes.substr(taken);
-    if (head_is_done_ && chunked() && rest.starts_with('0') &&
+    if (in_chunks && rest.starts_with('0') &&
         !GUARD("http.last_chunk", rest.size() >= kMinLastChunk)) {
       break;
     }
     ErrorCode error;
-    taken += put(boost::asio::buffer(bytes.data() + taken, bytes.size() - taken), error);
+    taken += put(boost::asio::buffer(rest.data(), rest.size()), error);
     if (state_ == State::kRefused || state_ == State::kComplete) {
       break;
     }
     if (error == http::error::need_more) {
-      if (bytes.size() - taken > kMaxChunkHeader) {
-        Refuse(Refusal::kBadRequest, "Malformed chunk");
+      if (bytes.size() - taken >= limits_.max_head) {
+        Refuse(Refusal::kBadRequest,
+               absl::StrFormat("Malformed chunk: its header or the trailers are over %d bytes",
+                               limits_.max_head));
       }
       break;
     }
@@ -186,6 +191,7 @@ void WireParser::on_field_impl(http::field field, StringView name, StringView va
 void WireParser::on_header_impl(ErrorCode& error) {
   head_is_done_ = true;
   state_ = State::kBody;
+  eager(!chunked());  // Put measures each chunk's header from its first byte.
   CheckHead();
   if (state_ == State::kRefused) {
     error = http::error::bad_value;  // Stops the parser; the refusal is what counts.
