@@ -222,6 +222,7 @@ void Cutter::Heal() {
     if (link.cut == Way::kLate) {
       link.cut.reset();
       SendAll(link.server, link.late);
+      link.late.clear();
     } else if (link.cut.has_value()) {
       shutdown(link.client, SHUT_RDWR);
     }

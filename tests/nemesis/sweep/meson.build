@@ -1,6 +1,6 @@
 sweep_test = executable('sweep_test',
   files('checker.cc', 'cutter.cc', 'network_cuts.cc', 'replica.cc', 'site.cc', 'standby_cuts.cc',
-        'sweep_test.cc', 'work.cc', 'checkpoint_work.cc'),
+        'sweep_test.cc', 'work.cc', 'checkpoint_work.cc', 'cutter_test.cc'),
   override_options: unoptimised,
   dependencies: [engine_support_dep, postgres_support_dep, engine_postgres_dep,
                  projections_dep, runtime_dep])
