@@ -270,7 +270,10 @@ PostgresCluster::~PostgresCluster() {
     [[maybe_unused]] const Process* const not_ours = server_.release();
     return;
   }
-  Kill();
+  // A killed server leaks its shared memory, and Linux allows only 4,096 segments by default.
+  if (!Stop(StopMode::kImmediate).ok()) {
+    Kill();
+  }
 }
 
 absl::Status PostgresCluster::Stop(StopMode mode) {

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include <signal.h>
+#include <sys/shm.h>
 
 #include "tests/support/pgbouncer.h"
 #include "tests/support/poll.h"
@@ -55,6 +56,18 @@ TEST(PostgresClusterTest, RoleWithRowsOnlyCannotCreateAnything) {
               StatusIs(absl::StatusCode::kInternal, testing::HasSubstr("permission denied")));
   EXPECT_THAT(Sql(app, "truncate t"),
               StatusIs(absl::StatusCode::kInternal, testing::HasSubstr("permission denied")));
+}
+
+TEST(PostgresClusterTest, DestructorFreesSharedMemory) {
+  ASSERT_OK_AND_ASSIGN(auto cluster, PostgresCluster::Start());
+  // Line 7 of the pid file ends with the id of the System V segment.
+  const int segment = std::stoi(
+      ValueOr(cluster->Url("postgres"),
+              R"(select substring(split_part(pg_read_file('postmaster.pid'), E'\n', 7), '\d+$'))"));
+  shmid_ds state = {};
+  ASSERT_EQ(shmctl(segment, IPC_STAT, &state), 0);
+  cluster.reset();
+  EXPECT_EQ(shmctl(segment, IPC_STAT, &state), -1);
 }
 
 TEST(PostgresClusterTest, SettingsAreGivenAndChanged) {
