@@ -35,6 +35,7 @@ export async function eachMistakeIsPreviewedAndTakenBack() {
   await send('DELETE', href);
   await server.call(`${href}/force-delete`, { reason: 'It is stuck.' });
   await tab.follow('Removed clusters');
+  await tab.sees('Removed clusters', 'h1');
   await tab.follow('prod');
   await tab.press('Restore…');
   await tab.sees('With it returns 1 resource: workers.', 'dialog');
