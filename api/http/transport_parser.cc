@@ -20,6 +20,16 @@ std::string ToString(boost::beast::string_view text) {
   return {text.data(), text.size()};
 }
 
+// Whether `bytes` has a chunk's header line and, if it is the last chunk, all trailers.
+bool HasWholeChunkHeader(std::string_view bytes) {
+  if (bytes.starts_with("\r\n")) {
+    bytes.remove_prefix(2);  // It ends the chunk before.
+  }
+  const bool has_data =
+      bytes.find_first_not_of('0') < bytes.find_first_not_of("0123456789abcdefABCDEF");
+  return bytes.find(has_data ? "\r\n" : "\r\n\r\n") < bytes.size();
+}
+
 }  // namespace
 
 WireParser::WireParser(const WireLimits& limits) : limits_(limits) {
@@ -128,7 +138,10 @@ std::size_t WireParser::Put(std::string_view bytes) {
       break;
     }
     if (error == http::error::need_more) {
-      if (bytes.size() - taken >= limits_.max_head) {
+      // Beast looks for the closing quote of a chunk extension beyond the end of its line.
+      if (in_chunks && !GUARD("http.chunk-quote", !HasWholeChunkHeader(rest))) {
+        RefuseFor(http::error::bad_chunk_extension);
+      } else if (bytes.size() - taken >= limits_.max_head) {
         Refuse(Refusal::kBadRequest,
                absl::StrFormat("Malformed chunk: its header or the trailers are over %d bytes",
                                limits_.max_head));
@@ -230,7 +243,12 @@ std::size_t WireParser::on_body_impl(StringView body, ErrorCode&) {
   return body.size();
 }
 
-void WireParser::on_chunk_header_impl(std::uint64_t, StringView, ErrorCode&) {}
+void WireParser::on_chunk_header_impl(std::uint64_t, StringView extensions, ErrorCode& error) {
+  // Beast allows a line feed between quotes, where a proxy may see the end of the line.
+  if (!GUARD("http.chunk-line-feed", extensions.find('\n') == StringView::npos)) {
+    error = http::error::bad_chunk_extension;
+  }
+}
 
 std::size_t WireParser::on_chunk_body_impl(std::uint64_t, StringView body, ErrorCode&) {
   parts_.body.append(body.data(), body.size());

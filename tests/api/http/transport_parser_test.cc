@@ -3,6 +3,7 @@
 #include "api/http/transport_parser.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <gtest/gtest.h>
 
@@ -54,6 +55,25 @@ TEST(WireParserTest, ChunksMayBeLongerThanTheHead) {
   const std::string chunks = chunk + chunk + "0\r\n\r\n";
   for (std::size_t step = 1; step <= 7 * kMaxHead; ++step) {
     ASSERT_EQ(ParseChunks(chunks, step), std::string(602, '0')) << "packets of " << step;
+  }
+}
+
+TEST(WireParserTest, AQuoteInAChunkExtensionMustCloseOnItsLine) {
+  const std::string refusal = "Malformed HTTP request: bad chunk extension";
+  const std::pair<std::string, std::string> cases[] = {
+      {"02;a=\"b\\\"\"\r\nxy\r\n00;a=\"b\"\r\nX: \"\r\n\r\n", "xy"},
+      {"2;a=\"\r\nxy\r\n0\r\n\r\n", refusal},
+      {"2;a=\"\r\nx\"\r\n0\r\n\r\n", refusal},
+      {"1\r\nx\r\n0a;a=\"\r\n", refusal},
+      {"200;a=\"\r\n" + std::string(0x200, 'x'), refusal},
+      {"2\r\nxy\r\n0;a=\"\r\n\r\n", refusal},
+      {"2;a=\"\n\"\r\nxy\r\n0\r\n\r\n", refusal},
+      {"0;a=\"\n\"\r\n\r\n", refusal},
+  };
+  for (const auto& [chunks, wanted] : cases) {
+    for (std::size_t step = 1; step <= 2 * kMaxHead; ++step) {
+      ASSERT_EQ(ParseChunks(chunks, step), wanted) << "packets of " << step << ": " << chunks;
+    }
   }
 }
 
