@@ -60,10 +60,10 @@ def rows_of_unit(variant, unit, scale, at):
     yield from (("otel_metrics_sum", row) for row in sums)
     yield "otel_metrics_histogram", cli("gen_ai.client.token.usage",
                                         {"gen_ai.token.type": "output"}, Sum=20 * scale)
-    for status, counts in (("2xx", [2, 6, 0, 0]), ("2xx", [0, 0, 2, 0]), ("5xx", [50, 0, 0, 0])):
+    for status, counts in (("2xx", [2, 6, 0, 0]), ("2xx", [0, 0, 2 * scale, 0]),
+                           ("5xx", [50, 0, 0, 0])):
         yield "otel_metrics_histogram", gateway(
-            "halo.gateway.latency_ms", status, BucketCounts=counts,
-            ExplicitBounds=[100 * scale, 200 * scale, 400 * scale])
+            "halo.gateway.latency_ms", status, BucketCounts=counts, ExplicitBounds=[100, 200, 400])
     for metric, source, _ in MEASURES[-4:]:
         for value in (0.25, 0.75):
             yield "otel_metrics_gauge", cli(metric, {"halo.source": source}, Value=value * scale)
