@@ -9,6 +9,7 @@
 #include "api/cli/report.h"
 #include "api/cli/resources/deletion_forecast.h"
 #include "api/cli/resources/history.h"
+#include "api/cli/resources/waiting_owner.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
@@ -43,6 +44,11 @@ const Node* LeftWaiting(const Node* node) {
 }  // namespace
 
 absl::Status Rehearsal::Run(const std::vector<Node*>& nodes, Access access) {
+  for (const Node* node : nodes) {
+    if (IsWaiting(node->live)) {
+      restored_ids_.insert(node->id());
+    }
+  }
   std::vector<std::string> failures;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     Node& node = *nodes[i];
@@ -67,11 +73,7 @@ absl::Status Rehearsal::Check(Node& node, Access access) {
   if (IsDeleting(node.document->value)) {
     return absl::OkStatus();
   }
-  if (const Node* owner = LeftWaiting(node.owner); !GUARD("cli.waiting-owner", owner == nullptr)) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "it needs %s, which is in no file, and %s; to keep both, run: %s", owner->label(),
-        WaitingNote(owner->live), RestoreCommand(owner->live, flags_)));
-  }
+  RETURN_IF_ERROR(CheckOwners(node));
   WarnOfDeletions(node);
   if (!IsWaiting(node.live) && defaults_.IsUnchanged(node)) {
     return absl::OkStatus();
@@ -91,6 +93,49 @@ absl::Status Rehearsal::Check(Node& node, Access access) {
     }
   }
   return defaults_.Validate(node);
+}
+
+absl::Status Rehearsal::CheckOwners(const Node& node) {
+  if (const Node* owner = LeftWaiting(node.owner); !GUARD("cli.waiting-owner", owner == nullptr)) {
+    return RefuseForOwner(owner->label(), owner->live);
+  }
+  const Node* owner = node.owner;
+  // An owner with a document has its own turn, and the plan has read all there is of a root.
+  const bool is_known =
+      owner == nullptr || owner->document != nullptr || staying_owners_.contains(owner) ||
+      (owner->kind->is_root() && !client_.LacksRight(Access::kResources, *owner->kind));
+  return GUARD("cli.unnamed-owner", is_known) ? absl::OkStatus() : CheckUnknownOwners(node);
+}
+
+// The plan lacks the owners that no document names, and those that the caller cannot read.
+absl::Status Rehearsal::CheckUnknownOwners(const Node& node) {
+  const auto waiting = FindWaitingOwner(client_, node.owner->id(), restored_ids_);
+  if (waiting.ok() && !waiting->is_null()) {
+    return RefuseForOwner(LabelOf(*waiting), *waiting);
+  }
+  if (!waiting.ok()) {
+    // To create or restore a resource holds back the deletion of its owners.
+    if (IsYetToCome(&node)) {
+      return absl::OkStatus();
+    }
+    absl::Status answer = AskWhetherOwnersStay(client_, node.id());
+    const std::string why = engine::MessageOf(answer);
+    const auto is_named = [&why](const std::string& id) {
+      return why.find(id) != std::string::npos;
+    };
+    if (!answer.ok() && !absl::IsPermissionDenied(answer) &&
+        std::ranges::none_of(restored_ids_, is_named)) {
+      return answer;
+    }
+  }
+  staying_owners_.insert(node.owner);
+  return absl::OkStatus();
+}
+
+absl::Status Rehearsal::RefuseForOwner(const std::string& label, const JsonValue& owner) const {
+  return absl::FailedPreconditionError(
+      absl::StrFormat("it needs %s, which is in no file, and %s; to keep both, run: %s", label,
+                      WaitingNote(owner), RestoreCommand(owner, flags_)));
 }
 
 // The server validates a spec before it looks for the owner and the targets. While one of those is

@@ -24,6 +24,9 @@ class Rehearsal {
 
  private:
   absl::Status Check(Node& node, Access access);
+  absl::Status CheckOwners(const Node& node);
+  absl::Status CheckUnknownOwners(const Node& node);
+  absl::Status RefuseForOwner(const std::string& label, const JsonValue& owner) const;
   absl::Status AskAboutCreate(Node& node);
   absl::Status AskAboutPatch(const Node& node);
   std::string ChangesSince(const Node& node, double generation);
@@ -35,6 +38,8 @@ class Rehearsal {
   SpecDefaults& defaults_;
   const ApplyFlags& flags_;
   std::set<std::string> warnings_;
+  std::set<std::string> restored_ids_;    // The run cancels their deletions.
+  std::set<const Node*> staying_owners_;  // Neither they nor their owners wait.
   Progress progress_{"checking", 0};
 };
 

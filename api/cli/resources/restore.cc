@@ -7,9 +7,11 @@
 #include "api/cli/report.h"
 #include "api/cli/resources/preview.h"
 #include "api/cli/resources/removed.h"
+#include "api/cli/resources/waiting_owner.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli::resources {
@@ -66,21 +68,23 @@ void PrintRestorePreview(const JsonValue& deleted, const JsonValue& restored, Fo
   out << (IsWaiting(deleted) ? "" : kRestoreWarning);
 }
 
-// Only the resource that a DELETE names is marked, but its children go with it.
-void WarnOfWaitingOwners(ResourceClient& client, JsonValue resource) {
-  while (client.may_delay_deletions() && !MapAt(resource, "owner_references").empty()) {
-    const std::string id = PercentEncode(TextAt(resource, "owner_references.id"));
-    resource = client.Get("resources/" + id).value_or(Reply()).body;
-    if (IsWaiting(resource)) {
-      std::cerr << "warning: restore the owner " << LabelOf(resource) << " too; "
-                << WaitingNote(resource) << "\n";
-    }
+absl::Status CheckNoOwnerWaits(ResourceClient& client, const JsonValue& resource,
+                               const RestoreFlags& flags) {
+  const auto owner = FindWaitingOwner(client, TextAt(resource, "owner_references.id"));
+  if (!owner.ok()) {
+    return AskWhetherOwnersStay(client, TextAt(resource, "id"));
   }
+  if (GUARD("cli.restore-owner", owner->is_null())) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      absl::StrFormat("%s belongs to %s, and %s; to keep both, run: %s", LabelOf(resource),
+                      LabelOf(*owner), WaitingNote(*owner), RestoreCommand(*owner, flags)));
 }
 
 // A repeated command finds the resource active, which is no failure.
-absl::Status SayNotDeleted(ResourceClient& client, const Targets& targets, Format format,
-                           std::ostream& out) {
+absl::Status SayNotDeleted(ResourceClient& client, const Targets& targets,
+                           const RestoreFlags& flags, Format format, std::ostream& out) {
   const auto active = FindTargets(client, targets, {.takes_prefix = false, .skips_missing = true});
   RETURN_IF_ERROR(active.status());
   if (active->empty() || IsDeleting(active->front())) {
@@ -89,7 +93,7 @@ absl::Status SayNotDeleted(ResourceClient& client, const Targets& targets, Forma
         "restore %s` lists them",
         targets.kind->kind, Printable(targets.names.front()), targets.kind->plural));
   }
-  WarnOfWaitingOwners(client, active->front());
+  RETURN_IF_ERROR(CheckNoOwnerWaits(client, active->front(), flags));
   return PrintOutcome(LabelOf(active->front()), active->front(), "is not deleted", format, out);
 }
 
@@ -112,7 +116,7 @@ absl::Status Restore(const RestoreFlags& flags, Format format, std::ostream& out
   ASSIGN_OR_RETURN(const JsonValue deleted,
                    FindDeleted(client, *targets.kind, targets.names.front()));
   if (deleted.is_null()) {
-    return SayNotDeleted(client, targets, format, out);
+    return SayNotDeleted(client, targets, flags, format, out);
   }
   const std::string path = "resources/" + PercentEncode(TextAt(deleted, "id"));
   std::string etag = TextAt(deleted, "etag");
@@ -127,7 +131,12 @@ absl::Status Restore(const RestoreFlags& flags, Format format, std::ostream& out
     return goes_on.status();
   }
   ASSIGN_OR_RETURN(const Reply done, client.Change("POST", path + "/restore", JsonObject(), etag));
-  WarnOfWaitingOwners(client, deleted);
+  // The restore is a change below the owner, so it holds the owner's deletion back.
+  const auto owner = FindWaitingOwner(client, TextAt(deleted, "owner_references.id"));
+  if (owner.ok() && !owner->is_null()) {
+    std::cerr << "warning: restore the owner " << LabelOf(*owner) << " too; " << WaitingNote(*owner)
+              << "\n";
+  }
   PrintRestore(deleted, done.body, "restored", format, out);
   return Flush(out);
 }

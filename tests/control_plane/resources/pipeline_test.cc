@@ -326,7 +326,6 @@ TEST_P(PipelineCommandTest, ADelayedDeletionIsShownAndTakenBack) {
   ASSERT_THAT(said, StartsWith("0 database/a scheduled; its deletion waits until 20"));
   EXPECT_THAT(Sh("halo get databases"), ContainsRegex("DELETION\na +waiting +1 .*Z\n"));
   EXPECT_THAT(Sh("halo restore databases"), ContainsRegex("a +waiting .*a +removed"));
-  EXPECT_THAT(Sh("halo restore login app -y"), HasSubstr("restore the owner database/a"));
   EXPECT_THAT(Sh("halo wait database a --for delete --timeout 0"), HasSubstr("waits until"));
   EXPECT_THAT(Sh("halo restore database a --dry-run"),
               StartsWith("0 database/a would be restored"));
@@ -347,6 +346,53 @@ TEST_P(PipelineCommandTest, ADelayedDeletionIsShownAndTakenBack) {
                     Doc("Database", "a", "spec: {size: 2}")),
               AllOf(StartsWith("0 "), HasSubstr("database/a restored and configured\n")));
   EXPECT_EQ(Sh("halo delete database a --force --reason r"), "0 database/a deleted\n");
+}
+
+TEST_P(PipelineCommandTest, RestoreFailsForAChildThatGoesWithItsOwner) {
+  Define("deletion_delay: 1h");
+  Apply(Doc("Database", "a") + Doc("Login", "app", "spec: {}, " + Under("a")));
+  const std::string restore = "halo restore login " + IdOf("login app") + " -y";
+  const std::string without_owners =
+      "HALO_TOKEN=" + Sh("halo tokens create ci --role editor --kind Login").substr(2, 89) + " " +
+      restore;
+  Sh("halo delete database a");
+  EXPECT_THAT(Sh(without_owners), ContainsRegex("^1 error.*waits for the deletion of Database"));
+  const std::string said = Sh(restore);
+  ASSERT_THAT(said, ContainsRegex("^1 error: login/a/app belongs to database/a.*halo restore"));
+  EXPECT_THAT(TakeBack(said), HasSubstr("database/a restored"));
+  EXPECT_EQ(Sh(restore), "0 login/a/app is not deleted\n");
+  EXPECT_THAT(Sh(without_owners), ContainsRegex("^0 .*is not deleted"));
+}
+
+TEST_P(PipelineCommandTest, ApplyFailsIfAnyOwnerAboveWaits) {
+  Define("deletion_delay: 1h");
+  Write("more.yaml", "{kind: Key, plural: keys, parent_kind: Login, on_parent_delete: cascade}");
+  ASSERT_THAT(Sh("halo kinds apply -f more.yaml"), StartsWith("0 "));
+  Apply(Doc("Database", "a") + Doc("Login", "app", "spec: {}, " + Under("a")));
+  const std::string key =
+      Doc("Key", "k", "spec: {}, owner_references: {id: " + IdOf("login app") + "}");
+  Apply(key);
+  const std::string admin = token;
+  const std::string id = IdOf("database a");
+  // The second caller cannot read the login between the two.
+  for (const std::string role : {"editor", "editor --kind Key --kind Database"}) {
+    SCOPED_TRACE(role);
+    token = admin;
+    Become(role);
+    Sh("halo delete database a");
+    EXPECT_THAT(Apply(key), AllOf(StartsWith("1 error"), HasSubstr(id)));
+    EXPECT_THAT(Sh("halo diff -f in.yaml"), StartsWith("2 error"));
+    EXPECT_THAT(Apply(key + Doc("Database", "a")), ContainsRegex("^0 .*database/a restored"));
+    EXPECT_THAT(Apply(key), ContainsRegex("^0 .*k unchanged"));
+  }
+}
+
+TEST_P(PipelineCommandTest, RestoreOfAScheduledChildNamesItsWaitingOwner) {
+  Define("deletion_delay: 1h", "deletion_delay: 1h");
+  Apply(Doc("Database", "a") + Doc("Login", "app", "spec: {}, " + Under("a")));
+  Sh("halo delete login app; halo delete database a");
+  EXPECT_THAT(Sh("halo restore login app -y"),
+              AllOf(StartsWith("0 "), HasSubstr("restore the owner database/a")));
 }
 
 TEST_P(PipelineCommandTest, AChildWaitsWithAnOwnerThatHasAReferrer) {
