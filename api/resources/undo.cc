@@ -241,9 +241,8 @@ void WriteUndoChange(const projections::RollbackStep& step, const projections::R
   json.Key("action").String(step.deletes() ? "delete" : reverts ? "revert" : "restore");
   if (entry != nullptr && step.deletes() && DelayInUndo(*entry, rules).count() > 0) {
     json.Key("deletion").String("scheduled");
-  } else if (entry != nullptr && entry->is_scheduled() && !step.deletes() &&
-             projections::ResourceIn(step.earlier.view()).scheduled_deletion() == nullptr) {
-    json.Key("deletion").String("cancelled");
+  } else if (entry != nullptr && entry->is_scheduled() && !step.deletes()) {
+    json.Key("deletion").String(step.KeepsDeletion() ? "scheduled" : "cancelled");
   }
   if (reverts && shows_states) {
     for (const auto& [key, payload] :

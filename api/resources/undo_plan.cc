@@ -31,6 +31,8 @@ struct Touched {
   bool was_removed_at_once = false;
   bool was_forced = false;
   bool was_scheduled = false;
+  bool was_always_scheduled = true;
+  bool has_own_deletion = false;  // The actor deleted it while `was_always_scheduled`.
   std::string later_change = {};  // The first one that is not to be taken back.
   bool returns = false;           // The undo restores it.
 };
@@ -73,6 +75,10 @@ absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
   Touched& touched = found->second;
   touched.last = row.position;
   touched.last_own = is_own ? row.tx : touched.last_own;
+  const bool is_deletion = state == nullptr || state->deletion() != nullptr ||
+                           state->schedule_change() == schemas::ScheduleChange::kScheduled;
+  touched.has_own_deletion |= is_own && is_deletion && touched.was_always_scheduled;
+  touched.was_always_scheduled &= state != nullptr && state->scheduled_deletion() != nullptr;
   if (state != nullptr) {
     touched.generation = state->generation();
     touched.was_scheduled |= state->scheduled_deletion() != nullptr;
@@ -92,11 +98,12 @@ bool IsMeantToStay(const schemas::Resource* state) {
   return state != nullptr && state->deletion() == nullptr && state->scheduled_deletion() == nullptr;
 }
 
-// Either argument is null where the resource does not exist.
-bool IsAsBefore(const schemas::Resource* earlier, const projections::ResourceEntry* entry) {
+// Either pointer is null where the resource does not exist.
+bool IsAsBefore(const schemas::Resource* earlier, bool was_staying,
+                const projections::ResourceEntry* entry) {
   const bool are_active = earlier != nullptr && earlier->deletion() == nullptr &&
                           entry != nullptr && !entry->is_deleting();
-  return IsMeantToStay(earlier) == IsMeantToStay(entry == nullptr ? nullptr : &entry->table()) &&
+  return was_staying == IsMeantToStay(entry == nullptr ? nullptr : &entry->table()) &&
          (!are_active || projections::HaveSameContent(*earlier, entry->table()));
 }
 
@@ -130,7 +137,12 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
     findings.conflicts.push_back(
         {state, "it was being deleted before, and its force-delete cannot be taken back"});
   }
-  if (IsAsBefore(earlier, entry)) {
+  // The actor may have repeated a deletion that was held back, or ended the wait for one. A return
+  // to the earlier request would then lose the resource after all.
+  const bool repeats_deletion =
+      GUARD_AGAINST("undo.repeated-deletion", was_active && touched.has_own_deletion);
+  const bool was_staying = IsMeantToStay(earlier) || repeats_deletion;
+  if (IsAsBefore(earlier, was_staying, entry)) {
     return absl::OkStatus();
   }
   const bool is_read_only = span.tenant.Sees(resource) && !span.tenant.MayWrite(resource);
@@ -150,9 +162,10 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
   touched.returns = was_active && !is_active;
   const std::int32_t generation =
       std::max(touched.generation, earlier == nullptr ? 0 : earlier->generation());
-  const bool keeps = IsMeantToStay(earlier) || (was_active && is_active && entry->is_scheduled());
+  const bool keeps = was_staying || (was_active && is_active && entry->is_scheduled());
   findings.steps.push_back({id, keeps ? before : engine::Payload(), touched.last,
                             generation + (touched.was_removed_at_once ? 1 : 0)});
+  findings.steps.back().cancels_repeated_deletion = repeats_deletion;
   findings.steps.back().changes_spec =
       keeps && touched.spec_checksum &&
       *touched.spec_checksum != engine::Checksum64(schemas::Text(earlier->spec()));

@@ -224,10 +224,10 @@ engine::RecordDraft DraftReturn(const RollbackStep& step, std::string_view actor
   const ResourceEntry* entry = context.image.Find(step.id);
   ResourceState state = StateOf(EarlierOf(step));
   state.deletion.reset();
-  const bool was_scheduled = std::exchange(state.scheduled_deletion, std::nullopt).has_value();
+  state.scheduled_deletion.reset();
   bool only_cancels = false;
   if (IsActiveEntry(entry)) {
-    if (was_scheduled) {
+    if (step.KeepsDeletion()) {
       state.scheduled_deletion = StateOf(entry->table()).scheduled_deletion;
     } else if (entry->is_scheduled()) {
       state.schedule_change = schemas::ScheduleChange::kCancelled;
@@ -273,6 +273,10 @@ std::vector<RemovalPlan::Change> PlanDeletions(std::vector<RemovalPlan::Change> 
 }
 
 }  // namespace
+
+bool RollbackStep::KeepsDeletion() const {
+  return !cancels_repeated_deletion && EarlierOf(*this).scheduled_deletion() != nullptr;
+}
 
 Judgement JudgeRevert(const RevertRequest& request, const RuleContext& context) {
   ResourceState earlier = StateOf(ResourceIn(request.earlier.view()));

@@ -28,6 +28,8 @@ Judgement JudgeRevert(const RevertRequest& request, const RuleContext& context);
 // What becomes of one resource.
 struct RollbackStep {
   bool deletes() const { return earlier.size() == 0; }
+  // Whether a scheduled deletion of the resource stays. The step must not delete.
+  bool KeepsDeletion() const;
 
   std::string id;
   // A verified record in which the resource is active, to which it returns. Without one, the
@@ -41,6 +43,8 @@ struct RollbackStep {
   bool is_outdated = false;
   std::string invalid_spec = {};  // Why today's schema refuses the spec of `earlier`.
   bool changes_spec = false;      // The newest state has another spec than `earlier`.
+  // The step cancels the resource's scheduled deletion although `earlier` has one too.
+  bool cancels_repeated_deletion = false;
 };
 
 // Steps that are taken together. Each resource has at most one.

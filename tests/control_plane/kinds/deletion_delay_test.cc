@@ -68,6 +68,43 @@ TEST_P(DeletionDelayTest, ADeletionWaitsAndCanBeTakenBack) {
   EXPECT_EQ(at_once.At("/generation") + at_once.At("/delete_after"), "2<absent>");
 }
 
+TEST_P(DeletionDelayTest, AnUndoCancelsARepeatedDeletion) {
+  Start();
+  Send(a(), "PUT", kKind, Database(R"(,"deletion_delay":"1s")"));
+  Send(a(), "PUT", "/api/v1/kinds/Table",
+       R"({"kind":"Table","plural":"tables",
+       "parent_kind":"Database","on_parent_delete":"cascade"})");
+  // On a busy machine the delay may end before the new child holds the deletion back.
+  std::string href;
+  for (int status = 0, attempt = 0; status != 201 && attempt < 20; ++attempt) {
+    href = Create(a(), "main-" + std::to_string(attempt), "{}", As(kCarol)).At("/href");
+    a().Call({"DELETE", href, "", As(kCarol)});
+    status =
+        a().Post(href + "/tables", R"({"kind":"Table","name":"t","spec":{}})", As(kCarol)).status;
+  }
+  ASSERT_TRUE(Eventually([&] { return Has(href, "/delete_refusal"); }));
+  Define("1h");
+  ASSERT_EQ(a().Call({"DELETE", href, "", As(kAlice)}).At("/delete_refusal"), "<absent>");
+  const Answer undone = Undo(kAlice);
+  EXPECT_EQ(undone.At("/changes/0/action") + " " + undone.At("/changes/0/deletion"),
+            "restore cancelled");
+  EXPECT_FALSE(Has(href, "/delete_after"));
+  EXPECT_EQ(Undo(kAlice).Count("/changes"), 0);
+}
+
+TEST_P(DeletionDelayTest, AnUndoRestoresWhatWasDeletedDuringItsDelay) {
+  Start();
+  Define("1h");
+  const std::string href = Create(a(), "main", "{}", As(kCarol)).At("/href");
+  a().Call({"DELETE", href, "", As(kCarol)});
+  const std::string admin = Send(a(), "DELETE", href + "?now=true").At("/deleted_by");
+  const std::string undo = R"({"reason":"r","actor":")" + admin + R"(","since":)" +
+                           a().Get(href + "/history").At("/items/0/tx") + "}";
+  EXPECT_EQ(a().Post("/api/v1/undo", undo).At("/changes/0/action"), "restore");
+  EXPECT_EQ(a().Post("/api/v1/undo", undo).Count("/changes"), 0);
+  EXPECT_FALSE(Has(href, "/deleted_time") || Has(href, "/delete_after"));
+}
+
 TEST_P(DeletionDelayTest, NowIsIgnoredIfNoKindHasADelay) {
   Start();
   ASSERT_LT(Send(a(), "PUT", kKind, Database("")).status, 300);

@@ -387,6 +387,18 @@ TEST_P(PipelineCommandTest, ApplyFailsIfAnyOwnerAboveWaits) {
   }
 }
 
+TEST_P(PipelineCommandTest, UndoOfAPatchSaysThatTheDeletionStays) {
+  Define("deletion_delay: 1h");
+  Apply(Doc("Database", "a"));
+  Sh("halo delete database a");
+  const plane::Answer patched = a().Call({"PATCH", kApi + ("databases/" + IdOf("database a")),
+                                          R"({"spec":{"size":2}})", plane::As(plane::kAlice)});
+  EXPECT_THAT(Sh("halo undo -y --reason r --actor " + patched.At("/updated_by") + " --since " +
+                 Json("history database a").At("/items/0/tx")),
+              ContainsRegex("^0 .*would be reverted\n  it will still be deleted"));
+  EXPECT_THAT(Sh("halo get databases"), HasSubstr("waiting"));
+}
+
 TEST_P(PipelineCommandTest, RestoreOfAScheduledChildNamesItsWaitingOwner) {
   Define("deletion_delay: 1h", "deletion_delay: 1h");
   Apply(Doc("Database", "a") + Doc("Login", "app", "spec: {}, " + Under("a")));

@@ -119,8 +119,8 @@ const askCancelDeletion = ({ id, name }) =>
 /** @param {Api['UndoChange']} step */
 function outcome({ action: verb, deletion }) {
   if (!deletion) return VERBS[verb];
-  if (deletion === 'scheduled') return 'will be deleted after its delay';
-  return verb === 'revert' ? 'is reverted, and will not be deleted' : 'will not be deleted';
+  const fate = deletion === 'scheduled' ? 'will be deleted after its delay' : 'will not be deleted';
+  return verb === 'revert' ? `is reverted, and ${fate}` : fate;
 }
 
 /** @param {Api['UndoChange']} step @returns {Status} */
