@@ -56,7 +56,14 @@ Judgement JudgeDueDeletion(const ResourceEntry& entry, const ScheduledDeletion& 
   const auto readers =
       TenantScope::UnionOf({{TenancyOf(entry.table()), {std::string(entry.kind())}}});
   TrackedStatuses statuses(context.statuses, context.footprint);
-  const auto refusal = RemovalPlan(context.registry, resources, statuses).Delete(entry, readers);
+  auto refusal = RemovalPlan(context.registry, resources, statuses).Delete(entry, readers);
+  // The usual text says that the caller cannot see the referrers, but many readers can.
+  if (refusal && refusal->reason == RefusalReason::kReferenced &&
+      refusal->detail != judgement.refusal->detail) {
+    refusal->detail =
+        "a resource of another kind or tenant refers to it, or to one below it; a second DELETE "
+        "names the referrers that you can see";
+  }
   return refusal && !GUARD("deletion.refusal-names", false) ? Refuse(*refusal) : judgement;
 }
 

@@ -18,6 +18,8 @@ class DelayedDeletionTest : public testing::Test {
     for (EntityDescriptor& kind : kinds) {
       kind.deletion_delay = std::chrono::hours(kind.kind == "Leaf" || kind.kind == "Lock" ? 1 : 0);
     }
+    kinds.push_back(Kind("Link", "links", "", OnParentDelete::kUnset));
+    kinds.back().references = {{"top", "Top", 0, 0}};
     return *Registry::Create(kinds);
   }
   RuleContext Rules() {
@@ -108,6 +110,27 @@ TEST_F(DelayedDeletionTest, AnOwnerWaitsForARestrictingChildAndDoesNotNameIt) {
   // The end of a refusal starts the delay again.
   EXPECT_EQ(Step(middle_, 0), "");
   EXPECT_EQ(Step(middle_, kDelayMicros), "gone");
+}
+
+TEST_F(DelayedDeletionTest, ARefusalSaysHowToFindAReferrerOfAnotherKind) {
+  const std::string link = store_.Add("Link", "secret");
+  Schedule(top_);
+  store_.Do(PatchReferences(link, To("top", "Top", {top_})));
+  EXPECT_THAT(Step(top_, kDelayMicros), testing::AllOf(testing::HasSubstr("a second DELETE names"),
+                                                       testing::Not(testing::HasSubstr("secret"))));
+  const Judgement again = JudgeDelete({{top_, "", ""}, {}, "carol", false, {{}, 7}}, Rules());
+  EXPECT_THAT(again.refusal.value_or(Refusal()).detail, testing::HasSubstr("Link 'secret'"));
+}
+
+TEST_F(DelayedDeletionTest, ARestoredChildHoldsItsOwnerBack) {
+  Schedule(leaf_);
+  Schedule(top_);
+  store_.Pass(1);
+  PatchRequest restore{{leaf_, "", ""}, {}, std::nullopt, std::nullopt, "bob"};
+  restore.cancels_deletion = true;
+  store_.Commit(JudgePatch(restore, Rules()).proposal);
+  EXPECT_THAT(Step(top_, kDelayMicros), testing::HasSubstr("created or changed after the request"));
+  EXPECT_FALSE(store_.Find(leaf_)->is_scheduled());
 }
 
 }  // namespace
