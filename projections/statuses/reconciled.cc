@@ -13,6 +13,16 @@ namespace {
 // The message quotes only this much, because each adapter's own condition has its text too.
 constexpr std::size_t kMaxQuotedAdapters = 3;
 constexpr std::size_t kMaxQuotedBytes = 1024;
+constexpr std::size_t kMaxDroppedWordBytes = 256;
+
+// It ends with a whole word, because masking cannot recognise the password in a URL that was cut.
+std::string QuotedCause(std::string_view cause) {
+  const std::size_t boundary = cause.find_last_of(" \t\r\n\"", kMaxQuotedBytes);
+  const bool drops_word = GUARD_AGAINST("statuses.cut-word", cause.size() > kMaxQuotedBytes) &&
+                          boundary != std::string_view::npos &&
+                          boundary + kMaxDroppedWordBytes >= kMaxQuotedBytes;
+  return CutText(cause, drops_word ? boundary : kMaxQuotedBytes);
+}
 
 // Who has said the word that is waited for, at the current generation, and who has not.
 struct Progress {
@@ -58,7 +68,7 @@ std::string MessageOf(const Progress& progress) {
     const std::string_view cause = report->message.empty() ? report->reason : report->message;
     if (!cause.empty() && quoted++ < kMaxQuotedAdapters) {
       message += "; " + std::string(report->adapter) + " is not available: ";
-      message += CutText(cause, kMaxQuotedBytes);
+      message += QuotedCause(cause);
     }
   }
   return message;

@@ -33,6 +33,7 @@ namespace {
 constexpr std::size_t kMaxOutputBytes = std::size_t{512} << 10;
 constexpr std::size_t kMaxErrorBytes = std::size_t{16} << 20;
 constexpr std::size_t kKeptErrorBytes = 2000;
+constexpr std::size_t kMaxDroppedWordBytes = 256;
 
 struct Pipe {
   bool Open() {
@@ -295,7 +296,14 @@ class Subprocess {
   }
 
   RunResult Failure(const char* reason, const std::string& what) const {
-    const std::string said = PrintableLines(engine::Trim(errors_.text, " \t\r\n"));
+    std::string_view end = errors_.text;
+    // Masking cannot recognise the password in a URL whose start was cut off.
+    if (const std::size_t boundary = end.substr(0, kMaxDroppedWordBytes).find_first_of(" \t\r\n\"");
+        GUARD_AGAINST("adapter.cut-word", errors_.total_bytes > end.size()) &&
+        boundary != std::string_view::npos) {
+      end.remove_prefix(boundary);
+    }
+    const std::string said = PrintableLines(engine::Trim(end, " \t\r\n"));
     return {reason, "the command " + what + (said.empty() ? "" : ": ") + said};
   }
 

@@ -17,9 +17,15 @@ bool IsSecretMember(const JsonValue* mapping, std::string_view key,
 
 std::string MaskedText(std::string text, const schemas::SensitiveWords& words) {
   static const RE2 url_password(R"((://[^\s/:]*:)[^\s/]+@)");
+  // A generated password often has a slash that nobody escaped. Digits before a slash are a port.
+  static const RE2 url_password_with_slash(
+      R"((://[^\s/:@\[]*:)(?:[^\s/@]*[^\s/@\d]\d*)?/[^\s@]*@)");
   static const RE2 password_setting(R"((?i)(password=)('[^']*'|"[^"]*"|\S+))");
   if (!words.empty()) {
     RE2::GlobalReplace(&text, url_password, R"(\1***@)");
+    if (!GUARD("cli.mask-slash", false)) {
+      RE2::GlobalReplace(&text, url_password_with_slash, R"(\1***@)");
+    }
     RE2::GlobalReplace(&text, password_setting, R"(\1***)");
   }
   return text;

@@ -100,6 +100,15 @@ TEST(ReconciledTest, TheMessageQuotesAFailureAtTheCurrentGeneration) {
   EXPECT_EQ(Aggregate(input)[0].message, waiting);
 }
 
+TEST(ReconciledTest, AShortenedFailureEndsWithAWholeWord) {
+  AggregationInput input = Input({Said("dns", 2, kFalse, 10)});
+  for (const char* url : {" pg://u:hush@h", R"("pg://u:hush@h")"}) {
+    const std::string failure = std::string(1012, 'x') + url;
+    input.reports[0].message = failure;
+    EXPECT_TRUE(Aggregate(input)[0].message.ends_with(": " + std::string(1012, 'x')));
+  }
+}
+
 TEST(ReconciledTest, ANewResourceWaitsForItsAdaptersSinceItWasMade) {
   EXPECT_EQ(ReconciledOf(Input({}, 1)),
             (Row{kFalse, "ReconciledMissingAdapters", 1, kChanged, kChanged}));
