@@ -151,6 +151,17 @@ conda_bin() {
   echo "$tools/$1/bin"
 }
 
+# Prints the folder with the programs of a Postgres version, or of the `newest`.
+postgres_version_bin() {
+  if [[ -x /usr/lib/postgresql/$1/bin/initdb ]]; then
+    echo "/usr/lib/postgresql/$1/bin"
+  elif [[ $1 == newest ]]; then
+    conda_bin postgres-newest postgresql initdb
+  else
+    conda_bin "postgres-$1" "postgresql=$1" initdb
+  fi
+}
+
 # Installs Kubernetes' API server for the benchmark, unless the caller has set its path.
 setup_kube_apiserver() {
   if [[ ! -v BENCH_KUBE_APISERVER ]] && command -v micromamba >/dev/null; then
