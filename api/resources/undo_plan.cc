@@ -139,9 +139,9 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
   }
   // The actor may have repeated a deletion that was held back, or ended the wait for one. A return
   // to the earlier request would then lose the resource after all.
-  const bool repeats_deletion =
+  const bool undoes_deletion =
       GUARD_AGAINST("undo.repeated-deletion", was_active && touched.has_own_deletion);
-  const bool was_staying = IsMeantToStay(earlier) || repeats_deletion;
+  const bool was_staying = IsMeantToStay(earlier) || undoes_deletion;
   if (IsAsBefore(earlier, was_staying, entry)) {
     return absl::OkStatus();
   }
@@ -165,7 +165,7 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
   const bool keeps = was_staying || (was_active && is_active && entry->is_scheduled());
   findings.steps.push_back({id, keeps ? before : engine::Payload(), touched.last,
                             generation + (touched.was_removed_at_once ? 1 : 0)});
-  findings.steps.back().cancels_repeated_deletion = repeats_deletion;
+  findings.steps.back().undoes_deletion = undoes_deletion;
   findings.steps.back().changes_spec =
       keeps && touched.spec_checksum &&
       *touched.spec_checksum != engine::Checksum64(schemas::Text(earlier->spec()));

@@ -275,7 +275,7 @@ std::vector<RemovalPlan::Change> PlanDeletions(std::vector<RemovalPlan::Change> 
 }  // namespace
 
 bool RollbackStep::KeepsDeletion() const {
-  return !cancels_repeated_deletion && EarlierOf(*this).scheduled_deletion() != nullptr;
+  return !undoes_deletion && EarlierOf(*this).scheduled_deletion() != nullptr;
 }
 
 Judgement JudgeRevert(const RevertRequest& request, const RuleContext& context) {

@@ -43,8 +43,8 @@ struct RollbackStep {
   bool is_outdated = false;
   std::string invalid_spec = {};  // Why today's schema refuses the spec of `earlier`.
   bool changes_spec = false;      // The newest state has another spec than `earlier`.
-  // The step cancels the resource's scheduled deletion although `earlier` has one too.
-  bool cancels_repeated_deletion = false;
+  // The step takes back a DELETE, so it cancels a scheduled deletion even if `earlier` has one.
+  bool undoes_deletion = false;
 };
 
 // Steps that are taken together. Each resource has at most one.
