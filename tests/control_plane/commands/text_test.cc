@@ -105,8 +105,9 @@ TEST_P(FileFlagTest, AHugeOrEndlessFileIsRefusedByName) {
     for (const char* command : {"journal verify --database-url-file ", "kills --ca-file "}) {
       EXPECT_THAT(Halo(command + file), HasSubstr(file + cause)) << command;
     }
-    EXPECT_THAT(Halo("audit verify --file " + file), testing::StartsWith("1 error: "));
   }
+  // A copy of the audit may have any size.
+  EXPECT_THAT(Halo("audit verify --file /dev/zero"), StartsWith("1 error: /dev/zero is a device"));
   EXPECT_THAT(Shell("yes | halo agents delegate a --credential-file /dev/stdin"),
               HasSubstr("larger than 1 MiB"));
 }

@@ -273,10 +273,12 @@ TEST_F(SynchronousCommitTest, AKilledSessionInCommitIsUnknownBehindAPoolerToo) {
 }
 
 TEST_F(SynchronousCommitTest, ACommitThatTakesLongerThanTheDeadlineIsUnknown) {
+  // Opening the engine commits, and the reload can take longer than the deadline.
+  engine();
+  WaitForStandby("ghost");
   ASSERT_OK_AND_ASSIGN(auto transaction, journal().Begin(Deadline::After(std::chrono::seconds(2))));
   ASSERT_OK_AND_ASSIGN(const auto state, transaction->Read({.after = FromTheStart()}));
   ASSERT_OK(transaction->Append(RowBuilder(state).Add(kEvents, "", "one").rows(), {}));
-  WaitForStandby("ghost");
   EXPECT_EQ(transaction->Commit(Soon()).kind, Kind::kUnknown);
   EXPECT_EQ(Waiting(), "1") << "it was not cancelled";
   WaitForStandby("");
