@@ -383,11 +383,13 @@ std::string PostgresCluster::Url(const std::string& database, const std::string&
                          kPort, role);
 }
 
-absl::StatusOr<std::string> PostgresCluster::CreateDatabase(const std::string& name) const {
+absl::StatusOr<std::string> PostgresCluster::CreateDatabase(const std::string& name,
+                                                            const std::string& source) const {
   static std::atomic<int> number = 0;
   const std::string database = absl::StrFormat("%s_%d", name, ++number);
   RETURN_IF_ERROR(
-      Sql(Url("postgres"), "create database " + Quoted(database) + " template template0").status());
+      Sql(Url("postgres"), "create database " + Quoted(database) + " template " + Quoted(source))
+          .status());
   return Url(database);
 }
 
@@ -419,6 +421,24 @@ std::string WithRole(const std::string& url, const std::string& role) {
   const std::size_t begin = url.find(kUser) + kUser.size();
   const std::size_t end = std::min(url.find('&', begin), url.size());
   return url.substr(0, begin) + role + url.substr(end);
+}
+
+absl::Status EmptyTables(const std::string& url) {
+  // It skips the tables that never had a row, because truncating makes new files.
+  constexpr char kStatement[] = R"sql(
+    do $$
+    declare
+      used regclass;
+    begin
+      for used in select oid from pg_class
+                  where relnamespace = 'public'::regnamespace and relkind = 'r'
+                    and relname <> 'halo_schema_migrations' and pg_relation_size(oid) > 0 loop
+        execute format('truncate %s cascade', used);
+        delete from pg_statistic where starelid = used;
+      end loop;
+      perform pg_stat_reset();
+    end $$)sql";
+  return Sql(url, kStatement).status();
 }
 
 absl::Status GrantRowsOnly(const std::string& url, const std::string& role) {

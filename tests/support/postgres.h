@@ -105,9 +105,10 @@ class PostgresCluster {
   // The URL of a database for a role; "postgres" is the superuser, who needs no password.
   std::string Url(const std::string& database, const std::string& role = "postgres") const;
 
-  // Makes an empty database whose name starts with `name` and is new in the cluster, and returns
-  // its URL for the superuser. Needs no clean-up.
-  absl::StatusOr<std::string> CreateDatabase(const std::string& name) const;
+  // Makes a database whose name starts with `name` and is new in the cluster, and returns its URL
+  // for the superuser. It is a copy of `source`, and so by default empty. Needs no clean-up.
+  absl::StatusOr<std::string> CreateDatabase(const std::string& name,
+                                             const std::string& source = "template0") const;
 
   // Makes a role that can log in and do nothing else; does nothing when there is one.
   absl::Status CreateRole(const std::string& role) const;
@@ -132,6 +133,10 @@ PostgresCluster& SharedCluster();
 
 // The same database for another role: `url` with its user replaced. Also for a PgBouncer's URL.
 std::string WithRole(const std::string& url, const std::string& role);
+
+// Removes all rows and statistics of a migrated database, but keeps the list of its migrations.
+// REQUIRES: `url` is the superuser's.
+absl::Status EmptyTables(const std::string& url);
 
 // Gives `role` what a serving process may have and no more: to read and write the rows of all
 // tables that the database has now. It can create nothing, not even a temporary table, and that

@@ -7,24 +7,6 @@
 #include "tests/support/session.h"
 
 namespace support {
-namespace {
-
-// It skips the tables that never had a row, because truncating makes new files.
-constexpr char kEmptyTheTables[] = R"sql(
-  do $$
-  declare
-    used regclass;
-  begin
-    for used in select oid from pg_class
-                where relnamespace = 'public'::regnamespace and relkind = 'r'
-                  and relname <> 'halo_schema_migrations' and pg_relation_size(oid) > 0 loop
-      execute format('truncate %s cascade', used);
-      delete from pg_statistic where starelid = used;
-    end loop;
-    perform pg_stat_reset();
-  end $$)sql";
-
-}  // namespace
 
 void SpareDatabases::Add(const std::string& url) {
   const std::string path = url.substr(0, url.find('?'));
@@ -49,7 +31,7 @@ absl::StatusOr<std::string> SpareDatabases::TakeEmptied() {
         admin.Run(absl::StrFormat("alter database %s rename to %s", *name, new_name)).ok) {
       names_.erase(name);
       const std::string url = SharedCluster().Url(new_name);
-      RETURN_IF_ERROR(Sql(url, kEmptyTheTables).status());
+      RETURN_IF_ERROR(EmptyTables(url));
       return url;
     }
   }

@@ -50,12 +50,7 @@ struct Database {
 class PostgresStore final : public Store {
  public:
   explicit PostgresStore(const Database& database) : url_(database.url) {
-    Must(
-        support::Sql(database.admin_url,
-                     "truncate halo_journal, halo_streams, halo_kv, halo_leases, halo_idempotency, "
-                     "halo_beats, halo_epoch, halo_budget_buckets, halo_budget_batches, "
-                     "halo_budget_reservations")
-            .status());
+    Must(support::EmptyTables(database.admin_url));
     Reopen();
   }
 

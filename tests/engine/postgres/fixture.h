@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/base/status_macros.h"
 #include "engine/postgres/migrate.h"
 #include "engine/postgres/postgres.h"
 #include "tests/conformance/conformance.h"
@@ -34,10 +35,21 @@ inline std::vector<Migration> MigrationsUpTo(std::ptrdiff_t schema) {
   return {EmbeddedMigrations().begin(), EmbeddedMigrations().begin() + schema};
 }
 
+// Migrates a new database of the shared cluster, and returns its name.
+inline absl::StatusOr<std::string> CreateMigratedTemplate() {
+  ASSIGN_OR_RETURN(const std::string url, support::SharedCluster().CreateDatabase("migrated"));
+  RETURN_IF_ERROR(MigrateTo(EmbeddedMigrations(), OptionsFor(url), "").status());
+  return support::SqlValue(url, "select current_database()");
+}
+
 // A migrated database on `cluster`.
 class PostgresTest : public testing::Test {
  protected:
-  void SetUp() override { UseCluster(support::SharedCluster()); }
+  void SetUp() override {
+    static const absl::StatusOr<std::string> migrated = CreateMigratedTemplate();
+    ASSERT_OK(migrated);
+    ASSERT_OK_AND_ASSIGN(url_, support::SharedCluster().CreateDatabase("halo", *migrated));
+  }
 
   void UseCluster(const support::PostgresCluster& cluster,
                   std::ptrdiff_t schema = std::ssize(EmbeddedMigrations())) {

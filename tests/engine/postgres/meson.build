@@ -20,4 +20,4 @@ postgres_test = executable('postgres_test',
   override_options: unoptimised,
   dependencies: [conformance_dep, postgres_support_dep, engine_postgres_dep, ssl_dep])
 test('postgres', postgres_test, protocol: 'gtest', suite: ['postgres', 'quick'], is_parallel: false,
-     timeout: 600, priority: 2, env: {'HALO_TEST_SHARDS': '2'})
+     timeout: 600, priority: 2, env: {'HALO_TEST_SHARDS': '3'})
