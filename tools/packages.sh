@@ -29,9 +29,12 @@ promtool_package() {
     echo promtool
   fi
 }
+quick_test_packages() {
+  echo git pgbouncer nginx-light docker-registry libfaketime openssl sqlite3 tzdata
+}
 test_packages() {
-  echo git pgbouncer nginx-light caddy docker-registry libfaketime openssl sqlite3 rsyslog \
-    rsyslog-gnutls etcd-server wrk tzdata python3-yaml zsh fish jq "$(promtool_package)"
+  quick_test_packages
+  echo caddy rsyslog rsyslog-gnutls etcd-server wrk python3-yaml zsh fish jq "$(promtool_package)"
 }
 patroni_packages() { echo patroni python3-etcd; }
 demo_packages() { echo docker-registry git openssl; }
