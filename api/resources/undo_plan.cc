@@ -31,8 +31,7 @@ struct Touched {
   bool was_removed_at_once = false;
   bool was_forced = false;
   bool was_scheduled = false;
-  bool was_always_scheduled = true;
-  bool has_own_deletion = false;  // The actor deleted it while `was_always_scheduled`.
+  bool has_own_deletion = false;
   std::string later_change = {};  // The first one that is not to be taken back.
   bool returns = false;           // The undo restores it.
 };
@@ -77,8 +76,7 @@ absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
   touched.last_own = is_own ? row.tx : touched.last_own;
   const bool is_deletion = state == nullptr || state->deletion() != nullptr ||
                            state->schedule_change() == schemas::ScheduleChange::kScheduled;
-  touched.has_own_deletion |= is_own && is_deletion && touched.was_always_scheduled;
-  touched.was_always_scheduled &= state != nullptr && state->scheduled_deletion() != nullptr;
+  touched.has_own_deletion |= is_own && is_deletion;
   if (state != nullptr) {
     touched.generation = state->generation();
     touched.was_scheduled |= state->scheduled_deletion() != nullptr;

@@ -54,8 +54,10 @@ void PrintUndoPlan(const JsonValue& plan, const MaskFlags& mask, bool rebuilds, 
     const std::string action = TextAt(change, "action");
     out << LabelInPlan(change) << TenantNote(TenancyAt(change, "tenancy"), out) << " would be "
         << Printable(action) << (action.ends_with('e') ? "d\n" : "ed\n");
-    if (action == "revert" && TextAt(change, "deletion") == "scheduled") {
-      out << "  it will still be deleted unless you restore it\n";
+    if (const std::string deletion = TextAt(change, "deletion");
+        action == "revert" && !deletion.empty()) {
+      out << (deletion == "scheduled" ? "  it will still be deleted unless you restore it\n"
+                                      : "  its deletion would be cancelled\n");
     }
     PrintDifferenceLines(DifferencesOf(WritablePart(ValueAt(change, "from")),
                                        WritablePart(ValueAt(change, "to")), mask.words()),

@@ -105,6 +105,23 @@ TEST_P(DeletionDelayTest, AnUndoRestoresWhatWasDeletedDuringItsDelay) {
   EXPECT_FALSE(Has(href, "/deleted_time") || Has(href, "/delete_after"));
 }
 
+TEST_P(DeletionDelayTest, AnUndoTakesBackADeletionThatFollowedARestore) {
+  Start();
+  Define("1h");
+  for (const std::string now : {"false", "true"}) {
+    SCOPED_TRACE(now);
+    const std::string href = Create(a(), "now-" + now, "{}", As(kCarol)).At("/href");
+    a().Call({"DELETE", href, "", As(kCarol)});
+    const std::string admin = Send(a(), "POST", href + "/restore").At("/updated_by");
+    const std::string undo = absl::StrFormat(R"({"reason":"r","actor":"%s","since":%s})", admin,
+                                             a().Get(href + "/history").At("/items/0/tx"));
+    ASSERT_EQ(Send(a(), "DELETE", absl::StrFormat("%s?now=%s", href, now)).status, 202);
+    EXPECT_EQ(a().Post("/api/v1/undo", undo).At("/changes/0/action"), "restore");
+    EXPECT_EQ(a().Post("/api/v1/undo", undo).Count("/changes"), 0);
+    EXPECT_FALSE(Has(href, "/deleted_time") || Has(href, "/delete_after"));
+  }
+}
+
 TEST_P(DeletionDelayTest, NowIsIgnoredIfNoKindHasADelay) {
   Start();
   ASSERT_LT(Send(a(), "PUT", kKind, Database("")).status, 300);

@@ -399,6 +399,18 @@ TEST_P(PipelineCommandTest, UndoOfAPatchSaysThatTheDeletionStays) {
   EXPECT_THAT(Sh("halo get databases"), HasSubstr("waiting"));
 }
 
+TEST_P(PipelineCommandTest, UndoOfAPatchAndADeletionSaysThatTheDeletionEnds) {
+  Define("deletion_delay: 1h");
+  Apply(Doc("Database", "a"));
+  Apply(Doc("Database", "a", "spec: {size: 2}"));
+  const std::string undo = "halo undo -y --reason r --actor " +
+                           Json("get database a").At("/updated_by") + " --since " +
+                           Json("history database a").At("/items/0/tx");
+  Sh("halo delete database a");
+  EXPECT_THAT(Sh(undo), ContainsRegex("^0 .*would be reverted\n  its deletion would be cancelled"));
+  EXPECT_THAT(Sh("halo get databases"), Not(HasSubstr("waiting")));
+}
+
 TEST_P(PipelineCommandTest, RestoreOfAScheduledChildNamesItsWaitingOwner) {
   Define("deletion_delay: 1h", "deletion_delay: 1h");
   Apply(Doc("Database", "a") + Doc("Login", "app", "spec: {}, " + Under("a")));
