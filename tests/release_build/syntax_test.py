@@ -20,11 +20,15 @@ class ReleaseBuildTest(unittest.TestCase):
         self.assertEqual(done.returncode, 0, (done.stdout + done.stderr)[-4000:])
 
     def test_every_unit_of_the_product_passes_the_compiler(self):
-        self.build = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        # From a folder inside the clone, ccache sees the same relative paths in every run.
+        folder = tempfile.TemporaryDirectory(dir=os.environ["BUILD_DIR"])
+        self.build = pathlib.Path(self.enterContext(folder))
         werror = ["--werror"] if os.environ.get("DEV_WERROR") == "1" else []
         self.call("meson", "setup", "--buildtype=release", "-Dtests=false", *werror, ".", ROOT)
         self.call("ninja", "generated-headers", "api/common/version.cc")
+        for path in self.build.rglob("*-unity*.cpp"):
+            path.write_text(path.read_text().replace(f"<{self.build}/", "<"))
         units = json.loads((self.build / "compile_commands.json").read_text())
         self.assertTrue(any("halo-server" in unit["file"] for unit in units))
         for unit in units:
-            self.call("sh", "-c", f"$CCACHE_PREFIX {unit['command']} -fsyntax-only")
+            self.call("sh", "-c", f"ccache {unit['command']} -fsyntax-only")
