@@ -94,11 +94,11 @@ class RunnerTest(unittest.TestCase):
         self.assertIn(site.lines("fence")[0], site.log(runner))
         self.assertNotIn("hush", site.log(runner))
 
-    def test_the_end_of_standard_error_begins_with_a_whole_word(self):
+    def test_the_end_of_standard_error_does_not_begin_in_a_password(self):
         site = self.site
-        site.runner("printf 'pg://u:hush@h %01993d' 0 >&2; false", "--backoff=1h")
+        site.runner("""printf 'password="a hush"%01990d' 0 >&2; false""", "--backoff=1h")
         message = site.report(site.create("zone"))["conditions"][0]["message"]
-        self.assertEqual(message, "the command exited with 1: " + "0" * 1993)
+        self.assertEqual(message, "the command exited with 1: " + "0" * 1990)
 
     def test_a_deletion_that_times_out_finalizes_nothing(self):
         zone = self.site.create("zone")

@@ -20,6 +20,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "api/cli/resources/masking.h"
 #include "api/cli/terminal.h"
 #include "engine/base/deadline.h"
 #include "engine/base/disk.h"
@@ -32,8 +33,9 @@ namespace {
 // A report of 1 MiB has room for this much data and for the messages of a later failure.
 constexpr std::size_t kMaxOutputBytes = std::size_t{512} << 10;
 constexpr std::size_t kMaxErrorBytes = std::size_t{16} << 20;
-constexpr std::size_t kKeptErrorBytes = 2000;
-constexpr std::size_t kMaxDroppedWordBytes = 256;
+constexpr std::size_t kReportedErrorBytes = 2000;
+// The text before the reported part shows whether that part begins inside a password.
+constexpr std::size_t kKeptErrorBytes = 4 * kReportedErrorBytes;
 
 struct Pipe {
   bool Open() {
@@ -297,12 +299,10 @@ class Subprocess {
 
   RunResult Failure(const char* reason, const std::string& what) const {
     std::string_view end = errors_.text;
-    // Masking cannot recognise the password in a URL whose start was cut off.
-    if (const std::size_t boundary = end.substr(0, kMaxDroppedWordBytes).find_first_of(" \t\r\n\"");
-        GUARD_AGAINST("adapter.cut-word", errors_.total_bytes > end.size()) &&
-        boundary != std::string_view::npos) {
-      end.remove_prefix(boundary);
-    }
+    const std::size_t cut = end.size() - std::min(end.size(), kReportedErrorBytes);
+    end.remove_prefix(GUARD("adapter.cut-password", cut == 0)
+                          ? cut
+                          : resources::MoveCutPastPassword(errors_.text, cut));
     const std::string said = PrintableLines(engine::Trim(end, " \t\r\n"));
     return {reason, "the command " + what + (said.empty() ? "" : ": ") + said};
   }

@@ -6,6 +6,23 @@
 #include "engine/base/guard.h"
 
 namespace api::cli::resources {
+namespace {
+
+// The first group of each pattern is the text before the password.
+struct PasswordPatterns {
+  RE2 url{R"((://[^\s/:]*:)[^\s/]+@)"};
+  // A generated password often has a slash that nobody escaped. Digits before a slash are a port.
+  RE2 url_with_slash{R"((://[^\s/:@\[]*:)(?:[^\s/@]*[^\s/@\d]\d*)?/[^\s@]*@)"};
+  // A cut can leave a quote open, and the opening quote of a later password does not close it.
+  RE2 setting{R"((?i)(password=)('(?:[^']*password=')*[^']*'|"(?:[^"]*password=")*[^"]*"|\S+))"};
+};
+
+const PasswordPatterns& GetPasswordPatterns() {
+  static const PasswordPatterns patterns;
+  return patterns;
+}
+
+}  // namespace
 
 bool IsSecretMember(const JsonValue* mapping, std::string_view key,
                     const schemas::SensitiveWords& words) {
@@ -16,19 +33,29 @@ bool IsSecretMember(const JsonValue* mapping, std::string_view key,
 }
 
 std::string MaskedText(std::string text, const schemas::SensitiveWords& words) {
-  static const RE2 url_password(R"((://[^\s/:]*:)[^\s/]+@)");
-  // A generated password often has a slash that nobody escaped. Digits before a slash are a port.
-  static const RE2 url_password_with_slash(
-      R"((://[^\s/:@\[]*:)(?:[^\s/@]*[^\s/@\d]\d*)?/[^\s@]*@)");
-  static const RE2 password_setting(R"((?i)(password=)('[^']*'|"[^"]*"|\S+))");
+  const PasswordPatterns& patterns = GetPasswordPatterns();
   if (!words.empty()) {
-    RE2::GlobalReplace(&text, url_password, R"(\1***@)");
+    RE2::GlobalReplace(&text, patterns.url, R"(\1***@)");
     if (!GUARD("cli.mask-slash", false)) {
-      RE2::GlobalReplace(&text, url_password_with_slash, R"(\1***@)");
+      RE2::GlobalReplace(&text, patterns.url_with_slash, R"(\1***@)");
     }
-    RE2::GlobalReplace(&text, password_setting, R"(\1***)");
+    RE2::GlobalReplace(&text, patterns.setting, R"(\1***)");
   }
   return text;
+}
+
+std::size_t MoveCutPastPassword(const std::string& text, std::size_t cut) {
+  const PasswordPatterns& patterns = GetPasswordPatterns();
+  for (const RE2* pattern : {&patterns.url, &patterns.url_with_slash, &patterns.setting}) {
+    re2::StringPiece rest(text);
+    for (re2::StringPiece prefix;
+         RE2::FindAndConsume(&rest, *pattern, &prefix) && prefix.data() < text.data() + cut;) {
+      if (const std::size_t end = text.size() - rest.size(); end > cut) {
+        return MoveCutPastPassword(text, end);
+      }
+    }
+  }
+  return cut;
 }
 
 JsonValue Masked(JsonValue value, const schemas::SensitiveWords& words) {

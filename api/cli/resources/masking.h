@@ -17,6 +17,10 @@ bool IsSecretMember(const JsonValue* mapping, std::string_view key,
 // Hides passwords in URLs and after `password=`, unless `words` is empty.
 std::string MaskedText(std::string text, const schemas::SensitiveWords& words);
 
+// Returns the first position from `cut` on that does not part a password from the text by which
+// MaskedText finds it. REQUIRES: `cut` is at most the size of `text`.
+std::size_t MoveCutPastPassword(const std::string& text, std::size_t cut);
+
 // Hides secret members and passwords in texts, unless `words` is empty.
 JsonValue Masked(JsonValue value, const schemas::SensitiveWords& words);
 

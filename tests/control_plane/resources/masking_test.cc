@@ -16,6 +16,27 @@ TEST(MaskedTextTest, HidesAPasswordWithASlash) {
   EXPECT_EQ(WithMask("redis://:hu/sh@a,redis://:hu/sh@b"), "redis://:***@a,redis://:***@b");
 }
 
+TEST(MaskedTextTest, HidesAPasswordAfterAQuoteThatWasLeftOpen) {
+  EXPECT_EQ(WithMask(R"(password="a hu; password="a hush" failed)"), "password=*** failed");
+  EXPECT_EQ(WithMask("password='a b' or password='c=' failed"),
+            "password=*** or password=*** failed");
+  EXPECT_EQ(WithMask(R"(no "password=" in the file)"), R"(no "password=*** in the file)");
+}
+
+TEST(MaskedTextTest, HidesPasswordsWhereverTheStartIsCutOff) {
+  const std::string text =
+      R"(host="db",password="## ##",{"dsn":"password='# #'"} pg://u:##@h,pg://u:#/#@h )"
+      R"(PGPASSWORD=## password='# pg://u:#@h #' failed)";
+  for (std::size_t cut = 0; cut <= text.find("failed"); ++cut) {
+    const std::size_t moved = api::cli::resources::MoveCutPastPassword(text, cut);
+    const std::string shown = WithMask(text.substr(moved));
+    EXPECT_GE(moved, cut);
+    EXPECT_EQ(shown.find('#'), std::string::npos) << shown;
+    EXPECT_TRUE(shown.ends_with("failed")) << shown;
+  }
+  EXPECT_EQ(api::cli::resources::MoveCutPastPassword(text, 2), 2U);
+}
+
 TEST(MaskedTextTest, KeepsAnAtSignInAPath) {
   for (const char* url : {"oci://registry:5000/app@sha256:ab", "http://[::1]:80/@a",
                           "ssh://git@forge:org/repo@v1", "https://host/a:b/c@d"}) {
