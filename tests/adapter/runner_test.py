@@ -87,6 +87,7 @@ class RunnerTest(unittest.TestCase):
     def test_the_log_has_the_fence_and_no_password(self):
         site = self.site
         runner = site.runner("""echo $HALO_FENCE >fence
+            bash -xc 'true "$0"' "host=h password='a hush'"
             echo "pg://u:hush@h PGPASSWORD=hush password='a hush' refused" >&2; false""",
                              "--backoff=1h")
         site.create("zone")

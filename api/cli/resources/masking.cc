@@ -1,5 +1,6 @@
 #include "api/cli/resources/masking.h"
 
+#include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
 #include "api/common/json_path.h"
@@ -8,13 +9,24 @@
 namespace api::cli::resources {
 namespace {
 
+// Matches `password=` and its value. The second group is the end of a string in compact JSON.
+std::string SettingPattern() {
+  // SQL doubles the quotes inside a string.
+  std::string quoted = R"(''[^'\s][^']*''|)";
+  // Shell traces and JSON escape them.
+  for (const char* quote : {R"('\\'')", R"('"'"')", R"(\\')", R"(\\")", "'", "\""}) {
+    // A cut can leave a quote open, and the opening quote of a later password does not close it.
+    absl::StrAppendFormat(&quoted, R"(%1$s(?:password=%1$s|\\.|.)*?%1$s|)", quote);
+  }
+  return "(?is)(password=)(?:" + quoted + R"re(\S+?("[]}]*,")|\S+))re";
+}
+
 // The first group of each pattern is the text before the password.
 struct PasswordPatterns {
   RE2 url{R"((://[^\s/:]*:)[^\s/]+@)"};
   // A generated password often has a slash that nobody escaped. Digits before a slash are a port.
   RE2 url_with_slash{R"((://[^\s/:@\[]*:)(?:[^\s/@]*[^\s/@\d]\d*)?/[^\s@]*@)"};
-  // A cut can leave a quote open, and the opening quote of a later password does not close it.
-  RE2 setting{R"((?i)(password=)('(?:[^']*password=')*[^']*'|"(?:[^"]*password=")*[^"]*"|\S+))"};
+  RE2 setting{SettingPattern()};
 };
 
 const PasswordPatterns& GetPasswordPatterns() {
@@ -39,7 +51,7 @@ std::string MaskedText(std::string text, const schemas::SensitiveWords& words) {
     if (!GUARD("cli.mask-slash", false)) {
       RE2::GlobalReplace(&text, patterns.url_with_slash, R"(\1***@)");
     }
-    RE2::GlobalReplace(&text, patterns.setting, R"(\1***)");
+    RE2::GlobalReplace(&text, patterns.setting, R"(\1***\2)");
   }
   return text;
 }

@@ -23,10 +23,25 @@ TEST(MaskedTextTest, HidesAPasswordAfterAQuoteThatWasLeftOpen) {
   EXPECT_EQ(WithMask(R"(no "password=" in the file)"), R"(no "password=*** in the file)");
 }
 
+TEST(MaskedTextTest, HidesAPasswordWithEscapedQuotes) {
+  for (const std::string value :
+       {R"('\''a hush'\'')", R"('"'"'a hush'"'"')", R"(\"a hush\")", R"(\'a hush\')", "''a hush''",
+        R"('a\' hush')", R"("a\" hush")", R"('a hush\')", "'a\nhush'"}) {
+    EXPECT_EQ(WithMask("host=h password=" + value + " failed"), "host=h password=*** failed");
+  }
+  EXPECT_EQ(WithMask("password='' host='' failed"), "password=*** host='' failed");
+}
+
+TEST(MaskedTextTest, KeepsCompactJsonAfterAPassword) {
+  const std::string text = R"({"db":{"dsn":"pg://h?password=h\"u,sh"},"error":"Full"})";
+  EXPECT_EQ(WithMask(text), R"({"db":{"dsn":"pg://h?password=***"},"error":"Full"})");
+  EXPECT_EQ(api::cli::resources::MoveCutPastPassword(text, text.find("sh")), text.find("error"));
+}
+
 TEST(MaskedTextTest, HidesPasswordsWhereverTheStartIsCutOff) {
   const std::string text =
       R"(host="db",password="## ##",{"dsn":"password='# #'"} pg://u:##@h,pg://u:#/#@h )"
-      R"(PGPASSWORD=## password='# pg://u:#@h #' failed)";
+      R"(password='\''# #'\'' PGPASSWORD=## password='# pg://u:#@h #' failed)";
   for (std::size_t cut = 0; cut <= text.find("failed"); ++cut) {
     const std::size_t moved = api::cli::resources::MoveCutPastPassword(text, cut);
     const std::string shown = WithMask(text.substr(moved));
