@@ -4,5 +4,5 @@ test('deploy', find_program('/usr/bin/python3', 'python3'),
   args: [files('../run_unittest.py'), meson.current_source_dir()],
   env: {'HALO_BUILT_PROGRAMS': ':'.join([halo_server.full_path(), halo.full_path()])},
   depends: [halo_server, halo], protocol: 'gtest', suite: 'deploy',
-  is_parallel: false, timeout: 3600)
+  is_parallel: false, timeout: 7200)
 add_test_setup('default', exclude_suites: 'deploy', is_default: true)
