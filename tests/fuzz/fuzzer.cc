@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include <re2/re2.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -15,6 +16,9 @@ namespace {
 
 // libFuzzer's own limit is in wall time, which a busy machine exceeds with any input.
 constexpr int kProcessorSecondsPerInput = 5;
+// RE2 needs seconds for the largest patterns that a schema may have, and a target compiles them up
+// to four times.
+constexpr int kProcessorSecondsForLargePatterns = 120;
 
 const fuzz::Target* chosen_target = nullptr;
 
@@ -27,6 +31,14 @@ void ReportSlowInput(int /*signal*/) {
 void LimitProcessorTime(int seconds) {
   const itimerval limit{.it_interval = {}, .it_value = {.tv_sec = seconds, .tv_usec = 0}};
   setitimer(ITIMER_PROF, &limit, nullptr);
+}
+
+int ProcessorSecondsFor(std::string_view input) {
+  static const RE2 repetition_or_unicode_class(R"(\{[\d,]+\}|\\[pP])");
+  const bool may_have_large_pattern =
+      chosen_target->compiles_schema_patterns &&
+      RE2::PartialMatch({input.data(), input.size()}, repetition_or_unicode_class);
+  return may_have_large_pattern ? kProcessorSecondsForLargePatterns : kProcessorSecondsPerInput;
 }
 
 }  // namespace
@@ -53,8 +65,9 @@ extern "C" int LLVMFuzzerInitialize(int* /*argc*/, char*** /*argv*/) {
 }
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  LimitProcessorTime(kProcessorSecondsPerInput);
-  chosen_target->run({reinterpret_cast<const char*>(data), size});
+  const std::string_view input(reinterpret_cast<const char*>(data), size);
+  LimitProcessorTime(ProcessorSecondsFor(input));
+  chosen_target->run(input);
   LimitProcessorTime(0);
   return 0;
 }

@@ -18,6 +18,7 @@ struct Target {
   const char* name;
   // Returns whether the parser accepted the input. Throws if a property does not hold.
   bool (*run)(std::string_view input);
+  bool compiles_schema_patterns = false;
 };
 
 std::span<const Target> Targets();
