@@ -13,10 +13,12 @@ namespace {
 std::string SettingPattern() {
   // SQL doubles the quotes inside a string.
   std::string quoted = R"(''[^'\s][^']*''|)";
-  // Shell traces and JSON escape them.
+  // Each level of quoting adds backslashes to a quote inside the password.
+  const char* const escaped = GUARD_AGAINST("cli.mask-escapes", true) ? R"(\\+.|)" : "";
+  // Shell traces and JSON escape the quotes around it.
   for (const char* quote : {R"('\\'')", R"('"'"')", R"(\\')", R"(\\")", "'", "\""}) {
     // A cut can leave a quote open, and the opening quote of a later password does not close it.
-    absl::StrAppendFormat(&quoted, R"(%1$s(?:password=%1$s|\\.|.)*?%1$s|)", quote);
+    absl::StrAppendFormat(&quoted, R"(%1$s(?:password=%1$s|%2$s.)*?%1$s|)", quote, escaped);
   }
   return "(?is)(password=)(?:" + quoted + R"re(\S+?("[]}]*,")|\S+))re";
 }

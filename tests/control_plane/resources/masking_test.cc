@@ -26,7 +26,8 @@ TEST(MaskedTextTest, HidesAPasswordAfterAQuoteThatWasLeftOpen) {
 TEST(MaskedTextTest, HidesAPasswordWithEscapedQuotes) {
   for (const std::string value :
        {R"('\''a hush'\'')", R"('"'"'a hush'"'"')", R"(\"a hush\")", R"(\'a hush\')", "''a hush''",
-        R"('a\' hush')", R"("a\" hush")", R"('a hush\')", "'a\nhush'"}) {
+        R"('a\' hush')", R"("a\" hush")", R"('a hush\')", "'a\nhush'", R"(\"a\\\"hush\")",
+        R"('a\\' hush')"}) {
     EXPECT_EQ(WithMask("host=h password=" + value + " failed"), "host=h password=*** failed");
   }
   EXPECT_EQ(WithMask("password='' host='' failed"), "password=*** host='' failed");
