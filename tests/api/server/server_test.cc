@@ -286,6 +286,9 @@ TEST_F(ServerTest, WhatIsInFlightIsAnsweredBeforeTheEnd) {
   HttpResponse late;
   engine::Thread client("client", [&] { late = Get(kClusters); });
   gate.WaitForCaller();
+  // A background read can reach the gate before the client has connected.
+  const auto has_arrived = testing::Matches(testing::Contains(HasSubstr("arrived")));
+  EXPECT_TRUE(support::WaitFor([&] { return has_arrived(support::LogLines()); }, support::Soon()));
   bool whole = false;
   engine::Thread drainer("drainer", [&] { whole = server_->Drain(support::Soon()); });
   ASSERT_TRUE(support::WaitFor(
