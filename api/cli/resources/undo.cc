@@ -66,8 +66,7 @@ void PrintUndoPlan(const JsonValue& plan, const MaskFlags& mask, bool rebuilds, 
   PrintUndoConflicts(plan, {}, out);
   out << (rebuilds ? kRestoreWarning : "");
   if (ListAt(plan, "changes").empty() && ListAt(plan, "conflicts").empty()) {
-    out << "nothing to undo; --actor takes the whole name, as `halo history` shows it, "
-           "and undo finds only resources that you may change\n";
+    out << "nothing to undo; --actor takes the whole name, as `halo history` shows it\n";
   }
 }
 

@@ -387,6 +387,12 @@ TEST_P(PipelineCommandTest, ApplyFailsIfAnyOwnerAboveWaits) {
   }
 }
 
+TEST_P(PipelineCommandTest, EmptyUndoPrintsTheReleasedHint) {
+  Apply(Doc("Channel", "a"));
+  EXPECT_EQ(Sh("halo undo --actor nobody --since 1 --dry-run"),
+            "0 nothing to undo; --actor takes the whole name, as `halo history` shows it\n");
+}
+
 TEST_P(PipelineCommandTest, UndoOfAPatchSaysThatTheDeletionStays) {
   Define("deletion_delay: 1h");
   Apply(Doc("Database", "a"));
