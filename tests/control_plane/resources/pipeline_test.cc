@@ -397,10 +397,12 @@ TEST_P(PipelineCommandTest, UndoOfAPatchSaysThatTheDeletionStays) {
   Define("deletion_delay: 1h");
   Apply(Doc("Database", "a"));
   Sh("halo delete database a");
+  // After the patch, the newest history item could be a postponement of the deletion.
+  const auto before_patch = std::stoull(Json("history database a").At("/items/0/tx"));
   const plane::Answer patched = a().Call({"PATCH", kApi + ("databases/" + IdOf("database a")),
                                           R"({"spec":{"size":2}})", plane::As(plane::kAlice)});
   EXPECT_THAT(Sh("halo undo -y --reason r --actor " + patched.At("/updated_by") + " --since " +
-                 Json("history database a").At("/items/0/tx")),
+                 std::to_string(before_patch + 1)),
               ContainsRegex("^0 .*would be reverted\n  it will still be deleted"));
   EXPECT_THAT(Sh("halo get databases"), HasSubstr("waiting"));
 }
