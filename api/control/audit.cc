@@ -4,6 +4,7 @@
 #include "api/common/json.h"
 #include "api/control/audit_page.h"
 #include "api/control/handlers.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "schemas/streams.h"
 
@@ -56,6 +57,9 @@ ReadAnswer ListAudit(ControlSetup setup, Store& store, AuditMonitor& monitor, co
     }
     if (const absl::Status damage = monitor.damage(); !damage.ok()) {
       page->verify_error = engine::MessageOf(damage);
+    } else if (GUARD_AGAINST("audit.rebuild-is-no-damage", !view.ptr()->Whole().ok())) {
+      // Clients take `"verified": false` for a broken chain.
+      return StoreFailure(*request, engine::BackfillError());
     }
     return ShowPage(*page);
   };

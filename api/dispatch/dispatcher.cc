@@ -366,6 +366,9 @@ void Dispatcher::Answer(const JobPtr& job) {
     job->lane = &store_.main();
     job->view = nullptr;
     return Park(job);
+  } else if (GUARD_AGAINST("audit.rebuild-wait", job->waits_for_rebuild())) {
+    const auto retry = [this, job] { AfterBackfill(job, [this, job] { Park(job); }); };
+    return store_.runtime().AfterNextLook([post = post_, retry] { post(retry); });
   } else {
     job->answer = read->show(job->call, LatestView(job->view));
   }

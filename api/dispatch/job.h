@@ -52,6 +52,11 @@ struct Dispatcher::Job {
                  : read() != nullptr && read()->lanes != Read::Lanes::kMain &&
                        !read()->accepts_partial_audit;
   }
+  // Whether the job lists the audit, has found it being rebuilt, and can still wait.
+  bool waits_for_rebuild() const {
+    return read()->lanes == Read::Lanes::kAudit && !view->Whole().ok() && !stale_for &&
+           backfill_deadline && !backfill_deadline->HasPassed() && !responder.Gone();
+  }
   void Refuse(Response response) {
     const auto format = route->format_error;
     responder.Answer(format != nullptr ? format(std::move(response)) : std::move(response));

@@ -44,6 +44,14 @@ class AuditBackfillTest : public testing::Test {
     scans_left = 2;
     server = Server::Start(store, std::move(options)).value();
   }
+  // The rebuild fails until `scans_left` is raised.
+  void StartRebuild() {
+    engine::Follower& audit = server->store().audit().follower();
+    scans_left = 100;
+    ASSERT_OK(audit.AwaitBackfill(support::Soon()));
+    scans_left = 0;
+    audit.Rebuild({&schemas::kAuditStream, 1}, absl::UnavailableError("a test asked for it"));
+  }
   support::HttpResponse Call(const std::string& method, const std::string& path) const {
     return support::HttpClient("http://" + server->address())
         .Call({method,
@@ -77,6 +85,28 @@ TEST_F(AuditBackfillTest, OtherRequestsGoOnWhileSearchesWait) {
   EXPECT_EQ(Call("GET", "/api/hyperfleet/v1/clusters?as_of=1").status, 200);
   is_released = true;
   scans_left = 1;
+}
+
+TEST_F(AuditBackfillTest, SearchWaitsForRebuild) {
+  Start();
+  StartRebuild();
+  const engine::Thread search("search", [&] {
+    EXPECT_THAT(Call("GET", "/api/v1/audit").body, HasSubstr(R"("total":12,"verified":true)"));
+  });
+  EXPECT_EQ(Call("GET", "/api/v1/streams").status, 200);
+  EXPECT_TRUE(support::WaitFor([&] { return scans_left < 0; }, support::Soon()));
+  scans_left = 100;
+}
+
+TEST_F(AuditBackfillTest, SearchGets503IfRebuildOutlastsTimeout) {
+  support::ExpectErrorLogs();
+  ServerOptions options;
+  options.transport.request_timeout = std::chrono::milliseconds(200);
+  Start(std::move(options));
+  StartRebuild();
+  const support::HttpResponse response = Call("GET", "/api/v1/audit");
+  EXPECT_EQ(response.status, 503);
+  EXPECT_THAT(response.body, HasSubstr("still being verified"));
 }
 
 TEST_F(AuditBackfillTest, ARebuildOvertakesABackfillThatHangs) {

@@ -156,15 +156,7 @@ TEST_P(RetentionLocalCutTest, ACutWithoutItsEntryFailsAlsoAfterAStartFromASnapsh
   ASSERT_TRUE(support::WaitFor(
       [&] { return a().server->process().Stderr().find(finding) != std::string::npos; },
       engine::Deadline::After(std::chrono::seconds(10))));
-  // A request during the rebuild gets another error.
-  std::string error;
-  EXPECT_TRUE(support::WaitFor(
-      [&] {
-        error = a().Get("/api/v1/audit").At("/verifyError");
-        return error.find("is being rebuilt") == std::string::npos;
-      },
-      engine::Deadline::After(std::chrono::seconds(10))));
-  EXPECT_THAT(error, HasSubstr(finding));
+  EXPECT_THAT(a().Get("/api/v1/audit").At("/verifyError"), HasSubstr(finding));
 }
 
 TEST_P(RetentionLocalCutTest, OnlyAnEntryThatKeepsTheRulesAccountsForALateStart) {
