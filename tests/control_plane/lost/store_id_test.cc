@@ -36,6 +36,10 @@ class StoreIdentityTest : public LostPlane {
     EXPECT_EQ(a().Get("/api/v1/gateway/killswitch", Bearer(kGatewayToken)).status, 503);
     EXPECT_EQ(a().Get(std::string(kClusters) + "?freshness=cached").status, 503);
     EXPECT_EQ(a().Get("/api/v1/audit").status, 503);
+    // A rebuild also gives 503, with another message.
+    ASSERT_TRUE(Eventually([&] {
+      return a().Get("/api/v1/audit").Said().starts_with("503 the store is not the one");
+    }));
     EXPECT_EQ(a().Post(kKill, kWhy).status, 503);
     EXPECT_EQ(a().Post("/api/v1/login-links").status, 503);
   }
