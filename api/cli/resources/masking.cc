@@ -9,18 +9,34 @@
 namespace api::cli::resources {
 namespace {
 
+// Three levels of JSON put this many before a quote.
+constexpr int kMaxQuoteBackslashes = 7;
+
+// Matches a value between two `quote`s, which is a pattern itself.
+std::string QuotedPattern(const std::string& quote) {
+  // Each level of quoting adds backslashes to a quote inside the password.
+  const char* const escaped = GUARD_AGAINST("cli.mask-escapes", true) ? R"(\\+.|)" : "";
+  // A cut can leave a quote open, and the opening quote of a later password does not close it.
+  const std::string part = absl::StrFormat("%1$s(?:password=%1$s|%2$s.)*?%1$s", quote, escaped);
+  // Shells and SQL write a quote inside the password by closing the string and opening another.
+  return GUARD("cli.mask-parts", false) ? part : absl::StrFormat(R"(%1$s(?:['"\\]*%1$s)*)", part);
+}
+
 // Matches `password=` and its value. The second group is the end of a string in compact JSON.
 std::string SettingPattern() {
   // SQL doubles the quotes inside a string.
-  std::string quoted = R"(''[^'\s][^']*''|)";
-  // Each level of quoting adds backslashes to a quote inside the password.
-  const char* const escaped = GUARD_AGAINST("cli.mask-escapes", true) ? R"(\\+.|)" : "";
-  // Shell traces and JSON escape the quotes around it.
-  for (const char* quote : {R"('\\'')", R"('"'"')", R"(\\')", R"(\\")", "'", "\""}) {
-    // A cut can leave a quote open, and the opening quote of a later password does not close it.
-    absl::StrAppendFormat(&quoted, R"(%1$s(?:password=%1$s|%2$s.)*?%1$s|)", quote, escaped);
+  std::string quoted = R"(''(?:[^'\s\\]|\\+[^'\\])(?:\\''|[^'])*'')";
+  // Shell traces and JSON escape the quotes around the password.
+  for (const char* quote : {R"('\\+'')", R"('\\*"'\\*"')"}) {
+    quoted += "|" + QuotedPattern(quote);
   }
-  return "(?is)(password=)(?:" + quoted + R"re(\S+?("[]}]*,")|\S+))re";
+  for (int backslashes = 0; backslashes <= kMaxQuoteBackslashes; ++backslashes) {
+    for (const char quote : {'\'', '"'}) {
+      quoted += "|" + QuotedPattern(absl::StrFormat(R"(\\{%d}%c)", backslashes, quote));
+    }
+  }
+  // A word right after the last quote is still a part of the password.
+  return "(?is)(password=)(?:(?:" + quoted + R"re()(?:['"\\]*\w\S*)?|\S+?("[]}]*,")|\S+))re";
 }
 
 // The first group of each pattern is the text before the password.

@@ -1,6 +1,6 @@
 #include "api/cli/resources/masking.h"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 namespace resource_cli {
 namespace {
@@ -8,6 +8,27 @@ namespace {
 std::string WithMask(const std::string& text) {
   return api::cli::resources::MaskedText(text, {"password"});
 }
+
+// Puts `text` between two `quote`s, and writes each quote inside it as `inner`.
+struct Quoting {
+  char quote;
+  std::string_view inner;
+  std::string_view backslash;
+
+  std::string operator()(std::string_view text) const {
+    std::string quoted(1, quote);
+    for (const char c : text) {
+      quoted += c == quote ? inner : c == '\\' ? backslash : std::string_view(&c, 1);
+    }
+    return quoted + quote;
+  }
+};
+
+constexpr Quoting kBash{'\'', R"('\'')", R"(\)"};
+constexpr Quoting kShlex{'\'', R"('"'"')", R"(\)"};
+constexpr Quoting kSql{'\'', "''", R"(\)"};
+constexpr Quoting kLibpq{'\'', R"(\')", R"(\\)"};
+constexpr Quoting kJson{'"', R"(\")", R"(\\)"};
 
 TEST(MaskedTextTest, HidesAPasswordWithASlash) {
   for (const std::string password : {"hush", "hu/sh", "/hush", "hush/", "7a1/+b/c=="}) {
@@ -31,6 +52,25 @@ TEST(MaskedTextTest, HidesAPasswordWithEscapedQuotes) {
     EXPECT_EQ(WithMask("host=h password=" + value + " failed"), "host=h password=*** failed");
   }
   EXPECT_EQ(WithMask("password='' host='' failed"), "password=*** host='' failed");
+}
+
+TEST(MaskedTextTest, HidesAQuotedPasswordInAQuotedText) {
+  for (const char* password : {"Z Z", "Z'Z", "Z' Z", "Z 'Z Z", "'Z Z", "Z Z'", "Z'Z'Z Z", "Z\" Z",
+                               "\"Z Z", "Z Z\"", "Z\",\"Z", "Z\\ Z"}) {
+    for (const Quoting& quote : {kBash, kShlex, kSql, kLibpq, kJson}) {
+      const std::string text = "host=h password=" + quote(password) + " failed";
+      for (const std::string& quoted :
+           {text, kBash(text), kShlex(text), kJson(text), kLibpq(text), kJson(kJson(text)),
+            kJson(kLibpq(text)), kLibpq(kJson(text)), kLibpq(kLibpq(text))}) {
+        EXPECT_THAT(WithMask(quoted), testing::HasSubstr("host=h password=*** failed")) << quoted;
+      }
+    }
+  }
+}
+
+TEST(MaskedTextTest, HidesAWordAfterTheClosingQuote) {
+  EXPECT_EQ(WithMask("password='a b'hush failed"), "password=*** failed");
+  EXPECT_EQ(WithMask("(password='a b'), 'c' failed"), "(password=***), 'c' failed");
 }
 
 TEST(MaskedTextTest, KeepsCompactJsonAfterAPassword) {
