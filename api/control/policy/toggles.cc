@@ -8,6 +8,7 @@
 #include "api/dispatch/store_response.h"
 #include "api/policy/group_order.h"
 #include "api/policy/views.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/kill_list.h"
 
@@ -97,6 +98,10 @@ absl::Status WriteHistory(Store& store, const std::string& name,
                           std::initializer_list<const char*> actions, engine::Deadline deadline,
                           JsonWriter& json) {
   ASSIGN_OR_RETURN(const engine::ViewPtr audit, store.audit().LastComplete());
+  // A page would show a rebuild as damage.
+  if (GUARD_AGAINST("audit.rebuild-history", !audit->Whole().ok())) {
+    return audit->Whole();
+  }
   std::map<engine::Position, engine::Payload> entries;
   for (const char* action : actions) {
     AuditQuery query;

@@ -109,6 +109,25 @@ TEST_F(AuditBackfillTest, SearchGets503IfRebuildOutlastsTimeout) {
   EXPECT_THAT(response.body, HasSubstr("still being verified"));
 }
 
+TEST_F(AuditBackfillTest, HistoryGets503DuringRebuild) {
+  support::ExpectErrorLogs();
+  const auto policy = support::PrivateDirectory::Make().value();
+  ASSERT_OK(policy->Write("halos.yaml", "org: acme\n"));
+  ASSERT_OK(policy->Write("toggle.yaml",
+                          "{apiVersion: halos.dev/v1, kind: Toggle, name: t0, description: A test, "
+                          "owner: ops, expires: 2036-01-01, axis: client}\n"));
+  ServerOptions options;
+  options.of<PolicyCapability>().directory = policy->path();
+  Start(std::move(options));
+  StartRebuild();
+  EXPECT_EQ(Call("GET", "/api/v1/toggles/t0").status, 503);
+  scans_left = 100;
+  EXPECT_TRUE(support::WaitFor([&] { return Call("GET", "/api/v1/toggles/t0").status == 200; },
+                               support::Soon()));
+  EXPECT_THAT(Call("GET", "/api/v1/toggles/t0").body, HasSubstr(R"("action":"toggle.kill")"));
+  server.reset();
+}
+
 TEST_F(AuditBackfillTest, ARebuildOvertakesABackfillThatHangs) {
   std::atomic<int> scans = 0;
   std::atomic<bool> is_refolded = false;
