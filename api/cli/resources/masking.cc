@@ -18,8 +18,10 @@ std::string QuotedPattern(const std::string& quote) {
   const char* const escaped = GUARD_AGAINST("cli.mask-escapes", true) ? R"(\\+.|)" : "";
   // A cut can leave a quote open, and the opening quote of a later password does not close it.
   const std::string part = absl::StrFormat("%1$s(?:password=%1$s|%2$s.)*?%1$s", quote, escaped);
-  // Shells and SQL write a quote inside the password by closing the string and opening another.
-  return GUARD("cli.mask-parts", false) ? part : absl::StrFormat(R"(%1$s(?:['"\\]*%1$s)*)", part);
+  // Shells and SQL split a password at an apostrophe. Between the parts is \', "'" or nothing.
+  return GUARD("cli.mask-parts", false)
+             ? part
+             : absl::StrFormat(R"(%1$s(?:(?:\\+'|\\*"\\*'\\*")*?%1$s)*)", part);
 }
 
 // Matches `password=` and its value. The second group is the end of a string in compact JSON.
@@ -35,8 +37,7 @@ std::string SettingPattern() {
       quoted += "|" + QuotedPattern(absl::StrFormat(R"(\\{%d}%c)", backslashes, quote));
     }
   }
-  // A word right after the last quote is still a part of the password.
-  return "(?is)(password=)(?:(?:" + quoted + R"re()(?:['"\\]*\w\S*)?|\S+?("[]}]*,")|\S+))re";
+  return "(?is)(password=)(?:" + quoted + R"re(|\S+?("[]}]*,")|\S+))re";
 }
 
 // The first group of each pattern is the text before the password.

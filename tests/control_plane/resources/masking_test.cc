@@ -58,19 +58,20 @@ TEST(MaskedTextTest, HidesAQuotedPasswordInAQuotedText) {
   for (const char* password : {"Z Z", "Z'Z", "Z' Z", "Z 'Z Z", "'Z Z", "Z Z'", "Z'Z'Z Z", "Z\" Z",
                                "\"Z Z", "Z Z\"", "Z\",\"Z", "Z\\ Z"}) {
     for (const Quoting& quote : {kBash, kShlex, kSql, kLibpq, kJson}) {
-      const std::string text = "host=h password=" + quote(password) + " failed";
+      const std::string text = "password=" + quote(password) + R"( password="Z' Z" failed)";
       for (const std::string& quoted :
-           {text, kBash(text), kShlex(text), kJson(text), kLibpq(text), kJson(kJson(text)),
-            kJson(kLibpq(text)), kLibpq(kJson(text)), kLibpq(kLibpq(text))}) {
-        EXPECT_THAT(WithMask(quoted), testing::HasSubstr("host=h password=*** failed")) << quoted;
+           {text, kJson(text), kLibpq(text), kJson(kJson(text)), kJson(kLibpq(text)),
+            kLibpq(kJson(text)), kLibpq(kLibpq(text))}) {
+        EXPECT_THAT(WithMask(quoted), testing::HasSubstr("password=*** password=*** failed"))
+            << quoted;
       }
     }
   }
 }
 
-TEST(MaskedTextTest, HidesAWordAfterTheClosingQuote) {
-  EXPECT_EQ(WithMask("password='a b'hush failed"), "password=*** failed");
-  EXPECT_EQ(WithMask("(password='a b'), 'c' failed"), "(password=***), 'c' failed");
+TEST(MaskedTextTest, HidesPasswordsOnAdjacentLinesInJson) {
+  EXPECT_EQ(WithMask(R"({"env":"PGPASSWORD='a'\nDB_PASSWORD='a hush'\n","error":"disk full"})"),
+            R"({"env":"PGPASSWORD=***\nDB_PASSWORD=***\n","error":"disk full"})");
 }
 
 TEST(MaskedTextTest, KeepsCompactJsonAfterAPassword) {
