@@ -5,6 +5,7 @@
 #include "engine/compactor.h"
 #include "engine/memory/memory.h"
 #include "engine/runtime/checkpoint_monitor.h"
+#include "engine/timed_holder.h"
 #include "tests/support/hooked_journal.h"
 #include "tests/support/logs.h"
 #include "tests/support/poll.h"
@@ -238,7 +239,10 @@ TEST_F(StreamCheckpointTest, AFaultReachesEveryReplica) {
 TEST_F(StreamCheckpointTest, AReplicaKeepsItsStateWhenASkippedRowIsDamaged) {
   const auto replica = StartReplica();
   const auto image = replica->main().Last()->Find(kThings)->image;
-  ASSERT_OK(engine->leases().Acquire("checkpoint", "other", std::chrono::hours(1), Soon()));
+  // The replica must not lead, or it withdraws the report. It would take over a plain holder's
+  // lease, because that expires later than its own could.
+  constexpr std::chrono::hours kTtl(1);
+  ASSERT_OK(engine->leases().Acquire("checkpoint", TimedHolder(kTtl, "other"), kTtl, Soon()));
   ASSERT_OK(store.WriteFaults(CheckpointFault::kDamagedRow, {kThings}));
   replica->StartMaintenance({});
   EXPECT_EQ(replica->checkpoints()->faults(), 1U);
