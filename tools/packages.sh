@@ -42,9 +42,11 @@ deb_packages() { echo build-essential debhelper; }
 image_packages() { echo mmdebstrap umoci; }
 # Upgrade tests build the releases up to 0.4, which need yaml-cpp.
 deploy_packages() { echo curl haproxy iproute2 libyaml-cpp-dev nodejs npm python3-yaml zsh; }
-# clang-tidy 22 skips library headers and is several times faster. Not every release has it.
+# clang-tidy 22 skips library headers and is several times faster. Only Debian 12's security suite
+# has it. This asks apt for its sources, because a fresh machine has no package lists yet.
 clang_version() {
-  if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
+  if grep -qx VERSION_CODENAME=bookworm /etc/os-release &&
+    [[ $(apt-get --print-uris update 2>/dev/null) == */bookworm-security/* ]]; then
     echo 22
   else
     echo 19
