@@ -97,7 +97,7 @@ class RunnerTest(unittest.TestCase):
 
     def test_the_end_of_standard_error_does_not_begin_in_a_password(self):
         site = self.site
-        site.runner("""printf 'password="a hush"%01990d' 0 >&2; false""", "--backoff=1h")
+        site.runner("""printf 'password="a hush" %01990d' 0 >&2; false""", "--backoff=1h")
         message = site.report(site.create("zone"))["conditions"][0]["message"]
         self.assertEqual(message, "the command exited with 1: " + "0" * 1990)
 

@@ -24,8 +24,7 @@ std::string QuotedPattern(const std::string& quote) {
              : absl::StrFormat(R"(%1$s(?:(?:\\+'|\\*"\\*'\\*")*?%1$s)*)", part);
 }
 
-// Matches `password=` and its value. The second group is the end of a string in compact JSON.
-std::string SettingPattern() {
+std::string QuotedValuePattern() {
   // SQL doubles the quotes inside a string.
   std::string quoted = R"(''(?:[^'\s\\]|\\+[^'\\])(?:\\''|[^'])*'')";
   // Shell traces and JSON escape the quotes around the password.
@@ -37,7 +36,17 @@ std::string SettingPattern() {
       quoted += "|" + QuotedPattern(absl::StrFormat(R"(\\{%d}%c)", backslashes, quote));
     }
   }
-  return "(?is)(password=)(?:" + quoted + R"re(|\S+?("[]}]*,")|\S+))re";
+  return "(?:" + quoted + ")";
+}
+
+// Matches `password=` and its value. Groups 2 and 3 are the end of a string in compact JSON.
+std::string SettingPattern() {
+  const std::string word = R"re((?:\S*?("[]}]*,")|\S*))re";
+  // A quote that nobody escaped is followed by more of the password, not by a separator.
+  const std::string tail =
+      GUARD("cli.mask-tail", false) ? "()" : R"((?:\\*['"])*[^]\s'"\\,;.:&)}>])" + word;
+  return absl::StrFormat(R"((?is)(password=)(?:(?:'\*'|%s)(?:%s)?|\S%s))", QuotedValuePattern(),
+                         tail, word);
 }
 
 // The first group of each pattern is the text before the password.
@@ -45,6 +54,7 @@ struct PasswordPatterns {
   RE2 url{R"((://[^\s/:]*:)[^\s/]+@)"};
   // A generated password often has a slash that nobody escaped. Digits before a slash are a port.
   RE2 url_with_slash{R"((://[^\s/:@\[]*:)(?:[^\s/@]*[^\s/@\d]\d*)?/[^\s@]*@)"};
+  RE2 quoted_setting{"(?is)(password=)" + QuotedValuePattern()};
   RE2 setting{SettingPattern()};
 };
 
@@ -70,14 +80,19 @@ std::string MaskedText(std::string text, const schemas::SensitiveWords& words) {
     if (!GUARD("cli.mask-slash", false)) {
       RE2::GlobalReplace(&text, patterns.url_with_slash, R"(\1***@)");
     }
-    RE2::GlobalReplace(&text, patterns.setting, R"(\1***\2)");
+    // Quoted values shrink to '*' first, so that an earlier value cannot end at a blank inside one.
+    if (!GUARD("cli.mask-quoted-first", false)) {
+      RE2::GlobalReplace(&text, patterns.quoted_setting, R"(\1'*')");
+    }
+    RE2::GlobalReplace(&text, patterns.setting, R"(\1***\2\3)");
   }
   return text;
 }
 
 std::size_t MoveCutPastPassword(const std::string& text, std::size_t cut) {
   const PasswordPatterns& patterns = GetPasswordPatterns();
-  for (const RE2* pattern : {&patterns.url, &patterns.url_with_slash, &patterns.setting}) {
+  for (const RE2* pattern :
+       {&patterns.url, &patterns.url_with_slash, &patterns.quoted_setting, &patterns.setting}) {
     re2::StringPiece rest(text);
     for (re2::StringPiece prefix;
          RE2::FindAndConsume(&rest, *pattern, &prefix) && prefix.data() < text.data() + cut;) {

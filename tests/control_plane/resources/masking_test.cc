@@ -74,6 +74,24 @@ TEST(MaskedTextTest, HidesPasswordsOnAdjacentLinesInJson) {
             R"({"env":"PGPASSWORD=***\nDB_PASSWORD=***\n","error":"disk full"})");
 }
 
+TEST(MaskedTextTest, HidesAPasswordWithAnUnescapedQuote) {
+  for (const std::string password :
+       {"'a b'hush'", R"("a"hush")", "'a'!hush'", "'a'hush", R"('a'"hush")", R"('a'"''"'hush')"}) {
+    EXPECT_EQ(WithMask("password=" + password + " failed"), "password=*** failed") << password;
+  }
+  EXPECT_EQ(WithMask(R"({"e":"password='a'hush'","f":1})"), R"({"e":"password=***","f":1})");
+  EXPECT_EQ(WithMask("(password='a b'), 'c' failed"), "(password=***), 'c' failed");
+}
+
+TEST(MaskedTextTest, HidesAQuotedPasswordRightAfterAnother) {
+  for (const std::string first : {"a,", R"(a\n)", "'a'b,"}) {
+    const std::string text = "password=" + first + "db_password='a hush' failed";
+    EXPECT_EQ(WithMask(text), "password=*** failed");
+    EXPECT_EQ(api::cli::resources::MoveCutPastPassword(text, text.find("hush")),
+              text.find(" failed"));
+  }
+}
+
 TEST(MaskedTextTest, KeepsCompactJsonAfterAPassword) {
   const std::string text = R"({"db":{"dsn":"pg://h?password=h\"u,sh"},"error":"Full"})";
   EXPECT_EQ(WithMask(text), R"({"db":{"dsn":"pg://h?password=***"},"error":"Full"})");
