@@ -88,6 +88,7 @@ class RunnerTest(unittest.TestCase):
         site = self.site
         runner = site.runner("""echo $HALO_FENCE >fence
             bash -xc 'true "$0"' "host=h password='a hush'"
+            bash -xc 'export PGPASSWORD="$0"' "it's a hush"
             echo "pg://u:hush@h PGPASSWORD=hush password='a hush' refused" >&2; false""",
                              "--backoff=1h")
         site.create("zone")

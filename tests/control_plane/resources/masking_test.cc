@@ -92,16 +92,58 @@ TEST(MaskedTextTest, HidesAQuotedPasswordRightAfterAnother) {
   }
 }
 
+TEST(MaskedTextTest, HidesAPasswordThatBeginsInsideAnOpenQuote) {
+  EXPECT_EQ(WithMask(R"(password="a; password='b" hush' failed)"), "password=*** failed");
+  EXPECT_EQ(WithMask(R"(password="a; password='b'; password='c" hush' failed)"),
+            "password=*** failed");
+}
+
+TEST(MaskedTextTest, HidesTheRestOfTheLineIfTheClosingQuoteIsMissing) {
+  for (const std::string quote : {"'", "\"", "\\\"", "$'", "'."}) {
+    EXPECT_EQ(WithMask("password=" + quote + "a hush\nfailed"), "password=***\nfailed");
+  }
+  EXPECT_EQ(WithMask("'PGPASSWORD=a hush\ncan't connect"), "'PGPASSWORD=***\ncan't connect");
+}
+
+TEST(MaskedTextTest, HidesAPasswordInAQuotedArgument) {
+  for (const std::string name :
+       {"PGPASSWORD=", "PASSWORD=", "db.password=", "--env=DB_PASSWORD="}) {
+    for (const std::string password : {"Z Z", "Z' Z", "'Z Z", "Z Z'", "\"Z\" Z", " Z"}) {
+      for (const Quoting& quote : {kBash, kShlex}) {
+        EXPECT_EQ(WithMask("+ env " + quote(name + password) + " psql 'a b'"),
+                  "+ env '" + name + "*** psql 'a b'")
+            << quote(name + password);
+      }
+    }
+  }
+  EXPECT_EQ(WithMask("+ psql 'password=hush host=h'"), "+ psql 'password=*** host=h'");
+  EXPECT_EQ(WithMask("'a_password=hush.b_password=hush' failed"), "'a_password=*** failed");
+}
+
+TEST(MaskedTextTest, HidesAPasswordWithBytesThatAreNotUtf8) {
+  EXPECT_EQ(WithMask("password='\xff hush' pg://u:\xffhush@h"), "password=*** pg://u:***@h");
+  EXPECT_EQ(WithMask(R"(+ PGPASSWORD=$'\377 hush' psql)"), "+ PGPASSWORD=*** psql");
+}
+
+TEST(MaskedTextTest, KeepsXmlAfterAQuotedPassword) {
+  EXPECT_EQ(WithMask(R"(<a password="x"/><b>Full</b>)"), "<a password=***/><b>Full</b>");
+  EXPECT_EQ(WithMask(R"(<a password="x"/hush"/> failed)"), "<a password=*** failed");
+}
+
 TEST(MaskedTextTest, KeepsCompactJsonAfterAPassword) {
   const std::string text = R"({"db":{"dsn":"pg://h?password=h\"u,sh"},"error":"Full"})";
   EXPECT_EQ(WithMask(text), R"({"db":{"dsn":"pg://h?password=***"},"error":"Full"})");
-  EXPECT_EQ(api::cli::resources::MoveCutPastPassword(text, text.find("sh")), text.find("error"));
+  EXPECT_EQ(api::cli::resources::MoveCutPastPassword(text, text.find("sh")), text.find("\"}"));
+  for (const char* empty :
+       {R"({"dsn":"password=","error":"Full"})", R"({"dsn": "password=", "@error": "Full"})"}) {
+    EXPECT_EQ(WithMask(empty), empty);
+  }
 }
 
 TEST(MaskedTextTest, HidesPasswordsWhereverTheStartIsCutOff) {
   const std::string text =
       R"(host="db",password="## ##",{"dsn":"password='# #'"} pg://u:##@h,pg://u:#/#@h )"
-      R"(password='\''# #'\'' PGPASSWORD=## password='# pg://u:#@h #' failed)";
+      R"(password='\''# #'\'' PGPASSWORD=## 'PGPASSWORD=# #' password='# pg://u:#@h #' failed)";
   for (std::size_t cut = 0; cut <= text.find("failed"); ++cut) {
     const std::size_t moved = api::cli::resources::MoveCutPastPassword(text, cut);
     const std::string shown = WithMask(text.substr(moved));
