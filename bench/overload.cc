@@ -113,7 +113,7 @@ void Overload(HaloSite& site, const Plan& plan, double rate, Outcome& outcome) {
 }
 
 // Returns whether every must is met.
-bool Measure(const Plan& plan) {
+bool MeasureOverload(const Plan& plan) {
   HaloSite site({.flags = {absl::StrFormat("--max-queue=%d", plan.queue)}});
   site.AddReplicas(kFleetServers);
   site.fleet().Fill(site.target(), plan.clusters);
@@ -162,5 +162,5 @@ int main(int argc, char** argv) {
     std::cerr << "error: the limit of open files must be at least " << needed << "\n";
     return 2;
   }
-  return bench::Measure(plan) || is_smoke ? 0 : 1;
+  return bench::MeasureOverload(plan) || is_smoke ? 0 : 1;
 }

@@ -25,7 +25,7 @@ namespace {
 using projections::TenantScope;
 
 constexpr std::size_t kOfBothTeams = 1000;
-constexpr int kRounds = 21;
+constexpr int kListRounds = 21;
 constexpr double kMaxRatio = 10;
 
 struct State {
@@ -127,10 +127,10 @@ double Compare(const Query& query, const TenantScope& tenant, const State& alone
   const auto measure = [&](const State& state) {
     return MicrosPerCall([&] { ENGINE_CHECK(query(state, tenant) == answer); });
   };
-  std::vector<double> without(kRounds);
-  std::vector<double> with(kRounds);
-  std::vector<double> ratios(kRounds);
-  for (int round = 0; round < kRounds; ++round) {
+  std::vector<double> without(kListRounds);
+  std::vector<double> with(kListRounds);
+  std::vector<double> ratios(kListRounds);
+  for (int round = 0; round < kListRounds; ++round) {
     without[round] = measure(alone);
     with[round] = measure(crowded);
     ratios[round] = with[round] / without[round];

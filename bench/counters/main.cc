@@ -23,7 +23,7 @@
 namespace bench {
 namespace {
 
-constexpr char kUsage[] = R"(usage: ./dev bench counters [FLAG...]
+constexpr char kCountersUsage[] = R"(usage: ./dev bench counters [FLAG...]
 
   --server PATH      count the halo-server of another build
   --clients N        send the writes on 1 to 100 connections (1)
@@ -31,7 +31,7 @@ constexpr char kUsage[] = R"(usage: ./dev bench counters [FLAG...]
   --smoke            send only a few writes, which shows that the benchmark works
 )";
 
-struct Flags {
+struct CountersFlags {
   std::string server = support::Program("halo-server");
   std::size_t clients = 1;
   std::string profiles;
@@ -70,7 +70,7 @@ constexpr char kSizesSql[] = R"(
 
 using Counts = std::vector<double>;
 
-Counts Query(const std::string& url, const std::string& sql) {
+Counts QueryCounts(const std::string& url, const std::string& sql) {
   const support::Rows rows = OrDie(support::Sql(url, sql));
   Counts counts;
   for (const std::string& value : rows.at(0)) {
@@ -90,13 +90,13 @@ Counts PostgresTotals(const support::PostgresCluster& postgres) {
       ++statements;
     }
   }
-  const Counts others = Query(postgres.Url("postgres"), kPostgresSql);
+  const Counts others = QueryCounts(postgres.Url("postgres"), kPostgresSql);
   return {others[0], statements, others[1]};
 }
 
 class CountedReplica {
  public:
-  CountedReplica(Flags flags, const support::PostgresCluster& postgres, bool is_profiled)
+  CountedReplica(CountersFlags flags, const support::PostgresCluster& postgres, bool is_profiled)
       : flags_(std::move(flags)),
         is_profiled_(is_profiled),
         postgres_(postgres),
@@ -126,13 +126,13 @@ class CountedReplica {
   Counts Count(const Case& one) {
     const std::string& url = site_.database_url();
     const std::string sizes = OrDie(support::SqlValue(url, kSizesSql));
-    const double stored = Query(url, sizes)[0];
-    const Counts before = Query(url, kRecordsSql);
+    const double stored = QueryCounts(url, sizes)[0];
+    const Counts before = QueryCounts(url, kRecordsSql);
     Counts counts = Run(one);
-    const Counts after = Query(url, kRecordsSql);
+    const Counts after = QueryCounts(url, kRecordsSql);
     const double records = after[0] - before[0];
     if (!is_profiled_) {
-      const double bytes = one.is_fold ? after[1] - before[1] : Query(url, sizes)[0] - stored;
+      const double bytes = one.is_fold ? after[1] - before[1] : QueryCounts(url, sizes)[0] - stored;
       counts.insert(counts.begin(), {records, bytes});
     }
     for (double& count : counts) {
@@ -197,7 +197,7 @@ class CountedReplica {
     return {static_cast<double>(counts.allocations), static_cast<double>(counts.instructions)};
   }
 
-  const Flags flags_;
+  const CountersFlags flags_;
   const bool is_profiled_;
   const support::PostgresCluster& postgres_;
   const std::unique_ptr<support::PrivateDirectory> directory_ =
@@ -206,8 +206,8 @@ class CountedReplica {
   int dumps_ = 0;
 };
 
-std::optional<Flags> ParseFlags(const std::vector<std::string>& words) {
-  Flags flags;
+std::optional<CountersFlags> ParseCountersFlags(const std::vector<std::string>& words) {
+  CountersFlags flags;
   for (std::size_t i = 0; i < words.size(); ++i) {
     const std::string& flag = words[i];
     const std::string value = flag != "--smoke" && ++i < words.size() ? words[i] : "";
@@ -220,14 +220,14 @@ std::optional<Flags> ParseFlags(const std::vector<std::string>& words) {
     } else if (flag != "--clients" || !absl::SimpleAtoi(value, &flags.clients) ||
                flags.clients < 1 || flags.clients > 100) {
       std::cerr << "error: unknown flag, or a bad value: " << flag << " " << value << "\n\n"
-                << kUsage;
+                << kCountersUsage;
       return std::nullopt;
     }
   }
   return flags;
 }
 
-void PrintCounters(const Flags& flags) {
+void PrintCounters(const CountersFlags& flags) {
   const auto postgres =
       OrDie(support::PostgresCluster::Start({{{"shared_preload_libraries", "pg_stat_statements"},
                                               {"pg_stat_statements.track", "all"},
@@ -263,10 +263,10 @@ int main(int argc, char** argv) {
   unsetenv(bench::kFleetVariable);  // The servers would refuse it.
   const std::vector<std::string> words(argv + 1, argv + argc);
   if (words == std::vector<std::string>{"--help"}) {
-    std::cout << bench::kUsage;
+    std::cout << bench::kCountersUsage;
     return 0;
   }
-  const std::optional<bench::Flags> flags = bench::ParseFlags(words);
+  const std::optional<bench::CountersFlags> flags = bench::ParseCountersFlags(words);
   if (!flags) {
     return 2;
   }

@@ -17,7 +17,7 @@
 namespace bench {
 namespace {
 
-struct Case {
+struct GrowthCase {
   const char* what_grows;
   const char* what_is_timed;
   Point (*measure)(std::size_t size);
@@ -25,7 +25,7 @@ struct Case {
 };
 
 std::vector<Series> MeasureAll(bool is_smoke) {
-  const Case cases[] = {
+  const GrowthCase cases[] = {
       {"records", "a start without a snapshot", GrowRecords, {10'000, 100'000, 1'000'000}},
       {"devices", "enrolling all of them", GrowDevices, {1000, 10'000, 100'000}},
       {"readers", "a GET at latest, p50", GrowReaders, {10, 100, 1000}},
@@ -33,7 +33,7 @@ std::vector<Series> MeasureAll(bool is_smoke) {
       {"replicas", "a write, then a read on each", GrowReplicas, {2, 4, 8, 16}},
   };
   std::vector<Series> all;
-  for (const Case& one : cases) {
+  for (const GrowthCase& one : cases) {
     all.push_back({one.what_grows, one.what_is_timed, {}});
     for (const std::size_t size : is_smoke ? std::vector<std::size_t>{2, 4} : one.sizes) {
       std::cerr << "measuring: " << size << " " << one.what_grows << "\n";

@@ -16,7 +16,7 @@
 namespace bench {
 namespace {
 
-constexpr char kUsage[] = R"(usage: ./dev bench library [--only peers|accounts] [--smoke]
+constexpr char kLibraryUsage[] = R"(usage: ./dev bench library [--only peers|accounts] [--smoke]
 
   --only peers     compare only with Emmett and message-db
   --only accounts  compare only a large table with a small one
@@ -136,7 +136,7 @@ int Run(std::vector<std::string> flags) {
   const std::string only = flags.size() == 2 && flags[0] == "--only" ? flags[1] : "";
   if (!flags.empty() && only != "peers" && only != "accounts") {
     const bool wants_help = flags[0] == "--help";
-    (wants_help ? std::cout : std::cerr) << kUsage;
+    (wants_help ? std::cout : std::cerr) << kLibraryUsage;
     return wants_help ? 0 : 2;
   }
   const Sizes sizes = is_smoke ? kSmokeSizes : Sizes();

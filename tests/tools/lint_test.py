@@ -51,6 +51,13 @@ class LintTest(unittest.TestCase):
             with self.subTest(expected):
                 self.assertRegex(self.lint({"api/clean.cc": "int a;\n", name: text}, 1), expected)
 
+    def test_main_files_share_a_batch_and_keep_their_findings(self):
+        output = self.lint({"bench/a.cc": "int main() {\n  return 0;\n}\n",
+                            "bench/b.cc": "int main() {\n  throw 1;\n}\n"}, 1)
+        self.assertRegex(output, "b.cc:1:.*exception-escape")
+        self.assertIn("Main1", output)
+        self.assertNotIn("splitting", output)
+
     @unittest.skipUnless(PACKAGES.exists(), "./dev lint installs the npm packages")
     def test_javascript_is_checked_for_format_markup_and_types(self):
         output = self.lint({"api/new.js": "export const f = (x)=>{ x.innerHTML = 1 };\n"}, 1)

@@ -23,6 +23,7 @@ ANALYZER = "-*,clang-analyzer-*,-clang-analyzer-optin.core.EnumCastOutOfRange"
 
 # A file joins the nearest folder above it that is listed here or has its own .clang-tidy.
 GROUPS = [pathlib.Path(name) for name in ("api", "tests/control_plane", ".")]
+MAIN = re.compile(r"^int main(\(.*\))", re.MULTILINE)
 
 Batch = list[pathlib.Path]
 
@@ -40,18 +41,21 @@ def compiler_flags(build: pathlib.Path) -> list[str]:
     return ["-std=c++20", "-I.", f"-I{build}", *sorted(flags.values())]
 
 
-def group_of(path: pathlib.Path) -> pathlib.Path:
-    """A program stands alone, because a unit can have only one main function."""
-    if re.search(r"^(int main|BENCHMARK_MAIN)\(", path.read_text(), re.MULTILINE):
-        return path
-    return next(folder for folder in path.parents
-                if folder in GROUPS or (folder / ".clang-tidy").exists())
+def group_of(path: pathlib.Path) -> tuple[pathlib.Path, bool]:
+    """Main files have batches of their own, because they are in no library's unit."""
+    return (next(folder for folder in path.parents
+                 if folder in GROUPS or (folder / ".clang-tidy").exists()),
+            bool(MAIN.search(path.read_text())))
 
 
 def unit_text(batch: Batch) -> str:
-    """Sources are pasted in, not included, because some checks look at the main file only."""
-    return "".join(f'#include "{path}"\n' if path.suffix == ".h" else path.read_text() + "\n"
-                   for path in batch)
+    """Sources are pasted in, not included, because some checks look at the main file only.
+
+    A unit can have only one `main`. With `noexcept`, a renamed one is still checked for exceptions.
+    """
+    return "".join(f'#include "{path}"\n' if path.suffix == ".h"
+                   else MAIN.sub(rf"int Main{number}\1 noexcept", path.read_text()) + "\n"
+                   for number, path in enumerate(batch))
 
 
 class ClangTidy:
@@ -63,7 +67,7 @@ class ClangTidy:
         cache.mkdir(parents=True, exist_ok=True)
 
     def passes(self, files: list[pathlib.Path], jobs: int) -> bool:
-        folders: dict[pathlib.Path, Batch] = {}
+        folders: dict[tuple[pathlib.Path, bool], Batch] = {}
         for path in files:
             folders.setdefault(group_of(path), []).append(path)
         # The largest start first, so that all jobs end at about the same time.
