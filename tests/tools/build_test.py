@@ -92,3 +92,13 @@ executable('sum', 'a.cc', 'b.cc', 'main.cc', header, cpp_args: ['-include-pch', 
         self.build(code=1, DEV_WERROR="1")
         self.build("--release")
         self.assertIn("unused-function", self.output)
+
+    def test_thread_sanitizer_runs_two_programs_at_once_unless_told_otherwise(self):
+        self.copy("tools/huge_pages.c")
+        self.write("tests/programs.py", "")
+        self.write("tests/run_tests.py", "import os\nprint(os.environ['HALO_TEST_PARALLEL'])")
+        for settings, expected in ({}, "2"), ({"HALO_TEST_PARALLEL": "6"}, "6"):
+            output = subprocess.check_output(
+                [self.tree / "dev", "test", "--tsan", "servers"],
+                env={"PATH": os.environ["PATH"], **settings}, text=True)
+            self.assertEqual(output.splitlines()[-1], expected)
