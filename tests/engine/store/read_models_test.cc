@@ -129,6 +129,18 @@ TEST_F(ReadModelTest, ALimitThatADecisionChecksByACountIsNeverExceeded) {
             3);
 }
 
+// No derived table follows kLimits, so only the index can make these writes conflict.
+TEST_F(ReadModelTest, AWriteConflictsWithADecisionThatReadOnlyItsIndex) {
+  EXPECT_EQ(Race(30,
+                 [&](int writer, const Reader& state) -> Decision {
+                   if (state.CountPrefix(by_limit, "") >= 3) {
+                     return absl::FailedPreconditionError("there are enough");
+                   }
+                   return Changes{kLimits.Put(std::to_string(writer), std::to_string(writer + 1))};
+                 }),
+            3);
+}
+
 TEST_F(ReadModelTest, ALimitThatADecisionChecksByADerivedTableIsNeverExceeded) {
   EXPECT_EQ(Race(30,
                  [&](int /*writer*/, const Reader& state) -> Decision {
