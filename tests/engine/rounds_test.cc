@@ -15,6 +15,12 @@ class RoundsTest : public testing::Test, public CommitterFixture {
   void Share(support::ToyBody body, std::optional<RetryKey> key = {}) {
     Submit(std::move(body), {.key = std::move(key), .shares_commit = true});
   }
+  void FailCommitsOf(std::string_view value) {
+    journal_.hooks.on_commit = [value](const std::vector<Record>& rows, const auto& commit) {
+      return rows[0].payload.view() == value ? CommitOutcome{.why = absl::InternalError("no")}
+                                             : commit();
+    };
+  }
   std::vector<support::Ended> RunAll() {
     Release();
     return WaitForAll();
@@ -67,12 +73,19 @@ TEST_F(RoundsTest, ALongQueueTakesSeveralCommits) {
 }
 
 TEST_F(RoundsTest, ARefusalIsJudgedAgainWhenTheCommitFails) {
-  journal_.hooks.on_commit = [](const std::vector<Record>& rows, const auto& commit) {
-    return rows[0].payload.view() == "refused" ? CommitOutcome{.why = absl::InternalError("no")}
-                                               : commit();
-  };
+  FailCommitsOf("refused");
   for (int i = 0; i < 5; ++i) {
     Share(PutIfAbsent("name", "refused"));
+  }
+  Share(PutIfAbsent("name", "second"));
+  EXPECT_EQ(RunAll().back().answer, "created");
+}
+
+// Urgent commands stay ahead in the queue, so each of them begins a commit of its own.
+TEST_F(RoundsTest, ACommandOutlastsTheFailedCommitsOfUrgentOnes) {
+  FailCommitsOf("refused");
+  for (int i = 0; i < 5; ++i) {
+    Submit(PutIfAbsent("name", "refused"), {.is_urgent = true});
   }
   Share(PutIfAbsent("name", "second"));
   EXPECT_EQ(RunAll().back().answer, "created");

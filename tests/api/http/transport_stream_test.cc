@@ -248,13 +248,15 @@ class CostlySource final : public BodySource {
 
 TEST_F(TransportStreamTest, ARequestGoesAheadOfWaitingEvents) {
   constexpr int kStreams = 40;
+  // The first piece may go out alone, in a turn that the last stream got at its start.
+  constexpr int kRequestAtPiece = 10;
   support::HandClock clock;
   std::optional<RawClient> asking;
   std::vector<std::shared_ptr<CostlySource>> sources;
   int pieces = 0;
   const auto on_piece = [&] {
     clock.Advance(milliseconds(1));
-    if (++pieces == 1) {
+    if (++pieces == kRequestAtPiece) {
       asking->Request("GET", "/pieces");
     }
   };
@@ -278,7 +280,7 @@ TEST_F(TransportStreamTest, ARequestGoesAheadOfWaitingEvents) {
   for (RawClient& watcher : watchers) {
     EXPECT_THAT(watcher.ReadPast("event"), HasSubstr("event"));
   }
-  EXPECT_LE(std::stoi(asking->Read().body), 6);
+  EXPECT_LE(std::stoi(asking->Read().body), kRequestAtPiece + 5);
   transport_.reset();
 }
 

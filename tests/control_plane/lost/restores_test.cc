@@ -167,6 +167,21 @@ TEST_P(LostRemovalTest, DeletesNoChildThatOnlyTheStoreHas) {
   EXPECT_FALSE(IsActive(other) || IsActive(known));
 }
 
+// The patches are older than the deletion, so only their generation shows that it did not see them.
+TEST_P(LostRemovalTest, DeletesNoGenerationThatOnlyTheStoreHas) {
+  const std::string cluster = Cluster("patched");
+  const std::size_t first = Save();
+  ASSERT_EQ(Send("PATCH", cluster, R"({"spec":{"n":1}})").status, 200);
+  ASSERT_EQ(Send("PATCH", cluster, R"({"spec":{"n":2}})").status, 200);
+  const std::size_t second = Save();
+  flags["cache-dir"] = PathOf("cache-of-a-new-replica");
+  Restore(first);
+  ASSERT_EQ(Send("DELETE", cluster).status, 202);
+  Restore(second);
+  EXPECT_THAT(ApplyAll().At("/conflicts/0/error"), HasSubstr("has changed Cluster 'patched'"));
+  EXPECT_TRUE(IsActive(cluster));
+}
+
 TEST_P(LostRemovalTest, DoesNotUndoTheRestoreOfAResource) {
   const std::string cluster = Cluster("restored");
   const std::string forced = Cluster("forced");
