@@ -211,14 +211,15 @@ absl::Status StreamLoader::LeaveFloors(bool to_the_end) {
     if (proved || !followed.health.ok()) {
       continue;
     }
-    if (!to_the_end) {
+    if (to_the_end) {
+      followed.Stop(absl::DataLossError("the row at the floor is missing"));
+    } else if (GUARD_AGAINST("library.past-floor", true)) {
       loading.Clear();
       return absl::OutOfRangeError(
           absl::StrFormat("stream %d was compacted past that transaction: its state at that point "
                           "is no longer available",
                           Raw(followed.cursor.stream)));
     }
-    followed.Stop(absl::DataLossError("the row at the floor is missing"));
   }
   return absl::OkStatus();
 }

@@ -1,6 +1,5 @@
 #include "engine/store/past.h"
 
-#include "engine/base/guard.h"
 #include "engine/past.h"
 #include "engine/store/backend.h"
 #include "engine/store/fetch.h"
@@ -23,8 +22,8 @@ struct Reach {
   Record last = {};
 };
 
-// Neither times nor transactions ever fall, so it searches by halves. Fails with kOutOfRange if the
-// point lies below the floor.
+// Neither times nor transactions ever fall, so it searches by halves. For a point below the floor
+// it finds no transaction, and the replay then fails with kOutOfRange.
 absl::StatusOr<Reach> ReachOf(Journal& journal, const Stream& stream, const StreamTail& tail,
                               AsOf point, Deadline deadline) {
   Reach reach;
@@ -42,10 +41,6 @@ absl::StatusOr<Reach> ReachOf(Journal& journal, const Stream& stream, const Stre
     } else {
       high = middle - 1;
     }
-  }
-  if (GUARD_AGAINST("library.past-floor", reach.through == Tx::kBeforeFirst &&
-                                              tail.floor.position != Position::kBeforeFirst)) {
-    return CompactedPast(stream);
   }
   return reach;
 }
