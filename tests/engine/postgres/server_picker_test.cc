@@ -35,6 +35,9 @@ TEST(ServerPickerTest, FollowsASwitchoverBehindTwoPoolers) {
     ASSERT_OK(one->journal().Begin(Soon()));
   }
   const auto& [store, journal_reader, key_reader] = engines;
+  // Reads do not use the connection that is reserved for writes.
+  ASSERT_OK(journal_reader->journal().Tails(Soon()));
+  ASSERT_OK(key_reader->key_value().Get("k", Soon()));
 
   ASSERT_OK(first->Demote());
   EXPECT_EQ(ReasonOf(journal_reader->journal().Tails(Soon()).status()), Reason::kReadOnly);

@@ -204,5 +204,19 @@ TEST_F(LibraryTest, JobStartsAtTheEndOnceAndCanBeReset) {
   EXPECT_THAT(mailbox.Await(3), ElementsAre(3, 2, 3));
 }
 
+TEST_F(LibraryTest, APageDoesNotOverwriteAResetThatCameWhileItWasSent) {
+  Book("a", {1, 2, 3});
+  const Checkpoint after_first = Checkpoint::After(store->History(kAccounts, "a").value().front());
+  const auto peer = OpenPeer();
+  Interception while_sending;
+  while_sending.Set([&] { EXPECT_OK(peer->ResetJob("mail", kAccounts, after_first)); });
+  Mailbox mailbox;
+  const auto job = store->RunOutbox("mail", kAccounts, [&](const auto& events, Term& term) {
+    while_sending.Pass();
+    return mailbox.Sender()(events, term);
+  });
+  EXPECT_THAT(mailbox.Await(5), ElementsAre(1, 2, 3, 2, 3));
+}
+
 }  // namespace
 }  // namespace engine
