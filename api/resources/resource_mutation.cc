@@ -153,9 +153,10 @@ Decision DecisionOf(const ResourceApi& api, const Call& call, projections::Judge
     decision.versions = {{{ResourcesImage::kStream, judgement.unchanged_position},
                           {StatusesImage::kStream, judgement.unchanged_status}}};
   }
-  decision.committed = [&api, id, judgement = std::move(judgement)](engine::Tx /*tx*/) {
-    api.reconciliations->CountStarts(judgement.reconciliations);
-    api.reconciliations->NoteFailedRules(id, judgement);
+  decision.committed = [reconciliations = api.reconciliations, id,
+                        judgement = std::move(judgement)](engine::Tx /*tx*/) {
+    reconciliations->CountStarts(judgement.reconciliations);
+    reconciliations->NoteFailedRules(id, judgement);
   };
   return decision;
 }

@@ -34,7 +34,7 @@ absl::StatusOr<projections::RuleContext> RulesOf(const Kinds& kinds, std::string
                                                  const engine::DecideContext& context,
                                                  const projections::TenantCap* cap = nullptr);
 
-// `status` is that of a response with a document. `api` must last until the commit has ended.
+// `status` is that of a response with a document. The decision may outlive `api`.
 Decision DecisionOf(const ResourceApi& api, const Call& call, projections::Judgement judgement,
                     const std::string& id, int status);
 
