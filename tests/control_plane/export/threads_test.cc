@@ -7,6 +7,13 @@
 namespace plane {
 namespace {
 
+// The thread sanitizer adds a thread of its own to the server.
+#ifdef __SANITIZE_THREAD__
+constexpr std::size_t kSanitizerThreads = 1;
+#else
+constexpr std::size_t kSanitizerThreads = 0;
+#endif
+
 class IdleServerTest : public ExportPlane {
  protected:
   std::vector<std::string> Threads() {
@@ -31,7 +38,7 @@ TEST_P(IdleServerTest, AFullyConfiguredLeaderHasAtMost50Threads) {
   flags["clickhouse-url"] = receiver.url();
   Start();
   ASSERT_TRUE(Eventually([&] { return std::ranges::count(Threads(), "lease-timer") == 4; }));
-  EXPECT_TRUE(Eventually([&] { return Threads().size() <= 50; }))
+  EXPECT_TRUE(Eventually([&] { return Threads().size() <= 50 + kSanitizerThreads; }))
       << testing::PrintToString(Threads());
 }
 
