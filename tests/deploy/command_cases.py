@@ -172,6 +172,7 @@ alice logout
 # These results differ on purpose. Each has its reason, and a pattern for the part that differs.
 VERSION = ("each release has its own number", r"\d+\.\d+\.\d+")
 GROWS = ("each new flag or field adds to it, so only its start is compared", r"(?s)(?<=.{20}).+")
+FREE_SPACE = ("free space changes by itself", r"\d+ of \d+")
 VARYING = {
     "--version": VERSION,
     "version": VERSION,
@@ -181,7 +182,7 @@ VARYING = {
     f"store detach {STORE} --reason r --yes": (
         "the new id is random", r'(?<=is now )[\w-]{36}|(?<="id":")[\w-]{36}'),
     "scim token": ("each token is random", r"[\w-]{43,64}"),
-    f"doctor --policy-dir . {STORE}": ("free space changes by itself", r"\d+ of \d+"),
+    f"doctor --policy-dir . {STORE}": FREE_SPACE,
 }
 
 # These differ from one release only, and take the place of an entry above.
@@ -190,6 +191,8 @@ NEW_CHECKS = ("it shows the store's id, the upgrade and the streams; free space 
               r'\w+ +(store|upgrade|streams)  .*\n( {20}.*\n)?'
               r'|\{"advice":"[^"]*","area":"(store|upgrade)"[^}]*\},|\d+ of \d+'
               r'|,\{"advice":"","area":"streams"[^}]*\}')
+STUCK = ("it warns of stuck resources",
+         r'warn +adapters  .*\n {20}.*\n|\{"advice":"[^"]*","area":"adapters"[^}]*\},')
 NEW_MEMBER = ("a resource's record has a new member", ',"schedule_change":"none"')
 
 
@@ -205,8 +208,16 @@ def both(one: tuple[str, ...], other: tuple[str, ...]) -> tuple[str, ...]:
 LISTS_STREAMS = (f"journal streams {STORE}", f"journal diff {STORE} --compare ../data",
                  f"journal verify {STORE}", f"replay {STORE} --print")
 CORRECTED: dict[str, dict[str, tuple[str, ...]]] = {}
+CORRECTED["0.5.0"] = {
+    f"doctor --policy-dir . {STORE}": both(FREE_SPACE, STUCK),
+    "kinds apply -f ../../kind.yaml --dry-run": ("JSON has a new member", r',"warnings":\[\]'),
+    **dict.fromkeys(("kinds apply -f ../../kind.yaml --reason r", "kinds apply -f ../../kind.yaml"),
+                    ("JSON has two new members", r',"(effects|warnings)":\[\]')),
+    "adapter run broker --kind Topic --server $DIRECT -- sh ../../adapter.sh": (
+        "the script's input has three new members", r',"owner" :null,"reports" :{},"targets" :{}'),
+}
 CORRECTED["0.4.0"] = {
-    f"doctor --policy-dir . {STORE}": NEW_CHECKS,
+    f"doctor --policy-dir . {STORE}": both(NEW_CHECKS, STUCK),
     f"journal cat {STORE}": NEW_MEMBER,
     "init ../acme": ("it advises tokens for programs", r"; give each\n.*`halo tokens create`"),
     "undo --actor ops --since $START --dry-run": (
