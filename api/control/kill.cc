@@ -70,14 +70,6 @@ absl::StatusOr<Decision> DecideKill(ControlSetup setup, KillTarget target,
 
 }  // namespace
 
-bool HasRoomForKill(const projections::KillList& list, engine::Footprint& footprint) {
-  // Near the limit, the other kills of the same batch matter.
-  if (list.killed().size() + engine::BatchLimits().commands > kMaxKills) {
-    footprint.ReadPrefix("kill/");
-  }
-  return GUARD("kill-list.bounded", list.killed().size() < kMaxKills);
-}
-
 Prepared PrepareKill(ControlSetup setup, KillTarget target, bool killed, const Call& call) {
   const std::string_view name = call.request->PathParameter("name");
   const bool is_name = policy::IsValidName(name);

@@ -3,17 +3,8 @@
 fuzz_targets = files('credentials.cc', 'languages.cc', 'policies.cc', 'requests.cc', 'stores.cc',
                      'target.cc', 'transfers.cc')
 
-if not get_option('fuzzer')
-  fuzz_test = executable('fuzz_test', files('replay_test.cc'), fuzz_targets,
-    override_options: unoptimised,
-    cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
-    dependencies: [support_dep, cli_dep, import_dep, resource_routes_dep, shadow_dep])
-  test('fuzz', fuzz_test, protocol: 'gtest', suite: 'unit', timeout: 120)
-  subdir_done()
-endif
-
 # These parsers are small parts of large libraries, which are slow to compile with the sanitizers.
-# Functions that no target reaches may call what is not listed, so the linker must allow that.
+# Both programs link only these parts, so every test run notices if the list lacks a source.
 fuzzed_parts = {
   'requests': {
     'dispatch': ['parameters'],
@@ -31,16 +22,17 @@ fuzzed_parts = {
     'shadow': ['raw_json'],
     'control/export': ['entry', 'signed_head'],
     'cli': ['audit_copy'],
-    '../engine/postgres': ['address'],
+    '../engine/postgres': ['address', 'authorities'],
   },
   'import': {
     'import': ['checker', 'halos', 'halos_audit', 'halos_controller', 'halos_fleet',
                'halos_governance', 'halos_lines', 'halos_people', 'import', 'journal_builder',
                'halos_reviews', 'lines', 'live_state'],
+    'control': ['kill_room'],
     'control/controller': ['actions', 'records'],
     'control/service_tokens': ['token'],
     'policy/evidence': ['report', 'verdicts_file'],
-    'policy/rollouts': ['state'],
+    'policy/rollouts': ['rollout', 'state'],
   },
 }
 fuzzer_needs = [curl_dep, engine_sqlite_dep, icu_dep, policy_dep, pq_dep, re2_dep, spec_schema_dep,
@@ -53,9 +45,17 @@ foreach part, folders : fuzzed_parts
       sources += files('../../api' / folder / name + '.cc')
     endforeach
   endforeach
-  fuzzed_libs += static_library('fuzzed_' + part, sources, dependencies: fuzzer_needs)
+  fuzzed_libs += static_library('fuzzed_' + part, sources,
+    dependencies: [pch_dep, fuzzer_needs])
 endforeach
 
-executable('fuzzer', files('fuzzer.cc', '../support/private_directory.cc'), fuzz_targets,
-  link_with: fuzzed_libs, link_args: ['-fsanitize=fuzzer', '-Wl,--unresolved-symbols=ignore-all'],
-  dependencies: fuzzer_needs)
+if get_option('fuzzer')
+  executable('fuzzer', files('fuzzer.cc', '../support/private_directory.cc'), fuzz_targets,
+    link_with: fuzzed_libs, link_args: '-fsanitize=fuzzer', dependencies: fuzzer_needs)
+else
+  fuzz_test = executable('fuzz_test', files('replay_test.cc'), fuzz_targets,
+    override_options: unoptimised,
+    cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
+    link_with: fuzzed_libs, dependencies: [support_dep, fuzzer_needs])
+  test('fuzz', fuzz_test, protocol: 'gtest', suite: 'unit', timeout: 120)
+endif
