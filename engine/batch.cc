@@ -13,7 +13,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/lineage_writer.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 constexpr std::size_t kDebtsAtOnce = 1024;
@@ -460,4 +460,4 @@ std::vector<PendingCommand> Batch::TakeBackHeld() {
   return pending;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -17,7 +17,7 @@
 #include "engine/footprint.h"
 #include "engine/journal.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 class LineageWriter;
 
@@ -206,4 +206,4 @@ class Batch {
   Tx tx_ = Tx::kBeforeFirst;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

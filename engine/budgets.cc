@@ -4,7 +4,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 std::int64_t CappedSum(std::int64_t a, std::int64_t b) {
@@ -49,4 +49,4 @@ Spend BudgetCounter::Spent() const {
   return sum;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

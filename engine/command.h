@@ -19,7 +19,7 @@
 #include "engine/journal.h"
 #include "engine/view.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 // A record that a command wants to append; the committer fills in the rest.
 struct RecordDraft {
@@ -131,4 +131,4 @@ class Command {
   virtual void Finish(const CommandOutcome& outcome) = 0;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

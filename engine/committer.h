@@ -56,7 +56,7 @@
 #include "engine/journal.h"
 #include "engine/proof.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 class CommandQueue;
 class CommitEstimate;
@@ -188,4 +188,4 @@ class Committer {
   Thread thread_;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

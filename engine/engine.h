@@ -15,7 +15,7 @@
 #include "engine/presence.h"
 #include "engine/wake_up.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 class Budgets;  // engine/budgets.h
 
@@ -76,4 +76,4 @@ class Engine {
   virtual std::string backend() const = 0;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -5,7 +5,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 std::string FileHead(const FileFormat& format, std::size_t count) {
   std::string bytes(format.magic);
@@ -44,4 +44,4 @@ std::string_view FileBody(std::string_view bytes) {
   return bytes.substr(kFileHeadBytes, bytes.size() - kFileHeadBytes - kFileChecksumBytes);
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -15,7 +15,7 @@
 
 #include "engine/table.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 // Verifies the record's payload as a buffer of the type Root. The result points into the record.
 // Fails with kInvalidArgument.
@@ -83,4 +83,4 @@ class FlatTable : public EventTable<State> {
   }
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -8,7 +8,7 @@
 #include "engine/base/guard.h"
 #include "engine/follower.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 void Follower::KeepLostHistory(Keeper keep, std::vector<StreamId> withheld) {
   MutexLock lock(door_);
@@ -82,4 +82,4 @@ ViewPtr Follower::WithoutWithheld(const ViewPtr& view) const {
   return shown;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace engine {
+namespace engine::inline halo {
 
 bool Footprint::HasConflict() const {
   return changed_ != nullptr && changed_->Touch(*this);
@@ -23,4 +23,4 @@ void ChangedFacts::Add(const Footprint& footprint) {
   facts_.insert(footprint.writes().begin(), footprint.writes().end());
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

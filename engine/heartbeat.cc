@@ -11,7 +11,7 @@
 #include "engine/replica_note.h"
 #include "engine/roster.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 // Replicas are seldom at one position at the same moment; this many of our own are kept to compare
@@ -260,4 +260,4 @@ void Heartbeat::Object() {
   proof_.SetObjection(objection);
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

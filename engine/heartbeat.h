@@ -25,7 +25,7 @@
 #include "engine/presence.h"
 #include "engine/proof.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 class Roster;
 
@@ -115,4 +115,4 @@ class Heartbeat {
   Thread thread_;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -15,7 +15,7 @@
 
 #include "engine/journal.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 // One thread. Each step blocks on the store for one page.
 class HistoryVerifier {
@@ -44,4 +44,4 @@ class HistoryVerifier {
   std::uint64_t rows_ = 0;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -12,7 +12,7 @@
 
 #include "engine/view.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 // Every release from this feature level on writes lineage records.
 inline constexpr std::uint32_t kLineageLevel = 3;
@@ -63,4 +63,4 @@ struct Fork {
 };
 Fork FindFork(const View& one, const View& other, StreamId lineage_stream);
 
-}  // namespace engine
+}  // namespace engine::inline halo

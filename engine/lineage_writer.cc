@@ -5,7 +5,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/random.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 bool LineageWriter::IsDue(const Proposal& proposal, const View& view,
                           const LockedState& state) const {
@@ -57,4 +57,4 @@ void LineageWriter::NoteCommit(std::span<const Record> rows) {
   }
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

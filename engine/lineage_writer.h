@@ -8,7 +8,7 @@
 #include "engine/command.h"
 #include "engine/lineage.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 struct LineageOptions {
   LineageFormat format;
@@ -46,4 +46,4 @@ class LineageWriter {
   std::optional<Period> committed_;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -6,7 +6,7 @@
 
 #include "engine/journal.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 // A table beside the journal, which has the same name and columns on every backend.
 struct SideTable {
@@ -72,4 +72,4 @@ class Loader : public LoadSink {
 // Returns kAlreadyExists.
 absl::Status TargetNotEmptyError(const std::string& detail);
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -6,7 +6,7 @@ engine_part = {
   # Without this flag, g++ inlines no exported function in position-independent code.
   'cpp_args': everyday_build ? [] : ['-fno-semantic-interposition'],
   # A subproject's default for `unity` is ignored, and a user's compiler may have new warnings.
-  # The installed library needs machine code, because objcopy renames its private symbols.
+  # The installed library has machine code, so that any compiler can link it.
   'override_options': (meson.is_subproject() ? ['unity=on', 'unity_size=1000', 'werror=false']
                                              : ['b_lto=false']),
 }
@@ -61,13 +61,13 @@ foreach part : [base_lib, engine_lib, memory_lib, engine_sqlite_lib, file_lib, m
 endforeach
 engine_needs = absl_dep + [sqlite_dep, pqxx_dep, pq_dep, ssl_dep, crypto_dep, xxhash_dep]
 
+halo_engine_lib = static_library('halo-engine', objects: engine_objects, pic: engine_part['pic'],
+  install: not meson.is_subproject(), install_tag: 'devel')
 if meson.is_subproject()
-  halo_engine_lib = static_library('halo-engine', objects: engine_objects, pic: engine_part['pic'])
   halo_engine_dep = declare_dependency(link_with: halo_engine_lib, include_directories: root_inc,
     dependencies: [engine_needs, threads_dep])
   meson.override_dependency('halo-engine', halo_engine_dep)
 else
   install_headers(public_headers, subdir: 'halo/engine', preserve_path: true)
-  public_header_files = files(public_headers)
   subdir('package')
 endif

@@ -11,7 +11,7 @@
 
 #include "engine/journal.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 class NewsPage {
  public:
@@ -37,4 +37,4 @@ class NewsPage {
   std::optional<Tx> first_left_out_;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

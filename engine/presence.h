@@ -16,7 +16,7 @@
 #include "engine/base/deadline.h"
 #include "engine/journal.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 // Whoever was silent for longer is forgotten.
 inline constexpr Duration kPresenceTime = std::chrono::minutes(1);
@@ -72,4 +72,4 @@ class Presence {
   virtual absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) = 0;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

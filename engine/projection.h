@@ -15,7 +15,7 @@
 
 #include "engine/journal.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 // A saved state is a sequence of parts, each as large as one record at most, and a little.
 inline constexpr std::size_t kMaxStatePartBytes = kMaxRecordBytes + 4096;
@@ -99,4 +99,4 @@ inline std::unique_ptr<Projection> ProjectionImage::Fork() const {
   return nullptr;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -18,7 +18,7 @@
 #include "engine/follower.h"
 #include "engine/journal.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 struct RebuilderOptions {
   // A rebuild starts after up to this long.
@@ -67,4 +67,4 @@ class Rebuilder {
   Thread backfill_thread_;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

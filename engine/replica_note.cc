@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 // The note has the host and then the leases, one on each line. Element i is the stream
@@ -61,4 +61,4 @@ void TakeNote(Replica& replica) {
   }
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

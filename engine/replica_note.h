@@ -8,7 +8,7 @@
 
 #include "engine/presence.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 // Adds nothing if the replica has no host.
 void AppendNoteOf(const Replica& replica, std::vector<FoldedStream>& elements);
@@ -16,4 +16,4 @@ void AppendNoteOf(const Replica& replica, std::vector<FoldedStream>& elements);
 // Moves the note from the replica's streams to its host and leases.
 void TakeNote(Replica& replica);
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -7,7 +7,7 @@
 #include "engine/elector.h"
 #include "engine/replica_note.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 std::vector<Roster::Member> Roster::Heard::Members() const {
   std::vector<Member> members;
@@ -65,4 +65,4 @@ std::shared_ptr<const Roster::Heard> Roster::heard() const {
   return heard_;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

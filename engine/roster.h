@@ -13,7 +13,7 @@
 #include "engine/base/mutex.h"
 #include "engine/presence.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 class Term;
 
@@ -56,4 +56,4 @@ class Roster {
   std::shared_ptr<const Heard> heard_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -19,7 +19,7 @@
 #include "engine/snapshot_writer.h"
 #include "engine/stream_name.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 constexpr std::string_view kAsideSuffix = ".tmp";
@@ -461,4 +461,4 @@ absl::StatusOr<std::optional<Fd>> OpenIfSnapshot(const std::string& path) {
   return std::optional<Fd>(std::move(file));
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -7,7 +7,7 @@
 
 #include "engine/journal.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 // Returns the stream's name, or its number if the catalogue lacks it.
 inline std::string NameInCatalogue(const Catalogue& catalogue, StreamId stream) {
@@ -15,4 +15,4 @@ inline std::string NameInCatalogue(const Catalogue& catalogue, StreamId stream) 
   return spec == catalogue.end() ? std::to_string(Raw(stream)) : spec->name;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace engine {
+namespace engine::inline halo {
 
 bool UncommittedView::Advance(std::span<const Record> rows) {
   for (const Record& row : rows.subspan(std::exchange(folded_, rows.size()))) {
@@ -32,4 +32,4 @@ bool UncommittedView::Advance(std::span<const Record> rows) {
   return true;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -5,7 +5,7 @@
 
 #include <functional>
 
-namespace engine {
+namespace engine::inline halo {
 
 // The backend calls both functions on threads of its own, possibly at once. Neither may block.
 struct WakeUpTarget {
@@ -22,4 +22,4 @@ class WakeUpSubscription {
   virtual ~WakeUpSubscription() = default;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -30,10 +30,10 @@ def main():
             "// Made by tools/embed_migrations.py; do not edit.\n"
             "#pragma once\n\n"
             '#include "engine/postgres/migration_file.h"\n\n'
-            "namespace engine::postgres {\n\n"
+            "namespace engine::inline halo::postgres {\n\n"
             "inline constexpr MigrationSource kEmbeddedMigrations[] = {\n"
             + "".join(entries)
-            + "};\n\n}  // namespace engine::postgres\n"
+            + "};\n\n}  // namespace engine::inline halo::postgres\n"
         )
 
 

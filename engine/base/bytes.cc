@@ -3,7 +3,7 @@
 #include <bit>
 #include <cstring>
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 static_assert(std::endian::native == std::endian::little, "integers are copied as they lie");
@@ -152,4 +152,4 @@ bool IsUtf8(std::string_view text) {
   return true;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -4,11 +4,11 @@
 
 #pragma once
 
-namespace engine {
+namespace engine::inline halo {
 
 [[noreturn]] void CheckFailed(const char* condition, const char* file, int line);
 
-}  // namespace engine
+}  // namespace engine::inline halo
 
 #define ENGINE_CHECK(condition) \
   ((condition) ? static_cast<void>(0) : ::engine::CheckFailed(#condition, __FILE__, __LINE__))

@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <string_view>
 
-namespace engine {
+namespace engine::inline halo {
 
 std::uint64_t Checksum64(std::string_view bytes);
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -5,7 +5,7 @@
 
 #include <string_view>
 
-namespace engine {
+namespace engine::inline halo {
 
 struct Cures {
   // A message says to run these.
@@ -25,4 +25,4 @@ const Cures& CuresOfProgram();
 // The main files of Halo's programs call this.
 void UseCommandLineCures();
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -10,7 +10,7 @@
 
 #include "engine/base/clock.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 class Deadline {
  public:
@@ -41,4 +41,4 @@ class Deadline {
   Duration at_;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -5,7 +5,7 @@
 
 #include <pthread.h>
 
-namespace engine {
+namespace engine::inline halo {
 
 void RunDetached(std::string name, std::function<void()> body) {
   std::thread([name = std::move(name), body = std::move(body)] {
@@ -14,4 +14,4 @@ void RunDetached(std::string name, std::function<void()> body) {
   }).detach();
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

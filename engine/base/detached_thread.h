@@ -6,10 +6,10 @@
 #include <functional>
 #include <string>
 
-namespace engine {
+namespace engine::inline halo {
 
 // `name` is as for Thread. `body` may still run while the process exits, so it must own all that it
 // uses, and must not log.
 void RunDetached(std::string name, std::function<void()> body);
 
-}  // namespace engine
+}  // namespace engine::inline halo

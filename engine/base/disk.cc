@@ -16,7 +16,7 @@
 
 #include "engine/base/reason.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 std::atomic<std::uint64_t> bytes_read = 0;
@@ -151,4 +151,4 @@ absl::StatusOr<std::vector<std::string>> NamesIn(int directory, const std::strin
   return names;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

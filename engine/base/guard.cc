@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <string_view>
 
-namespace engine {
+namespace engine::inline halo {
 
 bool GuardRemoved(const char* id) {
 #if HALO_MUTANTS
@@ -15,4 +15,4 @@ bool GuardRemoved(const char* id) {
 #endif
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

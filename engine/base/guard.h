@@ -20,12 +20,12 @@
 
 #pragma once
 
-namespace engine {
+namespace engine::inline halo {
 
 // Whether the guard `id` is taken out in this process. False in builds without mutants.
 bool GuardRemoved(const char* id);
 
-}  // namespace engine
+}  // namespace engine::inline halo
 
 #if HALO_MUTANTS
 #define GUARD(id, condition)                                      \

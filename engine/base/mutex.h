@@ -14,7 +14,7 @@
 
 #include "engine/base/deadline.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 class CondVar;
 
@@ -68,4 +68,4 @@ class CondVar {
   std::condition_variable condition_;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 constexpr char kPayload[] = "halo/reason";
@@ -72,4 +72,4 @@ absl::Status WithReasonOf(const absl::Status& from, absl::Status status) {
   return WithReason(ReasonOf(from), std::move(status));
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

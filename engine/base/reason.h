@@ -9,7 +9,7 @@
 
 #include <absl/status/status.h>
 
-namespace engine {
+namespace engine::inline halo {
 
 enum class Reason {
   kNone,         // Not known, or none of these.
@@ -40,4 +40,4 @@ std::string_view Sentence(Reason reason);
 // As RETURN_IF_ERROR keeps a reason, so does this for a status that is worded anew.
 absl::Status WithReasonOf(const absl::Status& from, absl::Status status);
 
-}  // namespace engine
+}  // namespace engine::inline halo

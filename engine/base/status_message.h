@@ -6,10 +6,10 @@
 
 #include <absl/status/status.h>
 
-namespace engine {
+namespace engine::inline halo {
 
 inline std::string MessageOf(const absl::Status& status) {
   return {status.message().data(), status.message().size()};
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

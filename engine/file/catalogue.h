@@ -4,9 +4,9 @@
 
 #include "engine/journal.h"
 
-namespace engine::file {
+namespace engine::inline halo::file {
 
 // Fails as OpenReadOnly does, but leaves it to the next Open to report a restore.
 absl::StatusOr<Catalogue> ReadCatalogue(const std::string& dir);
 
-}  // namespace engine::file
+}  // namespace engine::inline halo::file

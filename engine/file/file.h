@@ -16,11 +16,11 @@
 #include "engine/base/random.h"
 #include "engine/engine.h"
 
-namespace engine {
+namespace engine::inline halo {
 class Disk;
-}  // namespace engine
+}  // namespace engine::inline halo
 
-namespace engine::file {
+namespace engine::inline halo::file {
 
 struct Options {
   // The data directory. Made when missing, parents included; its mode is kept at 0700 and that of
@@ -81,4 +81,4 @@ absl::StatusOr<std::vector<StreamTail>> Backup(const std::string& dir, const std
 // Reads every page of the store, also those that hold no records. Fails as OpenReadOnly does.
 absl::Status CheckPages(const std::string& dir);
 
-}  // namespace engine::file
+}  // namespace engine::inline halo::file

@@ -23,7 +23,7 @@
 #include "engine/sqlite/state_rows.h"
 #include "engine/sqlite/wal_reset.h"
 
-namespace engine::file {
+namespace engine::inline halo::file {
 namespace {
 
 // A read-only engine has neither `vfs` nor `mark`.
@@ -182,4 +182,4 @@ absl::StatusOr<Catalogue> ReadCatalogue(const std::string& dir) {
   return sqlite::ReadCatalogue(*snapshot);
 }
 
-}  // namespace engine::file
+}  // namespace engine::inline halo::file

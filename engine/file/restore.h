@@ -11,7 +11,7 @@
 #include "engine/base/disk.h"
 #include "engine/journal.h"
 
-namespace engine::file {
+namespace engine::inline halo::file {
 
 struct BackupRows {
   std::vector<StreamTail> tails;
@@ -49,4 +49,4 @@ struct Restored {
 //   kInternal            a sync failed; only then may the store have been replaced
 absl::StatusOr<Restored> RestoreBackup(const RestoreOptions& options);
 
-}  // namespace engine::file
+}  // namespace engine::inline halo::file

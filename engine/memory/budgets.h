@@ -6,8 +6,8 @@
 
 #include "engine/budgets.h"
 
-namespace engine::memory {
+namespace engine::inline halo::memory {
 
 std::unique_ptr<Budgets> MakeBudgets(const Clock& clock);
 
-}  // namespace engine::memory
+}  // namespace engine::inline halo::memory

@@ -7,7 +7,7 @@
 #include "engine/key_value.h"
 #include "engine/memory/rows.h"
 
-namespace engine::memory {
+namespace engine::inline halo::memory {
 
 class RowKeyValue final : public KeyValue {
  public:
@@ -33,4 +33,4 @@ class RowKeyValue final : public KeyValue {
   Rows& rows_;
 };
 
-}  // namespace engine::memory
+}  // namespace engine::inline halo::memory

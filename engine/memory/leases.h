@@ -15,7 +15,7 @@
 #include "engine/lease.h"
 #include "engine/memory/rows.h"
 
-namespace engine::memory {
+namespace engine::inline halo::memory {
 
 class RowLeases final : public Leases {
  public:
@@ -75,4 +75,4 @@ class LockedTerms {
   RowLeases::Locked locked_;
 };
 
-}  // namespace engine::memory
+}  // namespace engine::inline halo::memory

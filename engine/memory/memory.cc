@@ -20,7 +20,7 @@
 #include "engine/memory/turn.h"
 #include "engine/news_page.h"
 
-namespace engine::memory {
+namespace engine::inline halo::memory {
 namespace {
 
 std::vector<Record>::const_iterator FirstAfter(const std::vector<Record>& rows, Position after) {
@@ -264,4 +264,4 @@ std::unique_ptr<Engine> Open(Catalogue catalogue, const Clock& clock) {
   return std::make_unique<MemoryJournal>(std::move(catalogue), clock);
 }
 
-}  // namespace engine::memory
+}  // namespace engine::inline halo::memory

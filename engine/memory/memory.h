@@ -10,10 +10,10 @@
 #include "engine/base/clock.h"
 #include "engine/engine.h"
 
-namespace engine::memory {
+namespace engine::inline halo::memory {
 
 // REQUIRES: `catalogue` is ascending by stream number. `clock` outlives the engine: it is the
 // store's clock.
 std::unique_ptr<Engine> Open(Catalogue catalogue, const Clock& clock = SystemClock());
 
-}  // namespace engine::memory
+}  // namespace engine::inline halo::memory

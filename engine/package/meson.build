@@ -1,8 +1,4 @@
-# The installed library, and the files by which pkg-config and CMake find it.
-halo_engine_lib = custom_target('halo-engine', input: engine_objects, output: 'libhalo-engine.a',
-  command: [python, files('../../tools/archive_engine.py'), '@OUTPUT@',
-            '--headers', public_header_files, '--objects', '@INPUT@'],
-  install: true, install_dir: get_option('libdir'), install_tag: 'devel')
+# The files by which pkg-config and CMake find the installed library.
 
 # Both files find the prefix from their own place, so the installed tree can move. Meson leaves a
 # directory absolute only if it is outside the prefix, and then nothing can.

@@ -14,7 +14,7 @@
 #include "engine/base/text.h"
 #include "engine/postgres/authorities.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 struct FreeOptions {
@@ -360,4 +360,4 @@ std::string Describe(const ServerParams& server) {
                          ParamOf(server, "dbname"));
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -10,7 +10,7 @@
 #include "engine/base/reason.h"
 #include "engine/postgres/write.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 // With the time between two looks: shown within what /readyz promises.
@@ -89,4 +89,4 @@ absl::Status AppendProbe::Check(Connection& connection, const Statements& statem
   return absl::OkStatus();
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -16,7 +16,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 // Tells a lock that is busy from one that is stuck. Thread-safe; never blocks.
 class LockWatch {
@@ -55,4 +55,4 @@ class AppendProbe {
   std::string last_holder_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -8,7 +8,7 @@
 #include "engine/lineage.h"
 #include "engine/postgres/schema.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 Statement SetBarrierSql(std::uint32_t level) {
   const int lifted = EmbeddedMigrations()[kBarrierSchema - 1].min_binary_schema;
@@ -64,4 +64,4 @@ absl::Status RequireLevelOn(const Source& source, std::uint32_t level) {
              : absl::UnavailableError("the database schema changed during the call");
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -11,7 +11,7 @@
 
 #include "engine/postgres/incarnation.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 // The statements of this file need our schema in the search path.
 // Returns the statement that raises the barrier, or lifts it for a level below kLineageLevel.
@@ -25,4 +25,4 @@ absl::Status CheckCanSetBarrier(const Result& found, std::uint32_t level);
 // Does what Engine::RequireLevel says. For level 0 it only checks that it could.
 absl::Status RequireLevelOn(const Source& source, std::uint32_t level);
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

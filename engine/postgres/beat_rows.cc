@@ -8,7 +8,7 @@
 #include "engine/base/guard.h"
 #include "engine/replica_note.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 // $1 replica, $2 feature level, $3..$6 streams, positions, fold versions, state digests.
@@ -215,4 +215,4 @@ std::string RecentReplicasSql(const std::string& quoted_schema, SchemaState sche
   return from("halo_heartbeat") + (schema.has_beats ? " union " + from("halo_beats") : "");
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

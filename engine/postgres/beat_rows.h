@@ -9,7 +9,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/presence.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 enum class BeatTable { kOld, kNew };
 
@@ -25,4 +25,4 @@ void AddToPulse(BeatTable table, const Result& rows, Pulse& pulse);
 // Returns a query for the names of the replicas that spoke in the last `seconds`.
 std::string RecentReplicasSql(const std::string& quoted_schema, SchemaState schema, int seconds);
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

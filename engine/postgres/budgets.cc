@@ -16,7 +16,7 @@
 #include "engine/postgres/incarnation.h"
 #include "engine/postgres/journal.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 const Statement kHasBudgetsSql{"", "select to_regclass('halo_budget_buckets') is not null"};
@@ -298,4 +298,4 @@ std::unique_ptr<Budgets> MakeBudgets(const Statements& statements, Pool& pool, L
   return std::make_unique<PostgresBudgets>(statements, pool, lives, request_timeout);
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

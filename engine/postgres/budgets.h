@@ -9,9 +9,9 @@
 #include "engine/postgres/pool.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 std::unique_ptr<Budgets> MakeBudgets(const Statements& statements, Pool& pool, Lives& lives,
                                      Duration request_timeout);
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -7,7 +7,7 @@
 #include "engine/postgres/journal.h"
 #include "engine/postgres/write.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 constexpr Duration kRegisterLockTimeout = std::chrono::seconds(1);
@@ -55,4 +55,4 @@ absl::Status RegisterMissingStreams(Connection& connection, const Statements& st
       .status();
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -12,7 +12,7 @@
 #include "engine/postgres/routines.h"
 #include "engine/postgres/rows.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 // Behind a pooler, a catch-up that no thread waits for gives up on a locked table after this long.
@@ -250,4 +250,4 @@ absl::StatusOr<News> CaughtUpOf(const Cursors& after, const Result& result,
                                                                   : Declined(std::move(news));
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -9,7 +9,7 @@
 
 #include "engine/base/clock.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 struct ClockSample {
   Duration sent = {};
@@ -34,4 +34,4 @@ class ClockEstimate {
   Duration most_offset_ = {};
 };
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -19,7 +19,7 @@
 #include "engine/postgres/socket_wait.h"
 #include "engine/postgres/sqlstate.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 struct Finish {
@@ -558,4 +558,4 @@ std::string Connection::ServerCertificate() const {
   return {text, static_cast<std::size_t>(size)};
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

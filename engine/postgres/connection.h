@@ -29,7 +29,7 @@
 #include "engine/postgres/result.h"
 #include "engine/postgres/shutdown.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 // Parameters are $1, $2, ...; prepared under its name where that is possible. Without a name it
 // never is.
@@ -214,4 +214,4 @@ class Connection {
   std::vector<std::string> warnings_;
 };
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -6,7 +6,7 @@
 
 #include "engine/postgres/postgres.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 // Something that an administrator should change, and how.
 struct Concern {
@@ -58,4 +58,4 @@ absl::StatusOr<Inspection> Inspect(const Options& options);
 absl::StatusOr<Catalogue> ReadCatalogue(Options options,
                                         std::shared_ptr<Stats> stats = std::make_shared<Stats>());
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

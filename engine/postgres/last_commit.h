@@ -6,7 +6,7 @@
 #include "engine/base/mutex.h"
 #include "engine/journal.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 // Thread-safe; never blocks.
 class LastCommit {
@@ -27,4 +27,4 @@ class LastCommit {
   Tx tx_ ABSL_GUARDED_BY(mutex_) = Tx::kBeforeFirst;
 };
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -14,7 +14,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/wake_up.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 // What a listener needs from its engine.
 struct ListenerBackend {
@@ -61,4 +61,4 @@ class Listener final : public WakeUpSubscription {
   Thread poll_thread_;
 };
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -11,7 +11,7 @@
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 // It adds the last of the side tables. A load needs no later migration.
@@ -165,4 +165,4 @@ absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue, Op
   return loader;
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -27,7 +27,7 @@
 #include "engine/postgres/session.h"
 #include "engine/postgres/sqlstate.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 // The journal's table may not exist yet, so its oid cannot be the key: "halo" and "migr" in
@@ -327,4 +327,4 @@ absl::StatusOr<std::vector<std::string>> Migrate(const Options& options,
                    {.patience = options.migration_patience});
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -11,7 +11,7 @@
 #include "engine/base/text.h"
 #include "migrations/embedded_migrations.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 bool IsWordCharacter(char c) {
@@ -203,4 +203,4 @@ const std::vector<Migration>& EmbeddedMigrations() {
   return migrations;
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -30,7 +30,7 @@
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 // One for each lane of the pool.
@@ -316,4 +316,4 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options&
       connection->schema().required_level, listens, std::move(shutdown));
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

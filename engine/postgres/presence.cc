@@ -11,7 +11,7 @@
 #include "engine/postgres/schema.h"
 #include "engine/postgres/write.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 // Nobody else writes our row; whoever sweeps it at this moment is done at once.
@@ -118,4 +118,4 @@ absl::StatusOr<Pulse> PostgresPresence::Beat(const Replica& self, Deadline deadl
   return BeatOn(lease, self, deadline);
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

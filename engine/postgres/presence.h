@@ -15,7 +15,7 @@
 #include "engine/postgres/statements.h"
 #include "engine/presence.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 // Thread-safe; its calls block.
 class PostgresPresence final : public Presence {
@@ -62,4 +62,4 @@ class PostgresPresence final : public Presence {
   std::optional<LastBeat> last_beat_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

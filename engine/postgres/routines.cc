@@ -10,7 +10,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/postgres/rights.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 // $1 schema, $2 the routines' names.
@@ -73,4 +73,4 @@ void AddRoutineSettings(const Connection& connection, const Statements& statemen
   params.Array(std::move(names)).Array(std::move(values));
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -7,7 +7,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 // Tells the connection which routines it can use. If there are none, it returns kFailedPrecondition
 // with the cause and its remedy. Blocks, and fails as the connection does.
@@ -18,4 +18,4 @@ absl::Status DetectRoutines(Connection& connection, const Statements& statements
 void AddRoutineSettings(const Connection& connection, const Statements& statements,
                         std::int64_t lock_ms, Params& params);
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

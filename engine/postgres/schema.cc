@@ -10,7 +10,7 @@
 #include "engine/lineage.h"
 #include "engine/postgres/sqlstate.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 // Schemas that have all of our tables, those of the search path first and in its order.
@@ -241,4 +241,4 @@ absl::Status InsertCatalogue(pqxx::transaction_base& work, const std::string& sc
   return absl::OkStatus();
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -17,7 +17,7 @@
 #include "engine/postgres/migration_file.h"
 #include "engine/postgres/pqxx_shim.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 // The functions that take `work` send simple queries only, for the reason that migrate.cc gives.
 // Their search path is that of the connection's URL, or else that of the session.
@@ -72,4 +72,4 @@ absl::StatusOr<SchemaState> CheckSchemaRows(const Result& rows);
 absl::Status InsertCatalogue(pqxx::transaction_base& work, const std::string& schema,
                              const Catalogue& catalogue);
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -14,7 +14,7 @@
 #include "engine/postgres/schema.h"
 #include "engine/postgres/server_facts.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 // Some platforms and providers refuse these settings.
@@ -181,4 +181,4 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectPatiently(
   }
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

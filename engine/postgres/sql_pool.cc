@@ -11,7 +11,7 @@
 #include "engine/postgres/session.h"
 #include "engine/postgres/write.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 struct ParameterEncoder {
@@ -124,4 +124,4 @@ absl::StatusOr<std::unique_ptr<SqlPool>> OpenSqlPool(Options options,
   return std::make_unique<PostgresSqlPool>(options, connector, *schema);
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -13,7 +13,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/postgres/nested_limits.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 // Columns of `news` and of a copied row. The first three only in `news`.
 enum NewsColumn {
@@ -202,4 +202,4 @@ struct Statements {
   void SetKeyValue(const std::string& quoted);
 };
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -18,7 +18,7 @@
 #include "engine/postgres/server_facts.h"
 #include "engine/postgres/write.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 bool IsFenceJudgedFirst() {
@@ -382,4 +382,4 @@ bool PostgresTransaction::RefusesOnlyTheAudit() {
   return only_audit;
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -10,7 +10,7 @@
 #include "engine/postgres/address.h"
 #include "engine/postgres/postgres.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 // Thread-safe. Read blocks as long as the reader does.
 class UrlSource {
@@ -31,4 +31,4 @@ class UrlSource {
   absl::Status last_read_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -13,7 +13,7 @@
 
 #include "engine/base/deadline.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 class Connection;
 
@@ -37,4 +37,4 @@ struct VacuumStats {
 };
 VacuumStats& VacuumStatsOfProcess();
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

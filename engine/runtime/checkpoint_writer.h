@@ -9,7 +9,7 @@
 #include "engine/runtime/checkpoint_store.h"
 #include "engine/runtime/live_rows.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 // One thread.
 class CheckpointWriter {
@@ -57,4 +57,4 @@ class CheckpointWriter {
   std::map<StreamId, Pass> passes_;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

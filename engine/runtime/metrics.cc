@@ -7,7 +7,7 @@
 
 #include "engine/runtime/runtime.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 void AddLane(const char* name, Lane& lane, const Catalogue& catalogue, MetricList& metrics) {
@@ -120,4 +120,4 @@ MetricList MetricsOf(Runtime& runtime) {
   return metrics;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

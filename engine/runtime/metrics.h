@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace engine {
+namespace engine::inline halo {
 
 class Runtime;
 
@@ -39,4 +39,4 @@ struct MetricList {
 // Never blocks.
 MetricList MetricsOf(Runtime& runtime);
 
-}  // namespace engine
+}  // namespace engine::inline halo

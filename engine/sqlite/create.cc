@@ -13,7 +13,7 @@
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/schema.h"
 
-namespace engine::sqlite {
+namespace engine::inline halo::sqlite {
 namespace {
 
 constexpr char kKeptName[] = "format-1-before-sqlite";
@@ -130,4 +130,4 @@ absl::StatusOr<std::unique_ptr<Connection>> CreateTemporaryCopy(const Directory&
   return copy;
 }
 
-}  // namespace engine::sqlite
+}  // namespace engine::inline halo::sqlite

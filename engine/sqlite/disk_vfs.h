@@ -9,7 +9,7 @@
 
 #include "engine/base/disk.h"
 
-namespace engine::sqlite {
+namespace engine::inline halo::sqlite {
 
 class DiskVfs : sqlite3_vfs {
  public:
@@ -27,4 +27,4 @@ class DiskVfs : sqlite3_vfs {
   const std::string name_;
 };
 
-}  // namespace engine::sqlite
+}  // namespace engine::inline halo::sqlite

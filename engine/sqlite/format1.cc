@@ -15,7 +15,7 @@
 #include "engine/sqlite/state_rows.h"
 #include "engine/sqlite/stream_reader.h"
 
-namespace engine::sqlite {
+namespace engine::inline halo::sqlite {
 namespace {
 
 constexpr std::size_t kHeaderBytes = 48;
@@ -286,4 +286,4 @@ absl::Status CopyFormat1(const Directory& directory, Connection& target) {
   return Format1Reader(directory, target).Copy();
 }
 
-}  // namespace engine::sqlite
+}  // namespace engine::inline halo::sqlite

@@ -9,7 +9,7 @@
 #include "engine/compaction_check.h"
 #include "engine/sqlite/journal_tables.h"
 
-namespace engine::sqlite {
+namespace engine::inline halo::sqlite {
 
 class SqliteJournal::OpenTransaction final : public Transaction {
  public:
@@ -155,4 +155,4 @@ absl::StatusOr<Floor> SqliteJournal::Compact(const CompactionStep& step, Deadlin
   return floor;
 }
 
-}  // namespace engine::sqlite
+}  // namespace engine::inline halo::sqlite

@@ -9,7 +9,7 @@
 #include "engine/base/status_message.h"
 #include "engine/compaction_check.h"
 
-namespace engine::sqlite {
+namespace engine::inline halo::sqlite {
 
 absl::StatusOr<Catalogue> ReadCatalogue(Connection& connection) {
   Catalogue catalogue;
@@ -153,4 +153,4 @@ absl::StatusOr<Floor> ApplyCompaction(Connection& connection, const CompactionSt
   return floor;
 }
 
-}  // namespace engine::sqlite
+}  // namespace engine::inline halo::sqlite

@@ -16,7 +16,7 @@
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/schema.h"
 
-namespace engine::sqlite {
+namespace engine::inline halo::sqlite {
 namespace {
 
 class SqliteLoader final : public Loader {
@@ -137,4 +137,4 @@ absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue,
   return loader;
 }
 
-}  // namespace engine::sqlite
+}  // namespace engine::inline halo::sqlite

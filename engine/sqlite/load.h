@@ -4,7 +4,7 @@
 
 #include "engine/load.h"
 
-namespace engine::sqlite {
+namespace engine::inline halo::sqlite {
 
 class Connection;
 
@@ -28,4 +28,4 @@ absl::Status CheckLoadable(const std::string& dir);
 absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue,
                                                   const std::string& dir);
 
-}  // namespace engine::sqlite
+}  // namespace engine::inline halo::sqlite

@@ -6,7 +6,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/lineage.h"
 
-namespace engine::sqlite {
+namespace engine::inline halo::sqlite {
 namespace {
 
 constexpr int kApplicationId = 0x48414c4f;  // "HALO"
@@ -107,4 +107,4 @@ absl::Status CheckPages(Connection& connection) {
              : absl::DataLossError(connection.path() + " is damaged: " + finding);
 }
 
-}  // namespace engine::sqlite
+}  // namespace engine::inline halo::sqlite

@@ -4,7 +4,7 @@
 
 #include "engine/sqlite/connection.h"
 
-namespace engine::sqlite {
+namespace engine::inline halo::sqlite {
 
 // Opens a transaction on an empty file and creates the tables. The caller commits and syncs.
 absl::Status BeginNewStore(Connection& connection, std::uint32_t required_level);
@@ -20,4 +20,4 @@ absl::Status CheckFormat(Connection& connection);
 // Reads every page. Fails with kDataLoss and SQLite's account of the first damaged one.
 absl::Status CheckPages(Connection& connection);
 
-}  // namespace engine::sqlite
+}  // namespace engine::inline halo::sqlite

@@ -10,7 +10,7 @@
 #include "engine/store/own_streams.h"
 #include "engine/store/table_projection.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 constexpr Duration kMaxHeartbeatAge = std::chrono::seconds(3);
@@ -198,4 +198,4 @@ std::string Store::Metrics() const {
   return metrics.Text();
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -13,7 +13,7 @@
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 constexpr std::size_t kLargestMaxCalls = 1'000'000;
@@ -103,4 +103,4 @@ Runtime& Store::runtime() const {
   return core_->runtime();
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

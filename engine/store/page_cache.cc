@@ -4,7 +4,7 @@
 
 #include "engine/base/status_macros.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 constexpr Duration kPageLifetime = std::chrono::seconds(1);
@@ -104,4 +104,4 @@ bool PageCache::Add(const PagePtr& page) {
   return true;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -4,8 +4,8 @@
 
 #include "engine/store/table_image.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 std::unique_ptr<Projection> MakeTableProjection(TableSpecPtr table);
 
-}  // namespace engine
+}  // namespace engine::inline halo

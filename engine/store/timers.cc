@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace engine {
+namespace engine::inline halo {
 
 void Timers::Add(Key key, Task task, Condition sooner) {
   {
@@ -92,4 +92,4 @@ void Timers::RunUntilStopped() {
   }
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -5,11 +5,11 @@
 #include "engine/store/core.h"
 #include "engine/store/view_reader.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 // Works as Store::Write.
 absl::StatusOr<WriteResult> CommitWrite(StoreCore& core,
                                         absl::FunctionRef<absl::Status(ViewReader& state)> body,
                                         const WriteOptions& options);
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -11,9 +11,9 @@
 #include "projections/resources/entry.h"
 #include "projections/resources/state.h"
 
-namespace engine {
+namespace engine::inline halo {
 struct Proposal;
-}  // namespace engine
+}  // namespace engine::inline halo
 
 namespace projections {
 

@@ -17,7 +17,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_commands.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 class CommitterFixture {
  public:
@@ -135,4 +135,4 @@ inline support::ToyBody Increment(std::string key) {
   };
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -4,7 +4,7 @@
 
 #include "tests/engine/committer_fixture.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 using support::Soon;
@@ -89,4 +89,4 @@ TEST_F(FencedWriterTest, ADeadlineIsNoFence) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

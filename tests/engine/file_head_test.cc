@@ -5,7 +5,7 @@
 
 #include "tests/support/status_matchers.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 using support::StatusIs;
@@ -42,4 +42,4 @@ TEST(FileHeadTest, DamageAndAnotherVersionAreTold) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

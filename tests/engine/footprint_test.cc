@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 TEST(FootprintTest, ReadsWritesAndPrefixesTouchWhatWasChanged) {
@@ -39,4 +39,4 @@ TEST(FootprintTest, WhatWasOnlyReadIsNoChange) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

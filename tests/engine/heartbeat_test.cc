@@ -10,7 +10,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_fold.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 using support::AppendOne;
@@ -187,4 +187,4 @@ TEST_F(HeartbeatTest, BeforeTheFirstBeatOnlyTheOldestTypesAreWritten) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

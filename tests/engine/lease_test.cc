@@ -5,7 +5,7 @@
 #include "engine/timed_holder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 using support::StatusIs;
@@ -55,4 +55,4 @@ TEST(LeaseTest, NamesHoldersAndTimesHaveLimits) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -17,7 +17,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_fold.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 using support::AppendOne;
@@ -294,4 +294,4 @@ TEST_F(RebuildTest, HappensInTheBackgroundUntilTheStoreCanBeRead) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -5,7 +5,7 @@
 #include "engine/elector.h"
 #include "engine/replica_note.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 TEST(RosterTest, ALiveReplicaTellsTheLeasesOfItsValidTerms) {
@@ -42,4 +42,4 @@ TEST(RosterTest, ALiveReplicaTellsTheLeasesOfItsValidTerms) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -9,7 +9,7 @@
 #include "tests/support/private_directory.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 using support::StatusIs;
@@ -131,4 +131,4 @@ TEST_F(SnapshotFormatTest, BlocksCannotBeSwappedOrLeftOut) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

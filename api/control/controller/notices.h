@@ -14,9 +14,9 @@ namespace api {
 struct BudgetRule;
 }  // namespace api
 
-namespace engine {
+namespace engine::inline halo {
 class Budgets;
-}  // namespace engine
+}  // namespace engine::inline halo
 
 namespace api::controller {
 

@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-namespace engine {
+namespace engine::inline halo {
 
 class Decimal {
  public:
@@ -54,4 +54,4 @@ class Decimal {
   std::int64_t point_ = 0;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

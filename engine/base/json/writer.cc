@@ -7,7 +7,7 @@
 #include "engine/base/json/canonical.h"
 #include "engine/base/json/text.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 void JsonWriter::Separate() {
   if (needs_comma_) {
@@ -105,4 +105,4 @@ JsonWriter& JsonWriter::Value(const JsonValue& value) {
   return *this;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

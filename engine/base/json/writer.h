@@ -19,7 +19,7 @@
 
 #include "engine/base/json/parser.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 class JsonWriter {
  public:
@@ -56,4 +56,4 @@ class JsonWriter {
   int depth_ = 0;
 };
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -4,7 +4,7 @@
 
 #include "engine/base/random.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 TEST(TimestampTest, IsShownInUtcWithoutTrailingZeros) {
@@ -38,4 +38,4 @@ TEST(UuidTest, IsOfVersionSevenAndSortsByTime) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

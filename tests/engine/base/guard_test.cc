@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 #if HALO_MUTANTS
@@ -44,4 +44,4 @@ TEST(GuardDeathTest, IsTakenOutByItsIdAlone) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

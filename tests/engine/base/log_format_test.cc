@@ -6,7 +6,7 @@
 
 #include "tests/support/logs.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 using testing::EndsWith;
@@ -73,4 +73,4 @@ TEST(LogFormatTest, FieldsCanBeCollected) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 std::string Quoted(std::string_view text) {
@@ -44,4 +44,4 @@ TEST(JsonStringTest, BytesThatAreNotUtf8AreReplaced) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -6,7 +6,7 @@
 
 #include "tests/support/status_matchers.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using support::StatusIs;
@@ -211,4 +211,4 @@ TEST(AddressTest, ADeadPeerIsNoticedSoon) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -7,7 +7,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using support::Session;
@@ -118,4 +118,4 @@ TEST_F(AppendProbeTest, LeavesNothingBehind) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -9,7 +9,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/row_builder.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using conformance::FromTheStart;
@@ -220,4 +220,4 @@ TEST_F(AskTest, AJournalThatIsGoneIsUnavailable) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -12,7 +12,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 constexpr char kUnlockedInsert[] =
@@ -111,4 +111,4 @@ TEST_F(BarrierTest, ANewDatabaseHasItUntilALoadLiftsIt) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -10,7 +10,7 @@
 #include "tests/support/postgres.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using support::PgBouncer;
@@ -138,4 +138,4 @@ TEST(PgBouncerTest, ComesBackAfterAKill) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -5,7 +5,7 @@
 #include "engine/postgres/leases.h"
 #include "tests/engine/postgres/plan.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using testing::HasSubstr;
@@ -68,4 +68,4 @@ TEST_F(CoordinationPlanTest, FewAndManyRowsToo) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -11,7 +11,7 @@
 
 #include "tests/support/poll.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using support::Answer;
@@ -344,4 +344,4 @@ TEST_F(SynchronousLitmus, CrashInTheWaitKeepsTheRow) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

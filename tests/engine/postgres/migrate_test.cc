@@ -9,7 +9,7 @@
 #include "tests/support/pgbouncer.h"
 #include "tests/support/session.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using support::SharedCluster;
@@ -241,4 +241,4 @@ TEST_F(MigrateTest, AnOwnerRemovesUsersDataFromTheStatisticsWithoutReadingATable
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -4,7 +4,7 @@
 
 #include "tests/support/status_matchers.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using support::StatusIs;
@@ -75,4 +75,4 @@ TEST(MigrationFileTest, CommentsAndQuotedTextMayNameAnything) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

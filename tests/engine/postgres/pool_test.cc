@@ -12,7 +12,7 @@
 #include "tests/support/logs.h"
 #include "tests/support/poll.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using support::StatusIs;
@@ -258,4 +258,4 @@ TEST_F(PoolTest, StatementsAreCountedAndSlowOnesToldOf) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

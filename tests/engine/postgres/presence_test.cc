@@ -10,7 +10,7 @@
 #include "engine/lineage.h"
 #include "tests/engine/postgres/fixture.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using support::StatusIs;
@@ -237,4 +237,4 @@ TEST_F(PresenceTest, APolicyThatHidesRowsIsAnErrorAndNoEmptyJournal) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

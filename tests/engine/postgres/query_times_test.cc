@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 TEST(QueryTimesTest, StatementsAreToldByWhatTheyDo) {
@@ -37,4 +37,4 @@ TEST(QueryTimesTest, SlowStatementsAreToldOfOnceASecond) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -12,7 +12,7 @@
 #include "tests/support/pgbouncer.h"
 #include "tests/support/toy_commands.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using OutcomeKind = CommandOutcome::Kind;
@@ -399,4 +399,4 @@ TEST_F(CommitterOnPostgresTest, WhatCameWithTheLockServesOnlyTheQuestionsThatItA
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

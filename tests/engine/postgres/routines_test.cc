@@ -13,7 +13,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 class RoutinesTest : public PostgresTest {
@@ -160,4 +160,4 @@ TEST_F(RoutinesTest, TheyNeverScanTheJournal) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

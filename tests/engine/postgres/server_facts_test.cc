@@ -9,7 +9,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using support::StatusIs;
@@ -199,4 +199,4 @@ TEST(NeonTest, ItsStorageIsDurableWithoutFsync) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -15,7 +15,7 @@
 #include "tests/support/pgbouncer.h"
 #include "tests/support/poll.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 TEST(ServerPickerTest, FollowsASwitchoverBehindTwoPoolers) {
@@ -142,4 +142,4 @@ TEST(ServerPickerTest, NeverFallsBackToTheFrozenCopyThatAMoveLeft) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -9,7 +9,7 @@
 #include "tests/engine/postgres/sqlstates.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 TEST(SqlStateTest, EachErrorHasOneMeaning) {
@@ -43,4 +43,4 @@ TEST(SqlStateTest, AStatusSaysWhatWasTriedAndWhatTheServerSaid) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -9,7 +9,7 @@
 
 #include "engine/postgres/sqlstate.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 
 struct SqlStateGroup {
   absl::StatusCode code;
@@ -58,4 +58,4 @@ inline std::vector<std::string> StatesOf(const SqlStateGroup& group) {
   return states;
 }
 
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

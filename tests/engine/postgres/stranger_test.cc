@@ -13,7 +13,7 @@
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/session.h"
 
-namespace engine::postgres {
+namespace engine::inline halo::postgres {
 namespace {
 
 using conformance::FromTheStart;
@@ -175,4 +175,4 @@ TEST_F(StrangerTest, AHeartbeatReadsNoneOfTheDeadOnes) {
 }
 
 }  // namespace
-}  // namespace engine::postgres
+}  // namespace engine::inline halo::postgres

@@ -8,7 +8,7 @@
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 class CompactionTest : public testing::Test {
@@ -59,4 +59,4 @@ TEST_F(CompactionTest, OneServerOfAllDoesIt) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

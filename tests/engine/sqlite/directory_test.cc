@@ -13,7 +13,7 @@
 #include "tests/support/logs.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::file {
+namespace engine::inline halo::file {
 namespace {
 
 using support::StatusIs;
@@ -199,4 +199,4 @@ TEST_F(DirectoryTest, SharedFoldersAreRefusedAndFuseGetsAWarning) {
 }
 
 }  // namespace
-}  // namespace engine::file
+}  // namespace engine::inline halo::file

@@ -11,7 +11,7 @@
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::file {
+namespace engine::inline halo::file {
 namespace {
 
 using support::Soon;
@@ -158,4 +158,4 @@ TEST_F(Format1Test, ADirectoryWithBothFormatsIsRefused) {
 }
 
 }  // namespace
-}  // namespace engine::file
+}  // namespace engine::inline halo::file

@@ -9,7 +9,7 @@
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::file {
+namespace engine::inline halo::file {
 namespace {
 
 class RequiredLevelTest : public testing::Test {
@@ -76,4 +76,4 @@ TEST_F(RequiredLevelTest, RestoreBringsBackFormatOfBackup) {
 }
 
 }  // namespace
-}  // namespace engine::file
+}  // namespace engine::inline halo::file

@@ -5,7 +5,7 @@
 #include "tests/engine/store/fixture.h"
 #include "tests/support/exposition.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 TEST_F(LibraryTest, AnyProcessSeesAJobsLeaderLagAndError) {
@@ -77,4 +77,4 @@ TEST(MetricListTest, LabelsStayText) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -2,7 +2,7 @@
 
 #include "tests/engine/store/fixture.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 TEST_F(LibraryTest, HistoryReadsOnlyTheKeysRecords) {
@@ -62,4 +62,4 @@ TEST_F(LibraryTest, HistoryRefusesARowOfAnotherHistory) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

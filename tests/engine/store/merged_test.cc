@@ -5,7 +5,7 @@
 #include "engine/subscription.h"
 #include "tests/engine/store/fixture.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 std::vector<int> DrainNumbers(MergedSubscription& feed) {
@@ -133,4 +133,4 @@ TEST_F(LibraryTest, LeaderOfSeveralStreamsReactsInOrderAndCanGainAStream) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

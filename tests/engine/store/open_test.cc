@@ -7,7 +7,7 @@
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 class LibraryOpenTest : public testing::Test {
@@ -221,4 +221,4 @@ TEST_F(LibraryOpenTest, StartsFromASnapshotOfTheSameVersion) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

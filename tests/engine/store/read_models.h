@@ -4,7 +4,7 @@
 
 #include "tests/engine/store/fixture.h"
 
-namespace engine {
+namespace engine::inline halo {
 
 inline StateCodec<int> CodecOfNumbers(std::uint16_t version = 1) {
   return {.version = version,
@@ -59,4 +59,4 @@ absl::StatusOr<std::string> ReadRows(auto& store, const Model& model, const Rang
   return text;
 }
 
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -5,7 +5,7 @@
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 bool WasLogged(const std::string& text) {
@@ -74,4 +74,4 @@ TEST_F(LibraryTest, TableGoesOnAfterItsFunctionRanOutOfMemory) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo

@@ -1,6 +1,6 @@
 #include "tests/engine/store/fixture.h"
 
-namespace engine {
+namespace engine::inline halo {
 namespace {
 
 TEST_F(LibraryTest, SubscriptionResumesFromItsCheckpointAndWaitsForAPeer) {
@@ -87,4 +87,4 @@ TEST(CheckpointTest, ParsesOnlyWholeCheckpoints) {
 }
 
 }  // namespace
-}  // namespace engine
+}  // namespace engine::inline halo
