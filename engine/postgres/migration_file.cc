@@ -196,7 +196,11 @@ absl::StatusOr<std::vector<Migration>> ParseMigrations(std::span<const Migration
 
 const std::vector<Migration>& EmbeddedMigrations() {
   static const std::vector<Migration>& migrations = *[] {
-    absl::StatusOr<std::vector<Migration>> parsed = ParseMigrations(kEmbeddedMigrations);
+    std::vector<MigrationSource> sources;
+    for (const auto& [name, text] : halo::migrations::kEmbeddedFiles) {
+      sources.push_back({name, text});
+    }
+    absl::StatusOr<std::vector<Migration>> parsed = ParseMigrations(sources);
     ENGINE_CHECK(parsed.ok());
     return new std::vector(*std::move(parsed));
   }();

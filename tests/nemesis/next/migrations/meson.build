@@ -2,4 +2,4 @@
 next_migrations = custom_target('next_migrations',
   output: 'embedded_migrations.h',
   input: released_migrations + files('0008_next.sql'),
-  command: [python, files('../../../../tools/embed_migrations.py'), '@OUTPUT@', '@INPUT@'])
+  command: [python, embed, '@OUTPUT@', 'engine::inline halo::migrations', '@INPUT@'])
