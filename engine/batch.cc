@@ -23,7 +23,7 @@ void Fail(Command& command, absl::Status why) {
 }
 
 bool IsAlone(const PendingCommand& pending) {
-  return pending.stage == PendingCommand::Stage::kAlone || pending.alone;
+  return pending.stage == PendingCommand::Stage::kAlone;
 }
 
 Timestamp StoreClockOf(const LockedState& state) {
@@ -58,7 +58,7 @@ bool Batch::ConflictsWithEarlierBatch(const Footprint& footprint) const {
 }
 
 bool Batch::WaitsForRound(const PendingCommand& pending) const {
-  const bool has_failed = pending.stage >= PendingCommand::Stage::kRetried || pending.failures > 0;
+  const bool has_failed = pending.stage >= PendingCommand::Stage::kRetried;
   return GUARD("rounds.opt-in", pending.shares_commit) &&
          GUARD("rounds.not-after-failure", !has_failed) && !IsFull() &&
          changed_.Touch(pending.last) && !IsAlone(kept_.front().pending) &&
@@ -126,10 +126,6 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
       {view, std::max(state.now, InRound(StoreClockOf(state))), footprint,
        InRound(StoreClockOf(state)), audit == tails.end() ? nullptr : &*audit, tails});
   footprint.CompareWith(nullptr);
-  if (unfolded_ && (!proposal.shares_commit || unfolded_->Touch(footprint))) {
-    pending.needs_news = true;
-    return Verdict::kDeferred;
-  }
   // A refusal rests on the view, which is committed state, only while nothing it read was changed
   // by an earlier command of this batch.
   if (!GUARD("committer.conflict", !Conflicts(footprint))) {
@@ -201,11 +197,6 @@ std::optional<Batch::Verdict> Batch::JudgeKey(PendingCommand& pending, const Loc
   const auto kept = std::ranges::find(state.answers, key.key, &KeptAnswer::key);
   if (GUARD("committer.repeated", kept == state.answers.end())) {
     return std::nullopt;
-  }
-  // The response's cursor must include the write that it repeats.
-  if (unfolded_) {
-    pending.needs_news = true;
-    return Verdict::kDeferred;
   }
   const bool same = GUARD("committer.key-reused", command.Repeats(*kept));
   ++(same ? repeated_ : key_reused_);

@@ -54,16 +54,7 @@ struct PendingCommand {
   // costs a judgement a commit, not one a commit and waiting command.
   Footprint last = {};
   bool shares_commit = false;
-  bool needs_news = false;  // It touches the facts of SetUnfolded.
-  int deferrals = 0;        // How often a conflict has moved it to a later batch.
-
-  // `stage` has replaced these, and they stay for programs that name them. Batch still takes
-  // `alone` for kAlone, and `failures` for kRetried.
-  bool alone = false;
-  int failures = 0;
-  bool needs_lock = false;
-  int misses = 0;
-  bool has_met_kept_key = false;
+  int deferrals = 0;  // How often a conflict has moved it to a later batch.
 };
 
 // Adds the command's key, and its fence unless that is there.
@@ -88,10 +79,6 @@ class Batch {
   // answer, and assumes that fences hold. `earlier`, if not null, has committed, but the view may
   // not show its rows yet.
   void MakeOptimistic(const Batch* earlier);
-  // While this is set, the view lacks committed rows that change `facts`. The committer folds
-  // the news first, and so never sets it.
-  void SetUnfolded(std::optional<ChangedFacts> facts) { unfolded_ = std::move(facts); }
-  bool has_unfolded() const { return unfolded_.has_value(); }
   // Lets `lineage`, if not null, put its record before the first command's rows.
   void SetLineage(LineageWriter* lineage) { lineage_ = lineage; }
 
@@ -193,7 +180,6 @@ class Batch {
   int round_ = 0;
   ChangedFacts changed_;  // By this round.
   ChangedFacts changed_before_;
-  std::optional<ChangedFacts> unfolded_;
   std::vector<StreamTail> tails_;  // As the rows so far leave them.
   std::vector<Record> rows_;
   std::vector<KeptAnswer> answers_;

@@ -22,7 +22,6 @@ inline constexpr std::size_t kMaxStatePartBytes = kMaxRecordBytes + 4096;
 // Takes the parts of a state, in order; an error ends the saving with it.
 using StatePartSink = std::function<absl::Status(std::string_view part)>;
 
-class Footprint;
 class Projection;
 
 // The state of one projection at one position. Immutable: held by any number of readers for as
@@ -43,13 +42,6 @@ class ProjectionImage {
   // Returns a projection that goes on from this state and leaves the original alone, or null if
   // that is not cheap. It gets records that may never commit (Proposal::shares_commit).
   virtual std::unique_ptr<Projection> Fork() const;
-
-  // Writes to `footprint` every fact that `record` may change, for Batch::SetUnfolded. The
-  // committer does not call it. The records since this image come in order. Returns false if it
-  // cannot tell, or if Projection::Apply might refuse the record.
-  virtual bool NoteChanges(const Record& /*record*/, Footprint& /*footprint*/) const {
-    return false;
-  }
 };
 
 // One thread (the follower serialises).

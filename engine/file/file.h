@@ -4,7 +4,6 @@
 
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -13,7 +12,6 @@
 #include <absl/status/statusor.h>
 
 #include "engine/base/clock.h"
-#include "engine/base/random.h"
 #include "engine/engine.h"
 
 namespace engine::inline halo {
@@ -30,12 +28,6 @@ struct Options {
 
   // The store's clock. Must outlive the engine.
   const Clock* clock = &SystemClock();
-
-  // These four configured the log files of format 1. They have no effect, and the log says so.
-  Random* random = &SystemRandom();
-  std::uint64_t segment_bytes = std::uint64_t{64} << 20;
-  std::uint64_t state_bytes = std::uint64_t{4} << 20;
-  Duration mark_interval = std::chrono::milliseconds(500);
 
   // Called once, from the thread that met it, when a sync failed: what is on disk is unknown
   // from now on, and only a restart (which writes the tail again and syncs it) can tell. The

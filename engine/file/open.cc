@@ -107,23 +107,9 @@ class FileEngine final : public Engine {
   sqlite::SqliteJournal journal_;
 };
 
-void LogUnusedOptions(const Options& options) {
-  const Options defaults;
-  for (const auto& [name, is_set] :
-       {std::pair("random", options.random != defaults.random),
-        {"segment_bytes", options.segment_bytes != defaults.segment_bytes},
-        {"state_bytes", options.state_bytes != defaults.state_bytes},
-        {"mark_interval", options.mark_interval != defaults.mark_interval}}) {
-    if (is_set) {
-      Log(Severity::kInfo, "the option has no effect on SQLite", {{"option", name}});
-    }
-  }
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options options) {
-  LogUnusedOptions(options);
   if (!options.on_fatal) {
     options.on_fatal = [](const absl::Status&) { std::_Exit(EXIT_FAILURE); };
   }

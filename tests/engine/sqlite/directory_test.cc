@@ -97,11 +97,8 @@ TEST_F(DirectoryTest, APipeInPlaceOfAFileIsRefused) {
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("regular file")));
 }
 
-TEST_F(DirectoryTest, OptionsWithoutEffectAreLoggedAndAnEmptyPathIsRefused) {
+TEST_F(DirectoryTest, AnEmptyPathIsRefused) {
   Options options = data_.options();
-  options.segment_bytes = 4096;
-  EXPECT_OK(file::Open(conformance::Streams(), options));
-  EXPECT_THAT(support::LogLines(), testing::Contains(HasSubstr("segment_bytes")));
   options.dir = "";
   EXPECT_THAT(file::Open(conformance::Streams(), options),
               StatusIs(absl::StatusCode::kInvalidArgument));
